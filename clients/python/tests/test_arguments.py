@@ -117,6 +117,20 @@ def test_a_path_works_wherever_a_string_does(repository, main, fs, root, tmp_pat
     assert contents(main) == {"put.csv": b"1", "up/a.csv": b"1", "up/b.csv": b"2"}
 
 
+@pytest.mark.parametrize("local", [Path("/abs/x"), Path("../x"), Path("a/../x"), PureWindowsPath(r"C:\x")], ids=str)
+def test_a_local_path_is_refused_for_one_in_the_repository(main, local):
+    for call, argument in [
+        (lambda: main.write(local, b""), "path"),
+        (lambda: main.upload(__file__, local), "path"),
+        (lambda: main.copy("a", local), "destination"),
+        (lambda: main.objects(local), "prefix"),
+    ]:
+        with pytest.raises(braid.InvalidArgumentError, match=f"^{argument} must be a path in the repository"):
+            call()
+    main.write(local.as_posix(), b"")
+    assert [found.path for found in main.objects()] == [local.as_posix()]
+
+
 def test_values_that_release_0_5_took_are_still_taken(repository, main):
     main.write(b"a", bytearray(b"1"), metadata=[("k", b"v")], if_generation=numpy.int64(0))
     main.write("numbers", numpy.arange(3, dtype="u1"))

@@ -2,6 +2,8 @@
 
 import os
 import random
+import re
+from contextlib import nullcontext
 
 import pytest
 from lakes import contents, files_of
@@ -148,6 +150,30 @@ def test_what_gitignore_names_is_uploaded_after_a_warning(main, upload, tmp_path
         upload(folder)
     assert (files_of(caught), paths(main)) == ([__file__], sorted(files))
     upload(make(folder, {".braidignore": ""}))
+
+
+@pytest.mark.parametrize(
+    ("above", "source"),
+    [
+        ({".braidignore": ".env"}, ".braidignore"),
+        ({"c/.braidignore": "{\n/data/.env"}, "c/.braidignore"),
+        ({"c/.git/config": "", "c/.gitignore": "data/\n.env"}, "c/.gitignore"),
+        ({".git": "", ".gitignore": "c/data/.env"}, ".gitignore"),
+        ({".lakefs_ref.yaml": "", "c/.gitignore": ".env"}, "c/.gitignore"),
+        ({".git": "", ".braidignore": ".env", "c/.gitignore": "!.env"}, ".braidignore"),
+        ({"c/.gitignore": ".env"}, None),
+        ({"c/.git": "", ".gitignore": ".env", ".braidignore": ".env"}, None),
+        ({"c/.git": "", "c/.gitignore": "data/\n/.env", "c/.braidignore": "data"}, None),
+        ({".braidignore": ".env", "c/.braidignore": "!.env"}, None),
+        ({".braidignore": ".env", "c/data/.braidignore": ""}, None),
+    ],
+)
+def test_what_a_folder_above_ignores_is_uploaded_after_a_warning(main, upload, tmp_path, above, source):
+    folder = make(tmp_path, above | {"c/data/.env": "", "c/data/a": ""}) / "c/data"
+    said = re.escape(f"includes 1 file that '{tmp_path}/{source}' names: '.env'.")
+    with pytest.warns(RuntimeWarning, match=said) if source else nullcontext():
+        upload(folder)
+    assert {".env", "a"} <= set(paths(main))
 
 
 def test_the_folder_of_git_itself_is_named(upload, tmp_path):

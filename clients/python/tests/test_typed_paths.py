@@ -1,6 +1,7 @@
 """A path means the object if there is one, and else the directory. A prefix stays a prefix."""
 
 import json
+import warnings
 from contextlib import nullcontext
 from pathlib import Path
 
@@ -92,19 +93,90 @@ def test_an_object_is_not_lost_by_a_move_into_its_own_directory(main, changing):
 
 
 def test_a_deletion_needs_the_method_for_what_is_there(main, changing):
-    with pytest.raises(braid.InvalidArgumentError, match="is an object.*use delete"), changing():
-        main.delete_directory("file")
+    with pytest.warns(RuntimeWarning, match="is an object.*use delete"), changing():
+        assert main.delete_directory("file") is None
     with pytest.warns(RuntimeWarning, match="no directory .*/dat/'"), changing():
         main.delete_directory("dat")
-    # A transaction learns it only when it is staged.
-    said = pytest.raises if changing is nullcontext else pytest.warns
-    kind = braid.InvalidArgumentError if changing is nullcontext else RuntimeWarning
     for directory in ["data", "data/"]:
-        with said(kind, match="is a directory.*use delete_directory"), changing():
-            main.delete(directory)
+        with pytest.warns(RuntimeWarning, match="is a directory.*use delete_directory") as caught, changing():
+            assert main.delete(directory) is None
+        assert files_of(caught) == [__file__]
     with changing():
         main.delete("missing")
     assert paths(main.objects()) == PATHS
+
+
+# Each step is a method and its arguments. `upload` sends a file named `up`.
+SEQUENCES = [
+    "delete_directory data; upload data",
+    "move data/ old/; upload data",
+    "delete data/a; upload data",
+    "delete data/a; delete data/b; upload data",
+    "write new/a; upload new",
+    "write data; upload data",
+    "delete file; write file/a; upload file",
+    "delete_directory data; copy file data",
+    "move data old; move file data; move data new",
+    "write data; copy file data",
+    "write file/a; copy data/b file",
+    "write data; delete data; copy file data",
+    "write data_old; copy file data",
+    "copy file data; upload data",
+    "copy file data; copy data-1/a data",
+    "copy file data; move data new",
+    "copy file data; delete_directory data",
+    "copy file data; delete data/file; move data new",
+    "copy file new; copy data/a new; move new newer",
+    "write data/deep/a; move data top/data; copy file top/data/deep; move top new",
+    "copy file tree/deep; move tree new",
+    "write new/a; delete new",
+    "write new; delete_directory new",
+    "delete data; delete_directory data; delete_directory file; delete file",
+]
+
+
+@pytest.mark.parametrize("sequence", SEQUENCES)
+def test_a_transaction_takes_each_name_as_the_same_calls_would_without_it(repository, main, tmp_path, sequence):
+    def run(branch):
+        for method, *arguments in map(str.split, sequence.split(";")):
+            arguments = {"upload": [file, *arguments], "write": [*arguments, b"written"]}.get(method, arguments)
+            getattr(branch, method)(*arguments)
+
+    warnings.simplefilter("ignore", RuntimeWarning)
+    (file := tmp_path / "up").write_bytes(b"uploaded")
+    fill(main, ["tree/deep/a"])
+    alone = repository.create_branch("alone")
+    run(alone)
+    with main.transaction():
+        run(main)
+    assert contents(main) == contents(alone)
+
+
+def test_the_file_system_sees_that_its_transaction_has_removed_a_directory(main, fs, root, tmp_path):
+    (file := tmp_path / "up").touch()
+    with fs.transaction:
+        fs.rm(f"{root}/data/a")
+        assert fs.isdir(f"{root}/data")
+        fs.rm(f"{root}/data", recursive=True)
+        fs.put(file, f"{root}/data")
+        fs.mv(f"{root}/data_old", f"{root}/new")
+        fs.cp(f"{root}/file", f"{root}/data_old")
+        fs.mv(f"{root}/file", f"{root}/new")
+    assert paths(main.objects()) == ["data", "data-1/a", "data_old", "new/a", "new/file"]
+
+
+def test_a_deletion_of_a_directory_that_the_transaction_made_is_named(main):
+    with pytest.warns(RuntimeWarning, match="/new' is a directory") as caught, main.transaction():
+        main.write("new/a", b"")
+        main.delete("new")
+    assert len(caught) == 1
+
+
+def test_copies_to_new_names_take_no_listing(lake, main):
+    with counting(lake.calls, "ListObjects", "ApplyFiles") as made, main.transaction():
+        for name in "abc":
+            main.copy("file", f"new/{name}")
+    assert made == {"ListObjects": 0, "ApplyFiles": 1}
 
 
 def test_a_read_of_a_directory_says_what_it_is(main):

@@ -52,11 +52,19 @@ def as_str_or_empty(value: object, name: str) -> str:
 
 def as_path(value: object, name: str) -> str:
     """Returns a path in a repository. `Path(".")` is its root."""
+    text = as_str(os.fspath(value) if isinstance(value, os.PathLike) else value, name, "a string or a Path")
+    if not isinstance(value, os.PathLike):
+        return text
+    path = value if isinstance(value, PurePath) else PurePath(text)
+    if path.anchor or ".." in path.parts:
+        message = (
+            f"{name} must be a path in the repository, but is a Path that is absolute or has '..', like a local one: "
+            "make it relative to the repository's root, or pass a string if that is the object's name"
+        )
+        raise InvalidArgumentError(message, subject=name)
     if isinstance(value, PurePath):
-        value = value.as_posix() if value.parts else ""
-    elif isinstance(value, os.PathLike):
-        value = os.fspath(value)
-    return as_str(value, name, "a string or a Path")
+        return value.as_posix() if value.parts else ""
+    return text
 
 
 def as_path_or_root(value: object, name: str) -> str:

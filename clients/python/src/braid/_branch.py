@@ -158,12 +158,12 @@ class Branch(Ref):
         return _folders.upload(self._place, source, path, metadata, self._current(), parallel, progress)
 
     def delete(self, path: PathLike, *, if_generation: int | None = None) -> None:
-        """Deletes one object, if it exists. A directory is refused."""
+        """Deletes one object, if it exists. A directory stays, with a warning."""
         path, generation = as_path(path, "path"), optional(as_count, if_generation, "if_generation")
         _object_changes.delete(self._place, path, generation, self._current())
 
     def delete_directory(self, directory: PathLike) -> None:
-        """Deletes all objects in a directory atomically, however many they are."""
+        """Deletes all objects in a directory atomically, however many they are. An object stays, with a warning."""
         _object_changes.delete_directory(self._place, as_path(directory, "directory"), self._current())
 
     def copy(self, source: PathLike, destination: PathLike, *, ref: RefLike | None = None) -> None:

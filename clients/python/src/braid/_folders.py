@@ -10,11 +10,11 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import IO
 
-from braid import _batches, _files, _listing, _names, _upload
+from braid import _batches, _files, _listing, _upload
 from braid._connection import INLINE, Place
 from braid._download import WHOLE_BYTES, Download, stream_urls
 from braid._erased import ErasedFiles
-from braid._ignores import Ignores, warn_of_git
+from braid._ignores import Ignores, warn_of_unwanted
 from braid._limit import MULTIPART_BYTES, Limit, weight_of
 from braid._transaction import Transaction
 from braid._upload import Body, Target
@@ -180,7 +180,7 @@ def upload(
     """Stages a file, or the files of a folder. Small ones get their URLs, and are staged, in batches."""
     files = [
         _File(file, Target(name, _files.content_type_of(name), metadata), found)
-        for file, name, found in _selected(place, local, path)
+        for file, name, found in _selected(place, local, path, transaction or Transaction(place.connection))
     ]
     meter = _Meter(len(files), sum(file.found.st_size for file in files), tell)
 
@@ -217,16 +217,16 @@ def upload(
     return meter.progress
 
 
-def _selected(place: Place, local: Path, path: str) -> list[_Found]:
+def _selected(place: Place, local: Path, path: str, changes: Transaction) -> list[_Found]:
     """Returns the files to upload, each with its path in the repository."""
     if not local.is_dir():
-        if _names.is_directory(path, place):
+        if changes.is_directory(place, path):
             path = _listing.inside(path, local.name)
         return [(local, path, _checked(local, path))]
     files = list(_walk(local, "", Ignores(local), ()))
     if not files:
         raise NotFoundError(f"there is no file in '{local}', or .braidignore leaves out all", subject=str(local))
-    warn_of_git(local, [name for _, name, _ in files])
+    warn_of_unwanted(local, [name for _, name, _ in files])
     return [(file, _listing.directory(path) + name, found) for file, name, found in files]
 
 

@@ -9,7 +9,7 @@ from typing import Any
 from fsspec.implementations.local import make_path_posix
 from fsspec.spec import AbstractFileSystem
 
-from braid._ignores import Ignores, warn_of_git
+from braid._ignores import Ignores, warn_of_unwanted
 from braid.errors import NotFoundError
 
 Pair = tuple[str, str]
@@ -47,7 +47,7 @@ def pairs_of(
         raise NotFoundError(f".braidignore leaves out all that matches '{source}'", subject=str(source))
     files = [file for file, _ in pairs if file not in named and not os.path.isdir(file)]
     for folder in folders:
-        warn_of_git(Path(folder), [file[len(folder) :] for file in files if file.startswith(folder)])
+        warn_of_unwanted(Path(folder), [file[len(folder) :] for file in files if file.startswith(folder)])
     return pairs
 
 

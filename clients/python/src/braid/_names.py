@@ -7,6 +7,7 @@ from contextlib import contextmanager, suppress
 from braid import _listing
 from braid._connection import Place
 from braid._parallel import beside
+from braid._pending import PendingPaths
 from braid._warnings import warn
 from braid.errors import BraidError, NotFoundError, PermissionDeniedError
 
@@ -27,6 +28,17 @@ def is_visible_object(place: Place, path: str) -> bool:
     with suppress(PermissionDeniedError):
         return has_object(place, path)
     return False
+
+
+def has_objects_after(pending: PendingPaths, place: Place, prefix: str, marker: str = "") -> bool:
+    """Returns whether a path with a prefix has an object once some changes are staged, apart from `marker`."""
+    if any(path != marker for path in pending.existing(prefix)):
+        return True
+    first = _listing.first_path(place, prefix, marker)
+    if first is None or first not in pending:
+        return first is not None
+    paths = (item.object.path for item in _listing.items(place, prefix))
+    return any(path != marker and path not in pending for path in paths)
 
 
 def is_directory(path: str, *places: Place) -> bool:

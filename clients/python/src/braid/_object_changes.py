@@ -16,9 +16,13 @@ _EXAMINED_MISSES = 16
 
 def delete(place: Place, path: str, if_generation: int | None, transaction: Transaction | None) -> None:
     changes = transaction or Transaction(place.connection)
+    # Whether the server has such a directory shows when the deletion is staged.
+    is_new_directory = changes.pending(place).existing(_listing.directory(path)) and not changes.has_object(place, path)
     changes.delete(place, path, if_generation)
-    if not transaction and changes.apply() and _listing.is_visible_directory(place, path):
-        raise InvalidArgumentError(_not_deleted(place, path), subject=path)
+    if is_new_directory:
+        warn(_not_deleted(place, path))
+    if not transaction:
+        warn_of_directories(place, changes, changes.apply())
 
 
 def warn_of_directories(place: Place, transaction: Transaction, missed: list[str]) -> None:
@@ -56,14 +60,15 @@ def delete_directory(place: Place, path: str, transaction: Transaction | None) -
         existed = place.connection.rpc.call(request, object_pb2.DeletePrefixResponse).existed
     if existed:
         return
-    if path != prefix and _has_object(place, path, transaction):
-        raise InvalidArgumentError(f"'{place.address(path)}' is an object, and no directory: use delete", subject=path)
-    warn(f"there is no directory '{place.address(prefix)}', so nothing was deleted")
+    if path != prefix and (transaction or Transaction(place.connection)).has_object(place, path):
+        warn(f"'{place.address(path)}' is an object, so it was not deleted: use delete")
+    else:
+        warn(f"there is no directory '{place.address(prefix)}', so nothing was deleted")
 
 
 def copy(origin: Place, source: str, place: Place, destination: str, transaction: Transaction | None) -> None:
     changes = transaction or Transaction(place.connection)
-    changes.copy(origin, source, place, _destination(place, source, destination, changes))
+    changes.copy_to_name(origin, source, place, destination)
     if not transaction:
         with _names.needing_object(origin, source, "copy its objects, or promote it"):
             changes.apply()
@@ -73,9 +78,8 @@ def move(place: Place, source: str, destination: str, overwrite: bool, transacti
     if not source:
         raise InvalidArgumentError("source is empty: name an object or a directory", subject="source")
     if not source.endswith("/") and transaction:
-        if not _is_directory(place, source, transaction):
-            path = _destination(place, source, destination, transaction)
-            return transaction.move(place, source, place, path, overwrite)
+        if transaction.has_object(place, source) or not transaction.is_directory(place, source):
+            return transaction.move_to_name(place, source, destination, overwrite)
     elif not source.endswith("/"):
         path = _listing.inside(destination, source) if _names.is_directory(destination, place) else destination
         try:
@@ -84,14 +88,6 @@ def move(place: Place, source: str, destination: str, overwrite: bool, transacti
             if error.code not in ("object_not_found", "permission_denied") or not _names.is_directory(source, place):
                 raise
     _move_directory(place, _listing.directory(source), _listing.directory(destination), overwrite, transaction)
-
-
-def _destination(place: Place, source: str, destination: str, changes: Transaction) -> str:
-    """Returns the path for a copy, as far as that is known without a request. A directory's marker stays one."""
-    pending, prefix = changes.pending(place), _listing.directory(destination)
-    is_object = destination in pending and pending[destination] is not None
-    is_directory = destination == prefix or (not is_object and pending.existing(prefix))
-    return _listing.inside(destination, source) if is_directory and not source.endswith("/") else destination
 
 
 def _move_directory(
@@ -123,17 +119,3 @@ def _send_move(
         repository=place.repository, branch=place.reference, source=source, destination=destination, overwrite=overwrite
     )
     place.connection.rpc.call(request, object_pb2.MoveObjectResponse)
-
-
-def _has_object(place: Place, path: str, transaction: Transaction | None) -> bool:
-    """Returns whether there is an object after the changes that the transaction has so far."""
-    if transaction and path in (pending := transaction.pending(place)):
-        return pending[path] is not None
-    return _names.is_visible_object(place, path)
-
-
-def _is_directory(place: Place, path: str, transaction: Transaction | None) -> bool:
-    if _has_object(place, path, transaction):
-        return False
-    has_added = transaction and transaction.pending(place).existing(f"{path}/")
-    return bool(has_added) or _listing.is_visible_directory(place, path)

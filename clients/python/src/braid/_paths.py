@@ -9,7 +9,7 @@ from heapq import merge
 from itertools import accumulate
 from typing import Any, NamedTuple
 
-from braid import _listing
+from braid import _listing, _names
 from braid._connection import INLINE, Place
 from braid._download import Download, LocalCopy, UnstagedDownload, presign, request_url, request_urls
 from braid._lookups import BATCH_PATHS, Answer
@@ -110,13 +110,7 @@ class Location(NamedTuple):
     @needing_ref()
     def has_objects(self, but_marker: bool = False) -> bool:
         """Returns whether there is an object in the directory of this name."""
-        pending, after = self.pending, self.prefix if but_marker else ""
-        if any(path != after for path in pending.existing(self.prefix)):
-            return True
-        first = _listing.first_path(self.place, self.prefix, after)
-        if first is None or first not in pending:
-            return first is not None
-        return any(item.object.path != after for item in self._unchanged())
+        return _names.has_objects_after(self.pending, self.place, self.prefix, self.prefix if but_marker else "")
 
     def is_visible_directory(self) -> bool:
         with suppress(PermissionDeniedError):

@@ -57,6 +57,16 @@ class PendingPaths:
             insort(self._existing if change else self._deleted, path)
             self._changes[path] = change
 
+    def redirect(self, path: str, to: str) -> None:
+        """Gives the new object of one path to another, and leaves the first one unchanged."""
+        self[to] = self[path]
+        with self._lock:
+            del self._changes[path], self._existing[bisect_left(self._existing, path)]
+
+    def touches(self, path: str) -> bool:
+        """Returns whether the object or the directory of a name changes."""
+        return path in self or bool(self.existing(f"{path}/")) or self.has_deleted_in(f"{path}/")
+
     def existing(self, prefix: str) -> list[str]:
         """Returns the paths with a prefix that get an object, in order."""
         with self._lock:

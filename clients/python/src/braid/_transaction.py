@@ -3,13 +3,15 @@
 import os
 import threading
 from collections.abc import Callable, Iterable
+from contextlib import suppress
+from itertools import accumulate
 
 from braid import _listing, _names
 from braid._connection import Connection, Place
 from braid._pending import Pending, PendingPaths, Spool, Stored, Uploaded
 from braid._rpc import unless_old_server
 from braid._upload import Body
-from braid.errors import AlreadyExistsError, BraidError, InvalidArgumentError, UnsupportedError
+from braid.errors import AlreadyExistsError, BraidError, InvalidArgumentError, PermissionDeniedError, UnsupportedError
 from braid.v1 import file_system_pb2, object_pb2
 
 _OPERATIONS = 10_000
@@ -35,6 +37,8 @@ class Transaction:
         self._has_names = False
         self._checks_for_old_servers: list[Callable[[], None]] = []
         self._pending: dict[tuple[str, str], PendingPaths] = {}
+        # The copies whose destination may be a directory on the server, by repository, branch and destination.
+        self._undecided: dict[tuple[str, str, str], object_pb2.Copy] = {}
 
     def put(self, place: Place, link: object_pb2.Link, body: Body | None = None) -> None:
         self._check()
@@ -59,6 +63,7 @@ class Transaction:
 
     def copy(self, source: Place, source_path: str, place: Place, path: str, overwrite: bool = True) -> None:
         with self._lock:
+            self._decide_around(source, source_path)
             name, pending = source.reference, self.pending(source)
             copied: Pending = Stored(source, source_path)
             if source_path in pending:
@@ -68,14 +73,55 @@ class Transaction:
             self._add(place, path, object_pb2.ApplyOperation(copy=copy), copied)
 
     def move(self, source: Place, source_path: str, place: Place, path: str, overwrite: bool = True) -> None:
-        if (source.reference, source_path) == (place.reference, path):
-            raise InvalidArgumentError(f"cannot move '{path}' onto itself", code="into_itself", subject=path)
+        _refuse_same(source, source_path, place, path)
         self.copy(source, source_path, place, path, overwrite)
         self.delete(source, source_path)
 
+    def copy_to_name(self, source: Place, source_path: str, place: Place, name: str, overwrite: bool = True) -> None:
+        """Copies an object into the directory of a name if that is one now, and else to the name itself.
+
+        To ask would take a request for each copy, so for a name that it has not changed it waits until that matters.
+        """
+        if source_path.endswith("/"):
+            return self.copy(source, source_path, place, name, overwrite)
+        inside = _listing.inside(name, source_path)
+        is_own_directory = (source.reference, source_path) == (place.reference, inside)
+        with self._lock:
+            self._decide_around(place, name)
+            can_wait = not (name == _listing.directory(name) or is_own_directory or self.pending(place).touches(name))
+            goes_inside = not can_wait and self.is_directory(place, name)
+            # The deletion that ends a move would take the only copy.
+            if goes_inside and is_own_directory:
+                message = f"'{source_path}' is in the directory '{name}' already"
+                raise InvalidArgumentError(message, code="into_itself", subject=source_path)
+            self.copy(source, source_path, place, inside if goes_inside else name, overwrite)
+            if can_wait:
+                self._undecided[(*_branch_of(place), name)] = self._request.operations[-1].copy
+
+    def move_to_name(self, place: Place, source_path: str, name: str, overwrite: bool) -> None:
+        """Moves an object to where `copy_to_name` would copy it."""
+        _refuse_same(place, source_path, place, name)
+        self.copy_to_name(place, source_path, place, name, overwrite)
+        self.delete(place, source_path)
+
+    def has_object(self, place: Place, path: str) -> bool:
+        """Returns whether the caller would see an object at a path after the changes so far."""
+        self._decide_around(place, path)
+        pending = self.pending(place)
+        return pending[path] is not None if path in pending else _names.is_visible_object(place, path)
+
+    def is_directory(self, place: Place, path: str) -> bool:
+        """Returns whether a path would be a directory, and no object, after the changes so far."""
+        if path == _listing.directory(path):
+            return True
+        self._decide_around(place, path)
+        with suppress(PermissionDeniedError):
+            return _names.has_objects_after(self.pending(place), place, f"{path}/") and not self.has_object(place, path)
+        return False
+
     def pending(self, place: Place) -> PendingPaths:
         """Returns its changes of a branch."""
-        return self._pending.setdefault((place.repository, place.reference.removesuffix("$")), PendingPaths())
+        return self._pending.setdefault(_branch_of(place), PendingPaths())
 
     def local_copy(self, upload: Uploaded) -> bytes | None:
         self._check()
@@ -83,14 +129,15 @@ class Transaction:
 
     def paths(self, place: Place, prefix: str) -> list[str]:
         """Returns the paths with a prefix as they would be after it."""
-        pending = self.pending(place)
-        found = pending.existing(prefix)
+        self._decide_around(place, prefix)
+        pending, found = self.pending(place), set()
         for item in _listing.items(place, prefix):
+            self._decide_around(place, item.object.path.rpartition("/")[0])
             if item.object.path not in pending:
-                found.append(item.object.path)
+                found.add(item.object.path)
             if len(found) > _OPERATIONS:
                 raise _too_large()
-        return sorted(found)
+        return sorted(found.union(pending.existing(prefix)))
 
     def apply(self) -> list[str]:
         """Stages the changes. Returns the deleted paths that had no object."""
@@ -107,7 +154,7 @@ class Transaction:
 
     def discard(self) -> None:
         """Ends it, and releases what was not applied."""
-        self._is_open, self._pending = False, {}
+        self._is_open, self._pending, self._undecided = False, {}, {}
         if self._spool:
             self._spool.close()
 
@@ -131,36 +178,37 @@ class Transaction:
             try:
                 return self._send_as_files()
             except BraidError as error:
-                is_taken = isinstance(error, AlreadyExistsError)
-                hides = is_taken or error.reason == "parent_not_directory"
+                hides = isinstance(error, AlreadyExistsError) or error.reason == "parent_not_directory"
                 is_unchecked = isinstance(error, UnsupportedError) or error.code == "invalid_path"
                 if error.may_have_happened or not (hides or is_unchecked):
                     raise
                 hidden = error.subject if hides else ""
-            if not (is_taken and self._copy_into(hidden)):
+            # The server names only the first obstacle, and the request without checks would name none.
+            if not (hides and self._undecided):
                 break
+            for key in [key for key in self._undecided if key[2] == hidden] or list(self._undecided):
+                self._decide(key)
         response = self._send()
         if hidden:
             _names.warn_of_hidden(hidden.removesuffix("/"))
         return response
 
-    def _copy_into(self, path: str) -> bool:
-        """Puts the copies that go to a path into it if it is a directory, and returns whether there were any.
+    def _decide_around(self, place: Place, path: str) -> None:
+        """Decides the copies that go to a path or to a directory around it, before it is looked at or changed."""
+        with self._lock:
+            for name in accumulate(path.split("/"), "{}/{}".format) if self._undecided else ():
+                if (key := (*_branch_of(place), name)) in self._undecided:
+                    self._decide(key)
 
-        To ask beforehand would take a request for each copy.
-        """
-        copies = [each for each in self._request.operations if each.HasField("copy") and each.copy.path == path]
-        if not copies or any(each.copy.source.endswith("/") for each in copies):
-            return False
-        if not _names.is_directory(path, self._place_of(copies[0])):
-            return False
-        for each in copies:
-            each.copy.path = _listing.inside(path, each.copy.source)
-            # The deletion that ends a move would take the only copy.
-            if each.copy.path == each.copy.source and not each.copy.reference:
-                message = f"'{each.copy.source}' is in the directory '{path}' already"
-                raise InvalidArgumentError(message, code="into_itself", subject=each.copy.source)
-        return True
+    def _decide(self, key: tuple[str, str, str]) -> None:
+        """Puts a copy into its destination if that is a directory on the server."""
+        repository, branch, name = key
+        place = Place(self._connection, repository, branch)
+        is_directory = _names.is_directory(name, place)
+        copy = self._undecided.pop(key)
+        if is_directory:
+            copy.path = _listing.inside(name, copy.source)
+            self.pending(place).redirect(name, copy.path)
 
     def _place_of(self, operation: object_pb2.ApplyOperation) -> Place:
         return Place(self._connection, operation.repository, operation.branch)
@@ -176,6 +224,7 @@ class Transaction:
         operation.repository, operation.branch = place.repository, place.reference
         with self._lock:
             self._check()
+            self._decide_around(place, path)
             # The one too many stays, so that the server refuses the whole even if this error is caught.
             self._request.operations.append(operation)
             if len(self._request.operations) > _OPERATIONS:
@@ -199,6 +248,15 @@ def stage(place: Place, links: Iterable[object_pb2.Link], transaction: Transacti
         target.put(place, link)
     if not transaction:
         target.apply()
+
+
+def _branch_of(place: Place) -> tuple[str, str]:
+    return place.repository, place.reference.removesuffix("$")
+
+
+def _refuse_same(source: Place, source_path: str, place: Place, path: str) -> None:
+    if (source.reference, source_path) == (place.reference, path):
+        raise InvalidArgumentError(f"cannot move '{path}' onto itself", code="into_itself", subject=path)
 
 
 def _entry(link: object_pb2.Link) -> object_pb2.Object:
