@@ -1,7 +1,7 @@
 //! What a typed path means: the object if there is one, and else the directory.
 
 use braid_client::{Client, ListObjects};
-use braid_types::{Code, ObjectPath, PathPrefix, RefExpression, Result};
+use braid_types::{Code, Error, ObjectPath, PathPrefix, RefExpression, Result};
 
 use super::{BranchTreeAddress, TreeAddress, directory};
 
@@ -42,6 +42,15 @@ impl TreeAddress {
         }
     }
 
+    /// Returns whether to try its path as a directory, after a request for the object has failed.
+    pub(crate) async fn may_be_directory(&self, error: &Error, client: &Client) -> bool {
+        match error.code() {
+            Code::ObjectNotFound => true,
+            Code::PermissionDenied => is_only_directory(client, std::slice::from_ref(self)).await == Ok(true),
+            _ => false,
+        }
+    }
+
     /// Returns the request for the first objects and directories with a prefix at its ref.
     pub(crate) fn listing(&self, prefix: PathPrefix, size: u32) -> ListObjects {
         ListObjects {
@@ -77,7 +86,10 @@ async fn is_only_directory(client: &Client, states: &[TreeAddress]) -> Result<bo
         is_directory = is_directory || state.has_directory(client).await?;
     }
     for state in states {
-        is_directory = is_directory && !state.has_object(client).await?;
+        // Permissions that begin at a directory do not cover an object of its name.
+        let if_denied =
+            |error: Error| if error.code() == Code::PermissionDenied { Ok(false) } else { Err(error) };
+        is_directory = is_directory && !state.has_object(client).await.or_else(if_denied)?;
     }
     Ok(is_directory)
 }

@@ -5,13 +5,14 @@ mod directory;
 use std::fmt;
 
 use braid_client::{Client, CopyObject, ObjectMetadata};
-use braid_types::{BranchName, Code, Error, ObjectPath, RefExpression};
+use braid_types::{BranchName, Error, ObjectPath, RefExpression};
 use clap::Args;
 use serde::Serialize;
 
 use crate::address::{BranchTreeAddress, TreeAddress, never_local};
 use crate::arguments::{Pair, etag, map, pair};
 use crate::commands::mv::object_destination;
+use crate::commands::unmatched::warn_of_hiding_object;
 use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::session::Session;
@@ -65,15 +66,22 @@ impl Cp {
     pub(crate) async fn run(self, mut session: Session<'_>) -> Result<Exit, Failure> {
         self.check()?;
         if self.source.is_written_as_directory() {
-            return Box::pin(self.copy_directory(&mut session)).await;
+            return Box::pin(self.copy_into_directory(&mut session)).await;
         }
         match self.copy_object(&session.client).await {
             Ok(copied) => session.console.report(&copied).await.map(|()| Exit::Done),
-            Err(error) if error.code() == Code::ObjectNotFound => {
-                Box::pin(self.copy_directory(&mut session)).await
+            Err(error) if self.source.may_be_directory(&error, &session.client).await => {
+                Box::pin(self.copy_into_directory(&mut session)).await
             }
             Err(error) => Err(error.into()),
         }
+    }
+
+    async fn copy_into_directory(self, session: &mut Session<'_>) -> Result<Exit, Failure> {
+        let destination = self.destination.read()?;
+        let exit = self.copy_directory(session).await?;
+        warn_of_hiding_object(&destination, session).await;
+        Ok(exit)
     }
 
     fn check(&self) -> Result<(), Failure> {

@@ -107,7 +107,7 @@ impl Get {
             session.client.get_download_url(&object.repository, &object.reference, &object.path).await;
         match found {
             Ok(download) => Box::pin(self.fetch_object(&mut session, download)).await,
-            Err(error) if error.code() == Code::ObjectNotFound => {
+            Err(error) if self.source.may_be_directory(&error, &session.client).await => {
                 self.fetch_directory(&mut session, Some(error)).await
             }
             Err(error) => Err(error.into()),

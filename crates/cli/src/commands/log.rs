@@ -4,7 +4,9 @@ use braid_client::Log as LogRequest;
 use braid_types::{ObjectPath, PathPrefix, Time};
 use clap::Args;
 use futures::StreamExt;
+use futures::future::try_join_all;
 
+use crate::address::typed::meant_path;
 use crate::address::{NamedRef, TreeAddress};
 use crate::arguments::time;
 use crate::exit::Exit;
@@ -41,7 +43,7 @@ pub struct Log {
     #[arg(long, value_name = "REF")]
     stop_at: Option<NamedRef>,
 
-    /// Only commits that changed this path (repeatable)
+    /// Only commits that changed this object, or else this directory (repeatable)
     #[arg(long, value_name = "PATH", value_parser = path, allow_hyphen_values = true)]
     path: Vec<ObjectPath>,
 
@@ -71,6 +73,18 @@ impl Log {
         let paths = self.path.iter().chain(&self.changed).map(ObjectPath::as_str);
         let named: Vec<String> =
             paths.chain(self.prefix.iter().map(PathPrefix::as_str)).map(|path| format!("'{path}'")).collect();
+        let places = self
+            .path
+            .iter()
+            .map(|path| Ok(TreeAddress { path: PathPrefix::new(path.as_str())?, ..self.at.clone() }));
+        let places: Vec<_> = places.collect::<Result<_, braid_types::Error>>()?;
+        let meant = try_join_all(places.chunks(1).map(|place| meant_path(&session.client, place))).await?;
+        for (typed, meant) in std::mem::take(&mut self.path).into_iter().zip(meant) {
+            match meant.as_str() == typed.as_str() {
+                true => self.path.push(typed),
+                false => self.prefix.push(meant),
+            }
+        }
         for path in self.changed {
             // A path of the maximum length cannot be a directory.
             self.prefix.extend(PathPrefix::new(format!("{}/", path.as_str().trim_end_matches('/'))));

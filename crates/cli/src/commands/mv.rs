@@ -8,6 +8,7 @@ use clap::Args;
 use serde::Serialize;
 
 use crate::address::{BranchTreeAddress, directory, never_local};
+use crate::commands::unmatched::warn_of_hiding_object;
 use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::session::Session;
@@ -40,14 +41,16 @@ pub struct Mv {
 }
 
 impl Mv {
-    pub(crate) async fn run(self, session: Session<'_>) -> Result<Exit, Failure> {
+    pub(crate) async fn run(self, mut session: Session<'_>) -> Result<Exit, Failure> {
         self.check()?;
         let moved = if self.source.path.as_str().ends_with('/') {
-            self.move_directory(&session).await?
+            self.move_directory(&mut session).await?
         } else {
             match self.move_object(&session).await {
-                Err(Failure::Service(error)) if error.code() == Code::ObjectNotFound => {
-                    self.move_directory(&session).await.map_err(|failure| self.neither(failure))?
+                Err(Failure::Service(error))
+                    if self.source.read()?.may_be_directory(&error, &session.client).await =>
+                {
+                    self.move_directory(&mut session).await.map_err(|failure| self.neither(failure))?
                 }
                 moved => moved?,
             }
@@ -84,7 +87,7 @@ impl Mv {
         Ok(self.moved(self.source.path.clone(), destination))
     }
 
-    async fn move_directory(&self, session: &Session<'_>) -> Result<MovedView, Failure> {
+    async fn move_directory(&self, session: &mut Session<'_>) -> Result<MovedView, Failure> {
         let (source, destination) = (directory(&self.source.path)?, directory(&self.destination.path)?);
         if destination.is_empty() {
             let message = format!("'{}' names no directory to move to", self.destination);
@@ -98,6 +101,7 @@ impl Mv {
             overwrite: self.overwrite,
         };
         session.client.move_directory(request).await?;
+        warn_of_hiding_object(&self.destination.read()?, session).await;
         Ok(self.moved(source, destination))
     }
 

@@ -16,6 +16,7 @@ use tokio::task::spawn_blocking;
 use crate::address::{BranchTreeAddress, directory};
 use crate::arguments::{Pair, etag, map, pair};
 use crate::commands::filters::Filters;
+use crate::commands::unmatched::warn_of_hiding_object;
 use crate::console::Console;
 use crate::exit::Exit;
 use crate::failure::Failure;
@@ -172,6 +173,7 @@ impl Put {
             self.delete_all(&prefix, surplus, &mut tally, session).await?;
         }
         self.filters.warn_of_unmatched(session.console);
+        warn_of_hiding_object(&self.target.read()?, session).await;
         tally.finish(session.console).await
     }
 

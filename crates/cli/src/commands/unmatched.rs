@@ -63,6 +63,14 @@ pub(super) async fn note_prefix(tree: &TreeAddress, shown: Shown, session: &mut 
     }
 }
 
+/// Warns if the name that was typed for a directory is that of an object.
+pub(super) async fn warn_of_hiding_object(directory: &TreeAddress, session: &mut Session<'_>) {
+    if !directory.is_written_as_directory() && directory.has_object(&session.client).await == Ok(true) {
+        let path = &directory.path;
+        session.console.warn(&format!("the object '{path}' hides the directory '{path}/' from downloads and file systems: move or delete one of them"));
+    }
+}
+
 fn name_of(item: &ListItem) -> &str {
     match item {
         ListItem::Object(object) => object.path.as_str(),
@@ -83,7 +91,7 @@ pub(super) async fn warn_of_unmatched_units(
     let DirectorySearch { branch, found, is_whole } = search;
     let place = if is_whole { "of" } else { "near the top of" };
     for pattern in unmatched {
-        let deeper = PathPattern::new(&format!("**/{}", pattern.as_str())).ok();
+        let deeper = PathPattern::new(format!("**/{}", pattern.as_str())).ok();
         let advice = deeper.and_then(|deeper| {
             let example = found.iter().find(|name| deeper.matches(name))?;
             Some(format!(": a pattern begins at the top, and '{}' would match '{example}/'", deeper.as_str()))

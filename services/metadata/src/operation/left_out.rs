@@ -27,8 +27,6 @@ const EXAMINED: usize = 100;
 /// How long a finished request waits for the lookup. That is slow only behind very many rows which are no change, or are hidden.
 const PATIENCE: Duration = Duration::from_secs(2);
 
-const DIFF: &str = "diff";
-
 /// A branch whose last commit a request takes.
 pub(crate) struct TakenHead {
     repository: RepositoryName,
@@ -39,6 +37,8 @@ pub(crate) struct TakenHead {
     is_name: bool,
     /// The result that lacks the changes, such as "tag".
     result: &'static str,
+    /// Whether the request would take the changes if the name had a `$`.
+    may_include: bool,
 }
 
 impl TakenHead {
@@ -54,7 +54,14 @@ impl TakenHead {
     }
 
     pub(crate) fn branch(repository: &RepositoryName, branch: BranchName, result: &'static str) -> Self {
-        Self { repository: repository.clone(), branch, prefix: PathPrefix::default(), is_name: false, result }
+        Self {
+            repository: repository.clone(),
+            branch,
+            prefix: PathPrefix::default(),
+            is_name: false,
+            result,
+            may_include: false,
+        }
     }
 
     /// Returns the sides of a diff of the paths with a prefix. `main` against `main$` leaves nothing out.
@@ -66,8 +73,10 @@ impl TakenHead {
         if right.view() == View::Staged && left.base() == right.base() {
             return Vec::new();
         }
-        let heads = [left, right].into_iter().filter_map(|side| Self::of(repository, side, DIFF));
-        heads.map(|head| Self { prefix: prefix.clone(), ..head }).collect()
+        let of_side = |(side, may_include)| {
+            Some(Self { prefix: prefix.clone(), may_include, ..Self::of(repository, side, "diff")? })
+        };
+        [(left, false), (right, true)].into_iter().filter_map(of_side).collect()
     }
 
     pub(crate) fn of_promotion(request: &Promote) -> Option<Self> {
@@ -105,9 +114,9 @@ impl TakenHead {
 
     fn warning(&self, changes: &[Changed]) -> Option<String> {
         let Self { repository, branch, result, .. } = self;
-        let way = match *result {
-            DIFF => format!("write '{branch}$' as its right side to include them"),
-            _ => format!("`braid commit braid://{repository}/{branch}` commits them"),
+        let way = match self.may_include {
+            true => format!("write '{branch}$' as its right side to include them"),
+            false => format!("`braid commit braid://{repository}/{branch}` commits them"),
         };
         Some(format!(
             "branch '{branch}' has uncommitted changes to {}, which the {result} leaves out: {way}",

@@ -235,7 +235,7 @@ async fn cold_walks(behind: usize) -> [u128; 3] {
 
 #[tokio::test(start_paused = true)]
 async fn a_new_node_walks_200_commits_in_few_round_trips() {
-    let counted = cold_walks(200).await;
+    let counted = Box::pin(cold_walks(200)).await;
     assert!(counted.iter().all(|round_trips| *round_trips <= 25), "{counted:?}");
 }
 
@@ -257,7 +257,7 @@ mod long {
 
     #[tokio::test(start_paused = true)]
     async fn a_new_node_walks_2000_commits_in_few_round_trips() {
-        let counted = cold_walks(2_000).await;
+        let counted = Box::pin(cold_walks(2_000)).await;
         assert!(counted.iter().all(|round_trips| *round_trips <= 40), "{counted:?}");
     }
 }

@@ -67,6 +67,9 @@ async fn a_file_goes_into_a_directory_of_the_typed_name_and_never_hides_it() {
     write(&lake.client, "main", "data", "an object beside the directory").await;
     lake.run("put ~/b.csv %main/data").ok();
     assert_eq!(lake.run("cat %main/data").ok(), "b.csv");
+    for line in ["put ~/more %main/dat", "cp %v1/data %main/dat", "mv %main/data_old %main/dat --overwrite"] {
+        lake.run(line).refused(0, &["warning: the object 'dat' hides the directory 'dat/'"]);
+    }
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -100,6 +103,24 @@ async fn a_reset_takes_the_object_and_else_the_directory() {
     assert_eq!(lake.changes(), ["data_old/a.csv", "p.csv/part"]);
     lake.run("branch reset %main/dtaa --yes").refused(0, &["warning: nothing was discarded"]);
     assert_eq!(listing(&lake.client, "main").await.len(), 4);
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_user_who_is_limited_to_a_directory_needs_no_slash_either() {
+    let mut lake = Lake::new().await;
+    assert_eq!(lake.run("log %main --path data -o json").json().len(), 1);
+    lake.run("user create ada --role writer --repo lake --path data/").ok();
+    let made = lake.run("user key create ada -o json").json().remove(0);
+    let text = |value: &serde_json::Value| value.as_str().unwrap().to_owned();
+    lake.key = Key { id: text(&made["access_key_id"]), secret: text(&made["secret_access_key"]) };
+    for line in ["get %main/data ~/down", "put ~/c.csv %main/data", "cp %v1/data %main/data/copy"] {
+        lake.run(line).ok();
+    }
+    assert_eq!(lake.run("diff %main/data --rows").code, Some(4));
+    assert_eq!(lake.changes(), ["data/c.csv", "data/copy/a.csv"]);
+    lake.run("branch reset %main/data --yes").ok();
+    assert_eq!(lake.changes(), [""; 0]);
+    lake.run("get %main/data_old ~/down").refused(1, &["lacks the permission"]);
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

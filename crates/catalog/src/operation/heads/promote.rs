@@ -141,7 +141,7 @@ impl PromoteRequest {
             return Ok(());
         }
         let message = format!(
-            "'{name}' has nothing committed at '{path}': check the path, or allow an empty commit to delete it on the destination"
+            "'{name}' has nothing committed at '{path}': commit it there, check the path, or allow an empty commit to delete it on the destination"
         );
         Err(Error::new(Code::ObjectNotFound, path.as_str(), message))
     }

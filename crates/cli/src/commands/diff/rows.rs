@@ -88,7 +88,10 @@ impl Diff {
             spinner.set_message(&format_args!("pass {pass}: {rows}, {bytes} read"));
         };
         let mut diff = session.client.diff_rows(request.clone(), show).await;
-        if diff.as_ref().is_err_and(|error| error.code() == Code::ObjectNotFound) {
+        if diff
+            .as_ref()
+            .is_err_and(|error| matches!(error.code(), Code::ObjectNotFound | Code::PermissionDenied))
+        {
             let sides = [&states.left, &states.right]
                 .map(|side| TreeAddress { reference: side.clone(), ..self.left.clone() });
             request.path = meant_path(&session.client, &sides).await?;

@@ -82,13 +82,13 @@ impl Reading {
         let mut reading = reading.split(&**ranges, pool, memory).await?;
         let (added, dropped) = (reading.changed.added_by_both(), reading.changed.dropped_by_both());
         if added.is_empty() && !dropped.is_empty() {
-            reading.agree_on(dropped);
+            reading.agree_on(&dropped);
             memory.admit(reading.changed.count(), reading.bytes()).await?;
             if !reading.changed.has_write(trees, ranges, pool).await? {
                 return Ok(Self { only_deletes: true, ..reading });
             }
         }
-        reading.agree_on(added);
+        reading.agree_on(&added);
         memory.admit(reading.changed.count(), reading.bytes()).await?;
         Ok(reading)
     }
@@ -154,12 +154,12 @@ impl Reading {
         found
     }
 
-    fn agree_on(&mut self, spans: Vec<Span>) {
+    fn agree_on(&mut self, spans: &[Span]) {
         self.agreed = Vec::new();
         if !spans.is_empty() {
             let all = self.changed.of_source.iter().chain(&self.changed.of_destination).flatten();
-            let others = all.filter(|(first, last)| !meets(&spans, first, last)).cloned().collect();
-            self.agreed = stretches(&spans, &joined(others));
+            let others = all.filter(|(first, last)| !meets(spans, first, last)).cloned().collect();
+            self.agreed = stretches(spans, &joined(others));
         }
     }
 
