@@ -170,25 +170,34 @@ impl Recorded {
     /// Judges an object in the repository's own storage whose ETag is not the recorded checksum.
     fn judge_upload(&self, found: &Found) -> Verdict {
         if !looks_like_md5(&self.checksum) {
-            return if looks_like_etag(&self.checksum) { Verdict::Other } else { Verdict::Unproven };
+            let is_etag = self.is_upload_of_braid() || looks_like_etag(&self.checksum);
+            return if is_etag || self.was_replaced(found) { Verdict::Other } else { Verdict::Unproven };
         }
         // lakeFS records the MD5 whatever the ETag is. Its objects are no newer than their entries.
         let is_untouched = found.modified.is_some_and(|modified| modified <= self.modified);
         if is_untouched && !self.is_upload_of_braid() { Verdict::Unproven } else { Verdict::NeedsMd5 }
     }
 
-    /// Returns whether an imported object, whose ETag is not the recorded checksum, was written after its import.
+    /// Returns whether an object whose ETag is not the recorded checksum was written after its entry was made. The checksum
+    /// counts as an earlier ETag of the store, whatever its form, unless the store shows that it is none.
     fn was_replaced(&self, found: &Found) -> bool {
         match found.modified {
-            None => true,
-            Some(_) if !looks_like_etag(&self.checksum) => false,
+            None => !self.is_own,
+            Some(_) if self.is_claimed(found) => false,
             // Within one second the order is unknown. But an MD5 was never the ETag of a multipart object.
             Some(modified) if modified == self.modified => {
                 looks_like_md5(&found.etag)
+                    || found.etag.len() == self.checksum.len()
                     || (!looks_like_md5(&self.checksum) && looks_like_etag(&found.etag))
             }
             Some(modified) => modified > self.modified,
         }
+    }
+
+    /// Returns whether the store gives S3's ETags, and so did not give the checksum. It is then the claim of a link, whose time
+    /// is the caller's too and proves nothing.
+    fn is_claimed(&self, found: &Found) -> bool {
+        looks_like_etag(&found.etag) && !looks_like_etag(&self.checksum)
     }
 }
 

@@ -94,10 +94,19 @@ def judge(entry: object_pb2.Object, tag: Tag, origin: Callable[[], Origin]) -> V
     if not is_own or is_in_directory_bucket(entry.physical_address) or _MULTIPART.fullmatch(checksum):
         return Verdict.NEEDS_MD5
     if not _MD5.fullmatch(checksum):
-        return Verdict.READABLE
+        return Verdict.NEEDS_MD5 if _was_replaced(entry, tag.text, modified) else Verdict.READABLE
     # lakeFS records the MD5 whatever the ETag is. Its objects are no newer than their entries.
     is_untouched = modified is not None and modified <= entry.mtime.seconds
     return Verdict.HAS_MD5 if is_untouched and not _is_upload_of_braid(entry.physical_address) else Verdict.NEEDS_MD5
+
+
+def _was_replaced(entry: object_pb2.Object, etag: str, modified: int | None) -> bool:
+    """The checksum counts as an earlier ETag, whatever its form, unless the store shows that it gives those of S3."""
+    if _is_upload_of_braid(entry.physical_address):
+        return True
+    if modified is None or _MD5.fullmatch(etag) or _MULTIPART.fullmatch(etag):
+        return False
+    return modified > entry.mtime.seconds or (modified == entry.mtime.seconds and len(etag) == len(entry.checksum))
 
 
 def _is_upload_of_braid(address: str) -> bool:

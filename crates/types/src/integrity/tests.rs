@@ -58,6 +58,25 @@ fn headers_tell_whether_data_was_replaced() {
 }
 
 #[test]
+fn a_replacement_shows_whatever_form_the_etags_of_a_store_have() {
+    for (checksum, etag, modified, expected) in [
+        ("0x8DC0A1", "0x8DC0A1", 1, Same),
+        ("0x8DC0A1", "0x8DC0B2", 1, Other),
+        ("0x8DC0A1", "0x8DC0B2", 0, Other),
+        ("65f1-9", "65f1a-9", 1, Other),
+        ("sha256:abc", "0x8DC0B2", 0, Unproven),
+        ("sha256:abc", "0x8DC0B2", 1, Other),
+    ] {
+        for is_own in [true, false] {
+            let verdict = Recorded { is_own, ..own(checksum) }.judge(&found(etag, modified));
+            assert_eq!(verdict, expected, "{checksum} {etag} {modified} {is_own}");
+        }
+    }
+    let upload = Recorded { address: format!("s3://lake/{}", upload_address(0)), ..own("0x8DC0A1") };
+    assert_eq!([found(MD5, 0), found("other", -1)].map(|found| upload.judge(&found)), [Other; 2]);
+}
+
+#[test]
 fn an_opaque_etag_is_not_taken_for_an_md5() {
     let opaque = |etag| Found { has_opaque_etag: true, ..found(etag, 1) };
     assert_eq!(whole(&own(OTHER), &opaque(OTHER), None, DATA), Same);
