@@ -43,5 +43,5 @@ pub use stream::{ByteStream, Reading, Source};
 #[cfg(any(test, feature = "testing"))]
 pub use testing::{Lossy, Synced};
 pub use transfers::{MAX_PART_NUMBER, PartMeta, PartPage, PartPlace, Transfers, Transport, UploadMeta};
-pub use uri::{InvalidStorageUri, StorageUri, is_local_bucket, split_address};
+pub use uri::{InvalidStorageUri, LOCAL_BUCKET, StorageUri, fits_local_store, split_address};
 pub use wrap::{Counted, Counters, Counts, Failure, Faulty, Operation, Prefixed};

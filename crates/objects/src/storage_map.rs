@@ -139,6 +139,10 @@ impl Stores for MappedStores {
         self.inner.open(&self.map.resolve_uri(namespace))
     }
 
+    fn is_local(&self, namespace: &StorageUri) -> bool {
+        self.inner.is_local(&self.map.resolve_uri(namespace))
+    }
+
     /// Workers only know resolved namespaces, and must find the same copy.
     fn fast_copy(&self, namespace: &StorageUri) -> Option<(Arc<dyn ObjectStore>, Durability)> {
         self.inner.fast_copy(&self.map.resolve_uri(namespace))

@@ -6,7 +6,10 @@ use std::sync::Arc;
 use dashmap::DashMap;
 
 use crate::storage_map::{self, StorageMap};
-use crate::{Counted, Counters, Counts, ObjectError, ObjectStore, Prefixed, StorageUri, is_directory_bucket};
+use crate::{
+    Counted, Counters, Counts, LOCAL_BUCKET, ObjectError, ObjectStore, Prefixed, StorageUri,
+    is_directory_bucket,
+};
 
 /// Opens storage namespaces.
 pub trait Stores: Send + Sync + Debug + 'static {
@@ -16,6 +19,11 @@ pub trait Stores: Send + Sync + Debug + 'static {
     /// # Errors
     /// [`ObjectError::Unsupported`] if this process has no such storage.
     fn open(&self, namespace: &StorageUri) -> Result<Arc<dyn ObjectStore>, ObjectError>;
+
+    /// Returns whether `namespace` is in Braid's own store, which is that of `braid up` or of `braid store`.
+    fn is_local(&self, namespace: &StorageUri) -> bool {
+        namespace.bucket() == LOCAL_BUCKET
+    }
 
     /// Returns the store that holds the fast copy of `namespace`, if any, and its durability mode. It uses
     /// the same keys.
@@ -70,6 +78,15 @@ pub enum Durability {
 pub trait Buckets: Send + Sync + Debug + 'static {
     /// Returns the store of the whole bucket. Sends no request.
     fn bucket(&self, name: &str) -> Arc<dyn ObjectStore>;
+
+    /// Returns whether the storage knows, without a request, that it has objects in this bucket.
+    ///
+    /// # Errors
+    /// If it cannot read its index.
+    fn holds(&self, name: &str) -> Result<bool, ObjectError> {
+        let _ = name;
+        Ok(false)
+    }
 }
 
 /// The storages of a process: local, S3 or both. Buckets are opened once and cached.
@@ -82,13 +99,20 @@ pub struct StoreSet {
     /// Location for the data of remote namespaces.
     data: Option<StorageUri>,
     names_encryption: bool,
-    open: DashMap<String, Arc<dyn ObjectStore>>,
+    open: DashMap<String, OpenBucket>,
     local_traffic: Arc<Counters>,
     remote_traffic: Arc<Counters>,
 }
 
+#[derive(Debug, Clone)]
+struct OpenBucket {
+    store: Arc<dyn ObjectStore>,
+    is_local: bool,
+}
+
 impl StoreSet {
-    /// Buckets with a dot in their name are opened in `local`, others in `remote`.
+    /// [`LOCAL_BUCKET`] is opened in `local`, and so is any bucket that `local` [holds](Buckets::holds): releases up to 0.5 put all
+    /// with a dot in their name there. Others are opened in `remote`.
     #[must_use]
     pub fn new(local: Option<Arc<dyn Buckets>>, remote: Option<Arc<dyn Buckets>>) -> Self {
         Self {
@@ -127,24 +151,39 @@ impl StoreSet {
         (self.local_traffic.counts(), self.remote_traffic.counts())
     }
 
-    fn bucket(&self, namespace: &StorageUri) -> Option<Arc<dyn ObjectStore>> {
+    fn bucket(&self, namespace: &StorageUri) -> Result<OpenBucket, ObjectError> {
         let name = namespace.bucket();
-        if let Some(store) = self.open.get(name) {
-            return Some(Arc::clone(&store));
+        if let Some(open) = self.open.get(name) {
+            return Ok(open.clone());
         }
-        let (buckets, traffic) = match namespace.is_local() {
-            true => (&self.local, &self.local_traffic),
-            false => (&self.remote, &self.remote_traffic),
+        let is_local =
+            name == LOCAL_BUCKET || self.local.as_ref().map_or(Ok(false), |local| local.holds(name))?;
+        let (buckets, traffic, kind) = match is_local {
+            true => (&self.local, &self.local_traffic, "local storage"),
+            false => (&self.remote, &self.remote_traffic, "S3 storage"),
         };
-        let store = Arc::new(Counted::with(buckets.as_ref()?.bucket(name), Arc::clone(traffic)));
-        Some(Arc::clone(&self.open.entry(name.to_owned()).or_insert(store)))
+        let unsupported =
+            || ObjectError::Unsupported { key: namespace.to_string(), what: format!("open {kind}") };
+        let store = Arc::new(Counted::with(
+            buckets.as_ref().ok_or_else(unsupported)?.bucket(name),
+            Arc::clone(traffic),
+        ));
+        Ok(self.open.entry(name.to_owned()).or_insert(OpenBucket { store, is_local }).clone())
+    }
+
+    /// Returns whether a namespace is in an ordinary S3 bucket.
+    fn is_ordinary(&self, namespace: &StorageUri) -> bool {
+        !self.is_local(namespace) && !is_directory_bucket(namespace.bucket())
     }
 }
 
 impl Stores for StoreSet {
     fn open(&self, namespace: &StorageUri) -> Result<Arc<dyn ObjectStore>, ObjectError> {
-        let store = self.bucket(namespace).ok_or_else(|| unsupported(namespace))?;
-        Ok(under_prefix(store, namespace))
+        Ok(under_prefix(self.bucket(namespace)?.store, namespace))
+    }
+
+    fn is_local(&self, namespace: &StorageUri) -> bool {
+        namespace.bucket() == LOCAL_BUCKET || self.bucket(namespace).is_ok_and(|open| open.is_local)
     }
 
     fn fast_copy(&self, namespace: &StorageUri) -> Option<(Arc<dyn ObjectStore>, Durability)> {
@@ -155,12 +194,12 @@ impl Stores for StoreSet {
     fn copy_place(&self, namespace: &StorageUri) -> Option<StorageUri> {
         self.copies
             .as_ref()
-            .filter(|_| is_ordinary(namespace))
+            .filter(|_| self.is_ordinary(namespace))
             .map(|copies| copies.storage.place_for(namespace))
     }
 
     fn data_place(&self, namespace: &StorageUri) -> Option<StorageUri> {
-        self.data.as_ref().filter(|_| is_ordinary(namespace)).map(|data| data.place_for(namespace))
+        self.data.as_ref().filter(|_| self.is_ordinary(namespace)).map(|data| data.place_for(namespace))
     }
 
     fn uploads_need_headers(&self) -> bool {
@@ -187,21 +226,11 @@ impl Stores for SingleStore {
     }
 }
 
-/// Returns whether a namespace is in an ordinary S3 bucket.
-fn is_ordinary(namespace: &StorageUri) -> bool {
-    !namespace.is_local() && !is_directory_bucket(namespace.bucket())
-}
-
 fn under_prefix(store: Arc<dyn ObjectStore>, namespace: &StorageUri) -> Arc<dyn ObjectStore> {
     if namespace.prefix().is_empty() {
         return store;
     }
     Arc::new(Prefixed::new(store, namespace.prefix()))
-}
-
-fn unsupported(namespace: &StorageUri) -> ObjectError {
-    let kind = if namespace.is_local() { "local storage" } else { "S3 storage" };
-    ObjectError::Unsupported { key: namespace.to_string(), what: format!("open {kind}") }
 }
 
 #[cfg(test)]
@@ -224,7 +253,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_dot_in_the_bucket_decides_and_the_prefix_goes_in_front() {
+    async fn only_the_local_bucket_is_local_and_the_prefix_goes_in_front() {
         let (local, remote) = (Arc::new(MemoryStore::new(clock())), Arc::new(MemoryStore::new(clock())));
         let buckets = |store: &Arc<MemoryStore>| Arc::new(OneBucket(Arc::clone(store))) as Arc<dyn Buckets>;
         let stores = StoreSet::new(Some(buckets(&local)), Some(buckets(&remote)));
@@ -232,10 +261,24 @@ mod tests {
             ("s3://braid.local/a", &local, "a/key"),
             ("s3://lake/b/c", &remote, "b/c/key"),
             ("s3://other", &remote, "key"),
+            ("s3://data.example.com/d", &remote, "d/key"),
         ] {
             let opened = stores.open(&uri(namespace)).unwrap();
             opened.put("key", "body".into(), PutOptions::if_absent()).await.unwrap();
             assert_eq!(store.get(key, None).await.unwrap(), "body", "{namespace}");
+        }
+    }
+
+    #[tokio::test]
+    async fn a_bucket_that_an_earlier_release_made_in_the_local_store_stays_there() {
+        let store = crate::LocalStore::in_memory(clock()).unwrap();
+        let local = crate::LocalBuckets::new(store, "http://127.0.0.1:1", &crate::testing::internal_key());
+        local.bucket("old.example").put("a/key", "body".into(), PutOptions::default()).await.unwrap();
+        let stores = StoreSet::new(Some(Arc::new(local)), None);
+        assert_eq!(stores.open(&uri("s3://old.example/a")).unwrap().get("key", None).await.unwrap(), "body");
+        assert!(stores.is_local(&uri("s3://old.example")));
+        for other in ["s3://new.example/a", "s3://old.exampl/a"] {
+            assert!(stores.open(&uri(other)).is_err() && !stores.is_local(&uri(other)), "{other}");
         }
     }
 

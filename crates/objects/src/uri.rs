@@ -5,8 +5,7 @@ use std::str::FromStr;
 
 /// A parsed `s3://bucket/prefix`.
 ///
-/// A bucket whose name contains a dot, such as `braid.local`, belongs to the embedded local store; any other
-/// belongs to S3. The prefix is empty or ends in `/`.
+/// The prefix is empty or ends in `/`. Only the [`Stores`](crate::Stores) of a process know which store has the bucket.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
 pub struct StorageUri {
     bucket: String,
@@ -34,12 +33,6 @@ impl StorageUri {
     #[must_use]
     pub fn prefix(&self) -> &str {
         &self.prefix
-    }
-
-    /// Returns whether this is in the embedded local store.
-    #[must_use]
-    pub fn is_local(&self) -> bool {
-        is_local_bucket(&self.bucket)
     }
 
     /// Returns a location within this namespace for the data of `other`, separate from that of any other
@@ -72,9 +65,12 @@ pub fn split_address(address: &str) -> Option<(&str, &str)> {
     Some((&address[..address.len() - path.len() + bucket.len()], key))
 }
 
-/// Returns whether a bucket of this name belongs to the embedded local store.
+/// The bucket of the local store. The dot prevents collisions with repository names, which cannot contain one.
+pub const LOCAL_BUCKET: &str = "braid.local";
+
+/// Returns whether the endpoint of a local store accepts this name for a bucket. Other stores accept such names too.
 #[must_use]
-pub fn is_local_bucket(bucket: &str) -> bool {
+pub fn fits_local_store(bucket: &str) -> bool {
     is_bucket_name(bucket) && bucket.contains('.')
 }
 
@@ -143,12 +139,6 @@ mod tests {
             assert_eq!((uri.bucket(), uri.prefix()), (bucket, prefix));
             assert_eq!(parse(&uri.to_string()), uri);
         }
-    }
-
-    #[test]
-    fn a_dot_in_the_bucket_means_the_local_store() {
-        assert!(parse("s3://braid.local/x").is_local());
-        assert!(!parse("s3://lake--use1-az4--x-s3/a.b").is_local());
     }
 
     #[test]

@@ -20,7 +20,6 @@ use crate::config::HttpConfig;
 use crate::dispatch::{Dispatch, ServedStore};
 use crate::readiness::Readiness;
 use crate::server::reachable;
-use crate::storage::LOCAL_BUCKET;
 use braid_tls::ServerTls;
 use continuing::{Accepted, Connections, Continuing};
 use futures::future::OptionFuture;
@@ -80,7 +79,7 @@ async fn say(readiness: &Readiness) -> Response {
 
 /// Wraps the local store as a service.
 pub(crate) fn served(store: Arc<LocalStore>, key: &InternalKey) -> ServedStore {
-    let endpoint = s3_endpoint(store, key, [LOCAL_BUCKET.to_owned()]);
+    let endpoint = s3_endpoint(store, key, [braid_objects::LOCAL_BUCKET.to_owned()]);
     ServedStore { endpoint, key_id: key.access_key_id.clone() }
 }
 

@@ -10,7 +10,8 @@ use braid_cli::to_utf8;
 use braid_kv_postgres::PostgresSettings;
 use braid_kv_tikv::TikvSettings;
 use braid_objects::{
-    Durability, FastCopies, InvalidStorageUri, S3Config, S3Encryption, StorageUri, is_directory_bucket,
+    Durability, FastCopies, InvalidStorageUri, LOCAL_BUCKET, S3Config, S3Encryption, StorageUri,
+    is_directory_bucket,
 };
 use braid_tls::{Clients, Protocol, ServerTls};
 use braid_types::{parse_duration_in, parse_switch};
@@ -340,8 +341,8 @@ impl S3Options {
 
     /// Returns the storage configuration for `uri`.
     pub(crate) async fn storage(&self, uri: &StorageUri) -> anyhow::Result<StorageConfig> {
-        if uri.is_local() && self.s3_endpoint.is_none() {
-            bail!("storage '{uri}' has a dot in its bucket name, like the local store: give --s3-endpoint");
+        if uri.bucket() == LOCAL_BUCKET && self.s3_endpoint.is_none() {
+            bail!("storage '{uri}' is in the bucket of `braid store`: give its URL with --s3-endpoint");
         }
         let found = S3Config::from_environment(self.s3_region.clone(), self.s3_endpoint.clone()).await;
         let found = found.with_context(|| {

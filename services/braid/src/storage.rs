@@ -4,14 +4,10 @@ use std::sync::Arc;
 
 use braid_auth::MasterKey;
 use braid_objects::{
-    Buckets, Durability, FastCopies, InternalKey, LocalBuckets, LocalStore, S3Buckets, S3Config, StorageUri,
-    StoreSet, Stores,
+    Buckets, Durability, FastCopies, InternalKey, LOCAL_BUCKET, LocalBuckets, LocalStore, S3Buckets,
+    S3Config, StorageUri, StoreSet, Stores,
 };
 use braid_types::{Clock, Random, SystemClock, SystemRandom};
-
-/// The bucket of the local store. The dot prevents collisions with repository names, which cannot contain
-/// one.
-pub(crate) const LOCAL_BUCKET: &str = "braid.local";
 
 /// Storage for data and committed trees.
 #[derive(Debug, Clone)]
@@ -110,8 +106,7 @@ impl StorageConfig {
             Self::LocalOverHttp => StoreSet::new(local.map(|local| s3(&local.s3_config())), None),
             Self::S3 { config, express, express_data, .. } => {
                 let remote = s3(config);
-                // A bucket with a dot may also be another Braid's store, which is accessed like any S3
-                // bucket.
+                // The endpoint may be that of `braid store`, which has the local bucket.
                 let far = config.endpoint_url.is_some().then(|| Arc::clone(&remote));
                 let stores = StoreSet::new(far.or(own), Some(remote));
                 let stores = stores.naming_encryption(config.encryption.is_some());

@@ -18,7 +18,7 @@ use crate::data_folder::DataFolder;
 use crate::dispatch::Dispatch;
 use crate::http::{Addresses, Ports};
 use crate::memory_options::{MemoryOptions, log_budget};
-use crate::storage::{LOCAL_BUCKET, internal_key};
+use crate::storage::internal_key;
 use crate::tls_options::HttpTls;
 use crate::{http, logging, shutdown};
 
@@ -105,7 +105,7 @@ impl Store {
         log_budget();
         println!("Braid's object store is up.");
         println!("  HTTP    {}", server.addresses.url());
-        println!("  bucket  {LOCAL_BUCKET}");
+        println!("  bucket  {}", braid_objects::LOCAL_BUCKET);
         println!("  data    {}", self.data.display());
         println!();
         println!("  export AWS_ACCESS_KEY_ID={}", server.key().access_key_id);

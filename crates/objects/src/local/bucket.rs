@@ -41,6 +41,10 @@ impl Buckets for LocalBuckets {
         let (store, presigner) = (Arc::clone(&self.store), self.presigner.clone());
         Arc::new(LocalBucket { store, bucket: name.to_owned(), presigner })
     }
+
+    fn holds(&self, name: &str) -> Result<bool, ObjectError> {
+        self.store.has_bucket(name)
+    }
 }
 
 #[derive(Debug)]

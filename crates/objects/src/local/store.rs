@@ -196,6 +196,13 @@ impl LocalStore {
         self.look("", listing::buckets).await
     }
 
+    /// Returns whether a bucket has objects, with one index lookup for each bucket.
+    pub(super) fn has_bucket(&self, bucket: &str) -> Result<bool, ObjectError> {
+        let names =
+            self.index.read(listing::buckets).map_err(|error| unreadable(bucket, error.to_string()))?;
+        Ok(names.iter().any(|name| name == bucket))
+    }
+
     /// Returns the current time, in seconds since 1970.
     pub fn now(&self) -> i64 {
         self.clock.now().seconds

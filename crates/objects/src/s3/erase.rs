@@ -10,7 +10,7 @@ use super::delete::is_plain;
 use super::held_page::{Held, HeldKind};
 use super::holdings::AT_ONCE;
 use super::request_error;
-use crate::{Leftover, MAX_DELETIONS, ObjectError, Transfers, check_key, is_local_bucket};
+use crate::{Leftover, MAX_DELETIONS, ObjectError, Transfers, check_key, fits_local_store};
 
 /// The store's reason, for each key of which it refused to remove something.
 type Refusals = BTreeMap<String, Refusal>;
@@ -51,7 +51,7 @@ impl S3Bucket {
         // Uploads come first, so that none becomes an object after the last look.
         self.visit_kind(HeldKind::Uploads, &keys, visit, &mut findings).await?;
         let is_unversioned = self.keeps_versions().await? == Some(false);
-        if visit == Visit::Erase && is_unversioned && is_local_bucket(&self.bucket) {
+        if visit == Visit::Erase && is_unversioned && !self.is_aws && fits_local_store(&self.bucket) {
             // Asked for a version, `braid store` also purges its index of keys that were deleted earlier.
             let versions = keys.iter().copied().map(Held::null_version).collect();
             self.remove(HeldKind::Versions, versions).await?;

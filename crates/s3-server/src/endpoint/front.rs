@@ -4,7 +4,7 @@ use std::convert::Infallible;
 use std::task::{Context, Poll};
 
 use axum::body::Body;
-use braid_objects::is_local_bucket;
+use braid_objects::fits_local_store;
 use futures::future::BoxFuture;
 use http::header::{self, HeaderName};
 use http::{HeaderMap, HeaderValue, Method, Request, Response, StatusCode};
@@ -45,7 +45,7 @@ impl Service<Request<Body>> for S3Endpoint {
 }
 
 fn is_in_local_bucket(path: &str) -> bool {
-    path.trim_start_matches('/').split('/').next().is_some_and(is_local_bucket)
+    path.trim_start_matches('/').split('/').next().is_some_and(fits_local_store)
 }
 
 /// Allows every CORS preflight request: access depends on the signature, and no cookies are involved.

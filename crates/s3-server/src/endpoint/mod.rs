@@ -45,7 +45,7 @@ crate::s3_operations!(LocalS3);
 
 /// Returns the S3 endpoint of `store`, a service to mount, for example, as the fallback of an axum router.
 /// Requests must be signed with `key` using Signature Version 4, in a header or a presigned URL. Expiry is
-/// checked against the system clock. Every bucket whose name [is local](braid_objects::is_local_bucket) exists, and
+/// checked against the system clock. Every bucket whose name [fits](braid_objects::fits_local_store) exists, and
 /// `buckets` are listed even while they are empty.
 pub fn s3_endpoint(
     store: Arc<LocalStore>,

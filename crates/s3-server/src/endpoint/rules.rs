@@ -2,7 +2,7 @@
 
 use std::fmt::Debug;
 
-use braid_objects::is_local_bucket;
+use braid_objects::fits_local_store;
 use s3s::{S3Result, s3_error};
 
 /// Bucket behaviour that differs between endpoints.
@@ -23,7 +23,7 @@ pub(super) struct LocalRules;
 
 impl BucketRules for LocalRules {
     fn check(&self, bucket: &str) -> S3Result<()> {
-        if is_local_bucket(bucket) {
+        if fits_local_store(bucket) {
             return Ok(());
         }
         Err(s3_error!(NoSuchBucket, "no bucket \"{bucket}\": bucket names in this store contain a dot"))

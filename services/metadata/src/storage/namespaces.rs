@@ -7,7 +7,7 @@ use braid_boxed::boxed;
 use braid_cache::{CopyState, RangeCache, RangeMemory, Workers};
 use braid_catalog::{BackupRecord, FileStore, Folder, OwnerStore, RefsManifest, Storage};
 use braid_memory_cache::Cache;
-use braid_objects::{Durability, ObjectError, ObjectStore, PutOptions, StorageUri, Stores};
+use braid_objects::{Durability, LOCAL_BUCKET, ObjectError, ObjectStore, PutOptions, StorageUri, Stores};
 use braid_tree::{FileId, RangeStore};
 use braid_types::erasure::ErasedData;
 use braid_types::{AddressType, Code, Entry, Error, Random, Result, Time};
@@ -168,6 +168,11 @@ impl Namespaces {
         Ok(text.strip_prefix(HELD_BY).and_then(|rest| rest.strip_suffix(".\n")).map(str::to_owned))
     }
 
+    /// Returns whether a namespace or a bucket is in Braid's own store.
+    pub(crate) fn is_local(&self, namespace: &str) -> Result<bool> {
+        Ok(self.stores.is_local(&parse(namespace)?))
+    }
+
     /// Opens a whole bucket, named as `s3://bucket`.
     pub(crate) fn bucket(&self, bucket: &str) -> Result<Arc<dyn ObjectStore>> {
         let uri = parse(bucket)?;
@@ -287,7 +292,7 @@ impl Storage for Namespaces {
     }
 
     async fn set_deletion_notice(&self, namespace: &str, is_set: bool) -> Result<()> {
-        if parse(namespace)?.is_local() {
+        if self.is_local(namespace)? {
             return Ok(());
         }
         let set = deletion_notice::set(&*self.open(namespace)?.store, is_set).await;
@@ -354,10 +359,8 @@ fn is_found(answer: Result<(), ObjectError>, namespace: &str) -> Result<bool> {
 /// Returns the error for a location in a storage that the server is not configured for.
 fn out_of_reach(uri: &StorageUri) -> Error {
     let namespace = canonical(uri);
-    let message = if uri.is_local() {
-        format!(
-            "this server has no local object store, which the dot in the bucket of '{namespace}' refers to"
-        )
+    let message = if uri.bucket() == LOCAL_BUCKET {
+        format!("this server has no local object store, which has the bucket of '{namespace}'")
     } else {
         format!(
             "this server keeps its data in its own folder and has no access to '{namespace}': start it with --storage \

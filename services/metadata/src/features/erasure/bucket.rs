@@ -12,7 +12,7 @@ use super::documents::Plan;
 use super::remnants::Remnant;
 use crate::service::Service;
 use crate::storage::deletion::erase_files;
-use crate::storage::namespaces::{parse, split_address};
+use crate::storage::namespaces::split_address;
 use crate::storage::store_error::store_error;
 
 /// Number of files in one call of a store. The local store rewrites its index for each call.
@@ -56,7 +56,7 @@ pub(super) fn batches<'a>(service: &'a Service, files: &'a [StoredFile]) -> Resu
                 last.keys.push(key.to_owned());
             }
             _ => {
-                most = if parse(bucket)?.is_local() { LOCAL_BATCH_FILES } else { BATCH_FILES };
+                most = if service.namespaces.is_local(bucket)? { LOCAL_BATCH_FILES } else { BATCH_FILES };
                 batches.push(Batch { service, namespace, bucket, keys: vec![key.to_owned()] });
             }
         }
