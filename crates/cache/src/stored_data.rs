@@ -211,10 +211,10 @@ impl StoredData {
     }
 }
 
-fn found_in(reading: &Reading) -> Found {
+fn found_in(reading: &Reading, recorded: &Recorded) -> Found {
     Found {
         size: reading.meta.size,
-        etag: reading.meta.etag.clone(),
+        etag: reading.meta.etag_for(&recorded.checksum).to_owned(),
         has_opaque_etag: reading.has_opaque_etag,
         modified: Some(reading.meta.last_modified),
     }

@@ -1,5 +1,7 @@
-//! The object store port: S3, local disk, memory; presigned URLs.
+//! The object store port: S3, Azure, local disk, memory; presigned URLs.
 
+mod abilities;
+mod azure;
 mod crc;
 mod erasure;
 mod error;
@@ -20,6 +22,8 @@ mod transfers;
 mod uri;
 mod wrap;
 
+pub use abilities::Abilities;
+pub use azure::{AzureConfig, AzureContainers, AzureCredentials, InvalidAzureConfig};
 pub use braid_types::integrity::is_directory_bucket;
 pub use crc::CrcPolynomial;
 pub use erasure::{BucketRetention, Leftover, Replica};
@@ -43,5 +47,8 @@ pub use stream::{ByteStream, Reading, Source};
 #[cfg(any(test, feature = "testing"))]
 pub use testing::{Lossy, Synced};
 pub use transfers::{MAX_PART_NUMBER, PartMeta, PartPage, PartPlace, Transfers, Transport, UploadMeta};
-pub use uri::{InvalidStorageUri, LOCAL_BUCKET, StorageUri, fits_local_store, split_address};
+pub use uri::{
+    Cloud, InvalidStorageUri, LOCAL_BUCKET, StorageUri, azure_host, fits_local_store, join_address, respell,
+    split_address, split_source, with_slash_after_bucket,
+};
 pub use wrap::{Counted, Counters, Counts, Failure, Faulty, Operation, Prefixed};

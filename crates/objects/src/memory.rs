@@ -46,6 +46,7 @@ impl MemoryStore {
             key: key.to_owned(),
             size: body.len() as u64,
             etag: hex::encode(Md5::digest(&body)),
+            write_tag: None,
             last_modified: self.clock.now().seconds,
             content_type: options.content_type,
         };

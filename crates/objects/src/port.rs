@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use braid_boxed::boxed;
 use braid_types::Deletions;
+use braid_types::integrity::looks_like_etag;
 use bytes::Bytes;
 use futures::future::join_all;
 
@@ -30,7 +31,7 @@ pub(crate) const ABSENT_KEY: &str = "_braid/ready";
 /// One bucket of one object store, or the part of it under a key prefix.
 ///
 /// Keys are 1 to [`MAX_KEY_BYTES`] bytes of UTF-8, passed and returned without the prefix. Any character is
-/// allowed, and `a` and `a/b` are unrelated objects. Every implementation guarantees the following, which the
+/// allowed, except that Azure refuses keys that it would change, and `a` and `a/b` are unrelated objects. Every implementation guarantees the following, which the
 /// conformance suite checks:
 ///
 /// 1. `put` is atomic and returns when the object is durable. A reader sees either the whole new object or,
@@ -234,10 +235,27 @@ pub struct ObjectMeta {
     pub size: u64,
     /// Its entity tag, without quotes. Not always a checksum of the content.
     pub etag: String,
+    /// The store's own ETag, if `etag` is a checksum that the store keeps beside it. It changes with every write, whereas
+    /// a foreign writer may have claimed any checksum.
+    pub write_tag: Option<String>,
     /// Time of the last write, in seconds since 1970.
     pub last_modified: i64,
     /// Its media type; S3 listings omit it.
     pub content_type: Option<String>,
+}
+
+impl ObjectMeta {
+    /// Returns the tag that only the store can have given it. An import records this one.
+    #[must_use]
+    pub fn store_etag(&self) -> &str {
+        self.write_tag.as_deref().unwrap_or(&self.etag)
+    }
+
+    /// Returns the tag to compare with a recorded checksum. A checksum beside a write tag always has the form of S3's ETags.
+    #[must_use]
+    pub fn etag_for(&self, checksum: &str) -> &str {
+        if looks_like_etag(checksum) { &self.etag } else { self.store_etag() }
+    }
 }
 
 /// A page of a listing.

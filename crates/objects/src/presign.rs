@@ -231,7 +231,7 @@ fn signed_length(key: &str, length: u64) -> Result<String, ObjectError> {
 
 /// Returns a `Content-Disposition` that names the file (RFC 6266), both in ASCII for old browsers and in
 /// full.
-fn disposition(name: &str) -> String {
+pub(crate) fn disposition(name: &str) -> String {
     let plain = |c: char| if c.is_ascii_graphic() && !"\"\\%/".contains(c) || c == ' ' { c } else { '_' };
     let ascii: String = name.chars().map(plain).collect();
     let full = encode_name(name).replace('*', "%2A").replace('/', "%2F");

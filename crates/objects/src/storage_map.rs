@@ -11,11 +11,13 @@ use std::sync::Arc;
 
 use braid_types::Time;
 
+use crate::uri::split_root;
 use crate::{Durability, ObjectError, ObjectStore, StorageUri, Stores};
 
 /// A bucket and the location that replaces it, written as `s3://OLD=s3://NEW[/PREFIX]`.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct StorageMapping {
+    /// The address of the bucket.
     from: String,
     to: StorageUri,
 }
@@ -40,13 +42,16 @@ impl FromStr for StorageMapping {
         if from.bucket() == to.bucket() {
             return Err(invalid("the two buckets must differ"));
         }
-        Ok(Self { from: from.bucket().to_owned(), to })
+        if from.cloud() != to.cloud() {
+            return Err(invalid("the two buckets must be in the same cloud"));
+        }
+        Ok(Self { from: from.root().to_owned(), to })
     }
 }
 
 impl fmt::Display for StorageMapping {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "s3://{}={}", self.from, self.to)
+        write!(f, "{}={}", self.from, self.to)
     }
 }
 
@@ -70,12 +75,12 @@ impl StorageMap {
     pub fn with(mut self, mapping: &StorageMapping, restored_at: Time) -> Result<Self, InvalidMapping> {
         let step =
             Self(BTreeMap::from([(mapping.from.clone(), Replica { to: mapping.to.clone(), restored_at })]));
-        for replica in self.0.values_mut().filter(|replica| replica.to.bucket() == mapping.from) {
+        for replica in self.0.values_mut().filter(|replica| replica.to.root() == mapping.from) {
             *replica = Replica { to: step.resolve_uri(&replica.to), restored_at };
         }
         self.0.extend(step.0);
-        self.0.retain(|from, Replica { to, .. }| from != to.bucket() || !to.prefix().is_empty());
-        if let Some(Replica { to: replacement, .. }) = self.0.get(mapping.to.bucket()) {
+        self.0.retain(|from, Replica { to, .. }| from != to.root() || !to.prefix().is_empty());
+        if let Some(Replica { to: replacement, .. }) = self.0.get(mapping.to.root()) {
             let bucket = mapping.to.bucket();
             return Err(InvalidMapping(format!(
                 "cannot map {mapping}: bucket '{bucket}' is itself mapped to {replacement}"
@@ -92,20 +97,20 @@ impl StorageMap {
 
     /// Returns when the bucket of an absolute address was replaced by its present replica, if it was.
     pub fn restored_at(&self, address: &str) -> Option<Time> {
-        let bucket = address.strip_prefix("s3://")?.split('/').next()?;
+        let (_, bucket, _) = split_root(address)?;
         self.0.get(bucket).map(|replica| replica.restored_at)
     }
 
     /// Returns the present location of an absolute address or a storage namespace.
     pub fn resolve<'a>(&self, address: &'a str) -> Cow<'a, str> {
-        let Some(path) = address.strip_prefix("s3://") else { return address.into() };
-        let (bucket, key) = path.split_once('/').unwrap_or((path, ""));
+        let Some((_, bucket, rest)) = split_root(address) else { return address.into() };
+        let key = rest.strip_prefix('/').unwrap_or(rest);
         self.0.get(bucket).map_or(address.into(), |Replica { to, .. }| format!("{to}{key}").into())
     }
 
     /// Returns the present location of a storage namespace.
     pub fn resolve_uri(&self, uri: &StorageUri) -> StorageUri {
-        self.0.get(uri.bucket()).map_or_else(|| uri.clone(), |replica| replica.to.with_prefix_of(uri))
+        self.0.get(uri.root()).map_or_else(|| uri.clone(), |replica| replica.to.with_prefix_of(uri))
     }
 
     /// Returns the other prefixes under which objects with this address prefix can be reached.
@@ -114,7 +119,7 @@ impl StorageMap {
         let old_names = self.0.iter().filter_map(|(from, Replica { to, .. })| {
             let key =
                 to.relative(&resolved).or_else(|| to.to_string().starts_with(&*resolved).then_some(""))?;
-            Some(format!("s3://{from}/{key}"))
+            Some(format!("{from}/{key}"))
         });
         old_names.chain([resolved.to_string()]).filter(|alias| alias != prefix).collect()
     }
@@ -201,6 +206,14 @@ mod tests {
     }
 
     #[test]
+    fn a_container_is_replaced_and_others_of_its_account_are_not() {
+        let map = map(&["az://lake@acme=az://lake@spare/old"]).unwrap();
+        let address = |account: &str, path: &str| format!("https://{account}.blob.core.windows.net/{path}");
+        assert_eq!(map.resolve(&address("acme", "lake/a")), address("spare", "lake/old/a"));
+        assert_eq!(map.resolve(&address("acme", "other/a")), address("acme", "other/a"));
+    }
+
+    #[test]
     fn a_replica_can_be_replaced_by_a_third_bucket_or_by_the_first() {
         let onward = map(&["s3://one=s3://two", "s3://two=s3://three"]).unwrap();
         assert_eq!(onward.resolve("s3://one/a"), "s3://three/a");
@@ -209,7 +222,9 @@ mod tests {
 
     #[test]
     fn mappings_that_cannot_be_applied_are_refused() {
-        for text in ["s3://one", "one=two", "s3://one/a=s3://two/a", "s3://one=s3://one/a"] {
+        for text in
+            ["s3://one", "one=two", "s3://one/a=s3://two/a", "s3://one=s3://one/a", "s3://one=az://two@acme"]
+        {
             assert!(map(&[text]).is_err(), "{text}");
         }
         assert!(map(&["s3://two=s3://three", "s3://one=s3://two"]).is_err());

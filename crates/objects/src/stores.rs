@@ -7,7 +7,7 @@ use dashmap::DashMap;
 
 use crate::storage_map::{self, StorageMap};
 use crate::{
-    Counted, Counters, Counts, LOCAL_BUCKET, ObjectError, ObjectStore, Prefixed, StorageUri,
+    Cloud, Counted, Counters, Counts, LOCAL_BUCKET, ObjectError, ObjectStore, Prefixed, StorageUri,
     is_directory_bucket,
 };
 
@@ -17,7 +17,8 @@ pub trait Stores: Send + Sync + Debug + 'static {
     /// bucket need not exist.
     ///
     /// # Errors
-    /// [`ObjectError::Unsupported`] if this process has no such storage.
+    /// [`ObjectError::Unsupported`] if this process has no such storage, and [`ObjectError::InvalidRequest`] if its storage
+    /// does not reach that bucket.
     fn open(&self, namespace: &StorageUri) -> Result<Arc<dyn ObjectStore>, ObjectError>;
 
     /// Returns whether `namespace` is in Braid's own store, which is that of `braid up` or of `braid store`.
@@ -79,6 +80,17 @@ pub trait Buckets: Send + Sync + Debug + 'static {
     /// Returns the store of the whole bucket. Sends no request.
     fn bucket(&self, name: &str) -> Arc<dyn ObjectStore>;
 
+    /// Returns the kind of addresses that it serves.
+    fn cloud(&self) -> Cloud {
+        Cloud::S3
+    }
+
+    /// Returns why a bucket of its cloud is out of its reach, if it is.
+    fn refusal(&self, name: &str) -> Option<String> {
+        let _ = name;
+        None
+    }
+
     /// Returns whether the storage knows, without a request, that it has objects in this bucket.
     ///
     /// # Errors
@@ -89,7 +101,7 @@ pub trait Buckets: Send + Sync + Debug + 'static {
     }
 }
 
-/// The storages of a process: local, S3 or both. Buckets are opened once and cached.
+/// The storages of a process: local, remote or both. Buckets are opened once and cached.
 #[derive(Debug)]
 pub struct StoreSet {
     local: Option<Arc<dyn Buckets>>,
@@ -145,6 +157,15 @@ impl StoreSet {
         Self { names_encryption, ..self }
     }
 
+    /// Returns what metrics call the remote storage.
+    #[must_use]
+    pub fn remote_name(&self) -> &'static str {
+        match self.remote.as_ref().map(|remote| remote.cloud()) {
+            Some(Cloud::Azure) => "azure",
+            Some(Cloud::S3) | None => "s3",
+        }
+    }
+
     /// Returns the request counts of the local and the remote storage.
     #[must_use]
     pub fn traffic(&self) -> (Counts, Counts) {
@@ -158,16 +179,26 @@ impl StoreSet {
         }
         let is_local =
             name == LOCAL_BUCKET || self.local.as_ref().map_or(Ok(false), |local| local.holds(name))?;
-        let (buckets, traffic, kind) = match is_local {
-            true => (&self.local, &self.local_traffic, "local storage"),
-            false => (&self.remote, &self.remote_traffic, "S3 storage"),
+        let (buckets, traffic) = match is_local {
+            true => (&self.local, &self.local_traffic),
+            false => (&self.remote, &self.remote_traffic),
         };
-        let unsupported =
-            || ObjectError::Unsupported { key: namespace.to_string(), what: format!("open {kind}") };
-        let store = Arc::new(Counted::with(
-            buckets.as_ref().ok_or_else(unsupported)?.bucket(name),
-            Arc::clone(traffic),
-        ));
+        let (key, cloud) = (namespace.to_string(), namespace.cloud());
+        let Some(buckets) = buckets else {
+            let what =
+                if is_local { "open local storage".to_owned() } else { format!("open {cloud} storage") };
+            return Err(ObjectError::Unsupported { key, what });
+        };
+        let other_cloud = (buckets.cloud() != cloud).then(|| {
+            format!(
+                "it is in {cloud}, and --storage is in {}; an installation uses one cloud",
+                buckets.cloud()
+            )
+        });
+        if let Some(rule) = other_cloud.or_else(|| buckets.refusal(name)) {
+            return Err(ObjectError::InvalidRequest { key, rule });
+        }
+        let store = Arc::new(Counted::with(buckets.bucket(name), Arc::clone(traffic)));
         Ok(self.open.entry(name.to_owned()).or_insert(OpenBucket { store, is_local }).clone())
     }
 

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use braid_boxed::boxed;
 
-use crate::{ByteRange, ObjectError, Page, Presigned, PutResult, Reading, Source};
+use crate::{Abilities, ByteRange, ObjectError, Page, Presigned, PutResult, Reading, Source};
 
 /// The highest part number, as in S3.
 pub const MAX_PART_NUMBER: u16 = 10_000;
@@ -20,6 +20,11 @@ pub trait Transfers: Send + Sync {
     /// Returns how content travels from the store to this process.
     fn transport(&self) -> Transport {
         Transport::Plain
+    }
+
+    /// Returns what this store can do.
+    fn abilities(&self) -> Abilities {
+        Abilities::OF_S3
     }
 
     /// Streams the object, or its `range`.

@@ -1,14 +1,43 @@
-//! Storage namespaces, the locations of repositories' objects.
+//! Storage namespaces and the addresses of objects. Only this module knows how they are spelled.
 
+mod azure;
+
+use std::borrow::Cow;
 use std::fmt;
 use std::str::FromStr;
 
-/// A parsed `s3://bucket/prefix`.
+use braid_types::blob_url;
+use percent_encoding::percent_decode_str;
+
+pub use self::azure::{azure_host, respell};
+
+/// The kind of storage that an address is in.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
+pub enum Cloud {
+    /// S3, a store with its API, or the local store.
+    S3,
+    /// Azure Blob Storage, with or without a hierarchical namespace.
+    Azure,
+}
+
+impl fmt::Display for Cloud {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(match self {
+            Self::S3 => "S3",
+            Self::Azure => "Azure",
+        })
+    }
+}
+
+/// A parsed `s3://bucket/prefix` or `https://ACCOUNT.blob.core.windows.net/container/prefix`. It is also parsed from
+/// [other spellings](respell), but is always shown in these.
 ///
 /// The prefix is empty or ends in `/`. Only the [`Stores`](crate::Stores) of a process know which store has the bucket.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
 pub struct StorageUri {
-    bucket: String,
+    cloud: Cloud,
+    /// The address of the bucket, without a slash at the end.
+    root: String,
     prefix: String,
 }
 
@@ -23,10 +52,28 @@ pub struct InvalidStorageUri {
 }
 
 impl StorageUri {
-    /// Returns the bucket's name.
+    /// Returns the kind of its storage.
+    #[must_use]
+    pub fn cloud(&self) -> Cloud {
+        self.cloud
+    }
+
+    /// Returns the bucket's name. That of a container is `HOST/CONTAINER`.
     #[must_use]
     pub fn bucket(&self) -> &str {
-        &self.bucket
+        self.root.split_once("://").map_or(&self.root, |(_, name)| name)
+    }
+
+    /// Returns the address of the bucket, without a slash at the end.
+    #[must_use]
+    pub fn root(&self) -> &str {
+        &self.root
+    }
+
+    /// Returns the host of its storage account, if it is in Azure.
+    #[must_use]
+    pub fn account_host(&self) -> Option<&str> {
+        self.bucket().split_once('/').map(|(host, _)| host)
     }
 
     /// Returns the key prefix, which is empty or ends in `/`.
@@ -35,34 +82,77 @@ impl StorageUri {
         &self.prefix
     }
 
+    /// Returns whether clients of S3 can name the files in it by their addresses.
+    #[must_use]
+    pub fn has_s3_addresses(&self) -> bool {
+        self.cloud == Cloud::S3
+    }
+
     /// Returns a location within this namespace for the data of `other`, separate from that of any other
     /// namespace.
     #[must_use]
     pub fn place_for(&self, other: &Self) -> Self {
-        let prefix = format!("{}{}/{}", self.prefix, other.bucket, other.prefix);
-        Self { bucket: self.bucket.clone(), prefix }
+        Self { prefix: format!("{}{}/{}", self.prefix, other.bucket(), other.prefix), ..self.clone() }
+    }
+
+    /// Returns the namespaces for which this could be the [place](Self::place_for).
+    pub fn possible_owners(&self) -> impl Iterator<Item = Self> {
+        let starts = std::iter::once(0).chain(self.prefix.match_indices('/').map(|(slash, _)| slash + 1));
+        starts.filter_map(|start| format!("{S3_SCHEME}{}", &self.prefix[start..]).parse().ok())
     }
 
     /// Appends the prefix of `other`.
     pub(crate) fn with_prefix_of(&self, other: &Self) -> Self {
-        Self { bucket: self.bucket.clone(), prefix: format!("{}{}", self.prefix, other.prefix) }
+        Self { prefix: format!("{}{}", self.prefix, other.prefix), ..self.clone() }
     }
 
-    /// Returns the part of an absolute address `s3://bucket/key` after this namespace, or `None` if it is
-    /// outside the namespace.
+    /// Returns the part of an absolute address after this namespace, or `None` if it is outside the namespace.
     #[must_use]
     pub fn relative<'a>(&self, address: &'a str) -> Option<&'a str> {
-        let path = address.strip_prefix("s3://")?;
-        path.strip_prefix(&self.bucket)?.strip_prefix('/')?.strip_prefix(&self.prefix)
+        address.strip_prefix(&self.root)?.strip_prefix('/')?.strip_prefix(&self.prefix)
     }
 }
 
-/// Splits an absolute address `s3://bucket/key` into `s3://bucket` and the key.
+const S3_SCHEME: &str = "s3://";
+
+/// Splits a text into its cloud, the address of its bucket, and the rest, which is empty or begins with a slash.
+pub(crate) fn split_root(text: &str) -> Option<(Cloud, &str, &str)> {
+    let (cloud, from_bucket) = match text.strip_prefix(S3_SCHEME) {
+        Some(rest) => (Cloud::S3, rest),
+        None => (Cloud::Azure, azure::after_host(text)?),
+    };
+    let rest = from_bucket.find('/').map_or("", |slash| &from_bucket[slash..]);
+    Some((cloud, &text[..text.len() - rest.len()], rest))
+}
+
+/// Splits the address of an entry's data into the address of its bucket and the key.
 #[must_use]
-pub fn split_address(address: &str) -> Option<(&str, &str)> {
-    let path = address.strip_prefix("s3://")?;
-    let (bucket, key) = path.split_once('/')?;
-    Some((&address[..address.len() - path.len() + bucket.len()], key))
+pub fn split_address(address: &str) -> Option<(&str, Cow<'_, str>)> {
+    let (cloud, root, rest) = split_root(address)?;
+    let key = rest.strip_prefix('/')?;
+    match cloud {
+        Cloud::S3 => Some((root, key.into())),
+        Cloud::Azure => Some((root, percent_decode_str(key).decode_utf8().ok()?)),
+    }
+}
+
+/// Returns the address that an entry has for a key of a bucket. It is the reverse of [`split_address`].
+#[must_use]
+pub fn join_address(bucket: &str, key: &str) -> String {
+    blob_url::in_entry(format!("{bucket}/{key}"))
+}
+
+/// Splits the source of an import into the address of its bucket and a key or prefix, which is never encoded.
+#[must_use]
+pub fn split_source(source: &str) -> Option<(&str, &str)> {
+    let (_, root, rest) = split_root(source)?;
+    Some((root, rest.strip_prefix('/')?))
+}
+
+/// Returns the source of an import with a slash after its bucket, if it is no more than a bucket.
+#[must_use]
+pub fn with_slash_after_bucket(source: String) -> String {
+    if split_root(&source).is_some_and(|(.., rest)| rest.is_empty()) { source + "/" } else { source }
 }
 
 /// The bucket of the local store. The dot prevents collisions with repository names, which cannot contain one.
@@ -91,10 +181,14 @@ impl FromStr for StorageUri {
 
     fn from_str(text: &str) -> Result<Self, Self::Err> {
         let invalid = |rule| InvalidStorageUri { text: text.to_owned(), rule };
-        let path = text.strip_prefix("s3://").ok_or_else(|| invalid("it must start with \"s3://\""))?;
-        let (bucket, prefix) = path.split_once('/').unwrap_or((path, ""));
-        if !is_bucket_name(bucket) {
-            return Err(invalid("the bucket name must be 3 to 63 of a-z, 0-9, \"-\" and \".\""));
+        let spelled = respell(text, None);
+        let (cloud, root, rest) = split_root(&spelled).ok_or_else(|| invalid(azure::expected_form(text)))?;
+        let (name, prefix) =
+            (root.rsplit('/').next().unwrap_or(root), rest.strip_prefix('/').unwrap_or(rest));
+        match cloud {
+            Cloud::S3 if is_bucket_name(name) => {}
+            Cloud::S3 => return Err(invalid("the bucket name must be 3 to 63 of a-z, 0-9, \"-\" and \".\"")),
+            Cloud::Azure => azure::check_place(name, prefix).map_err(invalid)?,
         }
         if prefix.len() > MAX_PREFIX_BYTES {
             return Err(invalid("the prefix can have at most 512 bytes"));
@@ -103,7 +197,7 @@ impl FromStr for StorageUri {
         // `s3://bucket/name`.
         let prefix = prefix.trim_end_matches('/');
         let ending = if prefix.is_empty() { "" } else { "/" };
-        Ok(Self { bucket: bucket.to_owned(), prefix: format!("{prefix}{ending}") })
+        Ok(Self { cloud, root: root.to_owned(), prefix: format!("{prefix}{ending}") })
     }
 }
 
@@ -112,13 +206,13 @@ const MAX_PREFIX_BYTES: usize = 512;
 
 impl fmt::Display for StorageUri {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "s3://{}/{}", self.bucket, self.prefix)
+        write!(f, "{}/{}", self.root, self.prefix)
     }
 }
 
 #[cfg(test)]
 mod tests {
-    use super::{StorageUri, split_address};
+    use super::{StorageUri, join_address, split_address, split_source};
 
     fn parse(text: &str) -> StorageUri {
         text.parse().unwrap()
@@ -154,10 +248,20 @@ mod tests {
 
     #[test]
     fn an_address_is_a_bucket_and_a_key() {
-        assert_eq!(split_address("s3://lake/a/b"), Some(("s3://lake", "a/b")));
-        assert_eq!(split_address("s3://lake//a"), Some(("s3://lake", "/a")));
+        assert_eq!(split_address("s3://lake/a/b"), Some(("s3://lake", "a/b".into())));
+        assert_eq!(split_address("s3://lake//%20"), Some(("s3://lake", "/%20".into())));
         assert_eq!(split_address("s3://lake"), None);
         assert_eq!(split_address("gs://lake/a"), None);
+    }
+
+    #[test]
+    fn an_entry_has_a_key_in_azure_encoded_and_the_source_of_an_import_does_not() {
+        let (bucket, key) = ("https://acme.blob.core.windows.net/lake", "day=1%3A2/a b+ü?");
+        let address = join_address(bucket, key);
+        assert_eq!(address, format!("{bucket}/day=1%253A2/a%20b+%C3%BC%3F"));
+        assert_eq!(split_address(&address), Some((bucket, key.into())));
+        assert_eq!(split_source(&format!("{bucket}/{key}")), Some((bucket, key)));
+        assert_eq!(join_address("s3://lake", key), format!("s3://lake/{key}"));
     }
 
     #[test]

@@ -1,6 +1,7 @@
 //! Braid's core types: names, ids, paths, entries, commits, ref expressions and errors. No I/O.
 
 mod attribute;
+pub mod blob_url;
 mod clock;
 mod commit;
 pub mod content_type;

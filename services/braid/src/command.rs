@@ -261,7 +261,10 @@ mod tests {
     }
 
     /// Options whose values never begin with a dash, so that a missing value is better reported as an error.
-    const NO_TEXT: [&str; 31] = [
+    const NO_TEXT: [&str; 34] = [
+        "azure-endpoint",
+        "azure-identity-endpoint",
+        "azure-public-url",
         "inventory",
         "public-key",
         "checkpoint",

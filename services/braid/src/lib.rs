@@ -1,6 +1,7 @@
 //! The `braid` binary: servers that start in process, the demonstration, and the command line.
 
 mod access_options;
+mod azure_options;
 mod backup;
 mod bootstrap;
 mod cache_options;

@@ -106,8 +106,8 @@ pub struct Migrate {
     #[arg(long, value_name = "URI", env = "BRAID_KV")]
     kv: Option<KvUri>,
 
-    /// The --storage of Braid's servers: s3://bucket/prefix, on the same object store as lakeFS's repositories
-    #[arg(long, value_name = "URI", env = "BRAID_STORAGE")]
+    /// The --storage of Braid's servers: s3://bucket/prefix or az://CONTAINER@ACCOUNT/PREFIX, on the same object store as lakeFS's repositories
+    #[arg(long, value_name = "URI", env = "BRAID_STORAGE", value_parser = crate::azure_options::storage_uri)]
     storage: StorageUri,
 
     #[command(flatten)]

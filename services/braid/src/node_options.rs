@@ -14,8 +14,8 @@ pub(crate) struct NodeOptions {
     kv: KvUri,
 
     /// Where to store data and committed trees: s3://bucket/prefix. Credentials are found as
-    /// AWS's tools find them: variables, profile, role
-    #[arg(long, value_name = "URI", env = "BRAID_STORAGE")]
+    /// AWS's tools find them: variables, profile, role. In Azure: az://CONTAINER@ACCOUNT/PREFIX
+    #[arg(long, value_name = "URI", env = "BRAID_STORAGE", value_parser = crate::azure_options::storage_uri)]
     storage: StorageUri,
 }
 

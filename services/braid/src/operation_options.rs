@@ -41,7 +41,7 @@ pub(crate) struct OperationOptions {
     hook_processes: NonZeroU16,
 
     /// Where backups are written [default: _backups/ under --storage]
-    #[arg(long, value_name = "URI", env = "BRAID_BACKUP_STORAGE")]
+    #[arg(long, value_name = "URI", env = "BRAID_BACKUP_STORAGE", value_parser = crate::azure_options::storage_uri)]
     backup_storage: Option<StorageUri>,
 
     /// Make a backup this often, such as 1d [default: only by `braid backup`]

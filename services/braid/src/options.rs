@@ -17,6 +17,7 @@ use braid_tls::{Clients, Protocol, ServerTls};
 use braid_types::{parse_duration_in, parse_switch};
 use clap::{ArgAction, Args, ValueEnum};
 
+use crate::azure_options::AzureOptions;
 use crate::kv_uri::KvUri;
 use crate::metrics;
 use crate::storage::StorageConfig;
@@ -220,7 +221,7 @@ impl ClusterOptions {
     }
 }
 
-/// Options for connecting to S3.
+/// Options for connecting to S3, and with them those for Azure.
 #[derive(Debug, Args)]
 pub(crate) struct S3Options {
     /// S3 endpoint, if it is not AWS, such as http://127.0.0.1:9000
@@ -279,6 +280,9 @@ pub(crate) struct S3Options {
         default_value = "durable"
     )]
     durability: Acknowledged,
+
+    #[command(flatten)]
+    azure: AzureOptions,
 }
 
 /// The point at which a commit is acknowledged.
@@ -339,8 +343,32 @@ impl S3Options {
         })
     }
 
+    /// Returns the first given option that is only for S3. The region is left out, since its variable serves other programs too.
+    fn first_given(&self) -> Option<&'static str> {
+        let options = [
+            ("--s3-endpoint", self.s3_endpoint.is_some()),
+            ("--s3-public-url", self.s3_public_url.is_some()),
+            ("--s3-addressing", self.s3_addressing.is_some()),
+            ("--s3-encryption", self.s3_encryption.is_some()),
+            ("--s3-checksums", self.s3_checksums.is_some()),
+            ("--s3-requester-pays", self.s3_requester_pays),
+            ("--s3-concurrency", self.s3_concurrency != 256),
+            ("--express-storage", self.express_storage.is_some()),
+            ("--express-data", self.express_data.is_some()),
+        ];
+        options.into_iter().find_map(|(option, is_given)| is_given.then_some(option))
+    }
+
     /// Returns the storage configuration for `uri`.
     pub(crate) async fn storage(&self, uri: &StorageUri) -> anyhow::Result<StorageConfig> {
+        if let Some(option) =
+            if uri.account_host().is_some() { self.first_given() } else { self.azure.first_given() }
+        {
+            bail!("{option} does not apply to storage '{uri}', which is in {}", uri.cloud());
+        }
+        if let Some(host) = uri.account_host() {
+            return StorageConfig::in_azure(uri.clone(), self.azure.config(host)?);
+        }
         if uri.bucket() == LOCAL_BUCKET && self.s3_endpoint.is_none() {
             bail!("storage '{uri}' is in the bucket of `braid store`: give its URL with --s3-endpoint");
         }

@@ -4,8 +4,8 @@ use std::sync::Arc;
 
 use braid_auth::MasterKey;
 use braid_objects::{
-    Buckets, Durability, FastCopies, InternalKey, LOCAL_BUCKET, LocalBuckets, LocalStore, S3Buckets,
-    S3Config, StorageUri, StoreSet, Stores,
+    AzureConfig, AzureContainers, Buckets, Durability, FastCopies, InternalKey, LOCAL_BUCKET, LocalBuckets,
+    LocalStore, S3Buckets, S3Config, StorageUri, StoreSet, Stores,
 };
 use braid_types::{Clock, Random, SystemClock, SystemRandom};
 
@@ -27,16 +27,29 @@ pub enum StorageConfig {
         /// Location of new data, if not the repositories' storage namespaces.
         express_data: Option<StorageUri>,
     },
+    /// In Azure Blob Storage.
+    Azure {
+        /// Prefix for repositories created without a storage namespace.
+        default_prefix: StorageUri,
+        /// The connection, which all parts of the process share.
+        containers: Arc<AzureContainers>,
+    },
 }
 
 impl StorageConfig {
+    /// Returns the configuration for Azure. Sends no request.
+    pub(crate) fn in_azure(default_prefix: StorageUri, config: AzureConfig) -> anyhow::Result<Self> {
+        let containers = AzureContainers::new(config, Arc::new(SystemClock), Arc::new(SystemRandom))?;
+        Ok(Self::Azure { default_prefix, containers: Arc::new(containers) })
+    }
+
     /// Returns the prefix for repositories created without a storage namespace.
     pub(crate) fn default_prefix(&self) -> StorageUri {
         match self {
             Self::Local | Self::LocalOverHttp => {
                 format!("s3://{LOCAL_BUCKET}/").parse().expect("the local bucket has a bucket's name")
             }
-            Self::S3 { default_prefix, .. } => default_prefix.clone(),
+            Self::S3 { default_prefix, .. } | Self::Azure { default_prefix, .. } => default_prefix.clone(),
         }
     }
 
@@ -45,20 +58,22 @@ impl StorageConfig {
         match self {
             Self::Local | Self::LocalOverHttp => "local",
             Self::S3 { .. } => "s3",
+            Self::Azure { .. } => "azure",
         }
     }
 
     /// Returns the URL of an S3-compatible store.
     pub(crate) fn s3_endpoint(&self) -> Option<String> {
         match self {
-            Self::Local | Self::LocalOverHttp => None,
+            Self::Local | Self::LocalOverHttp | Self::Azure { .. } => None,
             Self::S3 { config, .. } => config.endpoint_url.clone(),
         }
     }
 
-    /// Returns whether the store itself encrypts all data, as AWS does with AES-256.
+    /// Returns whether the store itself encrypts all data, as AWS and Azure do with AES-256.
     pub(crate) fn encrypts(&self) -> bool {
-        matches!(self, Self::S3 { config, .. } if config.endpoint_url.is_none())
+        matches!(self, Self::Azure { .. })
+            || matches!(self, Self::S3 { config, .. } if config.endpoint_url.is_none())
     }
 
     /// Returns whether commits are acknowledged before they are in the durable bucket.
@@ -104,6 +119,9 @@ impl StorageConfig {
         Arc::new(match self {
             Self::Local => StoreSet::new(own, None),
             Self::LocalOverHttp => StoreSet::new(local.map(|local| s3(&local.s3_config())), None),
+            Self::Azure { containers, .. } => {
+                StoreSet::new(own, Some(Arc::clone(containers) as Arc<dyn Buckets>))
+            }
             Self::S3 { config, express, express_data, .. } => {
                 let remote = s3(config);
                 // The endpoint may be that of `braid store`, which has the local bucket.

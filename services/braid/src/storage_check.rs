@@ -7,7 +7,7 @@ use std::process::ExitCode;
 use std::sync::Arc;
 
 use braid_cli::{Exit, GlobalOptions, OutputFormat};
-use braid_objects::{ObjectError, ObjectStore, PutOptions, StorageUri, Stores, is_directory_bucket};
+use braid_objects::{Cloud, ObjectError, ObjectStore, PutOptions, StorageUri, Stores, is_directory_bucket};
 use braid_types::{Random, SystemClock, SystemRandom};
 use clap::{Args, Subcommand};
 use serde::Serialize;
@@ -37,8 +37,8 @@ enum Action {
                         braid storage check s3://bucket/prefix --s3-endpoint https://store.example -o json\n\n\
                         The exit code is 0 if all is there, 4 if something is missing, and 1 if the check could not be made.")]
 struct Check {
-    /// Storage to check: s3://bucket/prefix
-    #[arg(value_name = "URI")]
+    /// Storage to check: s3://bucket/prefix or az://CONTAINER@ACCOUNT/PREFIX
+    #[arg(value_name = "URI", value_parser = crate::azure_options::storage_uri)]
     storage: StorageUri,
 
     #[command(flatten)]
@@ -71,7 +71,7 @@ impl Storage {
         braid_objects::check_ca_bundle()?;
         let (clock, random) = (Arc::new(SystemClock), Arc::new(SystemRandom));
         let store = config.stores(None, clock, random).open(&storage)?;
-        let findings = check(&*store, is_directory_bucket(storage.bucket()), &SystemRandom).await;
+        let findings = check(&*store, single_permission(&storage), &SystemRandom).await;
         let mut output = std::io::stdout();
         for finding in &findings {
             let line = match options.output {
@@ -106,11 +106,11 @@ fn line(finding: &Finding) -> String {
 }
 
 /// Runs every check, even after one fails, unless there is no bucket or the store does not answer.
-async fn check(store: &dyn ObjectStore, is_directory: bool, random: &dyn Random) -> Vec<Finding> {
+async fn check(store: &dyn ObjectStore, single: Option<Permissions>, random: &dyn Random) -> Vec<Finding> {
     let prefix = format!("_braid/check-{}-", hex::encode(random.bytes::<8>()));
     // Like those of a server, the keys have one length. Some stores sort others wrongly.
     let [key, copy, parts, parts_copy, by_url] = [1, 2, 3, 4, 5].map(|number| format!("{prefix}{number}"));
-    let mut findings = Findings { is_directory, found: Vec::new() };
+    let mut findings = Findings { single, found: Vec::new() };
     let reached = store.reach().await;
     let is_unusable = reached.as_ref().is_err_and(|error| !matches!(error, ObjectError::Denied { .. }));
     let is_silent = matches!(reached, Err(ObjectError::Unknown { .. } | ObjectError::Timeout { .. }));
@@ -148,7 +148,13 @@ async fn check(store: &dyn ObjectStore, is_directory: bool, random: &dyn Random)
     findings.add("abort an upload", &["s3:AbortMultipartUpload"], give_up(store, &parts).await);
     findings.add("list objects", &["s3:ListBucket"], list(store, &prefix, &key).await);
     let behaviour = behaviour.unwrap_or_default();
-    findings.add("sign URLs", &[], use_urls(store, &key, &by_url, behaviour).await);
+    if store.abilities().signs_urls {
+        findings.add("sign URLs", &[], use_urls(store, &key, &by_url, behaviour).await);
+    }
+    findings.note(
+        !store.abilities().signs_urls,
+        "these credentials sign no URLs, so Braid's command line and Python package cannot move data; the gateway can",
+    );
     findings.note(
         behaviour.needs_checksums,
         "the bucket needs checksums, so lakeFS's clients and browsers upload through the gateway",
@@ -166,11 +172,18 @@ async fn check(store: &dyn ObjectStore, is_directory: bool, random: &dyn Random)
     findings.found
 }
 
-/// The single permission that covers all operations on a directory bucket.
-const SESSION: &[&str] = &["s3express:CreateSession"];
+type Permissions = &'static [&'static str];
+
+/// Returns the permission or role that covers all operations on a storage, if it has one.
+fn single_permission(storage: &StorageUri) -> Option<Permissions> {
+    match storage.cloud() {
+        Cloud::Azure => Some(&["Storage Blob Data Contributor"]),
+        Cloud::S3 => is_directory_bucket(storage.bucket()).then_some(&["s3express:CreateSession"]),
+    }
+}
 
 struct Findings {
-    is_directory: bool,
+    single: Option<Permissions>,
     found: Vec<Finding>,
 }
 
@@ -191,7 +204,7 @@ impl Findings {
     ) {
         let is_denied = matches!(outcome, Err(ObjectError::Denied { .. }));
         let problem = outcome.err().map(|error| error.to_string());
-        let permissions = if self.is_directory && !permissions.is_empty() { SESSION } else { permissions };
+        let permissions = self.single.filter(|_| !permissions.is_empty()).unwrap_or(permissions);
         self.found.push(Finding {
             check,
             permissions,
@@ -223,7 +236,7 @@ mod tests {
 
     /// Returns the lines that are more than "ok" and the name of a check.
     async fn remarks(config: &S3Config) -> Vec<String> {
-        let findings = check(&*open(config), false, &SeededRandom::new(1)).await;
+        let findings = check(&*open(config), None, &SeededRandom::new(1)).await;
         findings.iter().filter(|finding| !finding.ok || finding.note.is_some()).map(line).collect()
     }
 
@@ -253,7 +266,7 @@ mod tests {
         // This failure changes only reads, so the five deletions before the erasure pass.
         store.fail(Operation::Delete, 5, Failure::FlippedBit);
         store.fail(Operation::Delete, 1, Failure::Unavailable);
-        let findings = check(&store, false, &SeededRandom::new(1)).await;
+        let findings = check(&store, None, &SeededRandom::new(1)).await;
         let last = line(findings.last().unwrap());
         assert!(last.starts_with("ok       delete objects: `braid erase` would report"), "{last}");
     }
@@ -271,7 +284,7 @@ mod tests {
         let server = server.await.unwrap();
         let buckets = S3Buckets::new(&server.config(), Arc::new(SystemClock), Arc::new(SeededRandom::new(1)));
         for name in ["lake", "ranges--use1-az4--x-s3"] {
-            let findings = check(&*buckets.bucket(name), false, &SeededRandom::new(1)).await;
+            let findings = check(&*buckets.bucket(name), None, &SeededRandom::new(1)).await;
             let [finding] = &findings[..] else { panic!("{findings:?}") };
             assert!(line(finding).starts_with("missing  find the bucket: "), "{}", line(finding));
         }
@@ -282,7 +295,7 @@ mod tests {
         let server = serve(&[]).await;
         let store = Faulty::new(open(&server.config()));
         store.fail(Operation::Delete, 1, Failure::Unavailable);
-        let findings = check(&store, false, &SeededRandom::new(1)).await;
+        let findings = check(&store, None, &SeededRandom::new(1)).await;
         let missing: Vec<String> = findings.iter().filter(|finding| !finding.ok).map(line).collect();
         assert_eq!(missing.len(), 1, "{missing:?}");
         assert!(missing[0].starts_with("missing  delete objects: "), "{missing:?}");

@@ -48,8 +48,8 @@ pub struct Up {
     listen: Listen,
 
     /// Store data and committed trees here instead of in the data folder: s3://bucket/prefix. Credentials are found as
-    /// AWS's tools find them: variables, profile, role
-    #[arg(long, value_name = "URI", env = "BRAID_STORAGE")]
+    /// AWS's tools find them: variables, profile, role. In Azure: az://CONTAINER@ACCOUNT/PREFIX
+    #[arg(long, value_name = "URI", env = "BRAID_STORAGE", value_parser = crate::azure_options::storage_uri)]
     storage: Option<StorageUri>,
 
     #[command(flatten)]

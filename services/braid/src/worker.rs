@@ -49,7 +49,7 @@ type JobsTask = JoinHandle<anyhow::Result<()>>;
 )]
 pub struct WorkerNode {
     /// Where committed trees are: the storage of the nodes, with the same options
-    #[arg(long, value_name = "URI", env = "BRAID_STORAGE")]
+    #[arg(long, value_name = "URI", env = "BRAID_STORAGE", value_parser = crate::azure_options::storage_uri)]
     storage: StorageUri,
 
     /// PostgreSQL or TiKV, the same as for the nodes. With it, the worker also computes parts of large commits and

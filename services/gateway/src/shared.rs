@@ -26,7 +26,7 @@ pub struct Parts {
 pub struct Settings {
     /// The version of this program.
     pub version: String,
-    /// Type of the object store: `s3`, `local` or `memory`.
+    /// Type of the object store: `s3`, `azure`, `local` or `memory`.
     pub storage_kind: String,
     /// Prefix for repositories created without a storage namespace: a URI that ends in `/`.
     pub default_storage_prefix: String,
@@ -45,7 +45,7 @@ pub struct Settings {
 impl Settings {
     /// Returns whether objects are in the local store.
     pub(crate) fn is_local(&self) -> bool {
-        self.storage_kind != "s3"
+        matches!(self.storage_kind.as_str(), "local" | "memory")
     }
 }
 

@@ -18,6 +18,7 @@ mod references;
 mod repositories;
 mod server;
 mod settings;
+mod spelling;
 mod undo;
 pub(crate) mod unmatched_branches;
 mod unwritable;

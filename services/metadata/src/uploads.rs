@@ -81,7 +81,8 @@ impl Service {
         let (record, setting) = join(self.catalog.check_upload(repository, branch), setting).await;
         let record = record?;
         let namespace = self.namespaces.open(&record.storage_namespace)?;
-        let write_once = setting? || (is_bare && !self.etags_are_md5(&record, &namespace).await?);
+        let (setting, can_replace) = (setting?, is_bare && !namespace.store.abilities().urls_only_create);
+        let write_once = can_replace && (setting || !self.etags_are_md5(&record, &namespace).await?);
         let mut uploads = Vec::with_capacity(targets.len());
         for target in targets {
             uploads.push(match accepts_inline && is_inline(&record, &target) {
@@ -402,7 +403,9 @@ pub(crate) async fn uploaded(service: &Service, mut checked: Checked) -> Result<
         Err(error) => return Err(store_error(&error, path)),
     };
     // The client knows only the ETag of its part, which the completion has checked.
-    if upload.is_some() && !is_etag_of(&meta.etag, &checked.link.checksum) {
+    let is_of_part = upload.is_some() && !is_etag_of(&meta.etag, &checked.link.checksum);
+    // A write tag identifies the upload too, but only the checksum makes equal content equal.
+    if is_of_part || meta.write_tag.as_ref() == Some(&checked.link.checksum) {
         checked.link.checksum.clone_from(&meta.etag);
     }
     compare(&checked.link, &meta)?;

@@ -221,9 +221,9 @@ impl Migration {
     /// Fails unless Braid can have the repository's name and storage namespace.
     async fn check_place(&self, planned: &mut PlannedRepository) -> Result<()> {
         let (name, namespace) = (RepositoryName::new(&planned.name)?, &planned.storage_namespace);
-        if !namespace.starts_with("s3://") {
+        if braid_objects::split_source(&format!("{namespace}/")).is_none() {
             return Err(refusal(format!(
-                "its storage namespace '{namespace}' is not in S3, and Braid serves no other cloud and no local folder"
+                "its storage namespace '{namespace}' is not in S3 or Azure, and Braid serves no other cloud and no local folder"
             )));
         }
         (planned.storage_namespace, planned.is_held_by_braid) =

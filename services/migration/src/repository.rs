@@ -354,7 +354,8 @@ impl Listed {
             .and_then(|rest| rest.strip_prefix('/'));
         let (address, address_type) = match relative {
             Some(relative) => (relative.to_owned(), AddressType::Relative),
-            None => (self.physical_address, AddressType::Full),
+            // lakeFS's API decodes the key of an address in Azure.
+            None => (braid_types::blob_url::in_entry(self.physical_address), AddressType::Full),
         };
         let Self { size_bytes: size, checksum, content_type, metadata, .. } = self;
         Entry {

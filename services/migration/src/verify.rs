@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use braid_boxed::boxed;
 use braid_catalog::{Catalog, ListRequest, Listing, Names, PageRequest};
-use braid_objects::{ByteRange, StorageUri, Stores, split_address};
+use braid_objects::{ByteRange, StorageUri, Stores, join_address, split_address};
 use braid_types::{Entry, ObjectPath, PathPrefix, RefExpression, RepositoryName, Result};
 
 use crate::repository::{Changes, Contents, PathSearch, Reader};
@@ -130,10 +130,10 @@ impl Verification<'_> {
                 path.as_str()
             ))
         };
-        let (bucket, key) =
-            split_address(&address).ok_or_else(|| unreadable("it is not in S3".to_owned()))?;
+        let (bucket, key) = split_address(&address)
+            .ok_or_else(|| unreadable("it is neither in S3 nor in Azure".to_owned()))?;
         let bucket = bucket.parse::<StorageUri>().map_err(|error| unreadable(error.to_string()))?;
-        let found = async { self.stores.open(&bucket)?.get(key, Some(ByteRange::Span(0, bytes))).await };
+        let found = async { self.stores.open(&bucket)?.get(&key, Some(ByteRange::Span(0, bytes))).await };
         match found.await.map_err(|error| unreadable(error.to_string()))? == expected {
             true => Ok(true),
             false => Err(differs(&format!("the content of {:?} in '{reference}'", path.as_str()))),
@@ -147,7 +147,10 @@ impl Verification<'_> {
     }
 
     fn address(&self, entry: &Entry) -> String {
-        entry.address_type.resolve(&self.contents.repository.storage_namespace, &entry.address).concat()
+        let address =
+            entry.address_type.resolve(&self.contents.repository.storage_namespace, &entry.address).concat();
+        // A link may have encoded its key in another way.
+        split_address(&address).map(|(bucket, key)| join_address(bucket, &key)).unwrap_or(address)
     }
 }
 

@@ -130,7 +130,7 @@ class Download:
         response = self._place.connection.http.request("GET", self._url, headers)
         if response.status not in (200, 206):
             raise refusal(response, self.entry.path)
-        self._tag = Tag.of(response.headers, self.entry.physical_address)
+        self._tag = Tag.of(response.headers, self.entry.physical_address, self.entry.checksum)
         return response
 
     def _verify(self, check: Check) -> None:

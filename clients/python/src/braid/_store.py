@@ -1,5 +1,6 @@
 """What the object store's responses mean."""
 
+import base64
 import re
 from collections.abc import Mapping
 from contextlib import suppress
@@ -29,14 +30,18 @@ class Tag(NamedTuple):
     last_modified: str = ""
 
     @staticmethod
-    def of(headers: Mapping[str, str], address: str) -> "Tag":
-        """S3 does, except with KMS keys or a customer's, and in directory buckets."""
+    def of(headers: Mapping[str, str], address: str, checksum: str | None = None) -> "Tag":
+        """S3 does, except with KMS keys or a customer's, and in directory buckets.
+
+        Azure keeps an MD5 beside its ETag. That is the tag, unless the recorded `checksum` is no MD5.
+        """
         is_other = (
             headers.get("x-amz-server-side-encryption", "").startswith("aws:kms")
             or "x-amz-server-side-encryption-customer-algorithm" in headers
             or is_in_directory_bucket(address)
         )
-        text = headers.get("etag")
+        wants_md5 = checksum is None or _MD5.fullmatch(checksum)
+        text = (_blob_md5(headers) if wants_md5 else None) or headers.get("etag")
         return Tag(text and text.removeprefix("W/").strip('"'), not is_other, headers.get("last-modified", ""))
 
     def modified(self) -> int | None:
@@ -47,6 +52,14 @@ class Tag(NamedTuple):
     def is_md5(self, checksum: str | None) -> bool:
         """Returns whether a checksum from this store is the MD5 of its data."""
         return self.may_be_md5 and bool(checksum and _MD5.fullmatch(checksum))
+
+
+def _blob_md5(headers: Mapping[str, str]) -> str | None:
+    is_of_whole = "x-ms-version" in headers and "content-range" not in headers
+    value = headers.get("x-ms-blob-content-md5") or (headers.get("content-md5", "") if is_of_whole else "")
+    with suppress(ValueError):
+        return base64.b64decode(value).hex()
+    return None
 
 
 def is_in_directory_bucket(address: str) -> bool:

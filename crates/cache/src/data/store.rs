@@ -19,7 +19,7 @@ pub(super) async fn read_blocks(
     blocks: &Range<u64>,
 ) -> Result<Blocks, Error> {
     let (store, key) = locate(stores, &object.address)?;
-    let data = StoredData::new(store, key.to_owned(), object.recorded(), &object.address);
+    let data = StoredData::new(store, key, object.recorded(), &object.address);
     let read = data.read(object.span(blocks)).await.map_err(|error| error.about(&object.address))?;
     let contents: Vec<Bytes> =
         read.bytes.chunks(BLOCK_BYTES as usize).map(|block| read.bytes.slice_ref(block)).collect();
@@ -28,11 +28,14 @@ pub(super) async fn read_blocks(
 }
 
 /// Returns the store and the key of a physical address.
-fn locate<'a>(stores: &dyn Stores, address: &'a str) -> Result<(Arc<dyn ObjectStore>, &'a str), Error> {
+fn locate(stores: &dyn Stores, address: &str) -> Result<(Arc<dyn ObjectStore>, String), Error> {
     let out_of_reach = || {
         let message = format!("physical address '{address}' is not in a storage that this worker reaches");
         Error::new(Code::InvalidArgument, address, message)
     };
     let (bucket, key) = split_address(address).ok_or_else(out_of_reach)?;
-    Ok((stores.open(&bucket.parse().map_err(|_| out_of_reach())?).map_err(|_| out_of_reach())?, key))
+    Ok((
+        stores.open(&bucket.parse().map_err(|_| out_of_reach())?).map_err(|_| out_of_reach())?,
+        key.into_owned(),
+    ))
 }

@@ -44,7 +44,9 @@ impl StoredData {
     #[boxed]
     pub async fn check_before_copies(&self) -> Result<(), DataError> {
         let meta = self.store.head(&self.key).await.map_err(|error| self.failed(error))?;
-        if meta.size == self.recorded.size && is_etag_of(&meta.etag, &self.recorded.checksum) {
+        if meta.size == self.recorded.size
+            && is_etag_of(meta.etag_for(&self.recorded.checksum), &self.recorded.checksum)
+        {
             return Ok(());
         }
         self.checked_etag(true).await.map(drop)

@@ -25,7 +25,8 @@ pub(super) struct Transfer {
 
 impl Transfer {
     pub(super) fn new(data: StoredData, range: Range<u64>, reading: Reading) -> Self {
-        let (found, is_local) = (found_in(&reading), data.store.transport() == Transport::Local);
+        let (found, is_local) =
+            (found_in(&reading, &data.recorded), data.store.transport() == Transport::Local);
         let check =
             data.is_whole(&range).then(|| WholeCheck::new(&data.recorded, &found, reading.crc, is_local));
         Self { data, found, left: range, body: reading.body, check, verdict: None }

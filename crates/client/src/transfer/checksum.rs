@@ -1,5 +1,7 @@
 //! Verification of data against entity tags.
 
+use base64::Engine;
+use base64::engine::general_purpose::STANDARD;
 use braid_types::integrity::{Crc, Found, Recorded, Verdict, is_directory_bucket, looks_like_md5};
 use braid_types::{Entry, Time};
 use http::HeaderMap;
@@ -9,6 +11,15 @@ use reqwest::{Response, Url};
 pub(super) fn etag(headers: &HeaderMap) -> Option<String> {
     let value = headers.get(http::header::ETAG)?.to_str().ok()?;
     Some(value.trim_start_matches("W/").trim_matches('"').to_owned())
+}
+
+/// Returns the MD5 that Azure keeps beside an ETag, which there proves no content.
+pub(super) fn blob_md5(headers: &HeaderMap) -> Option<String> {
+    let is_of_whole =
+        headers.contains_key("x-ms-version") && !headers.contains_key(http::header::CONTENT_RANGE);
+    let value =
+        headers.get("x-ms-blob-content-md5").or(headers.get("content-md5").filter(|_| is_of_whole))?;
+    STANDARD.decode(value).ok().map(hex::encode)
 }
 
 /// Returns whether the object store's entity tags of single uploads are MD5s. S3's are, except for data
@@ -33,12 +44,13 @@ pub(super) fn stored_crc(headers: &HeaderMap) -> Option<Crc> {
     Crc::of_response(|name| headers.get(name)?.to_str().ok())
 }
 
-/// Returns what a response says of an object. The caller checks that it has `size` bytes.
-pub(super) fn found_in(response: &Response, size: u64) -> Found {
+/// Returns what a response says of an entry's object. The caller checks its size.
+pub(super) fn found_in(response: &Response, entry: &Entry) -> Found {
+    let md5 = blob_md5(response.headers()).filter(|_| looks_like_md5(&entry.checksum));
     let modified = response.headers().get(http::header::LAST_MODIFIED).and_then(|value| value.to_str().ok());
     Found {
-        size,
-        etag: etag(response.headers()).unwrap_or_default(),
+        size: entry.size,
+        etag: md5.or_else(|| etag(response.headers())).unwrap_or_default(),
         has_opaque_etag: !tags_are_md5(response.url(), response.headers()),
         modified: modified.and_then(Time::parse_http_date).map(|time| time.seconds),
     }
@@ -81,6 +93,20 @@ mod tests {
         assert_eq!(etag(&headers(&[("etag", "\"abc\"")])).as_deref(), Some("abc"));
         assert_eq!(etag(&headers(&[("etag", "W/\"abc\"")])).as_deref(), Some("abc"));
         assert_eq!(etag(&headers(&[])), None);
+    }
+
+    #[test]
+    fn the_md5_of_a_blob_is_never_that_of_a_range_or_of_another_store() {
+        let (md5, azure) = ("kAFQmDzST7DWlj99KOF/cg==", ("x-ms-version", "2023-11-03"));
+        let range = ("content-range", "bytes 0-1/3");
+        for (pairs, expected) in [
+            (&[azure, ("content-md5", md5)][..], Some(DATA)),
+            (&[azure, range, ("x-ms-blob-content-md5", md5)], Some(DATA)),
+            (&[azure, range, ("content-md5", md5)], None),
+            (&[("content-md5", md5)], None),
+        ] {
+            assert_eq!(blob_md5(&headers(pairs)).as_deref(), expected, "{pairs:?}");
+        }
     }
 
     #[test]

@@ -262,7 +262,7 @@ impl<'a, W: AsyncWrite + Unpin> Writing<'a, W> {
         let (path, size) = (object.path.as_str(), object.entry.size);
         // A store without range support restarts from the beginning: skip the bytes already received.
         let mut skip = self.written - if response.status() == StatusCode::PARTIAL_CONTENT { from } else { 0 };
-        let found = found_in(&response, size);
+        let found = found_in(&response, &object.entry);
         let recorded = recorded_as_copy(&object.entry);
         // Large data is written as it arrives, so it is refused at once if the headers show that it was replaced.
         if size > HELD && recorded.judge(&found) == Verdict::Other {

@@ -78,7 +78,7 @@ impl Client {
         let assembly = Assembly {
             client: self,
             at,
-            found: found_in(&first, download.object.entry.size),
+            found: found_in(&first, &download.object.entry),
             crc: stored_crc(first.headers()),
             download,
             file: Arc::new(file),
@@ -116,7 +116,7 @@ impl Client {
 /// Returns whether the response has the recorded object, and the check of its bytes does not need them in order.
 fn can_be_split(download: &Download, whole: &Response) -> bool {
     let recorded = recorded_as_copy(&download.object.entry);
-    let found = found_in(whole, recorded.size);
+    let found = found_in(whole, &download.object.entry);
     whole.content_length() == Some(recorded.size)
         && recorded.judge(&found) == Verdict::Same
         && !needs_md5(&recorded, &found, stored_crc(whole.headers()).as_ref())
@@ -224,7 +224,7 @@ impl Assembly<'_> {
     /// Returns the offset of a response's first byte. A store that does not support ranges sends the whole object.
     fn start_of(&self, response: &Response, asked: &Range<u64>) -> Result<u64, Error> {
         let object = &self.download.object;
-        let found = found_in(response, self.found.size);
+        let found = found_in(response, &object.entry);
         if found.etag != self.found.etag {
             return Err(mismatch(object, &found, ""));
         }

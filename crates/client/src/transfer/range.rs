@@ -118,7 +118,7 @@ impl Client {
             data.extend_from_slice(&chunk);
         }
         if data.len() == length {
-            Ok((data.into(), found_in(&response, download.object.entry.size)))
+            Ok((data.into(), found_in(&response, &download.object.entry)))
         } else {
             Err(Refusal::Busy(other(Code::Unavailable)))
         }

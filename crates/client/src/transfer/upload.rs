@@ -14,7 +14,7 @@ use http::{HeaderMap, HeaderName, HeaderValue};
 use reqwest::Response;
 
 use super::body::{Body, Piece, Reading};
-use super::checksum::{etag, stored_as, tags_are_md5};
+use super::checksum::{blob_md5, etag, stored_as, tags_are_md5};
 use super::stall::{Stalled, unless_stalled};
 use super::store::{Next, Refusal, traced};
 use super::window::Ending;
@@ -209,7 +209,7 @@ fn stored(path: &str, response: &Response, reading: &Reading, size: u64) -> Resu
         let message = format!("the object store accepted {} of {size} bytes for '{path}'", reading.moved());
         return Err(Refusal::Busy(Error::new(Code::Unavailable, path, message)));
     }
-    let Some(tag) = etag(response.headers()) else {
+    let Some(tag) = blob_md5(response.headers()).or_else(|| etag(response.headers())) else {
         let message = format!("the object store returned no entity tag for '{path}'");
         return Err(Refusal::Final(Error::new(Code::Internal, path, message)));
     };

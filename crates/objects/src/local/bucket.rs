@@ -119,7 +119,7 @@ impl ObjectStore for LocalBucket {
         let page = self.store.list(&self.bucket, query).await?;
         let object = |line| match line {
             Listed::Object(key, ListedObject { size, etag, modified, content_type }) => {
-                ObjectMeta { key, size, etag, last_modified: modified, content_type }
+                ObjectMeta { key, size, etag, write_tag: None, last_modified: modified, content_type }
             }
             Listed::Prefix(_) => unreachable!("nothing is folded without a delimiter"),
         };
@@ -150,6 +150,7 @@ pub(super) fn meta(key: String, object: StoredObject) -> ObjectMeta {
         key,
         size: object.size,
         etag: object.etag,
+        write_tag: None,
         last_modified: object.modified,
         content_type: object.attributes.content_type,
     }

@@ -123,6 +123,7 @@ mod tests {
             key: String::new(),
             size: 0,
             etag: String::new(),
+            write_tag: None,
             last_modified: 0,
             content_type: None,
         };

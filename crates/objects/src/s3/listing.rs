@@ -95,7 +95,7 @@ pub(super) fn following_token(
 }
 
 /// Refuses a page that was to begin `after` a position, and whose `next` page would not begin later. Its reader would never end.
-pub(super) fn check_advance<T: Ord + Copy>(
+pub(crate) fn check_advance<T: Ord + Copy>(
     prefix: &str,
     after: Option<T>,
     next: Option<T>,
@@ -127,8 +127,14 @@ fn parse(document: &str) -> Option<ListedPage> {
 }
 
 fn object<'a>(scanner: &mut Scanner<'a>, contents: Element<'a>) -> Option<ObjectMeta> {
-    let mut object =
-        ObjectMeta { key: String::new(), size: 0, etag: String::new(), last_modified: 0, content_type: None };
+    let mut object = ObjectMeta {
+        key: String::new(),
+        size: 0,
+        etag: String::new(),
+        write_tag: None,
+        last_modified: 0,
+        content_type: None,
+    };
     while let Some(field) = scanner.next_child(contents)? {
         match field.name() {
             "Key" => object.key = scanner.text(field)?.into_owned(),
@@ -168,8 +174,14 @@ mod tests {
     #[test]
     fn entities_are_resolved_and_other_elements_skipped() {
         let (key, etag) = (" é <A\n".to_owned(), "fba9".to_owned());
-        let objects =
-            vec![ObjectMeta { key, size: 5, etag, last_modified: 1_255_369_830, content_type: None }];
+        let objects = vec![ObjectMeta {
+            key,
+            size: 5,
+            etag,
+            write_tag: None,
+            last_modified: 1_255_369_830,
+            content_type: None,
+        }];
         let next_token = Some("a&b".to_owned());
         let page = ListedPage { objects, is_truncated: true, next_token, has_encoded_keys: false };
         assert_eq!(parse(PAGE), Some(page));

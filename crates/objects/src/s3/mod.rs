@@ -49,6 +49,7 @@ pub(crate) use bucket::S3Bucket;
 pub(crate) use client::{client, in_region};
 pub use encoding::{decode_name, encode_name};
 pub(crate) use error::{no_credentials, request_error};
+pub(crate) use listing::check_advance;
 pub(crate) use requester_pays::PAYER;
 pub(crate) use sessions::SESSION_TOKEN;
 pub(crate) use signing::SigningCredentials;

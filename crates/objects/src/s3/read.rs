@@ -93,6 +93,7 @@ fn meta(key: &str, response: &HttpResponse) -> ObjectMeta {
         key: key.to_owned(),
         size: object_size(response),
         etag: bare(header("etag")),
+        write_tag: None,
         last_modified: modified.map_or(0, |time| time.secs()),
         content_type: header("content-type").map(str::to_owned),
     }

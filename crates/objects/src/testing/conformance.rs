@@ -13,8 +13,8 @@ pub(crate) struct Fixture {
 
 /// Defines a test for each case of the suite, on the fixture that `$make` returns.
 macro_rules! conformance {
-    ($make:path) => {
-        $crate::testing::conformance!($make;
+    ($(#[$attribute:meta])? $make:path) => {
+        $crate::testing::conformance!($(#[$attribute])? $make;
             an_object_reads_back, a_write_replaces, an_empty_object_is_an_object, a_large_object_reads_back,
             ranges_are_clipped, a_missing_object_is_named, deleting_twice_is_deleting,
             a_batch_deletes_its_keys_and_no_others,
@@ -25,15 +25,16 @@ macro_rules! conformance {
             erasing_no_key_or_an_invalid_one_erases_nothing,
         );
     };
-    ($make:path; $($name:ident),+ $(,)?) => {
-        $(
-            #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-            async fn $name() {
-                let fixture = $make().await;
-                $crate::testing::suite::$name(&fixture.store).await;
-            }
-        )+
+    ($(#[$attribute:meta])? $make:path; $name:ident $(, $rest:ident)* $(,)?) => {
+        #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+        $(#[$attribute])?
+        async fn $name() {
+            let fixture = $make().await;
+            $crate::testing::suite::$name(&fixture.store).await;
+        }
+        $crate::testing::conformance!($(#[$attribute])? $make; $($rest),*);
     };
+    ($(#[$attribute:meta])? $make:path;) => {};
 }
 pub(crate) use conformance;
 
@@ -46,7 +47,7 @@ pub(crate) mod suite {
 
     use super::Arc;
     pub(crate) use crate::testing::conformance_erasure::*;
-    use crate::testing::{assert_written_now, real_store};
+    use crate::testing::{assert_written_now, azurite, real_store};
     use crate::{
         ByteRange, MAX_DELETIONS, MAX_KEY_BYTES, ObjectError, ObjectStore, PresignGetOptions,
         PresignPutOptions, PutOptions,
@@ -106,6 +107,11 @@ pub(crate) mod suite {
                     && !key.contains('\\')
                     && key.split('/').all(|part| !matches!(part, "" | "." | ".."))
             });
+        }
+        // Azure would change these, so its adapter refuses them.
+        if azurite().is_some() {
+            keys.retain(|key| !key.contains('\\') && !key.split('/').any(|part| part.ends_with('.')));
+            keys.retain(|key| !key.starts_with('/') && !key.contains("//"));
         }
         keys
     }
@@ -333,6 +339,7 @@ pub(crate) mod suite {
         let put = store.presign_put("key", ttl, options).await.unwrap();
         assert_eq!((put.method.as_str(), put.expires_at), ("PUT", 1_790_000_060));
         let mut headers = put.headers;
+        headers.retain(|(name, _)| name != "x-ms-blob-type");
         headers.sort();
         let expected = [("content-type", "text/csv"), ("if-none-match", "*")];
         assert_eq!(headers, expected.map(|(name, value)| (name.to_owned(), value.to_owned())));

@@ -37,7 +37,8 @@ pub(crate) async fn erasing_takes_all_of_its_keys_and_nothing_of_longer_ones(sto
     let retention = store.retention().await.unwrap();
     assert_eq!(retention.replicas, Some(Vec::new()));
     let is_listed = store.keys_with_versions("d/").await.unwrap().contains(&erased[1]);
-    assert_eq!(Some(is_listed), retention.keeps_versions);
+    // Azure cannot tell, and Azurite has no versions.
+    assert_eq!(Some(is_listed), retention.keeps_versions.or(super::azurite().map(|_| false)));
     assert_eq!(keys_left(store, &erased).await.contains(&erased[1]), is_listed);
 
     for _ in 0..2 {

@@ -2,8 +2,8 @@
 
 /// Defines a test for each case of the suite, on the fixture that `$make` returns.
 macro_rules! conformance_transfers {
-    ($make:path) => {
-        $crate::testing::conformance_transfers!($make;
+    ($(#[$attribute:meta])? $make:path) => {
+        $crate::testing::conformance_transfers!($(#[$attribute])? $make;
             a_stream_is_an_object, a_stream_of_unknown_length_is_an_object, parts_of_streams_are_read,
             a_source_that_fails_leaves_nothing, a_copy_is_an_object_of_its_own, parts_become_an_object,
             a_part_replaces_its_number, wrong_parts_make_nothing, an_upload_ends_once, parts_can_be_copied,
@@ -12,15 +12,16 @@ macro_rules! conformance_transfers {
             a_completion_can_spare_an_existing_object,
         );
     };
-    ($make:path; $($name:ident),+ $(,)?) => {
-        $(
-            #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-            async fn $name() {
-                let fixture = $make().await;
-                $crate::testing::transfers_suite::$name(&fixture.store).await;
-            }
-        )+
+    ($(#[$attribute:meta])? $make:path; $name:ident $(, $rest:ident)* $(,)?) => {
+        #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+        $(#[$attribute])?
+        async fn $name() {
+            let fixture = $make().await;
+            $crate::testing::transfers_suite::$name(&fixture.store).await;
+        }
+        $crate::testing::conformance_transfers!($(#[$attribute])? $make; $($rest),*);
     };
+    ($(#[$attribute:meta])? $make:path;) => {};
 }
 pub(crate) use conformance_transfers;
 
@@ -321,8 +322,13 @@ pub(crate) mod transfers_suite {
 
     pub(crate) async fn part_urls_say_what_they_are(store: &Store) {
         let ttl = Duration::from_secs(60);
-        let signed = store.presign_part(place("key", "upload", 7), ttl, Some(5)).await.unwrap();
+        let is_like_s3 = store.abilities().takes_bare_parts;
+        let upload = if is_like_s3 { "upload".to_owned() } else { start(store, "key").await };
+        let signed = store.presign_part(place("key", &upload, 7), ttl, Some(5)).await.unwrap();
         assert_eq!((signed.method.as_str(), signed.expires_at), ("PUT", 1_790_000_060));
+        if !is_like_s3 {
+            return assert!(signed.url.contains(&upload) && !signed.headers.is_empty(), "{signed:?}");
+        }
         assert!(
             signed.url.contains("partNumber=7") && signed.url.contains("uploadId=upload"),
             "{}",

@@ -38,11 +38,17 @@ pub(crate) fn real_store() -> Option<String> {
     std::env::var("BRAID_TEST_S3").ok()
 }
 
+/// Returns the URL of the account `braid` in the Azurite that this run tests.
+#[cfg(test)]
+pub(crate) fn azurite() -> Option<String> {
+    std::env::var("BRAID_TEST_AZURITE").ok()
+}
+
 /// Checks the time that a store has given to a write. A real store has its own clock.
 #[cfg(test)]
 #[track_caller]
 pub(crate) fn assert_written_now(seconds: i64) {
-    match real_store() {
+    match real_store().or_else(azurite) {
         Some(_) => assert!(seconds.abs_diff(SystemClock.now().seconds) < 600, "{seconds}"),
         None => assert_eq!(seconds, clock().now().seconds),
     }

@@ -10,9 +10,9 @@ use bytes::Bytes;
 use futures::TryStreamExt;
 
 use crate::{
-    BucketRetention, ByteRange, ByteStream, Leftover, MAX_DELETIONS, ObjectError, ObjectMeta, ObjectStore,
-    Page, PartPage, PartPlace, PresignGetOptions, PresignPutOptions, Presigned, PutOptions, PutResult,
-    Reading, Source, Transfers, Transport, UploadMeta,
+    Abilities, BucketRetention, ByteRange, ByteStream, Leftover, MAX_DELETIONS, ObjectError, ObjectMeta,
+    ObjectStore, Page, PartPage, PartPlace, PresignGetOptions, PresignPutOptions, Presigned, PutOptions,
+    PutResult, Reading, Source, Transfers, Transport, UploadMeta,
 };
 
 /// Counts each call to the wrapped store, whether or not it succeeds.
@@ -229,6 +229,10 @@ impl ObjectStore for Counted {
 
 #[boxed]
 impl Transfers for Counted {
+    fn abilities(&self) -> Abilities {
+        self.inner.abilities()
+    }
+
     fn transport(&self) -> Transport {
         self.inner.transport()
     }

@@ -9,9 +9,9 @@ use futures::TryStreamExt;
 use parking_lot::Mutex;
 
 use crate::{
-    BucketRetention, ByteRange, ByteStream, Leftover, ObjectError, ObjectMeta, ObjectStore, Page, PartPage,
-    PartPlace, PresignGetOptions, PresignPutOptions, Presigned, PutOptions, PutResult, Reading, Source,
-    Transfers, UploadMeta,
+    Abilities, BucketRetention, ByteRange, ByteStream, Leftover, ObjectError, ObjectMeta, ObjectStore, Page,
+    PartPage, PartPlace, PresignGetOptions, PresignPutOptions, Presigned, PutOptions, PutResult, Reading,
+    Source, Transfers, UploadMeta,
 };
 
 /// The kinds of request that can be made to fail.
@@ -217,6 +217,10 @@ impl ObjectStore for Faulty {
 
 #[boxed]
 impl Transfers for Faulty {
+    fn abilities(&self) -> Abilities {
+        self.inner.abilities()
+    }
+
     async fn read(&self, key: &str, range: Option<ByteRange>) -> Result<Reading, ObjectError> {
         let failure = self.next(Operation::Get, key);
         let reading = under(failure, key, self.inner.read(key, range)).await?;

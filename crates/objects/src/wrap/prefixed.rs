@@ -10,9 +10,9 @@ use futures::TryStreamExt;
 
 use crate::port::check_key;
 use crate::{
-    Behaviour, BucketRetention, ByteRange, ByteStream, Leftover, ObjectError, ObjectMeta, ObjectStore, Page,
-    PartPage, PartPlace, PresignGetOptions, PresignPutOptions, Presigned, PutOptions, PutResult, Reading,
-    Source, Transfers, Transport, UploadMeta,
+    Abilities, Behaviour, BucketRetention, ByteRange, ByteStream, Leftover, ObjectError, ObjectMeta,
+    ObjectStore, Page, PartPage, PartPlace, PresignGetOptions, PresignPutOptions, Presigned, PutOptions,
+    PutResult, Reading, Source, Transfers, Transport, UploadMeta,
 };
 
 /// Prepends a prefix to every key and strips it from every result. The prefix counts towards the wrapped
@@ -162,6 +162,10 @@ impl ObjectStore for Prefixed {
 
 #[boxed]
 impl Transfers for Prefixed {
+    fn abilities(&self) -> Abilities {
+        self.inner.abilities()
+    }
+
     fn transport(&self) -> Transport {
         self.inner.transport()
     }

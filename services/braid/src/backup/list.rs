@@ -17,7 +17,7 @@ use crate::options::S3Options;
 #[command(mut_args(|option| option.requires(Resettable::Reset)))]
 pub(super) struct List {
     /// Folder of backups, which is listed without a server, using the S3 options
-    #[arg(value_name = "URI")]
+    #[arg(value_name = "URI", value_parser = crate::azure_options::storage_uri)]
     pub(super) storage: Option<StorageUri>,
 
     #[command(flatten)]

@@ -15,7 +15,7 @@ use crate::options::S3Options;
 #[derive(Debug, Args)]
 pub(super) struct SourceOptions {
     /// Location of the backup, as `braid backup list` shows it; with --latest, the folder of backups
-    #[arg(value_name = "URI")]
+    #[arg(value_name = "URI", value_parser = crate::azure_options::storage_uri)]
     storage: StorageUri,
 
     /// Use the newest finished backup in the folder

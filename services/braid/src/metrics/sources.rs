@@ -80,7 +80,7 @@ impl Source for RangeMemory {
 impl Source for StoreSet {
     async fn read(&self, samples: &mut Samples) {
         let (local, remote) = self.traffic();
-        for (storage, counts) in [("local", local), ("s3", remote)] {
+        for (storage, counts) in [("local", local), (self.remote_name(), remote)] {
             for (operation, requests) in [
                 ("put", counts.puts),
                 ("get", counts.gets),

@@ -176,7 +176,7 @@ pub const METRICS: &[Metric] = &[
 
     // The object store.
     Metric::new("braid_storage_requests_total", Counter, Count, &["storage", "operation"],
-        "Requests of this process to the object store, by storage (local, s3) and operation"),
+        "Requests of this process to the object store, by storage (local, s3, azure) and operation"),
     Metric::new("braid_storage_failures_total", Counter, Count, &["storage"],
         "Requests that the object store denied or could not answer"),
     Metric::new("braid_storage_read_bytes_total", Counter, Bytes, &["storage"],

@@ -91,7 +91,7 @@ pub(super) async fn use_urls(
     let content = send_presigned(from, &get, Bytes::new()).await.map_err(|error| {
         let address = get.url.split('?').next().unwrap_or_default();
         let reason =
-            format!("its URL {address} does not work from this machine, see --s3-public-url: {error}");
+            format!("its URL {address} does not work from this machine, see --s3-public-url or --azure-public-url: {error}");
         ObjectError::Io { key: from.to_owned(), reason }
     })?;
     expect(content == BODY, from, "its URL gives other content, see --s3-public-url")?;
@@ -104,6 +104,7 @@ pub(super) async fn use_urls(
     send_presigned(key, &put, BODY).await?;
     match send_presigned(key, &put, BODY).await {
         Err(ObjectError::AlreadyExists { .. }) => Ok(()),
+        Err(error) if store.abilities().urls_only_create && !error.may_have_happened() => Ok(()),
         again => expect(again.map(|_| false)?, key, "its upload URL works a second time"),
     }
 }
@@ -141,6 +142,9 @@ pub(super) async fn erase(store: &dyn ObjectStore, keys: &[String]) -> Result<Op
             let destinations: Vec<_> = replicas.into_iter().map(|replica| replica.destination).collect();
             Some(format!("the bucket is replicated to {}", destinations.join(", ")))
         }
-        None => Some("cannot look for replicas; allow s3:GetReplicationConfiguration".to_owned()),
+        None => {
+            let (first, rest) = store.abilities().replica_advice.split_at(1);
+            Some(format!("cannot look for replicas; {}{rest}", first.to_lowercase()))
+        }
     })
 }

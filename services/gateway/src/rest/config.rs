@@ -136,19 +136,26 @@ fn version(_: &App) -> Version {
 
 fn storage(app: &App) -> Storage {
     let settings = &app.settings;
-    let local = settings.is_local();
+    let (blockstore_type, addresses) = match settings.storage_kind.as_str() {
+        _ if settings.is_local() => ("local", "^(s3|local)://"),
+        "azure" => ("azure", "^(https|az|abfss?|wasbs?)://"),
+        _ => ("s3", "^s3://"),
+    };
+    let abilities = app.parts.service.storage_abilities();
     // lakeFS's clients send no headers with a presigned upload.
-    let presigns = !app.settings.uploads_need_headers && !app.parts.service.uploads_need_checksums();
+    let presigns = abilities.signs_urls
+        && !app.settings.uploads_need_headers
+        && !app.parts.service.uploads_need_checksums();
     Storage {
-        blockstore_type: if local { "local" } else { "s3" },
+        blockstore_type,
         blockstore_namespace_example: format!("{}example", settings.default_storage_prefix),
-        blockstore_namespace_validity_regex: if local { "^(s3|local)://" } else { "^s3://" },
+        blockstore_namespace_validity_regex: addresses,
         default_namespace_prefix: settings.default_storage_prefix.clone(),
         pre_sign_support: presigns,
         pre_sign_support_ui: presigns,
         import_support: true,
-        import_validity_regex: if local { "^(s3|local)://" } else { "^s3://" },
-        pre_sign_multipart_upload: true,
+        import_validity_regex: addresses,
+        pre_sign_multipart_upload: abilities.takes_bare_parts,
         blockstore_description: format!("Braid {}", settings.version),
         blockstore_id: "",
     }

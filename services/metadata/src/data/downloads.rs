@@ -11,6 +11,7 @@ use braid_catalog::{ListRequest, Listing};
 use braid_objects::{ObjectError, PresignGetOptions};
 use braid_policy::{Action, PathFilter, Resource};
 use braid_types::erasure::{DataRef, ErasedData, Tombstone};
+use braid_types::integrity::looks_like_etag;
 use braid_types::{Error, ObjectPath, Time, inline};
 use braid_types::{RefExpression, RepositoryName};
 use braid_wire::{DataOrigin, Download, GetDownloadUrl, StreamDownloads, proto};
@@ -28,6 +29,9 @@ use crate::storage::importable::source_error;
 use crate::storage::inline_copies::InlineCopies;
 use crate::storage::namespaces::Namespaces;
 use crate::storage::store_error::store_error;
+
+/// The most by which the store's time of an upload may be later than the entry's, which can come from a server's clock.
+const CLOCK_TOLERANCE_SECONDS: i64 = 60;
 
 /// Number of items read from a listing at once.
 pub(crate) const READ_ITEMS: usize = 500;
@@ -71,7 +75,12 @@ impl Service {
             // Not the cached one: a client often asks right after a copy was declared at another node.
             let history = self.load_storage_history(&asked.repository).await?;
             let recorded = recorded_in(history, self.stores.storage_map(), &object.entry, &object.namespace);
-            let copied_until = recorded.copied_until.map(Time::from_seconds);
+            // Where a URL shows another ETag than the entry has, clients judge the data by its time, as they do a copy.
+            let shows_etag = self.namespaces.open(&object.namespace)?.store.abilities().urls_show_etag;
+            let is_comparable = shows_etag || !recorded.is_own || !looks_like_etag(&recorded.checksum);
+            let written_until =
+                (!is_comparable).then(|| recorded.modified.saturating_add(CLOCK_TOLERANCE_SECONDS));
+            let copied_until = recorded.copied_until.max(written_until).map(Time::from_seconds);
             Some(proto::DataOrigin::from(DataOrigin { is_own: recorded.is_own, copied_until }))
         } else {
             None
@@ -227,7 +236,7 @@ impl Downloads {
             file => file.map_err(|error| source_error(&error, object.path.as_str()))?,
         };
         let data = DataRef::of(&object.namespace, &object.entry);
-        Ok(erased.find(DataRef { size: file.size, checksum: &file.etag, ..data }))
+        Ok(erased.find(DataRef { size: file.size, checksum: file.store_etag(), ..data }))
     }
 
     /// Returns the download of an object that has no tombstone.

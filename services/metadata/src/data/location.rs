@@ -28,12 +28,12 @@ impl BucketLocation {
         let (bucket, key) = braid_objects::split_address(address).ok_or_else(out_of_reach)?;
         let namespace = bucket.parse().map_err(|_| out_of_reach())?;
         let store = stores.open(&namespace).map_err(|error| error.about(address))?;
-        Ok(Self { bucket: bucket.to_owned(), store, key: key.to_owned() })
+        Ok(Self { bucket: bucket.to_owned(), store, key: key.into_owned() })
     }
 
     /// Returns the physical address that it was resolved from.
     pub(super) fn address(&self) -> String {
-        format!("{}/{}", self.bucket, self.key)
+        braid_objects::join_address(&self.bucket, &self.key)
     }
 
     /// Returns whether the object store can copy between the two locations server-side.

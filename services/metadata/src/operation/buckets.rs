@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use braid_objects::Abilities;
 use braid_types::RepositoryName;
 
 use crate::service::Service;
@@ -17,6 +18,11 @@ impl Service {
     /// Returns whether some bucket refuses uploads without a checksum, which lakeFS's clients do not send.
     pub fn uploads_need_checksums(&self) -> bool {
         self.namespaces.buckets.need_checksums()
+    }
+
+    /// Returns what the store of `--storage` can do.
+    pub fn storage_abilities(&self) -> Abilities {
+        self.stores.open(&self.default_prefix).map_or(Abilities::OF_S3, |store| store.abilities())
     }
 
     /// Warns the caller if deleting a repository's data frees no space.

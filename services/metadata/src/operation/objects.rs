@@ -243,8 +243,9 @@ impl Service {
     pub fn link_object<'a>(
         &'a self,
         caller: &'a Caller,
-        request: wire::LinkObject,
+        mut request: wire::LinkObject,
     ) -> Reply<'a, wire::Object> {
+        self.respell_address(&mut request.physical_address);
         let call = call!(LINK_OBJECT, request.repository);
         let handle = move |request: wire::LinkObject, by: RequestContext| async move {
             self.link_foreign(request, &by).await

@@ -24,8 +24,9 @@ impl Service {
     pub fn create_repository<'a>(
         &'a self,
         caller: &'a Caller,
-        request: wire::CreateRepository,
+        mut request: wire::CreateRepository,
     ) -> Reply<'a, wire::Repository> {
+        request.storage_namespace.iter_mut().for_each(|namespace| self.respell(namespace));
         let call = call!(CREATE_REPOSITORY, request.name);
         let handle = move |request: wire::CreateRepository, by: RequestContext| async move {
             let create = CreateRepository {

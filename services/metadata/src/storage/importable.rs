@@ -8,7 +8,7 @@ use braid_objects::{MAX_PAGE, ObjectError, ObjectMeta, ObjectStore};
 use braid_types::{Code, Error, Result, Time};
 
 use crate::storage::audit_files::{is_in_audit_log, refuse_audit_log};
-use crate::storage::namespaces::{Namespaces, parse, split_address};
+use crate::storage::namespaces::{Namespaces, parse, split_source};
 use crate::storage::store_error::store_error;
 
 #[boxed]
@@ -20,8 +20,9 @@ impl ImportStore for Namespaces {
             let message = format!("'{uri}' cannot be imported: {rule}");
             Error::new(Code::InvalidArgument, uri.clone(), message)
         };
-        let (bucket, key) = split_address(uri).map_err(|_| {
-            refused("it is not in a storage that this server reaches: addresses begin with 's3://bucket/'")
+        let (bucket, key) = split_source(uri).map_err(|_| {
+            refused("it is not in a storage that this server reaches: addresses begin with 's3://bucket/', or with \
+                     'https://ACCOUNT.blob.core.windows.net/CONTAINER/'")
         })?;
         self.bucket(bucket).map_err(|error| refused(error.message()))?;
         let own = parse(namespace)?;
@@ -69,7 +70,7 @@ impl ImportStore for Namespaces {
 
     /// A directory bucket has no order, so each process would list all of it.
     fn can_seek(&self, uri: &str) -> bool {
-        split_address(uri).is_ok_and(|(bucket, _)| !braid_objects::is_directory_bucket(bucket))
+        split_source(uri).is_ok_and(|(bucket, _)| !braid_objects::is_directory_bucket(bucket))
     }
 
     fn inventories(&self) -> Option<&dyn InventoryStore> {
@@ -84,16 +85,22 @@ impl ImportStore for Namespaces {
     }
 
     async fn find(&self, uri: &str) -> Result<Importable> {
-        let (store, key) = self.bucket_of(uri)?;
-        let found = store.head(key).await.map_err(|error| source_error(&error, uri))?;
-        Ok(importable(&uri[..uri.len() - key.len()], found))
+        Ok(self.find_for(uri, "").await?.0)
     }
 }
 
 impl Namespaces {
+    /// Looks up one object, and returns it with the tag to compare with `checksum`.
+    pub(crate) async fn find_for(&self, uri: &str, checksum: &str) -> Result<(Importable, String)> {
+        let (store, key) = self.bucket_of(uri)?;
+        let found = store.head(key).await.map_err(|error| source_error(&error, uri))?;
+        let etag = found.etag_for(checksum).to_owned();
+        Ok((importable(&uri[..uri.len() - key.len()], found), etag))
+    }
+
     /// Returns the bucket and key of an address.
     pub(super) fn bucket_of<'a>(&self, uri: &'a str) -> Result<(Arc<dyn ObjectStore>, &'a str)> {
-        let (bucket, key) = split_address(uri)?;
+        let (bucket, key) = split_source(uri)?;
         Ok((self.bucket(bucket)?, key))
     }
 }
@@ -120,7 +127,7 @@ fn importable(bucket: &str, object: ObjectMeta) -> Importable {
     Importable {
         address: [bucket, &object.key].concat(),
         size: object.size,
-        etag: object.etag,
+        etag: object.write_tag.unwrap_or(object.etag),
         content_type: object.content_type.unwrap_or_default(),
         mtime: Time::from_seconds(object.last_modified),
     }

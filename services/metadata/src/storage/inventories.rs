@@ -19,14 +19,14 @@ use tokio::sync::mpsc;
 
 use crate::storage::audit_files::is_in_audit_log;
 use crate::storage::importable::source_error;
-use crate::storage::namespaces::{Namespaces, has_dot_segment, split_address};
+use crate::storage::namespaces::{Namespaces, has_dot_segment, parse, split_source};
 
 /// Maximum size of a manifest, which has about 200 bytes for each file.
 const MANIFEST_BYTES: u64 = 8 << 20;
 
 /// Returns the folder of an inventory's configuration. AWS writes `DATE/manifest.json` and `data/` into it.
 pub(crate) fn folder_of(manifest: &str) -> &str {
-    let bucket_end = split_address(manifest).map_or(manifest.len(), |(_, key)| manifest.len() - key.len());
+    let bucket_end = split_source(manifest).map_or(manifest.len(), |(_, key)| manifest.len() - key.len());
     let end = manifest.rmatch_indices('/').nth(1).map_or(0, |(slash, _)| slash + 1);
     &manifest[..end.max(bucket_end)]
 }
@@ -34,6 +34,15 @@ pub(crate) fn folder_of(manifest: &str) -> &str {
 #[boxed]
 impl InventoryStore for Namespaces {
     fn check_manifest(&self, namespace: &str, manifest: &str) -> Result<()> {
+        if split_source(manifest)
+            .and_then(|(bucket, _)| parse(bucket))
+            .is_ok_and(|uri| !uri.has_s3_addresses())
+        {
+            return Err(refusal(
+                manifest,
+                "Braid reads only S3 Inventory reports; import without --inventory",
+            ));
+        }
         if !manifest.ends_with("/manifest.json") || has_dot_segment(manifest) {
             return Err(refusal(manifest, "give the address of the inventory's manifest.json"));
         }
@@ -174,12 +183,13 @@ fn is_listed(object: &Object, bucket: &str, prefix: &str) -> Result<bool> {
 
 /// Splits an address as an inventory does, which names a bucket without a scheme.
 fn bucket_and_key(address: &str) -> Result<(&str, &str)> {
-    split_address(address).map(|(bucket, key)| (bucket.trim_start_matches("s3://"), key))
+    split_source(address)
+        .map(|(bucket, key)| (bucket.split_once("://").map_or(bucket, |(_, name)| name), key))
 }
 
 /// Returns an address up to the slash after its bucket.
 fn bucket_prefix(address: &str) -> Result<&str> {
-    Ok(&address[..address.len() - split_address(address)?.1.len()])
+    Ok(&address[..address.len() - split_source(address)?.1.len()])
 }
 
 fn file_error(error: &ObjectError, address: &str) -> Error {

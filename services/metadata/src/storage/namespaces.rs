@@ -1,5 +1,6 @@
 //! Storage namespaces: their ownership, object stores and ranges.
 
+use std::borrow::Cow;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -115,7 +116,7 @@ impl Namespaces {
 
     fn open_anew(&self, namespace: &str) -> Result<Namespace> {
         let uri = parse(namespace)?;
-        let store = self.stores.open(&uri).map_err(|_| out_of_reach(&uri))?;
+        let store = self.store(&uri)?;
         let durability = self.stores.fast_copy(&uri).map(|(_, durability)| durability);
         let mut ranges = RangeCache::open(&self.range_memory, &*self.stores, &uri, &self.copies)
             .map_err(|_| out_of_reach(&uri))?;
@@ -130,6 +131,18 @@ impl Namespaces {
         let data = data.transpose()?;
         let prober = self.buckets.prober(uri.bucket(), &store);
         Ok(Namespace { uri, store, ranges, durability: durability.unwrap_or_default(), data, prober })
+    }
+
+    fn store(&self, uri: &StorageUri) -> Result<Arc<dyn ObjectStore>> {
+        self.stores.open(uri).map_err(|error| match error {
+            ObjectError::Unsupported { .. } => out_of_reach(uri),
+            ObjectError::InvalidRequest { rule, .. } => {
+                let namespace = canonical(uri);
+                let message = format!("this server has no access to '{namespace}': {rule}");
+                Error::new(Code::InvalidArgument, namespace, message)
+            }
+            other => store_error(&other, &canonical(uri)),
+        })
     }
 
     /// Locates the data of an entry: in `namespace`, or at its full URI.
@@ -149,13 +162,14 @@ impl Namespaces {
         address_type: AddressType,
     ) -> Result<Location> {
         refuse_audit_log(address)?;
-        let relative =
-            if address_type.is_whole(address) { namespace.uri.relative(address) } else { Some(address) };
-        if let Some(key) = relative {
-            return Ok(Location { store: Arc::clone(&namespace.store), key: key.to_owned() });
+        if !address_type.is_whole(address) {
+            return Ok(Location { store: Arc::clone(&namespace.store), key: address.to_owned() });
         }
         let (bucket, key) = split_address(address)?;
-        Ok(Location { store: self.bucket(bucket)?, key: key.to_owned() })
+        Ok(match key.strip_prefix(namespace.uri.prefix()).filter(|_| bucket == namespace.uri.root()) {
+            Some(key) => Location { store: Arc::clone(&namespace.store), key: key.to_owned() },
+            None => Location { store: self.bucket(bucket)?, key: key.into_owned() },
+        })
     }
 
     /// Returns the id of the installation of Braid that a namespace's marker names.
@@ -173,10 +187,10 @@ impl Namespaces {
         Ok(self.stores.is_local(&parse(namespace)?))
     }
 
-    /// Opens a whole bucket, named as `s3://bucket`.
+    /// Opens a whole bucket, by its address.
     pub(crate) fn bucket(&self, bucket: &str) -> Result<Arc<dyn ObjectStore>> {
         let uri = parse(bucket)?;
-        self.stores.open(&uri).map_err(|_| out_of_reach(&uri))
+        self.store(&uri)
     }
 
     /// Refuses a namespace whose marker is not this installation's.
@@ -193,6 +207,19 @@ impl Namespaces {
 }
 
 impl Namespace {
+    /// Refuses tables of the Iceberg catalog where engines could not name their files.
+    pub(crate) fn require_s3_addresses(&self) -> Result<()> {
+        if self.uri.has_s3_addresses() {
+            return Ok(());
+        }
+        let namespace = canonical(&self.uri);
+        let message = format!(
+            "the Iceberg catalog cannot keep tables or views in '{namespace}', because engines reach their files by addresses \
+             in S3: write the table through the S3 gateway, as a Delta table or with another catalog"
+        );
+        Err(Error::new(Code::InvalidArgument, namespace, message))
+    }
+
     /// Refuses uploads to a bucket in which an upload URL could be used again.
     pub(crate) async fn require_conditions_for_uploads(&self) -> Result<()> {
         let (prober, uri) =
@@ -212,7 +239,7 @@ impl Namespace {
 
 /// Returns the type with which an upload's address is stored in an entry.
 pub(crate) fn upload_address_type(address: &str) -> AddressType {
-    if address.starts_with("s3://") || address.starts_with(braid_types::inline::PREFIX) {
+    if braid_objects::split_source(address).is_some() || address.starts_with(braid_types::inline::PREFIX) {
         AddressType::Full
     } else {
         AddressType::Relative
@@ -321,10 +348,7 @@ impl Storage for Namespaces {
         let places =
             |uri: &StorageUri| self.stores.data_place(uri).into_iter().chain(self.stores.copy_place(uri));
         let own = parse(namespace)?;
-        let tails = namespace
-            .match_indices('/')
-            .filter_map(|(at, _)| parse(&format!("s3:/{}", &namespace[at..])).ok());
-        let owners = tails.filter(|other| places(other).any(|place| place == own));
+        let owners = own.possible_owners().filter(|other| places(other).any(|place| place == own));
         let map = self.stores.storage_map();
         let aliases = map.aliases(&own.to_string()).into_iter().filter_map(|alias| parse(&alias).ok());
         let aliases = aliases.filter(|alias| map.resolve_uri(alias) == map.resolve_uri(&own));
@@ -364,7 +388,9 @@ fn out_of_reach(uri: &StorageUri) -> Error {
     } else {
         format!(
             "this server keeps its data in its own folder and has no access to '{namespace}': start it with --storage \
-             s3://BUCKET/PREFIX to use S3"
+             {}/PREFIX to use {}",
+            uri.root(),
+            uri.cloud()
         )
     };
     Error::new(Code::InvalidArgument, namespace, message)
@@ -383,12 +409,19 @@ pub(crate) fn canonical(uri: &StorageUri) -> String {
     uri.to_string().trim_end_matches('/').to_owned()
 }
 
-/// Splits `s3://bucket/key` into the bucket's namespace and the key.
-pub(crate) fn split_address(address: &str) -> Result<(&str, &str)> {
-    braid_objects::split_address(address).ok_or_else(|| {
-        let message = format!("physical address '{address}' is not in a storage that this server reaches");
-        Error::new(Code::InvalidArgument, address, message)
-    })
+/// Splits the address of an entry's data into the bucket's namespace and the key.
+pub(crate) fn split_address(address: &str) -> Result<(&str, Cow<'_, str>)> {
+    braid_objects::split_address(address).ok_or_else(|| no_address(address))
+}
+
+/// Splits the source of an import into the bucket's namespace and a key or prefix.
+pub(crate) fn split_source(source: &str) -> Result<(&str, &str)> {
+    braid_objects::split_source(source).ok_or_else(|| no_address(source))
+}
+
+fn no_address(address: &str) -> Error {
+    let message = format!("physical address '{address}' is not in a storage that this server reaches");
+    Error::new(Code::InvalidArgument, address, message)
 }
 
 /// Returns whether a store or a proxy might resolve an address to one with another prefix.

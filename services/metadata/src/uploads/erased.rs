@@ -92,13 +92,13 @@ fn copied_paths(operations: &[ApplyOperation]) -> BTreeMap<(&RepositoryName, &st
 
 /// Returns an address as a store or a proxy that cleans paths would read it.
 fn normalized(address: &str) -> String {
-    let mut segments = Vec::new();
-    for segment in address.trim_start_matches("s3://").split(['/', '\\']) {
+    let (mut segments, (scheme, place)) = (Vec::new(), address.split_once("://").unwrap_or_default());
+    for segment in place.split(['/', '\\']) {
         match segment {
             "" | "." => {}
             ".." => segments.truncate(segments.len().saturating_sub(1)),
             _ => segments.push(segment),
         }
     }
-    format!("s3://{}", segments.join("/"))
+    format!("{scheme}://{}", segments.join("/"))
 }

@@ -6,7 +6,7 @@
 use braid_catalog::{ImportSource, ImportStore, RequestContext, StagedOperation};
 use braid_types::erasure::DataRef;
 use braid_types::integrity::{Found, Recorded, Verdict, looks_like_etag};
-use braid_types::{AddressType, Code, Entry, Error, ObjectPath, Time};
+use braid_types::{AddressType, Code, Entry, Error, ObjectPath, Time, blob_url};
 use braid_wire::{LinkObject, Object};
 
 use crate::service::Service;
@@ -19,15 +19,16 @@ impl Service {
         let record = self.catalog.repository_for_request(&asked.repository, by).await?;
         let (path, uri) = (asked.path, asked.physical_address);
         let condition = write_condition(&path, asked.if_absent, asked.if_etag.as_deref(), None)?;
+        let address = blob_url::in_entry(uri.clone());
         let claimed = DataRef {
             namespace: &record.storage_namespace,
-            ..DataRef::at(&uri, asked.size, &asked.checksum)
+            ..DataRef::at(&address, asked.size, &asked.checksum)
         };
         self.refuse_erased_address(&path, claimed)?;
         let source = ImportSource::Object { uri: uri.clone(), destination: path.clone() };
         ImportStore::check(&*self.namespaces, &record.storage_namespace, &source)?;
         self.catalog.announce_link(&record, &uri).await?;
-        let found = match self.namespaces.find(&uri).await {
+        let (found, etag) = match self.namespaces.find_for(&uri, &asked.checksum).await {
             Ok(found) => found,
             Err(error) if error.code() == Code::DataNotFound => {
                 return Err(mismatch(path.as_str(), &format!("there is no object '{uri}'")));
@@ -40,7 +41,7 @@ impl Service {
             return Err(mismatch(path.as_str(), &reason));
         }
         let entry = Entry {
-            address: found.address,
+            address,
             address_type: AddressType::Full,
             size: found.size,
             checksum: asked.checksum,
@@ -49,7 +50,7 @@ impl Service {
             mtime: asked.mtime.unwrap_or(found.mtime),
         };
         entry.check(path.as_str())?;
-        refuse_unreadable(&path, &entry, found.etag, found.mtime)?;
+        refuse_unreadable(&path, &entry, etag, found.mtime)?;
         let operation = StagedOperation::Put { path, entry, condition };
         self.catalog.stage_in(&record, &asked.branch, std::slice::from_ref(&operation), by).await?;
         Ok(self.staged(operation, &record.storage_namespace).expect("a put stages an object"))

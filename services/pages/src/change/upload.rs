@@ -10,7 +10,7 @@ use axum::Json;
 use axum::response::IntoResponse;
 use braid_metadata::Service;
 use braid_policy::Action;
-use braid_types::{BranchName, ObjectPath, Result, content_type};
+use braid_types::{BranchName, Code, ObjectPath, Result, content_type};
 use braid_wire::{
     self as wire, AbortMultipartUpload, CompleteMultipartUpload, CompletedPart, CreateMultipartUpload,
     CreateUpload, LinkUpload, PartTarget, PresignParts, UploadAddress, UploadTarget,
@@ -24,7 +24,7 @@ use crate::fields::invalid;
 use crate::link::{Link, encoded};
 use crate::place::Bar;
 use crate::typed_path::is_only_folder;
-use crate::visit::{Answer, Visit, when_allowed};
+use crate::visit::{Answer, Visit, unless, when_allowed};
 
 #[derive(Template)]
 #[template(path = "upload.html")]
@@ -77,7 +77,9 @@ async fn store_origin(visit: &Visit, branch: BranchName, path: String) -> Result
     let target = UploadTarget { path: ObjectPath::new(path)?, content_type: String::new(), size: None };
     let asked =
         CreateUpload { repository: visit.repository().clone(), branch, target, without_headers: false };
-    let upload = visit.call(Service::create_upload, asked).await?;
+    // A store that gives no upload URLs gets the data through the gateway.
+    let upload = unless(Code::InvalidArgument, visit.call(Service::create_upload, asked).await)?;
+    let Some(upload) = upload else { return Ok(String::new()) };
     let url = visit.origin.presigned(upload.url).parse::<Uri>().unwrap_or_default();
     // A policy cannot name an IPv6 address.
     let host = url.authority().filter(|host| {

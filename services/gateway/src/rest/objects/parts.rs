@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use axum::Json;
 use axum::body::Bytes;
-use axum::extract::Extension;
+use axum::extract::{Extension, State};
 use braid_metadata::Service;
 use braid_types::Code;
 use braid_wire::{
@@ -18,6 +18,7 @@ use utoipa::ToSchema;
 use super::upload::if_absent;
 use crate::bound_service::BoundService;
 use crate::origin::Origin;
+use crate::rest::App;
 use crate::rest::body::{self, JsonBody};
 use crate::rest::error::ApiError;
 use crate::rest::names::{ObjectOn, PathQuery};
@@ -50,12 +51,19 @@ pub(crate) struct Begun {
     responses((status = 201, body = Begun), Writing),
 )]
 pub(crate) async fn create(
+    State(app): State<App>,
     Extension(service): Extension<BoundService>,
     origin: Origin,
     Segments(segments): Segments<(String, String)>,
     query: Query,
 ) -> Result<(StatusCode, Json<Begun>), ApiError> {
     let on = ObjectOn::new(segments, &query)?;
+    if !app.parts.service.storage_abilities().takes_bare_parts {
+        return Err(ApiError::bad_request(
+            "presigned multipart uploads need headers on this server's storage, which this API cannot name: upload in one \
+             request, or in parts through the S3 gateway",
+        ));
+    }
     let parts = query.text("parts")?.unwrap_or("0");
     let parts: u32 = parts.parse().ok().filter(|parts| *parts <= MOST_PARTS).ok_or_else(|| {
         let rule = format!("it must be a number from 0 to {MOST_PARTS}");

@@ -53,11 +53,11 @@ pub(super) fn batches<'a>(service: &'a Service, files: &'a [StoredFile]) -> Resu
         let (bucket, key) = split_address(address)?;
         match batches.last_mut() {
             Some(last) if last.namespace == namespace && last.bucket == bucket && last.keys.len() < most => {
-                last.keys.push(key.to_owned());
+                last.keys.push(key.into_owned());
             }
             _ => {
                 most = if service.namespaces.is_local(bucket)? { LOCAL_BATCH_FILES } else { BATCH_FILES };
-                batches.push(Batch { service, namespace, bucket, keys: vec![key.to_owned()] });
+                batches.push(Batch { service, namespace, bucket, keys: vec![key.into_owned()] });
             }
         }
     }
@@ -86,7 +86,7 @@ impl Batch<'_> {
     }
 
     fn address_of(&self, key: &str) -> String {
-        format!("{}/{key}", self.bucket.trim_end_matches('/'))
+        braid_objects::join_address(self.bucket, key)
     }
 
     fn described(&self, leftovers: Result<Vec<Leftover>, ObjectError>) -> Result<Vec<Remnant>> {

@@ -81,19 +81,21 @@ impl Planner<'_> {
         let (bucket, key) = split_address(&version.address)?;
         let store = self.service.namespaces.bucket(bucket)?;
         let failed = |error| source_error(&error, &version.address);
-        let found = store.head(key).await.map_err(failed)?;
+        let found = store.head(&key).await.map_err(failed)?;
         if found.size != version.size {
             return Ok(Vec::new());
         }
         // Only a read tells whether an ETag is opaque, and that rarely matters.
-        let is_in_doubt = recorded.iter().any(|checksum| !may_be_same_file(checksum, &found.etag, false));
+        let fits =
+            |checksum: &str, is_opaque| may_be_same_file(checksum, found.etag_for(checksum), is_opaque);
+        let is_in_doubt = recorded.iter().any(|checksum| !fits(checksum, false));
         let is_opaque = is_in_doubt
-            && store.read(key, Some(ByteRange::Span(0, 1))).await.map_err(failed)?.has_opaque_etag;
-        if !may_be_same_file(&version.checksum, &found.etag, is_opaque) {
+            && store.read(&key, Some(ByteRange::Span(0, 1))).await.map_err(failed)?.has_opaque_etag;
+        if !fits(&version.checksum, is_opaque) {
             return Ok(Vec::new());
         }
-        let fitting = recorded.iter().filter(|checksum| may_be_same_file(checksum, &found.etag, is_opaque));
-        Ok(fitting.chain([&found.etag]).cloned().collect())
+        let fitting = recorded.iter().filter(|checksum| fits(checksum, is_opaque));
+        Ok(fitting.chain([&found.etag]).chain(&found.write_tag).cloned().collect())
     }
 }
 

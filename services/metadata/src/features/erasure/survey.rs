@@ -108,16 +108,19 @@ impl Survey<'_> {
                 Storage::Imported => continue,
             };
             if let Some((bucket, key)) = split_address(&address) {
-                keys.entry(bucket.to_owned()).or_default().insert(key.to_owned());
+                keys.entry(bucket.to_owned()).or_default().insert(key.into_owned());
             }
         }
         let mut remnants = BTreeSet::new();
         for (bucket, keys) in &keys {
-            let retention =
-                namespaces.bucket(bucket)?.retention().await.map_err(|error| store_error(&error, bucket))?;
+            let store = namespaces.bucket(bucket)?;
+            let retention = store.retention().await.map_err(|error| store_error(&error, bucket))?;
             let Some(replicas) = retention.replicas else {
-                let what = "Braid may not read whether this bucket is replicated. Allow s3:GetReplicationConfiguration, and erase again.";
-                remnants.insert(Remnant::unknown("replica", bucket, what));
+                let advice = store.abilities().replica_advice;
+                let what = format!(
+                    "Braid may not read whether this bucket is replicated. {advice}, and erase again."
+                );
+                remnants.insert(Remnant::unknown("replica", bucket, &what));
                 continue;
             };
             for replica in replicas {

@@ -119,8 +119,9 @@ impl Service {
     pub fn restore_refs<'a>(
         &'a self,
         caller: &'a Caller,
-        request: wire::RestoreRefs,
+        mut request: wire::RestoreRefs,
     ) -> Reply<'a, Batches<wire::RestoreEvent>> {
+        request.storage_namespace.iter_mut().for_each(|namespace| self.respell(namespace));
         let call = call!(RESTORE_REFS, request.repository);
         let open = move |request: wire::RestoreRefs, by: RequestContext| async move {
             let name = request.repository.clone();

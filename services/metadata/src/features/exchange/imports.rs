@@ -19,8 +19,9 @@ impl Service {
     pub fn start_import<'a>(
         &'a self,
         caller: &'a Caller,
-        request: wire::StartImportWithOptions,
+        mut request: wire::StartImportWithOptions,
     ) -> Reply<'a, wire::ImportReport> {
+        request.sources.iter_mut().for_each(|source| self.respell(&mut source.uri));
         let call = call!(START_IMPORT, request.repository);
         let handle = move |request: wire::StartImportWithOptions, by: RequestContext| async move {
             let import = ImportRequest {
@@ -39,8 +40,10 @@ impl Service {
     pub fn start_inventory_import<'a>(
         &'a self,
         caller: &'a Caller,
-        request: wire::StartInventoryImport,
+        mut request: wire::StartInventoryImport,
     ) -> Reply<'a, wire::ImportReport> {
+        self.respell(&mut request.source.uri);
+        self.respell(&mut request.manifest);
         let call = call!(START_INVENTORY_IMPORT, request.repository);
         let handle = move |request: wire::StartInventoryImport, by: RequestContext| async move {
             let import = ImportRequest {
@@ -154,13 +157,11 @@ fn commit_text(commit: wire::ImportCommit, by: &RequestContext) -> CommitText {
 }
 
 fn source(source: wire::ImportSource) -> Result<ImportSource, Error> {
-    let wire::ImportSource { kind, mut uri, destination } = source;
+    let wire::ImportSource { kind, uri, destination } = source;
     Ok(match kind {
         wire::ImportSourceKind::Prefix => {
             // A bare bucket name means the whole bucket.
-            if uri.split_once("://").is_some_and(|(_, place)| !place.contains('/')) {
-                uri.push('/');
-            }
+            let uri = braid_objects::with_slash_after_bucket(uri);
             ImportSource::Prefix { uri, destination: PathPrefix::new(destination)? }
         }
         wire::ImportSourceKind::Object => {

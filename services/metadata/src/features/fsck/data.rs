@@ -123,7 +123,7 @@ impl DataCheck {
 /// Accepts data that has the recorded size and ETag. Anything else is left to the rule of readers, which may read it.
 async fn check_data(Location { store, key }: Location, recorded: &Recorded) -> Result<(), DataError> {
     let found = store.head(&key).await?;
-    if found.size == recorded.size && is_etag_of(&found.etag, &recorded.checksum) {
+    if found.size == recorded.size && is_etag_of(found.etag_for(&recorded.checksum), &recorded.checksum) {
         return Ok(());
     }
     StoredData::new(store, key, recorded.clone(), &recorded.address).check_before_copies().await

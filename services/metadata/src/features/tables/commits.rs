@@ -143,6 +143,7 @@ impl Service {
         entry: Option<Entry>,
     ) -> Result<Next> {
         let (namespace, stamp) = (&*repository.storage_namespace, self.tables().stamp());
+        self.namespaces.open(namespace)?.require_s3_addresses()?;
         let condition = Condition::IfGeneration(entry.as_ref().map_or(0, Entry::generation));
         let owner = (caller, repository, branch, name);
         let is_table = entry.as_ref().and_then(kind_of).is_some_and(|(kind, _)| kind == Kind::Table);

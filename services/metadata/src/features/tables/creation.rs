@@ -45,6 +45,7 @@ impl Service {
     ) -> Result<LoadedTable> {
         let (repository, branch) = self.writable_warehouse(&warehouse).await?;
         let (namespace, stamp) = (&*repository.storage_namespace, self.tables().stamp());
+        self.namespaces.open(namespace)?.require_s3_addresses()?;
         let (kind, is_prepared) = match &source {
             TableSource::Table(table) => (Kind::Table, table.stage_create == Some(true)),
             TableSource::View(_) => (Kind::View, false),

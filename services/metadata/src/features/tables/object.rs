@@ -123,6 +123,7 @@ impl TableObject {
             key: key.clone(),
             size: size.map_err(DataError::Refused)?.ok_or_else(erased)?,
             etag: tombstone.erasure.to_string(),
+            write_tag: None,
             last_modified: tombstone.time.seconds,
             content_type: None,
         })

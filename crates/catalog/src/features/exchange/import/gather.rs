@@ -184,7 +184,7 @@ pub(super) fn records_of(page: Page, mapping: &Mapping, encoder: &mut RecordEnco
 fn record(path: String, object: Importable, encoder: &mut RecordEncoder) -> Result<Record> {
     let entry = Entry {
         content_type: content_type_of(&object),
-        address: object.address,
+        address: braid_types::blob_url::in_entry(object.address),
         address_type: AddressType::Full,
         size: object.size,
         checksum: object.etag,

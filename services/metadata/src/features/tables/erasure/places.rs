@@ -38,7 +38,7 @@ pub(super) fn is_foreign(namespace: &str, address: &str) -> bool {
     let mut parts = address.rsplit('/');
     let is_upload = parts.by_ref().take(2).all(is_part) && parts.next() == Some("data");
     let is_internal = address.split('/').any(|part| part == "_braid" || part == "_lakefs");
-    address.starts_with("s3://")
+    braid_objects::split_source(address).is_some()
         && !(is_upload || is_internal || address.starts_with(&whole_address(namespace, "")))
 }
 

@@ -1,0 +1,28 @@
+//! What differs between stores. A feature asks for an ability, and never for the cloud.
+
+/// What a store can do, as far as that is known without a request.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct Abilities {
+    /// It can presign URLs. If not, data passes through the gateway.
+    pub signs_urls: bool,
+    /// No URL for an upload can replace an object, whatever headers it is sent with.
+    pub urls_only_create: bool,
+    /// The URL of a part works without headers, as lakeFS's clients send it.
+    pub takes_bare_parts: bool,
+    /// The ETag that a presigned download gets is the one that writes return. If not, it is a
+    /// [write tag](crate::ObjectMeta::write_tag).
+    pub urls_show_etag: bool,
+    /// What an operator does if the replicas of a bucket cannot be read, as the start of a sentence.
+    pub replica_advice: &'static str,
+}
+
+impl Abilities {
+    /// Those of S3, and of the stores that stand in for it.
+    pub const OF_S3: Self = Self {
+        signs_urls: true,
+        urls_only_create: false,
+        takes_bare_parts: true,
+        urls_show_etag: true,
+        replica_advice: "Allow s3:GetReplicationConfiguration",
+    };
+}
