@@ -62,16 +62,23 @@ kv:
     serverName: ""
 
 storage:
-  # -- Where data and committed trees are: `s3://BUCKET/PREFIX`. Required in a cluster
+  # -- Where data and committed trees are: `s3://BUCKET/PREFIX` or `az://CONTAINER@ACCOUNT/PREFIX`. Required in a cluster
   uri: ""
   # -- Region of the bucket; on AWS it is found without
   region: ""
-  # -- S3 endpoint, if it is not AWS's
+  # -- Endpoint of the storage, if it is not AWS's or Azure's
   endpoint: ""
   # -- The same endpoint as clients reach it, if that differs
   publicUrl: ""
   # -- Secret with the access key of the storage. Leave it out where pods have a role: see `serviceAccount.annotations` of each part
   credentialsSecretName: ""
+  azure:
+    # -- [Credentials for Azure](../../docs/operations/azure.md#credentials): `key` or `sas` from `storage.credentialsSecretName`, `workload-identity` or `managed-identity`
+    credentials: ""
+    # -- URL that issues the tokens of a managed identity
+    identityEndpoint: ""
+    # -- Declare that nothing replicates the containers; without it, no erasure is complete
+    unreplicated: false
   express:
     # -- Directory bucket for a copy of committed trees: `s3://NAME--ZONE--x-s3/PREFIX`. Workers then run in its zone
     trees: ""

@@ -21,6 +21,7 @@ metadata:
     {{- toYaml . | nindent 4 }}
     {{- end }}
   labels: {{- include "braid.selector" . | nindent 4 }}
+    {{- with include "braid.identityLabel" .root }}{{ . | nindent 4 }}{{ end }}
 spec:
   {{- include "braid.podSecurity" .root | nindent 2 }}
   serviceAccountName: {{ include "braid.serviceAccount" . }}
@@ -157,7 +158,8 @@ securityContext:
 {{/* The access key of the storage, where pods have no role. */}}
 {{- define "braid.storageKey" -}}
 {{- with .Values.storage.credentialsSecretName }}
-{{- range list "AWS_ACCESS_KEY_ID" "AWS_SECRET_ACCESS_KEY" }}
+{{- $azure := dict "key" (list "AZURE_STORAGE_ACCOUNT_KEY") "sas" (list "AZURE_STORAGE_SAS_TOKEN") }}
+{{- range get $azure (($.Values.storage.azure).credentials | default "") | default (list "AWS_ACCESS_KEY_ID" "AWS_SECRET_ACCESS_KEY") }}
 - name: {{ . }}
   valueFrom:
     secretKeyRef: {name: {{ $.Values.storage.credentialsSecretName }}, key: {{ . }}}

@@ -2,6 +2,7 @@
 {{- define "braid.check" -}}
 {{- $problems := list }}
 {{- range $variable, $place := dict "BRAID_MASTER_KEY" "masterKey.secretName" "AWS_SECRET_ACCESS_KEY" "storage.credentialsSecretName"
+  "AZURE_STORAGE_ACCOUNT_KEY" "storage.credentialsSecretName" "AZURE_STORAGE_SAS_TOKEN" "storage.credentialsSecretName"
   "BRAID_FIRST_SECRET_ACCESS_KEY" "auth.firstKey.secretName" }}
 {{- if hasKey $.Values.settings $variable }}
 {{- $problems = append $problems (printf "settings.%s is a secret, which values must not hold. Name the secret that holds it in %s" $variable $place) }}
@@ -17,6 +18,21 @@
 {{- $problems = concat $problems (include "braid.kvProblems" . | splitList "\n" | compact) }}
 {{- if not .Values.storage.uri }}
 {{- $problems = append $problems "storage.uri is not set. Name the bucket: s3://BUCKET/PREFIX" }}
+{{- end }}
+{{- $azure := .Values.storage.azure | default dict }}
+{{- $kind := $azure.credentials | default "" }}
+{{- if not (include "braid.azure" .) }}
+{{- if or $kind $azure.identityEndpoint $azure.unreplicated }}
+{{- $problems = append $problems "storage.azure needs a storage.uri in Azure" }}
+{{- end }}
+{{- else if not $kind }}
+{{- $problems = append $problems "storage.azure.credentials is not set. Choose key, sas, workload-identity or managed-identity" }}
+{{- else if eq (has $kind (list "key" "sas")) (empty .Values.storage.credentialsSecretName) }}
+{{- $problems = append $problems "storage.credentialsSecretName must be set for a key or a SAS, and not for an identity" }}
+{{- else if eq (eq $kind "managed-identity") (empty $azure.identityEndpoint) }}
+{{- $problems = append $problems "storage.azure.identityEndpoint must be set for a managed identity, and only for that" }}
+{{- else if or .Values.storage.region .Values.storage.express.trees .Values.storage.express.data }}
+{{- $problems = append $problems "storage.region and storage.express are for S3, but storage.uri is in Azure" }}
 {{- end }}
 {{- if and .Values.tls.enabled (not .Values.tls.secretName) (not .Values.tls.certManager.issuer) }}
 {{- $problems = append $problems "tls has no certificate. Name one in tls.secretName, or an issuer of cert-manager in tls.certManager.issuer; or set tls.enabled=false if something in front of the nodes encrypts gRPC" }}

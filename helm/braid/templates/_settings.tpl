@@ -6,7 +6,10 @@
 {{- $_ := set $set "BRAID_MASTER_KEY_FILE" (printf "/etc/braid/master-key/%s" .Values.masterKey.key) }}
 {{- with .Values.storage }}
 {{- $_ := set $set "BRAID_STORAGE" .uri }}
-{{- range $variable, $value := dict "AWS_REGION" .region "BRAID_S3_ENDPOINT" .endpoint "BRAID_S3_PUBLIC_URL" .publicUrl
+{{- $cloud := ternary "AZURE" "S3" (not (empty (include "braid.azure" $))) }}
+{{- range $variable, $value := dict "AWS_REGION" .region (printf "BRAID_%s_ENDPOINT" $cloud) .endpoint (printf "BRAID_%s_PUBLIC_URL" $cloud) .publicUrl
+  "BRAID_AZURE_CREDENTIALS" (.azure).credentials "BRAID_AZURE_IDENTITY_ENDPOINT" (.azure).identityEndpoint
+  "BRAID_AZURE_UNREPLICATED" (and (.azure).unreplicated "true")
   "BRAID_EXPRESS_STORAGE" .express.trees "BRAID_EXPRESS_DATA" .express.data }}
 {{- if $value }}{{ $_ := set $set $variable $value }}{{ end }}
 {{- end }}
@@ -55,4 +58,14 @@
 {{- $all := list }}
 {{- range until (int .Values.coordinator.replicas) }}{{ $all = append $all (printf "%s-%d.%s:8003" $name . $name) }}{{ end }}
 {{- join "," $all }}
+{{- end }}
+
+{{/* Not empty if the storage is in Azure. */}}
+{{- define "braid.azure" -}}
+{{- if regexMatch "^(az|abfss|https)://" .Values.storage.uri }}true{{ end }}
+{{- end }}
+
+{{/* The label by which AKS gives a pod its workload identity, as YAML. */}}
+{{- define "braid.identityLabel" -}}
+{{- if eq ((.Values.storage.azure).credentials | default "") "workload-identity" }}azure.workload.identity/use: "true"{{ end }}
 {{- end }}

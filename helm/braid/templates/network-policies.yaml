@@ -112,7 +112,17 @@ spec:
       {{- with $policy.storage }}
       to: {{- toYaml . | nindent 8 }}
       {{- end }}
-    {{- if not $.Values.storage.credentialsSecretName }}
+    {{- if ($.Values.storage.azure).identityEndpoint }}
+    {{- $tokens := urlParse $.Values.storage.azure.identityEndpoint }}
+    # Where a managed identity has its tokens.
+    - ports: [{port: {{ regexFind ":[0-9]+$" $tokens.host | trimPrefix ":" | default (ternary "80" "443" (eq $tokens.scheme "http")) | int }}}]
+      {{- if regexMatch "^[0-9.]+$" $tokens.hostname }}
+      to: [{ipBlock: {cidr: {{ $tokens.hostname }}/32}}]
+      {{- end }}
+    {{- else if include "braid.identityLabel" $ }}
+    # Microsoft Entra ID, whose addresses change.
+    - ports: [{port: 443}]
+    {{- else if not $.Values.storage.credentialsSecretName }}
     # Where EKS Pod Identity has the credentials of a role.
     - to: [{ipBlock: {cidr: 169.254.170.23/32}}, {ipBlock: {cidr: "fd00:ec2::23/128"}}]
       ports: [{port: 80}]

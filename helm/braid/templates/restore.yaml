@@ -21,6 +21,7 @@ spec:
   template:
     metadata:
       labels: {{- include "braid.labels" $labels | nindent 8 }}
+        {{- with include "braid.identityLabel" . }}{{ . | nindent 8 }}{{ end }}
     spec:
       {{- include "braid.podSecurity" . | nindent 6 }}
       serviceAccountName: {{ include "braid.serviceAccount" (dict "root" . "role" "metadata" "part" $part) }}

@@ -95,6 +95,11 @@ while IFS='|' read -r text options; do
   check "refused: $options" refused "$text" $options
 done <<'CASES'
 masterKey.secretName is not set|--set masterKey.secretName=
+storage.azure.credentials is not set|--set storage.uri=az://lake@acme
+storage.azure needs a storage.uri in Azure|--set storage.azure.credentials=key
+must be set for a key or a SAS|--set storage.uri=az://lake@acme,storage.azure.credentials=key
+must be set for a managed identity|--set storage.uri=az://lake@acme,storage.azure.credentials=managed-identity
+are for S3|--set storage.uri=az://lake@acme,storage.azure.credentials=workload-identity,storage.region=a
 kv.pd is not set|--set kv.pd=null
 kv.postgres.hosts is not set|--set kv.pd=null,kv.postgres.passwordSecretName=a
 kv.pd is for TiKV|--set kv.postgres.hosts={db}
