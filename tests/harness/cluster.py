@@ -69,7 +69,7 @@ class Cluster:
         self.keep_logs = os.environ.get("KEEP") == "1"
         self._reservations: list[socket.socket] = []
         # Nothing of the user's own installation, account or proxy may reach these processes.
-        foreign = re.compile(r"(BRAID_(?!LOG$|TEST_TINY_TREES$)|AWS_|OTEL_).*|.*_proxy", re.IGNORECASE)
+        foreign = re.compile(r"(BRAID_(?!LOG$|TEST_TINY_TREES$)|AWS_|AZURE_|IDENTITY_|OTEL_).*|.*_proxy", re.IGNORECASE)
         self.variables = {name: value for name, value in os.environ.items() if not foreign.fullmatch(name)} | {
             "HOME": str(self.folder),
             "XDG_CONFIG_HOME": str(self.folder),

@@ -128,6 +128,13 @@ use_real_stores() {
   PATH+=:$(install_once stores "${packages[*]}" conda_install "${packages[@]}")/bin
 }
 
+# Exports AZURITE, the program of Microsoft's emulator of Blob Storage.
+use_azurite() {
+  local package=azurite@3.35.0 folder
+  folder=$(install_once azurite $package npm_install $package)
+  export AZURITE=$folder/node_modules/.bin/azurite-blob
+}
+
 # install_for_nobody NAME INPUTS FUNCTION [ARGUMENT…]: like install_once, for programs that refuse to run as root.
 # Root runs them as the user `nobody`. If that user cannot reach the usual folder, they go to /var/cache/braid-clients.
 install_for_nobody() (

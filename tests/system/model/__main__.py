@@ -6,7 +6,7 @@ Variables:
     KV_OPTIONS         settings of the TiKV URL. Without it, seeds 4, 10, 16… use spread=on&batch-commands=on.
     PD                 HOST:PORT of a real TiKV to use instead. It keeps its old versions.
     MOVE_PD_CLOCK      1 lets the model move the timestamps of that PD ahead for good, which it needs to pass time
-    STORE              minio, seaweedfs or ceph, also with -versioned: a real store in place of the local S3
+    STORE              minio, seaweedfs or ceph, also with -versioned, or azurite: a store in place of the local S3
     STEPS              the steps of each seed
     WITHOUT            families or single steps to leave out, separated by spaces
     VERBOSE            1 prints each step when it has ended
@@ -25,6 +25,8 @@ from .world import NotNow, World
 # The families and steps that move the bucket's clock, or empty the bucket.
 NEED_LOCAL_S3 = {"clock", "deadlines", "express", "kills", "recovery", "revocations", "skew"}
 NEED_LOCAL_S3 |= {"collect_after_mistakes", "resumed_backups", "collect_with_damaged_metadata", "lost_workers"}
+# Those that need tables of the Iceberg catalog, which are refused in Azure.
+NEED_S3_ADDRESSES = {"tables", "erased_rows"}
 
 
 def take_step(world, step):
@@ -87,6 +89,7 @@ def main():
         raise Failure("the model moves PD's timestamps months ahead: set MOVE_PD_CLOCK=1 if you discard that cluster")
     without = os.environ.get("WITHOUT", "")
     left_out = set(without.split()) | (NEED_LOCAL_S3 if os.environ.get("STORE") else set())
+    left_out |= NEED_S3_ADDRESSES if os.environ.get("STORE") == "azurite" else set()
     registry, failed = Registry(left_out), []
     runs = [(seed, layout) for seed in range(first, first + seeds) for layout in Layout.all_of(seed)]
     for seed, layout in runs:

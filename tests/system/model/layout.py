@@ -26,6 +26,10 @@ class Layout:
     def is_shared(self):
         return self.has_tikv or self.has_postgres
 
+    @property
+    def is_on_azure(self):
+        return self.store == "azurite"
+
     @staticmethod
     def all_of(seed):
         """An even seed runs once on each shared store, unless a variable is meant for one of them."""

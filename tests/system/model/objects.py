@@ -51,12 +51,14 @@ def write_by_rest(world, node, repository, branch, path, data):
 def write_by_presigned_rest(world, node, repository, branch, path, data):
     target = f"/api/v1/repositories/{repository}/branches/{branch}/staging/backing?path={path}"
     staging = json.loads(node.http("GET", f"{target}&presign=true").body)
-    if stored := send_presigned(world, "PUT", staging["presigned_url"], data):
+    # lakeFS's clients add this header by themselves.
+    headers = {"x-ms-blob-type": "BlockBlob"} if world.layout.is_on_azure else {}
+    if stored := send_presigned(world, "PUT", staging["presigned_url"], data, headers):
         link = {"staging": staging, "checksum": stored.headers["etag"].strip('"'), "size_bytes": len(data)}
         node.http("PUT", target, json.dumps(link).encode(), {"content-type": "application/json"})
     else:
         write_by_rest(world, node, repository, branch, path, data)
-    return staging["presigned_url"], {}
+    return staging["presigned_url"], headers
 
 
 def write_by_s3(world, node, repository, branch, path, data):
@@ -160,11 +162,16 @@ def new_data(world):
     return world.random.randbytes(size)
 
 
+def has_azure_etag(world, file):
+    """An import from Azure records an ETag, which no later write can have again."""
+    return world.layout.is_on_azure and "/external-" in file.address and file.checksum.startswith("0x")
+
+
 def record_file(world, repository, branch, path, data):
     """Enters an acknowledged write into the model, with the address that the server chose."""
     file = File.of(world.node().call("StatObject", repository, reference=branch.name, path=path), data)
     expect_equal(f"the size of {path}", file.size, len(data))
-    if "-" not in file.checksum:
+    if "-" not in file.checksum and not has_azure_etag(world, file):
         expect_equal(f"the checksum of {path}", file.checksum, hashlib.md5(data).hexdigest())
     branch.tree[path] = file
     return file

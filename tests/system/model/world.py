@@ -8,7 +8,8 @@ from collections import Counter
 from contextlib import ExitStack
 from functools import partial
 
-from harness import Key
+from harness import BUCKET, Key
+from harness.azurite import ACCOUNT, CONTAINER_URL, Blobs, start_azurite
 from harness.clock import MINUTE, Clock
 from harness.cluster import S3_LOGIN, with_settings
 from harness.connection import S3, Connection
@@ -46,7 +47,9 @@ class World:
         self._numbers, self._touched = itertools.count(), []
 
         self.clock = Clock(cluster)
-        if self.layout.store:
+        if self.layout.is_on_azure:
+            start_azurite(cluster)
+        elif self.layout.store:
             start_store(cluster, self.layout.store)
         else:
             cluster.s3(express=bool(self.layout.durability))
@@ -55,7 +58,9 @@ class World:
         if self.layout.has_pages:
             cluster.variables["BRAID_TEST_TINY_TREES"] = "1"
         key = Key(S3_LOGIN["AWS_ACCESS_KEY_ID"], S3_LOGIN["AWS_SECRET_ACCESS_KEY"])
-        self.bucket = S3(Connection(cluster.s3_address), key, self.clock.now)
+        connection = Connection(cluster.s3_address)
+        self.bucket = Blobs(connection) if self.layout.is_on_azure else S3(connection, key, self.clock.now)
+        self.bucket_uri = CONTAINER_URL if self.layout.is_on_azure else f"s3://{BUCKET}"
         self.node_count = 2 if self.layout.is_shared else 1
         if self.layout.has_tikv:
             cluster.tikv("--stores", "1")
@@ -104,6 +109,10 @@ class World:
         repository = self.state.repositories[name] = self.new_repository(name, namespace)
         self.notify("repository_created", repository)
         self.touch(repository, repository.branches["main"])
+
+    def store_at(self, url):
+        """Returns the variables of a server that reaches the object store at this URL."""
+        return {"BRAID_AZURE_ENDPOINT": f"{url}/{ACCOUNT}"} if self.layout.is_on_azure else {"BRAID_S3_ENDPOINT": url}
 
     def notify(self, event, *arguments):
         for function in self.registry.functions(event):

@@ -20,7 +20,8 @@ METADATA = ("/_lakefs/", "/_braid/pages/", "/_braid/packs/", "/_braid/events/", 
 def expect_found(world: World, planted: Planted, search: Search) -> None:
     """Shows that the search works. There must be a new backup."""
     found = search.in_bucket(BUCKET)
-    places = [file.address for *_, file in planted.objects if not file.is_inline] + ["part 1 of "]
+    places = [file.address for *_, file in planted.objects if not file.is_inline]
+    places += ["/_braid_uploads/" if world.layout.is_on_azure else "part 1 of "]
     places += ["/_braid/inline/", "/_backups/"] if "inline" in planted.remnants else []
     missed = [place for place in places if not any(place in one for one in found)]
     expect_equal("the places in which the search misses the planted bytes", missed, [])

@@ -80,7 +80,7 @@ class Erasure:
         world = self.world
         holds = request_at(kill, [world.state.repositories[name].namespace for name in self.summary.repositories])
         with DrainingProxy(world.cluster.s3_address, holds) as proxy:
-            world.live.restart("node0", {"BRAID_S3_ENDPOINT": proxy.url})
+            world.live.restart("node0", world.store_at(proxy.url))
             try:
                 self._run_until(kill, path, proxy)
             finally:

@@ -9,6 +9,7 @@ from collections.abc import Iterator
 from pathlib import Path
 from xml.etree import ElementTree
 
+from harness.azurite import Blobs
 from harness.connection import S3, HttpError
 
 PIECE_BYTES = 24
@@ -23,7 +24,7 @@ def patterns(data: bytes) -> list[bytes]:
 class Search:
     """Each method returns the places that have planted bytes, each with the names of those contents."""
 
-    def __init__(self, s3: S3, contents: dict[str, bytes]) -> None:
+    def __init__(self, s3: S3 | Blobs, contents: dict[str, bytes]) -> None:
         self._s3 = s3
         self._patterns = {name: patterns(data) for name, data in contents.items()}
         # S3 does not serve unfinished parts, so only their ETags tell what they hold.
@@ -35,6 +36,10 @@ class Search:
 
     def in_bucket(self, bucket: str) -> dict[str, set[str]]:
         """Covers objects, their noncurrent versions, and unfinished parts."""
+        if isinstance(self._s3, Blobs):
+            # There a part is a blob too.
+            held = {uri: self._in_bytes(self._get(uri, {}) or b"") for uri in self._s3.uris(bucket)}
+            return {uri: names for uri, names in held.items() if names}
         found = self._in_parts(bucket)
         is_versioned = self._s3.send("GET", bucket, versioning="").elements("Status")
         query = {"versions": ""} if is_versioned else {"list-type": "2"}

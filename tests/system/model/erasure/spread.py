@@ -1,7 +1,5 @@
 """A person's files, whose bytes spread through two repositories in all the ways that Braid copies or shares data."""
 
-from harness import BUCKET
-
 from ..families.merges import apply_changes
 from ..families.refs import add_branch, commit_branch, remove_branch
 from ..families.writes import append_to, set_new_label
@@ -61,7 +59,7 @@ class Planted:
 
     def add_imported(self) -> None:
         data = self._new_content("imported")
-        uri = self.remnants["imported"] = f"s3://{BUCKET}/external-{self.name}"
+        uri = self.remnants["imported"] = f"{self.world.bucket_uri}/external-{self.name}"
         checksum = self.world.bucket.send("PUT", uri, data).headers["etag"].strip('"')
         linked = {"physical_address": uri, "checksum": checksum, "size": len(data)}
         self.world.node().call("LinkObject", self.home, branch="main", path=self.path, **linked)

@@ -8,6 +8,7 @@ from harness.connection import HttpError
 from ..objects import (
     VERIFYING_READERS,
     choose_file,
+    has_azure_etag,
     new_data,
     record_file,
     write_by_grpc,
@@ -34,7 +35,10 @@ def store_like(world, uri, etag, data):
 
 
 def choose_stored_file(world, tree):
-    return choose_file(world, tree, lambda file: not file.is_inline and file.address not in world.damaged)
+    def can_be_repaired(file):
+        return not file.is_inline and file.address not in world.damaged and not has_azure_etag(world, file)
+
+    return choose_file(world, tree, can_be_repaired)
 
 
 def use_damaged(world, repository, branch, path):

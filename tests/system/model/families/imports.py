@@ -2,8 +2,6 @@
 
 from contextlib import contextmanager
 
-from harness import BUCKET
-
 from ..expectations import expect, expect_equal
 from ..installation import poll
 from ..objects import choose_file, new_data, record_file
@@ -24,7 +22,7 @@ def import_prefix(world):
 def importing(world, node):
     """Starts an import on this node, and waits for it after the block."""
     repository, branch = world.branch()
-    directory, uri = world.choose(DIRECTORIES), f"s3://{BUCKET}/{world.unique('external')}/"
+    directory, uri = world.choose(DIRECTORIES), f"{world.bucket_uri}/{world.unique('external')}/"
     files = {name: new_data(world) for name in ("x", "sub/z")}
     for name, data in files.items():
         world.bucket.send("PUT", uri + name, data)
