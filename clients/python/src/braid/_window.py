@@ -13,6 +13,12 @@ _ANSWERS_PER_STEP = 8
 # A deferred request keeps its slot this long. Otherwise even a window of one would flood a store that refuses quickly.
 _PAUSE_SECONDS = 0.05
 _THROTTLED = (429, 503)
+# A URL that is throttled again and again has a trouble of its own, and must not slow the others for good. Only its
+# first refusals halve the window, and only a few more are deferred.
+_HALVINGS_PER_URL = 2
+_DEFERRALS_PER_URL = 8
+# The least size after the first halving, which may come before the other requests have been sent.
+_LEAST_AT_FIRST = 8
 
 
 class StoppedError(Exception):
@@ -29,6 +35,8 @@ class Window(Http):
         self._changed = threading.Condition(threading.Lock())
         self._in_flight = self._halvings = self._prompt = self._served = 0
         self._is_stopped = False
+        # How often in a row each URL was throttled, if its last answer was.
+        self._throttled: dict[str, int] = {}
 
     def request(self, method: str, url: str, headers: Mapping[str, str], body: Iterable[bytes] = ()) -> Response:
         """A request that is throttled while the store serves others is sent again, and so uses up no attempt."""
@@ -42,9 +50,12 @@ class Window(Http):
                 if response.status < 300:
                     self._grow(halvings, time.monotonic() - sent_at)
                 if response.status not in _THROTTLED:
+                    self._throttled.pop(url, None)
                     return response
-                self._halve(halvings)
-                if self._served == served:
+                refusals = self._throttled[url] = self._throttled.get(url, 0) + 1
+                if refusals <= _HALVINGS_PER_URL:
+                    self._halve(halvings)
+                if self._served == served or refusals > _DEFERRALS_PER_URL:
                     return response
                 time.sleep(_PAUSE_SECONDS)
             except BrokenError:
@@ -89,7 +100,8 @@ class Window(Http):
         """Halves the requests in flight. Requests that were sent together halve them once."""
         with self._changed:
             if halvings == self._halvings:
-                self.size = max(min(self.size, self._in_flight) // 2, 1)
+                least = 1 if halvings else min(_LEAST_AT_FIRST, self.size // 2)
+                self.size = max(min(self.size, self._in_flight) // 2, least, 1)
                 self._prompt, self._halvings = 0, halvings + 1
 
 

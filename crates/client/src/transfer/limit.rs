@@ -108,7 +108,7 @@ impl Client {
     /// Waits until a request to `url` may be sent. A worker that is busy says nothing about the store, so it has no limit.
     pub(super) async fn request_slot(&self, url: &str) -> Slot {
         match &self.window {
-            Some(window) if !url.contains(braid_wire::CACHED_DOWNLOAD) => window.enter().await,
+            Some(window) if !url.contains(braid_wire::CACHED_DOWNLOAD) => window.enter(url).await,
             _ => Slot::default(),
         }
     }

@@ -1,5 +1,6 @@
 //! The number of requests that the object store gets at once. It follows the store's answers, as TCP's window follows the network.
 
+use std::collections::HashMap;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -17,6 +18,14 @@ const ANSWERS_PER_STEP: usize = 8;
 
 /// How long a deferred request keeps its slot. Without this, even a window of one would flood a store that refuses quickly.
 const PAUSE: Duration = Duration::from_millis(50);
+
+/// A URL that is throttled again and again has a trouble of its own, and must not slow the others for good. Only its first refusals
+/// halve the window, and only a few more are deferred.
+const HALVINGS_PER_URL: u32 = 2;
+const DEFERRALS_PER_URL: u32 = 8;
+
+/// The least size after the first halving, which may come before the other requests have been sent.
+const LEAST_AT_FIRST: usize = 8;
 
 #[derive(Debug)]
 pub(crate) struct Window {
@@ -36,6 +45,8 @@ struct State {
     prompt: usize,
     /// All successful answers.
     served: u64,
+    /// How often in a row each URL was throttled, if its last answer was.
+    throttled: HashMap<String, u32>,
 }
 
 impl Window {
@@ -44,13 +55,13 @@ impl Window {
     }
 
     /// Waits for a slot.
-    pub(super) async fn enter(self: &Arc<Self>) -> Slot {
+    pub(super) async fn enter(self: &Arc<Self>, url: &str) -> Slot {
         let served = self.state.lock().served;
         self.free.acquire().await.expect("it is never closed").forget();
         let mut state = self.state.lock();
         state.in_flight += 1;
         let (window, halvings) = (Arc::clone(self), state.halvings);
-        Slot(Some(Arc::new(Taken { window, halvings, served, sent_at: Instant::now() })))
+        Slot(Some(Arc::new(Taken { window, url: url.to_owned(), halvings, served, sent_at: Instant::now() })))
     }
 
     fn add_slot(&self, state: &mut State) {
@@ -68,6 +79,7 @@ pub(super) struct Slot(Option<Arc<Taken>>);
 #[derive(Debug)]
 struct Taken {
     window: Arc<Window>,
+    url: String,
     /// The window's halvings when the request was sent.
     halvings: u64,
     /// The window's successful answers when the request began to wait.
@@ -104,12 +116,14 @@ impl Slot {
     /// served others, so it is to be sent again without counting as an attempt.
     pub(super) async fn settle(&self, ending: Ending) -> bool {
         let Some(taken) = &self.0 else { return false };
+        let refusals = taken.count_refusals(ending);
         match ending {
             Ending::Served => taken.grow(),
-            Ending::Throttled | Ending::TimedOut => taken.halve(),
-            Ending::Other => {}
+            Ending::Throttled | Ending::TimedOut if refusals <= HALVINGS_PER_URL => taken.halve(),
+            _ => {}
         }
-        let is_deferred = ending == Ending::Throttled && taken.window.state.lock().served != taken.served;
+        let is_deferred =
+            (1..=DEFERRALS_PER_URL).contains(&refusals) && taken.window.state.lock().served != taken.served;
         if is_deferred {
             sleep(PAUSE).await;
         }
@@ -118,6 +132,16 @@ impl Slot {
 }
 
 impl Taken {
+    /// Returns how often in a row its URL has now been throttled.
+    fn count_refusals(&self, ending: Ending) -> u32 {
+        let throttled = &mut self.window.state.lock().throttled;
+        if ending != Ending::Throttled {
+            throttled.remove(&self.url);
+            return 0;
+        }
+        *throttled.entry(self.url.clone()).and_modify(|count| *count += 1).or_insert(1)
+    }
+
     fn grow(&self) {
         let mut state = self.window.state.lock();
         state.served += 1;
@@ -137,7 +161,8 @@ impl Taken {
         if state.halvings != self.halvings {
             return;
         }
-        let size = (state.size.min(state.in_flight) / 2).max(1);
+        let least = if state.halvings == 0 { LEAST_AT_FIRST.min(state.size / 2) } else { 1 };
+        let size = (state.size.min(state.in_flight) / 2).max(least).max(1);
         let removed = state.size - size;
         state.surplus += removed - self.window.free.forget_permits(removed);
         (state.size, state.prompt, state.halvings) = (size, 0, self.halvings + 1);
@@ -155,13 +180,17 @@ impl Drop for Taken {
 
 #[cfg(test)]
 mod tests {
+    use std::sync::atomic::{AtomicU64, Ordering};
+
     use futures::FutureExt;
     use tokio::task::unconstrained;
 
     use super::*;
 
     fn fill(window: &Arc<Window>) -> Vec<Slot> {
-        std::iter::from_fn(|| unconstrained(window.enter()).now_or_never()).collect()
+        static URLS: AtomicU64 = AtomicU64::new(0);
+        let url = || URLS.fetch_add(1, Ordering::Relaxed).to_string();
+        std::iter::from_fn(|| unconstrained(window.enter(&url())).now_or_never()).collect()
     }
 
     /// Sends as many requests as fit, and ends them all alike. Returns their number.
@@ -204,9 +233,28 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
+    async fn a_url_that_is_always_throttled_neither_closes_it_nor_is_deferred_for_ever() {
+        let (window, mut deferred) = (Arc::new(Window::new(64, 64)), Vec::new());
+        for _ in 0..10 {
+            let (bad, others) = (window.enter("bad").await, fill(&window));
+            others[0].settle(Ending::Served).await;
+            deferred.push(bad.settle(Ending::Throttled).await);
+        }
+        assert_eq!(deferred, [[true; 8].as_slice(), &[false; 2]].concat());
+        assert!(fill(&window).len() >= 16);
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_refusal_of_the_very_first_request_leaves_room() {
+        let window = Arc::new(Window::new(64, 64));
+        window.enter("a").await.settle(Ending::Throttled).await;
+        assert_eq!(fill(&window).len(), 8);
+    }
+
+    #[tokio::test(start_paused = true)]
     async fn late_answers_do_not_widen_it() {
         let window = Arc::new(Window::new(1, 64));
-        let slot = window.enter().await;
+        let slot = window.enter("a").await;
         sleep(PROMPT * 2).await;
         slot.settle(Ending::Served).await;
         drop(slot);
