@@ -1,6 +1,6 @@
-//! Files that are about to be uploaded although a `.gitignore` names them.
+//! Files that are about to be uploaded although a `.gitignore`, or a `.braidignore` above the uploaded folder, names them.
 //!
-//! That file is never obeyed, because it often names the very data that belongs in a lake. It may also name passwords, so its
+//! A `.gitignore` is never obeyed, because it often names the very data that belongs in a lake. It may also name passwords, so the
 //! matches are reported until the folder has a `.braidignore` at its top.
 
 use std::collections::{BTreeSet, HashSet};
@@ -18,9 +18,8 @@ use crate::failure::Failure;
 use crate::session::Session;
 use crate::text::{Count, Few, Plain};
 use crate::transfer::ignores::{Ignores, has_ignore_file};
-use crate::transfer::{Found, IGNORE_FILE, Selection, Sending, Skip, folders_above, is_of_git, walk};
-
-const GIT_IGNORE_FILE: &str = ".gitignore";
+use crate::transfer::unobeyed::{GIT_IGNORE_FILE, Match, Unobeyed};
+use crate::transfer::{Found, IGNORE_FILE, Selection, Sending, Skip, walk};
 
 /// Number of entries that the warning names.
 const NAMED: usize = 5;
@@ -32,38 +31,10 @@ pub(crate) struct GitIgnored {
     /// Files, and folders that are ignored as a whole, with their slash.
     entries: BTreeSet<String>,
     files: u64,
+    /// The ignore files that have matched. `None` stands for the `.gitignore` files in the folder.
+    sources: BTreeSet<Option<PathBuf>>,
     /// Whether some are files that a working copy tracks, to which no ignore file applies.
     has_committed: bool,
-}
-
-/// The `.gitignore` files of a folder, each of which is read when it is first needed.
-struct Patterns<'a> {
-    root: &'a Path,
-    ignores: Ignores,
-    read: HashSet<String>,
-}
-
-impl<'a> Patterns<'a> {
-    fn new(root: &'a Path) -> Self {
-        Self { root, ignores: Ignores::default(), read: HashSet::new() }
-    }
-
-    /// Returns the topmost folder above `file` that Git would ignore, or else the file if Git would ignore that.
-    fn entry(&mut self, file: &str) -> Option<String> {
-        if is_of_git(file) {
-            return None;
-        }
-        for folder in [""].into_iter().chain(folders_above(file)) {
-            if self.ignores.matches(Path::new(folder), true) {
-                return Some(format!("{folder}/"));
-            }
-            if self.read.insert(folder.to_owned()) {
-                // Git too passes over what it cannot use.
-                let _ = self.ignores.read(self.root, Path::new(folder), GIT_IGNORE_FILE);
-            }
-        }
-        self.ignores.matches(Path::new(file), false).then(|| file.to_owned())
-    }
 }
 
 impl GitIgnored {
@@ -72,10 +43,16 @@ impl GitIgnored {
         if has_ignore_file(folder, IGNORE_FILE) {
             return None;
         }
-        let mut patterns = Patterns::new(folder);
-        let mut found =
-            Self { folder: folder.to_owned(), entries: BTreeSet::new(), files: 0, has_committed: false };
-        for entry in files.into_iter().filter_map(|file| patterns.entry(file)) {
+        let mut patterns = Unobeyed::of(folder);
+        let mut found = Self {
+            folder: folder.to_owned(),
+            entries: BTreeSet::new(),
+            files: 0,
+            sources: BTreeSet::new(),
+            has_committed: false,
+        };
+        for Match { entry, file_above } in files.into_iter().filter_map(|file| patterns.find(file)) {
+            found.sources.insert(file_above);
             found.entries.insert(entry);
             found.files += 1;
         }
@@ -133,16 +110,19 @@ impl GitIgnored {
     }
 }
 
-/// Returns the selected files of `folder` that Git would ignore, with their sizes.
+/// Returns the selected files of `folder` that an ignore file names in vain, with their sizes.
 fn matches(folder: &Path, selection: &Selection) -> Vec<(String, u64)> {
-    // Most folders have no such file, which their names tell without a look at each file.
-    let mut entries = WalkDir::new(folder).follow_links(selection.follow).into_iter().flatten();
-    if has_ignore_file(folder, IGNORE_FILE) || !entries.any(|entry| entry.file_name() == GIT_IGNORE_FILE) {
+    if has_ignore_file(folder, IGNORE_FILE) {
         return Vec::new();
     }
-    let mut patterns = Patterns::new(folder);
+    let mut patterns = Unobeyed::of(folder);
+    // Most folders have no such file, which their names tell without a look at each file.
+    let mut entries = WalkDir::new(folder).follow_links(selection.follow).into_iter().flatten();
+    if patterns.is_empty() && !entries.any(|entry| entry.file_name() == GIT_IGNORE_FILE) {
+        return Vec::new();
+    }
     let matched = walk(folder, selection).filter_map(|found| match found {
-        Found::File(path, file) if patterns.entry(&path).is_some() => Some((path, file.size)),
+        Found::File(path, file) if patterns.find(&path).is_some() => Some((path, file.size)),
         _ => None,
     });
     matched.collect()
@@ -151,9 +131,14 @@ fn matches(folder: &Path, selection: &Selection) -> Vec<(String, u64)> {
 impl fmt::Display for GitIgnored {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let named: Vec<&String> = self.entries.iter().take(NAMED).collect();
+        let source = |file: &Option<PathBuf>| match file {
+            Some(file) => format!("'{}'", file.display()),
+            None => GIT_IGNORE_FILE.to_owned(),
+        };
+        let sources = self.sources.iter().map(source).collect::<Vec<_>>().join(" or ");
         write!(
             f,
-            "the upload includes {} that {GIT_IGNORE_FILE} names: {}. To leave them out, put them in '{}'; an empty one ends \
+            "the upload includes {} that {sources} names: {}. To leave them out, put them in '{}'; an empty one ends \
              this warning",
             Count(self.files, "file"),
             Few(&named, self.entries.len() as u64),
@@ -224,6 +209,31 @@ mod tests {
         assert!(warning.contains("8 files that .gitignore names: a/, b, c, d, e and 2 more."), "{warning}");
         fs::write(folder.path().join(IGNORE_FILE), "").unwrap();
         assert!(GitIgnored::among(folder.path(), files).is_none());
+    }
+
+    #[test]
+    fn ignore_files_above_count_up_to_the_top_of_the_project() {
+        let files = [".env", "a.csv", "a.log", "far", "keep.tmp", "own", "sub/b.log", "x.tmp"];
+        let ignore_files = [
+            (".braidignore", "far"),
+            ("p/.gitignore", "data/\n.env\n*.tmp\n/own"),
+            ("p/in/.braidignore", "/data/**/*.log\ndata"),
+            ("p/in/data/.gitignore", "!keep.tmp"),
+            ("p/in/data/sub/.braidignore", "!b.log"),
+        ];
+        for (marker, entries, sources) in [
+            ("p/.git/HEAD", ".env a.log x.tmp", "p/.gitignore p/in/.braidignore"),
+            ("p/in/.lakefs_ref.yaml", "a.log", "p/in/.braidignore"),
+            ("p/in/data/.lakefs_ref.yaml", "a.log far", ".braidignore p/in/.braidignore"),
+        ] {
+            let folder = folder(&[&ignore_files[..], &[(marker, "")]].concat());
+            let top = folder.path().canonicalize().unwrap();
+            let found = GitIgnored::among(&top.join("p/in/data"), files).unwrap();
+            assert!(found.entries.iter().eq(entries.split(' ')), "{marker}: {found:?}");
+            let sources: Vec<_> =
+                sources.split(' ').map(|file| format!("'{}'", top.join(file).display())).collect();
+            assert!(found.to_string().contains(&format!("that {} names", sources.join(" or "))), "{found}");
+        }
     }
 
     #[test]

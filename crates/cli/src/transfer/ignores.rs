@@ -48,13 +48,24 @@ impl Ignores {
 
     /// Returns whether a pattern leaves out this entry. The nearest ignore file with a match decides.
     pub(super) fn matches(&self, path: &Path, is_folder: bool) -> bool {
-        if self.0.is_empty() {
-            return false;
+        self.matching_folder(path, is_folder).is_some()
+    }
+
+    /// Returns the folder whose ignore file leaves out this entry.
+    pub(super) fn matching_folder<'a>(&self, path: &'a Path, is_folder: bool) -> Option<&'a Path> {
+        if self.is_empty() {
+            return None;
         }
         let mut matches = path.ancestors().skip(1).filter_map(|folder| {
-            Some(self.0.get(folder)?.matched(path.strip_prefix(folder).ok()?, is_folder))
+            Some((folder, self.0.get(folder)?.matched(path.strip_prefix(folder).ok()?, is_folder)))
         });
-        matches.find(|found| !found.is_none()).is_some_and(|found| found.is_ignore())
+        let (folder, found) = matches.find(|(_, found)| !found.is_none())?;
+        found.is_ignore().then_some(folder)
+    }
+
+    /// Returns whether no ignore file was read.
+    pub(super) fn is_empty(&self) -> bool {
+        self.0.is_empty()
     }
 
     /// Returns whether a file at `path` would be left out, by its name or by that of a folder above it.

@@ -18,6 +18,7 @@ mod send_one;
 mod surplus;
 mod target;
 mod transferred;
+mod unobeyed;
 mod upload_log;
 mod walk;
 

@@ -67,3 +67,19 @@ async fn put_names_what_git_ignores_among_the_files_that_it_uploads() {
     assert!(!put("second/").await.stderr.contains(".gitignore names"));
     assert!(!listing(&user.client, "main").await.contains_key("second/.env"));
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn ignore_files_above_the_folder_are_warned_of() {
+    let user = User::with(&[]).await;
+    let project = user.folder("c", ".git/HEAD=1 .gitignore=.env data/.env=secret data/a.csv=1");
+    let warning = "/c/.gitignore' names: .env.";
+    user.typed(&project.join("data"), "init braid://lake").await.said(warning);
+    user.typed(&project.join("data"), "commit -m x").await.said(warning);
+
+    let plain = user.folder("i", ".braidignore=*.log sub/a.log=1 sub/b=1");
+    let put = "put sub braid://lake/main/sub/";
+    user.typed(&plain, put).await.said("/i/.braidignore' names: a.log.");
+    assert!(listing(&user.client, "main").await.contains_key("sub/a.log"));
+    fs::write(plain.join(".braidignore"), "sub/").unwrap();
+    assert!(!user.typed(&plain, put).await.stderr.contains("the upload includes"));
+}
