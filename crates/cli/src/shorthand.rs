@@ -4,6 +4,7 @@
 
 mod call;
 mod here;
+mod path_options;
 mod remarks;
 mod rules;
 #[cfg(test)]
@@ -44,6 +45,8 @@ pub struct Short(Action);
 #[derive(Debug)]
 enum Action {
     Diff(LocalDiff),
+    /// A `diff` of refs that shows rows without `--rows`, and so must not tell differences by its exit code.
+    UnaskedRows(Box<Command>),
     /// `pr create` without its destination, which only the server knows.
     Propose(Call, Source),
 }
@@ -84,6 +87,10 @@ pub fn complete(
             let LocalDiffLine { diff, options } = LocalDiffLine::try_parse_from(line)?;
             (name, options, Action::Diff(diff))
         }
+        Meaning::UnaskedRows => {
+            let Cli { options, command } = Cli::try_parse_from(call.line())?;
+            ("braid diff", options, Action::UnaskedRows(Box::new(command)))
+        }
         Meaning::ToDefaultBranch => {
             // Any destination will do to check the rest of the line.
             let options = Cli::try_parse_from(call.clone().and("main").line())?.options;
@@ -98,6 +105,10 @@ impl Short {
     pub(crate) async fn run(self, session: Session<'_>) -> Result<Exit, Failure> {
         match self.0 {
             Action::Diff(diff) => Box::pin(diff.run(session)).await,
+            Action::UnaskedRows(command) => match *command {
+                Command::Diff(diff) => Box::pin(diff.run(session)).await.map(|_| Exit::Done),
+                _ => unreachable!("only a diff has rows"),
+            },
             Action::Propose(call, source) => Box::pin(propose(call, &source, session)).await,
         }
     }

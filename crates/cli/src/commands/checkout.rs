@@ -1,6 +1,6 @@
 //! `checkout`: switching a working copy to another ref.
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use braid_client::CreateBranch;
 use braid_types::{BranchName, Code, Error, RefExpression};
@@ -13,7 +13,7 @@ use crate::failure::Failure;
 use crate::session::Session;
 use crate::text::ShortId;
 use crate::transfer::Parallel;
-use crate::working_copy::{Access, Goal, Prefer, Source, WorkingCopy};
+use crate::working_copy::{Access, Goal, Prefer, Source, WorkingCopy, relative};
 
 /// Arguments of `checkout`.
 #[derive(Debug, Args)]
@@ -69,7 +69,9 @@ impl Checkout {
         let commit = match self.from.clone() {
             Some(start) => source_of(start, &copy)?.newest(&session.client).await?,
             None if self.new_branch => copy.index.toward.unwrap_or(copy.link.commit),
-            None => source.newest(&session.client).await?,
+            None => {
+                source.newest(&session.client).await.map_err(|error| with_reset(error, &source, &copy))?
+            }
         };
         let goal = Goal { source, commit, prefer, operation: "checkout" };
         match self.new_branch {
@@ -109,6 +111,18 @@ impl Checkout {
         }
         bring(copy, goal, &preview, self.parallel, console).await
     }
+}
+
+/// Names `reset` if the ref that was not found is a committed file, which Git's `checkout` would put back.
+fn with_reset(error: Error, source: &Source, copy: &WorkingCopy) -> Error {
+    let name = source.reference.text();
+    let is_file =
+        relative(&copy.folder, Path::new(name)).is_ok_and(|path| copy.index.rows.contains_key(&path));
+    if error.code() != Code::RefNotFound || !is_file {
+        return error;
+    }
+    let message = format!("{}: `braid reset {name}` puts back the file of that name", error.message());
+    Error::new(error.code(), error.subject(), message)
 }
 
 /// Returns the working copy's directory at another ref.

@@ -1,5 +1,6 @@
 //! `diff` in a working copy: how its files differ from the commit that they came from. Nothing is uploaded or staged.
 
+use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
 use braid_client::{DiffMode, DiffRows, ReadOptions, RowDiff};
@@ -8,7 +9,7 @@ use braid_types::{PathPrefix, Random};
 use clap::{ArgGroup, Args};
 
 use super::diff::RowOptions;
-use super::working::note_unfit;
+use super::working::{few, note_unfit};
 use crate::console::Console;
 use crate::exit::Exit;
 use crate::failure::Failure;
@@ -16,6 +17,7 @@ use crate::local_rows::{self, Versions};
 use crate::session::Session;
 use crate::spinner::Spinner;
 use crate::text::{Plain, Size};
+use crate::transfer::folders_above;
 use crate::view::{LocalChangeView, LocalDiffSummary};
 use crate::working_copy::{Access, Change, Paths, WorkingCopy, folder_around};
 
@@ -51,6 +53,10 @@ fn without_constraints(group: &ArgGroup) -> ArgGroup {
 struct Comparer<'a> {
     copy: &'a WorkingCopy,
     named: &'a Paths,
+    /// Whether the user has named paths.
+    has_paths: bool,
+    /// The folders that are or were Delta tables.
+    delta_tables: BTreeSet<&'a str>,
     /// The options for all files.
     request: DiffRows,
     /// Whether `--rows` is given.
@@ -66,7 +72,8 @@ impl LocalDiff {
             return Err(Failure::Unfit(way_out));
         }
         let typed = self.paths.iter().map(|path| path.display().to_string()).collect();
-        let paths = if self.paths.is_empty() { vec![copy.folder.clone()] } else { self.paths };
+        let has_paths = !self.paths.is_empty();
+        let paths = if has_paths { self.paths } else { vec![copy.folder.clone()] };
         let (named, console) = (Paths::new(&copy.folder, paths)?, session.console);
         let scan = copy.scan(console).await?;
         note_unfit(&scan, console);
@@ -77,13 +84,27 @@ impl LocalDiff {
         let (repository, at) = (source.repository.clone(), source.reference.clone());
         let mut request = DiffRows::new(repository, at.clone(), at, DiffMode::TwoDot, source.prefix.clone());
         self.row_options.add_to(&mut request);
-        let comparer =
-            Comparer { copy: &copy, named: &named, request, takes_all: self.rows, random: &*session.random };
+        let files = scan.files.keys().chain(copy.index.rows.keys());
+        let delta_tables = files.filter_map(|file| table_of_log(file)).collect();
+        let comparer = Comparer {
+            copy: &copy,
+            named: &named,
+            has_paths,
+            delta_tables,
+            request,
+            takes_all: self.rows,
+            random: &*session.random,
+        };
         let mut summary = LocalDiffSummary::new(&copy, typed);
-        let (mut differs, mut is_partial) = (false, false);
+        let (mut differs, mut is_partial, mut tables) = (false, false, BTreeSet::new());
         for (path, change) in scan.changes.iter().filter(|(path, _)| named.contains(path)) {
             summary.count(change);
-            if !self.summary {
+            if let Some(table) = comparer.table_of(path) {
+                tables.insert(if table.is_empty() { "./".to_owned() } else { format!("{table}/") });
+                if !self.summary {
+                    console.show(&LocalChangeView::new(path, change, None)).await?;
+                }
+            } else if !self.summary {
                 let rows = Box::pin(comparer.rows(path, change, console)).await?;
                 differs |= rows.as_ref().is_none_or(|rows| rows.as_ref().is_ok_and(|rows| rows.differs));
                 is_partial |= rows
@@ -96,7 +117,17 @@ impl LocalDiff {
             true => console.show(&summary).await?,
             false => console.report(&summary).await?,
         }
-        Ok(match (is_partial, differs && self.rows) {
+        if !self.rows {
+            return Ok(Exit::Done);
+        }
+        if let Some(tables) = few(&tables) {
+            console.flush().await?;
+            console.warn(&format!(
+                "a local folder is not compared as a table, so no rows are counted in {tables}: after a commit, \
+                 `braid diff HEAD~1 FOLDER --rows` compares them"
+            ));
+        }
+        Ok(match (is_partial || !tables.is_empty(), differs) {
             (true, _) => Exit::Partial,
             (false, true) => Exit::Faulty,
             (false, false) => Exit::Done,
@@ -104,7 +135,27 @@ impl LocalDiff {
     }
 }
 
+/// Returns the folder of the Delta table whose log has this file.
+fn table_of_log(file: &str) -> Option<&str> {
+    match file.starts_with("_delta_log/") {
+        true => Some(""),
+        false => file.split_once("/_delta_log/").map(|(table, _)| table),
+    }
+}
+
 impl Comparer<'_> {
+    /// Returns the folder that stands for a table with the file at `path`. Rows move between the files of a table, so those of one
+    /// file do not tell what has changed.
+    fn table_of<'a>(&self, path: &'a str) -> Option<&'a str> {
+        if self.takes_all && self.named.names(path) {
+            return None;
+        }
+        let named = self.named.folder_of(path).filter(|_| self.takes_all && self.has_paths);
+        named.or_else(|| {
+            [""].into_iter().chain(folders_above(path)).find(|folder| self.delta_tables.contains(folder))
+        })
+    }
+
     /// Returns how the rows of a changed file differ, or why they cannot be compared; `None` if they are not wanted.
     ///
     /// # Errors

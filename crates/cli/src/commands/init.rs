@@ -152,7 +152,9 @@ async fn link(
                 (Err(error), Ok(branch)) if error.code() == Code::RepositoryNotFound => {
                     create(repository, Some(branch), session).await?;
                 }
-                (found, _) => drop(found?),
+                (found, _) => {
+                    found?;
+                }
             }
             source_at(&address, &session.client).await?
         }

@@ -19,6 +19,17 @@ pub(super) struct Call {
     options: Vec<String>,
     /// The options by their long names, each with the word that is its value.
     given: BTreeMap<String, Option<String>>,
+    /// Where the typed values are.
+    values: Vec<Value>,
+}
+
+/// The place of an option's value: the end of one of the words in [`Call::options`].
+#[derive(Debug, Clone)]
+struct Value {
+    /// The option's long name.
+    option: String,
+    word: usize,
+    start: usize,
 }
 
 impl Call {
@@ -75,8 +86,29 @@ impl Call {
             value = Some(rest.next()?);
             self.options.extend(value.clone());
         }
-        self.given.extend(option.and_then(Arg::get_long).map(|name| (name.to_owned(), value)));
+        if let Some(name) = option.and_then(Arg::get_long) {
+            if let Some(value) = &value {
+                let word = self.options.len() - 1;
+                let start = self.options[word].len() - value.len();
+                self.values.push(Value { option: name.to_owned(), word, start });
+            }
+            self.given.insert(name.to_owned(), value);
+        }
         Some(())
+    }
+
+    /// Replaces each typed value with what `replace` returns for the option's long name and the value.
+    pub(super) fn replace_values<E>(
+        &mut self,
+        replace: impl Fn(&str, &str) -> Result<String, E>,
+    ) -> Result<(), E> {
+        for Value { option, word, start } in &self.values {
+            let word = &mut self.options[*word];
+            let value = replace(option, &word[*start..])?;
+            word.replace_range(*start.., &value);
+            self.given.insert(option.clone(), Some(value));
+        }
+        Ok(())
     }
 
     /// Returns whether the option with this long name is given.

@@ -7,6 +7,7 @@ use braid_preview::Kind;
 
 use super::call::Call;
 use super::here::{Here, may_be_a_ref};
+use super::path_options::from_the_top;
 use crate::failure::Failure;
 
 /// Commands whose only argument is the repository.
@@ -42,28 +43,29 @@ pub(super) enum Meaning {
     Line,
     /// Its words are the local paths to compare.
     LocalDiff,
+    /// It is a `diff` with addresses and with a `--rows` that the user has not typed.
+    UnaskedRows,
     /// It is a `pr create` that lacks only the default branch.
     ToDefaultBranch,
 }
 
 /// Returns the call with what the working copy supplies; `None` if there is no rule for it, or if it begins with an address.
 pub(super) fn meaning(call: &Call, here: &Here) -> Result<Option<(Meaning, Call)>, Failure> {
-    let (words, mut completed) = (call.positionals(), call.clone());
+    let words = call.positionals();
+    if words.first().is_some_and(|first| first.contains("://")) {
+        return Ok(None);
+    }
+    if let Some(message) = mistake(call, here) {
+        return Err(Failure::Usage(message));
+    }
+    let mut completed = call.clone();
     let (own, address) = (here.own(), |word: &str| here.address(word));
     let words = match (call.command.as_str(), words.as_slice()) {
-        (_, [first, ..]) if first.contains("://") => return Ok(None),
-        ("log", _) => return Ok(log(completed, here)?.map(|call| (Meaning::Line, call))),
-        ("diff", _) => return diff(completed, here),
+        ("log", _) => return Ok(log(from_the_top(completed, here)?, here)?.map(|call| (Meaning::Line, call))),
+        ("diff", _) => return diff(from_the_top(completed, here)?, here),
         ("branch" | "tag" | "pr", []) => {
             completed.command += " list";
             vec![here.repository()]
-        }
-        // Git would create it, but it may be a mistyped command.
-        (kind @ ("branch" | "tag"), [name]) => {
-            return Err(Failure::Usage(format!(
-                "`braid {kind}` has no command '{name}': `braid {kind} create {name}` creates a {kind}, and \
-                 `braid {kind} delete {name}` deletes one"
-            )));
         }
         (command, []) if OF_THE_REPOSITORY.contains(&command) => vec![here.repository()],
         (command, []) if OF_A_REF.contains(&command) => vec![address(own)],
@@ -92,7 +94,50 @@ pub(super) fn meaning(call: &Call, here: &Here) -> Result<Option<(Meaning, Call)
         (command, [number]) if command.starts_with("pr ") && command != "pr list" => vec![address(number)],
         _ => return Ok(None),
     };
-    Ok(Some((Meaning::Line, completed.with(words))))
+    Ok(Some((Meaning::Line, from_the_top(completed, here)?.with(words))))
+}
+
+/// Returns the way out of a call that is not completed, although it is clear what the user wants.
+fn mistake(call: &Call, here: &Here) -> Option<String> {
+    let is_file = |word: &str| here.is_path(word) && !may_be_a_ref(word);
+    Some(match (call.command.as_str(), call.positionals().as_slice()) {
+        // Git would create it, but it may be a mistyped command.
+        (kind @ ("branch" | "tag"), [name]) => format!(
+            "`braid {kind}` has no command '{name}': `braid {kind} create {name}` creates a {kind}, and \
+             `braid {kind} delete {name}` deletes one"
+        ),
+        ("checkout", [name, ..]) if call.has("branch") && name.contains('/') => {
+            format!("the name of a branch cannot have a slash: try '{}'", name.replace('/', "-"))
+        }
+        (command @ ("checkout" | "branch reset"), [path, ..]) if is_file(path) && !call.has("branch") => {
+            format!(
+                "`braid {command}` takes a ref, and '{path}' is a path: `braid reset {path}` puts back local files"
+            )
+        }
+        (command @ ("rm" | "get"), [path, ..]) => {
+            format!(
+                "`braid {command}` needs an address: on the server, '{path}' is {}",
+                here.object(path).ok()?
+            )
+        }
+        ("find", [.., query]) if tests_path(query) && !here.path(".").ok()?.is_empty() => format!(
+            "`path` in a query starts at the top of the repository: name the folder with `braid find FOLDER QUERY`, or \
+             search {}",
+            here.address(here.own())
+        ),
+        ("diff", _) if call.has("digest") => format!(
+            "--digest is about uncommitted changes on the server, and needs an address: `braid diff {} --digest`",
+            here.address(here.own())
+        ),
+        _ => return None,
+    })
+}
+
+/// Returns whether a search query has a condition on `path`.
+fn tests_path(query: &str) -> bool {
+    let mut tested =
+        query.split([' ', '(']).filter_map(|word| word.trim_start_matches('-').strip_prefix("path"));
+    tested.any(|rest| rest.starts_with([':', '=', '!', '<', '>']))
 }
 
 /// Takes the refs and the paths out of a call. As in Git, `--` stands between them; without it, the first path does.
@@ -129,6 +174,10 @@ fn diff(mut call: Call, here: &Here) -> Result<Option<(Meaning, Call)>, Failure>
     let (refs, paths) = refs_and_paths(&mut call, here);
     let refs: Vec<&str> = refs.iter().map(String::as_str).collect();
     let (left, right, is_direct) = match refs.as_slice() {
+        [] | ["HEAD"] if call.has("prefix") => {
+            let message = "a diff of local changes takes paths in place of --prefix: `braid diff PATH`";
+            return Err(Failure::Usage(message.to_owned()));
+        }
         [] | ["HEAD"] => return Ok(Some((Meaning::LocalDiff, call.with(paths)))),
         [one] => match (one.split_once("..."), one.split_once("..")) {
             (Some((left, right)), _) => (left, right, false),
@@ -146,7 +195,8 @@ fn diff(mut call: Call, here: &Here) -> Result<Option<(Meaning, Call)>, Failure>
     let [left, right] = [left, right].map(|side| if side.is_empty() { here.own() } else { side });
     let mut left = here.address(left);
     let lists_paths = ["summary", "directories", "tables"].iter().any(|option| call.has(option));
-    if call.has("rows") || (!lists_paths && Kind::of(&path, "").has_rows()) {
+    let has_unasked_rows = !call.has("rows") && !lists_paths && Kind::of(&path, "").has_rows();
+    if call.has("rows") || has_unasked_rows {
         left = format!("{left}/{path}");
         call.add_option("rows", None);
     } else if !path.is_empty() {
@@ -155,5 +205,6 @@ fn diff(mut call: Call, here: &Here) -> Result<Option<(Meaning, Call)>, Failure>
     if is_direct {
         call.add_option("two-dot", None);
     }
-    Ok(Some((Meaning::Line, call.with(vec![left, here.reference(right)]))))
+    let meaning = if has_unasked_rows { Meaning::UnaskedRows } else { Meaning::Line };
+    Ok(Some((meaning, call.with(vec![left, here.reference(right)]))))
 }

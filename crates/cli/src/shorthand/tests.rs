@@ -108,7 +108,7 @@ fn paths_begin_at_the_current_folder() {
         ("cat x.png", "cat @/dev/data/images/x.png"),
         ("find size>1", "find @/dev/data/images/ size>1"),
         ("log", "log @/dev -- data/"),
-        ("log --prefix other/", "log --prefix other/ @/dev --"),
+        ("log --prefix other/", "log --prefix data/images/other/ @/dev --"),
         ("log x.png ../a.csv", "log @/dev -- data/images/x.png data/a.csv"),
         ("log v1 gone.png", "log @/v1 -- data/images/gone.png"),
         ("log -- gone", "log @/dev -- data/images/gone"),
@@ -125,12 +125,75 @@ fn paths_begin_at_the_current_folder() {
 }
 
 #[test]
+fn paths_of_options_begin_at_the_current_folder() {
+    let cases = [
+        ("merge exp --only models", "merge --only data/images/models @/exp dev"),
+        ("merge exp --only=. -m a/b", "merge --only=data/images/ -m a/b @/exp dev"),
+        ("log --path x.png --path ../a.csv", "log --path data/images/x.png --path data/a.csv @/dev --"),
+        ("log --prefix ../labels --prefix=", "log --prefix data/labels --prefix=data/images/ @/dev --"),
+        ("diff v1 --prefix x", "diff --prefix data/images/x --two-dot @/v1 dev"),
+        ("pr merge 1 --take theirs:m/", "pr merge --take theirs:data/images/m/ @/1"),
+        ("revert v1 --take=ours:../l*/**", "revert --take=ours:data/l*/** @/dev v1"),
+        ("branch list --prefix fix", "branch list --prefix fix @"),
+    ];
+    check("lake/dev/data/", "copy/images", &cases);
+    let escaped = [
+        ("merge exp --take ours:**/*.csv", r"merge --take ours:a\*\?/**/*.csv @/exp dev"),
+        ("merge exp --take ours:a.csv", r"merge --take ours:a\*\?/a.csv @/exp dev"),
+        ("merge exp --only a.csv", "merge --only a*?/a.csv @/exp dev"),
+    ];
+    check("lake/dev/a*?/", "copy", &escaped);
+    check("lake/dev/", "copy", &[("merge exp --take ours:.", "merge --take ours:** @/exp dev")]);
+}
+
+/// The options of completed commands whose values are no paths in a repository.
+const WITHOUT_PATHS: &str = "branch commit delete delimiter description encoding examples expect-head expect-source from hard \
+    idle key limit max-bytes max-seconds message meta parent since skip-lines sort stop-at title";
+
+#[test]
+fn every_option_of_a_completed_command_is_known_to_have_paths_or_not() {
+    let (above, root) = (folder("lake/dev/data/"), Cli::command());
+    let here = Here::of(&Call::default(), &above.path().join("copy")).unwrap().unwrap();
+    let complete = |line: String| {
+        let words: Vec<String> = line.split(' ').map(str::to_owned).collect();
+        let (_, call) = meaning(&Call::read(&words, &root)?, &here).ok()??;
+        Some(call)
+    };
+    let (mut commands, mut unknown, mut with_paths) = (vec![("braid".to_owned(), &root)], Vec::new(), 0);
+    while let Some((name, command)) = commands.pop() {
+        commands
+            .extend(command.get_subcommands().map(|below| (format!("{name} {}", below.get_name()), below)));
+        let lines = [" v1", " v1 v2", ""].map(|words| format!("{name}{words}"));
+        let Some(line) = lines.into_iter().find(|line| complete(line.clone()).is_some()) else { continue };
+        let takes_text = |option: &&clap::Arg| {
+            option.get_action().takes_values() && option.get_possible_values().is_empty()
+        };
+        for option in command.get_arguments().filter(takes_text) {
+            let Some(long) = option.get_long() else { continue };
+            if path_options::form(&name["braid ".len()..], long).is_some() {
+                assert!(option.get_all_aliases().is_none(), "an alias of --{long} would not be completed");
+                let call = complete(format!("{line} --{long} ours:x")).unwrap();
+                assert!(call.value(long).unwrap().contains("data/"), "{name} --{long}");
+                with_paths += 1;
+            } else if !WITHOUT_PATHS.split(' ').any(|known| known == long) {
+                unknown.push(format!("{name} --{long}"));
+            }
+        }
+    }
+    unknown.sort();
+    let of_names = ["braid branch list --prefix", "braid tag list --prefix"];
+    assert_eq!(unknown, of_names, "add a new option to `path_options::form` or to WITHOUT_PATHS");
+    assert!(with_paths >= 10, "only {with_paths} options were tried");
+}
+
+#[test]
 fn a_diff_is_local_unless_it_names_a_ref() {
     let cases = [
         ("diff", "braid diff"),
         ("diff HEAD a.csv --key id", "braid diff"),
         ("diff v1", "diff --two-dot @/v1 dev"),
-        ("diff v1 a.csv --key id", "diff --key id --rows --two-dot @/v1/a.csv dev"),
+        ("diff v1 a.csv --key id", "braid diff"),
+        ("diff v1 a.csv --key id --rows", "diff --key id --rows --two-dot @/v1/a.csv dev"),
         ("diff v1 a.csv --summary", "diff --summary --prefix=a.csv --two-dot @/v1 dev"),
         ("diff main other images", "diff --prefix=images/ @/main other"),
         ("diff v1..v2", "diff --two-dot @/v1 v2"),
@@ -150,7 +213,6 @@ fn what_could_be_meant_otherwise_is_not_completed() {
         "ls s3://bucket/",
         "branch reset --yes",
         "repo delete",
-        "rm a.csv",
         "put a.csv",
     ];
     check("lake/dev/", "copy", &lines.map(|line| (line, "-")));
@@ -163,13 +225,26 @@ fn mistakes_are_named() {
     for (line, said) in [
         ("ls ..", "is outside the working copy"),
         ("cat ", "a path must not be empty"),
-        ("diff --digest", "unexpected argument '--digest'"),
+        ("diff --digest --path a.csv", "`braid diff braid://lake/dev --digest`"),
+        ("diff --prefix images/", "`braid diff PATH`"),
+        ("merge other --only ../x", "is outside the working copy"),
+        ("merge other --only /images", "after an address such as braid://lake/dev, they start at the top"),
+        ("merge other --only=", "a path must not be empty"),
+        ("merge other --take ours:", "a path must not be empty"),
+        ("merge other --take ours:*/../a", "can match nothing"),
+        ("rm a.csv", "'a.csv' is braid://lake/dev/a.csv"),
+        ("get images", "'images' is braid://lake/dev/images/"),
+        ("branch reset a.csv", "`braid reset a.csv`"),
+        ("checkout -- images/x.png", "`braid reset images/x.png`"),
+        ("checkout -b feature/x", "try 'feature-x'"),
         ("diff --summary --examples 1", "cannot be used with"),
         ("tag v1", "`braid tag create v1` creates a tag"),
         ("pr create", "--title"),
     ] {
         assert!(completed(&copy, line).contains(said), "{line}: {}", completed(&copy, line));
     }
+    assert_eq!(completed(&copy, "find path:a"), "find @/dev/ path:a");
+    assert!(completed(&copy.join("images"), "find path:a").contains("`braid find FOLDER QUERY`"));
     fs::write(copy.join(".lakefs_ref.yaml"), "").unwrap();
     assert!(completed(&copy, "log").contains("it has no 'src'"));
 }

@@ -31,6 +31,11 @@ impl Paths {
         places(file).any(|place| self.0.contains(place))
     }
 
+    /// Returns the topmost of the paths that is a folder above `file`.
+    pub(crate) fn folder_of<'a>(&self, file: &'a str) -> Option<&'a str> {
+        places(file).find(|place| *place != file && self.0.contains(*place))
+    }
+
     /// Returns a path that stands for none of `files`.
     pub(crate) fn unmatched<'a>(&self, files: impl IntoIterator<Item = &'a String>) -> Option<&str> {
         let mut unmatched: BTreeSet<&str> =

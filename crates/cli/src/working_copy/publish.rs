@@ -127,6 +127,13 @@ impl WorkingCopy {
         let nothing = ObjectPath::new(format!("{prefix}{directory}{LINK_FILE}"))
             .or_else(|_| ObjectPath::new(format!("{prefix}{LINK_FILE}")))?;
         match client.delete_object_if_generation(repository, branch, &nothing, 0).await {
+            Err(error) if error.code() == Code::ProtectedBranch => {
+                let message = format!(
+                    "{}. `braid checkout -b NAME` starts a branch for this folder's changes",
+                    error.message().trim_end_matches('.')
+                );
+                return Err(Error::new(error.code(), error.subject(), message).into());
+            }
             Err(error) if error.code() != Code::PreconditionFailed => return Err(error.into()),
             _ => {}
         }

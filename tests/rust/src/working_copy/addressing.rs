@@ -95,3 +95,26 @@ fn an_error_that_nobody_reads_keeps_its_exit_code() {
         assert_eq!(command.stderr(writer).status().unwrap().code(), Some(code), "{line}");
     }
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_merge_of_one_directory_takes_the_one_in_the_current_folder() {
+    let user = User::with(&[("models/a", "1"), ("proj/models/a", "1")]).await;
+    create_branch(&user.client, "exp", "main").await;
+    for path in ["models/b", "proj/models/b"] {
+        write(&user.client, "exp", path, "2").await;
+    }
+    commit(&user.client, "exp").await.unwrap();
+    user.typed(user.files.path(), "clone braid://lake/main/proj wp").await.done();
+    user.typed(&user.files.path().join("wp"), "merge exp --only models").await.done();
+    assert!(listing(&user.client, "main").await.keys().eq(["models/a", "proj/models/a", "proj/models/b"]));
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn refusals_name_the_command_for_a_working_copy() {
+    let user = User::with(&[("p.csv", "1")]).await;
+    let folder = user.cloned("folder").await;
+    fs::write(folder.join("p.csv"), "22").unwrap();
+    user.typed(&folder, "checkout -- p.csv").await.refused("`braid reset p.csv`");
+    user.typed(&folder, "repo protect lake --add main").await.done();
+    user.commit(&folder).await.refused("`braid checkout -b NAME`");
+}

@@ -34,7 +34,7 @@ async fn local_changes_are_shown_by_rows_and_stay_local() {
     assert!(shown.ends_with(&end), "{shown}");
     assert_eq!(user.typed(&folder, "diff gone.csv -o json").await.json()[0]["rows"]["removed"], 3);
     assert_eq!(user.typed(user.files.path(), "diff folder/d --summary").await.done().lines().count(), 1);
-    assert_eq!(user.typed(&folder, "diff --rows d").await.exit, Exit::Faulty);
+    assert_eq!(user.typed(&folder, "diff --rows d/prices.csv").await.exit, Exit::Faulty);
     user.typed(&folder, "diff typo.csv").await.refused("has no file at 'typo.csv'");
     assert_eq!((user.branches().await, listing(&user.client, "main").await), (vec!["main".into()], objects));
 }
@@ -50,8 +50,10 @@ async fn rows_that_were_not_compared_are_never_called_the_same() {
         ("diff a.csv --max-bytes 1", "its committed version has more than the limit"),
         ("diff a.csv --max-bytes 30", "The comparison ended early: it reads more than the limit of 30 bytes"),
     ] {
-        let ended = user.typed(&folder, line).await;
-        assert!(ended.exit == Exit::Partial && ended.stdout.contains(said), "{line}: {ended:?}");
+        for (option, exit) in [("", Exit::Done), (" --rows", Exit::Partial)] {
+            let ended = user.typed(&folder, &format!("{line}{option}")).await;
+            assert!(ended.exit == exit && ended.stdout.contains(said), "{line}{option}: {ended:?}");
+        }
     }
     user.typed(&folder, "diff a.csv --key absent").await.refused("absent");
     user.typed(&folder, "diff text --rows").await.refused("is not known as a file of rows");
@@ -90,4 +92,37 @@ async fn a_local_diff_of_rows_is_that_of_the_server() {
             assert_eq!(value, &remote[field], "{field} of {name}");
         }
     }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn the_files_of_a_table_are_listed_without_rows() {
+    let user =
+        User::with(&[("parts/1.csv", PRICES), ("t/_delta_log/0.json", "{}"), ("t/a.csv", PRICES)]).await;
+    let folder = user.cloned("folder").await;
+    assert!(user.typed(&folder, "diff parts --rows").await.done().ends_with("no changes\n"));
+    fs::rename(folder.join("parts/1.csv"), folder.join("parts/2.csv")).unwrap();
+    fs::write(folder.join("t/a.csv"), NEW_PRICES).unwrap();
+    for (line, listed, table) in [
+        ("diff parts --rows", "- parts/1.csv\n+ parts/2.csv\nfrom ", "parts/"),
+        ("diff t --rows --key id", "~ t/a.csv\nfrom ", "t/"),
+        ("diff --rows", "~ t/a.csv\nfrom ", "t/"),
+    ] {
+        let ended = user.typed(&folder, line).await;
+        assert!(ended.exit == Exit::Partial && ended.stdout.contains(listed), "{line}: {ended:?}");
+        assert!(
+            ended.stderr.contains(&format!("no rows are counted in {table}: after a commit")),
+            "{ended:?}"
+        );
+    }
+    assert!(user.typed(&folder, "diff").await.done().contains("~ t/a.csv\nfrom "));
+    assert_eq!(user.typed(&folder, "diff t/a.csv --rows").await.exit, Exit::Faulty);
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn only_rows_that_were_asked_for_decide_the_exit_code() {
+    let user = User::with(&[("p.csv", PRICES)]).await;
+    user.publish(&[("p.csv", NEW_PRICES)]).await;
+    let folder = user.cloned("folder").await;
+    assert!(user.typed(&folder, "diff HEAD~1 p.csv --key id").await.done().contains("price: 20 -> 25"));
+    assert_eq!(user.typed(&folder, "diff HEAD~1 p.csv --rows").await.exit, Exit::Faulty);
 }
