@@ -116,7 +116,7 @@ async fn a_user_who_is_limited_to_a_directory_needs_no_slash_either() {
     for line in ["get %main/data ~/down", "put ~/c.csv %main/data", "cp %v1/data %main/data/copy"] {
         lake.run(line).ok();
     }
-    assert_eq!(lake.run("diff %main/data --rows").code, Some(4));
+    assert!(lake.run("diff %main/data --rows").stdout.contains("1 row added"));
     assert_eq!(lake.changes(), ["data/c.csv", "data/copy/a.csv"]);
     lake.run("branch reset %main/data --yes").ok();
     assert_eq!(lake.changes(), [""; 0]);

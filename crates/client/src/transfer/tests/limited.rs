@@ -41,7 +41,7 @@ fn give() -> Act {
 
 #[tokio::test]
 async fn uploads_and_downloads_move_the_window() {
-    for (status, slots) in [(503, 1), (429, 1), (500, 65)] {
+    for (status, slots) in [(503, 8), (429, 8), (500, 65)] {
         let store = Store::start(vec![Act::Status(status), Act::Take, Act::Status(status), give()]).await;
         let (sender, fetcher) = (limited(&store), limited(&store));
         upload(&store, &sender).await.unwrap();
