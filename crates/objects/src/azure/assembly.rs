@@ -98,11 +98,11 @@ impl Container {
             match self.copy_blocks(write.blob, blocks_of(&pieces)).await {
                 Ok(ids) => return self.commit(write, &ids, None).await,
                 Err(ObjectError::Unsupported { .. }) => {
-                    self.lacks_block_copies.store(true, Ordering::Relaxed)
+                    self.lacks_block_copies.store(true, Ordering::Relaxed);
                 }
                 // A firewall can keep the service from reading the source. Blocks that still arrive are never committed.
                 Err(error @ (ObjectError::Denied { .. } | ObjectError::Unknown { .. })) => {
-                    tracing::debug!(%error, "Azure does not copy blocks")
+                    tracing::debug!(%error, "Azure does not copy blocks");
                 }
                 Err(error) => return Err(error),
             }

@@ -66,7 +66,7 @@ impl Transfers for Container {
             match self.copy_blob(&source, key).await {
                 // An account's firewall can keep the service from reading the source.
                 Err(error @ ObjectError::Denied { .. }) => {
-                    tracing::debug!(%error, "Azure does not copy a blob")
+                    tracing::debug!(%error, "Azure does not copy a blob");
                 }
                 copied => return copied,
             }
