@@ -143,17 +143,26 @@ def status(window):
 @pytest.mark.parametrize("throttled", [429, 503])
 def test_the_window_shrinks_and_recovers(throttled):
     window = Window(Scripted(200, 500, throttled, *[200] * 100), 4, 10)
-    assert [(status(window), window.size) for _ in range(3)] == [(200, 5), (500, 5), (throttled, 1)]
+    assert [(status(window), window.size) for _ in range(3)] == [(200, 5), (500, 5), (throttled, 2)]
     sizes = [status(window) and window.size for _ in range(100)]
-    assert sizes[6:9] + sizes[-1:] == [1, 2, 2, 10]
+    assert sizes[6:9] + sizes[-1:] == [2, 3, 3, 10]
 
 
 def test_requests_that_were_sent_together_halve_the_window_once():
     def another():
         status(window)
 
-    window = Window(Scripted(*[another] * 7, *[503] * 8), 64, 64)
-    assert (status(window), window.size) == (503, 4)
+    window = Window(Scripted(*[another] * 19, *[503] * 20), 64, 64)
+    assert (status(window), window.size) == (503, 10)
+
+
+def test_a_url_that_is_always_throttled_halves_the_window_only_twice():
+    window, sizes = Window(Scripted(*[503] * 3, *[200] * 80, 503), 64, 64), []
+    for count in [3, 80, 1]:
+        for _ in range(count):
+            window.request("GET", "good" if count == 80 else "bad", {})
+        sizes.append(window.size)
+    assert sizes == [1, 11, 11]
 
 
 def test_a_throttled_request_is_sent_again_only_while_others_are_served():

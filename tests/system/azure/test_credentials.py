@@ -54,6 +54,9 @@ def test_with_a_sas_data_goes_through_the_gateway(azure):
     lake.gateway.put_object(Bucket="shop", Key="main/a", Body=b"." * 50_000)
     lake.run("commit", "braid://shop/main", "-m", "Add a file")
     assert lake.gateway.get_object(Bucket="shop", Key="main/a")["Body"].read() == b"." * 50_000
+    lake.run("repo", "create", "copies")
+    lake.gateway.copy_object(Bucket="copies", Key="main/a", CopySource="shop/main/a")
+    assert "x-ms-copy-source" not in lake.blobs.send("HEAD", lake.stat("copies", "a")["physical_address"]).headers
     assert not lake.http("GET", "/api/v1/config").json()["storage_config"]["pre_sign_support"]
     code, said = lake.attempt("cat", "braid://shop/main/a")
     assert code != 0 and "only a SAS" in said and "sig=" not in said, said

@@ -117,6 +117,15 @@ def test_the_gateway_uploads_copies_and_appends(lake):
     for path, expected in [("whole", data), ("parts", data + b"tail")]:
         assert gateway.get_object(Bucket="copies", Key=f"main/{path}")["Body"].read() == expected
     assert gateway.get_object(Bucket="copies", Key="main/whole", Range="bytes=-3")["Body"].read() == data[-3:]
+    source = lake.blobs.send("HEAD", lake.stat("copies", "whole")["physical_address"]).headers["x-ms-copy-source"]
+    assert "sig=" not in source
+
+
+def test_an_import_refuses_a_name_that_could_not_be_read(lake):
+    lake.blobs.send("PUT", f"{BUCKET}/firms/company=Acme Inc./a", b"1")
+    lake.run("repo", "create", "firms")
+    code, said = lake.attempt("import", f"az://{BUCKET}/firms/", "braid://firms/main/", "-m", "Import")
+    assert code != 0 and "company=Acme Inc./a' cannot be imported" in said, said
 
 
 def test_an_import_keeps_odd_names_and_refuses_a_replaced_file(lake):

@@ -160,9 +160,12 @@ impl Container {
     }
 
     /// Copies a whole blob with its checksum. Within an account, Azure usually finishes before it answers.
+    ///
+    /// Every reader of the copy is shown its source's URL, so that must have no signature. The key or the identity of the request
+    /// covers the source too, but a SAS does not.
     pub(super) async fn copy_blob(&self, source: &ObjectMeta, blob: &str) -> Result<PutResult, ObjectError> {
         let request =
-            self.request(Method::PUT, blob).header("x-ms-copy-source", self.source_url(&source.key).await?);
+            self.request(Method::PUT, blob).header("x-ms-copy-source", self.unsigned_url(&source.key));
         let request = request.header("x-ms-source-if-match", quoted(source.store_etag()));
         let begun = self.account.call(&request).await;
         let mut headers = begun.map_err(|error| Piece::of(source, 0..0).blamed(error))?.headers;

@@ -21,7 +21,7 @@ pub(super) const PARTS_TAG: &str = "x-ms-meta-braidparts";
 pub(super) const WRITER: &str = "x-ms-meta-braidwriter";
 
 /// Refuses a key that would name another blob than itself.
-pub(super) fn check_name(key: &str) -> Result<(), ObjectError> {
+pub(crate) fn check_name(key: &str) -> Result<(), ObjectError> {
     check_key(key)?;
     let rule = if key.contains('\\') {
         "Azure would read a backslash as a slash"

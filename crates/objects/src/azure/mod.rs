@@ -20,5 +20,6 @@ mod transfers;
 mod uploads;
 mod write;
 
+pub(crate) use blob::check_name;
 pub use config::{AzureConfig, AzureCredentials, InvalidAzureConfig};
 pub use container::AzureContainers;

@@ -122,11 +122,15 @@ impl Container {
         Ok(Presigned { url, method: "PUT".to_owned(), headers, expires_at })
     }
 
-    /// Returns the URL by which the service reads a blob. Only the service gets it, so it may have the server's own SAS.
+    pub(super) fn unsigned_url(&self, blob: &str) -> String {
+        format!("{}/{}", self.account.url, encoded_path(&self.path(blob)))
+    }
+
+    /// Returns the URL by which the service reads a blob to copy a block. It is not stored, so it may have the server's own SAS.
     pub(super) async fn source_url(&self, blob: &str) -> Result<String, ObjectError> {
         let base = &self.account.url;
         if let AzureCredentials::Sas(sas) = &self.account.connection.config.credentials {
-            return Ok(format!("{base}/{}?{}", encoded_path(&self.path(blob)), sas.trim_start_matches('?')));
+            return Ok(format!("{}?{}", self.unsigned_url(blob), sas.trim_start_matches('?')));
         }
         Ok(self.signed_url(base, blob, SOURCE_TTL, Grant { permission: "r", ..Grant::default() }).await?.0)
     }

@@ -37,6 +37,7 @@ impl Transfers for Container {
             urls_only_create: true,
             takes_bare_parts: false,
             urls_show_etag: false,
+            takes_any_key: false,
             replica_advice: "Make sure that no object replication or backup vault copies it, start the servers with \
                              --azure-unreplicated",
         }
@@ -62,7 +63,8 @@ impl Transfers for Container {
         check_name(key)?;
         let source = self.source(from, if_etag).await?;
         // A copy inherits the checksum of its source. Unless the caller knows that one, a foreign writer may have claimed it.
-        if source.write_tag.is_some() && if_etag == Some(&source.etag) {
+        let has_sas = matches!(self.account.connection.config.credentials, AzureCredentials::Sas(_));
+        if source.write_tag.is_some() && if_etag == Some(&source.etag) && !has_sas {
             match self.copy_blob(&source, key).await {
                 // An account's firewall can keep the service from reading the source.
                 Err(error @ ObjectError::Denied { .. }) => {

@@ -26,6 +26,8 @@ impl BucketLocation {
             Error::new(Code::InvalidArgument, address, message)
         };
         let (bucket, key) = braid_objects::split_address(address).ok_or_else(out_of_reach)?;
+        // The key is decoded now.
+        refuse_audit_log(&key)?;
         let namespace = bucket.parse().map_err(|_| out_of_reach())?;
         let store = stores.open(&namespace).map_err(|error| error.about(address))?;
         Ok(Self { bucket: bucket.to_owned(), store, key: key.into_owned() })

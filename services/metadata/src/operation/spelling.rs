@@ -15,7 +15,7 @@ impl Service {
     pub(crate) fn respell_address(&self, address: &mut String) {
         match split_address(address) {
             Some((bucket, key)) => {
-                *address = format!("{}/{key}", respell(&format!("{bucket}/"), None).trim_end_matches('/'))
+                *address = format!("{}/{key}", respell(&format!("{bucket}/"), None).trim_end_matches('/'));
             }
             None => self.respell(address),
         }

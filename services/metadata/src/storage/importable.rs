@@ -56,7 +56,7 @@ impl ImportStore for Namespaces {
                 after = page.next;
                 continue;
             }
-            return Ok(page.items.into_iter().map(|object| importable(bucket, object)).collect());
+            return readable(&*store, bucket, page.items);
         }
     }
 
@@ -81,7 +81,7 @@ impl ImportStore for Namespaces {
         let (store, prefix) = self.bucket_of(uri)?;
         let mut objects = store.list_all(prefix).await.map_err(|error| source_error(&error, uri))?;
         objects.retain(|object| !is_in_audit_log(&object.key));
-        Ok(objects.into_iter().map(|object| importable(&uri[..uri.len() - prefix.len()], object)).collect())
+        readable(&*store, &uri[..uri.len() - prefix.len()], objects)
     }
 
     async fn find(&self, uri: &str) -> Result<Importable> {
@@ -123,6 +123,21 @@ pub(crate) fn source_error(error: &ObjectError, uri: &str) -> Error {
 }
 
 /// `bucket` ends in a slash.
+/// Refuses to import an object that could never be read.
+fn readable(store: &dyn ObjectStore, bucket: &str, listed: Vec<ObjectMeta>) -> Result<Vec<Importable>> {
+    let abilities = store.abilities();
+    let checked = listed.into_iter().map(|object| match abilities.check_key(&object.key) {
+        Ok(()) => Ok(importable(bucket, object)),
+        Err(error) => {
+            let address = [bucket, &object.key].concat();
+            let message =
+                format!("'{address}' cannot be imported, so rename it or import another prefix: {error}");
+            Err(Error::new(Code::InvalidArgument, address, message))
+        }
+    });
+    checked.collect()
+}
+
 fn importable(bucket: &str, object: ObjectMeta) -> Importable {
     Importable {
         address: [bucket, &object.key].concat(),

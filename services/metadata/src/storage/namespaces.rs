@@ -166,6 +166,8 @@ impl Namespaces {
             return Ok(Location { store: Arc::clone(&namespace.store), key: address.to_owned() });
         }
         let (bucket, key) = split_address(address)?;
+        // The key is decoded now.
+        refuse_audit_log(&key)?;
         Ok(match key.strip_prefix(namespace.uri.prefix()).filter(|_| bucket == namespace.uri.root()) {
             Some(key) => Location { store: Arc::clone(&namespace.store), key: key.to_owned() },
             None => Location { store: self.bucket(bucket)?, key: key.into_owned() },
