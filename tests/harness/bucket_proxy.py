@@ -25,6 +25,8 @@ class BucketProxy(http.server.ThreadingHTTPServer):
         self.response_headers: dict[str, dict[str, str]] = {}
         # Requests for these paths get 403, as under a bucket policy that denies them.
         self.denied_paths: set[str] = set()
+        # So do requests with one of these parameters.
+        self.denied_parameters: set[str] = set()
         self.is_holding = threading.Event()
         self.is_released = threading.Event()
 
@@ -55,7 +57,9 @@ class Forwarder(http.server.BaseHTTPRequestHandler):
 
     def forward(self) -> None:
         body = self.rfile.read(int(self.headers.get("content-length", 0)))
-        if self.path.partition("?")[0] in self.server.denied_paths:
+        path, _, query = self.path.partition("?")
+        parameters = {parameter.partition("=")[0] for parameter in query.split("&")}
+        if path in self.server.denied_paths or parameters & self.server.denied_parameters:
             self.send_response_only(http.HTTPStatus.FORBIDDEN)
             self.send_header("content-length", "0")
             self.end_headers()

@@ -198,6 +198,11 @@ impl StoreSet {
         if let Some(rule) = other_cloud.or_else(|| buckets.refusal(name)) {
             return Err(ObjectError::InvalidRequest { key, rule });
         }
+        if is_local && name != LOCAL_BUCKET {
+            tracing::warn!(
+                "the bucket '{name}' is in this server's data folder, where an earlier release put it, and not in S3"
+            );
+        }
         let store = Arc::new(Counted::with(buckets.bucket(name), Arc::clone(traffic)));
         Ok(self.open.entry(name.to_owned()).or_insert(OpenBucket { store, is_local }).clone())
     }

@@ -55,3 +55,13 @@ def test_the_other_copies_of_a_deleted_original_are_named(lake):
     lake.fails("erase lake copy --reason Asked --yes", 3, f"sibling .*{hint}.*incomplete")
     lake.run(f"erase pond --checksum {checksum} --reason Asked --yes")
     lake.run(f"erase verify lake {lake.json('erase list lake')['id']}")
+
+
+def test_hidden_versions_of_the_copies_of_an_inline_object_are_named(lake):
+    lake.cluster.set_s3(quirks=["keeps-versions"])
+    lake.run("repo options lake --inline-limit")
+    lake.put("small", "hush")
+    lake.proxy.denied_parameters.add("versions")
+    lake.fails("erase lake small --reason Leaked --yes --receipt denied.json", 3, "")
+    remnants = json.loads((lake.cluster.folder / "denied.json").read_text())["receipt"]["plan"]["remnants"]
+    assert sorted(remnant["kind"] for remnant in remnants) == ["inline", "unchecked"]

@@ -3,7 +3,7 @@
 use braid_client::{Client, ListObjects};
 use braid_types::{Code, Error, ObjectPath, PathPrefix, RefExpression, Result};
 
-use super::{BranchTreeAddress, TreeAddress, directory};
+use super::{Address, BranchTreeAddress, TreeAddress, directory};
 
 impl BranchTreeAddress {
     /// Returns the same place at the branch with its uncommitted changes.
@@ -18,12 +18,14 @@ impl BranchTreeAddress {
     }
 }
 
-impl TreeAddress {
+impl<R> Address<R, PathPrefix> {
     /// Returns whether its path is the root or ends in a slash.
     pub(crate) fn is_written_as_directory(&self) -> bool {
         self.path.is_empty() || self.path.as_str().ends_with('/')
     }
+}
 
+impl TreeAddress {
     /// Returns whether there is anything below its path.
     pub(crate) async fn has_directory(&self, client: &Client) -> Result<bool> {
         // A path of the maximum length cannot be a directory.

@@ -11,6 +11,7 @@ use futures::StreamExt;
 
 use crate::address::{TreeAddress, directory};
 use crate::commands::working::update;
+use crate::console::Console;
 use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::session::Session;
@@ -50,9 +51,7 @@ impl Clone {
                 WorkingCopy::create(make_folder(&folder)?, link, &mut session).await?
             }
         };
-        if has_uncommitted(&source, &session.client).await {
-            session.console.note("the branch has uncommitted changes there, which are left out");
-        }
+        note_uncommitted(&source, &session.client, session.console).await;
         let commit = copy.index.toward.unwrap_or(copy.link.commit);
         let mut goal = Goal { source, commit, prefer: Prefer::Neither, operation: CLONE };
         let exit = match update(&mut copy, &goal, self.parallel, false, session.console).await {
@@ -143,6 +142,13 @@ fn make_folder(folder: &Path) -> Result<PathBuf, Failure> {
     fs::create_dir_all(folder)
         .and_then(|()| fs::canonicalize(folder))
         .map_err(Failure::local(format!("create folder '{shown}'")))
+}
+
+/// Says so if the source is a branch with uncommitted changes in its directory.
+pub(super) async fn note_uncommitted(source: &Source, client: &Client, console: &mut Console) {
+    if console.shows_notes() && has_uncommitted(source, client).await {
+        console.note("the branch has uncommitted changes there, which are left out");
+    }
 }
 
 /// Returns whether the source is a branch with uncommitted changes in its directory.

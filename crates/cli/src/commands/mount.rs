@@ -10,7 +10,7 @@ use braid_types::{View, parse_size};
 use clap::Args;
 use serde::Serialize;
 
-use super::clone::has_uncommitted;
+use super::clone::note_uncommitted;
 use crate::address::{TreeAddress, directory};
 use crate::exit::Exit;
 use crate::failure::Failure;
@@ -128,9 +128,7 @@ impl Mount {
             allows_others: self.allow_other,
         };
         let followed = working_copy::Source { repository, reference, prefix: directory(&path)? };
-        if session.console.shows_notes() && has_uncommitted(&followed, &client).await {
-            session.console.note("the branch has uncommitted changes there, which are left out");
-        }
+        note_uncommitted(&followed, &client, session.console).await;
         let working_copy::Source { repository, reference, prefix: directory } = followed;
         let source = Source { client, repository, reference, directory, random: session.random };
         let _watchdog = start_watchdog(&self.folder).map_err(Failure::local("start the mount's watchdog"))?;

@@ -43,7 +43,7 @@ pub struct Mv {
 impl Mv {
     pub(crate) async fn run(self, mut session: Session<'_>) -> Result<Exit, Failure> {
         self.check()?;
-        let moved = if self.source.path.as_str().ends_with('/') {
+        let moved = if self.source.is_written_as_directory() {
             self.move_directory(&mut session).await?
         } else {
             match self.move_object(&session).await {

@@ -89,11 +89,6 @@ impl TakenHead {
         Self { is_name: !self.prefix.is_empty() && !self.prefix.as_str().ends_with('/'), ..self }
     }
 
-    fn takes(&self, path: &str) -> bool {
-        let rest = path.strip_prefix(self.prefix.as_str());
-        rest.is_some_and(|rest| !self.is_name || rest.is_empty() || rest.starts_with('/'))
-    }
-
     /// Returns the sources of a commit set, except those that the set itself commits first.
     pub(crate) fn of_set(members: &[SetMember]) -> Vec<Self> {
         let (mut heads, mut known) = (Vec::new(), BTreeSet::new());
@@ -165,10 +160,9 @@ impl Service {
             let TakenHead { repository, branch, prefix, .. } = &head;
             let sight = Sight::new(&caller.principal.rights, repository, &[branch.as_str()], prefix.as_str());
             let catalog = self.catalog.showing(sight.visible);
-            let mut changes =
-                catalog.first_changes(repository, branch, prefix.clone(), EXAMINED).await.ok()?;
-            changes.retain(|change| head.takes(change.name()));
-            head.warning(&changes)
+            head.warning(
+                &catalog.first_changes(repository, branch, prefix, head.is_name, EXAMINED).await.ok()?,
+            )
         });
         join_all(lookups).await.into_iter().flatten().collect()
     }

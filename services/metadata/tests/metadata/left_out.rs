@@ -181,3 +181,20 @@ async fn a_reset_that_finds_no_change_says_so() {
         assert_eq!(warnings.take().concat().starts_with("nothing was discarded"), is_missed, "{scope:?}");
     }
 }
+
+#[tokio::test]
+async fn changes_beside_a_promoted_directory_do_not_hide_those_in_it() {
+    let (node, client, warnings) = lake_with_work().await;
+    for number in 0..=100 {
+        node.write(&client, &branch("work"), &format!("data-old/{number}"), "beside").await;
+    }
+    let promote = HeadChange::Promote(Promote::new(lake(), reference("work"), branch("main"), path("data")));
+    client.preview(Preview::new(promote.clone())).await.unwrap();
+    assert_eq!(warnings.take(), Vec::<String>::new());
+    for (at, named) in [("data/b", "'data/b', which"), ("data", "'data' and 1 other, which")] {
+        node.write(&client, &branch("work"), at, "inside").await;
+        client.preview(Preview::new(promote.clone())).await.unwrap();
+        let said = warnings.take();
+        assert!(said.len() == 1 && said[0].contains(named), "{said:?}");
+    }
+}

@@ -135,7 +135,8 @@ async fn round_trips(async_commit: bool) -> Vec<(&'static str, u128)> {
     counted.push(("create an upload", count(&world, upload).await));
     for (what, changes) in [("find no uncommitted change", 0), ("find one", 1)] {
         let search = async {
-            let found = catalog.first_changes(&at.repository, &at.branch, PathPrefix::default(), 100).await;
+            let found =
+                catalog.first_changes(&at.repository, &at.branch, &PathPrefix::default(), false, 100).await;
             assert_eq!(found.unwrap().len(), changes);
         };
         counted.push((what, count(&world, search).await));

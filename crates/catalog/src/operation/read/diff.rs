@@ -121,16 +121,17 @@ impl Context {
         self.diff_branch_in(snapshot, &repository, &record, query).await
     }
 
-    /// Returns at most `limit` of the uncommitted changes of a branch, in the order of their paths.
+    /// Returns at most `limit` of the uncommitted changes of a branch, in the order of their paths. With `is_name`, the prefix
+    /// is the whole name of an object or a directory, so `data` leaves out `data_old`.
     #[boxed]
     pub async fn first_changes(
         &self,
         repository: &RepositoryName,
         branch: &BranchName,
-        prefix: PathPrefix,
+        prefix: &PathPrefix,
+        is_name: bool,
         limit: usize,
     ) -> Result<Vec<Changed>> {
-        let query = DiffQuery { prefix, ..DiffQuery::default() };
         // Nearly every merge and diff asks, and usually there are none. Then this takes one read, and opens no tree.
         let snapshot = self.snapshot().await?;
         let hint = snapshot.is_remote().then(|| self.hints().of(repository, branch)).flatten();
@@ -145,8 +146,25 @@ impl Context {
         if is_clean(&snapshot, &record).await? {
             return Ok(Vec::new());
         }
-        let mut differences = self.diff_branch_in(snapshot, &repository, &record, &query).await?;
-        let mut changes = Vec::new();
+        let under = |prefix| {
+            let (snapshot, repository, record) = (Arc::clone(&snapshot), &repository, &record);
+            async move {
+                self.diff_branch_in(
+                    snapshot,
+                    repository,
+                    record,
+                    &DiffQuery { prefix, ..DiffQuery::default() },
+                )
+                .await
+            }
+        };
+        let (mut differences, mut changes) = (under(prefix.clone()).await?, Vec::new());
+        if is_name {
+            changes.extend(differences.next().await?.filter(|first| first.name() == prefix.as_str()));
+            // A path of the maximum length cannot be a directory.
+            let Ok(directory) = PathPrefix::new(format!("{prefix}/")) else { return Ok(changes) };
+            differences = under(directory).await?;
+        }
         while changes.len() < limit
             && let Some(change) = differences.next().await?
         {

@@ -121,7 +121,7 @@ async fn spooled(session: &mut Session<'_>) -> Result<Body, Failure> {
 /// Returns the object path for a single file. A file uploaded into a directory keeps its name.
 fn path_of(target: &BranchTreeAddress, source: Option<&Path>) -> Result<ObjectPath, Failure> {
     let path = target.path.as_str();
-    if !path.is_empty() && !path.ends_with('/') {
+    if !target.is_written_as_directory() {
         return Ok(ObjectPath::new(path)?);
     }
     let Some(source) = source else {

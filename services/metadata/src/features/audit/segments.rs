@@ -103,9 +103,11 @@ impl Service {
 mod tests {
     use std::time::Duration;
 
+    use crate::data::BucketLocation;
     use braid_audit::{Priority, Record};
     use braid_auth::installation::claim;
     use braid_catalog::{ImportStore, Storage};
+    use braid_objects::SingleStore;
     use braid_objects::{ObjectStore, PutOptions};
 
     use super::*;
@@ -158,6 +160,7 @@ mod tests {
 
     #[tokio::test]
     async fn repositories_cannot_reach_a_file_and_the_check_of_a_backup_names_its_damage() {
+        const ENCODED: &str = "https://account.blob.core.windows.net/lake/%5Fbraid_audit/a";
         let (stores, node) = with_record().await;
         claim(&*stores.kv, "here").await.unwrap();
         let key = files_later(&stores, &node.service).await.remove(0);
@@ -171,6 +174,8 @@ mod tests {
         for refused in [
             namespaces.locate_upload(&around, &uri).map(drop),
             namespaces.locate_upload(&around, &key).map(drop),
+            namespaces.locate_upload(&around, ENCODED).map(drop),
+            BucketLocation::at(&SingleStore::new(stores.objects.clone()), ENCODED).map(drop),
             namespaces.claim("s3://braid.local/_braid_audit").await,
             namespaces.take_over("s3://braid.local/_braid_audit/segments").await,
         ] {

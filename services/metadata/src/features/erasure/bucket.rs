@@ -115,14 +115,16 @@ impl Service {
                 continue;
             }
             let keys = self.namespaces.open(namespace)?.store.keys_with_versions(Folder::Inline.key()).await;
-            for key in keys.map_err(|error| store_error(&error, namespace))? {
-                if key.rsplit_once('/').is_some_and(|(_, name)| names.contains(name)) {
-                    files.push(StoredFile {
-                        namespace: namespace.clone(),
-                        address: format!("{namespace}/{key}"),
-                    });
-                }
+            let mut keys = keys.map_err(|error| store_error(&error, namespace))?;
+            keys.retain(|key| key.rsplit_once('/').is_some_and(|(_, name)| names.contains(name)));
+            // A store that may not list versions hides deleted copies, and says so only when it is asked about some key.
+            if keys.is_empty() {
+                keys.extend(names.iter().min().map(|name| format!("{}{name}", Folder::Inline.key())));
             }
+            files.extend(keys.iter().map(|key| StoredFile {
+                namespace: namespace.clone(),
+                address: format!("{namespace}/{key}"),
+            }));
         }
         files.sort_unstable();
         Ok(files)

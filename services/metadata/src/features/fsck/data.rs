@@ -113,7 +113,9 @@ impl DataCheck {
                 Some(format!("is damaged: {reason}"))
             }
             Err(DataError::Store(
-                error @ (ObjectError::Denied { .. } | ObjectError::InvalidRequest { .. }),
+                error @ (ObjectError::Denied { .. }
+                | ObjectError::InvalidRequest { .. }
+                | ObjectError::InvalidKey { .. }),
             )) => Some(format!("cannot be read: {error}")),
             Err(error) => return Err(error.about(&recorded.address)),
         })
