@@ -1,6 +1,7 @@
 """The merge of an imported directory into an unchanged branch, and into one that has added a file beside it.
 
-Both are timed by REST on `braid up`: right after a restart, and again with the caches that this has filled.
+Both are timed by REST on `braid up`: right after a restart, and again with the caches that this has filled. With a neighbour,
+the merge must rewrite the range at the directory's edge. Its floor is a commit of the same file beside the directory.
 """
 
 import statistics
@@ -25,6 +26,14 @@ def timed_merge(client: Rest, destination: str, inside: str) -> float:
     return milliseconds
 
 
+def timed_commit(client: Rest, branch: str) -> float:
+    """Returns the milliseconds of committing one file beside the load."""
+    client.call(f"branches/{branch}/objects?path=z/y-{branch}", b"beside")
+    began = time.monotonic()
+    client.call(f"branches/{branch}/commits", {"message": "beside"})
+    return (time.monotonic() - began) * 1000
+
+
 def measure_merges(braid: str, source: Source) -> None:
     with Cluster(braid) as cluster:
         cluster.s3()
@@ -45,18 +54,19 @@ def measure_merges(braid: str, source: Source) -> None:
         times: dict[tuple[str, str], list[float]] = defaultdict(list)
         node = cluster.node(like=node)
         for number in range(counts("ROUNDS", "5")[0]):
-            for case in ("alone", "neighbour"):
+            for case in ("alone", "neighbour", "commit"):
                 branches = {caches: f"{case}-{caches}-{number}" for caches in ("cold", "warm")}
                 client = Rest(node.http, key, REPOSITORY)
                 for branch in branches.values():
-                    client.call("branches", {"name": branch, "source": "main"})
+                    client.call("branches", {"name": branch, "source": "load" if case == "commit" else "main"})
                     if case == "neighbour":
                         client.commit(branch, f"z/y-{branch}", b"beside")
                 node.stop()
                 node = cluster.node(like=node)
                 client = Rest(node.http, key, REPOSITORY)
                 for caches, branch in branches.items():
-                    times[caches, case].append(timed_merge(client, branch, inside))
+                    took = timed_commit(client, branch) if case == "commit" else timed_merge(client, branch, inside)
+                    times[caches, case].append(took)
         cluster.check_logs()
     medians = {name: statistics.median(measured) for name, measured in times.items()}
     for (caches, case), median in medians.items():

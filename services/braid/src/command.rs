@@ -179,6 +179,9 @@ pub fn run(braid: Braid) -> ExitCode {
 
 /// Runs a client command in its own span.
 async fn run_client(name: &str, command: braid_cli::Command, options: GlobalOptions) -> ExitCode {
+    // Huge pages would nearly double the memory of a transfer, and make it no faster. If the kernel refuses, the command still works.
+    #[cfg(target_os = "linux")]
+    let _ = rustix::thread::disable_transparent_huge_pages(true);
     logging::start("braid", "warn,fuser=error");
     let span = traces::command(name);
     let exit =

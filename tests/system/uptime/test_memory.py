@@ -3,6 +3,7 @@
 import http.client
 import json
 import random
+import subprocess
 import threading
 from collections import Counter
 from concurrent.futures import ThreadPoolExecutor
@@ -249,6 +250,16 @@ def test_the_stalled_downloads_of_one_user_leave_memory_to_another(cluster):
 def test_a_small_budget_turns_huge_pages_off(cluster):
     server = cluster.server("up", "--memory-budget", "1GiB")
     assert "THP_enabled:\t0" in Path(f"/proc/{server.pid}/status").read_text()
+
+
+def test_the_command_line_turns_huge_pages_off(cluster):
+    server = cluster.up()
+    key = server.first_key()
+    cluster.command(server, key, "repo", "create", "lake")
+    variables = cluster.variables | key.variables() | {"BRAID_ENDPOINT": f"http://{server.grpc}"}
+    with subprocess.Popen([cluster.braid, "put", "-", "braid://lake/main/a"], env=variables, stdin=subprocess.PIPE) as put:
+        wait_until("huge pages are off", lambda: "THP_enabled:\t0" in Path(f"/proc/{put.pid}/status").read_text())
+    assert put.returncode == 0
 
 
 def test_the_budget_is_not_logged_before_an_error_of_the_start(cluster):
