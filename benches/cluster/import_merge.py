@@ -1,7 +1,7 @@
 """The merge of an imported directory into an unchanged branch, and into one that has added a file beside it.
 
-Both are timed by REST on `braid up`: right after a restart, and again with the caches that this has filled. With a neighbour,
-the merge must rewrite the range at the directory's edge. Its floor is a commit of the same file beside the directory.
+Both are timed by REST on `braid up`: right after a restart, and again with the caches that this has filled.
+With a neighbour, the merge rewrites the range at the directory's edge. Its floor is a commit of that file alone.
 """
 
 import statistics

@@ -257,7 +257,9 @@ def test_the_command_line_turns_huge_pages_off(cluster):
     key = server.first_key()
     cluster.command(server, key, "repo", "create", "lake")
     variables = cluster.variables | key.variables() | {"BRAID_ENDPOINT": f"http://{server.grpc}"}
-    with subprocess.Popen([cluster.braid, "put", "-", "braid://lake/main/a"], env=variables, stdin=subprocess.PIPE) as put:
+    with subprocess.Popen(
+        [cluster.braid, "put", "-", "braid://lake/main/a"], env=variables, stdin=subprocess.PIPE
+    ) as put:
         wait_until("huge pages are off", lambda: "THP_enabled:\t0" in Path(f"/proc/{put.pid}/status").read_text())
     assert put.returncode == 0
 

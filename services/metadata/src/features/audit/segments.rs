@@ -103,14 +103,13 @@ impl Service {
 mod tests {
     use std::time::Duration;
 
-    use crate::data::BucketLocation;
     use braid_audit::{Priority, Record};
     use braid_auth::installation::claim;
     use braid_catalog::{ImportStore, Storage};
-    use braid_objects::SingleStore;
-    use braid_objects::{ObjectStore, PutOptions};
+    use braid_objects::{ObjectStore, PutOptions, SingleStore};
 
     use super::*;
+    use crate::data::BucketLocation;
     use crate::installation::{Installation, metadata};
     use crate::{Metadata, Settings};
 

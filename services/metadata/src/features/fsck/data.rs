@@ -105,21 +105,22 @@ impl DataCheck {
             Ok(location) => check_data(location, &recorded).await,
             Err(error) => return Ok(Some(format!("cannot be read: {error}"))),
         };
-        Ok(match checked {
-            Ok(()) => None,
-            Err(DataError::Refused(error)) => Some(format!("cannot be used: {error}")),
-            Err(DataError::Store(ObjectError::NotFound { .. })) => Some("is missing".to_owned()),
-            Err(DataError::Store(ObjectError::Damaged { reason, .. })) => {
-                Some(format!("is damaged: {reason}"))
-            }
-            Err(DataError::Store(
-                error @ (ObjectError::Denied { .. }
-                | ObjectError::InvalidRequest { .. }
-                | ObjectError::InvalidKey { .. }),
-            )) => Some(format!("cannot be read: {error}")),
-            Err(error) => return Err(error.about(&recorded.address)),
-        })
+        checked.err().map(|error| problem(error, &recorded.address)).transpose()
     }
+}
+
+/// Describes an error that concerns one object. Any other ends the check.
+fn problem(error: DataError, address: &str) -> Result<String> {
+    use ObjectError::{Damaged, Denied, InvalidKey, InvalidRequest, NotFound};
+    Ok(match error {
+        DataError::Refused(error) => format!("cannot be used: {error}"),
+        DataError::Store(NotFound { .. }) => "is missing".to_owned(),
+        DataError::Store(Damaged { reason, .. }) => format!("is damaged: {reason}"),
+        DataError::Store(error @ (Denied { .. } | InvalidRequest { .. } | InvalidKey { .. })) => {
+            format!("cannot be read: {error}")
+        }
+        error @ DataError::Store(_) => return Err(error.about(address)),
+    })
 }
 
 /// Accepts data that has the recorded size and ETag. Anything else is left to the rule of readers, which may read it.
@@ -129,4 +130,16 @@ async fn check_data(Location { store, key }: Location, recorded: &Recorded) -> R
         return Ok(());
     }
     StoredData::new(store, key, recorded.clone(), &recorded.address).check_before_copies().await
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_name_that_the_store_cannot_read_is_a_fault_of_its_object() {
+        let refusal = ObjectError::InvalidKey { key: "a.".to_owned(), rule: "it ends in a dot".to_owned() };
+        let said = problem(DataError::Store(refusal), "a.").unwrap();
+        assert!(said.starts_with("cannot be read: ") && said.contains("it ends in a dot"), "{said}");
+    }
 }
