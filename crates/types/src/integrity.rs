@@ -142,10 +142,7 @@ impl Recorded {
     /// Returns advice for an error message if the object would be read in storage that is known to be a copy, and else nothing.
     pub fn advice(&self, found: &Found) -> &'static str {
         let copy = Self { copied_until: Some(i64::MAX), ..self.clone() };
-        if self.may_be_declared_a_copy()
-            && !self.may_be_a_copy(found)
-            && copy.judge(found) == Verdict::Unproven
-        {
+        if self.is_own && !self.may_be_a_copy(found) && copy.judge(found) == Verdict::Unproven {
             "; if the bucket was copied or encrypted anew, run 'braid repo options REPOSITORY --storage-copied-at now'"
         } else {
             ""
@@ -164,15 +161,6 @@ impl Recorded {
     /// The address still names a directory bucket when a replica is read in its place.
     fn is_in_directory_bucket(&self) -> bool {
         self.address.split('/').nth(2).is_some_and(is_directory_bucket)
-    }
-
-    /// Returns whether the repository's [`COPIED_AT_KEY`] applies. Besides its own data, it covers the files in S3 that release 0.5
-    /// read without comparing their ETags. Nothing in such an entry tells a link with an early time from an import that was replaced.
-    fn may_be_declared_a_copy(&self) -> bool {
-        let was_unchecked = self.address.starts_with("s3://")
-            && !self.is_in_directory_bucket()
-            && !looks_like_etag(&self.checksum);
-        self.is_own || was_unchecked
     }
 
     fn may_be_a_copy(&self, found: &Found) -> bool {

@@ -154,7 +154,8 @@ class Download:
         message = (
             f"the data of '{self.entry.path}' does not match its checksum '{self.entry.checksum}' "
             f"(entity tag '{self._tag.text}'): it was damaged, or its imported source was overwritten; "
-            "if the bucket was copied or encrypted anew, run 'braid repo options REPOSITORY --storage-copied-at now'"
+            "if the repository's own bucket was copied or encrypted anew, "
+            "run 'braid repo options REPOSITORY --storage-copied-at now'"
         )
         return _MismatchError(message, subject=self.entry.path)
 

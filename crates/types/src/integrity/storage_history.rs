@@ -51,8 +51,7 @@ impl StorageHistory {
         let by_dump = is_of_dump.then_some(self.created + ARRIVAL_SECONDS);
         let copied_until = match restored_at(&recorded.address) {
             Some(restored) => self.copied_at.max(Some(restored.seconds)),
-            None if recorded.is_own => self.copied_at.max(by_dump),
-            None => self.copied_at.filter(|_| recorded.may_be_declared_a_copy()),
+            None => self.copied_at.max(by_dump).filter(|_| recorded.is_own),
         };
         Recorded { copied_until, ..recorded }
     }

@@ -152,34 +152,6 @@ fn another_etag_is_accepted_only_for_objects_that_a_known_copy_wrote() {
 }
 
 #[test]
-fn the_setting_reopens_the_links_that_were_once_read_unchecked_and_no_other_import() {
-    let set = BTreeMap::from([(COPIED_AT_KEY.to_owned(), Time::from_seconds(50).to_string())]);
-    for (address, checksum, expected) in [
-        ("s3://source/a", "sha256:abc", Unproven),
-        ("s3://source/a", PARTS, Other),
-        ("s3://source--use1-az4--x-s3/a", "sha256:abc", Other),
-        ("https://account.blob.core.windows.net/source/a", "0x8DC0A1", Other),
-    ] {
-        let entry = Entry {
-            address: address.into(),
-            address_type: AddressType::Full,
-            size: 9,
-            checksum: checksum.into(),
-            content_type: String::new(),
-            metadata: BTreeMap::new(),
-            mtime: Time::from_seconds(10),
-        };
-        let under = |metadata| {
-            StorageHistory::new(Time::from_seconds(20), metadata).recorded(&entry, "s3://lake", |_| None)
-        };
-        let (none, found) = (BTreeMap::new(), |written| found("0x8DC0B2", written));
-        assert_eq!([under(&none).judge(&found(50)), under(&set).judge(&found(51))], [Other; 2], "{address}");
-        assert_eq!(under(&set).judge(&found(50)), expected, "{address} {checksum}");
-        assert_eq!(under(&none).advice(&found(50)).is_empty(), expected == Other);
-    }
-}
-
-#[test]
 fn a_directory_bucket_must_have_the_recorded_etag_whatever_its_form() {
     for (suffix, is_own) in [("x-s3", true), ("x-s3", false), ("xa-s3", true), ("xa-s3", false)] {
         let recorded = |checksum| Recorded {
