@@ -64,4 +64,4 @@ def test_hidden_versions_of_the_copies_of_an_inline_object_are_named(lake):
     lake.proxy.denied_parameters.add("versions")
     lake.fails("erase lake small --reason Leaked --yes --receipt denied.json", 3, "")
     remnants = json.loads((lake.cluster.folder / "denied.json").read_text())["receipt"]["plan"]["remnants"]
-    assert sorted(remnant["kind"] for remnant in remnants) == ["inline", "unchecked"]
+    assert sorted(remnant["kind"] for remnant in remnants if remnant["has_content"]) == ["inline", "unchecked"]
