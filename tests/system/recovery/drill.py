@@ -2,6 +2,7 @@
 
 import json
 import shlex
+import time
 
 import pytest
 from harness import Failure, Key
@@ -76,9 +77,18 @@ class Drill:
         def runs():
             return self.server.metric("braid_background_runs_total", task="old_uploads")
 
-        before = runs()
-        self.clock.advance_timers(80)
-        self.server.wait_until("has cleaned up", lambda: runs() > before)
+        def has_run():
+            nonlocal next_jump
+            if runs() > before:
+                return True
+            # A server that has just started, or has just ended a run, may set its timer only after the first jump.
+            if time.monotonic() >= next_jump:
+                self.clock.advance_timers(80)
+                next_jump = time.monotonic() + 15
+            return False
+
+        before, next_jump = runs(), 0
+        self.server.wait_until("has cleaned up", has_run)
 
     def copy(self, source, destination):
         for uri in self.s3.uris(source):
