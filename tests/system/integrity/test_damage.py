@@ -3,6 +3,7 @@
 import random
 import subprocess
 import time
+from datetime import datetime, timedelta, timezone
 
 import botocore.exceptions
 import pytest
@@ -55,6 +56,21 @@ def test_a_copy_of_the_bucket_is_read_once_it_is_declared_and_later_changes_are_
     next_second()
     lake.replace(LARGE[::-1])
     assert_all(lake, LARGE, "refused")
+
+
+def test_a_copy_cannot_be_declared_for_the_future(lake):
+    def declare(minutes):
+        time = datetime.now(timezone.utc) + timedelta(minutes=minutes)
+        lake.rest("POST", "metadata", json={"metadata": {".braid.storage.copied-at": time.isoformat()}})
+
+    lake.write(LARGE, 5 * MIB)
+    with pytest.raises(requests.HTTPError) as raised:
+        declare(minutes=20)
+    assert "is in the future" in raised.value.response.text
+    lake.replace(LARGE[::-1])
+    assert_all(lake, LARGE, "refused")
+    # A client's clock may be a little ahead.
+    declare(minutes=5)
 
 
 @pytest.mark.parametrize("size", [100_000, 3 * MIB])

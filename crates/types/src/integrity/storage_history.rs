@@ -12,6 +12,9 @@ pub const COPIED_AT_KEY: &str = ".braid.storage.copied-at";
 /// How long after a repository's creation the data of a dump that it was restored from may still have been arriving.
 const ARRIVAL_SECONDS: i64 = 24 * 3600;
 
+/// How far the clock of a client that says "now" may be ahead of the server's.
+const CLOCK_SKEW_SECONDS: i64 = 15 * 60;
+
 /// What a repository knows about copies of its storage. Times are seconds since 1970. The default knows of none.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct StorageHistory {
@@ -35,6 +38,20 @@ impl StorageHistory {
         let message =
             format!("'{COPIED_AT_KEY}' must be a time such as 2026-01-31T12:00:00Z, not '{text:.64}'");
         Err(Error::new(Code::InvalidArgument, COPIED_AT_KEY, message))
+    }
+
+    /// Refuses new metadata in which the setting is a future time, until which replaced files would pass for copies.
+    pub fn check_is_past(metadata: &BTreeMap<String, String>, now: Time) -> Result<(), Error> {
+        match Self::new(now, metadata).copied_at {
+            Some(copied_at) if copied_at > now.seconds + CLOCK_SKEW_SECONDS => {
+                let message = format!(
+                    "'{COPIED_AT_KEY}' is in the future: give the time at which the copy was finished, which is {} at the latest",
+                    now.whole_seconds()
+                );
+                Err(Error::new(Code::InvalidArgument, COPIED_AT_KEY, message))
+            }
+            _ => Ok(()),
+        }
     }
 
     /// Returns what an entry records. If an address is read from a replica of its bucket, `restored_at` gives the time of the restore

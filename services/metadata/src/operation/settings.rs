@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use braid_catalog::{Protection, RequestContext};
 use braid_types::integrity::StorageHistory;
-use braid_types::{BranchName, Code, Error, upload_urls};
+use braid_types::{BranchName, Code, Error, Time, upload_urls};
 use braid_wire as wire;
 use serde_json::json;
 
@@ -81,7 +81,7 @@ impl Service {
             .about(json!({"set": request.set, "remove": request.remove}).to_string());
         let handle = move |request: wire::UpdateRepositoryMetadata, by: RequestContext| async move {
             let (repository, set, remove) = (&request.repository, &request.set, &request.remove);
-            check_known_keys(set)?;
+            check_known_keys(set, self.clock.now())?;
             let metadata = self.catalog.update_repository_metadata(repository, set, remove, &by).await?;
             self.storage_histories.forget(repository).await;
             Ok(wire::RepositoryMetadata { metadata })
@@ -99,7 +99,7 @@ impl Service {
             .about(json!({"set": request.set, "remove": request.remove}).to_string());
         let handle = move |request: wire::SwapRepositoryMetadata, by: RequestContext| async move {
             let wire::SwapRepositoryMetadata { repository, expected, set, remove, .. } = &request;
-            check_known_keys(set)?;
+            check_known_keys(set, self.clock.now())?;
             let metadata =
                 self.catalog.swap_repository_metadata(repository, expected, set, remove, &by).await?;
             self.storage_histories.forget(repository).await;
@@ -258,10 +258,10 @@ fn described_options(options: braid_types::RepositoryOptions) -> String {
 }
 
 /// Refuses a wrong value for a key of a repository's metadata that the service reads.
-fn check_known_keys(set: &BTreeMap<String, String>) -> Result<(), Error> {
+fn check_known_keys(set: &BTreeMap<String, String>, now: Time) -> Result<(), Error> {
     upload_urls::are_write_once(set)?;
     StorageHistory::check_setting(set)?;
-    Ok(())
+    StorageHistory::check_is_past(set, now)
 }
 
 /// Refuses a pattern that no branch name can match, such as `.main`.
