@@ -8,6 +8,7 @@ use braid_types::SeededRandom;
 
 use super::Dice;
 use crate::Strategy;
+use crate::tests::backend::Backend;
 use crate::tests::lake::*;
 use crate::tests::observer::Recorder;
 use crate::tests::world::RemoteRanges;
@@ -85,13 +86,14 @@ async fn answer(seed: u64, has_one_range: bool) -> (Result<(Content, Vec<String>
 #[tokio::test]
 async fn unread_ranges_change_no_conflict_doubt_warning_or_table() {
     let (first, mut seen) = (number("FIRST_SEED", 0), BTreeSet::new());
-    for seed in first..first + number("SEEDS", short_or_full(10, 500)) {
+    for seed in first..first + number("SEEDS", short_or_full(10, Backend::cases(500).into())) {
         let wanted = Box::pin(answer(seed, true)).await;
         assert_eq!(Box::pin(answer(seed, false)).await, wanted, "seed {seed}");
         seen.insert(format!("{:?} table {}", wanted.0.map(|(_, keys)| keys), wanted.1));
     }
+    let has_all_seeds = is_full_run() && Backend::chosen() == Backend::Memory;
     for kind in ["looks as if", "Lance table", "left-behind", "hides-directories", "table true"] {
-        assert!(!is_full_run() || seen.iter().any(|answer| answer.contains(kind)), "no merge had '{kind}'");
+        assert!(!has_all_seeds || seen.iter().any(|answer| answer.contains(kind)), "no merge had '{kind}'");
     }
 }
 

@@ -3,9 +3,11 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
+use braid_test_inputs::{number, short_or_full};
 use braid_types::{Code, CommitId, SeededRandom};
 
 use super::Dice;
+use crate::tests::backend::Backend;
 use crate::tests::lake::*;
 use crate::{CommitText, MergeRequest, PickRequest, RollbackRequest, Strategy};
 
@@ -213,8 +215,8 @@ async fn run(seed: u64, undo: Option<Undo>) -> Vec<Vec<String>> {
 
 #[tokio::test]
 async fn squashes_and_picks_give_one_result_whichever_way_they_are_undone() {
-    let first = braid_test_inputs::number("FIRST_SEED", 0);
-    for seed in first..first + braid_test_inputs::number("SEEDS", braid_test_inputs::short_or_full(4, 100)) {
+    let first = number("FIRST_SEED", 0);
+    for seed in first..first + number("SEEDS", short_or_full(4, Backend::cases(100).into())) {
         println!("seed {seed}");
         let expected = run(seed, Some(Undo::Reset)).await;
         for undo in [Some(Undo::Revert), Some(Undo::Rollback), None] {
