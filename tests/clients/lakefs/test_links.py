@@ -38,7 +38,7 @@ def test_a_foreign_address_is_linked(client, repo, main, theirs):
     assert found.metadata == {"k": "v"}
     for pre_sign in [True, False]:
         assert main.object("linked").reader(mode="rb", pre_sign=pre_sign).read() == b"theirs"
-    with pytest.raises(ApiException) as failed:
+    with pytest.raises(ApiException, match="path already exists") as failed:
         client.sdk_client.staging_api.link_physical_address(
             repo.id, "main", "linked", meta, if_none_match="*"
         )

@@ -38,6 +38,14 @@ impl ApiError {
         Self::new(StatusCode::NOT_IMPLEMENTED, "Not Implemented")
     }
 
+    /// Creates the error of a write, in lakeFS's words if it failed because the path had to be absent.
+    pub(crate) fn of_write(error: Error, if_absent: bool) -> Self {
+        if if_absent && error.code() == Code::PreconditionFailed && error.reason().is_none() {
+            return Self::new(status(error.code()), format!("path already exists: {}", error.message()));
+        }
+        error.into()
+    }
+
     /// Returns the response status.
     pub(crate) fn status(&self) -> StatusCode {
         self.status
@@ -59,8 +67,7 @@ impl From<Error> for ApiError {
     fn from(error: Error) -> Self {
         let (status, prefix) = match (error.reason(), error.code()) {
             (Some(Reason::MissingPermission), _) => (StatusCode::UNAUTHORIZED, "insufficient permissions"),
-            (Some(Reason::CheckFailed | Reason::LegalHold), code)
-            | (Some(Reason::Erased), code @ Code::PreconditionFailed) => {
+            (Some(Reason::CheckFailed | Reason::LegalHold), code) => {
                 return Self::new(status(code), error.message());
             }
             (Some(Reason::UnexpectedState), _) => (StatusCode::PRECONDITION_FAILED, "precondition failed"),
@@ -96,7 +103,6 @@ fn text(error: &Error) -> String {
         Code::RepositoryExists => "error creating repository: not unique",
         Code::ReadOnly => "read-only repository",
         Code::DefaultBranch => "cannot delete repository default branch",
-        Code::PreconditionFailed => "path already exists",
         Code::RepositoryNotFound => "repository not found",
         Code::BranchNotFound => "branch not found",
         Code::TagNotFound => "tag not found",

@@ -2,10 +2,8 @@
 
 use super::*;
 
-#[tokio::test]
-async fn a_repeated_link_or_completion_leaves_a_newer_object_alone() {
-    let folder = tempfile::tempdir().unwrap();
-    let served = serve(folder.path()).await;
+/// Sends data for the path `a` in both ways, and returns the route and the body that finish each upload.
+async fn begin_both(served: &Served) -> [(String, Value); 2] {
     let staging = "/repositories/lake/branches/main/staging";
     let put = async |url: &Value| {
         let answer = served.http.put(url.as_str().unwrap()).body("old").send().await.unwrap();
@@ -17,8 +15,30 @@ async fn a_repeated_link_or_completion_leaves_a_newer_object_alone() {
     let parts = json!([{ "part_number": 1, "etag": put(&begun["presigned_urls"][0]).await }]);
     let completion = json!({ "physical_address": begun["physical_address"], "parts": parts });
     let upload = format!("pmpu/{}", begun["upload_id"].as_str().unwrap());
-    for (below, body) in [("backing", link), (upload.as_str(), completion)] {
-        let send = || json(served.send(Method::PUT, &format!("{staging}/{below}?path=a"), &body));
+    [("backing", link), (&upload, completion)]
+        .map(|(below, body)| (format!("{staging}/{below}?path=a"), body))
+}
+
+#[tokio::test]
+async fn a_link_or_completion_that_must_not_replace_an_object_is_refused_in_the_words_of_lakefs() {
+    let folder = tempfile::tempdir().unwrap();
+    let served = serve(folder.path()).await;
+    served.upload("main", "a", "first").await;
+    for (below, body) in begin_both(&served).await {
+        let (status, said) = json(served.send(Method::PUT, &below, &body).header("if-none-match", "*")).await;
+        assert_eq!(status, StatusCode::PRECONDITION_FAILED, "{below}: {said}");
+        assert!(said["message"].as_str().unwrap().starts_with("path already exists"), "{below}: {said}");
+    }
+    assert_eq!(crate::lake::read(&served.client, "main", "a").await, "first");
+    served.server.stop().await.unwrap();
+}
+
+#[tokio::test]
+async fn a_repeated_link_or_completion_leaves_a_newer_object_alone() {
+    let folder = tempfile::tempdir().unwrap();
+    let served = serve(folder.path()).await;
+    for (below, body) in begin_both(&served).await {
+        let send = || json(served.send(Method::PUT, &below, &body));
         let first = send().await;
         assert_eq!((first.0, &send().await), (StatusCode::OK, &first));
         served.upload("main", "a", "newer").await;

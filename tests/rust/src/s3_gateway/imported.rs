@@ -114,7 +114,7 @@ async fn data_that_was_replaced_after_its_import_is_no_longer_served() {
     let answer = http().get(url).basic_auth(&key.id, Some(key.secret.expose())).send().await.unwrap();
     assert_eq!(answer.status(), 412);
     let said = answer.text().await.unwrap();
-    assert!(said.contains("changed after it was imported"), "{said}");
+    assert!(said.starts_with(r#"{"message":"the data of 'a' changed after it was imported"#), "{said}");
     assert_eq!(lake.get("main/b").await, "kept");
     shared.write("a", "i3").await;
     assert_eq!(lake.get("main/a").await, "i3", "the old data is the right data");

@@ -207,17 +207,19 @@ pub(crate) async fn complete(
         number: part.part_number,
         etag: part.etag.trim().trim_matches('"').to_owned(),
     };
+    let if_absent = if_absent(&headers)?;
     let request = CompleteMultipartUpload {
         upload: address(on, upload),
         parts: asked.parts.into_iter().map(tagged).collect(),
         content_type: asked.content_type.filter(|kind| !kind.is_empty()),
         metadata: asked.user_metadata.unwrap_or_default(),
-        if_absent: if_absent(&headers)?,
+        if_absent,
         if_etag: None,
         if_generation: None,
     };
     asked.believed.check(&service, &request.upload).await?;
-    let object = service.call(Service::complete_multipart_upload, request).await?;
+    let completed = service.call(Service::complete_multipart_upload, request).await;
+    let object = completed.map_err(|error| ApiError::of_write(error, if_absent))?;
     Ok(Json(ObjectStats::of(object, Shown { metadata: true })))
 }
 

@@ -216,13 +216,14 @@ impl Linking {
                 Code::InvalidArgument => {
                     ApiError::bad_request(format!("link address invalid: {}", error.message()))
                 }
-                _ => error.into(),
+                _ => ApiError::of_write(error, if_absent),
             });
         };
         let (if_etag, if_generation) = (None, None);
         let link =
             Link { path, intent, checksum, size, content_type, metadata, if_absent, if_etag, if_generation };
-        Ok(service.call(Service::link_upload, LinkUpload { repository, branch, link }).await?)
+        let linked = service.call(Service::link_upload, LinkUpload { repository, branch, link }).await;
+        linked.map_err(|error| ApiError::of_write(error, if_absent))
     }
 }
 

@@ -50,7 +50,8 @@ pub(crate) async fn upload(
         .call(Service::begin_upload, BeginUpload { repository: on.repository, branch: on.branch, target })
         .await?;
     upload.write(Source::new(body, length)).await.map_err(|error| error.about(on.path.as_str()))?;
-    let object = service.finish_upload(upload, Staging { metadata, if_absent, ..Staging::default() }).await?;
+    let finished = service.finish_upload(upload, Staging { metadata, if_absent, ..Staging::default() }).await;
+    let object = finished.map_err(|error| ApiError::of_write(error, if_absent))?;
     Ok((StatusCode::CREATED, object_stats(&object, Shown { metadata: true })))
 }
 
