@@ -82,5 +82,5 @@ pub use shell_word::ShellWord;
 pub use size::parse_size;
 pub use subscription::{Consumer, ConsumerName, DeadLetter, EventFilter, Webhook, WebhookStatus};
 pub use switch::parse_switch;
-pub use time::Time;
+pub use time::{CLOCK_SKEW, Time};
 pub use url::{check_server_url, parse_host};

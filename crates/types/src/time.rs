@@ -3,6 +3,9 @@
 use std::fmt;
 use std::time::Duration;
 
+/// The largest accepted difference between two clocks, in seconds.
+pub const CLOCK_SKEW: i64 = 15 * 60;
+
 /// A point in time since the Unix epoch. Ordered; `nanos` is always below one second.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Default)]
 pub struct Time {

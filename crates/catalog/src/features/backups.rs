@@ -9,7 +9,7 @@ use std::time::Duration;
 
 use braid_boxed::boxed;
 use braid_kv::Snapshot;
-use braid_types::{Code, Error, Result, Time};
+use braid_types::{CLOCK_SKEW, Code, Error, Result, Time};
 use bytes::Bytes;
 use futures::{StreamExt, TryStreamExt, stream};
 
@@ -22,7 +22,7 @@ use crate::record::gc_run::{self, DeletionState, GcRun};
 use crate::record::pending_copy::{self, PendingCopy};
 use crate::record::{RepositoryRecord, Row};
 use crate::transaction::attempt::{Attempt, finish, retry};
-use crate::transaction::clock::{CLOCK_SKEW, is_waiting};
+use crate::transaction::clock::is_waiting;
 use crate::transaction::load::{copy_queue, load_repositories, load_row};
 use crate::view::scan_all;
 

@@ -8,7 +8,7 @@ mod permit;
 mod retired;
 
 use braid_boxed::boxed;
-use braid_types::{Code, Error, Result, Time};
+use braid_types::{CLOCK_SKEW, Code, Error, Result, Time};
 use tokio::sync::OnceCell;
 
 pub use self::permit::Permit;
@@ -17,7 +17,6 @@ use crate::context::Context;
 use crate::guards::legal_holds::refuse_held;
 use crate::guards::ownership::load_ownership;
 use crate::record::{BackupRecord, RepositoryRecord};
-use crate::transaction::clock::CLOCK_SKEW;
 
 /// A backup that began this many seconds before a file was published may still name it. Both clocks may be off, and the
 /// backup takes its snapshot a little after it begins.

@@ -18,13 +18,12 @@
 
 use braid_gc::Address;
 use braid_kv::{KeyRange, ScanOptions, Transaction};
-use braid_types::{MetarangeId, RepositoryId, Result, Time};
+use braid_types::{CLOCK_SKEW, MetarangeId, RepositoryId, Result, Time};
 
 #[cfg(doc)]
 use crate::context::Context;
 use crate::record::gc::{self, Deadline, FormerBorrower, GcKey, NO_REPOSITORY};
 use crate::record::{RepositoryRecord, Row};
-use crate::transaction::clock::CLOCK_SKEW;
 
 /// Maximum number of prefixes in the row of a deleted repository. One that has more counts as having used everything.
 const MOST_PREFIXES: usize = 100;

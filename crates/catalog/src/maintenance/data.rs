@@ -15,14 +15,13 @@ mod references;
 use std::sync::Arc;
 
 use braid_gc::Address;
-use braid_types::{RepositoryName, Result};
+use braid_types::{CLOCK_SKEW, RepositoryName, Result};
 use futures::Stream;
 
 use crate::context::Context;
 use crate::guards::deletion::FileUsage;
 use crate::ports::data_store::{DataStore, StoredObject};
 use crate::record::RepositoryRecord;
-use crate::transaction::clock::CLOCK_SKEW;
 use crate::transaction::load::load_any_repository;
 
 /// Progress of a count or a deletion.

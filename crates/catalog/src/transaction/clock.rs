@@ -4,13 +4,10 @@ use std::time::Duration;
 
 use braid_boxed::boxed;
 use braid_kv::ScanOptions;
-use braid_types::{Code, Error, Result, Time};
+use braid_types::{CLOCK_SKEW, Code, Error, Result, Time};
 
 use crate::context::Context;
 use crate::record::{self, RepositoryRecord};
-
-/// The largest accepted difference between two clocks, in seconds.
-pub(crate) const CLOCK_SKEW: i64 = 15 * 60;
 
 /// A time within this many seconds of a confirmed one needs no new check.
 const CONFIRMED_SECONDS: u64 = 60;

@@ -4,7 +4,7 @@
 //! time at which [they were shut out](Context::begin_reflog).
 
 use braid_kv::{KeyRange, ScanOptions};
-use braid_types::{RefKind, RepositoryId, Result, Time};
+use braid_types::{CLOCK_SKEW, RefKind, RepositoryId, Result, Time};
 use bytes::Bytes;
 
 use crate::context::Context;
@@ -14,7 +14,6 @@ use crate::record::reflog::{
     self, BranchRemains, ReflogAction, ReflogDate, ReflogEntry, ReflogRecord, ReflogStart,
 };
 use crate::record::{BranchRecord, RepositoryRecord, Row};
-use crate::transaction::clock::CLOCK_SKEW;
 use crate::transaction::write::Write;
 use crate::view::Reads;
 

@@ -4,16 +4,13 @@ use std::collections::BTreeMap;
 
 use super::Recorded;
 use super::address::was_made_before;
-use crate::{Code, Entry, Error, Time};
+use crate::{CLOCK_SKEW, Code, Entry, Error, Time};
 
 /// The key in a repository's metadata for the time by which its objects were copied, in RFC 3339.
 pub const COPIED_AT_KEY: &str = ".braid.storage.copied-at";
 
 /// How long after a repository's creation the data of a dump that it was restored from may still have been arriving.
 const ARRIVAL_SECONDS: i64 = 24 * 3600;
-
-/// How far the clock of a client that says "now" may be ahead of the server's.
-const CLOCK_SKEW_SECONDS: i64 = 15 * 60;
 
 /// What a repository knows about copies of its storage. Times are seconds since 1970. The default knows of none.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
@@ -43,7 +40,7 @@ impl StorageHistory {
     /// Refuses new metadata in which the setting is a future time, until which replaced files would pass for copies.
     pub fn check_is_past(metadata: &BTreeMap<String, String>, now: Time) -> Result<(), Error> {
         match Self::new(now, metadata).copied_at {
-            Some(copied_at) if copied_at > now.seconds + CLOCK_SKEW_SECONDS => {
+            Some(copied_at) if copied_at > now.seconds + CLOCK_SKEW => {
                 let message = format!(
                     "'{COPIED_AT_KEY}' is in the future: give the time at which the copy was finished, which is {} at the latest",
                     now.whole_seconds()

@@ -8,7 +8,7 @@ use braid_auth::Principal;
 use braid_metadata::Service;
 use braid_tls::Peer;
 use braid_types::hadoop_token::{HadoopToken, bearer_of};
-use braid_types::{Code, Error, Time};
+use braid_types::{CLOCK_SKEW, Code, Error, Time};
 use braid_wire::remote_exception::ACCESS_CONTROL;
 use braid_wire::{CreateToken, Grant};
 use http::HeaderMap;
@@ -23,9 +23,6 @@ use crate::shared::Shared;
 
 /// Lifetime of a token that a job asks for, in seconds, unless the caller's credentials end sooner.
 const LIFETIME: u32 = 24 * 3600;
-
-/// By how much the clock of a token's maker may differ from those of the servers.
-const CLOCK_SKEW: Duration = Duration::from_secs(15 * 60);
 
 const NO_CREDENTIALS: &str = "the request has neither a token nor an access key. For Hadoop, set HADOOP_TOKEN to what `braid token hadoop --gateway URL` prints, where \
     URL has the host and the port of this file system";
@@ -71,7 +68,8 @@ impl Call {
     /// Returns a time before the caller opened any of its files: when its token was made, or else a day ago.
     pub(super) fn earliest_open(&self) -> Time {
         let a_day_ago = || self.app.parts.clock.now().minus(Duration::from_secs(LIFETIME.into()));
-        self.query.text("delegation").and_then(issued_at).unwrap_or_else(a_day_ago).minus(CLOCK_SKEW)
+        let issued = self.query.text("delegation").and_then(issued_at).unwrap_or_else(a_day_ago);
+        issued.minus(Duration::from_secs(CLOCK_SKEW.unsigned_abs()))
     }
 
     pub(super) async fn new_token(&self) -> Answer {

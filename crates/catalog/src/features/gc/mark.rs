@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use braid_gc::{Address, Ledger, Partition, Pins, Progress, Scope, Sources, Update};
 use braid_tree::FileId;
-use braid_types::{MetarangeId, Result, Time, xid};
+use braid_types::{CLOCK_SKEW, MetarangeId, Result, Time, xid};
 use bytes::Bytes;
 
 use super::GcStore;
@@ -18,7 +18,6 @@ use crate::context::Context;
 use crate::ports::storage::Folder;
 use crate::record::gc::{self, Deadline, GcKey, GcRecord};
 use crate::record::{RepositoryRecord, Row};
-use crate::transaction::clock::CLOCK_SKEW;
 use crate::transaction::load::load_row;
 use crate::view::{Reads, scan_all};
 

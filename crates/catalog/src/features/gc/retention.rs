@@ -1,13 +1,12 @@
 //! The retention policy of a repository, from its rules, its refs and its reflog.
 
 use braid_gc::{Doubt, FormerHead, Policy};
-use braid_types::{BranchName, RefKind, Result, Time, limits};
+use braid_types::{BranchName, CLOCK_SKEW, RefKind, Result, Time, limits};
 use futures::TryStreamExt;
 
 use crate::record::reflog::{ReflogAction, ReflogEntry, ReflogRecord, Shard};
 use crate::record::setting::RetentionRules;
 use crate::record::{self, BranchRecord, RepositoryRecord};
-use crate::transaction::clock::CLOCK_SKEW;
 use crate::transaction::reflog::ReflogSpan;
 use crate::view::{Reads, scan_all, scan_rows};
 

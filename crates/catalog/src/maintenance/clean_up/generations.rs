@@ -5,14 +5,13 @@
 use std::time::Duration;
 
 use braid_kv::Timestamp;
-use braid_types::{Result, Time};
+use braid_types::{CLOCK_SKEW, Result, Time};
 
 use super::SUBJECT;
 use crate::context::Context;
 use crate::record::Row;
 use crate::record::generation::{self, Generation};
 use crate::transaction::attempt::finish;
-use crate::transaction::clock::CLOCK_SKEW;
 use crate::transaction::load::load_row;
 
 /// The clocks that begin and end a step may be off in opposite directions.
