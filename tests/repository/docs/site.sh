@@ -1,13 +1,13 @@
 #!/usr/bin/env bash
 # Builds the manual into target/site. Fails on a broken link or anchor, and on a page that docs/README.md does not list.
-# Also fails if the manual, ARCHITECTURE.md or the changelog breaks a rule of length.py.
+# Also fails if the unreleased section of the changelog lacks a heading.
 set -euo pipefail
 cd "$(dirname "$0")/../../.."
 . tests/harness/suite.sh
 
 python3 -c 'import sys; sys.exit(0 if sys.version_info >= (3, 11) else "the site needs Python 3.11 or newer")'
-python3 tests/repository/docs/test_length.py --quiet
-tests/repository/docs/length.py
+python3 tests/repository/docs/test_changelog.py --quiet
+tests/repository/docs/changelog.py
 use_python docs
 
 # An incremental build would not check the links of unchanged pages.
