@@ -1,21 +1,18 @@
 """Sphinx settings for the manual. Its pages are plain GitHub Markdown, so the navigation comes from their lists."""
 
 import re
-from pathlib import Path
 
 from docutils import nodes
 from sphinx.application import Sphinx
 from sphinx.util import logging
 
 FORMATS = "docs/internals/formats/README"
-RELEASED_LINKS = "tests/repository/docs/released-links"
-FORWARDING_PAGES = set(re.findall(r"\[(docs/[\w-]+)\.md", Path(__file__).with_name("released-links.md").read_text()))
 LISTED_PAGE = re.compile(r"^[*|] \[(.+?)\]\((.+?)\.md\)", re.MULTILINE)
 
 project = "Braid"
 extensions = ["myst_parser"]
 root_doc = "docs/README"
-include_patterns = ["*.md", "docs/**", "helm/braid/README.md", "tests/README.md", f"{RELEASED_LINKS}.md"]
+include_patterns = ["*.md", "docs/**", "helm/braid/README.md", "tests/README.md"]
 exclude_patterns = [".git", "target", "**/target", "**/node_modules"]
 myst_heading_anchors = 4
 highlight_language = "text"
@@ -44,7 +41,7 @@ def add_navigation(_app: Sphinx, page: str, source: list[str]) -> None:
         source[0] += "".join(toctree(section, caption=section.splitlines()[0]) for section in sections)
     elif page == FORMATS:
         source[0] += toctree(source[0])
-    elif page in {"README", "tests/README", RELEASED_LINKS, *FORWARDING_PAGES}:
+    elif page in {"README", "tests/README"}:
         source[0] = "---\norphan: true\nno-search: true\n---\n" + source[0]
 
 
