@@ -27,7 +27,7 @@ test: ## the first tier of the Rust tests; CRATE=metadata takes one crate, FILTE
 test-long: ## the second tier of the Rust tests; it takes CRATE too
 	@tools/test --long $(if $(CRATE),--crate $(CRATE)) $(if $(FILTER),-- $(FILTER))
 
-lint: ## proto/ against the releases, licences, scripts and workflows; REQUIRE_TOOLS=1 fails where a tool is missing
+lint: ## proto/ against the last release, licences, scripts and workflows; REQUIRE_TOOLS=1 fails where a tool is missing
 	@tests/repository/lint/run.sh
 
 docs: ## builds the manual into target/site, and checks its links

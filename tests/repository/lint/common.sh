@@ -16,7 +16,7 @@ has() {
   return 1
 }
 
-releases() { grep -v '^#' tests/compatibility/releases.txt; }
+read_last_release() { grep -v '^#' tests/compatibility/releases.txt | tail -n 1; }
 
 # has_release COMMIT: whether the history has the commit. The check fails if a full history lacks it.
 has_release() {

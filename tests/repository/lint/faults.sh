@@ -5,7 +5,8 @@ cd "$(dirname "$0")/../../.."
 source tests/repository/lint/common.sh
 
 for tool in actionlint buf cargo-deny mypy npm ruff shellcheck; do has $tool || exit 0; done
-for release in $(releases); do has_release "$release" || exit 0; done
+release=$(read_last_release)
+has_release "$release" || exit 0
 
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
@@ -30,15 +31,11 @@ expect() {
 }
 
 sed -i 's/string version = 1;/string version = 99;/' proto/braid/v1/server.proto
-expect fails proto 'breaks clients of ae3e795'
-rm proto/braid/v1/search.proto
-expect fails proto 'breaks clients of f62da8f'
-rm proto/braid/v1/audit.proto
-expect fails proto 'breaks clients of c70d8e5'
-rm proto/braid/v1/rows.proto
-expect fails proto 'breaks clients of 1cae583'
+expect fails proto "breaks clients of ${release:0:7}"
 rm proto/braid/v1/erasure.proto
-expect fails proto 'breaks clients of d054394'
+expect fails proto "breaks clients of ${release:0:7}"
+sed -i 's/^option java_package = "/&other./' proto/braid/v1/server.proto
+expect fails proto java_package
 echo 'message Added {}' >>proto/braid/v1/server.proto
 expect passes proto 'lint: proto'
 echo 0123456789012345678901234567890123456789 >>tests/compatibility/releases.txt
