@@ -1,7 +1,6 @@
 """Every public argument takes what a notebook has at hand, or is refused by its name before any request."""
 
 import ctypes
-import importlib
 import inspect
 import re
 from dataclasses import is_dataclass
@@ -12,7 +11,6 @@ import numpy
 import pandas
 import pytest
 from lakes import contents, fill
-from public_api import describe
 
 import braid
 from braid._rpc import Rpc
@@ -23,22 +21,24 @@ class Wrong:
     """No argument takes one of these."""
 
 
-# Their methods are those of Python's files and of fsspec's transactions, or take nothing from a program.
-NOT_CALLED_BY_PROGRAMS = ("braid.filesystem.BraidFile.", "braid.filesystem.BraidTransaction.")
 MADE_BY_PROGRAMS = (braid.Client, braid.Dataset, braid.IndexedDataset, BraidFileSystem)
 
 
 def public_arguments():
     """Yields the class, the method and the argument, for all that the package defines."""
-    for path, facts in sorted(describe().items()):
-        if "callable" not in facts or path.startswith(NOT_CALLED_BY_PROGRAMS):
-            continue
-        module, kind_name, method = path.rsplit(".", 2)
-        kind = getattr(importlib.import_module(module), kind_name)
-        if method == "__setstate__" or (method == "__init__" and kind not in MADE_BY_PROGRAMS):
-            continue
-        for argument in list(parameters_of(kind, method))[1:]:
-            yield kind, method, argument
+    exported = [kind for name in braid.__all__ if inspect.isclass(kind := getattr(braid, name))]
+    for kind in dict.fromkeys([*exported, *MADE_BY_PROGRAMS]):
+        own = {name for base in kind.__mro__ if base.__module__.startswith("braid.") for name in vars(base)}
+        for method in sorted(own):
+            function = getattr(kind, method)
+            if method == "__init__" and kind in MADE_BY_PROGRAMS or is_public_method(method, function):
+                yield from ((kind, method, argument) for argument in list(parameters_of(kind, method))[1:])
+
+
+def is_public_method(name, function):
+    """Leaves out what Python generates for a record, and the hooks that only Python calls."""
+    is_ours = inspect.isfunction(function) and "/braid/" in inspect.unwrap(function).__code__.co_filename
+    return is_ours and name not in ("__init__", "__setstate__") and (name.endswith("__") or not name.startswith("_"))
 
 
 def parameters_of(kind, method):
@@ -131,7 +131,7 @@ def test_a_local_path_is_refused_for_one_in_the_repository(main, local):
     assert [found.path for found in main.objects()] == [local.as_posix()]
 
 
-def test_values_that_release_0_5_took_are_still_taken(repository, main):
+def test_values_of_related_types_are_taken(repository, main):
     main.write(b"a", bytearray(b"1"), metadata=[("k", b"v")], if_generation=numpy.int64(0))
     main.write("numbers", numpy.arange(3, dtype="u1"))
     main.write("named", numpy.array([(1, 2j)], dtype=[("Object", "u1"), ("P", "c8")]))
