@@ -22,8 +22,8 @@ class Server:
 
     def __init__(self):
         self.requests, self.held, self.arrived = [], {}, SimpleQueue()
-        self.batch_error, self.now = None, 0
-        self.lookups = Lookups(self, lambda: self.now)
+        self.batch_error = None
+        self.lookups = Lookups(self)
 
     def call(self, request, response, headers):
         is_batch = response is object_pb2.StatObjectsResponse
@@ -148,24 +148,17 @@ def test_what_a_batch_leaves_open_is_asked_alone(server):
     assert server.requests == [names, "large", "limited"]
 
 
-def test_an_unreachable_server_is_not_tried_again_for_each_path(server):
-    server.batch_error = braid.UnavailableError("down", subject="node", retryable=True)
+@pytest.mark.parametrize(
+    "error",
+    [braid.UnavailableError("down", subject="node", retryable=True), braid.UnsupportedError("upgrade", subject="node")],
+)
+def test_a_server_that_cannot_answer_is_not_tried_again_for_each_path(server, error):
+    server.batch_error = error
     for answer in server.lookups.each(MAIN, ["a", "b"]):
-        with pytest.raises(braid.UnavailableError, match="down") as raised:
+        with pytest.raises(type(error), match=str(error)) as raised:
             answer()
         assert raised.value.subject == "node"
     assert server.requests == [["a", "b"]]
-
-
-@pytest.mark.parametrize(
-    "error", [braid.UnsupportedError("old"), braid.InvalidArgumentError("old", code="limit_exceeded", subject="paths")]
-)
-def test_an_old_server_is_offered_a_batch_once_a_minute(server, error):
-    server.batch_error = error
-    for now in (0, 59, 60):
-        server.now = now
-        assert [answer().path for answer in server.lookups.each(MAIN, ["a", "b"])] == ["a", "b"]
-    assert server.requests == [["a", "b"], *"abab", ["a", "b"], *"ab"]
 
 
 def test_lookups_over_the_rate_limit_are_repeated_in_turn_and_delay_no_other(server):

@@ -4,7 +4,6 @@ import json
 import pickle
 import warnings
 from itertools import islice
-from unittest.mock import Mock
 
 import pytest
 from harness import Key
@@ -79,7 +78,7 @@ def test_it_resumes_in_the_middle_of_an_epoch_only(repository, main):
         braid.Dataset(main, seed=4).resume(position)
 
 
-def test_a_job_with_a_limited_token_reads_its_commit_or_fails(lake, repository, main, monkeypatch):
+def test_a_job_with_a_limited_token_reads_its_commit_or_fails(lake, repository, main):
     def dataset(ref, *limit):
         token = json.loads(lake.run("token", "reader", "--repo", repository.name, *limit, "-o", "json"))["token"]
         return braid.Dataset(braid.Client(token=token).repository(repository.name).ref(ref), "d/", shuffle=False)
@@ -90,9 +89,11 @@ def test_a_job_with_a_limited_token_reads_its_commit_or_fails(lake, repository, 
         dataset("v1", "--ref", "v1"),
         dataset("main", "--ref", "main"),
     )
-    # Older servers refuse such a token the id of a commit.
-    monkeypatch.setattr("braid._listing.first_path", Mock(side_effect=braid.PermissionDeniedError("refused")))
-    by_name = dataset("main", "--ref", "main")
+    # The server searches only the first 100 refs of a role for a commit that is no head.
+    for number in range(100):
+        repository.create_branch(f"m-{number}", "main~1")
+    main.commit("Empty", allow_empty=True)
+    by_name = dataset("main~1", "--ref", "m*")
     main.delete(PATHS[0])
     assert paths(by_id) == paths(by_tag) == paths(by_branch) == paths(by_name) == PATHS[:3]
     main.commit("Delete")

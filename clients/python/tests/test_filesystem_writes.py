@@ -1,7 +1,6 @@
 """Transactions, appends and the rules for names in the file system."""
 
 import io
-import re
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import nullcontext, suppress
 from urllib.parse import parse_qs, urlsplit
@@ -15,11 +14,8 @@ import braid
 from braid import _retries, _rpc, _upload
 
 
-@pytest.fixture(params=["directly", "in a transaction", "on an old server"])
-def block(request, fs, monkeypatch):
-    if request.param == "on an old server":
-        method_of, new_calls = _rpc._method_of, re.compile("FileSystemService|AssembleMultipartUpload")
-        monkeypatch.setattr(_rpc, "_method_of", lambda kind: new_calls.sub("Unknown", method_of(kind)))
+@pytest.fixture(params=["directly", "in a transaction"])
+def block(request, fs):
     return fs.transaction if request.param == "in a transaction" else nullcontext()
 
 
@@ -97,11 +93,27 @@ def test_a_name_that_is_taken_during_a_long_upload_fails_it(fs, root, main, monk
         fs.pipe(f"{root}/a", data(101))
 
 
-def test_a_change_that_may_have_happened_is_not_made_again_on_an_old_node():
+def test_a_server_that_lacks_a_call_is_to_be_upgraded(fs, root, main, monkeypatch):
+    main.write("d/a", b"1")
+    method_of = _rpc._method_of
+    monkeypatch.setattr(_rpc, "_method_of", lambda kind: method_of(kind).replace("FileSystemService", "Unknown"))
+    for change in [
+        lambda: fs.pipe(f"{root}/b", b""),
+        lambda: fs.mkdir(f"{root}/b"),
+        lambda: fs.cp(f"{root}/d/a", f"{root}/b"),
+        lambda: fs.mv(f"{root}/d", f"{root}/b", recursive=True),
+    ]:
+        with pytest.raises(braid.UnsupportedError, match="upgrade it"):
+            change()
+    assert contents(main) == {"d/a": b"1"}
+
+
+def test_a_node_that_lacks_a_call_does_not_settle_an_attempt_that_was_lost():
     retries = _retries.Retries(3)
     retries.wait_after(braid.UnavailableError("lost", retryable=True, may_have_happened=True))
-    with pytest.raises(braid.UnsupportedError), _rpc.unless_old_server():
+    with pytest.raises(braid.UnsupportedError) as raised:
         retries.wait_after(braid.UnsupportedError("unknown"))
+    assert raised.value.may_have_happened
 
 
 def test_large_files_are_written_appended_to_and_moved(fs, root, main, block, monkeypatch):

@@ -81,8 +81,3 @@ def test_what_would_expect_nothing_is_refused(repository, main):
         with pytest.raises(braid.InvalidArgumentError):
             call()
     assert main.head() == head
-
-
-def test_a_change_that_expects_nothing_makes_the_call_that_older_servers_know(main, monkeypatch):
-    monkeypatch.delattr("braid._publish.publish_pb2")
-    assert commit(main, a="1") == main.head()

@@ -55,7 +55,7 @@ class Origin(NamedTuple):
                 origin = found.origin
                 until = origin.copied_until.seconds if origin.HasField("copied_until") else -math.inf
                 return Origin(origin.is_own, until)
-        # The server is too old to say, or the object is no longer at its path.
+        # The object is no longer at its path.
         return Origin._of_repository(place, entry)
 
     @staticmethod

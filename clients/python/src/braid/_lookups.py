@@ -8,7 +8,6 @@ began. Whatever a batch leaves unanswered, also because its leader was interrupt
 import copy
 import os
 import threading
-import time
 from collections.abc import Callable, Sequence
 from contextlib import nullcontext
 from functools import partial
@@ -23,7 +22,6 @@ BATCH_PATHS = 256
 _IN_FLIGHT = 4
 # Requests that hang or are retried hold up a batch no longer than this.
 _LONGEST_WAIT_SECONDS = 0.05
-_OLD_SERVER_SECONDS = 60
 
 # Returns an `Object` or a `Download`, or raises, as the single call would.
 Answer = Callable[[], Any]
@@ -98,15 +96,12 @@ def _was_refused_as_busy(result: object_pb2.LookupResult | BraidError | None) ->
 class Lookups:
     """The lookups of one client."""
 
-    def __init__(self, rpc: Rpc, clock: Callable[[], float] = time.monotonic) -> None:
-        self._rpc, self._clock = rpc, clock
+    def __init__(self, rpc: Rpc) -> None:
+        self._rpc = rpc
         self._queues: dict[int, _Queue] = {}
-        self._single_until = clock()
 
     def one(self, kind: Kind, path: str) -> Any:
         """Looks up a path, together with those of other threads."""
-        if self._clock() < self._single_until:
-            return self._single(kind, path)
         queue = self._queues.get(os.getpid()) or self._queues.setdefault(os.getpid(), _Queue())
         own = _Batch(kind, path)
         with own.unfinished:
@@ -137,7 +132,7 @@ class Lookups:
         return [partial(answer, path) for path in paths]
 
     def _send(self, kind: Kind, paths: Sequence[str]) -> _Results:
-        if len(paths) == 1 or self._clock() < self._single_until:
+        if len(paths) == 1:
             return {}
         try:
             distinct = list(dict.fromkeys(paths))
@@ -151,10 +146,9 @@ class Lookups:
         try:
             response = self._rpc.call(request, object_pb2.StatObjectsResponse, kind.headers)
         except BraidError as error:
-            if isinstance(error, UnsupportedError) or (error.code, error.subject) == ("limit_exceeded", "paths"):
-                self._single_until = self._clock() + _OLD_SERVER_SECONDS
-            # A retryable error has used up everyone's attempts. Any other may be due to the batch.
-            return dict.fromkeys(distinct, error) if error.retryable else {}
+            # A retryable error has used up everyone's attempts. Most others may be due to one path of the batch.
+            is_shared = error.retryable or isinstance(error, UnsupportedError)
+            return dict.fromkeys(distinct, error) if is_shared else {}
         return dict(zip(distinct, response.results, strict=False))
 
     def _answer(self, kind: Kind, path: str, results: _Results) -> Any:

@@ -5,9 +5,8 @@ from contextlib import suppress
 
 from braid._branch import Branch
 from braid._paths import Location
-from braid._rpc import unless_old_server
 from braid._transaction import Transaction
-from braid.errors import AlreadyExistsError, InvalidArgumentError, NotFoundError, UnsupportedError
+from braid.errors import AlreadyExistsError, InvalidArgumentError, UnsupportedError
 from braid.v1 import file_system_pb2
 
 Move = tuple[Location, Location]
@@ -59,8 +58,8 @@ def _rename_by_rules(source: Location, destination: Location) -> bool:
         mode=file_system_pb2.RENAME_MODE_NO_REPLACE,
         implied_parents=True,
     )
-    # An older server needs the new parent to exist, and none takes a source with an empty name in its path.
-    with suppress(NotFoundError, InvalidArgumentError), unless_old_server():
+    # The server takes no source with an empty name in its path.
+    with suppress(InvalidArgumentError):
         source.place.connection.rpc.call(request, file_system_pb2.RenamePathResponse)
         return True
     return False

@@ -188,7 +188,7 @@ class Location(NamedTuple):
     def check_room(self, kind: str, source: str = "") -> None:
         """Refuses a new file or directory that would hide something or be hidden, as far as the caller may look.
 
-        This foresees what the server decides, and stands in for an old one.
+        This foresees what the server decides.
         It may have an invalid name only if it is a copy of a `source` that has one.
         """
         if _has_invalid_name(self.path) and not _has_invalid_name(source):

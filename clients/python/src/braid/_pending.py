@@ -78,7 +78,7 @@ class PendingPaths:
 
 
 class Spool:
-    """Local copies of small uploads. They save requests, and an old server signs no URL for data that is not staged."""
+    """Local copies of small uploads. They save requests."""
 
     def __init__(self) -> None:
         self._lock = threading.Lock()

@@ -48,7 +48,7 @@ class PullRequest:
     """A pull request as it was when it was read. In a list, its `description` is empty."""
 
     id: str
-    # Older servers give none.
+    # One that was stored without a number has none while the server cannot write.
     number: int | None
     title: str
     source: str

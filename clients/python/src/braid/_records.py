@@ -113,11 +113,11 @@ class Event:
 
 @dataclass(frozen=True)
 class BranchDetails:
-    """A branch in a list. `last_activity` is when it was created or its head last moved; an older server sends none."""
+    """A branch in a list. `last_activity` is when it was created or its head last moved."""
 
     name: str
     commit: str
-    last_activity: datetime | None
+    last_activity: datetime
 
 
 @dataclass(frozen=True)
@@ -199,8 +199,7 @@ def event_of(place: Place, event: feed_pb2.Event) -> Event:
 
 
 def details_of(branch: ref_pb2.Branch) -> BranchDetails:
-    last_activity = time_of(branch.last_activity) if branch.HasField("last_activity") else None
-    return BranchDetails(branch.name, branch.commit_id, last_activity)
+    return BranchDetails(branch.name, branch.commit_id, time_of(branch.last_activity))
 
 
 def job_of(job: job_pb2.Job) -> Job:

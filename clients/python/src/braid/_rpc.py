@@ -11,7 +11,6 @@ import sys
 import uuid
 import weakref
 from collections.abc import Callable, Generator, Iterator
-from contextlib import contextmanager
 from functools import cache
 from pathlib import Path
 from typing import Any, TypeVar
@@ -191,16 +190,6 @@ class Rpc:
     def _channel(self, endpoint: str) -> grpc.Channel:
         key = (os.getpid(), endpoint)
         return self._channels.get(key) or self._channels.setdefault(key, _connect(endpoint, self._settings))
-
-
-@contextmanager
-def unless_old_server() -> Iterator[None]:
-    """Leaves the block if the server does not know a call, unless an attempt at another node may have made it."""
-    try:
-        yield
-    except UnsupportedError as error:
-        if error.may_have_happened:
-            raise
 
 
 def _pass_on_warnings(headers: Headers | None) -> None:

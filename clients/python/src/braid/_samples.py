@@ -126,7 +126,7 @@ def select(
     try:
         _listing.first_path(pinned, prefix)
     except PermissionDeniedError:
-        # On older servers, a role for one ref needs its name.
+        # The server searches only 100 of a role's refs for a commit that is no head. It then needs the ref's name.
         pinned = replace(place, reference=f"{branch}@") if branch else place
     if branch:
         _warn_of_uncommitted(place, branch, prefix)

@@ -86,7 +86,7 @@ def _error_on_the_way(
     never_arrived = said.startswith(("failed to connect", "DNS resolution failed", "errors resolving"))
     way_out = "; check that it runs, and BRAID_ENDPOINT" if never_arrived else ""
     if kind is errors.UnsupportedError:
-        way_out = "; it does not know this call, and may need an upgrade"
+        way_out = "; the server does not know this call, so upgrade it"
     return kind(
         f"the call to the server at {endpoint} failed: {said} (gRPC status {failure.code().name}){way_out}",
         subject=endpoint,

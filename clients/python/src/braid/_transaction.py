@@ -9,9 +9,8 @@ from itertools import accumulate
 from braid import _listing, _names
 from braid._connection import Connection, Place
 from braid._pending import Pending, PendingPaths, Spool, Stored, Uploaded
-from braid._rpc import unless_old_server
 from braid._upload import Body
-from braid.errors import AlreadyExistsError, BraidError, InvalidArgumentError, PermissionDeniedError, UnsupportedError
+from braid.errors import AlreadyExistsError, BraidError, InvalidArgumentError, PermissionDeniedError
 from braid.v1 import file_system_pb2, object_pb2
 
 _OPERATIONS = 10_000
@@ -35,7 +34,6 @@ class Transaction:
         self._request = object_pb2.ApplyRequest()
         self._is_open = True
         self._has_names = False
-        self._checks_for_old_servers: list[Callable[[], None]] = []
         self._pending: dict[tuple[str, str], PendingPaths] = {}
         # The copies whose destination may be a directory on the server, by repository, branch and destination.
         self._undecided: dict[tuple[str, str, str], object_pb2.Copy] = {}
@@ -47,15 +45,13 @@ class Transaction:
         self._add(place, link.path, object_pb2.ApplyOperation(put=link), upload)
 
     def check_name(self, check: Callable[[], None]) -> None:
-        """Takes a check of the rule for names, which the server makes only at the end, and an old one never.
+        """Takes a check of the rule for names, which the server makes only at the end.
 
         A transaction that is read while it grows checks at once, so that it never shows a name twice.
         """
         self._has_names = True
         if self._spool:
             check()
-        else:
-            self._checks_for_old_servers.append(check)
 
     def delete(self, place: Place, path: str, if_generation: int | None = None) -> None:
         removal = object_pb2.Removal(path=path, if_generation=if_generation)
@@ -148,7 +144,7 @@ class Transaction:
             self._is_open = False
         if not (operations := self._request.operations):
             return []
-        response = self._apply_files() if self._has_names else self._apply_objects()
+        response = self._send_as_files() if self._has_names else self._apply_objects()
         results = zip(operations, response.results, strict=False)
         return [made.delete.path for made, result in results if made.HasField("delete") and not result.existed]
 
@@ -157,13 +153,6 @@ class Transaction:
         self._is_open, self._pending, self._undecided = False, {}, {}
         if self._spool:
             self._spool.close()
-
-    def _apply_files(self) -> object_pb2.ApplyResponse:
-        with unless_old_server():
-            return self._send_as_files()
-        for check in self._checks_for_old_servers:
-            check()
-        return self._send()
 
     def _apply_objects(self) -> object_pb2.ApplyResponse:
         """Objects may have any names, but one that hides a directory gets a warning."""
@@ -179,8 +168,7 @@ class Transaction:
                 return self._send_as_files()
             except BraidError as error:
                 hides = isinstance(error, AlreadyExistsError) or error.reason == "parent_not_directory"
-                is_unchecked = isinstance(error, UnsupportedError) or error.code == "invalid_path"
-                if error.may_have_happened or not (hides or is_unchecked):
+                if error.may_have_happened or not (hides or error.code == "invalid_path"):
                     raise
                 hidden = error.subject if hides else ""
             # The server names only the first obstacle, and the request without checks would name none.

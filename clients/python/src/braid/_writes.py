@@ -1,7 +1,6 @@
 """Files and directories that the file system creates.
 
-The server applies its rules for names in `CreateFile`, `MakeDirectory` and `ApplyFiles`. For an older server without
-these calls, the name is checked beforehand.
+The server applies its rules for names in `CreateFile`, `MakeDirectory` and `ApplyFiles`.
 """
 
 import io
@@ -13,8 +12,7 @@ from typing import IO
 from braid import _files, _upload
 from braid._paths import Location, needing_ref
 from braid._retries import Retries
-from braid._rpc import unless_old_server
-from braid._transaction import Transaction, stage
+from braid._transaction import Transaction
 from braid._upload import Body, Target
 from braid.errors import AlreadyExistsError, ConflictError, NotFoundError, PreconditionFailedError
 from braid.v1 import file_system_pb2, object_pb2
@@ -40,9 +38,7 @@ def create_file(at: Location, target: Target, body: Body) -> None:
         # A refusal should not wait for a long upload.
         at.check_room("file")
         with _upload.put_in_parts(place, target, body) as parts:
-            with unless_old_server():
-                return _link_file(at, parts.assemble())
-            parts.stage()
+            return _link_file(at, parts.assemble())
 
 
 def _link_file(at: Location, link: object_pb2.Link) -> None:
@@ -53,11 +49,7 @@ def _link_file(at: Location, link: object_pb2.Link) -> None:
     request = file_system_pb2.CreateFileRequest(
         repository=place.repository, branch=place.reference, link=link, parents=True
     )
-    with unless_old_server():
-        place.connection.rpc.call(request, object_pb2.Object)
-        return
-    at.check_room("file")
-    stage(place, [link], None)
+    place.connection.rpc.call(request, object_pb2.Object)
 
 
 @needing_ref()
@@ -75,15 +67,10 @@ def make_directory(at: Location) -> None:
     place = at.place
     if at.transaction:
         at.claim(at.transaction, "directory")
-    else:
-        request = file_system_pb2.MakeDirectoryRequest(
-            repository=place.repository, branch=place.reference, path=at.path
-        )
-        with unless_old_server():
-            place.connection.rpc.call(request, file_system_pb2.MakeDirectoryResponse)
-            return
-        at.check_room("directory")
-    _files.store(place, Target(at.prefix, _MARKER_TYPE), Body(io.BytesIO()), at.transaction)
+        _files.store(place, Target(at.prefix, _MARKER_TYPE), Body(io.BytesIO()), at.transaction)
+        return
+    request = file_system_pb2.MakeDirectoryRequest(repository=place.repository, branch=place.reference, path=at.path)
+    place.connection.rpc.call(request, file_system_pb2.MakeDirectoryResponse)
 
 
 def append(at: Location, target: Target, added: IO[bytes]) -> None:
@@ -110,7 +97,7 @@ def _append_once(at: Location, target: Target, added: IO[bytes]) -> None:
     place, tail = at.place, Body(added)
     if old.entry.size >= _COPIED_BYTES and tail.size <= _upload.SINGLE_BYTES and at.path not in at.pending:
         # A file that was deleted meanwhile fails the condition below.
-        with suppress(NotFoundError), needing_ref(), unless_old_server():
+        with suppress(NotFoundError), needing_ref():
             link = _upload.put(place, target, tail)
             request = file_system_pb2.PrepareAppendRequest(
                 repository=place.repository, branch=place.reference, link=link
