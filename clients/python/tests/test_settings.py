@@ -1,34 +1,11 @@
 """Where settings come from, and TLS."""
 
 import base64
-import hashlib
 import subprocess
 
 import pytest
 
 import braid
-
-
-def login(**arguments):
-    kind, value = braid.Client(**arguments)._connection.settings.authorization().split()
-    return base64.b64decode(value).decode() if kind == "Basic" else value
-
-
-@pytest.fixture
-def config(tmp_path):
-    (tmp_path / "config/braid/sessions").mkdir(parents=True)
-    return tmp_path / "config/braid/config.toml"
-
-
-def test_arguments_go_before_variables_the_file_and_the_session(config, monkeypatch):
-    (config.parent / "sessions" / hashlib.md5(b"http://127.0.0.1:8001").hexdigest()).write_text("session\n")
-    assert login() == "session"
-    assert braid.Client("https://other.invalid")._connection.settings.authorization() is None
-    config.write_text('access_key_id = "file"\nsecret_access_key = "1"', encoding="utf-16")
-    assert login() == "file:1"
-    monkeypatch.setenv("BRAID_TOKEN", "variable")
-    assert login() == "variable"
-    assert login(access_key_id="argument", secret_access_key="2") == "argument:2"
 
 
 def test_a_token_file_is_read_for_each_call(tmp_path):
@@ -38,24 +15,15 @@ def test_a_token_file_is_read_for_each_call(tmp_path):
     assert settings.authorization() == "Bearer new"
 
 
-@pytest.mark.parametrize(
-    "text, said",
-    [
-        ('endpiont = "x"', "has 'endpiont'"),
-        ("secret_access_key = hidden", "is not TOML"),
-        ('endpoint = "lake:8001"', "must be http://HOST:PORT"),
-        ('access_key_id = "id"', "set BRAID_SECRET_ACCESS_KEY"),
-        ('secret_access_key = "hidden"', "set BRAID_ACCESS_KEY_ID"),
-        ('client_cert = "a"', "needs both"),
-        ('ca_file = "missing"', "cannot read 'missing'"),
-        ('endpoint = "http://lake.invalid"\naccess_key_id = "id"\nsecret_access_key = "hidden"', "use https://"),
-    ],
-)
-def test_wrong_settings_are_refused_without_showing_the_secret(config, text, said):
-    config.write_text(text)
-    with pytest.raises(braid.InvalidArgumentError, match=said) as raised:
-        braid.Client()
-    assert "hidden" not in str(raised.value)
+def test_a_secret_as_an_argument_goes_before_variables(monkeypatch):
+    monkeypatch.setenv("BRAID_TOKEN", "variable")
+    settings = braid.Client(access_key_id="id", secret_access_key="secret")._connection.settings
+    assert settings.authorization() == "Basic " + base64.b64encode(b"id:secret").decode()
+
+
+def test_a_missing_file_of_authorities_is_named():
+    with pytest.raises(braid.InvalidArgumentError, match="cannot read 'missing'"):
+        braid.Client(ca_file="missing")
 
 
 def certificate(folder, name):

@@ -2,7 +2,8 @@
 
 import base64
 import hashlib
-from collections.abc import Mapping
+from collections.abc import Callable, Mapping
+from contextlib import suppress
 
 from awscrt import checksums
 
@@ -10,14 +11,22 @@ from braid._integrity import Verdict
 from braid._store import Tag
 from braid.v1 import object_pb2
 
+_Crc = Callable[[bytes, int], int]
+# The CRCs that stores keep, the best first, each with its number of bytes.
+_CRCS: list[tuple[str, _Crc, int]] = [
+    ("x-amz-checksum-crc64nvme", checksums.crc64nvme, 8),
+    ("x-amz-checksum-crc32c", checksums.crc32c, 4),
+    ("x-amz-checksum-crc32", checksums.crc32, 4),
+]
+
 
 class Check:
-    """The running checksum of one object's data from its first byte: the store's CRC64NVME, or else the MD5."""
+    """The running checksum of one object's data from its first byte: the store's CRC, and the MD5."""
 
     def __init__(self, entry: object_pb2.Object, headers: Mapping[str, str], tag: Tag) -> None:
         self.position = 0
         self._checksum = entry.checksum
-        self._stored_crc = headers.get("x-amz-checksum-crc64nvme")
+        self._update_crc, self._stored_crc = _find_crc(headers)
         self._crc = 0
         self._md5 = hashlib.md5(usedforsecurity=False)
         # A tag that is no MD5 vouches for the version, and hashing would show nothing more.
@@ -25,15 +34,24 @@ class Check:
 
     def update(self, data: bytes) -> None:
         self.position += len(data)
-        if self._stored_crc:
-            self._crc = checksums.crc64nvme(data, self._crc)
+        if self._update_crc:
+            self._crc = self._update_crc(data, self._crc)
         if self._needs_md5:
             self._md5.update(data)
 
     def passes(self, verdict: Verdict) -> bool:
         """Judges the whole data, given the verdict on its headers."""
-        if self._stored_crc and base64.b64encode(self._crc.to_bytes(8, "big")).decode() != self._stored_crc:
+        if self._crc != self._stored_crc:
             return False
         if self._needs_md5 and self._md5.hexdigest() == self._checksum.lower():
             return True
         return verdict is Verdict.READABLE
+
+
+def _find_crc(headers: Mapping[str, str]) -> tuple[_Crc | None, int]:
+    """Returns the function and the value of the whole object's CRC. A composite one covers the CRCs of parts."""
+    for name, update, length in _CRCS if headers.get("x-amz-checksum-type") != "COMPOSITE" else ():
+        with suppress(ValueError):
+            if len(value := base64.b64decode(headers.get(name, ""), validate=True)) == length:
+                return update, int.from_bytes(value, "big")
+    return None, 0

@@ -8,6 +8,7 @@ from typing import Any
 
 from google.protobuf.message import Message
 
+from braid import _text_files
 from braid._arguments import (
     PathLike,
     Paths,
@@ -208,8 +209,8 @@ def _finished(erasure: Erasure) -> Erasure:
 def _canonical(receipt: str | bytes) -> str:
     if not isinstance(receipt, str | bytes | bytearray):
         raise wrong_type(receipt, "receipt", "the content of a receipt, as a string or bytes")
-    text = receipt.removeprefix("\ufeff") if isinstance(receipt, str) else receipt
     try:
+        text = _text_files.decode(receipt.encode() if isinstance(receipt, str) else bytes(receipt))
         return json.dumps(json.loads(text, object_pairs_hook=_without_repeats), sort_keys=True)
     except ValueError as error:
         raise InvalidArgumentError(f"this is not the content of a receipt: {error}", subject="receipt") from None

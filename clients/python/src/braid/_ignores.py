@@ -1,6 +1,5 @@
 """Which files an upload of a folder leaves out, by the same rule as `braid put`."""
 
-import codecs
 import os
 import re
 from collections.abc import Sequence
@@ -9,6 +8,7 @@ from itertools import accumulate
 from pathlib import Path
 from typing import NamedTuple
 
+from braid import _text_files
 from braid._globs import Rule, rule_of
 from braid._warnings import warn
 from braid.errors import InvalidArgumentError
@@ -175,12 +175,10 @@ def _has_ignore_file(folder: Path) -> bool:
 
 
 def _lines_in(file: Path) -> list[str]:
-    """Reads UTF-8, or UTF-16 with its byte order mark."""
     # Reading a named pipe would wait for a writer.
     if not file.is_file():
         raise ValueError("it is not a file")
-    content = file.read_bytes()
-    text = content.decode("utf-16" if content.startswith((codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE)) else "utf-8")
-    if "\0" in text:
-        raise ValueError("it is not UTF-8 text: it has NUL characters")
-    return re.split("\r?\n", text.lstrip("\ufeff"))
+    try:
+        return re.split("\r?\n", _text_files.decode(file.read_bytes()))
+    except ValueError as error:
+        raise ValueError(f"it {error}") from None

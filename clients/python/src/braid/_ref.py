@@ -183,8 +183,9 @@ class Ref:
     ) -> RowDiff:
         """Compares the rows of a file, a directory or a table, in the two states that `diff` compares.
 
-        `key` names the columns that identify a row. Options for text are detected unless they are given. At a limit,
-        the result's `not_compared` says what is missing. An exception from `progress` ends the work on the server.
+        `key` names the columns that identify a row. Text is UTF-8, or what its byte order mark or `encoding` says.
+        The other options for text are detected unless they are given. At a limit, the result's `not_compared` says
+        what is missing. An exception from `progress` ends the work on the server.
         """
         path, progress = as_path(path, "path"), as_function(progress, "progress")
         options = rows_pb2.ReadOptions(

@@ -8,6 +8,9 @@ from braid.errors import BraidError, UnsupportedError
 
 _FIRST_DELAY_SECONDS = 0.1
 _LONGEST_DELAY_SECONDS = 5.0
+# If a fresh URL is refused too, more will not help. Each failed attempt allows one more, because an upload whose
+# response was lost leaves its address taken.
+_RENEWALS = 2
 
 _log = logging.getLogger("braid")
 # Programs seed the shared generator, and expect that nothing else draws from it.
@@ -46,5 +49,5 @@ class Retries:
     def allow_renewal(self, error: BraidError) -> None:
         """Counts a new URL, or raises the error if there were enough."""
         self._renewed += 1
-        if self._renewed > self._attempts:
+        if self._renewed > _RENEWALS + self._made:
             raise error from None

@@ -4,7 +4,6 @@ In rising precedence: defaults, the session of `braid login`, the configuration 
 """
 
 import base64
-import codecs
 import hashlib
 import ipaddress
 import re
@@ -14,6 +13,7 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from urllib.parse import urlsplit
 
+from braid import _text_files
 from braid.errors import InvalidArgumentError
 
 if sys.version_info >= (3, 11):
@@ -61,7 +61,7 @@ def load(arguments: Layer, config: str | None, variables: Mapping[str, str]) -> 
             given["token_file"] = str(session)
     settings = _with_credentials(endpoints, given)
     for endpoint in endpoints:
-        _check_endpoint(endpoint, has_credentials=bool(settings.authorization() or settings.client_cert))
+        _check_endpoint(endpoint, settings)
     return settings
 
 
@@ -147,11 +147,15 @@ def _bearer(token: str) -> str:
     return f"Bearer {token}"
 
 
-def _check_endpoint(endpoint: str, has_credentials: bool) -> None:
-    if not re.fullmatch(r"https?://([\w.-]+|\[[0-9A-Fa-f:.]+\])(:\d{1,5})?/?", endpoint):
-        raise InvalidArgumentError(f"endpoint '{endpoint}' must be http://HOST:PORT or https://HOST:PORT")
+def _check_endpoint(endpoint: str, settings: Settings) -> None:
+    found = re.fullmatch(r"(?ai)https?://([\w.-]+|\[[0-9a-f:.]+\])(?::(\d{1,5}))?/?", endpoint)
+    if not found or int(found[2] or 0) > 65535:
+        form = "http://HOST:PORT or https://HOST:PORT, in ASCII and with a port of at most 65535"
+        raise InvalidArgumentError(f"endpoint '{endpoint}' must be {form}")
     url = urlsplit(endpoint)
-    if has_credentials and url.scheme == "http" and not is_this_machine(url.hostname or ""):
+    if settings.client_cert and url.scheme == "http":
+        raise InvalidArgumentError(f"a client certificate needs an https:// endpoint, and not '{endpoint}'")
+    if settings.authorization() and url.scheme == "http" and not is_this_machine(url.hostname or ""):
         raise InvalidArgumentError(f"credentials are not sent to '{endpoint}' without encryption: use https://")
 
 
@@ -164,10 +168,8 @@ def _secret_in(path: Path) -> str:
 def _text_in(path: Path) -> str:
     """Reads text as editors and shells save it."""
     try:
-        content = path.read_bytes()
-        is_wide = content.startswith((codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE))
-        return content.decode("utf-16" if is_wide else "utf-8-sig")
+        return _text_files.decode(path.read_bytes())
     except OSError as error:
         raise InvalidArgumentError(f"cannot read '{path}': {error.strerror}") from None
-    except UnicodeDecodeError:
-        raise InvalidArgumentError(f"'{path}' is not text: save it as UTF-8") from None
+    except ValueError as error:
+        raise InvalidArgumentError(f"'{path}' {error}; save it as UTF-8") from None
