@@ -1,4 +1,4 @@
-{{/* The ways in from outside of the cluster: ingresses and routes. `helm upgrade --reuse-values` may leave their values out. */}}
+{{/* The ways in from outside of the cluster: ingresses and routes. */}}
 
 {{/* The host names that lead to the HTTP port, as JSON. Takes root and entry, the values with `host` and `routeS3Domain`. */}}
 {{- define "braid.httpHosts" -}}
@@ -23,16 +23,16 @@
 {{- define "braid.routes" -}}
 {{- $name := include "braid.name" . }}
 {{- $single := eq .Values.mode "single" }}
-{{- if ((.Values.routes).grpc).host }}
+{{- if .Values.routes.grpc.host }}
 grpc:
-  kind: {{ .Values.routes.grpc.kind | default "GRPCRoute" }}
+  kind: {{ .Values.routes.grpc.kind }}
   hosts: [{{ quote .Values.routes.grpc.host }}]
   role: {{ ternary "single" "metadata" $single }}
   service: {{ $name }}{{ ternary "" "-metadata" $single }}
   port: 8001
   isEncrypted: {{ not (empty (include "braid.tlsSecret" .)) }}
 {{- end }}
-{{- if ((.Values.routes).http).host }}
+{{- if .Values.routes.http.host }}
 http:
   kind: HTTPRoute
   hosts: {{ include "braid.httpHosts" (dict "root" . "entry" .Values.routes.http) }}
@@ -54,12 +54,12 @@ http:
 {{- $part := index .root.Values $role }}
 {{- $runs := and (eq .root.Values.mode "cluster") (include "braid.runs" (dict "root" .root "role" $role)) }}
 {{- $isRouted := hasKey (include "braid.routes" .root | fromYaml) .port }}
-{{- if or $isRouted (and $runs (or ($part.ingress).enabled (ne $part.service.type "ClusterIP"))) }}true{{ end }}
+{{- if or $isRouted (and $runs (or $part.ingress.enabled (ne $part.service.type "ClusterIP"))) }}true{{ end }}
 {{- end }}
 
 {{/* What is wrong with the values of ingresses and routes, one problem a line. */}}
 {{- define "braid.entryProblems" -}}
-{{- $grpc := .Values.metadata.ingress | default dict }}
+{{- $grpc := .Values.metadata.ingress }}
 {{- $http := .Values.gateway.ingress }}
 {{- range $role, $ingress := dict "metadata" $grpc "gateway" $http }}
 {{- if and $ingress.enabled (not $ingress.host) }}
@@ -69,9 +69,9 @@ http:
 {{- if and $grpc.enabled $grpc.host $http.enabled (include "braid.isHttpHost" (dict "root" . "entry" $http "host" $grpc.host)) }}
 metadata.ingress.host is also a host of gateway.ingress. Give gRPC a name of its own
 {{- end }}
-{{- $values := .Values.routes | default dict }}
+{{- $values := .Values.routes }}
 {{- range $place, $entry := dict "gateway.ingress" $http "routes.http" $values.http }}
-{{- if and ($entry).routeS3Domain (not $.Values.gateway.s3Domain) }}
+{{- if and $entry.routeS3Domain (not $.Values.gateway.s3Domain) }}
 {{ $place }}.routeS3Domain needs the domain in gateway.s3Domain
 {{- end }}
 {{- end }}

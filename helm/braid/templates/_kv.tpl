@@ -1,7 +1,7 @@
-{{/* The values of PostgreSQL as YAML, or nothing unless a cluster uses it. `helm upgrade --reuse-values` may leave out their defaults. */}}
+{{/* The values of PostgreSQL as YAML, or nothing unless a cluster uses it. */}}
 {{- define "braid.postgres" -}}
-{{- if and (eq .Values.mode "cluster") (.Values.kv.postgres).hosts }}
-{{- toYaml (merge (dict) .Values.kv.postgres (dict "database" "braid" "user" "braid" "passwordKey" "password" "sslMode" "verify-full")) }}
+{{- if and (eq .Values.mode "cluster") .Values.kv.postgres.hosts }}
+{{- toYaml .Values.kv.postgres }}
 {{- end }}
 {{- end }}
 
@@ -59,7 +59,7 @@ postgres-client: {secretName: {{ quote . }}, items: [{key: tls.crt, path: tls.cr
 {{- $kv := .Values.kv }}
 {{- with include "braid.postgres" . | fromYaml }}
 {{- $ofTikv := dict "pd" $kv.pd "keyspace" $kv.keyspace "prefix" $kv.prefix "spread" $kv.spread "batchCommands" $kv.batchCommands
-  "tls.secretName" $kv.tls.secretName "retention" (ne (toString ($kv.retention | default 24)) "24") }}
+  "tls.secretName" $kv.tls.secretName "retention" (ne (toString $kv.retention) "24") }}
 {{- range $name, $isSet := $ofTikv }}
 {{- if $isSet }}
 kv.{{ $name }} is for TiKV, but kv.postgres.hosts is set. Remove one of them

@@ -60,7 +60,7 @@ helm.sh/chart: {{ .root.Chart.Name }}-{{ .root.Chart.Version }}
 
 {{/* The field `replicas` of pods that use the key-value store. A restore stops them, and an autoscaler sets the field itself. Takes root and part. */}}
 {{- define "braid.replicas" -}}
-{{- if (.root.Values.restore).backup }}
+{{- if .root.Values.restore.backup }}
   replicas: 0
 {{- else if not (.part.autoscaling).enabled }}
   replicas: {{ .part.replicas }}

@@ -57,7 +57,7 @@ spec:
     - name: braid
       {{- include "braid.containerBasics" .root | nindent 6 }}
       args: {{- toYaml .args | nindent 8 }}
-      {{- $hookSecret := and (ne .role "coordinator") (.root.Values.hooks).secretName }}
+      {{- $hookSecret := and (ne .role "coordinator") .root.Values.hooks.secretName }}
       {{- if or (ne .role "single") $hookSecret }}
       envFrom:
         {{- if ne .role "single" }}
@@ -159,7 +159,7 @@ securityContext:
 {{- define "braid.storageKey" -}}
 {{- with .Values.storage.credentialsSecretName }}
 {{- $azure := dict "key" (list "AZURE_STORAGE_ACCOUNT_KEY") "sas" (list "AZURE_STORAGE_SAS_TOKEN") }}
-{{- range get $azure (($.Values.storage.azure).credentials | default "") | default (list "AWS_ACCESS_KEY_ID" "AWS_SECRET_ACCESS_KEY") }}
+{{- range get $azure $.Values.storage.azure.credentials | default (list "AWS_ACCESS_KEY_ID" "AWS_SECRET_ACCESS_KEY") }}
 - name: {{ . }}
   valueFrom:
     secretKeyRef: {name: {{ $.Values.storage.credentialsSecretName }}, key: {{ . }}}

@@ -19,8 +19,8 @@
 {{- if not .Values.storage.uri }}
 {{- $problems = append $problems "storage.uri is not set. Name the bucket: s3://BUCKET/PREFIX" }}
 {{- end }}
-{{- $azure := .Values.storage.azure | default dict }}
-{{- $kind := $azure.credentials | default "" }}
+{{- $azure := .Values.storage.azure }}
+{{- $kind := $azure.credentials }}
 {{- if not (include "braid.azure" .) }}
 {{- if or $kind $azure.identityEndpoint $azure.unreplicated }}
 {{- $problems = append $problems "storage.azure needs a storage.uri in Azure" }}
@@ -68,7 +68,7 @@
 {{- if has (int .Values.monitoring.port) (list 8000 8001 8002 8003) }}
 {{- $problems = append $problems "monitoring.port is in use: Braid has 8000 to 8003. Choose another, such as 9090" }}
 {{- end }}
-{{- with (.Values.auth).clientCertificates }}
+{{- with .Values.auth.clientCertificates }}
 {{- if and .secretName (not (include "braid.tlsSecret" $)) }}
 {{- $problems = append $problems "auth.clientCertificates.secretName needs tls.enabled=true, and a certificate in tls.secretName or tls.certManager.issuer" }}
 {{- end }}
@@ -76,7 +76,7 @@
 {{- $problems = append $problems "auth.clientCertificates.crl needs the secret with ca.crt and ca.crl in auth.clientCertificates.secretName" }}
 {{- end }}
 {{- end }}
-{{- with $oidc := (.Values.auth).oidc }}
+{{- with $oidc := .Values.auth.oidc }}
 {{- if and (or .secretName .serviceAccountToken) (not .issuers) }}
 {{- $problems = append $problems "auth.oidc.issuers is not set. Name an issuer, or leave out the rest of auth.oidc" }}
 {{- end }}
@@ -96,7 +96,7 @@
 {{- end }}
 {{- end }}
 {{- end }}
-{{- if and (eq .Values.mode "single") (or (.Values.backup).interval (.Values.backup).storage) }}
+{{- if and (eq .Values.mode "single") (or .Values.backup.interval .Values.backup.storage) }}
 {{- $problems = append $problems "backup needs mode=cluster: the one pod keeps its data on its volume. Take snapshots of that" }}
 {{- end }}
 {{- with .Values.restore }}

@@ -8,8 +8,8 @@
 {{- $_ := set $set "BRAID_STORAGE" .uri }}
 {{- $cloud := ternary "AZURE" "S3" (not (empty (include "braid.azure" $))) }}
 {{- range $variable, $value := dict "AWS_REGION" .region (printf "BRAID_%s_ENDPOINT" $cloud) .endpoint (printf "BRAID_%s_PUBLIC_URL" $cloud) .publicUrl
-  "BRAID_AZURE_CREDENTIALS" (.azure).credentials "BRAID_AZURE_IDENTITY_ENDPOINT" (.azure).identityEndpoint
-  "BRAID_AZURE_UNREPLICATED" (and (.azure).unreplicated "true")
+  "BRAID_AZURE_CREDENTIALS" .azure.credentials "BRAID_AZURE_IDENTITY_ENDPOINT" .azure.identityEndpoint
+  "BRAID_AZURE_UNREPLICATED" (and .azure.unreplicated "true")
   "BRAID_EXPRESS_STORAGE" .express.trees "BRAID_EXPRESS_DATA" .express.data }}
 {{- if $value }}{{ $_ := set $set $variable $value }}{{ end }}
 {{- end }}
@@ -27,12 +27,12 @@
 {{- toYaml (merge (dict) .Values.settings $set (include "braid.operation" . | fromYaml)) }}
 {{- end }}
 
-{{/* Variables for the schedule and for overload, as YAML. `helm upgrade --reuse-values` may leave their values out. */}}
+{{/* Variables for the schedule and for overload, as YAML. */}}
 {{- define "braid.operation" -}}
-{{- $backup := .Values.backup | default dict }}
-{{- $overload := .Values.overload | default dict }}
+{{- $backup := .Values.backup }}
+{{- $overload := .Values.overload }}
 {{- $set := dict }}
-{{- range $variable, $text := dict "BRAID_BACKUP_INTERVAL" $backup.interval "BRAID_BACKUP_STORAGE" $backup.storage "BRAID_BACKUP_INCREMENTAL" (and $backup.incremental "true") "BRAID_GC_INTERVAL" (.Values.gc).interval }}
+{{- range $variable, $text := dict "BRAID_BACKUP_INTERVAL" $backup.interval "BRAID_BACKUP_STORAGE" $backup.storage "BRAID_BACKUP_INCREMENTAL" (and $backup.incremental "true") "BRAID_GC_INTERVAL" .Values.gc.interval }}
 {{- if $text }}{{ $_ := set $set $variable $text }}{{ end }}
 {{- end }}
 {{- range $variable, $number := dict "BRAID_BACKUP_KEEP" (and $backup.interval $backup.keep) "BRAID_MAX_REQUESTS" $overload.maxRequests
@@ -67,5 +67,5 @@
 
 {{/* The label by which AKS gives a pod its workload identity, as YAML. */}}
 {{- define "braid.identityLabel" -}}
-{{- if eq ((.Values.storage.azure).credentials | default "") "workload-identity" }}azure.workload.identity/use: "true"{{ end }}
+{{- if eq .Values.storage.azure.credentials "workload-identity" }}azure.workload.identity/use: "true"{{ end }}
 {{- end }}

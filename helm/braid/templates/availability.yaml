@@ -17,7 +17,7 @@ spec:
   selector:
     matchLabels: {{- include "braid.selector" $labels | nindent 6 }}
 {{- end }}
-{{- if and $runs $part.autoscaling $part.autoscaling.enabled (not ($.Values.restore).backup) }}
+{{- if and $runs $part.autoscaling $part.autoscaling.enabled (not $.Values.restore.backup) }}
 ---
 apiVersion: autoscaling/v2
 kind: HorizontalPodAutoscaler

@@ -17,8 +17,7 @@
 {{- $names = append $names (printf "%s.%s%s" $service $.Release.Namespace .) }}
 {{- end }}
 {{- end }}
-{{- /* `helm upgrade --reuse-values` may leave the value out. */}}
-{{- $localhost := dig "localhost" true .certManager }}
+{{- $localhost := .certManager.localhost }}
 {{- if $localhost }}{{ $names = append $names "localhost" }}{{ end }}
 apiVersion: cert-manager.io/v1
 kind: Certificate

@@ -12,7 +12,7 @@
 {{- $endpoint := urlParse (.Values.storage.endpoint | default "https://s3") }}
 {{- $storagePort := regexFind ":[0-9]+$" $endpoint.host | trimPrefix ":" | default (ternary "80" "443" (eq $endpoint.scheme "http")) | int }}
 {{- $issuerPorts := list }}
-{{- range ((.Values.auth).oidc).issuers }}
+{{- range .Values.auth.oidc.issuers }}
 {{- $issuer := urlParse . }}
 {{- $issuerPorts = append $issuerPorts (regexFind ":[0-9]+$" $issuer.host | trimPrefix ":" | default (ternary "80" "443" (eq $issuer.scheme "http")) | int) }}
 {{- end }}
@@ -112,7 +112,7 @@ spec:
       {{- with $policy.storage }}
       to: {{- toYaml . | nindent 8 }}
       {{- end }}
-    {{- if ($.Values.storage.azure).identityEndpoint }}
+    {{- if $.Values.storage.azure.identityEndpoint }}
     {{- $tokens := urlParse $.Values.storage.azure.identityEndpoint }}
     # Where a managed identity has its tokens.
     - ports: [{port: {{ regexFind ":[0-9]+$" $tokens.host | trimPrefix ":" | default (ternary "80" "443" (eq $tokens.scheme "http")) | int }}}]

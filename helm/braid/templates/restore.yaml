@@ -1,4 +1,4 @@
-{{- if (.Values.restore).backup }}
+{{- if .Values.restore.backup }}
 {{- $restore := .Values.restore }}
 {{- $part := .Values.metadata }}
 {{- $labels := dict "root" . "role" "job" }}

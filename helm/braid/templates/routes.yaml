@@ -17,9 +17,8 @@ spec:
   rules:
     - backendRefs: [{name: {{ $route.service }}, port: {{ $route.port }}}]
       {{- /* Some controllers give up after 15 seconds, but a transfer, a commit or a hook can take longer. A GRPCRoute has no such field. */}}
-      {{- $timeout := dig "timeout" "1h" $values }}
-      {{- if and $timeout (eq $route.kind "HTTPRoute") }}
-      timeouts: {request: {{ $timeout }}}
+      {{- if and $values.timeout (eq $route.kind "HTTPRoute") }}
+      timeouts: {request: {{ $values.timeout }}}
       {{- end }}
 {{- if $route.isEncrypted }}
 ---

@@ -1,4 +1,4 @@
-{{- if and .Values.upgradeCheck.enabled (eq .Values.mode "cluster") (not (.Values.restore).backup) }}
+{{- if and .Values.upgradeCheck.enabled (eq .Values.mode "cluster") (not .Values.restore.backup) }}
 {{- $settings := include "braid.settings" . | fromYaml }}
 apiVersion: batch/v1
 kind: Job

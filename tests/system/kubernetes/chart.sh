@@ -100,6 +100,10 @@ storage.azure needs a storage.uri in Azure|--set storage.azure.credentials=key
 must be set for a key or a SAS|--set storage.uri=az://lake@acme,storage.azure.credentials=key
 must be set for a managed identity|--set storage.uri=az://lake@acme,storage.azure.credentials=managed-identity
 are for S3|--set storage.uri=az://lake@acme,storage.azure.credentials=workload-identity,storage.region=a
+firstKey|--set auth.firstKey=null
+localhost|--set tls.certManager.localhost=null
+sslMode|--set kv.postgres.sslMode=null
+timeout|--set routes.timeout=null
 kv.pd is not set|--set kv.pd=null
 kv.postgres.hosts is not set|--set kv.pd=null,kv.postgres.passwordSecretName=a
 kv.pd is for TiKV|--set kv.postgres.hosts={db}

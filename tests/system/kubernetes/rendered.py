@@ -57,15 +57,11 @@ class Release:
 
 class Rendered(unittest.TestCase):
     def test_by_default_only_grpc_has_tls_and_there_is_no_monitoring_port(self):
-        # The second is what `helm upgrade --reuse-values` makes of values that lack these keys.
-        for values in "", "auth=null,tls.allPorts=null,monitoring.port=null,networkPolicy.issuers=null":
-            release = Release("smallest", values)
-            self.assertEqual(release.having("BRAID_TLS_CERT"), {"metadata"})
-            for variable in "BRAID_HTTP_TLS_CERT", "BRAID_CLUSTER_TLS_CERT", "BRAID_MONITORING":
-                self.assertEqual(release.having(variable), set())
-            self.assertEqual(
-                release.container("gateway")["readinessProbe"]["httpGet"], {"path": "/readyz", "port": "http"}
-            )
+        release = Release("smallest")
+        self.assertEqual(release.having("BRAID_TLS_CERT"), {"metadata"})
+        for variable in "BRAID_HTTP_TLS_CERT", "BRAID_CLUSTER_TLS_CERT", "BRAID_MONITORING":
+            self.assertEqual(release.having(variable), set())
+        self.assertEqual(release.container("gateway")["readinessProbe"]["httpGet"], {"path": "/readyz", "port": "http"})
 
     def test_every_pod_has_tls_and_is_probed_by_it(self):
         for release in Release("all-ports"), Release("all-ports", SINGLE):
@@ -222,11 +218,6 @@ class Rendered(unittest.TestCase):
             self.assertEqual(rule in policy["spec"]["egress"], role != "coordinator")
             self.assertNotIn(20160, release.ports(role, "egress"))
 
-    def test_reused_values_without_postgres_or_its_defaults_render_the_same(self):
-        self.assertEqual(Release("tls", "kv.postgres=null").objects, Release("tls").objects)
-        missing = ",".join(f"kv.postgres.{name}=null" for name in ("database", "user", "passwordKey", "sslMode"))
-        self.assertEqual(Release("postgres", missing).objects, Release("postgres").objects)
-
     def test_gateways_get_the_retention_of_the_nodes(self):
         release = Release("external-tikv")
         settings = release.of("ConfigMap")["settings"]
@@ -252,7 +243,6 @@ class Rendered(unittest.TestCase):
 
         self.assertEqual(of_cluster("highly-available", "", "overload.maxRequests=1000000"), expected)
         self.assertEqual(of_cluster("smallest"), {"BRAID_MAX_REQUESTS": "4096"})
-        self.assertEqual(of_cluster("smallest", "backup=null,gc=null,overload=null"), {})
         self.assertEqual(of_cluster("highly-available", "settings.BRAID_GC_INTERVAL=2d")["BRAID_GC_INTERVAL"], "2d")
         single = Release("single", "gc.interval=7d,overload.userRate=5000").env("single")
         self.assertEqual(
@@ -318,14 +308,9 @@ class Rendered(unittest.TestCase):
         self.assertEqual(job["nodeSelector"], {"pool": "lake"})
         self.assertLessEqual({443, 2379, 20160}, release.ports("job", "egress"))
 
-    def test_reused_values_without_hooks_extras_and_restore_render_the_same(self):
-        missing = "hooks=null,restore=null,extraEnv=null,extraVolumes=null,extraVolumeMounts=null"
-        self.assertEqual(Release("smallest", missing).objects, Release("smallest").objects)
-
-    def test_reused_values_without_routes_and_a_first_key_render_the_same(self):
-        missing = "routes=null,metadata.ingress=null,networkPolicy.loadBalancers=null,tls.certManager.localhost=null"
-        missing += ",auth.firstKey=null,auth.requireRoles=null"
-        self.assertEqual(Release("tls", missing).objects, Release("tls").objects)
+    def test_lists_that_are_left_empty_render_the_same(self):
+        empty = "extraEnv=null,extraVolumes=null,extraVolumeMounts=null,networkPolicy.loadBalancers=null"
+        self.assertEqual(Release("smallest", empty).objects, Release("smallest").objects)
 
     def test_the_certificate_works_through_a_forwarded_port_unless_that_is_turned_off(self):
         for values in "", SINGLE, "tls.certManager.dnsNames={localhost}":
