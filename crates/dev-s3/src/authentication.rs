@@ -10,7 +10,6 @@ use s3s::{S3Result, s3_error};
 
 use crate::checks::drop_class;
 use crate::chunks::without_signatures;
-use crate::date::{compact, parse_compact};
 use crate::keys::Keys;
 use crate::operation::Operation;
 use crate::sessions::{Mode, Sessions};
@@ -125,7 +124,7 @@ impl Authentication {
         }
         drop_class(&mut request.headers);
         let Keys { lasting, clock } = &self.keys;
-        sign(&mut request, &lasting.access_key_id, &lasting.secret, &compact(clock.now()));
+        sign(&mut request, &lasting.access_key_id, &lasting.secret, clock.now())?;
         Ok(Request::from_parts(request, body))
     }
 
@@ -143,8 +142,7 @@ impl Authentication {
 }
 
 fn check_time(claim: &Claim, now: Time) -> S3Result<()> {
-    let signed_at = parse_compact(&claim.signed_at);
-    let signed_at = signed_at.ok_or_else(|| s3_error!(AccessDenied, "invalid X-Amz-Date"))?;
+    let signed_at = claim.parse_time()?;
     if signed_at.since(now) > SKEW {
         return Err(s3_error!(RequestTimeTooSkewed, "the request was signed in the future"));
     }

@@ -7,6 +7,7 @@
 use std::io;
 use std::pin::Pin;
 
+use aws_sigv4::sign::v4::calculate_signature;
 use axum::body::Body;
 use bytes::Bytes;
 use futures::{AsyncBufRead, AsyncBufReadExt, AsyncReadExt, TryStreamExt, stream};
@@ -15,7 +16,7 @@ use http::request::Parts;
 use s3s::{S3Result, s3_error};
 use sha2::{Digest, Sha256};
 
-use crate::signature::{Claim, PAYLOAD, mac, payload, signing_key};
+use crate::signature::{Claim, PAYLOAD, is_same, payload};
 
 const SIGNED: &str = "STREAMING-AWS4-HMAC-SHA256-PAYLOAD";
 const WITH_TRAILER: &str = "STREAMING-AWS4-HMAC-SHA256-PAYLOAD-TRAILER";
@@ -52,7 +53,7 @@ pub(crate) fn without_signatures(
     request.headers.insert(PAYLOAD, HeaderValue::from_static(UNSIGNED));
     request.headers.entry("x-amz-trailer").or_insert(HeaderValue::from_static(""));
     let signer = Signer {
-        key: signing_key(secret, &claim.scope),
+        key: claim.derive_key(secret)?,
         context: format!("{}\n{}/aws4_request", claim.signed_at, claim.scope.join("/")),
         previous: claim.signature.clone(),
     };
@@ -108,9 +109,9 @@ impl Signer {
 
     fn check(&mut self, what: &str, digests: &str, signature: &str) -> io::Result<()> {
         let text = format!("AWS4-HMAC-SHA256-{what}\n{}\n{}\n{digests}", self.context, self.previous);
-        let given = hex::decode(signature).unwrap_or_default();
-        let wrong = |_| io::Error::new(io::ErrorKind::InvalidData, "the signature of a chunk is wrong");
-        mac(&self.key, &text).verify(&given).map_err(wrong)?;
+        if !is_same(&calculate_signature(&self.key, text.as_bytes()), signature) {
+            return Err(io::Error::new(io::ErrorKind::InvalidData, "the signature of a chunk is wrong"));
+        }
         signature.clone_into(&mut self.previous);
         Ok(())
     }

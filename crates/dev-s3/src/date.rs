@@ -3,7 +3,6 @@
 use std::time::Duration;
 
 use braid_types::Time;
-use jiff::Timestamp;
 use jiff::civil::DateTime;
 use jiff::tz::TimeZone;
 
@@ -14,12 +13,6 @@ const ALMOST_A_SECOND: Duration = Duration::from_nanos(999_999_999);
 /// Returns the expiry time for a lifetime that starts at `now`. Clients see whole seconds.
 pub(crate) fn end_of(now: Time, life: Duration) -> Time {
     now.plus(life + ALMOST_A_SECOND).whole_seconds()
-}
-
-/// Formats a time like `20261222T210300Z`.
-pub(crate) fn compact(time: Time) -> String {
-    let timestamp = Timestamp::from_second(time.seconds).unwrap_or_default();
-    timestamp.strftime(COMPACT).to_string()
 }
 
 /// Parses a time in the format of signatures.
@@ -33,9 +26,8 @@ mod tests {
     use super::*;
 
     #[test]
-    fn times_round_trip() {
+    fn times_of_signatures_are_parsed() {
         let time = Time::from_seconds(1_440_938_160);
-        assert_eq!(compact(time), "20150830T123600Z");
         assert_eq!(parse_compact("20150830T123600Z"), Some(time));
         assert_eq!(parse_compact("2015-08-30"), None);
     }

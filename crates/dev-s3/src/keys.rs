@@ -5,6 +5,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use aws_sigv4::sign::v4::calculate_signature;
 use braid_objects::InternalKey;
 use braid_types::{Clock, Time};
 use s3s::auth::{S3Auth, SecretKey};
@@ -12,7 +13,6 @@ use s3s::{S3Result, s3_error};
 use serde::Serialize;
 
 use crate::date::end_of;
-use crate::signature::mac;
 
 /// Prefix of a temporary key id. The expiry time in seconds follows, as 16 hexadecimal digits.
 const ENDS: &str = "ASIA";
@@ -69,7 +69,7 @@ impl Keys {
     }
 
     fn derive(&self, what: &str, key_id: &str) -> String {
-        hex::encode(mac(self.lasting.secret.as_bytes(), &format!("{what} of {key_id}")).bytes())
+        calculate_signature(self.lasting.secret.as_bytes(), format!("{what} of {key_id}").as_bytes())
     }
 }
 

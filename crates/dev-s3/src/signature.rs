@@ -3,20 +3,37 @@
 //! The protocol library verifies signatures too, but rejects the scope `s3express`. So requests for directory
 //! buckets are verified here and re-signed for the library.
 
-use hmac::digest::MacError;
-use hmac::{Hmac, KeyInit, Mac};
+use std::time::{Duration, SystemTime, UNIX_EPOCH};
+
+use aws_credential_types::Credentials;
+use aws_sigv4::http_request::{
+    self, PercentEncodingMode, SignableBody, SignableRequest, SignatureLocation, SigningError,
+    SigningInstructions, SigningSettings, UriPathNormalizationMode,
+};
+use aws_sigv4::sign::v4::{SigningParams, generate_signing_key};
+use braid_types::Time;
 use http::header::{AUTHORIZATION, HeaderName};
 use http::request::Parts;
 use http::{HeaderMap, HeaderValue};
 use s3s::{S3Result, s3_error};
-use sha2::{Digest, Sha256};
+use subtle::ConstantTimeEq;
 
+use crate::date::parse_compact;
 use crate::target::{Target, decode, encode_path, query};
 
 const ALGORITHM: &str = "AWS4-HMAC-SHA256";
 pub(crate) const PAYLOAD: HeaderName = HeaderName::from_static("x-amz-content-sha256");
 const DATE: HeaderName = HeaderName::from_static("x-amz-date");
 const UNSIGNED: &str = "UNSIGNED-PAYLOAD";
+/// The parameters that signing adds to a URL.
+const ADDED_PARAMETERS: [&str; 6] = [
+    "X-Amz-Algorithm",
+    "X-Amz-Credential",
+    "X-Amz-Date",
+    "X-Amz-Expires",
+    "X-Amz-Signature",
+    "X-Amz-SignedHeaders",
+];
 
 /// The unverified signature fields of a request.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -51,6 +68,9 @@ impl Claim {
             let value = target.parameter(name).map(str::to_owned);
             value.ok_or_else(|| s3_error!(AuthorizationQueryParametersError, "the URL lacks \"{name}\""))
         };
+        if value("X-Amz-Algorithm")? != ALGORITHM {
+            return Err(s3_error!(AuthorizationQueryParametersError, "X-Amz-Algorithm must be {ALGORITHM}"));
+        }
         let lives = value("X-Amz-Expires")?.parse().ok().filter(|seconds| (1..=604_800).contains(seconds));
         let lives = lives.ok_or_else(|| {
             s3_error!(AuthorizationQueryParametersError, "X-Amz-Expires must be 1 to 604800 seconds")
@@ -98,6 +118,22 @@ impl Claim {
         Ok(Self { key_id: key_id.to_owned(), scope, signed_at, lives, headers, signature })
     }
 
+    /// Returns the signing time.
+    ///
+    /// # Errors
+    /// `AccessDenied` if it is no time.
+    pub(crate) fn parse_time(&self) -> S3Result<Time> {
+        parse_compact(&self.signed_at).ok_or_else(|| s3_error!(AccessDenied, "invalid X-Amz-Date"))
+    }
+
+    /// Derives the key that signs the chunks of the body.
+    pub(crate) fn derive_key(&self, secret: &str) -> S3Result<Vec<u8>> {
+        let [_, region, service] = &self.scope;
+        Ok(generate_signing_key(secret, to_system_time(self.parse_time()?), region, service)
+            .as_ref()
+            .to_vec())
+    }
+
     /// Verifies that the request, as received, is signed with this secret.
     ///
     /// # Errors
@@ -109,10 +145,11 @@ impl Claim {
             let message = "There were headers present in the request which were not signed";
             return Err(s3_error!(AccessDenied, "{message}: {name}"));
         }
-        let signed = canonical(request, target, &self.headers);
-        let given = hex::decode(&self.signature).map_err(|_| mismatch())?;
-        let mac = mac_of(secret, &self.scope, &self.signed_at, &signed);
-        mac.verify(&given).map_err(|_| mismatch())
+        let [_, region, service] = &self.scope;
+        let signer = Signer { key_id: &self.key_id, secret, region, service, time: self.parse_time()? };
+        let (_, expected) =
+            signer.sign(request, target, &self.headers, self.lives).map_err(|_| mismatch())?;
+        if is_same(&expected, &self.signature) { Ok(()) } else { Err(mismatch()) }
     }
 
     /// Returns a header that must be signed but is not.
@@ -128,73 +165,81 @@ pub(crate) fn payload(request: &Parts) -> &str {
 }
 
 /// Signs a request at `now`, in a header, for the service `s3`.
-pub(crate) fn sign(request: &mut Parts, key_id: &str, secret: &str, now: &str) {
+///
+/// # Errors
+/// `InvalidRequest` if it cannot be signed.
+pub(crate) fn sign(request: &mut Parts, key_id: &str, secret: &str, now: Time) -> S3Result<()> {
     let value = |text: &str| HeaderValue::from_str(text).expect("signatures are ASCII");
-    let payload = payload(request).to_owned();
-    request.headers.insert(PAYLOAD, value(&payload));
-    request.headers.insert(DATE, value(now));
+    request.headers.insert(PAYLOAD, value(payload(request)));
     let names = request.headers.keys().map(HeaderName::as_str);
-    let mut headers: Vec<String> =
+    let headers: Vec<String> =
         names.filter(|name| *name == "host" || name.starts_with("x-amz-")).map(str::to_owned).collect();
-    headers.sort_unstable();
-    let scope = [&now[..8], "us-east-1", "s3"].map(str::to_owned);
-    let signed = canonical(request, &Target::of(request), &headers);
-    let signature = hex::encode(mac_of(secret, &scope, now, &signed).bytes());
-    let authorization = format!(
-        "{ALGORITHM} Credential={key_id}/{}/aws4_request, SignedHeaders={}, Signature={signature}",
-        scope.join("/"),
-        headers.join(";")
-    );
-    request.headers.insert(AUTHORIZATION, value(&authorization));
-}
-
-/// Returns the canonical request.
-fn canonical(request: &Parts, target: &Target, signed_headers: &[String]) -> String {
-    let query = query(target.parameters.iter().filter(|(name, _)| name != "X-Amz-Signature"));
-    let path = encode_path(&decode(request.uri.path()));
-    let headers: String =
-        signed_headers.iter().map(|name| format!("{name}:{}\n", header(&request.headers, name))).collect();
-    let (method, names, payload) = (&request.method, signed_headers.join(";"), payload(request));
-    format!("{method}\n{path}\n{query}\n{headers}\n{names}\n{payload}")
-}
-
-fn header(headers: &HeaderMap, name: &str) -> String {
-    let values = headers.get_all(name).iter().map(|value| {
-        let text = String::from_utf8_lossy(value.as_bytes());
-        text.split(' ').filter(|word| !word.is_empty()).collect::<Vec<_>>().join(" ")
-    });
-    values.collect::<Vec<_>>().join(",")
-}
-
-fn mac_of(secret: &str, scope: &[String; 3], signed_at: &str, canonical: &str) -> Signature {
-    let digest = hex::encode(Sha256::digest(canonical));
-    let text = format!("{ALGORITHM}\n{signed_at}\n{}/aws4_request\n{digest}", scope.join("/"));
-    mac(&signing_key(secret, scope), &text)
-}
-
-/// Derives the signing key for a date, region and service from a secret.
-pub(crate) fn signing_key(secret: &str, scope: &[String; 3]) -> Vec<u8> {
-    let parts = scope.iter().map(String::as_str).chain(["aws4_request"]);
-    parts.fold(format!("AWS4{secret}").into_bytes(), |key, part| mac(&key, part).bytes())
-}
-
-/// Computes the signature of a string.
-pub(crate) fn mac(key: &[u8], text: &str) -> Signature {
-    let mac = Hmac::<Sha256>::new_from_slice(key).expect("a key may have any length");
-    Signature(mac.chain_update(text))
-}
-
-/// A locally computed signature.
-pub(crate) struct Signature(Hmac<Sha256>);
-
-impl Signature {
-    pub(crate) fn bytes(self) -> Vec<u8> {
-        self.0.finalize().into_bytes().to_vec()
+    let signer = Signer { key_id, secret, region: "us-east-1", service: "s3", time: now };
+    let signed = signer.sign(request, &Target::of(request), &headers, None);
+    let (added, _) = signed.map_err(|error| s3_error!(InvalidRequest, "cannot sign the request: {error}"))?;
+    for header in added.into_parts().0 {
+        request.headers.insert(header.name(), value(header.value()));
     }
+    Ok(())
+}
 
-    /// Compares the signature with `given` in constant time.
-    pub(crate) fn verify(self, given: &[u8]) -> Result<(), MacError> {
-        self.0.verify_slice(given)
+/// Compares two signatures in constant time.
+pub(crate) fn is_same(one: &str, other: &str) -> bool {
+    one.as_bytes().ct_eq(other.as_bytes()).into()
+}
+
+fn to_system_time(time: Time) -> SystemTime {
+    UNIX_EPOCH + time.since(Time::default())
+}
+
+/// A key, and the place and time for which it signs.
+struct Signer<'a> {
+    key_id: &'a str,
+    secret: &'a str,
+    region: &'a str,
+    service: &'a str,
+    time: Time,
+}
+
+impl Signer<'_> {
+    /// Signs a request with the headers of these `names`: as a URL if it `lives` some seconds, else in a header.
+    /// Returns what to add to the request, and the signature.
+    fn sign(
+        &self,
+        request: &Parts,
+        target: &Target,
+        names: &[String],
+        lives: Option<u64>,
+    ) -> Result<(SigningInstructions, String), SigningError> {
+        let mut settings = SigningSettings::default();
+        settings.percent_encoding_mode = PercentEncodingMode::Single;
+        settings.uri_path_normalization_mode = UriPathNormalizationMode::Disabled;
+        settings.excluded_headers = None;
+        let mut parameters: Vec<_> = target.parameters.iter().collect();
+        if let Some(seconds) = lives {
+            settings.signature_location = SignatureLocation::QueryParams;
+            settings.expires_in = Some(Duration::from_secs(seconds));
+            parameters.retain(|(name, _)| !ADDED_PARAMETERS.contains(&name.as_str()));
+        }
+        let identity = Credentials::new(self.key_id, self.secret, None, None, "dev-s3").into();
+        let signer = SigningParams::builder().identity(&identity).region(self.region).name(self.service);
+        let signer = signer.time(to_system_time(self.time)).settings(settings);
+        let signer = signer.build().expect("all parameters are given").into();
+
+        // The library panics without a host. It takes this one only if the header is not signed, and then nothing matches.
+        let path = encode_path(&decode(request.uri.path()));
+        let url = format!("http://unsigned.invalid{path}?{}", query(parameters.into_iter()));
+        let values = |name| {
+            request.headers.get_all(name).iter().map(|value| String::from_utf8_lossy(value.as_bytes()))
+        };
+        let headers: Vec<_> = names
+            .iter()
+            .flat_map(|name| values(name.as_str()).map(move |value| (name.as_str(), value)))
+            .collect();
+        let headers = headers.iter().map(|(name, value)| (*name, &**value));
+        let body = SignableBody::Precomputed(payload(request).to_owned());
+        let request = SignableRequest::new(request.method.as_str(), url, headers, body)?;
+        Ok(http_request::sign(request, &signer)?.into_parts())
     }
 }
 
@@ -223,9 +268,14 @@ mod tests {
     fn the_example_of_the_documentation_is_valid_and_nothing_like_it() {
         assert!(outcome(URL, SECRET).is_ok());
         assert!(outcome(URL, "another").is_err());
-        for changed in
-            [URL.replace("test", "test2"), URL.replace("86400", "86401"), URL.replace("=aeee", "=beee")]
-        {
+        for changed in [
+            URL.replace("test", "test2"),
+            URL.replace("86400", "86401"),
+            URL.replace("=aeee", "=beee"),
+            URL.replace("SHA256", "SHA1"),
+            URL.replace("=host", "=range"),
+            format!("{URL}&acl"),
+        ] {
             assert!(outcome(&changed, SECRET).is_err(), "{changed}");
         }
         assert!(outcome(&URL.replace("86400", "604801"), SECRET).is_err());
@@ -237,7 +287,7 @@ mod tests {
         let request =
             Request::put("/b/a%20b?uploadId=1&partNumber=2").header("host", "localhost").body(()).unwrap();
         let (mut request, ()) = request.into_parts();
-        sign(&mut request, "key", "secret", "20130524T000000Z");
+        sign(&mut request, "key", "secret", Time::from_seconds(1_369_353_600)).unwrap();
         let target = Target::of(&request);
         let claim = Claim::of(&request, &target).unwrap();
         assert_eq!((&*claim.key_id, claim.lives), ("key", None));

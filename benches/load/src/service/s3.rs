@@ -5,10 +5,12 @@ mod signature;
 
 use std::sync::Arc;
 
+use aws_credential_types::Credentials;
 use braid_types::Clock;
 use bytes::Bytes;
-use http::header::{CONTENT_LENGTH, HeaderName};
-use http::{HeaderMap, HeaderValue, Method, StatusCode};
+use http::header::CONTENT_LENGTH;
+use http::{Method, StatusCode};
+use percent_encoding::utf8_percent_encode;
 
 use super::http::{Connection, Response};
 use super::{Endpoint, data};
@@ -16,26 +18,21 @@ use crate::call::{Answer, Failure, List, Request};
 use crate::lake::{SEED_BYTES, SEEDS};
 use crate::target::Place;
 use listing::Listing;
-use signature::{Signed, Signer};
-
-const AUTHORIZATION: HeaderName = HeaderName::from_static("authorization");
-const DATE: HeaderName = HeaderName::from_static("x-amz-date");
-const PAYLOAD: HeaderName = HeaderName::from_static("x-amz-content-sha256");
-/// Placeholder for the hash of an unsigned payload.
-const UNSIGNED: &str = "UNSIGNED-PAYLOAD";
+use signature::{IN_PATH, IN_QUERY, sign};
 
 /// A client with its own connection. It ignores branches and reads and writes only under its bucket and
 /// prefix.
 pub(crate) struct S3 {
     connection: Connection,
     place: Place,
-    signer: Signer,
+    key: Credentials,
     clock: Arc<dyn Clock>,
 }
 
 impl S3 {
     pub(super) fn new(endpoint: &Endpoint, place: Place, clock: Arc<dyn Clock>) -> Self {
-        Self { connection: Connection::new(endpoint), place, signer: Signer::new(&endpoint.key), clock }
+        let key = Credentials::new(&endpoint.key.id, &endpoint.key.secret, None, None, "braid-bench");
+        Self { connection: Connection::new(endpoint), place, key, clock }
     }
 
     /// Creates the bucket unless it exists. A gateway's bucket is an existing repository.
@@ -114,10 +111,9 @@ impl S3 {
         directories: bool,
     ) -> Result<Listing, Failure> {
         let (bucket, begins) = (format!("/{}", self.place.bucket), &self.place.prefix);
-        let encode = |path: &str| signature::encode(&format!("{begins}{path}"), false);
+        let encode = |path: &str| utf8_percent_encode(&format!("{begins}{path}"), IN_QUERY).to_string();
         let delimiter = if directories { "delimiter=%2F&" } else { "" };
         let marker = if after.is_empty() { String::new() } else { format!("marker={}&", encode(after)) };
-        // Sorted by name, as signing requires.
         let query = format!("{delimiter}{marker}max-keys={amount}&prefix={}", encode(prefix));
         let answer = self.send(Method::GET, &bucket, &query, Bytes::new()).await?;
         let text = answer.into_body(&bucket)?;
@@ -127,7 +123,7 @@ impl S3 {
 
     fn target(&self, path: &str) -> String {
         let Place { bucket, prefix } = &self.place;
-        format!("/{bucket}/{}", signature::encode(&format!("{prefix}{path}"), true))
+        format!("/{bucket}/{}", utf8_percent_encode(&format!("{prefix}{path}"), IN_PATH))
     }
 
     async fn send(
@@ -137,20 +133,8 @@ impl S3 {
         query: &str,
         body: Bytes,
     ) -> Result<Response, Failure> {
-        let request = Signed {
-            method: method.as_str(),
-            path,
-            query,
-            host: self.connection.address(),
-            payload: UNSIGNED,
-            at: &signature::date(self.clock.now()),
-        };
-        let value = |text: &str| HeaderValue::from_str(text).map_err(Failure::error);
-        let mut headers = HeaderMap::new();
-        headers.insert(AUTHORIZATION, value(&self.signer.sign(&request))?);
-        headers.insert(DATE, value(request.at)?);
-        headers.insert(PAYLOAD, HeaderValue::from_static(UNSIGNED));
         let target = if query.is_empty() { path.to_owned() } else { format!("{path}?{query}") };
+        let headers = sign(&self.key, &method, self.connection.address(), &target, self.clock.now())?;
         self.connection.send(method, &target, headers, body).await
     }
 }

@@ -1,35 +1,34 @@
 //! Uploads whose chunks are signed one by one.
 
+use aws_sigv4::sign::v4::calculate_signature;
 use http::Request;
 use sha2::{Digest, Sha256};
 
 use super::*;
-use crate::date::compact;
-use crate::signature::{mac, sign, signing_key};
+use crate::signature::sign;
 use crate::target::Target;
 
 /// Returns a signed chunk and its signature, to which the next chunk is chained.
 fn chunk(key: &[u8], context: &str, previous: &str, content: &str) -> (String, String) {
     let [nothing, digest] = ["", content].map(|text| hex::encode(Sha256::digest(text)));
     let text = format!("AWS4-HMAC-SHA256-PAYLOAD\n{context}\n{previous}\n{nothing}\n{digest}");
-    let signature = hex::encode(mac(key, &text).bytes());
+    let signature = calculate_signature(key, text.as_bytes());
     (format!("{:x};chunk-signature={signature}\r\n{content}\r\n", content.len()), signature)
 }
 
 #[tokio::test]
 async fn signed_chunks_make_an_object() {
     let running = start(Settings::instant()).await;
-    let now = compact(running.clock.now());
     let request = Request::put(format!("/{RANGES}/a"))
         .header("host", running.server.address().to_string())
         .header("x-amz-content-sha256", "STREAMING-AWS4-HMAC-SHA256-PAYLOAD")
         .header("x-amz-decoded-content-length", "10");
     let (mut request, ()) = request.body(()).unwrap().into_parts();
-    sign(&mut request, ACCESS_KEY_ID, SECRET_ACCESS_KEY, &now);
+    sign(&mut request, ACCESS_KEY_ID, SECRET_ACCESS_KEY, running.clock.now()).unwrap();
     let claim = crate::signature::Claim::of(&request, &Target::of(&request)).unwrap();
 
-    let key = signing_key(SECRET_ACCESS_KEY, &claim.scope);
-    let context = format!("{now}\n{}/aws4_request", claim.scope.join("/"));
+    let key = claim.derive_key(SECRET_ACCESS_KEY).unwrap();
+    let context = format!("{}\n{}/aws4_request", claim.signed_at, claim.scope.join("/"));
     let (mut body, mut previous) = (String::new(), claim.signature);
     for content in ["01234", "56789", ""] {
         let (chunk, signature) = chunk(&key, &context, &previous, content);
