@@ -15,7 +15,6 @@ use webpki::EndEntityCert;
 use crate::pem;
 use crate::reloading::{File, InvalidTls, Reloading};
 use crate::server::TlsFiles;
-use crate::verifiers::AnyServer;
 
 /// A certificate to present, and the authorities of servers. Cheap to clone.
 #[derive(Clone)]
@@ -52,14 +51,6 @@ impl ClientTls {
     pub async fn connect(&self, host: &str, stream: TcpStream) -> io::Result<TlsStream<TcpStream>> {
         TlsConnector::from(self.0.current()).connect(server_name(host)?, stream).await
     }
-}
-
-/// Begins TLS without checking who the server is. Only for health checks, which send no secret.
-#[boxed]
-pub async fn connect_unverified(host: &str, stream: TcpStream) -> io::Result<TlsStream<TcpStream>> {
-    let verifier = Arc::new(AnyServer(pem::provider().signature_verification_algorithms));
-    let config = builder().dangerous().with_custom_certificate_verifier(verifier).with_no_client_auth();
-    TlsConnector::from(Arc::new(config)).connect(server_name(host)?, stream).await
 }
 
 fn builder() -> ConfigBuilder<ClientConfig, WantsVerifier> {

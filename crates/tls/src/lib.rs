@@ -14,7 +14,7 @@ pub mod testing;
 #[cfg(test)]
 mod tests;
 
-pub use client::{ClientTls, connect_unverified};
+pub use client::ClientTls;
 pub use client_certificate::{ClientCertificate, RefusedCertificate};
 pub use connection::{Connection, Peer, incoming};
 pub use holder::Holder;

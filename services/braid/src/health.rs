@@ -4,9 +4,10 @@ use std::net::SocketAddr;
 use std::time::Duration;
 
 use anyhow::{Context, bail};
+use axum::http::uri::Authority;
 use clap::Args;
-use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
-use tokio::net::TcpStream;
+use reqwest::redirect::Policy;
+use reqwest::{Client, StatusCode};
 use tokio::time::timeout;
 
 use crate::server::reachable;
@@ -14,8 +15,8 @@ use crate::server::reachable;
 /// Timeout for the server's response.
 const TIMEOUT: Duration = Duration::from_secs(5);
 
-/// Maximum number of response bytes read.
-const ANSWER_BYTES: u64 = 64 * 1024;
+/// The response is read no further once it has this many bytes.
+const ANSWER_BYTES: usize = 64 * 1024;
 
 /// Checks whether a server is running.
 #[derive(Debug, Args)]
@@ -44,11 +45,14 @@ impl Health {
             self.http.parse().map_or(self.http, |address: SocketAddr| reachable(address).to_string());
         let is_encrypted =
             self.tls || std::env::var_os("BRAID_HTTP_TLS_CERT").is_some_and(|file| !file.is_empty());
-        let answer = timeout(TIMEOUT, ask(&address, path, is_encrypted)).await;
+        if !address.parse().is_ok_and(|authority: Authority| authority.port().is_some()) {
+            bail!("--http takes HOST:PORT, such as 127.0.0.1:8000, not '{address}'");
+        }
+        let scheme = if is_encrypted { "https" } else { "http" };
+        let answer = timeout(TIMEOUT, ask(&format!("{scheme}://{address}{path}"))).await;
         let answer = answer.with_context(|| format!("the server at {address} does not answer"))?;
-        let answer = answer.with_context(|| format!("no server can be reached at {address}"))?;
-        let (head, body) = answer.split_once("\r\n\r\n").unwrap_or((&answer, ""));
-        if head.split(' ').nth(1) != Some("200") {
+        let (status, body) = answer.with_context(|| format!("no server can be reached at {address}"))?;
+        if status != StatusCode::OK {
             bail!("the server at {address} is not {}: {body}", if self.ready { "ready" } else { "healthy" });
         }
         println!("{}", body.trim_end());
@@ -56,25 +60,19 @@ impl Health {
     }
 }
 
-/// Sends a request and returns the whole response. With HTTP 1.0, it ends when the connection closes.
-async fn ask(address: &str, path: &str, is_encrypted: bool) -> std::io::Result<String> {
-    let connection = TcpStream::connect(address).await?;
-    if !is_encrypted {
-        return exchange(connection, address, path).await;
+/// Returns the status and the beginning of the body.
+async fn ask(url: &str) -> reqwest::Result<(StatusCode, String)> {
+    let _ = rustls::crypto::ring::default_provider().install_default();
+    // The probe sends no secret. Checking no certificate, it also needs none of the system's, which an image may lack.
+    let client = Client::builder().no_proxy().redirect(Policy::none()).tls_danger_accept_invalid_certs(true);
+    let mut response = client.build()?.get(url).send().await?;
+    let mut body = Vec::new();
+    while body.len() < ANSWER_BYTES
+        && let Some(chunk) = response.chunk().await?
+    {
+        body.extend_from_slice(&chunk);
     }
-    let host = address.rsplit_once(':').map_or(address, |(host, _)| host);
-    exchange(braid_tls::connect_unverified(host, connection).await?, address, path).await
-}
-
-async fn exchange(
-    mut connection: impl AsyncRead + AsyncWrite + Unpin,
-    address: &str,
-    path: &str,
-) -> std::io::Result<String> {
-    connection.write_all(format!("GET {path} HTTP/1.0\r\nhost: {address}\r\n\r\n").as_bytes()).await?;
-    let mut answer = Vec::new();
-    connection.take(ANSWER_BYTES).read_to_end(&mut answer).await?;
-    Ok(String::from_utf8_lossy(&answer).into_owned())
+    Ok((response.status(), String::from_utf8_lossy(&body).into_owned()))
 }
 
 #[cfg(test)]
@@ -109,6 +107,15 @@ mod tests {
         }
         let error = ask("127.0.0.1", true).await.unwrap_err();
         assert!(error.to_string().ends_with("is not ready: no store"), "{error}");
+    }
+
+    #[tokio::test]
+    async fn no_port_is_guessed() {
+        for address in ["localhost", "http://localhost:8000", "localhost/a:8000", ""] {
+            let error =
+                Health { http: address.to_owned(), ready: false, tls: false }.run().await.unwrap_err();
+            assert!(error.to_string().starts_with("--http takes HOST:PORT"), "{address}: {error}");
+        }
     }
 
     #[tokio::test]

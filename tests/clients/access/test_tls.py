@@ -1,5 +1,6 @@
 """TLS on the ports for users, and client certificates."""
 
+import socket
 import ssl
 from datetime import UTC, datetime, timedelta
 from ipaddress import ip_address
@@ -64,6 +65,16 @@ def test_data_and_metrics_go_by_tls_each_on_its_port(server):
     for path in ["/metrics", "/readyz"]:
         assert requests.get(server.process.wait_for(r"monitoring +(\S+)\n") + path, verify=server.ca).ok
         assert not requests.get(server.url + path, verify=server.ca).ok
+
+
+def test_the_health_probe_needs_no_certificates_and_ignores_proxies(server, tmp_path):
+    with socket.socket() as refusing:
+        refusing.bind(("127.0.0.1", 0))
+        proxy = f"http://127.0.0.1:{refusing.getsockname()[1]}"
+        probe = User(server, ALL_PROXY=proxy, SSL_CERT_FILE=tmp_path / "none", SSL_CERT_DIR=tmp_path / "none")
+        probe.run(f"health --tls --http {urlsplit(server.url).netloc}")
+        with pytest.raises(Refused):
+            probe.run(f"health --http {urlsplit(server.url).netloc}")
 
 
 def test_a_new_certificate_is_served_without_a_restart(server, authority):
