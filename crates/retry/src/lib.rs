@@ -10,6 +10,28 @@ use braid_types::{Error, Random, RetryPolicy};
 /// Maximum number of URL renewals per transfer: if a fresh URL is rejected too, more will not help.
 const RENEWALS: u32 = 2;
 
+/// Pauses that double after each failure.
+#[derive(Debug, Clone, Copy, PartialEq)]
+pub struct Backoff {
+    /// The pause after the first failure, before jitter.
+    pub first: Duration,
+    /// The limit of pauses, before jitter.
+    pub longest: Duration,
+    /// The least and the greatest factor of a pause, so that callers who failed together do not retry together.
+    pub jitter: (f64, f64),
+}
+
+impl Backoff {
+    /// Returns the pause after this many failures in a row. The random number `chance` chooses the jitter.
+    #[must_use]
+    pub fn compute_pause(self, failures: u32, chance: u32) -> Duration {
+        let doubled = self.first.saturating_mul(2_u32.saturating_pow(failures.saturating_sub(1)));
+        let (least, greatest) = self.jitter;
+        let factor = least + (greatest - least) * f64::from(chance) / f64::from(u32::MAX);
+        Duration::try_from_secs_f64(doubled.min(self.longest).as_secs_f64() * factor).unwrap_or(Duration::MAX)
+    }
+}
+
 /// Makes attempts until `is_transient` is false for a result, or the policy allows no more. Returns the last result.
 pub async fn retry<T, F: Future<Output = T>>(
     policy: RetryPolicy,
@@ -34,13 +56,8 @@ pub async fn retry<T, F: Future<Output = T>>(
 /// Returns the delay after attempt number `attempt`, counted from 1: between half of the maximum delay
 /// and all of it, chosen by `chance`. Returns `None` after the last attempt.
 fn delay(policy: RetryPolicy, attempt: u32, chance: u32) -> Option<Duration> {
-    if attempt >= policy.attempts {
-        return None;
-    }
-    let doubled = policy.first_delay.saturating_mul(2_u32.saturating_pow(attempt - 1));
-    let half = doubled.min(policy.longest_delay) / 2;
-    let jitter = half.mul_f64(f64::from(chance) / f64::from(u32::MAX));
-    Some(half + jitter)
+    let backoff = Backoff { first: policy.first_delay, longest: policy.longest_delay, jitter: (0.5, 1.0) };
+    (attempt < policy.attempts).then(|| backoff.compute_pause(attempt, chance))
 }
 
 /// Retry state of one operation.
@@ -158,6 +175,12 @@ mod tests {
         assert_eq!(delay(policy, 1, 0), Some(Duration::from_millis(50)));
         let endless = RetryPolicy { attempts: u32::MAX, ..policy };
         assert_eq!(delay(endless, 4_000_000_000, u32::MAX), Some(policy.longest_delay));
+    }
+
+    #[test]
+    fn a_pause_without_a_limit_does_not_overflow() {
+        let backoff = Backoff { first: Duration::MAX, longest: Duration::MAX, jitter: (0.5, 1.5) };
+        assert_eq!(backoff.compute_pause(u32::MAX, u32::MAX), Duration::MAX);
     }
 
     #[test]

@@ -6,6 +6,7 @@
 
 use std::time::Duration;
 
+use braid_retry::Backoff;
 use braid_types::{Code, Error, Result};
 
 use super::lease::{JobRow, Lease};
@@ -13,14 +14,12 @@ use crate::context::Context;
 
 /// Maximum number of runs of a job that store no progress. It also keeps a job that ends its node from ending one node after another.
 const RUNS: u64 = 10;
-/// Pauses double from the first to the longest.
-const FIRST_PAUSE: Duration = Duration::from_secs(1);
-const LONGEST_PAUSE: Duration = Duration::from_secs(30);
+const BACKOFF: Backoff =
+    Backoff { first: Duration::from_secs(1), longest: Duration::from_secs(30), jitter: (1.0, 1.0) };
 
 /// Returns the pause after the run with this number, counted from 1, has failed; `None` if the job ends with the error.
 pub(crate) fn pause_after(run: u64, error: &Error) -> Option<Duration> {
-    let doublings = run.saturating_sub(1).min(RUNS) as u32;
-    (is_transient(error) && run < RUNS).then(|| (FIRST_PAUSE * 2_u32.pow(doublings)).min(LONGEST_PAUSE))
+    (is_transient(error) && run < RUNS).then(|| BACKOFF.compute_pause(run as u32, 0))
 }
 
 /// Refuses a run that comes after the last one, which has therefore not ended in order.

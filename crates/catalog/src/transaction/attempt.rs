@@ -3,9 +3,13 @@
 use std::time::Duration;
 
 use braid_kv::{Outcome, Timestamp, Transaction};
+use braid_retry::Backoff;
 use braid_types::{Code, Error, Result};
 
 use crate::context::Context;
+
+const BACKOFF: Backoff =
+    Backoff { first: Duration::from_millis(2), longest: Duration::from_millis(128), jitter: (0.0, 1.0) };
 
 /// Outcome of an attempt that did not fail.
 #[derive(Debug)]
@@ -112,15 +116,9 @@ impl Attempts {
         self.left -= 1;
         self.made += 1;
         metrics::counter!("braid_transactions_retried_total").increment(1);
-        tokio::time::sleep(self.pause(context)).await;
+        let chance = u32::from_be_bytes(context.random().bytes());
+        tokio::time::sleep(BACKOFF.compute_pause(self.made, chance)).await;
         Ok(())
-    }
-
-    /// Returns an exponential backoff from 1 ms to 128 ms, with jitter to spread retries.
-    fn pause(&self, context: &Context) -> Duration {
-        let most = 1_000u64 << self.made.min(7);
-        let jitter = u64::from(u32::from_be_bytes(context.random().bytes()));
-        Duration::from_micros(most * jitter / u64::from(u32::MAX))
     }
 }
 

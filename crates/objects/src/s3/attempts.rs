@@ -62,32 +62,34 @@ pub(super) async fn write(
 
 /// The pauses between the attempts of one request. Each is twice as long as the one before.
 pub(super) struct Backoff {
-    retries: u32,
-    pause: Duration,
+    attempts: u32,
+    failures: u32,
+    first_pause: Duration,
+    chance: u32,
 }
 
 impl Backoff {
     /// `name` tells the request from those of other nodes.
     pub(super) fn new(attempts: u32, first_pause: Duration, name: &str) -> Self {
-        Self { retries: attempts.saturating_sub(1), pause: spread(first_pause, name) }
+        let byte = name.bytes().fold(0_u8, |sum, byte| sum.wrapping_mul(31).wrapping_add(byte));
+        Self { attempts, failures: 0, first_pause, chance: u32::from_be_bytes([byte; 4]) }
     }
 
     /// Waits until the next attempt is due, and returns whether there is one after this error.
     pub(super) async fn wait(&mut self, error: &ObjectError, may_retry: impl FnOnce() -> bool) -> bool {
-        if !error.is_retryable() || self.retries == 0 || !may_retry() {
+        self.failures += 1;
+        if !error.is_retryable() || self.failures >= self.attempts || !may_retry() {
             return false;
         }
-        tokio::time::sleep(self.pause).await;
-        (self.retries, self.pause) = (self.retries - 1, self.pause * 2);
+        tokio::time::sleep(self.compute_pause()).await;
         true
     }
-}
 
-/// Scales the pause by 0.5 to 1.5, based on a name, so that nodes that failed together do
-/// not retry together.
-fn spread(pause: Duration, name: &str) -> Duration {
-    let part = name.bytes().fold(0_u8, |sum, byte| sum.wrapping_mul(31).wrapping_add(byte));
-    pause / 2 + pause * u32::from(part) / 255
+    fn compute_pause(&self) -> Duration {
+        let backoff =
+            braid_retry::Backoff { first: self.first_pause, longest: Duration::MAX, jitter: (0.5, 1.5) };
+        backoff.compute_pause(self.failures, self.chance)
+    }
 }
 
 fn own_or_not(key: &str, writer: &str, exists: ObjectError, found: Found) -> Attempt {
@@ -195,7 +197,7 @@ mod tests {
     #[test]
     fn pauses_differ_from_writer_to_writer() {
         let pause = Duration::from_secs(1);
-        let pauses = ["a", "b", "7f", "80"].map(|writer| spread(pause, writer));
+        let pauses = ["a", "b", "7f", "80"].map(|writer| Backoff::new(2, pause, writer).compute_pause());
         assert!(pauses.iter().all(|spread| (pause / 2..=pause * 3 / 2).contains(spread)), "{pauses:?}");
         assert!(pauses.windows(2).all(|two| two[0] != two[1]), "{pauses:?}");
     }

@@ -167,7 +167,7 @@ impl Delivery {
                 return Ok(Some(Outcome::GivenUp(letter.error)));
             }
             let until = Instant::now()
-                + pause(failures, failure.retry_after, u16::from_be_bytes(self.random.bytes()));
+                + pause(failures, failure.retry_after, u32::from_be_bytes(self.random.bytes()));
             while Instant::now() < until {
                 tokio::time::sleep_until(until.min(Instant::now() + RENEWAL)).await;
                 self.handle.save(&self.from, letter.error.clone()).await?;

@@ -2,25 +2,19 @@
 
 use std::time::Duration;
 
+use braid_retry::Backoff;
 use braid_types::Time;
-
-use crate::service::periodic::jittered;
 
 /// They take about three days.
 pub(super) const DEFAULT_ATTEMPTS: u32 = 84;
-/// Pauses double from the first to the longest.
-const FIRST_PAUSE: Duration = Duration::from_secs(1);
-const LONGEST_PAUSE: Duration = Duration::from_secs(3600);
+const BACKOFF: Backoff =
+    Backoff { first: Duration::from_secs(1), longest: Duration::from_secs(3600), jitter: (0.75, 1.25) };
 /// The longest pause that an endpoint can ask for.
 const LONGEST_ASKED: Duration = Duration::from_secs(24 * 3600);
 
-const MONTHS: [&str; 12] =
-    ["Jan", "Feb", "Mar", "Apr", "May", "Jun", "Jul", "Aug", "Sep", "Oct", "Nov", "Dec"];
-
 /// Returns the pause after this many failures in a row, at least what the endpoint has `asked` for. `chance` is random.
-pub(super) fn pause(failures: u32, asked: Option<Duration>, chance: u16) -> Duration {
-    let doubled = FIRST_PAUSE.saturating_mul(2_u32.saturating_pow(failures.saturating_sub(1)));
-    jittered(doubled.min(LONGEST_PAUSE), chance).max(asked.unwrap_or_default().min(LONGEST_ASKED))
+pub(super) fn pause(failures: u32, asked: Option<Duration>, chance: u32) -> Duration {
+    BACKOFF.compute_pause(failures, chance).max(asked.unwrap_or_default().min(LONGEST_ASKED))
 }
 
 /// Parses the value of `Retry-After`: seconds, or a date.
@@ -28,9 +22,7 @@ pub(super) fn retry_after(value: &str, now: Time) -> Option<Duration> {
     if let Ok(seconds) = value.parse() {
         return Some(Duration::from_secs(seconds));
     }
-    let [_, day, month, year, time, "GMT"] = value.split(' ').collect::<Vec<_>>()[..] else { return None };
-    let month = MONTHS.iter().position(|name| *name == month)? + 1;
-    Some(Time::parse_rfc3339(&format!("{year}-{month:02}-{day}T{time}Z"))?.since(now))
+    Some(Time::parse_http_date(value)?.since(now))
 }
 
 #[cfg(test)]
@@ -43,7 +35,7 @@ mod tests {
             let all: Duration = (1..DEFAULT_ATTEMPTS).map(|failures| pause(failures, None, chance)).sum();
             all.as_secs() / 3600
         };
-        assert_eq!([0, u16::MAX / 2, u16::MAX].map(hours), [54, 72, 90]);
+        assert_eq!([0, u32::MAX / 2, u32::MAX].map(hours), [54, 72, 90]);
         assert_eq!([1, 2, 3].map(|failures| pause(failures, None, 0).as_millis()), [750, 1500, 3000]);
     }
 
