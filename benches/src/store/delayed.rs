@@ -3,12 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use braid_boxed::boxed;
-use braid_objects::{
-    BucketRetention, ByteRange, Leftover, ObjectError, ObjectMeta, ObjectStore, Page, PresignGetOptions,
-    PresignPutOptions, Presigned, PutOptions, PutResult, Transfers,
-};
-use bytes::Bytes;
+use braid_objects::{ObjectStore, Transfers, forward_store};
 
 /// A wrapper that adds a minimum latency to each request. Concurrent requests wait concurrently.
 #[derive(Debug, Clone)]
@@ -36,76 +31,18 @@ async fn pause(time: Duration) {
 
 impl Transfers for Delayed {}
 
-#[boxed]
 impl ObjectStore for Delayed {
-    async fn put(&self, key: &str, body: Bytes, options: PutOptions) -> Result<PutResult, ObjectError> {
-        self.slowly(self.inner.put(key, body, options)).await
-    }
-
-    async fn get(&self, key: &str, range: Option<ByteRange>) -> Result<Bytes, ObjectError> {
-        self.slowly(self.inner.get(key, range)).await
-    }
-
-    async fn head(&self, key: &str) -> Result<ObjectMeta, ObjectError> {
-        self.slowly(self.inner.head(key)).await
-    }
-
-    #[expect(clippy::disallowed_methods, reason = "it passes the call on")]
-    async fn delete(&self, key: &str) -> Result<(), ObjectError> {
-        self.slowly(self.inner.delete(key)).await
-    }
-
-    #[expect(clippy::disallowed_methods, reason = "it passes the call on")]
-    async fn erase(&self, keys: &[String]) -> Result<Vec<Leftover>, ObjectError> {
-        self.slowly(self.inner.erase(keys)).await
-    }
-
-    async fn leftovers(&self, keys: &[String]) -> Result<Vec<Leftover>, ObjectError> {
-        self.slowly(self.inner.leftovers(keys)).await
-    }
-
-    async fn keys_with_versions(&self, prefix: &str) -> Result<Vec<String>, ObjectError> {
-        self.slowly(self.inner.keys_with_versions(prefix)).await
-    }
-
-    async fn retention(&self) -> Result<BucketRetention, ObjectError> {
-        self.slowly(self.inner.retention()).await
-    }
-
-    async fn list(
-        &self,
-        prefix: &str,
-        after: Option<&str>,
-        limit: usize,
-    ) -> Result<Page<ObjectMeta>, ObjectError> {
-        self.slowly(self.inner.list(prefix, after, limit)).await
-    }
-
-    async fn presign_get(
-        &self,
-        key: &str,
-        ttl: Duration,
-        options: PresignGetOptions,
-    ) -> Result<Presigned, ObjectError> {
-        self.inner.presign_get(key, ttl, options).await
-    }
-
-    async fn presign_put(
-        &self,
-        key: &str,
-        ttl: Duration,
-        options: PresignPutOptions,
-    ) -> Result<Presigned, ObjectError> {
-        self.inner.presign_put(key, ttl, options).await
-    }
+    forward_store!(inner through slowly: put, get, head, delete, erase, leftovers, keys_with_versions, retention, list);
+    forward_store!(inner: presign_get, presign_put);
 }
 
 #[cfg(test)]
 mod tests {
     use std::time::Instant;
 
-    use braid_objects::MemoryStore;
+    use braid_objects::{ByteRange, MemoryStore, PutOptions};
     use braid_types::SystemClock;
+    use bytes::Bytes;
 
     use super::*;
 

@@ -6,8 +6,8 @@ use std::time::Duration;
 
 use braid_boxed::boxed;
 use braid_objects::{
-    BucketRetention, ByteRange, Leftover, ObjectError, ObjectMeta, ObjectStore, Page, PresignGetOptions,
-    PresignPutOptions, Presigned, PutOptions, PutResult, Transfers,
+    ByteRange, Leftover, ObjectError, ObjectMeta, ObjectStore, PresignGetOptions, Presigned, PutOptions,
+    PutResult, Transfers, forward_store,
 };
 use bytes::Bytes;
 use parking_lot::Mutex;
@@ -39,6 +39,8 @@ impl Transfers for Overlay {}
 
 #[boxed]
 impl ObjectStore for Overlay {
+    forward_store!(written: keys_with_versions, retention, list, presign_put);
+
     async fn put(&self, key: &str, body: Bytes, options: PutOptions) -> Result<PutResult, ObjectError> {
         let put = self.written.put(key, body, options).await?;
         self.keys.lock().insert(key.to_owned());
@@ -74,23 +76,6 @@ impl ObjectStore for Overlay {
         Ok(left)
     }
 
-    async fn keys_with_versions(&self, prefix: &str) -> Result<Vec<String>, ObjectError> {
-        self.written.keys_with_versions(prefix).await
-    }
-
-    async fn retention(&self) -> Result<BucketRetention, ObjectError> {
-        self.written.retention().await
-    }
-
-    async fn list(
-        &self,
-        prefix: &str,
-        after: Option<&str>,
-        limit: usize,
-    ) -> Result<Page<ObjectMeta>, ObjectError> {
-        self.written.list(prefix, after, limit).await
-    }
-
     async fn presign_get(
         &self,
         key: &str,
@@ -98,15 +83,6 @@ impl ObjectStore for Overlay {
         options: PresignGetOptions,
     ) -> Result<Presigned, ObjectError> {
         self.holder(key).presign_get(key, ttl, options).await
-    }
-
-    async fn presign_put(
-        &self,
-        key: &str,
-        ttl: Duration,
-        options: PresignPutOptions,
-    ) -> Result<Presigned, ObjectError> {
-        self.written.presign_put(key, ttl, options).await
     }
 }
 

@@ -2,12 +2,10 @@
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::time::Duration;
 
 use braid_boxed::boxed;
 use braid_objects::{
-    BucketRetention, ByteRange, Leftover, ObjectError, ObjectMeta, ObjectStore, Page, PresignGetOptions,
-    PresignPutOptions, Presigned, PutOptions, PutResult, StorageUri, Stores, Transfers, UploadMeta,
+    ByteRange, ObjectError, ObjectStore, Page, StorageUri, Stores, Transfers, UploadMeta, forward_store,
 };
 use braid_tree::FileId;
 use bytes::Bytes;
@@ -34,9 +32,8 @@ impl Transfers for TreeReads<dyn ObjectStore> {
 
 #[boxed]
 impl ObjectStore for TreeReads<dyn ObjectStore> {
-    async fn put(&self, key: &str, body: Bytes, options: PutOptions) -> Result<PutResult, ObjectError> {
-        self.inner.put(key, body, options).await
-    }
+    forward_store!(inner: put, head, delete, erase, leftovers, keys_with_versions, retention, list);
+    forward_store!(inner: presign_get, presign_put);
 
     async fn get(&self, key: &str, range: Option<ByteRange>) -> Result<Bytes, ObjectError> {
         let body = self.inner.get(key, range).await?;
@@ -44,58 +41,5 @@ impl ObjectStore for TreeReads<dyn ObjectStore> {
             self.bytes.fetch_add(body.len() as u64, Ordering::Relaxed);
         }
         Ok(body)
-    }
-
-    async fn head(&self, key: &str) -> Result<ObjectMeta, ObjectError> {
-        self.inner.head(key).await
-    }
-
-    #[expect(clippy::disallowed_methods, reason = "it passes the call on")]
-    async fn delete(&self, key: &str) -> Result<(), ObjectError> {
-        self.inner.delete(key).await
-    }
-
-    async fn list(
-        &self,
-        prefix: &str,
-        after: Option<&str>,
-        limit: usize,
-    ) -> Result<Page<ObjectMeta>, ObjectError> {
-        self.inner.list(prefix, after, limit).await
-    }
-
-    #[expect(clippy::disallowed_methods, reason = "it passes the call on")]
-    async fn erase(&self, keys: &[String]) -> Result<Vec<Leftover>, ObjectError> {
-        self.inner.erase(keys).await
-    }
-
-    async fn leftovers(&self, keys: &[String]) -> Result<Vec<Leftover>, ObjectError> {
-        self.inner.leftovers(keys).await
-    }
-
-    async fn keys_with_versions(&self, prefix: &str) -> Result<Vec<String>, ObjectError> {
-        self.inner.keys_with_versions(prefix).await
-    }
-
-    async fn retention(&self) -> Result<BucketRetention, ObjectError> {
-        self.inner.retention().await
-    }
-
-    async fn presign_get(
-        &self,
-        key: &str,
-        ttl: Duration,
-        options: PresignGetOptions,
-    ) -> Result<Presigned, ObjectError> {
-        self.inner.presign_get(key, ttl, options).await
-    }
-
-    async fn presign_put(
-        &self,
-        key: &str,
-        ttl: Duration,
-        options: PresignPutOptions,
-    ) -> Result<Presigned, ObjectError> {
-        self.inner.presign_put(key, ttl, options).await
     }
 }

@@ -8,6 +8,8 @@ mod convert;
 mod embedded;
 mod error;
 mod fence;
+#[cfg(any(test, feature = "testing"))]
+mod forward;
 mod key;
 mod locks;
 #[cfg(any(test, feature = "testing"))]

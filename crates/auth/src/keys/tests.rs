@@ -1,6 +1,6 @@
 use std::time::Duration;
 
-use braid_kv::{KeyRange, KvError, KvRead, Mode, Outcome, ScanOptions, Snapshot, Timestamp};
+use braid_kv::{KvError, KvRead, Mode, Outcome, forward_kv};
 use braid_types::{Code, Error};
 use futures::future::join_all;
 use parking_lot::Mutex;
@@ -144,80 +144,21 @@ struct ForgetfulTransaction {
 
 #[braid_boxed::boxed]
 impl Kv for Forgetful {
-    async fn snapshot(&self) -> Result<Arc<dyn Snapshot>, KvError> {
-        self.inner.snapshot().await
-    }
-
-    async fn snapshot_at(&self, timestamp: Timestamp) -> Result<Arc<dyn Snapshot>, KvError> {
-        self.inner.snapshot_at(timestamp).await
-    }
+    forward_kv!(inner: snapshot, snapshot_at, destroy, clock, lanes, max_snapshot_age, close);
 
     async fn begin(&self, mode: Mode) -> Result<Box<dyn Transaction>, KvError> {
         let inner = self.inner.begin(mode).await?;
         Ok(Box::new(ForgetfulTransaction { inner, answers_lost: Arc::clone(&self.answers_lost) }))
     }
-
-    async fn destroy(&self, range: KeyRange) -> Result<(), KvError> {
-        self.inner.destroy(range).await
-    }
-
-    fn clock(&self) -> Arc<dyn Clock> {
-        self.inner.clock()
-    }
-
-    fn lanes(&self) -> u16 {
-        self.inner.lanes()
-    }
-
-    fn max_snapshot_age(&self) -> Duration {
-        self.inner.max_snapshot_age()
-    }
-
-    async fn close(&self) {
-        self.inner.close().await;
-    }
 }
 
-#[braid_boxed::boxed]
 impl KvRead for ForgetfulTransaction {
-    fn timestamp(&self) -> Timestamp {
-        self.inner.timestamp()
-    }
-
-    async fn get(&self, key: &[u8]) -> Result<Option<Bytes>, KvError> {
-        self.inner.get(key).await
-    }
-
-    async fn get_many(&self, keys: &[Bytes]) -> Result<Vec<Option<Bytes>>, KvError> {
-        self.inner.get_many(keys).await
-    }
-
-    async fn scan(&self, range: &KeyRange, options: ScanOptions) -> Result<Vec<(Bytes, Bytes)>, KvError> {
-        self.inner.scan(range, options).await
-    }
+    forward_kv!(inner: timestamp, get, get_many, scan);
 }
 
 #[braid_boxed::boxed]
 impl Transaction for ForgetfulTransaction {
-    fn put(&mut self, key: Bytes, value: Bytes) {
-        self.inner.put(key, value);
-    }
-
-    fn delete(&mut self, key: Bytes) {
-        self.inner.delete(key);
-    }
-
-    fn insert(&mut self, key: Bytes, value: Bytes) {
-        self.inner.insert(key, value);
-    }
-
-    fn lock(&mut self, key: Bytes) {
-        self.inner.lock(key);
-    }
-
-    async fn lock_for_update(&mut self, key: &[u8], wait: Duration) -> Result<Option<Bytes>, KvError> {
-        self.inner.lock_for_update(key, wait).await
-    }
+    forward_kv!(inner: put, delete, insert, lock, lock_for_update);
 
     async fn commit(self: Box<Self>) -> Outcome {
         let outcome = self.inner.commit().await;

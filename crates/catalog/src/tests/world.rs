@@ -9,7 +9,9 @@ use std::sync::atomic::{AtomicBool, AtomicI64, AtomicU64, Ordering};
 use std::time::Duration;
 
 use braid_boxed::boxed;
-use braid_kv::{KeyRange, Kv, KvError, KvRead, Mode, Outcome, ScanOptions, Snapshot, Timestamp, Transaction};
+use braid_kv::{
+    KeyRange, Kv, KvError, KvRead, Mode, Outcome, ScanOptions, Snapshot, Timestamp, Transaction, forward_kv,
+};
 use braid_tree::TreeFormat;
 use braid_types::{Clock, ManualClock, SeededRandom, Time};
 use bytes::Bytes;
@@ -334,6 +336,8 @@ impl World {
 
 #[boxed]
 impl Kv for TestKv {
+    forward_kv!(inner: settled, lanes, max_snapshot_age, close);
+
     async fn snapshot(&self) -> Result<Arc<dyn Snapshot>, KvError> {
         self.world.burn()?;
         Ok(self.world.snapshot(self.inner.snapshot().await?))
@@ -377,32 +381,14 @@ impl Kv for TestKv {
         self.inner.collect_garbage().await
     }
 
-    fn settled(&self, timestamp: Timestamp) -> Timestamp {
-        self.inner.settled(timestamp)
-    }
-
     fn clock(&self) -> Arc<dyn Clock> {
         Arc::clone(&self.clock)
-    }
-
-    fn lanes(&self) -> u16 {
-        self.inner.lanes()
-    }
-
-    fn max_snapshot_age(&self) -> Duration {
-        self.inner.max_snapshot_age()
-    }
-
-    async fn close(&self) {
-        self.inner.close().await;
     }
 }
 
 #[boxed]
 impl KvRead for TestSnapshot {
-    fn timestamp(&self) -> Timestamp {
-        self.inner.timestamp()
-    }
+    forward_kv!(inner: timestamp);
 
     async fn get(&self, key: &[u8]) -> Result<Option<Bytes>, KvError> {
         self.world.get()?;
@@ -428,9 +414,7 @@ impl Snapshot for TestSnapshot {
 
 #[boxed]
 impl KvRead for TestTransaction {
-    fn timestamp(&self) -> Timestamp {
-        self.inner.timestamp()
-    }
+    forward_kv!(inner: timestamp);
 
     async fn get(&self, key: &[u8]) -> Result<Option<Bytes>, KvError> {
         self.world.get()?;
@@ -456,6 +440,8 @@ impl KvRead for TestTransaction {
 
 #[boxed]
 impl Transaction for TestTransaction {
+    forward_kv!(inner: lock);
+
     fn put(&mut self, key: Bytes, value: Bytes) {
         if key.starts_with(b"q") && !self.world.keeps_requests.load(Ordering::SeqCst) {
             return;
@@ -472,10 +458,6 @@ impl Transaction for TestTransaction {
     fn insert(&mut self, key: Bytes, value: Bytes) {
         self.world.mutate();
         self.inner.insert(key, value);
-    }
-
-    fn lock(&mut self, key: Bytes) {
-        self.inner.lock(key);
     }
 
     async fn lock_for_update(&mut self, key: &[u8], wait: Duration) -> Result<Option<Bytes>, KvError> {

@@ -2,6 +2,7 @@
 
 mod counted;
 mod faulty;
+mod forward;
 mod prefixed;
 
 pub use counted::{Counted, Counters, Counts};

@@ -5,8 +5,8 @@ use std::time::Duration;
 
 use braid_boxed::boxed;
 use braid_objects::{
-    BucketRetention, ByteRange, Leftover, MemoryStore, ObjectError, ObjectMeta, ObjectStore, Page,
-    PresignGetOptions, PresignPutOptions, Presigned, PutOptions, PutResult, Transfers,
+    ByteRange, MemoryStore, ObjectError, ObjectMeta, ObjectStore, PresignGetOptions, Presigned, Transfers,
+    forward_store,
 };
 use bytes::Bytes;
 use tokio::sync::{Semaphore, mpsc};
@@ -76,9 +76,7 @@ impl Transfers for Held {}
 
 #[boxed]
 impl ObjectStore for Held {
-    async fn put(&self, key: &str, body: Bytes, options: PutOptions) -> Result<PutResult, ObjectError> {
-        self.inner.put(key, body, options).await
-    }
+    forward_store!(inner: put, delete, erase, leftovers, keys_with_versions, retention, list, presign_put);
 
     async fn get(&self, key: &str, range: Option<ByteRange>) -> Result<Bytes, ObjectError> {
         self.gets.pass().await;
@@ -90,37 +88,6 @@ impl ObjectStore for Held {
         self.inner.head(key).await
     }
 
-    #[expect(clippy::disallowed_methods, reason = "it passes the call on")]
-    async fn delete(&self, key: &str) -> Result<(), ObjectError> {
-        self.inner.delete(key).await
-    }
-
-    #[expect(clippy::disallowed_methods, reason = "it passes the call on")]
-    async fn erase(&self, keys: &[String]) -> Result<Vec<Leftover>, ObjectError> {
-        self.inner.erase(keys).await
-    }
-
-    async fn leftovers(&self, keys: &[String]) -> Result<Vec<Leftover>, ObjectError> {
-        self.inner.leftovers(keys).await
-    }
-
-    async fn keys_with_versions(&self, prefix: &str) -> Result<Vec<String>, ObjectError> {
-        self.inner.keys_with_versions(prefix).await
-    }
-
-    async fn retention(&self) -> Result<BucketRetention, ObjectError> {
-        self.inner.retention().await
-    }
-
-    async fn list(
-        &self,
-        prefix: &str,
-        after: Option<&str>,
-        limit: usize,
-    ) -> Result<Page<ObjectMeta>, ObjectError> {
-        self.inner.list(prefix, after, limit).await
-    }
-
     async fn presign_get(
         &self,
         key: &str,
@@ -129,14 +96,5 @@ impl ObjectStore for Held {
     ) -> Result<Presigned, ObjectError> {
         self.presigned_gets.pass().await;
         self.inner.presign_get(key, ttl, options).await
-    }
-
-    async fn presign_put(
-        &self,
-        key: &str,
-        ttl: Duration,
-        options: PresignPutOptions,
-    ) -> Result<Presigned, ObjectError> {
-        self.inner.presign_put(key, ttl, options).await
     }
 }

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use braid_boxed::boxed;
-use braid_kv::{KeyRange, Kv, KvError, KvRead, Mode, Outcome, ScanOptions, Snapshot, Timestamp, Transaction};
+use braid_kv::{Kv, KvError, KvRead, Mode, Outcome, Snapshot, Timestamp, Transaction, forward_kv};
 use bytes::Bytes;
 
 /// The omitted guard.
@@ -78,9 +78,7 @@ fn is_staged(key: &[u8]) -> bool {
 
 #[boxed]
 impl Kv for FlawedKv {
-    async fn snapshot(&self) -> Result<Arc<dyn Snapshot>, KvError> {
-        self.inner.snapshot().await
-    }
+    forward_kv!(inner: snapshot, snapshot_since, destroy, clock, lanes, max_snapshot_age, close);
 
     async fn snapshot_at(&self, timestamp: Timestamp) -> Result<Arc<dyn Snapshot>, KvError> {
         match self.flaw {
@@ -89,70 +87,25 @@ impl Kv for FlawedKv {
         }
     }
 
-    async fn snapshot_since(&self, timestamp: Timestamp) -> Result<Arc<dyn Snapshot>, KvError> {
-        self.inner.snapshot_since(timestamp).await
-    }
-
     async fn begin(&self, mode: Mode) -> Result<Box<dyn Transaction>, KvError> {
         let inner = self.inner.begin(mode).await?;
         Ok(Box::new(FlawedTransaction { inner, flaw: self.flaw, mode, commits: false, moved: false }))
     }
-
-    async fn destroy(&self, range: KeyRange) -> Result<(), KvError> {
-        self.inner.destroy(range).await
-    }
-
-    fn clock(&self) -> Arc<dyn braid_types::Clock> {
-        self.inner.clock()
-    }
-
-    fn lanes(&self) -> u16 {
-        self.inner.lanes()
-    }
-
-    fn max_snapshot_age(&self) -> Duration {
-        self.inner.max_snapshot_age()
-    }
-
-    async fn close(&self) {
-        self.inner.close().await;
-    }
 }
 
-#[boxed]
 impl KvRead for FlawedTransaction {
-    fn timestamp(&self) -> Timestamp {
-        self.inner.timestamp()
-    }
-
-    async fn get(&self, key: &[u8]) -> Result<Option<Bytes>, KvError> {
-        self.inner.get(key).await
-    }
-
-    async fn get_many(&self, keys: &[Bytes]) -> Result<Vec<Option<Bytes>>, KvError> {
-        self.inner.get_many(keys).await
-    }
-
-    async fn scan(&self, range: &KeyRange, options: ScanOptions) -> Result<Vec<(Bytes, Bytes)>, KvError> {
-        self.inner.scan(range, options).await
-    }
+    forward_kv!(inner: timestamp, get, get_many, scan);
 }
 
 #[boxed]
 impl Transaction for FlawedTransaction {
+    forward_kv!(inner: delete, insert);
+
     fn put(&mut self, key: Bytes, value: Bytes) {
         if !self.leaves_out(&key) {
             self.note(&key);
             self.inner.put(key, value);
         }
-    }
-
-    fn delete(&mut self, key: Bytes) {
-        self.inner.delete(key);
-    }
-
-    fn insert(&mut self, key: Bytes, value: Bytes) {
-        self.inner.insert(key, value);
     }
 
     fn lock(&mut self, key: Bytes) {

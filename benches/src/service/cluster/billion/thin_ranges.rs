@@ -3,13 +3,9 @@
 use std::collections::{BTreeMap, HashMap};
 use std::ops::Range;
 use std::sync::Arc;
-use std::time::Duration;
 
 use braid_boxed::boxed;
-use braid_objects::{
-    BucketRetention, Buckets, ByteRange, Leftover, ObjectError, ObjectMeta, ObjectStore, Page,
-    PresignGetOptions, PresignPutOptions, Presigned, PutOptions, PutResult, Transfers,
-};
+use braid_objects::{Buckets, ByteRange, ObjectError, ObjectStore, Transfers, forward_store};
 use braid_sstable::{Compression, RecordHasher, Writer, WriterOptions};
 use braid_tree::{RangeDescriptor, Value};
 use braid_types::{AddressType, Entry, RangeId};
@@ -96,68 +92,14 @@ impl Transfers for GeneratingBucket {}
 
 #[boxed]
 impl ObjectStore for GeneratingBucket {
+    forward_store!(stored: put, head, delete, erase, leftovers, keys_with_versions, retention, list);
+    forward_store!(stored: presign_get, presign_put);
+
     async fn get(&self, key: &str, range: Option<ByteRange>) -> Result<Bytes, ObjectError> {
         let name = key.split_once("/_lakefs/").filter(|_| range.is_none());
         match name.and_then(|(_, name)| self.thin.file(&name.parse().ok()?)) {
             Some(file) => Ok(file),
             None => self.stored.get(key, range).await,
         }
-    }
-
-    async fn put(&self, key: &str, body: Bytes, options: PutOptions) -> Result<PutResult, ObjectError> {
-        self.stored.put(key, body, options).await
-    }
-
-    async fn head(&self, key: &str) -> Result<ObjectMeta, ObjectError> {
-        self.stored.head(key).await
-    }
-
-    #[expect(clippy::disallowed_methods, reason = "it passes on the deletions of a node")]
-    async fn delete(&self, key: &str) -> Result<(), ObjectError> {
-        self.stored.delete(key).await
-    }
-
-    #[expect(clippy::disallowed_methods, reason = "it passes the call on")]
-    async fn erase(&self, keys: &[String]) -> Result<Vec<Leftover>, ObjectError> {
-        self.stored.erase(keys).await
-    }
-
-    async fn leftovers(&self, keys: &[String]) -> Result<Vec<Leftover>, ObjectError> {
-        self.stored.leftovers(keys).await
-    }
-
-    async fn keys_with_versions(&self, prefix: &str) -> Result<Vec<String>, ObjectError> {
-        self.stored.keys_with_versions(prefix).await
-    }
-
-    async fn retention(&self) -> Result<BucketRetention, ObjectError> {
-        self.stored.retention().await
-    }
-
-    async fn list(
-        &self,
-        prefix: &str,
-        after: Option<&str>,
-        limit: usize,
-    ) -> Result<Page<ObjectMeta>, ObjectError> {
-        self.stored.list(prefix, after, limit).await
-    }
-
-    async fn presign_get(
-        &self,
-        key: &str,
-        ttl: Duration,
-        options: PresignGetOptions,
-    ) -> Result<Presigned, ObjectError> {
-        self.stored.presign_get(key, ttl, options).await
-    }
-
-    async fn presign_put(
-        &self,
-        key: &str,
-        ttl: Duration,
-        options: PresignPutOptions,
-    ) -> Result<Presigned, ObjectError> {
-        self.stored.presign_put(key, ttl, options).await
     }
 }
