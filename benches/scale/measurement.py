@@ -98,19 +98,19 @@ def generator_command(cell: Cell, rendezvous: str) -> list[str]:
 
 
 def counters(nodes: list[Server]) -> dict[str, float]:
-    """Returns sums over all nodes. The metrics' short names are those that all releases have."""
+    """Returns sums over all nodes."""
     pages = [node.metrics() for node in nodes]
 
     def total(name: str, **labels: str) -> float:
         return sum(page.total(name, **labels) for page in pages)
 
     return {
-        "reads": sum(total("tikv_calls_total", call=call) for call in READS),
-        "writes": sum(total("tikv_calls_total", call=call) for call in WRITES),
-        "timestamps": total("tikv_timestamp_batch_sum"),
-        "timestamp_requests": total("tikv_timestamp_batch_count"),
-        "transactions": total("tikv_commits_total"),
-        "conflicts": total("tikv_commits_total", outcome="conflict"),
+        "reads": sum(total("braid_tikv_calls_total", call=call) for call in READS),
+        "writes": sum(total("braid_tikv_calls_total", call=call) for call in WRITES),
+        "timestamps": total("braid_tikv_timestamp_batch_sum"),
+        "timestamp_requests": total("braid_tikv_timestamp_batch_count"),
+        "transactions": total("braid_tikv_commits_total"),
+        "conflicts": total("braid_tikv_commits_total", outcome="conflict"),
     }
 
 

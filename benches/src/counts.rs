@@ -40,8 +40,10 @@ impl Recorder for Only {
 
     fn register_counter(&self, key: &Key, _: &Metadata<'_>) -> Counter {
         match key.name() {
-            "kv_mutations_total" | "tikv_mutations_total" => Counter::from_arc(Arc::clone(&MUTATIONS.0)),
-            "tikv_calls_total" => Counter::from_arc(Arc::clone(&TIKV_CALLS.0)),
+            "braid_kv_mutations_total" | "braid_tikv_mutations_total" => {
+                Counter::from_arc(Arc::clone(&MUTATIONS.0))
+            }
+            "braid_tikv_calls_total" => Counter::from_arc(Arc::clone(&TIKV_CALLS.0)),
             _ => Counter::noop(),
         }
     }
@@ -52,7 +54,7 @@ impl Recorder for Only {
 
     fn register_histogram(&self, key: &Key, _: &Metadata<'_>) -> Histogram {
         match key.name() {
-            "tikv_timestamp_batch" => Histogram::from_arc(Arc::new(&TIKV_CALLS)),
+            "braid_tikv_timestamp_batch" => Histogram::from_arc(Arc::new(&TIKV_CALLS)),
             _ => Histogram::noop(),
         }
     }

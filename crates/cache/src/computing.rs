@@ -11,7 +11,7 @@ use crate::outcome::Outcome;
 use crate::workers::{Member, Workers};
 
 /// Name of the metric that counts parts.
-const PARTS: &str = "worker_parts_total";
+const PARTS: &str = "braid_worker_parts_total";
 
 /// Maximum number of workers tried for one part.
 const ATTEMPTS: usize = 2;

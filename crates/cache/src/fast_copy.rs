@@ -22,7 +22,7 @@ use crate::health::Health;
 use crate::outcome::Outcome;
 
 /// Name of the metric that counts reads.
-const READS: &str = "express_reads_total";
+const READS: &str = "braid_express_reads_total";
 
 /// Time that a read waits for the copy before it also queries the durable store.
 const READ_TIMEOUT: Duration = Duration::from_millis(250);
@@ -255,7 +255,7 @@ impl FastCopy {
 }
 
 fn count_write(outcome: &'static str) {
-    metrics::counter!("express_writes_total", "outcome" => outcome).increment(1);
+    metrics::counter!("braid_express_writes_total", "outcome" => outcome).increment(1);
 }
 
 /// Returns the first success of the two stores.

@@ -45,7 +45,7 @@ impl FileReads {
             Place::Store => (&self.store, "store"),
         };
         counter.fetch_add(1, Ordering::Relaxed);
-        metrics::counter!("worker_files_total", "from" => from).increment(1);
+        metrics::counter!("braid_worker_files_total", "from" => from).increment(1);
     }
 
     /// Returns the read counts, without the sizes.

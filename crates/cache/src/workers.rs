@@ -20,7 +20,7 @@ use crate::outcome::Outcome;
 use crate::ring::{Ring, task_owner};
 
 /// Name of the metric that counts reads.
-const READS: &str = "worker_reads_total";
+const READS: &str = "braid_worker_reads_total";
 
 /// Timeout of a read from a worker, which may itself have to read from the object store.
 const READ_TIMEOUT: Duration = Duration::from_secs(1);

@@ -12,7 +12,7 @@ use tokio::time::Instant;
 use tracing::{Instrument, debug_span};
 
 /// Counts the keys that commits wrote or locked.
-const MUTATIONS: &str = "kv_mutations_total";
+const MUTATIONS: &str = "braid_kv_mutations_total";
 /// Counts commits, by `outcome`.
 const COMMITS: &str = "braid_kv_commits_total";
 /// Duration of commits, in seconds.

@@ -14,7 +14,7 @@ use tokio_util::sync::CancellationToken;
 use crate::dispatch::Dispatch;
 use crate::http::Ports;
 use crate::memory_options::MemoryOptions;
-use crate::options::{MasterKeyOptions, MetricOptions, advertised};
+use crate::options::{MasterKeyOptions, advertised};
 use crate::server::reachable;
 use crate::tls_options::ClusterTls;
 use crate::tls_options::HttpOptions;
@@ -64,16 +64,12 @@ pub struct CoordinatorNode {
 
     #[command(flatten)]
     web: HttpOptions,
-
-    #[command(flatten)]
-    metrics: MetricOptions,
 }
 
 impl CoordinatorNode {
     /// Serves until shutdown.
     pub(crate) async fn run(self) -> anyhow::Result<()> {
         logging::start("braid-coordinator", "info,openraft=off");
-        self.metrics.apply();
         MemoryOptions::default().apply(0)?;
         let tls = self.tls.given()?;
         let scheme = if tls.is_some() { "https" } else { "http" };

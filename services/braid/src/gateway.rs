@@ -53,7 +53,6 @@ impl GatewayNode {
     /// Serves until shutdown.
     pub(crate) async fn run(self) -> anyhow::Result<()> {
         logging::start("braid-gateway", "info,s3s=off");
-        self.server.metrics.apply();
         self.server.memory.apply(0)?;
         let stores = self.node.summary();
         serve::run(self.config().await?, |server| {

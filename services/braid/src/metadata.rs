@@ -47,7 +47,6 @@ impl MetadataNode {
     /// Serves until shutdown.
     pub(crate) async fn run(self) -> anyhow::Result<()> {
         logging::start("braid-metadata", "info");
-        self.server.metrics.apply();
         self.server.memory.apply(0)?;
         let stores = self.node.summary();
         serve::run(self.config().await?, |server| {

@@ -1,13 +1,11 @@
 //! Prometheus metrics of this process: `GET /metrics`.
 
-mod exposition;
 mod process;
 mod samples;
 mod sources;
 mod table;
 
 use std::sync::OnceLock;
-use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use metrics_exporter_prometheus::{Matcher, PrometheusBuilder, PrometheusHandle};
@@ -27,27 +25,21 @@ const SECONDS: [f64; 14] =
 /// Histogram bucket bounds for batch sizes.
 const BATCH: [f64; 7] = [1.0, 2.0, 4.0, 16.0, 64.0, 256.0, 1024.0];
 
-/// Whether metrics are served under their older names as well.
-static ALIASES: AtomicBool = AtomicBool::new(true);
-
-/// Turns the older names on or off.
-pub(crate) fn serve_aliases(aliases: bool) {
-    ALIASES.store(aliases, Ordering::Relaxed);
-}
-
 /// Renders all metrics in Prometheus's text format. Returns `None` if the process has another recorder.
 pub(crate) async fn page() -> Option<String> {
-    let counted = meters()?.render();
+    let mut page = meters()?.render();
     let mut read = Samples::of_sources().await;
     braid_memory_budget::budget().read(&mut read).await;
     process::read(&mut read);
-    Some(exposition::page(&counted, &read, ALIASES.load(Ordering::Relaxed)))
+    read.write_to(&mut page);
+    Some(page)
 }
 
 /// Returns the process's recorder, installed by the first call, or `None` if the process has another one.
 fn meters() -> Option<&'static PrometheusHandle> {
     static METERS: OnceLock<Option<PrometheusHandle>> = OnceLock::new();
-    METERS.get_or_init(|| builder().install_recorder().ok()).as_ref()
+    let install = || builder().install_recorder().ok().inspect(|_| METRICS.iter().for_each(Metric::describe));
+    METERS.get_or_init(install).as_ref()
 }
 
 fn builder() -> PrometheusBuilder {

@@ -15,11 +15,10 @@ use braid_objects::{
 };
 use braid_tls::{Clients, Protocol, ServerTls};
 use braid_types::{parse_duration_in, parse_switch};
-use clap::{ArgAction, Args, ValueEnum};
+use clap::{Args, ValueEnum};
 
 use crate::azure_options::AzureOptions;
 use crate::kv_uri::KvUri;
-use crate::metrics;
 use crate::storage::StorageConfig;
 use crate::tls_options::{ClusterTls, load};
 use crate::values::{domain, listed_host, switch, url, url_without_path};
@@ -67,22 +66,6 @@ pub(crate) struct GatewayOptions {
     /// (REPOSITORY.DOMAIN)
     #[arg(long, value_name = "DOMAIN", env = "BRAID_S3_DOMAIN", value_parser = domain)]
     pub(crate) s3_domain: Option<String>,
-}
-
-/// Options for metric names.
-#[derive(Debug, Args)]
-pub(crate) struct MetricOptions {
-    /// Whether metrics are also served under their older names, without the prefix 'braid_': true or false
-    #[arg(long, value_name = "BOOL", env = "BRAID_METRIC_ALIASES", default_value_t = true, action = ArgAction::Set,
-          value_parser = switch)]
-    metric_aliases: bool,
-}
-
-impl MetricOptions {
-    /// Applies the options to this process.
-    pub(crate) fn apply(&self) {
-        metrics::serve_aliases(self.metric_aliases);
-    }
 }
 
 /// Options for the key that encrypts stored secrets.

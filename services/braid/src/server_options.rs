@@ -7,7 +7,7 @@ use crate::config::ServerConfig;
 use crate::forwarding::ForwardingConfig;
 use crate::memory_options::MemoryOptions;
 use crate::operation_options::OperationOptions;
-use crate::options::{Listen, MetricOptions};
+use crate::options::Listen;
 use crate::tls_options::HttpOptions;
 
 /// The options of every process that serves users' requests.
@@ -24,9 +24,6 @@ pub(crate) struct ServerOptions {
 
     #[command(flatten)]
     forwarding: ForwardingConfig,
-
-    #[command(flatten)]
-    pub(crate) metrics: MetricOptions,
 
     #[command(flatten)]
     pub(crate) memory: MemoryOptions,

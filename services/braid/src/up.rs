@@ -73,7 +73,6 @@ impl Up {
     /// Serves until shutdown.
     pub(crate) async fn run(self) -> anyhow::Result<()> {
         logging::start("braid", "info,s3s=off,openraft=off");
-        self.server.metrics.apply();
         let data = self.data.clone();
         serve::run(self.config().await?, |server| {
             println!("Braid {} is up.", env!("CARGO_PKG_VERSION"));

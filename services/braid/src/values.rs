@@ -113,7 +113,7 @@ mod tests {
     #[test]
     fn values_are_taken_with_their_units() {
         for line in [
-            "braid up --cache-memory 1.5GiB --mvcc-retention 2d --metric-aliases No --data ./~/lake",
+            "braid up --cache-memory 1.5GiB --mvcc-retention 2d --data ./~/lake",
             "braid up --webhook-hosts a.example,[::1]:80, --s3-domain s3.example --public-url https://lake/",
             "braid dev-s3 --bandwidth 10MB --latency 0.5 --directory-latency 2ms --session-life 5m",
         ] {
@@ -129,7 +129,6 @@ mod tests {
             ("--master-key-file=~/key", "only a shell"),
             ("--cache-memory=99999999999TiB", "is not a size"),
             ("--mvcc-retention=90m", "hours"),
-            ("--metric-aliases=maybe", "true or false"),
             ("--public-url=lake:8000", "http://host:port"),
             ("--public-url=https://lake/braid/", "no path"),
             ("--s3-endpoint=minio:9000", "http://host:port"),

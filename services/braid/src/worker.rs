@@ -22,9 +22,7 @@ use crate::dispatch::Dispatch;
 use crate::http::Ports;
 use crate::kv_uri::KvUri;
 use crate::memory_options::{MemoryOptions, log_budget};
-use crate::options::{
-    ClusterOptions, MasterKeyOptions, MetricOptions, RingOptions, S3Options, advertised, listed,
-};
+use crate::options::{ClusterOptions, MasterKeyOptions, RingOptions, S3Options, advertised, listed};
 use crate::server::reachable;
 use crate::storage::StorageConfig;
 use crate::tls_options::HttpOptions;
@@ -91,9 +89,6 @@ pub struct WorkerNode {
     web: HttpOptions,
 
     #[command(flatten)]
-    metrics: MetricOptions,
-
-    #[command(flatten)]
     memory: MemoryOptions,
 }
 
@@ -101,7 +96,6 @@ impl WorkerNode {
     /// Serves until shutdown.
     pub(crate) async fn run(self) -> anyhow::Result<()> {
         logging::start("braid-worker", "info");
-        self.metrics.apply();
         let cache = self.cache.within(self.memory.bytes());
         self.memory.apply(cache.memory_bytes)?;
         let (master, tls) = (self.master_key.required()?, self.ring.tls.given()?);

@@ -78,16 +78,16 @@ async fn every_meter_is_used_and_named_here() {
     ];
     assert_eq!(used, BTreeSet::from(all));
     for labelled in [
-        "tikv_calls_total call=KvPrewrite",
-        "tikv_calls_total result=region_error",
-        "tikv_commit_seconds phases=one",
-        "tikv_commit_seconds phases=two",
-        "tikv_commits_total outcome=committed",
-        "tikv_commits_total outcome=conflict",
-        "tikv_lock_waits_total operation=commit",
-        "tikv_locks_met_total state=alive",
-        "tikv_region_errors_total kind=server_is_busy",
-        "tikv_retries_total operation=get",
+        "braid_tikv_calls_total call=KvPrewrite",
+        "braid_tikv_calls_total result=region_error",
+        "braid_tikv_commit_seconds phases=one",
+        "braid_tikv_commit_seconds phases=two",
+        "braid_tikv_commits_total outcome=committed",
+        "braid_tikv_commits_total outcome=conflict",
+        "braid_tikv_lock_waits_total operation=commit",
+        "braid_tikv_locks_met_total state=alive",
+        "braid_tikv_region_errors_total kind=server_is_busy",
+        "braid_tikv_retries_total operation=get",
     ] {
         assert!(seen.contains(labelled), "{labelled}: {seen:?}");
     }

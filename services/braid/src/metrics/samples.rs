@@ -1,15 +1,21 @@
 //! Values that are read at scrape time from components with their own counters.
+//!
+//! They bypass the recorder, whose counters hold only whole numbers, and which would keep a series after its source has dropped it.
 
 use std::collections::BTreeMap;
-use std::fmt::Write;
 use std::sync::{Arc, Weak};
 
 use braid_boxed::boxed;
+use metrics::{Key, Label};
+use metrics_exporter_prometheus::LabelSet;
+use metrics_exporter_prometheus::formatting::{write_help_line, write_metric_line, write_type_line};
 use parking_lot::Mutex;
+
+use super::table::METRICS;
 
 /// Sampled values by metric and labels. Values from several sources are summed.
 #[derive(Debug, Default)]
-pub(crate) struct Samples(BTreeMap<&'static str, BTreeMap<String, f64>>);
+pub(crate) struct Samples(BTreeMap<&'static str, BTreeMap<Vec<Label>, f64>>);
 
 /// A component with its own counters.
 #[boxed]
@@ -42,23 +48,43 @@ impl Samples {
         samples
     }
 
-    /// Adds a value. Label values must not need escaping.
-    pub(crate) fn add(&mut self, metric: &'static str, labels: &[(&str, &str)], value: f64) {
-        let mut text = String::new();
-        for (name, value) in labels {
-            let sign = if text.is_empty() { '{' } else { ',' };
-            write!(text, "{sign}{name}=\"{value}\"").expect("a string takes everything");
-        }
-        if !text.is_empty() {
-            text.push('}');
-        }
-        *self.0.entry(metric).or_default().entry(text).or_default() += value;
+    /// Adds a value of a metric from the table.
+    pub(crate) fn add(&mut self, metric: &'static str, labels: &[(&'static str, &str)], value: f64) {
+        let labels = labels.iter().map(|&(name, value)| Label::new(name, value.to_owned())).collect();
+        *self.0.entry(metric).or_default().entry(labels).or_default() += value;
     }
 
-    /// Returns the samples of each metric, as lines without its name.
-    pub(super) fn lines(&self) -> impl Iterator<Item = (&'static str, Vec<String>)> + '_ {
-        self.0.iter().map(|(metric, samples)| {
-            (*metric, samples.iter().map(|(labels, value)| format!("{labels} {value}")).collect())
-        })
+    /// Appends the values to a page in Prometheus's text format.
+    pub(super) fn write_to(mut self, page: &mut String) {
+        for metric in METRICS {
+            let Some(series) = self.0.remove(metric.name) else { continue };
+            write_help_line(page, metric.name, None, None, metric.help);
+            write_type_line(page, metric.name, None, None, &metric.kind.to_string());
+            for (labels, value) in series {
+                let labels =
+                    LabelSet::from_key_and_global(&Key::from_parts(metric.name, labels), &Default::default());
+                write_metric_line::<&str, f64>(page, metric.name, None, &labels, None, value, None);
+            }
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn sources_are_summed_and_counters_keep_their_fractions() {
+        let (mut samples, mut page) = (Samples::default(), String::new());
+        samples.add("braid_cache_bytes", &[("cache", "files")], 5.0);
+        samples.add("braid_cache_bytes", &[("cache", "files")], 2.0);
+        samples.add("braid_process_cpu_seconds_total", &[], 0.25);
+        samples.write_to(&mut page);
+        for lines in [
+            "# TYPE braid_cache_bytes gauge\nbraid_cache_bytes{cache=\"files\"} 7\n",
+            "# TYPE braid_process_cpu_seconds_total counter\nbraid_process_cpu_seconds_total 0.25\n",
+        ] {
+            assert!(page.contains(lines), "{page}");
+        }
     }
 }

@@ -1,16 +1,9 @@
 //! All metrics that Braid serves. `docs/reference/metrics.md` has the same list.
-//!
-//! Names begin with `braid_`. If the code records a metric without the prefix, such as `tikv_calls_total`,
-//! the prefix is added when it is served. The shorter name predates the prefix and is still served as an
-//! alias.
 
 use std::fmt;
 
 use Kind::{Counter, Gauge, Histogram};
 use Unit::{Bytes, Count, Seconds};
-
-/// Prefix of all metric names.
-const PREFIX: &str = "braid_";
 
 /// A metric.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -25,8 +18,6 @@ pub struct Metric {
     pub labels: &'static [&'static str],
     /// Its help text.
     pub help: &'static str,
-    /// Whether the name without its prefix is an alias.
-    has_alias: bool,
 }
 
 /// The type of a metric.
@@ -59,23 +50,16 @@ impl Metric {
         labels: &'static [&'static str],
         help: &'static str,
     ) -> Self {
-        Self { name, kind, unit, labels, help, has_alias: false }
+        Self { name, kind, unit, labels, help }
     }
 
-    /// Marks a metric that used to be served without the prefix.
-    const fn with_alias(self) -> Self {
-        Self { has_alias: true, ..self }
-    }
-
-    /// Returns the older name, without the prefix.
-    #[must_use]
-    pub fn alias(&self) -> Option<&'static str> {
-        self.name.strip_prefix(PREFIX).filter(|_| self.has_alias)
-    }
-
-    /// Returns the metric that the code records under this name.
-    pub(super) fn counted_as(name: &str) -> Option<&'static Self> {
-        METRICS.iter().find(|metric| metric.alias().unwrap_or(metric.name) == name)
+    /// Gives the help text to the current recorder.
+    pub(super) fn describe(&self) {
+        match self.kind {
+            Counter => metrics::describe_counter!(self.name, self.help),
+            Gauge => metrics::describe_gauge!(self.name, self.help),
+            Histogram => metrics::describe_histogram!(self.name, self.help),
+        }
     }
 }
 
@@ -146,33 +130,33 @@ pub const METRICS: &[Metric] = &[
     Metric::new("braid_kv_commit_seconds", Histogram, Seconds, &[],
         "Duration of commits to the embedded store or PostgreSQL"),
     Metric::new("braid_kv_mutations_total", Counter, Count, &[],
-        "Keys that commits to the embedded store or PostgreSQL wrote or locked").with_alias(),
+        "Keys that commits to the embedded store or PostgreSQL wrote or locked"),
     Metric::new("braid_postgres_statements_total", Counter, Count, &["kind"],
         "Round trips to PostgreSQL, by kind: read, scan, write, upkeep"),
     Metric::new("braid_postgres_errors_total", Counter, Count, &[],
         "Statements and connections to PostgreSQL that failed"),
     Metric::new("braid_tikv_calls_total", Counter, Count, &["call", "result"],
-        "Calls to TiKV and PD, by result: answered, region_error, failed").with_alias(),
+        "Calls to TiKV and PD, by result: answered, region_error, failed"),
     Metric::new("braid_tikv_call_seconds", Histogram, Seconds, &["call"],
-        "Duration of calls to TiKV").with_alias(),
+        "Duration of calls to TiKV"),
     Metric::new("braid_tikv_retries_total", Counter, Count, &["operation"],
-        "Calls to TiKV and PD retried after a failure").with_alias(),
+        "Calls to TiKV and PD retried after a failure"),
     Metric::new("braid_tikv_region_errors_total", Counter, Count, &["kind"],
-        "Responses of TiKV that a region has moved, has split or is busy").with_alias(),
+        "Responses of TiKV that a region has moved, has split or is busy"),
     Metric::new("braid_tikv_lock_waits_total", Counter, Count, &["operation"],
-        "Waits for locks of transactions that still run").with_alias(),
+        "Waits for locks of transactions that still run"),
     Metric::new("braid_tikv_locks_met_total", Counter, Count, &["state"],
-        "Transactions whose locks were in the way, by state: committed, rolled_back, alive").with_alias(),
+        "Transactions whose locks were in the way, by state: committed, rolled_back, alive"),
     Metric::new("braid_tikv_commits_total", Counter, Count, &["outcome"],
-        "Commits to TiKV, by outcome: committed, conflict, refused, unknown").with_alias(),
+        "Commits to TiKV, by outcome: committed, conflict, refused, unknown"),
     Metric::new("braid_tikv_commit_seconds", Histogram, Seconds, &["phases"],
-        "Duration of commits to TiKV, by phases: one, two, async").with_alias(),
+        "Duration of commits to TiKV, by phases: one, two, async"),
     Metric::new("braid_tikv_mutations_total", Counter, Count, &[],
-        "Keys that commits to TiKV wrote or locked").with_alias(),
+        "Keys that commits to TiKV wrote or locked"),
     Metric::new("braid_tikv_timestamp_batch", Histogram, Count, &[],
-        "Timestamps that one request to PD fetched").with_alias(),
+        "Timestamps that one request to PD fetched"),
     Metric::new("braid_tikv_region_lookups_total", Counter, Count, &[],
-        "Region lookups at PD").with_alias(),
+        "Region lookups at PD"),
 
     // The object store.
     Metric::new("braid_storage_requests_total", Counter, Count, &["storage", "operation"],
@@ -184,27 +168,27 @@ pub const METRICS: &[Metric] = &[
     Metric::new("braid_storage_written_bytes_total", Counter, Bytes, &["storage"],
         "Content sent to the object store"),
     Metric::new("braid_s3_request_seconds", Histogram, Seconds, &["store"],
-        "Time to the first byte of responses of S3, by region or directory bucket").with_alias(),
+        "Time to the first byte of responses of S3, by region or directory bucket"),
     Metric::new("braid_s3_requests_under_way", Gauge, Count, &["store"],
-        "Requests to S3 in flight").with_alias(),
+        "Requests to S3 in flight"),
     Metric::new("braid_s3_requests_delayed_total", Counter, Count, &["store"],
-        "Requests to S3 that had to wait for --s3-concurrency").with_alias(),
+        "Requests to S3 that had to wait for --s3-concurrency"),
     Metric::new("braid_s3_requests_hedged_total", Counter, Count, &["store"],
-        "Reads from S3 sent a second time because they took unusually long").with_alias(),
+        "Reads from S3 sent a second time because they took unusually long"),
     Metric::new("braid_s3_requests_retried_total", Counter, Count, &["store"],
-        "Requests to S3 retried after a failure").with_alias(),
+        "Requests to S3 retried after a failure"),
     Metric::new("braid_s3_retries_refused_total", Counter, Count, &["store"],
-        "Failed requests to S3 that were not retried, since too many fail").with_alias(),
+        "Failed requests to S3 that were not retried, since too many fail"),
     Metric::new("braid_express_reads_total", Counter, Count, &["outcome"],
-        "Reads of trees from S3 Express, by outcome: found, missing, slow, failed, skipped").with_alias(),
+        "Reads of trees from S3 Express, by outcome: found, missing, slow, failed, skipped"),
     Metric::new("braid_express_writes_total", Counter, Count, &["outcome"],
-        "Files copied to S3 Express, by outcome: written, failed, slow (also sent to the durable bucket), skipped").with_alias(),
+        "Files copied to S3 Express, by outcome: written, failed, slow (also sent to the durable bucket), skipped"),
     Metric::new("braid_express_files_pending", Gauge, Count, &[],
-        "Committed files that are in S3 Express only, with --durability express").with_alias(),
+        "Committed files that are in S3 Express only, with --durability express"),
     Metric::new("braid_express_losses_total", Counter, Count, &[],
         "Commits, or batches of them, that were lost with S3 Express before they were durable"),
     Metric::new("braid_express_copy_lag_seconds", Gauge, Seconds, &[],
-        "Age of the oldest committed file that is in S3 Express only").with_alias(),
+        "Age of the oldest committed file that is in S3 Express only"),
 
     // Caches.
     Metric::new("braid_cache_hits_total", Counter, Count, &["cache"],
@@ -222,11 +206,11 @@ pub const METRICS: &[Metric] = &[
     Metric::new("braid_workers", Gauge, Count, &["state"],
         "Workers that this process knows, by state: used, resting (left alone for some seconds after failures)"),
     Metric::new("braid_worker_reads_total", Counter, Count, &["outcome"],
-        "Reads sent to workers, by outcome: found, missing, slow, failed, skipped").with_alias(),
+        "Reads sent to workers, by outcome: found, missing, slow, failed, skipped"),
     Metric::new("braid_worker_parts_total", Counter, Count, &["outcome"],
-        "Parts of trees that workers were to compute, by outcome: found (computed), failed").with_alias(),
+        "Parts of trees that workers were to compute, by outcome: found (computed), failed"),
     Metric::new("braid_worker_files_total", Counter, Count, &["from"],
-        "Files requested from a worker, by place: memory, disk, store").with_alias(),
+        "Files requested from a worker, by place: memory, disk, store"),
     Metric::new("braid_worker_cache_bytes", Gauge, Bytes, &["place"],
         "Size of the files that a worker keeps, by place: memory, disk"),
     Metric::new("braid_worker_cache_limit_bytes", Gauge, Bytes, &["place"],
@@ -317,7 +301,7 @@ mod tests {
     fn names_follow_the_conventions_of_prometheus() {
         for Metric { name, kind, unit, help, .. } in METRICS {
             let base = name.strip_suffix("_total").unwrap_or(name);
-            assert!(name.starts_with(PREFIX), "{name}");
+            assert!(name.starts_with("braid_"), "{name}");
             assert_eq!(*kind == Counter, name.ends_with("_total"), "{name}");
             assert_eq!(*unit == Seconds, base.ends_with("_seconds"), "{name}");
             assert_eq!(*unit == Bytes, base.ends_with("_bytes"), "{name}");

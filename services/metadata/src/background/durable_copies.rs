@@ -38,8 +38,8 @@ async fn report_backlog(service: &Service) -> Result<bool, braid_types::Error> {
     let backlog = backlog
         .inspect_err(|error| tracing::warn!(%error, "cannot tell whether committed data is durable"))?;
     let lag = backlog.oldest.map_or(Duration::ZERO, |oldest| service.clock.now().since(oldest));
-    metrics::gauge!("express_files_pending").set(backlog.files as f64);
-    metrics::gauge!("express_copy_lag_seconds").set(lag.as_secs_f64());
+    metrics::gauge!("braid_express_files_pending").set(backlog.files as f64);
+    metrics::gauge!("braid_express_copy_lag_seconds").set(lag.as_secs_f64());
     Ok(backlog.oldest.is_some())
 }
 

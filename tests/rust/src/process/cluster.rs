@@ -34,7 +34,7 @@ async fn nodes_are_one_service_and_one_of_them_is_enough() {
         .await
         .unwrap();
     let counted = String::from_utf8_lossy(&counted);
-    assert!(counted.contains("tikv_calls_total{call=\"KvGet\",result=\"answered\"}"), "{counted}");
+    assert!(counted.contains("braid_tikv_calls_total{call=\"KvGet\",result=\"answered\"}"), "{counted}");
     create_lake(&one).await;
     write(&two, "main", "a", "1").await;
     assert_eq!(read(&one, "main", "a").await, "1");

@@ -4,7 +4,7 @@ use super::binary::run;
 use super::ground::ClusterFixture;
 use crate::lake::{commit, create_lake, listing, write};
 
-const FOUND: &str = "worker_reads_total{outcome=\"found\"}";
+const FOUND: &str = "braid_worker_reads_total{outcome=\"found\"}";
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn what_cannot_be_used_is_refused_by_name() {

@@ -25,7 +25,7 @@ fn value(page: &str, sample: &str) -> f64 {
 fn kinds(page: &str) -> BTreeMap<&str, &str> {
     let mut kinds = BTreeMap::new();
     let mut described = "";
-    for line in page.lines() {
+    for line in page.lines().filter(|line| !line.is_empty()) {
         if let Some(rest) = line.strip_prefix("# HELP ") {
             let (name, help) = rest.split_once(' ').unwrap();
             assert!(!help.is_empty(), "{line}");
@@ -63,7 +63,7 @@ async fn a_server_shows_what_it_did_and_how_it_does() {
     work(&server, &key).await;
     let page = page(&server).await;
     for (name, kind) in kinds(&page) {
-        let metric = METRICS.iter().find(|metric| metric.name == name || metric.alias() == Some(name));
+        let metric = METRICS.iter().find(|metric| metric.name == name);
         assert_eq!(metric.map(|metric| metric.kind.to_string()).as_deref(), Some(kind), "{name}");
     }
     let requests = |api: &str, operation: &str, code: &str| {
@@ -84,14 +84,5 @@ async fn a_server_shows_what_it_did_and_how_it_does() {
     assert!(value(&page, "braid_process_resident_memory_bytes") > 1e6);
     assert!(value(&page, "braid_process_start_time_seconds") > 1.7e9);
     assert_eq!(value(&page, &format!("braid_build_info{{version=\"{}\"}}", env!("CARGO_PKG_VERSION"))), 1.0);
-    assert_eq!(value(&page, "kv_mutations_total"), value(&page, "braid_kv_mutations_total"));
-}
-
-#[tokio::test]
-async fn older_names_of_metrics_can_be_turned_off() {
-    let data = tempfile::tempdir().unwrap();
-    let server = Server::start_with(data.path(), &["--metric-aliases", "false"], &[]).await;
-    let page = page(&server).await;
     assert!(value(&page, "braid_kv_mutations_total") > 0.0);
-    assert!(kinds(&page).keys().all(|name| name.starts_with("braid_")), "{page}");
 }

@@ -134,7 +134,7 @@ mod long {
         frozen.resume();
 
         let replacement = installation.worker().await;
-        while replacement.counter("worker_files_total{from=\"memory\"}").await == 0 {
+        while replacement.counter("braid_worker_files_total{from=\"memory\"}").await == 0 {
             work_while("cache_refills").await;
         }
 
@@ -160,7 +160,7 @@ mod long {
         second.resume();
         work_while("node_back").await;
 
-        assert!(last.counter("worker_files_total{from=\"memory\"}").await > 0);
+        assert!(last.counter("braid_worker_files_total{from=\"memory\"}").await > 0);
         traffic.finish(&one).await;
     }
 }

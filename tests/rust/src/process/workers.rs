@@ -73,7 +73,7 @@ mod long {
         create_lake(&key.client(&one)).await;
         let mut written = 0;
         // On a slow machine a read from a worker may time out.
-        while two.counter("worker_reads_total{outcome=\"found\"}").await < 2 {
+        while two.counter("braid_worker_reads_total{outcome=\"found\"}").await < 2 {
             write(&key.client(&one), "main", &written.to_string(), "text").await;
             commit(&key.client(&one), "main").await.unwrap();
             written += 1;

@@ -58,8 +58,7 @@ fn the_code_counts_every_metric_and_no_other() {
         sources(&braid_test_inputs::file(folder), &mut found);
     }
     let texts = || found.iter().flat_map(|source| source.split('"').skip(1).step_by(2));
-    let counted: BTreeSet<&str> =
-        METRICS.iter().map(|metric| metric.alias().unwrap_or(metric.name)).collect();
+    let counted: BTreeSet<&str> = METRICS.iter().map(|metric| metric.name).collect();
     let quoted: BTreeSet<&str> = texts().collect();
     for name in &counted {
         assert!(quoted.contains(name), "nothing counts '{name}'");

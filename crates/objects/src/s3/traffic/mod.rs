@@ -66,12 +66,12 @@ impl Traffic {
         self.meters.get_or_init(|| {
             let store = || self.store.clone();
             Meters {
-                under_way: metrics::gauge!("s3_requests_under_way", "store" => store()),
-                seconds: metrics::histogram!("s3_request_seconds", "store" => store()),
-                waited: metrics::counter!("s3_requests_delayed_total", "store" => store()),
-                hedged: metrics::counter!("s3_requests_hedged_total", "store" => store()),
-                retried: metrics::counter!("s3_requests_retried_total", "store" => store()),
-                refused: metrics::counter!("s3_retries_refused_total", "store" => store()),
+                under_way: metrics::gauge!("braid_s3_requests_under_way", "store" => store()),
+                seconds: metrics::histogram!("braid_s3_request_seconds", "store" => store()),
+                waited: metrics::counter!("braid_s3_requests_delayed_total", "store" => store()),
+                hedged: metrics::counter!("braid_s3_requests_hedged_total", "store" => store()),
+                retried: metrics::counter!("braid_s3_requests_retried_total", "store" => store()),
+                refused: metrics::counter!("braid_s3_retries_refused_total", "store" => store()),
             }
         })
     }
