@@ -152,17 +152,17 @@ fn request_body(keys: &[(&str, Option<&str>)]) -> String {
 
 /// Returns the keys that a response lists as deleted, or `None` if it is malformed.
 fn deleted_keys(document: &str) -> Option<Deleted> {
-    let (mut scanner, root) = Scanner::at_root(document)?;
+    let (mut scanner, _) = Scanner::at_root(document)?;
     let mut keys = Deleted::new();
-    while let Some(result) = scanner.next_child(root)? {
+    while let Some(result) = scanner.next_child()? {
         let mut key = None;
         let mut version = None;
-        while let Some(field) = scanner.next_child(result)? {
+        while let Some(field) = scanner.next_child()? {
             match field.name() {
-                "Key" => key = Some(scanner.text(field)?.into_owned()),
+                "Key" => key = Some(scanner.text(&field)?.into_owned()),
                 // SeaweedFS names a deleted marker only by the second.
-                "VersionId" | "DeleteMarkerVersionId" => version = Some(scanner.text(field)?.into_owned()),
-                _ => scanner.skip(field)?,
+                "VersionId" | "DeleteMarkerVersionId" => version = Some(scanner.text(&field)?.into_owned()),
+                _ => scanner.skip(&field)?,
             }
         }
         if let Some(key) = key.filter(|_| result.name() == "Deleted") {

@@ -101,16 +101,16 @@ fn parse(document: &str, kind: HeldKind) -> Option<HeldPage> {
     }
     let mut page = HeldPage::default();
     let mut is_encoded = false;
-    while let Some(field) = scanner.next_child(root)? {
+    while let Some(field) = scanner.next_child()? {
         match field.name() {
             "Contents" | "Version" | "DeleteMarker" | "Upload" => {
-                page.entries.push(entry(&mut scanner, field, kind)?);
+                page.entries.push(entry(&mut scanner, &field, kind)?);
             }
-            "IsTruncated" => page.is_truncated = scanner.text(field)?.parse().ok()?,
-            "NextKeyMarker" => page.next.key = scanner.text(field)?.into_owned(),
-            "NextVersionIdMarker" | "NextUploadIdMarker" => page.next.id = scanner.text(field)?.into_owned(),
-            "EncodingType" => is_encoded = scanner.text(field)? == "url",
-            _ => scanner.skip(field)?,
+            "IsTruncated" => page.is_truncated = scanner.text(&field)?.parse().ok()?,
+            "NextKeyMarker" => page.next.key = scanner.text(&field)?.into_owned(),
+            "NextVersionIdMarker" | "NextUploadIdMarker" => page.next.id = scanner.text(&field)?.into_owned(),
+            "EncodingType" => is_encoded = scanner.text(&field)? == "url",
+            _ => scanner.skip(&field)?,
         }
     }
     if is_encoded {
@@ -121,15 +121,15 @@ fn parse(document: &str, kind: HeldKind) -> Option<HeldPage> {
     Some(page)
 }
 
-fn entry<'a>(scanner: &mut Scanner<'a>, element: Element<'a>, kind: HeldKind) -> Option<Held> {
+fn entry<'a>(scanner: &mut Scanner<'a>, element: &Element<'a>, kind: HeldKind) -> Option<Held> {
     let mut held = Held { is_marker: element.name() == "DeleteMarker", ..Held::default() };
     let mut id = String::new();
-    while let Some(field) = scanner.next_child(element)? {
+    while let Some(field) = scanner.next_child()? {
         match field.name() {
-            "Key" => held.key = scanner.text(field)?.into_owned(),
-            "VersionId" | "UploadId" => id = scanner.text(field)?.into_owned(),
-            "IsLatest" => held.is_latest = scanner.text(field)? == "true",
-            _ => scanner.skip(field)?,
+            "Key" => held.key = scanner.text(&field)?.into_owned(),
+            "VersionId" | "UploadId" => id = scanner.text(&field)?.into_owned(),
+            "IsLatest" => held.is_latest = scanner.text(&field)? == "true",
+            _ => scanner.skip(&field)?,
         }
     }
     held.id = match kind {

@@ -10,7 +10,7 @@ use super::encoding::is_encoded;
 use super::error::refusal;
 use super::response::into_bytes;
 use super::sender::{Sender, operation_span};
-use super::xml::{Element, Scanner, child_text, unescape};
+use super::xml::{Scanner, child_text};
 use crate::presign::{Payload, Unsigned};
 use crate::{ObjectError, ObjectMeta};
 
@@ -114,19 +114,19 @@ fn parse(document: &str) -> Option<ListedPage> {
         return None;
     }
     let mut page = ListedPage::default();
-    while let Some(field) = scanner.next_child(root)? {
+    while let Some(field) = scanner.next_child()? {
         match field.name() {
-            "Contents" => page.objects.push(object(&mut scanner, field)?),
-            "IsTruncated" => page.is_truncated = scanner.text(field)?.parse().ok()?,
-            "NextContinuationToken" => page.next_token = Some(scanner.text(field)?.into_owned()),
-            "EncodingType" => page.has_encoded_keys = scanner.text(field)? == "url",
-            _ => scanner.skip(field)?,
+            "Contents" => page.objects.push(object(&mut scanner)?),
+            "IsTruncated" => page.is_truncated = scanner.text(&field)?.parse().ok()?,
+            "NextContinuationToken" => page.next_token = Some(scanner.text(&field)?.into_owned()),
+            "EncodingType" => page.has_encoded_keys = scanner.text(&field)? == "url",
+            _ => scanner.skip(&field)?,
         }
     }
     Some(page)
 }
 
-fn object<'a>(scanner: &mut Scanner<'a>, contents: Element<'a>) -> Option<ObjectMeta> {
+fn object(scanner: &mut Scanner<'_>) -> Option<ObjectMeta> {
     let mut object = ObjectMeta {
         key: String::new(),
         size: 0,
@@ -135,26 +135,19 @@ fn object<'a>(scanner: &mut Scanner<'a>, contents: Element<'a>) -> Option<Object
         last_modified: 0,
         content_type: None,
     };
-    while let Some(field) = scanner.next_child(contents)? {
+    while let Some(field) = scanner.next_child()? {
         match field.name() {
-            "Key" => object.key = scanner.text(field)?.into_owned(),
-            "Size" => object.size = scanner.text(field)?.parse().ok()?,
-            "ETag" => object.etag = etag(scanner.escaped_text(field)?)?,
+            "Key" => object.key = scanner.text(&field)?.into_owned(),
+            "Size" => object.size = scanner.text(&field)?.parse().ok()?,
+            "ETag" => object.etag = bare(Some(&scanner.text(&field)?)),
             "LastModified" => {
                 object.last_modified =
-                    DateTime::from_str(&scanner.text(field)?, Format::DateTimeWithOffset).ok()?.secs();
+                    DateTime::from_str(&scanner.text(&field)?, Format::DateTimeWithOffset).ok()?.secs();
             }
-            _ => scanner.skip(field)?,
+            _ => scanner.skip(&field)?,
         }
     }
     Some(object)
-}
-
-/// Most stores escape the quotes. Without them, there is nothing to unescape.
-fn etag(escaped: &str) -> Option<String> {
-    let inside = |quote: &str| escaped.strip_prefix(quote)?.strip_suffix(quote);
-    let inside = inside("&quot;").or_else(|| inside("&#34;")).unwrap_or(escaped);
-    Some(bare(Some(&unescape(inside)?)))
 }
 
 #[cfg(test)]
@@ -190,7 +183,8 @@ mod tests {
     #[test]
     fn an_etag_loses_its_quotes_however_they_are_written() {
         for quote in ["", "\"", "&quot;", "&#34;", "&#x22;"] {
-            assert_eq!(etag(&format!("{quote}a&amp;b-2{quote}")).as_deref(), Some("a&b-2"), "{quote}");
+            let page = parse(&PAGE.replace("&quot;fba9&#34;", &format!("{quote}a&amp;b-2{quote}"))).unwrap();
+            assert_eq!(page.objects[0].etag, "a&b-2", "{quote}");
         }
     }
 

@@ -82,13 +82,13 @@ fn rules(document: &str) -> Option<Vec<Replica>> {
     let (mut scanner, root) = Scanner::at_root(document)?;
     let (mut rules, mut destination, mut prefix) = (BTreeSet::new(), None, String::new());
     let mut open = vec![root];
-    while let Some(&parent) = open.last() {
-        match scanner.next_child(parent)? {
+    while let Some(parent) = open.last() {
+        match scanner.next_child()? {
             Some(child) if parent.name() == "Destination" && child.name() == "Bucket" => {
-                destination = Some(scanner.text(child)?.into_owned());
+                destination = Some(scanner.text(&child)?.into_owned());
             }
             Some(child) if child.name() == "Prefix" && matches!(parent.name(), "Rule" | "Filter" | "And") => {
-                prefix = scanner.text(child)?.into_owned();
+                prefix = scanner.text(&child)?.into_owned();
             }
             Some(child) => open.push(child),
             None => {
