@@ -4,6 +4,7 @@ mod node;
 
 use std::collections::BTreeMap;
 
+use braid_types::text_file::text_of;
 use serde::de::DeserializeOwned;
 use serde_json::{Map, Value};
 use serde_saphyr::{Error, NonFiniteFloatPolicy, Spanned, UserMessageFormatter};
@@ -20,20 +21,7 @@ const DEPTH: usize = 64;
 
 /// Decodes UTF-8, or UTF-16 with a byte-order mark.
 pub(crate) fn text(content: &[u8]) -> Result<String, String> {
-    let utf16 = |rest: &[u8], unit: fn([u8; 2]) -> u16| {
-        let (pairs, odd) = rest.as_chunks();
-        String::from_utf16(&pairs.iter().copied().map(unit).collect::<Vec<_>>())
-            .ok()
-            .filter(|_| odd.is_empty())
-    };
-    let decoded = match content {
-        [0xff, 0xfe, rest @ ..] => utf16(rest, u16::from_le_bytes),
-        [0xfe, 0xff, rest @ ..] => utf16(rest, u16::from_be_bytes),
-        [0xef, 0xbb, 0xbf, rest @ ..] | rest => String::from_utf8(rest.to_vec()).ok(),
-    };
-    decoded
-        .filter(|text| !text.contains('\0'))
-        .ok_or_else(|| "it is not text in UTF-8: save it as that".to_owned())
+    text_of(content).map(String::from).map_err(|reason| format!("it {reason}; save it as UTF-8"))
 }
 
 /// Parses one document as data, with the types that YAML gives its scalars.

@@ -5,6 +5,7 @@ use std::path::PathBuf;
 use std::sync::Arc;
 
 use braid_client::Client;
+use braid_types::text_file::text_of;
 use braid_types::{Clock, Random};
 use tokio::io::AsyncRead;
 use tokio::io::AsyncReadExt;
@@ -12,7 +13,6 @@ use tokio::io::AsyncReadExt;
 use crate::console::Console;
 use crate::failure::Failure;
 use crate::on_interrupt::OnInterrupt;
-use crate::text_file::text_of;
 
 /// Shared state of a command.
 pub(crate) struct Session<'a> {
@@ -53,6 +53,6 @@ impl Session<'_> {
         if read.await.map_err(Failure::local(format!("read '{shown}'")))? as u64 > limit {
             return Err(Failure::Unfit(format!("'{shown}' has more than {limit} bytes")));
         }
-        text_of(content).map_err(|reason| Failure::Unfit(format!("'{shown}' {reason}")))
+        text_of(&content).map(String::from).map_err(|reason| Failure::Unfit(format!("'{shown}' {reason}")))
     }
 }

@@ -7,13 +7,13 @@ use std::path::{Path, PathBuf};
 use std::{fs, io};
 
 use braid_client::{ClientConfig, Credentials, DEFAULT_ENDPOINT, TlsOptions};
+use braid_types::text_file::{text_of, to_utf8};
 use md5::{Digest, Md5};
 use serde::Deserialize;
 
 use crate::failure::Failure;
 use crate::io::Environment;
 use crate::options::GlobalOptions;
-use crate::text_file::{text_of, to_utf8};
 
 /// One layer of settings; also the schema of the configuration file.
 #[derive(Default, Deserialize)]
@@ -110,7 +110,7 @@ fn from_file(named: Option<&Path>, environment: &Environment) -> Result<Layer, F
     let required = named.is_some();
     let Some(path) = named.or_else(|| default_file(environment)) else { return Ok(Layer::default()) };
     match fs::read(&path) {
-        Ok(content) => parse(&path, content),
+        Ok(content) => parse(&path, &content),
         Err(error) if error.kind() == io::ErrorKind::NotFound && !required => Ok(Layer::default()),
         Err(error) => Err(Failure::ConfigFile { path, reason: error.to_string() }),
     }
@@ -131,7 +131,7 @@ fn default_file(environment: &Environment) -> Option<PathBuf> {
 
 /// Parses a configuration file. The parser's full error is not used: it would quote the line, which may hold
 /// the secret.
-fn parse(path: &Path, content: Vec<u8>) -> Result<Layer, Failure> {
+fn parse(path: &Path, content: &[u8]) -> Result<Layer, Failure> {
     let refuse = |reason| Failure::ConfigFile { path: path.to_owned(), reason };
     let text = text_of(content).map_err(|reason| refuse(format!("it {reason}")))?;
     toml::from_str(&text).map_err(|error| {
@@ -216,8 +216,9 @@ impl Layer {
 /// Returns the file's content without surrounding whitespace.
 fn secret_in(path: &Path) -> Result<String, Failure> {
     let shown = path.display();
+    let content = read(path)?;
     let text =
-        text_of(read(path)?).map_err(|reason| Failure::Setting(format!("secret file '{shown}' {reason}")))?;
+        text_of(&content).map_err(|reason| Failure::Setting(format!("secret file '{shown}' {reason}")))?;
     match text.trim() {
         "" => Err(Failure::Setting(format!("secret file '{shown}' is empty"))),
         secret => Ok(secret.to_owned()),

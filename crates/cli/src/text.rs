@@ -2,6 +2,8 @@
 
 use std::fmt::{self, Write};
 
+pub(crate) use braid_types::Size;
+
 /// Shows text on one line, escaping terminal control characters and bidirectional overrides.
 pub struct Plain<'a>(pub &'a str);
 
@@ -29,26 +31,6 @@ pub(crate) struct ShortId<T>(pub(crate) T);
 impl<T: fmt::Display> fmt::Display for ShortId<T> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{:.12}", self.0.to_string())
-    }
-}
-
-/// Shows a number of bytes as `1023 B`, `1.0 KiB`, `12.3 MiB`.
-pub(crate) struct Size(pub(crate) u64);
-
-impl fmt::Display for Size {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let units = ["KiB", "MiB", "GiB", "TiB", "PiB", "EiB"];
-        if self.0 < 1024 {
-            return f.pad(&format!("{} B", self.0));
-        }
-        let mut scaled = self.0 as f64 / 1024.0;
-        let mut unit = 0;
-        // 1023.95 would be shown as 1024.0.
-        while scaled >= 1023.95 && unit + 1 < units.len() {
-            scaled /= 1024.0;
-            unit += 1;
-        }
-        f.pad(&format!("{scaled:.1} {}", units[unit]))
     }
 }
 
@@ -90,21 +72,6 @@ mod tests {
     fn names_cannot_steer_a_terminal() {
         assert_eq!(Plain("a b/é☃'\"\\").to_string(), "a b/é☃'\"\\");
         assert_eq!(Plain("a\nb\u{1b}[2J\u{202e}\u{9b}").to_string(), "a\\nb\\u{1b}[2J\\u{202e}\\u{9b}");
-    }
-
-    #[test]
-    fn sizes_keep_four_digits() {
-        for (bytes, shown) in [
-            (0, "0 B"),
-            (1023, "1023 B"),
-            (1024, "1.0 KiB"),
-            (1_048_575, "1.0 MiB"),
-            (1_572_864, "1.5 MiB"),
-            (u64::MAX, "16.0 EiB"),
-        ] {
-            assert_eq!(Size(bytes).to_string(), shown);
-        }
-        assert_eq!(format!("{:>8}", Size(1)), "     1 B");
     }
 
     #[test]

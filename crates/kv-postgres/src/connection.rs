@@ -6,6 +6,7 @@ use crate::{
     uri::{Password, PostgresUri, Server, SslMode},
 };
 use braid_kv::KvError;
+use braid_types::text_file::text_of;
 use parking_lot::Mutex;
 use std::{future::poll_fn, sync::Arc, time::Duration};
 use tokio::{task::AbortHandle, time::timeout};
@@ -210,8 +211,8 @@ async fn config_of(uri: &PostgresUri, server: &Server) -> Result<Config, KvError
     match &uri.password {
         Some(Password::Given(password)) => config.password(password),
         // It is read for each connection, so that it can be rotated.
-        Some(Password::File(path)) => match tokio::fs::read_to_string(path).await {
-            Ok(text) => config.password(text.trim_start_matches('\u{feff}').trim_end_matches(['\r', '\n'])),
+        Some(Password::File(path)) => match read_password(path).await {
+            Ok(password) => config.password(password),
             Err(error) => {
                 return Err(KvError::Cluster {
                     cause: format!("cannot read the password-file '{}': {error}", path.display()),
@@ -221,4 +222,10 @@ async fn config_of(uri: &PostgresUri, server: &Server) -> Result<Config, KvError
         None => &mut config,
     };
     Ok(config)
+}
+
+async fn read_password(file: &std::path::Path) -> Result<String, String> {
+    let content = tokio::fs::read(file).await.map_err(|error| error.to_string())?;
+    let text = text_of(&content).map_err(|reason| format!("it {reason}"))?;
+    Ok(text.trim_end_matches(['\r', '\n']).to_owned())
 }

@@ -3,6 +3,7 @@
 use std::path::Path;
 use std::time::Duration;
 
+use braid_types::text_file::text_of;
 use braid_types::{Code, Error};
 use reqwest::redirect::Policy;
 use reqwest::{Certificate, Client, RequestBuilder, StatusCode};
@@ -58,9 +59,10 @@ pub(crate) fn client(config: &IssuerConfig) -> Result<Client, String> {
 
 /// Reads a file without its byte-order mark and the blanks around its text.
 pub(crate) fn read(file: &Path) -> Result<String, String> {
-    let text = std::fs::read_to_string(file)
-        .map_err(|error| format!("cannot read '{}': {error}", file.display()))?;
-    Ok(text.trim_start_matches('\u{feff}').trim().to_owned())
+    let content =
+        std::fs::read(file).map_err(|error| format!("cannot read '{}': {error}", file.display()))?;
+    let text = text_of(&content).map_err(|reason| format!("'{}' {reason}", file.display()))?;
+    Ok(text.trim().to_owned())
 }
 
 fn root_cause(error: &dyn std::error::Error) -> String {

@@ -5,6 +5,7 @@ mod warnings;
 use std::collections::BTreeMap;
 use std::net::IpAddr;
 
+use braid_types::text_file::text_of;
 use braid_types::{Code, Error, json_keys};
 use ipnet::IpNet;
 use serde::de::IgnoredAny;
@@ -84,7 +85,8 @@ impl Document {
             let message = format!("the policy has {} bytes; the limit is {DOCUMENT_BYTES}", json.len());
             return Err(Error::new(Code::LimitExceeded, "policy", message));
         }
-        let written = serde_json::from_str(json.trim_start_matches('\u{feff}'));
+        let json = text_of(json.as_bytes()).map_err(|reason| invalid(format!("it {reason}")))?;
+        let written = serde_json::from_str(&json);
         let Written { statement, .. } = written.map_err(|error| invalid(error.to_string()))?;
         json_keys::refuse_repeated(json.as_bytes()).map_err(|repeated| invalid(repeated.to_string()))?;
         if statement.is_empty() {

@@ -11,7 +11,7 @@ use serde::{Deserialize, Serialize};
 use self::layout::Layout;
 use crate::diff::excerpts;
 use crate::kind::ending;
-use crate::text::{common_end, decode, format_changes, lines};
+use crate::text::{common_end, decode_sample, format_changes, lines};
 
 /// Number of bytes from which a dialect is detected.
 pub const DIALECT_SAMPLE_BYTES: usize = 256 << 10;
@@ -21,14 +21,14 @@ const DELIMITERS: [(u8, &str); 4] = [(b'|', "bars"), (b',', "commas"), (b';', "s
 /// The delimiter of one column whose values have all of the usual ones.
 const UNIT_SEPARATOR: u8 = 0x1f;
 
-/// What a user says about a file. The rest is detected.
+/// What a user says about a file. The rest is detected, except the encoding.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct CsvOptions {
     /// The ASCII character between values.
     pub delimiter: Option<u8>,
     /// Whether the first record names the columns.
     pub header: Option<bool>,
-    /// A label of the WHATWG Encoding Standard.
+    /// A label of the WHATWG Encoding Standard. A byte order mark goes before it, and the default is UTF-8.
     pub encoding: Option<String>,
     /// Whether quotation marks enclose values.
     pub quoting: Option<bool>,
@@ -68,7 +68,7 @@ impl Dialect {
             return Err("the delimiter must be an ASCII character other than a quotation mark or a line end"
                 .to_owned());
         }
-        let decoded = decode(start, is_cut, options.encoding.as_deref())?;
+        let decoded = decode_sample(start, is_cut, options.encoding.as_deref())?;
         let (text, mut warnings) = (decoded.text.as_str(), decoded.warnings);
         let all = lines(text);
         let declared = all.first().and_then(|line| declared(line));

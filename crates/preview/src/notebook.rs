@@ -7,6 +7,7 @@ mod tests;
 
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
+use braid_types::text_file::text_of;
 
 use self::file::{Bundle, CellType, File, Output, OutputType, StoredCell};
 use crate::markdown::render;
@@ -16,6 +17,8 @@ use crate::safe_html::{Cleaner, Resolve, picture_url};
 const PARTS: usize = 10_000;
 /// How much more than twice the file's size the parts may take. Markdown lets a small cell have much HTML.
 const SPARE_BYTES: usize = 8 << 20;
+/// What an output costs whose HTML is beyond the limits, because finding that out takes time.
+const REFUSAL_BYTES: usize = 512 << 10;
 
 const SVG: &str = "image/svg+xml";
 const NEEDS_SCRIPT: &str = "This output needs a script or a plug-in, so it is not shown.";
@@ -64,7 +67,8 @@ pub enum Part {
 /// # Errors
 /// A clause that says why the file is no such notebook.
 pub fn notebook(bytes: &[u8], resolve: Resolve<'_>) -> Result<Notebook, String> {
-    let file: File = serde_json::from_slice(bytes.strip_prefix(b"\xef\xbb\xbf").unwrap_or(bytes))
+    let text = text_of(bytes).map_err(|reason| format!("it {reason}"))?;
+    let file: File = serde_json::from_str(&text)
         .map_err(|error| format!("it is not valid at line {}, column {}", error.line(), error.column()))?;
     let stored =
         file.cells.ok_or("it has no cells in format 4, which `jupyter nbconvert --to notebook` writes")?;
@@ -108,9 +112,10 @@ fn richest(bundle: &Bundle, cleaner: &mut Cleaner<'_>) -> Option<Part> {
         return cleaner.spend(url.len()).map(|()| Part::Picture(url));
     }
     if let Some(html) = bundle.get("text/html") {
-        let cleaned = cleaner.clean(html)?;
-        if !cleaned.is_blank {
-            return Some(Part::Html(cleaned.html));
+        match cleaner.clean(html) {
+            Some(cleaned) if !cleaned.is_blank => return Some(Part::Html(cleaned.html)),
+            Some(_) => {}
+            None => cleaner.spend(REFUSAL_BYTES)?,
         }
     }
     if let Some(text) = bundle.get("text/markdown") {

@@ -1,25 +1,32 @@
-//! Users' HTML, written anew so that it runs nothing and loads nothing from elsewhere.
+//! Users' HTML, cleaned so that it runs nothing and loads nothing from elsewhere.
 //!
-//! No markup is copied. The input is split into tokens, and the output has only escaped text and the tags and attributes of
-//! [`elements`], each tag closed. So it is harmless also where a browser would read the input in another way than the tokenizer.
+//! `ammonia` builds the tree as a browser would, and writes what [`elements`] allows. Before that, one pass over the tokens rewrites
+//! addresses and headings, and bounds the tree: a parser's time grows with the square of the nesting, and it copies misnested elements.
 
 mod addresses;
 mod elements;
 #[cfg(test)]
 mod tests;
+mod tokens;
 
 use std::collections::{BTreeMap, HashMap};
 
-use html5gum::{DefaultEmitter, StartTag, Token, Tokenizer};
+use html5ever::tokenizer::{Tag, TagKind, Token};
 
 pub(crate) use self::addresses::picture_url;
 pub use self::addresses::{Resolve, Target};
 pub(crate) use self::elements::is_dropped;
-use self::elements::{BLOCK, Treatment};
+use self::elements::{GIVEN_ATTRIBUTES, SANITIZER, Treatment};
 use crate::html::{escape, visible};
 
 /// Deepest nesting of elements.
 const DEPTH: usize = 128;
+/// The most elements in the tree of one text, with the copies that the parser could make.
+const ELEMENTS: usize = 200_000;
+
+/// What is written for `div` and its like. Where a browser has closed such an element by itself, a `</div>` would close one of the
+/// page around the text. No page has an element of this name.
+const BLOCK: &str = "text-block";
 
 /// What ids begin with, so that a text cannot take an id of the page around it.
 const ANCHOR: &str = "heading-";
@@ -42,17 +49,27 @@ pub(crate) struct Cleaned {
     pub(crate) is_blank: bool,
 }
 
-/// The output for one text.
+/// What the sanitizer gets of one text.
 #[derive(Default)]
 struct Writer {
     html: String,
     has_content: bool,
-    /// The open elements: the name in the input, and the one that was written.
-    open: Vec<(String, &'static str)>,
+    open: Vec<Open>,
+    /// The most that the tree can have: its elements, and the bytes of those that are copies.
+    elements: usize,
+    copied_bytes: usize,
     /// The element whose content is being left out, and how many of its kind are open.
     dropping: Option<(String, usize)>,
     /// The place for the id of the open heading, and its text so far.
     heading: Option<(usize, String)>,
+}
+
+struct Open {
+    /// Its name in the input, and the one that was written.
+    name: String,
+    written: &'static str,
+    /// The length of its tag, if the parser can copy it.
+    copy_bytes: Option<usize>,
 }
 
 impl<'a> Cleaner<'a> {
@@ -66,40 +83,35 @@ impl<'a> Cleaner<'a> {
         Some(())
     }
 
-    /// Returns what is safe of some HTML; `None` if it is nested too deeply, or the page has no room for it.
+    /// Returns what is safe of some HTML; `None` if its tree is beyond the limits, or the page has no room for it.
     pub(crate) fn clean(&mut self, html: &str) -> Option<Cleaned> {
-        let (mut emitter, mut out) = (DefaultEmitter::<usize>::new_with_span(), Writer::default());
-        emitter.naively_switch_states(true);
-        for Ok(token) in Tokenizer::new_with_emitter(html, emitter) {
+        let mut out = Writer::default();
+        tokens::read(html, |token, source| {
             match token {
-                Token::StartTag(tag) => {
-                    let source = html.get(tag.span.start..tag.span.end).unwrap_or_default();
-                    self.start(&mut out, &tag, source);
-                }
-                Token::EndTag(tag) => {
-                    let source = html.get(tag.span.start..tag.span.end).unwrap_or_default();
-                    self.end(&mut out, &String::from_utf8_lossy(&tag.name), source);
-                }
-                Token::String(text) if out.dropping.is_none() => out.text(&String::from_utf8_lossy(&text)),
+                Token::TagToken(tag) if tag.kind == TagKind::StartTag => self.start(&mut out, &tag, source),
+                Token::TagToken(tag) => self.end(&mut out, &tag.name, source),
+                Token::CharacterTokens(text) if out.dropping.is_none() => out.text(&text),
                 _ => {}
             }
-            if out.open.len() > DEPTH || out.html.len() > self.room {
-                return None;
-            }
-        }
+            let fits = out.elements <= ELEMENTS && out.html.len() + out.copied_bytes <= self.room;
+            (fits && out.open.len() <= DEPTH).then_some(())
+        })?;
         self.close_down_to(&mut out, 0);
-        self.spend(html.len().max(out.html.len()))?;
-        Some(Cleaned { html: out.html, is_blank: !out.has_content })
+        let safe = SANITIZER.clean(&out.html).to_string();
+        let safe = safe.replace("<div", &format!("<{BLOCK}")).replace("</div", &format!("</{BLOCK}"));
+        self.spend(html.len().max(safe.len()))?;
+        Some(Cleaned { html: safe, is_blank: !out.has_content })
     }
 
-    fn start(&mut self, out: &mut Writer, tag: &StartTag<usize>, source: &str) {
-        let name = String::from_utf8_lossy(&tag.name).into_owned();
+    fn start(&mut self, out: &mut Writer, tag: &Tag, source: &str) {
+        let name = tag.name.to_string();
         if let Some((dropped, depth)) = &mut out.dropping {
             *depth += usize::from(*dropped == name && !tag.self_closing);
             return;
         }
-        let attribute =
-            |key: &str| Some(String::from_utf8_lossy(tag.attributes.get(key.as_bytes())?).into_owned());
+        let attribute = |key: &str| {
+            tag.attrs.iter().find(|given| &*given.name.local == key).map(|given| given.value.to_string())
+        };
         match elements::treatment(&name) {
             Treatment::Kept("img") => self.picture(out, &attribute),
             Treatment::Kept(written) => self.open(out, name, written, &attribute),
@@ -117,10 +129,12 @@ impl<'a> Cleaner<'a> {
         written: &'static str,
         attribute: &dyn Fn(&str) -> Option<String>,
     ) {
-        while out.open.last().is_some_and(|(_, open)| elements::ends(written, open)) {
-            self.close_down_to(out, out.open.len() - 1);
+        // Siblings without end tags would count as nested.
+        let mut open_ended = out.open.iter().rev().take_while(|open| elements::is_open_ended(open.written));
+        if let Some(inner) = open_ended.position(|open| open.written == written) {
+            self.close_down_to(out, out.open.len() - inner - 1);
         }
-        let (mut attributes, mut written) = (elements::attributes(&name, attribute), written);
+        let (mut attributes, mut written) = (given_attributes(&name, attribute), written);
         if name == "a" {
             let href = attribute("href").and_then(|address| addresses::link(&address, self.resolve));
             let id = attribute("name").or_else(|| attribute("id"));
@@ -128,16 +142,18 @@ impl<'a> Cleaner<'a> {
             attributes.extend(href.map(|href| ("href", href)));
             attributes.extend(id.map(|id| ("id", format!("{ANCHOR}{}", id.to_lowercase()))));
         }
-        if name == "table" && out.open.iter().all(|(open, _)| open != "table") {
-            out.tag(BLOCK, &[("class", "scroll".to_owned()), ("tabindex", "0".to_owned())]);
-            out.open.push((String::new(), BLOCK));
+        if name == "table" && out.open.iter().all(|open| open.name != "table") {
+            out.tag("div", &[("class", "scroll".to_owned()), ("tabindex", "0".to_owned())]);
+            out.open.push(Open { name: String::new(), written: "div", copy_bytes: None });
         }
+        let start = out.html.len();
         out.tag(written, &attributes);
         if elements::is_heading(written) {
             out.heading = Some((out.html.len() - 1, String::new()));
         }
         if !matches!(written, "br" | "hr") {
-            out.open.push((name, written));
+            let copy_bytes = elements::is_formatting(written).then(|| out.html.len() - start);
+            out.open.push(Open { name, written, copy_bytes });
         }
     }
 
@@ -147,7 +163,7 @@ impl<'a> Cleaner<'a> {
         let description = attribute("alt").unwrap_or_default();
         if let Some(url) = addresses::picture(&address, self.resolve, &self.attachments) {
             let own = vec![("src", url), ("alt", description), ("loading", "lazy".to_owned())];
-            out.tag("img", &[own, elements::attributes("img", attribute)].concat());
+            out.tag("img", &[own, given_attributes("img", attribute)].concat());
             out.has_content = true;
         } else {
             let reason = "Only pictures from the repository are shown".to_owned();
@@ -163,14 +179,14 @@ impl<'a> Cleaner<'a> {
             out.dropping.take_if(|(_, depth)| *depth == 0);
         } else if elements::treatment(name) == Treatment::Text {
             out.text(source);
-        } else if let Some(depth) = out.open.iter().rposition(|(open, _)| open == name) {
-            let has_wrapper = depth > 0 && out.open[depth - 1].0.is_empty();
+        } else if let Some(depth) = out.open.iter().rposition(|open| open.name == name) {
+            let has_wrapper = depth > 0 && out.open[depth - 1].name.is_empty();
             self.close_down_to(out, depth - usize::from(has_wrapper));
         }
     }
 
     fn close_down_to(&mut self, out: &mut Writer, depth: usize) {
-        for (_, written) in out.open.drain(depth..).rev() {
+        for Open { written, .. } in out.open.drain(depth..).rev() {
             if let Some((place, text)) = out.heading.take_if(|_| elements::is_heading(written)) {
                 out.html.insert_str(place, &format!(" id=\"{}\"", self.heading_id(&text)));
             }
@@ -188,6 +204,12 @@ impl<'a> Cleaner<'a> {
     }
 }
 
+/// Returns the attributes of an element, other than addresses and ids.
+fn given_attributes(name: &str, given: &dyn Fn(&str) -> Option<String>) -> Vec<(&'static str, String)> {
+    let plain = GIVEN_ATTRIBUTES.into_iter().filter_map(|key| Some((key, given(key)?)));
+    plain.chain(elements::alignment(name, given).map(|side| ("align", side))).collect()
+}
+
 impl Writer {
     fn escaped(&mut self, text: &str) {
         self.has_content |= !text.trim().is_empty();
@@ -202,6 +224,10 @@ impl Writer {
     }
 
     fn tag(&mut self, name: &'static str, attributes: &[(&'static str, String)]) {
+        self.elements += 1;
+        for bytes in self.open.iter().filter_map(|open| open.copy_bytes) {
+            (self.elements, self.copied_bytes) = (self.elements + 1, self.copied_bytes + bytes);
+        }
         self.html.extend(["<", name]);
         for (key, value) in attributes {
             self.html.extend([" ", key, "=\""]);

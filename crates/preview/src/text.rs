@@ -1,17 +1,21 @@
 //! Text in the encodings that people save it in.
 
-use chardetng::{EncodingDetector, Iso2022JpDetection, Utf8Detection};
-use encoding_rs::{Encoding, UTF_8, UTF_16BE, UTF_16LE};
+use encoding_rs::{Decoder, DecoderResult, Encoding, UTF_8};
 
-/// Number of bytes by which a legacy encoding is guessed.
-const GUESS_BYTES: usize = 16 << 10;
+/// Where a user gives an encoding. The server words the notes on rows for all its clients.
+pub(crate) const ENCODING_OPTIONS: &str =
+    "with --encoding, with encoding= in Python, or under 'How the file is read' in the web UI";
+/// Only the web UI shows and compares texts.
+const ENCODING_FORM: &str = "under 'How the file is read'";
+/// How far before its input a decoder can find invalid bytes.
+const LOOK_BACK: usize = 8;
 /// The name of line ends that are not all alike.
 pub(crate) const MIXED: &str = "mixed";
 
 /// Decoded text.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Text {
-    /// The text, without a byte order mark.
+    /// The text, without a byte order mark. Invalid bytes are written like `\xe9`.
     pub text: String,
     /// The encoding that it was read in.
     pub encoding: &'static Encoding,
@@ -73,35 +77,90 @@ pub(crate) fn line_ends(text: &str) -> &'static str {
     common_end(lines(text))
 }
 
-/// Decodes a file, or its beginning if `is_cut`. A byte order mark decides the encoding, then `label`, and else it is guessed.
+/// Decodes a file, or its beginning if `is_cut`. A byte order mark decides the encoding, then `label`, and else it is UTF-8.
 /// Fails for an unknown label, and for what is not text.
 pub fn decode(bytes: &[u8], is_cut: bool, label: Option<&str>) -> Result<Text, String> {
+    let (mut text, is_malformed) = decode_start(bytes, is_cut, label, ENCODING_FORM)?;
+    let name = text.encoding.name();
+    text.warnings.extend(is_malformed.then(|| {
+        format!("Some bytes are not {name}, and are shown like \\xe9. Give the encoding {ENCODING_FORM}.")
+    }));
+    Ok(text)
+}
+
+/// Like [`decode`], for the beginning of a file of rows. Its reader tells in which lines bytes are invalid.
+pub(crate) fn decode_sample(bytes: &[u8], is_cut: bool, label: Option<&str>) -> Result<Text, String> {
+    Ok(decode_start(bytes, is_cut, label, ENCODING_OPTIONS)?.0)
+}
+
+/// Also returns whether some bytes are invalid.
+fn decode_start(
+    bytes: &[u8],
+    is_cut: bool,
+    label: Option<&str>,
+    way_out: &str,
+) -> Result<(Text, bool), String> {
     let (given, marked) = (label.map(labelled).transpose()?, Encoding::for_bom(bytes));
-    let (encoding, mark) = marked.unwrap_or_else(|| (given.unwrap_or_else(|| guess(bytes, is_cut)), 0));
-    let (decoded, is_malformed) = encoding.decode_without_bom_handling(&bytes[mark..]);
-    // A cut can fall into a character, or into a CRLF.
-    let text: &str =
-        if is_cut { decoded.trim_end_matches([char::REPLACEMENT_CHARACTER, '\r']) } else { &decoded };
+    let encoding = marked.map(|(encoding, _)| encoding).or(given).unwrap_or(UTF_8);
+    let (mut transcoder, mut decoded) = (Transcoder::new(encoding), Vec::new());
+    transcoder.feed(bytes, !is_cut, &mut decoded);
+    // A cut can fall into a CRLF.
+    decoded.pop_if(|last| is_cut && *last == b'\r');
+    let (text, name) = (String::from_utf8(decoded).expect("a decoder writes UTF-8"), encoding.name());
     // Hive and some databases separate values by the last three.
     let controls = text
         .chars()
         .filter(|character| character.is_control() && !"\n\r\t\x0c\x1b\x01\x1e\x1f".contains(*character));
-    if given.is_none() && controls.count() > 1 + text.len() / 100 {
-        return Err("this is not text".to_owned());
+    if given.is_none() && controls.count() > 1 + bytes.len() / 100 {
+        return Err(format!("this is not text in {name}; if it has another encoding, give that {way_out}"));
     }
-    let (name, mut warnings) = (encoding.name(), Vec::new());
-    if given.is_some_and(|given| given != encoding) {
-        warnings.push(format!("The file is read as {name}, because its byte order mark says so."));
+    let is_overruled = given.is_some_and(|given| given != encoding);
+    let warnings =
+        is_overruled.then(|| format!("The file is read as {name}, because its byte order mark says so."));
+    let text = Text { text, encoding, has_bom: marked.is_some(), warnings: warnings.into_iter().collect() };
+    Ok((text, transcoder.is_malformed))
+}
+
+/// Converts a text to UTF-8, chunk by chunk. Invalid bytes are written like `\xe9`, so that different ones stay different.
+pub(crate) struct Transcoder {
+    decoder: Decoder,
+    /// The end of the earlier chunks, and then the current one.
+    input: Vec<u8>,
+    pub(crate) is_malformed: bool,
+}
+
+impl Transcoder {
+    pub(crate) fn new(encoding: &'static Encoding) -> Self {
+        Self { decoder: encoding.new_decoder_with_bom_removal(), input: Vec::new(), is_malformed: false }
     }
-    if given.is_none() && ![UTF_8, UTF_16LE, UTF_16BE].contains(&encoding) {
-        warnings.push(format!(
-            "The file is not UTF-8, and {name} is a guess. Set the encoding if letters look wrong."
-        ));
+
+    pub(crate) fn encoding(&self) -> &'static Encoding {
+        self.decoder.encoding()
     }
-    if is_malformed && text.contains(char::REPLACEMENT_CHARACTER) {
-        warnings.push(format!("Some bytes are not valid {name}. Set the encoding if the file has another."));
+
+    /// Appends the text of a chunk. A character that the chunk cuts comes with the next one.
+    pub(crate) fn feed(&mut self, chunk: &[u8], is_last: bool, out: &mut Vec<u8>) {
+        self.input.drain(..self.input.len().saturating_sub(LOOK_BACK));
+        let (mut offset, mut buffer) = (self.input.len(), [0; 4096]);
+        self.input.extend_from_slice(chunk);
+        loop {
+            let (result, read, written) =
+                self.decoder.decode_to_utf8_without_replacement(&self.input[offset..], &mut buffer, is_last);
+            offset += read;
+            out.extend_from_slice(&buffer[..written]);
+            match result {
+                DecoderResult::InputEmpty => return,
+                DecoderResult::OutputFull => {}
+                DecoderResult::Malformed(length, behind) => {
+                    let end = offset.saturating_sub(behind.into());
+                    for byte in &self.input[end.saturating_sub(length.into())..end] {
+                        out.extend_from_slice(format!("\\x{byte:02x}").as_bytes());
+                    }
+                    self.is_malformed = true;
+                }
+            }
+        }
     }
-    Ok(Text { text: text.to_owned(), encoding, has_bom: marked.is_some(), warnings })
 }
 
 fn labelled(label: &str) -> Result<&'static Encoding, String> {
@@ -112,78 +171,59 @@ fn labelled(label: &str) -> Result<&'static Encoding, String> {
     })
 }
 
-fn guess(bytes: &[u8], is_cut: bool) -> &'static Encoding {
-    let zeros = |first| bytes.iter().skip(first).step_by(2).filter(|byte| **byte == 0).count();
-    let most = bytes.len() / 3;
-    match (zeros(0), zeros(1), str::from_utf8(bytes)) {
-        (0, odd, _) if odd > most => UTF_16LE,
-        (even, 0, _) if even > most => UTF_16BE,
-        (.., Ok(_)) => UTF_8,
-        (.., Err(error)) if is_cut && error.error_len().is_none() => UTF_8,
-        _ if is_mostly_utf8(bytes) => UTF_8,
-        _ => guess_legacy(bytes),
-    }
-}
-
-fn guess_legacy(bytes: &[u8]) -> &'static Encoding {
-    let end = bytes.len().min(Encoding::ascii_valid_up_to(bytes) + GUESS_BYTES);
-    let mut detector = EncodingDetector::new(Iso2022JpDetection::Deny);
-    detector.feed(&bytes[..end], false);
-    detector.guess(None, Utf8Detection::Deny)
-}
-
-/// One stray byte does not change the encoding of all other characters.
-fn is_mostly_utf8(bytes: &[u8]) -> bool {
-    let wide =
-        bytes.utf8_chunks().flat_map(|chunk| chunk.valid().chars()).filter(|character| !character.is_ascii());
-    wide.count() > bytes.utf8_chunks().filter(|chunk| !chunk.invalid().is_empty()).count()
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
 
     #[test]
-    fn text_is_read_in_each_common_encoding() {
+    fn text_is_utf_8_or_what_its_mark_or_its_label_says() {
         let wide = |to: fn(u16) -> [u8; 2], text: &str| text.encode_utf16().flat_map(to).collect::<Vec<u8>>();
-        for (bytes, encoding) in [
-            ("Zürich €".as_bytes().to_vec(), None),
-            ("\u{feff}Zürich €".as_bytes().to_vec(), None),
-            (b"Z\xfcrich \x80".to_vec(), Some("windows-1252")),
-            (wide(u16::to_le_bytes, "\u{feff}Zürich €"), Some("UTF-16LE")),
-            (wide(u16::to_be_bytes, "\u{feff}Zürich €"), Some("UTF-16BE")),
-            (wide(u16::to_le_bytes, "Zürich €"), Some("UTF-16LE")),
+        for (bytes, label, encoding) in [
+            ("Zürich €".as_bytes().to_vec(), None, None),
+            ("\u{feff}Zürich €".as_bytes().to_vec(), None, None),
+            (b"Z\xfcrich \x80".to_vec(), Some("latin1"), Some("windows-1252")),
+            (wide(u16::to_le_bytes, "\u{feff}Zürich €"), None, Some("UTF-16LE")),
+            (wide(u16::to_be_bytes, "\u{feff}Zürich €"), None, Some("UTF-16BE")),
+            (wide(u16::to_le_bytes, "Zürich €"), Some("utf-16le"), Some("UTF-16LE")),
         ] {
-            let found = decode(&bytes, false, None).unwrap();
+            let found = decode(&bytes, false, label).unwrap();
             assert_eq!((found.text.as_str(), found.unusual_encoding()), ("Zürich €", encoding));
+            assert!(found.warnings.is_empty());
         }
-    }
-
-    #[test]
-    fn a_legacy_encoding_is_guessed_with_a_warning_or_given_without() {
-        for (label, text) in [
-            ("Shift_JIS", "都市,人口\n東京,1400\nさいたま,130\n"),
-            ("windows-1251", "город,население\nМосква,13\nКазань,1\n"),
-        ] {
-            let bytes = labelled(label).unwrap().encode(text).0;
-            for (given, warnings) in [(None, 1), (Some(label), 0)] {
-                let found = decode(&bytes, false, given).unwrap();
-                assert_eq!((found.text.as_str(), found.warnings.len()), (text, warnings));
-            }
-        }
+        let overruled = decode("\u{feff}ü".as_bytes(), false, Some("latin1")).unwrap();
+        assert!(overruled.text == "ü" && overruled.warnings[0].contains("byte order mark"));
         assert!(decode(b"a", false, Some("morse")).unwrap_err().contains("'morse'"));
     }
 
     #[test]
-    fn a_cut_within_a_character_does_not_change_the_encoding() {
-        let found = decode(&"äö".as_bytes()[..3], true, None).unwrap();
-        assert_eq!((found.text.as_str(), found.warnings.len()), ("ä", 0));
+    fn other_bytes_are_shown_as_they_are_and_the_option_is_named() {
+        let found = decode(b"\xc3\xbc\xe9 \xa35\xc3", false, None).unwrap();
+        assert_eq!(found.text, r"ü\xe9 \xa35\xc3");
+        assert!(found.warnings[0].contains(ENCODING_FORM));
+        assert!(decode(b"a\0b\0c\0", false, None).unwrap_err().contains(ENCODING_FORM));
     }
 
     #[test]
-    fn a_stray_byte_gives_a_warning_and_does_not_change_the_encoding() {
-        let found = decode(b"\xc3\xbc\xe9 \xc3\xbc", false, None).unwrap();
-        assert_eq!((found.text.as_str(), found.warnings.len()), ("ü\u{fffd} ü", 1));
+    fn invalid_bytes_are_kept_wherever_a_chunk_ends() {
+        for (label, bytes, expected) in [
+            ("UTF-8", &b"a\xf0\x9f\x99b"[..], r"a\xf0\x9f\x99b"),
+            ("UTF-16LE", b"a\0\x01\xd8b\0\x02\xdc\x03", r"a\x01\xd8b\x02\xdc\x03"),
+            ("Shift_JIS", b"a\x81,\xfd", r"a\x81,\xfd"),
+            ("gb18030", b"\x81\x30\x81,", r"\x810\x81,"),
+        ] {
+            for cut in 0..=bytes.len() {
+                let (mut transcoder, mut text) = (Transcoder::new(labelled(label).unwrap()), Vec::new());
+                transcoder.feed(&bytes[..cut], false, &mut text);
+                transcoder.feed(&bytes[cut..], true, &mut text);
+                assert_eq!(String::from_utf8(text).unwrap(), expected, "{label} {cut}");
+            }
+        }
+    }
+
+    #[test]
+    fn a_cut_within_a_character_is_no_invalid_byte() {
+        let found = decode(&"äö".as_bytes()[..3], true, None).unwrap();
+        assert_eq!((found.text.as_str(), found.warnings.len()), ("ä", 0));
     }
 
     #[test]

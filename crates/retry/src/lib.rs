@@ -7,7 +7,8 @@ use std::time::Duration;
 
 use braid_types::{Error, Random, RetryPolicy};
 
-/// Maximum number of URL renewals per transfer: if a fresh URL is rejected too, more will not help.
+/// Number of URL renewals per transfer: if a fresh URL is rejected too, more will not help. Each failed attempt allows one
+/// more, because an upload whose response was lost leaves its address taken.
 const RENEWALS: u32 = 2;
 
 /// Pauses that double after each failure.
@@ -100,7 +101,7 @@ impl Retries {
     /// Allows another renewal, or returns the operation's final error.
     pub fn renewal(&mut self, error: Error) -> Result<(), Error> {
         self.renewed += 1;
-        if self.renewed > RENEWALS { Err(error) } else { Ok(()) }
+        if self.renewed > RENEWALS + self.made { Err(error) } else { Ok(()) }
     }
 
     fn next_delay(&mut self, error: &Error) -> Option<Duration> {

@@ -1,5 +1,28 @@
 //! Human-readable sizes.
 
+use std::fmt;
+
+/// Shows a number of bytes as `1023 B`, `1.0 KiB`, `12.3 MiB`.
+#[derive(Debug, Clone, Copy)]
+pub struct Size(pub u64);
+
+impl fmt::Display for Size {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let units = ["KiB", "MiB", "GiB", "TiB", "PiB", "EiB"];
+        if self.0 < 1024 {
+            return f.pad(&format!("{} B", self.0));
+        }
+        let mut scaled = self.0 as f64 / 1024.0;
+        let mut unit = 0;
+        // 1023.95 would be shown as 1024.0.
+        while scaled >= 1023.95 && unit + 1 < units.len() {
+            scaled /= 1024.0;
+            unit += 1;
+        }
+        f.pad(&format!("{scaled:.1} {}", units[unit]))
+    }
+}
+
 /// Parses a size such as `512`, `1.5MB` (powers of 1000) or `4KiB` (powers of 1024), in any case.
 pub fn parse_size(text: &str) -> Option<u64> {
     let text = text.trim();
@@ -19,6 +42,21 @@ pub fn parse_size(text: &str) -> Option<u64> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn sizes_keep_four_digits() {
+        for (bytes, shown) in [
+            (0, "0 B"),
+            (1023, "1023 B"),
+            (1024, "1.0 KiB"),
+            (1_048_575, "1.0 MiB"),
+            (1_572_864, "1.5 MiB"),
+            (u64::MAX, "16.0 EiB"),
+        ] {
+            assert_eq!(Size(bytes).to_string(), shown);
+        }
+        assert_eq!(format!("{:>8}", Size(1)), "     1 B");
+    }
 
     #[test]
     fn sizes_are_read_as_people_write_them() {

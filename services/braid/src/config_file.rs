@@ -88,7 +88,7 @@ impl ConfigFile {
         let file = path.display().to_string();
         let content =
             fs::read(path).map_err(|error| ConfigError::Unreadable { file: file.clone(), error })?;
-        let text = braid_cli::text_of(content)
+        let text = braid_types::text_file::text_of(&content)
             .map_err(|reason| ConfigError::Encoding { file: file.clone(), reason })?;
         Self::parse(file, &text, root).map(Some)
     }

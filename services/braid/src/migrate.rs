@@ -10,10 +10,11 @@ use anyhow::{Context, bail, ensure};
 use braid_audit::Target;
 use braid_auth::{NewKey, Secret};
 use braid_boxed::boxed;
-use braid_cli::{GlobalOptions, OutputFormat, Plain, to_utf8};
+use braid_cli::{GlobalOptions, OutputFormat, Plain};
 use braid_metadata::{Metadata, Settings};
 use braid_migration::{Accounts, Destination, LakeFs, Migration, Options, Plan, Progress};
 use braid_objects::StorageUri;
+use braid_types::text_file::to_utf8;
 use braid_types::{DataFormat, RepositoryName};
 use clap::Args;
 

@@ -6,7 +6,6 @@ use std::time::Duration;
 
 use anyhow::{Context, bail};
 use braid_auth::MasterKey;
-use braid_cli::to_utf8;
 use braid_kv_postgres::PostgresSettings;
 use braid_kv_tikv::TikvSettings;
 use braid_objects::{
@@ -14,6 +13,7 @@ use braid_objects::{
     is_directory_bucket,
 };
 use braid_tls::{Clients, Protocol, ServerTls};
+use braid_types::text_file::to_utf8;
 use braid_types::{parse_duration_in, parse_switch};
 use clap::{Args, ValueEnum};
 

@@ -3,9 +3,9 @@
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 
-use braid_cli::to_utf8;
 use braid_peers::PeerTls;
 use braid_tls::{Clients, Protocol, ServerTls, TlsFiles};
+use braid_types::text_file::to_utf8;
 use clap::Args;
 
 use crate::config::HttpConfig;

@@ -2,7 +2,7 @@
 
 use std::fmt::{self, Write};
 
-use braid_types::{CommitId, Time};
+use braid_types::{CommitId, Size, Time};
 use sha2::{Digest, Sha256};
 
 /// Escapes every value in a template.
@@ -68,13 +68,7 @@ pub(crate) fn padding(value: &str) -> (&str, &str, &str) {
 }
 
 pub(crate) fn size(bytes: u64) -> String {
-    match bytes.checked_ilog2().unwrap_or(0) / 10 {
-        0 => format!("{bytes} B"),
-        power => {
-            let unit = ["KiB", "MiB", "GiB", "TiB", "PiB", "EiB"][power as usize - 1];
-            format!("{:.1} {unit}", bytes as f64 / (1_u64 << (10 * power)) as f64)
-        }
-    }
+    Size(bytes).to_string()
 }
 
 pub(crate) fn short(commit: &CommitId) -> String {
@@ -130,7 +124,6 @@ mod tests {
 
     #[test]
     fn numbers_and_times_are_short() {
-        assert_eq!([0, 1023, 1536, u64::MAX].map(size), ["0 B", "1023 B", "1.5 KiB", "16.0 EiB"]);
         assert_eq!([1, 1_234_567].map(|value| counted(value, "row")), ["1 row", "1,234,567 rows"]);
         let now = Time::from_seconds(1_790_000_000);
         let rough = [5, 7300, 9_000_000, -90_000]

@@ -70,7 +70,8 @@ struct Select {
 impl Select {
     fn new(query: &Fields, label: &'static str, name: &'static str, choices: Choices) -> Self {
         let chosen = query.get(name);
-        let mut options = [&[("", "Detect")][..], choices].concat();
+        let default = if name == "encoding" { "UTF-8, or by its mark" } else { "Detect" };
+        let mut options = [&[("", default)][..], choices].concat();
         if options.iter().all(|(value, _)| *value != chosen) {
             options.push((chosen, chosen));
         }
@@ -85,7 +86,7 @@ impl OptionsForm {
     pub(crate) fn of(visit: &Visit, kind: Kind) -> Option<Self> {
         let query = &visit.query;
         let is_set = PARAMETERS.iter().any(|name| query.has(name));
-        if matches!(kind, Kind::Parquet | Kind::Picture(_) | Kind::Pdf | Kind::Notebook) && !is_set {
+        if matches!(kind, Kind::Parquet | Kind::Picture(_) | Kind::Pdf) && !is_set {
             return None;
         }
         let selects = [

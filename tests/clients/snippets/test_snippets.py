@@ -43,6 +43,8 @@ TABLES = {
     "prices.jsonl.gz": gzip.compress(JSON_LINES.encode()),
     "prices.parquet": parquet(),
 }
+# What the user chooses on the page.
+ENCODINGS = {"excel.csv": "windows-1252"}
 FILES = TABLES | {"units.json": b'{\n"price": "EUR"\n}', ODD: b"\0\1"}
 
 
@@ -91,7 +93,8 @@ def shop(server: Server, spark: None) -> None:
 
 def snippet(server: Server, language: str, path: str, ref: str = "main") -> str:
     key = server.first_key()
-    page = requests.get(f"{server.url}/ui/r/my-shop/object", {"ref": ref, "path": path}, auth=(key.id, key.secret))
+    query = {"ref": ref, "path": path, "encoding": ENCODINGS.get(path)}
+    page = requests.get(f"{server.url}/ui/r/my-shop/object", query, auth=(key.id, key.secret))
     (code,) = re.findall(f"<summary>{language}</summary><pre data-copy>(.*?)</pre>", page.text, re.DOTALL)
     return html.unescape(code)
 

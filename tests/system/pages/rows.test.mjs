@@ -104,7 +104,7 @@ test('differences outside of cells are named, and lines are a click away', async
   const cities = 'city,count\nZürich,1\nMálaga,2\nOslo,3\n';
   const labelled = (label) => `${JSON.stringify({ id: 1, text: `${'word '.repeat(900)}${label}` })}\n`;
   const files = {
-    'saved.csv': [cities, Buffer.from(cities.replace('3', '4').replaceAll('\n', '\r\n'), 'latin1')],
+    'saved.csv': [cities, Buffer.from(`\ufeff${cities.replace('3', '4').replaceAll('\n', '\r\n')}`, 'utf16le')],
     'long.jsonl': [labelled('safe'), labelled('toxic')],
     'many.csv.gz': [1, 2].map((value) => gzipSync(`id,n\n${lines(30, (id) => `${id},${value}`)}`)),
     'quoted.csv': ['a,b\nx,y\n', 'a,b\n"x",y\n'],
@@ -121,7 +121,7 @@ test('differences outside of cells are named, and lines are a click away', async
   await user.sees('The rows cannot be compared');
   await user.inspect('row-diffs');
   await open('saved.csv');
-  const reasons = ['encoding changed from UTF-8 to windows-1252', 'line ends changed from LF to CRLF'];
+  const reasons = ['encoding changed from UTF-8 to UTF-16LE', 'line ends changed from LF to CRLF'];
   await user.sees(...reasons, '3 → 4');
   await user.follow('Compare the lines');
   await user.sees(...reasons);
@@ -207,7 +207,7 @@ test('a doubtful file has a warning, and the user can say how to read it', async
   assert.deepEqual(await rows(user, 'Rows'), ['1|Ann', '2|empty', '3| Bob']);
   assert.equal(await user.page.locator('.space').count(), 1);
   await open('odd\n.csv');
-  await user.sees('is a guess');
+  await user.sees('not UTF-8 in line 2', '\\xe4\\xe0');
   await unfold(user, 'How the file is read');
   for (const [name, label] of Object.entries({ Encoding: 'Cyrillic (Windows)', Delimiter: 'Colon', Header: 'None' })) {
     await user.control('combobox', name).selectOption({ label });

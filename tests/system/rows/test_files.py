@@ -20,7 +20,6 @@ SAVED = {
     "empty lines": lambda text: text + "\n\n",
     "bom": lambda text: text.encode("utf-8-sig"),
     "utf-16": lambda text: text.replace(",", "\t").encode("utf-16"),
-    "windows-1252": lambda text: text.encode("cp1252"),
     "semicolons": lambda text: text.replace(",", ";"),
     "sep line": lambda text: "sep=;\n" + text.replace(",", ";"),
     "title": lambda text: "Prices in March\n\n" + text,
@@ -79,6 +78,16 @@ def test_columns_are_added_removed_retyped_and_reordered(review):
     assert (new.before, new.after.name, old.before.name, old.after) == (None, "new", "old", None)
     row = braid.RowChange({"id": "2", "old": "b", "price": None}, {"id": "2", "new": None, "price": "2.5"}, ("price",))
     assert diff.examples == (row,)
+
+
+def test_an_added_row_leaves_the_other_rows_of_a_legacy_file_unchanged(review):
+    old = "id,price\n1,£5\n2,£7\n"
+    review.replace("t.csv", *(text.encode("cp1252") for text in (old, old + "3,Müller\n")))
+    for encoding, shown in [(None, r"M\xfcller"), ("windows-1252", "Müller")]:
+        diff = review.diff("t.csv", key="id", encoding=encoding)
+        assert (counts(diff), diff.examples[0].after["price"]) == ((1, 0, 0), shown)
+        assert ("encoding=" in str(diff.notes)) == (encoding is None)
+    assert "--encoding" in review.run("t.csv", "--rows")[1]
 
 
 def test_options_say_how_text_is_read(review):

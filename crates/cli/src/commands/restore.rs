@@ -4,6 +4,7 @@ use std::path::PathBuf;
 
 use braid_client::{RefsManifest, RestoreEvent, RestoreRefs};
 use braid_types::MetarangeId;
+use braid_types::text_file::to_utf8;
 use clap::Args;
 use futures::StreamExt;
 use serde::Deserialize;
@@ -14,7 +15,6 @@ use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::session::Session;
 use crate::spinner::Spinner;
-use crate::text_file::to_utf8;
 use crate::view::{RefsProgressView, RestoreView};
 
 /// Maximum size of a manifest, in bytes.

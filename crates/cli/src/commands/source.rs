@@ -3,13 +3,13 @@
 use std::path::Path;
 
 use braid_types::json_keys;
+use braid_types::text_file::text_of;
 use serde::de::DeserializeOwned;
 use serde_json::error::Category;
 use tokio::io::AsyncReadExt;
 
 use crate::failure::Failure;
 use crate::session::Session;
-use crate::text_file::text_of;
 
 /// Reads the text of a file; `-` is standard input.
 pub(super) async fn read_source(source: &Path, session: &mut Session<'_>) -> Result<String, Failure> {
@@ -23,7 +23,7 @@ pub(super) async fn read_source(source: &Path, session: &mut Session<'_>) -> Res
         let content = tokio::fs::read(source).await.map_err(Failure::local(format!("read {name}")))?;
         (name, content)
     };
-    text_of(content).map_err(|reason| Failure::Usage(format!("{name} {reason}")))
+    text_of(&content).map(String::from).map_err(|reason| Failure::Usage(format!("{name} {reason}")))
 }
 
 /// Parses the JSON objects of `text`: one per line, or the items of one array. Blank lines are skipped.

@@ -8,6 +8,7 @@ use std::fmt;
 use std::io;
 use std::path::{Path, PathBuf};
 
+use braid_ignores::{GIT_IGNORE_FILE, Ignores};
 use braid_types::limits::PAGE_ITEMS;
 use braid_types::{ObjectPath, PathPrefix, RefExpression};
 use tokio::task::spawn_blocking;
@@ -17,8 +18,8 @@ use crate::confirm::confirm;
 use crate::failure::Failure;
 use crate::session::Session;
 use crate::text::{Count, Few, Plain};
-use crate::transfer::ignores::{Ignores, has_ignore_file};
-use crate::transfer::unobeyed::{GIT_IGNORE_FILE, Match, Unobeyed};
+use crate::transfer::ignores::{describe_fault, has_ignore_file, read_ignore_file};
+use crate::transfer::unobeyed::{Match, Unobeyed};
 use crate::transfer::{Found, IGNORE_FILE, Selection, Sending, Skip, walk};
 
 /// Number of entries that the warning names.
@@ -163,7 +164,8 @@ pub fn apply_ignore_files(folder: &Path, files: &mut Vec<PathBuf>) -> Result<Opt
     for above in files.iter().flat_map(|file| file.ancestors().skip(1)) {
         if read.insert(above) {
             let shown = || folder.join(above).join(IGNORE_FILE).display().to_string();
-            ignores.read(folder, above, IGNORE_FILE).map_err(|fault| format!("'{}': {fault}", shown()))?;
+            read_ignore_file(&mut ignores, folder, above, IGNORE_FILE)
+                .map_err(|fault| format!("'{}': {}", shown(), describe_fault(&fault)))?;
         }
     }
     files.retain(|file| !ignores.covers(file));

@@ -22,12 +22,12 @@ mod unobeyed;
 mod upload_log;
 mod walk;
 
+pub(crate) use braid_ignores::IGNORE_FILE;
 pub(crate) use error::TransferError;
 pub(crate) use fetch::{Fetching, fetch_all, fetch_one, fetch_partial, is_unchanged};
 pub(crate) use filter::{Action, Filter};
 pub(crate) use git_ignored::GitIgnored;
 pub use git_ignored::apply_ignore_files;
-pub(crate) use ignores::IGNORE_FILE;
 pub(crate) use local_file::{LocalFile, open};
 pub(crate) use meter::Meter;
 pub(crate) use names::{

@@ -4,10 +4,10 @@ use std::collections::HashSet;
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use crate::transfer::ignores::Ignores;
-use crate::transfer::{IGNORE_FILE, LINK_FILE, folders_above, is_of_git};
+use braid_ignores::{GIT_IGNORE_FILE, Ignores};
 
-pub(super) const GIT_IGNORE_FILE: &str = ".gitignore";
+use crate::transfer::ignores::read_ignore_file;
+use crate::transfer::{IGNORE_FILE, LINK_FILE, folders_above, is_of_git};
 
 /// The patterns for the files of a folder. An ignore file in it is read when it is first needed.
 ///
@@ -41,9 +41,9 @@ impl Unobeyed {
         let inner = folder.strip_prefix(top).unwrap_or(Path::new(""));
         let (mut of_git, mut of_braid) = (Ignores::default(), Ignores::default());
         for above in inner.ancestors().skip(1) {
-            let _ = of_braid.read(top, above, IGNORE_FILE);
+            let _ = read_ignore_file(&mut of_braid, top, above, IGNORE_FILE);
             if project.is_some() {
-                let _ = of_git.read(top, above, GIT_IGNORE_FILE);
+                let _ = read_ignore_file(&mut of_git, top, above, GIT_IGNORE_FILE);
             }
         }
         Self { top: top.to_owned(), inner: inner.to_owned(), of_git, of_braid, read: HashSet::new() }
@@ -73,10 +73,10 @@ impl Unobeyed {
     fn enter(&mut self, folder: &str) {
         if self.read.insert(folder.to_owned()) {
             let folder = self.inner.join(folder);
-            let _ = self.of_git.read(&self.top, &folder, GIT_IGNORE_FILE);
+            let _ = read_ignore_file(&mut self.of_git, &self.top, &folder, GIT_IGNORE_FILE);
             if !self.of_braid.is_empty() {
                 // It is obeyed, but may make exceptions from the patterns above it.
-                let _ = self.of_braid.read(&self.top, &folder, IGNORE_FILE);
+                let _ = read_ignore_file(&mut self.of_braid, &self.top, &folder, IGNORE_FILE);
             }
         }
     }

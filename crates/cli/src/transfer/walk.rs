@@ -5,9 +5,10 @@ use std::fs::FileType;
 use std::os::unix::fs::FileTypeExt;
 use std::path::{Path, PathBuf};
 
+use braid_ignores::{Fault, Ignores};
 use walkdir::{DirEntry, Error, WalkDir};
 
-use crate::transfer::ignores::{Fault, Ignores};
+use crate::transfer::ignores::{describe_fault, read_ignore_file};
 use crate::transfer::{Filter, IGNORE_FILE, LocalFile, is_temporary};
 
 /// Selects the files of a folder to upload.
@@ -134,11 +135,12 @@ impl Walk {
         if !self.selection.ignore_files {
             return None;
         }
-        let fault = self.ignores.read(&self.root, &folder, IGNORE_FILE).err()?;
+        let fault = read_ignore_file(&mut self.ignores, &self.root, &folder, IGNORE_FILE).err()?;
         let path = folder.join(IGNORE_FILE).to_string_lossy().into_owned();
+        let reason = describe_fault(&fault);
         match fault {
-            Fault::Pattern(reason) => Some(Found::Unfit { path, reason }),
-            Fault::Unreadable(reason) => {
+            Fault::Pattern(_) => Some(Found::Unfit { path, reason }),
+            Fault::Unusable(_) => {
                 self.withheld.insert(folder, Some(Found::Unfit { path, reason }));
                 None
             }

@@ -34,6 +34,13 @@ impl AcceptedCopies {
     }
 }
 
+/// Judges a response, and with `md5` all its data. An import must have the recorded ETag whenever it was written, so its time is
+/// taken out of `found`.
+pub(super) fn judge_as_client(recorded: &Recorded, found: &mut Found, md5: Option<&str>) -> Verdict {
+    found.modified = found.modified.filter(|_| recorded.is_own || recorded.copied_until.is_some());
+    md5.map_or_else(|| recorded.judge(found), |md5| recorded.judge_whole(found, md5))
+}
+
 impl Client {
     /// Accepts or refuses data with another ETag than the recorded one. `md5` is that of a whole read.
     pub(super) async fn settle(
@@ -51,9 +58,7 @@ impl Client {
             Some(recorded) => recorded,
             None => self.recorded_by_repository(repository, object).await?,
         };
-        // An import must have the recorded ETag, whenever it was written.
-        found.modified = found.modified.filter(|_| recorded.is_own || recorded.copied_until.is_some());
-        match md5.map_or_else(|| recorded.judge(&found), |md5| recorded.judge_whole(&found, md5)) {
+        match judge_as_client(&recorded, &mut found, md5) {
             Verdict::Same | Verdict::Unproven => {
                 self.accepted_copies().insert(version);
                 Ok(())

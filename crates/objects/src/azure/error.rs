@@ -1,5 +1,6 @@
 //! What Azure's failures mean.
 
+use braid_types::text_file::text_of;
 use http::{HeaderMap, StatusCode};
 use serde::Deserialize;
 
@@ -78,9 +79,8 @@ pub(super) fn root_cause(mut error: &dyn std::error::Error) -> String {
 
 /// Parses the body of a response about `key`.
 pub(super) fn parse_xml<T: serde::de::DeserializeOwned>(key: &str, body: &[u8]) -> Result<T, ObjectError> {
-    let text = std::str::from_utf8(body).map_err(|error| malformed(key, &error.to_string()))?;
-    quick_xml::de::from_str(text.trim_start_matches('\u{feff}'))
-        .map_err(|error| malformed(key, &error.to_string()))
+    let text = text_of(body).map_err(|reason| malformed(key, &format!("it {reason}")))?;
+    quick_xml::de::from_str(&text).map_err(|error| malformed(key, &error.to_string()))
 }
 
 pub(super) fn malformed(key: &str, what: &str) -> ObjectError {

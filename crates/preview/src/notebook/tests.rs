@@ -83,3 +83,11 @@ fn another_file_is_refused_with_the_cause() {
     assert!(cause("{\"cells\": [\n{").contains("line 2"));
     assert!(cause(&format!("{{\"other\": {}", "[".repeat(100_000))).contains("not valid"));
 }
+
+#[test]
+fn html_beyond_the_limits_gives_way_to_the_plain_form_but_not_for_ever() {
+    let data = json!({"text/html": "<b>".repeat(200), "text/plain": "a"});
+    assert_eq!(shown(&data), Part::Text("a".into()));
+    let cell = json!({"cell_type": "code", "outputs": [{"output_type": "display_data", "data": data}]});
+    assert_eq!(read(&Value::from(vec![cell; 20])).cells.len(), SPARE_BYTES / REFUSAL_BYTES);
+}

@@ -79,7 +79,7 @@ impl CsvFile {
     pub(super) fn survey(mut self, name: &str, extent: Extent, survey: &mut Survey) -> Result<u64> {
         let (mut record, mut rows, mut widest) = (Records::default(), 0, self.header.len());
         let mut expected = self.dialect.has_header.then_some(widest);
-        let (mut ragged, mut malformed) = (Findings::default(), Findings::default());
+        let mut ragged = Findings::default();
         while self.read(&mut record)? {
             if extent.is_reached(rows, self.lines.bytes) {
                 survey.is_cut = true;
@@ -89,17 +89,12 @@ impl CsvFile {
             if width != *expected.get_or_insert(width) {
                 ragged.add(self.first_line);
             }
-            if str::from_utf8(&record.bytes).is_err() {
-                malformed.add(self.first_line);
-            }
             (rows, widest) = (rows + 1, widest.max(width));
             record.pop();
         }
         self.names(widest).iter().for_each(|name| survey.column(name, ""));
         let effect = "Missing cells are empty, and further ones are in numbered columns.";
         ragged.report(name, "a row of another length than its first", effect, &mut survey.warnings);
-        let effect = "They are shown like \\xe9. Set the encoding to read them.";
-        malformed.report(name, "bytes that are not UTF-8", effect, &mut survey.warnings);
         survey.count("rows of unequal length", ragged.count);
         self.check_header(name, survey);
         self.report(name, survey);

@@ -9,7 +9,7 @@ use super::{Extent, FileColumns, OnSegment, OnValue, Result, Selection, Survey, 
 use crate::blobs::Blobs;
 use crate::dialect::CsvOptions;
 use crate::job::{Blob, Field};
-use crate::text::{Text, decode};
+use crate::text::{Text, decode_sample};
 use crate::value::Value;
 
 /// The columns of lines that are not objects, and of those that are not JSON.
@@ -25,7 +25,7 @@ pub(super) struct JsonFile {
 impl JsonFile {
     pub(super) fn open(blobs: &Blobs, blob: &Blob, options: &CsvOptions) -> Result<Self> {
         let chunks = Chunks::open(blobs, blob)?;
-        let sample = decode(&chunks.chunk, chunks.has_more, options.encoding.as_deref())?;
+        let sample = decode_sample(&chunks.chunk, chunks.has_more, options.encoding.as_deref())?;
         Ok(Self { lines: Lines::new(chunks, sample.encoding), sample, blank_lines: 0 })
     }
 

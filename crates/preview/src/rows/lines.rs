@@ -2,14 +2,16 @@
 
 use std::io::{self, Read};
 
-use encoding_rs::{Decoder, Encoding, UTF_8};
+use encoding_rs::{Encoding, UTF_8};
 use flate2::read::MultiGzDecoder;
 
+use super::survey::Findings;
 use super::{Result, Survey};
 use crate::blobs::Blobs;
 use crate::dialect::DIALECT_SAMPLE_BYTES;
 use crate::job::Blob;
 use crate::kind::Compression;
+use crate::text::{ENCODING_OPTIONS, Transcoder};
 
 /// The most bytes of one row.
 pub(super) const MAX_ROW_BYTES: usize = 16 << 20;
@@ -62,8 +64,9 @@ impl Chunks {
 pub(super) struct Lines {
     chunks: Chunks,
     /// `None` for UTF-8, whose bytes are kept even if they are malformed.
-    decoder: Option<Decoder>,
-    has_replacements: bool,
+    transcoder: Option<Transcoder>,
+    /// The lines that are not UTF-8.
+    malformed: Findings,
     text: Vec<u8>,
     offset: usize,
     /// The number of the last line that was read, and the bytes up to its end.
@@ -77,11 +80,11 @@ pub(super) struct Lines {
 
 impl Lines {
     pub(super) fn new(chunks: Chunks, encoding: &'static Encoding) -> Self {
-        let decoder = (encoding != UTF_8).then(|| encoding.new_decoder_with_bom_removal());
+        let mark = Encoding::for_bom(&chunks.chunk).filter(|(marked, _)| *marked == UTF_8);
         let mut lines = Self {
             chunks,
-            decoder,
-            has_replacements: false,
+            transcoder: (encoding != UTF_8).then(|| Transcoder::new(encoding)),
+            malformed: Findings::default(),
             text: Vec::new(),
             offset: 0,
             number: 0,
@@ -90,9 +93,7 @@ impl Lines {
             row_ends: "",
         };
         lines.decode();
-        if encoding == UTF_8 && lines.text.starts_with("\u{feff}".as_bytes()) {
-            lines.offset = 3;
-        }
+        lines.offset = mark.map_or(0, |(_, length)| length);
         lines
     }
 
@@ -117,6 +118,9 @@ impl Lines {
         if length > 0 {
             (self.end, self.number, self.bytes) = (end, self.number + 1, self.bytes + length);
         }
+        if str::from_utf8(line).is_err() {
+            self.malformed.add(self.number);
+        }
         Ok(length > 0)
     }
 
@@ -134,10 +138,14 @@ impl Lines {
     pub(super) fn report(&self, file: &str, survey: &mut Survey) {
         survey.stored("compression", self.chunks.compression.map_or("none", Compression::name));
         survey.stored("line end after the last row", if self.end.is_empty() { "absent" } else { "present" });
-        if let Some(decoder) = self.decoder.as_ref().filter(|_| self.has_replacements) {
-            let encoding = decoder.encoding().name();
+        let way_out = format!("Give the encoding {ENCODING_OPTIONS}.");
+        let effect = format!("They are taken as they are, and shown like \\xe9. {way_out}");
+        self.malformed.report(file, "bytes that are not UTF-8", &effect, &mut survey.warnings);
+        // In these encodings, an invalid byte cannot be told from the text that stands for it.
+        if let Some(transcoder) = self.transcoder.as_ref().filter(|transcoder| transcoder.is_malformed) {
+            let encoding = transcoder.encoding().name();
             survey.gaps.add(&format!(
-                "'{file}' has bytes that are not {encoding}, which all read as \u{fffd}. Set its encoding."
+                "'{file}' has bytes that are not {encoding}, which are read as texts like \\xe9. {way_out}"
             ));
         }
     }
@@ -154,10 +162,8 @@ impl Lines {
     fn decode(&mut self) {
         self.offset = 0;
         let Chunks { chunk, has_more, .. } = &mut self.chunks;
-        let Some(decoder) = &mut self.decoder else { return std::mem::swap(&mut self.text, chunk) };
-        self.text.resize(decoder.max_utf8_buffer_length(chunk.len()).expect("a chunk is small"), 0);
-        let (.., written, has_replacements) = decoder.decode_to_utf8(chunk, &mut self.text, !*has_more);
-        self.text.truncate(written);
-        self.has_replacements |= has_replacements;
+        let Some(transcoder) = &mut self.transcoder else { return std::mem::swap(&mut self.text, chunk) };
+        self.text.clear();
+        transcoder.feed(chunk, !*has_more, &mut self.text);
     }
 }

@@ -1,8 +1,11 @@
 //! The elements and attributes that users' HTML may have.
 
-/// What is written for `div` and its like. Where a browser has closed such an element by itself, a `</div>` would close one of the
-/// page around the text. No page has an element of this name.
-pub(super) const BLOCK: &str = "text-block";
+use std::collections::{HashMap, HashSet};
+use std::sync::LazyLock;
+
+use ammonia::Builder;
+
+use super::tokens::raw_state;
 
 const INLINE: &str = "a abbr b br cite code del em i img ins kbd mark q s samp small strong sub sup u var";
 const BLOCKS: &str = "blockquote details dl figcaption figure hr ol p pre summary table ul";
@@ -11,6 +14,10 @@ const CONTAINERS: &str = "article aside center div footer header main nav sectio
 const UNWRAPPED: &str = "audio big body col colgroup font form head html input label link meta picture source span \
                          strike tt video wbr";
 const DROPPED: &str = "button math object select svg template";
+/// A parser opens these again in each block that follows, if something else has closed them.
+const FORMATTING: &str = "a b code em i s small strong u";
+/// Those whose end tag may be left out.
+const OPEN_ENDED: &str = "dd dt li p td th tr";
 /// The page has the only heading of the first level, so each is written as the next one.
 const HEADINGS: [&str; 6] = ["h1", "h2", "h3", "h4", "h5", "h6"];
 
@@ -40,7 +47,7 @@ pub(super) fn treatment(name: &str) -> Treatment {
     } else if let Some(level) = HEADINGS.iter().position(|heading| *heading == name) {
         Treatment::Kept(HEADINGS[(level + 1).min(HEADINGS.len() - 1)])
     } else if has(CONTAINERS, name) {
-        Treatment::Kept(BLOCK)
+        Treatment::Kept("div")
     } else if has(UNWRAPPED, name) {
         Treatment::Unwrapped
     } else if is_dropped(name) {
@@ -52,46 +59,50 @@ pub(super) fn treatment(name: &str) -> Treatment {
 
 /// Returns whether an element is left out with its content. That includes all whose content is not HTML, such as scripts.
 pub(crate) fn is_dropped(name: &str) -> bool {
-    has(DROPPED, name) || html5gum::naive_next_state(name.as_bytes()).is_some()
+    has(DROPPED, name) || raw_state(name).is_some()
 }
 
 pub(super) fn is_heading(name: &str) -> bool {
     HEADINGS.contains(&name)
 }
 
-/// Returns whether the start of an element ends an open one, whose end tag may be left out.
-pub(super) fn ends(started: &str, open: &str) -> bool {
-    match open {
-        "p" => !has(INLINE, started),
-        "li" => started == "li",
-        "dd" | "dt" => has("dd dt", started),
-        "td" | "th" => has("tbody td tfoot th tr", started),
-        "tr" => has("tbody tfoot tr", started),
-        _ => false,
-    }
+pub(super) fn is_formatting(name: &str) -> bool {
+    has(FORMATTING, name)
 }
 
-/// Returns the attributes that an element keeps, other than addresses and ids.
-pub(super) fn attributes(name: &str, given: &dyn Fn(&str) -> Option<String>) -> Vec<(&'static str, String)> {
-    let numbers: &[&'static str] = match name {
-        "img" => &["width", "height"],
-        "td" | "th" => &["colspan", "rowspan"],
-        "ol" => &["start"],
-        _ => &[],
-    };
-    let number = |key: &&'static str| {
-        let value = given(key)?.trim().trim_end_matches("px").to_owned();
-        value.trim_end_matches('%').parse::<u16>().is_ok().then_some((*key, value))
-    };
-    let mut kept: Vec<_> = numbers.iter().filter_map(number).collect();
-    kept.extend(alignment(name, given).map(|side| ("align", side)));
-    kept.extend(given("title").map(|title| ("title", title)));
-    kept.extend(given("open").filter(|_| name == "details").map(|_| ("open", String::new())));
-    kept
+pub(super) fn is_open_ended(name: &str) -> bool {
+    has(OPEN_ENDED, name)
 }
+
+/// The attributes that users may give, on the elements for which [`SANITIZER`] allows them.
+pub(super) const GIVEN_ATTRIBUTES: [&str; 7] =
+    ["width", "height", "colspan", "rowspan", "start", "title", "open"];
+
+/// What reaches a page. It has the last word on elements, attributes and schemes.
+pub(super) static SANITIZER: LazyLock<Builder<'static>> = LazyLock::new(|| {
+    let words = |names: &'static str| names.split(' ').collect::<HashSet<_>>();
+    let attributes = [
+        ("a", "href"),
+        ("img", "src alt loading width height"),
+        ("td", "colspan rowspan"),
+        ("th", "colspan rowspan"),
+        ("ol", "start"),
+        ("details", "open"),
+        ("div", "class tabindex"),
+        ("span", "class"),
+    ];
+    let mut sanitizer = Builder::empty();
+    sanitizer
+        .add_tags([INLINE, BLOCKS, PARTS, "div span"].into_iter().flat_map(words).chain(HEADINGS))
+        .generic_attributes(words("align id title"))
+        .tag_attributes(HashMap::from(attributes.map(|(element, names)| (element, words(names)))))
+        .url_schemes(words("data http https mailto"))
+        .link_rel(None);
+    sanitizer
+});
 
 /// Pages allow no inline styles, by which the tables of Markdown align their columns.
-fn alignment(name: &str, given: &dyn Fn(&str) -> Option<String>) -> Option<String> {
+pub(super) fn alignment(name: &str, given: &dyn Fn(&str) -> Option<String>) -> Option<String> {
     let styled = || Some(given("style")?.strip_prefix("text-align:")?.trim_end_matches(';').to_owned());
     let side = if name == "center" { name.to_owned() } else { given("align").or_else(styled)? };
     find("left center right", &side.trim().to_ascii_lowercase()).map(str::to_owned)

@@ -16,13 +16,13 @@ fn listed_elements_keep_only_listed_attributes() {
     for (html, expected) in [
         ("<P ALIGN=Center class=notice id=main onclick=x>a<br/>b", r#"<p align="center">a<br>b</p>"#),
         (
-            "<details open=x><summary>a</summary>b</details>",
+            "<details open><summary>a</summary>b</details>",
             r#"<details open=""><summary>a</summary>b</details>"#,
         ),
         ("<kbd style='color:red' data-load>a</kbd><sub>b</sub>", "<kbd>a</kbd><sub>b</sub>"),
         ("<center><font color=red>a</font></center>", r#"<text-block align="center">a</text-block>"#),
         (
-            "<img src=a.png width=50% height=x srcset=//host/a onerror=x>",
+            "<img src=a.png width=50% colspan=2 srcset=//host/a onerror=x>",
             r#"<img src="/Picture/a.png" alt="" loading="lazy" width="50%">"#,
         ),
         (
@@ -67,8 +67,8 @@ fn a_text_closes_its_own_elements_and_no_others() {
     assert_eq!(clean("<ul><li>a<li><p>b<p>c</ul>"), "<ul><li>a</li><li><p>b</p><p>c</p></li></ul>");
     assert_eq!(
         clean("<table><tr><td colspan=2>a<td>b<tr><th>c</table>d"),
-        "<text-block class=\"scroll\" tabindex=\"0\"><table><tr><td colspan=\"2\">a</td><td>b</td></tr>\
-         <tr><th>c</th></tr></table></text-block>d"
+        "<text-block class=\"scroll\" tabindex=\"0\"><table><tbody><tr><td colspan=\"2\">a</td><td>b</td></tr>\
+         <tr><th>c</th></tr></tbody></table></text-block>d"
     );
 }
 
@@ -76,8 +76,47 @@ fn a_text_closes_its_own_elements_and_no_others() {
 fn nesting_and_size_are_bounded() {
     assert!(clean_within(&"<b>".repeat(DEPTH), 1 << 20).is_some());
     assert_eq!(clean_within(&"<b>".repeat(DEPTH + 1), 1 << 20), None);
-    assert_eq!(clean_within(&"\"".repeat(100), 599), None);
+    assert_eq!(clean_within(&"<".repeat(150), 599), None);
     assert_eq!(clean_within(&"<!---->".repeat(100), 599), None);
+}
+
+#[test]
+fn what_takes_a_parser_more_than_linear_time_is_refused() {
+    let attributes =
+        |count, between: &str| (0..count).map(|number| format!("{between}a{number}")).collect::<String>();
+    let formatting: String = (0..100).map(|number| format!("<b title={number}>")).collect();
+    for html in [
+        "<div>".repeat(100_000),
+        "<li><dd>".repeat(100_000),
+        "<sub><p></sub></p><b>".repeat(100_000),
+        "<br>".repeat(ELEMENTS + 1),
+        format!("<p>{formatting}{}", "<div>a</div>".repeat(3000)),
+        format!("<p><b title={}>{}", "a".repeat(100_000), "<div>a</div>".repeat(1000)),
+        format!("<b{}>", attributes(tokens::ATTRIBUTES + 1, " ")),
+        format!("<b{}", attributes(2 * tokens::WORDS, " ")),
+        format!("<b{}", attributes(2 * tokens::WORDS, "/")),
+    ] {
+        let mut cleaner = Cleaner::new(&|_, _| None, 64 << 20);
+        assert!(cleaner.clean(&html).is_none(), "{}", &html[..40]);
+    }
+}
+
+#[test]
+fn long_texts_and_many_siblings_are_within_the_limits() {
+    for html in [
+        format!("<table>{}", "<tr><td><p>a<td>b".repeat(1000)),
+        format!("<script>{}</script>a", "if (a < b) c; ".repeat(10_000)),
+        format!("<img src='data:image/png;base64,{}'>", "AB/C".repeat(100_000)),
+        "wörd ".repeat(20_000),
+    ] {
+        assert!(clean_within(&html, 1 << 20).is_some(), "{}", &html[..30]);
+    }
+}
+
+#[test]
+fn the_sanitizer_holds_without_the_pass_before_it() {
+    let html = "<a href=javascript:x onclick=x style=x>a</a><script>b</script><iframe src=x></iframe>";
+    assert_eq!(SANITIZER.clean(html).to_string(), "<a>a</a>");
 }
 
 proptest! {
@@ -87,20 +126,27 @@ proptest! {
     ) {
         let cleaned = clean(&html);
         let mut open = Vec::new();
-        for Ok(token) in Tokenizer::new(cleaned.as_str()) {
+        let mut all = Vec::new();
+        tokens::read(&cleaned, |token, _| {
+            all.push(token);
+            Some(())
+        })
+        .unwrap();
+        for token in all {
             match token {
-                Token::StartTag(tag) => {
-                    let name = String::from_utf8(tag.name.0).unwrap();
-                    prop_assert!(["table", "td", "a", "img", BLOCK, "h2", "p", "span"].contains(&name.as_str()), "{}", cleaned);
-                    for (key, value) in tag.attributes {
-                        let is_address = [&b"href"[..], b"src"].contains(&key.as_slice());
-                        prop_assert!(!key.starts_with(b"on") && key != b"style", "{}", cleaned);
-                        prop_assert!(!is_address || value.starts_with(b"/Link/") || value.starts_with(b"/Picture/"), "{}", cleaned);
+                Token::TagToken(tag) if tag.kind == TagKind::StartTag => {
+                    let known = ["table", "tbody", "tr", "td", "a", "img", BLOCK, "h2", "p", "span"];
+                    prop_assert!(known.contains(&&*tag.name), "{}", cleaned);
+                    for given in tag.attrs {
+                        let (key, value) = (&*given.name.local, &*given.value);
+                        prop_assert!(!key.starts_with("on") && key != "style", "{}", cleaned);
+                        let is_resolved = value.starts_with("/Link/") || value.starts_with("/Picture/");
+                        prop_assert!(is_resolved || !["href", "src"].contains(&key), "{}", cleaned);
                     }
-                    open.extend((name != "img").then_some(name));
+                    open.extend((&*tag.name != "img").then_some(tag.name));
                 }
-                Token::EndTag(tag) => prop_assert_eq!(open.pop(), String::from_utf8(tag.name.0).ok()),
-                Token::String(_) => {}
+                Token::TagToken(tag) => prop_assert_eq!(open.pop(), Some(tag.name)),
+                Token::CharacterTokens(_) | Token::EOFToken => {}
                 other => prop_assert!(false, "{:?} in {}", other, cleaned),
             }
         }

@@ -30,7 +30,6 @@ fn the_same_rows_in_other_bytes_come_with_their_reason() {
         (format!("\u{feff}{clean}").into(), "byte order mark"),
         (format!("sep=,\n{clean}").into(), "above the table"),
         ("id,city\n2,Köln\n1,Zürich\n".into(), "another order"),
-        (b"id,city\n1,Z\xfcrich\n2,K\xf6ln\n".into(), "windows-1252"),
         (utf16(clean), "UTF-16"),
         ([gzip(&clean[..9]), gzip(&clean[9..])].concat(), "none to gzip"),
     ] {
@@ -110,7 +109,29 @@ fn flaws_beyond_the_sample_are_compared_and_named() {
 #[test]
 fn bytes_that_decode_to_nothing_are_not_the_same() {
     let [old, new] = [1, 2].map(|low| [utf16("a,b\n1,"), vec![low, 0xdc]].concat());
-    assert_says(&diff("a.csv", old, new, &[]).not_compared, "not UTF-16LE");
+    let diff = diff("a.csv", old, new, &["a"]);
+    assert_eq!(counts(&diff), [0, 0, 1, 0]);
+    assert_says(&diff.not_compared, "not UTF-16LE");
+}
+
+#[test]
+fn an_added_row_leaves_the_other_rows_of_a_legacy_file_unchanged() {
+    let csv: [&[u8]; 2] = [b"id,price\n1,\xa35\n2,\xa37\n", b"3,M\xfcller\n"];
+    let json: [&[u8]; 2] = [b"{\"a\":\"\xa35\"}\n{\"a\":\"\xa37\"}\n", b"{\"a\":\"M\xfcller\"}\n"];
+    for (name, [old, added]) in [("a.csv", csv), ("a.jsonl", json)] {
+        let grown = diff(name, old, [old, added].concat(), &[]);
+        assert_eq!(counts(&grown), [1, 0, 0, 2]);
+        assert_says(&grown.notes, "--encoding");
+        let edited: Vec<u8> = old.iter().map(|byte| if *byte == 0xa3 { 0xa5 } else { *byte }).collect();
+        assert_eq!(counts(&diff(name, old, edited, &[])), [2, 2, 0, 0]);
+    }
+}
+
+#[test]
+fn the_option_is_named_wherever_a_file_is_not_utf_8() {
+    assert_says(&page("a.csv", b"H\xf6he,b\n1,2\n", 0).unwrap().notes, "not UTF-8 in line 1");
+    assert_says(&page("a.csv", b"a,b\n\xc3,\xbc\n", 0).unwrap().notes, "not UTF-8 in line 2");
+    assert_says(&[page("a.csv", &utf16("a,b\n1,2\n")[2..], 0).unwrap_err()], "--encoding");
 }
 
 #[test]

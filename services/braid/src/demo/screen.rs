@@ -91,12 +91,6 @@ pub(super) fn time(duration: Duration) -> String {
     }
 }
 
-/// Formats a size in binary units.
-pub(super) fn bytes(number: u64) -> String {
-    let mebibytes = number as f64 / f64::from(1 << 20);
-    if mebibytes < 1.0 { format!("{:.1} KiB", number as f64 / 1024.0) } else { format!("{mebibytes:.1} MiB") }
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -109,7 +103,5 @@ mod tests {
         );
         assert_eq!(time(Duration::from_millis(12)), "12.0 ms");
         assert_eq!(time(Duration::from_secs(90)), "90.00 s");
-        assert_eq!(bytes(2048), "2.0 KiB");
-        assert_eq!(bytes(3 << 20), "3.0 MiB");
     }
 }

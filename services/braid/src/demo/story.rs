@@ -7,12 +7,12 @@ use braid_client::{
     CommitBranch, CommitInfo, CreateBranch, CreateTag, Diff, DiffItem, DiffKind, DiffMode,
     ListMergeConflicts, Log, Merge, MergeStrategy, Revert,
 };
-use braid_types::{BranchName, Code, ObjectPath, PathPrefix, RefExpression, TagName};
+use braid_types::{BranchName, Code, ObjectPath, PathPrefix, RefExpression, Size, TagName};
 use bytes::Bytes;
 
 use super::folder::SourceFile;
 use super::lake::{Expected, Lake, Source, whole};
-use super::screen::{Screen, bytes, count};
+use super::screen::{Screen, count};
 
 /// Added, changed and removed paths.
 type Counts = (usize, usize, usize);
@@ -37,15 +37,11 @@ pub(super) async fn tell(lake: &Lake, screen: &Screen, files: Vec<SourceFile>) -
         let mut step = screen.begin(&format!("read back {what}"), expected.len());
         let bytes_read = Box::pin(lake.verify(&commit.id, expected, &mut step)).await?;
         let rate = step.rate(expected.len());
-        step.end(&format!("{} objects, {} compared, {rate}", count(expected.len()), bytes(bytes_read)));
+        step.end(&format!("{} objects, {} compared, {rate}", count(expected.len()), Size(bytes_read)));
         objects += expected.len();
         read += bytes_read;
     }
-    Ok(format!(
-        "{} objects ({}) read back at three commits are what was written",
-        count(objects),
-        bytes(read)
-    ))
+    Ok(format!("{} objects ({}) read back at three commits are what was written", count(objects), Size(read)))
 }
 
 struct Story<'a> {
@@ -62,7 +58,7 @@ impl Story<'_> {
         let mut step = self.screen.begin("upload", number);
         let expected = self.lake.upload(&self.main, sources, &mut step).await?;
         let rate = step.rate(number);
-        step.end(&format!("{} files, {} through presigned URLs, {rate}", count(number), bytes(size)));
+        step.end(&format!("{} files, {} through presigned URLs, {rate}", count(number), Size(size)));
         let commit = self.commit(&self.main, "Add all files").await?;
         Ok((commit, expected))
     }

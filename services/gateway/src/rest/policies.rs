@@ -3,6 +3,7 @@
 use axum::Json;
 use axum::extract::Extension;
 use braid_metadata::Service;
+use braid_types::text_file::text_of;
 use braid_wire::{
     AttachPolicy, CreatePolicy, DeletePolicy, DetachPolicy, GetAccess, GetPolicy, ListPolicies, Policy,
     Subject, UpdatePolicy,
@@ -56,15 +57,18 @@ impl From<Policy> for PolicyView {
 type PolicyList = Listed<PolicyView>;
 
 /// Returns the id and the text of a policy. The service judges the rest, so that no field is lost here.
-fn posted(body: &[u8]) -> Result<(Option<String>, &str), ApiError> {
+fn posted(body: &[u8]) -> Result<(Option<String>, String), ApiError> {
     #[derive(Deserialize)]
     struct Named {
         id: Option<String>,
     }
     let text =
-        str::from_utf8(body).map_err(|_| ApiError::bad_request("invalid policy: it is not UTF-8 text"))?;
-    let named = serde_json::from_str::<Named>(text.trim_start_matches('\u{feff}'));
-    Ok((named.map_err(|error| ApiError::bad_request(format!("invalid policy: {error}")))?.id, text))
+        text_of(body).map_err(|reason| ApiError::bad_request(format!("invalid policy: it {reason}")))?;
+    let named = serde_json::from_str::<Named>(&text);
+    Ok((
+        named.map_err(|error| ApiError::bad_request(format!("invalid policy: {error}")))?.id,
+        text.into_owned(),
+    ))
 }
 
 async fn attached(service: &BoundService, subject: Subject, query: &Query) -> Result<PolicyList, ApiError> {

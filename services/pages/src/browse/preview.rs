@@ -261,8 +261,16 @@ async fn notebook(place: &Place<'_>, data: &ObjectData) -> Result<Preview> {
     }
     let memory = budget().scripts.reserve(size * NOTEBOOK_MEMORY).await?;
     let (bytes, resolve) = (read(data, 0..size).await?, resolver(place, data.object.path.as_str()));
+    let label = place.visit.query.optional_text("encoding");
+    let read = move || match label {
+        Some(label) => {
+            let decoded = braid_preview::decode(&bytes, false, Some(&label))?;
+            braid_preview::notebook(decoded.text.as_bytes(), &resolve)
+        }
+        None => braid_preview::notebook(&bytes, &resolve),
+    };
     // The work keeps its memory also if the request ends first.
-    let (notebook, memory) = compute(move || (braid_preview::notebook(&bytes, &resolve), memory)).await?;
+    let (notebook, memory) = compute(move || (read(), memory)).await?;
     let notebook =
         notebook.map_err(|cause| invalid(format!("the file is not shown as a notebook, because {cause}")))?;
     let (shown, all) = (notebook.cells.len() as u64, notebook.cell_count as u64);

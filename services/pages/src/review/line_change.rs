@@ -94,10 +94,18 @@ mod tests {
             LineChange::compare(Kind::Json, &[Some(old.to_vec()), Some(new.to_vec())], Some("UTF-8")).unwrap()
         };
         assert_eq!(compare(b"[1,2]", b"[1, 2]").diff.added, 1);
-        assert!(compare(b"a\xfe", b"a\xff").warnings[0].contains("differ in bytes"));
+        assert!(compare(b"a\xfe", br"a\xfe").warnings[0].contains("differ in bytes"));
         assert_eq!(
             compare(b"a b", b"a\xc2\xa0b").warnings,
             ["Line 1 may look as before, but U+0020 became U+00A0."]
         );
+    }
+
+    #[test]
+    fn lines_with_other_invalid_bytes_differ_and_those_with_the_same_do_not() {
+        let files = [b"\xa35\n\xe9\n", b"\xa35\n\xe8\n"].map(|bytes| Some(bytes.to_vec()));
+        let change = LineChange::compare(Kind::Other, &files, None).unwrap();
+        assert_eq!((change.diff.removed, change.diff.added), (1, 1));
+        assert!(change.warnings[0].contains("How the file is read"), "{:?}", change.warnings);
     }
 }

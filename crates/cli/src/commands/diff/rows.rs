@@ -47,7 +47,7 @@ pub(crate) struct RowOptions {
     #[arg(long, value_name = "N")]
     skip_lines: Option<u64>,
 
-    /// Encoding of text, such as shift_jis [default: detected]
+    /// Encoding of text, such as shift_jis; a byte order mark goes first [default: utf-8]
     #[arg(long, allow_hyphen_values = true)]
     encoding: Option<String>,
 

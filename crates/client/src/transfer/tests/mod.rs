@@ -4,5 +4,6 @@ mod download;
 mod erased;
 mod file;
 mod limited;
+mod shared_cases;
 mod store;
 mod upload;

@@ -2,8 +2,9 @@
 //! itself, so the user is asked about its matches, unless a `.braidignore` at the folder's top has settled that.
 
 use std::collections::{BTreeMap, HashMap};
+use std::path::Path;
 
-use ignore::gitignore::{Gitignore, GitignoreBuilder};
+use braid_ignores::{Fault, GIT_IGNORE_FILE, IGNORE_FILE, Ignores};
 
 /// Maximum size of an ignore file.
 const FILE_BYTES: usize = 256 << 10;
@@ -25,17 +26,19 @@ pub(super) enum Verdict<'a> {
 struct Rules<'a> {
     name: &'static str,
     texts: &'a Texts,
-    /// By folder. `None` if the file cannot be used.
-    parsed: HashMap<String, Option<Gitignore>>,
+    ignores: Ignores,
+    /// For each folder that was entered, whether its patterns are known.
+    entered: HashMap<String, bool>,
     faults: Vec<String>,
 }
 
 /// Returns the verdict on each path, and sentences on the faults of the files `.braidignore`.
 pub(super) fn judge<'a>(paths: &'a [String], texts: &Texts) -> (Vec<Verdict<'a>>, Vec<String>) {
-    let [mut braid, mut git] = [".braidignore", ".gitignore"].map(|name| Rules {
+    let [mut braid, mut git] = [IGNORE_FILE, GIT_IGNORE_FILE].map(|name| Rules {
         name,
         texts,
-        parsed: HashMap::new(),
+        ignores: Ignores::default(),
+        entered: HashMap::new(),
         faults: Vec::new(),
     });
     let verdict = |path: &'a String| {
@@ -62,43 +65,34 @@ fn steps(path: &str) -> impl Iterator<Item = &str> {
 }
 
 impl Rules<'_> {
-    /// Returns whether the nearest file with a match leaves out a file or a folder; `None` if one cannot be used.
+    /// Returns whether a file or a folder is left out; `None` if the ignore file beside it cannot be used. The folders above it must
+    /// have been asked for first.
     fn matches(&mut self, step: &str) -> Option<bool> {
         let (path, is_folder) = (step.trim_end_matches('/'), step.ends_with('/'));
-        for folder in folders(path).rev().chain([""]) {
-            if !self.parsed.contains_key(folder) {
-                let patterns = self.parse(folder);
-                self.parsed.insert(folder.to_owned(), patterns);
-            }
-            let found = self.parsed[folder].as_ref()?.matched(&path[folder.len()..], is_folder);
-            if !found.is_none() {
-                return Some(found.is_ignore());
-            }
+        let folder = folders(path).next_back().unwrap_or_default();
+        if !self.entered.contains_key(folder) {
+            let is_known = self.enter(folder);
+            self.entered.insert(folder.to_owned(), is_known);
         }
-        Some(false)
+        self.entered[folder].then(|| self.ignores.matches(Path::new(path), is_folder))
     }
 
-    fn parse(&mut self, folder: &str) -> Option<Gitignore> {
-        let (file, texts) = (format!("{folder}{}", self.name), self.texts);
-        let Some(text) = texts.get(&file) else { return Some(Gitignore::empty()) };
-        let text = text.as_ref().filter(|text| text.len() <= FILE_BYTES && !text.contains('\0'));
-        let patterns = text.and_then(|text| {
-            let (mut patterns, mut invalid) = (GitignoreBuilder::new("."), None);
-            for (number, line) in (1..).zip(text.lines()) {
-                if let Err(error) = patterns.add_line(None, line) {
-                    invalid
-                        .get_or_insert(format!("{file} has an invalid pattern in line {number}: {error}."));
-                }
+    /// Adds the ignore file of a folder, and returns whether its patterns are known.
+    fn enter(&mut self, folder: &str) -> bool {
+        let file = format!("{folder}{}", self.name);
+        let added = match self.texts.get(&file) {
+            None => Ok(()),
+            Some(Some(text)) if text.len() <= FILE_BYTES && !text.contains('\0') => {
+                self.ignores.add(Path::new(folder), text)
             }
-            self.faults.extend(invalid);
-            patterns.build().ok()
+            Some(_) => Err(Fault::Unusable(format!("is not UTF-8 text of up to {} KiB", FILE_BYTES >> 10))),
+        };
+        let Err(fault) = added else { return true };
+        self.faults.push(match &fault {
+            Fault::Pattern(reason) => format!("{file} {reason}."),
+            Fault::Unusable(reason) => format!("{file} {reason}, so its folder is left out."),
         });
-        if patterns.is_none() {
-            let size = FILE_BYTES >> 10;
-            self.faults
-                .push(format!("{file} is not UTF-8 text of up to {size} KiB, so its folder is left out."));
-        }
-        patterns
+        matches!(fault, Fault::Pattern(_))
     }
 }
 

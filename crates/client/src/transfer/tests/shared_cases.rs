@@ -1,0 +1,72 @@
+//! The cases that the Python client must pass too.
+
+use std::sync::Arc;
+
+use braid_types::integrity::{Crc, Found, Recorded, Verdict};
+use braid_types::{Code, Error, RetryPolicy, SystemRandom};
+use braid_wire::Retries;
+use md5::{Digest, Md5};
+use serde_json::Value;
+
+use crate::transfer::copies::judge_as_client;
+
+/// The data that the cases' entries were made for, and other data.
+const DATA: [&[u8]; 2] = [b"123456789", b"123456780"];
+
+fn cases(kind: &str) -> Vec<Value> {
+    let all: Value = serde_json::from_str(&braid_test_inputs::text("clients/shared-cases.json")).unwrap();
+    all[kind].as_array().unwrap().clone()
+}
+
+/// Returns whether a range is accepted, and whether a whole read of each of [`DATA`] is.
+fn accepts(case: &Value) -> [bool; 3] {
+    let header = |name: &str| case["headers"][name].as_str();
+    let recorded = Recorded {
+        address: case["address"].as_str().unwrap_or("s3://lake/a").to_owned(),
+        size: 9,
+        checksum: case["checksum"].as_str().unwrap().to_owned(),
+        modified: 100,
+        is_own: case["is_import"] != true,
+        copied_until: case["copied_until"].as_i64(),
+    };
+    let found = Found {
+        size: 9,
+        etag: header("etag").unwrap_or_default().to_owned(),
+        has_opaque_etag: header("x-amz-server-side-encryption").is_some(),
+        modified: case["written"].as_i64(),
+    };
+    [None, Some(DATA[0]), Some(DATA[1])].map(|data| {
+        let has_crc = data.zip(Crc::of_response(header)).is_none_or(|(data, mut crc)| {
+            crc.update(data);
+            crc.is_right()
+        });
+        let md5 = data.map(|data| hex::encode(Md5::digest(data)));
+        let verdict = judge_as_client(&recorded, &mut found.clone(), md5.as_deref());
+        has_crc && matches!(verdict, Verdict::Same | Verdict::Unproven)
+    })
+}
+
+#[test]
+fn data_is_verified_as_in_all_clients() {
+    for case in cases("verification") {
+        let accepted = ["range", "data", "other data"].into_iter().zip(accepts(&case));
+        let accepted: Value =
+            accepted.filter_map(|(read, is_accepted)| is_accepted.then_some(read)).collect();
+        assert_eq!(accepted, case["accepts"], "{}", case["name"]);
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn urls_are_renewed_as_in_all_clients() {
+    for case in cases("renewals") {
+        let number = |field: &str| case[field].as_u64().unwrap() as u32;
+        let policy = RetryPolicy { attempts: number("attempts"), ..RetryPolicy::default() };
+        let mut retries = Retries::new(policy, Arc::new(SystemRandom));
+        for _ in 0..number("failures") {
+            retries.after(Error::new(Code::Unavailable, "", "lost")).await.unwrap();
+        }
+        let stale = || Error::new(Code::PermissionDenied, "", "expired");
+        let renewals = (0..100).take_while(|_| retries.renewal(stale()).is_ok()).count();
+        assert_eq!(renewals as u32, number("renewals"), "{}", case["name"]);
+    }
+}
