@@ -8,6 +8,9 @@
 # the `location` of a backup are kept, with its own `key` and `answers`. From format 4 on, that installation was itself
 # restored, and has taken over.
 #
+# With KV=postgres, the rows are written to PostgreSQL, and `postgres.sql` has its dump. No days pass then, and no take-over
+# comes before the backup.
+#
 # Needs Python and curl, and from format 4 on Node.js and a C compiler.
 set -euo pipefail
 here=$(cd "$(dirname "$0")" && pwd)
@@ -18,6 +21,9 @@ put_at() { echo "$2" >file && braid put file "braid://$1"; }
 put() { put_at "lake/$1" "$2"; }
 ask() { echo "\$ $*" >>answers && "$BRAID" "$@" >>answers; }
 has_command() { "$BRAID" help "$@" >/dev/null 2>&1; }
+is_on_postgres() { [ "${KV:-}" = postgres ]; }
+# PostgreSQL's clock dates its rows, and is not shifted.
+has_past() { has_command kv upgrade && ! is_on_postgres; }
 http() { curl --silent --show-error --fail --noproxy '*' --user "$BRAID_ACCESS_KEY_ID:$BRAID_SECRET_ACCESS_KEY" -X "$1" "$SERVER_URL$2" "${@:3}"; }
 field() { python3 -c 'import json, sys; print(json.loads(input())[sys.argv[1]])' "$1"; }
 create_key() { "$BRAID" user key create "$1" | sed -n 's/.*export BRAID_.*KEY.*=//p' | paste -s -d ' ' >"$2"; }
@@ -281,10 +287,8 @@ write_erasures() {
 
 write_all() {
   echo "$BRAID_ACCESS_KEY_ID $BRAID_SECRET_ACCESS_KEY" >key
-  if has_command kv upgrade; then
-    write_past
-    write_reviews
-  fi
+  if has_past; then write_past; fi
+  if has_command kv upgrade; then write_reviews; fi
   write_lake
   if has_command repo upgrade; then write_deltas; fi
   if has_command reflog; then write_reflog; fi
@@ -333,7 +337,7 @@ stage() { "$here/../../harness/with-servers" "${@:2}" -- "$here/write.sh" "$1"; 
 
 # stage_from_past NAME SERVER…: does the same, with the earlier date from which `write_past` starts.
 stage_from_past() (
-  if has_command kv upgrade; then
+  if has_past; then
     clock=$(mktemp -d)
     trap 'rm -r "$clock"' EXIT
     cc -shared -fPIC -o "$clock/clock.so" "$checkout/tests/harness/clock.c" -ldl
@@ -351,13 +355,18 @@ case ${1:?name a released binary and an archive} in
   --write-folder)
     write_all
     kill -9 "$SERVER_PID"
+    if is_on_postgres; then "$POSTGRES_BIN/pg_dump" --no-owner "$POSTGRES_URL" >postgres.sql; fi
+    ;;
+  --ask-feed-of-dump)
+    "$POSTGRES_BIN/psql" -Xq -v ON_ERROR_STOP=1 "$POSTGRES_URL" --file postgres.sql >/dev/null
+    stage --ask-feed up --data "$PWD/copy" --kv "$POSTGRES_URL"
     ;;
   --ask-feed) ask watch -o json lake --from earliest --until-now ;;
   --write-backup)
     write_all
     # A restore forgets what GC has in quarantine.
     sed -i '/^\$ gc status /,+1d' answers
-    if has_command backup verify; then restore_and_take_over; fi
+    if has_command backup verify && ! is_on_postgres; then restore_and_take_over; fi
     make_backup
     kill -9 "$SERVER_PID"
     cp -a "$SERVERS_FOLDER/store" "$SERVERS_FOLDER/data/master.key" .
@@ -367,7 +376,8 @@ case ${1:?name a released binary and an archive} in
     use_binary BRAID braid
     # This gives the small trees of the archive pages.
     export BRAID_TEST_TINY_TREES=1
-    issuers=()
+    issuers=() database=()
+    if is_on_postgres; then database=(postgres +); fi
     if has_command group bind; then
       use_oidc_provider
       [ -n "${ISSUER_URL:-}" ] || exec "$here/../../harness/with-servers" oidc -- "$here/write.sh" "$BRAID" "$2"
@@ -378,16 +388,20 @@ case ${1:?name a released binary and an archive} in
     work=$(mktemp -d)
     trap 'rm -rf "$work"' EXIT
     cd "$work"
-    stage_from_past --write-folder up --data "$work/data" "${issuers[@]}"
+    stage_from_past --write-folder "${database[@]}" up --data "$work/data" "${issuers[@]}"
     # Asked of a new server on a copy: the first one still had collected trees in memory.
     if has_command watch; then
       cp -a data copy
-      with_key key stage --ask-feed up --data "$work/copy"
+      if is_on_postgres; then
+        with_key key stage --ask-feed-of-dump postgres
+      else
+        with_key key stage --ask-feed up --data "$work/copy"
+      fi
       rm -r copy
     fi
     if has_command backup; then
       mkdir backup
-      (cd backup && stage_from_past --write-backup store + up --data data "${issuers[@]}")
+      (cd backup && stage_from_past --write-backup "${database[@]}" store + up --data data "${issuers[@]}")
     fi
     tar --create --gzip --sparse --owner 0 --group 0 --numeric-owner --file "$archive" -- *
     ;;
