@@ -73,6 +73,23 @@ install_once() (
   echo "$folder"
 )
 
+# build_release FOLDER COMMIT
+build_release() {
+  mkdir "$1/source"
+  git -C "$checkout" archive "$2" | tar --extract --directory "$1/source"
+  (cd "$1/source" && CARGO_TARGET_DIR=target CARGO_INCREMENTAL=0 cargo build --locked -p braid)
+  mv "$1/source/target/debug/braid" "$1"
+  rm -r "$1/source"
+}
+
+# Exports BEFORE, the binary of the last release. Unless that variable is set, it is built once from Git's history.
+use_last_release() {
+  local commit
+  commit=$(tail -n 1 "$checkout/tests/compatibility/releases.txt")
+  BEFORE=${BEFORE:-$(install_once braid "$commit" build_release "$commit")/braid}
+  export BEFORE
+}
+
 # npm_install FOLDER PACKAGE…
 npm_install() { npm install --loglevel error --no-audit --no-fund --ignore-scripts --prefix "$@"; }
 

@@ -25,8 +25,7 @@ const NOTED_AT_ONCE: usize = 1000;
 
 #[boxed]
 impl AuditLog {
-    /// Begins the chain, unless it is intact. Returns `false` if another process is at work. Call it only for a store with data
-    /// format 5.
+    /// Begins the chain, unless it is intact. Returns `false` if another process is at work.
     ///
     /// If there has been a chain before, the new one records that break, so that sealing goes on and the break stays visible.
     pub async fn begin_chain(&self, keys: &Keys, store: &dyn SegmentStore, location: &str) -> Result<bool> {
@@ -34,7 +33,7 @@ impl AuditLog {
     }
 
     /// Accounts for a restore: for the files that the original has sealed after the backup, and for a key that was dropped with the
-    /// other secrets. Call it only when an administrator has taken over, and only for a store with data format 5.
+    /// other secrets. Call it only when an administrator has taken over.
     pub async fn follow_take_over(
         &self,
         keys: &Keys,

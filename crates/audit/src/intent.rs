@@ -1,7 +1,7 @@
 //! The intent, by which one process at a time seals a segment or begins the chain.
 //!
-//! From the beginning of the chain on, its row begins with a *fence*: a format byte on which earlier releases fail. They would seal
-//! without a link.
+//! From the beginning of the chain on, its row begins with a *fence*: a byte that keeps segments from expiring
+//! without a signature.
 
 use braid_kv::Transaction;
 use braid_types::{Result, Time};

@@ -2,7 +2,7 @@
 //!
 //! | key | row |
 //! |---|---|
-//! | `A`, batch id | a batch that earlier releases can read |
+//! | `A`, batch id | a batch from before data format 4 |
 //! | `Lb`, shard (1), batch id | a batch |
 //! | `Lc`, chain (8), number (8) | a link |
 //! | `Lf`, chain (8), name | a foreign file |
@@ -25,7 +25,7 @@ use crate::record::micros;
 /// The time of a batch's newest record in microseconds, then 64 random bits. It is stored in big endian.
 pub(crate) type BatchId = u128;
 
-/// The ids that batches can have. The two around them are those of the [markers].
+/// The ids that batches can have. Stores of data formats 4 and 5 have rows with the two ids around them, which are no batches.
 pub(crate) const ALL: Range<BatchId> = 1..(u64::MAX as BatchId) << 64;
 pub(crate) const INTENT: &[u8] = b"Li";
 pub(crate) const RETIRED: &[u8] = b"Lr";
@@ -55,8 +55,8 @@ fn shard(number: u8) -> [u8; 3] {
     [b'L', b'b', number % SHARDS]
 }
 
-pub(crate) fn batch(id: BatchId, is_sharded: bool) -> Bytes {
-    if is_sharded { key(&shard(id as u8), id) } else { key(UNSHARDED, id) }
+pub(crate) fn batch(id: BatchId) -> Bytes {
+    key(&shard(id as u8), id)
 }
 
 /// Returns all ranges that can have batches with these ids.
@@ -68,11 +68,6 @@ pub(crate) fn batches(ids: &Range<BatchId>) -> Vec<KeyRange> {
 pub(crate) fn parse_id(bytes: &[u8]) -> Result<BatchId> {
     let malformed = || Error::new(Code::Corrupt, "audit log", "a batch of the audit log has a malformed id");
     bytes.last_chunk().map(|id| BatchId::from_be_bytes(*id)).ok_or_else(malformed)
-}
-
-/// Returns the keys at both ends of the range that earlier releases search.
-pub(crate) fn markers() -> [Bytes; 2] {
-    [key(UNSHARDED, 0), key(UNSHARDED, ALL.end)]
 }
 
 pub(crate) fn segment(newest: BatchId, name: &str) -> Bytes {

@@ -2,7 +2,6 @@
 
 use std::collections::VecDeque;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
 
 use braid_boxed::boxed;
 use braid_kv::{Kv, Mode, Outcome, Transaction};
@@ -20,9 +19,6 @@ const RECORD_TARGETS: usize = 200;
 
 /// Number of batches written in one transaction.
 const WRITTEN_AT_ONCE: usize = 8;
-
-/// Earlier releases take this for a batch in a newer format.
-const MARKER: &[u8] = &[2];
 
 /// Maximum number of records of unknown callers between two writes.
 const ANONYMOUS_RECORDS: usize = 100;
@@ -43,7 +39,6 @@ pub struct AuditLog {
     pub(crate) kv: Arc<dyn Kv>,
     pub(crate) clock: Arc<dyn Clock>,
     pub(crate) random: Arc<dyn Random>,
-    is_sharded: AtomicBool,
     pending: Mutex<Pending>,
     /// Batches that have their keys, so that writing one again adds nothing. Held while writing.
     unwritten: tokio::sync::Mutex<VecDeque<(Bytes, Bytes)>>,
@@ -60,14 +55,7 @@ impl AuditLog {
     /// Opens the log in `kv`.
     pub fn new(kv: Arc<dyn Kv>, random: Arc<dyn Random>) -> Self {
         let clock = kv.clock();
-        Self {
-            kv,
-            clock,
-            random,
-            is_sharded: AtomicBool::new(false),
-            pending: Mutex::default(),
-            unwritten: tokio::sync::Mutex::default(),
-        }
+        Self { kv, clock, random, pending: Mutex::default(), unwritten: tokio::sync::Mutex::default() }
     }
 
     /// Adds a record with the present time. It is written by the next [`flush`](Self::flush).
@@ -104,21 +92,6 @@ impl AuditLog {
         self.write(&mut unwritten).await
     }
 
-    /// Spreads this process's batches over shards from now on, and makes searches by earlier releases fail, since they
-    /// would miss records. Call it only for a store that allows `Capability::SharedWork`.
-    #[boxed]
-    pub async fn begin_shards(&self) -> Result<(), Error> {
-        let mut txn = self.kv.begin(Mode::Optimistic).await?;
-        for key in keys::markers() {
-            if txn.get(&key).await?.is_none() {
-                txn.put(key, MARKER.into());
-            }
-        }
-        commit_if_first(txn).await?;
-        self.is_sharded.store(true, Ordering::Relaxed);
-        Ok(())
-    }
-
     fn batches(&self, mut records: Vec<Record>) -> VecDeque<(Bytes, Bytes)> {
         records.sort_by_key(|record| record.micros);
         let (mut records, mut batches) = (records.into_iter().peekable(), VecDeque::new());
@@ -131,8 +104,7 @@ impl AuditLog {
                 batch.push(next);
             }
             let id = keys::batch_id(newest, u64::from_be_bytes(self.random.bytes()));
-            batches
-                .push_back((keys::batch(id, self.is_sharded.load(Ordering::Relaxed)), record::encode(batch)));
+            batches.push_back((keys::batch(id), record::encode(batch)));
         }
         batches
     }

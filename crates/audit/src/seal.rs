@@ -39,7 +39,7 @@ impl AuditLog {
     }
 
     /// Seals the batches from before `time` into files under the URI `location`. Returns `false` if another process is sealing.
-    /// Call [`begin_shards`](Self::begin_shards) first, and [`begin_chain`](Self::begin_chain) if the store allows `Capability::AuditChain`.
+    /// Call [`begin_chain`](Self::begin_chain) first.
     pub async fn seal(
         &self,
         keys: &Keys,

@@ -11,7 +11,7 @@ use braid_policy::{BUILT_IN_GROUPS, Grant, built_in_policies};
 use braid_types::{Code, Error, Reason, RepositoryName, Time};
 
 pub use self::change::AccessChange;
-pub(crate) use self::change::{MOST_LINKS, NAME_BYTES, restrict_keys, save_user};
+pub(crate) use self::change::{MOST_LINKS, NAME_BYTES, save_user};
 pub(crate) use self::revision::{Edit, LOCK_WAIT};
 use crate::cache::Grants;
 use crate::loader::{Known, Loader, Named, find, load_user};

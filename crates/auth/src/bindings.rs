@@ -7,11 +7,10 @@ use std::collections::BTreeSet;
 
 use braid_boxed::boxed;
 use braid_kv::{KeyRange, ScanOptions, Transaction};
-use braid_types::{Capability, Code, Error};
+use braid_types::{Code, Error};
 use bytes::Bytes;
 
 use crate::access::{Edit, MOST_LINKS, NAME_BYTES, load, save_user};
-use crate::installation::enable;
 use crate::loader::{Known, find_users};
 use crate::record::{self, Link, StoredBinding, StoredBindings, StoredFirstIssuer, StoredGroup, StoredNames};
 use crate::users::MOST_LISTED;
@@ -137,7 +136,7 @@ async fn load_bindings(txn: &dyn Transaction, name: &str) -> Result<(Link, Vec<S
 
 pub(crate) fn save_bindings(txn: &mut dyn Transaction, group: &Link, bindings: Vec<StoredBinding>) {
     let stored = StoredBindings { group_id: group.id, bindings };
-    txn.put(record::bindings(&group.name), record::encode(&stored, false));
+    txn.put(record::bindings(&group.name), record::encode(&stored));
 }
 
 /// Deletes the bindings of a group that is being deleted.
@@ -176,7 +175,6 @@ impl Edit for Bind<'_> {
             let message = format!("group '{}' has {MOST_LINKS} bindings, which is the limit", self.group);
             return Err(Error::new(Code::LimitExceeded, self.group, message).into());
         }
-        enable(txn, Capability::Identities).await?;
         bindings.push(StoredBinding { issuer: issuer.clone(), claim: claim.clone(), is_by_name: false });
         save_bindings(txn, &group, bindings);
         let key = record::claim(issuer, claim);
@@ -206,7 +204,6 @@ impl Edit for Unbind<'_> {
             );
             return Err(Error::new(Code::SettingNotFound, name, message).into());
         }
-        enable(txn, Capability::Identities).await?;
         bindings.retain(|known| !known.admits(issuer, claim));
         StoredNames::remove(txn, record::claim(issuer, claim), self.group).await?;
         let removed = remove_unbound_members(txn, &group, &bindings).await?;
@@ -236,7 +233,7 @@ async fn remove_unbound_members(
                 link.name != group.name || !link.is_claimed || is_bound(link, before.issuer(), bindings)
             });
             if user != before {
-                save_user(txn, &name, &before, user).await?;
+                save_user(txn, &name, &before, user);
                 removed.push(name);
             }
         }

@@ -327,7 +327,7 @@ impl Edit for ExternalUser {
             row.save(txn, record::identity(&self.identity.text()));
         }
         let changes = membership_changes(&before.groups, &after.groups);
-        save_user(txn, &name, &before, after).await?;
+        save_user(txn, &name, &before, after);
         Ok((name, changes))
     }
 }

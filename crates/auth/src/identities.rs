@@ -7,12 +7,11 @@ use std::collections::BTreeMap;
 
 use braid_boxed::boxed;
 use braid_kv::{ScanOptions, Transaction};
-use braid_types::{Capability, Code, Error};
+use braid_types::{Code, Error};
 use bytes::Bytes;
 
 use crate::access::{Edit, save_user};
 use crate::external::set_claimed_groups;
-use crate::installation::enable;
 use crate::loader::{Users, find_users, load_user};
 use crate::record::{self, Link, StoredNames, StoredUser};
 use crate::tokens::end_all_tokens;
@@ -130,7 +129,8 @@ impl Edit for UnbindUser<'_> {
         let before = release(keys, txn, self.0).await?;
         let mut user = before.clone();
         (user.origin, user.certificate) = (record::UNBOUND.to_owned(), String::new());
-        save_user(txn, self.0, &before, user).await
+        save_user(txn, self.0, &before, user);
+        Ok(())
     }
 }
 
@@ -171,7 +171,8 @@ impl Edit for RebindUser<'_> {
         let claimed: Vec<Link> = other.groups.iter().filter(|link| link.is_claimed).cloned().collect();
         set_claimed_groups(name, &mut user, claimed)?;
         user.unconfirmed_groups.clone_from(&other.unconfirmed_groups);
-        save_user(txn, name, &before, user).await
+        save_user(txn, name, &before, user);
+        Ok(())
     }
 }
 
@@ -184,7 +185,6 @@ async fn release(keys: &Keys, txn: &mut dyn Transaction, name: &str) -> Result<S
         );
         return Err(Error::new(Code::PreconditionFailed, name, message).into());
     }
-    enable(txn, Capability::Identities).await?;
     end_all_tokens(keys, txn, name, &user).await?;
     unindex(txn, name, &user).await?;
     Ok(user)

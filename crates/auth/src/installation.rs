@@ -7,17 +7,19 @@
 mod layout;
 mod relocation;
 mod restore;
+mod upgrade;
 
 use braid_boxed::boxed;
 use braid_kv::{Kv, KvError, Mode, Outcome, Snapshot, Transaction};
-use braid_types::{Capability, Code, DataFormat, Error};
+use braid_types::{Code, DataFormat, Error};
 use bytes::{BufMut, Bytes, BytesMut};
 
 pub use self::layout::{check_layout, create_spread};
 pub use self::relocation::Move;
 pub use self::restore::{Restore, StoreContents, needs_other_key};
-use crate::AuthError;
-use crate::record::{self, StoredRevision};
+pub use self::upgrade::Upgrade;
+use self::upgrade::UpgradeMark;
+use crate::{AuthError, MasterKey, record};
 
 /// The home of a store begins with this while it is being restored.
 const UNFINISHED_RESTORE: &str = "an unfinished restore of backup ";
@@ -46,6 +48,26 @@ pub enum InstallationError {
         home: String,
         /// The format found.
         found: u32,
+    },
+    /// An older version wrote it, and no upgrade has begun.
+    #[error(
+        "the records in {home} have format {found}, which must first be raised to {}: start a server of this version, or run `braid kv upgrade`",
+        DataFormat::NEWEST
+    )]
+    Older {
+        /// The store.
+        home: String,
+        /// The format found.
+        found: u32,
+    },
+    /// An upgrade is running, or was interrupted.
+    #[error(
+        "{home} is being upgraded to data format {}: wait for that, start a server of this version, or run `braid kv upgrade`",
+        DataFormat::NEWEST
+    )]
+    Upgrading {
+        /// The store.
+        home: String,
     },
     /// The records were written into another store: this is a copy, or the wrong keyspace.
     #[error(
@@ -125,11 +147,20 @@ impl InstallationError {
         matches!(self, Self::Kv(error) if error.is_retryable())
     }
 
-    /// Returns whether a restore or a move has taken the store, so that its servers must stop.
+    /// Returns whether this version can serve the store after an [`Upgrade`].
+    pub fn needs_upgrade(&self) -> bool {
+        matches!(self, Self::Older { .. } | Self::Upgrading { .. })
+    }
+
+    /// Returns whether a restore, a move or a newer version has taken the store, so that its servers must stop.
     pub fn is_taken(&self) -> bool {
         matches!(
             self,
-            Self::Restoring { .. } | Self::Leaving { .. } | Self::Moved { .. } | Self::Arriving { .. }
+            Self::Newer { .. }
+                | Self::Restoring { .. }
+                | Self::Leaving { .. }
+                | Self::Moved { .. }
+                | Self::Arriving { .. }
         )
     }
 }
@@ -163,6 +194,19 @@ pub async fn check(snapshot: &dyn Snapshot, home: &str) -> Result<(), Installati
     }
 }
 
+/// Refuses a master key that does not open the store's secrets. Unlike [`Keys::open`](crate::Keys::open), it writes nothing.
+#[boxed]
+pub async fn check_master_key(snapshot: &dyn Snapshot, master: &MasterKey) -> Result<(), AuthError> {
+    match snapshot.get(record::CHECK).await? {
+        Some(check) if master.position_of(&check).is_none() => Err(AuthError::WrongMasterKey),
+        _ => Ok(()),
+    }
+}
+
+async fn load(kv: &dyn Kv) -> Result<Option<Installation>, Error> {
+    Ok(Installation::of_row(kv.snapshot().await?.get(KEY).await?)?)
+}
+
 async fn written(txn: Box<dyn Transaction>) -> Result<(), Error> {
     match txn.commit().await {
         Outcome::Committed(_) => Ok(()),
@@ -174,56 +218,10 @@ async fn written(txn: Box<dyn Transaction>) -> Result<(), Error> {
 
 #[boxed]
 impl crate::Keys {
-    /// Returns the data format of the store. Versions that know only older ones do not open it.
-    ///
-    /// # Errors
-    /// A record that cannot be read is an error, and stands for no format.
-    pub async fn data_format(&self) -> Result<DataFormat, Error> {
-        let record = Installation::of_row(self.kv.snapshot().await?.get(KEY).await?)?;
-        // A store without a record is new, and `claim` gives it this format.
-        Ok(record.map_or(DataFormat::NEWEST, |record| record.data_format))
-    }
-
     /// Returns whether the installation comes from a release that wrote only full backups, on which its scripts may rely.
     pub async fn had_full_backups(&self) -> Result<bool, Error> {
         Ok(self.kv.snapshot().await?.get(record::HAD_FULL_BACKUPS).await?.is_some())
     }
-
-    /// Raises the data format to the newest, which keeps all older versions from serving.
-    pub async fn upgrade_data_format(&self) -> Result<(), Error> {
-        self.raise_format(DataFormat::NEWEST).await
-    }
-
-    /// Raises the data format as far as the capability needs, before something is stored that older versions would mishandle.
-    pub async fn enable(&self, capability: Capability) -> Result<(), Error> {
-        self.raise_format(capability.first_format()).await
-    }
-
-    async fn raise_format(&self, data_format: DataFormat) -> Result<(), Error> {
-        let mut txn = self.kv.begin(Mode::Optimistic).await?;
-        raise_format(&mut *txn, data_format).await?;
-        written(txn).await
-    }
-}
-
-/// Raises the data format as far as the capability needs, together with the change that uses it.
-pub(crate) async fn enable(txn: &mut dyn Transaction, capability: Capability) -> Result<(), AuthError> {
-    raise_format(txn, capability.first_format()).await
-}
-
-async fn raise_format(txn: &mut dyn Transaction, data_format: DataFormat) -> Result<(), AuthError> {
-    let record = Installation::of_row(txn.get(KEY).await?)?;
-    if let Some(record) = record.filter(|record| record.data_format < data_format) {
-        if !record.data_format.allows(Capability::IncrementalBackups) {
-            txn.put(Bytes::from_static(record::HAD_FULL_BACKUPS), Bytes::from_static(record::NOTHING));
-        }
-        txn.put(Bytes::from_static(KEY), Installation { data_format, ..record }.encode());
-        // A running process of an earlier release would only become unready, and still answer those who reach it.
-        if let Some(format) = record::revision_format(data_format) {
-            StoredRevision::use_format(txn, format).await?;
-        }
-    }
-    Ok(())
 }
 
 impl Installation {
@@ -242,14 +240,20 @@ impl Installation {
         if self.home.starts_with(UNFINISHED_RESTORE) {
             return Err(InstallationError::Restoring { home: home.to_owned(), restore: self.home.clone() });
         }
-        if let Some(mark) = relocation::Mark::parse(&self.home) {
-            return Err(mark.refusal(home));
+        let (here, mark) = (home.to_owned(), relocation::Mark::parse(&self.home));
+        match (mark.as_ref().and_then(UpgradeMark::parse), mark) {
+            (Some(upgrade), _) if upgrade.to > DataFormat::NEWEST => {
+                Err(InstallationError::Newer { home: here, found: upgrade.to.0 })
+            }
+            (Some(upgrade), _) if upgrade.home == home => Err(InstallationError::Upgrading { home: here }),
+            (Some(upgrade), _) => Err(InstallationError::Elsewhere { here, recorded: upgrade.home }),
+            (None, Some(mark)) => Err(mark.refusal(home)),
+            _ if self.home != home => Err(InstallationError::Elsewhere { here, recorded: self.home.clone() }),
+            _ if self.data_format < DataFormat::NEWEST => {
+                Err(InstallationError::Older { home: here, found: self.data_format.0 })
+            }
+            _ => Ok(()),
         }
-        if self.home != home {
-            let (here, recorded) = (home.to_owned(), self.home.clone());
-            return Err(InstallationError::Elsewhere { here, recorded });
-        }
-        Ok(())
     }
 
     fn encode(&self) -> Bytes {
@@ -272,15 +276,14 @@ impl Installation {
     }
 }
 
-/// Writes the record that earlier releases give a new store.
 #[cfg(test)]
-pub(crate) async fn claim_in_format_1(kv: &dyn Kv, home: &str) -> Result<(), Error> {
-    let mut txn = kv.begin(Mode::Optimistic).await?;
-    txn.insert(
+async fn write_record(kv: &dyn Kv, format: u32, home: &str) {
+    let mut txn = kv.begin(Mode::Optimistic).await.unwrap();
+    txn.put(
         Bytes::from_static(KEY),
-        Installation { data_format: DataFormat::FIRST, home: home.to_owned() }.encode(),
+        Installation { data_format: DataFormat(format), home: home.to_owned() }.encode(),
     );
-    written(txn).await
+    written(txn).await.unwrap();
 }
 
 #[cfg(test)]
@@ -313,7 +316,7 @@ mod tests {
         assert_eq!((one, two), (Ok(()), Ok(())));
         assert_eq!(check(&*kv.snapshot().await.unwrap(), HOME).await, Ok(()));
         let value = kv.snapshot().await.unwrap().get(KEY).await.unwrap().unwrap();
-        assert_eq!(value, b"\x01\0\0\0\x05cluster 7".as_slice());
+        assert_eq!(value, b"\x01\0\0\0\x06cluster 7".as_slice());
     }
 
     #[tokio::test]
@@ -328,12 +331,12 @@ mod tests {
 
     #[tokio::test]
     async fn newer_records_are_refused_by_both_versions() {
-        for (value, found) in [(&b"\x01\0\0\0\x06cluster 7"[..], 6), (&b"\x09whatever"[..], 9)] {
+        for (value, found) in [(&b"\x01\0\0\0\x07cluster 7"[..], 7), (&b"\x09whatever"[..], 9)] {
             let kv = store();
             write(&kv, value).await;
             let error = claim(&kv, HOME).await.unwrap_err();
             assert_eq!(error, InstallationError::Newer { home: HOME.into(), found });
-            let said = format!("have format {found}; this version of Braid knows up to format 5");
+            let said = format!("have format {found}; this version of Braid knows up to format 6");
             assert!(error.to_string().contains(&said), "{error}");
         }
         for value in [&b""[..], &b"\x01\0\0\0"[..], &b"\x01\0\0\0\x01\xff"[..]] {

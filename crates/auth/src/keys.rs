@@ -8,13 +8,12 @@ use std::sync::Arc;
 use braid_boxed::boxed;
 use braid_kv::{KeyRange, Kv, Transaction, scan_all};
 use braid_policy::Rights;
-use braid_types::{Capability, Clock, Random, Time};
+use braid_types::{Clock, Random, Time};
 use bytes::Bytes;
 
 use crate::attempts::Attempts;
 use crate::cache::Cache;
 use crate::change::{Change, carry_out};
-use crate::installation::enable;
 use crate::key_ring::KeyRing;
 use crate::last_use::Uses;
 use crate::loader::find_user;
@@ -157,7 +156,7 @@ impl Keys {
     pub async fn set_up(&self, user: &str, given: Option<NewKey>) -> Result<NewKey, AuthError> {
         check_user(user)?;
         let key = given.unwrap_or_else(|| self.new_key());
-        check_key(&key)?;
+        key.check()?;
         match self.put_new(user, &key, Marker::Only).await? {
             true => Ok(key),
             false => Err(AuthError::AlreadySetUp),
@@ -209,16 +208,12 @@ impl Keys {
     pub(crate) async fn put(
         &self,
         txn: &mut dyn Transaction,
-        (name, user): (&str, &StoredUser),
+        name: &str,
         key: &NewKey,
         expires: Option<Time>,
     ) -> Result<(), AuthError> {
         let mut stored = StoredKey::new(name, self.ring.seal(txn, name, key).await?, self.clock.now());
         stored.expires_seconds = expires.map(|time| time.seconds);
-        stored.is_restricted = expires.is_some() || user.rights.is_some() || user.is_suspended;
-        if stored.is_restricted {
-            enable(txn, Capability::Restrictions).await?;
-        }
         record::put_key(txn, &key.id, &stored);
         Ok(())
     }
@@ -256,22 +251,18 @@ impl Change for PutNew<'_> {
             Some(_) => {}
             None => txn.insert(marker, Bytes::copy_from_slice(self.key.id.as_bytes())),
         }
-        let user = match find_user(txn, self.user).await? {
+        match find_user(txn, self.user).await? {
             Some(found) if found.is_suspended => {
                 return Err(AuthError::Suspended { name: self.user.to_owned() });
             }
-            Some(found) => {
-                txn.lock(record::user(self.user));
-                found
-            }
+            Some(_) => txn.lock(record::user(self.user)),
             None => {
                 let mut user = self.created.clone();
                 user.rights = are_roles_required(txn).await?.then(StoredRights::of_administrator);
                 txn.insert(record::user(self.user), user.encode_value());
-                user
             }
-        };
-        self.keys.put(txn, (self.user, &user), self.key, None).await?;
+        }
+        self.keys.put(txn, self.user, self.key, None).await?;
         Ok(true)
     }
 }
@@ -283,13 +274,16 @@ pub(crate) fn check_user(name: &str) -> Result<(), AuthError> {
     Ok(())
 }
 
-/// Validates a key supplied by the caller. Clients that sign requests reject shorter or longer ids.
-fn check_key(key: &NewKey) -> Result<(), AuthError> {
-    let plain = |text: &str| text.bytes().all(|byte| byte.is_ascii_graphic());
-    let id = (3..=20).contains(&key.id.len()) && key.id.bytes().all(|byte| byte.is_ascii_alphanumeric());
-    let secret = (8..=255).contains(&key.secret.expose().len()) && plain(key.secret.expose());
-    if id && secret {
-        return Ok(());
+impl NewKey {
+    /// Validates a key supplied by the caller. Clients that sign requests reject shorter or longer ids.
+    pub fn check(&self) -> Result<(), AuthError> {
+        let plain = |text: &str| text.bytes().all(|byte| byte.is_ascii_graphic());
+        let id =
+            (3..=20).contains(&self.id.len()) && self.id.bytes().all(|byte| byte.is_ascii_alphanumeric());
+        let secret = (8..=255).contains(&self.secret.expose().len()) && plain(self.secret.expose());
+        if id && secret {
+            return Ok(());
+        }
+        Err(AuthError::InvalidKey { id: self.id.clone() })
     }
-    Err(AuthError::InvalidKey { id: key.id.clone() })
 }

@@ -26,9 +26,7 @@
 //! | `a n` | id of the installation as text |
 //! | `a f` | id of the first administrator's key: who wrote it first has been given that key |
 //!
-//! A value is a format byte, then protobuf. The format is 2 for a restricted user, for its keys and for a key that expires,
-//! and 3 for a suspended user and for the revision of an upgraded store, so that a running process of an older version
-//! refuses them.
+//! A value is a format byte, then protobuf. All formats have the same messages: the byte only keeps older releases from reading a row.
 
 mod access;
 pub(crate) mod secrets;
@@ -36,7 +34,7 @@ mod sign_in;
 mod tokens;
 
 use braid_kv::{KeyRange, Transaction};
-use braid_types::{DataFormat, Time};
+use braid_types::Time;
 use bytes::{BufMut, Bytes, BytesMut};
 use prost::Message;
 use sha2::{Digest, Sha256};
@@ -48,21 +46,8 @@ pub(crate) use self::tokens::{
 };
 use crate::AuthError;
 
-const FORMAT: u8 = 1;
-const RESTRICTED_FORMAT: u8 = 2;
-/// The format of a suspended user.
-const SUSPENSIONS_FORMAT: u8 = 3;
-/// The highest format of a row that this version reads.
-const HIGHEST_FORMAT: u8 = revision_format(DataFormat::NEWEST).expect("the data format is at least 4");
-
-/// Returns the format of the revision's row in a store of this data format. From data format 4 on, it is one above the highest
-/// that the previous release reads. Before that, the row keeps its format.
-pub(crate) const fn revision_format(data_format: DataFormat) -> Option<u8> {
-    match data_format.0 {
-        ..4 => None,
-        number => Some((number - 1) as u8),
-    }
-}
+/// The format of the rows that this version writes, and the highest that it reads.
+const FORMAT: u8 = 5;
 
 /// The value of a row that says all by its key.
 pub(crate) const NOTHING: &[u8] = &[FORMAT];
@@ -213,7 +198,7 @@ pub(crate) struct StoredUser {
     /// An issuer's URL, a blank and a `sub`; [`CERTIFICATE`]; [`UNBOUND`]; or empty for a user that has only access keys.
     #[prost(string, tag = "6")]
     pub(crate) origin: String,
-    /// The CA and the subject of its certificates. It is not part of the origin, which older versions compare.
+    /// The CA and the subject of its certificates.
     #[prost(string, tag = "7")]
     pub(crate) certificate: String,
     /// When the token was issued that last changed its groups.
@@ -253,11 +238,7 @@ impl StoredUser {
     }
 
     pub(crate) fn encode_value(&self) -> Bytes {
-        if self.is_suspended {
-            encode_as(SUSPENSIONS_FORMAT, self)
-        } else {
-            encode(self, self.rights.is_some())
-        }
+        encode(self)
     }
 
     /// Decodes the record of the user with this name.
@@ -279,9 +260,7 @@ pub(crate) struct StoredKey {
     created_nanos: u32,
     #[prost(int64, optional, tag = "5")]
     pub(crate) expires_seconds: Option<i64>,
-    /// Whether it expires, or its user is restricted or was suspended.
-    #[prost(bool, tag = "6")]
-    pub(crate) is_restricted: bool,
+    // Stored keys can have a field 6, which is ignored.
 }
 
 impl StoredKey {
@@ -305,7 +284,7 @@ impl StoredKey {
     }
 
     pub(crate) fn encode_value(&self) -> Bytes {
-        encode(self, self.is_restricted)
+        encode(self)
     }
 
     /// Decodes the record of the key with this id.
@@ -314,13 +293,9 @@ impl StoredKey {
     }
 }
 
-pub(crate) fn encode(message: &impl Message, is_restricted: bool) -> Bytes {
-    encode_as(if is_restricted { RESTRICTED_FORMAT } else { FORMAT }, message)
-}
-
-fn encode_as(format: u8, message: &impl Message) -> Bytes {
+pub(crate) fn encode(message: &impl Message) -> Bytes {
     let mut value = BytesMut::with_capacity(message.encoded_len() + 1);
-    value.put_u8(format);
+    value.put_u8(FORMAT);
     message.encode(&mut value).expect("a growing buffer has room");
     value.freeze()
 }
@@ -328,12 +303,8 @@ fn encode_as(format: u8, message: &impl Message) -> Bytes {
 pub(crate) fn decode<M: Message + Default>(record: &str, value: &[u8]) -> Result<M, AuthError> {
     let corrupt = |reason| AuthError::Corrupt { record: record.to_owned(), reason };
     match value.split_first() {
-        Some((&(FORMAT..=HIGHEST_FORMAT), message)) => {
-            M::decode(message).map_err(|error| corrupt(error.to_string()))
-        }
-        Some((&found, _)) => {
-            Err(AuthError::Format { record: record.to_owned(), found, supported: HIGHEST_FORMAT })
-        }
+        Some((&(1..=FORMAT), message)) => M::decode(message).map_err(|error| corrupt(error.to_string())),
+        Some((&found, _)) => Err(AuthError::Format { record: record.to_owned(), found, supported: FORMAT }),
         None => Err(corrupt("it is empty".to_owned())),
     }
 }
@@ -350,8 +321,8 @@ mod tests {
 
     #[test]
     fn a_newer_format_and_damage_are_told_apart() {
-        let newer = StoredKey::decode_value("K", &[5, 0]).unwrap_err();
-        assert_eq!(newer, AuthError::Format { record: "access key K".into(), found: 5, supported: 4 });
+        let newer = StoredKey::decode_value("K", &[6, 0]).unwrap_err();
+        assert_eq!(newer, AuthError::Format { record: "access key K".into(), found: 6, supported: 5 });
         for damaged in [&[][..], &[1, 0xff]] {
             let error = StoredKey::decode_value("K", damaged).unwrap_err();
             assert!(matches!(error, AuthError::Corrupt { .. }), "{error}");

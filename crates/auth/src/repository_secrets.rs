@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use braid_boxed::boxed;
 use braid_kv::{KeyRange, ScanOptions, Transaction, scan_all};
-use braid_types::{Capability, Code, Error, RepositoryId, RepositoryName, Time};
+use braid_types::{Code, Error, RepositoryId, RepositoryName, Time};
 use bytes::Bytes;
 
 use crate::change::{Change, carry_out};
@@ -79,7 +79,6 @@ impl Keys {
             );
             return Err(Error::new(Code::InvalidArgument, "value", message).into());
         }
-        self.data_format().await?.require(Capability::Secrets)?;
         carry_out(&self.kv, "secret", &SetSecret { keys: self, owner, name, value, user }).await
     }
 
@@ -147,7 +146,7 @@ pub(crate) async fn reseal_secrets(ring: &KeyRing, txn: &mut dyn Transaction) ->
     for (key, row) in scan_all(txn, KeyRange::prefix(secrets::SECRETS)).await? {
         let stored: StoredSecret = record::decode("secret", &row)?;
         let sealed = ring.seal_for(txn, &hex::encode(&key), &open(ring, &key, &stored)?).await?;
-        txn.put(key, record::encode(&StoredSecret { sealed, ..stored }, false));
+        txn.put(key, record::encode(&StoredSecret { sealed, ..stored }));
     }
     Ok(())
 }
@@ -182,7 +181,7 @@ impl Change for SetSecret<'_> {
         let sealed = self.keys.ring.seal_for(txn, &hex::encode(&key), self.value).await?;
         let secret =
             StoredSecret { sealed, user: self.user.to_owned(), seconds: self.keys.clock.now().seconds };
-        txn.put(key, record::encode(&secret, false));
+        txn.put(key, record::encode(&secret));
         Ok(())
     }
 }
@@ -227,7 +226,6 @@ impl Change for Forget<'_> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::installation;
     use crate::tests::Installation;
 
     fn owner(name: &RepositoryName, id: u8) -> SecretOwner<'_> {
@@ -280,24 +278,5 @@ mod tests {
         assert_eq!(set(&keys, owner(&lake, 1), "MORE", "a").await.unwrap_err().code(), Code::LimitExceeded);
         set(&keys, owner(&lake, 1), "S0", "b").await.unwrap();
         assert_eq!(keys.secrets(owner(&lake, 1)).await.unwrap().len(), SECRETS);
-
-        installation::claim_in_format_1(&*fixture.kv, "here").await.unwrap();
-        assert_eq!(
-            set(&keys, owner(&lake, 1), "S0", "c").await.unwrap_err().code(),
-            Code::PreconditionFailed
-        );
-    }
-
-    #[tokio::test]
-    async fn a_later_data_format_allows_secrets_and_an_unreadable_one_allows_nothing() {
-        let fixture = Installation::new();
-        let lake = "lake".parse().unwrap();
-        let keys = fixture.open().await.unwrap();
-        fixture.put("v".into(), b"\x01\0\0\0\x06here"[..].into()).await;
-        set(&keys, owner(&lake, 1), "KEY", "a").await.unwrap();
-
-        fixture.put("v".into(), b"\x01\0"[..].into()).await;
-        assert_eq!(set(&keys, owner(&lake, 1), "KEY", "b").await.unwrap_err().code(), Code::Corrupt);
-        assert_eq!(keys.enable(Capability::Backups).await.unwrap_err().code(), Code::Corrupt);
     }
 }

@@ -2,11 +2,10 @@
 
 use braid_boxed::boxed;
 use braid_kv::{ScanOptions, Transaction};
-use braid_types::{Capability, Code, Error};
+use braid_types::{Code, Error};
 use bytes::Bytes;
 
 use crate::access::{Edit, LOCK_WAIT, save_user};
-use crate::installation::enable;
 use crate::loader::{Users, load_user};
 use crate::record::{self, StoredRights, StoredUser};
 use crate::{AuthError, Keys, MOST_LISTED};
@@ -101,7 +100,6 @@ impl Edit for RequireRoles<'_> {
         // A user that is being created is either found below, or finds the marker.
         txn.lock_for_update(record::ROLES_REQUIRED, LOCK_WAIT).await?;
         txn.put(Bytes::from_static(record::ROLES_REQUIRED), Bytes::from_static(record::NOTHING));
-        enable(txn, Capability::RequiredRoles).await?;
         let admin = StoredRights::of_administrator();
         for name in self.keep {
             let rights = load_user(txn, name).await?.rights;
@@ -114,7 +112,7 @@ impl Edit for RequireRoles<'_> {
         for (name, before) in users {
             let (is_kept, mut user) = (name == self.caller || self.keep.contains(&name), before.clone());
             user.rights = is_kept.then(|| admin.clone());
-            save_user(txn, &name, &before, user).await?;
+            save_user(txn, &name, &before, user);
             let list = if is_kept { &mut changes.administrators } else { &mut changes.restricted };
             list.push(name);
         }
@@ -140,13 +138,11 @@ impl Edit for StopRequiringRoles {
 mod tests {
     use braid_types::Reason;
 
-    use crate::installation;
     use crate::tests::{Installation, owner, reads, reason};
 
     #[tokio::test]
     async fn no_user_has_or_gets_implicit_full_access_on_any_node() {
         let (fixture, keys, key) = Installation::with_users().await;
-        installation::claim_in_format_1(&*fixture.kv, "here").await.unwrap();
         let (other, kept) = (fixture.open().await.unwrap(), keys.create("ci").await.unwrap());
         let before = keys.unrestricted_users().await.unwrap();
         assert_eq!(before.names, ["ada", "ci", "root"]);
@@ -162,7 +158,6 @@ mod tests {
         assert!(owner(&other, &rescue).await.unwrap().rights.is_full());
         let after = other.unrestricted_users().await.unwrap();
         assert!(after.names.is_empty() && after.are_roles_in_use && after.are_roles_required);
-        assert_eq!(fixture.get(b"v").await[4], 4);
 
         keys.require_roles("root", &["ci".to_owned()]).await.unwrap();
         keys.require_roles("root", &["ada".to_owned()]).await.unwrap_err();

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use braid_boxed::boxed;
 use braid_kv::{Kv, Mode, Transaction};
-use braid_types::{Capability, Code, Error, RepositoryId, RepositoryName};
+use braid_types::{Code, Error, RepositoryId, RepositoryName};
 use bytes::Bytes;
 
 use crate::change::{Change, carry_out};
@@ -186,7 +186,6 @@ impl Keys {
         name: &str,
         change: BindingChange<'_>,
     ) -> Result<ServerBindings, AuthError> {
-        self.data_format().await?.require(Capability::Secrets)?;
         carry_out(&self.kv, "bindings", &Rebind { kind, name, change }).await
     }
 }
@@ -199,7 +198,7 @@ pub(crate) async fn load_bindings(txn: &dyn Transaction) -> Result<ServerBinding
 }
 
 pub(crate) fn save_bindings(txn: &mut dyn Transaction, bindings: &ServerBindings) {
-    txn.put(Bytes::from_static(SERVER_BINDINGS), record::encode(&bindings.0, false));
+    txn.put(Bytes::from_static(SERVER_BINDINGS), record::encode(&bindings.0));
 }
 
 struct Rebind<'a> {

@@ -89,8 +89,7 @@ impl Keys {
         Ok(self.stored_signer(&*txn, purpose).await?.map(|signer| signer.public_key()))
     }
 
-    /// Makes `signer` the key for a purpose when `txn` commits. Call it only for a store with data format 5, because earlier
-    /// releases would not reseal the key.
+    /// Makes `signer` the key for a purpose when `txn` commits.
     pub async fn store_signer(
         &self,
         txn: &mut dyn Transaction,

@@ -2,10 +2,8 @@
 
 use braid_boxed::boxed;
 use braid_kv::Transaction;
-use braid_types::Capability;
 
-use crate::access::{Edit, restrict_keys};
-use crate::installation::enable;
+use crate::access::Edit;
 use crate::loader::load_user;
 use crate::tokens::end_all_tokens;
 use crate::{AuthError, Keys, record};
@@ -33,8 +31,6 @@ impl Edit for SetSuspended<'_> {
     async fn write(&self, keys: &Keys, txn: &mut dyn Transaction) -> Result<(), AuthError> {
         let mut user = load_user(txn, self.name).await?;
         if self.is_suspended {
-            enable(txn, Capability::Revocations).await?;
-            restrict_keys(txn, self.name).await?;
             end_all_tokens(keys, txn, self.name, &user).await?;
         }
         user.is_suspended = self.is_suspended;
@@ -50,7 +46,7 @@ mod tests {
     use super::*;
     use crate::cache::TIME_TO_LIVE;
     use crate::tests::{Installation, on_lake, owner, reads, reason, sign_in, token};
-    use crate::{ExternalIdentity, ExternalUser, Freshness, installation};
+    use crate::{ExternalIdentity, ExternalUser, Freshness};
 
     #[tokio::test]
     async fn a_suspended_user_is_refused_on_every_node_and_gets_back_all_but_its_tokens() {
@@ -97,13 +93,9 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn older_versions_cannot_read_a_suspended_user_and_the_last_administrator_stays() {
-        let (fixture, keys, key) = Installation::with_users().await;
-        installation::claim_in_format_1(&*fixture.kv, "here").await.unwrap();
+    async fn the_last_administrator_is_not_suspended() {
+        let (_, keys, _) = Installation::with_users().await;
         keys.set_suspended("ada", true).await.unwrap();
-        assert_eq!(fixture.get(b"v").await[4], 4);
-        assert_eq!(fixture.get(&record::user("ada")).await[0], 3);
-        assert_eq!(fixture.get(&record::key(&key.id)).await[0], 2);
         assert_eq!(reason(keys.set_suspended("root", true).await), Some(Reason::LastAdministrator));
     }
 }

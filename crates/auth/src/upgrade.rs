@@ -50,7 +50,7 @@ impl Edit for Upgrade<'_> {
             return Ok(upgraded);
         }
         let first = StoredFirstIssuer { url: self.0.to_owned() };
-        txn.put(Bytes::from_static(record::FIRST_ISSUER), record::encode(&first, false));
+        txn.put(Bytes::from_static(record::FIRST_ISSUER), record::encode(&first));
         let (all, mut in_use) = (all_identities(txn).await?, BTreeSet::new());
         for users in all.values() {
             if users.len() > 1 {

@@ -6,13 +6,12 @@ mod tests;
 use braid_boxed::boxed;
 use braid_kv::{Mode, ScanOptions, Snapshot, Transaction};
 use braid_policy::Grant;
-use braid_types::{Capability, Code, Error, Time};
+use braid_types::{Code, Error, Time};
 use bytes::Bytes;
 
 use crate::access::{Edit, LOCK_WAIT, MOST_LINKS};
 use crate::change::{Change, carry_out};
 use crate::identities::unindex;
-use crate::installation::enable;
 use crate::keys::{Keys, check_user};
 use crate::record::{self, StoredGrant, StoredKey, StoredRights, StoredUser};
 use crate::required_roles::are_roles_required;
@@ -280,9 +279,6 @@ impl Change for CreateUser<'_> {
             Some(_) => return Err(AuthError::UserExists { name: name.to_owned() }),
             None => txn.insert(record::user(name), user.encode_value()),
         }
-        if user.rights.is_some() {
-            enable(txn, Capability::Restrictions).await?;
-        }
         Ok(user)
     }
 }
@@ -324,14 +320,14 @@ impl Change for CreateKey<'_> {
     type Answer = ();
 
     async fn attempt(&self, txn: &mut dyn Transaction, _: bool) -> Result<(), AuthError> {
-        let user = loader::load_user(txn, self.user).await?;
+        loader::load_user(txn, self.user).await?;
         // A concurrent deletion of the user would leave the key without an owner.
         txn.lock(record::user(self.user));
         let owned = record::owned_range(self.user, "");
         if txn.scan(&owned, ScanOptions::first(MOST_KEYS)).await?.len() == MOST_KEYS {
             return Err(AuthError::TooManyKeys { user: self.user.to_owned(), limit: MOST_KEYS });
         }
-        self.keys.put(txn, (self.user, &user), self.key, self.expires).await
+        self.keys.put(txn, self.user, self.key, self.expires).await
     }
 }
 

@@ -14,7 +14,6 @@ pub(crate) mod tails;
 use std::borrow::Cow;
 use std::collections::BTreeMap;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicU32, Ordering};
 use std::time::Duration;
 
 use braid_files::FileStore;
@@ -27,7 +26,7 @@ use braid_policy::PathFilter;
 use braid_search::Index;
 use braid_tree::{Pool, RangeStore, TreeFormat, Value};
 use braid_types::{
-    Clock, Code, Commit, CommitId, DataFormat, Error, Random, RangeId, RepositoryId, RepositoryName, Result,
+    Clock, Code, Commit, CommitId, Error, Random, RangeId, RepositoryId, RepositoryName, Result,
     StagingToken, Time,
 };
 use bytes::Bytes;
@@ -287,8 +286,6 @@ pub struct Context {
     pub(crate) filters: Cache<(Arc<str>, String), Bytes>,
     /// The partitions that this process has registered.
     pub(crate) partitions: Cache<(RepositoryId, Partition), ()>,
-    /// The time before which the clean-up leaves request records alone.
-    pub(crate) next_request_pass: Arc<Mutex<Time>>,
     pub(crate) deletion_search: Arc<Mutex<SearchStart>>,
     pub(crate) results: Arc<RequestResults>,
     pub(crate) reservations: Reservations,
@@ -297,8 +294,6 @@ pub struct Context {
     pub(crate) seen_leases: Arc<Mutex<SeenLeases>>,
     pub(crate) role_lease: Arc<RoleLease>,
     pub(crate) namespace_leases: NamespaceLeases,
-    /// The highest data format that the store is known to have.
-    data_format: Arc<AtomicU32>,
     pub(crate) read_leases: ReadLeases,
     pub(crate) owners: Owners,
     pub(crate) opened_refs: Arc<OpenedRefs>,
@@ -351,7 +346,6 @@ impl Context {
                 .build_async(),
             partitions: Cache::new(10_000),
             deletion_search: Arc::default(),
-            next_request_pass: Arc::default(),
             results: Arc::new(RequestResults::new(Arc::clone(&parts.kv))),
             reservations: Reservations::default(),
             confirmed_time: Arc::default(),
@@ -377,7 +371,6 @@ impl Context {
             opened_refs: Arc::new(OpenedRefs::new()),
             clock: parts.kv.clock(),
             holder: Holder::random(&*parts.random),
-            data_format: Arc::new(DataFormat::FIRST.0.into()),
             hints: Hints::new(settings.fold_layers),
             merge_pool: merge_memory::merge_pool(&pool, settings.merge_budget),
             pool,
@@ -407,16 +400,6 @@ impl Context {
     /// repository.
     pub fn known_repository(&self, name: &RepositoryName) -> Option<Arc<RepositoryRecord>> {
         self.hints.repository(name)
-    }
-
-    /// Returns the highest data format that the store is known to have. The store may have been upgraded since.
-    pub fn data_format(&self) -> DataFormat {
-        DataFormat(self.data_format.load(Ordering::Relaxed))
-    }
-
-    /// Notes that the store has at least this data format, which turns on what it allows.
-    pub fn note_data_format(&self, format: DataFormat) {
-        self.data_format.fetch_max(format.0, Ordering::Relaxed);
     }
 
     /// Returns the latest snapshot of the store.

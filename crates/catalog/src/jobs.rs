@@ -1,6 +1,5 @@
 //! Jobs: work that outlives a request, and that one process at a time runs under a lease.
 
-mod beginnings;
 mod callers;
 pub(crate) mod deleting;
 mod deletion_notice;

@@ -1,4 +1,4 @@
-//! Deletion of unreferenced data, and integrity checks.
+//! Deletion of unreferenced data, integrity checks, and the upgrade of old rows.
 
 pub(crate) mod clean_up;
 pub(crate) mod copies;
@@ -7,4 +7,5 @@ mod durability;
 pub(crate) mod fsck;
 pub(crate) mod garbage;
 pub(crate) mod jobs;
+mod upgrade;
 mod worker_tasks;

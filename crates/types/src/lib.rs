@@ -52,7 +52,7 @@ pub mod xid;
 pub use attribute::{Attribute, AttributeEdit, AttributeType, S3_METADATA_PREFIX, merge_attributes};
 pub use clock::{Clock, ManualClock, SystemClock};
 pub use commit::{COMBINED_KEY, COMMIT_VERSION, Commit, TABLES_KEY};
-pub use data_format::{Capability, DataFormat};
+pub use data_format::DataFormat;
 pub use deletions::Deletions;
 pub use diff::{DiffMode, PrefixChanges};
 pub use duration::{parse_duration, parse_duration_in};

@@ -16,8 +16,8 @@ use braid_kv::{Embedded, EmbeddedSettings, Kv, Timestamp};
 use braid_kv_postgres::{Postgres, PostgresSettings};
 use braid_kv_tikv::{Tikv, TikvSettings};
 use braid_memory_budget::{CacheKind, budget};
-use braid_metadata::spread_layout;
-use braid_objects::LocalStore;
+use braid_metadata::{Metadata, Settings, spread_layout};
+use braid_objects::{LocalStore, StoreSet};
 use braid_types::{Clock, Random, SystemClock, SystemRandom};
 use tokio_util::sync::CancellationToken;
 
@@ -51,15 +51,17 @@ pub(crate) struct OpenKv {
     pub(crate) kv: Arc<dyn Kv>,
     /// Human-readable identity of the store.
     pub(crate) home: String,
+    /// What kept this version from serving the store when it was opened, and what an upgrade mends.
+    pub(crate) outdated: Option<InstallationError>,
     lease: Option<Arc<HomeLease>>,
 }
 
 impl OpenKv {
     fn new(kv: Arc<dyn Kv>, home: &str) -> Self {
-        Self { kv, home: home.to_owned(), lease: None }
+        Self { kv, home: home.to_owned(), outdated: None, lease: None }
     }
 
-    /// Stops this process if a restore or a move takes its store. Its background tasks would act on a part of the rows, or on old ones.
+    /// Stops this process if a restore, a move or a later upgrade takes its store. Its background tasks would act on a part of the rows, or on old ones.
     pub(crate) fn stop_when_taken(&self, stop: &CancellationToken) {
         if let Some(lease) = &self.lease {
             lease.watch(stop.clone());
@@ -103,20 +105,32 @@ impl Bootstrap {
         }
     }
 
-    /// Opens the key-value store and checks its installation record.
+    /// Opens the key-value store and checks its installation record. Refuses an older data format, since raising it stops the
+    /// servers that use the store.
     pub(crate) async fn open_kv(&self) -> Result<OpenKv, InstallationError> {
+        let mut opened = self.open_kv_to_upgrade().await?;
+        let Some(outdated) = opened.outdated.take() else { return Ok(opened) };
+        opened.kv.close().await;
+        Err(outdated)
+    }
+
+    /// Like [`open_kv`](Self::open_kv), but the store may be [outdated](OpenKv::outdated).
+    pub(crate) async fn open_kv_to_upgrade(&self) -> Result<OpenKv, InstallationError> {
         let raw = self.connect_raw_kv().await?;
         if self.wants_spread() == Some(true) {
             installation::create_spread(&*raw.kv, &raw.home, &spread_layout()).await?;
         }
         // Until the record exists, another process may still choose the layout.
-        installation::claim(&*raw.kv, &raw.home).await?;
-        let opened = self.apply_layout(&raw).await?;
+        let outdated = match installation::claim(&*raw.kv, &raw.home).await {
+            Err(error) if !error.needs_upgrade() => return Err(error),
+            claimed => claimed.err(),
+        };
+        let opened = OpenKv { outdated, ..self.apply_layout(&raw).await? };
         if !opened.kv.is_remote() {
             return Ok(opened);
         }
-        let lease = HomeLease::take(opened.kv, &opened.home).await?;
-        Ok(OpenKv { kv: lease.guarded(), home: opened.home, lease: Some(lease) })
+        let lease = HomeLease::take(Arc::clone(&opened.kv), &opened.home).await?;
+        Ok(OpenKv { kv: lease.guarded(), lease: Some(lease), ..opened })
     }
 
     /// Opens the key-value store, which need not have an installation.
@@ -169,6 +183,13 @@ impl Bootstrap {
     pub(crate) async fn keys(&self, kv: &Arc<dyn Kv>) -> anyhow::Result<Keys> {
         let keys = Keys::open(Arc::clone(kv), &self.master, Arc::clone(&self.random)).await?;
         Ok(if kv.is_remote() { keys.with_machine_clock(Arc::new(SystemClock)) } else { keys })
+    }
+
+    /// Opens the service for a command that works on the rows alone. None of its tasks is started.
+    pub(crate) async fn open_without_storage(&self, kv: &Arc<dyn Kv>) -> anyhow::Result<Metadata> {
+        let keys = Arc::new(self.keys(kv).await?);
+        let parts = crate::server::parts(self, kv, Arc::new(StoreSet::new(None, None)), &keys).await?;
+        Ok(Metadata::new(parts, Settings::default())?)
     }
 
     /// Records a change in the audit log that a command has made directly in the store.

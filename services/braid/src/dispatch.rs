@@ -22,6 +22,7 @@ use braid_s3_server::{NeverReplace, S3Endpoint};
 use braid_shares::{Capacity, Slots};
 use futures::FutureExt;
 use futures::future::BoxFuture;
+use tokio::sync::SetOnce;
 use tower::Service;
 use tracing::{Instrument, Span};
 
@@ -67,13 +68,21 @@ struct Protocols {
     routes: Router,
     s3: S3Gateway,
     pages: Pages,
+    opened: Arc<SetOnce<()>>,
 }
 
 impl GatewaySlot {
-    /// Serves `gateway` and `pages` from now on.
+    /// Takes requests for `gateway` and `pages` from now on. They wait until the slot is [opened](Self::open).
     pub(crate) fn fill(&self, gateway: &Gateway, pages: Pages) {
-        let protocols = Protocols { routes: gateway.routes(), s3: gateway.s3(), pages };
+        let protocols =
+            Protocols { routes: gateway.routes(), s3: gateway.s3(), pages, opened: Arc::default() };
         assert!(self.0.set(protocols).is_ok(), "a process has one gateway");
+    }
+
+    /// Serves the requests that have waited, and all later ones.
+    pub(crate) fn open(&self) {
+        let protocols = self.0.get().expect("the slot is filled first");
+        protocols.opened.set(()).expect("a gateway is opened once");
     }
 
     /// Returns whether the request's host name is reserved for the gateway's S3 API.
@@ -139,6 +148,12 @@ impl Dispatch {
         let is_limited = matches!(destination, Destination::Api | Destination::S3 | Destination::Pages);
         let dispatch = self.clone();
         let answering = async move {
+            if is_limited
+                && slot.is_some()
+                && let Some(closed) = dispatch.protocols().filter(|protocols| !protocols.opened.initialized())
+            {
+                Box::pin(closed.opened.wait()).await;
+            }
             let mut response = match slot {
                 None if is_limited => overloaded(destination, request.uri()),
                 _ => dispatch.route_within_budget(destination, request).await,

@@ -6,17 +6,15 @@ use std::sync::Arc;
 use braid_audit::Target;
 use braid_auth::NewKey;
 use braid_kv::Kv;
-use braid_metadata::{Metadata, Settings};
-use braid_objects::StoreSet;
 use clap::{Args, Subcommand};
 
 use crate::bootstrap::Bootstrap;
 use crate::config::KvConfig;
 use crate::data_folder::{DataFolder, DataFolderError};
 use crate::kv_uri::KvUri;
+use crate::logging;
 use crate::options::MasterKeyOptions;
 use crate::setup::describe_keys;
-use crate::{logging, server};
 
 /// Works with access keys without a server: creates the first of a cluster, or reseals all under a new master key.
 #[derive(Debug, Args)]
@@ -121,9 +119,8 @@ async fn create_key(create: &Create) -> anyhow::Result<NewKey> {
 
 /// Reseals all secrets, and names the backups that keep theirs under an older key.
 async fn reseal(bootstrap: &Bootstrap, kv: &Arc<dyn Kv>) -> anyhow::Result<()> {
-    let keys = Arc::new(bootstrap.keys(kv).await?);
-    let parts = server::parts(bootstrap, kv, Arc::new(StoreSet::new(None, None)), &keys).await?;
-    let mut backups = Metadata::new(parts, Settings::default())?.catalog().backup_records().await?;
+    let keys = bootstrap.keys(kv).await?;
+    let mut backups = bootstrap.open_without_storage(kv).await?.catalog().backup_records().await?;
     backups.retain(|backup| {
         backup.failure.is_none() && bootstrap.master.position_of(&backup.key_check) != Some(0)
     });
@@ -141,7 +138,7 @@ async fn reseal(bootstrap: &Bootstrap, kv: &Arc<dyn Kv>) -> anyhow::Result<()> {
 }
 
 /// Opens the store, runs `work`, records that in the audit log, and closes the store.
-pub(crate) async fn with_store<T>(
+async fn with_store<T>(
     store: &Store,
     (operation, target): (&str, impl FnOnce(&T) -> Target),
     work: impl AsyncFnOnce(&Bootstrap, &Arc<dyn Kv>) -> anyhow::Result<T>,

@@ -1,7 +1,6 @@
-//! `braid kv`: a check that this version can use a cluster's records, to run before an upgrade, the step that ends one,
+//! `braid kv`: a check that this version can use a cluster's records, to run before an upgrade, the upgrade by hand,
 //! and the move to another store.
 
-use braid_audit::Target;
 use braid_auth::MasterKey;
 use braid_auth::installation::{self, InstallationError};
 use braid_types::DataFormat;
@@ -9,11 +8,12 @@ use clap::{Args, Subcommand};
 
 use crate::bootstrap::{Bootstrap, OpenKv};
 use crate::config::KvConfig;
-use crate::key::{Store, with_store};
+use crate::key::Store;
 use crate::kv_move::MoveCommand;
 use crate::kv_uri::KvUri;
 use crate::logging;
 use crate::options::MasterKeyOptions;
+use crate::upgrade::StoreUpgrade;
 
 /// Works with the key-value store.
 #[derive(Debug, Args)]
@@ -26,11 +26,12 @@ pub struct KvCommand {
 enum Action {
     /// Check that this version can use what a cluster holds: format and master key
     Check(Check),
-    /// Raise a store to the newest data format, once all servers run this version
+    /// Raise a store to the newest data format, as the first server of this version does
     #[command(
         after_help = "Examples:\n  braid kv upgrade --kv tikv://pd1:2379 --master-key-file master.key\n  \
         braid kv upgrade --data /srv/braid\n\n\
-        This cannot be undone: releases with an older data format refuse the store afterwards."
+        Make a backup first, because this cannot be undone. Running servers of release 0.6 stop by themselves, and earlier ones \
+        must be stopped before. None of them opens the store afterwards. If an upgrade is interrupted, run it again or start a server."
     )]
     Upgrade(Store),
     /// Move the installation to another key-value store: a data folder, PostgreSQL or TiKV
@@ -57,12 +58,15 @@ impl KvCommand {
     pub(crate) async fn run(self) -> anyhow::Result<()> {
         logging::start("braid", "warn");
         match self.action {
-            Action::Check(Check { kv, master_key }) => {
-                match has_records(&kv, master_key.required()?).await? {
-                    true => println!("This version can serve the records in {kv}."),
-                    false => println!("{kv} has no records yet."),
-                }
-            }
+            Action::Check(Check { kv, master_key }) => match inspect(&kv, master_key.required()?).await? {
+                Records::Absent => println!("{kv} has no records yet."),
+                Records::Current => println!("This version can serve the records in {kv}."),
+                Records::Outdated => println!(
+                    "This version can serve the records in {kv}.\nIts first server will raise them to data format {}, which stops \
+                         all older servers and cannot be undone. Make a backup first.",
+                    DataFormat::NEWEST
+                ),
+            },
             Action::Upgrade(store) => upgrade(&store).await?,
             Action::Move(command) => command.run().await?,
         }
@@ -70,37 +74,63 @@ impl KvCommand {
     }
 }
 
-async fn upgrade(store: &Store) -> anyhow::Result<()> {
-    with_store(store, ("kv.upgrade", |_: &()| Target::default()), async |bootstrap, kv| {
-        let (keys, place) = (bootstrap.keys(kv).await?, bootstrap.kv_place());
-        if keys.data_format().await? == DataFormat::NEWEST {
-            println!("{place} already has the newest data format.");
-        } else {
-            keys.upgrade_data_format().await?;
-            println!("{place} now has the newest data format. Releases with an older one refuse it.");
-        }
-        Ok(())
-    })
-    .await
+/// What a store holds that this version can use.
+#[derive(Debug, PartialEq, Eq)]
+enum Records {
+    Absent,
+    Current,
+    Outdated,
 }
 
-/// Returns whether the cluster has records. Fails if this version cannot use them with this key.
-async fn has_records(kv: &KvUri, master_key: MasterKey) -> anyhow::Result<bool> {
-    let bootstrap = Bootstrap::open(None, &KvConfig::Cluster(kv.clone()), Some(master_key))?;
-    let OpenKv { kv, home, .. } = bootstrap.connect_kv().await?;
-    let checked = installation::check(&*kv.snapshot().await?, &home).await;
-    if matches!(checked, Err(InstallationError::Absent { .. })) {
-        return Ok(false);
+async fn upgrade(store: &Store) -> anyhow::Result<()> {
+    let bootstrap = store.open("kv.upgrade")?;
+    let place = bootstrap.kv_place();
+    match read_records(&bootstrap).await? {
+        Records::Absent => println!("{place} has no records yet."),
+        Records::Current => println!("{place} already has the newest data format."),
+        Records::Outdated => {
+            let store = bootstrap.open_kv_to_upgrade().await?;
+            let upgraded = async {
+                let metadata = &bootstrap.open_without_storage(&store.kv).await?;
+                let report = &|done| println!("upgrade: {done}");
+                StoreUpgrade { bootstrap: &bootstrap, store: &store, metadata, report, on_wait: &|| {} }
+                    .run()
+                    .await
+            };
+            let upgraded = Box::pin(upgraded).await;
+            store.kv.close().await;
+            upgraded?;
+        }
     }
-    checked?;
-    bootstrap.keys(&kv).await?;
+    Ok(())
+}
+
+async fn inspect(kv: &KvUri, master_key: MasterKey) -> anyhow::Result<Records> {
+    read_records(&Bootstrap::open(None, &KvConfig::Cluster(kv.clone()), Some(master_key))?).await
+}
+
+/// Fails if this version cannot use the records with this master key. Writes none.
+async fn read_records(bootstrap: &Bootstrap) -> anyhow::Result<Records> {
+    let OpenKv { kv, home, .. } = bootstrap.connect_kv().await?;
+    let read = async {
+        let snapshot = kv.snapshot().await?;
+        let records = match installation::check(&*snapshot, &home).await {
+            Ok(()) => Records::Current,
+            Err(InstallationError::Absent { .. }) => return Ok(Records::Absent),
+            Err(error) if error.needs_upgrade() => Records::Outdated,
+            Err(error) => return Err(error.into()),
+        };
+        installation::check_master_key(&*snapshot, &bootstrap.master).await?;
+        anyhow::Ok(records)
+    };
+    let records = read.await;
     kv.close().await;
-    Ok(true)
+    records
 }
 
 #[cfg(test)]
 mod tests {
-    use braid_kv::{Kv, Mode, Outcome};
+    use braid_kv::{KeyRange, Kv, Mode, Outcome, ScanOptions};
     use braid_kv_tikv::TestPlace;
     use bytes::Bytes;
 
@@ -137,24 +167,44 @@ mod tests {
             .await
             .unwrap();
         let kv = open().open_kv().await.unwrap().kv;
-        assert_eq!(kv.snapshot().await.unwrap().get(b"v").await.unwrap().unwrap()[4], 5);
+        assert_eq!(kv.snapshot().await.unwrap().get(b"v").await.unwrap().unwrap()[4], 6);
+    }
+
+    #[tokio::test]
+    async fn a_check_writes_nothing_into_an_older_store_and_tools_refuse_it() {
+        let place = TestPlace::shared();
+        let bootstrap =
+            Bootstrap::open(None, &KvConfig::Cluster(place.uri().clone().into()), Some(key("5"))).unwrap();
+        let OpenKv { kv, home, .. } = bootstrap.connect_kv().await.unwrap();
+        let mut txn = kv.begin(Mode::Optimistic).await.unwrap();
+        txn.put("v".into(), format!("\x01\0\0\0\x03{home}").into());
+        assert!(matches!(txn.commit().await, Outcome::Committed(_)));
+        assert_eq!(read_records(&bootstrap).await.unwrap(), Records::Outdated);
+        assert!(
+            bootstrap
+                .open_kv()
+                .await
+                .is_err_and(|error| error.to_string().contains("run `braid kv upgrade`"))
+        );
+        let rows = kv.snapshot().await.unwrap().scan(&KeyRange::all(), ScanOptions::first(10)).await.unwrap();
+        assert_eq!(rows.len(), 1);
     }
 
     #[tokio::test]
     async fn a_cluster_is_checked_and_left_as_it_is() {
         let place = TestPlace::shared();
         for _ in 0..2 {
-            assert!(!has_records(&place.uri().clone().into(), key("6")).await.unwrap());
+            assert_eq!(inspect(&place.uri().clone().into(), key("6")).await.unwrap(), Records::Absent);
         }
         let kv = served(&place).await;
-        assert!(has_records(&place.uri().clone().into(), key("5")).await.unwrap());
-        let error = has_records(&place.uri().clone().into(), key("6")).await.unwrap_err();
+        assert_eq!(inspect(&place.uri().clone().into(), key("5")).await.unwrap(), Records::Current);
+        let error = inspect(&place.uri().clone().into(), key("6")).await.unwrap_err();
         assert!(error.to_string().contains("the master key does not match the one"), "{error}");
 
         let mut txn = kv.begin(Mode::Optimistic).await.unwrap();
-        txn.put(Bytes::from_static(b"v"), Bytes::from_static(b"\x01\0\0\0\x06whatever"));
+        txn.put(Bytes::from_static(b"v"), Bytes::from_static(b"\x01\0\0\0\x07whatever"));
         assert!(matches!(txn.commit().await, Outcome::Committed(_)));
-        let error = has_records(&place.uri().clone().into(), key("5")).await.unwrap_err();
-        assert!(error.to_string().contains("have format 6"), "{error}");
+        let error = inspect(&place.uri().clone().into(), key("5")).await.unwrap_err();
+        assert!(error.to_string().contains("have format 7"), "{error}");
     }
 }

@@ -10,8 +10,7 @@ use braid_auth::MasterKey;
 use braid_auth::installation::{self, InstallationError, Move, Restore, StoreContents};
 use braid_boxed::boxed;
 use braid_kv::{KeyRange, Kv, ScanOptions, open_spread, store_layout};
-use braid_metadata::{Metadata, Settings, StoreUsage, spread_layout};
-use braid_objects::StoreSet;
+use braid_metadata::{StoreUsage, spread_layout};
 use bytes::Bytes;
 use clap::Args;
 
@@ -21,7 +20,6 @@ use crate::data_folder::DataFolder;
 use crate::key::Store;
 use crate::kv_uri::{Discreet, KvUri};
 use crate::options::MasterKeyOptions;
-use crate::server;
 
 /// The rows of one read.
 const PAGE: usize = 2000;
@@ -141,7 +139,12 @@ async fn cancel(source: &Side) -> anyhow::Result<()> {
 async fn move_to(source: &Side, to: &Place) -> anyhow::Result<()> {
     let checked = installation::check(&*source.store.kv.snapshot().await?, &source.store.home).await;
     match checked {
-        Ok(()) | Err(InstallationError::Leaving { .. } | InstallationError::Moved { .. }) => {}
+        Ok(())
+        | Err(
+            InstallationError::Older { .. }
+            | InstallationError::Leaving { .. }
+            | InstallationError::Moved { .. },
+        ) => {}
         Err(InstallationError::Absent { .. }) => bail!("{} holds no installation", source.name),
         Err(error) => return Err(error.into()),
     }
@@ -216,9 +219,7 @@ async fn fill(source: &Side, target: &Side, restore: &Restore) -> anyhow::Result
     let kv = open_spread(Arc::clone(raw)).await?;
     let records = copy(from, &*kv, restore).await?;
     compare(from, &*kv).await?;
-    let keys = Arc::new(target.bootstrap.keys(&kv).await?);
-    let parts = server::parts(&target.bootstrap, &kv, Arc::new(StoreSet::new(None, None)), &keys).await?;
-    Metadata::new(parts, Settings::default())?.catalog().adopt_move().await?;
+    target.bootstrap.open_without_storage(&kv).await?.catalog().adopt_move().await?;
     let other = format!("from {} to {}", source.name, target.name);
     target.bootstrap.audit(&kv, "kv.move", Target { other, ..Target::default() }).await;
     Ok(records)
@@ -242,7 +243,7 @@ async fn copy(from: &dyn Kv, to: &dyn Kv, restore: &Restore) -> anyhow::Result<u
     Ok(progress.records)
 }
 
-/// A server of an older release does not stop by itself.
+/// A server of release 0.5 or earlier does not stop by itself.
 async fn compare(one: &dyn Kv, other: &dyn Kv) -> anyhow::Result<()> {
     let (mut one, mut other, mut progress) = (Pages::of(one), Pages::of(other), Progress::new("Verified"));
     loop {

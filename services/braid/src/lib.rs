@@ -53,6 +53,7 @@ mod tls_options;
 mod traces;
 mod unbound_check;
 mod up;
+mod upgrade;
 mod values;
 mod worker;
 mod worker_jobs;

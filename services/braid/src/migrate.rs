@@ -14,8 +14,8 @@ use braid_cli::{GlobalOptions, OutputFormat, Plain};
 use braid_metadata::{Metadata, Settings};
 use braid_migration::{Accounts, Destination, LakeFs, Migration, Options, Plan, Progress};
 use braid_objects::StorageUri;
+use braid_types::RepositoryName;
 use braid_types::text_file::to_utf8;
-use braid_types::{DataFormat, RepositoryName};
 use clap::Args;
 
 use crate::bootstrap::Bootstrap;
@@ -138,10 +138,6 @@ impl Migrate {
         let kv = bootstrap.open_kv().await?.kv;
         let done = async {
             let keys = Arc::new(bootstrap.keys(&kv).await?);
-            ensure!(
-                keys.data_format().await? == DataFormat::NEWEST,
-                "the installation has an older data format: run `braid kv upgrade` first"
-            );
             let stores = storage.stores(None, Arc::clone(&bootstrap.clock), Arc::clone(&bootstrap.random));
             let parts = server::parts(&bootstrap, &kv, stores, &keys).await?;
             let (stores, random) = (Arc::clone(&parts.stores), Arc::clone(&parts.random));

@@ -179,6 +179,8 @@ async fn check_format(state: KvState) -> Result<Finding, String> {
     };
     match async { installation::check(&*kv.snapshot().await?, &home).await }.await {
         Err(InstallationError::Kv(error)) => Err(error.to_string()),
+        // The process takes part in that upgrade, and its requests wait for the end.
+        Err(InstallationError::Upgrading { .. }) => Ok(Ok(())),
         checked => Ok(checked.map_err(|error| error.to_string())),
     }
 }

@@ -29,6 +29,7 @@ use crate::metrics;
 use crate::readiness::Readiness;
 use crate::ring;
 use crate::storage::LocalEndpoint;
+use crate::upgrade::StoreUpgrade;
 
 /// Grace period for transfers after shutdown begins.
 const HTTP_DRAIN: Duration = Duration::from_secs(30);
@@ -37,7 +38,10 @@ const HTTP_DRAIN: Duration = Duration::from_secs(30);
 const COPY_INTERVAL: Duration = Duration::from_millis(500);
 
 /// Delay before retrying an unreachable key-value store.
-const KV_PAUSE: Duration = Duration::from_secs(1);
+pub(crate) const KV_PAUSE: Duration = Duration::from_secs(1);
+
+const STAYS_OUTDATED: &str =
+    "the store keeps its older data format until the settings are right, or until you run `braid kv upgrade`";
 
 /// A server that runs in this process.
 pub struct Server {
@@ -77,7 +81,7 @@ impl Server {
     }
 
     /// Starts the services in `config`. Health and readiness are served at once. Waits until the key-value
-    /// store is reachable, then serves gRPC.
+    /// store is reachable, upgrades it if it has an older data format, then serves gRPC.
     #[boxed]
     pub async fn start(mut config: ServerConfig) -> anyhow::Result<Self> {
         let folder = config.data.as_deref().map(DataFolder::open).transpose()?;
@@ -120,47 +124,64 @@ impl Server {
         let store = opened?;
         let kv = Arc::clone(&store.kv);
         let services = async {
-            // A failure here must not come after the first key, which is printed only once.
             let (peers, peer_port) = Box::pin(forwarding::open(&config, &bootstrap.master)).await?;
             let keys = Arc::new(bootstrap.keys(&kv).await?);
-            let first_key = Box::pin(config.access.setup.apply(&keys, config.first_key)).await?;
-            if config.gateway && first_key.is_none() {
-                config.access.setup.warn_of_open_route(&keys).await?;
-            }
+            Box::pin(config.access.setup.check(&keys, config.first_key)).await?;
             let local_cluster =
                 Box::pin(LocalCluster::start(&mut config, &bootstrap, stores.clone())).await?;
             let cluster = ring::cluster(&config, &bootstrap.master, &stop)?;
             let parts = Parts {
                 workers: cluster.as_ref().map(|cluster| Arc::clone(&cluster.workers)),
                 cluster: cluster.map(|cluster| cluster as Arc<dyn Cluster>),
-                ..parts(&bootstrap, &kv, stores, &keys).await?
+                ..parts(&bootstrap, &kv, stores.clone(), &keys).await?
             };
             watch(&parts);
             let settings = Settings { peers, ..settings(&config) };
             let metadata = Metadata::new(parts.clone(), settings.clone())?;
-            if let Some(port) = peer_port {
-                spawn_peers(&metadata, port);
-            }
             let service = metadata.service();
+            let pages = braid_pages::Pages::new(braid_pages::Parts {
+                service: service.clone(),
+                clock: parts.kv.clock(),
+            });
+            let protocols = over(&metadata, parts, settings, &config);
+            let script_api = protocols.for_scripts();
+            metadata.set_rest_api(&script_api);
+            if let Some(slot) = &gateway {
+                slot.fill(&protocols, pages);
+            }
+
+            // Whatever can refuse this start comes before here: an upgrade cannot be undone, and the first key is printed only once.
+            if store.outdated.is_some() {
+                Box::pin(config.storage.reach_all(&*stores)).await.context(STAYS_OUTDATED)?;
+                let report = &|done| tracing::info!("upgrade: {done}");
+                // The old servers are stopping. Requests that come here wait for the end of the upgrade, instead of failing there.
+                let on_wait = &|| readiness.kv_is(Arc::clone(&kv), &store.home);
+                StoreUpgrade { bootstrap: &bootstrap, store: &store, metadata: &metadata, report, on_wait }
+                    .run()
+                    .await?;
+            }
+            let first_key = Box::pin(config.access.setup.apply(&keys, config.first_key)).await?;
+            if config.gateway && first_key.is_none() {
+                config.access.setup.warn_of_open_route(&keys).await?;
+            }
             if let Err(error) = service.prepare_issuers().await {
                 tracing::warn!(%error, "cannot prepare the store for OIDC; the next sign-in tries again");
+            }
+            if let Some(port) = peer_port {
+                spawn_peers(&metadata, port);
             }
             if let Some(local) = &local_cluster {
                 local.jobs.compute_with(&metadata);
             }
-            let pages = braid_pages::Pages::new(braid_pages::Parts { service, clock: parts.kv.clock() });
-            let protocols = over(&metadata, parts, settings, &config);
-            let script_api = protocols.for_scripts();
-            metadata.set_rest_api(&script_api);
-            if let Some(slot) = gateway {
-                slot.fill(&protocols, pages);
+            if let Some(slot) = &gateway {
+                slot.open();
             }
             anyhow::Ok((keys, first_key, local_cluster, metadata, script_api))
         };
         let (keys, first_key, local_cluster, metadata, script_api) = match Box::pin(services).await {
             Ok(started) => started,
             Err(error) => {
-                // Earlier versions open the embedded store only if it was closed.
+                // The release that wrote an embedded store may open it again only if it was closed.
                 kv.close().await;
                 return Err(error);
             }
@@ -220,7 +241,7 @@ impl Server {
         Ok(self.keys.create(user).await?)
     }
 
-    /// Makes the server [fail](Self::failed) when a restore begins in its key-value store.
+    /// Makes the server [fail](Self::failed) when a restore, a move or a later upgrade takes its key-value store.
     pub(crate) fn fail_on_restore(&self) {
         self.store.stop_when_taken(&self.stop);
     }
@@ -252,14 +273,14 @@ impl Server {
     }
 }
 
-/// Opens the key-value store as soon as it is reachable. Reports each failure to `missing`.
+/// Opens the key-value store as soon as it is reachable, whatever its older format. Reports each failure to `missing`.
 pub(crate) async fn wait_for_kv(
     bootstrap: &Bootstrap,
     missing: impl Fn(String),
 ) -> Result<OpenKv, InstallationError> {
     tracing::info!(place = bootstrap.kv_place(), "opening the key-value store");
     loop {
-        match bootstrap.open_kv().await {
+        match bootstrap.open_kv_to_upgrade().await {
             Ok(opened) => return Ok(opened),
             Err(error) if error.may_pass() => {
                 tracing::warn!(%error, "the key-value store cannot be used yet; trying again");

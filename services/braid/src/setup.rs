@@ -6,6 +6,7 @@ use braid_auth::{AuthError, FIRST_ADMIN_USER, Keys, NewKey, Secret};
 /// They are no options, because a secret must not appear on a command line.
 const ID: &str = "BRAID_FIRST_ACCESS_KEY_ID";
 const SECRET: &str = "BRAID_FIRST_SECRET_ACCESS_KEY";
+const ROLES_REFUSED: &str = "--require-roles cannot be applied";
 /// Number of earlier keys that are named.
 const NAMED_KEYS: usize = 5;
 
@@ -35,7 +36,18 @@ impl Setup {
         Ok(Self { first_key, requires_roles, is_route_closed: false })
     }
 
-    /// Sets up what is missing. With `generates_key`, an installation without a key gets a random one, which is returned.
+    /// Refuses, without a change, what [`apply`](Self::apply) cannot do.
+    pub(crate) async fn check(&self, keys: &Keys, generates_key: bool) -> anyhow::Result<()> {
+        if let Some(key) = &self.first_key {
+            key.check().context(format!("cannot create the key of {ID} and {SECRET}"))?;
+        }
+        if self.requires_roles {
+            check_roles(keys, generates_key || self.first_key.is_some()).await.context(ROLES_REFUSED)?;
+        }
+        Ok(())
+    }
+
+    /// Sets up what is missing, after a [check](Self::check). With `generates_key`, an installation without a key gets a random one, which is returned.
     pub(crate) async fn apply(&self, keys: &Keys, generates_key: bool) -> anyhow::Result<Option<NewKey>> {
         let mut generated = None;
         if let Some(key) = &self.first_key {
@@ -49,8 +61,8 @@ impl Setup {
         } else if generates_key {
             generated = keys.create_first_admin().await?;
         }
-        if self.requires_roles {
-            require_roles(keys).await.context("--require-roles cannot be applied")?;
+        if self.requires_roles && check_roles(keys, false).await.context(ROLES_REFUSED)? {
+            keys.require_roles(FIRST_ADMIN_USER, &[]).await.context(ROLES_REFUSED)?;
         }
         Ok(generated)
     }
@@ -98,18 +110,21 @@ pub(crate) async fn describe_keys(keys: &Keys) -> anyhow::Result<Option<String>>
     Ok((!all.is_empty()).then(|| format!("These access keys exist already: {}{more}.", named.join(", "))))
 }
 
-async fn require_roles(keys: &Keys) -> anyhow::Result<()> {
+/// Returns whether roles are yet to be required. Fails if that would take access from someone, or leave no administrator.
+async fn check_roles(keys: &Keys, gets_first_key: bool) -> anyhow::Result<bool> {
     let mut users = keys.unrestricted_users().await?;
     if users.are_roles_required {
-        return Ok(());
+        return Ok(false);
     }
-    ensure!(keys.is_set_up().await?, "there is no administrator yet: set {ID} and {SECRET}");
+    ensure!(
+        gets_first_key || keys.is_set_up().await?,
+        "there is no administrator yet: set {ID} and {SECRET}"
+    );
     users.names.retain(|name| name != FIRST_ADMIN_USER);
     if let Some(name) = users.names.first() {
         bail!(
             "user '{name}' has no role and would lose its access: start without the option, and run `braid user require-roles`"
         );
     }
-    keys.require_roles(FIRST_ADMIN_USER, &[]).await?;
-    Ok(())
+    Ok(true)
 }

@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use anyhow::Context;
 use braid_auth::MasterKey;
 use braid_objects::{
     AzureConfig, AzureContainers, Buckets, Durability, FastCopies, InternalKey, LOCAL_BUCKET, LocalBuckets,
@@ -84,18 +85,10 @@ impl StorageConfig {
     /// Refuses settings of the environment that cannot work, and warns, in the background, of directory buckets that cannot
     /// be reached: a server starts without them.
     pub(crate) fn check(&self) -> anyhow::Result<()> {
-        let Self::S3 { express, express_data, .. } = self else { return Ok(()) };
-        braid_objects::check_ca_bundle()?;
-        let places = [
-            (
-                express.as_ref().map(|copies| &copies.storage),
-                "--express-storage",
-                "trees come from --storage",
-            ),
-            (express_data.as_ref(), "--express-data", "uploads fail"),
-        ];
-        for (place, option, consequence) in places {
-            let Some(place) = place.cloned() else { continue };
+        if matches!(self, Self::S3 { .. }) {
+            braid_objects::check_ca_bundle()?;
+        }
+        for (place, option, consequence) in self.express_places() {
             let store = self.stores(None, Arc::new(SystemClock), Arc::new(SystemRandom)).open(&place)?;
             tokio::spawn(async move {
                 if let Err(error) = store.reach().await {
@@ -104,6 +97,29 @@ impl StorageConfig {
             });
         }
         Ok(())
+    }
+
+    /// Fails unless every bucket of the settings answers.
+    pub(crate) async fn reach_all(&self, stores: &dyn Stores) -> anyhow::Result<()> {
+        let express = self.express_places().into_iter().map(|(place, option, _)| (place, option));
+        for (place, option) in express.chain([(self.default_prefix(), "--storage")]) {
+            stores
+                .open(&place)?
+                .reach()
+                .await
+                .with_context(|| format!("{option} {place} cannot be reached"))?;
+        }
+        Ok(())
+    }
+
+    /// Returns the places in directory buckets, each with its option and with what happens while it cannot be reached.
+    fn express_places(&self) -> Vec<(StorageUri, &'static str, &'static str)> {
+        let Self::S3 { express, express_data, .. } = self else { return Vec::new() };
+        let copies = express
+            .as_ref()
+            .map(|copies| (copies.storage.clone(), "--express-storage", "trees come from --storage"));
+        let data = express_data.clone().map(|place| (place, "--express-data", "uploads fail"));
+        copies.into_iter().chain(data).collect()
     }
 
     /// Returns the stores that namespaces are opened in. `local` is this process's store; there is none

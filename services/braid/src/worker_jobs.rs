@@ -3,6 +3,7 @@
 
 use std::sync::{Arc, OnceLock};
 
+use braid_auth::installation::{self, InstallationError};
 use braid_boxed::boxed;
 use braid_metadata::{Metadata, PartComputer, Parts};
 use braid_objects::Stores;
@@ -12,10 +13,10 @@ use bytes::Bytes;
 use tokio::task::JoinHandle;
 use tokio_util::sync::CancellationToken;
 
-use crate::bootstrap::Bootstrap;
+use crate::bootstrap::{Bootstrap, OpenKv};
 use crate::config::ServerConfig;
 use crate::ring;
-use crate::server::{parts, settings, wait_for_kv, watch};
+use crate::server::{KV_PAUSE, parts, settings, wait_for_kv, watch};
 
 /// Computes parts as soon as the key-value store can be reached.
 #[derive(Default)]
@@ -58,7 +59,7 @@ impl WorkerJobs {
         let _ended = stop.clone().drop_guard();
         let bootstrap =
             Bootstrap::open(None, &config.kv, config.master_key.clone())?.retaining(config.mvcc_retention);
-        let opened = stop.run_until_cancelled(wait_for_kv(&bootstrap, |_| {})).await;
+        let opened = stop.run_until_cancelled(wait_for_upgraded_kv(&bootstrap)).await;
         let Some(opened) = opened.transpose()? else { return Ok(()) };
         opened.stop_when_taken(&stop);
         let kv = opened.kv;
@@ -72,5 +73,20 @@ impl WorkerJobs {
         metadata.run_background_tasks(stop.cancelled_owned()).await;
         kv.close().await;
         Ok(())
+    }
+}
+
+/// A worker leaves an upgrade to the nodes and gateways. If it stopped the old ones itself, it could not know that new ones will start.
+#[boxed]
+async fn wait_for_upgraded_kv(bootstrap: &Bootstrap) -> Result<OpenKv, InstallationError> {
+    let store = wait_for_kv(bootstrap, |_| {}).await?;
+    let Some(reason) = &store.outdated else { return Ok(store) };
+    tracing::warn!(%reason, "this worker only caches until a node or a gateway has upgraded the key-value store");
+    loop {
+        tokio::time::sleep(KV_PAUSE).await;
+        match async { installation::check(&*store.kv.snapshot().await?, &store.home).await }.await {
+            Err(error) if error.needs_upgrade() || error.may_pass() => {}
+            checked => return checked.map(|()| store),
+        }
     }
 }

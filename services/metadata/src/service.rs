@@ -8,7 +8,6 @@ pub(crate) mod admission;
 pub(crate) mod blocking;
 pub(crate) mod caller;
 pub(crate) mod cluster;
-mod data_format;
 pub(crate) mod deadline;
 pub(crate) mod features;
 pub(crate) mod file_requests;
@@ -73,10 +72,6 @@ pub struct State {
     pub(crate) issuers: Issuers,
     /// Set once the store is known to be prepared for them.
     pub(crate) issuers_prepared: OnceCell<()>,
-    /// Set once background work is known to be shared by repository.
-    pub(crate) shared_work_begun: OnceCell<()>,
-    /// Set once the reflog is known to have begun.
-    pub(crate) reflog_begun: OnceCell<()>,
     pub(crate) namespaces: Arc<Namespaces>,
     pub(crate) cluster: Option<Arc<dyn Cluster>>,
     pub(crate) intents: Intents,

@@ -139,8 +139,6 @@ impl Metadata {
                 audit: Arc::new(audit),
                 issuers,
                 issuers_prepared: OnceCell::new(),
-                shared_work_begun: OnceCell::new(),
-                reflog_begun: OnceCell::new(),
                 cluster: parts.cluster,
                 catalog,
                 namespaces,

@@ -1,27 +1,46 @@
-"""A rolling upgrade of two nodes under load, and back. Run by `make test-upgrade`.
+"""Two nodes of the last release are replaced one by one, under load. Run by `make test-upgrade`.
 
-Clients put, commit and merge, and repeat a call on the other node with the same request id. Afterwards the branches
-and the change feed must have exactly what was acknowledged, by both programs, and `fsck` must be clean. Then the new
-program makes a backup. An old program with data format 4 must go on serving, and any other must refuse the
-installation. Each without data format 5 must refuse it after `braid kv upgrade`, and one without permissions also with
-a restricted user.
+Clients put, commit and merge, and repeat a call on the other node with the same request id. The old command line
+uploads files with its default retries. Afterwards the branches and the change feed must have exactly what was
+acknowledged, and `fsck` must be clean. Before the upgrade, a check and a node with a mistyped bucket must leave the old
+nodes running. A third old node is paused throughout the upgrade, and must acknowledge nothing afterwards.
 
 Variables, besides those of tests/harness/cluster.py:
-    BRAID, BEFORE  the new program, and release 0.2 or later
+    BRAID, BEFORE  the new program, and release 0.6 or later with an older data format
     SECONDS_EACH   time of load on each mix of versions: 3
     KILL           1 kills the nodes instead of stopping them
 """
 
 import os
-import subprocess
+import signal
 import time
 from contextlib import ExitStack
 
 from harness import Cluster, Failure, Key, Server, figure, program, run, setting, wait_until
 from harness.client import Client
-from harness.writers import Consumer, Load, Writer, check_branches, create_repository, fsck
+from harness.cluster import shared_store
+from harness.writers import Consumer, Load, Writer, check_branches, compare, create_repository, fsck
 
 WRITERS = 8
+
+
+class CommandLine:
+    """Uploads a file after another to the repository `files`, through either node."""
+
+    def __init__(self, cluster: Cluster, nodes: list[Server], key: Key, load: Load) -> None:
+        self.cluster, self.load = cluster, load
+        self.variables = key.variables() | {"BRAID_ENDPOINT": ",".join(node.endpoint for node in nodes)}
+        self.paths: list[str] = []
+        (cluster.folder / "file").write_text("data")
+        self.run("repo", "create", "files")
+
+    def run(self, *arguments: str) -> str:
+        return self.cluster.execute([self.cluster.braid, *arguments], self.variables)
+
+    def put(self) -> None:
+        with self.load.timed("command"):
+            self.run("put", "file", f"braid://files/main/{len(self.paths)}")
+        self.paths.append(str(len(self.paths)))
 
 
 def observe(mix: str, load: Load, writers: list[Writer]) -> None:
@@ -34,121 +53,98 @@ def observe(mix: str, load: Load, writers: list[Writer]) -> None:
 
     load.go_on(setting("SECONDS_EACH", 3))
     wait_until(f"each writer has made a round on {mix}", all_went_on)
-    waits = load.take_waits()
-    for kind in ("put", "commit", "merge"):
-        figure(f"upgrade.{mix}.{kind}s", len(waits[kind]), "calls")
-    figure(f"upgrade.{mix}.longest_wait", max(map(max, waits.values())) * 1000, "ms")
+    waits, name = load.take_waits(), f"upgrade.{shared_store()}.{mix}"
+    figure(f"{name}.calls", sum(map(len, waits.values())), "calls")
+    figure(f"{name}.longest_wait", max(map(max, waits.values())) * 1000, "ms")
 
 
-def replace(mix: str, cluster: Cluster, node: Server, braid: str) -> Server:
-    node.check()
+def replace(cluster: Cluster, node: Server, braid: str) -> Server:
     if os.environ.get("KILL") == "1":
         node.kill()
-    else:
-        begun = time.monotonic()
-        node.stop()
-        figure(f"upgrade.{mix}.stop", time.monotonic() - begun, "s")
-        if node.child.returncode != 0:
-            raise Failure(f"{node.name} stopped with {node.child.returncode}:\n{node.last_lines()}")
+    elif node.stop() != 0:
+        raise Failure(f"{node.name} stopped with {node.child.returncode}:\n{node.last_lines()}")
     return cluster.node(braid=braid, like=node)
 
 
-def install(cluster: Cluster) -> Key:
-    cluster.tikv()
-    # With latency, merges of both nodes overlap.
-    cluster.s3(latency_ms=5)
-    return cluster.create_key()
+def expect_refusal(cluster: Cluster, words: str, *options: str, braid: str) -> None:
+    node = cluster.node(*options, braid=braid, wait=False)
+    wait_until(f"{node.name} has refused to start", lambda: not node.runs())
+    if node.child.returncode <= 0 or words not in node.last_lines():
+        raise Failure(f"{node.name} did not say '{words}':\n{node.last_lines()}")
 
 
-def upgrade_and_go_back(old: str, new: str) -> None:
+def expect_failure(cluster: Cluster, command: list[str], variables: dict[str, str]) -> None:
+    try:
+        cluster.execute(command, variables)
+    except Failure as failure:
+        if "format" not in str(failure) and "unavailable" not in str(failure):
+            raise
+    else:
+        raise Failure(f"{command} has succeeded after the upgrade")
+
+
+def check_woken_node(cluster: Cluster, node: Server, key: Key) -> None:
+    """The node may still know the key, since it is woken within the time for which it keeps that."""
+    node.child.send_signal(signal.SIGCONT)
+    for command in ("tag create braid://files/late main", "ls braid://files/main/", "user create late"):
+        expect_failure(cluster, [cluster.braid, *command.split()], key.variables() | {"BRAID_ENDPOINT": node.endpoint})
+    node.wait_until("is not ready", lambda: not node.ready())
+
+
+def upgrade_under_load(old: str, new: str) -> None:
     with Cluster(old) as cluster, ExitStack() as stack:
-        key = install(cluster)
-        nodes = [cluster.node(), cluster.node()]
+        cluster.kv()
+        # With latency, merges of both nodes overlap.
+        cluster.s3(latency_ms=5)
+        key = cluster.create_key()
+        nodes, paused = [cluster.node(), cluster.node()], cluster.node()
 
-        def client(first: int) -> Client:
-            return stack.enter_context(Client([nodes[first % 2].grpc, nodes[(first + 1) % 2].grpc], key))
+        def client(first: int, repository: str = "lake") -> Client:
+            return stack.enter_context(Client([nodes[first % 2].grpc, nodes[(first + 1) % 2].grpc], key, repository))
 
         create_repository(client(0))
         with Load() as load:
             writers = [Writer(f"writer{at}", client(at), client(at + 1), load) for at in range(WRITERS)]
-            for writer in writers:
-                load.repeat(writer.round)
+            command_line = CommandLine(cluster, nodes, key, load)
+            for step in [command_line.put, *(writer.round for writer in writers)]:
+                load.repeat(step)
+            cluster.execute([new, "kv", "check"])
+            expect_refusal(cluster, "keeps its older data format", "--storage", "s3://mistyped/braid", braid=new)
+            worker = cluster.server("worker", braid=new)
             observe("old_old", load, writers)
-            steps = [("new_old", 0, new), ("new_new", 1, new), ("old_new", 0, old), ("old_old_again", 1, old)]
-            for mix, place, braid in steps:
-                nodes[place] = replace(mix, cluster, nodes[place], braid)
-                observe(mix, load, writers)
-        figure("upgrade.retries", sum(writer.client.retries + writer.other.retries for writer in writers), "calls")
-        for braid in (old, new):
-            # A new node has nothing in its caches.
-            node = cluster.node(braid=braid)
-            checker = stack.enter_context(Client([node.grpc], key))
-            check_branches(checker, writers)
-            Consumer(checker).check(writers)
-            checker.call("DeleteConsumer", name="check")
-            fsck(cluster, node, key, braid)
+            cluster.execute([old, "kv", "check"])
+
+            cluster.command(paused, key, "ls", "braid://files/main/")
+            paused.child.send_signal(signal.SIGSTOP)
+            begun = time.monotonic()
+            nodes[0] = replace(cluster, nodes[0], new)
+            wait_until("the other old node has stopped by itself", lambda: not nodes[1].runs())
+            nodes[0].wait_for("is up")
+            figure(f"upgrade.{shared_store()}.stop_and_upgrade", time.monotonic() - begun, "s")
+            check_woken_node(cluster, paused, key)
+            observe("new_stopped", load, writers)
+            expect_refusal(cluster, "format", braid=old)
+            expect_failure(cluster, [old, "kv", "check"], {})
+            nodes[1] = cluster.node(braid=new, like=nodes[1])
+            observe("new_new", load, writers)
+
+            for place in (0, 1):
+                nodes[place] = replace(cluster, nodes[place], new)
+            observe("same_format", load, writers)
+        worker.check()
+        # A new node has nothing in its caches.
+        node = cluster.node(braid=new)
+        checker = stack.enter_context(Client([node.grpc], key))
+        check_branches(checker, writers)
+        Consumer(checker).check(writers)
+        listed = client(0, "files").stream("StreamObjects", reference="main")
+        compare("uploaded files", command_line.paths, (item.object.path for page in listed for item in page.items))
+        fsck(cluster, node, key, new)
     print("ok: nothing acknowledged was lost or made twice, and fsck is clean")
 
 
-def has_permissions(braid: str) -> bool:
-    return subprocess.run([braid, "help", "grant"], capture_output=True).returncode == 0
-
-
-def has_format_4(braid: str) -> bool:
-    return subprocess.run([braid, "help", "kv", "upgrade"], capture_output=True).returncode == 0
-
-
-def has_format_5(braid: str) -> bool:
-    return subprocess.run([braid, "help", "reflog"], capture_output=True).returncode == 0
-
-
-def refuses_format(cluster: Cluster, node: Server, key: Key) -> bool:
-    try:
-        cluster.command(node, key, "repo", "list")
-    except Failure as failure:
-        return "format" in str(failure)
-    return False
-
-
-def old_program_refuses(old: str, new: str, what: str, *command: str) -> None:
-    with Cluster(old) as cluster:
-        key = install(cluster)
-        upgraded = cluster.node(braid=new)
-        running = cluster.node()
-        cluster.command(upgraded, key, *command, braid=new)
-        running.wait_until(f"is no longer ready after {what}", lambda: not running.ready())
-        if has_permissions(old):
-            wait_until("the old node refuses callers", lambda: refuses_format(cluster, running, key))
-        starting = cluster.server("metadata", wait=False)
-        wait_until("the old program has ended or is ready", lambda: not starting.runs() or starting.ready())
-        if starting.runs() or starting.child.returncode <= 0 or "format" not in starting.last_lines():
-            raise Failure(f"the old program did not refuse the format after {what}:\n{starting.last_lines()}")
-        cluster.node(braid=new)
-        print(f"ok: after {what} the old program says: {starting.last_lines(1)}")
-
-
-def old_program_serves(old: str, new: str, what: str, *command: str) -> None:
-    with Cluster(old) as cluster:
-        key = install(cluster)
-        upgraded = cluster.node(braid=new)
-        running = cluster.node()
-        cluster.command(upgraded, key, *command, braid=new)
-        cluster.command(running, key, "repo", "create", "by-running-node")
-        cluster.command(cluster.node(), key, "repo", "create", "by-new-node")
-    print(f"ok: after {what} the old program still starts and writes")
-
-
 def main() -> None:
-    old, new = program("BEFORE"), program("BRAID")
-    upgrade_and_go_back(old, new)
-    if has_format_4(old):
-        old_program_serves(old, new, "a backup", "backup")
-    else:
-        old_program_refuses(old, new, "a backup", "backup")
-    outcome = old_program_serves if has_format_5(old) else old_program_refuses
-    outcome(old, new, "raising the format", "kv", "upgrade")
-    if not has_permissions(old):
-        old_program_refuses(old, new, "a restricted user", "user", "create", "ada", "--role", "none")
+    upgrade_under_load(program("BEFORE"), program("BRAID"))
 
 
 if __name__ == "__main__":

@@ -46,10 +46,9 @@ impl SegmentStore for Files {
 
 const RECORDS: usize = 600;
 
-/// Returns a log of three hours. The second node writes without shards, and has not written its records yet.
+/// Returns a log of three hours. The second node has not written its records yet.
 async fn filled() -> (Arc<ManualClock>, [AuditLog; 2], Arc<Files>) {
     let (clock, logs) = nodes();
-    logs[0].begin_shards().await.unwrap();
     for number in 0..RECORDS {
         let ended = Record { pair: number as u64 + 1, ..record("confidential", &[&number.to_string()]) };
         for one in [Record { result: STARTED.to_owned(), ..ended.clone() }, ended] {
@@ -95,11 +94,7 @@ async fn searches_agree_over_rows_segments_and_late_batches() {
             assert_eq!(found(&log, &files, filter).await, Ok(expected));
         }
     }
-    assert_eq!(
-        rows(&log, KeyRange::new(Bytes::from("A"), Bytes::from("M"))).await.len(),
-        2 + 5,
-        "the markers and the segments"
-    );
+    assert_eq!(rows(&log, KeyRange::new(Bytes::from("A"), Bytes::from("M"))).await.len(), 5, "the segments");
     assert!(files.files.lock().values().all(|file| !String::from_utf8_lossy(file).contains("confidential")));
 }
 
@@ -176,13 +171,20 @@ async fn a_segment_expires_with_its_newest_record() {
 }
 
 #[tokio::test]
-async fn earlier_releases_meet_a_newer_format_at_both_ends_of_their_range() {
-    let (clock, [log, _], _) = filled().await;
-    let keys = keys_of(&log).await;
-    log.expire(&keys, clock.now()).await.unwrap();
-    let left = rows(&log, KeyRange::new(Bytes::from("A"), Bytes::from("M"))).await;
-    assert!(left.iter().map(|(key, _)| key).eq(&keys::markers()));
-    for (_, row) in left {
-        assert_eq!(crate::record::decode(&row).unwrap_err().code(), Code::UnsupportedFormat);
+async fn unsharded_batches_are_found_and_sealed_and_the_markers_around_them_are_passed() {
+    let (clock, [log, _], files) = filled().await;
+    let expected = found(&log, &files, Filter::default()).await.unwrap();
+    let mut txn = log.kv.begin(Mode::Optimistic).await.unwrap();
+    for (key, batch) in rows(&log, KeyRange::prefix(b"Lb")).await.into_iter().step_by(2) {
+        txn.put([b"A", &key[3..]].concat().into(), batch);
+        txn.delete(key);
     }
+    for id in [0, keys::ALL.end] {
+        txn.put([&b"A"[..], &id.to_be_bytes()].concat().into(), Bytes::from_static(&[2]));
+    }
+    assert_eq!(commit_if_first(txn).await, Ok(true));
+    assert_eq!(found(&log, &files, Filter::default()).await.unwrap(), expected);
+    assert_eq!(log.seal(&*keys_of(&log).await, &*files, "", clock.now()).await, Ok(true));
+    assert_eq!(rows(&log, KeyRange::prefix(b"A")).await.len(), 2);
+    assert_eq!(found(&log, &files, Filter::default()).await.unwrap(), expected);
 }

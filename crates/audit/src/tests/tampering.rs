@@ -353,7 +353,7 @@ async fn a_take_over_accounts_for_the_files_of_the_original_and_for_a_dropped_ke
 async fn an_unsealed_batch_cannot_hide_the_sealed_one_with_its_id() {
     let lake = Lake::new(0, 0).await;
     lake.write().await;
-    let (key, _) = lake.rows(b"A").await.remove(0);
+    let (key, _) = lake.rows(b"Lb").await.remove(0);
     lake.pass_hours(1).await;
     let forged = crate::Record { micros: 1_000_000_000, ..record("ada", &["forged"]) };
     lake.set(&key, Some(crate::record::encode(vec![forged]))).await;

@@ -3,15 +3,13 @@
 use braid_boxed::boxed;
 use braid_kv::{KeyRange, ScanOptions, Transaction};
 use braid_policy::{Document, Grant};
-use braid_types::{Capability, Code, Error, Reason};
+use braid_types::{Code, Error, Reason};
 use bytes::Bytes;
 
 use super::{Edit, Subject, load};
 use crate::bindings::delete_bindings;
-use crate::installation::enable;
 use crate::loader::{Named, find, live, load_user};
 use crate::record::{self, Link, StoredGrant, StoredGroup, StoredPolicy, StoredRights, StoredUser};
-use crate::users::keys_of;
 use crate::{AuthError, Keys};
 
 /// Maximum number of groups, of policies and of grants of one user or group.
@@ -96,7 +94,7 @@ impl Edit for AccessChange {
             }
             Self::UpdatePolicy(name, document) => {
                 let policy = StoredPolicy { json: document.to_json(), ..changeable(txn, name).await? };
-                txn.put(record::policy(name), record::encode(&policy, false));
+                txn.put(record::policy(name), record::encode(&policy));
                 Ok(())
             }
             Self::DeletePolicy(name) => {
@@ -147,7 +145,7 @@ async fn create<T: Named>(
             .with_reason(exists)
             .into());
     }
-    txn.put(T::key(name), record::encode(stored, false));
+    txn.put(T::key(name), record::encode(stored));
     Ok(())
 }
 
@@ -235,7 +233,7 @@ async fn edit_rights(
             let mut group: StoredGroup = load(txn, name).await?;
             group.rights.policies = live::<StoredPolicy>(txn, &group.rights.policies).await?;
             edit(&mut group.rights)?;
-            txn.put(record::group(name), record::encode(&group, false));
+            txn.put(record::group(name), record::encode(&group));
             Ok(())
         }
         Subject::User(name) => {
@@ -245,7 +243,8 @@ async fn edit_rights(
             edit(&mut rights)?;
             let mut user = before.clone();
             user.rights = Some(rights);
-            save_user(txn, name, &before, user).await
+            save_user(txn, name, &before, user);
+            Ok(())
         }
     }
 }
@@ -268,20 +267,12 @@ async fn set_member(
     user.unconfirmed_groups.retain(|known| !is_it(known));
     user.groups.iter_mut().filter(|known| known.name == group).for_each(|known| *known = link.clone());
     set(&mut user.groups, link, is_member, &Subject::User(name.to_owned()), &format!("group '{group}'"))?;
-    save_user(txn, name, &before, user).await
+    save_user(txn, name, &before, user);
+    Ok(())
 }
 
 /// Writes a user with the rows of its groups, and ends its full access for good.
-pub(crate) async fn save_user(
-    txn: &mut dyn Transaction,
-    name: &str,
-    before: &StoredUser,
-    mut user: StoredUser,
-) -> Result<(), AuthError> {
-    if before.rights.is_none() {
-        enable(txn, Capability::Restrictions).await?;
-        restrict_keys(txn, name).await?;
-    }
+pub(crate) fn save_user(txn: &mut dyn Transaction, name: &str, before: &StoredUser, mut user: StoredUser) {
     for link in before.groups.iter().filter(|link| !user.groups.contains(link)) {
         txn.delete(record::member(link, name));
     }
@@ -290,16 +281,6 @@ pub(crate) async fn save_user(
     }
     user.rights.get_or_insert_default();
     txn.put(record::user(name), user.encode_value());
-    Ok(())
-}
-
-/// Makes a running process of a version without access control refuse a user's keys.
-pub(crate) async fn restrict_keys(txn: &mut dyn Transaction, name: &str) -> Result<(), AuthError> {
-    for (id, mut key) in keys_of(txn, name).await? {
-        key.is_restricted = true;
-        txn.put(record::key(&id), key.encode_value());
-    }
-    Ok(())
 }
 
 #[cfg(test)]

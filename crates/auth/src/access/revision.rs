@@ -112,7 +112,7 @@ impl<E: Edit> Change for Revise<'_, E> {
         revision.number += 1;
         revision.changes.insert(0, self.id);
         revision.changes.truncate(REMEMBERED);
-        revision.save(txn).await?;
+        revision.save(txn);
         Ok(revision.number)
     }
 }

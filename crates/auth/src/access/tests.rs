@@ -5,8 +5,8 @@ use braid_types::Clock;
 
 use super::AccessChange::*;
 use super::*;
-use crate::tests::{Installation, on_lake, owner, reads, reason, sign_in, token};
-use crate::{Freshness, installation};
+use crate::Freshness;
+use crate::tests::{Installation, on_lake, owner, reads, reason};
 
 fn user(name: &str) -> Subject {
     Subject::User(name.to_owned())
@@ -133,26 +133,6 @@ async fn two_administrators_cannot_remove_each_other() {
     let other = installation.open().await.unwrap();
     let (first, second) = tokio::join!(one.delete_user("ada"), other.delete_user("root"));
     assert!(first.is_ok() != second.is_ok(), "{first:?}, {second:?}");
-}
-
-#[tokio::test]
-async fn the_first_restriction_changes_the_formats_that_older_versions_check() {
-    for way in 0..4 {
-        let (fixture, keys, key) = Installation::with_users().await;
-        installation::claim_in_format_1(&*fixture.kv, "here").await.unwrap();
-        apply(&keys, [CreateGroup("g".into(), String::new()), CreatePolicy("p".into(), deny("fs:*"))]).await;
-        let formats = async |id: &str| (fixture.get(b"v").await[4], fixture.get(&record::key(id)).await[0]);
-        assert_eq!(formats(&key.id).await, (1, 1));
-        let restricted = match way {
-            0 => keys.change_access(&Attach(user("ada"), "p".into())).await.map(|()| key),
-            1 => keys.create_key_of("ada", Some(Time::from_seconds(9_000))).await,
-            2 => keys.create_user("bo", Some(&[])).await.and(keys.create_key_of("bo", None).await),
-            _ => sign_in(&keys, token("bo", "https://one", "1", &[]))
-                .await
-                .and(keys.create_key_of("bo", None).await),
-        };
-        assert_eq!(formats(&restricted.unwrap().id).await, (3, 2), "{way}");
-    }
 }
 
 #[tokio::test]

@@ -2,7 +2,7 @@ use braid_kv::{Mode, Outcome};
 
 use super::*;
 use crate::tests::{Installation, on_lake, reads, reason, sign_in, token};
-use crate::{AccessChange, Binding, Span, Subject, Upgraded, installation};
+use crate::{AccessChange, Binding, Span, Subject, Upgraded};
 
 const FIRST: &str = "https://first";
 const SECOND: &str = "https://second";
@@ -10,7 +10,6 @@ const SECOND: &str = "https://second";
 /// Returns an installation with the group `ml`, whose members read.
 async fn with_group() -> (Installation, Keys) {
     let (fixture, keys, _) = Installation::with_users().await;
-    installation::claim_in_format_1(&*fixture.kv, "here").await.unwrap();
     keys.change_access(&AccessChange::CreateGroup("ml".into(), String::new())).await.unwrap();
     let grant = AccessChange::Grant(Subject::Group("ml".into()), on_lake("reader", "", ""));
     keys.change_access(&grant).await.unwrap();
@@ -46,10 +45,6 @@ async fn claim(keys: &Keys, issuer: &str, claims: &[&str]) -> Vec<String> {
     groups_of(keys, issuer).await
 }
 
-async fn data_format(fixture: &Installation) -> u8 {
-    fixture.get(b"v").await[4]
-}
-
 /// Writes what a sign-in at release c70d8e5 does: the user, its memberships, and a revision with the fields known there.
 async fn sign_in_at_older_version(
     fixture: &Installation,
@@ -66,10 +61,10 @@ async fn sign_in_at_older_version(
         let group = crate::access::load::<record::StoredGroup>(&*txn, name).await.unwrap();
         user.groups.push(Link { is_claimed: true, ..Link::new(name, group.id) });
     }
-    save_user(&mut *txn, name, &before, user).await.unwrap();
+    save_user(&mut *txn, name, &before, user);
     let known = StoredRevision::decode_value(txn.get(record::REVISION).await.unwrap().as_deref()).unwrap();
     let revision = StoredRevision { number: known.number + 1, is_indexed: false, ..known };
-    txn.put(record::REVISION.into(), record::encode(&revision, false));
+    txn.put(record::REVISION.into(), record::encode(&revision));
     assert!(matches!(txn.commit().await, Outcome::Committed(_)));
 }
 
@@ -116,16 +111,14 @@ async fn an_identity_keeps_its_first_name_and_nobody_else_gets_it() {
 
 #[tokio::test]
 async fn without_a_binding_only_the_first_issuer_reaches_groups_and_only_ordinary_ones() {
-    let (fixture, keys) = with_issuers().await;
+    let (_, keys) = with_issuers().await;
     keys.prepare_issuers(SECOND).await.unwrap();
     let all = ["ml", "Admins", "/Admins", "Developers", "/teams/ml"];
     assert_eq!(claim(&keys, FIRST, &all).await, ["ml"]);
     assert!(claim(&keys, SECOND, &all).await.is_empty());
-    assert_eq!(data_format(&fixture).await, 3);
 
     keys.bind_group("ml", &binding(SECOND, "/teams/ml")).await.unwrap();
     keys.bind_group("Admins", &binding(FIRST, "Admins")).await.unwrap();
-    assert_eq!(data_format(&fixture).await, 4);
     assert_eq!(keys.bindings("ml").await.unwrap(), [binding(FIRST, "ml"), binding(SECOND, "/teams/ml")]);
     assert_eq!(claim(&keys, FIRST, &all).await, ["Admins", "ml"]);
     assert_eq!(claim(&keys, SECOND, &all).await, ["ml"]);
@@ -203,7 +196,6 @@ async fn the_upgrade_binds_what_is_in_use_once() {
     let expected = [("Admins", FIRST), ("ml", FIRST), ("ml", SECOND)];
     let expected = expected.map(|(group, issuer)| (group.to_owned(), binding(issuer, group)));
     assert_eq!([one.unwrap().bindings, two.unwrap().bindings].concat(), expected);
-    assert_eq!(data_format(&fixture).await, 3, "older processes go on");
     let all = ["/Admins", "Developers", "ml"];
     assert_eq!(claim(&keys, FIRST, &all).await, ["Admins", "ml"]);
     assert_eq!(claim(&keys, SECOND, &all).await, ["ml"]);
@@ -214,7 +206,7 @@ async fn the_upgrade_binds_what_is_in_use_once() {
 }
 
 #[tokio::test]
-async fn users_that_an_older_node_makes_after_the_upgrade_are_found_too() {
+async fn users_that_were_stored_without_an_index_are_found_too() {
     let (fixture, keys) = with_issuers().await;
     for subject in ["1", "2", "3", "4", "5"] {
         sign_in_at_older_version(&fixture, &keys, subject, &format!("{FIRST} {subject}"), &[]).await;
@@ -249,10 +241,8 @@ async fn a_certificate_user_is_bound_at_its_next_sign_in_until_it_is_unbound() {
     let with = async |holder: &str| keys.sign_in(certificate("cert:job", holder), Freshness::Cached).await;
     assert!(reads(&with("of one CA").await.unwrap().principal));
     assert_eq!(reason(with("of another").await), Some(Reason::CertificateRefused));
-    assert_eq!(data_format(&fixture).await, 3);
 
     keys.unbind_user("cert:job").await.unwrap();
-    assert_eq!(data_format(&fixture).await, 4);
     assert!(reads(&with("of another").await.unwrap().principal));
     assert_eq!(reason(with("of one CA").await), Some(Reason::CertificateRefused));
     keys.unbind_user("ada").await.unwrap_err();

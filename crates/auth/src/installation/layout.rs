@@ -1,7 +1,7 @@
 //! The layout of a new store, which is written in one transaction with its installation record.
 //!
 //! Of processes that start together, the one that writes the record therefore decides. All must read the layout after
-//! they have seen the record. Older versions read it before, so a spread store begins with a data format that they refuse.
+//! they have seen the record.
 
 use braid_boxed::boxed;
 use braid_kv::{Kv, KvError, Layout, Mode, Outcome, Snapshot, insert_layout, is_spread};
@@ -37,7 +37,8 @@ pub async fn check_layout(
 ) -> Result<(), InstallationError> {
     match check(snapshot, home).await {
         Err(InstallationError::Absent { .. }) => return Ok(()),
-        // A move must be able to go on.
+        // A move or an upgrade must be able to go on.
+        Err(error) if error.needs_upgrade() => {}
         Err(InstallationError::Leaving { .. } | InstallationError::Moved { .. }) => {}
         checked => checked?,
     }

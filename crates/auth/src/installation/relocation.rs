@@ -9,7 +9,7 @@ use braid_kv::{Kv, Mode};
 use braid_types::{Code, DataFormat, Error, Random, Result};
 use bytes::Bytes;
 
-use super::{Installation, InstallationError, KEY, Restore, written};
+use super::{Installation, InstallationError, KEY, Restore, load, written};
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Stage {
@@ -18,14 +18,14 @@ pub(super) enum Stage {
     Arriving,
 }
 
-/// A mark is stored as `a store that STAGE OTHER (move ID)`, which older versions show in their refusal.
+/// A mark is stored as `a store that STAGE OTHER (move ID)`.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct Mark {
     pub(super) stage: Stage,
     /// The address of the other store.
-    other: String,
+    pub(super) other: String,
     /// It is the same in both stores. That of an arriving one goes on with `-` and the run.
-    id: String,
+    pub(super) id: String,
 }
 
 impl Stage {
@@ -46,7 +46,7 @@ impl Mark {
         })
     }
 
-    fn text(&self) -> String {
+    pub(super) fn text(&self) -> String {
         format!("{}{} (move {})", self.stage.words(), self.other, self.id)
     }
 
@@ -83,7 +83,7 @@ impl Move {
         let record = load(source).await?.ok_or_else(|| refused(format!("{home} holds no installation")))?;
         let data_format = record.data_format;
         match record.compare(home) {
-            Ok(()) | Err(InstallationError::Leaving { .. }) => {}
+            Ok(()) | Err(InstallationError::Older { .. } | InstallationError::Leaving { .. }) => {}
             Err(error) => {
                 let (mark, arrival) = (
                     Mark::parse(&record.home),
@@ -124,7 +124,7 @@ impl Move {
     pub async fn cancel(source: &dyn Kv, home: &str) -> Result<bool> {
         let Some(record) = load(source).await? else { return Ok(false) };
         match record.compare(home) {
-            Ok(()) => Ok(false),
+            Ok(()) | Err(InstallationError::Older { .. }) => Ok(false),
             Err(InstallationError::Leaving { .. }) => {
                 replace(source, &record, home.to_owned()).await.map(|()| true)
             }
@@ -139,10 +139,6 @@ impl Move {
     pub fn copies(key: &[u8]) -> bool {
         key != KEY
     }
-}
-
-async fn load(kv: &dyn Kv) -> Result<Option<Installation>> {
-    Ok(Installation::of_row(kv.snapshot().await?.get(KEY).await?)?)
 }
 
 /// Gives the record another home, if it is still as `expected`.
@@ -167,12 +163,12 @@ mod tests {
     use braid_types::{SeededRandom, SystemClock};
 
     use super::*;
-    use crate::installation::{claim, claim_in_format_1};
+    use crate::installation::{claim, write_record};
 
     async fn stores() -> (Memory, Memory, SeededRandom) {
         let store = || Memory::new(MemorySettings::default(), Arc::new(SystemClock));
         let source = store();
-        claim_in_format_1(&source, "old").await.unwrap();
+        write_record(&source, 1, "old").await;
         (source, store(), SeededRandom::new(1))
     }
 
@@ -189,7 +185,10 @@ mod tests {
         assert_eq!(first.finish(&source, &filled, &target, "new").await.unwrap_err().code(), Code::Conflict);
         assert_eq!(Move::cancel(&source, "old").await, Ok(true));
         assert_eq!(second.finish(&source, &filled, &target, "new").await.unwrap_err().code(), Code::Conflict);
-        assert_eq!(claim(&source, "old").await, Ok(()));
+        assert_eq!(
+            claim(&source, "old").await,
+            Err(InstallationError::Older { home: "old".into(), found: 1 })
+        );
         assert_eq!(
             claim(&target, "new").await,
             Err(InstallationError::Arriving { home: "new".into(), from: "from".into() })
@@ -212,7 +211,7 @@ mod tests {
         again.finish(&source, &filled, &target, "new").await.unwrap();
         assert_eq!(
             load(&target).await,
-            Ok(Some(Installation { data_format: DataFormat::FIRST, home: "new".into() }))
+            Ok(Some(Installation { data_format: DataFormat(1), home: "new".into() }))
         );
         assert_eq!(
             claim(&source, "old").await,

@@ -3,12 +3,15 @@
 //! Until the restore ends, the installation record names it instead of the store. No server opens such a store. Each
 //! transaction of the restore checks that record, so of two restores into one store, the earlier one fails.
 
+use std::sync::OnceLock;
+
 use braid_boxed::boxed;
 use braid_kv::{KeyRange, Kv, Mode, ScanOptions, Snapshot, Transaction};
 use braid_types::{Code, DataFormat, Error, Random, Result};
 use bytes::Bytes;
 
 use super::relocation::{Mark, Stage};
+use super::upgrade::convert_rows;
 use super::{Installation, KEY, UNFINISHED_RESTORE, written};
 use crate::{MasterKey, record};
 
@@ -70,6 +73,8 @@ pub fn needs_other_key(rows: &[(Bytes, Bytes)], master: &MasterKey) -> bool {
 /// A restore in progress.
 pub struct Restore {
     record: Bytes,
+    /// The data format of the backup, once its record has passed.
+    backup_format: OnceLock<DataFormat>,
 }
 
 #[boxed]
@@ -85,7 +90,7 @@ impl Restore {
         let record = Installation { data_format: DataFormat::NEWEST, home }.encode();
         let mut txn = kv.begin(Mode::Optimistic).await?;
         txn.put(Bytes::from_static(KEY), record.clone());
-        written(txn).await.map(|()| Self { record })
+        written(txn).await.map(|()| Self { record, backup_format: OnceLock::new() })
     }
 
     /// Deletes all earlier rows.
@@ -102,7 +107,9 @@ impl Restore {
         for (key, value) in rows {
             if key != KEY {
                 txn.put(key, value);
-            } else if supported(&value).is_none() {
+            } else if let Some(found) = supported(&value) {
+                self.backup_format.get_or_init(|| found.data_format);
+            } else {
                 return Err(Error::new(
                     Code::UnsupportedFormat,
                     "backup",
@@ -111,6 +118,17 @@ impl Restore {
             }
         }
         written(txn).await
+    }
+
+    /// Converts the written rows of this crate if they have an older data format. Returns whether they have, so that the caller
+    /// converts the others.
+    pub async fn raise_format(&self, kv: &dyn Kv) -> Result<bool> {
+        let Some(&old) = self.backup_format.get().filter(|format| **format < DataFormat::NEWEST) else {
+            return Ok(false);
+        };
+        let mut txn = self.transaction(kv).await?;
+        convert_rows(&mut *txn, old).await?;
+        written(txn).await.map(|()| true)
     }
 
     /// Deletes all access keys, secrets and signing keys, and frees the store for any master key. Users and their permissions stay. So does the record of

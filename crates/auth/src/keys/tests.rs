@@ -214,7 +214,7 @@ async fn a_key_that_is_created_during_a_reseal_does_not_stay_under_the_old_maste
     installation.open_with("1").await.unwrap();
     let keys = installation.open_with("21").await.unwrap();
     let mut txn = installation.kv.begin(Mode::Optimistic).await.unwrap();
-    keys.put(&mut *txn, ("ada", &keys.new_user(None)), &keys.new_key(), None).await.unwrap();
+    keys.put(&mut *txn, "ada", &keys.new_key(), None).await.unwrap();
     keys.reseal().await.unwrap();
     assert!(matches!(txn.commit().await, Outcome::Conflict(_)));
 }

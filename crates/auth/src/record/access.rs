@@ -1,11 +1,11 @@
 //! The stored form of groups, policies and grants.
 
-use braid_kv::{KvError, Transaction};
+use braid_kv::Transaction;
 use braid_policy::{BUILT_IN_GROUPS, Grant, Role, built_in_policy};
 use braid_types::Error;
 use prost::Message;
 
-use super::{FORMAT, REVISION, encode_as};
+use super::{REVISION, encode};
 
 /// A reference to a group or a policy. It is void once that is deleted, also if another takes the name.
 #[derive(Clone, PartialEq, Message)]
@@ -129,7 +129,7 @@ pub(crate) struct StoredRevision {
     /// A user who was an administrator at this revision.
     #[prost(string, tag = "3")]
     pub(crate) administrator: String,
-    /// Whether all identities are indexed. An older version indexes none, and drops this field with each change.
+    /// Whether all identities are indexed. Releases before data format 4 indexed none.
     #[prost(bool, tag = "4")]
     pub(crate) is_indexed: bool,
 }
@@ -139,17 +139,7 @@ impl StoredRevision {
         value.map_or_else(|| Ok(Self::default()), |value| super::decode("revision", value))
     }
 
-    /// Writes the revision in the format that its row has.
-    pub(crate) async fn save(&self, txn: &mut dyn Transaction) -> Result<(), KvError> {
-        let format = txn.get(REVISION).await?.and_then(|row| row.first().copied());
-        txn.put(REVISION.into(), encode_as(format.unwrap_or(FORMAT), self));
-        Ok(())
-    }
-
-    /// Gives the revision a format that older versions refuse. They read it to authenticate any caller.
-    pub(crate) async fn use_format(txn: &mut dyn Transaction, format: u8) -> Result<(), KvError> {
-        let row = txn.get(REVISION).await?.unwrap_or_default();
-        txn.put(REVISION.into(), [&[format], row.get(1..).unwrap_or_default()].concat().into());
-        Ok(())
+    pub(crate) fn save(&self, txn: &mut dyn Transaction) {
+        txn.put(REVISION.into(), encode(self));
     }
 }

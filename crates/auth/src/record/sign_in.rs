@@ -29,7 +29,7 @@ impl StoredNames {
         if self.names.is_empty() {
             txn.delete(key);
         } else {
-            txn.put(key, super::encode(self, false));
+            txn.put(key, super::encode(self));
         }
     }
 

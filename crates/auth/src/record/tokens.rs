@@ -71,7 +71,7 @@ impl StoredToken {
     pub(crate) fn save(&self, txn: &mut dyn Transaction, user: &str, id: &str) {
         let key = token(user, id);
         txn.put(expiry(self.expires_seconds, &key[TOKEN.len()..]), Bytes::from_static(super::NOTHING));
-        txn.put(key, super::encode(self, false));
+        txn.put(key, super::encode(self));
     }
 }
 
@@ -100,6 +100,6 @@ impl StoredRevocations {
     }
 
     pub(crate) fn save(&self, txn: &mut dyn Transaction, user: &str) {
-        txn.put(revocations(user), super::encode(self, false));
+        txn.put(revocations(user), super::encode(self));
     }
 }

@@ -8,13 +8,12 @@ use std::collections::HashSet;
 
 use braid_boxed::boxed;
 use braid_kv::Transaction;
-use braid_types::{Capability, Code, Error};
+use braid_types::{Code, Error};
 use bytes::Bytes;
 
 use super::refused;
 use crate::access::Edit;
 use crate::cache::Account;
-use crate::installation::enable;
 use crate::loader::load_user;
 use crate::record::{self, StoredRevocations, StoredToken, StoredUser};
 use crate::{AuthError, Keys, Principal};
@@ -42,7 +41,6 @@ impl Keys {
 
     /// Ends a bearer token, and those that were made from it. Returns who held it; `None` if it was not valid.
     ///
-    /// The data format stays as it is: anyone signs out, also while older versions are still serving.
     #[boxed]
     pub async fn sign_out(&self, token: &str) -> Result<Option<Principal>, AuthError> {
         let holder = match self.bearer(token).await.map_err(Error::from) {
@@ -163,7 +161,6 @@ impl Edit for RevokeToken<'_> {
             );
             return Err(Error::new(Code::KeyNotFound, name, message).into());
         };
-        enable(txn, Capability::Revocations).await?;
         end_token(txn, (name, &user), id, token).await
     }
 }
@@ -178,7 +175,6 @@ impl Edit for RevokeAllTokens<'_> {
 
     async fn write(&self, keys: &Keys, txn: &mut dyn Transaction) -> Result<(), AuthError> {
         let user = load_user(txn, self.0).await?;
-        enable(txn, Capability::Revocations).await?;
         end_all_tokens(keys, txn, self.0, &user).await
     }
 }

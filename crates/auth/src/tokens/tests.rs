@@ -6,7 +6,7 @@ use braid_types::{Clock, ManualClock};
 use super::*;
 use crate::cache::TIME_TO_LIVE;
 use crate::tests::{Installation, on_lake, owner, reads, reason, sign_in, token};
-use crate::{AccessChange, Span, Subject, installation};
+use crate::{AccessChange, Span, Subject};
 
 const ALL: Span<'static> = Span { prefix: "", after: "", limit: 100 };
 
@@ -159,7 +159,6 @@ async fn a_token_that_is_known_to_be_valid_needs_no_store() {
 #[tokio::test]
 async fn tokens_without_an_id_sign_out_alone_and_end_with_all_others() {
     let (fixture, keys, key) = Installation::with_users().await;
-    installation::claim_in_format_1(&*fixture.kv, "here").await.unwrap();
     let ada = owner(&keys, &key).await.unwrap();
     let first = keys.begin_session(&ada);
     fixture.clock.advance(Duration::from_secs(1));
@@ -173,32 +172,9 @@ async fn tokens_without_an_id_sign_out_alone_and_end_with_all_others() {
         assert!(keys.sign_out(invalid).await.unwrap().is_none());
     }
     keys.bearer(&second.token).await.unwrap();
-    assert_eq!(fixture.get(b"v").await[4], 1, "signing out leaves older versions running");
 
     keys.revoke_all_tokens("ada").await.unwrap();
     keys.bearer(&second.token).await.unwrap_err();
-    assert_eq!(fixture.get(b"v").await[4], 4);
-}
-
-#[tokio::test]
-async fn raising_the_data_format_keeps_older_versions_from_authenticating_anyone() {
-    for (is_by_revocation, data_format, row_format) in [(false, 5, 4), (true, 4, 3)] {
-        let (fixture, keys, key) = Installation::with_users().await;
-        installation::claim_in_format_1(&*fixture.kv, "here").await.unwrap();
-        let format_after_a_change = async || {
-            let session = keys.issue_session(&owner(&keys, &key).await.unwrap()).await.unwrap().0;
-            keys.sign_out(&session.token).await.unwrap().unwrap();
-            fixture.get(record::REVISION).await[0]
-        };
-        assert_eq!(format_after_a_change().await, 1);
-        match is_by_revocation {
-            true => keys.revoke_all_tokens("ada").await.unwrap(),
-            false => keys.upgrade_data_format().await.unwrap(),
-        }
-        assert_eq!(keys.data_format().await.unwrap().0, data_format);
-        assert_eq!(fixture.get(record::REVISION).await[0], row_format);
-        assert_eq!(format_after_a_change().await, row_format);
-    }
 }
 
 #[tokio::test]

@@ -9,7 +9,6 @@ use parking_lot::Mutex;
 /// What only one run of a task in a process may use at a time.
 #[derive(Clone, Copy, PartialEq, Eq, Hash)]
 pub(crate) enum Resource {
-    WholeTask,
     Repository(RepositoryId),
     Slot(u64),
 }

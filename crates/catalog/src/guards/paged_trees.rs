@@ -1,4 +1,4 @@
-//! What paged trees need for programs that do not know pages: earlier releases, and lakeFS.
+//! What paged trees need for lakeFS, which does not know pages.
 
 use braid_boxed::boxed;
 use braid_tree::{FileId, MetarangeKind, TreeError, flatten, unflatten};
@@ -18,7 +18,7 @@ pub(crate) fn is_paged(tree: &MetarangeId) -> bool {
 }
 
 impl Context {
-    /// Makes earlier releases refuse a repository, before one of its rows names a paged tree.
+    /// Notes that a repository has pages, before one of its rows names a paged tree.
     ///
     /// # Errors
     /// [`Code::PreconditionFailed`] if the repository's format has no pages.

@@ -3,9 +3,6 @@
 //! A *run* of a task finds a *job* for each repository that may have work. It takes the repository's [lease](crate::jobs::lease)
 //! only if there is work, and ends it with the job. It skips what another run is working on, so runs may overlap, also
 //! within one process, and a slow or failing job delays no other.
-//!
-//! Earlier releases know only one lease for a whole task. Until they are [shut out](Context::begin_shared_work), a run
-//! takes that lease instead, and does its jobs one after another.
 
 use braid_boxed::boxed;
 use braid_memory_budget::budget;
@@ -17,7 +14,6 @@ use crate::context::Context;
 use crate::context::reservations::{Reservation, Resource};
 use crate::jobs::lease::Lease;
 use crate::jobs::tasks::Task;
-use crate::record::lease::{self, LeaseRecord};
 
 /// Bounds of the number of jobs that a process does at once for one task. Its memory decides within them.
 const FEWEST_SLOTS: u64 = 2;
@@ -35,67 +31,33 @@ pub(crate) trait Job: Send + Sync {
     async fn run(&self, context: &Context, lease: &Lease) -> Result<()>;
 }
 
-/// One run of a shared task.
-pub(crate) struct SharedRun<'a> {
-    context: &'a Context,
-    task: Task,
-    /// The lease of the whole task, unless that is divided.
-    whole: Option<(Lease, Reservation<'a>)>,
-}
-
 impl Context {
-    /// Begins a run; `None` while another has the whole task.
-    pub(crate) async fn begin_run(&self, task: Task) -> Result<Option<SharedRun<'_>>> {
-        let row = self.snapshot().await?.get(&lease::key(task.name())).await?;
-        if row == Some(LeaseRecord::DIVIDED.encode()) {
-            return Ok(Some(SharedRun { context: self, task, whole: None }));
-        }
-        let Some(reserved) = self.reservations.reserve(task.name(), Resource::WholeTask) else {
-            return Ok(None);
-        };
-        let lease = self.take_lease(task).await?;
-        Ok(lease.map(|lease| SharedRun { context: self, task, whole: Some((lease, reserved)) }))
-    }
-}
-
-impl SharedRun<'_> {
-    /// Does the jobs. Returns `false` if it left some to other runs.
+    /// Does the jobs of one run. Returns `false` if it left some to other runs.
     ///
     /// # Errors
     /// The failure of one job. The others are still done.
-    pub(crate) async fn work<J: Job>(&mut self, jobs: &[J]) -> Result<bool> {
-        let (context, task) = (self.context, self.task);
-        if let Some((lease, _)) = &self.whole {
-            let mut result = Ok(());
-            for job in jobs {
-                lease.keep(context).await?;
-                result = result.and(match job.prepare(context).await {
-                    Ok(true) => job.run(context, lease).await,
-                    prepared => prepared.map(drop),
-                });
-            }
-            return result.map(|()| true);
-        }
+    pub(crate) async fn share_jobs<J: Job>(&self, task: Task, jobs: &[J]) -> Result<bool> {
         let (queue, mut slots) = (Mutex::new(jobs.iter()), Vec::new());
         for slot in 0..budget().scale_cache(MOST_SLOTS).max(FEWEST_SLOTS) {
-            if let Some(reserved) = context.reservations.reserve(task.name(), Resource::Slot(slot)) {
-                slots.push(self.drain(&queue, reserved));
+            if let Some(reserved) = self.reservations.reserve(task.name(), Resource::Slot(slot)) {
+                slots.push(drain(self, task, &queue, reserved));
             }
         }
         let results: Result<Vec<_>> = join_all(slots).await.into_iter().flatten().collect();
         Ok(results?.into_iter().filter(|is_done| *is_done).count() == jobs.len())
     }
+}
 
-    async fn drain<J: Job>(
-        &self,
-        queue: &Mutex<std::slice::Iter<'_, J>>,
-        _slot: Reservation<'_>,
-    ) -> Vec<Result<bool>> {
-        let mut results = Vec::new();
-        loop {
-            let Some(job) = queue.lock().next() else { return results };
-            results.push(try_job(self.context, self.task, job).await);
-        }
+async fn drain<J: Job>(
+    context: &Context,
+    task: Task,
+    queue: &Mutex<std::slice::Iter<'_, J>>,
+    _slot: Reservation<'_>,
+) -> Vec<Result<bool>> {
+    let mut results = Vec::new();
+    loop {
+        let Some(job) = queue.lock().next() else { return results };
+        results.push(try_job(context, task, job).await);
     }
 }
 

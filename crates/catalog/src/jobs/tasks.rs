@@ -112,8 +112,7 @@ impl Context {
         let now = self.now();
         let mut record = found.unwrap_or(LeaseRecord { holder: self.holder(), fence: 0, expires: now });
         let wait = record.expires.since(now) + if stands_by { lifetime } else { Duration::ZERO };
-        let is_outwaited =
-            record != LeaseRecord::DIVIDED && self.has_outwaited(&key, record.fence, record.expires, wait);
+        let is_outwaited = self.has_outwaited(&key, record.fence, record.expires, wait);
         let turn = match next_turn(found, self.holder(), now, lifetime, stands_by) {
             Turn::Wait if is_outwaited => Turn::Take,
             turn => turn,
@@ -176,7 +175,6 @@ fn next_turn(
     stands_by: bool,
 ) -> Turn {
     match found {
-        Some(LeaseRecord::DIVIDED) => Turn::Wait,
         // It is unknown how long the task has waited, so start counting now.
         None if stands_by => Turn::GiveBack,
         Some(found) if stands_by && found.holder == holder && now < found.expires => Turn::GiveBack,

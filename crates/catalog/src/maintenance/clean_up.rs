@@ -9,7 +9,6 @@ mod checks;
 mod due;
 mod generations;
 mod reflog;
-mod requests;
 mod tokens;
 
 use braid_boxed::boxed;
@@ -24,7 +23,7 @@ use crate::features::exchange::import;
 use crate::features::feed::webhooks;
 use crate::features::pulls;
 use crate::jobs::lease::Lease;
-use crate::jobs::shared_tasks::{Job, SharedRun};
+use crate::jobs::shared_tasks::Job;
 use crate::jobs::tasks::Task;
 use crate::record::pending_deletion::{DroppedToken, PendingDeletion};
 use crate::record::{self, BranchRecord};
@@ -47,8 +46,6 @@ pub struct CleanUpReport {
     pub fences: usize,
     /// Deleted repositories whose records were removed.
     pub repositories: usize,
-    /// Request records removed one by one.
-    pub requests: usize,
     /// Generations of request records destroyed.
     pub generations: usize,
 }
@@ -61,24 +58,24 @@ impl Context {
     /// [`Unavailable`](braid_types::Code::Unavailable) if the store could not destroy a range.
     #[boxed]
     pub async fn clean_up(&self) -> Result<Option<CleanUpReport>> {
-        match self.begin_run(Task::CleanUp).await? {
-            Some(run) => self.clean_up_under(run).await,
-            None => Ok(None),
-        }
-    }
-
-    /// Cleans up what is due, in a run that has begun.
-    pub(crate) async fn clean_up_under(&self, mut run: SharedRun<'_>) -> Result<Option<CleanUpReport>> {
         let report = &Mutex::default();
-        let (due, read) = self.due_deletions().await?;
-        let jobs: Vec<_> =
-            due.into_iter().map(|(repository, due)| CleanUpJob { repository, due, report }).collect();
-        let worked = run.work(&jobs).await;
+        let (jobs, read) = self.find_clean_up_jobs(report).await?;
+        let worked = self.share_jobs(Task::CleanUp, &jobs).await;
         let mut report: CleanUpReport = *report.lock();
-        let expired = self.expire_requests(&mut report).await.and(self.expire_checks().await);
+        let expired = self.advance_generation().await.map(|destroyed| report.generations = destroyed);
+        let expired = expired.and(self.expire_checks().await);
         let expired = expired.and(self.expire_reflogs().await);
         let is_all = worked?;
         read.and(expired).map(|()| (is_all || report != CleanUpReport::default()).then_some(report))
+    }
+
+    /// Returns a job for each repository in which deletions are due, and the error of a row that could not be read.
+    pub(crate) async fn find_clean_up_jobs<'a>(
+        &self,
+        report: &'a Mutex<CleanUpReport>,
+    ) -> Result<(Vec<CleanUpJob<'a>>, Result<()>)> {
+        let (due, read) = self.due_deletions().await?;
+        Ok((due.into_iter().map(|(repository, due)| CleanUpJob { repository, due, report }).collect(), read))
     }
 
     /// Returns whether a backup is reading a snapshot, which may be older than any other.
@@ -88,7 +85,7 @@ impl Context {
 }
 
 /// The deletions that are due in one repository.
-struct CleanUpJob<'a> {
+pub(crate) struct CleanUpJob<'a> {
     repository: RepositoryId,
     due: Vec<Due>,
     report: &'a Mutex<CleanUpReport>,
@@ -137,7 +134,7 @@ impl Cleaner<'_> {
         let dropped = DroppedToken { at: self.context.now(), branch: None, moved: None, is_destroyed: None };
         self.remove_rows(&record::branch::range(id, ""), |txn, value| {
             for token in BranchRecord::decode(value)?.tokens() {
-                self.context.schedule_deletion(txn, PendingDeletion::Token(token), &dropped);
+                PendingDeletion::Token(token).schedule(txn, &dropped);
             }
             Ok(())
         })

@@ -167,7 +167,7 @@ impl FileOperation {
                     false,
                 )
             }
-            // Earlier releases ignore `implied_parents`, and may get the retry of a request.
+            // Stored results have no `implied_parents` in their identity.
             Self::Rename { source, destination, mode, .. } => {
                 hasher.strings(&["rename", source.as_str(), destination.as_str()]).int64(*mode as i64)
             }

@@ -8,20 +8,14 @@ use bytes::Bytes;
 use prost::Message;
 
 use super::key::{self, Table};
-use super::layer::{Layer, SealedLayer, StoredLayer};
+use super::layer::{SealedLayer, StoredLayer};
 use super::reflog::ReflogDate;
 use super::staged;
 use super::value::{self, StoredTime};
 use crate::model::creator::Creator;
 
 const WHAT: &str = "branch record";
-/// Record formats, by the kinds of layers that a branch has. A version that lacks a kind rejects its format as unsupported.
-const STAGED_ONLY: u8 = 1;
-const STRUCTURAL: u8 = 2;
-const WITH_DELTAS: u8 = 3;
-const WITH_GROUPED_MOVES: u8 = 5;
-/// The lowest format of a branch with a shared path.
-const WITH_SHARED_PATHS: u8 = 4;
+const FORMAT: u8 = 5;
 
 /// A branch: its head, and the layers of uncommitted change above it.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -179,15 +173,6 @@ impl BranchRecord {
 
     pub(crate) fn encode(&self) -> Bytes {
         debug_assert!(!self.has_rows_below_delta(), "a staged layer is below a delta");
-        let format_of = |sealed: &SealedLayer| match sealed.layer {
-            Layer::Staged(_) => STAGED_ONLY,
-            Layer::Moved { .. } | Layer::Erased(_) | Layer::Grafted { .. } => STRUCTURAL,
-            Layer::Delta { .. } => WITH_DELTAS,
-            Layer::Moves(_) => WITH_GROUPED_MOVES,
-        };
-        let lowest =
-            if self.hot_paths.iter().any(|hot| hot.is_shared) { WITH_SHARED_PATHS } else { STAGED_ONLY };
-        let format = self.sealed.iter().map(format_of).fold(lowest, u8::max);
         let stored = StoredBranch {
             incarnation: self.incarnation.as_bytes().to_vec(),
             head: self.head.as_bytes().to_vec(),
@@ -203,11 +188,11 @@ impl BranchRecord {
             moved_at: self.moved_at().map(StoredTime::from),
             reflog_era: self.moved.map_or(0, |date| date.era),
         };
-        value::encode_as(format, &stored)
+        value::encode_as(FORMAT, &stored)
     }
 
     pub(crate) fn decode(bytes: &[u8]) -> Result<Self> {
-        let stored: StoredBranch = value::decode_up_to(WITH_GROUPED_MOVES, bytes, WHAT)?;
+        let stored: StoredBranch = value::decode_up_to(FORMAT, bytes, WHAT)?;
         let lanes = u16::try_from(stored.open_lanes).ok().filter(|&lanes| lanes > 0);
         let incarnation = Incarnation::from_slice(&stored.incarnation);
         Ok(Self {

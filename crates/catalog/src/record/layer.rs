@@ -28,7 +28,7 @@ pub enum Layer {
         /// Its new name.
         to: PathPrefix,
     },
-    /// Several `Moved` of one transaction. Only branches have it, from data format 5 on: the change log has each move alone.
+    /// Several `Moved` of one transaction. Only branches have it: the change log has each move alone.
     Moves(Moves),
     /// Hides everything below it under the prefix. The empty prefix covers all paths.
     Erased(PathPrefix),

@@ -44,11 +44,6 @@ struct StoredLease {
 }
 
 impl LeaseRecord {
-    /// The lease of a task that is leased by repository. Earlier releases take it for one that never expires, and their
-    /// runs fail on its number.
-    pub(crate) const DIVIDED: Self =
-        Self { holder: Holder([0; 16]), fence: u64::MAX / 2, expires: Time::from_seconds(i64::MAX / 2) };
-
     pub(crate) fn encode(&self) -> Bytes {
         let (holder, expires) = (self.holder.0.to_vec(), Some(self.expires.into()));
         value::encode(&StoredLease { holder, fence: self.fence, expires })

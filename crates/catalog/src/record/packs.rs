@@ -8,8 +8,7 @@ use prost::Message;
 use super::key::{self, Table};
 use super::value;
 
-/// The format of a record with prefix rows. Releases that would overlook those refuse it.
-const WITH_PREFIXES: u8 = 2;
+const FORMAT: u8 = 2;
 
 /// The packs of a repository; none by default.
 #[derive(Clone, PartialEq, Message)]
@@ -29,16 +28,9 @@ pub(crate) fn key(repository: &RepositoryId) -> Bytes {
 }
 
 pub(crate) fn encode(record: &PacksRecord) -> Bytes {
-    if record.manifest.has_prefixes() {
-        value::encode_as(WITH_PREFIXES, record)
-    } else {
-        value::encode(record)
-    }
+    value::encode_as(FORMAT, record)
 }
 
 pub(crate) fn decode(row: Option<Bytes>) -> Result<PacksRecord> {
-    row.map_or_else(
-        || Ok(PacksRecord::default()),
-        |row| value::decode_up_to(WITH_PREFIXES, &row, "record of packs"),
-    )
+    row.map_or_else(|| Ok(PacksRecord::default()), |row| value::decode_up_to(FORMAT, &row, "record of packs"))
 }

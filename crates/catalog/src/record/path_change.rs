@@ -17,9 +17,7 @@ use crate::model::request_context::RequestContext;
 
 const WHAT: &str = "change record";
 const CHANGE: u8 = 2;
-/// Record formats. A version that lacks deltas rejects a change that names them, since it would find a wrong old entry.
-const WITHOUT_DELTAS: u8 = 1;
-const WITH_DELTAS: u8 = 2;
+const FORMAT: u8 = 2;
 
 /// The state of a path according to the staged layers.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -150,11 +148,8 @@ impl TryFrom<StoredState> for PathState {
 
 impl PathChange {
     pub(crate) fn encode(&self) -> Bytes {
-        let has_deltas =
-            [&self.old, &self.new].iter().any(|state| matches!(state, PathState::InDeltas { .. }));
-        let format = if has_deltas { WITH_DELTAS } else { WITHOUT_DELTAS };
         value::encode_as(
-            format,
+            FORMAT,
             &StoredChange {
                 stamp: self.stamp.into(),
                 time: Some(self.time.into()),
@@ -168,7 +163,7 @@ impl PathChange {
     }
 
     pub(crate) fn decode(bytes: &[u8]) -> Result<Self> {
-        let stored: StoredChange = value::decode_up_to(WITH_DELTAS, bytes, WHAT)?;
+        let stored: StoredChange = value::decode_up_to(FORMAT, bytes, WHAT)?;
         Ok(Self {
             stamp: stored.stamp.into(),
             time: value::time(stored.time),
@@ -187,7 +182,7 @@ pub(crate) fn key(token: &StagingToken, lane: u16, number: u64) -> Bytes {
 
 /// Decodes the path of a stored change.
 pub(crate) fn path(bytes: &[u8]) -> Result<Bytes> {
-    let stored: StoredChange = value::decode_up_to(WITH_DELTAS, bytes, WHAT)?;
+    let stored: StoredChange = value::decode_up_to(FORMAT, bytes, WHAT)?;
     Ok(stored.path)
 }
 

@@ -2,11 +2,12 @@
 //! the time at which the token's content was destroyed; `i | u | repository id` → a restore's last heartbeat.
 //! A token's record also holds its branch, and the progress of moving its change log. A fence's holds the branch.
 //!
-//! From data format 5 on, tokens and fences wait in a [`Queue`] instead: `i | T | time | token` and `i | F | time | token`.
+//! Dropped tokens and fences wait in a [`Queue`] instead: `i | T | time | token` and `i | F | time | token`. The keys without a time
+//! are for tokens that may still be published, and for the rows from before data format 5.
 
 use std::ops::RangeInclusive;
 
-use braid_kv::KeyRange;
+use braid_kv::{KeyRange, Transaction};
 use braid_types::{RepositoryId, Result, StagingToken, Time};
 use bytes::Bytes;
 use prost::Message;
@@ -131,6 +132,11 @@ impl PendingDeletion {
             Self::Fence(token) => Queue::Fences.key(at.seconds, token.as_bytes()),
             Self::Repository(_) | Self::Restore(_) => self.key(),
         }
+    }
+
+    /// Writes its row under the [dated key](Self::dated_key).
+    pub(crate) fn schedule(&self, txn: &mut dyn Transaction, record: &DroppedToken) {
+        txn.put(self.dated_key(record.at), record.encode());
     }
 
     pub(crate) fn token(&self) -> Option<StagingToken> {

@@ -2,7 +2,7 @@
 //!
 //! | key | value |
 //! |---|---|
-//! | `R` | when the store began to record every move |
+//! | `R` | when the store began to record every move; absent if it always has |
 //! | `R`, repository id, `0` | when this repository's reflog begins, if it was restored or has lost old entries |
 //! | `R`, repository id, `1`, name, `0`, era, position | an entry, among those of its ref |
 //! | `R`, repository id, `2`, shard, position, name | the same entry, among those of the repository |

@@ -16,12 +16,9 @@ use super::value::{self, StoredTime};
 use crate::model::protection::Protection;
 
 const WHAT: &str = "repository record";
-/// Format for repositories that versions without garbage collection and options would damage. Those versions
-/// reject it as unsupported.
-const EXTENDED: u8 = 2;
-/// Format for repositories with checks, which earlier versions would leave out.
-const CHECKED: u8 = 3;
-/// Format for repositories that have had a paged tree, which earlier versions cannot read.
+/// The format of the rows that this version writes. Releases before data format 6 refuse it.
+const FORMAT: u8 = 5;
+/// The format of stored rows that says that the repository has pages, in place of a field.
 const PAGED: u8 = 4;
 
 /// The record of a repository.
@@ -41,7 +38,7 @@ pub struct RepositoryRecord {
     pub state: RepositoryState,
     /// The format version of its trees; see [`braid_tree::TreeFormat::version`].
     pub format_version: u32,
-    /// Whether it has had a paged tree. Until then, releases that know only version 1 can use it.
+    /// Whether it has had a paged tree, of which a dump needs a flat copy for lakeFS.
     pub has_pages: bool,
     /// Lanes of the fence of its state.
     pub fence_lanes: u16,
@@ -127,11 +124,13 @@ struct StoredRepository {
     hooks: i32,
     #[prost(bool, tag = "16")]
     has_dump: bool,
-    /// Version 2 is stored as version 1 with this flag, as long as no tree differs between them.
+    /// In formats up to 3, this flag on version 1 stands for version 2.
     #[prost(bool, tag = "17")]
     allows_pages: bool,
     #[prost(fixed64, optional, tag = "18")]
     lease_suspension: Option<u64>,
+    #[prost(bool, tag = "19")]
+    has_pages: bool,
 }
 
 impl RepositoryRecord {
@@ -141,16 +140,15 @@ impl RepositoryRecord {
     }
 
     pub(crate) fn encode(&self) -> Bytes {
-        let allows_pages = self.format_version == 2 && !self.has_pages;
         let stored = StoredRepository {
             id: self.id.as_bytes().to_vec(),
             storage_namespace: self.storage_namespace.to_string(),
             default_branch: self.default_branch.to_string(),
             created: Some(self.created.into()),
-            // This also keeps versions that predate deletions from writing to it.
             read_only: self.state != RepositoryState::Active,
-            format_version: if allows_pages { 1 } else { self.format_version },
-            allows_pages,
+            format_version: self.format_version,
+            allows_pages: false,
+            has_pages: self.has_pages,
             fence_lanes: u32::from(self.fence_lanes),
             protected: self.protection.patterns().to_vec(),
             deleting: self.state == RepositoryState::Deleting,
@@ -163,19 +161,11 @@ impl RepositoryRecord {
             checks_revision: self.checks.revision,
             hooks: self.checks.hooks.into(),
         };
-        if self.has_pages {
-            value::encode_as(PAGED, &stored)
-        } else if self.checks.revision > 0 {
-            value::encode_as(CHECKED, &stored)
-        } else if self.gc_epoch > 0 || self.options != RepositoryOptions::default() {
-            value::encode_as(EXTENDED, &stored)
-        } else {
-            value::encode(&stored)
-        }
+        value::encode_as(FORMAT, &stored)
     }
 
     pub(crate) fn decode(name: RepositoryName, bytes: &[u8]) -> Result<Self> {
-        let stored: StoredRepository = value::decode_up_to(PAGED, bytes, WHAT)?;
+        let stored: StoredRepository = value::decode_up_to(FORMAT, bytes, WHAT)?;
         let fence_lanes = u16::try_from(stored.fence_lanes).ok().filter(|&lanes| lanes > 0);
         Ok(Self {
             checks: CheckState { revision: stored.checks_revision, hooks: stored.hooks() },
@@ -191,7 +181,7 @@ impl RepositoryRecord {
                 (false, false) => RepositoryState::Active,
             },
             format_version: if stored.allows_pages { 2 } else { stored.format_version },
-            has_pages: bytes.first() == Some(&PAGED),
+            has_pages: stored.has_pages || bytes.first() == Some(&PAGED),
             fence_lanes: fence_lanes.ok_or_else(|| value::corrupt(WHAT, "its fence has no lanes"))?,
             protection: Protection::stored(stored.protected),
             gc_epoch: stored.gc_epoch,

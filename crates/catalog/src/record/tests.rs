@@ -298,7 +298,7 @@ fn branches_with_staged_layers_alone_are_stored_as_they_always_were() {
         "04",
     ));
     let layer = Layer::Staged(StagingToken::from_bytes([5; 16]));
-    let mut record = BranchRecord {
+    let record = BranchRecord {
         last_layer: 0,
         hot_paths: Vec::new(),
         incarnation: Incarnation::from_bytes([1; 16]),
@@ -312,15 +312,6 @@ fn branches_with_staged_layers_alone_are_stored_as_they_always_were() {
         moved: None,
     };
     assert_eq!(BranchRecord::decode(&stored.unwrap()).unwrap(), record);
-    assert_eq!(record.encode()[0], 1);
-    let erased = Layer::Erased(PathPrefix::default());
-    record.sealed.push(SealedLayer::new(LayerId::from_bytes([7; 16]), erased));
-    assert_eq!(record.encode()[0], 2, "a version that knows staged layers alone refuses it by name");
-    record.sealed[0].layer =
-        Layer::Delta { tree: MetarangeId::from_bytes([8; 32]), oldest: record.sealed[0].id };
-    assert_eq!(record.encode()[0], 3, "so does one that lacks deltas");
-    record.hot_paths.push(branch::HotPath { path: "a".into(), is_shared: true });
-    assert_eq!(record.encode()[0], 4, "and one that would write a shared path");
 }
 
 #[test]
@@ -343,7 +334,7 @@ fn no_principal_is_the_beginning_of_another_ones_keys() {
 }
 
 #[test]
-fn a_repository_of_format_1_opens_and_keeps_its_format_until_it_needs_another() {
+fn repositories_of_older_formats_open_and_are_written_in_one_that_older_releases_refuse() {
     // Written by the version before options.
     let stored = hex::decode(concat!(
         "010a100e4569f6cb899f51f8964e3312d4dd77121e73333a2f2f62726169642e6c6f63616c2f6c616b652d",
@@ -351,14 +342,11 @@ fn a_repository_of_format_1_opens_and_keeps_its_format_until_it_needs_another() 
     ))
     .unwrap();
     let record = RepositoryRecord::decode(RepositoryName::new("lake").unwrap(), &stored).unwrap();
-    assert_eq!(
-        (&*record.storage_namespace, &record.encode()[..]),
-        ("s3://braid.local/lake-2eb0e4d1", &stored[..])
-    );
-    let options = braid_types::RepositoryOptions { inline_limit: Some(0), event_retention_days: None };
-    for extended in
-        [RepositoryRecord { gc_epoch: 1, ..record.clone() }, RepositoryRecord { options, ..record }]
-    {
-        assert_eq!(extended.encode()[0], 2);
-    }
+    assert_eq!((&*record.storage_namespace, record.format_version), ("s3://braid.local/lake-2eb0e4d1", 1));
+    assert_eq!(record.encode()[0], 5);
+    let decode = |bytes: &[u8]| RepositoryRecord::decode(record.name.clone(), bytes).unwrap();
+    let paged = decode(&[&[4], &stored[1..]].concat());
+    let upgraded = decode(&[&stored[..], &[0x88, 1, 1]].concat());
+    assert!(paged.has_pages && upgraded.format_version == 2 && !upgraded.has_pages);
+    assert_eq!([decode(&paged.encode()), decode(&upgraded.encode())], [paged, upgraded]);
 }

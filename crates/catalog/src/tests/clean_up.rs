@@ -4,7 +4,7 @@ use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use braid_kv::{KeyRange, ScanOptions};
-use braid_types::{Code, DataFormat};
+use braid_types::Code;
 
 use super::lake::*;
 use crate::Settings;
@@ -12,13 +12,6 @@ use crate::record::pending_deletion::{DroppedToken, PendingDeletion};
 use crate::record::{self, staged};
 use crate::tests::backend::crash_steps;
 use crate::transaction::attempt::finish;
-
-async fn in_format_5() -> Lake {
-    let lake = Lake::new().await;
-    lake.catalog.begin_shared_work().await.unwrap();
-    lake.catalog.note_data_format(DataFormat::NEWEST);
-    lake
-}
 
 async fn commit_files(lake: &Lake, name: &str, commits: usize) {
     for number in 0..commits {
@@ -42,7 +35,7 @@ fn wait_for_fences(lake: &Lake) {
 
 #[tokio::test]
 async fn small_commits_are_cleaned_up_in_few_transactions_and_no_range_is_destroyed() {
-    let lake = in_format_5().await;
+    let lake = Lake::new().await;
     commit_files(&lake, "a", 300).await;
     lake.catalog.seal_feeds().await.unwrap();
     lake.world.destroys.store(false, Ordering::SeqCst);
@@ -60,7 +53,7 @@ async fn small_commits_are_cleaned_up_in_few_transactions_and_no_range_is_destro
 async fn a_run_reads_no_token_or_fence_that_is_not_due() {
     let mut read = Vec::new();
     for commits in [2, 20] {
-        let lake = in_format_5().await;
+        let lake = Lake::new().await;
         commit_files(&lake, "a", commits).await;
         wait_for_content(&lake);
         commit_files(&lake, "b", commits).await;
@@ -75,7 +68,7 @@ async fn a_run_reads_no_token_or_fence_that_is_not_due() {
 
 #[tokio::test]
 async fn a_large_token_is_destroyed_twice_and_holds_up_no_small_one() {
-    let lake = in_format_5().await;
+    let lake = Lake::new().await;
     lake.fill("main", "large/", Settings::default().small_token_rows / 2 + 1).await;
     let large = lake.record_of("main").await.open.token;
     lake.commit("main").await;
@@ -96,14 +89,19 @@ async fn a_large_token_is_destroyed_twice_and_holds_up_no_small_one() {
 }
 
 #[tokio::test]
-async fn the_keys_of_earlier_releases_are_written_until_format_5_and_read_afterwards() {
+async fn tokens_and_fences_whose_keys_have_no_time_are_cleaned_up() {
     let lake = Lake::new().await;
     commit_files(&lake, "a", 1).await;
     wait_for_content(&lake);
     commit_files(&lake, "b", 1).await;
     lake.clean_up().await;
+    let mut txn = lake.catalog.begin().await.unwrap();
+    for (key, row) in txn.scan(&KeyRange::prefix(b"i"), ScanOptions::first(10)).await.unwrap() {
+        txn.put(PendingDeletion::parse_key(&key).unwrap().key(), row);
+        txn.delete(key);
+    }
+    finish(txn, "test").await.unwrap().into_result().unwrap();
     assert_eq!((rows(&lake, b"it").await, rows(&lake, b"if").await, rows(&lake, b"i").await), (1, 1, 2));
-    lake.catalog.note_data_format(DataFormat::NEWEST);
     for _ in 0..2 {
         wait_for_fences(&lake);
         assert_eq!(lake.clean_up().await.fences, 1);
@@ -113,7 +111,7 @@ async fn the_keys_of_earlier_releases_are_written_until_format_5_and_read_afterw
 
 #[tokio::test]
 async fn a_token_that_a_slow_clock_has_dated_is_found_within_an_hour() {
-    let lake = in_format_5().await;
+    let lake = Lake::new().await;
     let early = lake.catalog.now();
     wait_for_fences(&lake);
     lake.clean_up().await;
@@ -121,7 +119,7 @@ async fn a_token_that_a_slow_clock_has_dated_is_found_within_an_hour() {
     let main = record::branch::key(&lake.catalog.repository(&repo()).await.unwrap().id, &branch("main"));
     let mut txn = lake.catalog.begin().await.unwrap();
     txn.put(staged::key(&token, b"a"), staged::encode_tombstone());
-    lake.catalog.schedule_deletion(&mut *txn, PendingDeletion::Token(token), &DroppedToken::of(&main, early));
+    PendingDeletion::Token(token).schedule(&mut *txn, &DroppedToken::of(&main, early));
     finish(txn, "test").await.unwrap().into_result().unwrap();
     assert_eq!(lake.clean_up().await.tokens, 0, "a search begins where the last one ended");
     lake.world.clock.advance(Duration::from_secs(3600));
@@ -131,8 +129,7 @@ async fn a_token_that_a_slow_clock_has_dated_is_found_within_an_hour() {
 #[tokio::test]
 async fn a_crash_at_any_step_leaves_no_row_behind_and_loses_no_event() {
     for step in crash_steps(5) {
-        let lake = in_format_5().await.restarted_with(|settings| settings.small_token_rows = 8);
-        lake.catalog.note_data_format(DataFormat::NEWEST);
+        let lake = Lake::new().await.restarted_with(|settings| settings.small_token_rows = 8);
         lake.fill("main", "large/", 5).await;
         lake.commit("main").await;
         commit_files(&lake, "a", 1).await;

@@ -97,7 +97,6 @@ async fn searches_conditions_and_resets_see_deltas_and_a_put_reads_none() {
     assert_eq!(lake.world.counters.metaranges.load(Ordering::Relaxed), 0);
     let change = &lake.open_changes("main").await[0];
     assert_eq!(told(change), "c: in 1 deltas -> 3");
-    assert_eq!(change.encode()[0], 2, "a version that lacks deltas refuses it");
     lake.reset("main", ResetScope::Path(path("a"))).await;
     assert_eq!(lake.uncommitted("main").await, ["+c"]);
 }

@@ -7,7 +7,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 
 use braid_boxed::boxed;
 use braid_types::erasure::DataRef;
-use braid_types::{AddressType, Code, DataFormat, Deletions, Entry, Error, Result, xid};
+use braid_types::{AddressType, Deletions, Entry, Error, Result, xid};
 
 use super::lake::{Lake, entry, path, put, repo};
 use crate::{
@@ -40,11 +40,6 @@ impl DataStore for Places {
     async fn release(&self, _: &str) -> Result<Deletions<Error>> {
         unreachable!("a plan deletes nothing")
     }
-}
-
-fn upgraded(lake: Lake) -> Lake {
-    lake.catalog.note_data_format(DataFormat::NEWEST);
-    lake
 }
 
 /// Returns an entry at a new address.
@@ -88,17 +83,8 @@ async fn forget_events(lake: &Lake) {
 }
 
 #[tokio::test]
-async fn nothing_is_planned_while_earlier_releases_can_use_the_store() {
-    let lake = Lake::new().await;
-    lake.catalog.note_data_format(DataFormat(4));
-    let found =
-        lake.catalog.data_versions(&home(&lake).await, &WantedData::default(), &AtomicU64::new(0)).await;
-    assert_eq!(found.unwrap_err().code(), Code::PreconditionFailed);
-}
-
-#[tokio::test]
 async fn the_feed_knows_uploads_that_no_commit_has() {
-    let lake = upgraded(Lake::new().await);
+    let lake = Lake::new().await;
     for content in ["first", "second"] {
         write(&lake, "main", "a", &upload(&lake, content)).await;
     }
@@ -108,7 +94,7 @@ async fn the_feed_knows_uploads_that_no_commit_has() {
 
 #[tokio::test]
 async fn copies_of_copies_are_found_and_their_other_sources_are_not() {
-    let lake = upgraded(Lake::new().await);
+    let lake = Lake::new().await;
     let names = ["source", "other", "joined", "last", "unfinished"];
     let entries = names.map(|name| upload(&lake, name));
     for (name, entry) in names.iter().zip(&entries[..4]) {
@@ -130,7 +116,7 @@ async fn copies_of_copies_are_found_and_their_other_sources_are_not() {
 
 #[tokio::test]
 async fn an_imported_file_has_no_owner_and_is_shared_unless_it_was_replaced() {
-    let lake = upgraded(Lake::new().await);
+    let lake = Lake::new().await;
     for (at, checksum) in
         [("imported", "a".repeat(32)), ("replaced", "b".repeat(32)), ("linked", "claimed".to_owned())]
     {
@@ -146,10 +132,10 @@ async fn an_imported_file_has_no_owner_and_is_shared_unless_it_was_replaced() {
 #[tokio::test]
 async fn copies_are_found_at_the_edges_of_sections_and_scans() {
     const COPIES: [usize; 6] = [0, 1023, 1024, 8191, 8192, 9215];
-    let lake = upgraded(Lake::new().await.restarted_with(|settings| {
+    let lake = Lake::new().await.restarted_with(|settings| {
         settings.pack_prefix_paths = 100;
         settings.tree_format = None;
-    }));
+    });
     // With such long paths, a scan ends after 8 sections.
     let name = |number| format!("large/{number:0980}");
     let content = |number| if COPIES.contains(&number) { "copied".to_owned() } else { format!("c{number}") };
@@ -190,10 +176,10 @@ mod long {
 
     #[tokio::test]
     async fn only_the_first_plan_reads_a_large_directory_and_none_walks_the_commits() {
-        let lake = upgraded(Lake::new().await.restarted_with(|settings| {
+        let lake = Lake::new().await.restarted_with(|settings| {
             settings.pack_prefix_paths = 100;
             settings.tree_format = None;
-        }));
+        });
         let puts: Vec<_> =
             (0..6000).map(|number| put(&format!("large/{number:04}"), &format!("c{number}"))).collect();
         for puts in puts.chunks(1000) {
@@ -208,7 +194,7 @@ mod long {
         forget_events(&lake).await;
         let cost = async || {
             lake.world.counters.metaranges.store(0, Ordering::Relaxed);
-            let (_, sharing, read) = plan(&upgraded(lake.restarted()), "large/0007").await;
+            let (_, sharing, read) = plan(&lake.restarted(), "large/0007").await;
             assert_eq!(paths(&sharing), ["large/0007", "large/copy"]);
             (read, lake.world.counters.metaranges.load(Ordering::Relaxed))
         };

@@ -208,17 +208,16 @@ async fn a_cancelled_run_of_hooks_makes_way_for_the_next() {
 }
 
 #[tokio::test]
-async fn upkeep_begins_again_and_a_divided_task_stays_divided() {
+async fn upkeep_begins_again_and_the_stored_lease_of_a_whole_shared_task_is_no_job() {
     let lake = Lake::new().await;
-    store(&lake, lease::key("packs"), LeaseRecord::DIVIDED.encode()).await;
+    let never = braid_types::Time::from_seconds(i64::MAX / 2);
+    let stored = LeaseRecord { holder: lease::Holder([0; 16]), fence: u64::MAX / 2, expires: never };
+    store(&lake, lease::key("packs"), stored.encode()).await;
     let id = Some(repository(&lake).await.id);
     let of_one = lake.catalog.take_lease_for(Task::Packs, id).await.unwrap().unwrap();
     let whole = lake.catalog.take_lease(Task::Copies).await.unwrap().unwrap();
-    assert_eq!(
-        all(&lake).await,
-        ["upkeep:copies waiting", "upkeep:packs waiting", "upkeep:packs:lake running"]
-    );
-    assert_eq!(cancel(&lake, "upkeep:packs").await, Err(Code::PreconditionFailed));
+    assert_eq!(all(&lake).await, ["upkeep:copies waiting", "upkeep:packs:lake running"]);
+    assert!(cancel(&lake, "upkeep:packs").await.is_err());
     for (id, lease) in [("upkeep:copies", whole), ("upkeep:packs:lake", of_one)] {
         cancel(&lake, id).await.unwrap();
         assert!(!is_held(&lake, &lease).await, "{id}");

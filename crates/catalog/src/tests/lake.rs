@@ -10,6 +10,8 @@ use braid_types::{
 };
 
 use super::world::World;
+use crate::jobs::lease::Lease;
+use crate::jobs::shared_tasks::Job as _;
 use crate::*;
 
 /// Test content: each path maps to a word that becomes the entry's checksum.
@@ -108,7 +110,6 @@ impl Lake {
             default_branch: branch("main"),
         };
         let lake = Self { catalog, world };
-        lake.catalog.begin_reflog().await.unwrap();
         lake.catalog.create_repository(create, &lake.by()).await.unwrap();
         lake
     }
@@ -255,6 +256,15 @@ impl Lake {
     /// Runs the clean-up, which no other node may hold.
     pub(super) async fn clean_up(&self) -> CleanUpReport {
         self.catalog.clean_up().await.unwrap().expect("no other node has the lease")
+    }
+
+    /// Does the clean-up that is due, under a lease that was taken before.
+    pub(super) async fn clean_up_under(&self, lease: &Lease) -> Result<()> {
+        let report = parking_lot::Mutex::default();
+        let [job] = &self.catalog.find_clean_up_jobs(&report).await?.0[..] else {
+            panic!("one repository is due")
+        };
+        job.run(&self.catalog, lease).await
     }
 
     /// Puts `DIRECTORY/00` and so on.

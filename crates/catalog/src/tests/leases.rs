@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use braid_boxed::boxed;
 use braid_kv::{KeyRange, ScanOptions};
-use braid_types::Code;
+use braid_types::{Code, RepositoryId};
 use bytes::Bytes;
 
 use super::lake::*;
@@ -15,12 +15,13 @@ use crate::record::staged;
 use crate::{CleanUpReport, PartWorkers, Settings};
 
 /// A lake with a deleted repository whose records are to be removed.
-async fn with_rubbish() -> Lake {
+async fn with_rubbish() -> (Lake, Option<RepositoryId>) {
     let lake = Lake::new().await;
+    let id = lake.catalog.repository(&repo()).await.unwrap().id;
     lake.put("main", "a", "1").await;
     lake.commit("main").await;
     lake.catalog.delete_repository(&repo(), &lake.by()).await.unwrap();
-    lake
+    (lake, Some(id))
 }
 
 async fn rows(lake: &Lake, range: &KeyRange) -> usize {
@@ -37,61 +38,61 @@ fn lifetime() -> Duration {
 }
 
 #[tokio::test]
-async fn one_node_cleans_up_until_it_lets_go_or_dies() {
+async fn one_node_does_a_task_until_it_lets_go_or_dies() {
     let lake = Lake::new().await;
     let other = lake.restarted();
-    lake.clean_up().await;
-    assert_eq!(other.catalog.clean_up().await.unwrap(), None);
+    let has_run = async |node: &Lake| node.catalog.collect_garbage().await.unwrap();
+    assert!(has_run(&lake).await && !has_run(&other).await);
+    assert!(
+        other.catalog.take_lease(Task::Copies).await.unwrap().is_some(),
+        "each task has a lease of its own"
+    );
     lake.catalog.release_leases().await.unwrap();
-    other.clean_up().await;
-    other.catalog.collect_garbage().await.unwrap();
-    assert!(!lake.catalog.collect_garbage().await.unwrap(), "each task has a lease of its own");
+    assert!(has_run(&other).await);
     lake.catalog.release_leases().await.unwrap();
-    assert_eq!(lake.catalog.clean_up().await.unwrap(), None, "nobody lets go of another's lease");
+    assert!(!has_run(&lake).await, "nobody lets go of another's lease");
     lake.world.clock.advance(lifetime());
-    assert_eq!(lake.clean_up().await, CleanUpReport::default());
-    assert!(lake.catalog.collect_garbage().await.unwrap());
-    assert_eq!(other.catalog.clean_up().await.unwrap(), None);
+    assert!(has_run(&lake).await && !has_run(&other).await);
 }
 
 #[tokio::test]
-async fn a_run_of_the_clean_up_keeps_its_lease() {
+async fn a_run_of_a_task_keeps_its_lease() {
     let lake = Lake::new().await;
-    let lease = lake.catalog.take_lease(Task::CleanUp).await.unwrap().unwrap();
+    let lease = lake.catalog.take_lease(Task::OldVersions).await.unwrap().unwrap();
     let other = lake.restarted();
     for _ in 0..4 {
         lake.world.clock.advance(lifetime() / 2);
         lease.keep(&lake.catalog).await.unwrap();
-        assert!(other.catalog.take_lease(Task::CleanUp).await.unwrap().is_none());
+        assert!(other.catalog.take_lease(Task::OldVersions).await.unwrap().is_none());
     }
     lake.world.clock.advance(lifetime());
-    other.catalog.take_lease(Task::CleanUp).await.unwrap().unwrap();
+    other.catalog.take_lease(Task::OldVersions).await.unwrap().unwrap();
     assert_eq!(lease.keep(&lake.catalog).await.unwrap_err().code(), Code::Conflict);
 }
 
 #[tokio::test]
 async fn a_holder_that_was_paused_and_lost_its_lease_destroys_nothing_more() {
-    let lake = with_rubbish().await;
-    let lease = lake.catalog.begin_run(Task::CleanUp).await.unwrap().unwrap();
+    let (lake, id) = with_rubbish().await;
+    let lease = lake.catalog.take_lease_for(Task::CleanUp, id).await.unwrap().unwrap();
     lake.world.clock.advance(lifetime());
     let other = lake.restarted();
-    other.catalog.take_lease(Task::CleanUp).await.unwrap().unwrap();
-    let refused = lake.catalog.clean_up_under(lease).await.unwrap_err();
+    other.catalog.take_lease_for(Task::CleanUp, id).await.unwrap().unwrap();
+    let refused = lake.clean_up_under(&lease).await.unwrap_err();
     assert_eq!((refused.code(), refused.subject()), (Code::Conflict, "clean-up"));
     assert_eq!(commits(&lake).await, 2);
 }
 
 #[tokio::test]
 async fn a_transaction_of_the_clean_up_does_not_outlive_its_lease() {
-    let lake = with_rubbish().await;
-    let lease = lake.catalog.begin_run(Task::CleanUp).await.unwrap().unwrap();
+    let (lake, id) = with_rubbish().await;
+    let lease = lake.catalog.take_lease_for(Task::CleanUp, id).await.unwrap().unwrap();
     let other = lake.restarted();
     // The clean-up has read its lease, and is paused before its first transaction commits.
     lake.world.interrupt(move || async move {
         other.world.clock.advance(lifetime());
-        other.catalog.take_lease(Task::CleanUp).await.unwrap().unwrap();
+        other.catalog.take_lease_for(Task::CleanUp, id).await.unwrap().unwrap();
     });
-    assert_eq!(lake.catalog.clean_up_under(lease).await.unwrap_err().code(), Code::Conflict);
+    assert_eq!(lake.clean_up_under(&lease).await.unwrap_err().code(), Code::Conflict);
     let branches = rows(&lake, &KeyRange::prefix(b"b")).await;
     assert_eq!((branches, commits(&lake).await), (1, 2));
 }
@@ -141,15 +142,15 @@ impl PartWorkers for Others {
 
 #[tokio::test]
 async fn a_node_hands_its_tasks_to_workers_and_does_them_again_when_all_are_lost() {
-    let lake = with_rubbish().await;
+    let (lake, id) = with_rubbish().await;
     let workers = Arc::new(Others(AtomicBool::new(false)));
     let node = lake.catalog_with(|parts| parts.part_workers = Some(workers.clone()));
     let worker = lake.restarted();
-    let paused = node.begin_run(Task::CleanUp).await.unwrap().unwrap();
+    let paused = node.take_lease_for(Task::CleanUp, id).await.unwrap().unwrap();
     workers.0.store(true, Ordering::Relaxed);
-    assert!(node.take_lease(Task::CleanUp).await.unwrap().is_none());
-    worker.catalog.take_lease(Task::CleanUp).await.unwrap().expect("the node gave it back");
-    assert_eq!(node.clean_up_under(paused).await.unwrap_err().code(), Code::Conflict);
+    assert!(node.take_lease_for(Task::CleanUp, id).await.unwrap().is_none());
+    worker.catalog.take_lease_for(Task::CleanUp, id).await.unwrap().expect("the node gave it back");
+    assert_eq!(lake.clean_up_under(&paused).await.unwrap_err().code(), Code::Conflict);
     assert_eq!(commits(&lake).await, 2, "a run of the node that was paused does nothing more");
 
     // The worker is lost, and so are the coordinators that would report it.

@@ -133,14 +133,15 @@ async fn a_run_that_lost_its_lease_moves_and_destroys_nothing_and_the_other_does
     lake.put("main", "a", "1").await;
     lake.commit("main").await;
     lake.pass_destroy_delay();
-    let lease = lake.catalog.begin_run(Task::CleanUp).await.unwrap().unwrap();
+    let id = Some(lake.repository_id().await);
+    let lease = lake.catalog.take_lease_for(Task::CleanUp, id).await.unwrap().unwrap();
     let other = lake.restarted();
     // It has read the rows, and is paused before it commits.
     lake.world.interrupt(move || async move {
         other.world.clock.advance(Settings::default().lease_lifetime);
-        other.catalog.take_lease(Task::CleanUp).await.unwrap().unwrap();
+        other.catalog.take_lease_for(Task::CleanUp, id).await.unwrap().unwrap();
     });
-    assert_eq!(lake.catalog.clean_up_under(lease).await.unwrap_err().code(), Code::Conflict);
+    assert_eq!(lake.clean_up_under(&lease).await.unwrap_err().code(), Code::Conflict);
     assert_eq!((lake.moved("main").await.len(), lake.changes(&token).await.len()), (0, 1));
     lake.world.clock.advance(Settings::default().lease_lifetime);
     assert_eq!(lake.clean_up().await.changes, 1);

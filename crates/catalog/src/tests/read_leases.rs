@@ -3,7 +3,7 @@
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
-use braid_types::{Code, DataFormat, TagName};
+use braid_types::{Code, TagName};
 use tokio::time::{Instant, sleep, timeout};
 
 use super::backend::Backend;
@@ -17,15 +17,9 @@ const LEASE: Duration = Duration::from_secs(1);
 
 /// Returns another process, which holds leases and waits for them.
 pub(super) fn leasing(lake: &Lake) -> Lake {
-    leasing_in(lake, DataFormat::NEWEST)
-}
-
-fn leasing_in(lake: &Lake, format: DataFormat) -> Lake {
     let Lake { catalog, world } = lake.restarted();
     let settings = Settings { read_lease: LEASE, compute_threads: 0, ..(*catalog.settings).clone() };
-    let catalog = Catalog::new(catalog.parts.clone(), settings);
-    catalog.note_data_format(format);
-    Lake { catalog, world }
+    Lake { catalog: Catalog::new(catalog.parts.clone(), settings), world }
 }
 
 /// Returns a lake with `a` and `b` in a commit, which has the tag `v1`, and the id of that commit.
@@ -196,13 +190,12 @@ async fn leases_resume_after_an_abandoned_deletion() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_branch_needs_the_repository_row_only_beside_processes_that_do_not_wait() {
-    for (format, expected) in [(3, Err(Code::RepositoryNotFound)), (4, Ok(()))] {
-        let lake = leasing_in(&committed().await.0, DataFormat(format));
-        read(&lake, "main").await.unwrap();
-        lake.restarted().catalog.delete_repository(&repo(), &lake.by()).await.unwrap();
-        assert_eq!(read(&lake, "main").await, expected);
-    }
+async fn a_leased_read_of_a_branch_skips_the_repository_row() {
+    let lake = leasing(&committed().await.0);
+    read(&lake, "main").await.unwrap();
+    // This process does not wait for leases.
+    lake.restarted().catalog.delete_repository(&repo(), &lake.by()).await.unwrap();
+    assert_eq!(read(&lake, "main").await, Ok(()));
 }
 
 #[tokio::test(start_paused = true)]

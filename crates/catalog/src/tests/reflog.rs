@@ -51,11 +51,6 @@ impl Lake {
         assert_eq!(self.catalog.delete_tag(&repo(), &name, &self.by()).await, Ok(Some(tag.commit)));
     }
 
-    /// Makes the store one that an earlier release may still use.
-    pub(super) async fn undo_upgrade(&self) {
-        self.remove_rows(vec![reflog::store_start_key()]).await;
-    }
-
     /// Removes all entries, as if an earlier release had made the moves.
     pub(super) async fn forget_moves(&self) {
         self.remove_rows(self.reflog_keys().await).await;
@@ -317,13 +312,11 @@ async fn a_time_that_the_reflog_cannot_answer_is_an_error_that_says_why() {
     assert_refused(lake.as_of(transaction, early).await, "transaction");
     assert_eq!(lake.as_of("never", early).await.unwrap_err().code(), Code::RefNotFound);
 
-    lake.undo_upgrade().await;
     lake.forget_moves().await;
-    assert_refused(lake.as_of("main", early).await, "braid kv upgrade");
     lake.catalog.begin_reflog().await.unwrap();
     let snapshot = lake.catalog.snapshot().await.unwrap();
     let repository = lake.catalog.repository(&repo()).await.unwrap();
-    assert_eq!(load_reflog_start(&snapshot, &repository).await, Ok(Some(lake.catalog.now())));
+    assert_eq!(load_reflog_start(&snapshot, &repository).await, Ok(lake.catalog.now()));
     assert_refused(lake.as_of("main", early).await, "before the reflog");
     let upgraded = lake.moment();
     assert_eq!(lake.as_of("main", upgraded).await, Ok(head));
@@ -402,7 +395,6 @@ async fn the_reflog_is_restored_from_a_backup_but_not_from_a_dump_and_goes_with_
     let world = World::new().await;
     let other = Lake { catalog: world.catalog(), world };
     other.world.clock.advance(DAY);
-    other.catalog.begin_reflog().await.unwrap();
     other.catalog.restore_from_backup(&lake.catalog, &original, repo()).await.unwrap();
     assert_eq!(other.entries(None).await, lake.entries(None).await);
     assert_eq!(other.as_of("main", early).await, Ok(head));

@@ -17,13 +17,13 @@ use crate::{Applied, Catalog, RequestContext, Strategy};
 const HOUR: Duration = Duration::from_secs(3600);
 
 /// The store is in memory, because the test's clock does not move the time of a cluster.
-async fn upgraded() -> Lake {
+pub(super) async fn in_memory() -> Lake {
     let mut world = World::new().await;
     let memory = Arc::new(Memory::new(MemorySettings::default(), world.clock.clone()));
     braid_kv::store_layout(&*memory, &crate::spread_layout()).await.unwrap();
     world.kv = braid_kv::open_spread(memory).await.unwrap();
     let lake = Lake::over(world).await;
-    lake.catalog.begin_shared_work().await.unwrap();
+    lake.clean_up().await;
     lake
 }
 
@@ -45,7 +45,7 @@ async fn create(catalog: &Catalog, by: &RequestContext) -> Vec<Applied> {
 
 #[tokio::test]
 async fn each_result_lasts_a_day_and_goes_without_being_read() {
-    let (lake, mut done) = (upgraded().await, Vec::new());
+    let (lake, mut done) = (in_memory().await, Vec::new());
     let (other, counters) = (lake.restarted(), &lake.world.counters);
     for _ in 0..3 * 26 {
         let by = lake.by();
@@ -64,7 +64,7 @@ async fn each_result_lasts_a_day_and_goes_without_being_read() {
 
 #[tokio::test]
 async fn attempts_on_both_sides_of_a_step_conflict() {
-    let lake = upgraded().await;
+    let lake = in_memory().await;
     for hours in [25, 1, 25, 1] {
         lake.world.clock.advance(hours * HOUR);
         let (by, before) = (lake.by(), step(&lake).await);
@@ -86,7 +86,7 @@ async fn attempts_on_both_sides_of_a_step_conflict() {
 
 #[tokio::test]
 async fn commits_merges_and_moves_are_replayed_in_each_step() {
-    let lake = upgraded().await;
+    let lake = in_memory().await;
     for (round, hours) in [25, 1, 25, 1].into_iter().enumerate() {
         let (side, ids) = (format!("side-{round}"), [lake.by(), lake.by(), lake.by()]);
         lake.branch(&side, "main").await;
@@ -107,7 +107,7 @@ async fn commits_merges_and_moves_are_replayed_in_each_step() {
 
 #[tokio::test]
 async fn a_wrong_clock_takes_no_step() {
-    let lake = upgraded().await;
+    let lake = in_memory().await;
     for wrong in [lake.catalog.now().plus(9000 * HOUR), lake.catalog.now().minus(9000 * HOUR)] {
         let wrong =
             lake.catalog_with(|parts| parts.kv = lake.world.kv_with(Arc::new(ManualClock::at(wrong))));
@@ -118,7 +118,7 @@ async fn a_wrong_clock_takes_no_step() {
 
 #[tokio::test]
 async fn a_generation_is_destroyed_only_without_a_running_backup_and_again_after_a_failure() {
-    let lake = upgraded().await;
+    let lake = in_memory().await;
     for hours in [25, 1, 25] {
         pass(&lake, hours).await;
     }
@@ -135,7 +135,7 @@ async fn a_generation_is_destroyed_only_without_a_running_backup_and_again_after
 
 #[tokio::test]
 async fn a_put_takes_as_many_reads_and_writes_in_each_step() {
-    let (lake, mut costs) = (upgraded().await, Vec::new());
+    let (lake, mut costs) = (in_memory().await, Vec::new());
     let counters = &lake.world.counters;
     let take =
         || [&counters.gets, &counters.mutations, &counters.commits].map(|one| one.swap(0, Ordering::Relaxed));
@@ -154,7 +154,7 @@ async fn on_a_cluster_a_step_waits_until_all_nodes_must_know_the_last() {
     let mut world = World::new().await;
     world.kv = super::backend::Backend::Tikv.open(world.clock.clone()).await;
     let lake = Lake::over(world).await;
-    lake.catalog.begin_shared_work().await.unwrap();
+    lake.clean_up().await;
     for _ in 0..2 {
         let by = lake.by();
         lake.world.clock.advance(25 * HOUR);

@@ -1,7 +1,5 @@
 //! Paths that many transactions read at once.
 
-use braid_types::DataFormat;
-
 use super::backend::Backend;
 use super::copies::copy;
 use super::lake::*;
@@ -9,14 +7,13 @@ use super::many_writers::{nodes, write};
 use crate::*;
 
 /// Returns two processes with lanes of their own, on a branch with the object `x`.
-async fn two(format: DataFormat) -> [Lake; 2] {
+async fn two() -> [Lake; 2] {
     let lake = Lake::new().await;
     lake.put("main", "x", "old").await;
     let (at, open) = (BranchAddress::new(&repo(), &branch("main")), lake.record_of("main").await.open);
     [0, 2].map(|home| {
         let node = lake.restarted();
         node.catalog.branch_lanes(&at, open).move_to(home);
-        node.catalog.note_data_format(format);
         node
     })
 }
@@ -39,7 +36,6 @@ async fn contend(nodes: &[Lake; 2]) -> bool {
 #[tokio::test(start_paused = true)]
 async fn sixteen_nodes_copy_one_object_without_conflicts() {
     let nodes = nodes(16, Backend::Memory).await;
-    nodes.iter().for_each(|node| node.catalog.note_data_format(DataFormat::NEWEST));
     nodes[0].put("main", "x", "1").await;
     let [transactions, conflicts] = write(&nodes, 100, |to| copy("", "x", to)).await;
     println!("{conflicts} conflicts in {transactions} transactions");
@@ -49,16 +45,11 @@ async fn sixteen_nodes_copy_one_object_without_conflicts() {
 
 #[tokio::test]
 async fn a_shared_source_that_changes_meanwhile_is_copied_as_it_is_at_the_end() {
-    let nodes = two(DataFormat::NEWEST).await;
+    let nodes = two().await;
     assert!(contend(&nodes).await);
     race(&nodes, copy("", "x", "y"), put("x", "new")).await;
     assert_eq!(nodes[0].get("main", "y").await.as_deref(), Some("new"));
     assert!(!contend(&nodes).await, "it is shared once in a layer");
     nodes[0].commit("main").await;
     assert!(contend(&nodes).await);
-}
-
-#[tokio::test]
-async fn nothing_is_shared_while_earlier_releases_may_run() {
-    assert!(!contend(&two(DataFormat(3)).await).await);
 }

@@ -24,7 +24,6 @@ const HOUR: Duration = Duration::from_secs(3600);
 async fn two_repositories(commits: usize) -> (Lake, [RepositoryId; 2]) {
     let (lake, pond) = (Lake::new().await, RepositoryName::new("pond").unwrap());
     let (catalog, mut ids) = (&lake.catalog, Vec::new());
-    catalog.begin_shared_work().await.unwrap();
     let create = CreateRepository {
         name: pond.clone(),
         storage_namespace: "mem://pond".into(),
@@ -98,7 +97,7 @@ async fn a_broken_repository_holds_up_no_other() {
     assert_eq!(lake.catalog.pack_due().await.unwrap_err().code(), Code::Corrupt);
     assert_eq!(lake.catalog.clean_up().await.unwrap_err().code(), Code::Corrupt);
     assert_eq!(is_sealed_and_packed(&lake, &sound).await, [true; 2]);
-    assert!(!has_rows(&lake, KeyRange::prefix(b"it")).await);
+    assert!(!has_rows(&lake, KeyRange::prefix(b"iT")).await);
 }
 
 /// A job that tells when it has begun, and never ends.
@@ -123,33 +122,17 @@ impl Job for Stuck {
 #[tokio::test]
 async fn a_later_run_in_the_same_process_passes_a_slow_repository() {
     let (lake, [slow, other]) = two_repositories(1).await;
-    let (mut run, jobs) =
-        (lake.catalog.begin_run(Task::Events).await.unwrap().unwrap(), [Stuck(slow, Notify::new())]);
+    let jobs = [Stuck(slow, Notify::new())];
     let later = async {
         jobs[0].1.notified().await;
         lake.catalog.seal_feeds().await
     };
     tokio::select! {
         biased;
-        ended = run.work(&jobs) => panic!("{ended:?}"),
+        ended = lake.catalog.share_jobs(Task::Events, &jobs) => panic!("{ended:?}"),
         sealed = later => assert_eq!(sealed, Ok(false)),
     }
     assert!(is_sealed_and_packed(&lake, &other).await[0] && !is_sealed_and_packed(&lake, &slow).await[0]);
-}
-
-#[tokio::test]
-async fn the_lease_of_an_earlier_release_is_respected_until_the_format_is_raised() {
-    let lake = Lake::new().await;
-    let old = lake.restarted().catalog;
-    let lease = old.take_lease(Task::Events).await.unwrap().unwrap();
-    assert_eq!(lake.catalog.seal_feeds().await, Ok(false));
-    let mut paused = old.begin().await.unwrap();
-    lease.check(&mut *paused).await.unwrap();
-    lake.catalog.begin_shared_work().await.unwrap();
-    assert!(!finish(paused, "old").await.unwrap().is_done());
-    assert_eq!(lake.catalog.seal_feeds().await, Ok(true));
-    lake.world.clock.advance(HOUR);
-    assert!(old.take_lease(Task::Events).await.unwrap().is_none());
 }
 
 #[tokio::test]

@@ -3,7 +3,7 @@
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
-use braid_types::{Code, DataFormat, EventKind, Random, Result, SeededRandom};
+use braid_types::{Code, EventKind, Random, Result, SeededRandom};
 use futures::FutureExt;
 use futures::future::{join, join_all};
 use tokio::task::unconstrained;
@@ -173,7 +173,6 @@ async fn random_groups_of_two_nodes_equal_their_requests_in_the_order_of_the_fee
         let pick =
             |names: &[&'static str]| names[usize::from(u8::from_be_bytes(random.bytes())) % names.len()];
         let (other, names) = (lake.restarted(), ["", "a0/", "a1/", "a0/x/", "b/", "b/x/", "c/"]);
-        lake.catalog.note_data_format(DataFormat::NEWEST);
         for round in 0..3 {
             for at in 0..3 {
                 lake.put("main", &format!("{}{round}-{at}", pick(&names)), "2").await;
@@ -206,23 +205,17 @@ async fn moves_by_layer(lake: &Lake) -> Vec<usize> {
 }
 
 #[tokio::test]
-async fn moves_share_a_layer_only_in_format_5_and_within_their_transaction() {
+async fn moves_share_a_layer_only_within_their_transaction() {
     let lake = directories(&[LARGE; 3], true).await;
-    let format = async || lake.record_of("main").await.encode()[0];
-    lake.change_all(&lake.moves("a", "b", 3)).await;
-    assert_eq!((moves_by_layer(&lake).await, format().await), (vec![1, 1, 1], 2));
-    lake.commit("main").await;
-    lake.catalog.note_data_format(DataFormat::NEWEST);
-    lake.change_all(&lake.moves("b", "c", 3)).await;
+    lake.change_all(&lake.moves("a", "c", 3)).await;
     lake.change_all(&[lake.directory_change("c0/", "d/"), lake.directory_change("d/", "e/")]).await;
     lake.change_all(&[lake.directory_change("c1/", "f/")]).await;
-    assert_eq!((moves_by_layer(&lake).await, format().await), (vec![3, 1, 1, 1], 5));
+    assert_eq!(moves_by_layer(&lake).await, [3, 1, 1, 1]);
 }
 
 #[tokio::test]
 async fn a_shared_layer_keeps_the_event_and_the_writer_of_each_move() {
     let lake = directories(&[LARGE; 3], true).await;
-    lake.catalog.note_data_format(DataFormat::NEWEST);
     let seen = lake.events().await.len();
     let mut moves = lake.moves("a", "b", 3);
     moves[1].by.principal = "second mover".to_owned();
@@ -242,7 +235,6 @@ async fn random_shared_layers_are_read_joined_flattened_and_committed_like_their
     let mut shared = 0;
     for seed in 0..Backend::cases(12) {
         let lake = directories(&[LARGE; 6], true).await;
-        lake.catalog.note_data_format(DataFormat::NEWEST);
         let random: &dyn Random = &SeededRandom::new(seed.into());
         let name = || {
             let [top, inner] = random.bytes();
@@ -277,34 +269,28 @@ async fn random_shared_layers_are_read_joined_flattened_and_committed_like_their
 }
 
 #[tokio::test]
-async fn a_thousand_moves_in_groups_of_sixteen_need_three_folds_instead_of_fifteen() {
+async fn a_thousand_moves_in_groups_of_sixteen_need_three_folds() {
     if Backend::chosen() != Backend::Memory {
         return;
     }
-    for (groups_moves, expected) in [(false, 15), (true, 3)] {
-        let lake = directories(&[LARGE; 16], true).await;
-        let lake = lake.restarted_with(|settings| settings.compute_threads = 0);
-        if groups_moves {
-            lake.catalog.note_data_format(DataFormat::NEWEST);
+    let lake = directories(&[LARGE; 16], true).await;
+    let lake = lake.restarted_with(|settings| settings.compute_threads = 0);
+    // Only the folds that cannot wait become due.
+    tokio::time::pause();
+    let mut folds = 0;
+    for [from, to] in [["a", "b"], ["b", "a"]].into_iter().cycle().take(63) {
+        lake.change_all(&lake.moves(from, to, 16)).await;
+        if lake.catalog.next_to_flatten().now_or_never().is_some() {
+            folds += usize::from(lake.flatten("main").await);
         }
-        // Only the folds that cannot wait become due.
-        tokio::time::pause();
-        let mut folds = 0;
-        for [from, to] in [["a", "b"], ["b", "a"]].into_iter().cycle().take(63) {
-            lake.change_all(&lake.moves(from, to, 16)).await;
-            if lake.catalog.next_to_flatten().now_or_never().is_some() {
-                folds += usize::from(lake.flatten("main").await);
-            }
-        }
-        tokio::time::resume();
-        assert_eq!(folds, expected);
     }
+    tokio::time::resume();
+    assert_eq!(folds, 3);
 }
 
 #[tokio::test]
 async fn a_branch_that_is_not_folded_takes_a_limited_number_of_moves() {
     let lake = directories(&[LARGE; 32], true).await;
-    lake.catalog.note_data_format(DataFormat::NEWEST);
     for [from, to] in [["a", "b"], ["b", "a"]].into_iter().cycle().take(17) {
         lake.change_all(&lake.moves(from, to, 32)).await;
     }

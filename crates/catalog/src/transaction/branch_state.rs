@@ -1,7 +1,7 @@
 //! Checks and updates of a branch's record and layers.
 
 use braid_kv::{ScanOptions, Transaction};
-use braid_types::{BranchName, Capability, Code, Error, LayerId, Result, StagingToken};
+use braid_types::{BranchName, Code, Error, LayerId, Result, StagingToken};
 use bytes::Bytes;
 
 use crate::context::Context;
@@ -88,18 +88,7 @@ impl Context {
     ) {
         let record = DroppedToken::of(branch, self.now());
         for token in tokens {
-            self.schedule_deletion(txn, PendingDeletion::Token(token), &record);
+            PendingDeletion::Token(token).schedule(txn, &record);
         }
-    }
-
-    /// Writes a pending deletion. Its key has its time, unless an earlier release can still use the store.
-    pub(crate) fn schedule_deletion(
-        &self,
-        txn: &mut dyn Transaction,
-        what: PendingDeletion,
-        record: &DroppedToken,
-    ) {
-        let is_dated = self.data_format().allows(Capability::DeletionQueues);
-        txn.put(if is_dated { what.dated_key(record.at) } else { what.key() }, record.encode());
     }
 }

@@ -1,7 +1,7 @@
 //! Writing the [reflog], and the time from which it is complete.
 //!
-//! Entries are written in every data format. Earlier releases write none, so the reflog counts as complete only from the
-//! time at which [they were shut out](Context::begin_reflog).
+//! Releases before data format 5 wrote no entries. In a store that one of them has used, the reflog counts as complete only from
+//! [its upgrade](Context::begin_reflog) on.
 
 use braid_kv::{KeyRange, ScanOptions};
 use braid_types::{CLOCK_SKEW, RefKind, RepositoryId, Result, Time};
@@ -124,8 +124,6 @@ pub(crate) async fn load_newest_date(
 /// The part of a repository's past in which the reflog has every move.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum ReflogSpan {
-    /// None of it: earlier releases may still use the store.
-    NotBegun,
     /// The part from this time on.
     Since(Time),
     /// All of it.
@@ -138,24 +136,20 @@ impl ReflogSpan {
         let since = |row: &Option<Bytes>| {
             row.as_ref().map(|row| ReflogStart::from_row(row).map(|start| start.since())).transpose()
         };
-        Ok(match (since(&rows[0])?, since(&rows[1])?) {
-            (None, _) => Self::NotBegun,
-            (Some(of_store), Some(own)) => Self::Since(of_store.max(own)),
-            (Some(of_store), None) if of_store > repository.created => Self::Since(of_store),
-            (Some(_), None) => Self::Whole,
+        let of_store = since(&rows[0])?.unwrap_or_default();
+        Ok(match since(&rows[1])? {
+            Some(own) => Self::Since(of_store.max(own)),
+            None if of_store > repository.created => Self::Since(of_store),
+            None => Self::Whole,
         })
     }
 }
 
-/// Loads the time from which a repository's reflog is complete; `None` while earlier releases may use the store.
-pub(crate) async fn load_reflog_start(
-    reads: &dyn Reads,
-    repository: &RepositoryRecord,
-) -> Result<Option<Time>> {
+/// Loads the time from which a repository's reflog is complete.
+pub(crate) async fn load_reflog_start(reads: &dyn Reads, repository: &RepositoryRecord) -> Result<Time> {
     Ok(match ReflogSpan::load(reads, repository).await? {
-        ReflogSpan::NotBegun => None,
-        ReflogSpan::Since(start) => Some(start),
-        ReflogSpan::Whole => Some(repository.created),
+        ReflogSpan::Since(start) => start,
+        ReflogSpan::Whole => repository.created,
     })
 }
 

@@ -103,8 +103,7 @@ repository cannot be used. Without --data, `braid restore` can bring a dumped re
     #[command(after_help = "Example:
   braid repo upgrade lake
 
-Upgrade all servers and workers first. The next commit on a branch with more than about 14 million objects pages its tree. From then on,
-earlier releases refuse the repository. New repositories need no upgrade.")]
+The next commit on a branch with more than about 14 million objects pages its tree. New repositories need no upgrade.")]
     Upgrade {
         /// braid://name, or just its name
         repository: RepositoryAddress,

@@ -13,7 +13,7 @@ use super::source::Source;
 use crate::bootstrap::{Bootstrap, pass_time};
 use crate::config::KvConfig;
 use crate::data_folder::DataFolder;
-use crate::{server, storage_map};
+use crate::{server, storage_map, upgrade};
 
 /// A store that a restore has taken and cleared.
 pub(super) struct Target<'a> {
@@ -64,10 +64,13 @@ impl Target<'_> {
         Ok(())
     }
 
-    /// Makes the rows those of an installation on standby.
+    /// Makes the rows those of an installation on standby, in the newest data format.
     pub(super) async fn adopt(&self, source: &Source) -> anyhow::Result<Metadata> {
         let (metadata, manifest) =
             (open_metadata(self.bootstrap, self.kv, source).await?, source.reader.manifest());
+        if self.restore.raise_format(&**self.kv).await? {
+            upgrade::convert_rows(&metadata, &|_| {}).await?;
+        }
         metadata.catalog().adopt_backup(&manifest.name, manifest.rows, manifest.bytes).await?;
         Ok(metadata)
     }

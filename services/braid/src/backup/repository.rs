@@ -26,7 +26,7 @@ impl Restore {
         let kv = bootstrap.apply_layout(raw).await?.kv;
         installation::check(&*kv.snapshot().await?, &raw.home)
             .await
-            .context("--repository needs an existing installation")?;
+            .context("--repository needs an installation that this version can serve")?;
         let installation = open_metadata(bootstrap, &kv, source).await?;
         pass_time(&*kv, source.reader.manifest().timestamp.into(), "the backup").await?;
         let scratch = Scratch::load(source, Some(Arc::clone(&kv))).await?;

@@ -1,10 +1,11 @@
 //! The lease under which a process uses a shared store.
 //!
 //! A process that finds the installation at home may rely on that for the lifetime of a lease, counted from before the read. A
-//! restore or a move marks the store and then waits longer than that. So all that any process acknowledges is in the rows that a
-//! move copies, even if that process was paused or cut off, and no request needs a read of its own.
+//! restore, a move or an upgrade marks the store and then waits longer than that. So all that any process acknowledges is in the rows
+//! that are copied or converted, even if that process was paused or cut off, and no request needs a read of its own.
 
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use braid_auth::installation::{self, InstallationError};
@@ -28,12 +29,14 @@ pub(super) struct HomeLease {
     clock: Arc<dyn Clock>,
     /// The start of the last check that passed. The store's time also shows a suspension, which this machine's timer may miss.
     checked: Mutex<(Instant, Time)>,
+    /// Whether the store was seen in the format of this version. An older one after that is another installation.
+    was_current: AtomicBool,
 }
 
 impl HomeLease {
     pub(super) async fn take(kv: Arc<dyn Kv>, home: &str) -> Result<Arc<Self>, InstallationError> {
         let checked = Mutex::new((Instant::now(), Time::default()));
-        let lease = Self { clock: kv.clock(), kv, home: home.to_owned(), checked };
+        let lease = Self { clock: kv.clock(), kv, home: home.to_owned(), checked, was_current: false.into() };
         lease.renew().await.map(|()| Arc::new(lease))
     }
 
@@ -50,12 +53,14 @@ impl HomeLease {
                 && let Some(lease) = lease.upgrade()
             {
                 if let Err(error) = lease.renew().await
-                    && error.is_taken()
+                    && !matches!(error, InstallationError::Kv(_))
                 {
-                    let what = if matches!(error, InstallationError::Restoring { .. }) {
-                        "restored"
-                    } else {
-                        "moved"
+                    let what = match error {
+                        InstallationError::Newer { .. } => "upgraded",
+                        InstallationError::Leaving { .. }
+                        | InstallationError::Moved { .. }
+                        | InstallationError::Arriving { .. } => "moved",
+                        _ => "restored",
                     };
                     tracing::error!(%error, "stopping, because the key-value store is being {what}");
                     stop.cancel();
@@ -70,8 +75,12 @@ impl HomeLease {
         let time = self.clock.now();
         match installation::check(&*snapshot, &self.home).await {
             Err(error) if error.is_taken() || matches!(error, InstallationError::Kv(_)) => return Err(error),
+            Err(error) if error.needs_upgrade() && self.was_current.load(Ordering::Relaxed) => {
+                return Err(error);
+            }
+            Ok(()) => self.was_current.store(true, Ordering::Relaxed),
             // Readiness reports the other faults of the record.
-            _ => {}
+            Err(_) => {}
         }
         let mut checked = self.checked.lock();
         if checked.0 <= begun {
@@ -262,6 +271,28 @@ mod tests {
                 matches!(paused.commit().await, Outcome::Unknown(cause) if cause.contains("moved to there"))
             );
             assert!(kv.snapshot().await.is_err() && kv.begin(Mode::Optimistic).await.is_err());
+        }
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_process_that_has_missed_a_change_of_the_format_acknowledges_nothing_and_stops() {
+        for format in [5, 7] {
+            let store = Arc::new(Memory::new(
+                MemorySettings::default(),
+                Arc::new(ManualClock::at(Time::from_seconds(5))),
+            ));
+            installation::claim(&*store, "home").await.unwrap();
+            let (lease, stop) =
+                (HomeLease::take(store.clone(), "home").await.unwrap(), CancellationToken::new());
+            lease.watch(stop.clone());
+            let mut paused = lease.guarded().begin(Mode::Optimistic).await.unwrap();
+            paused.put("key".into(), "value".into());
+
+            let mut txn = store.begin(Mode::Optimistic).await.unwrap();
+            txn.put("v".into(), [&[1, 0, 0, 0, format], &b"home"[..]].concat().into());
+            assert!(matches!(txn.commit().await, Outcome::Committed(_)));
+            sleep(LEASES_END).await;
+            assert!(matches!(paused.commit().await, Outcome::Unknown(_)) && stop.is_cancelled(), "{format}");
         }
     }
 }

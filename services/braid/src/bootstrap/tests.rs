@@ -57,10 +57,10 @@ async fn the_loser_of_a_race_follows_the_winner_or_refuses() {
 }
 
 #[tokio::test]
-async fn a_spread_store_shuts_out_older_versions_even_if_a_reply_is_lost() {
+async fn a_spread_store_has_the_newest_format_even_if_a_reply_is_lost() {
     let place = TestPlace::started(Options::default()).await;
     let server = place.server().unwrap();
     server.inject(Filter::on(Call::KvPrewrite).times(1), Effect::LoseReply);
     assert_eq!(copies(&place, ON, "first").await, Ok(8));
-    assert_eq!(server.value(b"Bv").unwrap()[1..5], 5u32.to_be_bytes());
+    assert_eq!(server.value(b"Bv").unwrap()[1..5], 6u32.to_be_bytes());
 }

@@ -118,9 +118,6 @@ impl Task {
         if self.kind != Kind::Resuming {
             service.admission.yield_to_requests().await;
         }
-        if self.kind == Kind::Shared {
-            service.follow_data_format().await;
-        }
         for (task, step) in self.steps {
             let Some(result) = step(service).await.transpose() else { continue };
             count(task, result.as_ref().copied());
@@ -150,7 +147,6 @@ impl Task {
 pub(crate) async fn run(service: Arc<Service>, stop: CancellationToken) {
     let work = async {
         tokio::join!(
-            service.follow_data_format(),
             service.load_erasures(),
             service.report_backups(),
             service.report_unrestricted_users(),

@@ -8,7 +8,7 @@ pub(crate) mod runner;
 mod tests;
 
 use braid_catalog::BackupRecord;
-use braid_types::{Capability, Code, Error, Time};
+use braid_types::{Code, Error, Time};
 use braid_wire as wire;
 
 use crate::call::{Reply, call};
@@ -65,8 +65,6 @@ impl Service {
             for warning in &warnings {
                 tracing::warn!(%warning, "the take-over has left out a location");
             }
-            // Older versions would not notice the next take-over.
-            self.keys.enable(Capability::Backups).await?;
             Ok(wire::TakeOverReport::new(warnings))
         };
         self.change(caller, call!(TAKE_OVER), request, handle)

@@ -53,8 +53,6 @@ impl Service {
     ) -> Reply<'a, Batches<braid_types::PackProgress>> {
         let call = call!(PACK, request.repository);
         let open = move |request: wire::Pack| async move {
-            // Right after an upgrade of the data format, this request may come before the next background task.
-            self.data_format().await?;
             Ok(self.catalog.pack(request.repository, request.rebuild))
         };
         self.stream(caller, call, request, open)

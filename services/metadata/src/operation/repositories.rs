@@ -34,8 +34,6 @@ impl Service {
                 name: request.name,
                 default_branch: request.default_branch.map_or_else(|| BranchName::new(DEFAULT_BRANCH), Ok)?,
             };
-            // In a new store, this request may come before the first background task.
-            self.begin_reflog().await;
             let created = self.catalog.create_repository(create, &by).await?;
             self.warn_of_earlier_grants(caller, &created.name).await;
             Ok(convert::repository(created))

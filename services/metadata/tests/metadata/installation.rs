@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use braid_auth::{Keys, MasterKey};
 use braid_cache::{CacheOptions, RangeMemory};
-use braid_kv::{Kv, Memory, MemorySettings, Mode, Outcome};
+use braid_kv::{Kv, Memory, MemorySettings};
 use braid_objects::{MemoryStore, SingleStore, Stores};
 use braid_types::{ManualClock, SeededRandom, Time};
 
@@ -41,14 +41,6 @@ impl Installation {
             master: MasterKey::generate(&*random),
             random,
         }
-    }
-
-    /// Writes the record of an installation that has this data format.
-    #[allow(dead_code, clippy::allow_attributes, reason = "only the crate's unit tests call it")]
-    pub(crate) async fn set_data_format(&self, format: u32) {
-        let mut txn = self.kv.begin(Mode::Optimistic).await.unwrap();
-        txn.put("v".into(), [&[1][..], &format.to_be_bytes(), b"here"].concat().into());
-        assert!(matches!(txn.commit().await, Outcome::Committed(_)));
     }
 
     pub(crate) fn parts(&self, keys: &Arc<Keys>) -> Parts {

@@ -10,7 +10,7 @@ use braid_history_checker::{Answer, Ask, MARKER, Of};
 use braid_policy::{Action, PathFilter, Rights};
 use braid_tikv::testing::{Call, Effect, Filter};
 use braid_types::{
-    BranchName, Code, CommitId, DataFormat, Error, FilePath, RenameMode, RepositoryName, RequestId, Result,
+    BranchName, Code, CommitId, Error, FilePath, RenameMode, RepositoryName, RequestId, Result,
 };
 use futures::future::join_all;
 use tokio::time::{Instant, sleep};
@@ -86,7 +86,6 @@ async fn calls_per_request(count: usize, has_owners: bool) -> [f64; 2] {
         fill(&nodes[0], &format!("{}/", name(client, 0))).await;
     }
     ask(&nodes[0], Ask::Commit { branch: TRUNK.into() }, "commit").await;
-    nodes.iter().for_each(|node| node.catalog.note_data_format(DataFormat::NEWEST));
     take();
     let next = |from: &str| {
         let (client, round) = from.rsplit_once('-').unwrap();

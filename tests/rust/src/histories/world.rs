@@ -12,7 +12,7 @@ use braid_kv_tikv::{TestPlace, TikvSettings};
 use braid_tikv::testing::{Call, Effect, Filter, Lifeline, Options, RegionFault, TestCluster};
 use braid_tree::testing::MemoryRangeStore;
 use braid_tree::{RangeStore, TreeFormat};
-use braid_types::{Clock, Code, DataFormat, Error, Result, SeededRandom, Time};
+use braid_types::{Clock, Code, Error, Result, SeededRandom, Time};
 use bytes::Bytes;
 use rand::SeedableRng;
 use rand::rngs::StdRng;
@@ -153,9 +153,9 @@ impl World {
         };
         let mut format = TreeFormat::version(2).expect("version 2 exists");
         (format.min_bytes, format.max_bytes, format.break_one_in) = (400, 2_000, 3);
-        let is_upgraded = self.flaw.is_none() && self.async_commit.is_none() && mixed % 7 < 4;
+        let has_read_leases = self.flaw.is_none() && self.async_commit.is_none() && mixed % 7 < 4;
         let settings = Settings {
-            read_lease: if is_upgraded { Duration::from_millis(500) } else { Duration::ZERO },
+            read_lease: if has_read_leases { Duration::from_millis(500) } else { Duration::ZERO },
             tree_format: Some(format),
             // The flaws tell sealers from writers by their locks.
             is_optimistic: self.flaw.is_none() && (self.async_commit.is_some() || mixed % 5 != 4),
@@ -179,11 +179,6 @@ impl World {
             parts.part_workers = Some(Arc::new(Worker { catalog, tasks: AtomicU64::new(seed) }));
         }
         let catalog = Catalog::new(parts, settings);
-        if is_upgraded {
-            catalog.note_data_format(DataFormat::NEWEST);
-            // A fault leaves only the rows for background tasks unwritten, as it can when a server starts.
-            catalog.begin_shared_work().await.ok();
-        }
         let dead = CancellationToken::new();
         self.network.connect(&address, &catalog, &dead);
         Some(Node { catalog, address, dead, lifeline })

@@ -77,11 +77,11 @@ async fn a_node_refuses_what_it_cannot_serve_and_says_why() {
 async fn what_a_newer_version_wrote_is_left_alone() {
     let ground = ClusterFixture::new().await;
     let kv = ground.kv().await;
-    let newer = b"\x01\0\0\0\x06whatever".as_slice();
+    let newer = b"\x01\0\0\0\x07whatever".as_slice();
     let mut txn = kv.begin(Mode::Optimistic).await.unwrap();
     txn.put(Bytes::from_static(b"v"), Bytes::from_static(newer));
     assert!(matches!(txn.commit().await, Outcome::Committed(_)));
-    let said = "have format 6; this version of Braid knows up to format 5";
+    let said = "have format 7; this version of Braid knows up to format 6";
     ground.refused("--storage", "s3://braid.local/lake").refused(1, &[said]);
     ground.create_key().refused(1, &[said]);
     assert_eq!(kv.snapshot().await.unwrap().get(b"v").await, Ok::<_, KvError>(Some(newer.into())));

@@ -1,7 +1,9 @@
 //! Data folders and backups that released versions wrote, in `tests/compatibility/releases`.
 
 mod features;
+mod postgres;
 mod teams;
+mod upgrade;
 
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -25,7 +27,11 @@ struct Upgraded {
 
 impl Upgraded {
     async fn open(folder: &Path) -> Self {
-        let server = Server::start_with(&folder.join("data"), &NO_GRACE, &[]).await;
+        Self::open_with(folder, &[]).await
+    }
+
+    async fn open_with(folder: &Path, options: &[&str]) -> Self {
+        let server = Server::start_with(&folder.join("data"), &[&NO_GRACE, options].concat(), &[]).await;
         Self { server, folder: folder.to_owned() }
     }
 
@@ -88,7 +94,7 @@ async fn answers_as_before(upgraded: &Upgraded) {
             Some(path) => upgraded.request(Method::GET, path).await,
             None => upgraded.run(line).ok(),
         };
-        // The receipt of an earlier release has a further note, which has a test of its own, and proves less than it said.
+        // The receipt of release 0.5 has a further note, which has a test of its own, and proves less than it said.
         let old = old.replace("and no content remains", "and lists no content that remains");
         let found: String =
             found.split_inclusive('\n').filter(|line| !line.contains("it did not search")).collect();
@@ -125,28 +131,35 @@ fn commits_collects_and_restores_a_dump(upgraded: &Upgraded) {
     assert_eq!(run("cat braid://lake/main/b.txt").ok(), "side\n");
 }
 
-async fn opens_whole(name: &str) {
-    let folder = unpack(name);
-    let upgraded = Upgraded::open(folder.path()).await;
+/// Uses all that a release of this data format has stored.
+async fn all_works(upgraded: &Upgraded, format: u32) {
+    if format >= 5 {
+        keeps_and_restores_former_heads(upgraded);
+    }
+    commits_collects_and_restores_a_dump(upgraded);
+    if format >= 3 {
+        features::all_work(upgraded).await;
+    }
+    if format >= 4 {
+        teams::all_work(upgraded);
+    }
+}
+
+async fn opens_whole_after_kills(folder: &Path, format: u32, options: &[&str]) {
+    upgrade::kill_at_each_step(folder, options);
+    let upgraded = Upgraded::open_with(folder, options).await;
     answers_as_before(&upgraded).await;
-    commits_collects_and_restores_a_dump(&upgraded);
+    all_works(&upgraded, format).await;
+    upgrade::assert_upgraded_once(upgraded).await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_folder_of_format_1_opens_whole() {
-    opens_whole("format-1").await;
+    opens_whole_after_kills(unpack("format-1").path(), 1, &[]).await;
 }
 
-async fn opens_with_all_features(name: &str) {
-    let folder = unpack(name);
-    let upgraded = Upgraded::open(folder.path()).await;
-    answers_as_before(&upgraded).await;
-    commits_collects_and_restores_a_dump(&upgraded);
-    features::all_work(&upgraded).await;
-}
-
-/// Restores the backup in `folder`, and starts a server on it.
-async fn restored(folder: PathBuf, has_master_key: bool) -> (Upgraded, StoreServer) {
+/// Restores the backup in `folder`, into the store `kv` or else into a data folder, and starts a server on it.
+async fn restored(folder: PathBuf, has_master_key: bool, kv: Option<&str>) -> (Upgraded, StoreServer) {
     let store = StoreServer::start(&folder.join("store"), "127.0.0.1:0".parse().unwrap()).await.unwrap();
     let (endpoint, store_key) = (format!("http://{}", store.address()), store.key());
     let (data, master_key) = (folder.join("data"), folder.join("master.key"));
@@ -158,7 +171,8 @@ async fn restored(folder: PathBuf, has_master_key: bool) -> (Upgraded, StoreServ
         ("BRAID_MASTER_KEY_FILE", master_key.to_str().unwrap()),
     ];
     let location = std::fs::read_to_string(folder.join("location")).unwrap();
-    let restore = ["backup", "restore", location.trim(), "--data", data.to_str().unwrap()];
+    let (option, target) = kv.map_or(("--data", data.to_str().unwrap()), |url| ("--kv", url));
+    let restore = ["backup", "restore", location.trim(), option, target];
     if has_master_key {
         binary::run(&restore, &environment).ok();
     } else {
@@ -168,17 +182,17 @@ async fn restored(folder: PathBuf, has_master_key: bool) -> (Upgraded, StoreServ
         let key: Vec<_> = printed.lines().filter_map(|line| Some(line.split_once('=')?.1)).collect();
         std::fs::write(folder.join("key"), key.join(" ")).unwrap();
     }
-    let server = Server::start_with(&data, &NO_GRACE, &environment).await;
+    let options = [&NO_GRACE[..], &kv.map_or(Vec::new(), |url| vec!["--kv", url])].concat();
+    let server = Server::start_with(&data, &options, &environment).await;
     (Upgraded { server, folder }, store)
 }
 
-async fn restores_whole(name: &str) {
+async fn restores_whole(name: &str, format: u32, kv: Option<&str>) {
     let unpacked = unpack(name);
-    let (upgraded, _store) = restored(unpacked.path().join("backup"), true).await;
+    let (upgraded, _store) = restored(unpacked.path().join("backup"), true, kv).await;
     answers_as_before(&upgraded).await;
     upgraded.run("backup take-over --yes").ok();
-    commits_collects_and_restores_a_dump(&upgraded);
-    features::all_work(&upgraded).await;
+    all_works(&upgraded, format).await;
 }
 
 /// Uses the reflog that `write.sh` stores from format 5 on.
@@ -195,7 +209,7 @@ mod long {
 
     #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
     async fn a_folder_of_format_2_opens_whole() {
-        opens_whole("format-2").await;
+        opens_whole_after_kills(unpack("format-2").path(), 2, &[]).await;
     }
 
     #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -234,37 +248,28 @@ mod long {
 
     #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
     async fn a_folder_of_format_3_opens_whole() {
-        opens_with_all_features("format-3").await;
+        opens_whole_after_kills(unpack("format-3").path(), 3, &[]).await;
     }
 
     #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
     async fn a_backup_of_format_3_restores_whole() {
-        restores_whole("format-3").await;
+        restores_whole("format-3", 3, None).await;
     }
 
     #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
     async fn a_folder_of_format_4_opens_whole() {
-        opens_with_all_features("format-4").await;
+        opens_whole_after_kills(unpack("format-4").path(), 4, &[]).await;
     }
 
     #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
     async fn a_backup_of_format_4_restores_whole() {
-        restores_whole("format-4").await;
-    }
-
-    #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-    async fn a_folder_and_a_backup_of_format_4_keep_their_teams() {
-        let unpacked = unpack("format-4");
-        teams::all_work(&Upgraded::open(unpacked.path()).await);
-        let (upgraded, _store) = restored(unpacked.path().join("backup"), true).await;
-        upgraded.run("backup take-over --yes").ok();
-        teams::all_work(&upgraded);
+        restores_whole("format-4", 4, None).await;
     }
 
     #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
     async fn a_backup_of_format_3_keeps_its_namespaces_without_its_master_key() {
         let unpacked = unpack("format-3");
-        let (upgraded, _store) = restored(unpacked.path().join("backup"), false).await;
+        let (upgraded, _store) = restored(unpacked.path().join("backup"), false, None).await;
         upgraded.run("backup take-over --yes").ok();
         commits_collects_and_restores_a_dump(&upgraded);
     }
@@ -274,11 +279,6 @@ mod long {
         for name in ["format-1", "format-4"] {
             let unpacked = unpack(name);
             let erase = "erase lake many/7.txt --reason Asked --yes";
-            let before = Upgraded::open(unpacked.path()).await;
-            before.run(erase).refused(1, &["braid kv upgrade"]);
-            before.server.terminate().await;
-            binary::run(&["kv", "upgrade", "--data", unpacked.path().join("data").to_str().unwrap()], &[])
-                .ok();
             let upgraded = Upgraded::open(unpacked.path()).await;
             assert!(upgraded.run(erase).ok().contains("moved/7.txt"));
             upgraded.run("cat braid://lake/main/moved/7.txt").refused(1, &["was erased"]);
@@ -304,18 +304,32 @@ mod long {
 
     #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
     async fn a_folder_of_format_5_opens_whole() {
-        keeps_and_restores_former_heads(&Upgraded::open(unpack("format-5").path()).await);
-        opens_with_all_features("format-5").await;
+        opens_whole_after_kills(unpack("format-5").path(), 5, &[]).await;
     }
 
     #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
     async fn a_backup_of_format_5_restores_whole() {
-        let unpacked = unpack("format-5");
-        let (upgraded, _store) = restored(unpacked.path().join("backup"), true).await;
-        answers_as_before(&upgraded).await;
-        upgraded.run("backup take-over --yes").ok();
-        keeps_and_restores_former_heads(&upgraded);
-        commits_collects_and_restores_a_dump(&upgraded);
-        features::all_work(&upgraded).await;
+        restores_whole("format-5", 5, None).await;
+    }
+
+    #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+    async fn a_folder_of_release_0_6_opens_whole() {
+        opens_whole_after_kills(unpack("release-0.6").path(), 5, &[]).await;
+    }
+
+    #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+    async fn the_backups_of_release_0_6_restore_whole() {
+        for name in ["release-0.6", "release-0.6-postgres"] {
+            restores_whole(name, 5, None).await;
+        }
+    }
+
+    #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+    async fn a_folder_and_a_backup_of_format_6_open_whole() {
+        let unpacked = unpack("format-6");
+        let current = Upgraded::open(unpacked.path()).await;
+        answers_as_before(&current).await;
+        all_works(&current, 6).await;
+        restores_whole("format-6", 6, None).await;
     }
 }

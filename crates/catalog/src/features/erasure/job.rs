@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use braid_boxed::boxed;
 use braid_kv::{KeyRange, Mode, Transaction};
-use braid_types::{Capability, Code, ErasureId, Error, RepositoryId, RepositoryName, Result, Time};
+use braid_types::{Code, ErasureId, Error, RepositoryId, RepositoryName, Result, Time};
 use bytes::Bytes;
 use futures::future::BoxFuture;
 
@@ -152,7 +152,6 @@ impl Context {
         erased: &[ErasedPaths<'_>],
         by: &RequestContext,
     ) -> Result<ErasureRecord> {
-        self.data_format().require(Capability::Erasures)?;
         retry(self, || async {
             let mut txn = self.begin_write(Mode::Optimistic).await?;
             if let Some(found) = load_row(&txn, &erasure::key(&repository.id, &id)).await? {

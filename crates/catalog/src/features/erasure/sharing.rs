@@ -6,7 +6,7 @@ use std::sync::atomic::AtomicU64;
 use braid_boxed::boxed;
 use braid_packs::DataVersion;
 use braid_types::erasure::DataId;
-use braid_types::{Capability, Code, Error, RepositoryName, Result, inline, limits};
+use braid_types::{Code, Error, RepositoryName, Result, inline, limits};
 
 use super::finder::Finder;
 use super::holders::HoldingRef;
@@ -100,7 +100,6 @@ impl Context {
         progress: &AtomicU64,
         visit: &mut (dyn FnMut(DataVersion) -> Result<()> + Send + Sync + '_),
     ) -> Result<()> {
-        self.data_format().require(Capability::Erasures)?;
         let reader =
             SourceReader { context: self, repository, ranges: self.ranges(repository).await?, progress };
         Search { reader: &reader, wanted, visit: &mut |version| visit(version) }.run().await

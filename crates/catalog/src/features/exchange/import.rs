@@ -46,9 +46,7 @@ use std::sync::Arc;
 
 use braid_boxed::boxed;
 use braid_kv::{Mode, ScanOptions};
-use braid_types::{
-    BranchName, Capability, Code, Error, IdentityHasher, ImportId, RepositoryName, Result, limits,
-};
+use braid_types::{BranchName, Code, Error, IdentityHasher, ImportId, RepositoryName, Result, limits};
 
 use self::record::{ImportRecord, ImportState};
 pub use self::store::{ImportStore, Importable, InventoryFile, InventoryManifest, InventoryStore};
@@ -100,7 +98,6 @@ impl Context {
             self.refuse_alias(uri).await?;
         }
         if let Some(manifest) = &import.inventory {
-            self.data_format().require(Capability::InventoryImports)?;
             self.refuse_alias(manifest).await?;
         }
         let id = id_of(by);

@@ -42,9 +42,8 @@ impl Context {
     #[boxed]
     pub async fn seal_feeds(&self) -> Result<bool> {
         self.mark_changed().await?;
-        let Some(mut run) = self.begin_run(Task::Events).await? else { return Ok(false) };
         let jobs: Vec<_> = self.visits(Task::Events).await?.into_iter().map(FeedJob).collect();
-        run.work(&jobs).await
+        self.share_jobs(Task::Events, &jobs).await
     }
 
     /// Returns when the oldest events in the key-value store are due to be sealed.

@@ -90,7 +90,7 @@ impl Judge {
             return Ok(None);
         }
         let repository = load_writable(context, reads, &repository.name).await?;
-        let Some(recorded_since) = load_reflog_start(reads, &repository).await? else { return Ok(None) };
+        let recorded_since = load_reflog_start(reads, &repository).await?;
         let revision = reads.get(&GcKey::PullsRevision.key(&repository.id, &[])).await?;
         let used = match known.filter(|known| known.revision == revision) {
             Some(known) => known,
@@ -196,11 +196,8 @@ impl Context {
                 let key = setting::key(&repository.id, Setting::BranchExpiry);
                 if expiry.rules.is_empty() {
                     txn.delete(key);
-                } else if load_reflog_start(&*txn, &repository).await?.is_some() {
-                    txn.put(key, row.clone());
                 } else {
-                    let message = "idle branches can expire only once all servers record their moves: run `braid kv upgrade`, and wait 10 seconds";
-                    return Err(Error::new(Code::PreconditionFailed, name.as_str(), message));
+                    txn.put(key, row.clone());
                 }
                 self.log_setting(txn, &repository, request);
                 Ok(Answer::Done)

@@ -87,7 +87,6 @@ fn doubt(span: ReflogSpan, cutoffs: &Cutoffs<'_>) -> Option<Doubt> {
     let start = match span {
         ReflogSpan::Whole => return None,
         ReflogSpan::Since(start) => start.seconds.min(cutoffs.now),
-        ReflogSpan::NotBegun => cutoffs.now,
     };
     let longest_since = cutoffs.earliest();
     (start > longest_since).then_some(Doubt { made_until: start + CLOCK_SKEW, longest_since })

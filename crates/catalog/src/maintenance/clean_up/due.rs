@@ -1,7 +1,7 @@
 //! Finding the pending deletions that are due.
 //!
 //! Tokens and fences wait in queues by time, of which a search reads only the part that is due. It reads all other rows, which
-//! are few from data format 5 on. A long search makes all processes pause before the next, so that more nodes do not multiply
+//! are few. A long search makes all processes pause before the next, so that more nodes do not multiply
 //! the reads.
 //!
 //! A store with versions steps over each deleted row of a range for as long as it keeps them. So a search begins where the last

@@ -18,10 +18,12 @@ use crate::transaction::load::load_row;
 const SKEW: Duration = Duration::from_secs(2 * CLOCK_SKEW.unsigned_abs());
 
 impl Context {
-    /// Takes the step after `found` if it is due. Returns the number of generations destroyed.
-    pub(super) async fn advance_generation(&self, found: Generation) -> Result<usize> {
+    /// Takes the next step if it is due. Returns the number of generations destroyed.
+    pub(super) async fn advance_generation(&self) -> Result<usize> {
+        let row: Option<Generation> = load_row(&self.snapshot().await?, &generation::key()).await?;
+        let found = row.unwrap_or_default();
         let (now, since) = (self.now(), Time::from_seconds(found.since));
-        if since > now.plus(SKEW) {
+        if row.is_none() || since > now.plus(SKEW) {
             // The step's age is unknown, so it begins again.
             return self.swap_generation(found, found).await.map(|()| 0);
         }
@@ -54,7 +56,7 @@ impl Context {
 
     async fn swap_generation(&self, found: Generation, next: Generation) -> Result<()> {
         let mut txn = self.begin().await?;
-        if load_row::<Generation>(&txn, &generation::key()).await? == Some(found) {
+        if load_row::<Generation>(&txn, &generation::key()).await?.unwrap_or_default() == found {
             let (since, stamp) = (self.checked_now().await?.seconds, txn.timestamp().into());
             txn.put(generation::key(), Generation { since, stamp, ..next }.to_row());
         }

@@ -148,7 +148,7 @@ impl Cleaner<'_> {
                 let branch = step.record.branch.clone();
                 let fence =
                     DroppedToken { at: now, branch, moved: None, is_destroyed: Some(step.rows.is_none()) };
-                self.context.schedule_deletion(&mut *txn, PendingDeletion::Fence(step.token), &fence);
+                PendingDeletion::Fence(step.token).schedule(&mut *txn, &fence);
             }
         }
         self.commit(txn).await?;

@@ -10,6 +10,7 @@ use crate::context::Context;
 use crate::features::exchange::import::record::{ImportRecord, ImportState};
 use crate::features::feed::webhooks::record::WebhookRecord;
 use crate::jobs::lease::JobRow;
+use crate::jobs::tasks::Task;
 use crate::record::check::{CheckKey, CheckedRepository};
 use crate::record::commit_job::JobRecord;
 use crate::record::erasure::{ErasureRecord, ErasureState};
@@ -49,6 +50,8 @@ impl Context {
                 Some(webhook(id, self.read_job(key, row)?, end))
             }
             JobId::Backup(_) => Some(backup(id, &BackupRecord::from_row(row)?, self.now())),
+            // Older stores have a row for the whole of a shared task, which nobody leases.
+            JobId::Upkeep(task, None) if Task::SHARED.iter().any(|shared| shared.name() == task) => None,
             // The table also has the floor of the queue of copies.
             JobId::Upkeep(..) => self.read_job(key, row).ok().map(|lease| upkeep(id, lease)),
         })
@@ -268,13 +271,11 @@ fn backup(id: JobId, record: &BackupRecord, now: Time) -> Job {
 }
 
 /// Only the lease for one repository shows work. That of a whole task is kept between its runs.
-fn upkeep(id: JobId, (lease, is_free): (LeaseRecord, bool)) -> Job {
-    let is_divided = lease == LeaseRecord::DIVIDED;
+fn upkeep(id: JobId, (_, is_free): (LeaseRecord, bool)) -> Job {
     let (state, progress) = match id.repository() {
-        _ if is_divided => (JobState::Waiting, "nodes share it by repository"),
         _ if is_free => (JobState::Waiting, "no node has it"),
         None => (JobState::Waiting, "a node has it, and runs it periodically"),
         Some(_) => (JobState::Running, "a node is working on it"),
     };
-    Job { can_cancel: !is_divided && !is_free, ..new(id, state, progress) }
+    Job { can_cancel: !is_free, ..new(id, state, progress) }
 }

@@ -17,11 +17,11 @@ use braid_boxed::boxed;
 use braid_files::is_damage;
 use braid_kv::ScanOptions;
 use braid_packs::{Builder, Link, Manifest, Packs, Position, Rank};
-use braid_types::{Capability, CommitId, PackProgress, RepositoryId, RepositoryName, Result, Time};
+use braid_types::{CommitId, PackProgress, RepositoryId, RepositoryName, Result, Time};
 use futures::{Stream, StreamExt, TryStreamExt, stream};
 use parking_lot::Mutex;
 
-use self::rows::{CommitRow, CommitRows, RowKinds};
+use self::rows::{CommitRow, CommitRows};
 use self::witnesses::Witnesses;
 use super::changes::unpacked_commits;
 use crate::context::Context;
@@ -78,9 +78,8 @@ impl Context {
     #[boxed]
     pub async fn pack_due(&self) -> Result<bool> {
         self.mark_changed().await?;
-        let Some(mut run) = self.begin_run(Task::Packs).await? else { return Ok(false) };
         let jobs: Vec<_> = self.visits(Task::Packs).await?.into_iter().map(PackJob).collect();
-        run.work(&jobs).await
+        self.share_jobs(Task::Packs, &jobs).await
     }
 
     /// Rewrites the packs without the entries that only these collected commits have. Returns `false` if another
@@ -209,11 +208,6 @@ impl Packer {
         let ref_changes = load_feed_head(&snapshot, &repository.id).await?.ref_changes;
         // A wrong value, which an earlier release has let through, must not stop GC.
         let wants_prefixes = allows_prefix_rows(&load_metadata(&snapshot, repository).await?).unwrap_or(true);
-        let format = context.data_format();
-        let kinds = RowKinds {
-            prefixes: wants_prefixes && format.allows(Capability::PrefixPacks),
-            relocations: format.allows(Capability::RelocationPacks) || manifest.relocations_from.is_some(),
-        };
         drop(snapshot);
         let mut rest = &unpacked[..];
         self.report(packs.manifest(), rest);
@@ -221,7 +215,7 @@ impl Packer {
             let batch;
             (batch, rest) = rest.split_at(rest.len().min(context.settings.pack_batch));
             let record = PacksRecord {
-                manifest: self.build(&packs, batch, take(&mut lacking), kinds).await?,
+                manifest: self.build(&packs, batch, take(&mut lacking), wants_prefixes).await?,
                 complete_at: rest.is_empty().then_some(stamp),
                 ref_changes,
             };
@@ -275,15 +269,13 @@ impl Packer {
         packs: &Packs,
         batch: &[Rank],
         links: HashMap<Position, Link>,
-        kinds: RowKinds,
+        wants_prefixes: bool,
     ) -> Result<Manifest> {
         let mut builder = Builder::new(packs, self.context.settings.pack_sizes, self.context.random());
         builder.add_links(&links).await?;
-        if kinds.relocations {
-            builder.record_relocations_from(packs.graph().positions().end);
-        }
+        builder.record_relocations_from(packs.graph().positions().end);
         let ids: Vec<CommitId> = batch.iter().map(|(_, _, Reverse(id))| *id).collect();
-        let mut commits = stream::iter(ids).map(|id| self.begin(id, kinds)).buffered(READ_AHEAD);
+        let mut commits = stream::iter(ids).map(|id| self.begin(id, wants_prefixes)).buffered(READ_AHEAD);
         while let Some((mut next, mut rows)) = commits.try_next().await? {
             let position = builder.add_commit(rows.directories.id, &rows.directories.commit)?;
             while let Some(row) = next {
@@ -306,8 +298,8 @@ impl Packer {
     }
 
     /// Reads the first row of a commit, which accounts for most of a small commit's latency.
-    async fn begin(&self, id: CommitId, kinds: RowKinds) -> Result<(Option<CommitRow>, CommitRows<'_>)> {
-        let mut rows = CommitRows::open(&self.context, &self.repository, id, kinds).await?;
+    async fn begin(&self, id: CommitId, wants_prefixes: bool) -> Result<(Option<CommitRow>, CommitRows<'_>)> {
+        let mut rows = CommitRows::open(&self.context, &self.repository, id, wants_prefixes).await?;
         Ok((rows.next().await?, rows))
     }
 

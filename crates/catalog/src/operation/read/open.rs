@@ -10,9 +10,7 @@ use std::sync::Arc;
 use braid_boxed::boxed;
 use braid_kv::{Prefetch, Snapshot};
 use braid_tree::TreeId;
-use braid_types::{
-    BranchName, Capability, CommitId, RefExpression, RefKind, RepositoryName, Result, TagName,
-};
+use braid_types::{BranchName, CommitId, RefExpression, RefKind, RepositoryName, Result, TagName};
 use tokio::time::Instant;
 
 use crate::context::Context;
@@ -109,7 +107,7 @@ impl Context {
             return Ok(OpenRef { snapshot, repository, view, head, reset_at: None, is_remembered: true });
         }
         let (snapshot, last) = (self.or_newest(pinned).await?, known.as_ref().map(|known| &known.target));
-        if known.as_ref().is_some_and(|known| self.can_skip_repository(known, read.reference)) {
+        if known.as_ref().is_some_and(|known| can_skip_repository(known, read.reference)) {
             match self.open_in(Arc::clone(&snapshot), read, last, true).await {
                 Ok((open, Some(_))) => return Ok(open),
                 Err(error) if error.is_retryable() => return Err(error),
@@ -147,14 +145,6 @@ impl Context {
     ) -> Result<View> {
         let resolved = resolve(self, snapshot, repository, reference).await?;
         self.view_of(snapshot, repository, &resolved, None).await
-    }
-
-    /// An older process deletes a repository without a wait. A commit id then still names the same objects, but a branch
-    /// would hide the writes to a new repository of that name.
-    fn can_skip_repository(&self, known: &KnownRef, reference: &RefExpression) -> bool {
-        known.leased.is_some()
-            && CommitId::spelled_by(reference.base()).is_none()
-            && self.data_format().allows(Capability::LeasedBranchReads)
     }
 
     /// Resolves a ref in a snapshot. What it resolved to `last` predicts the rows, and saves some of them if it `is_leased`.
@@ -281,4 +271,9 @@ fn remembered_commit(
         known.target.commit.filter(|(_, tree)| known.target.kind == RefKind::Commit && tree.is_some())?;
     let pinned = pinned.filter(|pinned| known.found_in.contains(&pinned.timestamp()));
     Some((Arc::clone(pinned.or(known.leased.as_ref())?), tree))
+}
+
+/// Returns whether the lease on the repository's row covers a read of this ref.
+fn can_skip_repository(known: &KnownRef, reference: &RefExpression) -> bool {
+    known.leased.is_some() && CommitId::spelled_by(reference.base()).is_none()
 }

@@ -9,7 +9,7 @@ use std::sync::Arc;
 
 use braid_kv::Held;
 use braid_tree::Value;
-use braid_types::{BranchName, Capability, Code, Error, Reason, Result, limits};
+use braid_types::{BranchName, Code, Error, Reason, Result, limits};
 use bytes::Bytes;
 
 use super::change::{BranchSnapshot, Decision, StructuralChange};
@@ -115,10 +115,8 @@ impl<'a> Draft<'a> {
 
     /// Returns the layer that does the work of the newest one and of `layers`. Layers of earlier transactions never change.
     fn shared_layer(&self, layers: &[Layer]) -> Option<Layer> {
-        let BranchSnapshot { context, branch, .. } = &self.scene;
-        let may_share = self.pushed > 0
-            && context.data_format().allows(Capability::GroupedMoves)
-            && branch.moves() < MOST_MOVES;
+        let branch = &self.scene.branch;
+        let may_share = self.pushed > 0 && branch.moves() < MOST_MOVES;
         match (branch.sealed.last(), layers) {
             (Some(newest), [layer]) if may_share => newest.layer.followed_by(layer),
             _ => None,

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use braid_types::{Code, ErasureId, Error, Reason, Result};
 
-use super::{home, upgraded};
+use super::home;
 use crate::tests::lake::{Lake, repo};
 use crate::{
     Catalog, ErasedPaths, ErasureOutcome, ErasureRecord, ErasureRules, ErasureState, JobId, LegalHold,
@@ -41,7 +41,7 @@ async fn cancel(lake: &Lake) -> Result<String> {
 
 #[tokio::test]
 async fn a_hold_that_is_set_during_the_request_stops_it() {
-    let lake = upgraded(Lake::new().await);
+    let lake = Lake::new().await;
     let other = lake.restarted().catalog;
     lake.world.interrupt(move || async move { set_rules(&other, false, Some("a/")).await });
     assert_eq!(request(&lake).await.unwrap_err().reason(), Some(Reason::LegalHold));
@@ -50,7 +50,7 @@ async fn a_hold_that_is_set_during_the_request_stops_it() {
 
 #[tokio::test]
 async fn an_approval_needs_another_user_and_obeys_later_holds() {
-    let lake = upgraded(Lake::new().await);
+    let lake = Lake::new().await;
     set_rules(&lake.catalog, true, None).await;
     assert_eq!(request(&lake).await.unwrap().state(), ErasureState::AwaitingApproval);
     assert!(lake.catalog.take_erasure(home(&lake).await.id, ID).await.unwrap().is_none());
@@ -65,7 +65,7 @@ async fn an_approval_needs_another_user_and_obeys_later_holds() {
 
 #[tokio::test]
 async fn a_cancelled_erasure_cannot_be_approved() {
-    let lake = upgraded(Lake::new().await);
+    let lake = Lake::new().await;
     set_rules(&lake.catalog, true, None).await;
     request(&lake).await.unwrap();
     assert_eq!(cancel(&lake).await.unwrap(), "nothing was erased");
@@ -74,7 +74,7 @@ async fn a_cancelled_erasure_cannot_be_approved() {
 
 #[tokio::test]
 async fn an_erasure_keeps_its_repository_and_is_tried_until_it_finishes() {
-    let lake = upgraded(Lake::new().await);
+    let lake = Lake::new().await;
     let id = home(&lake).await.id;
     let take = async || {
         lake.world.clock.advance(Duration::from_secs(31));

@@ -2,10 +2,12 @@
 
 use std::collections::BTreeSet;
 
-use braid_types::{DataFormat, Random, SeededRandom};
+use braid_types::{Random, SeededRandom};
 use futures::TryStreamExt;
+use prost::Message;
 
 use super::{NAMESPACE, forget_events, home, plan, upload, write};
+use crate::record::packs;
 use crate::tests::lake::{Lake, expr, path, repo};
 use crate::tests::world::World;
 use crate::{DataVersion, Strategy};
@@ -53,6 +55,28 @@ async fn step(lake: &Lake, random: &dyn Random) {
     }
 }
 
+/// A manifest as releases before data format 5 know it.
+#[derive(Clone, PartialEq, Message)]
+struct ManifestWithoutRelocations {
+    #[prost(uint64, tag = "1")]
+    version: u64,
+    #[prost(bytes = "vec", repeated, tag = "2")]
+    graph: Vec<Vec<u8>>,
+    #[prost(bytes = "vec", repeated, tag = "3")]
+    paths: Vec<Vec<u8>>,
+}
+
+/// Packs all commits, as those releases did.
+async fn forget_relocations(lake: &Lake) {
+    lake.catalog.pack(repo(), false).try_collect::<Vec<_>>().await.unwrap();
+    let (mut txn, key) = (lake.catalog.begin().await.unwrap(), packs::key(&home(lake).await.id));
+    let mut record = packs::decode(txn.get(&key).await.unwrap()).unwrap();
+    let old = ManifestWithoutRelocations::decode(&*record.manifest.encode_to_vec()).unwrap();
+    record.manifest = Message::decode(&*old.encode_to_vec()).unwrap();
+    txn.put(key, packs::encode(&record));
+    assert!(matches!(txn.commit().await, braid_kv::Outcome::Committed(_)));
+}
+
 /// `committed` must be found, and nothing beyond `seen` may be.
 async fn check(lake: &Lake, seed: u64, committed: &BTreeSet<DataVersion>, seen: &BTreeSet<DataVersion>) {
     forget_events(lake).await;
@@ -91,8 +115,6 @@ async fn a_plan_has_exactly_the_versions_paths_and_refs_that_share_its_data() {
         world.has_tiny_trees = seed % 2 == 0;
         let lake = Lake::over(world).await;
         lake.branch("side", "main").await;
-        // The first packs are those of an earlier release, without relocations.
-        lake.catalog.note_data_format(DataFormat(if seed % 4 < 2 { 5 } else { 4 }));
         let random = SeededRandom::new(seed);
         let mut committed = BTreeSet::new();
         let mut seen = BTreeSet::new();
@@ -102,8 +124,10 @@ async fn a_plan_has_exactly_the_versions_paths_and_refs_that_share_its_data() {
                 committed.extend(listing(&lake, &format!("{branch}@")).await);
                 seen.extend(listing(&lake, branch).await);
             }
+            if number == 45 && matches!(seed % 4, 1 | 2) {
+                forget_relocations(&lake).await;
+            }
             if number >= 60 && number % 20 == 0 {
-                lake.catalog.note_data_format(DataFormat::NEWEST);
                 Box::pin(check(&lake, seed, &committed, &seen)).await;
             }
         }

@@ -91,9 +91,7 @@ async fn what_was_left_before_the_reflog_began_is_kept_for_the_longest_period_fr
             made_again(lake).await;
             restored(lake, request(None)).await.unwrap();
         } else {
-            lake.undo_upgrade().await;
             lake.forget_moves().await;
-            assert_eq!(bucket.kept_after(100, [&left]).await, [true]);
             lake.catalog.begin_reflog().await.unwrap();
         }
         assert_eq!(bucket.kept_after(89, [&outdated, &left]).await, [false, true], "{is_by_dump}");

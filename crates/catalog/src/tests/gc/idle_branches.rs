@@ -17,7 +17,6 @@ fn rule(pattern: &str, days: u32) -> BranchExpiry {
 async fn with_idle(names: &[&str]) -> Arc<Bucket> {
     let bucket = Bucket::new().await;
     let lake = &bucket.lake;
-    lake.catalog.begin_shared_work().await.unwrap();
     lake.catalog.set_branch_expiry(&repo(), &rule("*", 3), None, &lake.by()).await.unwrap();
     for name in names {
         lake.branch(name, "main").await;

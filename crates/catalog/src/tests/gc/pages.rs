@@ -76,10 +76,8 @@ impl Bucket {
         assert_eq!(self.files(), self.files_from(self.tree("main").await.into()));
     }
 
-    /// Returns the format byte of the repository's row. Releases without pages read up to 3.
-    async fn row_format(&self) -> u8 {
-        let snapshot = self.lake.catalog.snapshot().await.unwrap();
-        snapshot.get(&record::repository::key(&repo())).await.unwrap().unwrap()[0]
+    async fn has_pages(&self) -> bool {
+        self.lake.catalog.repository(&repo()).await.unwrap().has_pages
     }
 
     async fn commit_tree(&self, tree: MetarangeId) -> Result<(), Code> {
@@ -185,7 +183,7 @@ async fn a_dump_has_flat_copies_which_restore_the_pages_and_go_with_their_trees(
     pages.iter().for_each(|page| lake.world.ranges.remove(page.as_bytes()));
     made_again(lake).await;
     restored(lake, request(None)).await.unwrap();
-    assert_eq!((bucket.pages(), bucket.row_format().await), (pages, 4));
+    assert_eq!((bucket.pages(), bucket.has_pages().await), (pages, true));
     assert_eq!(bucket.read("main~1").await.unwrap().len(), 24);
     lake.world.clock.advance(2 * DAY);
     bucket.collect(Duration::ZERO).await;
@@ -201,15 +199,15 @@ async fn the_list_for_the_gc_of_lakefs_comes_with_flat_copies() {
 }
 
 #[tokio::test]
-async fn an_old_repository_is_paged_only_after_its_upgrade_and_is_then_closed_to_old_releases() {
+async fn an_old_repository_is_paged_only_after_its_upgrade() {
     let bucket = Bucket::with_tiny_trees().await;
     bucket.set_first_version().await;
     bucket.fill(24).await;
     bucket.lake.catalog.upgrade_repository(&repo(), &bucket.lake.by()).await.unwrap();
-    assert_eq!((bucket.pages().len(), bucket.row_format().await), (0, 1));
+    assert_eq!((bucket.pages().len(), bucket.has_pages().await), (0, false));
     bucket.fill(1).await;
     assert!(MetarangeKind::of(&bucket.tree("main").await).is_root());
-    assert_eq!(bucket.row_format().await, 4);
+    assert!(bucket.has_pages().await);
     bucket.lake.world.clock.advance(2 * DAY);
     bucket.collect(Duration::ZERO).await;
     bucket.assert_only_the_head_is_left().await;

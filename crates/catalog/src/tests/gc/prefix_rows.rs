@@ -7,12 +7,11 @@ use std::time::Duration;
 
 use braid_packs::Packs;
 use braid_tree::{FileId, RangeStore, TreeFormat};
-use braid_types::{Code, CommitId, DataFormat, GcState, Result};
+use braid_types::{Code, CommitId, GcState, Result};
 use futures::TryStreamExt;
 
 use super::bucket::{Bucket, DAY};
 use crate::model::pack_rows::PACKS_KEY;
-use crate::record::packs;
 use crate::tests::backend::crash_steps;
 use crate::tests::lake::{Lake, branch, expr, prefix, put, repo};
 use crate::tests::refs_dump::{dumped, made_again, request, restored};
@@ -21,7 +20,6 @@ use crate::{Fingerprint, Folder};
 /// Returns a repository in which a directory of two paths is large.
 pub(super) async fn new_bucket() -> Arc<Bucket> {
     let lake = Lake::new().await.restarted_with(|settings| settings.pack_prefix_paths = 2);
-    lake.catalog.note_data_format(DataFormat::NEWEST);
     Bucket::over(lake).await
 }
 
@@ -78,7 +76,6 @@ async fn packing_a_move_reads_and_writes_as_much_for_a_directory_of_five_times_t
                 ..format
             });
         });
-        lake.catalog.note_data_format(DataFormat::NEWEST);
         lake.edit("main", &["readme=0"]).await;
         // Large entries make many ranges.
         let puts: Vec<_> =
@@ -275,20 +272,15 @@ async fn other_readers_meet_a_notice_until_the_repository_asks_for_all_paths() {
 }
 
 #[tokio::test]
-async fn prefix_rows_wait_for_data_format_5_and_then_get_a_format_that_earlier_releases_refuse() {
-    let lake = Lake::new().await.restarted_with(|settings| settings.pack_prefix_paths = 2);
-    let repository = lake.catalog.repository(&repo()).await.unwrap();
-    let format = async || {
-        let snapshot = lake.catalog.snapshot().await.unwrap();
-        snapshot.get(&packs::key(&repository.id)).await.unwrap().unwrap()[0]
-    };
+async fn packs_without_prefix_rows_are_extended_with_them() {
+    let lake = Lake::new().await;
     let added = add_directory(&lake, 2).await;
     pack(&lake).await;
-    assert_eq!((format().await, rows(&lake).await.len()), (1, 0));
-    lake.catalog.note_data_format(DataFormat::NEWEST);
+    assert_eq!(rows(&lake).await.len(), 0);
+    let lake = lake.restarted_with(|settings| settings.pack_prefix_paths = 2);
     let later = lake.edit("main", &["a/b/0=1", "a/b/1=1"]).await;
     pack(&lake).await;
-    assert_eq!((format().await, rows(&lake).await.len()), (2, 1));
+    assert_eq!(rows(&lake).await.len(), 1);
     assert_eq!(blame(&lake, "a/").await, Ok(vec![added, added, later, later]));
 }
 

@@ -1,6 +1,5 @@
 //! Imports from inventories, whose rows are in any order.
 
-use braid_types::DataFormat;
 use futures::stream::{self, BoxStream, StreamExt};
 
 use super::intervals::{everything, flat, tree_of};
@@ -97,7 +96,6 @@ fn request() -> ImportRequest {
 
 impl Lake {
     async fn start_from(&self, inventory: &Inventory) -> ImportId {
-        self.catalog.note_data_format(DataFormat::NEWEST);
         self.catalog.start_import(&repo(), &request(), inventory, &self.by()).await.unwrap()
     }
 
@@ -193,14 +191,12 @@ async fn an_inventory_whose_filter_is_narrower_than_the_source_changes_nothing()
 }
 
 #[tokio::test]
-async fn an_inventory_needs_data_format_5_and_one_prefix() {
+async fn an_inventory_needs_one_prefix() {
     let inventory = Inventory::of(&flat(1), 1, 0);
     let lake = Lake::new().await;
     let refusal = async |import: ImportRequest| {
         lake.catalog.start_import(&repo(), &import, &*inventory, &lake.by()).await.unwrap_err().code()
     };
-    assert_eq!(refusal(request()).await, Code::PreconditionFailed);
-    lake.catalog.note_data_format(DataFormat::NEWEST);
     for sources in [vec![object("s3://bucket/a", "a")], vec![directory("s3://bucket/", "a/"); 2]] {
         assert_eq!(refusal(ImportRequest { sources, ..request() }).await, Code::InvalidArgument);
     }

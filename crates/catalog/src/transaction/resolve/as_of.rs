@@ -41,11 +41,6 @@ pub(super) async fn resolve_as_of(
     let (start, around) =
         try_join(load_reflog_start(reads, repository), Around::load(reads, &repository.id, name, time))
             .await?;
-    let Some(start) = start else {
-        let reason =
-            "the reflog begins only when an administrator has run `braid kv upgrade`; name a commit instead";
-        return Err(refuse(reason.to_owned()));
-    };
     if time < start {
         return Err(refuse(format!(
             "that is before the reflog of repository '{}' begins, at {start}; give a later time, or name a commit from `braid log`",

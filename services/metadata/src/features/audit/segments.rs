@@ -3,7 +3,7 @@
 use braid_audit::{Segment, sealed_before};
 use braid_boxed::boxed;
 use braid_catalog::{FileUsage, Folder};
-use braid_types::{Capability, Result, Time};
+use braid_types::{Result, Time};
 use parking_lot::Mutex;
 
 use crate::service::Service;
@@ -33,25 +33,14 @@ impl Service {
     /// Makes the chain account for the restore that this installation comes from. A failure must not prevent a recovery, so it
     /// is returned as a warning.
     pub(crate) async fn take_over_audit_log(&self) -> Option<String> {
-        let follow = async {
-            if !self.may_sign_audit_log().await? {
-                return Ok(());
-            }
-            self.audit
-                .follow_take_over(&self.keys, &*self.namespaces, &audit_location(&self.default_prefix))
-                .await
-        };
-        let error = follow.await.err()?;
+        let location = audit_location(&self.default_prefix);
+        let error = self.audit.follow_take_over(&self.keys, &*self.namespaces, &location).await.err()?;
         Some(format!("`braid audit verify` may report faults until you repeat the take-over: {error}"))
-    }
-
-    async fn may_sign_audit_log(&self) -> Result<bool> {
-        Ok(self.data_format().await?.allows(Capability::AuditChain))
     }
 
     /// Returns `false` if the work is not for this process now.
     async fn maintain_audit_files(&self, hour: Time) -> Result<bool> {
-        if !self.begin_shared_work().await? || self.catalog.is_standby().await? {
+        if self.catalog.is_standby().await? {
             return Ok(false);
         }
         if self.audit.has_unsealed_before(hour).await? {
@@ -59,9 +48,7 @@ impl Service {
             self.catalog.check_owner(&location).await?;
             // The date of a file tells which backups need it.
             self.catalog.checked_now().await?;
-            if self.may_sign_audit_log().await?
-                && !self.audit.begin_chain(&self.keys, &*self.namespaces, &location).await?
-            {
+            if !self.audit.begin_chain(&self.keys, &*self.namespaces, &location).await? {
                 return Ok(false);
             }
             if !self.audit.seal(&self.keys, &*self.namespaces, &location, hour).await? {
@@ -130,11 +117,8 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn only_a_primary_whose_data_format_allows_it_seals() {
+    async fn only_a_primary_seals() {
         let (stores, Metadata { service }) = with_record().await;
-        stores.set_data_format(3).await;
-        assert!(files_later(&stores, &service).await.is_empty());
-        service.keys.upgrade_data_format().await.unwrap();
         service.catalog.adopt_backup("restored", 0, 0).await.unwrap();
         assert!(files_later(&stores, &service).await.is_empty());
         service.catalog.take_over().await.unwrap();

@@ -6,7 +6,7 @@ use std::time::Duration;
 use braid_boxed::boxed;
 use braid_catalog::BackupRecord;
 use braid_objects::ObjectStore;
-use braid_types::{Capability, Code, Error, Result, Time};
+use braid_types::{Code, Error, Result, Time};
 
 use crate::service::Service;
 use crate::service::periodic::count;
@@ -32,14 +32,11 @@ impl Service {
             return Err(Error::new(Code::PreconditionFailed, "backup", message));
         };
         self.backup_store(&prefix)?;
-        // Older versions would delete what the backup needs.
-        self.keys.enable(Capability::Backups).await?;
         self.fail_abandoned_backups().await?;
         let key_check = self.keys.key_check().await?;
         let schedule = &self.settings.schedule;
-        let is_incremental = !schedule.backup_full
-            && self.data_format().await?.allows(Capability::IncrementalBackups)
-            && (schedule.backup_incremental || !self.keys.had_full_backups().await?);
+        let is_incremental =
+            !schedule.backup_full && (schedule.backup_incremental || !self.keys.had_full_backups().await?);
         let Some((backup, snapshot)) = self.catalog.begin_backup(&prefix, interval).await? else {
             return Ok(None);
         };
@@ -108,7 +105,6 @@ impl Service {
         if self.catalog.is_standby().await? {
             return Ok(());
         }
-        // Beginning a backup shuts older versions out, which must not happen earlier than necessary.
         if self.catalog.is_backup_due(interval).await? && self.begin_backup(Some(interval)).await?.is_some() {
             self.catalog.record_stored_backups(&[]).await?;
         }

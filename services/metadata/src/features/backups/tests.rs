@@ -1,7 +1,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use braid_auth::installation::claim;
+use braid_auth::installation::{Upgrade, claim};
 use braid_catalog::BackupRecord;
 use braid_objects::{Failure, Faulty, ObjectStore, Operation, SingleStore};
 
@@ -122,10 +122,9 @@ async fn an_unfinished_backup_without_a_record_is_deleted_after_a_week() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_backup_is_full_on_request_and_while_earlier_releases_may_run() {
-    for (data_format, backup_full, format) in [(5, false, 2), (6, false, 2), (5, true, 1), (4, false, 1)] {
+async fn a_backup_is_full_on_request() {
+    for (backup_full, format) in [(false, 2), (true, 1)] {
         let (stores, _) = installation().await;
-        stores.set_data_format(data_format).await;
         let node = node(&stores, Schedule { backup_full, ..Schedule::default() }).await;
         let backup = back_up(&node).await;
         assert_eq!(manifest(&stores, &backup).await["format"], format);
@@ -137,10 +136,14 @@ async fn a_backup_is_full_on_request_and_while_earlier_releases_may_run() {
 #[tokio::test(start_paused = true)]
 async fn an_upgraded_installation_keeps_its_full_backups_until_its_operator_chooses() {
     let (stores, _) = installation().await;
-    stores.set_data_format(4).await;
+    let mut txn = stores.kv.begin(braid_kv::Mode::Optimistic).await.unwrap();
+    txn.put("v".into(), "\x01\0\0\0\x04here".into());
+    assert!(matches!(txn.commit().await, braid_kv::Outcome::Committed(_)));
+    let upgrade = Upgrade::begin(&*stores.kv, "here", &*stores.random).await.unwrap().unwrap();
+    upgrade.raise(&*stores.kv).await.unwrap();
+    upgrade.finish(&*stores.kv).await.unwrap();
     for (backup_incremental, format) in [(false, 1), (true, 2)] {
         let node = node(&stores, Schedule { backup_incremental, ..Schedule::default() }).await;
-        node.keys.upgrade_data_format().await.unwrap();
         tokio::time::sleep(Duration::from_secs(11)).await;
         let backup = back_up(&node).await;
         assert_eq!(manifest(&stores, &backup).await["format"], format);

@@ -71,8 +71,6 @@ impl Service {
         request: R,
         handle: for<'w> fn(&'w Work, R) -> BoxFuture<'w, Result<Reports>>,
     ) -> Result<BoxStream<'static, Result<ErasureReport>>> {
-        // Right after an upgrade of the data format, this request may come before the next background task.
-        self.data_format().await?;
         let progress = Arc::<AtomicU64>::default();
         let work = Work {
             service: self.erasures().service()?,

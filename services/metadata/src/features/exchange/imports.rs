@@ -129,10 +129,6 @@ impl Service {
         import: &ImportRequest,
         by: &RequestContext,
     ) -> Result<wire::ImportReport, Error> {
-        if import.inventory.is_some() {
-            // Right after an upgrade of the data format, this request may come before the next background task.
-            self.data_format().await?;
-        }
         let id =
             self.catalog_for_jobs_of(caller).start_import(repository, import, &*self.namespaces, by).await?;
         let catalog = self.checkers.catalog(self.catalog.clone(), Some(caller));

@@ -106,8 +106,6 @@ impl User {
         let random = StdRng::seed_from_u64(seed + 1);
         let mut user =
             Self { installation, model: Model::default(), erased: BTreeSet::new(), random, key, numbers: 0 };
-        // The tasks that follow a start record the data format, and begin the reflog.
-        sleep(Duration::from_secs(5)).await;
         let create = CreateRepository {
             name: lake(),
             storage_namespace: "s3://lake/sales".to_owned(),

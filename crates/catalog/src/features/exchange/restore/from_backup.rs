@@ -117,10 +117,9 @@ impl Transfer<'_> {
         self.hidden.put(&rows).await
     }
 
-    /// Makes the reflog begin when it did in the backup's installation, or else now.
+    /// Makes the reflog begin when it did in the backup's installation.
     async fn start_reflog(&self) -> Result<()> {
         let start = match ReflogSpan::load(&self.source.snapshot().await?, self.original).await? {
-            ReflogSpan::NotBegun => self.hidden.context.now(),
             ReflogSpan::Since(start) => start,
             ReflogSpan::Whole => return Ok(()),
         };

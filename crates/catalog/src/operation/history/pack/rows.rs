@@ -14,7 +14,7 @@ use bytes::Bytes;
 
 use crate::context::Context;
 use crate::guards::gc::load_expiry;
-use crate::operation::history::changes::{CommitChanges, ComparedTrees, NewDiff};
+use crate::operation::history::changes::{CommitChanges, ComparedTrees};
 use crate::record::RepositoryRecord;
 use crate::transaction::load::reload_repository;
 
@@ -25,13 +25,6 @@ pub(super) enum CommitRow {
     Path(PathChange),
     Prefix(PrefixChange),
     Relocation(PathChange),
-}
-
-/// Which kinds of rows are written beside path rows.
-#[derive(Clone, Copy)]
-pub(super) struct RowKinds {
-    pub(super) prefixes: bool,
-    pub(super) relocations: bool,
 }
 
 /// The rows of a commit, by path.
@@ -60,16 +53,15 @@ impl<'a> CommitRows<'a> {
         context: &'a Context,
         repository: &'a RepositoryRecord,
         id: CommitId,
-        kinds: RowKinds,
+        wants_prefixes: bool,
     ) -> Result<Self> {
-        let new_diff: NewDiff = if kinds.relocations { Diff::with_relocations } else { Diff::new };
         let CommitChanges { commit, diff, trees } =
-            context.differences_of(repository, id, PathSpan::default(), new_diff).await?;
+            context.differences_of(repository, id, PathSpan::default(), Diff::with_relocations).await?;
         Ok(Self {
             directories: Directories { id, commit, context, repository, trees },
             diff: Some(diff),
             ahead: VecDeque::new(),
-            run_paths: kinds.prefixes.then_some(context.settings.pack_prefix_paths.min(RUN_PATHS) as usize),
+            run_paths: wants_prefixes.then_some(context.settings.pack_prefix_paths.min(RUN_PATHS) as usize),
             previous: None,
         })
     }

@@ -6,7 +6,7 @@
 //!
 //! A path is shared at most once in an open layer, which bounds the cost of one that is also written often.
 
-use braid_types::{Capability, Result};
+use braid_types::Result;
 use bytes::Bytes;
 
 use super::staging::StagingBranch;
@@ -29,7 +29,7 @@ impl Context {
             return Ok(());
         }
         let has_room = |hot: &[HotPath]| hot.len() < HOT_PATHS && hot.iter().all(|hot| hot.path != path);
-        if !has_room(&branch.record.hot_paths) || !self.data_format().allows(Capability::SharedPaths) {
+        if !has_room(&branch.record.hot_paths) {
             return Ok(());
         }
         let share = |hot: &mut Vec<HotPath>| {
