@@ -87,8 +87,7 @@ fn what_takes_a_parser_more_than_linear_time_is_refused() {
     let formatting: String = (0..100).map(|number| format!("<b title={number}>")).collect();
     for html in [
         "<div>".repeat(100_000),
-        "<li><dd>".repeat(100_000),
-        "<sub><p></sub></p><b>".repeat(100_000),
+        "<ul><li>".repeat(100_000),
         "<br>".repeat(ELEMENTS + 1),
         format!("<p>{formatting}{}", "<div>a</div>".repeat(3000)),
         format!("<p><b title={}>{}", "a".repeat(100_000), "<div>a</div>".repeat(1000)),
@@ -111,6 +110,12 @@ fn long_texts_and_many_siblings_are_within_the_limits() {
     ] {
         assert!(clean_within(&html, 1 << 20).is_some(), "{}", &html[..30]);
     }
+}
+
+#[test]
+fn what_only_a_parser_would_nest_is_flat() {
+    assert_eq!(clean(&"<li><dd>".repeat(1000)), "<li><dd></dd></li>".repeat(1000));
+    assert_eq!(clean(&"<sub><p></sub></p>".repeat(1000)), "<sub><p></p></sub>".repeat(1000));
 }
 
 #[test]
