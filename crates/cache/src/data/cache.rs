@@ -5,7 +5,6 @@ use std::fmt;
 use std::ops::Range;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
-use std::time::Duration;
 
 use braid_boxed::boxed;
 use braid_objects::Stores;
@@ -15,7 +14,6 @@ use futures::stream::{self, BoxStream};
 use futures::{StreamExt, TryStreamExt};
 use parking_lot::RwLock;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
-use tokio::time::Instant;
 
 use super::block_files;
 use super::disk::Disk;
@@ -127,13 +125,6 @@ impl DataCache {
         }
         let is_confirmed = missing_page.is_none() && mark.is_some_and(|mark| lease.renew(mark));
         Ok(SyncProgress { is_confirmed, missing_page, mark: lease.mark() })
-    }
-
-    /// Takes a lease on the word of a node that knows no erasures, unless another node has sent a tombstone.
-    pub fn assume_nothing_erased(&self, term: Duration) {
-        if self.0.disk.tombstones.count() == 0 {
-            self.0.lease.extend(Instant::now() + term);
-        }
     }
 
     /// Decides whether a read may begin. Without a lease, it first waits a few seconds for a node.

@@ -37,13 +37,9 @@ impl Lease {
         let marked = Duration::from_millis(mark.wrapping_sub(self.first_mark));
         let is_recent = self.start.elapsed().checked_sub(marked).is_some_and(|age| age < TERM);
         if is_recent {
-            self.extend(self.start + marked + TERM);
+            self.end.send_modify(|end| *end = (self.start + marked + TERM).max(*end));
         }
         is_recent
-    }
-
-    pub(super) fn extend(&self, until: Instant) {
-        self.end.send_modify(|end| *end = until.max(*end));
     }
 
     pub(super) fn is_held(&self) -> bool {

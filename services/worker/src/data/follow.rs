@@ -27,7 +27,7 @@ const RING_INTERVAL: Duration = Duration::from_millis(200);
 /// Delay before a lost worker is asked again.
 const PAUSE: Duration = Duration::from_millis(500);
 
-/// The same for a worker that does not know the call, or refuses this node.
+/// The same for a worker that refuses this node, or cannot delete erased data.
 const LONG_PAUSE: Duration = Duration::from_secs(30);
 
 /// Interval for naming the workers again, as a node that reaches fewer may have named others.
@@ -72,8 +72,7 @@ impl Known {
         loop {
             let ended = self.watch(&worker).await;
             self.remove(&worker.address);
-            let code = ended.as_ref().err().map(Error::code);
-            let is_lasting = matches!(code, Some(Code::Unimplemented | Code::Unauthenticated));
+            let is_lasting = ended.is_err_and(|error| error.code() == Code::Unauthenticated);
             sleep(if is_lasting { LONG_PAUSE } else { PAUSE }).await;
         }
     }
@@ -111,10 +110,8 @@ impl Known {
             let pause = if synced.is_ok() { RENEWAL } else { LONG_PAUSE };
             match synced {
                 Ok(()) => self.add(&member),
-                Err(error) if error.code() == Code::Unimplemented && erased.pages.is_empty() => {
-                    self.add(&member);
-                }
-                Err(error) if matches!(error.code(), Code::Unimplemented | Code::Internal) => {
+
+                Err(error) if error.code() == Code::Internal => {
                     tracing::warn!(worker = member.name, %error, "a worker cannot delete erased data, and gets no readers");
                     self.remove(&member.name);
                 }

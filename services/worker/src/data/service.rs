@@ -24,9 +24,6 @@ use super::server::DataServer;
 
 const HEARTBEAT: Duration = Duration::from_millis(500);
 
-/// The lease that a node of an older release gives by naming the workers, which it does every 30 seconds.
-const OLDER_NODES_TERM: Duration = Duration::from_secs(40);
-
 /// Every worker serves it. One without a cache says so.
 pub(crate) struct DataService {
     cache: Option<DataCache>,
@@ -74,10 +71,8 @@ impl DataCacheService for DataService {
         &self,
         request: Request<SetDataPeersRequest>,
     ) -> Result<Response<SetDataPeersResponse>, Status> {
-        let SetDataPeersRequest { own_address, addresses, syncs_tombstones } = request.into_inner();
-        if !syncs_tombstones {
-            self.cache()?.assume_nothing_erased(OLDER_NODES_TERM);
-        }
+        let SetDataPeersRequest { own_address, addresses, .. } = request.into_inner();
+
         self.cache()?.set_peers(&own_address, &addresses, |address| {
             Some(Arc::new(RemoteCache::new(address, &self.key).ok()?) as Arc<dyn DataWorker>)
         });

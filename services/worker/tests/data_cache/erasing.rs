@@ -7,10 +7,14 @@ use std::time::Duration;
 
 use braid_boxed::boxed;
 use braid_cache::{Block, Blocks, DataCache, DataObject, DataWorker, Reading, TombstonePages, WarmedBlocks};
+use braid_peers::InstallationKey;
 use braid_types::erasure::{DataId, ErasedData, Tombstone};
 use braid_types::{ErasureId, Error, Reason, Time};
+use braid_wire::proto::SetDataPeersRequest;
+use braid_wire::proto::data_cache_service_client::DataCacheServiceClient;
 use braid_worker::purge_data_caches;
 use futures::{StreamExt, TryStreamExt, stream};
+use tempfile::TempDir;
 use tokio::sync::Notify;
 
 use crate::support::*;
@@ -19,18 +23,18 @@ const TOMBSTONE: Tombstone =
     Tombstone { time: Time::from_seconds(60), erasure: ErasureId::from_bytes([1; 16]) };
 
 /// Returns a set of two pages.
-pub(crate) fn erased(object: &DataObject) -> Arc<ErasedData> {
+fn erased(object: &DataObject) -> Arc<ErasedData> {
     let others = (0..9000_u128).map(|number| DataId(number.to_be_bytes()));
     Arc::new(ErasedData::new(vec![(TOMBSTONE, others.chain([object.data_id()]).collect())]))
 }
 
-pub(crate) async fn confirms(address: &str, erased: &ErasedData) -> bool {
+async fn confirms(address: &str, erased: &ErasedData) -> bool {
     purge_data_caches(&[address.to_owned()], &TombstonePages::of(erased), &CLUSTER_KEY.into(), Duration::ZERO)
         .await
         .is_empty()
 }
 
-pub(crate) async fn imported(lake: &Lake, key: &str, bytes: usize) -> DataObject {
+async fn imported(lake: &Lake, key: &str, bytes: usize) -> DataObject {
     DataObject { is_own: false, ..lake.put(key, &content(bytes)).await }
 }
 
@@ -117,7 +121,9 @@ async fn a_fetch_in_flight_is_neither_kept_nor_served() {
 #[tokio::test]
 async fn a_worker_does_not_confirm_while_a_file_cannot_be_deleted() {
     let lake = Lake::new();
-    let worker = lake.worker().await;
+    // Renewals in the background would delete at other moments than the test.
+    let worker = lake.worker_without_lease(Arc::new(TempDir::new().unwrap()), Some(64 * MIB), None).await;
+    assert!(confirms(&worker.address, &ErasedData::default()).await);
     let object = imported(&lake, "a", 9).await;
     get(&lake.download_url(&worker, &object)).await.assert_is(200, &content(9));
     let file = worker.files().remove(0);
@@ -142,6 +148,18 @@ async fn blocks_of_an_older_release_and_of_an_unused_cache_go_and_other_files_st
     assert_eq!(worker.files().len(), 2);
     DataCache::discard(worker.folder.path()).unwrap();
     assert_eq!(worker.files(), [other]);
+}
+
+#[tokio::test]
+async fn naming_its_peers_gives_a_worker_no_lease() {
+    let lake = Lake::new();
+    let worker = lake.worker_without_lease(Arc::new(TempDir::new().unwrap()), Some(64 * MIB), None).await;
+    let key = InstallationKey::from(CLUSTER_KEY);
+    let mut node =
+        DataCacheServiceClient::with_interceptor(key.channel("worker", &worker.address).unwrap(), key);
+    node.set_data_peers(SetDataPeersRequest::default()).await.unwrap();
+    assert_eq!(get(&lake.download_url(&worker, &imported(&lake, "a", 9).await)).await.status, 503);
+    assert!(worker.files().is_empty());
 }
 
 mod long {

@@ -9,7 +9,6 @@ mod grants;
 #[cfg(test)]
 mod keeping;
 #[cfg(test)]
-mod older;
 #[cfg(test)]
 mod protocol;
 #[cfg(test)]

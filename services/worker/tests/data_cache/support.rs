@@ -7,6 +7,7 @@ use std::time::Duration;
 
 use braid_cache::{
     DataCache, DataCacheOptions, DataObject, DataWorkers, FileCache, FileCacheOptions, Grant, GrantKeys,
+    TombstonePage,
 };
 use braid_objects::{Counted, Counters, Faulty, MemoryStore, ObjectStore, PutOptions, SingleStore};
 use braid_types::{Clock, ManualClock, SeededRandom, Time};
@@ -111,8 +112,14 @@ impl Lake {
         zone: Option<&str>,
     ) -> Worker {
         let worker = self.worker_without_lease(folder, limit, zone).await;
-        if let Some(cache) = &worker.cache {
-            cache.assume_nothing_erased(LIFETIME);
+        if let Some(cache) = worker.cache.clone() {
+            renew_lease(&cache).await;
+            worker.runtime.as_ref().unwrap().spawn(async move {
+                loop {
+                    tokio::time::sleep(Duration::from_secs(2)).await;
+                    renew_lease(&cache).await;
+                }
+            });
         }
         worker
     }
@@ -148,6 +155,14 @@ impl Lake {
         };
         let (address, url, cache, task) = runtime.spawn(start).await.unwrap();
         Worker { address, url, folder, cache, runtime: Some(runtime), serving: Some((stop, task)) }
+    }
+}
+
+/// Renews a lease as a node does that knows no tombstones. That fails while erased data cannot be deleted.
+async fn renew_lease(cache: &DataCache) {
+    let page = TombstonePage::default();
+    if let Ok(progress) = cache.sync_tombstones(&[], &page, None).await {
+        drop(cache.sync_tombstones(&[], &page, Some(progress.mark)).await);
     }
 }
 

@@ -155,7 +155,6 @@ pub(crate) struct Reply {
     /// Without it, the owner has failed, or its term is over.
     #[prost(oneof = "Verdict", tags = "1, 2, 3")]
     verdict: Option<Verdict>,
-    /// An origin of release 0.5 ignores them, and such an owner sends none.
     #[prost(message, repeated, tag = "4")]
     commits: Vec<SentCommit>,
 }
@@ -329,24 +328,6 @@ mod tests {
         for failure in [elsewhere(), error(Code::Unavailable), declined().that_may_have_happened()] {
             assert!(matches!(passed_on(failure), Forwarded::Lost));
         }
-    }
-
-    /// A reply as release 0.5 knows it.
-    #[derive(Clone, PartialEq, Message)]
-    struct EarlierReply {
-        #[prost(oneof = "Verdict", tags = "1, 2, 3")]
-        verdict: Option<Verdict>,
-    }
-
-    #[test]
-    fn replies_with_and_without_commits_are_understood_by_both_releases() {
-        let id = CommitId::from_bytes([7; 32]);
-        let earlier = EarlierReply { verdict: Some(Verdict::Done(id.write())) };
-        let sent = SentCommit { repository_id: vec![1; 16], id: id.write(), row: Bytes::from_static(b"row") };
-        assert_eq!(EarlierReply::decode(Reply::write(Ok(id.write()), vec![sent])).unwrap(), earlier);
-        let (forwarded, commits) = Reply::read::<CommitId>(earlier.encode_to_vec().into());
-        assert!(matches!(forwarded, Forwarded::Answered(Ok(got)) if got == id));
-        assert!(commits.is_empty());
     }
 
     #[test]
