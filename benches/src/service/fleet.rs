@@ -29,7 +29,7 @@ impl Fleet {
     /// Connects as many clients as there are here, with a new key of another user.
     pub(super) async fn as_user(&self, address: &str, user: &str) -> anyhow::Result<Self> {
         let new = self.first().create_access_key(user).await?;
-        Self::with_key(address, Credentials::new(new.key.id, &new.secret)?, self.clients.len()).await
+        Self::with_key(address, Credentials::new(new.key.id, new.secret.expose())?, self.clients.len()).await
     }
 
     pub(super) async fn with_key(address: &str, key: Credentials, count: usize) -> anyhow::Result<Self> {

@@ -64,8 +64,11 @@ pub(super) async fn presign(
     paths: &[ObjectPath],
 ) -> anyhow::Result<Vec<String>> {
     let new = admin.create_access_key("admin").await?;
-    let credentials =
-        S3Credentials { access_key_id: new.key.id, secret_access_key: new.secret, session_token: None };
+    let credentials = S3Credentials {
+        access_key_id: new.key.id,
+        secret_access_key: new.secret.expose().to_owned(),
+        session_token: None,
+    };
     let endpoint = format!("http://{}", server.http);
     let config = S3Config { endpoint_url: Some(endpoint.clone()), ..S3Config::aws("us-east-1", credentials) };
     let buckets = S3Buckets::new(&config, Arc::new(SystemClock), Arc::new(SystemRandom));

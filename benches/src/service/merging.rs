@@ -105,6 +105,7 @@ pub(super) async fn merge_all(fleet: &Fleet, pool: &Pool, sides: Vec<Side>) -> a
                 metadata: BTreeMap::new(),
                 squash: false,
                 allow_empty: false,
+                choices: Vec::new(),
             };
             let merged = client.merge(merge).await.with_context(|| format!("merging '{}'", side.name))?;
             anyhow::ensure!(merged.commit.parents.len() == 2, "a merge has two parents");

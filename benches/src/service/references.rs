@@ -8,7 +8,8 @@ use std::time::{Duration, Instant};
 
 use anyhow::Context;
 use braid_client::{
-    Client, CommitBranch, CreateRepository, DumpEvent, Entries, RefsProgress, RestoreEvent, RestoreRefs,
+    Client, CommitBranch, CreateRepository, DeleteRepository, DumpEvent, DumpRefs, Entries, RefsProgress,
+    RestoreEvent, RestoreRefs,
 };
 use braid_types::{BranchName, RepositoryName};
 use futures::TryStreamExt;
@@ -26,12 +27,12 @@ const DEEP: usize = 8;
 pub(super) async fn measure(figures: &mut Figures, server: &Process, fleet: &Fleet) -> anyhow::Result<()> {
     let (client, repository) = (fleet.first(), RepositoryName::new("references")?);
     let namespace = make(fleet, &repository).await?;
-    let dump = watch(server, client.dump_refs(&repository), |event| match event {
+    let dump = watch(server, client.dump_refs(DumpRefs::new(repository.clone())), |event| match event {
         DumpEvent::Progress(progress) => Ok(progress),
         DumpEvent::Done(done) => Err(done.commits),
     });
     dump.await?.print(figures, "dump")?;
-    client.delete_repository(&repository).await?;
+    client.delete_repository(DeleteRepository::new(repository.clone())).await?;
     let request = RestoreRefs {
         repository,
         manifest: None,

@@ -116,6 +116,7 @@ async fn search(client: &Client, lake: &Lake, at: &str, query: usize) -> anyhow:
             presign: false,
             page_size: Some(100),
             page_token: None,
+            omit_total: false,
         })
         .await?;
     anyhow::ensure!(page.hits.len() as u64 == page.total.min(100), "the page of '{query}' is not full");

@@ -143,13 +143,7 @@ impl<S: RuleSet> Plan<S> {
     async fn write(&self, client: &Client) -> Result<S::Stored, Failure> {
         let is_conditional = !self.change.is_replacement() || self.confirmed.is_some();
         let condition = self.seen.as_ref().filter(|_| is_conditional);
-        match self.set.write(client, self.wanted()?, condition).await {
-            // An older server has no conditional write. A replacement can do without it, and an edit cannot.
-            Err(error) if error.code() == Code::Unimplemented && self.confirmed.is_some() => {
-                Ok(self.set.write(client, self.wanted()?, None).await?)
-            }
-            written => Ok(written?),
-        }
+        Ok(self.set.write(client, self.wanted()?, condition).await?)
     }
 
     /// Returns whether the change removes no more than the user has confirmed.

@@ -1,7 +1,7 @@
 //! Attributes of objects, directories, branches and commits. Those of an object are its metadata.
 
 use braid_types::Error;
-use braid_wire::{Apply, ApplyResult, ApplyStep, ApplyWithAttributes, EditAttributes, Object, rpc};
+use braid_wire::{ApplyResult, ApplyStep, ApplyWithAttributes, EditAttributes, Object, rpc};
 
 use crate::Client;
 use crate::call::{as_many, malformed};
@@ -25,16 +25,6 @@ impl Client {
         &self,
         request: ApplyWithAttributes,
     ) -> Result<Vec<ApplyResult>, Error> {
-        // Requests without attributes also work on older servers.
-        let plain = |step: &ApplyStep| match step {
-            ApplyStep::Object(operation) => Some(operation.clone()),
-            ApplyStep::Attributes(_) => None,
-        };
-        if request.conditions.is_empty()
-            && let Some(operations) = request.steps.iter().map(plain).collect()
-        {
-            return self.apply(Apply { preconditions: request.preconditions, operations }).await;
-        }
         let asked = request.steps.len();
         as_many(asked, self.call(rpc::APPLY_WITH_ATTRIBUTES, request).await?)
             .map_err(Error::that_may_have_happened)

@@ -1,12 +1,10 @@
 //! Calls about users, their access keys and their grants.
 
 use braid_types::Error;
-use braid_wire::UnrestrictedUsers;
 use braid_wire::{
-    AccessKey, CreateAccessKey, CreateUser, DeleteAccessKey, DeleteUser, GetAccessKey, GetUser,
-    ListAccessKeys, ListUsers, NewAccessKey, SubjectGrant, User, Users, proto, rpc,
+    AccessKey, CreateAccessKey, CreateUser, DeleteAccessKey, DeleteUser, GetAccessKey, GetUser, NewAccessKey,
+    SubjectGrant, UnrestrictedUsers, User, proto, rpc,
 };
-use braid_wire::{AccessKeyInfos, IssuedAccessKey};
 
 use crate::call::Entries;
 use crate::client::Client;
@@ -28,11 +26,6 @@ impl Client {
     pub async fn get_user(&self, name: &str) -> Result<User, Error> {
         let request = GetUser { name: name.to_owned() };
         self.call(rpc::GET_USER, request).await
-    }
-
-    /// Lists a page of users, ordered by name.
-    pub async fn list_users(&self, request: ListUsers) -> Result<Users, Error> {
-        self.call(rpc::LIST_USERS, request).await
     }
 
     /// Returns the users who have full access because they were never given a role, a policy or a group.
@@ -62,17 +55,6 @@ impl Client {
     pub async fn get_access_key(&self, user: &str, id: &str) -> Result<AccessKey, Error> {
         let request = GetAccessKey { user: user.to_owned(), id: id.to_owned() };
         self.call(rpc::GET_ACCESS_KEY, request).await
-    }
-
-    /// As [`create_access_key`](Self::create_access_key), and tells whether the key got the end of the caller's.
-    pub async fn issue_access_key(&self, user: &str) -> Result<IssuedAccessKey, Error> {
-        let request = CreateAccessKey { user: user.to_owned() };
-        self.call(rpc::CREATE_ACCESS_KEY, request).await
-    }
-
-    /// Lists a page of a user's keys with their end and their last use.
-    pub async fn list_access_key_infos(&self, request: ListAccessKeys) -> Result<AccessKeyInfos, Error> {
-        self.call(rpc::LIST_ACCESS_KEYS, request).await
     }
 
     /// Deletes one of a user's keys.

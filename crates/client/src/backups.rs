@@ -16,14 +16,8 @@ impl Client {
         self.call(rpc::LIST_BACKUPS, proto::ListBackupsRequest {}).await
     }
 
-    /// Makes this installation the primary. [`take_over_with_report`](Self::take_over_with_report) also returns the
-    /// locations that could not be taken over.
-    pub async fn take_over(&self) -> Result<(), Error> {
-        self.take_over_with_report().await.map(drop)
-    }
-
     /// Makes this installation the primary. The previous primary then refuses writes, and deletes nothing.
-    pub async fn take_over_with_report(&self) -> Result<TakeOverReport, Error> {
+    pub async fn take_over(&self) -> Result<TakeOverReport, Error> {
         self.call(rpc::TAKE_OVER, proto::TakeOverRequest {}).await
     }
 }

@@ -43,16 +43,7 @@ impl Client {
         self.response::<A, T>(encode(rpc, &message)).await
     }
 
-    /// Like `call`, but leaves both messages as they are.
-    pub(crate) async fn send_message<M: Message, A: Message + Default>(
-        &self,
-        rpc: Unary<M, A>,
-        message: &M,
-    ) -> Result<A, Error> {
-        decode(self.send_encoded(encode(rpc, message)).await?, rpc.properties.kind.effect())
-    }
-
-    /// Like `send_message`, for a caller that retries by itself.
+    /// Like `call`, but leaves both messages as they are, for a caller that retries by itself.
     pub(crate) async fn send_once<M: Message, A: Message + Default>(
         &self,
         rpc: Unary<M, A>,

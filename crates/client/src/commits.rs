@@ -2,8 +2,7 @@
 
 use braid_types::{BranchName, Error, RefExpression, RepositoryName};
 use braid_wire::{
-    CherryPickWithOptions, CommitInfo, CommitJob, CommitSet, DiffSummary, GetCommit, GetCommitJob, ListDiff,
-    MergeWithChoices, Page, PublishSet, RevertWithOptions, rpc,
+    CommitInfo, CommitJob, CommitSet, DiffSummary, GetCommit, GetCommitJob, ListDiff, Page, PublishSet, rpc,
 };
 
 use crate::call::as_many;
@@ -44,33 +43,6 @@ impl Client {
     pub async fn list_diff_summaries(&self, request: ListDiff) -> Result<Page<DiffSummary>, Error> {
         let Page { items, next_page_token } = self.without_generations().list_diff(request).await?;
         Ok(Page { items: items.iter().map(DiffSummary::from).collect(), next_page_token })
-    }
-
-    /// Merges a ref into a branch, with choices for the conflicts of single paths.
-    ///
-    /// # Errors
-    /// Those of [`merge`](Self::merge); `limit_exceeded`.
-    pub async fn merge_with_choices(&self, request: MergeWithChoices) -> Result<CommitInfo, Error> {
-        self.call(rpc::MERGE, request).await
-    }
-
-    /// Creates a commit that undoes another one, with options for resolving conflicts.
-    ///
-    /// # Errors
-    /// Those of [`revert`](Self::revert); `limit_exceeded`.
-    pub async fn revert_with_options(&self, request: RevertWithOptions) -> Result<CommitInfo, Error> {
-        self.call(rpc::REVERT, request).await
-    }
-
-    /// Applies the changes of a commit to a branch, with options for conflicts and for an empty result.
-    ///
-    /// # Errors
-    /// Those of [`cherry_pick`](Self::cherry_pick); `limit_exceeded`.
-    pub async fn cherry_pick_with_options(
-        &self,
-        request: CherryPickWithOptions,
-    ) -> Result<CommitInfo, Error> {
-        self.call(rpc::CHERRY_PICK, request).await
     }
 
     /// Applies commits, merges, hard resets and tags on any number of branches atomically. Returns, for each

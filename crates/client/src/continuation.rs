@@ -106,7 +106,7 @@ impl Continuation {
                 Ok(stream) if rest.is_none() => return self.skip_received(client, stream).await,
                 Ok(stream) if stream.snapshot == snapshot => return Ok(Some(stream)),
                 Err(error) if error.code() != Code::SnapshotExpired => return Err(error),
-                // The snapshot is gone, or an older server has ignored it.
+                // The snapshot is gone.
                 _ => {}
             }
         }

@@ -20,7 +20,6 @@ use futures::future::BoxFuture;
 use parking_lot::Mutex;
 use tokio::runtime::Handle;
 use tokio::sync::oneshot;
-use tokio::time::Instant;
 use tracing::{Instrument, Span};
 
 use crate::client::Client;
@@ -56,8 +55,6 @@ trait Batched: Debug + Send + Sized + 'static {
 pub(crate) struct Gather {
     links: Queues<proto::LinkUploadRequest>,
     lookups: Queues<proto::Lookup>,
-    /// The time at which a server last turned out to know no batches of lookups.
-    met_older_server: Mutex<Option<Instant>>,
 }
 
 /// The queues that are in use.

@@ -2,11 +2,9 @@
 
 use braid_types::{BranchName, CommitId, Error, RefExpression, RepositoryName, TagName};
 use braid_wire::{
-    Branch, BranchDetails, DeleteBranch, DeleteTag, FindMergeBase, GetBranch, GetTag, HardResetBranch,
-    ListBranches, ListReflog, ListTags, MergeBase, Page, ReflogEntry, ResetBranch, ResetScope, ResolveRef,
-    ResolvedRef, Tag, rpc,
+    Branch, DeleteBranch, DeleteTag, FindMergeBase, GetBranch, GetTag, HardResetBranch, ListBranches,
+    ListReflog, ListTags, MergeBase, ReflogEntry, ResetBranch, ResetScope, ResolveRef, ResolvedRef, Tag, rpc,
 };
-use futures::{StreamExt, TryStreamExt};
 
 use crate::call::Entries;
 use crate::client::Client;
@@ -25,18 +23,8 @@ impl Client {
         self.call(rpc::GET_BRANCH, request).await
     }
 
-    /// Lists a page of branches, ordered by name.
-    pub async fn list_branches(&self, request: ListBranches) -> Result<Page<Branch>, Error> {
-        self.call(rpc::LIST_BRANCHES, request).await
-    }
-
     /// Streams all branches whose names begin with `prefix`, ordered by name.
     pub fn branches(&self, repository: &RepositoryName, prefix: &str) -> Entries<Branch> {
-        self.branch_details(repository, prefix).map_ok(Branch::from).boxed()
-    }
-
-    /// Like [`branches`](Self::branches), with the last activity of each.
-    pub fn branch_details(&self, repository: &RepositoryName, prefix: &str) -> Entries<BranchDetails> {
         let (repository, prefix) = (repository.clone(), prefix.to_owned());
         self.pages(move |client, page_token| {
             let (repository, prefix) = (repository.clone(), prefix.clone());
@@ -48,26 +36,35 @@ impl Client {
                 after: None,
                 include_hidden: false,
             };
-            async move { client.list_branch_details(request).await }
+            async move { client.list_branches(request).await }
         })
     }
 
-    /// Deletes a branch with its uncommitted changes.
+    /// Another name for [`branches`](Self::branches).
+    pub fn branch_details(&self, repository: &RepositoryName, prefix: &str) -> Entries<Branch> {
+        self.branches(repository, prefix)
+    }
+
+    /// Deletes a branch with its uncommitted changes. Returns the head that it had.
     ///
     /// # Errors
     /// `default_branch`.
-    pub async fn delete_branch(&self, repository: &RepositoryName, branch: &BranchName) -> Result<(), Error> {
-        self.delete_branch_returning_head(repository, branch).await.map(drop)
-    }
-
-    /// Like [`delete_branch`](Self::delete_branch), and returns the head that the branch had; `None` from an older server.
-    pub async fn delete_branch_returning_head(
+    pub async fn delete_branch(
         &self,
         repository: &RepositoryName,
         branch: &BranchName,
     ) -> Result<Option<CommitId>, Error> {
         let request = DeleteBranch { repository: repository.clone(), branch: branch.clone() };
         self.call(rpc::DELETE_BRANCH, request).await
+    }
+
+    /// Another name for [`delete_branch`](Self::delete_branch).
+    pub async fn delete_branch_returning_head(
+        &self,
+        repository: &RepositoryName,
+        branch: &BranchName,
+    ) -> Result<Option<CommitId>, Error> {
+        self.delete_branch(repository, branch).await
     }
 
     /// Drops uncommitted changes of a branch.
@@ -115,22 +112,26 @@ impl Client {
         })
     }
 
-    /// Deletes a tag.
+    /// Deletes a tag. Returns the commit that it named.
     ///
     /// # Errors
     /// `tag_not_found`.
-    pub async fn delete_tag(&self, repository: &RepositoryName, tag: &TagName) -> Result<(), Error> {
-        self.delete_tag_returning_commit(repository, tag).await.map(drop)
-    }
-
-    /// Like [`delete_tag`](Self::delete_tag), and returns the commit that the tag named; `None` from an older server.
-    pub async fn delete_tag_returning_commit(
+    pub async fn delete_tag(
         &self,
         repository: &RepositoryName,
         tag: &TagName,
     ) -> Result<Option<CommitId>, Error> {
         let request = DeleteTag { repository: repository.clone(), tag: tag.clone() };
         self.call(rpc::DELETE_TAG, request).await
+    }
+
+    /// Another name for [`delete_tag`](Self::delete_tag).
+    pub async fn delete_tag_returning_commit(
+        &self,
+        repository: &RepositoryName,
+        tag: &TagName,
+    ) -> Result<Option<CommitId>, Error> {
+        self.delete_tag(repository, tag).await
     }
 
     /// Streams the changes of branches and tags that `request` selects, newest first, from its page on.

@@ -1,12 +1,11 @@
 //! Calls about repositories.
 
-use braid_types::{Code, Error, RepositoryName};
+use braid_types::{Error, RepositoryName};
 use braid_wire::{
-    DeleteRepository, DeleteRepositoryData, DeleteRepositoryWithOptions, DumpEvent, DumpRefs, Fsck,
-    FsckEvent, FsckReport, FsckWithOptions, GetRepository, ListRepositories, MeasureRepositoryData,
-    Repository, RepositoryDataProgress, RestoreEvent, RestoreRefs, WriteDump, rpc,
+    DeleteRepositoryData, DumpEvent, DumpRefs, Fsck, FsckReport, GetRepository, ListRepositories,
+    MeasureRepositoryData, Repository, RepositoryDataProgress, RestoreEvent, RestoreRefs, rpc,
 };
-use futures::{StreamExt, TryStreamExt, future, stream};
+use futures::{StreamExt, stream};
 
 use crate::call::Entries;
 use crate::client::Client;
@@ -32,23 +31,6 @@ impl Client {
         })
     }
 
-    /// Deletes a repository with its branches, tags and history.
-    pub async fn delete_repository(&self, repository: &RepositoryName) -> Result<(), Error> {
-        let request = DeleteRepository { repository: repository.clone() };
-        self.call(rpc::DELETE_REPOSITORY, request).await
-    }
-
-    /// Deletes a repository whose data [was deleted](Self::delete_repository_data), but no new one of its name.
-    ///
-    /// # Errors
-    /// `repository_not_found` for any other repository. Servers before 0.5 delete that too.
-    pub async fn delete_emptied_repository(&self, repository: &RepositoryName) -> Result<(), Error> {
-        let mut request =
-            DeleteRepositoryWithOptions::new(DeleteRepository { repository: repository.clone() });
-        request.only_if_data_deleted = true;
-        self.call(rpc::DELETE_REPOSITORY, request).await
-    }
-
     /// Counts a repository's objects in its storage namespace. Streams progress; the last item has the
     /// totals.
     pub fn measure_repository_data(&self, repository: &RepositoryName) -> Entries<RepositoryDataProgress> {
@@ -57,8 +39,8 @@ impl Client {
     }
 
     /// Permanently deletes a repository's objects in its storage namespace. Streams progress; the last item
-    /// has the totals. Call [`delete_emptied_repository`](Self::delete_emptied_repository) afterwards; until
-    /// then the repository exists but is unusable. If the stream is dropped or fails, another call resumes the
+    /// has the totals. Call [`delete_repository`](Self::delete_repository) with `only_if_data_deleted` afterwards;
+    /// until then the repository exists but is unusable. If the stream is dropped or fails, another call resumes the
     /// deletion.
     ///
     /// # Errors
@@ -71,39 +53,13 @@ impl Client {
     /// Checks the stored data of a repository. Streams faults and progress; the last item has the totals.
     ///
     /// If its node is lost, the check and its progress start again at another. No fault is reported twice.
-    pub fn fsck(&self, request: Fsck) -> Entries<FsckEvent> {
-        self.fsck_with_options(request.into()).map_ok(|report| report.event).boxed()
-    }
-
-    /// Like [`fsck`](Self::fsck), but can also check the data of objects.
-    ///
-    /// # Errors
-    /// `unimplemented` if the server is too old to check data.
-    pub fn fsck_with_options(&self, request: FsckWithOptions) -> Entries<FsckReport> {
-        let wants_data = request.data;
-        let check = move |report: FsckReport| match wants_data && report.checked_objects.is_none() {
-            true => Err(Error::new(
-                Code::Unimplemented,
-                "data",
-                "the server is too old to check the data of objects",
-            )),
-            false => Ok(report),
-        };
+    pub fn fsck(&self, request: Fsck) -> Entries<FsckReport> {
         restarting(self, FsckCall::new(request.into()))
-            .and_then(move |report| future::ready(check(report)))
-            .boxed()
     }
 
     /// Dumps a repository's references next to its trees, in lakeFS's format. Streams progress; the last item
     /// is the result. If its node is lost, the dump and its progress start again at another.
-    pub fn dump_refs(&self, repository: &RepositoryName) -> Entries<DumpEvent> {
-        let request = DumpRefs { repository: repository.clone() };
-        restarting(self, DumpCall::new(request.into()))
-    }
-
-    /// Like [`dump_refs`](Self::dump_refs), but lets lakeFS read the paged trees of all commits, and not only those of branches and tags.
-    pub fn dump_all_commits(&self, repository: &RepositoryName) -> Entries<DumpEvent> {
-        let request = WriteDump { repository: repository.clone(), all_commits: true };
+    pub fn dump_refs(&self, request: DumpRefs) -> Entries<DumpEvent> {
         restarting(self, DumpCall::new(request.into()))
     }
 

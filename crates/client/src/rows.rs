@@ -13,7 +13,7 @@ impl Client {
     ///
     /// # Errors
     /// `object_not_found` if neither side has the path; `invalid_argument` if it cannot be read as rows, or lacks a column of the
-    /// key; `unimplemented` from an older server.
+    /// key.
     pub async fn diff_rows(
         &self,
         request: DiffRows,

@@ -1,15 +1,14 @@
 //! Search by path, attributes, size, time and content type.
 
 use braid_types::Error;
-use braid_wire::{Page, Search, SearchHit, SearchResults, proto, rpc};
+use braid_wire::{Page, Search, SearchHit};
 
 use crate::Client;
 
 impl Client {
-    /// Like [`search`](Self::search), but counts nothing. In the order of paths, it stops as soon as the page is full.
+    /// Calls [`search`](Self::search) with [`omit_total`](Search::omit_total).
     pub async fn search_without_total(&self, request: Search) -> Result<Page<SearchHit>, Error> {
-        let request = proto::SearchRequest { omit_total: true, ..request.into() };
-        let found: SearchResults = self.call(rpc::SEARCH, request).await?;
+        let found = self.search(Search { omit_total: true, ..request }).await?;
         Ok(Page { items: found.hits, next_page_token: found.next_page_token })
     }
 }

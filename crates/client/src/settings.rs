@@ -66,7 +66,7 @@ impl Client {
     /// Like [`Self::update_repository_metadata`], if some keys have the expected values.
     ///
     /// # Errors
-    /// `precondition_failed` with the reason `revision_changed`; `unimplemented` from an older server.
+    /// `precondition_failed` with the reason `revision_changed`.
     pub async fn swap_repository_metadata(
         &self,
         request: SwapRepositoryMetadata,

@@ -5,8 +5,8 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use braid_client::{FileStatus, GetFileStatus, ListDirectory};
-use braid_types::{Code, CommitId, FilePath, Result};
-use futures::{FutureExt, StreamExt, TryStreamExt};
+use braid_types::{Code, CommitId, Error, FilePath, Result};
+use futures::{FutureExt, TryStreamExt};
 
 use crate::listing::{Item, PAGE_ITEMS, Page};
 use crate::object_directories;
@@ -24,11 +24,15 @@ pub(crate) struct Directories {
     lists_objects: AtomicBool,
 }
 
-/// Returns `None` for a file from a server that sends no objects.
-fn item(status: FileStatus) -> Option<Item> {
-    match status.directory {
-        true => Some(Item::Directory((status.path + "/").into())),
-        false => status.object.map(|object| Item::File(Arc::new(object))),
+fn item(status: FileStatus) -> Result<Item> {
+    match (status.directory, status.object) {
+        (true, _) => Ok(Item::Directory((status.path + "/").into())),
+        (false, Some(object)) => Ok(Item::File(Arc::new(object))),
+        (false, None) => {
+            let message =
+                format!("invalid response from the server: the file '{}' has no object", status.path);
+            Err(Error::new(Code::Internal, "server", message))
+        }
     }
 }
 
@@ -54,53 +58,38 @@ impl Directories {
 
     /// Lists the names after `after`. A directory that this commit lacks is empty, but a missing commit is an error.
     pub(crate) async fn page(&self, commit: CommitId, directory: &str, after: &str) -> Result<Page> {
-        if !self.lists_objects.load(Ordering::Relaxed) {
-            let Source { client, repository, .. } = &self.source;
-            let mut request =
-                ListDirectory::new(repository.clone(), reference(commit), FilePath::new(directory)?, after);
-            (request.limit, request.with_objects) = (PAGE_ITEMS as u32, true);
-            // The stream is read to its end, unless the server ignores the limit.
-            let list = || {
-                client.list_directory(request.clone()).take(PAGE_ITEMS + 1).try_collect::<Vec<_>>().boxed()
-            };
-            let items: Option<Vec<Item>> = match self.source.patiently(list).await {
-                // A directory that has become a file is listed as that file.
-                Ok(listed) => {
-                    listed.into_iter().filter(|entry| entry.path.starts_with(directory)).map(item).collect()
-                }
-                Err(error) if error.code() == Code::ObjectNotFound => Some(Vec::new()),
-                Err(error) if error.code() == Code::Unimplemented => None,
-                Err(error) => return Err(error),
-            };
-            if let Some(items) = items {
-                let has_more = items.len() >= PAGE_ITEMS;
-                return Ok(Page::new(commit, items, has_more));
-            }
-            self.lists_objects.store(true, Ordering::Relaxed);
+        if self.lists_objects.load(Ordering::Relaxed) {
+            return Box::pin(object_directories::page(&self.source, commit, directory, after)).await;
         }
-        Box::pin(object_directories::page(&self.source, commit, directory, after)).await
+        let Source { client, repository, .. } = &self.source;
+        let mut request =
+            ListDirectory::new(repository.clone(), reference(commit), FilePath::new(directory)?, after);
+        (request.limit, request.with_objects) = (PAGE_ITEMS as u32, true);
+        let list = || client.list_directory(request.clone()).try_collect::<Vec<_>>().boxed();
+        let listed = match self.source.patiently(list).await {
+            Err(error) if error.code() == Code::ObjectNotFound => Vec::new(),
+            listed => listed?,
+        };
+        // A directory that has become a file is listed as that file.
+        let within = listed.into_iter().filter(|entry| entry.path.starts_with(directory));
+        let items = within.map(item).collect::<Result<Vec<_>>>()?;
+        let has_more = items.len() >= PAGE_ITEMS;
+        Ok(Page::new(commit, items, has_more))
     }
 
     /// Returns what is at a path, which has no final slash.
     pub(crate) async fn status(&self, commit: CommitId, path: &str) -> Result<Option<Status>> {
-        if !self.lists_objects.load(Ordering::Relaxed) {
-            let Source { client, repository, .. } = &self.source;
-            let mut request = GetFileStatus::new(repository.clone(), reference(commit), FilePath::new(path)?);
-            request.with_objects = true;
-            let status = match self.source.patiently(|| client.get_file_status(request.clone())).await {
-                Ok(mut found) => {
-                    let attributes = std::mem::take(&mut found.attributes);
-                    item(found).map(|item| Status { item, attributes })
-                }
-                Err(error) if error.code() == Code::ObjectNotFound => return Ok(None),
-                Err(error) if error.code() == Code::Unimplemented => None,
-                Err(error) => return Err(error),
-            };
-            if status.is_some() {
-                return Ok(status);
-            }
-            self.lists_objects.store(true, Ordering::Relaxed);
+        if self.lists_objects.load(Ordering::Relaxed) {
+            return Box::pin(object_directories::status(&self.source, commit, path)).await;
         }
-        Box::pin(object_directories::status(&self.source, commit, path)).await
+        let Source { client, repository, .. } = &self.source;
+        let mut request = GetFileStatus::new(repository.clone(), reference(commit), FilePath::new(path)?);
+        request.with_objects = true;
+        let mut found = match self.source.patiently(|| client.get_file_status(request.clone())).await {
+            Err(error) if error.code() == Code::ObjectNotFound => return Ok(None),
+            found => found?,
+        };
+        let attributes = std::mem::take(&mut found.attributes);
+        Ok(Some(Status { item: item(found)?, attributes }))
     }
 }

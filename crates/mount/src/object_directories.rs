@@ -1,5 +1,5 @@
-//! Directories derived from listings of objects, where the service cannot list them: on an earlier server, and below a mounted prefix
-//! that is no directory. The results are those that the service would give.
+//! Directories derived from listings of objects, where the service cannot list them: below a mounted prefix that is no directory.
+//! The results are those that the service would give.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;

@@ -8,7 +8,6 @@ use crate::proto::{self, subject::Kind};
 
 /// Who is given a policy or a grant.
 #[derive(Debug, Clone, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Subject {
     /// A user.
     User(String),

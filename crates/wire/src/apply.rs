@@ -6,7 +6,7 @@ use crate::field::{Field, in_field, record};
 use crate::page::batch;
 use crate::{Link, Object, ObjectMetadata, proto};
 
-record! { released:
+record! {
     /// Applies all changes atomically.
     Apply = ApplyRequest {
         /// Conditions that must hold before any operation runs.
@@ -62,7 +62,7 @@ pub enum Operation {
     Copy(Copy),
 }
 
-record! { released:
+record! {
     /// An object to delete.
     Removal = Removal {
         /// Its path.

@@ -7,7 +7,7 @@ use crate::field::{Field, in_field, message, record};
 use crate::proto;
 use crate::proto::apply_step::Step;
 
-record! { released:
+record! {
     /// Runs one transaction as `Apply` does, which may also change attributes and depend on them.
     ApplyWithAttributes = ApplyWithAttributesRequest {
         /// Conditions that must hold before the transaction.

@@ -1,19 +1,22 @@
 //! Users and their access keys.
 
-use std::fmt;
-
 use braid_types::Time;
 
-use crate::field::{message, record};
+use crate::Secret;
+use crate::field::record;
 
-record! { released:
+record! {
     /// A user of the API.
     User = User {
         /// The name.
         name: String,
         /// The creation time.
         created_at: Time as required,
-    }, without unrestricted, suspended;
+        /// Whether it has full access because it was never given a role, a policy or a group.
+        unrestricted: bool,
+        /// Whether it is suspended.
+        suspended: bool,
+    };
 
     /// An access key without its secret.
     AccessKey = AccessKey {
@@ -23,19 +26,20 @@ record! { released:
         user: String,
         /// The creation time.
         created_at: Time as required,
-    }, without expires_at, last_used_at;
-}
+        /// The time from which it is refused.
+        expires_at: Option<Time> as optional,
+        /// Its last use, which other nodes report within about a minute.
+        last_used_at: Option<Time> as optional,
+    };
 
-/// A newly created access key.
-#[derive(Clone, PartialEq, Eq)]
-pub struct NewAccessKey {
-    /// The key.
-    pub key: AccessKey,
-    /// Its secret; never shown by `Debug`.
-    pub secret: String,
-}
+    /// A newly created access key.
+    NewAccessKey = NewAccessKey {
+        /// The key.
+        key: AccessKey as required,
+        /// Its secret.
+        secret: Secret,
+    };
 
-record! { released:
     /// Creates a user.
     CreateUser = CreateUserRequest {
         /// The name.
@@ -117,10 +121,12 @@ record! { released:
     };
 }
 
-message!(NewAccessKey = NewAccessKey { key: required, secret });
-
-impl fmt::Debug for NewAccessKey {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("NewAccessKey").field("key", &self.key).finish_non_exhaustive()
-    }
+record! {
+    /// Creates an access key that expires.
+    CreateExpiringAccessKey = CreateExpiringAccessKeyRequest {
+        /// The key's owner.
+        user: String,
+        /// The time from which it is refused. It cannot be after the end of the caller's own key.
+        expires_at: Time as required,
+    } with new
 }

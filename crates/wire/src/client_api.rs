@@ -1,4 +1,4 @@
-//! What `braid-client` exports of this crate, and so must keep: everything except the names below.
+//! What `braid-client` exports of this crate: everything except the names below.
 
 pub use crate::*;
 #[expect(
@@ -8,15 +8,15 @@ pub use crate::*;
 )]
 use crate::{
     AbortMultipartUpload, AddCoordinator, CACHED_DOWNLOAD, CACHED_OPEN, Call, CancelImport, CreateAccessKey,
-    CreateUpload, CreateUploads, CreateUser, DataOrigin, DeleteAccessKey, DeleteBranch, DeleteObject,
-    DeleteObjects, DeleteRepository, DeleteRepositoryData, DeleteRepositoryWithOptions, DeleteRetention,
-    DeleteTag, DeleteUser, DiffBatch, DiffItemEncoder, DirectLists, EncodedDiffItem, FindMergeBase,
-    GetAccessKey, GetBranch, GetBranchProtection, GetCommit, GetCommitJob, GetDownloadUrl, GetImport,
-    GetMultipartUpload, GetPullRequest, GetRepository, GetRepositoryMetadata, GetRetention, GetTag, GetUser,
-    LinkAnswer, LinkUpload, LinkUploads, ListBatch, MAX_LOOKUPS, MeasureRepositoryData, Mutation,
-    PREFER_CACHE_HEADER, PresignParts, RemoveCoordinator, RepositoryMetadata, RequestIds, ResetBranch,
-    ResolveRef, Retries, SetDefaultBranch, SetObjectMetadata, SetReadOnly, SetRetention, SetWorkerDraining,
-    StatObject, StatObjects, TransferLeadership, UpgradeRepository, WARNING_HEADER, WriteDump, ZONE_HEADER,
-    client_api, encoded_link_bytes, error_from_status, event_id, methods, page_items, proto,
-    remote_exception, rpc, status_from_error, warning_text, with_requests,
+    CreateUpload, CreateUploads, CreateUser, DeleteAccessKey, DeleteBranch, DeleteObject, DeleteObjects,
+    DeleteRepositoryData, DeleteRetention, DeleteTag, DeleteUser, DiffBatch, DiffItemEncoder,
+    EncodedDiffItem, FindMergeBase, GetAccessKey, GetBranch, GetBranchProtection, GetCommit, GetCommitJob,
+    GetDownloadUrl, GetImport, GetMultipartUpload, GetPullRequest, GetRepository, GetRepositoryMetadata,
+    GetRetention, GetTag, GetUser, LinkAnswer, LinkUpload, LinkUploads, ListBatch, MAX_LOOKUPS,
+    MeasureRepositoryData, Mutation, PREFER_CACHE_HEADER, PresignParts, RemoveCoordinator,
+    RepositoryMetadata, RequestIds, ResetBranch, ResolveRef, Retries, SetDefaultBranch, SetObjectMetadata,
+    SetReadOnly, SetRetention, SetWorkerDraining, StatObject, StatObjects, TransferLeadership,
+    UpgradeRepository, WARNING_HEADER, ZONE_HEADER, client_api, encoded_link_bytes, error_from_status,
+    event_id, methods, page_items, proto, remote_exception, rpc, status_from_error, warning_text,
+    with_requests,
 };

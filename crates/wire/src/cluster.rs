@@ -2,7 +2,7 @@
 
 use crate::field::{enumeration, record};
 
-record! { released:
+record! {
     /// All workers of a cluster.
     #[derive(Default)]
     ClusterWorkers = ListWorkersResponse {
@@ -38,7 +38,7 @@ pub enum WorkerState {
     Stopped,
 }
 
-record! { released:
+record! {
     /// Statistics that a worker reports.
     #[derive(Copy, Default)]
     WorkerFigures = WorkerFigures {
@@ -70,7 +70,7 @@ impl WorkerFigures {
     }
 }
 
-record! { released:
+record! {
     /// Removes a worker from the ring, or returns it to the ring.
     SetWorkerDraining = SetWorkerDrainingRequest {
         /// The worker's address.
@@ -82,7 +82,7 @@ record! { released:
 
 enumeration!(WorkerState = WorkerState { Active => Active, Drained => Drained, Stopped => Stopped });
 
-record! { released:
+record! {
     /// The coordinators of a cluster.
     #[derive(Default)]
     ClusterCoordinators = ListCoordinatorsResponse {
@@ -114,7 +114,7 @@ pub enum CoordinatorRole {
     Learner,
 }
 
-record! { released:
+record! {
     /// Adds a coordinator to the group.
     AddCoordinator = AddCoordinatorRequest {
         /// The coordinator's address.

@@ -24,7 +24,7 @@ pub struct CommitInfo {
     pub commit: Commit,
 }
 
-record! { released:
+record! {
     /// Commits a branch's uncommitted changes.
     CommitBranch = CommitRequest {
         /// The repository.
@@ -53,7 +53,6 @@ impl CommitBranch {
 
 /// Commits the uncommitted changes of some paths. All others stay uncommitted.
 #[derive(Debug, Clone, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct CommitPaths {
     /// The branch and the commit's text.
     pub commit: CommitBranch,
@@ -68,7 +67,7 @@ impl CommitPaths {
     }
 }
 
-record! { released:
+record! {
     /// Commits a tree as it is.
     CommitTree = CommitTreeRequest {
         /// The repository.

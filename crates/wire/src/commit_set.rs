@@ -4,9 +4,9 @@ use braid_types::{Code, Error};
 
 use crate::field::{Field, in_field, record};
 use crate::page::batch;
-use crate::{CommitBranch, CommitInfo, CreateTag, HardResetBranch, Merge, MergeWithChoices, Mutation, proto};
+use crate::{CommitBranch, CommitInfo, CreateTag, HardResetBranch, Merge, Mutation, proto};
 
-record! { released:
+record! {
     /// Applies all changes atomically.
     CommitSet = CommitSetRequest {
         /// The members, in order. Each sees the results of the earlier ones.
@@ -21,8 +21,6 @@ pub enum SetMember {
     Commit(CommitBranch),
     /// Merges a ref into a branch.
     Merge(Merge),
-    /// Merges a ref into a branch, with choices for individual paths.
-    MergeWithChoices(MergeWithChoices),
     /// Moves a branch's head.
     HardReset(HardResetBranch),
     /// Creates a tag.
@@ -38,10 +36,7 @@ impl Field for SetMember {
         use proto::commit_set_member::Member as Wire;
         match wire.member {
             Some(Wire::Commit(commit)) => in_field("commit", alone(commit)).map(Self::Commit),
-            Some(Wire::Merge(merge)) if merge.choices.is_empty() => {
-                in_field("merge", alone(merge)).map(Self::Merge)
-            }
-            Some(Wire::Merge(merge)) => in_field("merge", alone(merge)).map(Self::MergeWithChoices),
+            Some(Wire::Merge(merge)) => in_field("merge", alone(merge)).map(Self::Merge),
             Some(Wire::HardReset(reset)) => in_field("hard_reset", alone(reset)).map(Self::HardReset),
             Some(Wire::Tag(tag)) => in_field("tag", alone(tag)).map(Self::Tag),
             None => {
@@ -56,7 +51,6 @@ impl Field for SetMember {
         let member = match self {
             Self::Commit(commit) => Wire::Commit(commit.write()),
             Self::Merge(merge) => Wire::Merge(merge.write()),
-            Self::MergeWithChoices(merge) => Wire::Merge(merge.write()),
             Self::HardReset(reset) => Wire::HardReset(reset.write()),
             Self::Tag(tag) => Wire::Tag(tag.write()),
         };

@@ -9,7 +9,7 @@ use crate::object::Object;
 use crate::page::page;
 use crate::proto;
 
-record! { released:
+record! {
     /// Returns the differences between two refs.
     Diff = DiffRequest {
         /// The repository.
@@ -52,7 +52,7 @@ pub struct ListDiff {
     pub page_token: Option<String>,
 }
 
-record! { released:
+record! {
     /// Returns a branch's uncommitted changes.
     DiffBranch = DiffBranchRequest {
         /// The repository.
@@ -79,7 +79,7 @@ pub enum DiffKind {
     Changed,
 }
 
-record! { released:
+record! {
     /// A path that differs.
     DiffEntry = DiffEntry {
         /// The path.

@@ -9,7 +9,7 @@ use crate::field::{message, record};
 use crate::object::Object;
 use crate::page::batch;
 
-record! { released:
+record! {
     /// Streams events in their order, and a checkpoint every few seconds while there are none.
     Watch = WatchRequest {
         /// The repository.

@@ -232,45 +232,27 @@ macro_rules! message {
 }
 pub(crate) use message;
 
-/// Defines a struct that can get more fields, with its conversions. It has a constructor or derives `Default`.
+/// Defines the structs of messages, with their conversions. Several are separated by semicolons.
 ///
-/// The fields after `with new and` are not arguments of the constructor.
-///
-/// The form that begins with `released:` defines several structs, and adds neither `#[non_exhaustive]` nor a constructor.
-/// Programs build such structs from their fields, so they get no new ones. The fields after `without` are in the message only.
+/// A single one can have a constructor. The fields after `without`, or after `with new and`, are not its arguments.
 macro_rules! record {
-    (released: $($(#[$meta:meta])* $name:ident = $proto:ident {
+    ($($(#[$meta:meta])* $name:ident = $proto:ident {
         $($(#[$doc:meta])* $field:ident: $type:ty $(as $kind:ident)?,)*
-    } $($mutation:ident)? $(, without $($other:ident),+)?;)+) => {$(
+    } $($mutation:ident)?);+ $(;)?) => {$(
         $(#[$meta])*
         #[derive(Debug, Clone, PartialEq, Eq)]
         pub struct $name {
             $($(#[$doc])* pub $field: $type,)*
         }
 
-        crate::field::message!($name = $proto { $($field $(: $kind)?),* $(; $($other),+)? } $($mutation)?);
+        crate::field::message!($name = $proto { $($field $(: $kind)?),* } $($mutation)?);
     )+};
     ($(#[$meta:meta])* $name:ident = $proto:ident {
         $($(#[$doc:meta])* $field:ident: $type:ty $(as $kind:ident)?,)*
-    }) => {
-        $(#[$meta])*
-        #[derive(Debug, Clone, PartialEq, Eq)]
-        #[non_exhaustive]
-        pub struct $name {
-            $($(#[$doc])* pub $field: $type,)*
-        }
-
-        crate::field::message!($name = $proto { $($field $(: $kind)?),* });
-    };
-    ($(#[$meta:meta])* $name:ident = $proto:ident {
-        $($(#[$doc:meta])* $field:ident: $type:ty $(as $kind:ident)?,)*
     } $($mutation:ident)?, new($($given:ident: $given_type:ty),*) without $($empty:ident),*) => {
-        $(#[$meta])*
-        #[derive(Debug, Clone, PartialEq, Eq)]
-        #[non_exhaustive]
-        pub struct $name {
-            $($(#[$doc])* pub $field: $type,)*
-        }
+        crate::field::record! { $(#[$meta])* $name = $proto {
+            $($(#[$doc])* $field: $type $(as $kind)?,)*
+        } $($mutation)? }
 
         impl $name {
             /// Creates it with nothing but these fields set.
@@ -278,8 +260,6 @@ macro_rules! record {
                 Self { $($given,)* $($empty: Default::default(),)* }
             }
         }
-
-        crate::field::message!($name = $proto { $($field $(: $kind)?),* } $($mutation)?);
     };
     ($(#[$meta:meta])* $name:ident = $proto:ident {
         $($(#[$doc:meta])* $field:ident: $type:ty $(as $kind:ident)?,)*

@@ -40,7 +40,7 @@ record! {
         /// The file or directory.
         path: FilePath,
     } with new and {
-        /// Whether a file comes with its object. Earlier servers ignore it.
+        /// Whether a file comes with its object.
         with_objects: bool,
     }
 }
@@ -57,9 +57,9 @@ record! {
         /// Only names after this one, which need not exist.
         after: String,
     } with new and {
-        /// The most entries; 0 for all. Earlier servers ignore it.
+        /// The most entries; 0 for all.
         limit: u32,
-        /// Whether a file comes with its object. Earlier servers ignore it.
+        /// Whether a file comes with its object.
         with_objects: bool,
     }
 }

@@ -2,25 +2,13 @@
 
 use braid_types::{Code, Error, FsckProgress, RefExpression, RepositoryName};
 
-use crate::extension::extension;
-use crate::field::{Field, conversions, enumeration, in_field, message, record};
+use crate::field::{Field, enumeration, in_field, message, record};
 use crate::page::batch;
-use crate::proto;
+use crate::proto::fsck_event::Event;
 
-record! { released:
+record! {
     /// Checks a repository.
     Fsck = FsckRequest {
-        /// The repository.
-        repository: RepositoryName,
-        /// The commit to check; the heads of all branches and all tags if it is not given.
-        reference: Option<RefExpression>,
-        /// Whether to also check everything reachable from there.
-        history: bool,
-    }, without data;
-
-    /// Checks a repository, with all options. Created from a [`Fsck`].
-    #[non_exhaustive]
-    FsckWithOptions = FsckRequest {
         /// The repository.
         repository: RepositoryName,
         /// The commit to check; the heads of all branches and all tags if it is not given.
@@ -30,12 +18,6 @@ record! { released:
         /// Whether to also check that the data of each object exists and has its recorded size.
         data: bool,
     };
-}
-
-impl From<Fsck> for FsckWithOptions {
-    fn from(Fsck { repository, reference, history }: Fsck) -> Self {
-        Self { repository, reference, history, data: false }
-    }
 }
 
 /// The kind of item that has a fault.
@@ -51,7 +33,7 @@ pub enum FaultSubject {
     Tag,
 }
 
-record! { released:
+record! {
     /// A fault found in stored data.
     FsckFault = FsckFault {
         /// The kind of item that has the fault.
@@ -74,20 +56,18 @@ pub enum FsckEvent {
     Progress(FsckProgress),
 }
 
-extension! {
+record! {
     /// An event of a check, and how far the check of data has got.
     FsckReport = FsckEvent {
         /// The event.
-        event: FsckEvent;
+        event: FsckEvent,
         /// Number of objects whose data was checked so far; `None` if data is not being checked.
         checked_objects: Option<u64>,
     }
 }
 
 message!(FsckProgress = FsckProgress { commits, trees, files, files_total, bytes, entries, faults });
-batch!(FsckEvent = FsckResponse.events);
 batch!(FsckReport = FsckResponse.events);
-conversions!(FsckEvent = FsckEvent);
 enumeration!(FaultSubject = FaultSubject {
     File => File,
     Commit => Commit,
@@ -96,29 +76,24 @@ enumeration!(FaultSubject = FaultSubject {
 });
 
 impl Field for FsckEvent {
-    type Wire = proto::FsckEvent;
+    type Wire = Option<Event>;
 
-    fn read(wire: proto::FsckEvent) -> Result<Self, Error> {
-        use proto::fsck_event::Event;
-        match wire.event {
+    fn read(wire: Option<Event>) -> Result<Self, Error> {
+        match wire {
             Some(Event::Fault(fault)) => in_field("fault", Field::read(fault)).map(Self::Fault),
             Some(Event::Progress(progress)) => {
                 in_field("progress", Field::read(progress)).map(Self::Progress)
             }
-            None => Err(Error::new(
-                Code::InvalidArgument,
-                "event",
-                "event: one of 'fault' and 'progress' must be given",
-            )),
+            None => {
+                Err(Error::new(Code::InvalidArgument, "event", "one of 'fault' and 'progress' must be given"))
+            }
         }
     }
 
-    fn write(self) -> proto::FsckEvent {
-        use proto::fsck_event::Event;
-        let event = match self {
+    fn write(self) -> Option<Event> {
+        Some(match self {
             Self::Fault(fault) => Event::Fault(fault.write()),
             Self::Progress(progress) => Event::Progress(progress.write()),
-        };
-        proto::FsckEvent { event: Some(event), checked_objects: None }
+        })
     }
 }

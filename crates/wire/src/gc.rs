@@ -1,26 +1,15 @@
 //! Garbage collection: deletion of the data and trees that no ref and no retained commit needs.
 
 use braid_types::{
-    BranchName, CommitId, Garbage, GcOptions, GcPlan, GcShare, GcState, GcStatus, RefKind, RepositoryName,
-    Time,
+    BranchName, CommitId, Garbage, GcOptions, GcShare, GcState, GcStatus, RefKind, RepositoryName, Time,
 };
 
-use crate::extension::extension;
 use crate::field::{enumeration, message, record};
 use crate::page::batch;
 
-record! { released:
+record! {
     /// Computes what a collection would delete.
     PlanGc = PlanGcRequest {
-        /// The repository.
-        repository: RepositoryName,
-        /// List the whole storage namespace, too.
-        full: bool,
-    }, without by_ref;
-
-    /// Computes what a collection would delete, with all options. Created from a [`PlanGc`].
-    #[non_exhaustive]
-    PlanGcWithOptions = PlanGcRequest {
         /// The repository.
         repository: RepositoryName,
         /// List the whole storage namespace, too.
@@ -80,17 +69,20 @@ record! { released:
     };
 }
 
-impl From<PlanGc> for PlanGcWithOptions {
-    fn from(PlanGc { repository, full }: PlanGc) -> Self {
-        Self { repository, full, by_ref: false }
-    }
-}
-
-extension! {
-    /// What collections would delete, and the refs that keep them from deleting more.
-    GcPlanReport = GcPlan {
-        /// The garbage.
-        plan: GcPlan;
+record! {
+    /// What collections would delete, including what is in quarantine, and the refs that keep them from deleting more.
+    #[derive(Default)]
+    GcPlan = GcPlan {
+        /// Ranges and metaranges that were read.
+        files_read: u64,
+        /// All garbage.
+        total: Garbage as required,
+        /// Garbage that was never committed.
+        uncommitted: Garbage as required,
+        /// The 100 largest shares, by the last commit that had the data.
+        by_commit: Vec<GcShare>,
+        /// The 100 largest shares, by the first two directories of the path.
+        by_prefix: Vec<GcShare>,
         /// The 100 refs that hold the most data, if that was asked for, among those that the caller may list.
         by_ref: Vec<RefShare>,
         /// The first 1,000 branches by name that a collection would delete as idle, among those that the caller may list.
@@ -165,7 +157,6 @@ record! {
 }
 
 batch!(GcPlan = PlanGcResponse.items);
-batch!(GcPlanReport = PlanGcResponse.items);
 message!(GcOptions = GcOptions { quarantine_seconds, deletes_per_second, full });
 enumeration!(GcState = GcState {
     NeverRun => NeverRun,
@@ -181,4 +172,3 @@ message!(
         GcStatus { state, note, started_at: optional, files_read, deleted: required, quarantined: required }
 );
 message!(GcShare = GcShare { name, objects, bytes });
-message!(GcPlan = GcPlan { files_read, total: required, uncommitted: required, by_commit, by_prefix; by_ref, idle_branches, idle_branch_count });

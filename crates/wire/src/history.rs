@@ -5,7 +5,7 @@ use braid_types::{CommitId, ObjectPath, PackProgress, PathPrefix, RefExpression,
 use crate::field::{message, record};
 use crate::page::batch;
 
-record! { released:
+record! {
     /// Returns, for each committed object under a prefix, the commit that put it there.
     Blame = BlameRequest {
         /// The repository.

@@ -4,7 +4,6 @@ use std::collections::BTreeMap;
 
 use braid_types::{BranchName, CommitId, ImportId, MetarangeId, RepositoryName, Time};
 
-use crate::extension::extension;
 use crate::field::{enumeration, record};
 use crate::page::page;
 
@@ -17,7 +16,7 @@ pub enum ImportSourceKind {
     Object,
 }
 
-record! { released:
+record! {
     /// A source of an import, and its destination.
     ImportSource = ImportSource {
         /// The kind of source.
@@ -38,32 +37,9 @@ record! { released:
     };
 }
 
-/// Imports objects.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct StartImport {
-    /// The repository.
-    pub repository: RepositoryName,
-    /// The branch.
-    pub branch: BranchName,
-    /// The sources and their destinations.
-    pub sources: Vec<ImportSource>,
-    /// The commit to create. Without one, the imported objects stay uncommitted.
-    pub commit: Option<ImportCommit>,
-}
-
-impl StartImport {
-    /// Returns the same import, but allows prefixes without objects to empty their destinations, and makes its commit
-    /// even if nothing changes.
-    #[must_use]
-    pub fn allowing_empty(self) -> StartImportWithOptions {
-        StartImportWithOptions { allow_empty: true, ..self.into() }
-    }
-}
-
-record! { released:
-    /// Imports objects, with all options. Created from a [`StartImport`].
-    #[non_exhaustive]
-    StartImportWithOptions = StartImportRequest {
+record! {
+    /// Imports objects.
+    StartImport = StartImportRequest {
         /// The repository.
         repository: RepositoryName,
         /// The branch.
@@ -76,13 +52,6 @@ record! { released:
         /// is also made if nothing changes.
         allow_empty: bool,
     } mutation;
-}
-
-impl From<StartImport> for StartImportWithOptions {
-    fn from(start: StartImport) -> Self {
-        let StartImport { repository, branch, sources, commit } = start;
-        Self { repository, branch, sources, commit, allow_empty: false }
-    }
 }
 
 record! {
@@ -98,12 +67,12 @@ record! {
         source: ImportSource as required,
         /// The commit to create. Without one, the imported objects stay uncommitted.
         commit: Option<ImportCommit> as optional,
-        /// As in [`StartImportWithOptions`].
+        /// As in [`StartImport`].
         allow_empty: bool,
     } mutation, new(repository: RepositoryName, branch: BranchName, manifest: String, source: ImportSource) without commit, allow_empty
 }
 
-record! { released:
+record! {
     /// Returns an import.
     GetImport = GetImportRequest {
         /// The repository.
@@ -144,7 +113,7 @@ pub enum ImportStatus {
     Cancelled,
 }
 
-record! { released:
+record! {
     /// An import.
     Import = Import {
         /// Its id.
@@ -170,18 +139,10 @@ record! { released:
         error_code: Option<String>,
         /// The message of that error.
         error_message: Option<String>,
-        /// Once finished, the number of objects that the destinations had before. Older servers do not report it.
+        /// Once finished, the number of objects that the destinations had before.
         replaced_objects: Option<u64>,
-    }, without kept_objects, objects_losing_attributes, is_skipped;
-}
-
-extension! {
-    /// An import, and what it did to the objects that its destinations had.
-    ImportReport = Import {
-        /// The import.
-        import: Import;
         /// Once finished, the number of objects that kept their entries, because their address, size and checksum were the
-        /// same. Older servers keep none.
+        /// same.
         kept_objects: Option<u64>,
         /// Number of objects that had attributes, and were replaced by other data.
         objects_losing_attributes: u64,
@@ -200,4 +161,3 @@ enumeration!(
     }
 );
 page!(Import = ListImportsResponse.imports);
-page!(ImportReport = ListImportsResponse.imports);

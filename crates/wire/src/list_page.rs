@@ -4,9 +4,8 @@ use std::fmt::Debug;
 use std::ops::Range;
 
 use braid_types::{Error, ObjectPath, PathPrefix};
-use tonic::{Request, Response, Status};
 
-use crate::{DiffItem, DiffKind, EncodedListItem, ListItemView, Page, proto};
+use crate::{DiffItem, DiffKind, EncodedListItem, ListItemView};
 
 /// Consecutive items of a listing that are read in place.
 pub trait ListItems: Debug + Send + Sync {
@@ -45,23 +44,6 @@ pub enum DiffSummary {
     },
     /// A prefix that differing paths share.
     CommonPrefix(PathPrefix),
-}
-
-/// Nothing calls these methods: the trait is only a bound of a deprecated method of the client.
-#[doc(hidden)]
-#[tonic::async_trait]
-pub trait DirectLists: Send + Sync + 'static {
-    /// Returns a page of objects.
-    async fn list_in_place(
-        &self,
-        request: Request<proto::ListObjectsRequest>,
-    ) -> Result<Response<ListPage>, Status>;
-
-    /// Returns a page of a diff.
-    async fn list_diff_summaries(
-        &self,
-        request: Request<proto::ListDiffRequest>,
-    ) -> Result<Response<Page<DiffSummary>>, Status>;
 }
 
 impl ListPage {

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use braid_types::{BranchName, ObjectPath, RefExpression, RepositoryName};
 
+use crate::ConflictChoice;
 use crate::field::{enumeration, record};
 use crate::object::Object;
 use crate::page::batch;
@@ -20,7 +21,7 @@ pub enum MergeStrategy {
     DestinationWins,
 }
 
-record! { released:
+record! {
     /// Merges a ref into a branch.
     Merge = MergeRequest {
         /// The repository.
@@ -29,7 +30,7 @@ record! { released:
         source: RefExpression,
         /// The branch to merge into.
         destination: BranchName,
-        /// The strategy for conflicts.
+        /// The strategy for conflicts that no choice resolves.
         strategy: MergeStrategy,
         /// The commit message. The server generates one if it is not given.
         message: Option<String>,
@@ -39,7 +40,9 @@ record! { released:
         squash: bool,
         /// Whether to merge even if the source changed nothing.
         allow_empty: bool,
-    } mutation, without choices;
+        /// Resolutions of conflicts by path pattern.
+        choices: Vec<ConflictChoice>,
+    } mutation;
 
     /// Returns the paths on which a merge would conflict.
     ListMergeConflicts = ListMergeConflictsRequest {
@@ -79,7 +82,11 @@ record! { released:
         message: Option<String>,
         /// The commit's metadata.
         metadata: BTreeMap<String, String>,
-    } mutation, without strategy, choices;
+        /// The strategy for conflicts that no choice resolves.
+        strategy: MergeStrategy,
+        /// Resolutions of conflicts by path pattern.
+        choices: Vec<ConflictChoice>,
+    } mutation;
 
     /// Reapplies a commit as a new one.
     CherryPick = CherryPickRequest {
@@ -95,7 +102,13 @@ record! { released:
         message: Option<String>,
         /// Metadata to add to that of the picked commit.
         metadata: BTreeMap<String, String>,
-    } mutation, without strategy, choices, allow_empty;
+        /// Whether to commit even if nothing changes.
+        allow_empty: bool,
+        /// The strategy for conflicts that no choice resolves.
+        strategy: MergeStrategy,
+        /// Resolutions of conflicts by path pattern.
+        choices: Vec<ConflictChoice>,
+    } mutation;
 }
 
 batch!(MergeConflict = ListMergeConflictsResponse.conflicts);

@@ -7,7 +7,7 @@ use braid_types::{BranchName, ObjectPath, PathPrefix, RepositoryName, Time};
 use crate::field::{message, record};
 use crate::page::batch;
 
-record! { released:
+record! {
     /// A multipart upload in progress.
     MultipartUpload = MultipartUpload {
         /// The branch on which it will be staged.
@@ -42,7 +42,7 @@ pub struct CreateMultipartUpload {
     pub metadata: BTreeMap<String, String>,
 }
 
-record! { released:
+record! {
     /// The identifier of a multipart upload.
     UploadAddress = UploadAddress {
         /// The repository.
@@ -79,7 +79,7 @@ pub struct ListMultipartUploads {
     pub page_size: Option<u32>,
 }
 
-record! { released:
+record! {
     /// A page of uploads.
     MultipartUploads = ListMultipartUploadsResponse {
         /// The uploads, by path and then by id.
@@ -174,7 +174,7 @@ pub struct CompleteMultipartUpload {
     pub if_generation: Option<u64>,
 }
 
-record! { released:
+record! {
     /// Aborts an upload.
     AbortMultipartUpload = AbortMultipartUploadRequest {
         /// The upload.

@@ -36,7 +36,7 @@ impl Object {
     }
 }
 
-record! { released:
+record! {
     /// Returns one object's entry.
     StatObject = StatObjectRequest {
         /// The repository.
@@ -67,7 +67,7 @@ pub struct ListObjects {
     pub page_token: Option<String>,
 }
 
-record! { released:
+record! {
     /// Streams all objects from one snapshot.
     StreamObjects = StreamObjectsRequest {
         /// The repository.
@@ -106,7 +106,7 @@ pub struct CopyObject {
     pub if_generation: Option<u64>,
 }
 
-record! { released:
+record! {
     /// The user metadata of an object.
     #[derive(Default)]
     ObjectMetadata = ObjectMetadata {

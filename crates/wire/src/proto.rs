@@ -36,8 +36,7 @@ pub fn public_descriptors() -> Vec<u8> {
 /// long paths with some metadata each. tonic's default is 4 MiB.
 pub const MAX_MESSAGE_BYTES: usize = 64 << 20;
 
-/// Maximum size of headers and trailers, in bytes. It fits the errors of earlier servers, which do not cut them.
-/// HTTP/2's usual default is 16 KiB.
+/// Maximum size of headers and trailers, in bytes. HTTP/2's usual default is 16 KiB.
 pub const MAX_HEADER_BYTES: u32 = 64 << 10;
 
 /// The header of a caller that reads and writes [inline objects](braid_types::inline) itself, and needs no URLs for them.

@@ -7,8 +7,7 @@ use braid_types::{BranchName, Code, CommitId, Error, ObjectPath, PathPrefix, Ref
 use crate::commit_set::alone;
 use crate::field::{Field, in_field, record};
 use crate::{
-    CherryPickWithOptions, CommitBranch, CommitPaths, MergePullRequestWithChoices, MergeWithChoices,
-    RevertWithOptions, Rollback, SetMember, proto,
+    CherryPick, CommitBranch, CommitPaths, Merge, MergePullRequest, Revert, Rollback, SetMember, proto,
 };
 
 record! {
@@ -26,20 +25,19 @@ record! {
 
 /// A change of a branch's head.
 #[derive(Debug, Clone, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum HeadChange {
     /// A commit of all uncommitted changes.
     Commit(CommitBranch),
     /// A commit of some paths.
     CommitPaths(CommitPaths),
     /// A revert.
-    Revert(RevertWithOptions),
+    Revert(Revert),
     /// A cherry-pick.
-    CherryPick(CherryPickWithOptions),
+    CherryPick(CherryPick),
     /// The merge of a pull request.
-    MergePullRequest(MergePullRequestWithChoices),
+    MergePullRequest(MergePullRequest),
     /// A merge.
-    Merge(MergeWithChoices),
+    Merge(Merge),
     /// A rollback.
     Rollback(Rollback),
     /// The promotion of a directory.

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use braid_types::{BranchName, CommitId, PullId, RepositoryName, Time};
 
-use crate::extension::extension;
+use crate::ConflictChoice;
 use crate::field::{enumeration, record};
 use crate::merge::MergeStrategy;
 use crate::page::page;
@@ -32,7 +32,7 @@ pub enum PullRequestFilter {
     Closed,
 }
 
-record! { released:
+record! {
     /// A pull request.
     PullRequest = PullRequest {
         /// Its id.
@@ -55,7 +55,9 @@ record! { released:
         closed_at: Option<Time> as optional,
         /// The merge commit, if it was merged.
         merged_commit_id: Option<CommitId>,
-    }, without number;
+        /// Its number, which counts from 1 in each repository. `None` if it was stored without one and the server cannot write.
+        number: Option<u32>,
+    };
 
     /// Creates a pull request.
     CreatePullRequest = CreatePullRequestRequest {
@@ -115,7 +117,7 @@ record! { released:
         repository: RepositoryName,
         /// The pull request's id or number.
         id: PullId,
-        /// The strategy for conflicts.
+        /// The strategy for conflicts that no choice resolves.
         strategy: MergeStrategy,
         /// The commit message. The server generates one if it is not given.
         message: Option<String>,
@@ -123,21 +125,11 @@ record! { released:
         metadata: BTreeMap<String, String>,
         /// Whether the commit has the destination's head as its only parent.
         squash: bool,
-    } mutation, without choices;
-}
-
-extension! {
-    /// A pull request with its number.
-    PullRequestDetails = PullRequest {
-        /// The pull request.
-        pull: PullRequest;
-        /// Its number, which counts from 1 in each repository. `None` from an older server, and for a pull request of an earlier
-        /// release while the server cannot write.
-        number: Option<u32>,
-    }
+        /// Resolutions of conflicts by path pattern.
+        choices: Vec<ConflictChoice>,
+    } mutation;
 }
 
 enumeration!(PullRequestStatus = PullRequestStatus { Open => Open, Closed => Closed, Merged => Merged });
 enumeration!(PullRequestFilter = PullRequestFilter { Unspecified => All, Open => Open, Closed => Closed });
 page!(PullRequest = ListPullRequestsResponse.pull_requests);
-page!(PullRequestDetails = ListPullRequestsResponse.pull_requests);

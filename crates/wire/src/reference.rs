@@ -10,14 +10,16 @@ use crate::page::page;
 use crate::proto;
 use crate::response::single;
 
-record! { released:
+record! {
     /// A branch as callers see it.
     Branch = Branch {
         /// Its name.
         name: BranchName,
         /// Its head commit.
         commit_id: CommitId,
-    }, without last_activity;
+        /// When it was created or its head last moved. Only lists of branches have it.
+        last_activity: Option<Time> as optional,
+    };
 
     /// A tag.
     Tag = Tag {
@@ -90,24 +92,6 @@ record! { released:
     } mutation;
 }
 
-record! {
-    /// A branch with its last activity.
-    BranchDetails = Branch {
-        /// Its name.
-        name: BranchName,
-        /// Its head commit.
-        commit_id: CommitId,
-        /// When it was created or its head last moved; `None` from an older server.
-        last_activity: Option<Time> as optional,
-    } with new
-}
-
-impl From<BranchDetails> for Branch {
-    fn from(details: BranchDetails) -> Self {
-        Self { name: details.name, commit_id: details.commit_id }
-    }
-}
-
 /// Drops uncommitted changes of a branch.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ResetBranch {
@@ -119,7 +103,7 @@ pub struct ResetBranch {
     pub scope: ResetScope,
 }
 
-record! { released:
+record! {
     /// Moves a branch's head to another commit.
     HardResetBranch = HardResetBranchRequest {
         /// The repository.
@@ -190,7 +174,6 @@ record! { released:
 }
 
 page!(Branch = ListBranchesResponse.branches);
-page!(BranchDetails = ListBranchesResponse.branches);
 page!(Tag = ListTagsResponse.tags);
 single!(Option<CommitId> = DeleteBranchResponse.commit_id);
 single!(Option<CommitId> = DeleteTagResponse.commit_id);

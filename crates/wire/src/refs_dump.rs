@@ -7,7 +7,7 @@ use crate::field::{Field, conversions, in_field, message, record};
 use crate::page::batch;
 use crate::proto;
 
-record! { released:
+record! {
     /// The trees of a dump, named as in lakeFS's manifests.
     #[derive(Copy)]
     RefsManifest = RefsManifest {
@@ -17,20 +17,6 @@ record! { released:
         branches_meta_range_id: MetarangeId,
         /// The tree of tags.
         tags_meta_range_id: MetarangeId,
-    };
-
-    /// Dumps a repository's references.
-    DumpRefs = DumpRefsRequest {
-        /// The repository.
-        repository: RepositoryName,
-    }, without all_commits;
-
-    /// [`DumpRefs`] with its options.
-    WriteDump = DumpRefsRequest {
-        /// The repository.
-        repository: RepositoryName,
-        /// Whether all commits get flat copies of their paged trees, and not only those of branches and tags.
-        all_commits: bool,
     };
 
     /// The result of a dump.
@@ -52,6 +38,16 @@ record! { released:
     };
 }
 
+record! {
+    /// Dumps a repository's references.
+    DumpRefs = DumpRefsRequest {
+        /// The repository.
+        repository: RepositoryName,
+        /// Whether all commits get flat copies of their paged trees, which lakeFS can read, and not only those of branches and tags.
+        all_commits: bool,
+    }, new(repository: RepositoryName) without all_commits
+}
+
 /// An event reported by a dump.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum DumpEvent {
@@ -61,7 +57,7 @@ pub enum DumpEvent {
     Done(DumpedRefs),
 }
 
-record! { released:
+record! {
     /// Restores references from a dump.
     RestoreRefs = RestoreRefsRequest {
         /// The repository. It must be empty, unless the restore creates it.

@@ -2,11 +2,10 @@
 
 use braid_types::{BranchName, RepositoryId, RepositoryName, Time};
 
-use crate::extension::extension;
 use crate::field::record;
 use crate::page::{batch, page};
 
-record! { released:
+record! {
     /// A repository as callers see it.
     Repository = Repository {
         /// Its name.
@@ -52,12 +51,6 @@ record! { released:
         after: Option<String>,
     };
 
-    /// Deletes a repository.
-    DeleteRepository = DeleteRepositoryRequest {
-        /// Its name.
-        repository: RepositoryName,
-    } mutation, without only_if_data_deleted;
-
     /// Counts the data that a repository stores in its storage namespace.
     MeasureRepositoryData = MeasureRepositoryDataRequest {
         /// Its name.
@@ -82,14 +75,14 @@ record! { released:
     };
 }
 
-extension! {
-    /// Deletes a repository, or only one whose data is deleted.
-    DeleteRepositoryWithOptions = DeleteRepositoryRequest {
-        /// The repository.
-        delete: DeleteRepository;
-        /// Whether the repository counts as not found unless the deletion of its data has finished.
+record! {
+    /// Deletes a repository.
+    DeleteRepository = DeleteRepositoryRequest {
+        /// Its name.
+        repository: RepositoryName,
+        /// Whether the repository counts as not found unless the deletion of its data has finished. That spares a new one of its name.
         only_if_data_deleted: bool,
-    }
+    } mutation, new(repository: RepositoryName) without only_if_data_deleted
 }
 
 batch!(RepositoryDataProgress = RepositoryDataResponse.progress);

@@ -12,11 +12,12 @@
 macro_rules! with_requests { ($with:ident) => { $with! {
     // RepositoryService
     GET_REPOSITORY: Read, Short, get_repository(GetRepository) -> Repository, custom(client);
-    DELETE_REPOSITORY: Write, Short, delete_repository_with_options(DeleteRepositoryWithOptions) -> (), custom(client);
+    /// Deletes a repository with its branches, tags and history.
+    DELETE_REPOSITORY: Write, Short, delete_repository(DeleteRepository) -> ();
     MEASURE_REPOSITORY_DATA: Read, Stream, measure_repository_data(MeasureRepositoryData) -> RepositoryDataProgress, custom(client);
     DELETE_REPOSITORY_DATA: Write, Stream, delete_repository_data(DeleteRepositoryData) -> RepositoryDataProgress, custom(client);
-    FSCK: Read, Stream, fsck(FsckWithOptions) -> FsckReport, custom(client);
-    DUMP_REFS: Read, Stream, dump_refs(WriteDump) -> DumpEvent, custom(client);
+    FSCK: Read, Stream, fsck(Fsck) -> FsckReport, custom(client);
+    DUMP_REFS: Read, Stream, dump_refs(DumpRefs) -> DumpEvent, custom(client);
     RESTORE_REFS: Write, Stream, restore_refs(RestoreRefs) -> RestoreEvent, custom(client, handler);
     /// Creates a repository with one branch at an empty first commit.
     ///
@@ -41,7 +42,7 @@ macro_rules! with_requests { ($with:ident) => { $with! {
     /// `branch_exists`, `ref_name_taken`, `ref_not_found`.
     CREATE_BRANCH: Write, Waiting, create_branch(CreateBranch) -> Branch;
     /// Lists a page of branches with their last activity, ordered by name.
-    LIST_BRANCHES: Read, Short, list_branch_details(ListBranches) -> Page<BranchDetails>;
+    LIST_BRANCHES: Read, Short, list_branches(ListBranches) -> Page<Branch>;
     /// Creates a tag at a commit.
     ///
     /// # Errors
@@ -54,7 +55,7 @@ macro_rules! with_requests { ($with:ident) => { $with! {
     /// Lists a page of the changes of branches and tags, newest first. [`Client::reflog`] streams all pages.
     ///
     /// # Errors
-    /// `ref_not_found` for a name that has neither a ref nor an entry; `unimplemented` from an older server.
+    /// `ref_not_found` for a name that has neither a ref nor an entry.
     LIST_REFLOG: Read, Long, list_reflog(ListReflog) -> Page<ReflogEntry>;
     /// Creates a deleted branch again at its last head.
     ///
@@ -69,13 +70,13 @@ macro_rules! with_requests { ($with:ident) => { $with! {
 
     // ObjectService
     STAT_OBJECT: Read, Short, stat_object(StatObject) -> Object, custom(client);
-    STAT_OBJECTS: Read, Short, stat_objects(StatObjects) -> Vec<ObjectSummaryDetails>, custom(client, handler);
+    STAT_OBJECTS: Read, Short, stat_objects(StatObjects) -> Vec<ObjectSummary>, custom(client, handler);
     CREATE_UPLOAD: Read, Short, create_upload(CreateUpload) -> Upload, custom(client);
     CREATE_UPLOADS: Read, Short, create_uploads(CreateUploads) -> Vec<Upload>, custom(client, handler);
     LINK_UPLOAD: Write, Short, link_upload(LinkUpload) -> Object, custom(client);
     LINK_UPLOADS: Write, Short, link_uploads(LinkUploads) -> Vec<Object>, custom(client, handler);
     LINK_EACH: WriteOnce, Short, link_each(proto::LinkEachRequest) -> Vec<LinkAnswer>, custom(client, handler);
-    GET_DOWNLOAD_URL: Read, Short, get_download_url(GetDownloadUrl) -> Download, custom(client, handler);
+    GET_DOWNLOAD_URL: Read, Short, get_download_url(GetDownloadUrl) -> Download, custom(client);
     DELETE_OBJECT: Write, Short, delete_object(DeleteObject) -> bool, custom(client);
     SET_OBJECT_METADATA: Write, Short, set_object_metadata(SetObjectMetadata) -> Object, custom(client);
     DELETE_OBJECTS: Write, Short, delete_objects(DeleteObjects) -> Vec<bool>, custom(client);
@@ -92,7 +93,7 @@ macro_rules! with_requests { ($with:ident) => { $with! {
     /// result. The work stops when the stream is dropped.
     ///
     /// # Errors
-    /// `precondition_failed` if no worker caches data; `unimplemented` from an older server.
+    /// `precondition_failed` if no worker caches data.
     WARM_DATA: Read, Stream, warm_data(WarmData) -> WarmDataProgress;
     /// Streams the usage under each common prefix, ordered by path, and then under the whole prefix; all from
     /// one snapshot.
@@ -180,7 +181,7 @@ macro_rules! with_requests { ($with:ident) => { $with! {
     /// Merges a ref into a branch.
     ///
     /// # Errors
-    /// `dirty_branch`, `nothing_to_merge`, `merge_conflict`, `same_branch`, `no_merge_base`.
+    /// `dirty_branch`, `nothing_to_merge`, `merge_conflict`, `same_branch`, `no_merge_base`, `limit_exceeded`.
     MERGE: Write, Long, merge(Merge) -> CommitInfo;
     /// Streams all paths on which a merge would conflict.
     LIST_MERGE_CONFLICTS: Read, Stream, list_merge_conflicts(ListMergeConflicts) -> MergeConflict;
@@ -189,12 +190,12 @@ macro_rules! with_requests { ($with:ident) => { $with! {
     /// Creates a commit that undoes another one.
     ///
     /// # Errors
-    /// `parent_required`, `merge_conflict`, `dirty_branch`, `nothing_to_commit`.
+    /// `parent_required`, `merge_conflict`, `dirty_branch`, `nothing_to_commit`, `limit_exceeded`.
     REVERT: Write, Long, revert(Revert) -> CommitInfo;
     /// Applies the changes of a commit to a branch, as a new commit.
     ///
     /// # Errors
-    /// `parent_required`, `merge_conflict`, `dirty_branch`, `nothing_to_commit`.
+    /// `parent_required`, `merge_conflict`, `dirty_branch`, `nothing_to_commit`, `limit_exceeded`.
     CHERRY_PICK: Write, Long, cherry_pick(CherryPick) -> CommitInfo;
 
     // HistoryService
@@ -210,7 +211,7 @@ macro_rules! with_requests { ($with:ident) => { $with! {
 
     // SearchService
     /// Returns one page of the objects that match a query. All pages show one state.
-    SEARCH: Read, Long, search(Search) -> SearchResults, custom(handler);
+    SEARCH: Read, Long, search(Search) -> SearchResults;
 
     // FileSystemService
     APPLY_FILES: Write, Short, apply_files(ApplyFiles) -> Vec<ApplyResult>, custom(client, handler);
@@ -267,7 +268,8 @@ macro_rules! with_requests { ($with:ident) => { $with! {
     READ_DEAD_LETTERS: Read, Stream, read_dead_letters(ReadDeadLetters) -> DeadLetter;
 
     // GcService
-    PLAN_GC: Read, Stream, plan_gc(PlanGcWithOptions) -> GcPlanReport, custom(client);
+    /// Computes what a collection would delete, and deletes nothing. The last item is the result; those before it show progress.
+    PLAN_GC: Read, Stream, plan_gc(PlanGc) -> GcPlan;
     /// Starts a collection in the background. It continues if the caller disconnects or the node stops.
     START_GC: Write, Short, start_gc(StartGc) -> GcStatus;
     /// Returns the state of the current or the last collection.
@@ -288,23 +290,41 @@ macro_rules! with_requests { ($with:ident) => { $with! {
     SET_BRANCH_EXPIRY: Write, Short, set_branch_expiry(SetBranchExpiry) -> BranchExpiry;
 
     // ImportService
-    START_IMPORT: Write, Short, start_import(StartImportWithOptions) -> ImportReport, custom(client);
-    GET_IMPORT: Read, Short, get_import(GetImport) -> ImportReport, custom(client);
-    CANCEL_IMPORT: Write, Short, cancel_import(CancelImport) -> ImportReport, custom(client);
-    LIST_IMPORTS: Read, Short, list_imports(ListImports) -> Page<ImportReport>, custom(client);
+    /// Starts an import in the background.
+    ///
+    /// # Errors
+    /// `invalid_argument` if a source cannot be imported, `limit_exceeded`, `protected_branch`.
+    START_IMPORT: Write, Short, start_import(StartImport) -> Import;
+    GET_IMPORT: Read, Short, get_import(GetImport) -> Import, custom(client);
+    CANCEL_IMPORT: Write, Short, cancel_import(CancelImport) -> Import, custom(client);
+    /// Lists a page of a repository's imports.
+    LIST_IMPORTS: Read, Short, list_imports(ListImports) -> Page<Import>;
     /// Starts an import in the background that reads an S3 Inventory instead of listing.
     ///
     /// # Errors
     /// `invalid_argument` if the source or the inventory's folder cannot be imported, `protected_branch`.
-    START_INVENTORY_IMPORT: Write, Short, start_inventory_import(StartInventoryImport) -> ImportReport;
+    START_INVENTORY_IMPORT: Write, Short, start_inventory_import(StartInventoryImport) -> Import;
 
     // PullRequestService
-    GET_PULL_REQUEST: Read, Short, get_pull_request(GetPullRequest) -> PullRequestDetails, custom(client);
+    GET_PULL_REQUEST: Read, Short, get_pull_request(GetPullRequest) -> PullRequest, custom(client);
     LIST_COMMENTS: Read, Short, list_comments(ListComments) -> Page<Comment>, custom(client);
-    CREATE_PULL_REQUEST: Write, Short, create_pull_request(CreatePullRequest) -> PullRequestDetails, custom(client);
-    LIST_PULL_REQUESTS: Read, Short, list_pull_requests(ListPullRequests) -> Page<PullRequestDetails>, custom(client);
-    UPDATE_PULL_REQUEST: Write, Short, update_pull_request(UpdatePullRequest) -> PullRequestDetails, custom(client);
-    MERGE_PULL_REQUEST: Write, Long, merge_pull_request(MergePullRequest) -> PullRequestDetails, custom(client);
+    /// Creates a pull request.
+    ///
+    /// # Errors
+    /// `branch_not_found`, `same_branch`, `limit_exceeded`.
+    CREATE_PULL_REQUEST: Write, Short, create_pull_request(CreatePullRequest) -> PullRequest;
+    /// Lists a page of a repository's pull requests, without their descriptions.
+    LIST_PULL_REQUESTS: Read, Short, list_pull_requests(ListPullRequests) -> Page<PullRequest>;
+    /// Edits, closes or reopens a pull request.
+    ///
+    /// # Errors
+    /// `pull_request_not_open` if it was merged, `pull_request_not_found`, `limit_exceeded`.
+    UPDATE_PULL_REQUEST: Write, Short, update_pull_request(UpdatePullRequest) -> PullRequest;
+    /// Merges an open pull request. The response includes the merge commit.
+    ///
+    /// # Errors
+    /// Those of [`merge`](Self::merge), and `pull_request_not_open`, `pull_request_not_found`, `branch_not_found`.
+    MERGE_PULL_REQUEST: Write, Long, merge_pull_request(MergePullRequest) -> PullRequest;
     /// Lists the commits that a pull request proposes, or proposed when it was closed or merged.
     ///
     /// # Errors
@@ -344,7 +364,7 @@ macro_rules! with_requests { ($with:ident) => { $with! {
     /// Sets or deletes the retention rules if they are the expected ones.
     ///
     /// # Errors
-    /// `precondition_failed` with the reason `revision_changed`; `unimplemented` from an older server.
+    /// `precondition_failed` with the reason `revision_changed`.
     SWAP_RETENTION: Write, Short, swap_retention(SwapRetention) -> ();
     /// Replaces the rules that protect branches.
     ///
@@ -361,11 +381,11 @@ macro_rules! with_requests { ($with:ident) => { $with! {
     GET_USER: Read, Short, get_user(GetUser) -> User, custom(client);
     LIST_UNRESTRICTED_USERS: Read, Short, list_unrestricted_users(proto::ListUnrestrictedUsersRequest) -> UnrestrictedUsers, custom(client);
     DELETE_USER: WriteOnce, Short, delete_user(DeleteUser) -> (), custom(client);
-    CREATE_ACCESS_KEY: WriteOnce, Short, create_access_key(CreateAccessKey) -> IssuedAccessKey, custom(client);
-    GET_ACCESS_KEY: Read, Short, get_access_key(GetAccessKey) -> AccessKeyInfo, custom(client);
+    CREATE_ACCESS_KEY: WriteOnce, Short, create_access_key(CreateAccessKey) -> NewAccessKey, custom(client);
+    GET_ACCESS_KEY: Read, Short, get_access_key(GetAccessKey) -> AccessKey, custom(client);
     DELETE_ACCESS_KEY: WriteOnce, Short, delete_access_key(DeleteAccessKey) -> (), custom(client);
     /// Lists a page of users, and tells which are suspended or have implicit full access.
-    LIST_USERS: Read, Short, list_user_infos(ListUsers) -> UserInfos;
+    LIST_USERS: Read, Short, list_users(ListUsers) -> Users;
     /// Refuses all credentials of a user, and ends its sessions and tokens for good.
     SUSPEND_USER: WriteOnce, Short, suspend_user(SuspendUser) -> ();
     /// Ends a suspension.
@@ -373,7 +393,7 @@ macro_rules! with_requests { ($with:ident) => { $with! {
     /// Ends that implicit full access, for present and future users. The request is sent once.
     REQUIRE_ROLES: WriteOnce, Short, require_roles(RequireRoles) -> RoleChanges;
     /// Creates a key that expires. The request is sent once.
-    CREATE_EXPIRING_ACCESS_KEY: WriteOnce, Short, create_expiring_access_key(CreateExpiringAccessKey) -> IssuedAccessKey;
+    CREATE_EXPIRING_ACCESS_KEY: WriteOnce, Short, create_expiring_access_key(CreateExpiringAccessKey) -> NewAccessKey;
     /// Lists a page of a user's keys, ordered by id.
     LIST_ACCESS_KEYS: Read, Short, list_access_keys(ListAccessKeys) -> AccessKeys;
 
@@ -450,7 +470,7 @@ macro_rules! with_requests { ($with:ident) => { $with! {
     /// continued, because the next plan may differ.
     ///
     /// # Errors
-    /// Whatever would refuse the erasure, such as the reason `legal_hold`; `unimplemented` from an older server.
+    /// Whatever would refuse the erasure, such as the reason `legal_hold`.
     PLAN_ERASURE: Read, Stream, plan_erasure(PlanErasure) -> ErasureReport;
     /// Returns the state of an erasure.
     ///
@@ -483,7 +503,7 @@ macro_rules! with_requests { ($with:ident) => { $with! {
     /// Returns a job.
     ///
     /// # Errors
-    /// `setting_not_found` if there is no such job; `unimplemented` from an older server.
+    /// `setting_not_found` if there is no such job.
     GET_JOB: Read, Short, get_job(GetJob) -> Job;
     /// Cancels a job, and says what becomes of its work.
     ///
@@ -497,7 +517,7 @@ macro_rules! with_requests { ($with:ident) => { $with! {
     /// Stores a secret, or replaces its value. It cannot be read back.
     ///
     /// # Errors
-    /// `precondition_failed` before `braid kv upgrade`; `unimplemented` from an older server.
+    /// `precondition_failed` before `braid kv upgrade`.
     SET_SECRET: WriteOnce, Short, set_secret(SetSecret) -> Secrets;
     /// Deletes a secret.
     ///
@@ -514,7 +534,7 @@ macro_rules! with_requests { ($with:ident) => { $with! {
     /// Makes a change if the refs are in the expected state.
     ///
     /// # Errors
-    /// Those of the change; `precondition_failed` with the reason `unexpected_state`; `unimplemented` from an older server.
+    /// Those of the change; `precondition_failed` with the reason `unexpected_state`.
     PUBLISH: Write, Long, publish(Publish) -> CommitInfo;
     /// Returns the commit that a merge, a revert, a rollback or a cherry-pick would make. It can be read by its id for two hours.
     PREVIEW: Read, Long, preview(Preview) -> CommitInfo;

@@ -173,7 +173,6 @@ record! {
 
 /// A row on one side.
 #[derive(Debug, Clone, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Row {
     /// Its cells, in the order of [`RowDiff::columns`]. `None` is null, or a column that the side lacks. A long cell is cut to the
     /// part around its first change, with `…` for the rest.

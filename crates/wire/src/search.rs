@@ -5,7 +5,7 @@ use braid_types::{PathPrefix, RefExpression, RepositoryName, SearchOrder, Time};
 use crate::field::{enumeration, record};
 use crate::object::Object;
 
-record! { released:
+record! {
     /// Returns one page of the objects that match a query. All pages come from one snapshot.
     Search = SearchRequest {
         /// The repository.
@@ -24,13 +24,15 @@ record! { released:
         page_size: Option<u32>,
         /// The token from the previous page.
         page_token: Option<String>,
-    }, without omit_total;
+        /// Whether nothing is counted. In the order of paths, the search then stops as soon as the page is full.
+        omit_total: bool,
+    };
 
     /// One page of results.
     SearchResults = SearchResults {
         /// The results.
         hits: Vec<SearchHit>,
-        /// The number of results on all pages.
+        /// The number of results on all pages. It has no meaning with `omit_total`.
         total: u64,
         /// None on the last page.
         next_page_token: Option<String>,

@@ -4,7 +4,7 @@ use braid_types::limits;
 
 use crate::field::record;
 
-record! { released:
+record! {
     /// A server.
     ServerInfo = ServerInfo {
         /// Its version.
@@ -49,7 +49,7 @@ impl Limits {
     }
 }
 
-record! { released:
+record! {
     /// The authenticated identity of a caller.
     Identity = Identity {
         /// The user's name.

@@ -6,7 +6,7 @@ use braid_types::{BranchName, RepositoryName, RepositoryOptions};
 
 use crate::field::{message, record};
 
-record! { released:
+record! {
     /// Sets whether a repository is read-only.
     SetReadOnly = SetReadOnlyRequest {
         /// The repository.
@@ -113,7 +113,7 @@ record! { released:
     } mutation;
 }
 
-record! { released:
+record! {
     /// Returns a repository's options.
     GetOptions = GetOptionsRequest {
         /// The repository.

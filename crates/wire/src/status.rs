@@ -163,9 +163,9 @@ fn error_without_detail(status: &Status, call: Call) -> Error {
     };
     let message = match cause(status) {
         Some(cause) => format!("the connection to the server broke: {cause}"),
+        // With a message, it comes from something else than a server of Braid, such as a proxy without a route.
         None if status.code() == tonic::Code::Unimplemented && status.message().is_empty() => {
-            "the server does not support this call: it may need an upgrade (gRPC status Unimplemented)"
-                .to_owned()
+            "the server does not know this call: upgrade the server (gRPC status Unimplemented)".to_owned()
         }
         None => format!("{} (gRPC status {:?})", status.message(), status.code()),
     };

@@ -5,7 +5,7 @@ use braid_types::{BranchName, ObjectPath, PathPrefix, RepositoryName};
 use crate::field::record;
 use crate::response::single;
 
-record! { released:
+record! {
     /// Deletes everything under a prefix.
     DeletePrefix = DeletePrefixRequest {
         /// The repository.

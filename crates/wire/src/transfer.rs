@@ -8,7 +8,7 @@ use crate::field::record;
 use crate::object::Object;
 use crate::page::batch;
 
-record! { released:
+record! {
     /// An object to upload.
     UploadTarget = UploadTarget {
         /// The destination path, at most 1,024 bytes.
@@ -133,7 +133,9 @@ record! { released:
         reference: RefExpression,
         /// Its path.
         path: ObjectPath,
-    }, without with_origin;
+        /// Whether the response has the data's origin.
+        with_origin: bool,
+    };
 
     /// A presigned URL for downloading one object.
     Download = Download {
@@ -143,9 +145,11 @@ record! { released:
         url: String,
         /// The time at which the URL expires.
         expires_at: Time as required,
-    }, without origin;
+        /// The data's origin, if it was asked for.
+        origin: Option<DataOrigin> as optional,
+    };
 
-    /// What decides whether an object's data may have another ETag than its checksum. [`Download`] is released, so only its message has this.
+    /// What decides whether an object's data may have another ETag than its checksum.
     DataOrigin = DataOrigin {
         /// Whether the data is in its repository's storage namespace, and not imported.
         is_own: bool,
@@ -169,8 +173,3 @@ record! { released:
 batch!(Upload = CreateUploadsResponse.uploads);
 batch!(Object = LinkUploadsResponse.objects);
 batch!(Download = StreamDownloadsResponse.downloads);
-
-/// A request extension without effect, for programs that name it.
-#[doc(hidden)]
-#[derive(Debug, Clone, Copy)]
-pub struct DirectUpload;

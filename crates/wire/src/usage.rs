@@ -5,7 +5,7 @@ use braid_types::{PathPrefix, RefExpression, RepositoryName};
 use crate::field::record;
 use crate::page::batch;
 
-record! { released:
+record! {
     /// Returns the usage under a prefix.
     GetUsage = GetUsageRequest {
         /// The repository.

@@ -1,32 +1,6 @@
 //! Whether users are suspended, and whether they have implicit full access.
 
-use braid_types::Time;
-
 use crate::field::record;
-
-record! {
-    /// A user with its state.
-    UserInfo = User {
-        /// The name.
-        name: String,
-        /// The creation time.
-        created_at: Time as required,
-        /// Whether it has full access because it was never given a role, a policy or a group.
-        unrestricted: bool,
-        /// Whether it is suspended.
-        suspended: bool,
-    } with new
-}
-
-record! {
-    /// A page of users, sorted by name.
-    UserInfos = ListUsersResponse {
-        /// The users.
-        users: Vec<UserInfo>,
-        /// Whether more follow.
-        more: bool,
-    } with new
-}
 
 record! {
     /// Refuses all credentials of a user, and ends its sessions and tokens for good.

@@ -4,7 +4,7 @@ use braid_types::{PathPrefix, RefExpression, RepositoryName};
 
 use crate::field::record;
 
-record! { released:
+record! {
     /// Loads the committed entries under a prefix into the cache.
     Warm = WarmRequest {
         /// The repository.

@@ -68,7 +68,7 @@ pub(crate) fn retention_rules(retention: &wire::Retention) -> RetentionRules {
 }
 
 pub(crate) fn branch(info: BranchInfo) -> wire::Branch {
-    wire::Branch { name: info.name, commit_id: info.head }
+    wire::Branch { name: info.name, commit_id: info.head, last_activity: None }
 }
 
 pub(crate) fn tag(info: TagInfo) -> wire::Tag {
@@ -188,13 +188,12 @@ pub(crate) fn commit_request(asked: wire::CommitBranch, by: &RequestContext) -> 
     }
 }
 
-pub(crate) fn merge_request(asked: wire::MergeWithChoices, committer: &str) -> MergeRequest {
-    let wire::MergeWithChoices { merge: asked, choices: chosen } = asked;
+pub(crate) fn merge_request(asked: wire::Merge, committer: &str) -> MergeRequest {
     MergeRequest {
         source: asked.source,
         destination: asked.destination,
         strategy: strategy(asked.strategy),
-        choices: choices(chosen),
+        choices: choices(asked.choices),
         text: commit_text(committer, asked.message.unwrap_or_default(), asked.metadata, None),
         squash: asked.squash,
         allow_empty: asked.allow_empty,
@@ -216,12 +215,8 @@ pub(crate) fn set_member(asked: wire::SetMember, by: &RequestContext) -> SetMemb
         wire::SetMember::Commit(asked) => {
             (asked.repository.clone(), SetAction::Commit(commit_request(asked, by)))
         }
-        wire::SetMember::Merge(merge) => {
-            let asked = wire::MergeWithChoices { merge, choices: Vec::new() };
-            (asked.merge.repository.clone(), SetAction::Merge(merge_request(asked, &by.principal)))
-        }
-        wire::SetMember::MergeWithChoices(asked) => {
-            (asked.merge.repository.clone(), SetAction::Merge(merge_request(asked, &by.principal)))
+        wire::SetMember::Merge(asked) => {
+            (asked.repository.clone(), SetAction::Merge(merge_request(asked, &by.principal)))
         }
         wire::SetMember::HardReset(asked) => {
             (asked.repository, SetAction::HardReset { branch: asked.branch, to: asked.reference })
@@ -234,27 +229,43 @@ pub(crate) fn set_member(asked: wire::SetMember, by: &RequestContext) -> SetMemb
 }
 
 /// Converts a cherry-pick request.
-pub(crate) fn cherry_pick(asked: wire::CherryPickWithOptions, committer: &str) -> PickRequest {
-    let wire::CherryPickWithOptions { pick: asked, options } = asked;
+pub(crate) fn cherry_pick(asked: wire::CherryPick, committer: &str) -> PickRequest {
     PickRequest {
         branch: asked.branch,
         commit: asked.reference,
         parent_number: asked.parent_number.unwrap_or_default(),
         text: commit_text(committer, asked.message.unwrap_or_default(), asked.metadata, None),
-        strategy: strategy(options.strategy),
-        choices: choices(options.choices),
-        allow_empty: options.allow_empty,
+        strategy: strategy(asked.strategy),
+        choices: choices(asked.choices),
+        allow_empty: asked.allow_empty,
     }
 }
 
-/// Converts a revert request.
-pub(crate) fn revert(asked: wire::RevertWithOptions, committer: &str) -> PickRequest {
-    let wire::RevertWithOptions { revert, options } = asked;
-    let wire::Revert { repository, branch, reference, parent_number, message, metadata, allow_empty } =
-        revert;
-    let pick = wire::CherryPick { repository, branch, reference, parent_number, message, metadata };
-    let picked = cherry_pick(wire::CherryPickWithOptions { pick, options }, committer);
-    PickRequest { allow_empty: allow_empty || picked.allow_empty, ..picked }
+/// Converts a revert request, which has the fields of a cherry-pick.
+pub(crate) fn revert(asked: wire::Revert, committer: &str) -> PickRequest {
+    let wire::Revert {
+        repository,
+        branch,
+        reference,
+        parent_number,
+        allow_empty,
+        message,
+        metadata,
+        strategy,
+        choices,
+    } = asked;
+    let pick = wire::CherryPick {
+        repository,
+        branch,
+        reference,
+        parent_number,
+        allow_empty,
+        message,
+        metadata,
+        strategy,
+        choices,
+    };
+    cherry_pick(pick, committer)
 }
 
 pub(crate) fn rollback(asked: wire::Rollback, committer: &str) -> RollbackRequest {

@@ -123,14 +123,14 @@ pub(crate) fn parse(query: &Fields) -> Result<ReadOptions> {
         "soh" => "\x01",
         other => other,
     };
-    let mut options = ReadOptions::default();
-    options.format = query.optional_text("format");
-    options.encoding = query.optional_text("encoding");
-    options.delimiter = (!delimiter.is_empty()).then(|| delimiter.to_owned());
-    options.header = switch("header")?;
-    options.quoting = switch("quoting")?;
-    options.skip_lines = query.number("skip")?;
-    Ok(options)
+    Ok(ReadOptions {
+        format: query.optional_text("format"),
+        encoding: query.optional_text("encoding"),
+        delimiter: (!delimiter.is_empty()).then(|| delimiter.to_owned()),
+        header: switch("header")?,
+        quoting: switch("quoting")?,
+        skip_lines: query.number("skip")?,
+    })
 }
 
 /// Returns the kind that the user has chosen.

@@ -98,6 +98,7 @@ pub(crate) async fn merge(client: &Client, source: &str, destination: &str) -> R
         metadata: BTreeMap::new(),
         squash: false,
         allow_empty: false,
+        choices: Vec::new(),
     };
     client.merge(merge).await
 }

@@ -189,6 +189,7 @@ impl Prepared {
                     metadata: BTreeMap::new(),
                     squash: false,
                     allow_empty: false,
+                    choices: Vec::new(),
                 };
                 client.merge(merge).await?;
             }

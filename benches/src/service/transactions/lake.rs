@@ -78,6 +78,7 @@ impl Lake {
             branch: lake.branch.clone(),
             sources: vec![ImportSource { kind, uri, destination: String::new() }],
             commit: Some(ImportCommit { message: "the lake".to_owned(), ..ImportCommit::default() }),
+            allow_empty: false,
         };
         let mut import: Import = client.start_import(start).await?;
         while import.status == ImportStatus::Running {

@@ -72,7 +72,7 @@ impl BackupAction {
                     "take over the storage, where GC runs will delete what only the previous primary has",
                 )
                 .await?;
-                for warning in session.client.take_over_with_report().await?.warnings {
+                for warning in session.client.take_over().await?.warnings {
                     session.console.note(warning);
                 }
                 session.console.note("this installation has taken over");

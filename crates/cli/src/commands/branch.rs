@@ -151,12 +151,9 @@ async fn delete(branches: &[BranchAddress], yes: bool, mut session: Session<'_>)
     let their = if branches.len() == 1 { "its" } else { "their" };
     confirm(&mut session, yes, format_args!("delete {names} with {their} uncommitted changes")).await?;
     for branch in branches {
-        let head = session.client.delete_branch_returning_head(&branch.repository, &branch.reference).await?;
+        let head = session.client.delete_branch(&branch.repository, &branch.reference).await?;
         session.console.report(&DeletedRefView::new(branch, head)).await?;
-        // An older server names no head, and cannot restore the branch.
-        if head.is_some() {
-            session.console.note_undo(&format!("braid branch restore {branch}")).await?;
-        }
+        session.console.note_undo(&format!("braid branch restore {branch}")).await?;
     }
     Ok(Exit::Done)
 }

@@ -1,11 +1,11 @@
 //! `cherry-pick`: applying the changes of a commit to a branch.
 
-use braid_client::{CherryPick as CherryPickRequest, CherryPickWithOptions, ListConflicts, PickOptions};
+use braid_client::{CherryPick as CherryPickRequest, ListConflicts};
 use clap::Args;
 
-use super::conflicts::{ConflictOptions, conflict_help};
-use super::merge::landing::Landing;
-use crate::arguments::{Pair, Picked, pair};
+use super::conflicts::conflict_help;
+use super::merge::options::{MergeFields, MergeOptions};
+use crate::arguments::Picked;
 use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::session::Session;
@@ -23,23 +23,16 @@ Unlike in `braid merge`, the branch that changes comes first. The incoming versi
 ",
     conflict_help!()
 ))]
+#[command(
+    mut_arg("message", |arg| arg.help("Commit message [default: that of the picked commit]")),
+    mut_arg("metadata", |arg| arg.help("Metadata as key=value (repeatable), in addition to the picked commit's"))
+)]
 pub struct CherryPick {
     #[command(flatten)]
     picked: Picked,
 
     #[command(flatten)]
-    conflicts: ConflictOptions,
-
-    #[command(flatten)]
-    landing: Landing,
-
-    /// Commit message [default: that of the picked commit]
-    #[arg(long, short, allow_hyphen_values = true)]
-    message: Option<String>,
-
-    /// Metadata as key=value (repeatable), in addition to the picked commit's
-    #[arg(long = "meta", value_name = "KEY=VALUE", value_parser = pair, allow_hyphen_values = true)]
-    metadata: Vec<Pair>,
+    options: MergeOptions,
 
     /// Commit even if nothing changes
     #[arg(long)]
@@ -49,18 +42,18 @@ pub struct CherryPick {
 impl CherryPick {
     pub(crate) async fn run(self, session: Session<'_>) -> Result<Exit, Failure> {
         let reference = self.picked.reference.within(&self.picked.branch.repository)?;
-        let metadata = self.conflicts.metadata(self.metadata);
-        let (strategy, choices) = self.conflicts.into_parts();
-        let pick = CherryPickRequest {
+        let (MergeFields { strategy, choices, message, metadata }, landing) = self.options.split();
+        let request = CherryPickRequest {
             repository: self.picked.branch.repository,
             branch: self.picked.branch.reference,
             reference,
             parent_number: self.picked.parent,
-            message: self.message,
+            message,
             metadata,
+            allow_empty: self.allow_empty,
+            strategy,
+            choices,
         };
-        let options = PickOptions { strategy, choices, allow_empty: self.allow_empty };
-        let request = CherryPickWithOptions { pick, options };
-        Box::pin(self.landing.run(ListConflicts::CherryPick(request), session)).await
+        Box::pin(landing.run(ListConflicts::CherryPick(request), session)).await
     }
 }

@@ -162,17 +162,14 @@ impl Commit {
         self.paths.iter().map(PathPrefix::new).collect()
     }
 
-    /// Returns the digest for the note of a dry run; `None` if notes are omitted, or the server is too old.
+    /// Returns the digest for the note of a dry run; `None` if notes are omitted.
     async fn digest(&self, address: &BranchAddress, session: &Session<'_>) -> Result<Option<String>, Error> {
         if session.console.quiet || session.console.format != OutputFormat::Text {
             return Ok(None);
         }
         let mut request = GetChangesDigest::new(address.repository.clone(), address.reference.clone());
         request.paths = self.prefixes()?;
-        match session.client.get_changes_digest(request).await {
-            Err(error) if error.code() == Code::Unimplemented => Ok(None),
-            found => Ok(found?.digest),
-        }
+        Ok(session.client.get_changes_digest(request).await?.digest)
     }
 
     /// Shows the uncommitted changes that a commit of the branch would take.

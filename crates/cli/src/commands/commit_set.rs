@@ -3,7 +3,7 @@
 use std::fmt;
 use std::path::PathBuf;
 
-use braid_client::{Client, CommitInfo, CommitSet as Request, MergeWithChoices, PublishSet, SetMember};
+use braid_client::{Client, CommitInfo, CommitSet as Request, PublishSet, SetMember};
 use braid_types::{Error, RepositoryName};
 use clap::Args;
 use serde::Serialize;
@@ -68,9 +68,7 @@ async fn carry_out(lines: Vec<(SetMember, Expectation)>, client: &Client) -> Res
 fn target_of(member: &SetMember) -> (&'static str, &RepositoryName, &str) {
     match member {
         SetMember::Commit(commit) => ("commit", &commit.repository, commit.branch.as_str()),
-        SetMember::Merge(merge) | SetMember::MergeWithChoices(MergeWithChoices { merge, .. }) => {
-            ("merge", &merge.repository, merge.destination.as_str())
-        }
+        SetMember::Merge(merge) => ("merge", &merge.repository, merge.destination.as_str()),
         SetMember::HardReset(reset) => ("reset", &reset.repository, reset.branch.as_str()),
         SetMember::Tag(tag) => ("tag", &tag.repository, tag.name.as_str()),
     }

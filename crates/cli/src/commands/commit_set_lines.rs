@@ -3,9 +3,7 @@
 use std::collections::BTreeMap;
 use std::str::FromStr;
 
-use braid_client::{
-    CommitBranch, CreateTag, HardResetBranch, Merge, MergeStrategy, MergeWithChoices, SetMember,
-};
+use braid_client::{CommitBranch, CreateTag, HardResetBranch, Merge, MergeStrategy, SetMember};
 use braid_types::RepositoryName;
 use braid_types::limits::SET_MEMBERS;
 use serde::{Deserialize, Deserializer, de};
@@ -134,12 +132,17 @@ fn read(line: Written) -> Result<SetMember, String> {
             let strategy = strategy.map(Into::into).unwrap_or_default();
             let choices = take.iter().map(|text| choice(text).map_err(|error| format!("'{text}': {error}")));
             let choices = choices.collect::<Result<Vec<_>, _>>()?;
-            let merge =
-                Merge { repository, source, destination, strategy, message, metadata, squash, allow_empty };
-            Ok(match choices.is_empty() {
-                true => SetMember::Merge(merge),
-                false => SetMember::MergeWithChoices(MergeWithChoices { merge, choices }),
-            })
+            Ok(SetMember::Merge(Merge {
+                repository,
+                source,
+                destination,
+                strategy,
+                choices,
+                message,
+                metadata,
+                squash,
+                allow_empty,
+            }))
         }
         Written::Tag { tag, reference } => {
             let TagAddress { repository, reference: name, .. } =
@@ -191,6 +194,7 @@ mod tests {
             metadata: BTreeMap::new(),
             squash: true,
             allow_empty: false,
+            choices: Vec::new(),
         };
         let expected = [
             SetMember::Commit(CommitBranch {
@@ -202,14 +206,12 @@ mod tests {
                 date: None,
             }),
             SetMember::Merge(merge.clone()),
-            SetMember::MergeWithChoices(MergeWithChoices {
-                merge: Merge {
-                    source: named("dev"),
-                    strategy: MergeStrategy::Refuse,
-                    squash: false,
-                    ..merge
-                },
+            SetMember::Merge(Merge {
+                source: named("dev"),
+                strategy: MergeStrategy::Refuse,
+                squash: false,
                 choices: vec![choice("theirs:a/").unwrap()],
+                ..merge
             }),
             SetMember::Tag(CreateTag {
                 repository: lake,

@@ -1,14 +1,10 @@
 //! Conflict handling of the commands that merge.
 
-use std::collections::BTreeMap;
-
 use braid_client::{CompareRefs, ConflictChoice, ListConflicts, MergeSide, MergeStrategy};
 use braid_types::{BranchName, Code, Error, PathPattern, RefExpression, RepositoryName};
-use clap::{Args, ValueEnum};
+use clap::ValueEnum;
 use futures::StreamExt;
 
-use super::combining::{Tables, with_tables};
-use crate::arguments::{Pair, map};
 use crate::failure::Failure;
 use crate::hint::is_hidden_conflict;
 use crate::session::Session;
@@ -30,35 +26,6 @@ except `/`. `models/` matches everything in that directory."
     };
 }
 pub(super) use conflict_help;
-
-/// Options that resolve conflicts.
-#[derive(Debug, Args)]
-pub(crate) struct ConflictOptions {
-    /// Resolve conflicts by taking one side; a table loses the other side's new rows
-    #[arg(long, value_enum)]
-    strategy: Option<Strategy>,
-
-    /// Resolve conflicts of paths that match a pattern: ours:PATTERN keeps the branch's version, theirs:PATTERN takes the incoming one
-    /// (repeatable)
-    #[arg(long, value_name = "SIDE:PATTERN", value_parser = choice)]
-    take: Vec<ConflictChoice>,
-
-    /// What to do if both sides appended to an Iceberg or Delta table [default: the repository's option]
-    #[arg(long, value_enum)]
-    tables: Option<Tables>,
-}
-
-impl ConflictOptions {
-    /// Returns the metadata of the commit, which also carries `--tables`.
-    pub(super) fn metadata(&self, given: Vec<Pair>) -> BTreeMap<String, String> {
-        with_tables(map(given), self.tables)
-    }
-
-    /// Returns the strategy for all conflicts and the choices for single paths.
-    pub(super) fn into_parts(self) -> (MergeStrategy, Vec<ConflictChoice>) {
-        (self.strategy.map(Into::into).unwrap_or_default(), self.take)
-    }
-}
 
 /// Values of `--strategy`.
 #[derive(Debug, Clone, Copy, ValueEnum)]
@@ -94,15 +61,9 @@ pub(super) fn choice(text: &str) -> Result<ConflictChoice, String> {
 /// Returns the repository of a request, its incoming ref and the branch that it changes.
 pub(super) fn refs_of(request: &ListConflicts) -> (&RepositoryName, &RefExpression, &BranchName) {
     match request {
-        ListConflicts::Merge(asked) => {
-            (&asked.merge.repository, &asked.merge.source, &asked.merge.destination)
-        }
-        ListConflicts::CherryPick(asked) => {
-            (&asked.pick.repository, &asked.pick.reference, &asked.pick.branch)
-        }
-        ListConflicts::Revert(asked) => {
-            (&asked.revert.repository, &asked.revert.reference, &asked.revert.branch)
-        }
+        ListConflicts::Merge(asked) => (&asked.repository, &asked.source, &asked.destination),
+        ListConflicts::CherryPick(asked) => (&asked.repository, &asked.reference, &asked.branch),
+        ListConflicts::Revert(asked) => (&asked.repository, &asked.reference, &asked.branch),
     }
 }
 
@@ -112,7 +73,7 @@ pub(super) async fn failed(error: Error, request: ListConflicts, mut session: Se
         return error.into();
     }
     match show_conflicts(request, &mut session).await {
-        // Older servers cannot list conflicts. The conflict error is still the one to report.
+        // The conflict error is still the one to report.
         Err(Failure::Service(unlisted)) => {
             session.console.note(format_args!("the conflicts cannot be listed: {unlisted}"));
             error.into()

@@ -9,7 +9,7 @@ use std::fmt;
 use braid_client::{
     CompareRefs, Comparison, Diff as DiffRequest, DiffBranch, DiffItem, DiffMode, Entries, GetChangesDigest,
 };
-use braid_types::{BranchName, Code, PathPrefix, RefExpression, View};
+use braid_types::{BranchName, PathPrefix, RefExpression, View};
 use clap::Args;
 use futures::StreamExt;
 use serde::Serialize;
@@ -194,15 +194,12 @@ impl Diff {
         self.right.as_ref().filter(|right| !self.two_dot && right.view() != View::Staged)
     }
 
-    /// Compares the refs of a merge. Returns `None` for other diffs, for output that has no place for it, and from older servers.
+    /// Compares the refs of a merge. Returns `None` for other diffs, and for output that has no place for it.
     async fn compare(&self, session: &Session<'_>) -> Result<Option<Comparison>, Failure> {
         let is_shown = self.listing.summary || session.console.format == OutputFormat::Text;
         let Some(right) = self.merged_ref().filter(|_| is_shown) else { return Ok(None) };
         let refs = CompareRefs::new(self.left.repository.clone(), right.clone(), self.left.reference.clone());
-        match session.client.compare_refs(refs).await {
-            Err(error) if error.code() == Code::Unimplemented => Ok(None),
-            found => Ok(Some(found?)),
-        }
+        Ok(Some(session.client.compare_refs(refs).await?))
     }
 
     async fn show_digest(self, session: Session<'_>) -> Result<Exit, Failure> {

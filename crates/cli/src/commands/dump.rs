@@ -1,6 +1,6 @@
 //! `dump`: writing references to files next to the trees.
 
-use braid_client::DumpEvent;
+use braid_client::{DumpEvent, DumpRefs};
 use clap::Args;
 use futures::StreamExt;
 
@@ -34,10 +34,9 @@ pub struct Dump {
 
 impl Dump {
     pub(crate) async fn run(self, session: Session<'_>) -> Result<Exit, Failure> {
-        let mut events = match self.all_commits {
-            true => session.client.dump_all_commits(&self.repository.0),
-            false => session.client.dump_refs(&self.repository.0),
-        };
+        let mut events = session
+            .client
+            .dump_refs(DumpRefs { repository: self.repository.0.clone(), all_commits: self.all_commits });
         let spinner = Spinner::start(session.console);
         while let Some(event) = events.next().await {
             match event? {

@@ -3,8 +3,8 @@
 use std::fmt;
 use std::num::NonZeroU32;
 
-use braid_client::{Client, ListItem, Page, Search, SearchHit};
-use braid_types::{Error, SearchOrder};
+use braid_client::{ListItem, Search, SearchHit};
+use braid_types::SearchOrder;
 use clap::Args;
 
 use serde::Serialize;
@@ -86,6 +86,7 @@ impl Find {
             presign: self.presign,
             page_size,
             page_token: None,
+            omit_total: false,
         };
         if self.count {
             let total = session.client.search(request).await?.total;
@@ -93,14 +94,15 @@ impl Find {
             return Ok(total);
         }
         // Only the closing note has the total, and without a limit that is the number of objects shown.
-        let with_total = self.limit.is_some() && !self.no_total && session.console.shows_notes();
+        request.omit_total = self.limit.is_none() || self.no_total || !session.console.shows_notes();
         let mut shown = 0;
         loop {
-            let (page, total) = search(&session.client, request.clone(), with_total).await?;
-            shown += page.items.len();
-            request.page_size = request.page_size.map(|left| left.saturating_sub(page.items.len() as u32));
+            let page = session.client.search(request.clone()).await?;
+            let total = (!request.omit_total).then_some(page.total);
+            shown += page.hits.len();
+            request.page_size = request.page_size.map(|left| left.saturating_sub(page.hits.len() as u32));
             request.page_token = page.next_page_token;
-            for SearchHit { object, url, .. } in page.items {
+            for SearchHit { object, url, .. } in page.hits {
                 session
                     .console
                     .show(&Hit { line: ListLine::new(ListItem::Object(object), false), url })
@@ -120,16 +122,4 @@ impl Find {
             }
         }
     }
-}
-
-async fn search(
-    client: &Client,
-    request: Search,
-    with_total: bool,
-) -> Result<(Page<SearchHit>, Option<u64>), Error> {
-    if !with_total {
-        return Ok((client.search_without_total(request).await?, None));
-    }
-    let found = client.search(request).await?;
-    Ok((Page { items: found.hits, next_page_token: found.next_page_token }, Some(found.total)))
 }

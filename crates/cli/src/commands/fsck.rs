@@ -1,6 +1,6 @@
 //! `fsck`: checking stored data.
 
-use braid_client::{Fsck as FsckRequest, FsckEvent, FsckProgress, FsckWithOptions};
+use braid_client::{Fsck as FsckRequest, FsckEvent, FsckProgress};
 use clap::Args;
 use futures::TryStreamExt;
 
@@ -44,10 +44,9 @@ pub struct Fsck {
 impl Fsck {
     pub(crate) async fn run(self, session: Session<'_>) -> Result<Exit, Failure> {
         let reference = NamedRef::optional(self.reference, &self.repository.0)?;
-        let request = FsckRequest { repository: self.repository.0, reference, history: self.history };
-        let mut request = FsckWithOptions::from(request);
-        request.data = self.data;
-        let mut reports = session.client.fsck_with_options(request);
+        let request =
+            FsckRequest { repository: self.repository.0, reference, history: self.history, data: self.data };
+        let mut reports = session.client.fsck(request);
         let spinner = Spinner::start(session.console);
         let (mut progress, mut objects, mut faults) = (FsckProgress::default(), None, 0);
         while let Some(report) = reports.try_next().await? {

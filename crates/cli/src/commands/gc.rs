@@ -6,8 +6,8 @@ mod rules;
 use std::num::NonZeroU32;
 use std::time::Duration;
 
-use braid_client::{GcPlanReport, GetGcStatus, PauseGc, PlanGc, PlanGcWithOptions, StartGc, UndoGc};
-use braid_types::{Code, Error, GcOptions, GcPlan, GcState, GcStatus, RepositoryName, parse_duration};
+use braid_client::{GcPlan, GetGcStatus, PauseGc, PlanGc, StartGc, UndoGc};
+use braid_types::{Code, Error, GcOptions, GcState, GcStatus, RepositoryName, parse_duration};
 use clap::{Args, Subcommand};
 use futures::TryStreamExt;
 
@@ -109,9 +109,7 @@ impl Gc {
         match self.action {
             Action::Rules(rules) => Box::pin(rules.run(session)).await?,
             Action::Plan { repository, full, no_refs } => {
-                let mut request = PlanGcWithOptions::from(PlanGc { repository: repository.0, full });
-                request.by_ref = !no_refs;
-                plan(request, session).await?;
+                plan(PlanGc { repository: repository.0, full, by_ref: !no_refs }, session).await?;
             }
             Action::Run(run) => run.run(session).await?,
             Action::Status { repository } => {
@@ -155,12 +153,12 @@ impl Run {
     }
 }
 
-async fn plan(request: PlanGcWithOptions, session: Session<'_>) -> Result<(), Failure> {
-    let mut reports = session.client.plan_gc_with_options(request);
+async fn plan(request: PlanGc, session: Session<'_>) -> Result<(), Failure> {
+    let mut reports = session.client.plan_gc(request);
     let spinner = Spinner::start(session.console);
-    let mut plan = GcPlanReport::new(GcPlan::default());
+    let mut plan = GcPlan::default();
     while let Some(report) = reports.try_next().await? {
-        spinner.set_message(&format!("{} read", Count(report.plan.files_read, "file")));
+        spinner.set_message(&format!("{} read", Count(report.files_read, "file")));
         plan = report;
     }
     session.console.bar.finish_and_clear();

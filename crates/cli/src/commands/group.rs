@@ -4,7 +4,6 @@ use braid_client::{
     AddGroupMember, BindGroup, CreateGroup, DeleteGroup, GetAccess, GroupBinding, ListGroupBindings,
     ListGroupMembers, ListGroups, RemoveGroupMember, Subject, UnbindGroup,
 };
-use braid_types::Code;
 use clap::{Args, Subcommand};
 
 use super::grant::full_access_note;
@@ -152,11 +151,8 @@ impl Group {
 
 async fn show(group: String, session: Session<'_>) -> Result<Exit, Failure> {
     let access = session.client.get_access(GetAccess::new(Subject::Group(group.clone()), false)).await?;
-    let view = match session.client.list_group_bindings(ListGroupBindings::new(&group)).await {
-        Ok(listed) => AccessView::new(group, access).with_bindings(listed.bindings),
-        Err(error) if error.code() == Code::Unimplemented => AccessView::new(group, access),
-        Err(error) => return Err(error.into()),
-    };
+    let listed = session.client.list_group_bindings(ListGroupBindings::new(&group)).await?;
+    let view = AccessView::new(group, access).with_bindings(listed.bindings);
     session.console.show(&view).await?;
     Ok(Exit::Done)
 }
@@ -175,8 +171,7 @@ async fn list(session: Session<'_>) -> Result<Exit, Failure> {
 }
 
 async fn members(group: String, session: Session<'_>) -> Result<Exit, Failure> {
-    let mut request = ListGroupMembers::default();
-    request.group = group;
+    let mut request = ListGroupMembers { group, ..ListGroupMembers::default() };
     loop {
         let page = session.client.list_group_members(request.clone()).await?;
         let last = page.users.last().map(|user| user.name.clone()).filter(|_| page.more);

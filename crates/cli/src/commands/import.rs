@@ -3,8 +3,8 @@
 use std::time::Duration;
 
 use braid_client::{
-    Client, Import as Found, ImportCommit, ImportReport, ImportSource, ImportSourceKind, ImportStatus,
-    StartImport, StartInventoryImport,
+    Client, Import as Found, ImportCommit, ImportSource, ImportSourceKind, ImportStatus, StartImport,
+    StartInventoryImport,
 };
 use braid_types::{Code, Error, ImportId, RepositoryName};
 use clap::Args;
@@ -84,14 +84,14 @@ impl Import {
         let repository = self.destination.repository.clone();
         let Self { follow, detach, .. } = self;
         let found = match follow {
-            true => session.client.get_import_report(&repository, self.source.parse()?).await?,
+            true => session.client.get_import(&repository, self.source.parse()?).await?,
             false => self.start(&session.client).await?,
         };
         if detach {
             return report(found, session.console).await;
         }
         if !follow {
-            session.on_interrupt.set(cancel(session.client.clone(), repository.clone(), found.import.id));
+            session.on_interrupt.set(cancel(session.client.clone(), repository.clone(), found.id));
         }
         let spinner = Spinner::start(session.console);
         let ended = wait(&session.client, &repository, found, &spinner, session.console).await?;
@@ -100,7 +100,7 @@ impl Import {
         report(ended, session.console).await
     }
 
-    async fn start(self, client: &Client) -> Result<ImportReport, Failure> {
+    async fn start(self, client: &Client) -> Result<Found, Failure> {
         let (kind, destination) = match self.object {
             true => {
                 let path = object_destination(&self.source, self.destination.path.as_str());
@@ -119,9 +119,9 @@ impl Import {
             start.allow_empty = self.allow_empty;
             return Ok(client.start_inventory_import(start).await?);
         }
-        let start = StartImport { repository, branch, sources: vec![source], commit };
-        let start = if self.allow_empty { start.allowing_empty() } else { start.into() };
-        Ok(client.start_import_with_report(start).await?)
+        let start =
+            StartImport { repository, branch, sources: vec![source], commit, allow_empty: self.allow_empty };
+        Ok(client.start_import(start).await?)
     }
 }
 
@@ -129,14 +129,14 @@ impl Import {
 async fn wait(
     client: &Client,
     repository: &RepositoryName,
-    mut report: ImportReport,
+    mut report: Found,
     spinner: &Spinner,
     console: &mut Console,
-) -> Result<ImportReport, Failure> {
+) -> Result<Found, Failure> {
     let mut delayed_by = None;
     let mut pause = FIRST_PAUSE;
-    while report.import.status == ImportStatus::Running {
-        let Found { id, objects, error_message, .. } = report.import;
+    while report.status == ImportStatus::Running {
+        let Found { id, objects, error_message, .. } = report;
         spinner.set_message(&format_args!("found {}", Count(objects, "object")));
         if let Some(message) = error_message.filter(|message| delayed_by.as_ref() != Some(message)) {
             console.note(format_args!("{message}; the server will retry"));
@@ -144,7 +144,7 @@ async fn wait(
         }
         tokio::time::sleep(pause).await;
         pause = (pause * 2).min(LAST_PAUSE);
-        report = client.get_import_report(repository, id).await?;
+        report = client.get_import(repository, id).await?;
     }
     Ok(report)
 }
@@ -155,8 +155,8 @@ async fn cancel(client: Client, repository: RepositoryName, id: ImportId) {
 }
 
 /// Prints an import unless it has failed. A detached import may have failed already.
-async fn report(found: ImportReport, console: &mut Console) -> Result<Exit, Failure> {
-    if let Some(error) = failure(&found.import) {
+async fn report(found: Found, console: &mut Console) -> Result<Exit, Failure> {
+    if let Some(error) = failure(&found) {
         return Err(error.into());
     }
     console.report(&ImportView::from(found)).await?;

@@ -83,11 +83,13 @@ impl Job {
 
 impl List {
     async fn run(self, session: Session<'_>) -> Result<(), Failure> {
-        let mut request = ListJobs::default();
-        request.repository = self.repository.or(self.repo).map(|address| address.0);
-        request.kind = self.kind;
-        request.include_ended = self.all;
-        request.page_size = self.limit;
+        let request = ListJobs {
+            repository: self.repository.or(self.repo).map(|address| address.0),
+            kind: self.kind,
+            include_ended: self.all,
+            page_size: self.limit,
+            ..ListJobs::default()
+        };
         let mut jobs =
             session.client.jobs(request).take(self.limit.map_or(usize::MAX, |limit| limit as usize));
         while let Some(job) = jobs.try_next().await? {

@@ -1,15 +1,15 @@
 //! `merge`: merging a ref into a branch.
 
 pub(super) mod landing;
+pub(super) mod options;
 
-use braid_client::{HeadChange, ListConflicts, Merge as MergeRequest, MergeWithChoices, Promote};
+use braid_client::{HeadChange, ListConflicts, Merge as MergeRequest, Promote};
 use braid_types::ObjectPath;
 use clap::Args;
 
-use self::landing::Landing;
-use super::conflicts::{ConflictOptions, conflict_help};
+use self::options::{MergeFields, MergeOptions};
+use super::conflicts::conflict_help;
 use crate::address::{NamedBranch, RefAddress};
-use crate::arguments::{Pair, pair};
 use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::session::Session;
@@ -40,18 +40,7 @@ pub struct Merge {
     branch: NamedBranch,
 
     #[command(flatten)]
-    conflicts: ConflictOptions,
-
-    #[command(flatten)]
-    landing: Landing,
-
-    /// Commit message [default: written by the server]
-    #[arg(long, short, allow_hyphen_values = true)]
-    message: Option<String>,
-
-    /// Metadata as key=value (repeatable)
-    #[arg(long = "meta", value_name = "KEY=VALUE", value_parser = pair, allow_hyphen_values = true)]
-    metadata: Vec<Pair>,
+    options: MergeOptions,
 
     /// Create a commit without the source as a parent
     #[arg(long)]
@@ -77,32 +66,25 @@ impl Merge {
 
     pub(crate) async fn run(self, session: Session<'_>) -> Result<Exit, Failure> {
         let destination = self.branch.within(&self.source.repository)?;
-        let metadata = self.conflicts.metadata(self.metadata);
+        let (MergeFields { strategy, choices, message, metadata }, landing) = self.options.split();
         if let Some(path) = self.only {
             let RefAddress { repository, reference, .. } = self.source;
             let mut request = Promote::new(repository.clone(), reference.clone(), destination, path);
-            (request.message, request.metadata, request.allow_empty) =
-                (self.message, metadata, self.allow_empty);
-            return Box::pin(self.landing.publish(
-                HeadChange::Promote(request),
-                repository,
-                &reference,
-                session,
-            ))
-            .await;
+            (request.message, request.metadata, request.allow_empty) = (message, metadata, self.allow_empty);
+            return Box::pin(landing.publish(HeadChange::Promote(request), repository, &reference, session))
+                .await;
         }
-        let (strategy, choices) = self.conflicts.into_parts();
-        let merge = MergeRequest {
+        let request = MergeRequest {
             repository: self.source.repository,
             source: self.source.reference,
             destination,
             strategy,
-            message: self.message,
+            choices,
+            message,
             metadata,
             squash: self.squash,
             allow_empty: self.allow_empty,
         };
-        let request = MergeWithChoices { merge, choices };
-        Box::pin(self.landing.run(ListConflicts::Merge(request), session)).await
+        Box::pin(landing.run(ListConflicts::Merge(request), session)).await
     }
 }

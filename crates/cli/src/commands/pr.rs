@@ -4,8 +4,8 @@ mod review;
 
 use braid_client::{
     ApprovePullRequest, Client, CommitInfo, CompareRefs, CreatePullRequest, HeadChange, ListApprovals,
-    ListConflicts, Merge, MergePullRequest, MergePullRequestWithChoices, MergeWithChoices, Publish,
-    PullRequest, PullRequestDetails, PullRequestFilter, PullRequestStatus, UpdatePullRequest,
+    ListConflicts, Merge, MergePullRequest, Publish, PullRequest, PullRequestFilter, PullRequestStatus,
+    UpdatePullRequest,
 };
 use braid_types::{Code, CommitId, Error, RefExpression, RepositoryName};
 use clap::{Args, Subcommand, ValueEnum};
@@ -13,15 +13,14 @@ use futures::StreamExt;
 
 use super::combining::note_combined;
 use super::commit::expected::{CommitName, Expectation};
-use super::conflicts::{ConflictOptions, failed};
+use super::conflicts::failed;
 use super::diff::{Diff, Listing};
-use super::merge::landing::Landing;
+use super::merge::options::{MergeFields, MergeOptions};
 use super::show::expression;
 use super::unmatched::{can_miss_unnoticed, note_unused_choices};
 use crate::address::{
     BranchAddress, NamedBranch, NamedRef, NoPath, PullAddress, RefAddress, RepositoryAddress,
 };
-use crate::arguments::{Pair, pair};
 use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::session::Session;
@@ -179,18 +178,7 @@ struct Merging {
     pull_request: PullAddress,
 
     #[command(flatten)]
-    conflicts: ConflictOptions,
-
-    #[command(flatten)]
-    landing: Landing,
-
-    /// Commit message [default: written by the server]
-    #[arg(long, short, allow_hyphen_values = true)]
-    message: Option<String>,
-
-    /// Metadata as key=value (repeatable)
-    #[arg(long = "meta", value_name = "KEY=VALUE", value_parser = pair, allow_hyphen_values = true)]
-    metadata: Vec<Pair>,
+    options: MergeOptions,
 
     /// Create a commit without the source as a parent
     #[arg(long)]
@@ -204,7 +192,7 @@ impl Pr {
                 let (repository, source) = (source.repository, source.reference);
                 let destination = destination.within(&repository)?;
                 let request = CreatePullRequest { repository, title, description, source, destination };
-                report(session.client.create_pull_request_with_details(request).await?, session).await
+                report(session.client.create_pull_request(request).await?, session).await
             }
             Action::List { repository, status } => list(&repository, status.into(), session).await,
             Action::Show { pull_request } => show(&pull_request, session).await,
@@ -248,7 +236,7 @@ async fn list(
     filter: PullRequestFilter,
     session: Session<'_>,
 ) -> Result<Exit, Failure> {
-    let mut pulls = session.client.pull_request_details(&repository.0, filter);
+    let mut pulls = session.client.pull_requests(&repository.0, filter);
     while let Some(pull) = pulls.next().await {
         session.console.show(&PullLine::from(pull?)).await?;
     }
@@ -256,13 +244,10 @@ async fn list(
 }
 
 async fn show(at: &PullAddress, session: Session<'_>) -> Result<Exit, Failure> {
-    let found = session.client.get_pull_request_details(&at.repository, at.reference).await?;
+    let found = session.client.get_pull_request(&at.repository, at.reference).await?;
     let approvals =
-        match session.client.list_approvals(ListApprovals::new(at.repository.clone(), at.reference)).await {
-            Err(error) if error.code() == Code::Unimplemented => Vec::new(),
-            approvals => approvals?,
-        };
-    let proposal = Box::pin(proposal(&at.repository, &found.pull, &session.client)).await?;
+        session.client.list_approvals(ListApprovals::new(at.repository.clone(), at.reference)).await?;
+    let proposal = Box::pin(proposal(&at.repository, &found, &session.client)).await?;
     let mut view = PullView::from(found).with_approvals(approvals);
     if let Some((head, has_hidden_changes)) = proposal {
         view = view.with_proposal(head, has_hidden_changes);
@@ -272,7 +257,7 @@ async fn show(at: &PullAddress, session: Session<'_>) -> Result<Exit, Failure> {
 }
 
 /// Returns the head of an open pull request's source, and whether it has changes that the user may not read. Returns `None` if
-/// the branches cannot be compared, or the server is too old.
+/// the branches cannot be compared.
 async fn proposal(
     repository: &RepositoryName,
     pull: &PullRequest,
@@ -348,10 +333,10 @@ fn nothing(at: PullAddress) -> UpdatePullRequest {
 }
 
 async fn update(request: UpdatePullRequest, session: Session<'_>) -> Result<Exit, Failure> {
-    report(session.client.update_pull_request_with_details(request).await?, session).await
+    report(session.client.update_pull_request(request).await?, session).await
 }
 
-async fn report(pull: PullRequestDetails, session: Session<'_>) -> Result<Exit, Failure> {
+async fn report(pull: PullRequest, session: Session<'_>) -> Result<Exit, Failure> {
     session.console.report(&PullView::from(pull)).await?;
     Ok(Exit::Done)
 }
@@ -359,26 +344,18 @@ async fn report(pull: PullRequestDetails, session: Session<'_>) -> Result<Exit, 
 impl Merging {
     async fn run(self, mut session: Session<'_>) -> Result<Exit, Failure> {
         let (repository, id) = (self.pull_request.repository, self.pull_request.reference);
-        let metadata = self.conflicts.metadata(self.metadata);
-        let (strategy, choices) = self.conflicts.into_parts();
-        let merge = MergePullRequest {
-            repository,
-            id,
-            strategy,
-            message: self.message,
-            metadata,
-            squash: self.squash,
-        };
-        let request = MergePullRequestWithChoices { merge, choices };
+        let (MergeFields { strategy, choices, message, metadata }, landing) = self.options.split();
+        let request =
+            MergePullRequest { repository, id, strategy, choices, message, metadata, squash: self.squash };
         if can_miss_unnoticed(strategy, &request.choices) {
             note_unused_choices(conflicts_of(&request, &session).await?, &mut session).await;
         }
-        if self.landing.dry_run {
+        if landing.dry_run {
             let conflicts = conflicts_of(&request, &session).await?;
-            return Box::pin(self.landing.preview(HeadChange::MergePullRequest(request), conflicts, session))
+            return Box::pin(landing.preview(HeadChange::MergePullRequest(request), conflicts, session))
                 .await;
         }
-        let expectation = self.landing.expectation();
+        let expectation = landing.expectation();
         let merged = match expectation.is_empty() {
             true => Box::pin(merge_any_state(request.clone(), &session.client)).await,
             false => Box::pin(merge_expected(request.clone(), &expectation, &session.client)).await,
@@ -400,12 +377,12 @@ impl Merging {
 }
 
 /// A merged pull request, and its commit if that could be read. The merge is made, so a failure to read is not one of the command.
-type Merged = (PullRequestDetails, Option<CommitInfo>);
+type Merged = (PullRequest, Option<CommitInfo>);
 
-async fn merge_any_state(request: MergePullRequestWithChoices, client: &Client) -> Result<Merged, Error> {
-    let repository = request.merge.repository.clone();
-    let merged = client.merge_pull_request_with_details(request).await?;
-    let commit = match merged.pull.merged_commit_id.map(|id| expression(&id)) {
+async fn merge_any_state(request: MergePullRequest, client: &Client) -> Result<Merged, Error> {
+    let repository = request.repository.clone();
+    let merged = client.merge_pull_request(request).await?;
+    let commit = match merged.merged_commit_id.map(|id| expression(&id)) {
         Some(Ok(id)) => client.get_commit(&repository, &id).await.ok(),
         _ => None,
     };
@@ -413,24 +390,21 @@ async fn merge_any_state(request: MergePullRequestWithChoices, client: &Client) 
 }
 
 async fn merge_expected(
-    request: MergePullRequestWithChoices,
+    request: MergePullRequest,
     expectation: &Expectation,
     client: &Client,
 ) -> Result<Merged, Error> {
-    let (repository, id) = (request.merge.repository.clone(), request.merge.id);
+    let (repository, id) = (request.repository.clone(), request.id);
     let expected = expectation.resolve(client, &repository).await?;
-    let mut known = client.get_pull_request_details(&repository, id).await?;
+    let mut known = client.get_pull_request(&repository, id).await?;
     let commit = client.publish(Publish::new(HeadChange::MergePullRequest(request), expected)).await?;
-    known.pull.status = PullRequestStatus::Merged;
-    known.pull.merged_commit_id = Some(commit.id);
-    Ok((client.get_pull_request_details(&repository, id).await.unwrap_or(known), Some(commit)))
+    known.status = PullRequestStatus::Merged;
+    known.merged_commit_id = Some(commit.id);
+    Ok((client.get_pull_request(&repository, id).await.unwrap_or(known), Some(commit)))
 }
 
 /// Returns the request that lists the conflicts of a pull request's merge.
-async fn conflicts_of(
-    MergePullRequestWithChoices { merge, choices }: &MergePullRequestWithChoices,
-    session: &Session<'_>,
-) -> Result<ListConflicts, Failure> {
+async fn conflicts_of(merge: &MergePullRequest, session: &Session<'_>) -> Result<ListConflicts, Failure> {
     let pull = session.client.get_pull_request(&merge.repository, merge.id).await?;
     let merge = Merge {
         repository: merge.repository.clone(),
@@ -441,6 +415,7 @@ async fn conflicts_of(
         metadata: merge.metadata.clone(),
         squash: false,
         allow_empty: false,
+        choices: merge.choices.clone(),
     };
-    Ok(ListConflicts::Merge(MergeWithChoices { merge, choices: choices.clone() }))
+    Ok(ListConflicts::Merge(merge))
 }

@@ -1,6 +1,6 @@
 //! `repo delete`: deleting a repository and, with `--data`, its data in the storage namespace.
 
-use braid_client::{Client, Entries, GetJob, RepositoryDataProgress};
+use braid_client::{Client, DeleteRepository, Entries, GetJob, RepositoryDataProgress};
 use braid_types::{Code, Error, RepositoryName};
 use futures::StreamExt;
 
@@ -20,7 +20,7 @@ pub(super) async fn delete(
     mut session: Session<'_>,
 ) -> Result<Exit, Failure> {
     confirm(&mut session, yes, format_args!("delete {repository} with all its history")).await?;
-    session.client.delete_repository(&repository.0).await?;
+    session.client.delete_repository(DeleteRepository::new(repository.0.clone())).await?;
     session.console.report(&DeletedView { deleted: repository.to_string() }).await?;
     Ok(Exit::Done)
 }
@@ -44,8 +44,9 @@ pub(super) async fn delete_with_data(
     confirm(&mut session, yes, format_args!("delete {what}")).await?;
     let deletion = session.client.delete_repository_data(&repository.0);
     let deleted = last(&mut session, deletion, |progress| DataView::new("deleted", progress)).await;
+    let emptied = DeleteRepository { repository: repository.0.clone(), only_if_data_deleted: true };
     let ended = match &deleted {
-        Ok(_) => session.client.delete_emptied_repository(&repository.0).await,
+        Ok(_) => session.client.delete_repository(emptied).await,
         Err(error) => Err(error.clone()),
     };
     if let Err(error) = ended

@@ -26,7 +26,7 @@ impl RuleSet for Units {
         format!("the units of '{}'", self.repository)
     }
 
-    /// A value that is no list, which an older server has let through, counts as one pattern.
+    /// A stored value that is no list counts as one pattern.
     fn rules(metadata: &Metadata) -> Vec<String> {
         let patterns = |list: &String| serde_json::from_str(list).unwrap_or_else(|_| vec![list.clone()]);
         metadata.get(UNITS_KEY).map(patterns).unwrap_or_default()

@@ -1,11 +1,11 @@
 //! `revert`: undoing a commit in a new one.
 
-use braid_client::{ListConflicts, PickOptions, Revert as RevertRequest, RevertWithOptions};
+use braid_client::{ListConflicts, Revert as RevertRequest};
 use clap::Args;
 
-use super::conflicts::{ConflictOptions, conflict_help};
-use super::merge::landing::Landing;
-use crate::arguments::{Pair, Picked, pair};
+use super::conflicts::conflict_help;
+use super::merge::options::{MergeFields, MergeOptions};
+use crate::arguments::Picked;
 use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::session::Session;
@@ -29,18 +29,7 @@ pub struct Revert {
     picked: Picked,
 
     #[command(flatten)]
-    conflicts: ConflictOptions,
-
-    #[command(flatten)]
-    landing: Landing,
-
-    /// Commit message [default: written by the server]
-    #[arg(long, short, allow_hyphen_values = true)]
-    message: Option<String>,
-
-    /// Metadata as key=value (repeatable)
-    #[arg(long = "meta", value_name = "KEY=VALUE", value_parser = pair, allow_hyphen_values = true)]
-    metadata: Vec<Pair>,
+    options: MergeOptions,
 
     /// Commit even if nothing changes
     #[arg(long)]
@@ -50,19 +39,18 @@ pub struct Revert {
 impl Revert {
     pub(crate) async fn run(self, session: Session<'_>) -> Result<Exit, Failure> {
         let reference = self.picked.reference.within(&self.picked.branch.repository)?;
-        let metadata = self.conflicts.metadata(self.metadata);
-        let (strategy, choices) = self.conflicts.into_parts();
-        let allow_empty = self.allow_empty;
-        let revert = RevertRequest {
+        let (MergeFields { strategy, choices, message, metadata }, landing) = self.options.split();
+        let request = RevertRequest {
             repository: self.picked.branch.repository,
             branch: self.picked.branch.reference,
             reference,
             parent_number: self.picked.parent,
-            allow_empty,
-            message: self.message,
+            allow_empty: self.allow_empty,
+            message,
             metadata,
+            strategy,
+            choices,
         };
-        let request = RevertWithOptions { revert, options: PickOptions { strategy, choices, allow_empty } };
-        Box::pin(self.landing.run(ListConflicts::Revert(request), session)).await
+        Box::pin(landing.run(ListConflicts::Revert(request), session)).await
     }
 }

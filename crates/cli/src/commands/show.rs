@@ -33,11 +33,7 @@ impl Show {
         let commit = session.client.get_commit(&repository, &self.at.reference).await?;
         let changes = changes(&repository, &commit, &session)?;
         let id = expression(&commit.id)?;
-        let is_durable = match session.client.is_durable(&repository, &id).await {
-            // An older server returns only durable commits.
-            Err(error) if error.code() == Code::Unimplemented => true,
-            other => other?,
-        };
+        let is_durable = session.client.is_durable(&repository, &id).await?;
         let checks = checks(repository, id, &session).await?;
         session
             .console
@@ -58,7 +54,7 @@ async fn checks(
     let is_of_commit = |run: &CheckRun| !run.event.ends_with("-branch") && !run.event.ends_with("-tag");
     let runs = session.client.check_runs(request).try_filter(|run| std::future::ready(is_of_commit(run)));
     match runs.map_ok(RunView::from).try_collect().await {
-        Err(error) if matches!(error.code(), Code::Unimplemented | Code::PermissionDenied) => Ok(Vec::new()),
+        Err(error) if error.code() == Code::PermissionDenied => Ok(Vec::new()),
         runs => Ok(runs?),
     }
 }

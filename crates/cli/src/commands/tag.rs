@@ -103,7 +103,7 @@ async fn show(tag: &TagAddress, session: Session<'_>) -> Result<Exit, Failure> {
 }
 
 async fn delete(tag: &TagAddress, session: Session<'_>) -> Result<Exit, Failure> {
-    let commit = session.client.delete_tag_returning_commit(&tag.repository, &tag.reference).await?;
+    let commit = session.client.delete_tag(&tag.repository, &tag.reference).await?;
     session.console.report(&DeletedRefView::new(tag, commit)).await?;
     if let Some(commit) = commit {
         session

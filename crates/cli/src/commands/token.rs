@@ -157,8 +157,7 @@ impl Token {
 }
 
 async fn list(owner: &Owner, session: Session<'_>) -> Result<Exit, Failure> {
-    let mut request = ListTokens::default();
-    request.user = owner.user.clone().unwrap_or_default();
+    let mut request = ListTokens { user: owner.user.clone().unwrap_or_default(), ..ListTokens::default() };
     loop {
         let page = session.client.list_tokens(request.clone()).await?;
         let last = page.tokens.last().map(|token| token.id.clone()).filter(|_| page.more);

@@ -174,9 +174,9 @@ pub(super) fn can_miss_unnoticed(strategy: MergeStrategy, choices: &[ConflictCho
 /// Notes each `--take` that matches none of a request's conflicts, if it has any.
 pub(super) async fn note_unused_choices(mut request: ListConflicts, session: &mut Session<'_>) {
     let (strategy, choices) = match &mut request {
-        ListConflicts::Merge(asked) => (&mut asked.merge.strategy, &mut asked.choices),
-        ListConflicts::CherryPick(asked) => (&mut asked.options.strategy, &mut asked.options.choices),
-        ListConflicts::Revert(asked) => (&mut asked.options.strategy, &mut asked.options.choices),
+        ListConflicts::Merge(asked) => (&mut asked.strategy, &mut asked.choices),
+        ListConflicts::CherryPick(asked) => (&mut asked.strategy, &mut asked.choices),
+        ListConflicts::Revert(asked) => (&mut asked.strategy, &mut asked.choices),
     };
     let mut unused = std::mem::take(choices);
     if !can_miss_unnoticed(std::mem::take(strategy), &unused) {

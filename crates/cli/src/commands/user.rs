@@ -4,7 +4,6 @@ use braid_client::{CreateExpiringAccessKey, CreateUserWithGrants, GetAccess, Sub
 use braid_client::{
     ListAccessKeys, ListUsers, RebindUser, RequireRoles, ResumeUser, SuspendUser, UnbindUser,
 };
-use braid_types::Code;
 use clap::builder::PossibleValuesParser;
 use clap::{Args, Subcommand};
 
@@ -227,13 +226,10 @@ async fn create(
 }
 
 async fn list(prefix: String, session: Session<'_>) -> Result<Exit, Failure> {
-    let are_roles_in_use = match session.client.list_unrestricted_users().await {
-        Err(error) if error.code() == Code::Unimplemented => false,
-        found => found?.roles_in_use,
-    };
+    let are_roles_in_use = session.client.list_unrestricted_users().await?.roles_in_use;
     let (mut request, mut has_marks) = (ListUsers { prefix, ..ListUsers::default() }, false);
     loop {
-        let page = session.client.list_user_infos(request.clone()).await?;
+        let page = session.client.list_users(request.clone()).await?;
         let last = page.users.last().map(|user| user.name.clone()).filter(|_| page.more);
         for user in page.users {
             let line = UserInfoLine::new(user, are_roles_in_use);
@@ -302,7 +298,7 @@ async fn create_key(user: &str, expires: Option<Moment>, session: Session<'_>) -
         Some(end) => {
             session.client.create_expiring_access_key(CreateExpiringAccessKey::new(user, end)).await?
         }
-        None => session.client.issue_access_key(user).await?,
+        None => session.client.create_access_key(user).await?,
     };
     let end = made.key.expires_at;
     session.console.show(&NewKeyView::from(made)).await?;
@@ -313,7 +309,7 @@ async fn create_key(user: &str, expires: Option<Moment>, session: Session<'_>) -
 async fn list_keys(user: String, session: Session<'_>) -> Result<Exit, Failure> {
     let mut request = ListAccessKeys { user, ..ListAccessKeys::default() };
     loop {
-        let page = session.client.list_access_key_infos(request.clone()).await?;
+        let page = session.client.list_access_keys(request.clone()).await?;
         let last = page.keys.last().map(|key| key.id.clone()).filter(|_| page.more);
         for key in page.keys {
             session.console.show(&KeyLine::from(key)).await?;

@@ -80,11 +80,9 @@ impl GitIgnored {
         let (branch, mut files) = (RefExpression::parse(sending.branch.as_str())?, Vec::new());
         for page in matches.chunks(PAGE_ITEMS) {
             let paths = page.iter().map(|(path, ..)| path.clone()).collect();
-            let objects =
-                sending.client.stat_objects_with_details(sending.repository, &branch, paths).await?;
+            let objects = sending.client.stat_objects(sending.repository, &branch, paths).await?;
             for ((_, file, size), object) in page.iter().zip(objects) {
-                if object.is_none_or(|object| sending.skip == Skip::Unchanged && object.summary.size != *size)
-                {
+                if object.is_none_or(|object| sending.skip == Skip::Unchanged && object.size != *size) {
                     files.push(file.as_str());
                 }
             }

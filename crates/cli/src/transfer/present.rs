@@ -1,6 +1,6 @@
 //! Skipping uploads of files whose objects already exist.
 
-use braid_client::ObjectSummaryDetails;
+use braid_client::ObjectSummary;
 use braid_types::erasure::Tombstone;
 use braid_types::{Error, ObjectPath, Reason, RefExpression};
 use futures::{StreamExt, stream};
@@ -35,7 +35,7 @@ pub(crate) async fn leave_out_present(
     }
     let reference = RefExpression::parse(sending.branch.as_str())?;
     let paths = files.iter().map(|planned| planned.path.clone()).collect();
-    let found = sending.client.stat_objects_with_details(sending.repository, &reference, paths).await?;
+    let found = sending.client.stat_objects(sending.repository, &reference, paths).await?;
     let checked = files.into_iter().zip(found).map(|(planned, found)| async {
         let outcome = match found {
             Some(found) => without_upload(sending, &planned, &found).await,
@@ -61,14 +61,14 @@ pub(crate) async fn leave_out_present(
 async fn without_upload(
     sending: &Sending<'_>,
     Planned { path, file }: &Planned,
-    found: &ObjectSummaryDetails,
+    found: &ObjectSummary,
 ) -> Result<Option<Outcome>, Failure> {
     match sending.skip {
         Skip::Nothing => Ok(None),
         Skip::Present => Ok(Some(Outcome::present(path.as_str(), PRESENT))),
         Skip::Unchanged => {
             let _permit = sending.limit.admit(file.size).await;
-            let is_unchanged = is_unchanged(file, found.summary.size, &found.summary.checksum).await;
+            let is_unchanged = is_unchanged(file, found.size, &found.checksum).await;
             sending.meter.compared(file.size);
             if !is_unchanged {
                 return Ok(None);

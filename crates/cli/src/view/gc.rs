@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::fmt;
 
-use braid_client::{BranchExpiryRule, GcPlanReport, IdleBranch, RefShare, Retention};
+use braid_client::{BranchExpiryRule, GcPlan, IdleBranch, RefShare, Retention};
 use braid_types::{Garbage, GcShare, GcState, GcStatus, RefKind};
 use serde::Serialize;
 
@@ -127,8 +127,8 @@ impl From<IdleBranch> for IdleBranchView {
     }
 }
 
-impl From<GcPlanReport> for GcPlanView {
-    fn from(GcPlanReport { plan, by_ref, idle_branches, idle_branch_count, .. }: GcPlanReport) -> Self {
+impl From<GcPlan> for GcPlanView {
+    fn from(plan: GcPlan) -> Self {
         let shares = |shares: Vec<GcShare>| {
             shares
                 .into_iter()
@@ -140,9 +140,9 @@ impl From<GcPlanReport> for GcPlanView {
             uncommitted: plan.uncommitted.into(),
             by_commit: shares(plan.by_commit),
             by_prefix: shares(plan.by_prefix),
-            by_ref: by_ref.into_iter().map(Into::into).collect(),
-            idle_branches: idle_branches.into_iter().map(Into::into).collect(),
-            idle_branch_count,
+            by_ref: plan.by_ref.into_iter().map(Into::into).collect(),
+            idle_branches: plan.idle_branches.into_iter().map(Into::into).collect(),
+            idle_branch_count: plan.idle_branch_count,
         }
     }
 }

@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use braid_client::{ImportReport, ImportStatus};
+use braid_client::{Import, ImportStatus};
 use serde::Serialize;
 
 use crate::text::{Count, Plain, ShortId};
@@ -25,9 +25,8 @@ pub(crate) struct ImportView {
     skipped: bool,
 }
 
-impl From<ImportReport> for ImportView {
-    fn from(report: ImportReport) -> Self {
-        let import = report.import;
+impl From<Import> for ImportView {
+    fn from(import: Import) -> Self {
         let status = match import.status {
             ImportStatus::Running => "running",
             ImportStatus::Finished => "finished",
@@ -45,9 +44,9 @@ impl From<ImportReport> for ImportView {
             metarange_id: import.metarange_id.map(|id| id.to_hex()),
             commit_id: import.commit_id.map(|id| id.to_hex()),
             replaced_objects: import.replaced_objects,
-            kept_objects: report.kept_objects,
-            objects_losing_attributes: report.objects_losing_attributes,
-            skipped: report.is_skipped,
+            kept_objects: import.kept_objects,
+            objects_losing_attributes: import.objects_losing_attributes,
+            skipped: import.is_skipped,
         }
     }
 }

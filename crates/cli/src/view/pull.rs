@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use braid_client::{Approval, Comment, PullRequestCheck, PullRequestDetails, PullRequestStatus};
+use braid_client::{Approval, Comment, PullRequest, PullRequestCheck, PullRequestStatus};
 use braid_types::CommitId;
 use serde::Serialize;
 
@@ -54,11 +54,11 @@ impl PullView {
     }
 }
 
-impl From<PullRequestDetails> for PullView {
-    fn from(PullRequestDetails { pull, number, .. }: PullRequestDetails) -> Self {
+impl From<PullRequest> for PullView {
+    fn from(pull: PullRequest) -> Self {
         Self {
             id: pull.id.to_string(),
-            number,
+            number: pull.number,
             title: pull.title,
             description: pull.description,
             author: pull.author,
@@ -120,8 +120,8 @@ impl fmt::Display for PullView {
 #[serde(transparent)]
 pub(crate) struct PullLine(PullView);
 
-impl From<PullRequestDetails> for PullLine {
-    fn from(pull: PullRequestDetails) -> Self {
+impl From<PullRequest> for PullLine {
+    fn from(pull: PullRequest) -> Self {
         Self(pull.into())
     }
 }

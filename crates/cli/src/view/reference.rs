@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use braid_client::{Branch, BranchDetails, MergeBase, Tag};
+use braid_client::{Branch, MergeBase, Tag};
 use braid_types::CommitId;
 use serde::Serialize;
 
@@ -59,10 +59,10 @@ pub(crate) struct BranchLine {
     last_activity: Option<String>,
 }
 
-impl From<BranchDetails> for BranchLine {
-    fn from(details: BranchDetails) -> Self {
-        let last_activity = details.last_activity.map(|time| time.whole_seconds().to_string());
-        Self { branch: Branch::from(details).into(), last_activity }
+impl From<Branch> for BranchLine {
+    fn from(branch: Branch) -> Self {
+        let last_activity = branch.last_activity.map(|time| time.whole_seconds().to_string());
+        Self { branch: branch.into(), last_activity }
     }
 }
 

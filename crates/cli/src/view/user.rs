@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use braid_client::{AccessKeyInfo, IssuedAccessKey, RoleChanges, User, UserInfo};
+use braid_client::{AccessKey, NewAccessKey, RoleChanges, User};
 use serde::Serialize;
 
 use crate::text::Plain;
@@ -41,7 +41,7 @@ pub(crate) struct UserInfoLine {
 }
 
 impl UserInfoLine {
-    pub(crate) fn new(info: UserInfo, are_roles_in_use: bool) -> Self {
+    pub(crate) fn new(info: User, are_roles_in_use: bool) -> Self {
         let user = UserLine { name: info.name, created_at: info.created_at.to_string() };
         Self { user, unrestricted: info.unrestricted, suspended: info.suspended, are_roles_in_use }
     }
@@ -113,8 +113,8 @@ pub(crate) struct KeyLine {
     last_used_at: Option<String>,
 }
 
-impl From<AccessKeyInfo> for KeyLine {
-    fn from(key: AccessKeyInfo) -> Self {
+impl From<AccessKey> for KeyLine {
+    fn from(key: AccessKey) -> Self {
         let [expires_at, last_used_at] =
             [key.expires_at, key.last_used_at].map(|time| time.map(|time| time.to_string()));
         Self { id: key.id, user: key.user, created_at: key.created_at.to_string(), expires_at, last_used_at }
@@ -138,8 +138,8 @@ pub(crate) struct NewKeyView {
     expires_at: Option<String>,
 }
 
-impl From<IssuedAccessKey> for NewKeyView {
-    fn from(made: IssuedAccessKey) -> Self {
+impl From<NewAccessKey> for NewKeyView {
+    fn from(made: NewAccessKey) -> Self {
         Self {
             access_key_id: made.key.id,
             secret_access_key: made.secret.expose().to_owned(),

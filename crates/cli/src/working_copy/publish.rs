@@ -339,6 +339,7 @@ impl WorkingCopy {
             metadata,
             squash: true,
             allow_empty: false,
+            choices: Vec::new(),
         };
         let members = vec![SetMember::Commit(commit), SetMember::Merge(merge)];
         match self.client.commit_set(CommitSet { members }).await {

@@ -28,9 +28,7 @@ impl WorkingCopy {
         let request = GetChangesDigest::new(repository.clone(), branch.clone());
         let digest = match self.client.get_changes_digest(request).await {
             Ok(found) if found.count == changes.len() as u64 => found.digest,
-            Err(error) if !matches!(error.code(), Code::Unimplemented | Code::PermissionDenied) => {
-                return Err(error.into());
-            }
+            Err(error) if error.code() != Code::PermissionDenied => return Err(error.into()),
             _ => return Ok(None),
         };
         let (mut items, mut pairs, mut same) = (self.uncommitted(branch), Vec::new(), 0);

@@ -114,8 +114,8 @@ async fn lines_are_applied_in_one_call_and_each_is_answered() {
     ];
     assert_eq!(applied.lines(), expected);
     assert_eq!(lake.objects(), ["a", "d"].map(|path| (path.to_owned(), "data".to_owned())));
-    let asked: Vec<proto::ApplyRequest> = lake.asked("ObjectService/Apply");
-    assert_eq!((asked.len(), asked[0].preconditions.len(), asked[0].operations.len()), (1, 1, 4));
+    let asked: Vec<proto::ApplyWithAttributesRequest> = lake.asked("AttributeService/ApplyWithAttributes");
+    assert_eq!((asked.len(), asked[0].preconditions.len(), asked[0].steps.len()), (1, 1, 4));
 
     let again = ran(&lake, &["apply", list, "-o", "json"]).await;
     assert_eq!((again.exit, again.error()["code"].as_str()), (Exit::Refused, Some("precondition_failed")));

@@ -79,7 +79,7 @@ fn published(lake: &Lake) -> (Change, proto::ExpectedState) {
 }
 
 #[tokio::test]
-async fn each_merging_command_sends_what_it_expects_or_fails_on_an_older_server() {
+async fn each_merging_command_sends_what_it_expects_and_never_lands_without_it() {
     let (lake, head, source) = (Lake::start().await, id('a'), id('b'));
     let options = ["--expect-head", head.as_str(), "--expect-source", source.as_str()];
     // It cannot be read again after its merge, which is no failure.
@@ -258,8 +258,9 @@ async fn a_review_names_its_commit_and_says_what_is_hidden() {
     let denied = ran(&lake, &["pr", "show", PULL]).await;
     assert!(denied.lines().contains(&"hidden:  you may not read all that it changes"), "{denied:?}");
     lake.on(GET_PULL, open_pull());
-    let older = ran(&lake, &["pr", "show", PULL]).await;
-    assert_eq!(older.lines().last(), Some(&"status:  open"));
+    lake.on(COMPARE, Reply::error(Error::new(Code::NoMergeBase, "side", "no")));
+    let unrelated = ran(&lake, &["pr", "show", PULL]).await;
+    assert_eq!(unrelated.lines().last(), Some(&"status:  open"));
 }
 
 #[tokio::test]

@@ -161,7 +161,7 @@ async fn an_import_tells_what_it_kept_dropped_or_skipped() {
 }
 
 #[tokio::test]
-async fn an_inventory_has_a_request_of_its_own_so_that_no_older_server_lists_instead() {
+async fn an_inventory_has_a_request_of_its_own() {
     let lake = Lake::start().await;
     lake.on("ImportService/StartInventoryImport", reply(proto::ImportStatus::Finished, 2));
     let manifest = "s3://reports/daily/today/manifest.json";

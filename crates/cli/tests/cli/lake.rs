@@ -295,6 +295,16 @@ impl Kept {
                 Ok(Reply::ok(&self.copy(&asked.source, asked.path, asked.metadata)?))
             }
             "ObjectService/Apply" => Ok(Reply::ok(&self.apply(decode(message))?)),
+            "AttributeService/ApplyWithAttributes" => {
+                let proto::ApplyWithAttributesRequest { preconditions, steps, request_id, .. } =
+                    decode(message);
+                let operation = |step: proto::ApplyStep| match step.step {
+                    Some(proto::apply_step::Step::Object(operation)) => operation,
+                    other => panic!("{other:?} is not in the script"),
+                };
+                let operations = steps.into_iter().map(operation).collect();
+                Ok(Reply::ok(&self.apply(proto::ApplyRequest { preconditions, operations, request_id })?))
+            }
             "ObjectService/DeleteObjects" => {
                 let paths = decode::<proto::DeleteObjectsRequest>(message).paths;
                 let existed = paths.iter().map(|path| self.objects.remove(path).is_some()).collect();
@@ -328,6 +338,17 @@ impl Kept {
                 }
                 Ok(Reply::ok(&proto::MoveDirectoryResponse {}))
             }
+            // Commands ask these beside their main call.
+            "CommitService/GetDurability" => Ok(Reply::ok(&proto::Durability { durable: true })),
+            "PublishService/CompareRefs" => Ok(Reply::ok(&proto::Comparison {
+                source_commit_id: "b".repeat(64),
+                destination_commit_id: "a".repeat(64),
+                has_hidden_changes: false,
+            })),
+            "AuthService/ListUnrestrictedUsers"
+            | "CheckService/ListApprovals"
+            | "CheckService/ListCheckRuns"
+            | "GcService/GetBranchExpiry" => Ok(Reply::ok(&())),
             _ => Err(Error::new(Code::Unimplemented, method, format!("'{method}' is not in the script"))),
         }
     }

@@ -92,11 +92,14 @@ async fn conflicts_are_all_listed_with_what_each_side_did() {
 async fn a_conflict_is_reported_also_if_the_server_cannot_list_it() {
     let lake = Lake::start().await;
     lake.on("CommitService/Merge", Reply::error(Error::new(Code::MergeConflict, "a", "1 conflict")));
-    lake.on("CommitService/ListConflicts", Reply::error(Error::new(Code::Unimplemented, "", "unknown call")));
+    lake.on(
+        "CommitService/ListConflicts",
+        Reply::error(Error::new(Code::PermissionDenied, "fs:ListObjects", "not allowed")),
+    );
     let refused = ran(&lake, &["merge", "braid://lake/x", "main"]).await;
     assert_eq!(refused.exit, Exit::Refused);
     assert!(
-        refused.stderr.contains("cannot be listed: unknown call\nerror: 1 conflict"),
+        refused.stderr.contains("cannot be listed: not allowed\nerror: 1 conflict"),
         "{}",
         refused.stderr
     );

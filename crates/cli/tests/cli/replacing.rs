@@ -97,24 +97,6 @@ fn retention(lake: &Lake) {
 }
 
 #[tokio::test]
-async fn an_older_server_gets_a_confirmed_replacement_but_no_edit() {
-    let lake = Lake::start().await;
-    let replace = ["gc", "rules", "lake", "--days", "14"];
-    retention(&lake);
-    assert_eq!(
-        ran(&lake, &[&replace[..], &["--add", "-o", "json"]].concat()).await.error()["code"],
-        "unimplemented"
-    );
-    retention(&lake);
-    lake.on(
-        "SettingsService/SetRetention",
-        Reply::ok(&proto::Retention { default_days: 14, branches: vec![] }),
-    );
-    assert_eq!(braid(&lake, &replace).answering("y\n").run().await.exit, Exit::Done);
-    assert_eq!(lake.asked::<proto::SetRetentionRequest>("SettingsService/SetRetention").len(), 1);
-}
-
-#[tokio::test]
 async fn a_command_with_two_sets_changes_neither_unless_both_are_confirmed() {
     let lake = Lake::start().await;
     retention(&lake);

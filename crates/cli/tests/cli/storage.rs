@@ -144,7 +144,7 @@ async fn a_sound_repository_is_said_to_be() {
 }
 
 #[tokio::test]
-async fn a_check_of_data_counts_objects_and_fails_on_a_server_that_ignores_it() {
+async fn a_check_of_data_counts_objects() {
     let lake = Lake::start().await;
     lake.on(
         "RepositoryService/Fsck",
@@ -153,9 +153,6 @@ async fn a_check_of_data_counts_objects_and_fails_on_a_server_that_ignores_it() 
     let sound = ran(&lake, &["fsck", "lake", "--data"]).await;
     assert!(sound.stdout.ends_with(", and the data of 7 objects: no fault\n"), "{}", sound.stdout);
     assert!(lake.asked::<proto::FsckRequest>("RepositoryService/Fsck")[0].data);
-    lake.on("RepositoryService/Fsck", found(vec![progress(3, 0)]));
-    let ignored = ran(&lake, &["fsck", "lake", "--data"]).await;
-    assert!(ignored.stdout.is_empty() && ignored.stderr.contains("too old"), "{}", ignored.stderr);
 }
 
 #[tokio::test]
@@ -212,7 +209,7 @@ async fn a_check_that_breaks_off_is_no_sound_one() {
 }
 
 #[tokio::test]
-async fn warmed_data_is_summed_up_and_an_older_server_refuses_it() {
+async fn warmed_data_is_summed_up() {
     let lake = Lake::start().await;
     let last = proto::WarmDataProgress {
         objects: 2,
@@ -234,10 +231,4 @@ async fn warmed_data_is_summed_up_and_an_older_server_refuses_it() {
     lake.on("ObjectService/WarmData", Reply::ok(&proto::WarmDataResponse { progress }));
     lake.on("ObjectService/Warm", Reply::ok(&proto::WarmResponse { ranges: 1 }));
     assert_eq!(ran(&lake, &["warm", "braid://lake/main", "--data"]).await.exit, Exit::Partial);
-    lake.on(
-        "ObjectService/WarmData",
-        Reply::error(Error::new(Code::Unimplemented, "server", "no such call")),
-    );
-    let refused = ran(&lake, &["warm", "braid://lake/main", "--data"]).await;
-    assert!(refused.exit != Exit::Done && refused.stdout.is_empty());
 }

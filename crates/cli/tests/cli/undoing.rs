@@ -83,9 +83,9 @@ async fn the_command_that_brings_a_tag_back_is_safe_to_paste() {
 async fn a_hard_reset_names_the_head_that_it_has_left() {
     let reflog =
         || page(vec![entry("commit", Some('c'), Some('d')), entry("reset", Some('b'), Some('c'))], "");
-    let older_server = Reply::error(Error::new(Code::Unimplemented, "", "unknown method"));
+    let denied = Reply::error(Error::new(Code::PermissionDenied, "fs:ReadBranch", "no"));
     for (before, reflog, left) in
-        [('a', reflog(), Some('b')), ('a', older_server, Some('a')), ('c', reflog(), None)]
+        [('a', reflog(), Some('b')), ('a', denied, Some('a')), ('c', reflog(), None)]
     {
         let lake = Lake::start().await;
         lake.on("RefService/GetBranch", Reply::ok(&branch("main", before, None)));
@@ -100,7 +100,7 @@ async fn a_hard_reset_names_the_head_that_it_has_left() {
 }
 
 #[tokio::test]
-async fn idle_branches_are_selected_only_if_the_server_tells_their_activity() {
+async fn idle_branches_are_selected_by_their_last_activity() {
     let lake = Lake::start().await;
     let list =
         |branches| Reply::ok(&proto::ListBranchesResponse { branches, next_page_token: String::new() });
@@ -113,7 +113,4 @@ async fn idle_branches_are_selected_only_if_the_server_tells_their_activity() {
         ran(&lake, &words).await.stdout,
         format!("{}  {:<20}  1970-01-01T00:00:00Z\n", id('b'), "idle")
     );
-    lake.on("RefService/ListBranches", list(vec![branch("unknown", 'a', None)]));
-    let refused = ran(&lake, &words).await;
-    assert_eq!((refused.exit, refused.stdout.as_str()), (Exit::Refused, ""));
 }

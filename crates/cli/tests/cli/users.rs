@@ -97,17 +97,16 @@ async fn users_and_keys_are_deleted_by_name() {
 }
 
 #[tokio::test]
-async fn a_group_is_shown_with_its_bindings_and_without_them_by_an_older_server() {
+async fn a_group_is_shown_with_its_bindings() {
     let binding = proto::GroupBinding { issuer: "corp".to_owned(), claim: "/teams/ml".to_owned() };
     let listed = proto::ListGroupBindingsResponse { bindings: vec![binding] };
-    for (reply, line) in [
-        (Reply::ok(&listed), "claim   '/teams/ml' of corp\n"),
-        (Reply::error(Error::new(Code::Unimplemented, "server", "no such call")), ""),
-    ] {
-        let lake = Lake::start().await;
-        lake.on("AccessService/GetAccess", Reply::ok(&proto::Access::default()));
-        lake.on("AccessService/ListGroupBindings", reply);
-        let shown = ran(&lake, &["group", "show", "ml"]).await;
-        assert_eq!((shown.exit, shown.stdout), (Exit::Done, format!("name    ml\n{line}rights  none\n")));
-    }
+
+    let lake = Lake::start().await;
+    lake.on("AccessService/GetAccess", Reply::ok(&proto::Access::default()));
+    lake.on("AccessService/ListGroupBindings", Reply::ok(&listed));
+    let shown = ran(&lake, &["group", "show", "ml"]).await;
+    assert_eq!(
+        (shown.exit, shown.stdout.as_str()),
+        (Exit::Done, "name    ml\nclaim   '/teams/ml' of corp\nrights  none\n")
+    );
 }

@@ -4,22 +4,17 @@
 mod tests;
 
 use std::sync::Arc;
-use std::time::Duration;
 
-use braid_types::{Code, Error, ObjectPath, RefExpression, RepositoryName};
+use braid_types::{Error, ObjectPath, RefExpression, RepositoryName};
 use braid_wire::proto::lookup_result::Result as Found;
 use braid_wire::{MAX_LOOKUPS, proto, rpc};
 use futures::future::BoxFuture;
 use prost::Message;
-use tokio::time::Instant;
 use tonic::metadata::{Ascii, MetadataValue};
 
 use super::{Batched, Gather, Queues};
 use crate::call::as_many;
 use crate::client::Client;
-
-/// Time for which lookups go alone after a server has refused a batch. It may be upgraded meanwhile.
-const OLDER_SERVER_PAUSE: Duration = Duration::from_secs(60);
 
 /// What the lookups of one request have in common: the ref, and the headers that shape a URL.
 #[derive(Debug, PartialEq, Eq, Hash)]
@@ -83,7 +78,7 @@ impl Client {
     }
 
     async fn attempt_lookup(&self, scope: &Arc<Scope>, lookup: &proto::Lookup) -> Result<Found, Error> {
-        if self.may_batch_lookups() {
+        if self.batches_lookups && !self.is_on_behalf_of_user() {
             if let Some(_lane) = self.idle_lane::<proto::Lookup>(scope) {
                 return self.look_up_alone(scope, lookup).await;
             }
@@ -92,12 +87,6 @@ impl Client {
             }
         }
         self.look_up_alone(scope, lookup).await
-    }
-
-    fn may_batch_lookups(&self) -> bool {
-        self.batches_lookups
-            && !self.is_on_behalf_of_user()
-            && self.gather().met_older_server.lock().is_none_or(|met| met.elapsed() >= OLDER_SERVER_PAUSE)
     }
 
     async fn look_up_alone(&self, scope: &Scope, lookup: &proto::Lookup) -> Result<Found, Error> {
@@ -122,16 +111,7 @@ impl Client {
         let response = self.send_once(rpc::STAT_OBJECTS, &request).await;
         match response.and_then(|response| as_many(asked, response.results)) {
             Ok(results) => results.into_iter().map(proto::LookupResult::into_response).collect(),
-            Err(error) if is_from_older_server(&error) => {
-                *self.gather().met_older_server.lock() = Some(Instant::now());
-                vec![None; asked]
-            }
             Err(error) => vec![Some(Err(error)); asked],
         }
     }
-}
-
-/// Such a server lacks the method, or sees a request without paths.
-fn is_from_older_server(error: &Error) -> bool {
-    matches!((error.code(), error.subject()), (Code::Unimplemented, _) | (Code::LimitExceeded, "paths"))
 }

@@ -2,7 +2,7 @@ use std::collections::HashSet;
 use std::time::Duration;
 
 use braid_types::{BranchName, Code, Error, ObjectPath, Reason, RefExpression, RepositoryName};
-use braid_wire::{proto, status_from_error};
+use braid_wire::{DeleteRepository, proto};
 use futures::TryStreamExt;
 use tokio::net::TcpListener;
 use tonic::Status;
@@ -110,7 +110,7 @@ async fn every_call_carries_the_credentials() {
     let fake = Fake::start().await;
     let client = fake.client();
     let _ = client.get_repository(&name("abc")).await;
-    let _ = client.delete_repository(&name("abc")).await;
+    let _ = client.delete_repository(DeleteRepository::new(name("abc"))).await;
     let _: Result<Vec<_>, _> = client.repositories("").try_collect().await;
     let _: Result<Vec<_>, _> = client.log(routes::log()).try_collect().await;
     let asked = fake.asked();
@@ -180,7 +180,10 @@ async fn calls_can_be_spawned() {
     let fake = Fake::start().await;
     fake.on(DELETE, Reply::ok(&proto::DeleteRepositoryResponse {}));
     let client = fake.client();
-    tokio::spawn(async move { client.delete_repository(&name("abc")).await }).await.unwrap().unwrap();
+    tokio::spawn(async move { client.delete_repository(DeleteRepository::new(name("abc"))).await })
+        .await
+        .unwrap()
+        .unwrap();
 }
 
 #[tokio::test]
@@ -206,25 +209,14 @@ async fn answers_have_as_many_items_as_were_asked_for() {
 }
 
 #[tokio::test]
-async fn a_server_without_a_call_for_many_objects_is_asked_for_each() {
-    const ONE: &str = "ObjectService/StatObject";
+async fn a_server_that_does_not_know_a_call_is_to_be_upgraded_and_is_not_asked_in_another_way() {
     let fake = Fake::start().await;
-    let found = proto::Object {
-        path: "a".into(),
-        physical_address: "s3://b/k".into(),
-        size: 3,
-        mtime: Some(prost_timestamp()),
-        generation: 7,
-        ..proto::Object::default()
-    };
-    let missing = status_from_error(&Error::new(Code::ObjectNotFound, "a", "there is no object 'a'"));
-    fake.on(ONE, Reply::ok(&found)).on(ONE, Reply::Messages(vec![], Some(missing)));
-    let (client, reference) = (fake.client(), RefExpression::parse("main").unwrap());
-    let repository = name("abc");
-    let ask = || client.stat_objects(&repository, &reference, vec![ObjectPath::new("a").unwrap()]);
-    let there = ask().await.unwrap().remove(0).unwrap();
-    assert_eq!((there.size, there.generation), (3, 7));
-    assert_eq!(ask().await.unwrap(), [None]);
+    fake.on("ObjectService/StatObjects", Reply::Messages(vec![], Some(Status::unimplemented(""))));
+    let (reference, paths) = (RefExpression::parse("main").unwrap(), vec![ObjectPath::new("a").unwrap()]);
+    let error = fake.client().stat_objects(&name("abc"), &reference, paths).await.unwrap_err();
+    assert_eq!(error.code(), Code::Unimplemented);
+    assert!(error.message().contains("upgrade the server"), "{error}");
+    assert_eq!(fake.asked().len(), 1);
 }
 
 #[tokio::test]

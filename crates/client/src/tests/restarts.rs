@@ -1,6 +1,6 @@
 use braid_types::{Code, Error, RepositoryName};
 use braid_wire::{
-    DumpEvent, ErasureSelection, Fsck, FsckEvent, PlanErasure, ReadAudit, StartErasure, proto,
+    DumpEvent, DumpRefs, ErasureSelection, Fsck, FsckEvent, PlanErasure, ReadAudit, StartErasure, proto,
     status_from_error,
 };
 use futures::{StreamExt, TryStreamExt};
@@ -39,8 +39,7 @@ fn records(records: &[(i64, &str)]) -> proto::ReadAuditResponse {
 }
 
 async fn audited_paths(fake: &Fake, limit: Option<u32>) -> Result<String, Code> {
-    let mut request = ReadAudit::default();
-    request.limit = limit;
+    let request = ReadAudit { limit, ..ReadAudit::default() };
     let paths = fake.client().read_audit(request).map_ok(|record| record.path);
     paths.try_collect::<String>().await.map_err(|error| error.code())
 }
@@ -84,8 +83,9 @@ fn faults(subjects: &[&str]) -> proto::FsckResponse {
 async fn a_check_that_starts_again_reports_each_fault_once() {
     let fake = Fake::start().await;
     fake.on(FSCK, stopped(&faults(&["a", "b"]))).on(FSCK, Reply::ok(&faults(&["b", "c", "a", "d"])));
-    let events = fake.client().fsck(Fsck { repository: lake(), reference: None, history: false });
-    let subjects = events.map(|event| match event.unwrap() {
+    let events =
+        fake.client().fsck(Fsck { repository: lake(), reference: None, history: false, data: false });
+    let subjects = events.map(|report| match report.unwrap().event {
         FsckEvent::Fault(fault) => fault.subject,
         FsckEvent::Progress(_) => String::new(),
     });
@@ -108,7 +108,7 @@ async fn a_dump_starts_again_unless_it_is_done() {
     let fake = Fake::start().await;
     fake.on(DUMP, stopped(&response(Event::Progress(proto::RefsProgress::default()))));
     fake.on(DUMP, stopped(&response(Event::Done(done))));
-    let events: Vec<_> = fake.client().dump_refs(&lake()).try_collect().await.unwrap();
+    let events: Vec<_> = fake.client().dump_refs(DumpRefs::new(lake())).try_collect().await.unwrap();
     assert!(matches!(events[..], [DumpEvent::Progress(_), DumpEvent::Done(_)]));
     assert_eq!(fake.asked().len(), 2);
 }

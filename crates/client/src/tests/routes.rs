@@ -5,18 +5,18 @@ use std::collections::BTreeMap;
 use braid_types::{
     BranchName, MetarangeId, ObjectPath, PathPrefix, PullId, RefExpression, RepositoryName, TagName,
 };
+
 use futures::StreamExt;
 
 use super::fake::Fake;
 use crate::{
-    Apply, CherryPick, CherryPickWithOptions, CommitBranch, CommitPaths, CommitSet, CommitTree, CopyObject,
-    CreateBranch, CreatePullRequest, CreateRepository, CreateTag, DeletePrefix, Diff, DiffBranch, DiffMode,
-    Entries, Fsck, GetUsage, Link, LinkObject, ListAccessKeys, ListBranches, ListConflicts, ListDiff,
-    ListMergeConflicts, ListObjects, ListPullRequests, ListRepositories, ListTags, ListUsers, Log, Merge,
-    MergePullRequest, MergePullRequestWithChoices, MergeStrategy, MergeWithChoices, MoveDirectory,
-    MoveObject, PickOptions, PullRequestFilter, ResetScope, RestoreRefs, Retention, Revert,
-    RevertWithOptions, SetBranchProtection, StreamDownloads, StreamObjects, StreamUsage, UpdatePullRequest,
-    UpdateRepositoryMetadata, UploadTarget,
+    Apply, CherryPick, CommitBranch, CommitPaths, CommitSet, CommitTree, CopyObject, CreateBranch,
+    CreatePullRequest, CreateRepository, CreateTag, DeletePrefix, DeleteRepository, Diff, DiffBranch,
+    DiffMode, DumpRefs, Entries, Fsck, GetUsage, Link, LinkObject, ListAccessKeys, ListBranches,
+    ListConflicts, ListDiff, ListMergeConflicts, ListObjects, ListPullRequests, ListRepositories, ListTags,
+    ListUsers, Log, Merge, MergePullRequest, MergeStrategy, MoveDirectory, MoveObject, PullRequestFilter,
+    ResetScope, RestoreRefs, Retention, Revert, SetBranchProtection, StreamDownloads, StreamObjects,
+    StreamUsage, UpdatePullRequest, UpdateRepositoryMetadata, UploadTarget,
 };
 
 pub(super) fn repository() -> RepositoryName {
@@ -99,9 +99,9 @@ async fn repositories_refs_and_the_server() {
         "RepositoryService/ListRepositories" <- client.list_repositories(ListRepositories::default());
         "RepositoryService/ListRepositories" <- first(client.repositories(""));
         "RepositoryService/Fsck" <- first(client.fsck(Fsck {
-            repository: repository(), reference: None, history: false,
+            repository: repository(), reference: None, history: false, data: false,
         }));
-        "RepositoryService/DumpRefs" <- first(client.dump_refs(&repository()));
+        "RepositoryService/DumpRefs" <- first(client.dump_refs(DumpRefs::new(repository())));
         "RepositoryService/RestoreRefs" <- first(client.restore_refs(RestoreRefs {
             repository: repository(), manifest: None, storage_namespace: None, default_branch: None,
             take_over: false,
@@ -124,7 +124,7 @@ async fn repositories_refs_and_the_server() {
             &repository(), Retention { default_days: 1, branches: vec![] },
         );
         "SettingsService/DeleteRetention" <- client.delete_retention(&repository());
-        "RepositoryService/DeleteRepository" <- client.delete_repository(&repository());
+        "RepositoryService/DeleteRepository" <- client.delete_repository(DeleteRepository::new(repository()));
         "RefService/CreateBranch" <- client.create_branch(CreateBranch {
             repository: repository(), name: branch(), source: reference(), hidden: false,
         });
@@ -238,41 +238,38 @@ async fn commits() {
     let fake = Fake::start().await;
     let client = fake.client();
     let (prefix, metadata) = (PathPrefix::default(), BTreeMap::new());
-    let merge = MergeWithChoices {
-        merge: Merge {
-            repository: repository(),
-            source: reference(),
-            destination: branch(),
-            strategy: MergeStrategy::Refuse,
-            message: None,
-            metadata: metadata.clone(),
-            squash: false,
-            allow_empty: false,
-        },
+    let merge = Merge {
+        repository: repository(),
+        source: reference(),
+        destination: branch(),
+        strategy: MergeStrategy::Refuse,
+        message: None,
+        metadata: metadata.clone(),
+        squash: false,
+        allow_empty: false,
         choices: Vec::new(),
     };
-    let revert = RevertWithOptions {
-        revert: Revert {
-            repository: repository(),
-            branch: branch(),
-            reference: reference(),
-            parent_number: None,
-            allow_empty: false,
-            message: None,
-            metadata: metadata.clone(),
-        },
-        options: PickOptions::default(),
+    let revert = Revert {
+        repository: repository(),
+        branch: branch(),
+        reference: reference(),
+        parent_number: None,
+        allow_empty: false,
+        message: None,
+        metadata: metadata.clone(),
+        strategy: MergeStrategy::Refuse,
+        choices: Vec::new(),
     };
-    let pick = CherryPickWithOptions {
-        pick: CherryPick {
-            repository: repository(),
-            branch: branch(),
-            reference: reference(),
-            parent_number: None,
-            message: None,
-            metadata: metadata.clone(),
-        },
-        options: PickOptions::default(),
+    let pick = CherryPick {
+        repository: repository(),
+        branch: branch(),
+        reference: reference(),
+        parent_number: None,
+        message: None,
+        metadata: metadata.clone(),
+        strategy: MergeStrategy::Refuse,
+        choices: Vec::new(),
+        allow_empty: false,
     };
     calls! { fake:
         "CommitService/Commit" <- client.commit(CommitBranch {
@@ -302,17 +299,14 @@ async fn commits() {
         "CommitService/DiffBranch" <- first(client.diff_branch(DiffBranch {
             repository: repository(), branch: branch(), prefix, delimiter: None, after: None,
         }));
-        "CommitService/Merge" <- client.merge(merge.merge.clone());
-        "CommitService/Merge" <- client.merge_with_choices(merge.clone());
+        "CommitService/Merge" <- client.merge(merge.clone());
         "CommitService/ListConflicts" <- first(client.list_conflicts(ListConflicts::Merge(merge)));
         "CommitService/CommitSet" <- client.commit_set(CommitSet { members: Vec::new() });
         "CommitService/ListMergeConflicts" <- first(client.list_merge_conflicts(ListMergeConflicts {
             repository: repository(), source: reference(), destination: branch(),
         }));
-        "CommitService/Revert" <- client.revert(revert.revert.clone());
-        "CommitService/Revert" <- client.revert_with_options(revert);
-        "CommitService/CherryPick" <- client.cherry_pick(pick.pick.clone());
-        "CommitService/CherryPick" <- client.cherry_pick_with_options(pick);
+        "CommitService/Revert" <- client.revert(revert);
+        "CommitService/CherryPick" <- client.cherry_pick(pick);
     }
 }
 
@@ -328,6 +322,7 @@ async fn pull_requests() {
         message: None,
         metadata: BTreeMap::new(),
         squash: false,
+        choices: Vec::new(),
     };
     calls! { fake:
         "PullRequestService/CreatePullRequest" <- client.create_pull_request(CreatePullRequest {
@@ -342,9 +337,6 @@ async fn pull_requests() {
         "PullRequestService/UpdatePullRequest" <- client.update_pull_request(UpdatePullRequest {
             repository: repository(), id, title: None, description: None, status: None,
         });
-        "PullRequestService/MergePullRequest" <- client.merge_pull_request(merge.clone());
-        "PullRequestService/MergePullRequest" <- client.merge_pull_request_with_choices(
-            MergePullRequestWithChoices { merge, choices: Vec::new() }
-        );
+        "PullRequestService/MergePullRequest" <- client.merge_pull_request(merge);
     }
 }

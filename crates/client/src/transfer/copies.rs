@@ -5,7 +5,7 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use braid_types::integrity::{Found, Recorded, StorageHistory, Verdict};
 use braid_types::{Error, RefExpression, RepositoryName};
-use braid_wire::{GetDownloadUrl, Object, proto, rpc};
+use braid_wire::{Download, GetDownloadUrl, Object, rpc};
 
 use super::download::mismatch;
 use crate::client::Client;
@@ -67,7 +67,7 @@ impl Client {
         }
     }
 
-    /// Returns `None` if the server is too old to say, or the object is no longer at its path.
+    /// Returns `None` if the object is no longer at its path.
     async fn recorded_by_server(
         &self,
         repository: &RepositoryName,
@@ -75,13 +75,13 @@ impl Client {
         object: &Object,
     ) -> Result<Option<Recorded>, Error> {
         let (repository, reference) = (repository.clone(), reference.clone());
-        let request = GetDownloadUrl { repository, reference, path: object.path.clone() };
-        let request = proto::GetDownloadUrlRequest { with_origin: true, ..request.into() };
-        let download = match self.send_message(rpc::GET_DOWNLOAD_URL, &request).await {
+        let request = GetDownloadUrl { repository, reference, path: object.path.clone(), with_origin: true };
+        let download: Download = match self.call(rpc::GET_DOWNLOAD_URL, request).await {
+            Ok(download) => download,
             Err(error) if error.is_retryable() => return Err(error),
-            download => download.unwrap_or_default(),
+            Err(_) => return Ok(None),
         };
-        let is_same = download.object.is_some_and(|now| now.physical_address == object.entry.address);
+        let is_same = download.object.entry.address == object.entry.address;
         Ok(download.origin.filter(|_| is_same).map(|origin| Recorded {
             is_own: origin.is_own,
             copied_until: origin.copied_until.map(|time| time.seconds),

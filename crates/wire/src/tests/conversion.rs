@@ -7,15 +7,14 @@ use proptest::prelude::*;
 
 use super::samples;
 use crate::{
-    Apply, ApplyOperation, ApplyResult, CherryPick, CherryPickWithOptions, CommitBranch, CommitInfo,
-    CommitSet, ConflictChoice, Copy, CopyObject, CreateBranch, CreateRepository, CreateTag, CreateUploads,
-    DeletePrefix, Diff, DiffBranch, DiffEntry, DiffItem, DiffKind, DiffMode, DumpEvent, DumpRefs, DumpedRefs,
-    FaultSubject, Fsck, FsckEvent, FsckFault, FsckProgress, GetUsage, HardResetBranch, Link, LinkUpload,
-    ListConflicts, ListDiff, ListItem, ListObjects, Log, Merge, MergeSide, MergeStrategy, MergeWithChoices,
-    MoveDirectory, Mutation, Object, ObjectMetadata, Operation, Page, PickOptions, Precondition,
-    PrefixChanges, PrefixUsage, RefsManifest, RefsProgress, Removal, Repository, ResetBranch, ResetScope,
-    RestoreEvent, RestoreRefs, RestoredRefs, Revert, RevertWithOptions, Rule, SetMember, StreamUsage,
-    UploadTarget, Usage, page_items, proto,
+    Apply, ApplyOperation, ApplyResult, CherryPick, CommitBranch, CommitInfo, CommitSet, ConflictChoice,
+    Copy, CopyObject, CreateBranch, CreateRepository, CreateTag, CreateUploads, DeletePrefix, Diff,
+    DiffBranch, DiffEntry, DiffItem, DiffKind, DiffMode, DumpEvent, DumpRefs, DumpedRefs, FaultSubject, Fsck,
+    FsckEvent, FsckFault, FsckProgress, FsckReport, GetUsage, HardResetBranch, Link, LinkUpload,
+    ListConflicts, ListDiff, ListItem, ListObjects, Log, Merge, MergeSide, MergeStrategy, MoveDirectory,
+    Mutation, Object, ObjectMetadata, Operation, Page, Precondition, PrefixChanges, PrefixUsage,
+    RefsManifest, RefsProgress, Removal, Repository, ResetBranch, ResetScope, RestoreEvent, RestoreRefs,
+    RestoredRefs, Revert, Rule, SetMember, StreamUsage, UploadTarget, Usage, page_items, proto,
 };
 
 /// Checks that `$value` survives a round trip through its generated form.
@@ -102,8 +101,9 @@ proptest! {
         let fault = FsckFault { kind, subject: texts.0, offset, what: texts.1 };
         let progress =
             FsckProgress { commits, trees, files, files_total, bytes, entries: objects, faults };
-        let events = vec![FsckEvent::Fault(fault), FsckEvent::Progress(progress)];
-        round_trips!(events, proto::FsckResponse, Vec<FsckEvent>);
+        let report = |event| FsckReport { event, checked_objects: offset };
+        let reports = vec![report(FsckEvent::Fault(fault)), report(FsckEvent::Progress(progress))];
+        round_trips!(reports, proto::FsckResponse, Vec<FsckReport>);
         let at = RefExpression::parse("main~1").unwrap();
         round_trips!(
             GetUsage { repository: repository.clone(), reference: at.clone(), prefix: prefix.clone() },
@@ -113,7 +113,7 @@ proptest! {
             StreamUsage { repository: repository.clone(), reference: at, prefix, delimiter },
             proto::StreamUsageRequest, StreamUsage
         );
-        round_trips!(Fsck { repository, reference, history }, proto::FsckRequest, Fsck);
+        round_trips!(Fsck { repository, reference, history, data: !history }, proto::FsckRequest, Fsck);
     }
 
     #[test]
@@ -141,7 +141,7 @@ proptest! {
         };
         let events = vec![DumpEvent::Progress(progress), DumpEvent::Done(dumped)];
         round_trips!(events, proto::DumpRefsResponse, Vec<DumpEvent>);
-        round_trips!(DumpRefs { repository: repository.clone() }, proto::DumpRefsRequest, DumpRefs);
+        round_trips!(DumpRefs::new(repository.clone()), proto::DumpRefsRequest, DumpRefs);
         let made = Repository {
             name: repository.clone(),
             id: RepositoryId::from_bytes([7; 16]),
@@ -335,8 +335,7 @@ proptest! {
         let merge = Merge {
             repository: repository.clone(), source: reference.clone(), destination: branch.clone(),
             strategy: SourceWins, message: message.clone(), metadata: metadata.clone(),
-            squash: flags.0, allow_empty: flags.1,
-        };
+            squash: flags.0, allow_empty: flags.1, choices: Vec::new() };
         let reset = HardResetBranch {
             repository: repository.clone(), branch: branch.clone(), reference: reference.clone(),
         };
@@ -368,29 +367,28 @@ proptest! {
                 Merge {
                     repository: repository.clone(), source: reference.clone(), destination: branch.clone(), strategy,
                     message: message.clone(), metadata: metadata.clone(), squash: flags.0, allow_empty: flags.1,
+                    choices: Vec::new(),
                 },
                 proto::MergeRequest, Merge
             );
         }
-        let pick = CherryPick { repository, branch, reference, parent_number: number, message, metadata };
-        round_trips!(pick.clone(), proto::CherryPickRequest, CherryPick);
         let pattern = PathPattern::new("a/**").unwrap();
         let choices = vec![ConflictChoice { pattern, side: MergeSide::Source }];
-        let with_choices = MergeWithChoices { merge, choices: choices.clone() };
-        round_trips!(with_choices.clone(), proto::MergeRequest, MergeWithChoices);
-        let members = vec![SetMember::MergeWithChoices(with_choices.clone())];
+        let merge = Merge { choices: choices.clone(), ..merge };
+        round_trips!(merge.clone(), proto::MergeRequest, Merge);
+        let members = vec![SetMember::Merge(merge.clone())];
         round_trips!(CommitSet { members }, proto::CommitSetRequest, CommitSet);
-        round_trips!(ListConflicts::Merge(with_choices), proto::ListConflictsRequest, ListConflicts);
-        let options = PickOptions { strategy: SourceWins, choices, allow_empty: flags.0 };
-        let with_options = CherryPickWithOptions { pick: pick.clone(), options: options.clone() };
-        round_trips!(with_options.clone(), proto::CherryPickRequest, CherryPickWithOptions);
-        round_trips!(ListConflicts::CherryPick(with_options), proto::ListConflictsRequest, ListConflicts);
-        let CherryPick { repository, branch, reference, parent_number, message, metadata } = pick;
-        let revert =
-            Revert { repository, branch, reference, parent_number, allow_empty: flags.0, message, metadata };
-        let with_options = RevertWithOptions { revert, options };
-        round_trips!(with_options.clone(), proto::RevertRequest, RevertWithOptions);
-        round_trips!(ListConflicts::Revert(with_options), proto::ListConflictsRequest, ListConflicts);
+        round_trips!(ListConflicts::Merge(merge), proto::ListConflictsRequest, ListConflicts);
+        let pick = CherryPick {
+            repository, branch, reference, parent_number: number, message, metadata, allow_empty: flags.0,
+            strategy: SourceWins, choices,
+        };
+        round_trips!(pick.clone(), proto::CherryPickRequest, CherryPick);
+        round_trips!(ListConflicts::CherryPick(pick.clone()), proto::ListConflictsRequest, ListConflicts);
+        let CherryPick { repository, branch, reference, parent_number, message, metadata, allow_empty, strategy, choices } = pick;
+        let revert = Revert { repository, branch, reference, parent_number, allow_empty, message, metadata, strategy, choices };
+        round_trips!(revert.clone(), proto::RevertRequest, Revert);
+        round_trips!(ListConflicts::Revert(revert), proto::ListConflictsRequest, ListConflicts);
     }
 }
 
@@ -511,7 +509,7 @@ fn numbers_outside_an_enum_or_a_second_are_refused() {
     let fault = proto::FsckFault { subject: "s".into(), ..Default::default() };
     assert!(message_of(FsckFault::try_from(fault)).starts_with("kind: "));
     assert!(message_of(DiffItem::try_from(proto::DiffItem { item: None })).starts_with("item: "));
-    assert!(message_of(FsckEvent::try_from(proto::FsckEvent::default())).starts_with("event: "));
+    assert!(message_of(FsckReport::try_from(proto::FsckEvent::default())).starts_with("event: "));
     assert!(message_of(DumpEvent::try_from(proto::DumpRefsEvent { event: None })).starts_with("event: "));
     assert!(
         message_of(RestoreEvent::try_from(proto::RestoreRefsEvent { event: None })).starts_with("event: ")

@@ -5,7 +5,7 @@ use braid_metadata::{BeginUpload, Service};
 use braid_types::{Code, Error, ObjectPath, RepositoryName, content_type};
 use braid_wire::{
     CommitBranch, CreateBranch, CreatePullRequest, CreateRepository, CreateTag, Merge, MergeStrategy,
-    MergeWithChoices, SetBranchProtection, SetChecks, UploadTarget,
+    SetBranchProtection, SetChecks, UploadTarget,
 };
 
 /// The name, the continent and the greatest depth in metres.
@@ -71,8 +71,9 @@ impl Showcase<'_> {
             metadata: [].into(),
             squash: false,
             allow_empty: false,
+            choices: Vec::new(),
         };
-        self.service.call(Service::merge, MergeWithChoices { merge, choices: Vec::new() }).await?;
+        self.service.call(Service::merge, merge).await?;
         let tag =
             CreateTag { repository: self.name.clone(), name: "v1".parse()?, reference: "main".parse()? };
         self.service.call(Service::create_tag, tag).await.map(drop)

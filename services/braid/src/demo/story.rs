@@ -160,6 +160,7 @@ impl Story<'_> {
             metadata: BTreeMap::new(),
             squash: false,
             allow_empty: false,
+            choices: Vec::new(),
         }
     }
 
@@ -242,6 +243,8 @@ impl Story<'_> {
             allow_empty: false,
             message: None,
             metadata: BTreeMap::new(),
+            strategy: MergeStrategy::Refuse,
+            choices: Vec::new(),
         };
         let commit = self.lake.client.revert(request).await?;
         let undone = self.diff("v1", "main").await?;

@@ -4,7 +4,7 @@ use axum::Json;
 use axum::extract::{Extension, State};
 use braid_metadata::Service;
 use braid_types::{Error, MetarangeId, RepositoryName, Time};
-use braid_wire::{DumpEvent, GetRepository, RefsManifest, RestoreEvent, RestoreRefs, WriteDump};
+use braid_wire::{DumpEvent, DumpRefs, GetRepository, RefsManifest, RestoreEvent, RestoreRefs};
 use futures::TryStreamExt;
 use http::StatusCode;
 use serde::{Deserialize, Serialize};
@@ -120,7 +120,7 @@ async fn dump(
 
 async fn dumped(service: &BoundService, repository: &RepositoryName) -> Result<Refs, ApiError> {
     let mut events = service
-        .stream(Service::dump_refs, WriteDump { repository: repository.clone(), all_commits: false })
+        .stream(Service::dump_refs, DumpRefs { repository: repository.clone(), all_commits: false })
         .await?;
     while let Some(event) = events.try_next().await? {
         if let DumpEvent::Done(dumped) = event {

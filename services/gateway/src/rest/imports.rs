@@ -96,10 +96,9 @@ async fn start(
     let allow_empty = commit.allow_empty;
     let message = if commit.message.is_empty() { MESSAGE.to_owned() } else { commit.message };
     let commit = Some(ImportCommit { message, metadata: commit.metadata.unwrap_or_default() });
-    let start = StartImport { repository, branch, sources, commit };
-    let import = if allow_empty { start.allowing_empty() } else { start.into() };
+    let import = StartImport { repository, branch, sources, commit, allow_empty };
     let started = service.call(Service::start_import, import).await?;
-    Ok((StatusCode::ACCEPTED, Json(Started { id: started.import.id.to_hex() })))
+    Ok((StatusCode::ACCEPTED, Json(Started { id: started.id.to_hex() })))
 }
 
 impl Place {
@@ -195,8 +194,7 @@ async fn find(
     let (repository, branch) = branch_on(segments)?;
     let text = query.required("id")?;
     let id: ImportId = text.parse().map_err(|_| not_found(text, &branch))?;
-    let found =
-        service.call(Service::get_import, GetImport { repository: repository.clone(), id }).await?.import;
+    let found = service.call(Service::get_import, GetImport { repository: repository.clone(), id }).await?;
     if found.branch != branch {
         return Err(not_found(text, &branch));
     }

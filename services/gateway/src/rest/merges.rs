@@ -8,10 +8,7 @@ use axum::extract::Extension;
 use axum::response::{IntoResponse, Response};
 use braid_metadata::Service;
 use braid_types::{BranchName, Code, Error, RefExpression, RepositoryName};
-use braid_wire::{
-    CherryPick, CherryPickWithOptions, FindMergeBase, HeadChange, Merge, MergeStrategy, MergeWithChoices,
-    PickOptions, Publish, Revert, RevertWithOptions,
-};
+use braid_wire::{CherryPick, FindMergeBase, HeadChange, Merge, MergeStrategy, Publish, Revert};
 use http::StatusCode;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
@@ -72,8 +69,9 @@ async fn merge(
         metadata: asked.metadata.unwrap_or_default(),
         squash: asked.squash_merge,
         allow_empty: asked.allow_empty,
+        choices: Vec::new(),
     };
-    let change = HeadChange::Merge(MergeWithChoices { merge: request, choices: Vec::new() });
+    let change = HeadChange::Merge(request);
     match service.call(Service::publish, Publish::new(change, MergeQuery::state(&query)?)).await {
         Ok(commit) => Ok(Json(MergeResult { reference: commit.id.to_hex(), message: None }).into_response()),
         Err(error) => refused(error),
@@ -195,9 +193,10 @@ async fn revert(
         allow_empty,
         message: message.or_else(|| Some(format!("Revert {}", asked.reference))),
         metadata: overrides.metadata.unwrap_or_default(),
+        strategy: MergeStrategy::Refuse,
+        choices: Vec::new(),
     };
-    let options = PickOptions { allow_empty, ..PickOptions::default() };
-    let change = HeadChange::Revert(RevertWithOptions { revert: request, options });
+    let change = HeadChange::Revert(request);
     service.call(Service::publish, Publish::new(change, MergeQuery::state(&query)?)).await?;
     Ok(StatusCode::NO_CONTENT)
 }
@@ -224,9 +223,11 @@ async fn cherry_pick(
         reference: RefExpression::parse(&asked.reference)?,
         message: overrides.message.filter(|message| !message.is_empty()),
         metadata: overrides.metadata.unwrap_or_default(),
+        strategy: MergeStrategy::Refuse,
+        choices: Vec::new(),
+        allow_empty: false,
     };
-    let change =
-        HeadChange::CherryPick(CherryPickWithOptions { pick: request, options: PickOptions::default() });
+    let change = HeadChange::CherryPick(request);
     let picked = service
         .call(Service::publish, Publish::new(change, MergeQuery::state(&query)?))
         .await

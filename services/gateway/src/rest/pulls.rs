@@ -5,9 +5,8 @@ use axum::extract::Extension;
 use braid_metadata::Service;
 use braid_types::{BranchName, PullId, RepositoryName};
 use braid_wire::{
-    CreatePullRequest, GetPullRequest, HeadChange, ListPullRequests, MergePullRequest,
-    MergePullRequestWithChoices, MergeStrategy, Publish, PullRequestFilter, PullRequestStatus,
-    UpdatePullRequest,
+    CreatePullRequest, GetPullRequest, HeadChange, ListPullRequests, MergePullRequest, MergeStrategy,
+    Publish, PullRequestFilter, PullRequestStatus, UpdatePullRequest,
 };
 use http::StatusCode;
 use serde::{Deserialize, Serialize};
@@ -107,7 +106,7 @@ async fn create(
     let made = service.call(Service::create_pull_request, request).await?;
     Ok((
         StatusCode::CREATED,
-        Json(PullRequestCreationResponse { id: made.pull.id.to_string(), number: made.number }),
+        Json(PullRequestCreationResponse { id: made.id.to_string(), number: made.number }),
     ))
 }
 
@@ -184,9 +183,9 @@ async fn merge(
         message: None,
         metadata: [].into(),
         squash: false,
+        choices: Vec::new(),
     };
-    let change =
-        HeadChange::MergePullRequest(MergePullRequestWithChoices { merge: request, choices: Vec::new() });
+    let change = HeadChange::MergePullRequest(request);
     let made = service.call(Service::publish, Publish::new(change, MergeQuery::state(&query)?)).await?;
     Ok(Json(MergeResult { reference: made.id.to_hex(), message: None }))
 }

@@ -160,6 +160,6 @@ async fn delete(
     {
         return Err(ApiError::new(StatusCode::FORBIDDEN, "read-only repository"));
     }
-    service.call(Service::delete_repository, DeleteRepository { repository }).await?;
+    service.call(Service::delete_repository, DeleteRepository::new(repository)).await?;
     Ok(StatusCode::NO_CONTENT)
 }

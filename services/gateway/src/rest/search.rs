@@ -62,8 +62,9 @@ async fn search(
         presign: query.flag("presign")?,
         page_size: Some(amount),
         page_token: query.parsed("page_token")?,
+        omit_total: false,
     };
-    let page = service.call(Service::search, (request, true)).await?;
+    let page = service.call(Service::search, request).await?;
     Ok(Json(SearchResults {
         results: page.hits.into_iter().map(|hit| stats(hit, &origin)).collect(),
         total: page.total,

@@ -105,13 +105,17 @@ fn default_to_caller(user: &mut String, caller: &Caller) {
 }
 
 fn shown(token: TokenInfo, user: &str, caller: &Principal) -> wire::TokenInfo {
-    let mut shown = wire::TokenInfo::default();
-    shown.current = caller.user == user && caller.token_id() == token.id;
-    (shown.id, shown.user, shown.address) = (token.id, user.to_owned(), token.address);
-    (shown.created_at, shown.expires_at) = (token.created, token.expires);
-    (shown.access_key_id, shown.parent_id) = (token.key_id, token.parent_id);
-    shown.scopes = token.scopes.into_iter().map(shown_grant).collect();
-    shown
+    wire::TokenInfo {
+        current: caller.user == user && caller.token_id() == token.id,
+        id: token.id,
+        user: user.to_owned(),
+        address: token.address,
+        created_at: token.created,
+        expires_at: token.expires,
+        access_key_id: token.key_id,
+        parent_id: token.parent_id,
+        scopes: token.scopes.into_iter().map(shown_grant).collect(),
+    }
 }
 
 impl Weigh for wire::TokenInfo {

@@ -54,20 +54,6 @@ impl Service {
         self.manage(caller, call, request, handle)
     }
 
-    /// Lists a page of users, and tells which are suspended or have implicit full access.
-    pub fn list_user_infos<'a>(
-        &'a self,
-        caller: &'a Caller,
-        request: wire::ListUsers,
-    ) -> Reply<'a, wire::UserInfos> {
-        let call = call!(LIST_USERS);
-        let handle = move |request: wire::ListUsers, _| async move {
-            let part = self.keys.users(span(&request.prefix, &request.after, request.page_size)).await?;
-            Ok(wire::UserInfos::new(part.items.into_iter().map(user_info).collect::<Vec<_>>(), part.more))
-        };
-        self.manage(caller, call, request, handle)
-    }
-
     /// Refuses all credentials of a user, and ends its sessions and tokens for good.
     pub fn suspend_user<'a>(&'a self, caller: &'a Caller, request: wire::SuspendUser) -> Reply<'a, ()> {
         let call = call!(SUSPEND_USER);
@@ -100,7 +86,7 @@ impl Service {
         &'a self,
         caller: &'a Caller,
         request: wire::CreateAccessKey,
-    ) -> Reply<'a, wire::IssuedAccessKey> {
+    ) -> Reply<'a, wire::NewAccessKey> {
         let made = self.keys.new_key();
         let call = call!(CREATE_ACCESS_KEY).about(format!("access key {}", made.id));
         let handle = move |request: wire::CreateAccessKey, maker: Principal| {
@@ -115,7 +101,7 @@ impl Service {
         &'a self,
         caller: &'a Caller,
         request: wire::CreateExpiringAccessKey,
-    ) -> Reply<'a, wire::IssuedAccessKey> {
+    ) -> Reply<'a, wire::NewAccessKey> {
         let made = self.keys.new_key();
         let call = call!(CREATE_EXPIRING_ACCESS_KEY)
             .about(format!("access key {}, until {}", made.id, request.expires_at));
@@ -138,7 +124,7 @@ impl Service {
         &'a self,
         caller: &'a Caller,
         request: wire::GetAccessKey,
-    ) -> Reply<'a, wire::AccessKeyInfo> {
+    ) -> Reply<'a, wire::AccessKey> {
         let call = call!(GET_ACCESS_KEY);
         let handle = move |request: wire::GetAccessKey, _| async move {
             Ok(key(self.keys.key_of(&request.user, &request.id).await?))
@@ -151,14 +137,14 @@ impl Service {
         &'a self,
         caller: &'a Caller,
         request: wire::ListAccessKeys,
-    ) -> Reply<'a, wire::AccessKeyInfos> {
+    ) -> Reply<'a, wire::AccessKeys> {
         let call = call!(LIST_ACCESS_KEYS);
         let handle = move |request: wire::ListAccessKeys, _| async move {
             let part = self
                 .keys
                 .keys_of(&request.user, span(&request.prefix, &request.after, request.page_size))
                 .await?;
-            Ok(wire::AccessKeyInfos::new(part.items.into_iter().map(key).collect::<Vec<_>>(), part.more))
+            Ok(wire::AccessKeys { keys: part.items.into_iter().map(key).collect(), more: part.more })
         };
         self.manage(caller, call, request, handle)
     }
@@ -178,11 +164,11 @@ impl Service {
         self.manage(caller, call, request, handle)
     }
 
-    fn add_key(&self, user: String, made: NewKey, expires: Option<Time>) -> Reply<'_, wire::IssuedAccessKey> {
+    fn add_key(&self, user: String, made: NewKey, expires: Option<Time>) -> Reply<'_, wire::NewAccessKey> {
         Box::pin(async move {
             self.keys.add_key(&user, &made, expires).await?;
             let info = self.keys.key_of(&user, &made.id).await.map_err(after_change)?;
-            Ok(wire::IssuedAccessKey::new(key(info), made.secret.expose()))
+            Ok(wire::NewAccessKey { key: key(info), secret: made.secret.expose().into() })
         })
     }
 }
@@ -192,13 +178,20 @@ pub(super) fn span<'a>(prefix: &'a str, after: &'a str, page_size: Option<u32>) 
 }
 
 pub(super) fn user(user: User) -> wire::User {
-    wire::User { name: user.name, created_at: user.created }
+    wire::User {
+        name: user.name,
+        created_at: user.created,
+        unrestricted: user.is_unrestricted,
+        suspended: user.is_suspended,
+    }
 }
 
-fn user_info(user: User) -> wire::UserInfo {
-    wire::UserInfo::new(user.name, user.created, user.is_unrestricted, user.is_suspended)
-}
-
-fn key(key: KeyInfo) -> wire::AccessKeyInfo {
-    wire::AccessKeyInfo::new(key.id, key.user, key.created, key.expires, key.last_used)
+fn key(key: KeyInfo) -> wire::AccessKey {
+    wire::AccessKey {
+        id: key.id,
+        user: key.user,
+        created_at: key.created,
+        expires_at: key.expires,
+        last_used_at: key.last_used,
+    }
 }

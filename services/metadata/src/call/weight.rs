@@ -6,8 +6,8 @@ use braid_types::{Consumer, DeadLetter, PackProgress, WebhookStatus};
 use braid_wire::{AuditRecord, AuditReport, Group, Policy, SubjectGrant};
 use braid_wire::{
     BlameLine, CommitInfo, DiffItem, Download, DumpEvent, EncodedDiffItem, EncodedListItem, Event, FsckEvent,
-    FsckReport, GcPlanReport, ImportReport, MergeConflict, MultipartUpload, Object, PrefixUsage,
-    PullRequestDetails, RepositoryDataProgress, RestoreEvent, SearchHit,
+    FsckReport, GcPlan, Import, MergeConflict, MultipartUpload, Object, PrefixUsage, PullRequest,
+    RepositoryDataProgress, RestoreEvent, SearchHit,
 };
 
 /// Estimate of an item's size in a message, in bytes.
@@ -94,10 +94,9 @@ impl Weigh for PackProgress {
     }
 }
 
-impl Weigh for GcPlanReport {
+impl Weigh for GcPlan {
     fn weight(&self) -> usize {
-        let shares =
-            self.plan.by_commit.iter().chain(&self.plan.by_prefix).map(|share| 24 + share.name.len());
+        let shares = self.by_commit.iter().chain(&self.by_prefix).map(|share| 24 + share.name.len());
         let refs = self.by_ref.iter().map(|share| 32 + share.name.len());
         let branches = self.idle_branches.iter().map(|branch| 96 + branch.name.as_str().len());
         80 + shares.chain(refs).chain(branches).sum::<usize>()
@@ -179,11 +178,10 @@ impl Weigh for CommitInfo {
     }
 }
 
-impl Weigh for PullRequestDetails {
+impl Weigh for PullRequest {
     fn weight(&self) -> usize {
-        let pull = &self.pull;
-        let branches = pull.source.as_str().len() + pull.destination.as_str().len();
-        192 + pull.title.len() + pull.description.len() + pull.author.len() + branches
+        let branches = self.source.as_str().len() + self.destination.as_str().len();
+        192 + self.title.len() + self.description.len() + self.author.len() + branches
     }
 }
 
@@ -193,10 +191,10 @@ impl Weigh for braid_wire::Comment {
     }
 }
 
-impl Weigh for ImportReport {
+impl Weigh for Import {
     fn weight(&self) -> usize {
-        let error = self.import.error_message.as_ref().map_or(0, String::len);
-        350 + self.import.branch.as_str().len() + self.import.started_by.len() + error
+        let error = self.error_message.as_ref().map_or(0, String::len);
+        350 + self.branch.as_str().len() + self.started_by.len() + error
     }
 }
 

@@ -31,10 +31,10 @@ pub(crate) fn object_with_tombstone(object: Object, tombstone: Option<Tombstone>
 }
 
 /// Summarizes an object. That of a missing one has generation 0.
-pub(crate) fn object_summary(found: Option<Object>, erased: &ErasedData) -> wire::ObjectSummaryDetails {
+pub(crate) fn object_summary(found: Option<Object>, erased: &ErasedData) -> wire::ObjectSummary {
     match found {
         Some(found) => object(found, erased).into(),
-        None => wire::ObjectSummaryDetails::new(wire::ObjectSummary::default()),
+        None => wire::ObjectSummary::default(),
     }
 }
 

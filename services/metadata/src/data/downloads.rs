@@ -14,7 +14,7 @@ use braid_types::erasure::{DataRef, ErasedData, Tombstone};
 use braid_types::integrity::looks_like_etag;
 use braid_types::{Error, ObjectPath, Time, inline};
 use braid_types::{RefExpression, RepositoryName};
-use braid_wire::{DataOrigin, Download, GetDownloadUrl, StreamDownloads, proto};
+use braid_wire::{DataOrigin, Download, GetDownloadUrl, StreamDownloads};
 use futures::{Stream, TryStreamExt, stream};
 
 use crate::call::audit::{ended, record};
@@ -53,25 +53,14 @@ pub(crate) struct Downloads {
 }
 
 impl Service {
-    /// Returns a URL for one object.
+    /// Returns a URL for one object, and if wanted what a client needs to judge data with another ETag.
     pub(crate) async fn download_url(
         &self,
         asked: GetDownloadUrl,
         caller: &Caller,
     ) -> Result<Download, Error> {
         let object = self.catalog.stat(&asked.repository, &asked.reference, &asked.path).await?;
-        self.downloads(caller, &asked.repository, caller.accepts_inline).await?.download(object).await
-    }
-
-    /// Returns a URL for one object, and if wanted what a client needs to judge data with another ETag.
-    pub(crate) async fn download_message(
-        &self,
-        asked: GetDownloadUrl,
-        caller: &Caller,
-        with_origin: bool,
-    ) -> Result<proto::Download, Error> {
-        let object = self.catalog.stat(&asked.repository, &asked.reference, &asked.path).await?;
-        let origin = if with_origin {
+        let origin = if asked.with_origin {
             // Not the cached one: a client often asks right after a copy was declared at another node.
             let history = self.load_storage_history(&asked.repository).await?;
             let recorded = recorded_in(history, self.stores.storage_map(), &object.entry, &object.namespace);
@@ -81,12 +70,12 @@ impl Service {
             let written_until =
                 (!is_comparable).then(|| recorded.modified.saturating_add(CLOCK_TOLERANCE_SECONDS));
             let copied_until = recorded.copied_until.max(written_until).map(Time::from_seconds);
-            Some(proto::DataOrigin::from(DataOrigin { is_own: recorded.is_own, copied_until }))
+            Some(DataOrigin { is_own: recorded.is_own, copied_until })
         } else {
             None
         };
         let downloads = self.downloads(caller, &asked.repository, caller.accepts_inline).await?;
-        Ok(proto::Download { origin, ..proto::Download::from(downloads.download(object).await?) })
+        Ok(Download { origin, ..downloads.download(object).await? })
     }
 
     /// Streams URLs for all objects under a prefix, from one snapshot.
@@ -193,7 +182,7 @@ impl Downloads {
             Err(_) => None,
         };
         let object = convert::object_with_tombstone(object, tombstone);
-        Ok(Download { object, url: String::new(), expires_at: Time::default() })
+        Ok(Download { object, url: String::new(), expires_at: Time::default(), origin: None })
     }
 
     fn authorize_reader(&self, object: &braid_catalog::Object) -> Result<(), Error> {
@@ -242,7 +231,7 @@ impl Downloads {
     /// Returns the download of an object that has no tombstone.
     async fn with_url(&self, object: braid_catalog::Object) -> Result<Download, Error> {
         let (url, expires_at) = self.url(&object).await?.unwrap_or_default();
-        Ok(Download { object: convert::object_with_tombstone(object, None), url, expires_at })
+        Ok(Download { object: convert::object_with_tombstone(object, None), url, expires_at, origin: None })
     }
 
     /// Returns a URL and when it expires; `None` if the caller takes the data from its address.

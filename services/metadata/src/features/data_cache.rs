@@ -73,8 +73,7 @@ fn warm(
     listed: BoxStream<'static, Result<Listing, Error>>,
 ) -> BoxStream<'static, Result<WarmDataProgress, Error>> {
     let workers = Arc::clone(&urls.workers);
-    let mut totals = WarmDataProgress::default();
-    totals.limit_bytes = workers.limit_bytes();
+    let mut totals = WarmDataProgress { limit_bytes: workers.limit_bytes(), ..WarmDataProgress::default() };
     let first = stream::once(ready(Ok(totals.clone())));
     let in_flight = (workers.names().len() * PIECES_PER_WORKER).clamp(1, MOST_PIECES);
     let steps = listed.map_ok(move |listing| steps(&urls, &namespaces.erased(), listing)).try_flatten();

@@ -138,12 +138,9 @@ impl FsckWithData {
             self.check_more_data().await?;
             event = self.metadata.found.pop_front();
         }
-        Ok(event.map(|event| {
-            let mut report = wire::FsckReport::new(event);
-            report.checked_objects =
-                self.namespaces.as_ref().map(|_| self.data.as_ref().map_or(0, |data| data.objects));
-            report
-        }))
+        let checked_objects =
+            self.namespaces.as_ref().map(|_| self.data.as_ref().map_or(0, |data| data.objects));
+        Ok(event.map(|event| wire::FsckReport { event, checked_objects }))
     }
 
     /// Adds the events of one step, unless there is no data left to check.
@@ -171,10 +168,10 @@ impl Service {
     pub fn fsck<'a>(
         &'a self,
         caller: &'a Caller,
-        request: wire::FsckWithOptions,
+        request: wire::Fsck,
     ) -> Reply<'a, Batches<wire::FsckReport>> {
         let call = call!(FSCK, request.repository);
-        let open = move |request: wire::FsckWithOptions| async move {
+        let open = move |request: wire::Fsck| async move {
             let check = FsckRequest { reference: request.reference, history: request.history };
             let fsck = self.catalog.fsck(&request.repository, &check).await?;
             let history = self.storage_history(&request.repository).await?;

@@ -26,7 +26,6 @@ impl Service {
                 HeadChange::Merge(merge) => self.merge(caller, merge).await,
                 HeadChange::Promote(promote) => self.promote(caller, promote).await,
                 HeadChange::MergePullRequest(merge) => Ok(self.merge_pull(caller, merge).await?.1),
-                _ => Err(unknown_change()),
             }
         })
     }
@@ -55,7 +54,7 @@ impl Service {
         let handle = move |request: wire::Preview| async move {
             let (repository, by) = (request.repository().parse()?, self.request_context(caller, None));
             let mut head = match &request.change {
-                HeadChange::Merge(merge) => TakenHead::of(&repository, &merge.merge.source, "merge"),
+                HeadChange::Merge(merge) => TakenHead::of(&repository, &merge.source, "merge"),
                 HeadChange::Promote(promote) => TakenHead::of_promotion(promote),
                 HeadChange::Rollback(rollback) => TakenHead::of(&repository, &rollback.reference, "rollback"),
                 _ => None,
@@ -77,7 +76,6 @@ impl Service {
                     let message = "a commit has no preview: list the branch's uncommitted changes";
                     return Err(Error::new(Code::InvalidArgument, "change", message));
                 }
-                _ => return Err(unknown_change()),
             };
             let branch = match &change {
                 Preview::Merge(merge) => merge.destination.clone(),
@@ -157,8 +155,4 @@ fn expecting(caller: &Caller, states: Vec<wire::ExpectedState>) -> Caller {
         expected.clear();
     }
     Caller { expected, ..caller.clone() }
-}
-
-fn unknown_change() -> Error {
-    Error::new(Code::InvalidArgument, "change", "this server does not know that kind of change")
 }

@@ -17,7 +17,7 @@ use crate::call::{Reply, call};
 use crate::convert;
 use crate::features::checks::ChangedFiles;
 use crate::operation::left_out::{TakenHead, naming_left_out};
-use crate::permissions::{Permissions, Sight, authorize, is_creator};
+use crate::permissions::{Sight, authorize, is_creator};
 use crate::service::Service;
 use crate::service::caller::Caller;
 
@@ -27,7 +27,7 @@ impl Service {
         &'a self,
         caller: &'a Caller,
         request: wire::CreatePullRequest,
-    ) -> Reply<'a, wire::PullRequestDetails> {
+    ) -> Reply<'a, wire::PullRequest> {
         let call = call!(CREATE_PULL_REQUEST, request.repository)
             .about(format!("'{}' into '{}'", request.source, request.destination));
         let handle = move |request: wire::CreatePullRequest, by: RequestContext| async move {
@@ -50,7 +50,7 @@ impl Service {
         &'a self,
         caller: &'a Caller,
         request: wire::GetPullRequest,
-    ) -> Reply<'a, wire::PullRequestDetails> {
+    ) -> Reply<'a, wire::PullRequest> {
         let call = call!(GET_PULL_REQUEST, request.repository);
         let handle = move |request: wire::GetPullRequest| async move {
             let pull = self.catalog.pull(&request.repository, request.id).await?;
@@ -64,7 +64,7 @@ impl Service {
         &'a self,
         caller: &'a Caller,
         request: wire::ListPullRequests,
-    ) -> Reply<'a, wire::Page<wire::PullRequestDetails>> {
+    ) -> Reply<'a, wire::Page<wire::PullRequest>> {
         let call = call!(LIST_PULL_REQUESTS, request.repository);
         let handle = move |request: wire::ListPullRequests| async move {
             let (repository, filter) = (&request.repository, filter(request.filter));
@@ -89,7 +89,7 @@ impl Service {
         &'a self,
         caller: &'a Caller,
         request: wire::UpdatePullRequest,
-    ) -> Reply<'a, wire::PullRequestDetails> {
+    ) -> Reply<'a, wire::PullRequest> {
         let call =
             call!(UPDATE_PULL_REQUEST, request.repository).about(format!("pull request {}", request.id));
         let handle = move |request: wire::UpdatePullRequest, by: RequestContext| async move {
@@ -109,8 +109,8 @@ impl Service {
     pub fn merge_pull_request<'a>(
         &'a self,
         caller: &'a Caller,
-        request: wire::MergePullRequestWithChoices,
-    ) -> Reply<'a, wire::PullRequestDetails> {
+        request: wire::MergePullRequest,
+    ) -> Reply<'a, wire::PullRequest> {
         Box::pin(async move { Ok(self.merge_pull(caller, request).await?.0) })
     }
 
@@ -118,13 +118,13 @@ impl Service {
     pub(super) fn merge_pull<'a>(
         &'a self,
         caller: &'a Caller,
-        request: wire::MergePullRequestWithChoices,
-    ) -> Reply<'a, (wire::PullRequestDetails, wire::CommitInfo)> {
-        let call = call!(MERGE_PULL_REQUEST, request.repository())
+        request: wire::MergePullRequest,
+    ) -> Reply<'a, (wire::PullRequest, wire::CommitInfo)> {
+        let call = call!(MERGE_PULL_REQUEST, request.repository)
             .revocable()
-            .about(format!("pull request {}", request.merge.id));
-        let handle = move |request: wire::MergePullRequestWithChoices, by: RequestContext| async move {
-            let repository = request.merge.repository.clone();
+            .about(format!("pull request {}", request.id));
+        let handle = move |request: wire::MergePullRequest, by: RequestContext| async move {
+            let repository = request.repository.clone();
             let merge = self.allowed_merge(caller, request, &by.principal).await?;
             let (catalog, left_out) =
                 (self.guarded(caller), self.left_out_of_pull(caller, &repository, merge.id));
@@ -154,7 +154,7 @@ impl Service {
     pub(super) async fn allowed_merge(
         &self,
         caller: &Caller,
-        wire::MergePullRequestWithChoices { merge: request, choices }: wire::MergePullRequestWithChoices,
+        request: wire::MergePullRequest,
         committer: &str,
     ) -> Result<MergePull, Error> {
         if !caller.principal.rights.is_full() {
@@ -165,7 +165,7 @@ impl Service {
         Ok(MergePull {
             id: request.id,
             strategy: convert::strategy(request.strategy),
-            choices: convert::choices(choices),
+            choices: convert::choices(request.choices),
             text: convert::commit_text(
                 committer,
                 request.message.unwrap_or_default(),
@@ -177,7 +177,7 @@ impl Service {
     }
 
     /// Returns a pull request as it is shown. One of an earlier release gets its number now.
-    async fn numbered(&self, repository: &RepositoryName, mut pull: PullRecord) -> wire::PullRequestDetails {
+    async fn numbered(&self, repository: &RepositoryName, mut pull: PullRecord) -> wire::PullRequest {
         self.catalog.complete_pull_numbers(repository, std::slice::from_mut(&mut pull)).await;
         shown(pull)
     }
@@ -260,13 +260,13 @@ fn is_open(status: PullRequestStatus) -> Result<bool, Error> {
     }
 }
 
-fn shown(record: PullRecord) -> wire::PullRequestDetails {
+fn shown(record: PullRecord) -> wire::PullRequest {
     let (status, closed_at, merged_commit_id) = match record.state {
         PullState::Open => (PullRequestStatus::Open, None, None),
         PullState::Closed { at } => (PullRequestStatus::Closed, Some(at), None),
         PullState::Merged { at, commit } => (PullRequestStatus::Merged, Some(at), Some(commit)),
     };
-    let mut details = wire::PullRequestDetails::new(wire::PullRequest {
+    wire::PullRequest {
         id: record.id,
         title: record.title,
         description: record.description,
@@ -277,7 +277,6 @@ fn shown(record: PullRecord) -> wire::PullRequestDetails {
         created_at: record.created,
         closed_at,
         merged_commit_id,
-    });
-    details.number = record.number;
-    details
+        number: record.number,
+    }
 }

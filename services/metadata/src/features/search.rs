@@ -17,26 +17,16 @@ use crate::service::Service;
 use crate::service::caller::Caller;
 
 impl Service {
-    /// Returns a page of the objects that match a query. Their total is counted only `with_total`.
-    pub fn search<'a>(
-        &'a self,
-        caller: &'a Caller,
-        (request, with_total): (wire::Search, bool),
-    ) -> Reply<'a, wire::SearchResults> {
+    /// Returns a page of the objects that match a query.
+    pub fn search<'a>(&'a self, caller: &'a Caller, request: wire::Search) -> Reply<'a, wire::SearchResults> {
         let call = call!(SEARCH, request.repository).scan().cpu_bound();
-        let handle =
-            move |request: wire::Search| async move { self.search_page(request, with_total, caller).await };
+        let handle = move |request: wire::Search| async move { self.search_page(request, caller).await };
         self.read(caller, call, request, handle)
     }
 }
 
 impl Service {
-    async fn search_page(
-        &self,
-        asked: wire::Search,
-        with_total: bool,
-        caller: &Caller,
-    ) -> Result<wire::SearchResults, Error> {
+    async fn search_page(&self, asked: wire::Search, caller: &Caller) -> Result<wire::SearchResults, Error> {
         let sight = &caller.sight(&asked.repository, &asked.reference, &asked.prefix);
         let downloads = if asked.presign {
             let downloads = self.downloads(caller, &asked.repository, false).await?;
@@ -50,7 +40,7 @@ impl Service {
                 prefix: asked.prefix,
                 query: asked.query.parse()?,
                 order: asked.order,
-                with_total,
+                with_total: !asked.omit_total,
             },
             &AtomicU64::new(0),
         );
@@ -93,7 +83,7 @@ async fn hit(
             expires_at: None,
         });
     };
-    let wire::Download { object, url, expires_at } = downloads.listed(object).await?;
+    let wire::Download { object, url, expires_at, .. } = downloads.listed(object).await?;
     let (url, expires_at) = (!url.is_empty()).then_some((url, expires_at)).unzip();
     Ok(wire::SearchHit { object, url, expires_at })
 }

@@ -2,7 +2,7 @@
 
 use braid_wire::{rpc, with_requests};
 
-use super::parse::{download, link_each, parse, search, stat_batch, write};
+use super::parse::{link_each, parse, stat_batch, write};
 use super::render::{batches, fitted, message, messages, stat_results};
 use super::router::{Method, streaming, unary};
 use crate::service::Service;
@@ -46,13 +46,11 @@ fn custom_methods() -> Vec<Method> {
         }),
         unary(rpc::LINK_UPLOADS, write, Service::link_uploads, fitted),
         unary(rpc::LINK_EACH, link_each, Service::link_each, fitted),
-        unary(rpc::GET_DOWNLOAD_URL, download, Service::get_download_url_with_origin, message),
         unary(rpc::APPLY, write, Service::apply, fitted),
         unary(rpc::PRESIGN_PARTS, parse, Service::presign_parts, |caller, parts| {
             caller.check("parts", message(caller, parts)?)
         }),
         unary(rpc::COMMIT_SET, write, Service::commit_set, fitted),
-        unary(rpc::SEARCH, search, Service::search, message),
         unary(rpc::APPLY_FILES, write, Service::apply_files, fitted),
         unary(rpc::APPLY_WITH_ATTRIBUTES, write, Service::apply_with_attributes, fitted),
     ]

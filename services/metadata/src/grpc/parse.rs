@@ -2,7 +2,7 @@
 
 use braid_auth::Principal;
 use braid_types::{Code, Error};
-use braid_wire::{GetDownloadUrl, Mutation, Search, proto};
+use braid_wire::{Mutation, proto};
 use http::HeaderMap;
 use http::header::USER_AGENT;
 use tonic::Request;
@@ -17,9 +17,6 @@ use crate::uploads::check_count;
 /// The header of a caller that takes messages of [`proto::MAX_MESSAGE_BYTES`].
 const ACCEPT_LARGE: &str = "braid-accept-large";
 
-/// The user agent of those releases of `braid-client` that do not name themselves.
-const UNNAMED_CLIENT: &str = "tonic/0.14.9";
-
 /// Parses a request without a request id.
 pub(super) fn parse<W, R: TryFrom<W, Error = Error>>(request: Request<W>) -> Result<(Caller, R), Error> {
     let (caller, message) = split(request);
@@ -33,22 +30,6 @@ pub(super) fn write<W: Mutation, R: TryFrom<W, Error = Error>>(
     let request_id = request.get_ref().request_id()?;
     let (caller, request) = parse(request)?;
     Ok((Caller { request_id, ..caller }, request))
-}
-
-/// Parses a request for a download URL, and whether it asks for the origin of the data.
-pub(super) fn download(
-    request: Request<proto::GetDownloadUrlRequest>,
-) -> Result<(Caller, (GetDownloadUrl, bool)), Error> {
-    let (caller, message) = split(request);
-    let with_origin = message.with_origin;
-    Ok((caller, (message.try_into()?, with_origin)))
-}
-
-/// Parses a search, and whether it asks for the total.
-pub(super) fn search(request: Request<proto::SearchRequest>) -> Result<(Caller, (Search, bool)), Error> {
-    let (caller, message) = split(request);
-    let with_total = !message.omit_total;
-    Ok((caller, (message.try_into()?, with_total)))
 }
 
 /// Parses independent links. One that is invalid fails alone.
@@ -90,10 +71,10 @@ pub(super) fn stat_batch(request: Request<proto::StatObjectsRequest>) -> Result<
     Ok((caller, StatBatch::Lookups(lookups.into_iter().map(lookup).collect())))
 }
 
-/// Returns the size of the messages that a caller from the network takes.
+/// Returns the size of the messages that a caller from the network takes. The Rust client takes large ones.
 pub(super) fn message_size(headers: &HeaderMap) -> MessageSize {
     let agent = headers.get(USER_AGENT).and_then(|agent| agent.to_str().ok()).unwrap_or_default();
-    let is_braid = agent.starts_with("braid-client/") || agent == UNNAMED_CLIENT;
+    let is_braid = agent.starts_with("braid-client/");
     if is_braid || headers.contains_key(ACCEPT_LARGE) { MessageSize::Large } else { MessageSize::Stock }
 }
 

@@ -3,6 +3,7 @@
 use braid_wire as wire;
 
 use crate::call::{Reply, call};
+use crate::permissions::Permissions;
 use crate::service::Service;
 use crate::service::caller::Caller;
 
@@ -13,7 +14,7 @@ impl Service {
         caller: &'a Caller,
         request: wire::ApplyWithAttributes,
     ) -> Reply<'a, Vec<wire::ApplyResult>> {
-        let call = call!(APPLY_WITH_ATTRIBUTES);
+        let call = call!(APPLY_WITH_ATTRIBUTES, request.repository());
         let handle = move |request: wire::ApplyWithAttributes, by| async move {
             self.apply_all(caller, request, &by).await
         };

@@ -225,15 +225,10 @@ impl Service {
     }
 
     /// Merges a ref into a branch.
-    pub fn merge<'a>(
-        &'a self,
-        caller: &'a Caller,
-        request: wire::MergeWithChoices,
-    ) -> Reply<'a, wire::CommitInfo> {
-        let call =
-            call!(MERGE, request.repository()).revocable().about(format!("from '{}'", request.merge.source));
-        let handle = move |request: wire::MergeWithChoices, by: RequestContext| async move {
-            let (repository, branch) = (request.merge.repository.clone(), request.merge.destination.clone());
+    pub fn merge<'a>(&'a self, caller: &'a Caller, request: wire::Merge) -> Reply<'a, wire::CommitInfo> {
+        let call = call!(MERGE, request.repository).revocable().about(format!("from '{}'", request.source));
+        let handle = move |request: wire::Merge, by: RequestContext| async move {
+            let (repository, branch) = (request.repository.clone(), request.destination.clone());
             let (catalog, merge) = (self.guarded(caller), convert::merge_request(request, &by.principal));
             let head = TakenHead::of(&repository, &merge.source, "merge");
             let id = self.taking_heads(caller, head, catalog.merge(&repository, &merge, &by)).await?;
@@ -286,17 +281,17 @@ impl Service {
             let nobody = "";
             let found = match request {
                 wire::ListConflicts::Merge(request) => {
-                    let repository = request.merge.repository.clone();
+                    let repository = request.repository.clone();
                     let merge = convert::merge_request(request, nobody);
                     self.catalog.merge_conflicts(&repository, &merge).await?
                 }
                 wire::ListConflicts::CherryPick(request) => {
-                    let repository = request.pick.repository.clone();
+                    let repository = request.repository.clone();
                     let pick = convert::cherry_pick(request, nobody);
                     self.catalog.cherry_pick_conflicts(&repository, &pick).await?
                 }
                 wire::ListConflicts::Revert(request) => {
-                    let repository = request.revert.repository.clone();
+                    let repository = request.repository.clone();
                     let pick = convert::revert(request, nobody);
                     self.catalog.revert_conflicts(&repository, &pick).await?
                 }
@@ -307,16 +302,10 @@ impl Service {
     }
 
     /// Creates a commit that undoes another.
-    pub fn revert<'a>(
-        &'a self,
-        caller: &'a Caller,
-        request: wire::RevertWithOptions,
-    ) -> Reply<'a, wire::CommitInfo> {
-        let call = call!(REVERT, request.repository())
-            .revocable()
-            .about(format!("of '{}'", request.revert.reference));
-        let handle = move |request: wire::RevertWithOptions, by: RequestContext| async move {
-            let (repository, branch) = (request.revert.repository.clone(), request.revert.branch.clone());
+    pub fn revert<'a>(&'a self, caller: &'a Caller, request: wire::Revert) -> Reply<'a, wire::CommitInfo> {
+        let call = call!(REVERT, request.repository).revocable().about(format!("of '{}'", request.reference));
+        let handle = move |request: wire::Revert, by: RequestContext| async move {
+            let (repository, branch) = (request.repository.clone(), request.branch.clone());
             let id = self
                 .guarded(caller)
                 .revert(&repository, &convert::revert(request, &by.principal), &by)
@@ -330,11 +319,11 @@ impl Service {
     pub fn cherry_pick<'a>(
         &'a self,
         caller: &'a Caller,
-        request: wire::CherryPickWithOptions,
+        request: wire::CherryPick,
     ) -> Reply<'a, wire::CommitInfo> {
-        let call = call!(CHERRY_PICK, request.repository()).revocable();
-        let handle = move |request: wire::CherryPickWithOptions, by: RequestContext| async move {
-            let (repository, branch) = (request.pick.repository.clone(), request.pick.branch.clone());
+        let call = call!(CHERRY_PICK, request.repository).revocable();
+        let handle = move |request: wire::CherryPick, by: RequestContext| async move {
+            let (repository, branch) = (request.repository.clone(), request.branch.clone());
             let id = self
                 .guarded(caller)
                 .cherry_pick(&repository, &convert::cherry_pick(request, &by.principal), &by)

@@ -24,6 +24,7 @@ use crate::service::requests::{
 
 /// An item of a listing with presigned URLs.
 #[derive(Debug, Clone)]
+#[expect(clippy::large_enum_variant, reason = "most items are objects")]
 pub enum ListedDownload {
     /// An object and its URL, which is empty if its data was erased.
     Object(wire::Download),

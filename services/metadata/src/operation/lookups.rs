@@ -25,7 +25,7 @@ pub(crate) enum StatBatch {
 
 /// The response to each form.
 pub(crate) enum StatResults {
-    Summaries(Vec<wire::ObjectSummaryDetails>),
+    Summaries(Vec<wire::ObjectSummary>),
     Lookups(Vec<Result<Found, Error>>),
 }
 
@@ -107,6 +107,7 @@ impl Service {
             repository: repository.clone(),
             reference: reference.clone(),
             path: path.clone(),
+            with_origin: false,
         };
         let handle = move |_| async move {
             let object = find().await?;

@@ -47,7 +47,7 @@ impl Service {
         &'a self,
         caller: &'a Caller,
         request: wire::StatObjects,
-    ) -> Reply<'a, Vec<wire::ObjectSummaryDetails>> {
+    ) -> Reply<'a, Vec<wire::ObjectSummary>> {
         let call = call!(STAT_OBJECTS, request.repository).scan();
         let handle = move |request: wire::StatObjects| async move {
             check_count("paths", request.paths.len(), limits::PAGE_ITEMS)?;
@@ -262,18 +262,6 @@ impl Service {
         let call = call!(GET_DOWNLOAD_URL, request.repository);
         self.read(caller, call, request, move |request: wire::GetDownloadUrl| {
             self.download_url(request, caller)
-        })
-    }
-
-    /// Like [`get_download_url`](Self::get_download_url), as a message of gRPC, which has the origin of the data if that is wanted.
-    pub(crate) fn get_download_url_with_origin<'a>(
-        &'a self,
-        caller: &'a Caller,
-        (request, with_origin): (wire::GetDownloadUrl, bool),
-    ) -> Reply<'a, wire::proto::Download> {
-        let call = call!(GET_DOWNLOAD_URL, request.repository);
-        self.read(caller, call, request, move |request: wire::GetDownloadUrl| {
-            self.download_message(request, caller, with_origin)
         })
     }
 

@@ -4,7 +4,7 @@ use braid_catalog::{Names, RequestContext};
 use braid_policy::{Action, Resource};
 use braid_types::{BranchName, CommitId, Error, ResetScope, limits};
 use braid_wire as wire;
-use futures::{FutureExt, TryFutureExt};
+use futures::FutureExt;
 
 use crate::call::visible_page::visible_page;
 use crate::call::{Reply, call};
@@ -53,25 +53,12 @@ impl Service {
         self.read(caller, call, request, handle)
     }
 
-    /// Lists a page of branches.
+    /// Lists a page of branches with their last activity.
     pub fn list_branches<'a>(
         &'a self,
         caller: &'a Caller,
         request: wire::ListBranches,
     ) -> Reply<'a, wire::Page<wire::Branch>> {
-        let without_details = |page: wire::Page<wire::BranchDetails>| wire::Page {
-            items: page.items.into_iter().map(wire::Branch::from).collect(),
-            next_page_token: page.next_page_token,
-        };
-        self.list_branch_details(caller, request).map_ok(without_details).boxed()
-    }
-
-    /// Lists a page of branches with their last activity.
-    pub fn list_branch_details<'a>(
-        &'a self,
-        caller: &'a Caller,
-        request: wire::ListBranches,
-    ) -> Reply<'a, wire::Page<wire::BranchDetails>> {
         let call = call!(LIST_BRANCHES, request.repository);
         let handle = move |request: wire::ListBranches| async move {
             let page = convert::page_request(request.page_size, request.page_token);
@@ -84,7 +71,9 @@ impl Service {
             let page =
                 visible_page(page, &read, |item| item.name.as_str(), &caller.principal.rights, listing)
                     .await?;
-            convert::page(page, |info| Ok(wire::BranchDetails::new(info.name, info.head, info.last_activity)))
+            convert::page(page, |info| {
+                Ok(wire::Branch { name: info.name, commit_id: info.head, last_activity: info.last_activity })
+            })
         };
         self.read(caller, call, request, handle)
     }
@@ -119,7 +108,7 @@ impl Service {
                 caller.warnings.add(&nothing_reset(&request.branch, &scope));
             }
             if let Some(commit_id) = head {
-                return Ok(wire::Branch { name: request.branch, commit_id });
+                return Ok(wire::Branch { name: request.branch, commit_id, last_activity: None });
             }
             let branch = self.catalog.branch(&request.repository, &request.branch).await;
             branch.map(convert::branch).map_err(Error::that_may_have_happened)
@@ -151,7 +140,7 @@ impl Service {
                 (self.guarded(caller), TakenHead::of(&request.repository, &request.reference, "reset"));
             let moving = catalog.hard_reset(&request.repository, &request.branch, &request.reference, &by);
             let head = self.taking_heads(caller, source, moving).await?;
-            Ok(wire::Branch { name: request.branch, commit_id: head })
+            Ok(wire::Branch { name: request.branch, commit_id: head, last_activity: None })
         };
         self.write(caller, call, request, handle)
     }

@@ -73,27 +73,16 @@ impl Service {
         self.read(caller, call!(LIST_REPOSITORIES), request, handle)
     }
 
-    /// Deletes a repository. Its data stays in the bucket.
+    /// Deletes a repository, or only one whose data is deleted. It deletes nothing in the bucket.
     pub fn delete_repository<'a>(
         &'a self,
         caller: &'a Caller,
         request: wire::DeleteRepository,
     ) -> Reply<'a, ()> {
-        self.delete_repository_with_options(caller, wire::DeleteRepositoryWithOptions::new(request))
-    }
-
-    /// Deletes a repository, or only one whose data is deleted.
-    pub fn delete_repository_with_options<'a>(
-        &'a self,
-        caller: &'a Caller,
-        request: wire::DeleteRepositoryWithOptions,
-    ) -> Reply<'a, ()> {
-        let call = call!(DELETE_REPOSITORY, request.delete.repository);
-        let handle = move |request: wire::DeleteRepositoryWithOptions, by: RequestContext| async move {
-            self.catalog
-                .delete_repository_if(&request.delete.repository, request.only_if_data_deleted, &by)
-                .await?;
-            if let Err(error) = Box::pin(self.forget_secrets(&request.delete.repository)).await {
+        let call = call!(DELETE_REPOSITORY, request.repository);
+        let handle = move |request: wire::DeleteRepository, by: RequestContext| async move {
+            self.catalog.delete_repository_if(&request.repository, request.only_if_data_deleted, &by).await?;
+            if let Err(error) = Box::pin(self.forget_secrets(&request.repository)).await {
                 tracing::warn!(%error, "the sealed secrets of a deleted repository stay, but no hook can use them");
             }
             Ok(())

@@ -83,7 +83,7 @@ fn import(
     branch: &BranchName,
     sources: &[ImportSource],
     commits: bool,
-) -> wire::StartImportWithOptions {
+) -> wire::StartImport {
     let source = |source: &ImportSource| {
         let (kind, uri, destination) = match source {
             ImportSource::Prefix { uri, destination } => {
@@ -101,6 +101,6 @@ fn import(
         branch: branch.clone(),
         sources: sources.iter().map(source).collect(),
         commit,
+        allow_empty: false,
     }
-    .into()
 }

@@ -7,7 +7,7 @@ use super::needs::{Name, Permissions};
 use super::storage;
 use crate::storage::inventories::folder_of;
 
-impl Permissions for wire::StartImportWithOptions {
+impl Permissions for wire::StartImport {
     fn permissions(&self) -> Vec<Permission<'_>> {
         import(self.repository.name(), self.branch.name(), &self.sources, self.commit.is_some())
     }

@@ -32,7 +32,7 @@ fixed! {
     wire::Warm => [MaintainRepository: Repository(repository)];
     wire::WarmData => [MaintainRepository: Repository(repository)];
     local::ReadTreeFile => [ReadTreeFiles: Repository(repository)];
-    wire::WriteDump => [DumpRefs: Repository(repository)];
+    wire::DumpRefs => [DumpRefs: Repository(repository)];
 
     wire::SetReadOnly => [UpdateRepository: Repository(repository)];
     wire::UpgradeRepository => [UpdateRepository: Repository(repository)];
@@ -51,7 +51,7 @@ fixed! {
 
     wire::GetGcStatus => [GetGarbageCollectionRules: Repository(repository)];
     wire::GetBranchExpiry => [GetGarbageCollectionRules: Repository(repository)];
-    wire::PlanGcWithOptions => [PrepareGarbageCollectionCommits: Repository(repository)];
+    wire::PlanGc => [PrepareGarbageCollectionCommits: Repository(repository)];
     wire::StartGc => [DeleteData: Repository(repository)];
     wire::PauseGc => [DeleteData: Repository(repository)];
     wire::UndoGc => [DeleteData: Repository(repository)];
@@ -160,12 +160,7 @@ fixed! {
 
 forwarded! {
     wire::Preview => change;
-    wire::DeleteRepositoryWithOptions => delete;
     wire::CommitPaths => commit;
-    wire::MergeWithChoices => merge;
-    wire::MergePullRequestWithChoices => merge;
-    wire::RevertWithOptions => revert;
-    wire::CherryPickWithOptions => pick;
     wire::GetMultipartUpload => upload;
     wire::PresignParts => upload;
     wire::ListParts => upload;
@@ -205,7 +200,7 @@ pub(crate) fn everywhere(action: Action, repository: &RepositoryName) -> Permiss
     action.on(Resource::Prefix(repository.name(), EVERY_REF, ""))
 }
 
-impl Permissions for wire::FsckWithOptions {
+impl Permissions for wire::Fsck {
     fn permissions(&self) -> Vec<Permission<'_>> {
         let mut needed =
             needs!(self; MaintainRepository: Repository(repository), ReadTreeFiles: Repository(repository));
@@ -478,7 +473,6 @@ impl Permissions for SetMember {
         match self {
             Self::Commit(commit) => commit.permissions(),
             Self::Merge(merge) => merge.permissions(),
-            Self::MergeWithChoices(merge) => merge.permissions(),
             Self::HardReset(reset) => reset.permissions(),
             Self::Tag(tag) => tag.permissions(),
         }
@@ -496,8 +490,6 @@ impl Permissions for HeadChange {
             Self::Promote(promote) => promote.permissions(),
             Self::MergePullRequest(merge) => merge.permissions(),
             Self::Merge(merge) => merge.permissions(),
-            // The service refuses a kind that it does not know.
-            _ => Vec::new(),
         }
     }
 }
@@ -537,15 +529,9 @@ impl Permissions for wire::CommitSet {
 impl Permissions for ListConflicts {
     fn permissions(&self) -> Vec<Permission<'_>> {
         let (repository, source, branch) = match self {
-            Self::Merge(wire::MergeWithChoices { merge, .. }) => {
-                (&merge.repository, &merge.source, &merge.destination)
-            }
-            Self::CherryPick(wire::CherryPickWithOptions { pick, .. }) => {
-                (&pick.repository, &pick.reference, &pick.branch)
-            }
-            Self::Revert(wire::RevertWithOptions { revert, .. }) => {
-                (&revert.repository, &revert.reference, &revert.branch)
-            }
+            Self::Merge(merge) => (&merge.repository, &merge.source, &merge.destination),
+            Self::CherryPick(pick) => (&pick.repository, &pick.reference, &pick.branch),
+            Self::Revert(revert) => (&revert.repository, &revert.reference, &revert.branch),
         };
         [source.name(), branch.name()]
             .map(|side| Action::ListObjects.on(Resource::Within(repository.name(), side, "")))

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use braid_client::{AddGrant, Client, Grant, ReadAudit, Subject, VerifyAudit};
+use braid_client::{AddGrant, Client, DeleteRepository, Grant, ReadAudit, Subject, VerifyAudit};
 use braid_types::Code;
 use futures::TryStreamExt;
 
@@ -87,7 +87,7 @@ async fn an_action_finds_those_that_are_part_of_it() {
 async fn the_admin_of_a_repository_reads_its_records_but_not_those_of_an_earlier_one() {
     let (node, client) = Node::with_lake().await;
     node.write(&client, &main_branch(), "earlier", "data").await;
-    client.delete_repository(&lake()).await.unwrap();
+    client.delete_repository(DeleteRepository::new(lake())).await.unwrap();
     let bo = bo(&node, Grant::new("admin", "lake", "", "")).await;
     node.installation.clock.advance(Duration::from_secs(1));
     create_lake(&client).await;
@@ -97,8 +97,7 @@ async fn the_admin_of_a_repository_reads_its_records_but_not_those_of_an_earlier
     found.sort();
     assert_eq!(found, ["ada auth:AttachPolicy group 'Viewers' ok", "ada fs:CreateRepository  ok"]);
     for beyond in ["", "other"] {
-        let mut request = ReadAudit::default();
-        request.repository = beyond.into();
+        let request = ReadAudit { repository: beyond.into(), ..ReadAudit::default() };
         assert_eq!(code(bo.read_audit(request).try_next().await), Code::PermissionDenied);
     }
 }

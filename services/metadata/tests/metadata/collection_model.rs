@@ -153,7 +153,8 @@ impl Model {
             uri: address.clone(),
             destination: at.into(),
         }];
-        let start = StartImport { repository: lake(), branch: branch(place.1), sources, commit };
+        let start =
+            StartImport { repository: lake(), branch: branch(place.1), sources, commit, allow_empty: false };
         let mut import = self.client.start_import(start).await.unwrap();
         while import.status == ImportStatus::Running {
             import = self.client.get_import(&lake(), import.id).await.unwrap();
@@ -269,6 +270,7 @@ impl Model {
             metadata: BTreeMap::new(),
             squash: false,
             allow_empty: false,
+            choices: Vec::new(),
         };
         match self.client.merge(merge).await {
             Ok(made) => {
@@ -294,6 +296,8 @@ impl Model {
             allow_empty: false,
             message: None,
             metadata: BTreeMap::new(),
+            strategy: MergeStrategy::Refuse,
+            choices: Vec::new(),
         };
         match self.client.revert(revert).await {
             Ok(made) => {

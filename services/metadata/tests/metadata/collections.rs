@@ -4,8 +4,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use braid_client::{
-    BranchExpiryRule, Client, CreateRepository, GetBranchExpiry, GetGcStatus, PlanGc, PlanGcWithOptions,
-    SetBranchExpiry, StartGc,
+    BranchExpiryRule, Client, CreateRepository, GetBranchExpiry, GetGcStatus, PlanGc, SetBranchExpiry,
+    StartGc,
 };
 use braid_objects::{
     Buckets, Durability, FastCopies, MemoryStore, ObjectStore, Prefixed, PutOptions, SingleStore, StoreSet,
@@ -115,9 +115,8 @@ async fn only_who_may_delete_every_branch_lets_them_expire_and_the_audit_log_has
     node.write(&client, &job, "a", "data").await;
     commit(&client, &job, "a").await.unwrap();
     node.installation.clock.advance(Duration::from_secs(2 * 24 * 3600));
-    let mut request = PlanGcWithOptions::from(PlanGc { repository: lake(), full: false });
-    request.by_ref = true;
-    let plan = client.plan_gc_with_options(request).try_collect::<Vec<_>>().await.unwrap().pop().unwrap();
+    let request = PlanGc { repository: lake(), full: false, by_ref: true };
+    let plan = client.plan_gc(request).try_collect::<Vec<_>>().await.unwrap().pop().unwrap();
     assert_eq!((plan.by_ref[0].name.as_str(), plan.by_ref[0].bytes), ("job-1", 4));
     assert_eq!((&plan.idle_branches[0].name, plan.idle_branch_count), (&job, 1));
 

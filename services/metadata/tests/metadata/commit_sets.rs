@@ -29,6 +29,7 @@ fn merge_of(source: &str) -> SetMember {
         metadata: Default::default(),
         squash: false,
         allow_empty: false,
+        choices: Vec::new(),
     })
 }
 

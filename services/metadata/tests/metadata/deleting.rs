@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use braid_client::{Client, CreateRepository, LinkObject, RepositoryDataProgress};
+use braid_client::{Client, CreateRepository, DeleteRepository, LinkObject, RepositoryDataProgress};
 use braid_objects::{MAX_PAGE, ObjectStore, PutOptions};
 use braid_types::{Code, Error};
 use futures::TryStreamExt;
@@ -31,7 +31,7 @@ async fn data_and_trees_go_and_what_others_put_there_stays() {
     let deleted = delete_data(&client).await.unwrap();
     // The data of two objects, a range and a metarange.
     assert_eq!((deleted.objects, Some(&deleted)), (4, found.last()));
-    client.delete_repository(&lake()).await.unwrap();
+    client.delete_repository(DeleteRepository::new(lake())).await.unwrap();
     let left = objects.list("", None, MAX_PAGE).await.unwrap().items;
     assert_eq!(left.into_iter().map(|object| object.key).collect::<Vec<_>>(), others);
 }

@@ -113,6 +113,7 @@ async fn history(client: &Client, dice: &Dice, hidden: &[&str]) -> String {
                             metadata,
                             squash: false,
                             allow_empty: false,
+                            choices: Vec::new(),
                         })
                         .await,
                 );

@@ -16,6 +16,7 @@ fn merge(source: &str) -> Merge {
         metadata: Default::default(),
         squash: false,
         allow_empty: false,
+        choices: Vec::new(),
     }
 }
 
@@ -42,6 +43,8 @@ fn revert(of: &str) -> Revert {
         allow_empty: false,
         message: None,
         metadata: Default::default(),
+        strategy: MergeStrategy::Refuse,
+        choices: Vec::new(),
     }
 }
 
@@ -163,6 +166,9 @@ async fn a_revert_undoes_and_a_cherry_pick_does_again() {
         parent_number: None,
         message: None,
         metadata: Default::default(),
+        strategy: MergeStrategy::Refuse,
+        choices: Vec::new(),
+        allow_empty: false,
     };
     let picked = client.cherry_pick(pick).await.unwrap();
     assert_eq!(picked.commit.message, "add a");

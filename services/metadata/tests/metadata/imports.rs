@@ -26,7 +26,7 @@ pub(super) fn prefix_of(uri: &str, destination: &str) -> ImportSource {
 fn import(sources: Vec<ImportSource>, message: Option<&str>) -> StartImport {
     let commit =
         message.map(|message| ImportCommit { message: message.to_owned(), ..ImportCommit::default() });
-    StartImport { repository: lake(), branch: main_branch(), sources, commit }
+    StartImport { repository: lake(), branch: main_branch(), sources, commit, allow_empty: false }
 }
 
 /// Objects `raw/0` and so on in the bucket `theirs`.
@@ -102,7 +102,7 @@ async fn a_prefix_without_objects_is_named_and_empties_a_directory_only_if_that_
     assert_eq!(why, (Some("nothing_to_import"), Some(message)));
     assert!(client.stat_object(&lake(), &reference("main"), &path("a/old")).await.is_ok());
 
-    let allowed = client.start_import(misspelt.allowing_empty()).await.unwrap();
+    let allowed = client.start_import(StartImport { allow_empty: true, ..misspelt }).await.unwrap();
     let emptied = ended(&client, allowed).await;
     assert_eq!((emptied.objects, emptied.replaced_objects), (0, Some(1)), "{emptied:?}");
     let stat = client.stat_object(&lake(), &reference("main"), &path("a/old")).await;

@@ -61,7 +61,7 @@ fn request(manifest: &str) -> StartInventoryImport {
 }
 
 async fn import(client: &Client) -> Import {
-    ended(client, client.start_inventory_import(request(MANIFEST)).await.unwrap().import).await
+    ended(client, client.start_inventory_import(request(MANIFEST)).await.unwrap()).await
 }
 
 #[tokio::test]

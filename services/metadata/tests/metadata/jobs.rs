@@ -17,7 +17,13 @@ async fn failed_import(client: &Client, on: &str) -> String {
         uri: "s3://theirs/empty/".into(),
         destination: "in/".into(),
     };
-    let start = StartImport { repository: lake(), branch: branch(on), sources: vec![source], commit: None };
+    let start = StartImport {
+        repository: lake(),
+        branch: branch(on),
+        sources: vec![source],
+        commit: None,
+        allow_empty: false,
+    };
     let id = client.start_import(start).await.unwrap().id;
     while client.get_import(&lake(), id).await.unwrap().status == ImportStatus::Running {
         tokio::task::yield_now().await;
@@ -27,9 +33,7 @@ async fn failed_import(client: &Client, on: &str) -> String {
 
 /// Returns the ids of all jobs except upkeep, from pages of one job.
 async fn ids(client: &Client) -> Vec<String> {
-    let mut request = ListJobs::default();
-    request.include_ended = true;
-    request.page_size = Some(1);
+    let request = ListJobs { include_ended: true, page_size: Some(1), ..ListJobs::default() };
     let jobs: Vec<_> = client.jobs(request).try_collect().await.unwrap();
     jobs.into_iter().filter(|job| job.kind != "upkeep").map(|job| job.id).collect()
 }

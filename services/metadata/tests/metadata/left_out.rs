@@ -71,6 +71,7 @@ async fn take_head(client: &Client, warnings: &Warnings) -> Vec<Vec<String>> {
             message: None,
             metadata: BTreeMap::new(),
             squash: false,
+            choices: Vec::new(),
         })
         .await
         .unwrap();

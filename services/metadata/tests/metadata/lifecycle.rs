@@ -1,7 +1,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use braid_client::{Client, StreamDownloads};
+use braid_client::{Client, DeleteRepository, StreamDownloads};
 use braid_objects::SingleStore;
 use braid_types::Code;
 use futures::StreamExt;
@@ -85,7 +85,7 @@ async fn an_upload_is_not_linked_into_another_repository_of_the_name() {
     let other = node.client();
     let linking = tokio::spawn(async move { client.link_upload(&lake(), &main_branch(), link).await });
     assert_eq!(seen.recv().await, Some(Seen::Asked));
-    other.delete_repository(&lake()).await.unwrap();
+    other.delete_repository(DeleteRepository::new(lake())).await.unwrap();
     create_lake(&other).await;
     held.heads.admit(1);
     assert_eq!(code(linking.await.unwrap()), Code::RepositoryNotFound);

@@ -1,6 +1,6 @@
 use braid_client::{
-    CreateTag, DiffBranch, DiffKind, ListBranches, ListItem, ListObjects, ListRepositories, ResetScope,
-    StreamDownloads,
+    CreateTag, DeleteRepository, DiffBranch, DiffKind, ListBranches, ListItem, ListObjects, ListRepositories,
+    ResetScope, StreamDownloads,
 };
 use braid_kv::MemorySettings;
 use braid_types::{Code, TagName};
@@ -20,7 +20,7 @@ async fn a_repository_begins_with_an_empty_commit_in_a_place_of_its_own() {
     assert_eq!((paths.len(), first.metarange, &first.committer[..]), (0, None, "ada"));
     let listed = client.list_repositories(ListRepositories::default()).await.unwrap();
     assert_eq!(listed.items.len(), 1);
-    client.delete_repository(&lake()).await.unwrap();
+    client.delete_repository(DeleteRepository::new(lake())).await.unwrap();
     assert_eq!(code(client.get_repository(&lake()).await), Code::RepositoryNotFound);
 }
 
@@ -254,7 +254,7 @@ async fn pages_show_one_state_also_of_where_data_is() {
         page_token: None,
     };
     let first = client.list_objects(list.clone()).await.unwrap();
-    client.delete_repository(&lake()).await.unwrap();
+    client.delete_repository(DeleteRepository::new(lake())).await.unwrap();
     create_lake(&client).await;
     let second =
         client.list_objects(ListObjects { page_token: first.next_page_token, ..list }).await.unwrap();

@@ -47,6 +47,7 @@ async fn a_new_node_reads_each_file_of_a_merge_once() {
         metadata: [].into(),
         squash: false,
         allow_empty: false,
+        choices: Vec::new(),
     };
     cold.client().merge(merge).await.unwrap();
     let gets = counters.counts().since(&before).gets;

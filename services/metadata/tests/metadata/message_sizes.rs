@@ -189,12 +189,12 @@ async fn the_answer_to_a_large_batch_of_writes_is_abridged_only_for_a_stock_clie
     let applied = AttributeServiceClient::new(stock(&node)).apply_with_attributes(apply).await.unwrap();
     assert_eq!(applied.get_ref().results.len(), COUNT);
 
-    // With the header, and with the user agent of a `braid-client` that does not name itself.
-    for (mut objects, header) in [(objects, "braid-accept-large"), (node.object_service(), "other")] {
+    // Only the header makes a difference, whichever library the caller uses.
+    let mut objects = node.object_service().max_decoding_message_size(proto::MAX_MESSAGE_BYTES);
+    for (header, metadata) in [("braid-accept-large", heavy()), ("other", [].into())] {
         let mut request = node.request(linking(links.clone()));
         request.metadata_mut().insert(header, "1".parse().unwrap());
-        objects = objects.max_decoding_message_size(proto::MAX_MESSAGE_BYTES);
-        assert_eq!(objects.link_uploads(request).await.unwrap().get_ref().objects[79].metadata, heavy());
+        assert_eq!(objects.link_uploads(request).await.unwrap().get_ref().objects[79].metadata, metadata);
     }
 }
 

@@ -1,6 +1,6 @@
 use std::sync::Arc;
 
-use braid_client::{Client, CreateRepository};
+use braid_client::{Client, CreateRepository, DeleteRepository};
 use braid_objects::{ObjectStore, PutOptions, StoreSet};
 use braid_types::{Code, Error};
 
@@ -23,7 +23,7 @@ async fn a_namespace_of_ones_own_choice_is_held_by_one_repository() {
     for same in ["s3://lake/a/b", "s3://lake/a/b/"] {
         assert_eq!(code(create_in(&client, "two", same).await), Code::NamespaceInUse);
     }
-    client.delete_repository(&repository("one")).await.unwrap();
+    client.delete_repository(DeleteRepository::new(repository("one"))).await.unwrap();
     create_in(&client, "two", "s3://lake/a/b").await.unwrap();
 }
 

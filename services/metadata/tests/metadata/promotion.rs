@@ -100,6 +100,7 @@ async fn a_status_counts_only_for_a_source_that_has_all_of_the_destination() {
             metadata: Default::default(),
             squash: false,
             allow_empty: false,
+            choices: Vec::new(),
         };
         client.merge(update).await.unwrap();
         client.report_status(status()).await.unwrap();

@@ -2,7 +2,7 @@
 
 use braid_client::{
     Client, CommitBranch, CommitPaths, CompareRefs, ExpectedState, GetChangesDigest, Grant, HeadChange,
-    MergeStrategy, MergeWithChoices, Preview, Publish, PublishSet, SetMember,
+    Merge, MergeStrategy, Preview, Publish, PublishSet, SetMember,
 };
 use braid_types::{Code, CommitId, Error, Reason};
 
@@ -10,8 +10,7 @@ use super::rights::{bo, merge};
 use super::support::*;
 
 fn merging(source: &str, strategy: MergeStrategy) -> HeadChange {
-    let merge = braid_client::Merge { strategy, ..merge(source, "main") };
-    HeadChange::Merge(MergeWithChoices { merge, choices: Vec::new() })
+    HeadChange::Merge(Merge { strategy, ..merge(source, "main") })
 }
 
 fn committing() -> CommitBranch {

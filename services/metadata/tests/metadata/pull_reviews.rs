@@ -92,6 +92,7 @@ impl Proposed {
             message: None,
             metadata,
             squash: true,
+            choices: Vec::new(),
         };
         client.merge_pull_request(merge).await
     }

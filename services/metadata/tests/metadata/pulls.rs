@@ -33,6 +33,7 @@ fn merging(id: PullId) -> MergePullRequest {
         message: Some("as proposed".into()),
         metadata: BTreeMap::from([("k".to_owned(), "v".to_owned())]),
         squash: true,
+        choices: Vec::new(),
     }
 }
 

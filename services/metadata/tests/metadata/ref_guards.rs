@@ -18,7 +18,7 @@ pub(super) async fn user(node: &Node, name: &str, grants: &[[&str; 3]]) -> Clien
         .await
         .unwrap();
     let made = node.client().create_access_key(name).await.unwrap();
-    node.client_as(&made.key.id, &made.secret)
+    node.client_as(&made.key.id, made.secret.expose())
 }
 
 pub(super) async fn change(node: &Node, client: &Client, on: &str, at: &str) -> CommitId {
@@ -32,7 +32,7 @@ async fn create(client: &Client, name: &str, source: &str, hidden: bool) -> Resu
 }
 
 async fn delete(client: &Client, name: &str) -> Result<(), Error> {
-    client.delete_branch(&lake(), &branch(name)).await
+    client.delete_branch(&lake(), &branch(name)).await.map(drop)
 }
 
 pub(super) async fn protect(client: &Client, pattern: &str) {

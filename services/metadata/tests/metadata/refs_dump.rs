@@ -1,7 +1,8 @@
 //! Dumping references into the bucket, and opening the bucket again.
 
 use braid_client::{
-    Client, CreateTag, DumpEvent, DumpedRefs, Fsck, FsckEvent, RestoreEvent, RestoreRefs, RestoredRefs,
+    Client, CreateTag, DeleteRepository, DumpEvent, DumpRefs, DumpedRefs, Fsck, FsckEvent, RestoreEvent,
+    RestoreRefs, RestoredRefs,
 };
 use braid_objects::{ObjectStore, PutOptions};
 use braid_types::{Code, Error, TagName};
@@ -10,7 +11,7 @@ use futures::TryStreamExt;
 use super::support::*;
 
 async fn dumped(client: &Client) -> DumpedRefs {
-    let mut events: Vec<DumpEvent> = client.dump_refs(&lake()).try_collect().await.unwrap();
+    let mut events: Vec<DumpEvent> = client.dump_refs(DumpRefs::new(lake())).try_collect().await.unwrap();
     let Some(DumpEvent::Done(dumped)) = events.pop() else { panic!("{events:?}") };
     assert!(events.iter().all(|event| matches!(event, DumpEvent::Progress(_))) && !events.is_empty());
     dumped
@@ -59,7 +60,7 @@ async fn the_lake_is_deleted_and_comes_back_from_its_bucket() {
     let manifest = String::from_utf8(manifest.to_vec()).unwrap();
     assert!(manifest.contains(&dump.manifest.commits_meta_range_id.to_hex()), "{manifest}");
 
-    client.delete_repository(&lake()).await.unwrap();
+    client.delete_repository(DeleteRepository::new(lake())).await.unwrap();
     let made = restored(&client, into("lake", Some(namespace))).await.unwrap();
     assert_eq!((made.commits, made.branches, made.tags), (2, 1, 1));
     assert_eq!(made.repository.storage_namespace, namespace);
@@ -72,8 +73,9 @@ async fn the_lake_is_deleted_and_comes_back_from_its_bucket() {
         code(client.stat_object(&lake(), &reference("main"), &path("staged")).await),
         Code::ObjectNotFound
     );
-    let check = Fsck { repository: lake(), reference: None, history: true };
-    let events: Vec<FsckEvent> = client.fsck(check).try_collect().await.unwrap();
+    let check = Fsck { repository: lake(), reference: None, history: true, data: false };
+    let events: Vec<FsckEvent> =
+        client.fsck(check).map_ok(|report| report.event).try_collect().await.unwrap();
     assert!(events.iter().all(|event| matches!(event, FsckEvent::Progress(_))), "{events:?}");
 
     // A restore neither opens a second repository in the same namespace nor overwrites a non-empty one.
@@ -123,7 +125,7 @@ async fn what_makes_no_sense_is_refused() {
     assert_eq!(restored(&client, given).await.unwrap().commits, 1);
     let anonymous = node.connect(&node.config());
     assert_eq!(code(restored(&anonymous, into("lake", None)).await), Code::Unauthenticated);
-    let refused: Result<Vec<_>, Error> = anonymous.dump_refs(&lake()).try_collect().await;
+    let refused: Result<Vec<_>, Error> = anonymous.dump_refs(DumpRefs::new(lake())).try_collect().await;
     assert_eq!(code(refused), Code::Unauthenticated);
 }
 
@@ -131,7 +133,7 @@ async fn what_makes_no_sense_is_refused() {
 async fn a_dump_in_another_namespace_is_not_found() {
     let (_node, client) = used().await;
     let manifest = Some(dumped(&client).await.manifest);
-    client.delete_repository(&lake()).await.unwrap();
+    client.delete_repository(DeleteRepository::new(lake())).await.unwrap();
     create_lake(&client).await;
     let before = client.get_repository(&lake()).await.unwrap();
     let missing = RestoreRefs { manifest, ..into("lake", None) };

@@ -1,4 +1,6 @@
-use braid_client::{CommitBranch, CreateBranch, CreateRepository, CreateTag, Merge, MergeStrategy};
+use braid_client::{
+    CommitBranch, CreateBranch, CreateRepository, CreateTag, DeleteRepository, Merge, MergeStrategy,
+};
 use braid_types::{Code, TagName};
 use braid_wire::proto;
 
@@ -16,7 +18,10 @@ async fn names_that_are_not_there_are_refused_by_name() {
     assert_eq!(code(client.get_commit(&lake(), &reference("0000")).await), Code::RefNotFound);
     assert_eq!(code(client.get_download_url(&lake(), &head, &a).await), Code::ObjectNotFound);
     assert_eq!(code(client.delete_branch(&lake(), &branch("dev")).await), Code::BranchNotFound);
-    assert_eq!(code(client.delete_repository(&repository("pond")).await), Code::RepositoryNotFound);
+    assert_eq!(
+        code(client.delete_repository(DeleteRepository::new(repository("pond"))).await),
+        Code::RepositoryNotFound
+    );
     assert_eq!(code(commit(&client, &branch("dev"), "m").await), Code::BranchNotFound);
 }
 
@@ -74,6 +79,7 @@ async fn the_default_branch_stays_and_is_not_merged_into_itself() {
         metadata: Default::default(),
         squash: false,
         allow_empty: false,
+        choices: Vec::new(),
     };
     assert_eq!(code(client.merge(itself).await), Code::SameBranch);
 }

@@ -16,7 +16,7 @@ use braid_metadata::Settings;
 pub(super) async fn bo(node: &Node, grant: Grant) -> Client {
     node.client().create_user_with_grants(CreateUserWithGrants::new("bo", vec![grant])).await.unwrap();
     let made = node.client().create_access_key("bo").await.unwrap();
-    node.client_as(&made.key.id, &made.secret)
+    node.client_as(&made.key.id, made.secret.expose())
 }
 
 /// Creates the user `bo`, who may do everything except one action on one resource.
@@ -43,6 +43,7 @@ pub(super) fn merge(source: &str, destination: &str) -> Merge {
         metadata: [].into(),
         squash: false,
         allow_empty: false,
+        choices: Vec::new(),
     }
 }
 
@@ -100,6 +101,9 @@ async fn every_way_to_change_a_branch_is_held_to_the_paths_that_it_changes() {
                         parent_number,
                         message,
                         metadata,
+                        strategy: MergeStrategy::Refuse,
+                        choices: Vec::new(),
+                        allow_empty: false,
                     })
                     .await
                     .map(drop),
@@ -112,6 +116,8 @@ async fn every_way_to_change_a_branch_is_held_to_the_paths_that_it_changes() {
                         allow_empty: false,
                         message,
                         metadata,
+                        strategy: MergeStrategy::Refuse,
+                        choices: Vec::new(),
                     })
                     .await
                     .map(drop),
@@ -242,7 +248,7 @@ async fn a_key_creates_none_that_lasts_longer() {
     let made =
         node.client().create_expiring_access_key(CreateExpiringAccessKey::new("ada", end)).await.unwrap();
     let client = node.client_as(&made.key.id, made.secret.expose());
-    assert_eq!(client.issue_access_key("ada").await.unwrap().key.expires_at, Some(end));
+    assert_eq!(client.create_access_key("ada").await.unwrap().key.expires_at, Some(end));
     let later = CreateExpiringAccessKey::new("ada", end.plus(Duration::from_secs(1)));
     assert_eq!(code(client.create_expiring_access_key(later).await), Code::InvalidArgument);
 }

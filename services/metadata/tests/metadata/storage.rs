@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use braid_client::{
     Client, Diff, DiffBranch, DiffItem, DiffMode, Fsck, FsckEvent, FsckFault, FsckProgress, FsckReport,
-    FsckWithOptions, GetUsage, ListDiff, StreamUsage, Usage,
+    GetUsage, ListDiff, StreamUsage, Usage,
 };
 use braid_objects::{ObjectStore, PutOptions, SingleStore};
 use braid_types::{Code, Error};
@@ -141,11 +141,12 @@ async fn differences_are_rolled_up_in_streams_and_pages() {
 }
 
 fn everything(history: bool) -> Fsck {
-    Fsck { repository: lake(), reference: None, history }
+    Fsck { repository: lake(), reference: None, history, data: false }
 }
 
 async fn found(client: &Client, check: Fsck) -> (Vec<FsckFault>, FsckProgress) {
-    let events: Vec<FsckEvent> = client.fsck(check).try_collect().await.unwrap();
+    let events: Vec<FsckEvent> =
+        client.fsck(check).map_ok(|report| report.event).try_collect().await.unwrap();
     let Some(FsckEvent::Progress(last)) = events.last().cloned() else { panic!("{events:?}") };
     let fault = |event| match event {
         FsckEvent::Fault(fault) => Some(fault),
@@ -195,9 +196,8 @@ async fn a_check_of_data_names_what_is_missing_or_has_another_size() {
     commit(&client, &side, "four").await.unwrap();
     node.write(&client, &side, "staged", "data").await;
     let check = async |client: &Client, at: Option<&str>| {
-        let mut request = FsckWithOptions::from(Fsck { reference: at.map(reference), ..everything(false) });
-        request.data = true;
-        let reports: Vec<_> = client.fsck_with_options(request).try_collect().await?;
+        let request = Fsck { reference: at.map(reference), data: true, ..everything(false) };
+        let reports: Vec<_> = client.fsck(request).try_collect().await?;
         let objects = reports.last().unwrap().checked_objects;
         let fault = |report: FsckReport| match report.event {
             FsckEvent::Fault(fault) => Some((fault.subject, fault.what)),

@@ -1,6 +1,6 @@
 use std::time::Duration;
 
-use braid_client::{Client, Link};
+use braid_client::{Client, DeleteRepository, Link};
 use braid_types::{BranchName, Code};
 use braid_wire::proto;
 
@@ -40,7 +40,7 @@ async fn intents_are_good_for_one_place_and_one_day() {
 async fn an_intent_of_another_repository_is_refused() {
     let (node, client) = Node::with_lake().await;
     let link = node.uploaded(&client, &main_branch(), "a", "x").await;
-    client.delete_repository(&lake()).await.unwrap();
+    client.delete_repository(DeleteRepository::new(lake())).await.unwrap();
     create_lake(&client).await;
     let (code, message) = refusal(&client, &main_branch(), link).await;
     assert_eq!(code, Code::InvalidIntent);

@@ -1,7 +1,7 @@
 use braid_client::{
     AddGrant, AttachPolicy, Client, ClientConfig, CreatePolicy, CreateToken, CreateUserWithGrants,
-    Credentials, Grant, ListAccessKeys, ListRepositoryGrants, ListTokens, ListUsers, RemoveGrant,
-    RequireRoles, ResumeUser, RevokeAllTokens, RevokeToken, SignOut, Subject, SuspendUser,
+    Credentials, DeleteRepository, Grant, ListAccessKeys, ListRepositoryGrants, ListTokens, ListUsers,
+    RemoveGrant, RequireRoles, ResumeUser, RevokeAllTokens, RevokeToken, SignOut, Subject, SuspendUser,
     TemporaryCredentials, Warnings, Watch,
 };
 use braid_types::{Code, WatchFrom};
@@ -49,7 +49,7 @@ async fn users_have_keys_that_work_until_they_are_deleted() {
     let list = ListAccessKeys { user: "grace".into(), ..ListAccessKeys::default() };
     let keys = client.list_access_keys(list).await.unwrap().keys;
     assert_eq!((keys.len(), &keys[0]), (1, &made.key));
-    let grace = node.client_as(&made.key.id, &made.secret);
+    let grace = node.client_as(&made.key.id, made.secret.expose());
     assert_eq!(grace.who_am_i().await.unwrap().user, "grace");
     assert_eq!(code(client.delete_access_key("ada", &made.key.id).await), Code::KeyNotFound);
     client.delete_access_key("grace", &made.key.id).await.unwrap();
@@ -90,7 +90,7 @@ async fn a_watch_ends_when_its_access_key_is_deleted() {
     let made = client.create_access_key("grace").await.unwrap();
     let watch =
         Watch { repository: lake(), filter: None, from: WatchFrom::Latest, consumer: None, until_now: false };
-    let mut events = node.client_as(&made.key.id, &made.secret).watch(watch);
+    let mut events = node.client_as(&made.key.id, made.secret.expose()).watch(watch);
     events.try_next().await.unwrap();
 
     client.delete_access_key("grace", &made.key.id).await.unwrap();
@@ -132,8 +132,7 @@ async fn tokens_are_managed_by_their_user_and_administrators_but_not_by_a_job() 
     let (node, client) = Node::with_lake().await;
     let bo = bo(&node, role("admin", "lake")).await;
     let ((of_ada, _), (of_bo, job)) = (job(&node, &client).await, job(&node, &bo).await);
-    let mut request = ListTokens::default();
-    request.user = "bo".into();
+    let request = ListTokens { user: "bo".into(), ..ListTokens::default() };
     let listed = client.list_tokens(request).await.unwrap().tokens;
     assert_eq!((listed.len(), &listed[0].id), (1, &of_bo.id));
     assert_eq!(listed[0].scopes, [role("reader", "lake")]);
@@ -177,7 +176,7 @@ async fn a_role_from_the_admin_of_a_repository_lets_nobody_create_keys() {
     let bo = bo(&node, role("admin", "lake")).await;
     client.create_user_with_grants(CreateUserWithGrants::new("cy", Vec::new())).await.unwrap();
     let key = client.create_access_key("cy").await.unwrap();
-    let cy = node.client_as(&key.key.id, &key.secret);
+    let cy = node.client_as(&key.key.id, key.secret.expose());
     // The grant of an administrator of the installation replaces the other, but not the reverse.
     for (giver, may_create) in [(&bo, false), (&client, true), (&bo, true)] {
         giver.add_grant(AddGrant::new(user("cy"), role("reader", "lake"))).await.unwrap();
@@ -228,7 +227,7 @@ async fn a_grant_that_gives_nothing_is_refused_or_warned_of_and_so_is_one_that_o
         assert_eq!(warnings.take().concat().contains("no repository matches"), is_warned_of, "{pattern}");
     }
 
-    client.delete_repository(&lake()).await.unwrap();
+    client.delete_repository(DeleteRepository::new(lake())).await.unwrap();
     create_lake(&client).await;
     assert!(warnings.take().concat().ends_with(": user 'bo' is writer on 'lake'"));
 }
@@ -241,7 +240,7 @@ async fn once_roles_are_required_no_node_creates_a_user_with_full_access() {
     assert_eq!(changes.administrators, ["ada"]);
     let client = other.client().collecting_warnings(&warnings);
     client.create_user("bo").await.unwrap();
-    let users = client.list_user_infos(ListUsers::default()).await.unwrap().users;
+    let users = client.list_users(ListUsers::default()).await.unwrap().users;
     assert!(users.len() == 2 && users.iter().all(|user| !user.unrestricted) && warnings.take().is_empty());
     assert!(client.list_unrestricted_users().await.unwrap().roles_required);
 }

@@ -4,9 +4,7 @@ use askama::Template;
 use braid_metadata::Service;
 use braid_policy::Action;
 use braid_types::{Garbage, GcOptions, GcShare, GcState, Result};
-use braid_wire::{
-    GcPlanReport, GetGcStatus, GetRepository, PauseGc, PlanGc, PlanGcWithOptions, RefShare, StartGc,
-};
+use braid_wire::{GcPlan, GetGcStatus, GetRepository, PauseGc, PlanGc, RefShare, StartGc};
 use futures::TryStreamExt;
 
 use crate::confirm::{Question, is_confirmed};
@@ -81,8 +79,7 @@ pub(crate) async fn show(visit: &Visit) -> Answer {
 }
 
 async fn plan(visit: &Visit) -> Result<Option<Plan>> {
-    let mut request = PlanGcWithOptions::from(PlanGc { repository: visit.repository().clone(), full: false });
-    request.by_ref = true;
+    let request = PlanGc { repository: visit.repository().clone(), full: false, by_ref: true };
     let plans = visit.service.stream(Service::plan_gc, request).await?;
     // Those before the last tell the progress.
     let last = plans.try_fold(None, |_, plan| std::future::ready(Ok(Some(plan)))).await?;
@@ -90,13 +87,14 @@ async fn plan(visit: &Visit) -> Result<Option<Plan>> {
         [braid_preview::one_line(&share.name), counted(share.objects, "object"), size(share.bytes)]
     };
     let held = |share: RefShare| [share.name, counted(share.objects, "object"), size(share.bytes)];
-    Ok(last.map(|GcPlanReport { plan, by_ref, idle_branches, .. }| Plan {
+    Ok(last.map(|plan: GcPlan| Plan {
         bytes: size(plan.total.bytes),
         total: amount(&plan.total),
         uncommitted: size(plan.uncommitted.bytes),
         shares: plan.by_prefix.into_iter().take(SHARES).map(share).collect(),
-        refs: by_ref.into_iter().take(SHARES).map(held).collect(),
-        idle_branches: idle_branches
+        refs: plan.by_ref.into_iter().take(SHARES).map(held).collect(),
+        idle_branches: plan
+            .idle_branches
             .iter()
             .map(|branch| (branch.name.to_string(), visit.when(branch.idle_since)))
             .collect(),

@@ -37,6 +37,6 @@ pub(crate) async fn delete(visit: &Visit) -> Answer {
             format!("nothing was deleted, because '{name}' is another repository than the page showed");
         return Err(Error::new(Code::PreconditionFailed, name.as_str(), message));
     }
-    visit.call(Service::delete_repository, DeleteRepository { repository: name.clone() }).await?;
+    visit.call(Service::delete_repository, DeleteRepository::new(name.clone())).await?;
     done(&Link::top(""), "repository-deleted")
 }

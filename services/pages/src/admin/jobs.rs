@@ -22,11 +22,13 @@ struct Page {
 
 pub(crate) async fn list(visit: &Visit) -> Answer {
     let include_ended = visit.query.has("all");
-    let mut asked = ListJobs::default();
-    asked.repository = visit.query.optional("repository")?;
-    asked.include_ended = include_ended;
-    asked.page_size = Some(ROWS as u32);
-    asked.page_token = visit.query.optional_text("after");
+    let asked = ListJobs {
+        repository: visit.query.optional("repository")?,
+        include_ended,
+        page_size: Some(ROWS as u32),
+        page_token: visit.query.optional_text("after"),
+        ..ListJobs::default()
+    };
     let found = visit.call(Service::list_jobs, asked).await?;
     let row = |job: Job| {
         let started = job.started_at.map(|time| visit.when(time));

@@ -7,9 +7,9 @@ use braid_metadata::{ListUnrestrictedUsers, Service};
 use braid_policy::{Action, Resource};
 use braid_types::Result;
 use braid_wire::{
-    AccessKeyInfo, CreateAccessKey, CreateExpiringAccessKey, CreateUserWithGrants, DeleteAccessKey,
-    DeleteUser, IssuedAccessKey, ListAccessKeys, ListUsers, ResumeUser, RevokeAllTokens, RevokeToken,
-    Subject, SuspendUser, UserInfo,
+    AccessKey, CreateAccessKey, CreateExpiringAccessKey, CreateUserWithGrants, DeleteAccessKey, DeleteUser,
+    ListAccessKeys, ListUsers, NewAccessKey, ResumeUser, RevokeAllTokens, RevokeToken, Subject, SuspendUser,
+    User,
 };
 
 use super::access::Rights;
@@ -74,7 +74,7 @@ struct Key {
 #[derive(Template)]
 #[template(path = "new_key.html")]
 struct NewKey {
-    issued: IssuedAccessKey,
+    issued: NewAccessKey,
     back: Link,
 }
 
@@ -89,11 +89,11 @@ pub(crate) async fn list(visit: &Visit) -> Answer {
         after: visit.query.get("after").to_owned(),
         page_size: Some(ROWS as u32 + 1),
     };
-    let mut users = visit.call(Service::list_user_infos, asked).await?.users;
+    let mut users = visit.call(Service::list_users, asked).await?.users;
     let pager = visit.cut(&mut users, |user| user.name.clone());
     let unrestricted = visit.call(Service::list_unrestricted_users, ListUnrestrictedUsers).await?;
     let has_unrestricted = unrestricted.roles_in_use && !unrestricted.users.is_empty();
-    let row = |user: UserInfo| {
+    let row = |user: User| {
         let marks = [(user.suspended, "suspended"), (user.unrestricted && has_unrestricted, "full access")];
         Row {
             link: link(&user.name),
@@ -137,7 +137,7 @@ pub(crate) async fn show(visit: &Visit) -> Answer {
     let keys =
         when_allowed(may(Action::ListCredentials), || visit.call(Service::list_access_keys, asked)).await?;
     let tokens = when_allowed(may(Action::ListTokens), || Tokens::of(visit, name)).await?;
-    let key = |key: AccessKeyInfo| Key {
+    let key = |key: AccessKey| Key {
         is_current: key.id == visit.service.caller.principal.key_id,
         created: visit.when(key.created_at),
         used: key.last_used_at.map(|time| visit.when(time)),

@@ -110,15 +110,15 @@ async fn list(visit: &Visit, reference: &RefExpression, selection: &[String]) ->
         let asked = StatObjects { repository, reference, paths: paths.clone() };
         let summaries = visit.call(Service::stat_objects, asked).await?;
         for (path, found) in paths.into_iter().zip(summaries) {
-            if found.summary.generation == 0 {
+            if found.generation == 0 {
                 let message = format!("there is no object '{path}' any more");
                 return Err(Error::new(Code::ObjectNotFound, path.as_str(), message));
             }
             objects.push(Listed {
                 path: path.into(),
                 tombstone: found.tombstone(),
-                size: found.summary.size,
-                checksum: found.summary.checksum,
+                size: found.size,
+                checksum: found.checksum,
             });
         }
     }

@@ -57,11 +57,13 @@ pub(crate) async fn list(visit: &Visit) -> Answer {
 async fn being_deleted(visit: &Visit, listed: &[Repository]) -> Result<Vec<RepositoryName>> {
     let may_delete =
         |one: &Repository| visit.may(Action::DeleteRepository, Resource::Repository(one.name.as_str()));
-    let mut asked = ListJobs::default();
-    asked.kind = Some("delete".to_owned());
-    // A repository stays marked when its job has ended.
-    asked.include_ended = true;
-    asked.page_size = Some(DELETIONS);
+    let asked = ListJobs {
+        kind: Some("delete".to_owned()),
+        // A repository stays marked when its job has ended.
+        include_ended: true,
+        page_size: Some(DELETIONS),
+        ..ListJobs::default()
+    };
     let jobs = when_allowed(listed.iter().any(may_delete), || visit.call(Service::list_jobs, asked)).await?;
     Ok(jobs.into_iter().flat_map(|page| page.items).filter_map(|job| job.repository).collect())
 }

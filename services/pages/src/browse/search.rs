@@ -94,10 +94,11 @@ async fn find(place: &Place<'_>, query: &str, with_total: bool) -> Result<Search
         presign: false,
         page_size: Some(ROWS as u32),
         page_token: fields.optional_text("after"),
+        omit_total: !with_total,
     };
     let mut by_token = place.visit.service.clone();
     by_token.caller.pages_by_name = false;
-    by_token.call(Service::search, (asked, with_total)).await
+    by_token.call(Service::search, asked).await
 }
 
 fn row(place: &Place<'_>, SearchHit { object, .. }: SearchHit) -> Row {

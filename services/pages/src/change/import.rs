@@ -4,8 +4,8 @@ use askama::Template;
 use braid_metadata::Service;
 use braid_policy::Action;
 use braid_wire::{
-    CancelImport, GetUsage, Import, ImportCommit, ImportReport, ImportSource, ImportSourceKind, ImportStatus,
-    ListImports, StartImport,
+    CancelImport, GetUsage, Import, ImportCommit, ImportSource, ImportSourceKind, ImportStatus, ListImports,
+    StartImport,
 };
 
 use crate::confirm::{Question, is_confirmed};
@@ -44,11 +44,11 @@ pub(crate) async fn show(visit: &Visit) -> Answer {
     let (place, path) = (visit.place().await?, visit.query.get("path"));
     let asked = ListImports { repository: visit.repository().clone(), page_size: None, page_token: None };
     let mut imports = visit.call(Service::list_imports, asked).await?.items;
-    imports.sort_by_key(|report| std::cmp::Reverse(report.import.started_at));
+    imports.sort_by_key(|import| std::cmp::Reverse(import.started_at));
     imports.truncate(SHOWN);
     let is_running = |import: &Import| import.status == ImportStatus::Running;
-    let refresh = imports.iter().any(|report| is_running(&report.import)).then(|| visit.here_without(&[]));
-    let row = |ImportReport { import, objects_losing_attributes, is_skipped, .. }| Row {
+    let refresh = imports.iter().any(is_running).then(|| visit.here_without(&[]));
+    let row = |import: Import| Row {
         status: match import.status {
             ImportStatus::Running => "running",
             ImportStatus::Finished => "finished",
@@ -56,11 +56,11 @@ pub(crate) async fn show(visit: &Visit) -> Answer {
             ImportStatus::Cancelled => "cancelled",
         },
         objects: counted(import.objects, "object"),
-        is_skipped,
-        losing_attributes: (objects_losing_attributes > 0)
-            .then(|| counted(objects_losing_attributes, "changed object")),
+        is_skipped: import.is_skipped,
+        losing_attributes: (import.objects_losing_attributes > 0)
+            .then(|| counted(import.objects_losing_attributes, "changed object")),
         started: visit.when(import.started_at),
-        commit: import.commit_id.filter(|_| !is_skipped).and_then(|id| visit.commit_link(&id)),
+        commit: import.commit_id.filter(|_| !import.is_skipped).and_then(|id| visit.commit_link(&id)),
         cancel: (is_running(&import) && visit.may_on_ref(Action::ImportCancel, import.branch.as_str()))
             .then(|| place.link("cancel-import", path).with("id", import.id)),
         import,
@@ -99,8 +99,9 @@ pub(crate) async fn start(visit: &Visit) -> Answer {
         branch: visit.query.parsed("ref")?,
         sources: vec![source],
         commit,
+        allow_empty: false,
     };
-    visit.call(Service::start_import, start.into()).await?;
+    visit.call(Service::start_import, start).await?;
     Ok(redirect(&visit.here_without(&[])))
 }
 

@@ -80,12 +80,11 @@ struct Row {
 
 pub(crate) async fn branches(visit: &Visit) -> Answer {
     let asked = visit.branch_list(&visit.query.text("q"), visit.query.optional_text("after"), ROWS + 1);
-    let branches =
-        visit.call(Service::list_branch_details, asked).await?.items.into_iter().map(|branch| Listed {
-            name: branch.name.to_string(),
-            commit: branch.commit_id,
-            last_activity: branch.last_activity,
-        });
+    let branches = visit.call(Service::list_branches, asked).await?.items.into_iter().map(|branch| Listed {
+        name: branch.name.to_string(),
+        commit: branch.commit_id,
+        last_activity: branch.last_activity,
+    });
     page(visit, &BRANCH, branches.collect()).await
 }
 

@@ -5,8 +5,7 @@ use braid_metadata::Service;
 use braid_policy::{Action, Resource};
 use braid_types::{CommitId, DiffMode, Result};
 use braid_wire::{
-    CommitInfo, ExpectedState, GetCommit, GetRepository, HeadChange, PickOptions, Publish, Revert,
-    RevertWithOptions,
+    CommitInfo, ExpectedState, GetCommit, GetRepository, HeadChange, MergeStrategy, Publish, Revert,
 };
 
 use super::changes::{ChangeList, Sides};
@@ -98,8 +97,10 @@ pub(crate) async fn revert(visit: &Visit) -> Answer {
         allow_empty: false,
         message: Some(format!("Revert “{}”\n\nThis undoes {id}.", summary(&commit.message))),
         metadata: visit.form.metadata()?,
+        strategy: MergeStrategy::Refuse,
+        choices: Vec::new(),
     };
-    let change = HeadChange::Revert(RevertWithOptions { revert, options: PickOptions::default() });
+    let change = HeadChange::Revert(revert);
     let expected = ExpectedState::new(onto, None::<CommitId>, None::<String>);
     let made = visit.call(Service::publish, Publish::new(change, expected)).await?;
     done(&visit.link("commit").with("id", made.id), "reverted")

@@ -9,7 +9,7 @@ use braid_preview::one_line;
 use braid_types::{Code, DiffMode, Error, PathPattern, RefExpression, Result};
 use braid_wire::{
     ConflictChoice, GetRepositoryMetadata, HeadChange, ListConflicts, ListMergeConflicts, Merge,
-    MergeConflict, MergeSide, MergeStrategy, MergeWithChoices, Object, Preview,
+    MergeConflict, MergeSide, MergeStrategy, Object, Preview,
 };
 use http::StatusCode;
 
@@ -151,7 +151,7 @@ async fn causes(visit: &Visit, proposal: &Proposal) -> Option<String> {
     if !visit.may_on_ref(Action::MergeBranch, proposal.destination.as_str()) {
         return None;
     }
-    let merge = MergeWithChoices { merge: plain_merge(visit, proposal), choices: Vec::new() };
+    let merge = plain_merge(visit, proposal);
     let error = visit.call(Service::preview, Preview::new(HeadChange::Merge(merge))).await.err()?;
     (error.code() == Code::MergeConflict).then(|| sentence(&error))
 }
@@ -166,6 +166,7 @@ fn plain_merge(visit: &Visit, proposal: &Proposal) -> Merge {
         metadata: BTreeMap::new(),
         squash: false,
         allow_empty: false,
+        choices: Vec::new(),
     }
 }
 
@@ -183,9 +184,7 @@ async fn find(visit: &Visit, proposal: &Proposal) -> Result<Vec<MergeConflict>> 
     // A merge with any choice needs one for every table that both sides changed. No commit has a path that is its own id.
     let choices =
         vec![ConflictChoice { pattern: PathPattern::new(proposal.head.to_hex())?, side: MergeSide::Source }];
-    visit
-        .first(PATHS + 1, Service::list_conflicts, ListConflicts::Merge(MergeWithChoices { merge, choices }))
-        .await
+    visit.first(PATHS + 1, Service::list_conflicts, ListConflicts::Merge(Merge { choices, ..merge })).await
 }
 
 /// Returns the folders that the repository names as units. A user who may not read that sees their files one by one.

@@ -6,8 +6,7 @@ use askama::Template;
 use braid_metadata::Service;
 use braid_types::{BranchName, Code, CommitId, PathPattern, PullId, RefExpression, Result, TABLES_KEY};
 use braid_wire::{
-    ConflictChoice, ExpectedState, HeadChange, Merge, MergePullRequest, MergePullRequestWithChoices,
-    MergeSide, MergeStrategy, MergeWithChoices, Publish,
+    ConflictChoice, ExpectedState, HeadChange, Merge, MergePullRequest, MergeSide, MergeStrategy, Publish,
 };
 
 use crate::fields::{Fields, decoded};
@@ -78,8 +77,8 @@ impl Proposal {
         metadata.extend(form.has("combine").then(|| (TABLES_KEY.to_owned(), "combine".to_owned())));
         let (message, squash, choices) = (form.optional_text("message"), form.has("squash"), choices(form)?);
         if let Some(id) = self.pull {
-            let merge = MergePullRequest { repository, id, strategy, message, metadata, squash };
-            return Ok(HeadChange::MergePullRequest(MergePullRequestWithChoices { merge, choices }));
+            let merge = MergePullRequest { repository, id, strategy, choices, message, metadata, squash };
+            return Ok(HeadChange::MergePullRequest(merge));
         }
         let (source, destination) = (self.source.clone(), self.destination.clone());
         let merge = Merge {
@@ -87,12 +86,13 @@ impl Proposal {
             source,
             destination,
             strategy,
+            choices,
             message,
             metadata,
             squash,
             allow_empty: false,
         };
-        Ok(HeadChange::Merge(MergeWithChoices { merge, choices }))
+        Ok(HeadChange::Merge(merge))
     }
 
     /// Returns the state that the user has seen. A page of conflicts has also shown the destination, and names it as `onto`.

@@ -68,7 +68,7 @@ pub(crate) async fn prepare(visit: &Visit) -> Answer {
 async fn check_destination(visit: &Visit, proposal: &Proposal) -> Result<()> {
     let Some(id) = proposal.pull else { return Ok(()) };
     let asked = GetPullRequest { repository: visit.repository().clone(), id };
-    if visit.call(Service::get_pull_request, asked).await?.pull.destination == proposal.destination {
+    if visit.call(Service::get_pull_request, asked).await?.destination == proposal.destination {
         return Ok(());
     }
     Err(invalid(format!("pull request {id} does not merge into '{}'", proposal.destination)))

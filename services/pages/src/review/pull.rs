@@ -64,10 +64,9 @@ struct Review {
 pub(crate) async fn show(visit: &Visit) -> Answer {
     let repository = visit.repository();
     let asked = GetPullRequest { repository: repository.clone(), id: visit.query.parsed("id")? };
-    let details = visit.call(Service::get_pull_request, asked).await?;
-    let pull = &details.pull;
+    let pull = &visit.call(Service::get_pull_request, asked).await?;
     let id = pull.id;
-    let here = pulls::link(visit, &details);
+    let here = pulls::link(visit, pull);
     let is_read_only = visit
         .call(Service::get_repository, GetRepository { repository: repository.clone() })
         .await?
@@ -87,7 +86,7 @@ pub(crate) async fn show(visit: &Visit) -> Answer {
     let is_held = required.is_some_and(RequiredChecks::hold_merge);
     let page = Page {
         status: pulls::status(pull),
-        number: details.number,
+        number: pull.number,
         action: here.with("head", shown),
         source: (review.is_ok() && pull.status == PullRequestStatus::Open)
             .then(|| visit.link("").with("ref", &pull.source)),
@@ -108,7 +107,7 @@ pub(crate) async fn show(visit: &Visit) -> Answer {
         may_write,
         may_review,
     };
-    let number = details.number.map(|number| format!("#{number} ")).unwrap_or_default();
+    let number = pull.number.map(|number| format!("#{number} ")).unwrap_or_default();
     visit.page(&(number + &pull.title), &page)
 }
 

@@ -3,10 +3,7 @@
 use askama::Template;
 use braid_metadata::Service;
 use braid_policy::Action;
-use braid_wire::{
-    CreatePullRequest, ListPullRequests, PullRequest, PullRequestDetails, PullRequestFilter,
-    PullRequestStatus,
-};
+use braid_wire::{CreatePullRequest, ListPullRequests, PullRequest, PullRequestFilter, PullRequestStatus};
 
 use crate::format::When;
 use crate::link::Link;
@@ -17,7 +14,7 @@ use crate::visit::{Answer, Pager, ROWS, Visit, done};
 #[template(path = "pulls.html")]
 struct Page {
     filters: [Tab; 2],
-    rows: Vec<(PullRequestDetails, &'static str, Link, When)>,
+    rows: Vec<(PullRequest, &'static str, Link, When)>,
     new: Option<Link>,
     pager: Pager,
 }
@@ -31,8 +28,8 @@ pub(super) fn status(pull: &PullRequest) -> &'static str {
 }
 
 /// Returns the page of a pull request: by its number, or by its id if it has none yet.
-pub(super) fn link(visit: &Visit, details: &PullRequestDetails) -> Link {
-    let name = details.number.map_or_else(|| details.pull.id.to_string(), |number| number.to_string());
+pub(super) fn link(visit: &Visit, pull: &PullRequest) -> Link {
+    let name = pull.number.map_or_else(|| pull.id.to_string(), |number| number.to_string());
     visit.link("pull").with("id", name)
 }
 
@@ -47,12 +44,12 @@ pub(crate) async fn list(visit: &Visit) -> Answer {
         page_token: None,
     };
     let mut pulls = visit.call(Service::list_pull_requests, asked).await?.items;
-    let pager = visit.cut(&mut pulls, |details| details.pull.id.to_string());
-    let row = |details: PullRequestDetails| {
-        let status = status(&details.pull);
-        let link = link(visit, &details);
-        let opened = visit.when(details.pull.created_at);
-        (details, status, link, opened)
+    let pager = visit.cut(&mut pulls, |pull| pull.id.to_string());
+    let row = |pull: PullRequest| {
+        let status = status(&pull);
+        let link = link(visit, &pull);
+        let opened = visit.when(pull.created_at);
+        (pull, status, link, opened)
     };
     let filters = [
         Tab { label: "Open", link: visit.link("pulls"), is_current: !is_closed },

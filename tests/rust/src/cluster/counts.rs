@@ -129,7 +129,10 @@ async fn rights_cost_no_call() {
         .unwrap();
     measured.client.add_group_member(braid_client::AddGroupMember::new("Viewers", "bo")).await.unwrap();
     let made = measured.client.create_access_key("bo").await.unwrap();
-    let bo = measured.node.client(&NewKey { id: made.key.id, secret: braid_auth::Secret::new(made.secret) });
+    let bo = measured.node.client(&NewKey {
+        id: made.key.id,
+        secret: braid_auth::Secret::new(made.secret.expose().to_owned()),
+    });
     bo.who_am_i().await.unwrap();
     let (found, counts) = measured.of(bo.stat_object(&lake(), &reference("main"), &path("a"))).await;
     found.unwrap();

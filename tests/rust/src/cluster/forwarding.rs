@@ -58,8 +58,7 @@ async fn forwarded_renames_are_logged_once_and_outlast_their_owner() {
         assert_eq!(read(&origin, "main", &format!("{number}/{}/file", ROUNDS + 1)).await, "data");
     }
 
-    let mut query = ReadAudit::default();
-    query.action = "fs:DeleteObject".to_owned();
+    let query = ReadAudit { action: "fs:DeleteObject".to_owned(), ..ReadAudit::default() };
     let records = futures::TryStreamExt::try_collect::<Vec<_>>(origin.read_audit(query)).await.unwrap();
     assert_eq!(records.len(), CLIENTS * (ROUNDS + 1));
     assert!(records.iter().all(|record| record.user == "ada" && record.address == "127.0.0.1"));

@@ -69,7 +69,7 @@ impl Past {
         let user = CreateUserWithGrants::new(name, vec![Grant::new("reader", "lake", name, "")]);
         client.create_user_with_grants(user).await.unwrap();
         let made = client.create_access_key(name).await.unwrap();
-        Key { id: made.key.id, secret: made.secret }
+        Key { id: made.key.id, secret: made.secret.expose().to_owned() }
     }
 }
 

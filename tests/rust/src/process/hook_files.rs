@@ -1,6 +1,6 @@
 //! Warnings about the files of lakeFS's hooks, on the command line, by REST and in the log.
 
-use braid_client::{Body, CommitBranch, CommitPaths, UploadOptions, Warnings};
+use braid_client::{Body, CommitBranch, CommitPaths, DeleteRepository, UploadOptions, Warnings};
 use braid_types::PathPrefix;
 use futures::future::join_all;
 
@@ -48,7 +48,7 @@ async fn commands_that_write_commit_or_restore_hook_files_say_once_that_they_are
 
     run("dump lake", 0);
     let namespace = client.get_repository(&lake()).await.unwrap().storage_namespace;
-    client.delete_repository(&lake()).await.unwrap();
+    client.delete_repository(DeleteRepository::new(lake())).await.unwrap();
     run(&format!("restore lake --storage-namespace {namespace}"), 1);
     assert!(server.terminate().await.2.contains(WARNING));
 }

@@ -2,7 +2,7 @@
 
 use std::fs;
 
-use braid_client::{Body, UploadOptions, UploadTarget};
+use braid_client::{Body, DeleteRepository, UploadOptions, UploadTarget};
 use bytes::Bytes;
 
 use super::binary::run;
@@ -72,7 +72,7 @@ mod long {
         // Only the installation that holds a storage namespace may use it again.
         let client = key.client(&node);
         let namespace = client.get_repository(&lake()).await.unwrap().storage_namespace;
-        client.delete_repository(&lake()).await.unwrap();
+        client.delete_repository(DeleteRepository::new(lake())).await.unwrap();
         key.run(&node, &["repo", "create", "again", "--storage-namespace", &namespace]).ok();
         set(&[&old]);
         ground.refused_with(&[]).refused(1, &["the master key does not match the one"]);

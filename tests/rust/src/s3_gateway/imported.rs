@@ -52,7 +52,13 @@ impl Shared {
             destination: String::new(),
         };
         let commit = Some(ImportCommit { message: "Import".to_owned(), metadata: Default::default() });
-        let start = StartImport { repository: name(), branch: branch("main"), sources: vec![source], commit };
+        let start = StartImport {
+            repository: name(),
+            branch: branch("main"),
+            sources: vec![source],
+            commit,
+            allow_empty: false,
+        };
         let mut import = self.lake.grpc.start_import(start).await.unwrap();
         while import.status == ImportStatus::Running {
             import = self.lake.grpc.get_import(&name(), import.id).await.unwrap();

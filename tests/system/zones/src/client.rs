@@ -92,6 +92,7 @@ impl Lake {
             metadata: BTreeMap::new(),
             squash: false,
             allow_empty: false,
+            choices: Vec::new(),
         };
         self.client.merge(request).await.map(drop)
     }

@@ -134,6 +134,7 @@ impl Grpc {
             metadata: BTreeMap::new(),
             squash: false,
             allow_empty: false,
+            choices: Vec::new(),
         };
         self.client.merge(request).await?;
         Ok(Answer::items(1))
@@ -147,6 +148,7 @@ impl Grpc {
             branch: BranchName::new(branch)?,
             sources: vec![source],
             commit: Some(ImportCommit { message: "braid-bench".to_owned(), metadata: BTreeMap::new() }),
+            allow_empty: false,
         };
         let mut import = self.client.start_import(request).await?;
         while import.status == ImportStatus::Running {

@@ -181,6 +181,7 @@ impl Calls {
             metadata: BTreeMap::new(),
             squash: false,
             allow_empty: false,
+            choices: Vec::new(),
         };
         self.client.merge(merge).await.map(drop).context("merge")
     }

@@ -41,9 +41,7 @@ fn checkpoint(text: &str) -> Result<String, &'static str> {
 
 impl Verify {
     pub(super) async fn run(self, session: Session<'_>) -> Result<Exit, Failure> {
-        let mut request = VerifyAudit::default();
-        request.public_key = self.public_key;
-        request.checkpoint = self.checkpoint;
+        let request = VerifyAudit { public_key: self.public_key, checkpoint: self.checkpoint };
         let mut reports = session.client.verify_audit(request);
         let spinner = Spinner::start(session.console);
         let mut verdict = AuditVerdict::default();

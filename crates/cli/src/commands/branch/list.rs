@@ -1,7 +1,6 @@
 //! `branch list`: the branches that exist, or those that were deleted.
 
-use braid_client::{BranchDetails, ListReflog};
-use braid_types::{Code, Error, Time};
+use braid_client::ListReflog;
 use clap::Args;
 use futures::TryStreamExt;
 
@@ -40,9 +39,9 @@ impl List {
 
     async fn show_existing(self, session: Session<'_>) -> Result<Exit, Failure> {
         let idle_since = self.idle.map(|moment| moment.before(session.clock.now()));
-        let mut branches = session.client.branch_details(&self.repository.0, &self.prefix);
+        let mut branches = session.client.branches(&self.repository.0, &self.prefix);
         while let Some(branch) = branches.try_next().await? {
-            if idle_since.map_or(Ok(true), |since| is_idle(&branch, since))? {
+            if idle_since.is_none_or(|since| branch.last_activity.is_some_and(|time| time < since)) {
                 session.console.show(&BranchLine::from(branch)).await?;
             }
         }
@@ -60,12 +59,4 @@ impl List {
         }
         Ok(Exit::Done)
     }
-}
-
-fn is_idle(branch: &BranchDetails, since: Time) -> Result<bool, Error> {
-    branch.last_activity.map(|time| time < since).ok_or_else(|| {
-        let message =
-            "the server does not tell the last activity of branches: upgrade it, or leave out --idle";
-        Error::new(Code::Unimplemented, "idle", message)
-    })
 }

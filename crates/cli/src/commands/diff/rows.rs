@@ -1,7 +1,7 @@
 //! `diff --rows`: how the rows and cells of a file, a folder or a table differ.
 
 use braid_client::{DiffMode, DiffRows, ReadOptions, RowDiffProgress};
-use braid_types::{Code, Error};
+use braid_types::Code;
 use clap::Args;
 
 use super::{Diff, note_states};
@@ -62,11 +62,10 @@ pub(crate) struct RowOptions {
 
 impl RowOptions {
     pub(crate) fn add_to(self, request: &mut DiffRows) {
-        let mut options = ReadOptions::default();
-        options.delimiter =
+        let delimiter =
             self.delimiter.map(|text| if text == "tab" || text == "\\t" { "\t".to_owned() } else { text });
-        (options.format, options.encoding) = (self.format, self.encoding);
-        (options.header, options.quoting, options.skip_lines) = (self.header, self.quoting, self.skip_lines);
+        let Self { format, encoding, header, quoting, skip_lines, .. } = self;
+        let options = ReadOptions { format, encoding, delimiter, header, quoting, skip_lines };
         (request.key, request.options, request.examples) = (self.key, Some(options), self.examples);
         (request.max_seconds, request.max_bytes) = (self.max_seconds, self.max_bytes);
     }
@@ -100,12 +99,7 @@ impl Diff {
             }
         }
         session.console.bar.finish_and_clear();
-        let diff = diff.map_err(|error| match error.code() {
-            Code::Unimplemented => {
-                Error::new(error.code(), "", "this server cannot compare rows: upgrade it")
-            }
-            _ => error,
-        })?;
+        let diff = diff?;
         session.console.show(&states.with(RowDiffView(&diff))).await?;
         Ok(match (diff.not_compared.is_empty(), diff.differs) {
             (false, _) => Exit::Partial,

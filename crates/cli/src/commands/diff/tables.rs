@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, HashSet};
 
-use braid_client::{Client, DiffEntry, DiffItem, ListConflicts, Merge, MergeStrategy, MergeWithChoices};
+use braid_client::{Client, DiffEntry, DiffItem, ListConflicts, Merge, MergeStrategy};
 use braid_tables::delta::{LogFile, table_name};
 use braid_tables::{TableChange, TableName};
 use braid_types::{BranchName, Code, Error, RefExpression, View};
@@ -87,9 +87,9 @@ impl<'a> TableFacts<'a> {
             metadata: with_tables(BTreeMap::new(), self.diff.tables),
             squash: false,
             allow_empty: true,
+            choices: Vec::new(),
         };
-        let conflicts =
-            client.list_conflicts(ListConflicts::Merge(MergeWithChoices { merge, choices: Vec::new() }));
+        let conflicts = client.list_conflicts(ListConflicts::Merge(merge));
         conflicts.map_ok(|conflict| String::from(conflict.path)).try_collect().await
     }
 

@@ -37,11 +37,13 @@ impl Selection {
         let (directories, paths): (Vec<_>, Vec<_>) =
             self.paths.into_iter().partition(|path| path.ends_with('/'));
         let prefixes = directories.into_iter().chain(self.prefixes);
-        let mut selection = ErasureSelection::default();
-        selection.paths = paths.into_iter().map(ObjectPath::existing).collect::<Result<_, _>>()?;
-        selection.prefixes = prefixes.map(PathPrefix::new).collect::<Result<_, _>>()?;
-        selection.checksums = self.checksums;
-        selection.tables = self.tables;
+        let mut selection = ErasureSelection {
+            paths: paths.into_iter().map(ObjectPath::existing).collect::<Result<_, _>>()?,
+            prefixes: prefixes.map(PathPrefix::new).collect::<Result<_, _>>()?,
+            checksums: self.checksums,
+            tables: self.tables,
+            ..ErasureSelection::default()
+        };
         if selection == ErasureSelection::default() {
             return Err(Failure::Usage("say what to erase: a path, --prefix, --checksum or --table".into()));
         }

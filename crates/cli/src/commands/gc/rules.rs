@@ -150,8 +150,7 @@ impl Rules {
         client: &Client,
     ) -> Result<Vec<BranchExpiryRule>, Error> {
         match IdleRules(self.repository.0.clone()).read(client).await {
-            // An older server has none, and setting rules needs no permission to read them.
-            Err(error) if error.code() == Code::Unimplemented => Ok(Vec::new()),
+            // Setting rules needs no permission to read them.
             Err(error) if error.code() == Code::PermissionDenied && sets_others => Ok(Vec::new()),
             rules => rules,
         }

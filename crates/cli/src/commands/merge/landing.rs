@@ -87,9 +87,9 @@ impl Landing {
             return client.publish(Publish::new(change_of(request), expected)).await;
         }
         match request {
-            ListConflicts::Merge(merge) => client.merge_with_choices(merge).await,
-            ListConflicts::CherryPick(pick) => client.cherry_pick_with_options(pick).await,
-            ListConflicts::Revert(revert) => client.revert_with_options(revert).await,
+            ListConflicts::Merge(merge) => client.merge(merge).await,
+            ListConflicts::CherryPick(pick) => client.cherry_pick(pick).await,
+            ListConflicts::Revert(revert) => client.revert(revert).await,
         }
     }
 

@@ -4,7 +4,7 @@ use braid_client::{
     AddComment, Client, DeleteComment, ListComments, ListPullRequestChecks, ListPullRequestCommits,
     PullRequest, PullRequestStatus,
 };
-use braid_types::{Code, CommitId, Error, RepositoryName};
+use braid_types::{CommitId, Error, RepositoryName};
 use clap::Args;
 use futures::StreamExt;
 
@@ -93,12 +93,7 @@ pub(super) async fn heads_at_closing(
     if pull.status != PullRequestStatus::Closed {
         return Ok(None);
     }
-    let found = match client
-        .list_pull_request_commits(ListPullRequestCommits::new(repository.clone(), pull.id))
-        .await
-    {
-        Err(error) if error.code() == Code::Unimplemented => return Ok(None),
-        found => found?,
-    };
+    let found =
+        client.list_pull_request_commits(ListPullRequestCommits::new(repository.clone(), pull.id)).await?;
     Ok((!found.is_unrecorded).then_some([found.destination_commit_id, found.source_commit_id]))
 }

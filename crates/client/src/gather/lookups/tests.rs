@@ -1,5 +1,6 @@
 //! Concurrent lookups.
 
+use braid_types::Code;
 use futures::future::join_all;
 
 use super::*;
@@ -82,19 +83,6 @@ async fn a_caller_that_leaves_does_not_take_the_request_along() {
     received(&fake, BATCH, 1).await;
     drop(leaving);
     assert_eq!(staying.await.unwrap(), "b");
-}
-
-#[tokio::test]
-async fn an_older_server_gets_one_batch_and_then_single_calls() {
-    for refusal in [Error::new(Code::Unimplemented, "", ""), Error::new(Code::LimitExceeded, "paths", "")] {
-        let (fake, client) = busy().await;
-        fake.on(BATCH, Reply::error(&refusal));
-        for _ in 0..2 {
-            fake.on(ALONE, Reply::ok(&object("a"))).on(ALONE, Reply::ok(&object("a")));
-            assert!(stat_all(&client, &["a", "a"]).await.iter().all(Result::is_ok));
-        }
-        assert_eq!(fake.asked_of(BATCH).len(), 1);
-    }
 }
 
 #[tokio::test]

@@ -161,7 +161,8 @@ impl Store {
         let download = proto::Download {
             object: Some(object(place, b"", "")),
             origin: Some(proto::DataOrigin { is_own: false, copied_until }),
-            ..Default::default()
+            expires_at: Some(self.expiry(60)),
+            url: String::new(),
         };
         self.server.on(GET_URL, Reply::ok(&download));
     }

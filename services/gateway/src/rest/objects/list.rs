@@ -45,7 +45,7 @@ pub(crate) async fn list(
     let (items, more) = gather_pages(amount, list).await?;
     let stats = |item| match item {
         ListedDownload::CommonPrefix(prefix) => ObjectStats::common_prefix(prefix),
-        ListedDownload::Object(Download { object, url, expires_at }) => {
+        ListedDownload::Object(Download { object, url, expires_at, .. }) => {
             ObjectStats::of(object, shown).presigned(origin.presigned(url), expires_at)
         }
     };

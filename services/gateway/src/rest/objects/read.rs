@@ -51,6 +51,7 @@ pub(crate) async fn read(
                     repository: at.repository.clone(),
                     reference: at.reference.clone(),
                     path: at.path.clone(),
+                    with_origin: false,
                 },
             )
             .await?;

@@ -37,8 +37,9 @@ pub(crate) async fn stat(
         let object = service.call(Service::stat_object, StatObject { repository, reference, path }).await?;
         return Ok(object_stats(&object, shown));
     }
-    let download =
-        service.call(Service::get_download_url, GetDownloadUrl { repository, reference, path }).await?;
+    let download = service
+        .call(Service::get_download_url, GetDownloadUrl { repository, reference, path, with_origin: false })
+        .await?;
     let url = Origin::of(&request).presigned(download.url);
     Ok(Json(ObjectStats::of(download.object, shown).presigned(url, download.expires_at)).into_response())
 }

@@ -1,6 +1,6 @@
 //! Access keys.
 
-use braid_wire::{AccessKeyInfo, IssuedAccessKey};
+use braid_wire::{AccessKey, NewAccessKey};
 use serde::Serialize;
 use utoipa::ToSchema;
 
@@ -26,14 +26,14 @@ pub(crate) struct NewKeyView {
     pub(crate) creation_date: i64,
 }
 
-impl From<AccessKeyInfo> for KeyView {
-    fn from(key: AccessKeyInfo) -> Self {
+impl From<AccessKey> for KeyView {
+    fn from(key: AccessKey) -> Self {
         Self { access_key_id: key.id, creation_date: key.created_at.seconds }
     }
 }
 
-impl From<IssuedAccessKey> for NewKeyView {
-    fn from(made: IssuedAccessKey) -> Self {
+impl From<NewAccessKey> for NewKeyView {
+    fn from(made: NewAccessKey) -> Self {
         let KeyView { access_key_id, creation_date } = made.key.into();
         Self { access_key_id, secret_access_key: made.secret.expose().to_owned(), creation_date }
     }

@@ -1,6 +1,6 @@
 //! Pull requests.
 
-use braid_wire::{PullRequestDetails, PullRequestStatus};
+use braid_wire::{PullRequest, PullRequestStatus};
 use serde::Serialize;
 use utoipa::ToSchema;
 
@@ -45,11 +45,11 @@ enum StatusView {
 /// A page of pull requests.
 pub(crate) type PullList = Listed<PullView>;
 
-impl From<PullRequestDetails> for PullView {
-    fn from(PullRequestDetails { pull, number, .. }: PullRequestDetails) -> Self {
+impl From<PullRequest> for PullView {
+    fn from(pull: PullRequest) -> Self {
         Self {
             id: pull.id.to_string(),
-            number,
+            number: pull.number,
             status: match pull.status {
                 PullRequestStatus::Open => StatusView::Open,
                 PullRequestStatus::Closed => StatusView::Closed,

@@ -40,13 +40,9 @@ fn reports(mut verification: Verification) -> impl Stream<Item = Result<wire::Au
     async_stream::try_stream! {
         loop {
             for found in verification.step().await? {
-                let mut report = wire::AuditReport::default();
-                report.finding = Some(finding(found));
-                yield report;
+                yield wire::AuditReport { finding: Some(finding(found)), summary: None };
             }
-            let mut report = wire::AuditReport::default();
-            report.summary = Some(summary(verification.summary()));
-            yield report;
+            yield wire::AuditReport { finding: None, summary: Some(summary(verification.summary())) };
             if verification.is_done() {
                 break;
             }
@@ -55,22 +51,22 @@ fn reports(mut verification: Verification) -> impl Stream<Item = Result<wire::Au
 }
 
 fn finding(found: Finding) -> wire::AuditFinding {
-    let mut shown = wire::AuditFinding::default();
-    shown.kind = found.kind.name().to_owned();
-    shown.is_fault = found.kind.is_fault();
-    shown.subject = found.subject;
-    shown.what = found.what;
-    shown
+    wire::AuditFinding {
+        kind: found.kind.name().to_owned(),
+        is_fault: found.kind.is_fault(),
+        subject: found.subject,
+        what: found.what,
+    }
 }
 
 fn summary(state: &Summary) -> wire::AuditSummary {
-    let mut shown = wire::AuditSummary::default();
-    shown.public_key = state.public_key.map(|key| key.to_string());
-    shown.checkpoint = state.checkpoint.as_ref().map(ToString::to_string);
-    shown.signed_since = state.signed_since;
-    shown.expired_before = state.expired_before;
-    shown.unsealed_since = state.unsealed_since;
-    shown.files = state.files;
-    shown.checked_files = state.checked_files;
-    shown
+    wire::AuditSummary {
+        public_key: state.public_key.map(|key| key.to_string()),
+        checkpoint: state.checkpoint.as_ref().map(ToString::to_string),
+        signed_since: state.signed_since,
+        expired_before: state.expired_before,
+        unsealed_since: state.unsealed_since,
+        files: state.files,
+        checked_files: state.checked_files,
+    }
 }

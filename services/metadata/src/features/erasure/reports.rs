@@ -135,43 +135,46 @@ pub(super) fn of_summary(plan: &Plan, needs_approval: bool) -> ErasureReport {
 }
 
 fn of_object(object: PlannedObject) -> ErasureReport {
-    let mut shown = wire::ErasureObject::default();
-    shown.repository = object.repository;
-    shown.path = object.path;
-    shown.address = object.address;
-    shown.size = object.size;
-    shown.checksum = object.checksum;
-    shown.relation = String::from(match object.relation {
-        Relation::Selected => "selected",
-        Relation::Shared => "shared",
-        Relation::Copy => "copy",
-    });
-    shown.storage = String::from(match object.storage {
-        Storage::Upload => "upload",
-        Storage::Inline => "inline",
-        Storage::Imported => "imported",
-    });
-    shown.refs = object.refs;
-    shown.erased_by = object.erased_by.and_then(|id| id.parse().ok());
+    let shown = wire::ErasureObject {
+        repository: object.repository,
+        path: object.path,
+        address: object.address,
+        size: object.size,
+        checksum: object.checksum,
+        relation: String::from(match object.relation {
+            Relation::Selected => "selected",
+            Relation::Shared => "shared",
+            Relation::Copy => "copy",
+        }),
+        storage: String::from(match object.storage {
+            Storage::Upload => "upload",
+            Storage::Inline => "inline",
+            Storage::Imported => "imported",
+        }),
+        refs: object.refs,
+        erased_by: object.erased_by.and_then(|id| id.parse().ok()),
+    };
     report(|report| report.object = Some(shown))
 }
 
 fn of_ref(planned: PlannedRef) -> ErasureReport {
-    let mut shown = wire::ErasureRef::default();
-    shown.repository = planned.repository;
-    shown.name = planned.name;
-    shown.kind = planned.kind;
-    shown.objects = planned.objects;
+    let shown = wire::ErasureRef {
+        repository: planned.repository,
+        name: planned.name,
+        kind: planned.kind,
+        objects: planned.objects,
+    };
     report(|report| report.reference = Some(shown))
 }
 
 pub(super) fn of_remnant(remnant: Remnant) -> ErasureReport {
-    let mut shown = wire::ErasureRemnant::default();
-    shown.kind = remnant.kind;
-    shown.subject = remnant.subject;
-    shown.what = remnant.what;
-    shown.has_content = remnant.has_content;
-    shown.is_unknown = remnant.is_unknown;
+    let shown = wire::ErasureRemnant {
+        kind: remnant.kind,
+        subject: remnant.subject,
+        what: remnant.what,
+        has_content: remnant.has_content,
+        is_unknown: remnant.is_unknown,
+    };
     report(|report| report.remnant = Some(shown))
 }
 

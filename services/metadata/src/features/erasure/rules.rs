@@ -125,16 +125,15 @@ pub(super) fn check_reason(reason: &str) -> Result<()> {
 }
 
 fn shown(rules: ErasureRules) -> wire::ErasureRules {
-    let mut shown = wire::ErasureRules::default();
-    shown.needs_approval = rules.needs_approval;
-    shown.waiver_requested_by = rules.waiver_requested_by;
-    for (path, LegalHold { reason, user, created }) in rules.holds {
-        let mut hold = wire::LegalHold::default();
-        hold.path = path;
-        hold.reason = reason;
-        hold.user = user;
-        hold.created_at = Some(Time::from_seconds(created));
-        shown.holds.push(hold);
+    let hold = |(path, LegalHold { reason, user, created })| wire::LegalHold {
+        path,
+        reason,
+        user,
+        created_at: Some(Time::from_seconds(created)),
+    };
+    wire::ErasureRules {
+        needs_approval: rules.needs_approval,
+        waiver_requested_by: rules.waiver_requested_by,
+        holds: rules.holds.into_iter().map(hold).collect(),
     }
-    shown
 }

@@ -22,10 +22,7 @@ struct Findings(Vec<ErasureReport>);
 
 impl Findings {
     fn add(&mut self, is_fault: bool, subject: &str, what: &str) {
-        let mut finding = wire::ErasureFinding::default();
-        finding.is_fault = is_fault;
-        subject.clone_into(&mut finding.subject);
-        what.clone_into(&mut finding.what);
+        let finding = wire::ErasureFinding { is_fault, subject: subject.to_owned(), what: what.to_owned() };
         self.0.push(report(|report| report.finding = Some(finding)));
     }
 }

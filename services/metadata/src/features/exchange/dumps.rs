@@ -102,10 +102,10 @@ impl Service {
     pub fn dump_refs<'a>(
         &'a self,
         caller: &'a Caller,
-        request: wire::WriteDump,
+        request: wire::DumpRefs,
     ) -> Reply<'a, Batches<wire::DumpEvent>> {
         let call = call!(DUMP_REFS, request.repository);
-        let open = move |request: wire::WriteDump| async move {
+        let open = move |request: wire::DumpRefs| async move {
             let dump = self.catalog.dump(&request.repository).await?.of_all_commits(request.all_commits);
             Ok(items_of(dump, async |mut dump| {
                 let event = dump.next().await?;

@@ -19,11 +19,11 @@ impl Service {
     pub fn start_import<'a>(
         &'a self,
         caller: &'a Caller,
-        mut request: wire::StartImportWithOptions,
-    ) -> Reply<'a, wire::ImportReport> {
+        mut request: wire::StartImport,
+    ) -> Reply<'a, wire::Import> {
         request.sources.iter_mut().for_each(|source| self.respell(&mut source.uri));
         let call = call!(START_IMPORT, request.repository);
-        let handle = move |request: wire::StartImportWithOptions, by: RequestContext| async move {
+        let handle = move |request: wire::StartImport, by: RequestContext| async move {
             let import = ImportRequest {
                 branch: request.branch,
                 sources: request.sources.into_iter().map(source).collect::<Result<_, _>>()?,
@@ -41,7 +41,7 @@ impl Service {
         &'a self,
         caller: &'a Caller,
         mut request: wire::StartInventoryImport,
-    ) -> Reply<'a, wire::ImportReport> {
+    ) -> Reply<'a, wire::Import> {
         self.respell(&mut request.source.uri);
         self.respell(&mut request.manifest);
         let call = call!(START_INVENTORY_IMPORT, request.repository);
@@ -59,11 +59,7 @@ impl Service {
     }
 
     /// Returns an import.
-    pub fn get_import<'a>(
-        &'a self,
-        caller: &'a Caller,
-        request: wire::GetImport,
-    ) -> Reply<'a, wire::ImportReport> {
+    pub fn get_import<'a>(&'a self, caller: &'a Caller, request: wire::GetImport) -> Reply<'a, wire::Import> {
         let call = call!(GET_IMPORT, request.repository);
         let handle = move |request: wire::GetImport| async move {
             let record = self.import(&request.repository, request.id).await?;
@@ -79,7 +75,7 @@ impl Service {
         &'a self,
         caller: &'a Caller,
         request: wire::ListImports,
-    ) -> Reply<'a, wire::Page<wire::ImportReport>> {
+    ) -> Reply<'a, wire::Page<wire::Import>> {
         let call = call!(LIST_IMPORTS, request.repository);
         let handle = move |request: wire::ListImports| async move {
             let repository = &request.repository;
@@ -107,7 +103,7 @@ impl Service {
         &'a self,
         caller: &'a Caller,
         request: wire::CancelImport,
-    ) -> Reply<'a, wire::ImportReport> {
+    ) -> Reply<'a, wire::Import> {
         let call = call!(CANCEL_IMPORT, request.repository);
         let handle = move |request: wire::CancelImport, _: RequestContext| async move {
             let branch = self.catalog.import(&request.repository, request.id).await?.branch;
@@ -128,7 +124,7 @@ impl Service {
         repository: &RepositoryName,
         import: &ImportRequest,
         by: &RequestContext,
-    ) -> Result<wire::ImportReport, Error> {
+    ) -> Result<wire::Import, Error> {
         let id =
             self.catalog_for_jobs_of(caller).start_import(repository, import, &*self.namespaces, by).await?;
         let catalog = self.checkers.catalog(self.catalog.clone(), Some(caller));
@@ -167,31 +163,17 @@ fn source(source: wire::ImportSource) -> Result<ImportSource, Error> {
 }
 
 /// The error of an import can name any path, so others see it only if they may list all.
-fn shown_to(caller: &Caller, repository: &RepositoryName, record: ImportRecord) -> wire::ImportReport {
+fn shown_to(caller: &Caller, repository: &RepositoryName, record: ImportRecord) -> wire::Import {
     let all = Action::ListObjects.on(Resource::Prefix(repository.as_str(), record.branch.as_str(), ""));
     let may_see = is_creator(&caller.principal, record.creator()) || caller.principal.rights.allows(&all);
     let mut shown = shown(record);
     if !may_see {
-        shown.import.error_message.clone_from(&shown.import.error_code);
+        shown.error_message.clone_from(&shown.error_code);
     }
     shown
 }
 
-fn shown(record: ImportRecord) -> wire::ImportReport {
-    let changes = match record.state {
-        ImportState::Finished { changes, .. } => changes,
-        _ => None,
-    };
-    let mut report = wire::ImportReport::new(progress(record));
-    if let Some(changes) = changes {
-        report.kept_objects = Some(changes.kept);
-        report.objects_losing_attributes = changes.losing_attributes;
-        report.is_skipped = changes.is_skipped;
-    }
-    report
-}
-
-fn progress(record: ImportRecord) -> wire::Import {
+fn shown(record: ImportRecord) -> wire::Import {
     let mut shown = wire::Import {
         id: record.id,
         branch: record.branch,
@@ -205,6 +187,9 @@ fn progress(record: ImportRecord) -> wire::Import {
         error_code: None,
         error_message: None,
         replaced_objects: None,
+        kept_objects: None,
+        objects_losing_attributes: 0,
+        is_skipped: false,
     };
     let mut explain = |error: &Error| {
         shown.error_code = Some(error.code().name().to_owned());
@@ -213,9 +198,14 @@ fn progress(record: ImportRecord) -> wire::Import {
     match record.state {
         ImportState::Running => record.trouble.iter().for_each(explain),
         ImportState::Cancelled => shown.status = ImportStatus::Cancelled,
-        ImportState::Finished { tree, commit, replaced, .. } => {
+        ImportState::Finished { tree, commit, replaced, changes, .. } => {
             (shown.status, shown.metarange_id, shown.commit_id) = (ImportStatus::Finished, tree, commit);
             shown.replaced_objects = replaced;
+            if let Some(changes) = changes {
+                shown.kept_objects = Some(changes.kept);
+                shown.objects_losing_attributes = changes.losing_attributes;
+                shown.is_skipped = changes.is_skipped;
+            }
         }
         ImportState::Failed(error) => {
             explain(&error);

@@ -2,7 +2,7 @@
 
 use braid_catalog::{GcPlanOptions, GcPlanReport, IdleBranch, RefShare};
 use braid_policy::{Action, Resource, Rights};
-use braid_types::{RefKind, RepositoryName};
+use braid_types::{GcPlan, RefKind, RepositoryName};
 use braid_wire as wire;
 use futures::TryStreamExt;
 
@@ -21,10 +21,10 @@ impl Service {
     pub fn plan_gc<'a>(
         &'a self,
         caller: &'a Caller,
-        request: wire::PlanGcWithOptions,
-    ) -> Reply<'a, Batches<wire::GcPlanReport>> {
+        request: wire::PlanGc,
+    ) -> Reply<'a, Batches<wire::GcPlan>> {
         let call = call!(PLAN_GC, request.repository);
-        let handle = move |request: wire::PlanGcWithOptions| async move {
+        let handle = move |request: wire::PlanGc| async move {
             self.warn_of_versions(caller, &request.repository).await;
             let options = GcPlanOptions { full: request.full, by_ref: request.by_ref };
             let reports = self.catalog.plan_gc(request.repository.clone(), options, self.namespaces.clone());
@@ -36,19 +36,28 @@ impl Service {
 }
 
 /// Converts a report, without the refs that the caller may not list.
-fn shown(report: GcPlanReport, repository: &RepositoryName, rights: &Rights) -> wire::GcPlanReport {
+fn shown(report: GcPlanReport, repository: &RepositoryName, rights: &Rights) -> wire::GcPlan {
     let may_list = |kind, name: &str| {
         let action = if kind == RefKind::Tag { Action::ListTags } else { Action::ListBranches };
         rights.allows(&action.on(Resource::Ref(repository.as_str(), name)))
     };
-    let mut shown = wire::GcPlanReport::new(report.plan);
     let shares = report.by_ref.into_iter().filter(|share| may_list(share.kind, &share.name));
     let share = |RefShare { name, kind, objects, bytes }| wire::RefShare::new(name, kind, objects, bytes);
-    shown.by_ref = shares.take(REF_SHARES).map(share).collect();
-    shown.idle_branch_count = report.idle_branches.len() as u64;
+    let by_ref = shares.take(REF_SHARES).map(share).collect();
+    let idle_branch_count = report.idle_branches.len() as u64;
     let branches =
         report.idle_branches.into_iter().filter(|branch| may_list(RefKind::Branch, branch.name.as_str()));
     let branch = |IdleBranch { name, head, idle_since }| wire::IdleBranch::new(name, head, idle_since);
-    shown.idle_branches = branches.take(IDLE_BRANCHES).map(branch).collect();
-    shown
+    let idle_branches = branches.take(IDLE_BRANCHES).map(branch).collect();
+    let GcPlan { files_read, total, uncommitted, by_commit, by_prefix } = report.plan;
+    wire::GcPlan {
+        files_read,
+        total,
+        uncommitted,
+        by_commit,
+        by_prefix,
+        by_ref,
+        idle_branches,
+        idle_branch_count,
+    }
 }

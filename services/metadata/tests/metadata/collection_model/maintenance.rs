@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use braid_client::{GetGcStatus, RestoreRefs, StartGc};
+use braid_client::{DeleteRepository, DumpRefs, GetGcStatus, RestoreRefs, StartGc};
 use braid_objects::{Failure, ObjectStore, Operation, PutOptions};
 use braid_types::{GcOptions, GcState, GcStatus};
 use futures::TryStreamExt;
@@ -114,11 +114,11 @@ impl Model {
             self.commit(place, true).await;
         }
         let before = self.history(name).await.unwrap();
-        self.client.dump_refs(&repository(name)).try_collect::<Vec<_>>().await.unwrap();
+        self.client.dump_refs(DumpRefs::new(repository(name))).try_collect::<Vec<_>>().await.unwrap();
         if self.any(&[false, true]) {
             self.collect(name).await;
         }
-        self.client.delete_repository(&repository(name)).await.unwrap();
+        self.client.delete_repository(DeleteRepository::new(repository(name))).await.unwrap();
         let restore = RestoreRefs {
             repository: repository(name),
             manifest: None,

@@ -37,11 +37,13 @@ impl Draft {
     }
 
     pub(super) fn selection(&self) -> Result<ErasureSelection> {
-        let mut selection = ErasureSelection::default();
-        selection.paths = items(&self.paths, ObjectPath::existing)?;
-        selection.prefixes = items(&self.prefixes, PathPrefix::new)?;
-        selection.checksums = items(&self.checksums, Ok)?;
-        selection.tables = items(&self.tables, Ok)?;
+        let mut selection = ErasureSelection {
+            paths: items(&self.paths, ObjectPath::existing)?,
+            prefixes: items(&self.prefixes, PathPrefix::new)?,
+            checksums: items(&self.checksums, Ok)?,
+            tables: items(&self.tables, Ok)?,
+            ..ErasureSelection::default()
+        };
         if selection == ErasureSelection::default() {
             return Err(invalid("nothing is selected: enter a path, a prefix, a checksum or a table"));
         }

@@ -154,9 +154,7 @@ mod tests {
     }
 
     fn end() -> ErasureReport {
-        let mut item = ErasureReport::default();
-        item.summary = Some(ErasureSummary::default());
-        item
+        ErasureReport { summary: Some(ErasureSummary::default()), ..ErasureReport::default() }
     }
 
     fn read(items: impl Iterator<Item = ErasureReport> + Send + 'static) -> Result<Report> {

@@ -70,7 +70,7 @@ async fn objects_among(visit: &Visit, names: BTreeSet<String>) -> Result<Vec<Obj
     Ok(paths
         .into_iter()
         .zip(found)
-        .filter(|(_, found)| found.summary.generation != 0)
+        .filter(|(_, found)| found.generation != 0)
         .map(|(path, _)| path)
         .collect())
 }

@@ -152,8 +152,9 @@ impl Server {
                     metadata: BTreeMap::new(),
                     squash: false,
                     allow_empty: false,
+                    choices: Vec::new(),
                 };
-                service.merge(caller, wire::MergeWithChoices { merge, choices: Vec::new() }).await.unwrap();
+                service.merge(caller, merge).await.unwrap();
             }
             Request::Reset => {
                 let reset = wire::ResetBranch { repository, branch: branch(source), scope: ResetScope::All };

@@ -362,8 +362,10 @@ impl User {
         }
         let path = format!("secret-{}", self.numbers);
         self.write(MAIN, &path).await;
-        let mut selection = wire::ErasureSelection::default();
-        selection.paths = vec![ObjectPath::new(&*path).unwrap()];
+        let selection = wire::ErasureSelection {
+            paths: vec![ObjectPath::new(&*path).unwrap()],
+            ..wire::ErasureSelection::default()
+        };
         insist!(self, |node, by| {
             let (service, caller) = (node.metadata.service(), self.caller(node, by).await?);
             let plan = service

@@ -24,7 +24,7 @@ async fn no_url_is_signed_and_listings_with_urls_go_on() {
         after: None,
     };
     let listed: Vec<_> = lake.grpc.stream_downloads(all).try_collect().await.unwrap();
-    // Released clients ask again for a URL that has expired.
+    // Clients ask again for a URL that has expired.
     let lacks_url = listed.iter().map(|item| item.url.is_empty() && item.expires_at == Time::default());
     assert_eq!(lacks_url.collect::<Vec<_>>(), [false, true, true]);
     for route in ["ls", "search"] {
