@@ -4,7 +4,7 @@
 name: braid
 
 x-braid: &braid
-  image: ${IMAGE:-localhost/braid:0.6.0}
+  image: ${IMAGE:-localhost/braid:0.7.0}
   network_mode: host
   restart: on-failure
   read_only: true

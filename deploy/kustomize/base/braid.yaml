@@ -566,7 +566,7 @@ spec:
               app.kubernetes.io/component: gateway
       containers:
         - name: braid
-          image: localhost/braid:0.6.0
+          image: localhost/braid:0.7.0
           imagePullPolicy: IfNotPresent
           securityContext:
             allowPrivilegeEscalation: false
@@ -684,7 +684,7 @@ spec:
               app.kubernetes.io/component: metadata
       containers:
         - name: braid
-          image: localhost/braid:0.6.0
+          image: localhost/braid:0.7.0
           imagePullPolicy: IfNotPresent
           securityContext:
             allowPrivilegeEscalation: false
@@ -819,7 +819,7 @@ spec:
               app.kubernetes.io/component: coordinator
       containers:
         - name: braid
-          image: localhost/braid:0.6.0
+          image: localhost/braid:0.7.0
           imagePullPolicy: IfNotPresent
           securityContext:
             allowPrivilegeEscalation: false
@@ -953,7 +953,7 @@ spec:
               app.kubernetes.io/component: worker
       containers:
         - name: braid
-          image: localhost/braid:0.6.0
+          image: localhost/braid:0.7.0
           imagePullPolicy: IfNotPresent
           securityContext:
             allowPrivilegeEscalation: false

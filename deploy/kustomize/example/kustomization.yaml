@@ -7,7 +7,7 @@ resources: [../base]
 images:
   - name: localhost/braid
     newName: registry.example/braid
-    newTag: 0.6.0
+    newTag: 0.7.0
 configMapGenerator:
   - name: braid
     behavior: merge
