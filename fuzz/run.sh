@@ -34,16 +34,18 @@ binary() {
 
 # Fuzzes one target, and says how much of it was reached.
 fuzz() {
-    local target=$1 seconds=$2
+    local target=$1 seconds=$2 survival=()
+    # These run jobs of the decoder process, which a file may drive to its limits. So the fuzzer goes on after that, as a server does.
+    case $target in checkpoint | inventory | schema) survival=(-fork=1 -ignore_ooms=1 -ignore_timeouts=1) ;; esac
     mkdir -p "$work/$target/corpus" "$work/$target/artifacts" "$project/fuzz/corpus/$target"
-    if ! "$(binary "$target")" "${limits[@]}" -max_total_time="$seconds" -print_final_stats=1 \
+    if ! "$(binary "$target")" "${limits[@]}" ${survival[@]+"${survival[@]}"} -max_total_time="$seconds" \
         -artifact_prefix="$work/$target/artifacts/" "$work/$target/corpus" "$project/fuzz/corpus/$target" \
         >"$work/$target/log" 2>&1; then
         tail -n 40 "$work/$target/log" >&2
         echo "fuzz: $target broke a promise; the input is in $work/$target/artifacts" >&2
         return 1
     fi
-    echo "fuzz: $target: $(sed -n 's/^stat::number_of_executed_units: *//p' "$work/$target/log") inputs," \
+    echo "fuzz: $target: $(sed -n 's/^#\([0-9][0-9]*\).*/\1/p' "$work/$target/log" | tail -n 1) inputs," \
         "$(grep -o 'cov: [0-9]* ft: [0-9]*' "$work/$target/log" | tail -n 1)"
 }
 

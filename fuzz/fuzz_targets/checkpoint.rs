@@ -1,4 +1,6 @@
 //! Any bytes as a checkpoint of a Delta table.
 #![no_main]
 
-libfuzzer_sys::fuzz_target!(|bytes: &[u8]| braid_tables::testing::any_checkpoint(bytes));
+use braid_preview::testing::{any_checkpoint, tolerate_panics_of_libraries};
+
+libfuzzer_sys::fuzz_target!(init: tolerate_panics_of_libraries(), |bytes: &[u8]| any_checkpoint(bytes));

@@ -43,6 +43,12 @@ impl ChildMemory {
         pool.try_reserve(START_BYTES).map(Self).ok_or_else(|| pool.refuse())
     }
 
+    /// Returns whether a process has no more memory than a child reserves at its start. It is measured only on Linux.
+    pub fn is_small(process: u32) -> bool {
+        measure(process)
+            .is_none_or(|(resident, shared)| resident.saturating_sub(shared) as u64 <= START_BYTES)
+    }
+
     /// Completes when the process has more memory than `limit`, or than the budget allows. It is measured only on Linux.
     #[boxed]
     pub async fn outgrown(&mut self, process: u32, limit: usize) -> Outgrown {

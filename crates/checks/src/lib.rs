@@ -30,7 +30,7 @@ pub use event::Event;
 pub use hook::{Hook, Source};
 pub use host::{Host, Request, Response};
 pub use log::Log;
-pub use parquet::{AddedColumns, FOOTER_END_BYTES, Schema, footer_bytes};
+pub use parquet::{AddedColumns, Schema};
 pub use required::{
     Approvers, CheckListing, DOCUMENT_BYTES, ListedCheck, Paths, Required, RequiredCheck, Rule,
     is_required_document, parse_required, parse_stored_required,

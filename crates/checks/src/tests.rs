@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use ::parquet::file::writer::SerializedFileWriter;
 use ::parquet::schema::parser::parse_message_type;
+use braid_preview::{FOOTER_END_BYTES, footer_bytes, schema_elements};
 use proptest::prelude::*;
 use serde_json::json;
 
@@ -247,11 +248,14 @@ fn a_directory_of_the_catalog_also_names_the_table() {
     }
 }
 
-fn footer(columns: &str) -> Vec<u8> {
+fn file_with(columns: &str) -> Vec<u8> {
     let schema = Arc::new(parse_message_type(&format!("message table {{ {columns} }}")).unwrap());
-    let file = SerializedFileWriter::new(Vec::new(), schema, Arc::default()).unwrap().into_inner().unwrap();
-    let length = footer_bytes(&file, file.len() as u64).unwrap() + FOOTER_END_BYTES;
-    file[file.len() - length as usize..].to_vec()
+    SerializedFileWriter::new(Vec::new(), schema, Arc::default()).unwrap().into_inner().unwrap()
+}
+
+fn schema_of(file: &[u8]) -> Result<Schema, String> {
+    let length = footer_bytes(file, file.len() as u64)? + FOOTER_END_BYTES;
+    Schema::new(schema_elements(&file[file.len() - length as usize..])?)
 }
 
 const COLUMNS: &str = "required int64 id; optional binary name (STRING); \
@@ -259,7 +263,7 @@ const COLUMNS: &str = "required int64 id; optional binary name (STRING); \
 
 #[test]
 fn a_schema_may_add_optional_columns_and_nothing_else() {
-    let earlier = Schema::parse(&footer(COLUMNS)).unwrap();
+    let earlier = schema_of(&file_with(COLUMNS)).unwrap();
     for (from, to, fault) in [
         ("id;", "id; optional double more;", None),
         ("id;", "id; optional group more { required double x; }", None),
@@ -271,8 +275,38 @@ fn a_schema_may_add_optional_columns_and_nothing_else() {
         (" (STRING)", "", Some("column 'name' is optional BYTE_ARRAY, not optional BYTE_ARRAY (STRING)")),
         ("int32", "float", Some("column 'tags.list.element' is optional FLOAT, not optional INT32")),
     ] {
-        let later = Schema::parse(&footer(&COLUMNS.replace(from, to))).unwrap();
+        let later = schema_of(&file_with(&COLUMNS.replace(from, to))).unwrap();
         assert_eq!(later.breaks(&earlier).as_deref(), fault);
+    }
+}
+
+#[test]
+fn one_type_from_two_writers_fits() {
+    // Each has timestamps with and without a zone, a date, a decimal, integers, a string, a list and a struct.
+    let files: [&[u8]; 3] = [
+        include_bytes!("fixtures/pyarrow.parquet"),
+        include_bytes!("fixtures/polars.parquet"),
+        include_bytes!("fixtures/duckdb.parquet"),
+    ];
+    let schemas = files.map(|file| schema_of(file).unwrap());
+    for (earlier, later) in
+        schemas.iter().flat_map(|earlier| schemas.iter().map(move |later| (earlier, later)))
+    {
+        assert_eq!(later.breaks(earlier), None);
+    }
+}
+
+#[test]
+fn another_unit_or_zone_of_timestamps_breaks_a_table() {
+    let earlier = schema_of(include_bytes!("fixtures/polars-ms.parquet")).unwrap();
+    for (file, kind) in [
+        (&include_bytes!("fixtures/polars-ns.parquet")[..], "NANOS, local"),
+        (include_bytes!("fixtures/polars-ms-utc.parquet"), "MILLIS, UTC"),
+    ] {
+        let fault = format!(
+            "column 'at' is optional INT64 (TIMESTAMP({kind})), not optional INT64 (TIMESTAMP(MILLIS, local))"
+        );
+        assert_eq!(schema_of(file).unwrap().breaks(&earlier), Some(fault));
     }
 }
 
@@ -285,7 +319,7 @@ proptest! {
             }
             bytes
         };
-        if let Ok(schema) = Schema::parse(&damaged(footer(COLUMNS))) {
+        if let Ok(schema) = schema_of(&damaged(file_with(COLUMNS))) {
             prop_assert_eq!(schema.breaks(&schema), None);
         }
         prop_assert!(Action::parse(&damaged(ACTION.into())).map_or_else(|error| !error.is_empty(), |action| !action.name.is_empty()));

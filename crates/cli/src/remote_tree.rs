@@ -1,15 +1,24 @@
 //! A ref on the server, as the reader of Delta logs sees it.
 
+use std::sync::LazyLock;
 use std::sync::atomic::{AtomicU64, Ordering};
 
 use braid_boxed::boxed;
 use braid_client::{Client, ListItem, ListObjects, TransferError};
-use braid_tables::delta::{Log, Tree};
+use braid_decoders::{CheckpointReader, DecoderPool};
+use braid_tables::delta::{Checkpoints, Log, Tree};
 use braid_tables::{FILE_BYTES, TableSummary};
 use braid_types::{
     Code, Entry, Error, ObjectPath, PathPrefix, RefExpression, RepositoryName, Result, limits,
 };
 use bytes::Bytes;
+
+/// The memory for the actions of checkpoints that were read.
+const KEPT_BYTES: u64 = 4 << 20;
+
+/// All tables of a command share one decoder process.
+static CHECKPOINTS: LazyLock<CheckpointReader> =
+    LazyLock::new(|| CheckpointReader::new(DecoderPool::new(None), KEPT_BYTES));
 
 pub(crate) struct RemoteTree<'a> {
     client: &'a Client,
@@ -104,5 +113,9 @@ impl Tree for RemoteTree<'_> {
             Err(TransferError::Service(error)) => Err(error),
             Err(error) => Err(Error::new(Code::Internal, path, error.to_string())),
         }
+    }
+
+    fn checkpoints(&self) -> &dyn Checkpoints {
+        &*CHECKPOINTS
     }
 }

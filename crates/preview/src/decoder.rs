@@ -1,26 +1,28 @@
 //! The decoder process. Sizes and nesting are claims of a file, and a failed allocation or a stack overflow ends a process. So a child
-//! process reads rows and PDFs, which can open nothing and asks its parent for ranges of the files.
+//! process reads Parquet, rows and PDFs, which can open nothing and asks its parent for ranges of the files.
 
 use std::io::{self, Read, Write, stdin, stdout};
 use std::sync::Arc;
 
 use bytes::Bytes;
-use rustix::process::{Resource, Rlimit, setrlimit};
+use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
+use rustix::time::{ClockId, clock_gettime};
 use serde::{Deserialize, Serialize};
 
 use crate::job::Job;
+use crate::parquet::send_records;
 use crate::row_diff::{Progress, RowDiff};
 use crate::table::Table;
 
 /// The only argument of the child process.
 pub const DECODER_ARGUMENT: &str = "--serve-rows";
 
-/// The first line of the child's standard input, as JSON.
+/// A line of JSON on the child's standard input, which begins a job. The next one may follow the job's last message.
 #[derive(Debug, Serialize, Deserialize)]
 pub struct ToDecoder {
     /// What to do.
     pub job: Job,
-    /// The processor time after which the process is ended.
+    /// The processor time of this job after which the process is ended.
     pub cpu_seconds: u64,
 }
 
@@ -48,6 +50,16 @@ pub enum FromDecoder {
     Diff(RowDiff),
     /// The result of [`Job::Pdf`], in Base64.
     Pdf(String),
+    /// Records of [`Job::Records`], for [`for_each_record`](crate::for_each_record).
+    Batch {
+        /// The number of bytes, which follow the line.
+        length: usize,
+        /// The bytes.
+        #[serde(skip)]
+        bytes: Vec<u8>,
+    },
+    /// The end of [`Job::Records`].
+    Done,
     /// Why it cannot go on: a clause that names the file or the column.
     Failed(String),
 }
@@ -67,21 +79,37 @@ pub fn run_job(job: &Job, parent: &Arc<dyn Parent>) -> FromDecoder {
         Job::Page(job) => crate::page::page(job, parent).map(FromDecoder::Page),
         Job::Diff(job) => crate::compare::compare(job, parent).map(FromDecoder::Diff),
         Job::Pdf(blob) => crate::pdf::inert_copy(blob, parent).map(FromDecoder::Pdf),
+        Job::Records { contents, size } => {
+            let mut deliver = |bytes: Vec<u8>| {
+                parent.tell(FromDecoder::Batch { length: bytes.len(), bytes });
+                Ok(())
+            };
+            send_records(contents, *size, parent, &mut deliver).map(|()| FromDecoder::Done)
+        }
     };
     result.unwrap_or_else(FromDecoder::Failed)
 }
 
-/// Does the job that the parent sends to standard input.
+/// Does the jobs that the parent sends to standard input, until that is closed.
 pub fn serve_decoder() -> io::Result<()> {
-    let ToDecoder { job, cpu_seconds } =
-        serde_json::from_str(&stdin().lines().next().transpose()?.unwrap_or_default())?;
-    for (resource, limit) in
-        [(Resource::Nofile, 0), (Resource::Fsize, 0), (Resource::Core, 0), (Resource::Cpu, cpu_seconds)]
-    {
-        setrlimit(resource, Rlimit { current: Some(limit), maximum: Some(limit) })?;
+    for resource in [Resource::Nofile, Resource::Fsize, Resource::Core] {
+        setrlimit(resource, Rlimit { current: Some(0), maximum: Some(0) })?;
     }
     let parent: Arc<dyn Parent> = Arc::new(Pipes);
-    send(&run_job(&job, &parent))
+    loop {
+        let Some(line) = stdin().lines().next().transpose()? else { return Ok(()) };
+        let ToDecoder { job, cpu_seconds } = serde_json::from_str(&line)?;
+        limit_processor_time(cpu_seconds)?;
+        send(&run_job(&job, &parent))?;
+    }
+}
+
+/// The system counts the time of earlier jobs too.
+fn limit_processor_time(seconds: u64) -> io::Result<()> {
+    let used = clock_gettime(ClockId::ProcessCPUTime).tv_sec as u64;
+    let maximum = getrlimit(Resource::Cpu).maximum;
+    let current = Some((used + seconds).min(maximum.unwrap_or(u64::MAX)));
+    Ok(setrlimit(Resource::Cpu, Rlimit { current, maximum })?)
 }
 
 struct Pipes;
@@ -105,6 +133,9 @@ impl Parent for Pipes {
 fn send(message: &FromDecoder) -> io::Result<()> {
     let mut line = serde_json::to_vec(message)?;
     line.push(b'\n');
+    if let FromDecoder::Batch { bytes, .. } = message {
+        line.extend_from_slice(bytes);
+    }
     let mut output = stdout().lock();
     output.write_all(&line)?;
     output.flush()

@@ -5,9 +5,9 @@ use serde::{Deserialize, Serialize};
 
 use crate::dialect::CsvOptions;
 
-/// The work of one decoder process.
+/// A piece of work for a decoder process.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[expect(clippy::large_enum_variant, reason = "a process has one job")]
+#[expect(clippy::large_enum_variant, reason = "a process has one job at a time")]
 pub enum Job {
     /// Reads some rows.
     Page(PageJob),
@@ -15,6 +15,25 @@ pub enum Job {
     Diff(DiffJob),
     /// Copies the pages of a PDF into a new one, without anything that acts.
     Pdf(Blob),
+    /// Sends the records of the blob 0 in [batches](crate::FromDecoder::Batch).
+    Records {
+        /// What the blob is.
+        contents: Contents,
+        /// The number of its bytes.
+        size: u64,
+    },
+}
+
+/// What a blob of Parquet holds, and so what its records are.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Contents {
+    /// A Delta checkpoint, of which the actions with these names are wanted. A record is a name and a content, as
+    /// [`Checkpoints`](braid_tables::delta::Checkpoints) describes them.
+    Checkpoint(Vec<String>),
+    /// A file of an S3 Inventory. A record is a [`Row`](braid_tables::inventory::Row).
+    Inventory,
+    /// The start of a footer. A record is an [`Element`](crate::Element) of its schema.
+    Footer,
 }
 
 /// Asks for consecutive rows.

@@ -2,10 +2,14 @@
 
 mod arrow_schema;
 mod assembly;
+mod checkpoint;
 mod columns;
+mod elements;
 mod encryption;
 mod foreign_fields;
+mod inventory;
 mod leaf;
+mod records;
 mod scan;
 mod shape;
 mod spark_schema;
@@ -17,10 +21,12 @@ use std::fmt::Display;
 
 use bytes::Bytes;
 use parquet::basic::Compression;
-use parquet::file::metadata::{ParquetMetaData, ParquetMetaDataReader, RowGroupMetaData};
+use parquet::file::metadata::{FooterTail, ParquetMetaData, ParquetMetaDataReader, RowGroupMetaData};
 use xxhash_rust::xxh3::xxh3_64;
 
 use self::arrow_schema::Hint;
+pub use self::elements::{Element, Repetition, schema_elements};
+pub(crate) use self::records::send_records;
 use self::shape::Member;
 use self::values::Meaning;
 use crate::blobs::{Blobs, Reader};
@@ -30,6 +36,8 @@ use crate::table::{Column, cell};
 
 /// Maximum size of the footer.
 const FOOTER_BYTES: u64 = 16 << 20;
+/// Size of what follows a footer: its length and the magic number.
+pub const FOOTER_END_BYTES: u64 = 8;
 
 pub(crate) struct ParquetFile {
     reader: Reader,
@@ -94,6 +102,13 @@ impl ParquetFile {
         Meaning::of(self.metadata.file_metadata().schema_descr().column(leaf).self_type(), &self.hints[leaf])
     }
 
+    fn refuse_unknown_codecs(&self) -> Result<()> {
+        if self.codecs().contains("LZO") {
+            return Err("it is compressed with LZO, which Braid does not read".to_owned());
+        }
+        Ok(())
+    }
+
     fn codecs(&self) -> BTreeSet<&'static str> {
         let chunks = self.metadata.row_groups().iter().flat_map(RowGroupMetaData::columns);
         let names = chunks.map(|chunk| match chunk.compression() {
@@ -109,23 +124,25 @@ impl ParquetFile {
     }
 }
 
+/// Returns the length of the footer of a file of this size that ends with `tail`.
+pub fn footer_bytes(tail: &[u8], size: u64) -> std::result::Result<u64, String> {
+    let end = tail.last_chunk().ok_or("it is not a Parquet file, because it is too short")?;
+    let end = FooterTail::try_new(end).map_err(|_| "it is not a Parquet file, or it was cut off")?;
+    match end.metadata_length() as u64 {
+        _ if end.is_encrypted_footer() => Err("it is encrypted".to_owned()),
+        length if length + FOOTER_END_BYTES > size => Err(damaged("its footer is larger than the file")),
+        length => Ok(length),
+    }
+}
+
 fn footer(file: &Reader) -> Result<Bytes> {
-    let end = file.size.checked_sub(8).ok_or("it is too short for a Parquet file")?;
     file.prefetch_end().map_err(|error| error.to_string())?;
-    let length = match file.range(end, 8).map_err(damaged)?.split_first_chunk() {
-        Some((length, b"PAR1")) => u64::from(u32::from_le_bytes(*length)),
-        Some((_, b"PARE")) => return Err("it is encrypted".to_owned()),
-        _ => {
-            return Err(
-                "it does not end as a Parquet file does: it is another format, or it was cut off".to_owned()
-            );
-        }
-    };
+    let end = file.size.saturating_sub(FOOTER_END_BYTES);
+    let length = footer_bytes(&file.range(end, file.size - end).map_err(damaged)?, file.size)?;
     if length > FOOTER_BYTES {
         return Err(format!("its footer is larger than {} MiB", FOOTER_BYTES >> 20));
     }
-    let start = end.checked_sub(length).ok_or_else(|| damaged("its footer is larger than the file"))?;
-    file.range(start, length).map_err(damaged)
+    file.range(end - length, length).map_err(damaged)
 }
 
 fn decode_footer(bytes: &[u8]) -> Result<ParquetMetaData> {

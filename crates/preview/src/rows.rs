@@ -164,8 +164,13 @@ fn survey_file(blobs: &Blobs, file: &DataFile, extent: Extent, survey: &mut Surv
     Ok(rows)
 }
 
-/// Names the file in an error. The Parquet library panics on some kinds of damage.
+/// Names the file in an error.
 pub(crate) fn in_file<T>(blob: &Blob, read: impl FnOnce() -> Result<T>) -> Result<T> {
+    catch_damage(read).map_err(|cause| format!("'{}' cannot be read: {cause}", blob.name))
+}
+
+/// Returns a short error for any failure. The Parquet library panics on some kinds of damage.
+pub(crate) fn catch_damage<T>(read: impl FnOnce() -> Result<T>) -> Result<T> {
     let result = catch_unwind(AssertUnwindSafe(read)).unwrap_or_else(|_| Err("it is damaged".to_owned()));
-    result.map_err(|cause| format!("'{}' cannot be read: {}", blob.name, cell(&cause)))
+    result.map_err(|cause| cell(&cause))
 }

@@ -3,12 +3,19 @@
 use std::io;
 use std::sync::{Arc, Mutex};
 
+use braid_tables::delta::write_checkpoint;
+use braid_tables::inventory::{FIELD_BYTES, Row};
+use braid_types::Code;
 use bytes::Bytes;
+use serde::de::DeserializeOwned;
+use serde_json::Value;
 
 use crate::blobs::MAX_READ_BYTES;
+use crate::in_process::read_records;
 use crate::rows::deletion_vector;
 use crate::{
-    Blob, CsvOptions, DataFile, DiffJob, Format, FromDecoder, Kind, PageJob, Parent, RowDiff, RowSet, Table,
+    Blob, Contents, CsvOptions, DataFile, DiffJob, Element, FOOTER_END_BYTES, Format, FromDecoder, Kind,
+    PageJob, Parent, RowDiff, RowSet, Table, footer_bytes,
 };
 
 #[derive(Default)]
@@ -96,4 +103,79 @@ pub fn any_rows(bytes: &[u8]) {
             Err(cause) => assert!(!cause.ends_with("it is damaged"), "a reader panicked"),
         }
     }
+}
+
+/// The names of the actions that a Delta checkpoint can have.
+pub(crate) const ACTIONS: [&str; 8] =
+    ["add", "remove", "metaData", "protocol", "txn", "domainMetadata", "sidecar", "checkpointMetadata"];
+
+/// Returns all records of a file, or why the file is at fault.
+pub(crate) fn records<R: DeserializeOwned>(contents: &Contents, file: &[u8]) -> Result<Vec<R>, String> {
+    let mut all = Vec::new();
+    let read = read_records(contents, Bytes::copy_from_slice(file), |record| {
+        all.push(record);
+        Ok(())
+    });
+    read.map(|()| all).map_err(|error| {
+        assert_eq!(error.code(), Code::InvalidArgument, "{error}");
+        error.to_string()
+    })
+}
+
+/// Returns the wanted actions of a checkpoint, sorted by name.
+pub(crate) fn actions(file: &[u8], wanted: &[&str]) -> Result<Vec<(String, Value)>, String> {
+    let contents = Contents::Checkpoint(wanted.iter().map(|name| (*name).to_owned()).collect());
+    let mut actions: Vec<(String, Value)> = records(&contents, file)?;
+    actions.sort_by(|(a, _), (b, _)| a.cmp(b));
+    Ok(actions)
+}
+
+/// Reads any bytes as a Delta checkpoint. A copy of what can be read must have the same actions.
+pub fn any_checkpoint(bytes: &[u8]) {
+    let Ok(mut found) = actions(bytes, &ACTIONS) else { return };
+    // A copy of very many could exceed a limit that the original just meets.
+    found.truncate(100);
+    if let Ok(copy) =
+        write_checkpoint(&mut found.iter().map(|(name, action)| (name.as_str(), action.clone())))
+    {
+        assert_eq!(actions(&copy, &ACTIONS), Ok(found));
+    }
+}
+
+/// Reads any bytes as a Parquet file of an S3 Inventory. No text in a row may be empty or too long.
+pub fn any_inventory(bytes: &[u8]) {
+    for row in records::<Row>(&Contents::Inventory, bytes).unwrap_or_default() {
+        assert!(
+            [row.bucket, row.key, row.etag]
+                .iter()
+                .flatten()
+                .all(|text| (1..=FIELD_BYTES).contains(&text.len()))
+        );
+    }
+}
+
+/// Reads the schema of any bytes, as a Parquet file or else as a footer. Its elements must form a tree.
+pub fn any_schema(bytes: &[u8]) {
+    let start = footer_bytes(bytes, bytes.len() as u64)
+        .map_or(0, |length| bytes.len() - (length + FOOTER_END_BYTES) as usize);
+    let mut awaited: Vec<usize> = Vec::new();
+    for element in records::<Element>(&Contents::Footer, &bytes[start..]).unwrap_or_default() {
+        while awaited.pop_if(|fields| *fields == 0).is_some() {}
+        assert_eq!(element.depth, awaited.len());
+        awaited.last_mut().into_iter().for_each(|fields| *fields -= 1);
+        awaited.push(element.children);
+    }
+    assert!(awaited.iter().all(|fields| *fields == 0));
+}
+
+/// Keeps a fuzzer going after a panic within a library, which a decoder reports as damage. One in Braid's code still ends it.
+pub fn tolerate_panics_of_libraries() {
+    let report = std::panic::take_hook();
+    std::panic::set_hook(Box::new(move |panic| {
+        if panic.location().is_none_or(|place| {
+            ["/preview/src/", "/tables/src/"].iter().any(|own| place.file().contains(own))
+        }) {
+            report(panic);
+        }
+    }));
 }

@@ -1,9 +1,12 @@
 //! Pages and diffs, from the bytes of files to their results.
 
+mod checkpoints;
+mod inventories;
 mod model;
 mod parquet_files;
 mod parts;
 mod renames;
+mod schemas;
 mod spelling;
 mod tables;
 mod text_files;

@@ -29,7 +29,7 @@ mod version;
 #[cfg(test)]
 mod tests;
 
-pub use self::checkpoint::{read_checkpoint, write_checkpoint};
+pub use self::checkpoint::{CHECKPOINT_ROWS, Checkpoints, EachStored, VALUE_BYTES, write_checkpoint};
 pub use self::contents::{VersionSummary, table_name};
 pub use self::current_files::FileUse;
 pub use self::export::{Locations, NamedFiles};

@@ -28,7 +28,7 @@ pub(crate) fn too_large(message: impl Display) -> Error {
 }
 
 /// Returns the error for a table that needs more memory than this server has. That is no conflict, which a strategy would resolve.
-pub(crate) fn out_of_memory(message: impl Display) -> Error {
+pub fn out_of_memory(message: impl Display) -> Error {
     Error::new(Code::LimitExceeded, MEMORY, message.to_string())
 }
 

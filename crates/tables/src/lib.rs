@@ -11,7 +11,6 @@ pub mod iceberg;
 pub mod inventory;
 mod memory;
 mod name;
-mod parquet_reader;
 mod plan;
 pub mod scan;
 mod stamp;
@@ -19,7 +18,7 @@ mod summary;
 #[cfg(any(test, feature = "testing"))]
 pub mod testing;
 
-pub use error::{is_in_files, is_out_of_memory};
+pub use error::{is_in_files, is_out_of_memory, out_of_memory};
 pub use name::{ENTRIES, Namespace, TableName};
 pub use plan::MergeOptions;
 pub use stamp::Stamp;

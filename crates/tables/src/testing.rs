@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use braid_types::{Code, Result, SeededRandom, Time};
+use braid_types::{SeededRandom, Time};
 use serde_json::{Value as Json, json};
 
 use crate::avro::{Header, Value};
@@ -136,35 +136,6 @@ pub fn any_json(bytes: &[u8]) {
         metadata.attributes(None);
         if let Ok(file) = metadata.to_file() {
             Metadata::parse(metadata.kind(), &file).expect("what was written can be read");
-        }
-    }
-}
-
-/// The names of the actions that a Delta checkpoint can have.
-pub const CHECKPOINT_ACTIONS: [&str; 8] =
-    ["add", "remove", "metaData", "protocol", "txn", "domainMetadata", "sidecar", "checkpointMetadata"];
-
-/// Returns the wanted actions of a Delta checkpoint, sorted by name.
-pub fn checkpoint_actions<'a>(file: &[u8], wanted: &[&'a str]) -> Result<Vec<(&'a str, Json)>> {
-    let mut actions = Vec::new();
-    delta::read_checkpoint(file.to_vec().into(), wanted, &mut |name, action| {
-        actions.push((*wanted.iter().find(|wanted| **wanted == name).expect("it is wanted"), action));
-        Ok(())
-    })?;
-    actions.sort_by_key(|(name, _)| *name);
-    Ok(actions)
-}
-
-/// Reads any bytes as a Delta checkpoint. A copy of what can be read must have the same actions.
-pub fn any_checkpoint(bytes: &[u8]) {
-    match checkpoint_actions(bytes, &CHECKPOINT_ACTIONS) {
-        Err(error) => assert_eq!(error.code(), Code::InvalidArgument),
-        Ok(mut actions) => {
-            // A copy of very many could exceed a limit that the original just meets.
-            actions.truncate(100);
-            if let Ok(copy) = delta::write_checkpoint(&mut actions.iter().cloned()) {
-                assert_eq!(checkpoint_actions(&copy, &CHECKPOINT_ACTIONS), Ok(actions));
-            }
         }
     }
 }

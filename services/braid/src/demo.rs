@@ -159,7 +159,7 @@ async fn keep_up(server: &Server, lake: &Lake) -> anyhow::Result<()> {
 
 fn config(data: PathBuf) -> ServerConfig {
     let mut config = ServerConfig { storage: StorageConfig::LocalOverHttp, ..ServerConfig::in_folder(data) };
-    config.operation.hooks.program = crate::operation_options::own_program();
+    config.operation.hooks.program = braid_decoders::own_program();
     config
 }
 

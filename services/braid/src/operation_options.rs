@@ -1,10 +1,10 @@
 //! Options for limits on requests and hooks, and for schedules.
 
 use std::num::{NonZeroU16, NonZeroU32};
-use std::path::PathBuf;
 use std::time::Duration;
 
 use braid_checks::VARIABLE_PREFIX;
+use braid_decoders::own_program;
 use braid_metadata::{HookSettings, LoadSettings, Schedule};
 use braid_objects::StorageUri;
 use braid_types::{parse_duration, parse_size};
@@ -87,13 +87,6 @@ fn hook_time(text: &str) -> Result<Duration, &'static str> {
 fn hook_memory(text: &str) -> Result<usize, &'static str> {
     let bytes = parse_size(text).filter(|bytes| (1 << 20..=1 << 40).contains(bytes));
     bytes.and_then(|bytes| bytes.try_into().ok()).ok_or("it must be 1MiB to 1TiB")
-}
-
-/// Returns this program. On Linux that holds even after its file was replaced.
-pub(crate) fn own_program() -> Option<PathBuf> {
-    Some(PathBuf::from("/proc/self/exe"))
-        .filter(|link| link.exists())
-        .or_else(|| std::env::current_exe().ok())
 }
 
 impl OperationOptions {

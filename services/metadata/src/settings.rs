@@ -75,7 +75,7 @@ pub struct Settings {
     /// When backups and collections start by themselves.
     pub schedule: Schedule,
     /// Limits on hooks. Without them, this process runs no checks, and makes no change that has some. Their program also
-    /// decodes rows.
+    /// decodes files, which is otherwise left to the program of this process.
     pub hooks: Option<HookSettings>,
     /// Settings of the audit log.
     pub audit: AuditSettings,

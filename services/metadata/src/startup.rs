@@ -13,6 +13,7 @@ use braid_audit::AuditLog;
 use braid_auth::{DerivedKeys, Keys};
 use braid_cache::{RangeMemory, Workers};
 use braid_catalog::{Catalog, Components, PartWorkers, Peers};
+use braid_decoders::DecoderPool;
 use braid_kv::Kv;
 use braid_objects::{MAX_PRESIGN_TTL, StorageUri, Stores};
 use braid_oidc::Issuers;
@@ -87,6 +88,7 @@ impl Metadata {
             parts.range_memory,
             parts.workers.clone(),
             parts.keys.installation(),
+            DecoderPool::new(settings.hooks.as_ref().and_then(|hooks| hooks.program.clone())),
         ));
         let audit = AuditLog::new(Arc::clone(&parts.kv), Arc::clone(&parts.random));
         let admission = Admission::new(settings.load, probe_of(Arc::clone(&parts.kv)));
@@ -122,7 +124,7 @@ impl Metadata {
                 },
             );
             let checks = Arc::new(Checks::new(service.clone(), settings.hooks.clone()));
-            let decoders = Decoders::new(settings.hooks.as_ref().and_then(|hooks| hooks.program.clone()));
+            let decoders = Decoders::new(namespaces.decoders.clone());
             let features = FeatureStates::default()
                 .with(Arc::clone(&checks))
                 .with(Arc::new(decoders))

@@ -165,3 +165,13 @@ def test_files_are_validated_without_a_server(lake, tmp_path):
         lake.run(f"check validate {tmp_path}")
     with pytest.raises(Refused, match="'pathes' is not a key"):
         require(lake, type="frozen", pathes="a")
+
+
+def test_a_schema_that_crashes_its_decoder_is_refused_and_the_next_file_is_still_read(lake):
+    require(lake, type="parquet_schema")
+    # In Thrift: a list of 300,000 groups that each hold the next.
+    footer = b"\x29\xfc\xe0\xa7\x12" + b"\x35\x02\x18\x01g\x15\x02\x00" * 300_000
+    deep = b"PAR1" + footer + len(footer).to_bytes(4, "little") + b"PAR1"
+    side = lake.side({"t/a.parquet": deep, "t/b.parquet": parquet(id=[1]), "t/c.parquet": parquet(id=["1"])})
+    with pytest.raises(Refused, match="(?s)t/a.parquet.*nested too deeply.*t/c.parquet.*column 'id'"):
+        lake.run(f"merge @{side} main")

@@ -1,8 +1,10 @@
 """What `du`, `fsck`, `table`, `diff` and `merge` say about tables of both formats."""
 
+import io
 import json
 import subprocess
 
+import pyarrow.parquet
 import pytest
 from deltalake import DeltaTable, Field, write_deltalake
 from engines import PATH, TABLE, append, create, data_files, delta_options, load, place, rows, s3
@@ -85,6 +87,25 @@ def test_fsck_finds_what_a_delta_log_needs(lake):
         delete(lake, branch, path)
         expected.add((lake.commit(branch), f"the Delta table '{EVENTS}' {fault} '{path}'"))
     assert (set(faults(lake)), faults(lake, "main")) == (expected, [])
+
+
+@pytest.mark.parametrize("codec", ["lz4", "brotli"])
+def test_a_delta_table_is_merged_and_shown_whatever_the_codec_of_its_checkpoint(lake, codec):
+    write(lake, "main", 1).create_checkpoint()
+    client, file = s3(lake.url, lake.key.id, lake.key.secret), io.BytesIO()
+    checkpoint = {"Bucket": lake.name, "Key": f"main/{version(0)}".replace(".json", ".checkpoint.parquet")}
+    actions = pyarrow.parquet.read_table(io.BytesIO(client.get_object(**checkpoint)["Body"].read()))
+    pyarrow.parquet.write_table(actions, file, compression=codec)
+    client.put_object(**checkpoint, Body=file.getvalue())
+    delete(lake, "main", f"{EVENTS}_delta_log/_last_checkpoint")
+    lake.commit("main")
+    lake.branch("side")
+    for branch, number in [("main", 2), ("side", 3)]:
+        write(lake, branch, number)
+        lake.commit(branch)
+    lake.merge("side")
+    assert sorted(write(lake, "main", 4).to_pyarrow_table()["n"].to_pylist()) == [1, 2, 3, 4]
+    assert [table["rows"] for table in lake.json("table", "list", lake.address("main"), EVENTS)] == [4]
 
 
 def test_table_lists_shows_and_logs_delta_tables(lake):

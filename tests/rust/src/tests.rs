@@ -2,6 +2,7 @@
 #![allow(clippy::unwrap_used, reason = "Clippy does not take functions beside tests for tests")]
 
 mod cluster;
+mod decoders;
 mod histories;
 mod http;
 mod lake;

@@ -4,11 +4,11 @@
 
 use std::io::{self, Write};
 
+use braid_preview::{Element, FOOTER_END_BYTES, footer_bytes, schema_elements};
 use mlua::{Error, Lua, MetaMethod, Result, UserData, UserDataMethods};
 
 use super::runtime::Settings;
 use super::values::Whole;
-use crate::parquet::{FOOTER_END_BYTES, Schema, footer_bytes};
 
 /// The largest footer, as a fraction of the memory.
 const FOOTER_SHARE: usize = 8;
@@ -18,7 +18,7 @@ const FREE_SHARE: usize = 64;
 /// What a script gets in place of the file.
 pub(super) struct Footer {
     size: usize,
-    pub(super) schema: Result<Schema>,
+    pub(super) schema: Result<Vec<Element>>,
 }
 
 impl Footer {
@@ -38,10 +38,10 @@ impl UserData for Footer {
 }
 
 /// Reads the schema from the end of a file of this size.
-pub(super) fn schema(end: &[u8], size: usize) -> Result<Schema> {
+pub(super) fn schema(end: &[u8], size: usize) -> Result<Vec<Element>> {
     let length = footer_bytes(end, size as u64).map_err(Error::runtime)? + FOOTER_END_BYTES;
     let start = end.len().checked_sub(length as usize).ok_or_else(Footer::refusal)?;
-    Schema::parse(&end[start..]).map_err(Error::runtime)
+    schema_elements(&end[start..]).map_err(Error::runtime)
 }
 
 /// Receives a file: all of it as long as there is room, and then its end.

@@ -104,7 +104,8 @@ impl<'a> Assembly<'a> {
         Some(items)
     }
 
-    fn levels(&self, shape: &Shape) -> Option<(i16, i16)> {
+    /// Returns the definition level and the repetition level of the next value.
+    pub(super) fn levels(&self, shape: &Shape) -> Option<(i16, i16)> {
         let cursor = &self.cursors[shape.leaves.start - self.first_leaf];
         cursor.leaf.levels(cursor.entry)
     }

@@ -22,11 +22,17 @@ pub(super) trait Leaf {
     /// Replaces the batch with these rows of the group, which come after all earlier ones.
     fn load(&mut self, runs: &[Range<u64>]) -> Result<()>;
 
+    /// Returns whether no row follows those that were loaded.
+    fn has_ended(&mut self) -> Result<bool>;
+
     /// Gives the value of each entry.
     fn for_each(&self, on_value: OnValue);
 
     /// Returns the definition level and the repetition level of an entry.
     fn levels(&self, entry: usize) -> Option<(i16, i16)>;
+
+    /// Returns the highest definition level in the batch.
+    fn highest_definition(&self) -> i16;
 
     /// Returns one of the values that are not null.
     fn value(&self, index: usize) -> Option<Value<'_>>;
@@ -131,6 +137,13 @@ impl<T: DataType, F: Fn(&T::T) -> Value<'_>> Leaf for Typed<T, F> {
         Ok(())
     }
 
+    fn has_ended(&mut self) -> Result<bool> {
+        let (mut definitions, mut repetitions) = (Vec::new(), Vec::new());
+        let read =
+            self.reader.read_records(1, Some(&mut definitions), Some(&mut repetitions), &mut Vec::new());
+        Ok(read.map_err(damaged)? == (0, 0, 0))
+    }
+
     fn for_each(&self, on_value: OnValue) {
         let mut values = self.values.iter();
         if self.values.len() >= self.definitions.len() {
@@ -148,6 +161,10 @@ impl<T: DataType, F: Fn(&T::T) -> Value<'_>> Leaf for Typed<T, F> {
         let level = |levels: &[i16]| levels.get(entry).copied().unwrap_or_default();
         (entry < self.values.len().max(self.definitions.len()))
             .then(|| (level(&self.definitions), level(&self.repetitions)))
+    }
+
+    fn highest_definition(&self) -> i16 {
+        self.definitions.iter().copied().fold(0, i16::max)
     }
 
     fn value(&self, index: usize) -> Option<Value<'_>> {

@@ -33,9 +33,7 @@ impl ParquetFile {
         selection: &mut Selection,
         on_segment: OnSegment,
     ) -> Result<()> {
-        if self.codecs().contains("LZO") {
-            return Err("it is compressed with LZO, which previews and diffs do not read".to_owned());
-        }
+        self.refuse_unknown_codecs()?;
         let fitted = |(index, field): (Option<usize>, _)| {
             let mut shape = self.members[index?].shape.clone();
             shape.fit(field);

@@ -152,7 +152,8 @@ fn a_file_that_cannot_be_opened_is_refused_by_its_cause() {
     for (bytes, cause) in [
         (&whole[..0], "too short"),
         (&whole[..whole.len() - 1], "cut off"),
-        (b"PAR1\xff\xff\xff\x7fPAR1", "larger than 16 MiB"),
+        (b"PAR1\xff\xff\xff\x7fPAR1", "larger than the file"),
+        (&[&vec![0; 17 << 20][..], b"\x01\0\0\x01PAR1"].concat(), "larger than 16 MiB"),
         (b"PAR1\x02\0\0\0PAR1", "damaged"),
         (b"PARE\x02\0\0\0PARE", "encrypted"),
     ] {

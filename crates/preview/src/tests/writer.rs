@@ -4,9 +4,10 @@ use std::io::Write;
 use std::sync::Arc;
 
 use flate2::write::GzEncoder;
+use parquet::basic::Compression;
 use parquet::column::writer::{ColumnWriter, ColumnWriterImpl};
 use parquet::data_type::DataType;
-use parquet::file::properties::WriterProperties;
+use parquet::file::properties::{WriterProperties, WriterVersion};
 use parquet::file::writer::SerializedFileWriter;
 use parquet::schema::parser::parse_message_type;
 
@@ -62,6 +63,20 @@ pub(super) fn parquet_with(
         group.close().unwrap();
     }
     writer.into_inner().unwrap()
+}
+
+/// Returns the ways to write a file: one for each codec, which vary in their encodings. Pages are short.
+pub(super) fn in_each_codec_and_encoding() -> impl Iterator<Item = WriterProperties> {
+    let codecs = ["uncompressed", "snappy", "gzip(1)", "lz4", "lz4_raw", "zstd(1)", "brotli(1)"];
+    codecs.into_iter().zip(0..).map(|(codec, index)| {
+        WriterProperties::builder()
+            .set_compression(codec.parse::<Compression>().unwrap())
+            .set_writer_version([WriterVersion::PARQUET_1_0, WriterVersion::PARQUET_2_0][index % 2])
+            .set_dictionary_enabled(index < 4)
+            .set_write_batch_size(150)
+            .set_data_page_row_count_limit(150)
+            .build()
+    })
 }
 
 impl Leaf {

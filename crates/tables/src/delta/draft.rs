@@ -7,12 +7,12 @@ use braid_memory_budget::Budget;
 use braid_types::{AddressType, Entry, Result, Time};
 use bytes::Bytes;
 
-use super::LOG;
 use super::file_action::{FileAction, paths_of};
 use super::log::{Log, Tree, is_same};
 use super::replay::{EVERY_FILE, FILES, NO_FILE};
 use super::sides::{PathChange, SideLog};
 use super::version::Version;
+use super::{Checkpoints, LOG};
 use crate::error::{about, conflict};
 use crate::memory::Held;
 
@@ -55,6 +55,10 @@ impl Tree for Draft<'_> {
             Some(file) => Ok(file.clone()),
             None => self.trees[1].read(path, entry).await,
         }
+    }
+
+    fn checkpoints(&self) -> &dyn Checkpoints {
+        self.trees[1].checkpoints()
     }
 
     fn budget(&self) -> &'static Budget {

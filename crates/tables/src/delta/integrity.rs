@@ -8,6 +8,7 @@ use braid_memory_budget::Budget;
 use braid_types::{Entry, Result};
 use bytes::Bytes;
 
+use super::Checkpoints;
 use super::file_action::{FileAction, paths_of};
 use super::log::{Log, Object, Tree, checkpoint_of, version_of};
 use super::removals::LogFile;
@@ -60,6 +61,10 @@ impl Tree for Edited<'_> {
 
     async fn read(&self, path: &str, entry: &Entry) -> Result<Bytes> {
         self.tree.read(path, entry).await
+    }
+
+    fn checkpoints(&self) -> &dyn Checkpoints {
+        self.tree.checkpoints()
     }
 
     fn budget(&self) -> &'static Budget {

@@ -9,7 +9,7 @@ use braid_types::{Entry, Result};
 use bytes::Bytes;
 use futures::future::try_join_all;
 
-use super::LOG;
+use super::{Checkpoints, LOG};
 use crate::error::{invalid, too_large};
 use crate::memory::reserve_buffer;
 
@@ -31,6 +31,9 @@ pub trait Tree: Send + Sync {
 
     /// Returns the data of an object. Fails for more than [`FILE_BYTES`](crate::FILE_BYTES).
     async fn read(&self, path: &str, entry: &Entry) -> Result<Bytes>;
+
+    /// Returns what decodes its checkpoints.
+    fn checkpoints(&self) -> &dyn Checkpoints;
 
     /// Returns the budget against which reading its tables counts.
     fn budget(&self) -> &'static Budget {

@@ -1,10 +1,11 @@
 //! What one file of a log says about data files, whether or not they are still current.
 
+use braid_boxed::boxed;
 use braid_types::Result;
 use bytes::Bytes;
 use serde_json::Value;
 
-use super::checkpoint::read_checkpoint;
+use super::checkpoint::Checkpoints;
 use super::current_files::paths_in_tree;
 use super::version::{lines, parse_line};
 
@@ -30,11 +31,14 @@ pub fn may_have_actions(path: &str) -> bool {
 }
 
 /// Calls `each` with the mentions in the file at `path`, which belongs to the log of the table in `directory`.
-pub fn for_each_mention(
+#[boxed]
+pub async fn for_each_mention(
+    checkpoints: &dyn Checkpoints,
     directory: &str,
     path: &str,
+    address: &str,
     file: Bytes,
-    each: &mut dyn FnMut(Mention<'_>),
+    each: &mut (dyn FnMut(Mention<'_>) + Send + '_),
 ) -> Result<()> {
     let mut take = |action: &Value, has_other_values: bool| {
         let has_values = has_other_values || action["stats"].as_str().is_some_and(has_bounds);
@@ -46,10 +50,11 @@ pub fn for_each_mention(
     if path.ends_with(".parquet") || file.starts_with(b"PAR1") {
         // Parsed statistics are not read, but the footer names their columns.
         let has_parsed_bounds = file.windows(SMALLEST.len()).any(|bytes| bytes == SMALLEST.as_bytes());
-        return read_checkpoint(file, &ON_FILES[..2], &mut |name, action| {
+        let mut take_stored = |name: &str, action: Value| {
             take(&action, name == "add" && has_parsed_bounds);
             Ok(())
-        });
+        };
+        return checkpoints.read_actions(address, file, &ON_FILES[..2], &mut take_stored).await;
     }
     let mut has_predicate = false;
     for line in lines(&file).filter(|line| str::from_utf8(line).is_ok_and(|text| text.contains("commitInfo")))
@@ -88,16 +93,20 @@ fn names_rows(info: &Value) -> bool {
 
 #[cfg(test)]
 mod tests {
+    use futures::FutureExt;
     use serde_json::json;
 
     use super::*;
+    use crate::delta::checkpoint::tests::RowReader;
 
     fn mentions(actions: &[Value]) -> Vec<(String, bool, bool)> {
         let (file, mut found) =
             (actions.iter().map(Value::to_string).collect::<Vec<_>>().join("\n"), Vec::new());
-        for_each_mention("t/", "t/_delta_log/1.json", file.into(), &mut |mention| {
+        for_each_mention(&RowReader, "t/", "t/_delta_log/1.json", "", file.into(), &mut |mention| {
             found.push((mention.path.to_owned(), mention.has_values, mention.has_partition));
         })
+        .now_or_never()
+        .unwrap()
         .unwrap();
         found
     }

@@ -6,7 +6,7 @@ use braid_types::Result;
 use percent_encoding::percent_decode_str;
 use serde_json::Value;
 
-use super::checkpoint::read_checkpoint;
+use super::checkpoint::EachStored;
 use super::file_action::FileAction;
 use super::log::{Log, Object};
 use super::version::{for_each_action, lines, parse_line};
@@ -20,8 +20,8 @@ pub(super) const ALL: &[&str] = &["protocol", "metaData", "txn", "domainMetadata
 pub(super) const FILES: &[&str] = ALL.split_at(4).1;
 pub(super) const WITHOUT_FILES: &[&str] = ALL.split_at(4).0;
 
-/// What the pages of a checkpoint take beside its file, at most, unless its writer made unusually large ones.
-const PAGES_BYTES: u64 = 16 << 20;
+/// The most that the current actions of a checkpoint take beside its file.
+const PARSED_BYTES: u64 = 16 << 20;
 
 /// Chooses files by their ids.
 pub(super) type Selection<'a> = dyn Fn(&str) -> bool + Sync + 'a;
@@ -131,17 +131,17 @@ impl Log<'_> {
         &self,
         part: &Object,
         wanted: &[&str],
-        each: &mut (dyn FnMut(&str, Value) -> Result<()> + Send + '_),
+        each: &mut EachStored<'_>,
     ) -> Result<()> {
         let (path, entry) = part;
-        let pages = entry.size.saturating_mul(8).min(PAGES_BYTES);
-        let _buffer = reserve_buffer(self.tree.budget(), entry.size.saturating_add(pages)).await?;
+        let parsed = entry.size.saturating_mul(8).min(PARSED_BYTES);
+        let _buffer = reserve_buffer(self.tree.budget(), entry.size.saturating_add(parsed)).await?;
         let file = self.tree.read(path, entry).await?;
         let read = match path.ends_with(".json") {
             true => for_each_action(&file, &mut |name, action| {
                 if wanted.contains(&name) { each(name, action) } else { Ok(()) }
             }),
-            false => read_checkpoint(file, wanted, each),
+            false => self.tree.checkpoints().read_actions(&entry.address, file, wanted, each).await,
         };
         read.map_err(|error| about(format_args!("'{path}':"), &error))
     }

@@ -18,8 +18,9 @@ use bytes::Bytes;
 use futures::FutureExt;
 use serde_json::{Value, json};
 
+use super::checkpoint::tests::RowReader;
 use super::log::{belongs_to, file_name, version_of};
-use super::{Log, PathChange, Side, State, Tree, Trees, write_checkpoint};
+use super::{Checkpoints, Log, PathChange, Side, State, Tree, Trees, write_checkpoint};
 use crate::{MergeOptions, Stamp, is_in_files};
 
 const LOG: &str = "t/_delta_log/";
@@ -60,6 +61,10 @@ impl Tree for Commit {
             return Err(crate::error::too_large("a file is too large"));
         }
         Ok(self.data.lock().unwrap()[entry.checksum.parse::<usize>().unwrap()].clone())
+    }
+
+    fn checkpoints(&self) -> &dyn Checkpoints {
+        &RowReader
     }
 
     fn budget(&self) -> &'static Budget {

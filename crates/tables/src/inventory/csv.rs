@@ -23,7 +23,11 @@ pub(super) fn columns(schema: &str) -> Result<Vec<Option<Name>>> {
     identify(&schema.split(',').map(str::trim).collect::<Vec<_>>())
 }
 
-pub(super) fn read(file: &VerifiedFile, schema: &str, each: &mut dyn FnMut(Row) -> Result<()>) -> Result<()> {
+/// Calls `each` with the rows of a file, in their order.
+///
+/// # Errors
+/// If the file or a row is damaged, and any error of `each` or of reading.
+pub fn read_csv(file: &VerifiedFile, schema: &str, each: &mut dyn FnMut(Row) -> Result<()>) -> Result<()> {
     let columns = columns(schema)?;
     let mut lines = BufReader::new(MultiGzDecoder::new(Sequential { file, offset: 0, block: Bytes::new() }));
     let mut line = String::new();

@@ -1,6 +1,7 @@
 //! What the rows of both formats mean.
 
 use braid_types::{Result, Time};
+use serde::{Deserialize, Serialize};
 
 use crate::error::invalid;
 
@@ -21,18 +22,25 @@ pub struct Object {
 
 /// A column that is read, by its name in a CSV schema.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum Name {
+pub enum Name {
+    /// The name of the bucket.
     Bucket,
+    /// The key.
     Key,
+    /// Whether it is the current version.
     IsLatest,
+    /// Whether it is a delete marker.
     IsDeleteMarker,
+    /// The size in bytes.
     Size,
+    /// The modification time.
     LastModifiedDate,
+    /// The entity tag.
     ETag,
 }
 
 /// Returns what each of these columns is, if it is read. Refuses a schema that lacks one.
-pub(super) fn identify(columns: &[&str]) -> Result<Vec<Option<Name>>> {
+pub fn identify(columns: &[&str]) -> Result<Vec<Option<Name>>> {
     let name = |column: &&str| match *column {
         "Bucket" | "bucket" => Some(Name::Bucket),
         "Key" | "key" => Some(Name::Key),
@@ -57,20 +65,27 @@ pub(super) fn identify(columns: &[&str]) -> Result<Vec<Option<Name>>> {
 }
 
 /// One version of an object, or a delete marker.
-#[derive(Default)]
-pub(super) struct Row {
-    pub(super) bucket: Option<String>,
-    pub(super) key: Option<String>,
-    pub(super) is_latest: Option<bool>,
-    pub(super) is_delete_marker: Option<bool>,
-    pub(super) size: Option<u64>,
-    pub(super) modified_seconds: Option<i64>,
-    pub(super) etag: Option<String>,
+#[derive(Debug, Default, Serialize, Deserialize)]
+pub struct Row {
+    /// [`Name::Bucket`]. Each field is `None` if it is empty.
+    pub bucket: Option<String>,
+    /// [`Name::Key`], decoded.
+    pub key: Option<String>,
+    /// [`Name::IsLatest`].
+    pub is_latest: Option<bool>,
+    /// [`Name::IsDeleteMarker`].
+    pub is_delete_marker: Option<bool>,
+    /// [`Name::Size`].
+    pub size: Option<u64>,
+    /// [`Name::LastModifiedDate`], in seconds since 1970.
+    pub modified_seconds: Option<i64>,
+    /// [`Name::ETag`].
+    pub etag: Option<String>,
 }
 
 impl Row {
     /// Returns the object, unless a listing would not show it.
-    pub(super) fn into_current(self) -> Result<Option<Object>> {
+    pub fn into_current(self) -> Result<Option<Object>> {
         if self.is_latest == Some(false) || self.is_delete_marker == Some(true) {
             return Ok(None);
         }
@@ -87,4 +102,4 @@ impl Row {
 }
 
 /// Maximum length of a field that is read, in bytes. A key has up to 1,024, and three times as many when it is encoded.
-pub(super) const FIELD_BYTES: usize = 3 * 1024;
+pub const FIELD_BYTES: usize = 3 * 1024;

@@ -1,13 +1,7 @@
 use std::cell::Cell;
 use std::io::Write;
-use std::sync::Arc;
 
-use ::parquet::basic::Compression;
-use ::parquet::data_type::{BoolType, ByteArray, ByteArrayType, DataType, Int64Type};
-use ::parquet::file::properties::{WriterProperties, WriterVersion};
-use ::parquet::file::writer::{SerializedFileWriter, SerializedRowGroupWriter};
-use ::parquet::schema::parser::parse_message_type;
-use braid_types::{Code, Time};
+use braid_types::{Code, Result, Time};
 use bytes::Bytes;
 use flate2::write::GzEncoder;
 use md5::{Digest, Md5};
@@ -38,16 +32,10 @@ fn reader(content: &[u8]) -> ReadSpan {
     })
 }
 
-fn objects(content: &[u8], schema: Option<&str>) -> Result<Vec<Object>> {
+fn objects(content: &[u8]) -> Result<Vec<Object>> {
+    let file = VerifiedFile::open(reader(content), content.len() as u64, &md5(content))?;
     let mut all = Vec::new();
-    read_objects(
-        VerifiedFile::open(reader(content), content.len() as u64, &md5(content))?,
-        schema,
-        &mut |object| {
-            all.push(object);
-            Ok(())
-        },
-    )?;
+    read_csv(&file, CSV_SCHEMA, &mut |row| row.into_current().map(|object| all.extend(object)))?;
     Ok(all)
 }
 
@@ -67,7 +55,7 @@ fn csv_has_encoded_keys_old_versions_and_delete_markers() {
 "b","old","v2","true","true","","1970-01-01T00:00:02.000Z","",""
 b,plain,,true,false,7,1970-01-01T00:00:09Z,"""e-2""","a"",b""#;
     let two_members = [gzip(&format!("{ROW}\r\n")), gzip(others)].concat();
-    assert_eq!(objects(&two_members, Some(CSV_SCHEMA)).unwrap(), [object("a b+c/é\n"), object("plain")]);
+    assert_eq!(objects(&two_members).unwrap(), [object("a b+c/é\n"), object("plain")]);
 }
 
 #[test]
@@ -85,12 +73,12 @@ fn damaged_csv_is_refused_even_with_the_right_md5() {
         ("e-2", ""),
         ("1970-01", "1970-13"),
     ] {
-        let error = objects(&gzip(&ROW.replace(right, wrong)), Some(CSV_SCHEMA)).unwrap_err();
+        let error = objects(&gzip(&ROW.replace(right, wrong))).unwrap_err();
         assert_eq!(error.code(), Code::InvalidArgument, "{right}");
     }
     let whole = gzip(&format!("{ROW}\n"));
     for length in 0..whole.len() {
-        assert!(objects(&whole[..length], Some(CSV_SCHEMA)).is_err(), "{length} bytes");
+        assert!(objects(&whole[..length]).is_err(), "{length} bytes");
     }
 }
 
@@ -104,7 +92,7 @@ fn a_file_must_have_its_md5_in_both_passes() {
     let version = Cell::new(0);
     let file =
         VerifiedFile::open(Box::new(move |span| versions[version.replace(1)](span)), size, &md5(&content));
-    let error = read_objects(file.unwrap(), Some(CSV_SCHEMA), &mut |_| panic!("it was parsed")).unwrap_err();
+    let error = read_csv(&file.unwrap(), CSV_SCHEMA, &mut |_| panic!("it was parsed")).unwrap_err();
     assert_eq!(error.code(), Code::Unavailable);
 }
 
@@ -133,65 +121,11 @@ fn a_manifest_that_cannot_be_used_says_why() {
     }
 }
 
-fn write_column<T: DataType>(
-    group: &mut SerializedRowGroupWriter<'_, Vec<u8>>,
-    rows: usize,
-    value: impl Fn(usize) -> Option<T::T>,
-) {
-    let levels: Vec<i16> = (0..rows).map(|row| value(row).is_some().into()).collect();
-    let values: Vec<_> = (0..rows).filter_map(value).collect();
-    let mut column = group.next_column().unwrap().unwrap();
-    column.typed::<T>().write_batch(&values, Some(&levels), None).unwrap();
-    column.close().unwrap();
-}
-
-fn key(row: usize) -> String {
-    format!("a+%20/{}", md5(&row.to_le_bytes()))
-}
-
-/// Writes two equal row groups. Of three rows, the first is current, the second is an old version, and the third a delete marker.
-fn parquet_file(rows: usize, millis: i64, version: WriterVersion) -> Vec<u8> {
-    let schema = "message s3.inventory { required binary bucket (STRING); required binary key (STRING); \
-        optional binary version_id (STRING); optional boolean is_latest; optional boolean is_delete_marker; optional int64 size; \
-        optional int64 last_modified_date (TIMESTAMP(MILLIS,true)); optional binary e_tag (STRING); }";
-    let properties = WriterProperties::builder()
-        .set_compression(Compression::SNAPPY)
-        .set_writer_version(version)
-        .set_dictionary_page_size_limit(1000);
-    let schema = Arc::new(parse_message_type(schema).unwrap());
-    let mut file = SerializedFileWriter::new(Vec::new(), schema, Arc::new(properties.build())).unwrap();
-    for _ in 0..2 {
-        let mut group = file.next_row_group().unwrap();
-        write_column::<ByteArrayType>(&mut group, rows, |_| Some("b".into()));
-        write_column::<ByteArrayType>(&mut group, rows, |row| Some(ByteArray::from(key(row).into_bytes())));
-        write_column::<ByteArrayType>(&mut group, rows, |_| None);
-        write_column::<BoolType>(&mut group, rows, |row| Some(row % 3 != 1));
-        write_column::<BoolType>(&mut group, rows, |row| Some(row % 3 == 2));
-        write_column::<Int64Type>(&mut group, rows, |row| (row % 3 != 2).then_some(7));
-        write_column::<Int64Type>(&mut group, rows, |_| Some(millis));
-        write_column::<ByteArrayType>(&mut group, rows, |row| (row % 3 != 2).then(|| "e-2".into()));
-        group.close().unwrap();
-    }
-    file.into_inner().unwrap()
-}
-
 #[test]
-fn parquet_has_plain_keys_and_is_read_across_blocks() {
-    let expected: Vec<_> = (0..6000).step_by(3).map(|row| object(&key(row % 3000))).collect();
-    for version in [WriterVersion::PARQUET_1_0, WriterVersion::PARQUET_2_0] {
-        assert_eq!(objects(&parquet_file(3000, 9500, version), None).unwrap(), expected);
-    }
-    let microseconds = parquet_file(1, 1_700_000_000_000_000, WriterVersion::PARQUET_1_0);
-    assert!(objects(&microseconds, None).unwrap_err().message().contains("LastModifiedDate"));
-}
-
-#[test]
-fn damaged_parquet_is_no_more_than_an_error() {
-    let whole = parquet_file(3, 9500, WriterVersion::PARQUET_1_0);
-    for offset in 0..whole.len() {
-        assert!(objects(&whole[..offset], None).is_err(), "{offset} bytes");
-        let mut damaged = whole.clone();
-        damaged[offset] ^= 0x55;
-        assert!(objects(&damaged, None).err().is_none_or(|error| error.code() == Code::InvalidArgument));
-    }
+fn a_span_is_read_across_blocks_and_ends_with_the_file() {
+    let content = Vec::from_iter(0..=255);
+    let file = VerifiedFile::open(reader(&content), 256, &md5(&content)).unwrap();
+    assert_eq!(file.read_span(50..210).unwrap(), content[50..210]);
+    assert_eq!(file.read_span(250..u64::MAX).unwrap(), content[250..]);
+    assert!(file.read_span(300..400).unwrap().is_empty());
 }

@@ -53,8 +53,15 @@ impl VerifiedFile {
         Ok(Self { read, size, checksums, recent: RefCell::default() })
     }
 
-    pub(super) fn size(&self) -> u64 {
-        self.size
+    /// Returns the bytes of a span, as far as the file has them.
+    pub fn read_span(&self, span: Range<u64>) -> Result<Bytes> {
+        let length = self.size.min(span.end).saturating_sub(span.start) as usize;
+        let mut bytes = Vec::with_capacity(length);
+        while bytes.len() < length {
+            let part = self.read_from(span.start + bytes.len() as u64)?;
+            bytes.extend_from_slice(&part[..part.len().min(length - bytes.len())]);
+        }
+        Ok(bytes.into())
     }
 
     /// Returns the bytes from an offset to the end of its block; none at the end of the file.

@@ -9,8 +9,11 @@ use braid_boxed::boxed;
 use braid_catalog::{
     ImportSource, ImportStore, Importable, InventoryFile, InventoryManifest, InventoryStore,
 };
+use braid_decoders::{DecoderPool, Step};
 use braid_objects::{ByteRange, MAX_PAGE, ObjectError, ObjectStore};
-use braid_tables::inventory::{Manifest, Object, ReadSpan, VerifiedFile, read_objects};
+use braid_preview::{Contents, for_each_record};
+use braid_shares::Tenant;
+use braid_tables::inventory::{Manifest, Object, ReadSpan, Row, VerifiedFile, read_csv};
 use braid_types::{Code, Error, PathPrefix, Result};
 use bytes::Bytes;
 use futures::stream::BoxStream;
@@ -86,7 +89,15 @@ impl InventoryStore for Namespaces {
     ) -> Result<BoxStream<'static, Result<Vec<Importable>>>> {
         let (store, key) = self.bucket_of(&file.address)?;
         let (pages, mut received) = mpsc::channel(2);
-        let reading = Reading { store, key: key.to_owned(), file: file.clone(), uri: uri.to_owned(), pages };
+        let reading = Reading {
+            store,
+            key: key.to_owned(),
+            file: file.clone(),
+            uri: uri.to_owned(),
+            decoders: self.decoders.clone(),
+            tenant: Tenant::current(),
+            pages,
+        };
         let address = file.address.clone();
         Ok(Box::pin(async_stream::try_stream! {
             reading.check_size().await?;
@@ -121,6 +132,8 @@ struct Reading {
     file: InventoryFile,
     /// The prefix that is imported.
     uri: String,
+    decoders: DecoderPool,
+    tenant: Tenant,
     pages: mpsc::Sender<Vec<Importable>>,
 }
 
@@ -139,29 +152,52 @@ impl Reading {
         let send = |page| self.pages.blocking_send(page).map_err(|_| unwanted());
         let (bucket, prefix) = bucket_and_key(&self.uri)?;
         let mut page = Vec::new();
-        read_objects(file, self.file.csv_schema.as_deref(), &mut |object| {
-            if is_listed(&object, bucket, prefix)? {
+        let mut take = |row: Row| {
+            if let Some(object) = row.into_current()?
+                && is_listed(&object, bucket, prefix)?
+            {
                 let Object { key, size, etag, modified, .. } = object;
                 let address = [&self.uri, &key[prefix.len()..]].concat();
                 page.push(Importable { address, size, etag, content_type: String::new(), mtime: modified });
             }
             if page.len() == MAX_PAGE { send(std::mem::take(&mut page)) } else { Ok(()) }
-        })?;
+        };
+        match &self.file.csv_schema {
+            Some(schema) => read_csv(&file, schema, &mut take)?,
+            None => self.read_parquet(&file, &mut take)?,
+        }
         send(page)
+    }
+
+    fn read_parquet(&self, file: &VerifiedFile, each: &mut dyn FnMut(Row) -> Result<()>) -> Result<()> {
+        let mut records = self.wait_for(self.decoders.start_records(Contents::Inventory, self.file.size))?;
+        while let Some(step) = self.wait_for(records.next_step())? {
+            match step {
+                Step::Read(span) => records.reply(file.read_span(span)?),
+                Step::Batch(batch) => for_each_record(&batch, &mut *each)?,
+            }
+        }
+        Ok(())
     }
 
     fn into_reader(self) -> ReadSpan {
         Box::new(move |span| {
-            Handle::current().block_on(async {
-                tokio::select! {
-                    biased;
-                    () = self.pages.closed() => Err(unwanted()),
-                    read = self.store.get(&self.key, Some(span.into())) => {
-                        read.map_err(|error| source_error(&error, &self.file.address))
-                    }
-                }
+            self.wait_for(async {
+                let read = self.store.get(&self.key, Some(span.into())).await;
+                read.map_err(|error| source_error(&error, &self.file.address))
             })
         })
+    }
+
+    /// Blocks until `work` is done, or the pages are not wanted any more.
+    fn wait_for<T>(&self, work: impl Future<Output = Result<T>>) -> Result<T> {
+        Handle::current().block_on(self.tenant.scope(async {
+            tokio::select! {
+                biased;
+                () = self.pages.closed() => Err(unwanted()),
+                done = work => done,
+            }
+        }))
     }
 }
 

@@ -7,6 +7,7 @@ use std::time::Duration;
 use braid_boxed::boxed;
 use braid_cache::{CopyState, RangeCache, RangeMemory, Workers};
 use braid_catalog::{BackupRecord, FileStore, Folder, OwnerStore, RefsManifest, Storage};
+use braid_decoders::DecoderPool;
 use braid_memory_cache::Cache;
 use braid_objects::{Durability, LOCAL_BUCKET, ObjectError, ObjectStore, PutOptions, StorageUri, Stores};
 use braid_tree::{FileId, RangeStore};
@@ -44,6 +45,8 @@ pub(crate) struct Namespaces {
     pub(super) installation: String,
     marker: String,
     pub(crate) buckets: KnownBuckets,
+    /// They read the Parquet files that users have stored.
+    pub(crate) decoders: DecoderPool,
     erased: RwLock<Arc<ErasedData>>,
     open: Cache<String, Arc<Namespace>, Error>,
 }
@@ -84,6 +87,7 @@ impl Namespaces {
         range_memory: Arc<RangeMemory>,
         workers: Option<Arc<Workers>>,
         installation: &str,
+        decoders: DecoderPool,
     ) -> Self {
         let marker = format!("{HELD_BY}{installation}.\n");
         let copies = Arc::default();
@@ -94,6 +98,7 @@ impl Namespaces {
             workers,
             marker,
             buckets: KnownBuckets::default(),
+            decoders,
             erased: RwLock::default(),
             installation: installation.to_owned(),
             open: Cache::new(OPEN_NAMESPACES),

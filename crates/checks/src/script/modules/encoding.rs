@@ -3,6 +3,7 @@
 use base64::engine::GeneralPurpose;
 use base64::engine::general_purpose::{NO_PAD, PAD};
 use base64::{Engine, alphabet};
+use braid_preview::Element;
 use hmac::{Hmac, KeyInit, Mac};
 use mlua::{BString, Error, Result, Value};
 use sha1::Sha1;
@@ -20,10 +21,13 @@ pub(super) fn parquet(module: &Module<'_>) -> Result<()> {
             Value::UserData(footer) => footer.borrow::<Footer>()?.schema.clone(),
             whole => lua.unpack(whole).and_then(|whole: Text| footer::schema(&whole, whole.len())),
         }?;
-        list(
-            lua,
-            schema.elements().map(|(name, kind)| lua.create_table_from([("name", name), ("type", kind)])),
-        )
+        let describe = |element: &Element| {
+            lua.create_table_from([
+                ("name", element.name.as_str()),
+                ("type", element.physical.as_deref().unwrap_or("N/A")),
+            ])
+        };
+        list(lua, schema.iter().map(describe))
     })
 }
 

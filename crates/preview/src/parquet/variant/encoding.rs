@@ -1,136 +1,76 @@
-//! The binary encoding of VARIANT values. Each function returns `None` for what breaks its rules, or is newer than them.
+//! Encoded VARIANT values. Each function returns `None` for what breaks the rules of the encoding, or is newer than them.
+//!
+//! The library's views check only what is read. Its full validation would refuse fields that are not sorted, which some writers make,
+//! and would follow offsets that lead to the same bytes for ever.
 
-use bytes::Buf;
+use parquet_variant::{Variant, VariantMetadataView, VariantView};
 
 use crate::value::{DAY_NANOS, Temporal, Value};
 
-const VERSION: u8 = 1;
 const MAX_DEPTH: usize = 256;
 
 /// The names of the fields of all objects in a value.
-pub(super) struct Dictionary<'a> {
-    offsets: Numbers<'a>,
-    names: &'a [u8],
-}
-
-/// Unsigned numbers of one width, with the least significant byte first.
-struct Numbers<'a> {
-    bytes: &'a [u8],
-    width: usize,
-}
-
-impl<'a> Numbers<'a> {
-    fn take(from: &mut &'a [u8], count: usize, width: usize) -> Option<Self> {
-        Some(Self { bytes: from.split_off(..count * width)?, width })
-    }
-
-    fn take_one(from: &mut &'a [u8], width: usize) -> Option<usize> {
-        Self::take(from, 1, width)?.get(0)
-    }
-
-    fn get(&self, index: usize) -> Option<usize> {
-        Some(self.bytes.get(index * self.width..)?.try_get_uint_le(self.width).ok()? as usize)
-    }
-}
-
-/// Returns the width that the two lowest bits give.
-fn width(bits: u8) -> usize {
-    usize::from(bits & 3) + 1
-}
+pub(super) struct Dictionary<'a>(VariantMetadataView<'a>);
 
 impl<'a> Dictionary<'a> {
-    pub(super) fn read(mut metadata: &'a [u8]) -> Option<Self> {
-        let header = metadata.try_get_u8().ok().filter(|header| header & 15 == VERSION)?;
-        let count = Numbers::take_one(&mut metadata, width(header >> 6))?;
-        // Some writers leave out the one offset of an empty dictionary.
-        let offsets = Numbers::take(&mut metadata, count + usize::from(count > 0), width(header >> 6))?;
-        Some(Self { offsets, names: metadata })
+    pub(super) fn read(metadata: &'a [u8]) -> Option<Self> {
+        VariantMetadataView::try_new(metadata).ok().map(Self)
     }
 
     /// The fields of each object are in the order of their names.
     pub(super) fn decode(&self, value: &'a [u8]) -> Option<Value<'a>> {
-        Decoder { dictionary: self, values_left: value.len() }.value(value, 0)
-    }
-
-    fn name(&self, id: usize) -> Option<&'a str> {
-        str::from_utf8(self.names.get(self.offsets.get(id)?..self.offsets.get(id + 1)?)?).ok()
+        convert(VariantView::try_new(self.0, value).ok()?, 0, &mut value.len())
     }
 }
 
-struct Decoder<'d, 'a> {
-    dictionary: &'d Dictionary<'a>,
-    /// Each value takes a byte. Without this count, offsets that lead to the same bytes could multiply them.
-    values_left: usize,
-}
-
-impl<'a> Decoder<'_, 'a> {
-    fn value(&mut self, mut bytes: &'a [u8], depth: usize) -> Option<Value<'a>> {
-        self.values_left = self.values_left.checked_sub(1).filter(|_| depth <= MAX_DEPTH)?;
-        let first = bytes.try_get_u8().ok()?;
-        let header = first >> 2;
-        match first & 3 {
-            0 => primitive(header, bytes),
-            1 => Some(Value::Text(bytes.get(..header.into())?.into())),
-            2 => self.object(header, bytes, depth),
-            _ => self.array(header, bytes, depth),
-        }
-    }
-
-    fn object(&mut self, header: u8, mut bytes: &'a [u8], depth: usize) -> Option<Value<'a>> {
-        let count = Numbers::take_one(&mut bytes, if header & 16 == 0 { 1 } else { 4 })?;
-        let ids = Numbers::take(&mut bytes, count, width(header >> 2))?;
-        let offsets = Numbers::take(&mut bytes, count + 1, width(header))?;
-        let values = bytes.get(..offsets.get(count)?)?;
+/// Each value takes a byte. Without `values_left`, offsets that lead to the same bytes could multiply them.
+fn convert<'a>(view: VariantView<'a, 'a>, depth: usize, values_left: &mut usize) -> Option<Value<'a>> {
+    *values_left = values_left.checked_sub(1).filter(|_| depth <= MAX_DEPTH)?;
+    if let Some(object) = view.as_object().ok()? {
         let mut fields = Vec::new();
-        for index in 0..count {
-            let name = self.dictionary.name(ids.get(index)?)?;
-            fields.push((name.into(), self.value(values.get(offsets.get(index)?..)?, depth + 1)?));
+        for index in 0..object.len() {
+            let name = str::from_utf8(object.field_name(index).ok()?).ok()?;
+            fields.push((name.into(), convert(object.field(index).ok()?, depth + 1, values_left)?));
         }
         fields.sort_by(|(a, _), (b, _)| Ord::cmp(a, b));
-        fields.windows(2).all(|pair| pair[0].0 != pair[1].0).then_some(Value::Struct(fields))
+        return fields.windows(2).all(|pair| pair[0].0 != pair[1].0).then_some(Value::Struct(fields));
     }
-
-    fn array(&mut self, header: u8, mut bytes: &'a [u8], depth: usize) -> Option<Value<'a>> {
-        let count = Numbers::take_one(&mut bytes, if header & 4 == 0 { 1 } else { 4 })?;
-        let offsets = Numbers::take(&mut bytes, count + 1, width(header))?;
-        let values = bytes.get(..offsets.get(count)?)?;
-        let items = (0..count).map(|index| self.value(values.get(offsets.get(index)?..)?, depth + 1));
-        items.collect::<Option<_>>().map(Value::List)
+    if let Some(list) = view.as_list().ok()? {
+        let items = (0..list.len()).map(|index| convert(list.get(index).ok()??, depth + 1, values_left));
+        return items.collect::<Option<_>>().map(Value::List);
     }
+    convert_scalar(&view.try_to_variant().ok()?)
 }
 
-fn primitive(kind: u8, mut bytes: &[u8]) -> Option<Value<'_>> {
+fn convert_scalar<'a>(scalar: &Variant<'a, 'a>) -> Option<Value<'a>> {
     let time =
-        |temporal, nanos: i64, width| Some(Value::Time(temporal, signed(bytes, width)? * i128::from(nanos)));
-    match kind {
-        0 => Some(Value::Null),
-        1 | 2 => Some(Value::Boolean(kind == 1)),
-        3..=6 => Some(Value::Decimal(signed(bytes, 1 << (kind - 3))?, 0)),
-        7 => bytes.try_get_f64_le().ok().map(Value::Double),
-        8..=10 => {
-            let scale = bytes.try_get_u8().ok().filter(|scale| *scale <= 38)?;
-            Some(Value::Decimal(signed(bytes, 4 << (kind - 8))?, scale))
+        |temporal, count: i64, nanos: i64| Value::Time(temporal, i128::from(count) * i128::from(nanos));
+    Some(match *scalar {
+        Variant::Null => Value::Null,
+        Variant::BooleanTrue => Value::Boolean(true),
+        Variant::BooleanFalse => Value::Boolean(false),
+        Variant::Int8(_) | Variant::Int16(_) | Variant::Int32(_) | Variant::Int64(_) => {
+            Value::Decimal(scalar.as_int64()?.into(), 0)
         }
-        11 => time(Temporal::Date, DAY_NANOS, 4),
-        12 => time(Temporal::Utc, 1000, 8),
-        13 => time(Temporal::Local, 1000, 8),
-        14 => bytes.try_get_f32_le().ok().map(Value::Float),
-        15 | 16 => {
-            let length = Numbers::take_one(&mut bytes, 4)?;
-            let content = bytes.get(..length)?.into();
-            Some(if kind == 15 { Value::Binary(content) } else { Value::Text(content) })
+        Variant::Decimal4(number) => Value::Decimal(number.integer().into(), number.scale()),
+        Variant::Decimal8(number) => Value::Decimal(number.integer().into(), number.scale()),
+        Variant::Decimal16(number) => Value::Decimal(number.integer(), number.scale()),
+        Variant::Float(number) => Value::Float(number),
+        Variant::Double(number) => Value::Double(number),
+        Variant::Date(date) => time(Temporal::Date, date.to_epoch_days().into(), DAY_NANOS),
+        Variant::Time(at) => {
+            time(Temporal::TimeOfDay, at.signed_duration_since(Default::default()).num_nanoseconds()?, 1)
         }
-        17 => time(Temporal::TimeOfDay, 1000, 8),
-        18 => time(Temporal::Utc, 1, 8),
-        19 => time(Temporal::Local, 1, 8),
-        20 => bytes.first_chunk().copied().map(Value::Uuid),
-        _ => None,
-    }
-}
-
-fn signed(bytes: &[u8], width: usize) -> Option<i128> {
-    let (highest, rest) = bytes.get(..width)?.split_last()?;
-    Some(rest.iter().rfold(highest.cast_signed().into(), |high: i128, byte| high << 8 | i128::from(*byte)))
+        Variant::TimestampMicros(at) => time(Temporal::Utc, at.timestamp_micros(), 1000),
+        Variant::TimestampNanos(at) => time(Temporal::Utc, at.timestamp_nanos_opt()?, 1),
+        Variant::TimestampNtzMicros(at) => time(Temporal::Local, at.and_utc().timestamp_micros(), 1000),
+        Variant::TimestampNtzNanos(at) => time(Temporal::Local, at.and_utc().timestamp_nanos_opt()?, 1),
+        Variant::Binary(bytes) => Value::Binary(bytes.into()),
+        Variant::String(text) => Value::Text(text.as_bytes().into()),
+        Variant::ShortString(text) => Value::Text(text.as_str().as_bytes().into()),
+        Variant::Uuid(uuid) => Value::Uuid(uuid.into_bytes()),
+        Variant::Object(_) | Variant::List(_) => return None,
+    })
 }
 
 #[cfg(test)]
@@ -158,6 +98,7 @@ mod tests {
             ("2cffffffff", r#""1969-12-31""#),
             ("300100000000000000", r#""1970-01-01 00:00:00.000001 UTC""#),
             ("4c0100000000000000", r#""1970-01-01 00:00:00.000000001""#),
+            ("440100000000000000", r#""00:00:00.000001""#),
             ("380000c03f", "1.5"),
             ("3c02000000ff00", r#""/wA=""#),
             ("400100000022", r#""\"""#),
@@ -178,6 +119,12 @@ mod tests {
             assert_eq!(json(&hex::decode(encoded).unwrap()), None, "{encoded}");
         }
         assert!(Dictionary::read(b"\x02\x00\x00").is_none());
+    }
+
+    #[test]
+    fn an_empty_dictionary_may_lack_its_one_offset() {
+        let list = Dictionary::read(b"\x01\x00").unwrap().decode(b"\x03\x01\x00\x01\x04").unwrap();
+        assert_eq!(list.to_text(), "[true]");
     }
 
     #[test]

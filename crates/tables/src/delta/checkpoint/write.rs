@@ -13,8 +13,8 @@ use parquet::schema::parser::parse_message_type;
 use serde_json::Value;
 
 use self::Type::{Boolean, Int, List, Long, Map, Struct, Text};
+use super::{CHECKPOINT_ROWS, VALUE_BYTES};
 use crate::error::invalid;
-use crate::parquet_reader::budget::{ROWS, VALUE_BYTES};
 
 /// A row group ends when it has this many rows, or bytes of values.
 pub(super) const GROUP_ROWS: usize = 20_000;
@@ -139,13 +139,10 @@ impl CheckpointWriter {
         let properties = WriterProperties::builder()
             .set_compression(Compression::SNAPPY)
             .set_statistics_enabled(EnabledStatistics::Chunk);
-        Self::with(properties.build())
-    }
-
-    pub(super) fn with(properties: WriterProperties) -> Result<Self> {
         let schema = format!("message checkpoint {{ {} }}", declare(ACTIONS));
         let schema = Arc::new(parse_message_type(&schema).map_err(unwritable)?);
-        let file = SerializedFileWriter::new(Vec::new(), schema, Arc::new(properties)).map_err(unwritable)?;
+        let file = SerializedFileWriter::new(Vec::new(), schema, Arc::new(properties.build()))
+            .map_err(unwritable)?;
         Ok(Self { file, group: RowGroup::default(), rows: 0 })
     }
 
@@ -160,8 +157,8 @@ impl CheckpointWriter {
     }
 
     pub(crate) fn push(&mut self, name: &str, action: Value) -> Result<()> {
-        if self.rows == ROWS {
-            return Err(unwritable(format_args!("it would have more than {ROWS} rows")));
+        if self.rows == CHECKPOINT_ROWS {
+            return Err(unwritable(format_args!("it would have more than {CHECKPOINT_ROWS} rows")));
         }
         self.rows += 1;
         self.group.push_row(name, action)?;
@@ -178,7 +175,7 @@ impl CheckpointWriter {
         self.file.into_inner().map_err(unwritable)
     }
 
-    pub(super) fn write_all(mut self, actions: &mut dyn Iterator<Item = (&str, Value)>) -> Result<Vec<u8>> {
+    fn write_all(mut self, actions: &mut dyn Iterator<Item = (&str, Value)>) -> Result<Vec<u8>> {
         for (name, action) in actions {
             self.push(name, action)?;
         }

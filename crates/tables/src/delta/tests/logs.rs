@@ -132,7 +132,7 @@ fn a_checkpoint_has_no_statistics_of_removed_files_and_is_left_to_writers_that_w
     };
     let table = merged(json!({}));
     let file = now(table.read("", &table.objects[&format!("{LOG}{:020}.checkpoint.parquet", 4)])).unwrap();
-    let actions = crate::testing::checkpoint_actions(&file, &["add", "remove"]).unwrap();
+    let actions = crate::delta::checkpoint::tests::read_rows(file, &["add", "remove"]).unwrap();
     let found = Vec::from_iter(actions.iter().map(|(name, action)| (*name, action["stats"].is_string())));
     assert_eq!(found, [("add", true), ("add", true), ("remove", false)]);
     assert!(

@@ -3,9 +3,11 @@
 use std::collections::HashMap;
 
 use braid_catalog::{CommitFiles, Object};
-use braid_checks::{AddedColumns, FOOTER_END_BYTES, Outcome, Paths, Schema, footer_bytes};
-use braid_types::Result;
-use futures::future::try_join_all;
+use braid_checks::{AddedColumns, Outcome, Paths, Schema};
+use braid_preview::{FOOTER_END_BYTES, footer_bytes};
+use braid_types::{Code, Error, Result};
+use bytes::Bytes;
+use futures::future::join_all;
 
 use super::changed_files::ChangedFiles;
 use super::run::Run;
@@ -59,11 +61,11 @@ impl Run<'_> {
         references: &mut References,
         violations: &mut Violations,
     ) -> Result<()> {
-        let schemas =
-            try_join_all(written.iter().map(|(_, new)| self.schema(new)).collect::<Vec<_>>()).await?;
-        for ((old, new), schema) in written.iter().zip(schemas) {
+        let footers =
+            join_all(written.iter().map(|(_, new)| self.read_footer(new)).collect::<Vec<_>>()).await;
+        for ((old, new), footer) in written.iter().zip(footers) {
             let (path, table) = (new.path.as_str(), table_of(new.path.as_str()));
-            let schema = match schema {
+            let schema = match self.decode_schema(footer).await? {
                 Ok(schema) => schema,
                 Err(fault) => {
                     violations.add_content(path, None, &fault);
@@ -118,24 +120,29 @@ impl Run<'_> {
 
     /// Returns a file's schema, or why it has none.
     async fn schema(&self, object: &Object) -> Result<Result<Schema, String>> {
+        self.decode_schema(self.read_footer(object).await).await
+    }
+
+    /// Returns the start of a file's footer.
+    async fn read_footer(&self, object: &Object) -> Result<Bytes> {
         let size = object.entry.size;
-        let read = async {
-            let tail = self.read(object, size.saturating_sub(TAIL_BYTES)..size).await?;
-            let length = match footer_bytes(&tail, size) {
-                Ok(length) => length,
-                Err(fault) => return Ok(Err(fault)),
-            };
-            let start = size - FOOTER_END_BYTES - length;
-            Ok(match (tail.len() as u64).checked_sub(size - start) {
-                Some(before) => Schema::parse(&tail[before as usize..]),
-                None => Schema::parse(&self.read(object, start..size.min(start + SCHEMA_BYTES)).await?),
-            })
-        };
-        read.await.or_else(
-            |error: braid_types::Error| {
-                if error.is_retryable() { Err(error) } else { Ok(Err(error.to_string())) }
-            },
-        )
+        let tail = self.read(object, size.saturating_sub(TAIL_BYTES)..size).await?;
+        let length = footer_bytes(&tail, size)
+            .map_err(|fault| Error::new(Code::InvalidArgument, object.path.as_str(), fault))?;
+        let start = size - FOOTER_END_BYTES - length;
+        match (tail.len() as u64).checked_sub(size - start) {
+            Some(before) => Ok(tail.slice(before as usize..)),
+            None => self.read(object, start..size.min(start + SCHEMA_BYTES)).await,
+        }
+    }
+
+    /// Footers are decoded one after the other, so that one process takes them all.
+    async fn decode_schema(&self, footer: Result<Bytes>) -> Result<Result<Schema, String>> {
+        match async { self.service.namespaces.decoders.read_schema(footer?).await }.await {
+            Ok(elements) => Ok(Schema::new(elements)),
+            Err(error) if error.is_retryable() => Err(error),
+            Err(error) => Ok(Err(error.to_string())),
+        }
     }
 }
 

@@ -1,21 +1,16 @@
-//! The child processes that decode rows, and their limits.
+//! The jobs that decode rows: their turns and their limits.
 
-use std::path::PathBuf;
-use std::process::Stdio;
+use std::fmt;
 use std::sync::Arc;
-use std::{fmt, io};
 
 use braid_boxed::boxed;
-use braid_checks::{ChildMemory, Outgrown};
+use braid_decoders::{Decoder, DecoderPool, Ended};
 use braid_memory_budget::budget;
-use braid_preview::{DECODER_ARGUMENT, FromDecoder, Job, Progress, ToDecoder};
+use braid_preview::{FromDecoder, Job, Progress};
 use braid_shares::{Capacity, Slot, Slots, Tenant};
 use braid_types::{Code, Error, Result};
-use bytes::Bytes;
 use parking_lot::Mutex;
-use tokio::io::{AsyncBufReadExt, AsyncReadExt, AsyncWriteExt, BufReader};
-use tokio::process::{Child, Command};
-use tokio::time::{Duration, Instant, sleep_until, timeout_at};
+use tokio::time::{Duration, Instant, timeout_at};
 
 use super::blobs::{Blobs, FILE_MEMORY};
 use super::page::{PageCache, page_cache};
@@ -27,17 +22,12 @@ const AT_ONCE: usize = 2;
 const SHORT_SECONDS: u32 = 30;
 /// Number of folders and tables that are listed at once.
 const LISTINGS: usize = 4;
-/// The most memory of a process, and the longest message that it may send.
-const MEMORY_BYTES: usize = 512 << 20;
-const MESSAGE_BYTES: u64 = 64 << 20;
 /// A process that has lost its parent ends after its time limit on this many cores.
 const CORES: u64 = 8;
-/// The usual reason for which a process runs out of memory.
-const LARGE_PAGES: &str = "A page of Parquet is decoded whole, so write large values in small pages";
 
 /// What the requests for rows of one server share.
 pub(crate) struct Decoders {
-    program: Option<PathBuf>,
+    pool: DecoderPool,
     pages: Slots,
     short_diffs: Slots,
     long_diffs: Slots,
@@ -68,11 +58,8 @@ pub(super) enum Stop {
     Failed(String),
     Seconds(u32),
     Bytes(u64),
-    Memory,
-    /// It alone needs more than the pool for child processes, which has this many bytes.
-    Pool(u64),
-    /// Other work has taken the memory that it needs.
-    Budget,
+    /// Its process has run out of memory.
+    Ended(Ended),
 }
 
 impl fmt::Display for Stop {
@@ -84,17 +71,7 @@ impl fmt::Display for Stop {
                 write!(f, "it reads more than the limit of {} MiB", bytes >> 20)
             }
             Self::Bytes(bytes) => write!(f, "it reads more than the limit of {bytes} bytes"),
-            Self::Memory => {
-                write!(f, "it needs more than {} MiB of memory. {LARGE_PAGES}", MEMORY_BYTES >> 20)
-            }
-            Self::Pool(bytes) => write!(
-                f,
-                "it needs more than the {} MiB that the server's --memory-budget leaves for it. {LARGE_PAGES}",
-                bytes >> 20
-            ),
-            Self::Budget => f.write_str(
-                "the server has no memory left for it; try again later, or raise its --memory-budget",
-            ),
+            Self::Ended(ended) => ended.fmt(f),
         }
     }
 }
@@ -113,11 +90,10 @@ impl Service {
 }
 
 impl Decoders {
-    /// `program` decodes rows when it is given [`DECODER_ARGUMENT`].
-    pub(crate) fn new(program: Option<PathBuf>) -> Self {
+    pub(crate) fn new(pool: DecoderPool) -> Self {
         let [pages, short_diffs, long_diffs] = [Capacity::of_tasks(AT_ONCE); 3].map(Slots::new);
         let listings = Slots::new(Capacity::of_tasks(LISTINGS));
-        Self { program, pages, short_diffs, long_diffs, listings, known_pages: page_cache() }
+        Self { pool, pages, short_diffs, long_diffs, listings, known_pages: page_cache() }
     }
 
     pub(super) async fn turn_to_list(&self) -> Slot {
@@ -134,7 +110,7 @@ impl Decoders {
         status: &Mutex<Status>,
     ) -> Result<Option<Stop>> {
         let slots = match job {
-            Job::Page(_) | Job::Pdf(_) => &self.pages,
+            Job::Page(_) | Job::Pdf(_) | Job::Records { .. } => &self.pages,
             Job::Diff(_) if limits.seconds <= SHORT_SECONDS => &self.short_diffs,
             Job::Diff(_) => &self.long_diffs,
         };
@@ -147,61 +123,34 @@ impl Decoders {
             )
         })?;
         let _buffers = budget().downloads.reserve(blobs.buffer_bytes()).await?;
-        let mut memory = ChildMemory::reserve().await?;
-        let mut child = self.spawn()?;
-        let outgrown = memory.outgrown(child.id().unwrap_or_default(), MEMORY_BYTES);
-        let request = ToDecoder { job, cpu_seconds: u64::from(limits.seconds) * CORES };
-        let cause = tokio::select! {
-            ended = converse(&mut child, request, blobs, limits.bytes, status) => return ended,
-            () = sleep_until(limits.deadline()) => return Ok(Some(Stop::Seconds(limits.seconds))),
-            cause = outgrown => cause,
-        };
-        drop((child, memory));
-        let pool = budget().scripts.usage();
-        Ok(Some(match cause {
-            Outgrown::Limit => Stop::Memory,
-            Outgrown::Budget(_) if pool.used == 0 => Stop::Pool(pool.limit),
-            Outgrown::Budget(_) => Stop::Budget,
-        }))
-    }
-
-    fn spawn(&self) -> Result<Child> {
-        let unable = |cause: String| {
-            Error::new(Code::Unavailable, "", format!("this server cannot decode rows: {cause}"))
-        };
-        let mut command = Command::new(
-            self.program.as_ref().ok_or_else(|| unable("it cannot find its own binary".to_owned()))?,
-        );
-        command.arg(DECODER_ARGUMENT).env_clear().current_dir("/").kill_on_drop(true);
-        command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::null());
-        command.spawn().map_err(|error| unable(error.to_string()))
+        let decoder = self.pool.start(job, u64::from(limits.seconds) * CORES).await?;
+        let ended = timeout_at(limits.deadline(), converse(decoder, blobs, limits.bytes, status)).await;
+        ended.unwrap_or(Ok(Some(Stop::Seconds(limits.seconds))))
     }
 }
 
 /// Serves the reads of a child.
 async fn converse(
-    child: &mut Child,
-    request: ToDecoder,
+    mut decoder: Decoder,
     mut blobs: Blobs,
     most_bytes: u64,
     status: &Mutex<Status>,
 ) -> Result<Option<Stop>> {
-    let (mut to, from) = child.stdin.take().zip(child.stdout.take()).expect("both are pipes");
-    let (mut from, mut left, mut last_read) = (BufReader::new(from), most_bytes, 0);
-    let mut reply = Bytes::from(serde_json::to_string(&request).expect("it has no maps") + "\n");
+    let (mut left, mut last_read) = (most_bytes, 0);
     loop {
-        let exchange = async {
-            let mut line = Vec::new();
-            to.write_all(&std::mem::take(&mut reply)).await?;
-            (&mut from).take(MESSAGE_BYTES).read_until(b'\n', &mut line).await?;
-            io::Result::Ok(serde_json::from_slice(&line)?)
+        let message = match decoder.receive().await {
+            Ok(message) => message,
+            Err(ended @ (Ended::Memory | Ended::Pool(_) | Ended::Budget)) => {
+                return Ok(Some(Stop::Ended(ended)));
+            }
+            Err(Ended::Time | Ended::Crashed | Ended::Lost) => break,
         };
-        let Ok(message) = exchange.await else { break };
         match message {
             FromDecoder::Read { length, .. } if length > left => return Ok(Some(Stop::Bytes(most_bytes))),
             FromDecoder::Read { blob, start, length } => {
                 let Some(bytes) = blobs.read(blob, start, length).await? else { break };
-                (reply, left, last_read) = (bytes, left - length, blob);
+                decoder.reply(bytes);
+                (left, last_read) = (left - length, blob);
                 status.lock().bytes_read += length;
             }
             FromDecoder::Progress(progress) => status.lock().progress = progress,
@@ -211,6 +160,7 @@ async fn converse(
                 return Ok(None);
             }
             FromDecoder::Failed(cause) => return Ok(Some(Stop::Failed(cause))),
+            FromDecoder::Batch { .. } | FromDecoder::Done => break,
         }
     }
     let file = blobs.inputs.get(last_read).map_or("a file".to_owned(), |input| format!("'{}'", input.name));

@@ -4,6 +4,7 @@ use std::collections::HashSet;
 use std::slice;
 
 use braid_boxed::boxed;
+use braid_decoders::Ended;
 use braid_memory_budget::{CacheKind, budget};
 use braid_memory_cache::{Cache, CacheBuilder};
 use braid_preview::{FromDecoder, Job, PageJob, Table};
@@ -112,7 +113,7 @@ impl Service {
             return Err(invalid(path, format!("the rows cannot be shown: {}", note.unwrap_or_default())));
         };
         table.notes.extend(note.map(|cause| format!("The rows cannot be shown: {cause}.")));
-        if !matches!(stop, Some(Stop::Seconds(_) | Stop::Budget)) {
+        if !matches!(stop, Some(Stop::Seconds(_) | Stop::Ended(Ended::Budget))) {
             self.decoders().known_pages.insert(key, table.clone());
         }
         Ok(table)

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use braid_boxed::boxed;
+use braid_decoders::Ended;
 use braid_memory_budget::{Reservation, budget};
 use braid_preview::{FromDecoder, Job, PDF_BYTES};
 use braid_types::{PathPrefix, Result};
@@ -56,7 +57,9 @@ impl Service {
 
         let status = Mutex::new(Status::default());
         match self.decoders().run(job, blobs, limits, &status).await? {
-            Some(Stop::Memory | Stop::Pool(_)) => return Err(refused("it needs too much memory")),
+            Some(Stop::Ended(Ended::Memory | Ended::Pool(_))) => {
+                return Err(refused("it needs too much memory"));
+            }
             Some(stop) => return Err(refused(&stop.to_string())),
             None => {}
         }

@@ -10,7 +10,7 @@ use braid_memory_budget::{Reservation, budget};
 use braid_policy::PathFilter;
 use braid_preview::api::{check_for_parquet, format_of, unknown_format};
 use braid_preview::{Format, Kind};
-use braid_tables::delta::{LOG, Log, Tree};
+use braid_tables::delta::{Checkpoints, LOG, Log, Tree};
 use braid_tables::scan::{FileRef, Scan};
 use braid_types::{Code, Entry, Error, ObjectPath, PathPrefix, RepositoryName, Result};
 use braid_wire::ReadOptions;
@@ -278,5 +278,9 @@ impl Tree for ListedTree<'_> {
 
     async fn read(&self, path: &str, entry: &Entry) -> Result<Bytes> {
         self.reader.tables.read_at_path(&self.reader.namespace, self.reader.history, path, entry).await
+    }
+
+    fn checkpoints(&self) -> &dyn Checkpoints {
+        &self.reader.tables.checkpoints
     }
 }

@@ -2,7 +2,7 @@
 
 use braid_boxed::boxed;
 use braid_catalog::CommitFiles;
-use braid_tables::delta::Tree;
+use braid_tables::delta::{Checkpoints, Tree};
 use braid_types::integrity::StorageHistory;
 use braid_types::{Entry, Result};
 use bytes::Bytes;
@@ -27,5 +27,9 @@ impl Tree for CommitTree<'_> {
 
     async fn read(&self, path: &str, entry: &Entry) -> Result<Bytes> {
         self.files.read_at_path(self.commit.namespace(), self.history, path, entry).await
+    }
+
+    fn checkpoints(&self) -> &dyn Checkpoints {
+        &self.files.checkpoints
     }
 }

@@ -92,9 +92,17 @@ impl TableFiles {
             let path = new.path.as_str();
             if path.starts_with(&log) && path.ends_with(".json") {
                 let version = after.read(path, &new.entry).await?;
-                for_each_mention(directory, path, version, &mut |mention| {
-                    _ = named.insert(mention.path.to_owned());
-                })?;
+                for_each_mention(
+                    &self.checkpoints,
+                    directory,
+                    path,
+                    &new.entry.address,
+                    version,
+                    &mut |mention| {
+                        _ = named.insert(mention.path.to_owned());
+                    },
+                )
+                .await?;
             }
             written.insert(path.to_owned());
         }

@@ -5,6 +5,7 @@ use std::ops::Range;
 use std::sync::Arc;
 
 use braid_cache::{StoredData, VerifiedBytes};
+use braid_decoders::CheckpointReader;
 use braid_memory_budget::{CacheKind, budget};
 use braid_memory_cache::{Cache, CacheBuilder};
 use braid_objects::PutOptions;
@@ -34,6 +35,7 @@ pub(crate) struct TableFiles {
     /// By URI. Files never change.
     pub(super) cached: Cache<String, Bytes>,
     pub(super) names: NameCaches,
+    pub(crate) checkpoints: CheckpointReader,
     /// The sizes of versions of tables, by the URIs of their metadata files, and those of their erased files.
     pub(super) sizes: Cache<String, Size>,
 }
@@ -74,11 +76,12 @@ impl TableFiles {
     pub(crate) fn new(namespaces: Arc<Namespaces>, clock: Arc<dyn Clock>, random: Arc<dyn Random>) -> Self {
         let weight = |uri: &String, file: &Bytes| uri.len() + file.len() + 128;
         let bytes = budget().cache_bytes(CacheKind::TableFiles);
-        let cached = CacheBuilder::new(bytes - bytes / 3 - bytes / 32).weigher(weight).build();
+        let cached = CacheBuilder::new(bytes - bytes / 3 - bytes / 16 - bytes / 32).weigher(weight).build();
         let names = NameCaches::new(bytes / 3);
         let sizes = CacheBuilder::new(bytes / 32).weigher(|uri: &String, _: &Size| uri.len() + 128).build();
+        let checkpoints = CheckpointReader::new(namespaces.decoders.clone(), bytes / 16);
         let addresses = Addresses::new(Arc::clone(&random));
-        Self { namespaces, addresses, clock, random, cached, names, sizes }
+        Self { namespaces, addresses, clock, random, cached, names, checkpoints, sizes }
     }
 
     pub(crate) fn stamp(&self) -> Stamp {

@@ -2,7 +2,7 @@
 
 use braid_boxed::boxed;
 use braid_catalog::{MergedTree, TableMerge, TableOutcome};
-use braid_tables::delta::{self, PathChange};
+use braid_tables::delta::{self, Checkpoints, PathChange};
 use braid_tables::iceberg::{self, Merged, MergedVersion, Metadata};
 use braid_tables::{Kind, MergeOptions};
 use braid_types::integrity::StorageHistory;
@@ -85,6 +85,10 @@ impl delta::Tree for SideTree<'_> {
         }
         let history = *history.get_or_try_init(|| merge.storage_history()).await?;
         files.read_at_path(namespace, history, path, entry).await
+    }
+
+    fn checkpoints(&self) -> &dyn Checkpoints {
+        &self.merging.files.checkpoints
     }
 }
 

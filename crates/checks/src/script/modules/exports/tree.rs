@@ -4,8 +4,9 @@ use std::collections::BTreeMap;
 use std::sync::OnceLock;
 
 use braid_boxed::boxed;
+use braid_preview::InProcess;
 use braid_tables::FILE_BYTES;
-use braid_tables::delta::Tree;
+use braid_tables::delta::{Checkpoints, Tree};
 use braid_types::{AddressType, Code, Entry, Error, Result, Time};
 use bytes::Bytes;
 use serde::Deserialize;
@@ -107,6 +108,10 @@ impl Tree for ScriptTree {
             return Err(Error::new(Code::LimitExceeded, path, message));
         }
         self.call("lakefs.get_object", &[path.into()]).map(Bytes::from)
+    }
+
+    fn checkpoints(&self) -> &dyn Checkpoints {
+        &InProcess
     }
 }
 

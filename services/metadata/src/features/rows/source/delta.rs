@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use braid_boxed::boxed;
 use braid_catalog::{ListRequest, Listing, Object, ObjectCursor, ObjectLookup};
-use braid_tables::delta::{Difference, FileAction, LOG, Log, Tree};
+use braid_tables::delta::{Checkpoints, Difference, FileAction, LOG, Log, Tree};
 use braid_tables::scan::read_alike;
 use braid_types::{Code, Entry, ObjectPath, PathPrefix, Result};
 use bytes::Bytes;
@@ -76,6 +76,10 @@ impl Tree for LogTree<'_> {
     async fn read(&self, path: &str, entry: &Entry) -> Result<Bytes> {
         let reader = &self.source.reader;
         reader.tables.read_at_path(&reader.namespace, reader.history, path, entry).await
+    }
+
+    fn checkpoints(&self) -> &dyn Checkpoints {
+        &self.source.reader.tables.checkpoints
     }
 }
 

@@ -5,7 +5,7 @@ use std::sync::atomic::AtomicU64;
 
 use braid_boxed::boxed;
 use braid_catalog::{DataVersion, Names, Object, ObjectLookup, PageRequest, RepositoryRecord};
-use braid_tables::delta::Tree;
+use braid_tables::delta::{Checkpoints, Tree};
 use braid_types::erasure::{DataRef, Tombstone};
 use braid_types::{BranchName, Code, Entry, Error, ObjectPath, RefExpression, Result, ShellWord};
 use bytes::Bytes;
@@ -191,5 +191,9 @@ impl Tree for Branch<'_> {
         let Branches { service, repository, .. } = self.branches;
         let history = service.storage_history(&repository.name).await?;
         service.tables().read_at_path(&repository.storage_namespace, history, path, entry).await
+    }
+
+    fn checkpoints(&self) -> &dyn Checkpoints {
+        &self.branches.service.tables().checkpoints
     }
 }

@@ -5,7 +5,8 @@ use std::sync::atomic::Ordering;
 
 use braid_boxed::boxed;
 use braid_catalog::{DataVersion, DirectoryFormat, WantedData};
-use braid_tables::delta::{LOG, Mention, for_each_mention, may_have_actions, table_name};
+use braid_tables::delta::{Checkpoints, LOG, Mention, for_each_mention, may_have_actions, table_name};
+use braid_tables::is_in_files;
 use braid_types::{Code, Result, inline};
 use bytes::Bytes;
 use futures::future::join_all;
@@ -37,12 +38,21 @@ fn directories_around(path: &str) -> impl Iterator<Item = &str> {
 }
 
 impl LogFindings {
-    fn add(&mut self, log: &DataVersion, directory: &str, file: Bytes, paths: &BTreeSet<&str>) -> Result<()> {
+    async fn add(
+        &mut self,
+        checkpoints: &dyn Checkpoints,
+        log: &DataVersion,
+        directory: &str,
+        file: Bytes,
+        paths: &BTreeSet<&str>,
+    ) -> Result<()> {
         // Any other file, such as one that a writer has left unfinished, proves nothing. But it may have values.
         let (is_published, mut has_any_values) = (may_have_actions(&log.path), false);
         let read = for_each_mention(
+            checkpoints,
             directory,
             &log.path,
+            &log.address,
             file,
             &mut |Mention { path, has_values, has_partition }| {
                 if paths.contains(path) {
@@ -51,9 +61,10 @@ impl LogFindings {
                     has_any_values |= has_values;
                 }
             },
-        );
+        )
+        .await;
         self.with_values.extend(has_any_values.then(|| log.clone()));
-        if is_published { read } else { Ok(()) }
+        read.or_else(|error| if is_published || !is_in_files(&error) { Err(error) } else { Ok(()) })
     }
 }
 
@@ -86,7 +97,8 @@ impl Branches<'_> {
                 let mut starts = log.path.rmatch_indices(LOG).map(|(start, _)| start);
                 let start = starts.find(|start| wanted.directories.contains(&log.path[..start + LOG.len()]));
                 let directory = &log.path[..start.expect("it is in a wanted log")];
-                match file.and_then(|file| findings.add(log, directory, file, paths)) {
+                let checkpoints = &self.service.tables().checkpoints;
+                match async { findings.add(checkpoints, log, directory, file?, paths).await }.await {
                     Err(error) if error.is_retryable() => return Err(error),
                     Err(error) if error.code() != Code::DataNotFound => {
                         findings
