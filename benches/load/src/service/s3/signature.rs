@@ -42,3 +42,26 @@ pub(super) fn sign(
     signed.into_parts().0.apply_to_request_http1x(&mut request);
     Ok(request.into_parts().0.headers)
 }
+
+#[cfg(test)]
+mod tests {
+    use percent_encoding::utf8_percent_encode as encode;
+
+    use super::*;
+
+    #[test]
+    fn signatures_are_those_of_botocore() {
+        let key = Credentials::new("id", "secret", None, None, "test");
+        let target =
+            format!("/lake/{}?prefix={}&max-keys=2", encode("a b//ö", IN_PATH), encode("a/b", IN_QUERY));
+        assert_eq!(target, "/lake/a%20b//%C3%B6?prefix=a%2Fb&max-keys=2");
+        let headers =
+            sign(&key, &Method::GET, "localhost:9000", &target, Time::from_seconds(1_369_353_600)).unwrap();
+        let expected = "AWS4-HMAC-SHA256 Credential=id/20130524/us-east-1/s3/aws4_request, \
+            SignedHeaders=host;x-amz-content-sha256;x-amz-date, \
+            Signature=d7236d1051bd52a5d85e4257bb0d97cbf20079a65558ea1e81da9fbb7ad54cd0";
+        assert_eq!(headers["authorization"], expected);
+        assert_eq!(headers["x-amz-date"], "20130524T000000Z");
+        assert_eq!(headers["x-amz-content-sha256"], "UNSIGNED-PAYLOAD");
+    }
+}
