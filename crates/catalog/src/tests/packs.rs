@@ -81,14 +81,13 @@ async fn packed_history_is_not_walked() {
 }
 
 #[tokio::test]
-async fn one_process_packs_in_the_background_once_enough_has_changed() {
+async fn history_is_packed_in_the_background_once_enough_has_changed() {
     let lake = new_lake().await;
     for (name, count, is_due) in [("a", 3, false), ("b", 5, true), ("c", 3, false), ("d", 6, true)] {
         let ids = add_commits(&lake, name, count).await;
         assert_eq!(lake.catalog.pack_due().await, Ok(true));
         assert_eq!(is_answered_by_packs(&lake, &format!("{name}-0"), ids[0]).await, is_due, "{name}");
     }
-    assert_eq!(lake.restarted().catalog.pack_due().await, Ok(false));
 }
 
 #[tokio::test]

@@ -123,7 +123,9 @@ async fn rows(lake: &Lake) -> usize {
     let snapshot = lake.world.kv.snapshot().await.unwrap();
     let rows = snapshot.scan(&everything, ScanOptions::first(1_000_000).keys_only()).await.unwrap();
     // Results of requests stay for a day, fence stripes and dropped tokens for a while, leases forever.
-    let stays = |key: &[u8]| b"qfsl".contains(&key[0]) || key.starts_with(b"it") || key.starts_with(b"if");
+    let stays = |key: &[u8]| {
+        b"qfsl".contains(&key[0]) || [b"it", b"iT", b"iF"].iter().any(|kind| key.starts_with(*kind))
+    };
     rows.iter().filter(|(key, _)| !stays(key)).count()
 }
 
@@ -154,9 +156,9 @@ async fn what_was_dumped_is_restored_with_the_same_ids() {
     }
     lake.clean_up().await;
     lake.clean_up().await;
-    // Three of them are the log of the put, the commit and the merge. The reflog has two starts and two entries of two rows.
+    // Three of them are the log of the put, the commit and the merge. The reflog has its start and two entries of two rows.
     // One row tells GC of the restore.
-    assert_eq!(rows(&lake).await, 2 + 7 + 3 + 3 + 6 + 1, "nothing of the empty one is left");
+    assert_eq!(rows(&lake).await, 2 + 7 + 3 + 3 + 5 + 1, "nothing of the empty one is left");
 }
 
 #[tokio::test]

@@ -9,6 +9,7 @@ use braid_types::{Code, ManualClock};
 
 use super::lake::*;
 use super::world::World;
+use crate::record::Row;
 use crate::record::generation::{self, Generation};
 use crate::record::request::Answer;
 use crate::transaction::load::load_row;
@@ -154,7 +155,13 @@ async fn on_a_cluster_a_step_waits_until_all_nodes_must_know_the_last() {
     let mut world = World::new().await;
     world.kv = super::backend::Backend::Tikv.open(world.clock.clone()).await;
     let lake = Lake::over(world).await;
-    lake.clean_up().await;
+    // All nodes know the first step, which has no timestamp.
+    let mut txn = lake.catalog.begin().await.unwrap();
+    txn.put(
+        generation::key(),
+        Generation { since: lake.catalog.now().seconds, ..Generation::default() }.to_row(),
+    );
+    assert!(matches!(txn.commit().await, braid_kv::Outcome::Committed(_)));
     for _ in 0..2 {
         let by = lake.by();
         lake.world.clock.advance(25 * HOUR);

@@ -49,6 +49,13 @@ impl Lake {
     async fn change_all(&self, changes: &[Change]) {
         assert_eq!(self.change_at_once(changes).await, vec![Ok(true); changes.len()]);
     }
+
+    /// Gives each change a transaction, and so a layer, of its own.
+    async fn change_in_turn(&self, changes: &[Change]) {
+        for change in changes.chunks(1) {
+            self.change_all(change).await;
+        }
+    }
 }
 
 const SMALL: usize = 1;
@@ -313,7 +320,7 @@ async fn only_the_node_that_nearly_fills_a_branch_folds_it_at_once() {
         ("a", "b", 1, false),
     ] {
         let node = lake.restarted_with(|settings| settings.compute_threads = 0);
-        node.change_all(&node.moves(from, to, count)).await;
+        node.change_in_turn(&node.moves(from, to, count)).await;
         assert_eq!(node.catalog.next_to_flatten().now_or_never().is_some(), folds);
     }
     lake.get("main", "b0/00").await;
@@ -324,8 +331,8 @@ async fn only_the_node_that_nearly_fills_a_branch_folds_it_at_once() {
 async fn moves_wait_for_the_fold_of_a_full_branch_and_let_small_ones_pass() {
     let lake = directories(&[LARGE; 32], true).await;
     let lake = lake.restarted_with(|settings| settings.fold_wait = Duration::MAX);
-    lake.change_all(&lake.moves("a", "b", 32)).await;
-    lake.change_all(&lake.moves("b", "c", 32)).await;
+    lake.change_in_turn(&lake.moves("a", "b", 32)).await;
+    lake.change_in_turn(&lake.moves("b", "c", 32)).await;
     lake.put("main", "small/1", "1").await;
     let fold = async {
         lake.rename("main", "small/", "moved/").await;

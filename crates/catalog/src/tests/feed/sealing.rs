@@ -102,22 +102,38 @@ async fn a_backlog_is_sealed_while_it_is_sequenced() {
     assert!(lake.events().await.into_iter().skip(1).map(|event| event.path).eq(backlog_paths()));
 }
 
+/// Runs `then` before the first transaction that begins while a sealer has the lease of the repository.
+fn once_leased(
+    other: Lake,
+    id: RepositoryId,
+    then: fn(Lake, RepositoryId) -> futures::future::BoxFuture<'static, ()>,
+) {
+    other.world.clone().interrupt_begin(move || async move {
+        let key = crate::record::lease::repository_key(Task::Events.name(), &id);
+        let lease = other.world.kv.snapshot().await.unwrap().get(&key).await.unwrap();
+        match lease {
+            Some(_) => then(other, id).await,
+            None => once_leased(other, id, then),
+        }
+    });
+}
+
 /// Lets a tenth of a lease's lifetime pass before each of the next transactions. After that many, `other` fails to take the sealer's lease.
-fn outlast_lease(other: Lake, transactions: usize) {
+fn outlast_lease(other: Lake, id: RepositoryId, transactions: usize) {
     other.world.clone().interrupt_begin(move || async move {
         other.world.clock.advance(other.catalog.settings.lease_lifetime / 10);
         match transactions {
-            0 => assert!(other.catalog.take_lease(Task::Events).await.unwrap().is_none()),
-            _ => outlast_lease(other, transactions - 1),
+            0 => assert!(other.catalog.take_lease_for(Task::Events, Some(id)).await.unwrap().is_none()),
+            _ => outlast_lease(other, id, transactions - 1),
         }
     });
 }
 
 #[tokio::test]
 async fn the_lease_is_kept_through_a_backlog_that_outlasts_it() {
-    let (lake, _) = with_backlog().await;
+    let (lake, id) = with_backlog().await;
     let begun = lake.catalog.now();
-    outlast_lease(lake.restarted(), 19);
+    once_leased(lake.restarted(), id, |other, id| Box::pin(async move { outlast_lease(other, id, 19) }));
     assert!(lake.catalog.seal_feeds().await.unwrap());
     assert_eq!(lake.catalog.now().since(begun), 2 * lake.catalog.settings.lease_lifetime);
 }
@@ -138,13 +154,12 @@ async fn a_sealer_that_has_lost_its_lease_changes_nothing() {
     lake.events().await;
     lake.world.clock.advance(DAY);
     lake.catalog.mark_changed().await.unwrap();
-    let other = lake.restarted();
-    lake.world.interrupt(move || async move {
-        other.world.clone().interrupt_begin(move || async move {
+    once_leased(lake.restarted(), lake.catalog.repository(&repo()).await.unwrap().id, |other, _| {
+        Box::pin(async move {
             other.put("main", "later", "1").await;
             other.world.clock.advance(DAY);
             assert!(other.catalog.seal_feeds().await.unwrap());
-        });
+        })
     });
     assert_eq!(lake.catalog.seal_feeds().await.unwrap_err().code(), Code::Conflict);
     assert_eq!(lake.events().await.len(), 11);

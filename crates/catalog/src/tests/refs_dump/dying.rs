@@ -141,7 +141,7 @@ async fn a_restore_may_die_at_every_step_is_never_half_visible_and_can_be_done_a
         for _ in 0..3 {
             next.clean_up().await;
         }
-        assert_eq!(rows(&next).await, 2 + 5 + 3 + 2 + 1, "after {steps} steps something is left");
+        assert_eq!(rows(&next).await, 2 + 5 + 3 + 1 + 1, "after {steps} steps something is left");
         if !burnt {
             break;
         }
