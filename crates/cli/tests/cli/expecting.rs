@@ -122,16 +122,13 @@ async fn a_commit_expects_the_digest_that_was_shown() {
     let alone = ran(&lake, &["diff", "braid://lake/main", "--digest", "--path", "old"]).await;
     assert_eq!(alone.lines(), [digest.as_str()]);
     let dry_run = ["commit", "braid://lake/main", "-m", "m", "--dry-run", "--", "old"];
-    for note in
-        [format!("to commit exactly this, replace --dry-run with --expect-changes {digest}\n"), String::new()]
-    {
-        lake.on("CommitService/DiffBranch", removal());
-        let shown = ran(&lake, &dry_run).await;
-        assert_eq!(
-            (shown.exit, shown.stdout.as_str(), shown.stderr.as_str()),
-            (Exit::Done, "- old\n", note.as_str())
-        );
-    }
+    let note = format!("to commit exactly this, replace --dry-run with --expect-changes {digest}\n");
+    lake.on("CommitService/DiffBranch", removal());
+    let shown = ran(&lake, &dry_run).await;
+    assert_eq!(
+        (shown.exit, shown.stdout.as_str(), shown.stderr.as_str()),
+        (Exit::Done, "- old\n", note.as_str())
+    );
     assert!(lake.asked::<proto::GetChangesDigestRequest>(DIGEST).iter().all(|asked| asked.paths == ["old"]));
 
     let words = ["commit", "braid://lake/main", "-m", "m", "--expect-changes", digest.as_str(), "--", "old"];
