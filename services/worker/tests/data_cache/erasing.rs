@@ -150,20 +150,20 @@ async fn blocks_of_an_older_release_and_of_an_unused_cache_go_and_other_files_st
     assert_eq!(worker.files(), [other]);
 }
 
-#[tokio::test]
-async fn naming_its_peers_gives_a_worker_no_lease() {
-    let lake = Lake::new();
-    let worker = lake.worker_without_lease(Arc::new(TempDir::new().unwrap()), Some(64 * MIB), None).await;
-    let key = InstallationKey::from(CLUSTER_KEY);
-    let mut node =
-        DataCacheServiceClient::with_interceptor(key.channel("worker", &worker.address).unwrap(), key);
-    node.set_data_peers(SetDataPeersRequest::default()).await.unwrap();
-    assert_eq!(get(&lake.download_url(&worker, &imported(&lake, "a", 9).await)).await.status, 503);
-    assert!(worker.files().is_empty());
-}
-
 mod long {
     use super::*;
+
+    #[tokio::test]
+    async fn naming_its_peers_gives_a_worker_no_lease() {
+        let lake = Lake::new();
+        let worker = lake.worker_without_lease(Arc::new(TempDir::new().unwrap()), Some(64 * MIB), None).await;
+        let key = InstallationKey::from(CLUSTER_KEY);
+        let mut node =
+            DataCacheServiceClient::with_interceptor(key.channel("worker", &worker.address).unwrap(), key);
+        node.set_data_peers(SetDataPeersRequest::default()).await.unwrap();
+        assert_eq!(get(&lake.download_url(&worker, &imported(&lake, "a", 9).await)).await.status, 503);
+        assert!(worker.files().is_empty());
+    }
 
     #[tokio::test]
     async fn a_worker_that_was_away_uses_no_file_before_it_is_told() {
