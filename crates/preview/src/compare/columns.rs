@@ -175,7 +175,11 @@ fn mark_key(columns: &mut [Pairing], sides: &[Rows; 2], name: &str) -> Result<()
         columns.iter().filter(|column| column.is_shared()).filter_map(|column| column.field(sides, AFTER));
     let names: Vec<_> = shared.map(|field| format!("'{}'", field.name)).collect();
     let names = if names.is_empty() { "none".to_owned() } else { names.join(", ") };
+    // A column can be missing because its rows were misread, as in another encoding.
+    let warnings: std::collections::BTreeSet<_> =
+        sides.iter().flat_map(|side| side.survey.warnings.to_vec()).collect();
+    let warnings: String = warnings.iter().flat_map(|warning| ["\n", warning]).collect();
     Err(cell(&format!(
         "the key column '{name}' {problem}; choose among the columns that both sides have: {names}"
-    )))
+    )) + &warnings)
 }

@@ -71,6 +71,14 @@ fn a_key_that_a_side_lacks_is_refused() {
 }
 
 #[test]
+fn a_key_that_another_encoding_hides_is_refused_with_the_option() {
+    let files = Files::new();
+    let sides = [0xe8, 0xe9]
+        .map(|byte| set([files.add("a.jsonl", [&b"{\"id\":1,\"a\":\""[..], &[byte], b"\"}\n"].concat())]));
+    assert_says(&[files.diff(&job(sides, &["id"])).unwrap_err()], "--encoding");
+}
+
+#[test]
 fn changed_cells_look_different() {
     let long = |word| format!("\"{0}{word}{0}\"", "é".repeat(5000));
     let list = |last| format!("[{}{last}]", "0,".repeat(2000));
