@@ -63,7 +63,12 @@ impl KvCommand {
                 Records::Current => println!("This version can serve the records in {kv}."),
                 Records::Outdated => println!(
                     "This version can serve the records in {kv}.\nIts first server will raise them to data format {}, which stops \
-                         all older servers and cannot be undone. Make a backup first.",
+                     all older servers and cannot be undone. Make a backup first.",
+                    DataFormat::NEWEST
+                ),
+                Records::Upgrading => println!(
+                    "This version can serve the records in {kv}.\nAn upgrade to data format {} has begun, and no older server can \
+                     start. A server of this version finishes it, and so does `braid kv upgrade`.",
                     DataFormat::NEWEST
                 ),
             },
@@ -80,6 +85,7 @@ enum Records {
     Absent,
     Current,
     Outdated,
+    Upgrading,
 }
 
 async fn upgrade(store: &Store) -> anyhow::Result<()> {
@@ -88,7 +94,7 @@ async fn upgrade(store: &Store) -> anyhow::Result<()> {
     match read_records(&bootstrap).await? {
         Records::Absent => println!("{place} has no records yet."),
         Records::Current => println!("{place} already has the newest data format."),
-        Records::Outdated => {
+        Records::Outdated | Records::Upgrading => {
             let store = bootstrap.open_kv_to_upgrade().await?;
             let upgraded = async {
                 let metadata = &bootstrap.open_without_storage(&store.kv).await?;
@@ -117,7 +123,8 @@ async fn read_records(bootstrap: &Bootstrap) -> anyhow::Result<Records> {
         let records = match installation::check(&*snapshot, &home).await {
             Ok(()) => Records::Current,
             Err(InstallationError::Absent { .. }) => return Ok(Records::Absent),
-            Err(error) if error.needs_upgrade() => Records::Outdated,
+            Err(InstallationError::Older { .. }) => Records::Outdated,
+            Err(InstallationError::Upgrading { .. }) => Records::Upgrading,
             Err(error) => return Err(error.into()),
         };
         installation::check_master_key(&*snapshot, &bootstrap.master).await?;
@@ -188,6 +195,8 @@ mod tests {
         );
         let rows = kv.snapshot().await.unwrap().scan(&KeyRange::all(), ScanOptions::first(10)).await.unwrap();
         assert_eq!(rows.len(), 1);
+        installation::Upgrade::begin(&*kv, &home, &*bootstrap.random).await.unwrap();
+        assert_eq!(read_records(&bootstrap).await.unwrap(), Records::Upgrading);
     }
 
     #[tokio::test]

@@ -29,7 +29,7 @@ use crate::metrics;
 use crate::readiness::Readiness;
 use crate::ring;
 use crate::storage::LocalEndpoint;
-use crate::upgrade::StoreUpgrade;
+use crate::upgrade::{StoreUpgrade, find_repository};
 
 /// Grace period for transfers after shutdown begins.
 const HTTP_DRAIN: Duration = Duration::from_secs(30);
@@ -136,6 +136,7 @@ impl Server {
                 ..parts(&bootstrap, &kv, stores.clone(), &keys).await?
             };
             watch(&parts);
+            let mapped_stores = Arc::clone(&parts.stores);
             let settings = Settings { peers, ..settings(&config) };
             let metadata = Metadata::new(parts.clone(), settings.clone())?;
             let service = metadata.service();
@@ -152,7 +153,9 @@ impl Server {
 
             // Whatever can refuse this start comes before here: an upgrade cannot be undone, and the first key is printed only once.
             if store.outdated.is_some() {
-                Box::pin(config.storage.reach_all(&*stores)).await.context(STAYS_OUTDATED)?;
+                let backups = config.operation.schedule.backup_storage.clone();
+                Box::pin(config.storage.reach_all(&*stores, backups)).await.context(STAYS_OUTDATED)?;
+                find_repository(&metadata, &*mapped_stores).await.context(STAYS_OUTDATED)?;
                 let report = &|done| tracing::info!("upgrade: {done}");
                 // The old servers are stopping. Requests that come here wait for the end of the upgrade, instead of failing there.
                 let on_wait = &|| readiness.kv_is(Arc::clone(&kv), &store.home);

@@ -99,10 +99,17 @@ impl StorageConfig {
         Ok(())
     }
 
-    /// Fails unless every bucket of the settings answers.
-    pub(crate) async fn reach_all(&self, stores: &dyn Stores) -> anyhow::Result<()> {
+    /// Fails unless every bucket of the settings answers, and that of `backups`.
+    pub(crate) async fn reach_all(
+        &self,
+        stores: &dyn Stores,
+        backups: Option<StorageUri>,
+    ) -> anyhow::Result<()> {
         let express = self.express_places().into_iter().map(|(place, option, _)| (place, option));
-        for (place, option) in express.chain([(self.default_prefix(), "--storage")]) {
+        let backups = backups.map(|place| (place, "--backup-storage"));
+        for (place, option) in
+            [(self.default_prefix(), "--storage")].into_iter().chain(express).chain(backups)
+        {
             stores
                 .open(&place)?
                 .reach()

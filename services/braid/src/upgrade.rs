@@ -8,7 +8,8 @@ use anyhow::Context;
 use braid_audit::Target;
 use braid_auth::installation::Upgrade;
 use braid_boxed::boxed;
-use braid_metadata::Metadata;
+use braid_metadata::{Metadata, NAMESPACE_MARKER, PageRequest};
+use braid_objects::Stores;
 use braid_types::{Code, DataFormat, Result};
 use tokio::time::{Instant, sleep};
 
@@ -16,6 +17,9 @@ use crate::bootstrap::{Bootstrap, LEASES_END, OpenKv};
 
 /// The pause before a step is tried again, and between looks at the progress of other processes.
 const PAUSE: Duration = Duration::from_millis(200);
+
+/// Number of repositories among which a starting server must find one.
+const TRIED_REPOSITORIES: usize = 20;
 
 /// Is told what a step has done.
 pub(crate) type Report<'a> = &'a (dyn Fn(String) + Sync);
@@ -96,9 +100,28 @@ impl StoreUpgrade<'_> {
     }
 }
 
+/// Fails unless these stores have the files of one of the first repositories. A single repository may have lost its bucket, but if
+/// none is found, this server has other storage than the old ones, and could not take their place.
+#[boxed]
+pub(crate) async fn find_repository(metadata: &Metadata, stores: &dyn Stores) -> anyhow::Result<()> {
+    let page = PageRequest { size: TRIED_REPOSITORIES, unpinned: true, ..PageRequest::default() };
+    let mut first_failure = None;
+    for repository in metadata.catalog().list_repositories("", &page).await?.items {
+        let (name, namespace) = (&repository.name, &repository.storage_namespace);
+        let found = async { anyhow::Ok(stores.open(&namespace.parse()?)?.head(NAMESPACE_MARKER).await?) };
+        let Err(error) = found.await else { return Ok(()) };
+        first_failure.get_or_insert(error.context(format!(
+            "repository '{name}' is not found at {namespace}: give this server the storage options and credentials of the old ones"
+        )));
+    }
+    first_failure.map_or(Ok(()), Err)
+}
+
 /// Converts the catalog's rows, in a store whose format was just raised or that is being filled from an older backup.
 #[boxed]
 pub(crate) async fn convert_rows(metadata: &Metadata, report: Report<'_>) -> Result<()> {
+    metadata.catalog().convert_role().await?;
+    report("converted the record of the installation's role".to_owned());
     let repositories = metadata.catalog().convert_repositories().await?;
     report(format!("converted the records of all repositories ({repositories})"));
     metadata.catalog().begin_reflog().await?;

@@ -86,7 +86,9 @@ async fn wait_for_upgraded_kv(bootstrap: &Bootstrap) -> Result<OpenKv, Installat
         tokio::time::sleep(KV_PAUSE).await;
         match async { installation::check(&*store.kv.snapshot().await?, &store.home).await }.await {
             Err(error) if error.needs_upgrade() || error.may_pass() => {}
-            checked => return checked.map(|()| store),
+            checked => break checked?,
         }
     }
+    tracing::info!("the key-value store is upgraded, so this worker takes on jobs");
+    Ok(store)
 }

@@ -22,7 +22,8 @@ mod installation;
 pub use access::login::{BrowserLogin, BrowserRedirect};
 pub use braid_cache::{CacheHost, EXTENT_BYTES};
 pub use braid_catalog::{
-    InstallationRole, Settings as CatalogSettings, StoreUsage, UnitPatterns, UploadAddress, spread_layout,
+    InstallationRole, PageRequest, Settings as CatalogSettings, StoreUsage, UnitPatterns, UploadAddress,
+    spread_layout,
 };
 pub use braid_checks::{
     HookSettings, RequiredCheck, Rule as CheckRule, parse_required, parse_stored_required,
@@ -53,3 +54,4 @@ pub use service::{Metadata, Service};
 pub use settings::{AuditSettings, LoadSettings, PeerSettings, Schedule, Settings};
 pub use startup::Parts;
 pub use startup::part_workers::PartComputer;
+pub use storage::namespaces::MARKER as NAMESPACE_MARKER;

@@ -8,8 +8,9 @@ use braid_kv::ScanOptions;
 use braid_types::{Result, Time};
 
 use crate::context::Context;
+use crate::guards::ownership::load_ownership;
 use crate::record::reflog::{self, ReflogStart};
-use crate::record::{self, RepositoryRecord, Row};
+use crate::record::{self, RepositoryRecord, Row, ownership};
 use crate::transaction::attempt::{finish, repeatable, retry};
 use crate::view::Reads;
 
@@ -25,6 +26,22 @@ impl Context {
     /// [`Code::PreconditionFailed`](braid_types::Code::PreconditionFailed) if the reflog would begin by a wrong clock.
     pub async fn check_upgrade(&self) -> Result<()> {
         self.choose_reflog_start(&self.snapshot().await?).await.map(drop)
+    }
+
+    /// Writes the row of the installation's role in the newest format, even if it has only the defaults.
+    ///
+    /// A server reads it to renew the lease under which it acknowledges writes and deletes files. So an old one that has missed
+    /// the upgrade does neither, also for a write that it had begun before.
+    pub async fn convert_role(&self) -> Result<()> {
+        retry(self, || async {
+            let mut txn = self.begin().await?;
+            let converted = load_ownership(&txn).await?.to_row();
+            if txn.get(&ownership::key()).await?.as_ref() != Some(&converted) {
+                txn.put(ownership::key(), converted);
+            }
+            repeatable(finish(txn, SUBJECT).await)
+        })
+        .await
     }
 
     /// Rewrites the rows of all repositories, and returns their number.

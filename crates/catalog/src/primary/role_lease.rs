@@ -104,8 +104,8 @@ impl RoleLease {
             return Ok(if own.is_replaced { InstallationRole::Replaced } else { InstallationRole::Standby });
         }
         // Backups made before data format 4 did not write the row.
-        let may_have_copies =
-            row.is_some() || !snapshot.scan(&backup::range(), ScanOptions::first(1)).await?.is_empty();
+        let may_have_copies = own != Ownership::default()
+            || !snapshot.scan(&backup::range(), ScanOptions::first(1)).await?.is_empty();
         if !may_have_copies || self.read_primary().await?.is_none_or(|id| id == own.id) {
             return Ok(InstallationRole::Primary);
         }

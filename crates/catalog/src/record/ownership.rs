@@ -32,6 +32,7 @@ pub(crate) struct Ownership {
 
 impl Row for Ownership {
     const WHAT: &str = "record of a restore";
+    const FORMAT: u8 = 2;
 }
 
 /// A repository that two installations know, so that its storage namespace must have an owner file.

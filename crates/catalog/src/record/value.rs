@@ -12,13 +12,15 @@ const FORMAT: u8 = 1;
 pub(crate) trait Row: Message + Default {
     /// Its name in errors.
     const WHAT: &str;
+    /// The format byte that it is written with. Rows with a lower one have the same message.
+    const FORMAT: u8 = FORMAT;
 
     fn to_row(&self) -> Bytes {
-        encode(self)
+        encode_as(Self::FORMAT, self)
     }
 
     fn from_row(row: &[u8]) -> Result<Self> {
-        decode(row, Self::WHAT)
+        decode_up_to(Self::FORMAT, row, Self::WHAT)
     }
 }
 

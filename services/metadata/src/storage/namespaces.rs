@@ -25,7 +25,7 @@ use crate::storage::store_error::store_error;
 use crate::storage::store_time::store_time;
 
 /// The object that marks a namespace as claimed. lakeFS writes one with the same name.
-pub(crate) const MARKER: &str = "_lakefs/dummy";
+pub const MARKER: &str = "_lakefs/dummy";
 
 /// The marker has this text, and then the id of the installation.
 const HELD_BY: &str = "This storage namespace is held by Braid installation ";

@@ -73,6 +73,15 @@ async fn a_start_that_fails_and_a_tool_leave_an_older_store_as_it_is() {
     ];
     let said = ["keeps its older data format", "--storage s3://mistyped/"];
     start_and_fail(&data, &["--storage", "s3://mistyped/"], &in_s3).refused(1, &said);
+    let other_bucket = ["--storage", "s3://braid.local/braid"];
+    start_and_fail(&data, &[&other_bucket[..], &["--backup-storage", "s3://mistyped/"]].concat(), &in_s3)
+        .refused(1, &["--backup-storage s3://mistyped/"]);
+    let (objects, away) = (data.join("objects"), unpacked.path().join("objects"));
+    std::fs::rename(&objects, &away).unwrap();
+    start_and_fail(&data, &[], &[])
+        .refused(1, &["keeps its older data format", "repository 'copies' is not found"]);
+    std::fs::remove_dir_all(&objects).unwrap();
+    std::fs::rename(&away, &objects).unwrap();
     start_and_fail(&data, &[], &[("BRAID_MASTER_KEY", &other_key)])
         .refused(1, &["master key does not match"]);
     let short_key = [("BRAID_FIRST_ACCESS_KEY_ID", "ID"), ("BRAID_FIRST_SECRET_ACCESS_KEY", "short")];
@@ -100,9 +109,16 @@ async fn an_upgrade_by_hand_says_what_it_did_and_a_second_one_changes_nothing() 
     let said = upgrade();
     assert!(said.contains("from 1 to 6") && said.contains("all repositories (1)"), "{said}");
     let rows = read_rows(&data).await;
-    let formats: Vec<_> =
-        rows.iter().filter(|(key, _)| key[0] == b'r' || key == "ar").map(|(_, row)| row[0]).collect();
-    assert_eq!(formats, [5, 5], "release 0.6 can read neither the revision nor the repository");
+    let formats: Vec<_> = rows
+        .iter()
+        .filter(|(key, _)| key[0] == b'r' || key == "ar" || key == "O")
+        .map(|(_, row)| row[0])
+        .collect();
+    assert_eq!(
+        formats,
+        [2, 5, 5],
+        "release 0.6 can read neither the role, nor the revision, nor the repository"
+    );
     assert!(upgrade().contains("already has the newest data format"));
     assert!(read_rows(&data).await == rows);
     assert_upgraded_once(Upgraded::open(unpacked.path()).await).await;
