@@ -9,12 +9,18 @@ use braid_memory_budget::{Exhausted, Reservation, budget};
 
 /// What a child reserves at its start.
 const START_BYTES: u64 = 16 << 20;
+/// The same for a child that only needs its program and a few buffers. The smallest pool has that for a light user, even when it is full.
+const SMALL_START_BYTES: u64 = 4 << 20;
 /// Time between two measurements.
 const INTERVAL: Duration = Duration::from_millis(25);
 
 /// A child's share of the budget. Keep it as long as the child runs.
 #[derive(Debug)]
-pub struct ChildMemory(Reservation);
+pub struct ChildMemory {
+    reservation: Reservation,
+    /// What the child's caller has reserved for it from another pool.
+    reserved_elsewhere: u64,
+}
 
 /// Why a child must be ended.
 #[derive(Debug, Clone, Copy)]
@@ -34,13 +40,23 @@ impl ChildMemory {
     /// Waits for the memory to start a child.
     #[boxed]
     pub async fn reserve() -> Result<Self, Exhausted> {
-        budget().scripts.reserve(START_BYTES).await.map(Self)
+        budget().scripts.reserve(START_BYTES).await.map(Self::of)
+    }
+
+    /// Waits for the memory to start a child whose caller has reserved bytes for its work from another pool.
+    #[boxed]
+    pub async fn reserve_beside(reserved_elsewhere: u64) -> Result<Self, Exhausted> {
+        Ok(Self { reservation: budget().scripts.reserve(SMALL_START_BYTES).await?, reserved_elsewhere })
+    }
+
+    fn of(reservation: Reservation) -> Self {
+        Self { reservation, reserved_elsewhere: 0 }
     }
 
     /// Reserves without waiting, for a child that another one waits for.
     pub(crate) fn reserve_now() -> Result<Self, Exhausted> {
         let pool = &budget().scripts;
-        pool.try_reserve(START_BYTES).map(Self).ok_or_else(|| pool.refuse())
+        pool.try_reserve(START_BYTES).map(Self::of).ok_or_else(|| pool.refuse())
     }
 
     /// Returns whether a process has no more memory than a child reserves at its start. It is measured only on Linux.
@@ -59,8 +75,8 @@ impl ChildMemory {
             if resident > limit {
                 return Outgrown::Limit;
             }
-            if let Err(exhausted) = budget().scripts.grow(&mut self.0, resident.saturating_sub(shared) as u64)
-            {
+            let own = (resident.saturating_sub(shared) as u64).saturating_sub(self.reserved_elsewhere);
+            if let Err(exhausted) = budget().scripts.grow(&mut self.reservation, own) {
                 return Outgrown::Budget(exhausted);
             }
         }

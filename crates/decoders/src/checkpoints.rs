@@ -3,7 +3,7 @@
 use braid_boxed::boxed;
 use braid_memory_cache::{Cache, CacheBuilder};
 use braid_preview::{Contents, for_each_record};
-use braid_tables::delta::{Checkpoints, EachStored};
+use braid_tables::delta::{Checkpoints, EachStored, page_bytes};
 use braid_types::Result;
 use bytes::Bytes;
 use serde_json::Value;
@@ -59,7 +59,8 @@ impl Checkpoints for CheckpointReader {
             all.iter_mut().for_each(|all| all.extend_from_slice(batch));
             take(batch)
         };
-        self.pool.read_batches(Contents::Checkpoint(key.wanted.clone()), file, &mut take_and_keep).await?;
+        let (contents, pages) = (Contents::Checkpoint(key.wanted.clone()), page_bytes(file.len() as u64));
+        self.pool.read_batches(contents, file, pages, &mut take_and_keep).await?;
         if let Some(all) = all {
             self.kept.insert(key, all.into_boxed_slice().into());
         }

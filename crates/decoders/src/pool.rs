@@ -4,7 +4,6 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
-use braid_boxed::boxed;
 use braid_checks::ChildMemory;
 use braid_preview::{Job, ToDecoder};
 use braid_shares::Tenant;
@@ -40,16 +39,14 @@ struct Idle {
     _expiry: AbortOnDropHandle<()>,
 }
 
-#[boxed]
 impl DecoderPool {
     /// `program` decodes when it is given [`DECODER_ARGUMENT`](braid_preview::DECODER_ARGUMENT). The default is that of this process.
     pub fn new(program: Option<PathBuf>) -> Self {
         Self { program: program.or_else(own_program), idle: Arc::default() }
     }
 
-    /// Begins a job, when the budget has the memory for it.
-    pub async fn start(&self, job: Job, cpu_seconds: u64) -> Result<Decoder> {
-        let memory = ChildMemory::reserve().await?;
+    /// Begins a job, whose process holds `memory` until the job ends.
+    pub fn start(&self, job: Job, cpu_seconds: u64, memory: ChildMemory) -> Result<Decoder> {
         let process = self.take_idle().map_or_else(|| self.spawn(), Ok)?;
         Ok(process.begin(&ToDecoder { job, cpu_seconds }, memory))
     }
@@ -58,9 +55,7 @@ impl DecoderPool {
     pub fn idle_processes(&self) -> Vec<u32> {
         self.idle.lock().iter().filter_map(|idle| idle.process.child.id()).collect()
     }
-}
 
-impl DecoderPool {
     fn take_idle(&self) -> Option<Process> {
         let (user, mut idle) = (Tenant::current().user, self.idle.lock());
         idle.retain_mut(|idle| matches!(idle.process.child.try_wait(), Ok(None)));

@@ -3,6 +3,7 @@
 use std::ops::Range;
 
 use braid_boxed::boxed;
+use braid_checks::ChildMemory;
 use braid_preview::{Contents, Element, FromDecoder, Job, for_each_record};
 use braid_types::{Code, Error, Result};
 use bytes::Bytes;
@@ -37,21 +38,28 @@ pub enum Step {
 
 #[boxed]
 impl DecoderPool {
-    /// Begins to read the records of a file of this size.
-    pub async fn start_records<'p>(&'p self, contents: Contents, size: u64) -> Result<Records<'p>> {
+    /// Begins to read the records of a file of this size. The caller has reserved `page_bytes` for its pages.
+    pub async fn start_records<'p>(
+        &'p self,
+        contents: Contents,
+        size: u64,
+        page_bytes: u64,
+    ) -> Result<Records<'p>> {
         let seconds = (CPU_SECONDS + (size >> 20) * CPU_SECONDS_PER_MIB).min(MOST_CPU_SECONDS);
-        let decoder = self.start(Job::Records { contents, size }, seconds).await?;
+        let memory = ChildMemory::reserve_beside(page_bytes).await?;
+        let decoder = self.start(Job::Records { contents, size }, seconds, memory)?;
         Ok(Records { pool: self, decoder: Some(decoder), size })
     }
 
     /// Calls `each` with the batches of a file that is in memory.
-    pub async fn read_batches(
+    pub(crate) async fn read_batches(
         &self,
         contents: Contents,
         file: Bytes,
+        page_bytes: u64,
         each: &mut (dyn FnMut(&[u8]) -> Result<()> + Send + '_),
     ) -> Result<()> {
-        let mut records = self.start_records(contents, file.len() as u64).await?;
+        let mut records = self.start_records(contents, file.len() as u64, page_bytes).await?;
         while let Some(step) = records.next_step().await? {
             match step {
                 Step::Read(range) => records.reply(file.slice(range.start as usize..range.end as usize)),
@@ -70,7 +78,7 @@ impl DecoderPool {
                 Ok(())
             })
         };
-        self.read_batches(Contents::Footer, footer, &mut take).await?;
+        self.read_batches(Contents::Footer, footer, 0, &mut take).await?;
         Ok(elements)
     }
 }

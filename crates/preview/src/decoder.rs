@@ -100,6 +100,11 @@ pub fn serve_decoder() -> io::Result<()> {
         let Some(line) = stdin().lines().next().transpose()? else { return Ok(()) };
         let ToDecoder { job, cpu_seconds } = serde_json::from_str(&line)?;
         limit_processor_time(cpu_seconds)?;
+        // Huge pages would make the process too large to wait for another job. If the kernel refuses, the job still works.
+        #[cfg(target_os = "linux")]
+        if matches!(job, Job::Records { .. }) {
+            let _ = rustix::thread::disable_transparent_huge_pages(true);
+        }
         send(&run_job(&job, &parent))?;
     }
 }

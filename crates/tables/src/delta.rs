@@ -29,7 +29,9 @@ mod version;
 #[cfg(test)]
 mod tests;
 
-pub use self::checkpoint::{CHECKPOINT_ROWS, Checkpoints, EachStored, VALUE_BYTES, write_checkpoint};
+pub use self::checkpoint::{
+    CHECKPOINT_ROWS, Checkpoints, EachStored, VALUE_BYTES, page_bytes, write_checkpoint,
+};
 pub use self::contents::{VersionSummary, table_name};
 pub use self::current_files::FileUse;
 pub use self::export::{Locations, NamedFiles};

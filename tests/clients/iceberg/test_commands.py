@@ -2,6 +2,7 @@
 
 import io
 import json
+import random
 import subprocess
 
 import pyarrow.parquet
@@ -106,6 +107,25 @@ def test_a_delta_table_is_merged_and_shown_whatever_the_codec_of_its_checkpoint(
     lake.merge("side")
     assert sorted(write(lake, "main", 4).to_pyarrow_table()["n"].to_pylist()) == [1, 2, 3, 4]
     assert [table["rows"] for table in lake.json("table", "list", lake.address("main"), EVENTS)] == [4]
+
+
+def test_the_smallest_budget_has_room_for_the_pages_of_a_checkpoint(cluster):
+    cluster.s3()
+    lake = start(cluster, "--memory-budget", "256MiB")
+    write(lake, "main", 1).create_checkpoint()
+    client, file = s3(lake.url, lake.key.id, lake.key.secret), io.BytesIO()
+    checkpoint = {"Bucket": lake.name, "Key": f"main/{version(0)}".replace(".json", ".checkpoint.parquet")}
+    actions = pyarrow.parquet.read_table(io.BytesIO(client.get_object(**checkpoint)["Body"].read()))
+    [added] = [row["add"] for row in actions.to_pylist() if row["add"]]
+    noise = random.Random(1)
+    more = [{"add": added | {"tags": [("noise", noise.randbytes(2000).hex())]}} for _ in range(3000)]
+    more.append({"add": added | {"path": "last"}})
+    actions = pyarrow.concat_tables([actions, pyarrow.Table.from_pylist(more, actions.schema)])
+    # A decoder holds a page twice, so it needs more than the 16 MiB of this budget's pool for child processes.
+    pyarrow.parquet.write_table(actions, file, use_dictionary=False, data_page_size=3 << 20, write_batch_size=10)
+    client.put_object(**checkpoint, Body=file.getvalue())
+    commit = lake.commit("main")
+    assert faults(lake) == [(commit, f"the Delta table '{EVENTS}' lacks '{EVENTS}last'")]
 
 
 def test_table_lists_shows_and_logs_delta_tables(lake):

@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use braid_checks::ChildMemory;
 use braid_decoders::{CheckpointReader, DecoderPool, Ended, Step};
 use braid_preview::{Blob, Contents, DataFile, DiffJob, FromDecoder, Job, RowSet};
 use braid_shares::Tenant;
@@ -102,7 +103,7 @@ async fn a_process_without_a_job_ends() {
 async fn a_job_that_is_dropped_ends_its_process() {
     let pool = pool();
     let process = process_after_a_job(&pool).await;
-    let mut job = pool.start_records(Contents::Inventory, 100).await.unwrap();
+    let mut job = pool.start_records(Contents::Inventory, 100, 0).await.unwrap();
     assert!(matches!(job.next_step().await, Ok(Some(Step::Read(_)))));
     drop(job);
     wait_for_end(process).await;
@@ -113,7 +114,7 @@ async fn a_job_that_is_dropped_ends_its_process() {
 async fn a_process_that_something_else_ends_does_not_blame_its_file() {
     let pool = pool();
     let process = process_after_a_job(&pool).await;
-    let mut job = pool.start_records(Contents::Inventory, 100).await.unwrap();
+    let mut job = pool.start_records(Contents::Inventory, 100, 0).await.unwrap();
     kill_process(process, Signal::KILL).unwrap();
     let error = job.next_step().await.map(drop).unwrap_err();
     assert!(error.is_retryable() && !is_in_files(&error), "{error}");
@@ -142,7 +143,7 @@ async fn short_results_are_kept_by_address_and_content() {
         ("c", &long, 3_000, true),
     ] {
         // This takes the process that waits.
-        drop(pool.start_records(Contents::Footer, 0).await.unwrap());
+        drop(pool.start_records(Contents::Footer, 0, 0).await.unwrap());
         let found = adds(&reader, address, file).await.unwrap();
         assert_eq!((found.len(), !pool.idle_processes().is_empty()), (files, needs_process));
         assert_eq!(found[1], json!({"path": format!("{:0100}", 1)}));
@@ -181,7 +182,7 @@ mod long {
             max_passes: 1,
             ..Default::default()
         };
-        let mut decoder = pool().start(Job::Diff(diff), 1).await.unwrap();
+        let mut decoder = pool().start(Job::Diff(diff), 1, ChildMemory::reserve().await.unwrap()).unwrap();
         let ended = loop {
             match decoder.receive().await {
                 Ok(FromDecoder::Read { start, length, .. }) => {

@@ -22,6 +22,12 @@ pub const CHECKPOINT_ROWS: usize = 20_000_000;
 /// What a value of an action takes in memory, apart from its text.
 pub const VALUE_BYTES: usize = 64;
 
+/// Returns what the pages of a checkpoint take beside its file, at most, unless its writer made unusually large ones. A reader of a log
+/// reserves that.
+pub fn page_bytes(file_size: u64) -> u64 {
+    file_size.saturating_mul(8).min(16 << 20)
+}
+
 /// Takes the name and the content of an action.
 pub type EachStored<'a> = dyn FnMut(&str, Value) -> Result<()> + Send + 'a;
 

@@ -6,7 +6,7 @@ use braid_types::Result;
 use percent_encoding::percent_decode_str;
 use serde_json::Value;
 
-use super::checkpoint::EachStored;
+use super::checkpoint::{EachStored, page_bytes};
 use super::file_action::FileAction;
 use super::log::{Log, Object};
 use super::version::{for_each_action, lines, parse_line};
@@ -19,9 +19,6 @@ use crate::plan::FileId;
 pub(super) const ALL: &[&str] = &["protocol", "metaData", "txn", "domainMetadata", "add", "remove"];
 pub(super) const FILES: &[&str] = ALL.split_at(4).1;
 pub(super) const WITHOUT_FILES: &[&str] = ALL.split_at(4).0;
-
-/// The most that the current actions of a checkpoint take beside its file.
-const PARSED_BYTES: u64 = 16 << 20;
 
 /// Chooses files by their ids.
 pub(super) type Selection<'a> = dyn Fn(&str) -> bool + Sync + 'a;
@@ -134,8 +131,8 @@ impl Log<'_> {
         each: &mut EachStored<'_>,
     ) -> Result<()> {
         let (path, entry) = part;
-        let parsed = entry.size.saturating_mul(8).min(PARSED_BYTES);
-        let _buffer = reserve_buffer(self.tree.budget(), entry.size.saturating_add(parsed)).await?;
+        let pages = page_bytes(entry.size);
+        let _buffer = reserve_buffer(self.tree.budget(), entry.size.saturating_add(pages)).await?;
         let file = self.tree.read(path, entry).await?;
         let read = match path.ends_with(".json") {
             true => for_each_action(&file, &mut |name, action| {

@@ -26,6 +26,8 @@ use crate::storage::namespaces::{Namespaces, has_dot_segment, parse, split_sourc
 
 /// Maximum size of a manifest, which has about 200 bytes for each file.
 const MANIFEST_BYTES: u64 = 8 << 20;
+/// The part of a sorting task's reservation that is for the pages of a Parquet file.
+const PAGE_BYTES: u64 = 48 << 20;
 
 /// Returns the folder of an inventory's configuration. AWS writes `DATE/manifest.json` and `data/` into it.
 pub(crate) fn folder_of(manifest: &str) -> &str {
@@ -106,7 +108,7 @@ impl InventoryStore for Namespaces {
                 yield page;
             }
             let ended = thread.await.map_err(|error| refusal(&address, error))?;
-            ended.map_err(|error| if error.code() == Code::InvalidArgument { refusal(&address, error) } else { error })?;
+            ended.map_err(|error| name_file(&address, error))?;
         }))
     }
 }
@@ -170,7 +172,8 @@ impl Reading {
     }
 
     fn read_parquet(&self, file: &VerifiedFile, each: &mut dyn FnMut(Row) -> Result<()>) -> Result<()> {
-        let mut records = self.wait_for(self.decoders.start_records(Contents::Inventory, self.file.size))?;
+        let mut records =
+            self.wait_for(self.decoders.start_records(Contents::Inventory, self.file.size, PAGE_BYTES))?;
         while let Some(step) = self.wait_for(records.next_step())? {
             match step {
                 Step::Read(span) => records.reply(file.read_span(span)?),
@@ -232,6 +235,15 @@ fn file_error(error: &ObjectError, address: &str) -> Error {
     match error {
         ObjectError::NotFound { .. } => refusal(address, "it is missing, so the inventory is incomplete"),
         _ => source_error(error, address),
+    }
+}
+
+/// Names the file in an error that is about it.
+fn name_file(address: &str, error: Error) -> Error {
+    match error.code() {
+        Code::InvalidArgument => refusal(address, error),
+        Code::LimitExceeded => Error::new(Code::LimitExceeded, address, refusal(address, error).message()),
+        _ => error,
     }
 }
 

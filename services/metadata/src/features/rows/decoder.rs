@@ -4,6 +4,7 @@ use std::fmt;
 use std::sync::Arc;
 
 use braid_boxed::boxed;
+use braid_checks::ChildMemory;
 use braid_decoders::{Decoder, DecoderPool, Ended};
 use braid_memory_budget::budget;
 use braid_preview::{FromDecoder, Job, Progress};
@@ -123,7 +124,8 @@ impl Decoders {
             )
         })?;
         let _buffers = budget().downloads.reserve(blobs.buffer_bytes()).await?;
-        let decoder = self.pool.start(job, u64::from(limits.seconds) * CORES).await?;
+        let memory = ChildMemory::reserve().await?;
+        let decoder = self.pool.start(job, u64::from(limits.seconds) * CORES, memory)?;
         let ended = timeout_at(limits.deadline(), converse(decoder, blobs, limits.bytes, status)).await;
         ended.unwrap_or(Ok(Some(Stop::Seconds(limits.seconds))))
     }
