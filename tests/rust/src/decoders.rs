@@ -13,11 +13,12 @@ use bytes::Bytes;
 use rustix::process::{Pid, Signal, kill_process, test_kill_process};
 use serde_json::{Value, json};
 
+const BINARY: &str = env!("CARGO_BIN_EXE_braid-under-test");
 /// The start of a footer whose schema has only its root.
 const EMPTY_SCHEMA: Bytes = Bytes::from_static(b"\x29\x1c\x48\x01m\x00");
 
 fn pool() -> DecoderPool {
-    DecoderPool::new(Some(env!("CARGO_BIN_EXE_braid-under-test").into()))
+    DecoderPool::new(Some(BINARY.into()))
 }
 
 /// Returns the one process that waits after a job.
@@ -131,22 +132,22 @@ async fn a_schema_that_overflows_the_stack_is_an_error() {
 
 #[tokio::test]
 async fn short_results_are_kept_by_address_and_content() {
-    let pool = pool();
+    let folder = tempfile::tempdir().unwrap();
+    let program = folder.path().join("braid");
+    std::os::unix::fs::symlink(BINARY, &program).unwrap();
+    let pool = DecoderPool::new(Some(program.clone()));
     let reader = CheckpointReader::new(pool.clone(), 8 << 20);
     let (short, long) = (checkpoint(2), checkpoint(3_000));
-    for (address, file, files, needs_process) in [
-        ("a", &short, 2, true),
-        ("a", &short, 2, false),
-        ("b", &short, 2, true),
-        ("a", &checkpoint(3), 3, true),
-        ("c", &long, 3_000, true),
-        ("c", &long, 3_000, true),
-    ] {
-        // This takes the process that waits.
-        drop(pool.start_records(Contents::Footer, 0, 0).await.unwrap());
-        let found = adds(&reader, address, file).await.unwrap();
-        assert_eq!((found.len(), !pool.idle_processes().is_empty()), (files, needs_process));
-        assert_eq!(found[1], json!({"path": format!("{:0100}", 1)}));
+    let first = adds(&reader, "a", &short).await.unwrap();
+    assert_eq!(first[1], json!({"path": format!("{:0100}", 1)}));
+    assert_eq!(adds(&reader, "c", &long).await.unwrap().len(), 3_000);
+
+    // This takes the process that waits, and no other can start.
+    drop(pool.start_records(Contents::Footer, 0, 0).await.unwrap());
+    std::fs::remove_file(program).unwrap();
+    assert_eq!(adds(&reader, "a", &short).await, Ok(first));
+    for (address, file) in [("b", short), ("a", checkpoint(3)), ("c", long)] {
+        assert_eq!(adds(&reader, address, &file).await.unwrap_err().code(), Code::Unavailable);
     }
 }
 
