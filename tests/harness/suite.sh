@@ -77,9 +77,9 @@ install_once() (
 build_release() {
   mkdir "$1/source"
   git -C "$checkout" archive "$2" | tar --extract --directory "$1/source"
-  (cd "$1/source" && CARGO_TARGET_DIR=target CARGO_INCREMENTAL=0 cargo build --locked -p braid)
-  mv "$1/source/target/debug/braid" "$1"
-  rm -r "$1/source"
+  # The release's own tools build it, in a cache that goes with its source.
+  mv "$(BUILD_CACHE=$1/cache CARGO_TARGET_DIR='' "$1/source/tools/binary" braid)" "$1/braid"
+  rm -r "$1/source" "$1/cache"
 }
 
 # Exports BEFORE, the binary of the last release. Unless that variable is set, it is built once from Git's history.
