@@ -154,7 +154,7 @@ impl Store {
             self.log.count("overload");
             return Ok(error(503));
         }
-        let (is_struck, kind, delay) = {
+        let (is_struck, kind, delay, _pause) = {
             // Requests of one moment come in any order, for example that of a hash table, so none draws after another.
             let mut hasher = DefaultHasher::new();
             (self.seed, self.log.begun.elapsed(), request.method(), request.uri()).hash(&mut hasher);
@@ -163,6 +163,7 @@ impl Store {
                 random.random_bool(if deletes_trees { 0.4 } else { 0.04 }),
                 random.random_range(0..6),
                 LATEST.mul_f64(random.random()),
+                RetryPause(random.random()),
             )
         };
         if !is_struck || !self.has_faults.load(Ordering::Relaxed) {
@@ -185,5 +186,15 @@ impl Store {
                 if kind == 3 { std::future::pending().await } else { Ok(error(504)) }
             }
         }
+    }
+}
+
+/// Decides the pause before the SDK retries a request. The SDK draws that from a generator of the thread as soon as the attempt has
+/// ended, so it would otherwise depend on all that has drawn from there before, and in which order.
+struct RetryPause(u64);
+
+impl Drop for RetryPause {
+    fn drop(&mut self) {
+        fastrand::seed(self.0);
     }
 }
