@@ -95,7 +95,10 @@ async fn answers_as_before(upgraded: &Upgraded) {
             None => upgraded.run(line).ok(),
         };
         // The receipt of release 0.5 has a further note, which has a test of its own, and proves less than it said.
-        let old = old.replace("and no content remains", "and lists no content that remains");
+        let old = match found.contains("it did not search") {
+            true => old.replace("and no content remains", "and lists no content that remains"),
+            false => old.to_owned(),
+        };
         let found: String =
             found.split_inclusive('\n').filter(|line| !line.contains("it did not search")).collect();
         assert_eq!(found.lines().count(), old.lines().count(), "{line}: {found}");
@@ -137,11 +140,11 @@ async fn all_works(upgraded: &Upgraded, format: u32) {
         keeps_and_restores_former_heads(upgraded);
     }
     commits_collects_and_restores_a_dump(upgraded);
-    if format >= 3 {
-        features::all_work(upgraded).await;
-    }
     if format >= 4 {
         teams::all_work(upgraded);
+    }
+    if format >= 3 {
+        features::all_work(upgraded).await;
     }
 }
 
