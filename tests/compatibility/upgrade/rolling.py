@@ -86,7 +86,7 @@ def expect_failure(cluster: Cluster, command: list[str], variables: dict[str, st
 def check_woken_node(cluster: Cluster, node: Server, key: Key) -> None:
     """The node may still know the key, since it is woken within the time for which it keeps that."""
     node.child.send_signal(signal.SIGCONT)
-    for command in ("repo create late", "tag create braid://files/late main", "ls braid://files/main/", "user create x"):
+    for command in ("repo create new", "tag create braid://files/late main", "ls braid://files/main/", "user create x"):
         expect_failure(cluster, [cluster.braid, *command.split()], key.variables() | {"BRAID_ENDPOINT": node.endpoint})
     node.wait_until("is not ready", lambda: not node.ready())
 
