@@ -3,6 +3,7 @@
 use std::net::IpAddr;
 use std::time::Duration;
 
+use braid_types::flow_control::{CONNECTION_WINDOW, STREAM_WINDOW};
 use braid_types::{Code, Error, check_server_url};
 use braid_wire::proto::MAX_HEADER_BYTES;
 use http::Uri;
@@ -71,7 +72,8 @@ fn node(endpoint: &str, config: &ClientConfig) -> Result<Node, Error> {
         .keep_alive_while_idle(true)
         .max_frame_size(FRAME_BYTES)
         .http2_max_header_list_size(MAX_HEADER_BYTES)
-        .http2_adaptive_window(true);
+        .initial_stream_window_size(STREAM_WINDOW)
+        .initial_connection_window_size(CONNECTION_WINDOW);
     if encrypted {
         connection = connection
             .tls_config(identity.into_iter().fold(tls(&config.tls), ClientTlsConfig::identity))

@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use braid_types::flow_control::{CONNECTION_WINDOW, STREAM_WINDOW};
 use tonic::transport::Endpoint;
 
 const CONNECT_TIMEOUT: Duration = Duration::from_millis(500);
@@ -44,15 +45,13 @@ pub(crate) fn endpoint(process: &'static str, address: &str) -> Result<Endpoint,
         .tcp_nodelay(true)
         .http2_keep_alive_interval(PROBE_INTERVAL)
         .keep_alive_timeout(PROBE_TIMEOUT)
-        .http2_adaptive_window(true))
+        .initial_stream_window_size(STREAM_WINDOW)
+        .initial_connection_window_size(CONNECTION_WINDOW))
 }
 
-/// Adapts an endpoint to small messages for a process that is easily replaced.
+/// Adapts an endpoint to a process that is easily replaced.
 pub(crate) fn closely_watched(endpoint: Endpoint) -> Endpoint {
-    endpoint
-        .http2_keep_alive_interval(SHORT_PROBE)
-        .keep_alive_timeout(SHORT_PROBE)
-        .http2_adaptive_window(false)
+    endpoint.http2_keep_alive_interval(SHORT_PROBE).keep_alive_timeout(SHORT_PROBE)
 }
 
 #[cfg(test)]

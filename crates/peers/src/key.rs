@@ -4,6 +4,7 @@ use std::sync::Arc;
 use std::{fmt, io};
 
 use braid_tls::Connection;
+use braid_types::flow_control::{CONNECTION_WINDOW, STREAM_WINDOW};
 use futures::Stream;
 use subtle::ConstantTimeEq;
 use tokio::net::TcpListener;
@@ -79,7 +80,10 @@ impl InstallationKey {
 
     /// Creates a server for processes of the installation.
     pub fn server(&self) -> Server {
-        Server::builder().trace_fn(|call| {
+        let server = Server::builder()
+            .initial_stream_window_size(STREAM_WINDOW)
+            .initial_connection_window_size(CONNECTION_WINDOW);
+        server.trace_fn(|call| {
             let name = call.uri().path().trim_start_matches('/');
             let span =
                 debug_span!("peer.call", otel.name = name, otel.kind = "server", trace_id = field::Empty);

@@ -3,6 +3,8 @@
 mod address;
 mod key;
 mod tls;
+#[cfg(test)]
+mod unread_streams;
 
 pub use address::{InvalidAddress, check_address};
 pub use key::InstallationKey;

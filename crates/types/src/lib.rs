@@ -14,6 +14,7 @@ pub mod erasure;
 mod error;
 mod event;
 mod file_path;
+pub mod flow_control;
 mod gc;
 pub mod hadoop_token;
 mod hash;

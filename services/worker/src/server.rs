@@ -127,8 +127,8 @@ impl WorkerServer {
         let data_service =
             InterceptedService::new(DataCacheServiceServer::new(data_service).accept_compressed(Gzip), check);
         let incoming = core.key.incoming(listener);
-        let server = core.key.server().layer(GrpcCalls::new("worker", braid_wire::methods()));
-        let server = server.http2_adaptive_window(Some(true)).add_service(service).add_service(data_service);
+        let mut server = core.key.server().layer(GrpcCalls::new("worker", braid_wire::methods()));
+        let server = server.add_service(service).add_service(data_service);
         let on_any_end = stop.clone().drop_guard();
         let stopping = async {
             shutdown.await;

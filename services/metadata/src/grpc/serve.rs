@@ -5,6 +5,7 @@ use std::pin::pin;
 use std::time::Duration;
 
 use braid_meters::GrpcCalls;
+use braid_types::flow_control::{CALLS_PER_CONNECTION, CONNECTION_WINDOW, STREAM_WINDOW};
 use braid_wire::proto::{MAX_HEADER_BYTES, public_descriptors};
 use futures::future::BoxFuture;
 use tokio::net::TcpListener;
@@ -25,9 +26,6 @@ use crate::service::{Metadata, Shutdown};
 /// Interval and timeout of keepalive probes on idle connections, so that work for vanished clients stops.
 const PROBE_INTERVAL: Duration = Duration::from_secs(30);
 const PROBE_TIMEOUT: Duration = Duration::from_secs(20);
-
-/// Maximum number of concurrent calls on one connection.
-const CALLS_PER_CONNECTION: u32 = 1000;
 
 /// Timeout for sending the responses of interrupted calls.
 const FLUSH_TIMEOUT: Duration = Duration::from_secs(1);
@@ -117,7 +115,8 @@ impl Metadata {
             .http2_keepalive_interval(Some(PROBE_INTERVAL))
             .http2_keepalive_timeout(Some(PROBE_TIMEOUT))
             .http2_max_header_list_size(MAX_HEADER_BYTES)
-            .http2_adaptive_window(Some(true))
+            .initial_stream_window_size(STREAM_WINDOW)
+            .initial_connection_window_size(CONNECTION_WINDOW)
             .max_concurrent_streams(CALLS_PER_CONNECTION);
         let counted = server.layer(GrpcCalls::new("grpc", braid_wire::methods()));
         counted.layer(AuthenticationLayer::new(self.service()))
