@@ -227,5 +227,24 @@ async fn config_of(uri: &PostgresUri, server: &Server) -> Result<Config, KvError
 async fn read_password(file: &std::path::Path) -> Result<String, String> {
     let content = tokio::fs::read(file).await.map_err(|error| error.to_string())?;
     let text = text_of(&content).map_err(|reason| format!("it {reason}"))?;
-    Ok(text.trim_end_matches(['\r', '\n']).to_owned())
+    match text.trim_end_matches(['\r', '\n']) {
+        "" => Err("it is empty".to_owned()),
+        password => Ok(password.to_owned()),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[tokio::test]
+    async fn a_password_file_is_text_and_not_empty() {
+        let file = tempfile::NamedTempFile::new().unwrap();
+        for (content, read) in
+            [(&b"\xff\xfea\0\r\0\n\0"[..], Ok("a".into())), (b"\n", Err("it is empty".into()))]
+        {
+            std::fs::write(&file, content).unwrap();
+            assert_eq!(read_password(file.path()).await, read);
+        }
+    }
 }
