@@ -6,10 +6,10 @@ use std::time::Duration;
 
 use braid_types::{Code, Error, RequestId};
 use braid_wire::rpc::{Rpc, Streaming, Unary};
-use braid_wire::{Call, Mutation, PREFER_CACHE_HEADER, Page, ZONE_HEADER, error_from_status, proto};
+use braid_wire::{Call, Mutation, PREFER_CACHE_HEADER, ZONE_HEADER, error_from_status, proto};
 use bytes::Bytes;
+use futures::StreamExt;
 use futures::stream::{self, BoxStream};
-use futures::{StreamExt, TryStreamExt};
 use prost::Message;
 use tonic::metadata::MetadataValue;
 use tonic::{Request, Status};
@@ -19,7 +19,8 @@ use crate::encoded::Encoded;
 
 /// A stream of response items, in the server's order. It ends after the first error.
 ///
-/// Listings, diffs, logs and the like continue at another node if theirs is lost, and still show one snapshot.
+/// Listings, diffs, logs and the like go on if their node or their snapshot is lost, and still show one state. They fail if
+/// what they have given has changed by then.
 pub type Entries<T> = BoxStream<'static, Result<T, Error>>;
 
 impl Client {
@@ -123,24 +124,6 @@ impl Client {
         Vec<T>: TryFrom<A, Error = Error>,
     {
         items::<A, T>(self.open(encode(rpc, message)), rpc.properties.kind.effect())
-    }
-
-    /// Streams all items of a list, page by page, all from one state.
-    pub(crate) fn pages<T, F, C>(&self, list: C) -> Entries<T>
-    where
-        T: Send + 'static,
-        C: Fn(Client, Option<String>) -> F + Send + 'static,
-        F: Future<Output = Result<Page<T>, Error>> + Send + 'static,
-    {
-        let start = Some((self.clone(), list, None));
-        stream::try_unfold(start, async |state| {
-            let Some((client, list, token)) = state else { return Ok(None) };
-            let page = list(client.clone(), token).await?;
-            let next = page.next_page_token.map(|token| (client, list, Some(token)));
-            Ok::<_, Error>(Some((stream::iter(page.items.into_iter().map(Ok)), next)))
-        })
-        .try_flatten()
-        .boxed()
     }
 }
 

@@ -7,10 +7,13 @@ use crate::{Client, Entries};
 impl Client {
     /// Streams runs without their logs, the newest first.
     pub fn check_runs(&self, request: ListCheckRuns) -> Entries<CheckRun> {
-        self.pages(move |client, token| {
-            let mut request = request.clone();
-            request.page_token = token.or(request.page_token);
-            async move { client.call(rpc::LIST_CHECK_RUNS, request).await }
-        })
+        self.pages(
+            |run: &CheckRun| run.id.clone(),
+            move |client, token| {
+                let mut request = request.clone();
+                request.page_token = token.or(request.page_token);
+                async move { client.call(rpc::LIST_CHECK_RUNS, request).await }
+            },
+        )
     }
 }

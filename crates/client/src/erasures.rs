@@ -30,11 +30,14 @@ impl Client {
     /// Streams the erasures that were started in a repository, newest first.
     pub fn erasures(&self, repository: &RepositoryName) -> Entries<Erasure> {
         let request = ListErasures::new(repository.clone());
-        self.pages(move |client, page_token| {
-            let mut request = request.clone();
-            request.page_token = page_token;
-            async move { client.list_erasures(request).await }
-        })
+        self.pages(
+            |erasure: &Erasure| erasure.id,
+            move |client, page_token| {
+                let mut request = request.clone();
+                request.page_token = page_token;
+                async move { client.list_erasures(request).await }
+            },
+        )
     }
 }
 

@@ -19,10 +19,13 @@ impl Client {
     /// Streams all running and recently ended imports of a repository, ordered by id.
     pub fn imports(&self, repository: &RepositoryName) -> Entries<Import> {
         let repository = repository.clone();
-        self.pages(move |client, page_token| {
-            let request = ListImports { repository: repository.clone(), page_size: None, page_token };
-            async move { client.list_imports(request).await }
-        })
+        self.pages(
+            |import: &Import| import.id,
+            move |client, page_token| {
+                let request = ListImports { repository: repository.clone(), page_size: None, page_token };
+                async move { client.list_imports(request).await }
+            },
+        )
     }
 
     /// Cancels an import before it changes anything.

@@ -61,14 +61,15 @@ mod jobs;
 mod liveness;
 mod login;
 mod multipart;
+mod new_names;
 mod nodes;
 mod objects;
+mod pages;
 mod pulls;
 mod references;
 mod repositories;
 mod requests;
 mod restart;
-mod resume;
 mod rotation;
 mod rows;
 mod search;
@@ -89,8 +90,8 @@ pub use call::Entries;
 pub use client::Client;
 pub use config::{ClientConfig, DEFAULT_ENDPOINT, Timeouts, TlsOptions};
 pub use credentials::Credentials;
-pub use resume::resumed;
 pub use transfer::{
-    Body, IN_PARTS_ABOVE, Progress, SentParts, TransferError, TransferLimit, TransferPermit, UploadOptions,
+    Body, FileBody, IN_PARTS_ABOVE, Progress, SentParts, TransferError, TransferLimit, TransferPermit,
+    UploadOptions,
 };
 pub use warnings::Warnings;

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use braid_types::{BranchName, Error, ObjectPath, RefExpression, RepositoryName};
+use braid_types::{BranchName, Error, ObjectPath, RefExpression, RepositoryName, check_downloadable};
 use braid_wire::proto::lookup_result::Result as Found;
 use braid_wire::{
     Apply, ApplyFiles, ApplyResult, CreateUpload, CreateUploads, DeleteObject, DeleteObjects, Download,
@@ -82,6 +82,7 @@ impl Client {
         target: UploadTarget,
         without_headers: bool,
     ) -> Result<Upload, Error> {
+        check_downloadable(target.path.as_str())?;
         let (repository, branch) = (repository.clone(), branch.clone());
         let request = CreateUpload { repository, branch, target, without_headers };
         self.call(rpc::CREATE_UPLOAD, request).await
@@ -94,6 +95,7 @@ impl Client {
         branch: &BranchName,
         targets: Vec<UploadTarget>,
     ) -> Result<Vec<Upload>, Error> {
+        targets.iter().try_for_each(|target| check_downloadable(target.path.as_str()))?;
         let asked = targets.len();
         let request = CreateUploads { repository: repository.clone(), branch: branch.clone(), targets };
         let uploads = self.call(rpc::CREATE_UPLOADS, request).await?;

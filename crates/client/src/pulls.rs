@@ -30,25 +30,31 @@ impl Client {
         filter: PullRequestFilter,
     ) -> Entries<PullRequest> {
         let repository = repository.clone();
-        self.pages(move |client, page_token| {
-            let request = ListPullRequests {
-                repository: repository.clone(),
-                filter,
-                prefix: String::new(),
-                after: None,
-                page_size: None,
-                page_token,
-            };
-            async move { client.list_pull_requests(request).await }
-        })
+        self.pages(
+            |pull: &PullRequest| pull.id.to_string(),
+            move |client, page_token| {
+                let request = ListPullRequests {
+                    repository: repository.clone(),
+                    filter,
+                    prefix: String::new(),
+                    after: None,
+                    page_size: None,
+                    page_token,
+                };
+                async move { client.list_pull_requests(request).await }
+            },
+        )
     }
 
     /// Streams the comments on a pull request, oldest first.
     pub fn comments(&self, request: ListComments) -> Entries<Comment> {
-        self.pages(move |client, token| {
-            let mut request = request.clone();
-            request.page_token = token.or(request.page_token);
-            async move { client.call(rpc::LIST_COMMENTS, request).await }
-        })
+        self.pages(
+            |comment: &Comment| comment.id.clone(),
+            move |client, token| {
+                let mut request = request.clone();
+                request.page_token = token.or(request.page_token);
+                async move { client.call(rpc::LIST_COMMENTS, request).await }
+            },
+        )
     }
 }

@@ -1,6 +1,6 @@
 //! Calls about branches, tags and ref expressions.
 
-use braid_types::{BranchName, CommitId, Error, RefExpression, RepositoryName, TagName};
+use braid_types::{BranchName, Code, CommitId, Error, PathPrefix, RefExpression, RepositoryName, TagName};
 use braid_wire::{
     Branch, DeleteBranch, DeleteTag, FindMergeBase, GetBranch, GetTag, HardResetBranch, ListBranches,
     ListReflog, ListTags, MergeBase, ReflogEntry, ResetBranch, ResetScope, ResolveRef, ResolvedRef, Tag, rpc,
@@ -26,18 +26,21 @@ impl Client {
     /// Streams all branches whose names begin with `prefix`, ordered by name.
     pub fn branches(&self, repository: &RepositoryName, prefix: &str) -> Entries<Branch> {
         let (repository, prefix) = (repository.clone(), prefix.to_owned());
-        self.pages(move |client, page_token| {
-            let (repository, prefix) = (repository.clone(), prefix.clone());
-            let request = ListBranches {
-                repository,
-                prefix,
-                page_size: None,
-                page_token,
-                after: None,
-                include_hidden: false,
-            };
-            async move { client.list_branches(request).await }
-        })
+        self.pages(
+            |branch: &Branch| branch.name.clone(),
+            move |client, page_token| {
+                let (repository, prefix) = (repository.clone(), prefix.clone());
+                let request = ListBranches {
+                    repository,
+                    prefix,
+                    page_size: None,
+                    page_token,
+                    after: None,
+                    include_hidden: false,
+                };
+                async move { client.list_branches(request).await }
+            },
+        )
     }
 
     /// Another name for [`branches`](Self::branches).
@@ -105,11 +108,14 @@ impl Client {
     /// Streams all tags whose names begin with `prefix`, ordered by name.
     pub fn tags(&self, repository: &RepositoryName, prefix: &str) -> Entries<Tag> {
         let (repository, prefix) = (repository.clone(), prefix.to_owned());
-        self.pages(move |client, page_token| {
-            let (repository, prefix) = (repository.clone(), prefix.clone());
-            let request = ListTags { repository, prefix, page_size: None, page_token, after: None };
-            async move { client.list_tags(request).await }
-        })
+        self.pages(
+            |tag: &Tag| tag.name.clone(),
+            move |client, page_token| {
+                let (repository, prefix) = (repository.clone(), prefix.clone());
+                let request = ListTags { repository, prefix, page_size: None, page_token, after: None };
+                async move { client.list_tags(request).await }
+            },
+        )
     }
 
     /// Deletes a tag. Returns the commit that it named.
@@ -136,11 +142,14 @@ impl Client {
 
     /// Streams the changes of branches and tags that `request` selects, newest first, from its page on.
     pub fn reflog(&self, request: ListReflog) -> Entries<ReflogEntry> {
-        self.pages(move |client, page_token| {
-            let mut request = request.clone();
-            request.page_token = page_token.or(request.page_token);
-            async move { client.list_reflog(request).await }
-        })
+        self.pages(
+            |entry: &ReflogEntry| format!("{entry:?}"),
+            move |client, page_token| {
+                let mut request = request.clone();
+                request.page_token = page_token.or(request.page_token);
+                async move { client.list_reflog(request).await }
+            },
+        )
     }
 
     /// Resolves a ref expression. Returns the commit and the kind of ref that led to it.
@@ -152,8 +161,33 @@ impl Client {
         repository: &RepositoryName,
         reference: &RefExpression,
     ) -> Result<ResolvedRef, Error> {
-        let request = ResolveRef { repository: repository.clone(), reference: reference.clone() };
+        let request =
+            ResolveRef { repository: repository.clone(), reference: reference.clone(), pin_prefix: None };
         self.call(rpc::RESOLVE_REF, request).await
+    }
+
+    /// Returns the commit that has what `reference` has under `prefix` now, so that later reads show that state however long they
+    /// take.
+    ///
+    /// It returns `reference` itself if there are uncommitted changes under the prefix, or if the user's permissions depend on the
+    /// ref's name. One stream still shows one state then, but two requests may not.
+    ///
+    /// # Errors
+    /// `ref_not_found`, `ambiguous_ref`.
+    pub async fn pin(
+        &self,
+        repository: &RepositoryName,
+        reference: &RefExpression,
+        prefix: &PathPrefix,
+    ) -> Result<RefExpression, Error> {
+        let pin_prefix = Some(prefix.clone());
+        let request = ResolveRef { repository: repository.clone(), reference: reference.clone(), pin_prefix };
+        match self.call(rpc::RESOLVE_REF, request).await {
+            Ok(ResolvedRef { commit_id, can_pin: true, .. }) => RefExpression::parse(&commit_id.to_hex()),
+            // A user may read objects without the permission to read commits.
+            Err(error) if error.code() != Code::PermissionDenied => Err(error),
+            Ok(_) | Err(_) => Ok(reference.clone()),
+        }
     }
 
     /// Returns a best common ancestor of two commits.

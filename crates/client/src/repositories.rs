@@ -24,11 +24,14 @@ impl Client {
     /// Streams all repositories whose names begin with `prefix`, ordered by name.
     pub fn repositories(&self, prefix: &str) -> Entries<Repository> {
         let prefix = prefix.to_owned();
-        self.pages(move |client, page_token| {
-            let request =
-                ListRepositories { prefix: prefix.clone(), page_size: None, page_token, after: None };
-            async move { client.list_repositories(request).await }
-        })
+        self.pages(
+            |repository: &Repository| repository.id,
+            move |client, page_token| {
+                let request =
+                    ListRepositories { prefix: prefix.clone(), page_size: None, page_token, after: None };
+                async move { client.list_repositories(request).await }
+            },
+        )
     }
 
     /// Counts a repository's objects in its storage namespace. Streams progress; the last item has the

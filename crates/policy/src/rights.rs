@@ -211,6 +211,14 @@ impl Rights {
         self.layers.iter().map(of_layer).min().unwrap_or(Coverage::None)
     }
 
+    /// Returns whether the same objects may certainly be listed and read under two names of refs.
+    pub fn reads_alike(&self, repository: &str, names: [&str; 2]) -> bool {
+        [Action::ListObjects, Action::ReadObject].into_iter().all(|action| {
+            let [one, other] = names.map(|name| self.paths(action, repository, name, ""));
+            one.is_within(&other) && other.is_within(&one)
+        })
+    }
+
     /// Returns the paths of a ref on which an action is allowed. The answer is valid only below `prefix`.
     pub fn paths(&self, action: Action, repository: &str, reference: &str, prefix: &str) -> PathFilter {
         if self.allows(&action.on(Resource::Prefix(repository, reference, prefix))) {

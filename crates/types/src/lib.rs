@@ -23,6 +23,7 @@ pub mod inline;
 pub mod integrity;
 pub mod json_keys;
 pub mod limits;
+mod local_name;
 mod name;
 pub mod partition;
 mod path;
@@ -67,6 +68,7 @@ pub use id::{
     CommitId, ErasureId, ImportId, Incarnation, LayerId, MetarangeId, RangeId, RepositoryId, RequestId,
     StagingToken,
 };
+pub use local_name::{NameFault, check_downloadable};
 pub use name::{BranchName, RepositoryName, TagName};
 pub use path::{ObjectPath, PathPrefix};
 pub use pattern::PathPattern;

@@ -1,7 +1,8 @@
 //! Branches, tags, ref expressions, and the requests about them.
 
 use braid_types::{
-    BranchName, Code, CommitId, Error, RefExpression, RefKind, RepositoryName, ResetScope, TagName, Time,
+    BranchName, Code, CommitId, Error, PathPrefix, RefExpression, RefKind, RepositoryName, ResetScope,
+    TagName, Time,
 };
 
 use crate::field::{Field, conversions, enumeration, in_field, record};
@@ -19,6 +20,8 @@ record! {
         commit_id: CommitId,
         /// When it was created or its head last moved. Only lists of branches have it.
         last_activity: Option<Time> as optional,
+        /// Whether it takes no direct changes, but only merges. Only [`GetBranch`] tells that.
+        is_protected: Option<bool>,
     };
 
     /// A tag.
@@ -35,6 +38,8 @@ record! {
         commit_id: CommitId,
         /// The kind of the expression's base.
         kind: RefKind,
+        /// Whether the commit's id gives the caller exactly what the expression gives under the request's `pin_prefix`.
+        can_pin: bool,
     };
 
     /// A best common ancestor of two commits.
@@ -160,6 +165,8 @@ record! {
         repository: RepositoryName,
         /// The expression.
         reference: RefExpression,
+        /// The prefix for which [`ResolvedRef::can_pin`] is wanted.
+        pin_prefix: Option<PathPrefix> as optional,
     };
 
     /// Finds a best common ancestor.

@@ -104,27 +104,17 @@ macro_rules! with_requests { ($with:ident) => { $with! {
     /// `invalid_argument` if it cannot be linked, `upload_mismatch`, `precondition_failed`.
     LINK_OBJECT: Write, Short, link_object(LinkObject) -> Object;
     /// Streams the download URLs of all objects under a prefix from one snapshot, ordered by path.
-    STREAM_DOWNLOADS: Read, Stream, stream_downloads(StreamDownloads) -> Download;
-    /// Copies an object without copying its data.
     ///
-    /// # Errors
-    /// `object_not_found`, `precondition_failed`.
-    COPY_OBJECT: Write, Short, copy_object(CopyObject) -> Object;
+    /// URLs arrive ahead of a slow reader, and can expire before their turn. `Client::get` renews those.
+    STREAM_DOWNLOADS: Read, Stream, stream_downloads(StreamDownloads) -> Download;
+    COPY_OBJECT: Write, Short, copy_object(CopyObject) -> Object, custom(client);
     /// Atomically deletes everything under a prefix. Returns whether there was anything.
     ///
     /// # Errors
     /// `busy`.
     DELETE_PREFIX: Write, Short, delete_prefix(DeletePrefix) -> bool;
-    /// Moves one object.
-    ///
-    /// # Errors
-    /// `object_not_found`, `destination_exists`, `into_itself`.
-    MOVE_OBJECT: Write, Short, move_object(MoveObject) -> ();
-    /// Atomically renames a directory.
-    ///
-    /// # Errors
-    /// `object_not_found`, `destination_exists`, `into_itself`, `invalid_path`, `busy`.
-    MOVE_DIRECTORY: Write, Short, move_directory(MoveDirectory) -> ();
+    MOVE_OBJECT: Write, Short, move_object(MoveObject) -> (), custom(client);
+    MOVE_DIRECTORY: Write, Short, move_directory(MoveDirectory) -> (), custom(client);
 
     // MultipartService
     GET_MULTIPART_UPLOAD: Read, Short, get_multipart_upload(GetMultipartUpload) -> MultipartUpload, custom(client);
@@ -290,11 +280,7 @@ macro_rules! with_requests { ($with:ident) => { $with! {
     SET_BRANCH_EXPIRY: Write, Short, set_branch_expiry(SetBranchExpiry) -> BranchExpiry;
 
     // ImportService
-    /// Starts an import in the background.
-    ///
-    /// # Errors
-    /// `invalid_argument` if a source cannot be imported, `limit_exceeded`, `protected_branch`.
-    START_IMPORT: Write, Short, start_import(StartImport) -> Import;
+    START_IMPORT: Write, Short, start_import(StartImport) -> Import, custom(client);
     GET_IMPORT: Read, Short, get_import(GetImport) -> Import, custom(client);
     CANCEL_IMPORT: Write, Short, cancel_import(CancelImport) -> Import, custom(client);
     /// Lists a page of a repository's imports.

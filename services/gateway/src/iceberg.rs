@@ -150,7 +150,11 @@ impl Call {
         let prefix =
             route::prefix(&Warehouse { repository: repository.clone(), reference: reference.clone() });
         // A user may have rights for tables only.
-        match self.service.call(Service::resolve_ref, ResolveRef { repository, reference }).await {
+        match self
+            .service
+            .call(Service::resolve_ref, ResolveRef { repository, reference, pin_prefix: None })
+            .await
+        {
             Err(error) if error.code() != Code::PermissionDenied => Err(error),
             _ => {
                 Ok(json!({"defaults": {}, "overrides": {"prefix": prefix}, "endpoints": route::endpoints()}))

@@ -68,7 +68,7 @@ pub(crate) fn retention_rules(retention: &wire::Retention) -> RetentionRules {
 }
 
 pub(crate) fn branch(info: BranchInfo) -> wire::Branch {
-    wire::Branch { name: info.name, commit_id: info.head, last_activity: None }
+    wire::Branch { name: info.name, commit_id: info.head, last_activity: None, is_protected: None }
 }
 
 pub(crate) fn tag(info: TagInfo) -> wire::Tag {

@@ -3,7 +3,9 @@
 use braid_metadata::Service;
 use braid_policy::{Action, RefFact, Relation, Resource};
 use braid_preview::one_line;
-use braid_types::{BranchName, CommitId, PathPrefix, RefExpression, RefKind, Result, View};
+use braid_types::{
+    BranchName, CommitId, PathPrefix, RefExpression, RefKind, Result, View, check_downloadable,
+};
 use braid_wire::{CommitInfo, GetBranch, GetRepository, ListBranches, Repository, ResolveRef, ResolvedRef};
 
 use crate::format::{When, short, summary};
@@ -76,7 +78,8 @@ impl Visit {
             Some(branch) => {
                 let asked = GetBranch { repository: name.clone(), branch: branch.clone() };
                 let may = self.may_on_ref(Action::ReadBranch, branch.as_str());
-                when_allowed(may, || self.call(Service::is_protected, asked)).await? == Some(true)
+                let found = when_allowed(may, || self.call(Service::get_branch, asked)).await?;
+                found.is_some_and(|branch| branch.is_protected == Some(true))
             }
             None => false,
         };
@@ -103,7 +106,11 @@ impl Visit {
     }
 
     async fn resolve(&self, reference: &RefExpression) -> Result<ResolvedRef> {
-        let asked = ResolveRef { repository: self.repository().clone(), reference: reference.clone() };
+        let asked = ResolveRef {
+            repository: self.repository().clone(),
+            reference: reference.clone(),
+            pin_prefix: None,
+        };
         let resolved = self.call(Service::resolve_ref, asked).await?;
         self.read_like(resolved.commit_id, reference.base());
         Ok(resolved)
@@ -281,8 +288,9 @@ pub(crate) fn parent(path: &str) -> &str {
     &path[..path.len() - name.len()]
 }
 
-/// Returns the folder that a user has typed: without a slash in front, and with one at its end.
+/// Returns the folder that a user has typed as a destination: without a slash in front, and with one at its end.
 pub(crate) fn typed_folder(text: &str) -> Result<PathPrefix> {
     let name = text.trim().trim_matches('/');
+    check_downloadable(name)?;
     PathPrefix::new(if name.is_empty() { String::new() } else { format!("{name}/") })
 }

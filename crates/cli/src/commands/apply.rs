@@ -131,7 +131,6 @@ async fn upload(
     let (repository, branch) = (&put.address.repository, &put.address.reference);
     let place = client.create_upload(repository, branch, target).await?;
     let link = client.put(repository, branch, place, &opened.body(), &options).await?;
-    opened.check_unchanged().await.map_err(|error| error.into_failure(&what))?;
     Ok((put.address, Operation::Put(link)))
 }
 

@@ -6,7 +6,7 @@ use std::str::FromStr;
 
 use braid_client::{Copy, EditAttributes, ObjectMetadata, QueryCondition, Removal, Rule};
 use braid_types::limits::TRANSACTION_OPERATIONS;
-use braid_types::{AttributeEdit, ObjectPath};
+use braid_types::{AttributeEdit, ObjectPath, check_downloadable};
 use serde::Deserialize;
 
 use crate::address::{AddressError, BranchObjectAddress, ObjectAddress};
@@ -235,7 +235,8 @@ fn one_at_most(
 /// Parses an address to write to, for which the lower limit on path length applies.
 fn written(address: &str) -> Result<BranchObjectAddress, String> {
     let address: BranchObjectAddress = parsed(address)?;
-    ObjectPath::new(address.path.as_str()).map_err(|error| error.to_string())?;
+    let path = address.path.as_str();
+    ObjectPath::new(path).and_then(|_| check_downloadable(path)).map_err(|error| error.to_string())?;
     Ok(address)
 }
 

@@ -7,6 +7,7 @@ use braid_client::{ListItem, Search, SearchHit};
 use braid_types::SearchOrder;
 use clap::Args;
 
+use futures::TryStreamExt;
 use serde::Serialize;
 
 use super::unmatched::{Shown, note_prefix};
@@ -95,31 +96,27 @@ impl Find {
         }
         // Only the closing note has the total, and without a limit that is the number of objects shown.
         request.omit_total = self.limit.is_none() || self.no_total || !session.console.shows_notes();
-        let mut shown = 0;
-        loop {
-            let page = session.client.search(request.clone()).await?;
-            let total = (!request.omit_total).then_some(page.total);
-            shown += page.hits.len();
-            request.page_size = request.page_size.map(|left| left.saturating_sub(page.hits.len() as u32));
-            request.page_token = page.next_page_token;
-            for SearchHit { object, url, .. } in page.hits {
+        let (has_total, limit) = (!request.omit_total, page_size.map_or(usize::MAX, |limit| limit as usize));
+        let (mut pages, mut shown, mut total) = (session.client.search_pages(request), 0, None);
+        while shown < limit
+            && let Some(page) = pages.try_next().await?
+        {
+            let (found, wanted) = (shown + page.hits.len(), limit - shown);
+            total =
+                has_total.then_some(page.total).or(page.next_page_token.is_none().then_some(found as u64));
+            shown = found.min(limit);
+            for SearchHit { object, url, .. } in page.hits.into_iter().take(wanted) {
                 session
                     .console
                     .show(&Hit { line: ListLine::new(ListItem::Object(object), false), url })
                     .await?;
             }
-            if request.page_token.is_none() || request.page_size == Some(0) {
-                session.console.flush().await?;
-                match total.or(request.page_token.is_none().then_some(shown as u64)) {
-                    Some(total) => session.console.note(format_args!("{shown} of {}", Count(total, "match"))),
-                    None => {
-                        session
-                            .console
-                            .note(format_args!("{}; there are more", Count(shown as u64, "match")));
-                    }
-                }
-                return Ok(shown as u64);
-            }
         }
+        session.console.flush().await?;
+        match total {
+            Some(total) => session.console.note(format_args!("{shown} of {}", Count(total, "match"))),
+            None => session.console.note(format_args!("{}; there are more", Count(shown as u64, "match"))),
+        }
+        Ok(shown as u64)
     }
 }

@@ -1,12 +1,14 @@
 //! `get`: downloading objects as files.
 
+use std::collections::BTreeSet;
 use std::future::ready;
 use std::io;
 use std::os::unix::ffi::OsStrExt;
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 
 use braid_client::{Client, Download};
-use braid_types::{Code, Error, ObjectPath, PathPrefix, Random};
+use braid_types::{Code, CommitId, Error, ObjectPath, PathPrefix, Random};
 use clap::Args;
 use tokio::task::spawn_blocking;
 
@@ -165,12 +167,16 @@ impl Get {
             true => self.target.exists().then(|| Target::existing(&self.target)).transpose()?,
             false => Some(Target::created(&self.target)?),
         };
+        let reference = session.client.pin(&self.source.repository, &self.source.reference, &prefix).await?;
         let meter = Meter::start(session.console, None);
         let mut tally = Tally::new("downloaded").dry_run(self.dry_run);
+        let mut spared = Arc::default();
         if let Some(target) = target.as_ref().filter(|_| self.delete) {
-            self.delete_surplus(&prefix, target, &mut tally, session).await?;
+            spared =
+                Arc::new(object_paths(&session.client, &self.source.repository, &reference, &prefix).await?);
+            self.delete_surplus(Arc::clone(&spared), target, &mut tally, session).await?;
         }
-        let fetching = self.fetching(&session.client, &*session.random, meter);
+        let fetching = Fetching { reference, ..self.fetching(&session.client, &*session.random, meter) };
         let (transferred, words) = (fetching.transferred.clone(), session.words.clone());
         if !self.dry_run {
             session.on_interrupt.set_with_advice(ready(()), move || transferred.advice("downloaded", &words));
@@ -183,21 +189,39 @@ impl Get {
         if !fetched? {
             return Err(missing.unwrap_or_else(|| nothing(&self.source)).into());
         }
+        self.check_still_there(&spared, &fetching, &prefix).await?;
         self.filters.warn_of_unmatched(session.console);
         tally.finish(session.console).await
+    }
+
+    /// Fails if the folder may have kept the file of an object that was gone when the download began. The deletions and the download
+    /// each read a state of their own, unless they read a commit.
+    async fn check_still_there(
+        &self,
+        spared: &BTreeSet<String>,
+        fetching: &Fetching<'_>,
+        prefix: &PathPrefix,
+    ) -> Result<(), Failure> {
+        if spared.is_empty() || fetching.reference.text().parse::<CommitId>().is_ok() {
+            return Ok(());
+        }
+        let objects = object_paths(fetching.client, fetching.repository, &fetching.reference, prefix).await?;
+        let Some(gone) = spared.difference(&objects).next() else { return Ok(()) };
+        Err(Failure::Unfit(format!(
+            "'{gone}' was deleted from '{}' during the download, and the folder may still have it: run the command again",
+            self.source
+        )))
     }
 
     /// Deletes the files that have no object. This comes before the download, because such a file may be in
     /// the way of a folder, or have an object's name in another letter case.
     async fn delete_surplus(
         &self,
-        prefix: &PathPrefix,
+        objects: Arc<BTreeSet<String>>,
         target: &Target,
         tally: &mut Tally,
         session: &mut Session<'_>,
     ) -> Result<(), Failure> {
-        let TreeAddress { repository, reference, .. } = &self.source;
-        let objects = object_paths(&session.client, repository, reference, prefix).await?;
         // A misspelt directory must not empty the folder.
         if objects.is_empty() {
             return Err(nothing(&self.source).into());

@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use std::str::FromStr;
 
 use braid_client::{CreateRepository, StreamObjects};
-use braid_types::{BranchName, Code, Error, PathPrefix, RefExpression, RepositoryName};
+use braid_types::{BranchName, Code, Error, PathPrefix, RefExpression, RepositoryName, check_downloadable};
 use clap::Args;
 use futures::TryStreamExt;
 
@@ -85,6 +85,9 @@ impl Init {
             (Some(Place::Remote(remote)), folder) => (Some(remote), folder.unwrap_or_else(|| ".".into())),
             (None, _) => (None, ".".into()),
         };
+        if let Some(Remote::Directory(address)) = &remote {
+            check_downloadable(address.path.as_str())?;
+        }
         let folder = existing_folder(&typed)?;
         let is_new = !is_unfinished(&folder, remote.as_ref())?;
         let mut copy = match is_new {

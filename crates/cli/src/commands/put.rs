@@ -9,7 +9,7 @@ use std::io;
 use std::path::{Path, PathBuf};
 
 use braid_client::{Client, UploadOptions};
-use braid_types::{ObjectPath, PathPrefix, RefExpression, limits};
+use braid_types::{ObjectPath, PathPrefix, RefExpression, check_downloadable, limits};
 use clap::Args;
 use tokio::task::spawn_blocking;
 
@@ -112,6 +112,7 @@ pub struct Put {
 
 impl Put {
     pub(crate) async fn run(self, mut session: Session<'_>) -> Result<Exit, Failure> {
+        check_downloadable(self.target.path.as_str())?;
         if self.sources.len() > 1 {
             return Box::pin(self.send_several(&mut session)).await;
         }

@@ -5,9 +5,9 @@ use std::future::ready;
 use std::pin::pin;
 use std::sync::atomic::{AtomicBool, Ordering};
 
-use braid_client::{Body, Client, Download, Object, RefKind, StreamDownloads, TransferLimit, resumed};
+use braid_client::{Body, Client, Download, Object, StreamDownloads, TransferLimit};
 use braid_types::erasure::Tombstone;
-use braid_types::{Error, PathPrefix, Random, RefExpression, RepositoryName, View};
+use braid_types::{PathPrefix, Random, RefExpression, RepositoryName};
 use futures::{StreamExt, TryStreamExt};
 
 use crate::console::Console;
@@ -60,23 +60,20 @@ pub(crate) async fn fetch_all(
     tally: &mut Tally,
     console: &mut Console,
 ) -> Result<bool, Failure> {
-    let reference = pinned(fetching).await?;
+    let reference = fetching.reference.clone();
     let (meter, transferred) = (fetching.meter.clone(), fetching.transferred.clone());
     let limit = &parallel.limit();
     let client = &fetching.client.limited_by(limit);
     let fetching = &Fetching { client, reference, meter, transferred, ..*fetching };
-    let (resumed_later, found) = (AtomicBool::new(false), AtomicBool::new(false));
-    let open = |after: Option<PathPrefix>| {
-        resumed_later.fetch_or(after.is_some(), Ordering::Relaxed);
-        fetching.client.stream_downloads(StreamDownloads {
-            repository: fetching.repository.clone(),
-            reference: fetching.reference.clone(),
-            prefix: prefix.clone(),
-            after,
-        })
-    };
+    let found = AtomicBool::new(false);
+    let downloads = client.stream_downloads(StreamDownloads {
+        repository: fetching.repository.clone(),
+        reference: fetching.reference.clone(),
+        prefix: prefix.clone(),
+        after: None,
+    });
     let mut names = Names::default();
-    let planned = resumed(open, path_of).try_filter_map(|download| {
+    let planned = downloads.try_filter_map(|download| {
         found.store(true, Ordering::Relaxed);
         let relative = path_of(&download).strip_prefix(prefix.as_str());
         let is_selected = relative.is_none_or(|path| fetching.filter.accepts(path));
@@ -87,11 +84,6 @@ pub(crate) async fn fetch_all(
     let mut outcomes = pin!(outcomes.buffer_unordered(limit.most_files()));
     while let Some(outcome) = next_after_flush(&mut outcomes, console).await? {
         tally.take_buffered(outcome?, console).await?;
-    }
-    if resumed_later.load(Ordering::Relaxed) && !is_commit(&fetching.reference) {
-        console.note(
-            "the download outlasted the server's snapshot of the branch: later files come from a newer state",
-        );
     }
     Ok(found.load(Ordering::Relaxed))
 }
@@ -180,23 +172,4 @@ fn place(names: &mut Names, relative: Option<&str>, size: u64) -> Result<Place, 
 
 fn path_of(download: &Download) -> &str {
     download.object.path.as_str()
-}
-
-/// Resolves the ref to its current commit, so that all files come from one state however long the download
-/// takes. A branch with uncommitted changes cannot be pinned.
-async fn pinned(fetching: &Fetching<'_>) -> Result<RefExpression, Error> {
-    let reference = &fetching.reference;
-    if reference.view() == View::Staged {
-        return Ok(reference.clone());
-    }
-    let resolved = fetching.client.resolve_ref(fetching.repository, reference).await?;
-    if reference.is_plain() && resolved.kind == RefKind::Branch {
-        return Ok(reference.clone());
-    }
-    RefExpression::parse(&resolved.commit_id.to_hex())
-}
-
-/// Returns whether `reference`, once pinned, is a commit.
-fn is_commit(reference: &RefExpression) -> bool {
-    reference.text().parse::<braid_types::CommitId>().is_ok()
 }

@@ -1,12 +1,11 @@
-//! Local files, and detection of changes while they are read.
+//! Local files that are opened for an upload.
 
 use std::fs::OpenOptions;
-use std::os::unix::fs::{FileExt, OpenOptionsExt};
+use std::os::unix::fs::OpenOptionsExt;
 use std::path::PathBuf;
-use std::sync::Arc;
 use std::time::{SystemTime, UNIX_EPOCH};
 
-use braid_client::Body;
+use braid_client::{Body, FileBody};
 use rustix::fs::OFlags;
 
 use crate::transfer::TransferError;
@@ -26,7 +25,7 @@ pub(crate) struct LocalFile {
     pub(crate) follow: bool,
 }
 
-/// An open file that must not change while it is sent.
+/// An open file, or the data of a small one.
 #[derive(Debug)]
 pub(crate) struct Opened {
     body: Body,
@@ -52,26 +51,13 @@ impl Opened {
         self.body.clone()
     }
 
-    /// Fails if the file changed since it was opened: what was sent may be half old and half new.
-    pub(crate) async fn check_unchanged(self) -> Result<(), TransferError> {
-        if matches!(self.body, Body::Bytes(_)) {
-            return Ok(());
-        }
-        on_disk(move || self.check_now()).await?
-    }
-
-    fn check_now(&self) -> Result<(), TransferError> {
-        let Body::File { file, size } = &self.body else { return Ok(()) };
-        let now = file.metadata()?;
-        if now.len() == *size && now.modified().ok() == self.modified { Ok(()) } else { Err(changed()) }
-    }
-
     /// Reads a small file into memory, and closes it. Later changes of the file no longer matter.
     fn read_if_small(self) -> Result<Self, TransferError> {
-        let Body::File { file, size: size @ ..=READ_AT_ONCE } = &self.body else { return Ok(self) };
-        let mut data = vec![0; *size as usize];
-        let read = file.read_exact_at(&mut data, 0);
-        self.check_now()?;
+        let (Body::File(file), size @ ..=READ_AT_ONCE) = (&self.body, self.body.size()) else {
+            return Ok(self);
+        };
+        let mut data = vec![0; size as usize];
+        let read = file.read_at(&mut data, 0);
         read.map_err(|cause| TransferError::file(format_args!("it cannot be read: {cause}")))?;
         Ok(Self { body: Body::Bytes(data.into()), modified: self.modified })
     }
@@ -95,16 +81,9 @@ fn open_now(found: &LocalFile) -> Result<Opened, TransferError> {
     let file = OpenOptions::new().read(true).custom_flags(flags.cast_signed()).open(&found.path)?;
     let metadata = file.metadata()?;
     if !metadata.is_file() || metadata.len() != found.size {
-        return Err(changed());
+        return Err(TransferError::file("it changed while it was read"));
     }
-    Ok(Opened {
-        body: Body::File { file: Arc::new(file), size: found.size },
-        modified: metadata.modified().ok(),
-    })
-}
-
-fn changed() -> TransferError {
-    TransferError::file("it changed while it was read")
+    Ok(Opened { body: Body::File(FileBody::new(file, &metadata)?), modified: metadata.modified().ok() })
 }
 
 #[cfg(test)]
@@ -129,12 +108,8 @@ mod tests {
         let path = folder.path().join("a");
         fs::write(&path, "123").unwrap();
         let file = LocalFile { path: path.clone(), size: 3, follow: false };
-        open(file.clone()).await.unwrap().check_unchanged().await.unwrap();
-
-        let opened = open(file.clone()).await.unwrap();
-        assert_eq!(opened.body().size(), 3);
+        assert_eq!(open(file.clone()).await.unwrap().body().size(), 3);
         fs::write(&path, "1234").unwrap();
-        assert_eq!(refusal(opened.check_unchanged().await), "it changed while it was read");
         assert_eq!(refusal(open(file.clone()).await), "it changed while it was read", "it has another size");
     }
 
@@ -149,11 +124,11 @@ mod tests {
         assert!(
             matches!(open_or_read(written(2)).await.unwrap().body(), Body::Bytes(data) if data[..] == [7, 7])
         );
-        assert!(matches!(open_or_read(written(READ_AT_ONCE + 1)).await.unwrap().body(), Body::File { .. }));
+        assert!(matches!(open_or_read(written(READ_AT_ONCE + 1)).await.unwrap().body(), Body::File(_)));
         for size in [1, 3] {
             let opened = open_now(&written(2)).unwrap();
             written(size);
-            assert_eq!(refusal(opened.read_if_small()), "it changed while it was read");
+            assert_eq!(refusal(opened.read_if_small()), "it cannot be read: it changed while it was read");
         }
     }
 

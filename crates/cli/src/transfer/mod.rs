@@ -39,7 +39,7 @@ pub(crate) use present::{Skip, unchanged};
 pub(crate) use report::{Outcome, Tally, next_after_flush};
 pub(crate) use send::{Sending, send_all, send_files};
 pub(crate) use send_one::{Attributes, MODIFIED_KEY, send_one};
-pub(crate) use surplus::{has_no_files, object_paths, path_of_item, surplus_files, surplus_objects};
+pub(crate) use surplus::{has_no_files, object_paths, surplus_files, surplus_objects};
 pub(crate) use target::Target;
 pub(crate) use transferred::Transferred;
 pub(crate) use upload_log::UploadLog;

@@ -99,6 +99,5 @@ async fn is_unchanged(file: &LocalFile, size: u64, checksum: &str) -> bool {
         return false;
     }
     let Ok(opened) = open(file.clone()).await else { return false };
-    let is_same = opened.body().has_checksum(checksum).await.unwrap_or(false);
-    is_same && opened.check_unchanged().await.is_ok()
+    opened.body().has_checksum(checksum).await.unwrap_or(false)
 }

@@ -155,8 +155,7 @@ async fn send_large(sending: &Sending<'_>, planned: Planned) -> Result<Outcome, 
     let path = planned.path.clone();
     let sent = async {
         let opened = open(planned.file).await?;
-        let (body, modified) = (opened.body(), opened.modified());
-        Box::pin(send_one(sending, planned.path, &body, modified, opened.check_unchanged())).await
+        Box::pin(send_one(sending, planned.path, &opened.body(), opened.modified())).await
     };
     match sent.await {
         Ok(object) => {
@@ -266,7 +265,6 @@ async fn send_file(
     let sent = async {
         let opened = open_or_read(planned.file).await?;
         let link = put(sending, upload, &opened.body(), opened.modified()).await?;
-        opened.check_unchanged().await?;
         sending.log.sent(&link);
         Ok(link)
     };

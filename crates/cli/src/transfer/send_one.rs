@@ -20,28 +20,21 @@ pub(crate) struct Attributes {
     pub(crate) metadata: BTreeMap<String, String>,
 }
 
-/// Uploads `body`, whose file was modified at `modified`, to `path`. Then links it, unless `is_whole` fails.
+/// Uploads `body`, whose file was modified at `modified`, to `path`, and links it.
 pub(crate) async fn send_one(
     sending: &Sending<'_>,
     path: ObjectPath,
     body: &Body,
     modified: Option<i64>,
-    is_whole: impl Future<Output = Result<(), TransferError>>,
 ) -> Result<Object, TransferError> {
     let (client, repository, branch) = (&sending.client, sending.repository, sending.branch);
     if body.size() > IN_PARTS_ABOVE {
         let options = options(sending, &path, modified);
         let sent = Box::pin(client.put_parts(repository, branch, &path, body, &options)).await?;
-        if let Err(error) = is_whole.await {
-            // If the abort fails, the service aborts the upload later.
-            let _ = client.abort_multipart_upload(sent.upload).await;
-            return Err(error);
-        }
         return Ok(client.link_parts(sent, &options).await?);
     }
     let upload = client.create_upload(repository, branch, target(sending, &path, body.size())).await?;
     let link = put(sending, upload, body, modified).await?;
-    is_whole.await?;
     Ok(client.link_upload(repository, branch, link).await?)
 }
 

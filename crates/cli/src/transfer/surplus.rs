@@ -5,23 +5,14 @@
 
 use std::collections::BTreeSet;
 use std::path::Path;
-use std::pin::pin;
 
-use braid_client::{Client, ListItem, StreamObjects, resumed};
+use braid_client::{Client, ListItem, StreamObjects};
 use braid_types::{Error, PathPrefix, RefExpression, RepositoryName};
 use futures::TryStreamExt;
 
 use crate::transfer::{
     Filter, Found, IGNORE_FILE, Selection, file_name, folders_above, is_passed_over, walk,
 };
-
-/// Returns the path of an item of a listing.
-pub(crate) fn path_of_item(item: &ListItem) -> &str {
-    match item {
-        ListItem::Object(object) => object.path.as_str(),
-        ListItem::CommonPrefix(prefix) => prefix.as_str(),
-    }
-}
 
 /// Returns the paths of the objects under `prefix`, relative to it.
 pub(crate) async fn object_paths(
@@ -30,11 +21,10 @@ pub(crate) async fn object_paths(
     reference: &RefExpression,
     prefix: &PathPrefix,
 ) -> Result<BTreeSet<String>, Error> {
-    let open = |after| {
-        let (repository, reference, prefix) = (repository.clone(), reference.clone(), prefix.clone());
-        client.stream_objects(StreamObjects { repository, reference, prefix, delimiter: None, after })
-    };
-    let (mut items, mut paths) = (pin!(resumed(open, path_of_item)), BTreeSet::new());
+    let (repository, reference) = (repository.clone(), reference.clone());
+    let request =
+        StreamObjects { repository, reference, prefix: prefix.clone(), delimiter: None, after: None };
+    let (mut items, mut paths) = (client.stream_objects(request), BTreeSet::new());
     while let Some(item) = items.try_next().await? {
         if let ListItem::Object(object) = item {
             paths.extend(object.path.as_str().strip_prefix(prefix.as_str()).map(str::to_owned));

@@ -7,7 +7,7 @@ use std::path::PathBuf;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
-use braid_client::{Client, Download, StreamDownloads, TransferLimit, resumed};
+use braid_client::{Client, Download, StreamDownloads, TransferLimit};
 use braid_types::{Code, CommitId, Error, ObjectPath, Random, Reason, RefExpression};
 use futures::stream::{self, BoxStream, StreamExt, TryStreamExt};
 use walkdir::WalkDir;
@@ -184,11 +184,9 @@ impl<'a> PlanExecutor<'a> {
             });
             return asked.buffered(self.limit.most_files()).boxed();
         }
-        let open = move |after| {
-            let (repository, reference, prefix) = (repository.clone(), self.commit.clone(), prefix.clone());
-            self.client.stream_downloads(StreamDownloads { repository, reference, prefix, after })
-        };
-        let all = resumed(open, |download: &Download| download.object.path.as_str());
+        let (repository, reference, prefix) = (repository.clone(), self.commit.clone(), prefix.clone());
+        let all =
+            self.client.stream_downloads(StreamDownloads { repository, reference, prefix, after: None });
         let wanted =
             all.try_filter(|download| std::future::ready(plan.fetch.contains_key(self.relative(download))));
         let wanted = wanted.map_ok(move |download| (self.relative(&download).to_owned(), Ok(download)));

@@ -17,8 +17,7 @@ use futures::{StreamExt, TryStreamExt, stream};
 use crate::console::Console;
 use crate::failure::Failure;
 use crate::transfer::{
-    Attributes, LINK_FILE, LocalFile, MODIFIED_KEY, Meter, Parallel, Sending, Skip, Tally, UploadLog,
-    send_files,
+    Attributes, LocalFile, MODIFIED_KEY, Meter, Parallel, Sending, Skip, Tally, UploadLog, send_files,
 };
 use crate::working_copy::WorkingCopy;
 use crate::working_copy::attributes::{Carried, attributes_of};
@@ -116,26 +115,15 @@ impl WorkingCopy {
     }
 
     /// Fails in the cases where the merge would fail after the upload. Changes nothing.
-    pub(crate) async fn check_branch(&self, branch: &BranchName, changes: &Changes) -> Result<(), Failure> {
-        let client = &self.client;
-        let Source { repository, prefix, .. } = &self.link.source;
-        // A protected branch accepts merges but not commits. This call deletes nothing, but is rejected as a
-        // commit would be.
-        // It is beside a change, where a writer with limited paths has rights.
-        let directory =
-            changes.keys().next().and_then(|path| Some(&path[..=path.rfind('/')?])).unwrap_or_default();
-        let nothing = ObjectPath::new(format!("{prefix}{directory}{LINK_FILE}"))
-            .or_else(|_| ObjectPath::new(format!("{prefix}{LINK_FILE}")))?;
-        match client.delete_object_if_generation(repository, branch, &nothing, 0).await {
-            Err(error) if error.code() == Code::ProtectedBranch => {
-                let message = format!(
-                    "{}. `braid checkout -b NAME` starts a branch for this folder's changes",
-                    error.message().trim_end_matches('.')
-                );
-                return Err(Error::new(error.code(), error.subject(), message).into());
-            }
-            Err(error) if error.code() != Code::PreconditionFailed => return Err(error.into()),
-            _ => {}
+    pub(crate) async fn check_branch(&self, branch: &BranchName) -> Result<(), Failure> {
+        let repository = &self.link.source.repository;
+        // A protected branch would take the merge by which a working copy commits.
+        if self.client.get_branch(repository, branch).await?.is_protected == Some(true) {
+            let message = format!(
+                "cannot commit to protected branch '{branch}' of repository '{repository}': merge into it instead. \
+                 `braid checkout -b NAME` starts a branch for this folder's changes"
+            );
+            return Err(Error::new(Code::ProtectedBranch, branch.as_str(), message).into());
         }
         match self.uncommitted(branch).try_next().await? {
             None => Ok(()),

@@ -2,11 +2,10 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use braid_client::{Client, Diff, DiffItem, DiffMode, ListItem, ListObjects, Object, StreamObjects, resumed};
+use braid_client::{Client, Diff, DiffItem, DiffMode, ListItem, ListObjects, Object, StreamObjects};
 use braid_types::{Code, CommitId, Entry, Error, ObjectPath, Reason, RefExpression};
 use futures::{StreamExt, TryStreamExt, stream};
 
-use crate::transfer::path_of_item;
 use crate::working_copy::link::Source;
 use crate::working_copy::version::Version;
 
@@ -99,17 +98,13 @@ async fn list(
     commit: &CommitId,
     mut take: impl FnMut(&str, Entry),
 ) -> Result<(), Error> {
-    let reference = named(commit)?;
-    let open = |after| {
-        client.stream_objects(StreamObjects {
-            repository: source.repository.clone(),
-            reference: reference.clone(),
-            prefix: source.prefix.clone(),
-            delimiter: None,
-            after,
-        })
-    };
-    let mut items = std::pin::pin!(resumed(open, path_of_item));
+    let mut items = client.stream_objects(StreamObjects {
+        repository: source.repository.clone(),
+        reference: named(commit)?,
+        prefix: source.prefix.clone(),
+        delimiter: None,
+        after: None,
+    });
     while let Some(item) = items.try_next().await? {
         if let ListItem::Object(Object { path, entry, .. }) = item
             && let Some(path) = path.as_str().strip_prefix(source.prefix.as_str())
@@ -130,20 +125,16 @@ pub(crate) async fn changes(
     if from == to {
         return Ok(Targets::new());
     }
-    let (left, right) = (named(from)?, named(to)?);
-    let open = |after| {
-        client.diff(Diff {
-            repository: source.repository.clone(),
-            left: left.clone(),
-            right: right.clone(),
-            mode: DiffMode::TwoDot,
-            prefix: source.prefix.clone(),
-            delimiter: None,
-            after,
-        })
-    };
+    let mut items = client.diff(Diff {
+        repository: source.repository.clone(),
+        left: named(from)?,
+        right: named(to)?,
+        mode: DiffMode::TwoDot,
+        prefix: source.prefix.clone(),
+        delimiter: None,
+        after: None,
+    });
     let mut changes = Targets::new();
-    let mut items = std::pin::pin!(resumed(open, path_of_change));
     while let Some(item) = items.try_next().await? {
         if let DiffItem::Entry(entry) = item {
             let there = entry.right.as_ref().or(entry.left.as_ref());
@@ -163,11 +154,4 @@ pub(crate) fn named(commit: &CommitId) -> Result<RefExpression, Error> {
 fn file(source: &Source, object: &Object) -> Option<(String, Version)> {
     let path = object.path.as_str().strip_prefix(source.prefix.as_str())?;
     Some((path.to_owned(), Version::of(&object.entry)))
-}
-
-fn path_of_change(item: &DiffItem) -> &str {
-    match item {
-        DiffItem::Entry(entry) => entry.path.as_str(),
-        DiffItem::CommonPrefix(changes) => changes.prefix.as_str(),
-    }
 }

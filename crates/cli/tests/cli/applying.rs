@@ -135,3 +135,46 @@ async fn lines_come_from_standard_input_and_the_wrong_one_is_named() {
     assert_eq!((wrong.exit, lake.calls()), (Exit::Usage, calls), "nothing was asked of the server");
     assert!(wrong.stderr.contains("line 1: missing field `address`"), "{}", wrong.stderr);
 }
+
+#[tokio::test]
+async fn a_directory_is_copied_from_one_commit_or_the_copy_fails() {
+    let lake = Lake::start().await.with(&[("d/b", "new"), ("d/a", "new")]);
+    let copy = ["cp", "braid://lake/main/d/", "braid://lake/main/e/"];
+    assert_eq!(ran(&lake, &copy).await.exit, Exit::Done);
+    let listed = lake.asked::<proto::StreamObjectsRequest>("ObjectService/StreamObjects").pop().unwrap();
+    assert_eq!(listed.reference, "c".repeat(64));
+
+    let earlier = Lake::start().await.with(&[("d/a", "old"), ("d/b", "old")]);
+    lake.change_without_commit();
+    for _ in 0..2 {
+        lake.on("ObjectService/StreamObjects", earlier.listing());
+    }
+    let mixed = ran(&lake, &copy).await;
+    assert!(mixed.exit == Exit::Refused && mixed.stderr.contains("'d/a' was changed"), "{}", mixed.stderr);
+}
+
+#[tokio::test]
+async fn no_command_creates_a_name_that_cannot_be_downloaded_and_such_objects_can_be_moved() {
+    let lake = Lake::start().await.with(&[("a", "1"), ("d/./x", "2")]);
+    let folder = tempfile::tempdir().unwrap();
+    let local = folder.path().to_str().unwrap();
+    for to in ["braid://lake/main/.", "braid://lake/main/./e/", "braid://lake/main/e//f"] {
+        for words in [
+            &["put", local, to, "--dry-run"][..],
+            &["put", "-", to],
+            &["cp", "braid://lake/main/a", to],
+            &["cp", "braid://lake/main/d/", to],
+            &["mv", "braid://lake/main/a", to],
+            &["mv", "braid://lake/main/d/", to],
+            &["init", to, local],
+        ] {
+            let refused = ran(&lake, words).await;
+            assert!(refused.stderr.contains("no client could download it"), "{words:?}: {}", refused.stderr);
+        }
+    }
+    for words in [["cp", "d/", "e/"], ["mv", "e/", "f/"], ["mv", "d/./x", "x"]] {
+        let [source, destination] = [words[1], words[2]].map(|path| format!("braid://lake/main/{path}"));
+        assert_eq!(ran(&lake, &[words[0], &source, &destination]).await.exit, Exit::Done, "{words:?}");
+    }
+    assert_eq!(lake.paths(), ["a", "f/./x", "x"]);
+}

@@ -243,7 +243,7 @@ async fn a_path_without_object_is_a_directory_or_missing() {
 }
 
 #[tokio::test]
-async fn a_broken_stream_goes_on_and_a_branch_is_said_to_have_moved() {
+async fn a_download_goes_on_at_its_commit_when_its_snapshot_expires() {
     let lake = Lake::start().await.with(&[("d/a", "1"), ("d/b", "2")]);
     let (outer, target) = target();
     let first = Lake::start().await.with(&[("d/a", "1")]);
@@ -255,7 +255,6 @@ async fn a_broken_stream_goes_on_and_a_branch_is_said_to_have_moved() {
     let got = get(&lake, "braid://lake/main/d/", &target).await;
     assert_eq!(got.exit, Exit::Done, "{}", got.stderr);
     assert_eq!(names(outer.path()), ["in/a", "in/b"]);
-    assert!(got.stderr.contains("later files come from a newer state"));
     let asked: Vec<proto::StreamDownloadsRequest> = lake.asked("ObjectService/StreamDownloads");
     assert_eq!(asked.iter().map(|asked| asked.after.as_str()).collect::<Vec<_>>(), ["", "d/a"]);
 }
@@ -276,16 +275,30 @@ fn first_download(lake: &Lake) -> Reply {
 }
 
 #[tokio::test]
-async fn what_is_not_a_branch_is_pinned_to_its_commit() {
+async fn a_ref_is_pinned_to_its_commit_where_that_has_the_same_objects() {
     let lake = Lake::start().await.with(&[("d/a", "1")]);
     let (_outer, target) = target();
-    for (reference, asked_for) in
-        [("main", "main".to_owned()), ("main$", "main$".to_owned()), ("main@", "c".repeat(64))]
-    {
+    let read_as = async |reference: &str| {
         assert_eq!(get(&lake, &format!("braid://lake/{reference}/d/"), &target).await.exit, Exit::Done);
-        let asked: Vec<proto::StreamDownloadsRequest> = lake.asked("ObjectService/StreamDownloads");
-        assert_eq!(asked.last().unwrap().reference, asked_for);
-    }
+        lake.asked::<proto::StreamDownloadsRequest>("ObjectService/StreamDownloads").pop().unwrap().reference
+    };
+    assert_eq!(read_as("main").await, "c".repeat(64));
+    let asked: Vec<proto::ResolveRefRequest> = lake.asked("RefService/ResolveRef");
+    assert_eq!(asked[0].pin_prefix.as_deref(), Some("d/"));
+    lake.change_without_commit();
+    assert_eq!(read_as("main").await, "main");
+    lake.on("RefService/ResolveRef", Reply::error(Error::new(Code::PermissionDenied, "fs:ReadCommit", "no")));
+    assert_eq!(read_as("main").await, "main");
+}
+
+#[tokio::test]
+async fn a_mirror_of_uncommitted_changes_fails_if_it_may_have_kept_a_deleted_object() {
+    let lake = Lake::start().await.with(&[("d/a", "1")]);
+    let (_outer, target) = target();
+    lake.change_without_commit();
+    lake.on("ObjectService/StreamObjects", Lake::start().await.with(&[("d/a", "1"), ("d/b", "2")]).listing());
+    let got = ran(&lake, &["get", "braid://lake/main/d/", &target, "--delete"]).await;
+    assert!(got.exit == Exit::Refused && got.stderr.contains("'b' was deleted"), "{}", got.stderr);
 }
 
 #[tokio::test]

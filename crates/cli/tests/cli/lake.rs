@@ -101,6 +101,17 @@ impl Lake {
         self.kept.lock().unwrap().script.entry(method).or_default().push_back(reply);
     }
 
+    /// Says once that the branch has uncommitted changes, for which its commit cannot stand.
+    pub(crate) fn change_without_commit(&self) {
+        let (commit_id, kind) = ("c".repeat(64), proto::RefKind::Branch.into());
+        self.on("RefService/ResolveRef", Reply::ok(&proto::ResolvedRef { commit_id, kind, can_pin: false }));
+    }
+
+    /// Returns the response that lists all objects.
+    pub(crate) fn listing(&self) -> Reply {
+        self.kept.lock().unwrap().list(&proto::StreamObjectsRequest::default())
+    }
+
     /// Returns the requests sent to `method`.
     pub(crate) fn asked<M: Message + Default>(&self, method: &str) -> Vec<M> {
         let kept = self.kept.lock().unwrap();
@@ -225,10 +236,15 @@ impl Kept {
     fn objects_call(&mut self, lake: &Lake, method: &str, message: &Bytes) -> Result<Reply, Error> {
         let message = message.clone();
         match method {
-            "RefService/ResolveRef" => Ok(Reply::ok(&proto::ResolvedRef {
-                commit_id: "c".repeat(64),
-                kind: proto::RefKind::Branch.into(),
-            })),
+            "RefService/ResolveRef" => {
+                let is_id = decode::<proto::ResolveRefRequest>(message).reference.len() == 64;
+                let kind = if is_id { proto::RefKind::Commit } else { proto::RefKind::Branch };
+                Ok(Reply::ok(&proto::ResolvedRef {
+                    commit_id: "c".repeat(64),
+                    kind: kind.into(),
+                    can_pin: true,
+                }))
+            }
             "ObjectService/StatObject" => {
                 self.object(&decode::<proto::StatObjectRequest>(message).path).map(|o| Reply::ok(&o))
             }

@@ -26,7 +26,7 @@ fn commit(digit: char, parents: &[char]) -> proto::Commit {
 }
 
 fn branch(name: &str) -> proto::Branch {
-    proto::Branch { name: name.into(), commit_id: id('b'), last_activity: None }
+    proto::Branch { name: name.into(), commit_id: id('b'), ..Default::default() }
 }
 
 fn repository() -> proto::Repository {

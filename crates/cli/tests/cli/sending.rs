@@ -183,7 +183,7 @@ async fn objects_without_a_file_are_deleted_unless_they_are_left_out() {
     fs::write(folder.path().join(".braidignore"), "*.log\nbuild/\n").unwrap();
     symlink("nowhere", folder.path().join("link")).unwrap();
     let (before, options) = (lake.objects(), ["--delete", "--exclude", "*.csv", "--dry-run"]);
-    let branch = proto::Branch { name: "main".into(), commit_id: "c".repeat(64), last_activity: None };
+    let branch = proto::Branch { name: "main".into(), commit_id: "c".repeat(64), ..Default::default() };
     lake.on("RefService/GetBranch", Reply::ok(&branch));
     let shown = put(&lake, folder.path(), "braid://lake/main/d/", &options).await;
     let end = "would delete: d/gone\nwould delete: d/old/\nwould upload 3 files (19 B), would delete 2, skipped 1\n";

@@ -16,7 +16,7 @@ fn id(digit: char) -> String {
 
 fn branch(name: &str, digit: char, active_at: Option<i64>) -> proto::Branch {
     let last_activity = active_at.map(|seconds| Timestamp { seconds, nanos: 0 });
-    proto::Branch { name: name.into(), commit_id: id(digit), last_activity }
+    proto::Branch { name: name.into(), commit_id: id(digit), last_activity, is_protected: None }
 }
 
 fn entry(action: &str, before: Option<char>, after: Option<char>) -> proto::ReflogEntry {

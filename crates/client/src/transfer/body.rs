@@ -1,11 +1,12 @@
 //! Upload data that can be read repeatedly.
 
-use std::fs::File;
+use std::fs::{File, Metadata};
 use std::io;
 use std::os::unix::fs::FileExt;
 use std::path::Path;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex};
+use std::time::SystemTime;
 
 use bytes::Bytes;
 use futures::stream::{self, BoxStream, StreamExt};
@@ -21,13 +22,39 @@ const CHUNK_BYTES: u64 = 256 << 10;
 pub enum Body {
     /// Bytes in memory.
     Bytes(Bytes),
-    /// The first `size` bytes of a file, which must not change meanwhile. Its cursor is not used.
-    File {
-        /// The open file.
-        file: Arc<File>,
-        /// Size in bytes.
-        size: u64,
-    },
+    /// A file. Its cursor is not used. Whatever reads it fails if it has changed since the body was made.
+    File(FileBody),
+}
+
+/// An open file, as it was at one moment.
+#[derive(Debug, Clone)]
+pub struct FileBody {
+    file: Arc<File>,
+    size: u64,
+    modified: SystemTime,
+}
+
+impl FileBody {
+    /// Takes a file in the state that `metadata` describes.
+    ///
+    /// # Errors
+    /// If the file system has no times of modification.
+    pub fn new(file: File, metadata: &Metadata) -> io::Result<Self> {
+        Ok(Self { file: Arc::new(file), size: metadata.len(), modified: metadata.modified()? })
+    }
+
+    /// Fills `buffer` with the bytes at `from`. Blocks the thread.
+    ///
+    /// # Errors
+    /// If the file has changed, because these bytes and those read earlier may then be of two versions.
+    pub fn read_at(&self, buffer: &mut [u8], from: u64) -> io::Result<()> {
+        let read = self.file.read_exact_at(buffer, from);
+        let now = self.file.metadata()?;
+        if now.len() != self.size || now.modified()? != self.modified {
+            return Err(io::Error::other("it changed while it was read"));
+        }
+        read
+    }
 }
 
 impl Body {
@@ -36,8 +63,8 @@ impl Body {
     /// # Errors
     /// Those of the file system.
     pub fn from_file(file: File) -> io::Result<Self> {
-        let size = file.metadata()?.len();
-        Ok(Self::File { file: Arc::new(file), size })
+        let metadata = file.metadata()?;
+        FileBody::new(file, &metadata).map(Self::File)
     }
 
     /// Creates a body from the whole file at `path`.
@@ -52,7 +79,7 @@ impl Body {
     pub fn size(&self) -> u64 {
         match self {
             Self::Bytes(bytes) => bytes.len() as u64,
-            Self::File { size, .. } => *size,
+            Self::File(file) => file.size,
         }
     }
 
@@ -63,13 +90,13 @@ impl Body {
                 take(bytes);
                 return Ok(());
             }
-            Self::File { file, size } => (file, *size),
+            Self::File(file) => (file, file.size),
         };
         let mut buffer = vec![0; CHUNK_BYTES.min(size) as usize];
         let mut from = 0;
         while from < size {
             let chunk = &mut buffer[..CHUNK_BYTES.min(size - from) as usize];
-            file.read_exact_at(chunk, from)?;
+            file.read_at(chunk, from)?;
             take(chunk);
             from += chunk.len() as u64;
         }
@@ -80,9 +107,9 @@ impl Body {
         let length = CHUNK_BYTES.min(most);
         match self {
             Self::Bytes(bytes) => Ok(bytes.slice(from as usize..(from + length) as usize)),
-            Self::File { file, .. } => tokio::task::spawn_blocking(move || {
+            Self::File(file) => tokio::task::spawn_blocking(move || {
                 let mut chunk = vec![0; length as usize];
-                file.read_exact_at(&mut chunk, from)?;
+                file.read_at(&mut chunk, from)?;
                 Ok(chunk.into())
             })
             .await

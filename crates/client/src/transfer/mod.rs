@@ -26,7 +26,7 @@ mod tests;
 
 use std::sync::Arc;
 
-pub use body::Body;
+pub use body::{Body, FileBody};
 pub(crate) use copies::AcceptedCopies;
 pub use error::TransferError;
 pub(crate) use file::EXTRA_CONNECTIONS;

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
-use braid_types::{BranchName, ObjectPath, RepositoryName, limits};
+use braid_types::{BranchName, ObjectPath, RepositoryName, check_downloadable, limits};
 use braid_wire::{
     CompleteMultipartUpload, CompletedPart, CreateMultipartUpload, MultipartUpload, Object, PartTarget,
     UploadAddress,
@@ -48,6 +48,7 @@ impl Client {
         body: &Body,
         options: &UploadOptions,
     ) -> Result<SentParts, TransferError> {
+        check_downloadable(path.as_str())?;
         let create = CreateMultipartUpload {
             repository: repository.clone(),
             branch: branch.clone(),

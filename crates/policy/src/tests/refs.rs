@@ -69,3 +69,18 @@ proptest! {
         }
     }
 }
+
+#[test]
+fn two_names_read_alike_only_with_the_same_paths_on_both() {
+    let reads_alike = |grants: &[(&str, &str)]| {
+        let rules =
+            grants.iter().map(|(refs, path)| crate::Grant::new("reader", "lake", refs, path).unwrap());
+        crate::Rights::new(rules.map(|grant| std::sync::Arc::new(grant.rules("ada"))))
+            .reads_alike("lake", ["main", "c0ffee"])
+    };
+    assert!(reads_alike(&[("", "")]));
+    assert!(reads_alike(&[("", "open/")]));
+    assert!(!reads_alike(&[("main", "")]));
+    assert!(!reads_alike(&[("main", ""), ("", "open/")]));
+    assert!(!reads_alike(&[("c0*", ""), ("", "open/")]));
+}

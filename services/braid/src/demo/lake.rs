@@ -8,7 +8,7 @@ use std::task::{Context as TaskContext, Poll};
 use anyhow::{Context, bail, ensure};
 use braid_client::{
     Body, Client, CreateRepository, Download, Entries, Link, StreamDownloads, Upload, UploadOptions,
-    UploadTarget, resumed,
+    UploadTarget,
 };
 use braid_types::{BranchName, Code, CommitId, Error, ObjectPath, PathPrefix, RefExpression, RepositoryName};
 use bytes::Bytes;
@@ -115,15 +115,12 @@ impl Lake {
         step: &mut Step,
     ) -> anyhow::Result<u64> {
         let reference = RefExpression::parse(&commit.to_hex())?;
-        let open = |after| {
-            self.client.stream_downloads(StreamDownloads {
-                repository: self.repository.clone(),
-                reference: reference.clone(),
-                prefix: PathPrefix::default(),
-                after,
-            })
-        };
-        let downloads = resumed(open, |download| download.object.path.as_str());
+        let downloads = self.client.stream_downloads(StreamDownloads {
+            repository: self.repository.clone(),
+            reference: reference.clone(),
+            prefix: PathPrefix::default(),
+            after: None,
+        });
         let reads = downloads.map(|download| {
             let reference = &reference;
             async move { self.read(reference, download?).await }

@@ -48,7 +48,8 @@ impl Service {
     pub fn get_branch<'a>(&'a self, caller: &'a Caller, request: wire::GetBranch) -> Reply<'a, wire::Branch> {
         let call = call!(GET_BRANCH, request.repository);
         let handle = move |request: wire::GetBranch| async move {
-            Ok(convert::branch(self.catalog.branch(&request.repository, &request.branch).await?))
+            let info = self.catalog.branch(&request.repository, &request.branch).await?;
+            Ok(wire::Branch { is_protected: info.is_protected, ..convert::branch(info) })
         };
         self.read(caller, call, request, handle)
     }
@@ -72,7 +73,7 @@ impl Service {
                 visible_page(page, &read, |item| item.name.as_str(), &caller.principal.rights, listing)
                     .await?;
             convert::page(page, |info| {
-                Ok(wire::Branch { name: info.name, commit_id: info.head, last_activity: info.last_activity })
+                Ok(wire::Branch { last_activity: info.last_activity, ..convert::branch(info) })
             })
         };
         self.read(caller, call, request, handle)
@@ -108,7 +109,12 @@ impl Service {
                 caller.warnings.add(&nothing_reset(&request.branch, &scope));
             }
             if let Some(commit_id) = head {
-                return Ok(wire::Branch { name: request.branch, commit_id, last_activity: None });
+                return Ok(wire::Branch {
+                    name: request.branch,
+                    commit_id,
+                    last_activity: None,
+                    is_protected: None,
+                });
             }
             let branch = self.catalog.branch(&request.repository, &request.branch).await;
             branch.map(convert::branch).map_err(Error::that_may_have_happened)
@@ -140,7 +146,12 @@ impl Service {
                 (self.guarded(caller), TakenHead::of(&request.repository, &request.reference, "reset"));
             let moving = catalog.hard_reset(&request.repository, &request.branch, &request.reference, &by);
             let head = self.taking_heads(caller, source, moving).await?;
-            Ok(wire::Branch { name: request.branch, commit_id: head, last_activity: None })
+            Ok(wire::Branch {
+                name: request.branch,
+                commit_id: head,
+                last_activity: None,
+                is_protected: None,
+            })
         };
         self.write(caller, call, request, handle)
     }
@@ -209,8 +220,17 @@ impl Service {
     ) -> Reply<'a, wire::ResolvedRef> {
         let call = call!(RESOLVE_REF, request.repository);
         let handle = move |request: wire::ResolveRef| async move {
-            let found = self.catalog.resolve_ref(&request.repository, &request.reference).await?;
-            Ok(wire::ResolvedRef { commit_id: found.commit, kind: found.kind })
+            let wire::ResolveRef { repository, reference, pin_prefix } = &request;
+            let (found, is_committed) = match pin_prefix {
+                Some(prefix) => self.catalog.resolve_directory(repository, reference, prefix).await?,
+                None => (self.catalog.resolve_ref(repository, reference).await?, false),
+            };
+            let can_pin = is_committed
+                && caller
+                    .principal
+                    .rights
+                    .reads_alike(repository.as_str(), [reference.base(), &found.commit.to_hex()]);
+            Ok(wire::ResolvedRef { commit_id: found.commit, kind: found.kind, can_pin })
         };
         self.read(caller, call, request, handle)
     }

@@ -121,16 +121,6 @@ impl Service {
         self.read(caller, call, request, handle)
     }
 
-    /// Returns whether a branch is protected from direct changes.
-    pub fn is_protected<'a>(&'a self, caller: &'a Caller, request: wire::GetBranch) -> Reply<'a, bool> {
-        let call = call!("grpc.settings.is_protected", request.repository);
-        let handle = move |wire::GetBranch { repository, branch }| async move {
-            let protection = self.catalog.repository(&repository).await?.protection;
-            Ok(protection.check(&repository, &branch, braid_catalog::DirectChange::Write).is_err())
-        };
-        self.read(caller, call, request, handle)
-    }
-
     /// Replaces the patterns of protected branches.
     pub fn set_branch_protection<'a>(
         &'a self,

@@ -252,3 +252,14 @@ async fn a_key_creates_none_that_lasts_longer() {
     let later = CreateExpiringAccessKey::new("ada", end.plus(Duration::from_secs(1)));
     assert_eq!(code(client.create_expiring_access_key(later).await), Code::InvalidArgument);
 }
+
+#[tokio::test]
+async fn a_ref_is_not_pinned_for_a_user_who_would_see_less_of_its_commit() {
+    let (node, client) = Node::with_lake().await;
+    let bo = bo(&node, Grant::new("reader", "lake", "", "open/")).await;
+    let main = reference("main");
+    assert_ne!(bo.pin(&lake(), &main, &prefix("")).await.unwrap(), main);
+    let on_main = Grant::new("reader", "lake", "main", "");
+    client.add_grant(AddGrant::new(Subject::User("bo".into()), on_main)).await.unwrap();
+    assert_eq!(bo.pin(&lake(), &main, &prefix("")).await.unwrap(), main);
+}

@@ -39,7 +39,9 @@ async fn nothing_is_uploaded_to_a_protected_branch_nor_linked_on_it() {
     let (node, client) = Node::with_lake().await;
     let link = node.uploaded(&client, &main_branch(), "a", "1").await;
     let protect = SetBranchProtection { repository: lake(), patterns: vec!["m*".into()], if_revision: None };
+    assert_eq!(client.get_branch(&lake(), &main_branch()).await.unwrap().is_protected, Some(false));
     let protection = client.set_branch_protection(protect.clone()).await.unwrap();
+    assert_eq!(client.get_branch(&lake(), &main_branch()).await.unwrap().is_protected, Some(true));
     assert_eq!(client.get_branch_protection(&lake()).await.unwrap(), protection);
     let refused = client.create_upload(&lake(), &main_branch(), target("b")).await;
     assert_eq!(code(refused), Code::ProtectedBranch);

@@ -76,3 +76,20 @@ async fn any_number_of_moves_is_taken_without_a_commit() {
     }
     assert!(client.stat_object(&lake(), &reference("main"), &path("a/7")).await.is_ok());
 }
+
+#[tokio::test]
+async fn a_directory_is_pinned_only_while_nothing_is_staged_in_it() {
+    let (node, client) = filled().await;
+    let head = at_commit(&client.get_branch(&lake(), &main_branch()).await.unwrap().commit_id);
+    let is_pinned = async |at: &str, under: &str| {
+        client.pin(&lake(), &reference(at), &prefix(under)).await.unwrap() == head
+    };
+    assert!(is_pinned("main", "").await && is_pinned("main$", "a/").await);
+    // No diff shows this write.
+    node.write(&client, &main_branch(), "a-b", "x").await;
+    assert!(!is_pinned("main", "").await && is_pinned("main", "a/").await && is_pinned("main@", "").await);
+    client.move_directory(moving("a/", "b/")).await.unwrap();
+    assert!(
+        !is_pinned("main", "a/").await && !is_pinned("main", "b/1").await && is_pinned("main", "c/").await
+    );
+}

@@ -2,7 +2,9 @@
 
 use braid_metadata::Service;
 use braid_policy::{Action, Resource};
-use braid_types::{BranchName, Code, Error, ObjectPath, PathPrefix, RefExpression, Result, limits};
+use braid_types::{
+    BranchName, Code, Error, ObjectPath, PathPrefix, RefExpression, Result, check_downloadable, limits,
+};
 use braid_wire::{
     self as wire, Apply, ApplyOperation, DeleteObjects, DeletePrefix, MoveDirectory, MoveObject, Operation,
     Removal,
@@ -192,10 +194,10 @@ fn destinations(paths: &[String], answer: &str) -> Result<Vec<String>> {
         _ => paths.iter().map(|path| format!("{folder}{}", &path[parent(path).len()..])).collect(),
     };
     if destinations == paths {
-        Err(invalid("that is where it is now: enter another path"))
-    } else {
-        Ok(destinations)
+        return Err(invalid("that is where it is now: enter another path"));
     }
+    destinations.iter().try_for_each(|destination| check_downloadable(destination))?;
+    Ok(destinations)
 }
 
 /// Browsers drop the line ends from a field. This gives them back to the folder that it began with.
@@ -220,6 +222,10 @@ mod tests {
         assert_eq!(to(&["a/x", "a/d/"], "b").unwrap(), ["b/x", "b/d/"]);
         assert_eq!(to(&["a/x", "a/d/"], "/").unwrap(), ["x", "d/"]);
         assert!(to(&["a/x", "a/d/"], "a").is_err());
+        for (from, answer) in [("a/x", "./y"), ("a/x", "b//y"), ("a/d/", "b/.."), ("a/..", "b/")] {
+            assert_eq!(to(&[from], answer).unwrap_err().code(), Code::InvalidPath, "{answer}");
+        }
+        assert_eq!(to(&["a//x"], "a/x").unwrap(), ["a/x"]);
     }
 
     #[test]

@@ -10,7 +10,7 @@ use axum::Json;
 use axum::response::IntoResponse;
 use braid_metadata::Service;
 use braid_policy::Action;
-use braid_types::{BranchName, Code, ObjectPath, Result, content_type};
+use braid_types::{BranchName, Code, ObjectPath, Result, check_downloadable, content_type};
 use braid_wire::{
     self as wire, AbortMultipartUpload, CompleteMultipartUpload, CompletedPart, CreateMultipartUpload,
     CreateUpload, LinkUpload, PartTarget, PresignParts, UploadAddress, UploadTarget,
@@ -46,6 +46,7 @@ struct Page<'a> {
 pub(crate) async fn form(visit: &Visit) -> Answer {
     let (place, path) = (visit.place().await?, visit.query.get("path"));
     let folder = &format!("{path}{}", if path.is_empty() || path.ends_with('/') { "" } else { "/" });
+    check_downloadable(folder)?;
     let branch =
         place.branch.clone().ok_or_else(|| invalid("only a branch takes uploads: choose one first"))?;
     let gateway = Link::rest(&format!("repositories/{}/branches/{branch}/objects", visit.repository()));
@@ -99,6 +100,7 @@ pub(crate) async fn step(visit: &Visit) -> Answer {
     let content_type = content_type::by_path(path.as_str()).unwrap_or(form.get("type")).to_owned();
     let (size, metadata) = (form.number("size")?, BTreeMap::new());
     if matches!(form.get("step"), "check" | "put" | "begin") {
+        check_downloadable(path.as_str())?;
         refuse_hiding(visit, &path).await?;
     }
     let answer = match form.get("step") {

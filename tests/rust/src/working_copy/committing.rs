@@ -212,3 +212,29 @@ async fn the_feed_has_one_commit_and_one_event_for_a_file() {
     let counts = ["branch.committed", "new.png", "working-copy-"].map(|text| events.matches(text).count());
     assert_eq!(counts, [1, 1, 0], "{events}");
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_user_who_may_not_delete_commits_new_files_and_no_deletion() {
+    let mut user = User::with(&[("a", "1")]).await;
+    let policy = user.files.path().join("policy.json");
+    fs::write(
+        &policy,
+        r#"{"statement": [{"effect": "deny", "action": ["fs:DeleteObject"], "resource": "*"}]}"#,
+    )
+    .unwrap();
+    user.run(&["user", "create", "adder", "--role", "writer"]).await.done();
+    user.run(&["policy", "create", "keep", policy.to_str().unwrap()]).await.done();
+    user.run(&["policy", "attach", "keep", "--user", "adder"]).await.done();
+    let key = user.run(&["user", "key", "create", "adder", "-o", "json"]).await.json().remove(0);
+    for (name, value) in &mut user.environment {
+        if let Some(own) = key[name.trim_start_matches("BRAID_").to_lowercase()].as_str() {
+            *value = own.to_owned();
+        }
+    }
+    let folder = user.cloned("folder").await;
+    fs::write(folder.join("b"), "2").unwrap();
+    user.commit(&folder).await.done();
+    fs::remove_file(folder.join("a")).unwrap();
+    user.commit(&folder).await.refused("fs:DeleteObject");
+    assert_eq!([read(&user.client, "main@", "a").await, read(&user.client, "main@", "b").await], ["1", "2"]);
+}

@@ -19,14 +19,16 @@ REF_KIND_TAG: RefKind
 REF_KIND_COMMIT: RefKind
 
 class Branch(_message.Message):
-    __slots__ = ("name", "commit_id", "last_activity")
+    __slots__ = ("name", "commit_id", "last_activity", "is_protected")
     NAME_FIELD_NUMBER: _ClassVar[int]
     COMMIT_ID_FIELD_NUMBER: _ClassVar[int]
     LAST_ACTIVITY_FIELD_NUMBER: _ClassVar[int]
+    IS_PROTECTED_FIELD_NUMBER: _ClassVar[int]
     name: str
     commit_id: str
     last_activity: _timestamp_pb2.Timestamp
-    def __init__(self, name: _Optional[str] = ..., commit_id: _Optional[str] = ..., last_activity: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ...) -> None: ...
+    is_protected: bool
+    def __init__(self, name: _Optional[str] = ..., commit_id: _Optional[str] = ..., last_activity: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., is_protected: bool = ...) -> None: ...
 
 class Tag(_message.Message):
     __slots__ = ("name", "commit_id")
@@ -189,20 +191,24 @@ class DeleteTagResponse(_message.Message):
     def __init__(self, commit_id: _Optional[str] = ...) -> None: ...
 
 class ResolveRefRequest(_message.Message):
-    __slots__ = ("repository", "reference")
+    __slots__ = ("repository", "reference", "pin_prefix")
     REPOSITORY_FIELD_NUMBER: _ClassVar[int]
     REFERENCE_FIELD_NUMBER: _ClassVar[int]
+    PIN_PREFIX_FIELD_NUMBER: _ClassVar[int]
     repository: str
     reference: str
-    def __init__(self, repository: _Optional[str] = ..., reference: _Optional[str] = ...) -> None: ...
+    pin_prefix: str
+    def __init__(self, repository: _Optional[str] = ..., reference: _Optional[str] = ..., pin_prefix: _Optional[str] = ...) -> None: ...
 
 class ResolvedRef(_message.Message):
-    __slots__ = ("commit_id", "kind")
+    __slots__ = ("commit_id", "kind", "can_pin")
     COMMIT_ID_FIELD_NUMBER: _ClassVar[int]
     KIND_FIELD_NUMBER: _ClassVar[int]
+    CAN_PIN_FIELD_NUMBER: _ClassVar[int]
     commit_id: str
     kind: RefKind
-    def __init__(self, commit_id: _Optional[str] = ..., kind: _Optional[_Union[RefKind, str]] = ...) -> None: ...
+    can_pin: bool
+    def __init__(self, commit_id: _Optional[str] = ..., kind: _Optional[_Union[RefKind, str]] = ..., can_pin: bool = ...) -> None: ...
 
 class FindMergeBaseRequest(_message.Message):
     __slots__ = ("repository", "left", "right")

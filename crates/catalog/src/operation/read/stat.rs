@@ -5,7 +5,9 @@ use std::sync::Arc;
 use braid_boxed::boxed;
 use braid_kv::{Prefetch, Snapshot};
 use braid_tree::Record;
-use braid_types::{Code, Commit, CommitId, Error, ObjectPath, RefExpression, RepositoryName, Result};
+use braid_types::{
+    Code, Commit, CommitId, Error, ObjectPath, PathPrefix, RefExpression, RepositoryName, Result,
+};
 use bytes::Bytes;
 use futures::{StreamExt, TryStreamExt, stream};
 
@@ -15,7 +17,7 @@ use crate::guards::resolution::resolve;
 use crate::record::RepositoryRecord;
 use crate::transaction::load::load_repository;
 use crate::transaction::resolve::Resolved;
-use crate::view::{Object, View};
+use crate::view::{Object, Stack, View, staged_changes};
 
 /// Maximum number of ranges read concurrently for one call.
 const PARALLEL_LOOKUPS: usize = 16;
@@ -150,6 +152,31 @@ impl Context {
         let snapshot = self.snapshot().await?;
         let repository = load_repository(&snapshot, repository).await?;
         resolve(self, &snapshot, &repository, reference).await
+    }
+
+    /// Resolves `reference`, and returns whether its commit has exactly what it shows under `prefix`.
+    ///
+    /// Any staged entry counts, also one that no diff shows because it equals the committed one: it may replace data that was lost.
+    #[boxed]
+    pub async fn resolve_directory(
+        &self,
+        repository: &RepositoryName,
+        reference: &RefExpression,
+        prefix: &PathPrefix,
+    ) -> Result<(Resolved, bool)> {
+        let snapshot = self.snapshot().await?;
+        let repository = load_repository(&snapshot, repository).await?;
+        let resolved = resolve(self, &snapshot, &repository, reference).await?;
+        let Some(branch) = resolved.staged_branch() else { return Ok((resolved, true)) };
+        let ranges = self.ranges(&repository).await?;
+        for piece in Stack::staged(branch).pieces_under(prefix.as_bytes()) {
+            if !piece.lies_on(branch.base)
+                || staged_changes(&snapshot, &ranges, &piece).try_next().await?.is_some()
+            {
+                return Ok((resolved, false));
+            }
+        }
+        Ok((resolved, true))
     }
 }
 

@@ -36,6 +36,8 @@ pub struct BranchInfo {
     /// When it was created or its head last moved. If that is not recorded, the date of its head. Uncommitted changes do not
     /// count. It is `None` in the result of creating or restoring the branch.
     pub last_activity: Option<Time>,
+    /// Whether it takes no direct changes. Only [`Context::branch`] tells that.
+    pub is_protected: Option<bool>,
 }
 
 /// A condition for [expiring](Context::expire_branch) a branch.
@@ -59,8 +61,13 @@ impl Context {
             self.with_branch_rows(self.snapshot().await?, repository, name, Prefetch::default()).await?;
         let repository = load_repository(&snapshot, repository).await?;
         let branch = load_branch(&snapshot, &repository, name).await?;
-        let mut found =
-            [BranchInfo { name: name.clone(), head: branch.head, last_activity: branch.moved_at() }];
+        let is_protected = Some(repository.protection.covers(name));
+        let mut found = [BranchInfo {
+            name: name.clone(),
+            head: branch.head,
+            last_activity: branch.moved_at(),
+            is_protected,
+        }];
         date_by_heads(&snapshot, &repository, &mut found).await?;
         let [found] = found;
         Ok(found)
@@ -82,7 +89,7 @@ impl Context {
         let mut page = page_of(&start, rows, page.limit(), |key, value| {
             let name = record::branch::parse_key(&repository.id, key)?;
             let branch = BranchRecord::decode(value)?;
-            Ok(BranchInfo { name, head: branch.head, last_activity: branch.moved_at() })
+            Ok(BranchInfo { name, head: branch.head, last_activity: branch.moved_at(), is_protected: None })
         })?;
         date_by_heads(&start.snapshot, &repository, &mut page.items).await?;
         Ok(page)

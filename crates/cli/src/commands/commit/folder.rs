@@ -161,7 +161,7 @@ async fn check_branch(
     changes: &Changes,
     console: &mut Console,
 ) -> Result<Option<String>, Failure> {
-    match copy.check_branch(branch, changes).await {
+    match copy.check_branch(branch).await {
         Err(Failure::Service(error)) if error.code() == Code::DirtyBranch => {
             let digest = copy.uploaded(branch, changes, console).await?.ok_or(error)?;
             console.note(format_args!("'{branch}' has these changes uncommitted, so they need no upload"));

@@ -1,27 +1,24 @@
 //! `cp` of a directory: one listing of the source, and one transaction for each batch of its objects.
 
 use std::fmt;
-use std::pin::pin;
 
 use braid_client::{
-    Apply, ApplyOperation, ApplyResult, Client, Copy, ListItem, Operation, StreamObjects, resumed,
+    Apply, ApplyOperation, ApplyResult, Client, Copy, ListItem, Object, Operation, StreamObjects,
 };
 use braid_types::erasure::Tombstone;
 use braid_types::limits::PAGE_ITEMS;
-use braid_types::{Code, Error, ObjectPath, PathPrefix, RefExpression, View};
+use braid_types::{Code, Error, ObjectPath, PathPrefix, RefExpression, check_downloadable};
 use futures::{StreamExt, TryStreamExt};
 use serde::Serialize;
 
 use super::{CopiedView, Cp};
 use crate::address::{BranchTreeAddress, TreeAddress, directory};
-use crate::commands::show::expression;
 use crate::console::Console;
 use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::session::Session;
 use crate::spinner::Spinner;
 use crate::text::{Count, Plain, Size};
-use crate::transfer::path_of_item;
 
 /// A copy of a directory in progress.
 struct Copying<'a> {
@@ -30,6 +27,13 @@ struct Copying<'a> {
     source: TreeAddress,
     destination: BranchTreeAddress,
     totals: Totals,
+}
+
+/// The copy of one object.
+struct Planned {
+    copy: Copy,
+    /// The checksum with which the source was listed.
+    checksum: String,
 }
 
 #[derive(Default, Serialize)]
@@ -51,7 +55,10 @@ impl Cp {
         let client = session.client.clone();
         let mut copying = Copying { options: self, client, source, destination, totals: Totals::default() };
         copying.check().await?;
-        copying.pin_source().await?;
+        copying.source.reference = copying
+            .client
+            .pin(&copying.source.repository, &copying.source.reference, &copying.source.path)
+            .await?;
         let copied = copying.copy_all(&Spinner::start(session.console), session.console).await;
         session.console.bar.finish_and_clear();
         let totals = copying.totals;
@@ -67,6 +74,9 @@ impl Cp {
 
 impl Copying<'_> {
     async fn check(&self) -> Result<(), Failure> {
+        if self.destination.path != self.source.path {
+            check_downloadable(self.destination.path.as_str())?;
+        }
         let typed = &self.options.source;
         let exists = match self.has_objects(&self.source.path).await {
             // A user who may not list has asked for an object, and that is missing.
@@ -108,31 +118,18 @@ impl Copying<'_> {
         }
     }
 
-    /// Makes all batches read one commit, if the source is an expression such as `main~1`, which can move.
-    async fn pin_source(&mut self) -> Result<(), Failure> {
-        let reference = &self.source.reference;
-        if reference.is_plain() || reference.view() == View::Staged {
-            return Ok(());
-        }
-        let found = self.client.resolve_ref(&self.source.repository, reference).await?;
-        self.source.reference = expression(&found.commit_id)?;
-        Ok(())
-    }
-
     async fn has_objects(&self, prefix: &PathPrefix) -> Result<bool, Error> {
-        let mut items = self.client.stream_objects(self.listing(prefix, None));
+        let mut items = self.client.stream_objects(self.listing(prefix));
         Ok(items.try_next().await?.is_some())
     }
 
-    fn listing(&self, prefix: &PathPrefix, after: Option<PathPrefix>) -> StreamObjects {
+    fn listing(&self, prefix: &PathPrefix) -> StreamObjects {
         let TreeAddress { repository, reference, .. } = self.source.clone();
-        StreamObjects { repository, reference, prefix: prefix.clone(), delimiter: None, after }
+        StreamObjects { repository, reference, prefix: prefix.clone(), delimiter: None, after: None }
     }
 
     async fn copy_all(&mut self, spinner: &Spinner, console: &mut Console) -> Result<(), Error> {
-        let (client, request) = (self.client.clone(), self.listing(&self.source.path, None));
-        let open = |after| client.stream_objects(StreamObjects { after, ..request.clone() });
-        let mut batches = pin!(resumed(open, path_of_item).chunks(PAGE_ITEMS));
+        let mut batches = self.client.stream_objects(self.listing(&self.source.path)).chunks(PAGE_ITEMS);
         while let Some(items) = batches.next().await {
             let mut copies = Vec::with_capacity(items.len());
             for item in items {
@@ -155,14 +152,14 @@ impl Copying<'_> {
     }
 
     /// Returns `None` for the marker of a directory that is copied to the root, which has no marker.
-    fn copy_of(&self, item: ListItem) -> Result<Option<Copy>, Error> {
+    fn copy_of(&self, item: ListItem) -> Result<Option<Planned>, Error> {
         let ListItem::Object(object) = item else { return Ok(None) };
         let below = &object.path.as_str()[self.source.path.as_str().len()..];
         let path = format!("{}{below}", self.destination.path);
         if path.is_empty() {
             return Ok(None);
         }
-        Ok(Some(Copy {
+        let copy = Copy {
             reference: Some(self.source.reference.clone()),
             path: ObjectPath::new(path)?,
             source: object.path,
@@ -170,35 +167,41 @@ impl Copying<'_> {
             if_absent: self.options.if_absent,
             if_etag: None,
             if_generation: None,
-        }))
+        };
+        Ok(Some(Planned { copy, checksum: object.entry.checksum }))
     }
 
-    async fn apply(&mut self, mut copies: Vec<Copy>) -> Result<(), Error> {
+    async fn apply(&mut self, mut copies: Vec<Planned>) -> Result<(), Error> {
         if self.options.if_absent && !copies.is_empty() {
             copies = self.without_present(copies).await?;
         }
         if copies.is_empty() {
             return Ok(());
         }
-        let operation = |copy| ApplyOperation {
+        let operation = |planned: &Planned| ApplyOperation {
             repository: self.destination.repository.clone(),
             branch: self.destination.reference.clone(),
-            operation: Operation::Copy(copy),
+            operation: Operation::Copy(planned.copy.clone()),
         };
-        let request =
-            Apply { preconditions: Vec::new(), operations: copies.into_iter().map(operation).collect() };
-        for result in self.client.apply(request).await? {
-            if let ApplyResult::Put(object) = result {
-                self.totals.objects += 1;
-                self.totals.bytes += object.entry.size;
-            }
+        let request = Apply { preconditions: Vec::new(), operations: copies.iter().map(operation).collect() };
+        let mut changed = None;
+        for (planned, result) in copies.into_iter().zip(self.client.apply(request).await?) {
+            let ApplyResult::Put(Object { entry, .. }) = result else { continue };
+            self.totals.objects += 1;
+            self.totals.bytes += entry.size;
+            // A source that could not be pinned is read again by each transaction.
+            changed = changed.or((entry.checksum != planned.checksum).then_some(planned.copy.source));
         }
-        Ok(())
+        let Some(path) = changed else { return Ok(()) };
+        let message = format!(
+            "'{path}' was changed during the copy, so the destination has objects of two states: copy again, or from a commit"
+        );
+        Err(Error::new(Code::PreconditionFailed, path.as_str(), message))
     }
 
-    async fn without_present(&mut self, copies: Vec<Copy>) -> Result<Vec<Copy>, Error> {
+    async fn without_present(&mut self, copies: Vec<Planned>) -> Result<Vec<Planned>, Error> {
         let branch = RefExpression::parse(self.destination.reference.as_str())?;
-        let paths = copies.iter().map(|copy| copy.path.clone()).collect();
+        let paths = copies.iter().map(|planned| planned.copy.path.clone()).collect();
         let found = self.client.stat_objects(&self.destination.repository, &branch, paths).await?;
         self.totals.skipped += found.iter().flatten().count() as u64;
         Ok(copies.into_iter().zip(found).filter(|(_, found)| found.is_none()).map(|(copy, _)| copy).collect())

@@ -1,6 +1,5 @@
 //! Uploading a single file, or standard input.
 
-use std::future::ready;
 use std::io::Seek;
 use std::path::Path;
 
@@ -15,7 +14,7 @@ use crate::console::Console;
 use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::session::Session;
-use crate::transfer::{LocalFile, Meter, Outcome, TransferError, open, send_one, unchanged};
+use crate::transfer::{LocalFile, Meter, Outcome, open, send_one, unchanged};
 
 impl Put {
     pub(super) async fn send_stdin(self, session: &mut Session<'_>) -> Result<Exit, Failure> {
@@ -23,7 +22,7 @@ impl Put {
         let path = path_of(&self.target.as_typed(&session.client).await?, None)?;
         let body = spooled(session).await?;
         let action = format!("upload to '{path}'");
-        self.send_body(session, path, &body, ready(Ok(())), &action).await
+        self.send_body(session, path, &body, &action).await
     }
 
     pub(super) async fn send_file(self, session: &mut Session<'_>, size: u64) -> Result<Exit, Failure> {
@@ -32,8 +31,7 @@ impl Put {
         let action = format!("upload '{}'", self.source().display());
         let file = LocalFile { path: self.source().to_owned(), size, follow: true };
         let opened = open(file).await.map_err(|error| error.into_failure(&action))?;
-        let body = opened.body();
-        self.send_body(session, path, &body, opened.check_unchanged(), &action).await
+        self.send_body(session, path, &opened.body(), &action).await
     }
 
     async fn send_body(
@@ -41,7 +39,6 @@ impl Put {
         session: &mut Session<'_>,
         path: ObjectPath,
         body: &Body,
-        is_whole: impl Future<Output = Result<(), TransferError>>,
         action: &str,
     ) -> Result<Exit, Failure> {
         self.check_branch(&session.client).await?;
@@ -56,7 +53,7 @@ impl Put {
         }
         let meter = Meter::start(session.console, Some(body.size()));
         let sending = self.sending(&session.client, meter);
-        let sent = Box::pin(send_one(&sending, path, body, None, is_whole)).await;
+        let sent = Box::pin(send_one(&sending, path, body, None)).await;
         report(sent.map_err(|error| error.into_failure(action))?, session.console).await
     }
 

@@ -13,9 +13,10 @@ use crate::view::{SnapshotLine, TableLine, TableView};
 
 /// Lists the tables in and below a directory. One that cannot be read does not hide the others, but fails the command.
 pub(super) async fn list(at: &RefAddress, directory: &str, session: Session<'_>) -> Result<(), Failure> {
-    let tree = RemoteTree::new(&session.client, &at.repository, &at.reference);
+    let pinned = &pin(at, directory, &session.client).await?;
+    let tree = RemoteTree::new(&session.client, &at.repository, &pinned.reference);
     let (mut after, mut failure) = (None, None);
-    while let Some(table) = next_table(&session.client, at, directory, after).await? {
+    while let Some(table) = next_table(&session.client, pinned, directory, after).await? {
         match tree.summary(&table).await.map_err(|error| unreadable(&table, &error)) {
             Ok(Some(summary)) => session.console.show(&TableLine(summary)).await?,
             Ok(None) => {}
@@ -29,6 +30,12 @@ pub(super) async fn list(at: &RefAddress, directory: &str, session: Session<'_>)
             Some(PathPrefix::new(format!("{}{}", if table.is_empty() { LOG } else { &table }, char::MAX))?);
     }
     failure.map_or(Ok(()), |error| Err(error.into()))
+}
+
+/// Returns the address at which all files of a log are read.
+async fn pin(at: &RefAddress, directory: &str, client: &Client) -> Result<RefAddress, Error> {
+    let reference = client.pin(&at.repository, &at.reference, &PathPrefix::new(directory)?).await?;
+    Ok(RefAddress { reference, ..at.clone() })
 }
 
 async fn next_table(
@@ -58,7 +65,8 @@ async fn next_table(
 }
 
 pub(super) async fn show(at: &RefAddress, directory: &str, session: Session<'_>) -> Result<(), Failure> {
-    let tree = RemoteTree::new(&session.client, &at.repository, &at.reference);
+    let pinned = &pin(at, directory, &session.client).await?;
+    let tree = RemoteTree::new(&session.client, &at.repository, &pinned.reference);
     let log = open(&tree, at, directory).await?;
     let state = log.state().await.map_err(|error| unreadable(directory, &error))?;
     let location = format!("s3://{}/{}/{directory}", at.repository, at.reference);
@@ -66,7 +74,8 @@ pub(super) async fn show(at: &RefAddress, directory: &str, session: Session<'_>)
 }
 
 pub(super) async fn log(at: &RefAddress, directory: &str, session: Session<'_>) -> Result<(), Failure> {
-    let tree = RemoteTree::new(&session.client, &at.repository, &at.reference);
+    let pinned = &pin(at, directory, &session.client).await?;
+    let tree = RemoteTree::new(&session.client, &at.repository, &pinned.reference);
     let log = open(&tree, at, directory).await?;
     let mut next = Some(log.last);
     while let Some(newest) = next.take() {

@@ -3,12 +3,17 @@
 use std::sync::Arc;
 
 use braid_types::integrity::{Crc, Found, Recorded, Verdict};
-use braid_types::{Code, Error, RetryPolicy, SystemRandom};
-use braid_wire::Retries;
+use braid_types::{Code, Error, ObjectPath, PathPrefix, RetryPolicy, SystemRandom};
+use braid_wire::{
+    CopyObject, ImportSource, ImportSourceKind, MoveDirectory, MoveObject, Retries, StartImport, UploadTarget,
+};
 use md5::{Digest, Md5};
 use serde_json::Value;
 
+use super::store::{branch, path, reference, repository};
+use crate::tests::fake::Fake;
 use crate::transfer::copies::judge_as_client;
+use crate::{Body, UploadOptions};
 
 /// The data that the cases' entries were made for, and other data.
 const DATA: [&[u8]; 2] = [b"123456789", b"123456780"];
@@ -68,5 +73,74 @@ async fn urls_are_renewed_as_in_all_clients() {
         let stale = || Error::new(Code::PermissionDenied, "", "expired");
         let renewals = (0..100).take_while(|_| retries.renewal(stale()).is_ok()).count();
         assert_eq!(renewals as u32, number("renewals"), "{}", case["name"]);
+    }
+}
+
+#[tokio::test]
+async fn names_are_refused_as_in_all_clients() {
+    let fake = Fake::start().await;
+    let (client, options) = (fake.client(), UploadOptions::default());
+    let (repository, branch, reference) = (&repository(), &branch(), reference());
+    let data = Body::Bytes("1".into());
+    for case in cases("names") {
+        let new = ObjectPath::new(case["path"].as_str().unwrap()).unwrap();
+        let (directory, overwrite) = (PathPrefix::new(new.as_str()).unwrap(), false);
+        let target = UploadTarget { path: new.clone(), content_type: String::new(), size: None };
+        let copy = CopyObject {
+            repository: repository.clone(),
+            reference: reference.clone(),
+            source: path(),
+            branch: branch.clone(),
+            path: new.clone(),
+            metadata: None,
+            if_absent: false,
+            if_etag: None,
+            if_generation: None,
+        };
+        let (repository, branch) = (|| repository.clone(), || branch.clone());
+        let moved = MoveObject {
+            repository: repository(),
+            branch: branch(),
+            source: path(),
+            destination: new.clone(),
+            overwrite,
+        };
+        let source = PathPrefix::new("d/").unwrap();
+        let moved_directory = MoveDirectory {
+            repository: repository(),
+            branch: branch(),
+            source,
+            destination: directory,
+            overwrite,
+        };
+        let source = ImportSource {
+            kind: ImportSourceKind::Prefix,
+            uri: "s3://b/".into(),
+            destination: new.to_string(),
+        };
+        let import = StartImport {
+            repository: repository(),
+            branch: branch(),
+            sources: vec![source],
+            commit: None,
+            allow_empty: false,
+        };
+        let calls_before = fake.asked().len();
+        let errors = [
+            client.upload(&repository(), &branch(), &new, &data, &options).await.unwrap_err().to_string(),
+            client.put_parts(&repository(), &branch(), &new, &data, &options).await.unwrap_err().to_string(),
+            client.create_uploads(&repository(), &branch(), vec![target]).await.unwrap_err().to_string(),
+            client.copy_object(copy).await.unwrap_err().to_string(),
+            client.move_object(moved).await.unwrap_err().to_string(),
+            client.move_directory(moved_directory).await.unwrap_err().to_string(),
+            client.start_import(import).await.unwrap_err().to_string(),
+        ];
+        let refusal = case["refused"].as_str();
+        assert_eq!(
+            fake.asked().len() - calls_before,
+            if refusal.is_some() { 0 } else { errors.len() },
+            "{case}"
+        );
+        assert!(errors.iter().all(|error| error.contains(refusal.unwrap_or_default())), "{case}: {errors:?}");
     }
 }

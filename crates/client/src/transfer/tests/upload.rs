@@ -195,6 +195,21 @@ async fn a_file_that_shrinks_is_the_sources_fault() {
 }
 
 #[tokio::test]
+async fn a_file_that_is_written_again_during_its_upload_is_not_linked() {
+    let file = tempfile::NamedTempFile::new().unwrap();
+    file.as_file().set_len(700_000).unwrap();
+    file.as_file().set_modified(std::time::UNIX_EPOCH).unwrap();
+    let body = Body::open(file.path()).await.unwrap();
+    let store = Store::start(vec![Act::Take]).await;
+    store.offer_upload("one", 60);
+    let rewrite = Arc::new(move |_| file.as_file().write_all(b"new").unwrap());
+    let options = UploadOptions { progress: Some(rewrite), ..UploadOptions::default() };
+    let error = upload(&store, &body, &options).await.unwrap_err();
+    assert!(error.to_string().ends_with("it changed while it was read"), "{error}");
+    assert!(body.has_checksum(&md5(DATA)).await.is_err());
+}
+
+#[tokio::test]
 async fn a_refused_link_is_the_servers_word() {
     let store = Store::start(vec![Act::Take]).await;
     store.offer_upload("one", 60);

@@ -72,7 +72,7 @@ impl Context {
         let gate = RefGate::new(self, ChangeKind::CreateBranch, [name.as_str(), source.text()], by);
         let source = Source::Ref { reference: source, hidden };
         let head = gate.retry(|| self.try_create_branch(repository, name, source, &request, &gate)).await?;
-        Ok(BranchInfo { name: name.clone(), head, last_activity: None })
+        Ok(BranchInfo { name: name.clone(), head, last_activity: None, is_protected: None })
     }
 
     /// Creates a deleted branch again, at its last head and with its attributes.
@@ -90,7 +90,7 @@ impl Context {
         let gate = RefGate::new(self, ChangeKind::CreateBranch, [name.as_str(), ""], by);
         let head =
             gate.retry(|| self.try_create_branch(repository, name, Source::Deleted, &request, &gate)).await?;
-        Ok(BranchInfo { name: name.clone(), head, last_activity: None })
+        Ok(BranchInfo { name: name.clone(), head, last_activity: None, is_protected: None })
     }
 
     async fn try_create_branch(
