@@ -2,11 +2,10 @@
 
 use braid_boxed::boxed;
 use braid_memory_cache::{Cache, CacheBuilder};
-use braid_preview::{Contents, for_each_record};
-use braid_tables::delta::{Checkpoints, EachStored, page_bytes};
+use braid_preview::{Contents, for_each_action};
+use braid_tables::delta::{Checkpoints, EachStored, UriFilter, page_bytes};
 use braid_types::Result;
 use bytes::Bytes;
-use serde_json::Value;
 use xxhash_rust::xxh3::xxh3_128;
 
 use crate::pool::DecoderPool;
@@ -44,12 +43,12 @@ impl Checkpoints for CheckpointReader {
         address: &str,
         file: Bytes,
         wanted: &[&str],
+        may_want: &UriFilter<'_>,
         each: &mut EachStored<'_>,
     ) -> Result<()> {
         let wanted = wanted.iter().map(|name| (*name).to_owned()).collect();
         let key = Key { address: address.to_owned(), hash: xxh3_128(&file), wanted };
-        let mut take =
-            |batch: &[u8]| for_each_record(batch, |(name, action): (String, Value)| each(&name, action));
+        let mut take = |batch: &[u8]| for_each_action(batch, may_want, each);
         if let Some(actions) = self.kept.get(&key) {
             return take(&actions);
         }

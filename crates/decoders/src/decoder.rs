@@ -18,8 +18,9 @@ use crate::ended::{Ended, MEMORY_BYTES};
 
 /// The longest line that a process may send.
 const MESSAGE_BYTES: u64 = 64 << 20;
-/// What one read can take from a pipe.
-const PIPE_BYTES: usize = 64 << 10;
+/// What the pipe from a process holds. It is the most that Linux gives a user without privileges.
+#[cfg(target_os = "linux")]
+const PIPE_BYTES: usize = 1 << 20;
 
 /// A process without a job. Dropping it kills the process.
 pub(crate) struct Process {
@@ -49,7 +50,10 @@ impl Process {
         command.arg(DECODER_ARGUMENT).env_clear().current_dir("/").kill_on_drop(true);
         let mut child = command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::null()).spawn()?;
         let (to, from) = child.stdin.take().zip(child.stdout.take()).expect("both are pipes");
-        Ok(Self { child, pipes: Pipes { to, from: BufReader::with_capacity(PIPE_BYTES, from) } })
+        // With a small pipe, the two processes mostly wait for each other to wake up. If the kernel refuses, jobs still work.
+        #[cfg(target_os = "linux")]
+        let _ = rustix::pipe::fcntl_setpipe_size(&from, PIPE_BYTES);
+        Ok(Self { child, pipes: Pipes { to, from: BufReader::new(from) } })
     }
 
     pub(crate) fn begin(self, request: &ToDecoder, memory: ChildMemory) -> Decoder {

@@ -2,14 +2,16 @@
 //!
 //! Each is its length and then MessagePack, because most of a checkpoint is JSON in strings, which JSON would have to escape.
 
+use braid_tables::delta::{EachStored, UriFilter};
 use braid_types::{Code, Error};
-use serde::Serialize;
 use serde::de::DeserializeOwned;
+use serde::{Deserialize, Serialize};
+use serde_json::Value;
 
 use crate::rows::Result;
 
-/// A batch is sent at this size. Two fit into a pipe, so both processes work at once.
-const BATCH_BYTES: usize = 24 << 10;
+/// A batch is sent at this size. Several fit into the pipe, so both processes work at once.
+const BATCH_BYTES: usize = 192 << 10;
 /// The most memory of one record.
 pub(crate) const RECORD_BYTES: usize = 16 << 20;
 const LENGTH_BYTES: usize = size_of::<u32>();
@@ -39,6 +41,28 @@ impl<'a, 'd> Batches<'a, 'd> {
 
     /// Adds a record, for which the parent needs this much memory.
     pub(crate) fn push(&mut self, record: &impl Serialize, bytes: usize) -> Result<()> {
+        self.push_with(bytes, |batch| rmp_serde::encode::write(batch, record))
+    }
+
+    /// Adds an action of a checkpoint: first its name, with the URI of its file if that alone identifies it, and then its fields.
+    pub(crate) fn push_action(
+        &mut self,
+        name: &str,
+        uri: Option<&str>,
+        fields: &impl Serialize,
+        bytes: usize,
+    ) -> Result<()> {
+        self.push_with(bytes, |batch| {
+            rmp_serde::encode::write(batch, &(name, uri))?;
+            rmp_serde::encode::write(batch, fields)
+        })
+    }
+
+    fn push_with(
+        &mut self,
+        bytes: usize,
+        write: impl FnOnce(&mut Vec<u8>) -> std::result::Result<(), rmp_serde::encode::Error>,
+    ) -> Result<()> {
         if bytes > RECORD_BYTES {
             return Err(format!("it has a row of more than {} MiB", RECORD_BYTES >> 20));
         }
@@ -48,13 +72,13 @@ impl<'a, 'd> Batches<'a, 'd> {
         }
         let start = self.batch.len() + LENGTH_BYTES;
         self.batch.resize(start, 0);
-        rmp_serde::encode::write(&mut self.batch, record).map_err(|error| error.to_string())?;
+        write(&mut self.batch).map_err(|error| error.to_string())?;
         let (before, encoded) = self.batch.split_at_mut(start);
         before[start - LENGTH_BYTES..].copy_from_slice(&(encoded.len() as u32).to_le_bytes());
         if self.batch.len() < BATCH_BYTES {
             return Ok(());
         }
-        (self.deliver)(std::mem::replace(&mut self.batch, Vec::with_capacity(2 * BATCH_BYTES)))
+        (self.deliver)(std::mem::replace(&mut self.batch, Vec::with_capacity(BATCH_BYTES + BATCH_BYTES / 8)))
     }
 
     pub(crate) fn finish(self) -> Result<()> {
@@ -64,17 +88,38 @@ impl<'a, 'd> Batches<'a, 'd> {
 
 /// Calls `each` with the records of a batch, or of several that were joined.
 pub fn for_each_record<R: DeserializeOwned>(
-    mut batch: &[u8],
+    batch: &[u8],
     mut each: impl FnMut(R) -> braid_types::Result<()>,
 ) -> braid_types::Result<()> {
-    while let Some((length, rest)) = batch.split_first_chunk() {
-        let parts = rest.split_at_checked(u32::from_le_bytes(*length) as usize);
-        let Some((Ok(record), later)) = parts.map(|(record, later)| (rmp_serde::from_slice(record), later))
-        else {
-            return Err(Error::new(Code::Internal, "decoder", "the decoder has sent a damaged record"));
-        };
-        each(record)?;
-        batch = later;
+    split(batch).try_for_each(|record| each(rmp_serde::from_slice(record?).map_err(|_| damaged())?))
+}
+
+/// Calls `each` with the actions in a batch of a checkpoint. Most reads want few of its files, so those that `may_want` refuses are
+/// not built.
+pub fn for_each_action(
+    batch: &[u8],
+    may_want: &UriFilter<'_>,
+    each: &mut EachStored<'_>,
+) -> braid_types::Result<()> {
+    for record in split(batch) {
+        let mut parts = rmp_serde::Deserializer::from_read_ref(record?);
+        let (name, uri) = <(&str, Option<&str>)>::deserialize(&mut parts).map_err(|_| damaged())?;
+        if uri.is_none_or(may_want) {
+            each(name, Value::deserialize(&mut parts).map_err(|_| damaged())?)?;
+        }
     }
     Ok(())
+}
+
+fn split(mut batch: &[u8]) -> impl Iterator<Item = braid_types::Result<&[u8]>> {
+    std::iter::from_fn(move || {
+        let (length, rest) = batch.split_first_chunk()?;
+        let parts = rest.split_at_checked(u32::from_le_bytes(*length) as usize);
+        batch = parts.map_or(&[], |(_, later)| later);
+        Some(parts.map(|(record, _)| record).ok_or_else(damaged))
+    })
+}
+
+fn damaged() -> Error {
+    Error::new(Code::Internal, "decoder", "the decoder has sent a damaged record")
 }

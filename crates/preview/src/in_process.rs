@@ -4,13 +4,11 @@ use std::io;
 use std::sync::Arc;
 
 use braid_boxed::boxed;
-use braid_tables::delta::{Checkpoints, EachStored};
+use braid_tables::delta::{Checkpoints, EachStored, UriFilter};
 use braid_types::{Code, Error, Result};
 use bytes::Bytes;
-use serde::de::DeserializeOwned;
-use serde_json::Value;
 
-use crate::batches::for_each_record;
+use crate::batches::for_each_action;
 use crate::decoder::{FromDecoder, Parent};
 use crate::job::Contents;
 use crate::parquet::send_records;
@@ -25,21 +23,22 @@ impl Checkpoints for InProcess {
         _: &str,
         file: Bytes,
         wanted: &[&str],
+        may_want: &UriFilter<'_>,
         each: &mut EachStored<'_>,
     ) -> Result<()> {
         let contents = Contents::Checkpoint(wanted.iter().map(|name| (*name).to_owned()).collect());
-        read_records(&contents, file, |(name, action): (String, Value)| each(&name, action))
+        read_batches(&contents, file, |batch| for_each_action(batch, may_want, each))
     }
 }
 
-pub(crate) fn read_records<R: DeserializeOwned>(
+pub(crate) fn read_batches(
     contents: &Contents,
     file: Bytes,
-    mut each: impl FnMut(R) -> Result<()>,
+    mut each: impl FnMut(&[u8]) -> Result<()>,
 ) -> Result<()> {
     let (size, mut taken) = (file.len() as u64, Ok(()));
     let sent = send_records(contents, size, &(Arc::new(Whole(file)) as _), &mut |batch| {
-        taken = for_each_record(&batch, &mut each);
+        taken = each(&batch);
         taken.clone().map_err(|error| error.to_string())
     });
     taken.and(sent.map_err(|cause| Error::new(Code::InvalidArgument, "file", cause)))

@@ -33,7 +33,7 @@ mod tests;
 mod text;
 mod value;
 
-pub use self::batches::{BATCH_LIMIT_BYTES, for_each_record};
+pub use self::batches::{BATCH_LIMIT_BYTES, for_each_action, for_each_record};
 pub use self::decoder::{DECODER_ARGUMENT, FromDecoder, Parent, ToDecoder, run_job, serve_decoder};
 pub use self::dialect::{CsvOptions, DIALECT_SAMPLE_BYTES, Dialect};
 pub use self::diff::{Line, LineKind, Span, TextDiff, changed_words, diff};

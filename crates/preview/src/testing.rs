@@ -3,7 +3,7 @@
 use std::io;
 use std::sync::{Arc, Mutex};
 
-use braid_tables::delta::write_checkpoint;
+use braid_tables::delta::{UriFilter, write_checkpoint};
 use braid_tables::inventory::{FIELD_BYTES, Row};
 use braid_types::Code;
 use bytes::Bytes;
@@ -11,11 +11,11 @@ use serde::de::DeserializeOwned;
 use serde_json::Value;
 
 use crate::blobs::MAX_READ_BYTES;
-use crate::in_process::read_records;
+use crate::in_process::read_batches;
 use crate::rows::deletion_vector;
 use crate::{
     Blob, Contents, CsvOptions, DataFile, DiffJob, Element, FOOTER_END_BYTES, Format, FromDecoder, Kind,
-    PageJob, Parent, RowDiff, RowSet, Table, footer_bytes,
+    PageJob, Parent, RowDiff, RowSet, Table, footer_bytes, for_each_action, for_each_record,
 };
 
 #[derive(Default)]
@@ -112,11 +112,20 @@ pub(crate) const ACTIONS: [&str; 8] =
 /// Returns all records of a file, or why the file is at fault.
 pub(crate) fn records<R: DeserializeOwned>(contents: &Contents, file: &[u8]) -> Result<Vec<R>, String> {
     let mut all = Vec::new();
-    let read = read_records(contents, Bytes::copy_from_slice(file), |record| {
+    let mut take = |record| {
         all.push(record);
         Ok(())
-    });
-    read.map(|()| all).map_err(|error| {
+    };
+    read(contents, file, |batch| for_each_record(batch, &mut take))?;
+    Ok(all)
+}
+
+fn read(
+    contents: &Contents,
+    file: &[u8],
+    each: impl FnMut(&[u8]) -> braid_types::Result<()>,
+) -> Result<(), String> {
+    read_batches(contents, Bytes::copy_from_slice(file), each).map_err(|error| {
         assert_eq!(error.code(), Code::InvalidArgument, "{error}");
         error.to_string()
     })
@@ -124,8 +133,21 @@ pub(crate) fn records<R: DeserializeOwned>(contents: &Contents, file: &[u8]) -> 
 
 /// Returns the wanted actions of a checkpoint, sorted by name.
 pub(crate) fn actions(file: &[u8], wanted: &[&str]) -> Result<Vec<(String, Value)>, String> {
+    filtered_actions(file, wanted, &|_| true)
+}
+
+pub(crate) fn filtered_actions(
+    file: &[u8],
+    wanted: &[&str],
+    may_want: &UriFilter<'_>,
+) -> Result<Vec<(String, Value)>, String> {
     let contents = Contents::Checkpoint(wanted.iter().map(|name| (*name).to_owned()).collect());
-    let mut actions: Vec<(String, Value)> = records(&contents, file)?;
+    let mut actions = Vec::new();
+    let mut take = |name: &str, action| {
+        actions.push((name.to_owned(), action));
+        Ok(())
+    };
+    read(&contents, file, |batch| for_each_action(batch, may_want, &mut take))?;
     actions.sort_by(|(a, _), (b, _)| a.cmp(b));
     Ok(actions)
 }

@@ -30,7 +30,7 @@ mod version;
 mod tests;
 
 pub use self::checkpoint::{
-    CHECKPOINT_ROWS, Checkpoints, EachStored, VALUE_BYTES, page_bytes, write_checkpoint,
+    CHECKPOINT_ROWS, Checkpoints, EachStored, UriFilter, VALUE_BYTES, page_bytes, write_checkpoint,
 };
 pub use self::contents::{VersionSummary, table_name};
 pub use self::current_files::FileUse;

@@ -47,7 +47,7 @@ async fn adds(reader: &CheckpointReader, address: &str, file: &Bytes) -> Result<
         all.push(action);
         Ok(())
     };
-    reader.read_actions(address, file.clone(), &["add"], &mut take).await?;
+    reader.read_actions(address, file.clone(), &["add"], &|_| true, &mut take).await?;
     Ok(all)
 }
 
@@ -156,7 +156,7 @@ async fn a_result_that_its_reader_refused_is_not_kept() {
     let (reader, file) = (CheckpointReader::new(pool(), 8 << 20), checkpoint(1_000));
     let refusal = Error::new(Code::LimitExceeded, "", "enough");
     assert_eq!(
-        reader.read_actions("a", file.clone(), &["add"], &mut |_, _| Err(refusal.clone())).await,
+        reader.read_actions("a", file.clone(), &["add"], &|_| true, &mut |_, _| Err(refusal.clone())).await,
         Err(refusal.clone())
     );
     assert_eq!(adds(&reader, "a", &file).await.unwrap().len(), 1_000);

@@ -3,6 +3,7 @@
 use std::borrow::Cow;
 
 use braid_tables::delta::{CHECKPOINT_ROWS, VALUE_BYTES};
+use braid_types::limits::MOVED_PATH_BYTES;
 use serde::ser::{Error, Serialize, SerializeMap, Serializer};
 
 use super::assembly::Assembly;
@@ -78,7 +79,13 @@ impl<'a> Action<'a> {
         for _ in 0..rows {
             if let Some(fields) = self.assemble(&mut assemblies).ok_or_else(disagreement)? {
                 let action = Value::Struct(with_statistics(fields));
-                batches.push(&(&self.column.name, AsJson(&action)), memory_of(&action))?;
+                let name = &self.column.name;
+                batches.push_action(
+                    name,
+                    find_plain_uri(name, &action),
+                    &AsJson(&action),
+                    memory_of(&action),
+                )?;
             }
         }
         if assemblies.iter().all(Assembly::is_done) { Ok(()) } else { Err(disagreement()) }
@@ -99,6 +106,19 @@ impl<'a> Action<'a> {
             }
         }
         Some(is_present.then_some(fields))
+    }
+}
+
+/// Returns the URI of an action on a data file that has no deletion vector.
+fn find_plain_uri<'v>(name: &str, action: &'v Value<'_>) -> Option<&'v str> {
+    let ("add" | "remove", Value::Struct(fields)) = (name, action) else { return None };
+    let field = |wanted: &str| fields.iter().find(|(name, _)| name == wanted).map(|(_, value)| value);
+    match (field("path"), field("deletionVector")) {
+        // It is sent twice, and a batch has room only for a short one.
+        (Some(Value::Text(uri) | Value::Binary(uri)), None) if uri.len() <= MOVED_PATH_BYTES => {
+            str::from_utf8(uri).ok()
+        }
+        _ => None,
     }
 }
 

@@ -9,7 +9,7 @@ use serde_json::{Value, json};
 use super::writer::{flat, in_each_codec_and_encoding, nested, parquet, parquet_with};
 use super::*;
 use crate::batches::RECORD_BYTES;
-use crate::testing::{ACTIONS, actions, any_checkpoint};
+use crate::testing::{ACTIONS, actions, any_checkpoint, filtered_actions};
 
 type Actions = Vec<(String, Value)>;
 
@@ -180,4 +180,17 @@ fn a_damaged_checkpoint_is_refused_or_can_be_copied() {
 #[test]
 fn the_saved_inputs_of_the_fuzz_target_pass() {
     braid_test_inputs::replay("checkpoint", any_checkpoint);
+}
+
+#[test]
+fn only_actions_on_refused_files_without_a_deletion_vector_are_left_out() {
+    let vector = json!({"storageType": "u", "pathOrInlineDv": "ab", "sizeInBytes": 36, "cardinality": 2});
+    let kept = [
+        add(json!({"path": "a%20b"})),
+        add(json!({"path": "c", "deletionVector": vector})),
+        ("txn".to_owned(), json!({"appId": "c", "version": 1})),
+    ];
+    let refused = [add(json!({"path": "c"})), ("remove".to_owned(), json!({"path": "d"}))];
+    let file = write(&[&kept[..], &refused].concat());
+    assert_eq!(filtered_actions(&file, &ACTIONS, &|uri| uri == "a%20b").unwrap(), kept);
 }

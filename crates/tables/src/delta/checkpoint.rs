@@ -31,11 +31,14 @@ pub fn page_bytes(file_size: u64) -> u64 {
 /// Takes the name and the content of an action.
 pub type EachStored<'a> = dyn FnMut(&str, Value) -> Result<()> + Send + 'a;
 
+/// Tells by the URI in its `path` whether an action on a data file without a deletion vector may be wanted.
+pub type UriFilter<'a> = dyn Fn(&str) -> bool + Sync + 'a;
+
 /// Decodes checkpoints.
 #[boxed]
 pub trait Checkpoints: Send + Sync {
     /// Calls `each` with the wanted actions in a checkpoint, a part of one, or a sidecar, whose data is stored at `address`. Only actions
-    /// of the same name keep their order.
+    /// of the same name keep their order. It may leave out those that `may_want` refuses.
     ///
     /// Actions have the form that they have in a version, without null fields. Columns named `*_parsed` are left out, but an action
     /// with only parsed statistics gets its number of rows as `stats`.
@@ -47,6 +50,7 @@ pub trait Checkpoints: Send + Sync {
         address: &str,
         file: Bytes,
         wanted: &[&str],
+        may_want: &UriFilter<'_>,
         each: &mut EachStored<'_>,
     ) -> Result<()>;
 }

@@ -1,5 +1,7 @@
 //! The actions that add and remove data files.
 
+use std::borrow::Cow;
+
 use braid_types::Result;
 use percent_encoding::percent_decode_str;
 use serde::Deserialize;
@@ -35,11 +37,16 @@ impl FileAction {
     pub(super) fn id_of(action: &Value) -> Result<FileId> {
         let path =
             action["path"].as_str().ok_or_else(|| invalid("has an action on a file without 'path'"))?;
-        let (path, vector) = (percent_decode_str(path).decode_utf8_lossy(), &action["deletionVector"]);
+        let (path, vector) = (Self::decode_uri(path), &action["deletionVector"]);
         Ok(match vector["pathOrInlineDv"].as_str() {
             Some(name) => format!("{path}#{name}@{}", vector["offset"].as_i64().unwrap_or(0)).into(),
             None => path.into(),
         })
+    }
+
+    /// Returns the path in an action's URI, which is the id of a file without a deletion vector.
+    pub(super) fn decode_uri(uri: &str) -> Cow<'_, str> {
+        percent_decode_str(uri).decode_utf8_lossy()
     }
 
     /// Returns its fields.

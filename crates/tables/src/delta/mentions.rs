@@ -54,7 +54,7 @@ pub async fn for_each_mention(
             take(&action, name == "add" && has_parsed_bounds);
             Ok(())
         };
-        return checkpoints.read_actions(address, file, &ON_FILES[..2], &mut take_stored).await;
+        return checkpoints.read_actions(address, file, &ON_FILES[..2], &|_| true, &mut take_stored).await;
     }
     let mut has_predicate = false;
     for line in lines(&file).filter(|line| str::from_utf8(line).is_ok_and(|text| text.contains("commitInfo")))

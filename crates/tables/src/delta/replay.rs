@@ -103,7 +103,7 @@ impl Log<'_> {
         let in_sidecars: Vec<_> = wanted.iter().copied().filter(|name| FILES.contains(name)).collect();
         for part in segment.checkpoint.iter().flat_map(|(_, parts)| parts) {
             let mut sidecars = Vec::new();
-            self.read_part(part, &in_parts, &mut |name, fields| {
+            self.read_part(part, &in_parts, selection, &mut |name, fields| {
                 if name != "sidecar" {
                     return replay.take(name, fields, false);
                 }
@@ -114,7 +114,7 @@ impl Log<'_> {
             for path in sidecars {
                 let entry = self.tree.entry(&path).await?;
                 let entry = entry.ok_or_else(|| invalid(format_args!("its log lacks '{path}'")))?;
-                self.read_part(&(path, entry), &in_sidecars, &mut |name, fields| {
+                self.read_part(&(path, entry), &in_sidecars, selection, &mut |name, fields| {
                     replay.take(name, fields, false)
                 })
                 .await?;
@@ -123,22 +123,26 @@ impl Log<'_> {
         Ok(())
     }
 
-    /// Calls `each` with the wanted actions of a checkpoint's file.
+    /// Calls `each` with the wanted actions of a checkpoint's file. It may leave out those on files that are not selected.
     pub(super) async fn read_part(
         &self,
         part: &Object,
         wanted: &[&str],
+        selection: &Selection<'_>,
         each: &mut EachStored<'_>,
     ) -> Result<()> {
         let (path, entry) = part;
         let pages = page_bytes(entry.size);
         let _buffer = reserve_buffer(self.tree.budget(), entry.size.saturating_add(pages)).await?;
         let file = self.tree.read(path, entry).await?;
+        let may_want = |uri: &str| selection(&FileAction::decode_uri(uri));
         let read = match path.ends_with(".json") {
             true => for_each_action(&file, &mut |name, action| {
                 if wanted.contains(&name) { each(name, action) } else { Ok(()) }
             }),
-            false => self.tree.checkpoints().read_actions(&entry.address, file, wanted, each).await,
+            false => {
+                self.tree.checkpoints().read_actions(&entry.address, file, wanted, &may_want, each).await
+            }
         };
         read.map_err(|error| about(format_args!("'{path}':"), &error))
     }

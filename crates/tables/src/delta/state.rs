@@ -242,7 +242,7 @@ impl Log<'_> {
         }
         for part in segment.checkpoint.iter().flat_map(|(_, parts)| parts) {
             if !found.is_complete() {
-                self.read_part(part, &DEFINING, &mut |name, action| {
+                self.read_part(part, &DEFINING, NO_FILE, &mut |name, action| {
                     found.complete_with(name, &action);
                     Ok(())
                 })

@@ -9,7 +9,7 @@ use parquet::schema::types::Type;
 use serde_json::{Value, json};
 
 use super::write::GROUP_ROWS;
-use super::{Checkpoints, EachStored, write_checkpoint};
+use super::{Checkpoints, EachStored, UriFilter, write_checkpoint};
 use crate::error::invalid;
 
 pub(in crate::delta) struct RowReader;
@@ -21,9 +21,18 @@ impl Checkpoints for RowReader {
         _: &str,
         file: Bytes,
         wanted: &[&str],
+        may_want: &UriFilter<'_>,
         each: &mut EachStored<'_>,
     ) -> Result<()> {
-        read_rows(file, wanted)?.into_iter().try_for_each(|(name, action)| each(name, action))
+        let is_refused = |name: &str, action: &Value| {
+            ["add", "remove"].contains(&name)
+                && action["deletionVector"].is_null()
+                && action["path"].as_str().is_some_and(|uri| !may_want(uri))
+        };
+        read_rows(file, wanted)?
+            .into_iter()
+            .filter(|(name, action)| !is_refused(name, action))
+            .try_for_each(|(name, action)| each(name, action))
     }
 }
 
