@@ -22,6 +22,7 @@ Paths = PathLike | Iterable[PathLike]
 # In the format of a buffer: the names of fields, and the codes of Python's objects and of C's pointers.
 _FIELD_NAME = re.compile(":[^:]*:")
 _POINTER = re.compile("[OPXz&]|Z(?![efdg])")
+_SAVE_IT = "save it in a format, as with to_parquet(file) or numpy.save(file, array)"
 
 
 def wrong_type(value: object, name: str, wanted: str, way_out: str = "") -> ArgumentTypeError:
@@ -59,7 +60,7 @@ def as_path(value: object, name: str) -> str:
     if path.anchor or ".." in path.parts:
         message = (
             f"{name} must be a path in the repository, but is a Path that is absolute or has '..', like a local one: "
-            "make it relative to the repository's root, or pass a string if that is the object's name"
+            "make it relative to the repository's root, or pass a string if an object has that name"
         )
         raise InvalidArgumentError(message, subject=name)
     if isinstance(value, PurePath):
@@ -74,8 +75,15 @@ def as_path_or_root(value: object, name: str) -> str:
 def as_local(value: object, name: str) -> str:
     """Returns the name of a local file, which need not be UTF-8."""
     if not isinstance(value, str | bytes | os.PathLike):
-        raise wrong_type(value, name, "a string or a Path")
+        raise wrong_type(value, name, "a string or a Path", _way_out_for_file(value))
     return os.fsdecode(value)
+
+
+def as_local_path(value: object, name: str) -> str:
+    """Returns a file or a folder of a transfer. An empty string, as from a variable that is not set, names none."""
+    if not (path := as_local(value, name)):
+        raise InvalidArgumentError(f"{name} is empty: name a file or a folder, such as '.'", subject=name)
+    return path
 
 
 def as_list(convert: Callable[[Any, str], T], values: object, name: str) -> list[T]:
@@ -102,9 +110,20 @@ def as_metadata(value: Any, name: str) -> dict[str, str]:
     return converted
 
 
-def as_data(value: object, name: str) -> bytes | memoryview:
+def as_data(value: Any, name: str) -> bytes | memoryview:
     """Returns the content for an object. Text becomes UTF-8."""
-    return as_str(value, name).encode() if isinstance(value, str) else as_bytes(value, name, "bytes or a string")
+    if isinstance(value, str):
+        return as_str(value, name).encode()
+    wanted = "bytes or a string"
+    data = as_bytes(value, name, wanted)
+    # No program could read the memory of numbers back without their type and shape. A memoryview asks for just that.
+    if not isinstance(value, bytes | memoryview):
+        view = memoryview(value)
+        if view.ndim == 0:
+            raise wrong_type(value, name, wanted, "convert it with str()")
+        if view.ndim > 1 or view.format.lstrip("@=<>!") not in ("B", "b", "c"):
+            raise wrong_type(value, name, wanted, f"{_SAVE_IT}, or pass its tobytes()")
+    return data
 
 
 def as_bytes(value: Any, name: str, wanted: str = "bytes") -> bytes | memoryview:
@@ -118,10 +137,14 @@ def as_bytes(value: Any, name: str, wanted: str = "bytes") -> bytes | memoryview
     if isinstance(value, os.PathLike):
         raise wrong_type(value, name, wanted, "upload() sends a local file")
     if hasattr(value, "shape"):
-        raise wrong_type(
-            value, name, wanted, "save it in a format, as with to_parquet(file) or numpy.save(file, array)"
-        )
-    raise wrong_type(value, name, wanted)
+        raise wrong_type(value, name, wanted, _SAVE_IT)
+    raise wrong_type(value, name, wanted, _way_out_for_file(value))
+
+
+def _way_out_for_file(value: object) -> str:
+    if hasattr(value, "getvalue"):
+        return "pass its getvalue() to write(), or write into open(path, 'wb')"
+    return "copy it into open(path, 'wb')" if hasattr(value, "read") else ""
 
 
 def as_bool(value: object, name: str) -> bool:
