@@ -1,5 +1,6 @@
 """Servers for tests, and data to put into them."""
 
+import io
 import json
 import random
 import socket
@@ -9,6 +10,7 @@ from contextlib import contextmanager, suppress
 from harness import request
 
 import braid
+from braid import _transaction, _upload
 
 
 class Lake:
@@ -71,13 +73,34 @@ def contents(ref):
     return {found.path: found.read() for found in ref.objects()}
 
 
-def fill(branch, paths):
-    """Commits objects that share one small piece of data."""
+def stage(branch, paths, content=b"x", **options):
+    """Stages objects that share one small piece of data."""
     with branch.transaction():
-        branch.write(paths[0], b"x")
+        branch.write(paths[0], content, **options)
         for path in paths[1:]:
             branch.copy(paths[0], path)
+
+
+def fill(branch, paths, content=b"x", **options):
+    stage(branch, paths, content, **options)
     return branch.commit("Fill")
+
+
+def plant(branch, path, content=b"x"):
+    """Stages an object at any path, as the S3 API can."""
+    link = _upload.put(branch._place, _upload.Target(path, source=path), _upload.Body(io.BytesIO(content)))
+    _transaction.stage(branch._place, [link], branch._current())
+
+
+def make(folder, files):
+    for name, content in files.items():
+        (folder / name).parent.mkdir(parents=True, exist_ok=True)
+        (folder / name).write_bytes(content.encode() if isinstance(content, str) else content)
+    return folder
+
+
+def files_in(folder):
+    return {str(file.relative_to(folder)): file.read_bytes() for file in folder.rglob("*") if file.is_file()}
 
 
 class Proxy:

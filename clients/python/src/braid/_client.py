@@ -3,7 +3,7 @@
 import os
 from collections.abc import Iterator
 
-from braid import _settings
+from braid import _resuming, _settings
 from braid._arguments import (
     as_bool,
     as_local,
@@ -80,8 +80,9 @@ class Client:
 
     def repositories(self, prefix: str = "") -> Iterator[Repository]:
         request = repository_pb2.ListRepositoriesRequest(prefix=as_str_or_empty(prefix, "prefix"))
-        pages = self._connection.rpc.pages(request, repository_pb2.ListRepositoriesResponse)
-        return (self.repository(found.name) for page in pages for found in page.repositories)
+        response = repository_pb2.ListRepositoriesResponse
+        listed = _resuming.in_order_of("name", self._connection.rpc, request, response, "repositories")
+        return (self.repository(found.name) for found in listed)
 
     def create_repository(self, name: str, *, default_branch: str = "main", storage: str = "") -> Repository:
         """Creates a repository. `storage` is like `s3://bucket/prefix`; by default the server chooses."""

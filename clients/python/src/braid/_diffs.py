@@ -8,8 +8,17 @@ from braid._connection import Place
 from braid._parallel import beside
 from braid._prefixes import Prefix
 from braid._records import Change, change_of
+from braid._resuming import OneState, Shape
+from braid._states import describe
 from braid._warnings import muted
 from braid.v1 import commit_pb2
+
+_CHANGES: Shape[commit_pb2.DiffItem] = Shape(
+    commit_pb2.DiffResponse,
+    "items",
+    describe=lambda item: f"{item.entry.path}\0{describe(item.entry.left)}\0{describe(item.entry.right)}",
+    after=lambda item: item.entry.path,
+)
 
 
 def between(left: Place, right: Place, prefix: Prefix, merge: bool) -> Iterator[Change]:
@@ -53,16 +62,13 @@ def _changes(
     right: Place,
     while_reading: Callable[[], AbstractContextManager[None]],
 ) -> Iterator[Change]:
-    def advance(batch: commit_pb2.DiffResponse) -> None:
-        request.after = batch.items[-1].entry.path
-
-    batches = left.connection.rpc.stream(request, commit_pb2.DiffResponse, advance)
+    batches = OneState(right, request, _CHANGES, pin=None).batches()
     while True:
         with while_reading():
             batch = next(batches, None)
         if batch is None:
             return
-        yield from (change_of(left, right, item.entry) for item in batch.items)
+        yield from (change_of(left, right, item.entry) for item in batch)
 
 
 def _path_of(change: Change) -> str:

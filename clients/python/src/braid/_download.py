@@ -7,14 +7,19 @@ to its last is also held to its checksum, before the last bytes are handed out.
 
 import base64
 import time
+from collections import deque
 from collections.abc import Iterator, Sequence
+from functools import partial
+from itertools import islice
 
+from braid import _states
 from braid._check import Check
 from braid._connection import INLINE, INLINE_PREFIX, Place
 from braid._erased import refuse_erased
 from braid._http import OF_WORKER, BrokenError, Response
 from braid._integrity import Origin, Verdict, judge
-from braid._lookups import Answer, Kind
+from braid._lookups import BATCH_PATHS, Answer, Kind
+from braid._resuming import OneState, Shape
 from braid._retries import Retries
 from braid._rpc import Headers
 from braid._store import StaleUrlError, Tag, broken, refusal
@@ -23,6 +28,15 @@ from braid.v1 import file_system_pb2, object_pb2
 
 # Objects up to this size are always read whole, so that every read of them is verified.
 WHOLE_BYTES = 1 << 20
+# Half of the longest lifetime of a URL.
+_OLDEST_SECONDS = 450
+
+_URLS: Shape[object_pb2.Download] = Shape(
+    object_pb2.StreamDownloadsResponse,
+    "downloads",
+    describe=lambda found: _states.describe(found.object),
+    after=lambda found: found.object.path,
+)
 
 
 class Download:
@@ -160,12 +174,8 @@ class Download:
         return _MismatchError(message, subject=self.entry.path)
 
     def _renew(self, cached: bool) -> None:
-        try:
-            found = request_url(self._place, self.entry.path, self._place.connection.cache_headers(cached))
-        except NotFoundError:
-            raise changed(self._place, self.entry.path) from None
-        if found.object.physical_address != self.entry.physical_address or found.object.checksum != self.entry.checksum:
-            raise changed(self._place, self.entry.path)
+        headers = self._place.connection.cache_headers(cached)
+        found = _renewed(self._place, self.entry, partial(request_url, self._place, self.entry.path, headers))
         self._url, self._expires_at = found.url, found.expires_at.seconds
 
     def _verdict(self) -> Verdict:
@@ -225,12 +235,39 @@ def request_urls(place: Place, paths: Sequence[str], headers: Headers) -> list[A
 
 def stream_urls(place: Place, prefix: str, headers: Headers) -> Iterator[object_pb2.Download]:
     request = object_pb2.StreamDownloadsRequest(repository=place.repository, reference=place.reference, prefix=prefix)
+    return iter(OneState(place, request, _URLS, partial(_states.pin, place, prefix), headers))
 
-    def advance(batch: object_pb2.StreamDownloadsResponse) -> None:
-        request.after = batch.downloads[-1].object.path
 
-    for batch in place.connection.rpc.stream(request, object_pb2.StreamDownloadsResponse, advance, headers):
-        yield from batch.downloads
+def stream_fresh_urls(place: Place, prefix: str, headers: Headers) -> Iterator[object_pb2.Download]:
+    """Like `stream_urls`, for a reader that cannot renew them. Each has about half of its lifetime left, or more."""
+    place = _states.pin(place, prefix)
+    stream, least = stream_urls(place, prefix, headers), None
+    while waiting := deque(islice(stream, BATCH_PATHS)):
+        while waiting:
+            if waiting[0].url:
+                # The first URL is new, and so shows both the lifetime and the error of this machine's clock.
+                left = waiting[0].expires_at.seconds - time.time()
+                least = left - min(max(left / 2, 1), _OLDEST_SECONDS) if least is None else least
+                if left < least:
+                    waiting = _renew_all(place, waiting, headers)
+            yield waiting.popleft()
+
+
+def _renew_all(place: Place, old: deque[object_pb2.Download], headers: Headers) -> deque[object_pb2.Download]:
+    """An erased object has no URL, and keeps its place."""
+    answers = iter(request_urls(place, [found.object.path for found in old if found.url], headers))
+    return deque(_renewed(place, found.object, next(answers)) if found.url else found for found in old)
+
+
+def _renewed(place: Place, entry: object_pb2.Object, answer: Answer) -> object_pb2.Download:
+    """Returns the new URL of an entry, if that is for the very same data."""
+    try:
+        found: object_pb2.Download = answer()
+    except NotFoundError:
+        raise changed(place, entry.path) from None
+    if (found.object.physical_address, found.object.checksum) != (entry.physical_address, entry.checksum):
+        raise changed(place, entry.path)
+    return found
 
 
 def changed(place: Place, path: str) -> ConflictError:

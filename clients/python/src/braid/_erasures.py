@@ -33,6 +33,7 @@ from braid._erasure_records import (
     verification_of,
 )
 from braid._prefixes import as_prefix
+from braid._resuming import newest_first
 from braid.errors import BraidError, InvalidArgumentError, PreconditionFailedError, UnavailableError
 from braid.v1 import erasure_pb2
 
@@ -128,8 +129,13 @@ class ErasureMethods:
     def erasures(self) -> Iterator[Erasure]:
         """Yields the erasures that were started in this repository, newest first."""
         request = erasure_pb2.ListErasuresRequest(repository=self.name)
-        pages = self._connection.rpc.pages(request, erasure_pb2.ListErasuresResponse)
-        return (erasure_of(erasure) for page in pages for erasure in page.erasures)
+
+        def identify(erasure: erasure_pb2.Erasure) -> tuple[int, str]:
+            return erasure.requested_at.ToNanoseconds(), erasure.id
+
+        response = erasure_pb2.ListErasuresResponse
+        erasures = newest_first(self._connection.rpc, request, response, "erasures", identify)
+        return (erasure_of(erasure) for erasure in erasures)
 
     def read_erasure(self, erasure: Erasure | str) -> ErasurePlan:
         """Returns the plan of an erasure, or what its receipt lists once it has finished."""

@@ -1,17 +1,25 @@
 """Lists and searches of a ref, as messages."""
 
 from collections.abc import Iterator, Sequence
+from functools import partial
 
+from braid import _states
 from braid._connection import Place
 from braid._lookups import Answer, Kind
+from braid._resuming import OneState, Shape
 from braid._rpc import Headers
 from braid.errors import PermissionDeniedError
-from braid.v1 import object_pb2, ref_pb2, search_pb2
+from braid.v1 import object_pb2, search_pb2
 
-
-def resolve(place: Place) -> ref_pb2.ResolvedRef:
-    request = ref_pb2.ResolveRefRequest(repository=place.repository, reference=place.reference)
-    return place.connection.rpc.call(request, ref_pb2.ResolvedRef)
+_ITEMS: Shape[object_pb2.ListItem] = Shape(
+    object_pb2.StreamObjectsResponse,
+    "items",
+    describe=lambda item: item.common_prefix or _states.describe(item.object),
+    after=lambda item: item.common_prefix or item.object.path,
+)
+_HITS: Shape[search_pb2.SearchHit] = Shape(
+    search_pb2.SearchResults, "hits", describe=lambda hit: _states.describe(hit.object), after=None
+)
 
 
 def stat(place: Place, path: str) -> object_pb2.Object:
@@ -44,12 +52,7 @@ def items(place: Place, prefix: str, delimiter: str = "", headers: Headers = ())
     request = object_pb2.StreamObjectsRequest(
         repository=place.repository, reference=place.reference, prefix=prefix, delimiter=delimiter
     )
-
-    def advance(batch: object_pb2.StreamObjectsResponse) -> None:
-        request.after = batch.items[-1].common_prefix or batch.items[-1].object.path
-
-    for batch in place.connection.rpc.stream(request, object_pb2.StreamObjectsResponse, advance, headers):
-        yield from batch.items
+    return iter(OneState(place, request, _ITEMS, partial(_states.pin, place, prefix), headers))
 
 
 def hits(
@@ -64,8 +67,7 @@ def hits(
         presign=presign,
         omit_total=True,
     )
-    for page in place.connection.rpc.pages(request, search_pb2.SearchResults, headers):
-        yield from page.hits
+    return iter(OneState(place, request, _HITS, partial(_states.pin, place, prefix), headers))
 
 
 def directory(path: str) -> str:

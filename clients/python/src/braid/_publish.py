@@ -12,9 +12,9 @@ from braid._arguments import (
     wrong_type,
 )
 from braid._connection import Place
-from braid._listing import resolve
 from braid._records import Change, Commit, commit_of
 from braid._ref import Ref
+from braid._states import resolve
 from braid.errors import InvalidArgumentError, PermissionDeniedError
 from braid.v1 import commit_pb2, publish_pb2, pull_pb2, ref_pb2, undo_pb2
 from braid.v1.publish_pb2 import PromoteRequest

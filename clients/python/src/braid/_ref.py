@@ -3,10 +3,11 @@
 from collections.abc import Iterator, Sequence
 from contextlib import suppress
 from dataclasses import replace
+from functools import partial
 from pathlib import Path
 from typing import IO, Any, Literal, get_args, overload
 
-from braid import _diffs, _files, _folders, _listing, _names
+from braid import _diffs, _files, _folders, _listing, _names, _states
 from braid._arguments import (
     PathLike,
     Paths,
@@ -15,7 +16,7 @@ from braid._arguments import (
     as_count,
     as_function,
     as_list,
-    as_local,
+    as_local_path,
     as_path,
     as_path_or_root,
     as_str,
@@ -23,10 +24,11 @@ from braid._arguments import (
     optional,
 )
 from braid._connection import Place
-from braid._download import Download, request_url, stream_urls
+from braid._download import Download, request_url, stream_fresh_urls
 from braid._folders import OnProgress, Progress
 from braid._prefixes import as_prefix
 from braid._records import Change, Commit, Directory, Object, Url, commit_of, object_of, url_of
+from braid._resuming import OneState, Shape
 from braid._rows import OnRowProgress, RowDiff, diff_rows
 from braid._warnings import warn
 from braid.errors import InvalidArgumentError, NotFoundError, PermissionDeniedError
@@ -36,6 +38,10 @@ Order = Literal["path", "smallest", "largest", "oldest", "newest"]
 
 # The most bytes in a path, and so in a prefix.
 _PATH_BYTES = 1024
+
+_COMMITS: Shape[commit_pb2.Commit] = Shape(
+    commit_pb2.LogResponse, "commits", describe=lambda commit: commit.id, after=lambda commit: commit.id
+)
 
 
 class Ref:
@@ -93,9 +99,9 @@ class Ref:
         return url_of(self._place, found)
 
     def urls(self, prefix: PathLike = "") -> Iterator[Url]:
-        """Yields a URL for each object with the prefix, from one call."""
+        """Yields a URL for each object with the prefix, from one call. Those that wait too long are renewed."""
         wanted, headers = as_prefix(prefix, "prefix"), self._place.connection.cache_headers()
-        urls = (url_of(self._place, found) for found in stream_urls(self._place, wanted.text, headers))
+        urls = (url_of(self._place, found) for found in stream_fresh_urls(self._place, wanted.text, headers))
         return wanted.select(urls, lambda each: each.object.path)
 
     def read(self, path: PathLike) -> bytes:
@@ -136,7 +142,7 @@ class Ref:
         self, path: PathLike, local: PathLike, *, parallel: int | None = None, progress: OnProgress | None = None
     ) -> Progress:
         """Saves an object as a file, or the objects of a directory in a folder. Files that exist are replaced."""
-        path, folder = as_path(path, "path"), Path(as_local(local, "local"))
+        path, folder = as_path(path, "path"), Path(as_local_path(local, "local"))
         parallel = None if parallel is None else as_count(parallel, "parallel", least=1)
         progress = as_function(progress, "progress")
         return _folders.download(self._place, path, folder, parallel, progress)
@@ -243,12 +249,11 @@ class Ref:
             warn(f"there is nothing at '{self._place.address(path)}'")
 
     def _log(self, request: commit_pb2.LogRequest, paths: list[str]) -> Iterator[Commit]:
-        def advance(batch: commit_pb2.LogResponse) -> None:
-            request.after = batch.commits[-1].id
-
-        for batch in self._place.connection.rpc.stream(request, commit_pb2.LogResponse, advance):
-            yield from map(commit_of, batch.commits)
-        if paths and not request.after:
+        is_empty = True
+        for commit in OneState(self._place, request, _COMMITS, partial(_states.pin_history, self._place)):
+            is_empty = False
+            yield commit_of(commit)
+        if paths and is_empty:
             warn(f"no commit of '{self.name}' has changed {' or '.join(map(repr, paths))}")
 
 

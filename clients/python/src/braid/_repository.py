@@ -5,6 +5,7 @@ from functools import partial
 from itertools import chain, islice
 from numbers import Integral
 
+from braid import _feed
 from braid._arguments import (
     PathLike,
     as_bool,
@@ -19,6 +20,7 @@ from braid._prefixes import as_prefix
 from braid._pulls import PullRequest, Selection, filter_of, pull_request_of
 from braid._records import BranchDetails, Event, ReflogEntry, details_of, event_of, reflog_entry_of
 from braid._ref import Ref, RefLike, name_of
+from braid._resuming import in_order_of, newest_first
 from braid._secrets import AllowedHost, Secret, secret_of
 from braid.v1 import feed_pb2, pull_pb2, ref_pb2, repository_pb2, secret_pb2, undo_pb2
 
@@ -50,8 +52,8 @@ class Repository(ErasureMethods):
     def branch_details(self, prefix: str = "") -> Iterator[BranchDetails]:
         """Yields the head and the last activity of each branch, by name."""
         request = ref_pb2.ListBranchesRequest(repository=self.name, prefix=as_str_or_empty(prefix, "prefix"))
-        pages = self._connection.rpc.pages(request, ref_pb2.ListBranchesResponse)
-        return (details_of(branch) for page in pages for branch in page.branches)
+        branches = in_order_of("name", self._connection.rpc, request, ref_pb2.ListBranchesResponse, "branches")
+        return (details_of(branch) for branch in branches)
 
     def create_branch(self, name: str, source: RefLike | None = None) -> Branch:
         """Creates a branch at a commit, by default at the head of the default branch."""
@@ -76,8 +78,8 @@ class Repository(ErasureMethods):
 
     def tags(self, prefix: str = "") -> Iterator[Ref]:
         request = ref_pb2.ListTagsRequest(repository=self.name, prefix=as_str_or_empty(prefix, "prefix"))
-        pages = self._connection.rpc.pages(request, ref_pb2.ListTagsResponse)
-        return (self.ref(tag.name) for page in pages for tag in page.tags)
+        tags = in_order_of("name", self._connection.rpc, request, ref_pb2.ListTagsResponse, "tags")
+        return (self.ref(tag.name) for tag in tags)
 
     def create_tag(self, name: str, source: RefLike) -> Ref:
         request = ref_pb2.CreateTagRequest(
@@ -119,8 +121,8 @@ class Repository(ErasureMethods):
     def pull_requests(self, status: Selection = "open") -> Iterator[PullRequest]:
         """Yields pull requests, newest first. The closed ones include those that were merged."""
         request = pull_pb2.ListPullRequestsRequest(repository=self.name, filter=filter_of(status))
-        pages = self._connection.rpc.pages(request, pull_pb2.ListPullRequestsResponse)
-        return (self._pull_request(pull) for page in pages for pull in page.pull_requests)
+        pulls = in_order_of("id", self._connection.rpc, request, pull_pb2.ListPullRequestsResponse, "pull_requests")
+        return (self._pull_request(pull) for pull in pulls)
 
     def secrets(self) -> list[Secret]:
         """Lists the secrets and the server's variables that its hooks get. No call returns a value."""
@@ -164,13 +166,7 @@ class Repository(ErasureMethods):
             until_now=as_bool(until_now, "until_now"),
         )
         setattr(request, "from", as_str(start, "start"))
-
-        def advance(batch: feed_pb2.WatchResponse) -> None:
-            for event in batch.items:
-                if event.position:
-                    setattr(request, "from", event.position)
-
-        batches = self._connection.rpc.stream(request, feed_pb2.WatchResponse, advance)
+        batches = _feed.watch(self._connection.rpc, request)
         first = list(islice(batches, 1))
         sent = (event for batch in chain(first, batches) for event in batch.items)
         # A move matters at both of its ends.
@@ -178,8 +174,11 @@ class Repository(ErasureMethods):
         return (event_of(self._place(event.reference), event) for event in events if event.kind != "feed.checkpoint")
 
     def _reflog(self, request: undo_pb2.ListReflogRequest) -> Iterator[ReflogEntry]:
-        pages = self._connection.rpc.pages(request, undo_pb2.ListReflogResponse)
-        return (reflog_entry_of(entry) for page in pages for entry in page.entries)
+        def identify(entry: undo_pb2.ReflogEntry) -> tuple[int, bytes]:
+            return entry.time.ToNanoseconds(), entry.SerializeToString()
+
+        entries = newest_first(self._connection.rpc, request, undo_pb2.ListReflogResponse, "entries", identify)
+        return (reflog_entry_of(entry) for entry in entries)
 
     def _secrets(self) -> secret_pb2.Secrets:
         return self._connection.rpc.call(secret_pb2.ListSecretsRequest(repository=self.name), secret_pb2.Secrets)

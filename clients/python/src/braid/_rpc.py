@@ -10,8 +10,11 @@ import ssl
 import sys
 import uuid
 import weakref
+from collections import defaultdict
 from collections.abc import Callable, Generator, Iterator
+from contextlib import closing
 from functools import cache
+from itertools import count
 from pathlib import Path
 from typing import Any, TypeVar
 from urllib.parse import urlsplit
@@ -29,6 +32,10 @@ from braid.v1._time_limits import LONG_REQUESTS, LONG_SECONDS, SHORT_SECONDS
 
 R = TypeVar("R", bound=Message)
 Headers = tuple[tuple[str, str], ...]
+
+SNAPSHOT = "braid-snapshot"
+# A server takes 1,000 calls at once on a connection. Further ones would wait for a stream that nobody may be reading.
+_STREAMS_PER_CHANNEL = 500
 
 _OPTIONS = [
     ("grpc.max_receive_message_length", 64 << 20),
@@ -56,7 +63,8 @@ class Rpc:
     def __init__(self, settings: Settings, attempts: int) -> None:
         self._settings = settings
         self._attempts = attempts
-        self._channels: dict[tuple[int, str], grpc.Channel] = {}
+        self._channels: dict[tuple[int, str, int], grpc.Channel] = {}
+        self._open_streams: defaultdict[tuple[int, str, int], set[Any]] = defaultdict(set)
         self._failures = 0
 
     def call(self, request: Any, response: type[R], headers: Headers = ()) -> R:
@@ -80,27 +88,37 @@ class Rpc:
             request.page_token = page.next_page_token
 
     def stream(
-        self, request: Message, response: type[R], advance: Callable[[R], None] | None, headers: Headers = ()
+        self, request: Message, response: type[R], advance: Callable[[R], bool] | None
     ) -> Generator[R, None, None]:
-        """Yields the batches of a stream, and opens it again if it breaks.
+        """Yields the batches of a stream that has no snapshot to keep to, and opens it again if it breaks.
 
-        `advance` changes the request so that it goes on after a batch. Without it, the stream starts over.
+        `advance` changes the request so that it goes on after a batch, and returns whether it could. Otherwise the
+        stream starts over.
         """
         retries = Retries(self._attempts)
         while True:
-            endpoint, has_advanced = self._endpoint(), False
+            has_advanced = False
             try:
-                for message in self._stream_once(endpoint, request, headers):
-                    batch = response.FromString(message)
-                    if advance:
-                        advance(batch)
-                        retries, has_advanced = Retries(self._attempts), True
-                    yield batch
+                with closing(self.attempt_stream(request, response)) as batches:
+                    for batch, _ in batches:
+                        if advance and advance(batch):
+                            retries, has_advanced = Retries(self._attempts), True
+                        yield batch
                 return
-            except grpc.RpcError as failure:
-                error = self._failed(failure, endpoint, is_write=False)
-            if not (has_advanced and isinstance(error, ExpiredError)):
-                retries.wait_after(error)
+            except BraidError as error:
+                if not (has_advanced and isinstance(error, ExpiredError)):
+                    retries.wait_after(error)
+
+    def attempt_stream(
+        self, request: Message, response: type[R], headers: Headers = ()
+    ) -> Generator[tuple[R, str], None, None]:
+        """Yields the batches of one call, each with the name of its snapshot if other nodes can read that."""
+        endpoint = self._endpoint()
+        try:
+            for message, snapshot in self._stream_once(endpoint, request, headers):
+                yield response.FromString(message), snapshot
+        except grpc.RpcError as failure:
+            raise self._failed(failure, endpoint, is_write=False) from None
 
     def whole_stream(self, request: Any, response: type[R]) -> list[R]:
         """Returns the batches of the first attempt that does not break. A change gets one request id for all."""
@@ -111,7 +129,7 @@ class Rpc:
         while True:
             endpoint = self._endpoint()
             try:
-                return [response.FromString(message) for message in self._stream_once(endpoint, request, ())]
+                return [response.FromString(message) for message, _ in self._stream_once(endpoint, request, ())]
             except grpc.RpcError as failure:
                 error = self._failed(failure, endpoint, is_write)
             retries.wait_after(error)
@@ -122,7 +140,7 @@ class Rpc:
                 self._channels.pop(key).close()
 
     def __del__(self) -> None:
-        _fork.inherited.extend(channel for (process, _), channel in self._channels.items() if process != os.getpid())
+        _fork.inherited.extend(channel for key, channel in self._channels.items() if key[0] != os.getpid())
 
     def _call_with_retries(
         self, request: Message, response: type[R], headers: Headers, *, is_write: bool, is_repeatable: bool
@@ -148,23 +166,26 @@ class Rpc:
         _pass_on_warnings(call.initial_metadata())
         return bytes(answer)
 
-    def _stream_once(self, endpoint: str, request: Message, headers: Headers) -> Iterator[bytes]:
+    def _stream_once(self, endpoint: str, request: Message, headers: Headers) -> Iterator[tuple[bytes, str]]:
         process, metadata = os.getpid(), self._metadata(headers)
         with _fork.gate:
-            method: Any = self._channel(endpoint).unary_stream(_method_of(request.DESCRIPTOR))
+            number = next(n for n in count() if len(self._open_streams[process, endpoint, n]) < _STREAMS_PER_CHANNEL)
+            method: Any = self._channel(endpoint, number).unary_stream(_method_of(request.DESCRIPTOR))
             call = method(request.SerializeToString(), metadata=metadata)
         _streams[call] = process
+        (of_channel := self._open_streams[process, endpoint, number]).add(call)
         try:
             while os.getpid() == process:
                 with _fork.gate:
                     message = next(call, None)
-                    received = (*call.initial_metadata(), *call.trailing_metadata()) if message is None else ()
+                    received = (*call.initial_metadata(), *(call.trailing_metadata() if message is None else ()))
                 if message is None:
                     _pass_on_warnings(received)
                     return
-                yield message
+                yield message, dict(received).get(SNAPSHOT, "")
             raise UnsupportedError("this iterator was begun before a fork: make a new one in this process")
         finally:
+            of_channel.discard(call)
             if os.getpid() != process:
                 _fork.inherited.append(call)
             elif not sys.is_finalizing():
@@ -187,8 +208,8 @@ class Rpc:
         authorization = self._settings.authorization()
         return (*headers, ("authorization", authorization)) if authorization else headers
 
-    def _channel(self, endpoint: str) -> grpc.Channel:
-        key = (os.getpid(), endpoint)
+    def _channel(self, endpoint: str, number: int = 0) -> grpc.Channel:
+        key = (os.getpid(), endpoint, number)
         return self._channels.get(key) or self._channels.setdefault(key, _connect(endpoint, self._settings))
 
 

@@ -8,12 +8,12 @@ from typing import NamedTuple
 from braid import _listing, _ranks
 from braid._connection import INLINE, Place
 from braid._download import Download, request_urls, stream_urls
-from braid._listing import resolve
 from braid._lookups import BATCH_PATHS
 from braid._order import Run, Slot
 from braid._parallel import in_order
 from braid._prefixes import Prefix
 from braid._rpc import Headers
+from braid._states import branch_of, resolve
 from braid._warnings import warn
 from braid.errors import ConflictError, NotFoundError, PermissionDeniedError
 from braid.v1 import commit_pb2, object_pb2, ref_pb2, search_pb2
@@ -118,7 +118,7 @@ def select(
 ) -> tuple[Selection, list[str]]:
     """Selects from the commit that a ref names now, or that it named for the first rank. Returns the paths too."""
     prefix, resolved = wanted.of_directory, resolve(place)
-    commit, branch = resolved.commit_id, _branch_of(place, resolved)
+    commit, branch = resolved.commit_id, branch_of(place, resolved)
     unagreed = place.address(prefix) if resolved.kind == ref_pb2.REF_KIND_BRANCH else None
     if unagreed and ranks and ranks[1] > 1 and (agreed := _ranks.agree(f"{unagreed} {query}", commit)):
         commit, unagreed = agreed, None
@@ -150,12 +150,6 @@ def _warn_of_uncommitted(place: Place, name: str, prefix: str) -> None:
     if any(page.items for page in place.connection.rpc.pages(request, commit_pb2.ListDiffResponse)):
         message = f"the data set leaves out the uncommitted changes in '{place.address(prefix)}': commit them first"
         warn(message)
-
-
-def _branch_of(place: Place, resolved: ref_pb2.ResolvedRef) -> str | None:
-    """Returns the name of the branch, if the ref shows its uncommitted changes."""
-    name = place.reference.removesuffix("$")
-    return name if resolved.kind == ref_pb2.REF_KIND_BRANCH and not set(name) & set("@~^") else None
 
 
 def _with_renewal(urls: list[Found], now: float) -> tuple[list[Found], float]:
