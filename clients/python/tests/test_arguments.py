@@ -2,6 +2,7 @@
 
 import ctypes
 import inspect
+import io
 import re
 from dataclasses import is_dataclass
 from datetime import datetime, timezone
@@ -10,7 +11,7 @@ from pathlib import Path, PureWindowsPath
 import numpy
 import pandas
 import pytest
-from lakes import contents, fill
+from lakes import contents, fill, plant
 
 import braid
 from braid._rpc import Rpc
@@ -127,14 +128,14 @@ def test_a_local_path_is_refused_for_one_in_the_repository(main, local):
     ]:
         with pytest.raises(braid.InvalidArgumentError, match=f"^{argument} must be a path in the repository"):
             call()
-    main.write(local.as_posix(), b"")
+    plant(main, local.as_posix())
     assert [found.path for found in main.objects()] == [local.as_posix()]
 
 
 def test_values_of_related_types_are_taken(repository, main):
     main.write(b"a", bytearray(b"1"), metadata=[("k", b"v")], if_generation=numpy.int64(0))
     main.write("numbers", numpy.arange(3, dtype="u1"))
-    main.write("named", numpy.array([(1, 2j)], dtype=[("Object", "u1"), ("P", "c8")]))
+    main.write("named", memoryview(numpy.array([(1, 2j)], dtype=[("Object", "u1"), ("P", "c8")])))
     main.commit("First", allow_empty=1, paths={"a", "numbers", "named"}, metadata=None)
     assert (main.read("numbers"), main.stat("a").metadata, main.stat("named").size) == (b"\0\1\2", {"k": "v"}, 9)
     assert len(list(main.objects(None))) == len(list(main.ls(None))) == 3
@@ -167,6 +168,34 @@ def test_no_route_stores_addresses_in_memory(main, fs, root, value):
         with pytest.raises(braid.ArgumentTypeError, match="data must be bytes"), file:
             file.write(value)
     assert contents(main) == {}
+
+
+@pytest.mark.parametrize(
+    "value, way_out",
+    [
+        (numpy.float64(0.93), r"str\(\)"),
+        (numpy.uint8(3), r"str\(\)"),
+        (numpy.arange(3.0), "numpy.save"),
+        (numpy.zeros((2, 2), "u1"), "numpy.save"),
+        (io.BytesIO(b"1"), "getvalue.*open"),
+    ],
+)
+def test_the_memory_of_numbers_is_no_content_of_an_object(main, fs, root, value, way_out):
+    for write in (lambda: main.write("a", value), lambda: fs.pipe(f"{root}/a", value)):
+        with pytest.raises(braid.ArgumentTypeError, match=way_out):
+            write()
+    assert contents(main) == {}
+
+
+def test_an_open_file_takes_the_memory_of_numbers_as_a_local_one_does(main):
+    with main.open("a", "wb") as file:
+        file.write(numpy.arange(3.0))
+    assert main.read("a") == numpy.arange(3.0).tobytes()
+
+
+def test_an_upload_of_an_open_file_names_the_way_out(main):
+    with pytest.raises(braid.ArgumentTypeError, match="getvalue.*open"):
+        main.upload(io.BytesIO(b"1"), "a")
 
 
 def test_wrong_values_inside_an_argument_are_refused_at_the_call(repository, main, fs, root):

@@ -8,7 +8,7 @@ import pickle
 
 import fsspec
 import pytest
-from lakes import contents, counting, data, fill
+from lakes import contents, counting, data, fill, plant
 
 import braid
 
@@ -256,7 +256,7 @@ def test_all_calls_have_one_rule_for_a_name_that_is_also_a_pattern(fs, root, mai
 
 def test_a_copy_skips_no_object_silently(fs, root, main, tmp_path):
     for path in ["y/x", "y//x", "w/v/", "w/x", "z/../x"]:
-        main.write(path, path)
+        plant(main, path, path.encode())
     before, local = contents(main), tmp_path / "got"
     for call in [
         *(lambda name=name: fs.get(f"{root}/{name}", str(local), recursive=True) for name in "ywz"),

@@ -1,15 +1,13 @@
 """Folders up and down."""
 
 import os
+from contextlib import nullcontext
 
+import fsspec
 import pytest
-from lakes import contents, counting, data
+from lakes import contents, counting, data, files_in, plant
 
 import braid
-
-
-def files_in(folder):
-    return {str(file.relative_to(folder)): file.read_bytes() for file in folder.rglob("*") if file.is_file()}
 
 
 @pytest.fixture
@@ -47,7 +45,7 @@ def test_single_files_and_markers(main, folder, tmp_path):
 
 @pytest.mark.parametrize("path", ["d/../escaped", "d//escaped", "d/./escaped"])
 def test_no_path_leads_out_of_the_folder(main, tmp_path, path):
-    main.write(path, b"x")
+    plant(main, path)
     with pytest.raises(braid.InvalidArgumentError, match="cannot be the name of a file"):
         main.download("d/", tmp_path / "down")
     assert files_in(tmp_path) == {}
@@ -69,10 +67,77 @@ def test_what_cannot_be_uploaded_is_refused_before_anything_is_staged(main, fold
     assert contents(main) == {}
 
 
-def test_a_file_that_changes_during_its_upload_is_not_staged(main, folder):
+class Telling(fsspec.Callback):
+    def __init__(self, tell):
+        super().__init__()
+        self.tell = tell
+
+    def relative_update(self, inc=1):
+        self.tell(inc)
+
+
+def rewrite(file):
+    """Keeps the size, as a checkpoint does."""
+    with file.open("r+b") as output:
+        output.write(b"n")
+
+
+@pytest.mark.parametrize("change", [rewrite, lambda file: file.write_bytes(b""), lambda file: file.unlink(True)])
+@pytest.mark.parametrize("in_parts", [False, True])
+@pytest.mark.parametrize("route", ["upload", "put_file", "put", "put in a transaction"])
+def test_a_file_that_changes_during_its_upload_is_not_staged(
+    main, fs, root, folder, monkeypatch, route, in_parts, change
+):
+    file = folder / "deep/a"
+    os.utime(file, (1, 1))
+    if in_parts:
+        monkeypatch.setattr("braid._upload.IN_PARTS_ABOVE", 0)
     with pytest.raises(braid.ConflictError, match="changed during its upload"):
-        main.upload(folder, progress=lambda _: (folder / "deep/a").write_bytes(b"longer"))
+        if route == "upload":
+            main.upload(folder, progress=lambda _: change(file))
+        with fs.transaction if "transaction" in route else nullcontext():
+            of_file, of_all = Telling(lambda _: change(file)), fsspec.Callback()
+            of_all.branched = lambda *_: of_file
+            if route == "put_file":
+                fs.put_file(file, f"{root}/a", callback=of_file)
+            else:
+                fs.put(file, f"{root}/a", callback=of_all)
     assert contents(main) == {}
+
+
+def test_a_file_that_changes_before_its_turn_is_not_staged(main, folder):
+    (folder / "deep/b").write_bytes(b"b")
+    with pytest.raises(braid.ConflictError, match="b' changed during its upload"):
+        main.upload(folder, parallel=1, progress=lambda _: (folder / "deep/b").write_bytes(b"longer"))
+    assert not main.exists("deep/b")
+
+
+def test_a_symlink_of_lakectl_does_not_become_an_empty_file(main, fs, root, tmp_path):
+    main.write("d/latest", b"", metadata={"::lakefs::symlink-target": "v2"})
+    main.write("d/v2", b"2", metadata={"::lakefs::symlink-target": "copied along"})
+    for get in [
+        lambda: main.download("d", tmp_path / "one"),
+        lambda: fs.get(f"{root}/d", tmp_path / "two", recursive=True),
+        lambda: main.download("d/latest", tmp_path),
+        lambda: fs.get_file(f"{root}/d/latest", tmp_path / "latest"),
+    ]:
+        with pytest.raises(braid.InvalidArgumentError, match="'d/latest' is a symlink.*'v2'"):
+            get()
+    assert files_in(tmp_path) == {"one/v2": b"2", "two/v2": b"2"}
+
+
+def test_an_empty_local_path_is_not_the_current_folder(main, fs, root, folder, monkeypatch):
+    monkeypatch.chdir(folder)
+    main.write("d/b", b"b")
+    for transfer in [
+        lambda: main.upload("", "x/"),
+        lambda: main.download("d/", ""),
+        lambda: fs.put("", f"{root}/x/", recursive=True),
+        lambda: fs.get(f"{root}/d/", "", recursive=True),
+    ]:
+        with pytest.raises(braid.InvalidArgumentError, match="is empty: name a file or a folder"):
+            transfer()
+    assert (contents(main), files_in(folder)) == ({"d/b": b"b"}, {"deep/a": b"a"})
 
 
 def test_a_failed_download_leaves_the_old_file(lake, main, folder):

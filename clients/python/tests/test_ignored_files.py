@@ -6,7 +6,7 @@ import re
 from contextlib import nullcontext
 
 import pytest
-from lakes import contents, files_of
+from lakes import contents, files_of, make
 
 import braid
 
@@ -39,13 +39,6 @@ PIECES = [
 ]
 ENCODINGS = ["utf-8", "utf-8", "utf-8-sig", "utf-16"]
 FOLDERS = int(os.environ.get("SEEDS", 60))
-
-
-def make(folder, files):
-    for name, content in files.items():
-        (folder / name).parent.mkdir(parents=True, exist_ok=True)
-        (folder / name).write_bytes(content.encode() if isinstance(content, str) else content)
-    return folder
 
 
 def paths(branch, directory=""):

@@ -14,7 +14,7 @@ import braid
 MIB = 1 << 20
 
 
-@pytest.mark.parametrize("path", ["a.txt", "ü ber/a+b%20c?#&.txt", "a//b/../c.txt"])
+@pytest.mark.parametrize("path", ["a.txt", "ü ber/a+b%20c?#&.txt", "a\\b/..c.txt"])
 def test_what_is_written_is_read_and_described(main, path):
     main.write(path, "grün", metadata={"label": "cat"})
     found = main.stat(path)

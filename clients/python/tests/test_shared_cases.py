@@ -4,10 +4,12 @@ import base64
 import json
 import math
 import warnings
+from contextlib import suppress
 from email.utils import formatdate
 from pathlib import Path
 
 import pytest
+from lakes import files_in, stage
 
 import braid
 from braid._check import Check
@@ -19,7 +21,11 @@ from braid.v1 import object_pb2
 CASES = json.loads((Path(__file__).parents[2] / "shared-cases.json").read_text("utf-8"))
 
 
+READ = {"about"}
+
+
 def for_each_case(kind):
+    READ.add(kind)
     return pytest.mark.parametrize("case", CASES[kind], ids=lambda case: case["name"])
 
 
@@ -30,7 +36,13 @@ def lay_out(case, folder):
     for path, content in (empty | case.get("files", {})).items():
         (folder / path).parent.mkdir(parents=True, exist_ok=True)
         (folder / path).write_bytes(content.encode() if isinstance(content, str) else bytes.fromhex(content["hex"]))
+    for path, target in case.get("links", {}).items():
+        (folder / path).symlink_to(target)
     return case
+
+
+def test_every_section_is_read():
+    assert set(CASES) == READ
 
 
 @for_each_case("settings")
@@ -62,6 +74,72 @@ def test_files_are_ignored_as_in_all_clients(case, main, tmp_path):
         warnings.filterwarnings("ignore", "the upload includes")
         main.upload(tmp_path / "up")
     assert [found.path for found in main.objects() if not found.path.endswith("ignore")] == case["kept"]
+
+
+@for_each_case("names")
+def test_names_are_refused_as_in_all_clients(case, main):
+    if "refused" in case:
+        with pytest.raises(braid.InvalidArgumentError) as raised:
+            main.write(case["path"], b"")
+        assert case["refused"] in str(raised.value).removeprefix(repr(case["path"]))
+    else:
+        main.write(case["path"], b"")
+    assert [found.path for found in main.objects()] == ([] if "refused" in case else [case["path"]])
+
+
+@pytest.fixture(params=["client", "fsspec"])
+def transfers(request, main, fs, root):
+    """Functions that upload to `up/`, and that download a directory or an object."""
+    if request.param == "client":
+        return lambda local: main.upload(local, "up/"), main.download
+    return (
+        lambda local: fs.put(f"{local}/" if local.is_dir() else local, f"{root}/up/", recursive=True),
+        lambda path, local: fs.get(f"{root}/{path}", local, recursive=True),
+    )
+
+
+def sent(main):
+    return [found.path.removeprefix("up/") for found in main.objects("up/") if not found.path.endswith("/")]
+
+
+@pytest.mark.filterwarnings("ignore:the (upload|download) ")
+@for_each_case("own_files")
+def test_own_files_are_no_data_as_in_all_clients(case, main, transfers, tmp_path):
+    case, (upload, download) = lay_out(case, tmp_path), transfers
+    local, before = tmp_path / case.get("root", ""), files_in(tmp_path)
+    stage(main, [f"down/{path}" for path in case.get("written", ["z"]) + case.get("spared", [])], b"new")
+    if "refused" in case:
+        for transfer in (lambda: upload(local), lambda: download("down/" if local.is_dir() else "down/z", local)):
+            with pytest.raises(braid.InvalidArgumentError, match=case["refused"]):
+                transfer()
+        assert (sent(main), files_in(tmp_path)) == ([], before)
+        return
+    upload(local)
+    assert sent(main) == case["sent"]
+    with suppress(braid.InvalidArgumentError):
+        download("down/", local)
+    written = [str((local / path).relative_to(tmp_path)) for path in case.get("written", ["z"])]
+    assert files_in(tmp_path) == before | dict.fromkeys(written, b"new")
+
+
+@pytest.mark.filterwarnings("ignore:the upload ")
+@for_each_case("held_back")
+def test_files_are_held_back_as_in_all_clients(case, main, transfers, tmp_path):
+    case, (upload, download) = lay_out(case, tmp_path), transfers
+    local = tmp_path / case.get("root", "")
+    if "refused" in case:
+        with pytest.raises(braid.InvalidArgumentError, match=case["refused"]):
+            upload(local)
+        return
+    if "downloaded" in case:
+        for path, content in case["downloaded"].items():
+            main.write(f"down/{path}", content)
+        download("down/", local)
+        lists = {path: data for path, data in files_in(local).items() if path.endswith(".braid-held-back")}
+        lines = {path: [line for line in data.splitlines() if line[:1] != b"#"] for path, data in lists.items()}
+        assert {path: list(map(json.loads, each)) for path, each in lines.items()} == case.get("held", {})
+    upload(local)
+    assert sent(main) == case["sent"]
 
 
 @for_each_case("verification")

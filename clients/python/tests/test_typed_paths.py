@@ -6,7 +6,7 @@ from contextlib import nullcontext
 from pathlib import Path
 
 import pytest
-from lakes import contents, counting, files_of, fill
+from lakes import contents, counting, files_of, fill, plant
 
 import braid
 
@@ -233,7 +233,7 @@ def test_a_transaction_may_replace_a_directory_and_use_any_name(main):
         main.delete_directory("data")
         main.write("data", b"")
     with main.transaction():
-        main.write("a//b", b"")
+        plant(main, "a//b")
         main.write("marked/", b"")
     assert {"data", "a//b", "marked/"} < set(contents(main))
 

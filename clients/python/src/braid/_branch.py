@@ -18,10 +18,9 @@ from braid._arguments import (
     as_data,
     as_function,
     as_list,
-    as_local,
+    as_local_path,
     as_metadata,
     as_path,
-    as_path_or_root,
     as_str,
     as_str_or_empty,
     optional,
@@ -30,6 +29,7 @@ from braid._arguments import (
 from braid._connection import Place
 from braid._folders import OnProgress, Progress
 from braid._imports import Import
+from braid._new_names import as_new_path
 from braid._prefixes import as_prefix
 from braid._publish import MergePreview, Side, Take, choices_of, strategy_of
 from braid._records import Change, Commit, CommitJob, commit_job_of
@@ -151,7 +151,7 @@ class Branch(Ref):
 
         A file goes into `path` if that is a directory. After a failure, some files may be staged.
         """
-        source, path = Path(as_local(local, "local")), as_path(path, "path")
+        source, path = Path(as_local_path(local, "local")), as_new_path(path, "path")
         parallel = None if parallel is None else as_count(parallel, "parallel", least=1)
         progress = as_function(progress, "progress")
         metadata = as_metadata(metadata, "metadata")
@@ -171,13 +171,13 @@ class Branch(Ref):
 
         The object goes into `destination` if that is a directory.
         """
-        source, destination = as_path(source, "source"), as_path(destination, "destination")
+        source, destination = as_path(source, "source"), as_new_path(destination, "destination")
         origin = self._place if ref is None else replace(self._place, reference=self._name_of(ref, "ref"))
         _object_changes.copy(origin, source, self._place, destination, self._current())
 
     def move(self, source: PathLike, destination: PathLike, *, overwrite: bool = False) -> None:
         """Renames an object, or a directory of any size, atomically. An object goes into an existing directory."""
-        source, destination = as_path(source, "source"), as_path(destination, "destination")
+        source, destination = as_path(source, "source"), as_new_path(destination, "destination")
         _object_changes.move(self._place, source, destination, as_bool(overwrite, "overwrite"), self._current())
 
     def changes(self, prefix: PathLike = "") -> Iterator[Change]:
@@ -379,7 +379,7 @@ class Branch(Ref):
         message, metadata = optional(as_str, message, "message"), as_metadata(metadata, "metadata")
         if metadata and message is None:
             raise InvalidArgumentError("metadata belongs to a commit: give the import a message")
-        destination = _listing.directory(as_path_or_root(directory, "directory"))
+        destination = _listing.directory("" if directory is None else as_new_path(directory, "directory"))
         source = import_pb2.ImportSource(kind=import_pb2.IMPORT_SOURCE_KIND_PREFIX, uri=uri, destination=destination)
         request = (
             import_pb2.StartImportRequest(sources=[source])

@@ -16,6 +16,7 @@ from braid._arguments import (
 )
 from braid._connection import Place
 from braid._download import Download
+from braid._new_names import check_marker
 from braid._transaction import Transaction, stage
 from braid._upload import Body, Target
 from braid.errors import AlreadyExistsError, InvalidArgumentError, PreconditionFailedError
@@ -203,25 +204,18 @@ def content_type_of(path: str) -> str:
     return BY_EXTENSION.get(extension.lower(), "") if stem and extension.isascii() else ""
 
 
-def store(
-    place: Place,
-    target: Target,
-    body: Body,
-    transaction: Transaction | None,
-    before_staging: Callable[[], None] = lambda: None,
-) -> None:
+def store(place: Place, target: Target, body: Body, transaction: Transaction | None) -> None:
     """Uploads a body, and stages it: with the transaction, or else now."""
+    check_marker(target.path, body.size)
     with creating(place, target):
         if body.size <= (_upload.SINGLE_BYTES if transaction else _upload.IN_PARTS_ABOVE):
             link = _upload.put(place, target, body)
-            before_staging()
             if transaction:
                 transaction.put(place, link, body)
             else:
                 stage(place, [link], None)
             return
         with _upload.put_in_parts(place, target, body) as parts:
-            before_staging()
             if transaction:
                 transaction.put(place, parts.assemble())
             else:

@@ -5,21 +5,20 @@ import os
 import stat
 import threading
 from collections.abc import Callable, Iterator, Mapping
-from contextlib import suppress
 from dataclasses import dataclass
 from pathlib import Path
-from typing import IO
 
-from braid import _batches, _files, _listing, _upload
+from braid import _batches, _files, _listing, _saving, _states, _upload
 from braid._connection import INLINE, Place
-from braid._download import WHOLE_BYTES, Download, stream_urls
-from braid._erased import ErasedFiles
-from braid._ignores import Ignores, warn_of_unwanted
+from braid._download import Download, stream_urls
+from braid._ignores import warn_of_unwanted
+from braid._left_out import LeftOut
 from braid._limit import MULTIPART_BYTES, Limit, weight_of
+from braid._own_files import refuse_own
 from braid._transaction import Transaction
-from braid._upload import Body, Target
+from braid._upload import FileBody, Target
 from braid._warnings import held_in, warn
-from braid.errors import ConflictError, InvalidArgumentError, NotFoundError, PermissionDeniedError
+from braid.errors import InvalidArgumentError, NotFoundError, PermissionDeniedError
 from braid.v1 import object_pb2
 
 _Found = tuple[Path, str, os.stat_result]
@@ -53,6 +52,13 @@ class _Meter:
             if self._tell:
                 self._tell(self.progress)
 
+    def omit(self, size: int) -> None:
+        """Takes a file out of the totals."""
+        with self._lock:
+            was = self.progress
+            self.progress = Progress(was.files, was.total_files - 1, was.bytes, was.total_bytes - size)
+        self.add()
+
 
 def download(place: Place, path: str, local: Path, parallel: int | None, tell: OnProgress | None) -> Progress:
     """Saves an object as a file, or a directory's objects in a folder."""
@@ -60,46 +66,13 @@ def download(place: Place, path: str, local: Path, parallel: int | None, tell: O
     if not single:
         return _download_directory(place, _listing.directory(path), local, parallel, tell)
     meter = _Meter(1, single.entry.size, tell)
-    save(single, file_in(local, path.rpartition("/")[2], path) if local.is_dir() else local, meter.add)
+    if local.is_dir():
+        _saving.check_name(name := path.rpartition("/")[2], path)
+        local /= name
+    refuse_own(str(local))
+    _saving.save(single, local, meter.add)
     meter.add(files=1)
     return meter.progress
-
-
-def save(source: Download, file: Path, received: Callable[[int], object]) -> None:
-    """Writes an object to a file, which appears once all of it has been verified."""
-    unfinished = file.with_name(f".braid-{os.urandom(8).hex()}.part")
-    try:
-        with _created(unfinished) as output:
-            _write(source, output, received)
-        unfinished.replace(file)
-    except BaseException:
-        with suppress(OSError):
-            unfinished.unlink()
-        raise
-
-
-def _created(file: Path) -> IO[bytes]:
-    try:
-        return file.open("xb")
-    except (FileNotFoundError, NotADirectoryError):
-        file.parent.mkdir(parents=True, exist_ok=True)
-        return file.open("xb")
-
-
-def save_through(source: Download, file: Path, received: Callable[[int], object]) -> None:
-    """Like `save`, but writes to the target of a link, and into a pipe or a device."""
-    if file.exists() and not file.is_file():
-        with file.open("wb") as output:
-            _write(source, output, received)
-    else:
-        save(source, file.resolve(), received)
-
-
-def _write(source: Download, output: IO[bytes], received: Callable[[int], object]) -> None:
-    size = source.entry.size
-    for chunk in [source.read()] if size <= WHOLE_BYTES else source.chunks(0, size):
-        output.write(chunk)
-        received(len(chunk))
 
 
 def _object_at(place: Place, path: str) -> Download | None:
@@ -116,40 +89,50 @@ def _object_at(place: Place, path: str) -> Download | None:
 
 
 def _download_directory(
-    place: Place, prefix: str, folder: Path, parallel: int | None, tell: OnProgress | None
+    ref: Place, prefix: str, local: Path, parallel: int | None, tell: OnProgress | None
 ) -> Progress:
+    folder, place = _saving.Folder(local, follows_links=False), _states.pin(ref, prefix)
     request = object_pb2.GetUsageRequest(repository=place.repository, reference=place.reference, prefix=prefix)
     usage = place.connection.rpc.call(request, object_pb2.Usage)
     if not usage.objects:
-        raise NotFoundError(f"there is no object in '{place.address(prefix)}'", subject=prefix)
+        raise NotFoundError(f"there is no object in '{ref.address(prefix)}'", subject=prefix)
     meter = _Meter(usage.objects, usage.bytes, tell)
-    erased, limit = ErasedFiles(), Limit(place, parallel)
+    failures, limit = _saving.Failures(), Limit(place, parallel)
 
-    @erased.noting()
+    def admitted(downloads: Iterator[object_pb2.Download]) -> Iterator[object_pb2.Download]:
+        for found in downloads:
+            path, is_admitted = found.object.path, False
+            with failures.noting():
+                is_admitted = (path == prefix and not found.object.size) or folder.admits(name_of(found), path)
+            if is_admitted:
+                yield found
+            else:
+                meter.omit(found.object.size)
+
+    def name_of(found: object_pb2.Download) -> str:
+        name = found.object.path[len(prefix) :]
+        return name.removesuffix("/") if _is_marker(found.object) else name
+
+    @failures.noting()
     def fetch(found: object_pb2.Download) -> None:
-        path = found.object.path
-        name = path[len(prefix) :]
-        if path.endswith("/") and not found.object.size:
-            (file_in(folder, name[:-1], path) if name else folder).mkdir(parents=True, exist_ok=True)
+        file = local / name_of(found)
+        if _is_marker(found.object):
+            file.mkdir(parents=True, exist_ok=True)
         else:
-            source = Download(limit.place, found.object, found.url, found.expires_at.seconds)
-            save(source, file_in(folder, name, path), meter.add)
+            _saving.save(Download(limit.place, found.object, found.url, found.expires_at.seconds), file, meter.add)
         meter.add(files=1)
 
-    downloads = stream_urls(place, prefix, INLINE + place.connection.cache_headers())
+    downloads = admitted(stream_urls(place, prefix, INLINE + place.connection.cache_headers()))
     with limit.running(fetch, downloads, lambda found: weight_of(found.object.size)) as fetched:
         for _ in fetched:
             pass
-    erased.raise_any()
+    folder.warn_of_skipped()
+    failures.raise_any()
     return meter.progress
 
 
-def file_in(folder: Path, name: str, path: str) -> Path:
-    """Returns the file for a relative path. No path leads out of the folder, or to the file of another path."""
-    parts = name.split("/")
-    if any(part in ("", ".", "..") or "\0" in part or Path(part).name != part for part in parts):
-        raise InvalidArgumentError(f"'{path}' cannot be the name of a file: move it, or read it", subject=path)
-    return folder.joinpath(*parts)
+def _is_marker(entry: object_pb2.Object) -> bool:
+    return entry.path.endswith("/") and not entry.size
 
 
 @dataclass(frozen=True)
@@ -157,11 +140,6 @@ class _File:
     local: Path
     target: Target
     found: os.stat_result
-
-    def check_unchanged(self) -> None:
-        now = self.local.stat()
-        if (now.st_size, now.st_mtime_ns) != (self.found.st_size, self.found.st_mtime_ns):
-            raise ConflictError(f"'{self.local}' changed during its upload: upload it again", subject=str(self.local))
 
 
 # A file that is sent in parts has no URL yet.
@@ -189,17 +167,14 @@ def upload(
 
     def put(job: _Job) -> object_pb2.Link | None:
         file, to = job
-        file.check_unchanged()
         with file.local.open("rb") as content:
-            body = Body(content, meter.add)
+            body = FileBody(content, file.found, meter.add)
             if to is None:
                 with held_in(warnings):
-                    _files.store(limit.place, file.target, body, transaction, file.check_unchanged)
+                    _files.store(limit.place, file.target, body, transaction)
                 meter.add(files=1)
                 return None
-            link = _upload.put(limit.place, file.target, body, to)
-        file.check_unchanged()
-        return link
+            return _upload.put(limit.place, file.target, body, to)
 
     def weight(job: _Job) -> int:
         file, to = job
@@ -220,26 +195,29 @@ def upload(
 def _selected(place: Place, local: Path, path: str, changes: Transaction) -> list[_Found]:
     """Returns the files to upload, each with its path in the repository."""
     if not local.is_dir():
+        refuse_own(str(local))
         if changes.is_directory(place, path):
             path = _listing.inside(path, local.name)
         return [(local, path, _checked(local, path))]
-    files = list(_walk(local, "", Ignores(local), ()))
+    left_out = LeftOut(local)
+    files = list(_walk(local, "", left_out, ()))
+    left_out.warn()
     if not files:
         raise NotFoundError(f"there is no file in '{local}', or .braidignore leaves out all", subject=str(local))
     warn_of_unwanted(local, [name for _, name, _ in files])
     return [(file, _listing.directory(path) + name, found) for file, name, found in files]
 
 
-def _walk(folder: Path, prefix: str, ignores: Ignores, around: tuple[Path, ...]) -> Iterator[_Found]:
+def _walk(folder: Path, prefix: str, left_out: LeftOut, around: tuple[Path, ...]) -> Iterator[_Found]:
     """Yields each file with its relative path. Links are followed; what cannot be uploaded is an error."""
     if (real := folder.resolve()) in around:
         raise InvalidArgumentError(f"'{folder}' is a link to a folder around it: remove it", subject=str(folder))
     for entry in sorted(folder.iterdir()):
         path, is_folder = prefix + entry.name, os.path.isdir(entry)
-        if ignores.leaves_out(path, is_folder):
+        if left_out.covers(path, is_folder):
             continue
         if is_folder:
-            yield from _walk(entry, f"{path}/", ignores, (*around, real))
+            yield from _walk(entry, f"{path}/", left_out, (*around, real))
         else:
             yield entry, path, _checked(entry, path)
 

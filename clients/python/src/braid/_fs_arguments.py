@@ -8,7 +8,7 @@ from fsspec.utils import stringify_path
 from braid._arguments import (
     as_count,
     as_list,
-    as_local,
+    as_local_path,
     as_path,
     wrong_type,
 )
@@ -20,7 +20,7 @@ def as_name(value: Any, name: str) -> str:
 
 
 def as_local_name(value: Any, name: str) -> str:
-    return as_local(stringify_path(value), name)
+    return as_local_path(stringify_path(value), name)
 
 
 def as_names(value: Any, name: str) -> str | list[str]:

@@ -1,13 +1,15 @@
 """The part of the fsspec file system that finds and lists names."""
 
 import itertools
+import os
 import re
 from collections.abc import Iterator
 from contextlib import contextmanager, suppress
 from contextvars import ContextVar
 from datetime import datetime, timezone
+from functools import partial
 from glob import has_magic
-from typing import Any
+from typing import Any, TypeVar
 
 from fsspec.spec import AbstractFileSystem
 
@@ -20,12 +22,16 @@ from braid._connection import Place
 from braid._fs_arguments import as_depth, as_name, as_names
 from braid._paths import Info, Location, directory_info, looked_up, needing_ref
 from braid._records import time_of
+from braid._states import Reading, is_pinned
 from braid._transaction import Transaction
 from braid.errors import (
     InvalidArgumentError,
     MissingRefError,
     NotFoundError,
+    PermissionDeniedError,
 )
+
+Fs = TypeVar("Fs", bound="_Listing")
 
 # The transactions that the running code is inside of. asyncio passes them on to its tasks and their threads.
 surrounding: ContextVar[tuple[tuple[str, Transaction], ...]] = ContextVar("braid_transactions", default=())
@@ -35,6 +41,7 @@ class _Listing(AbstractFileSystem):  # type: ignore[misc]
     client: Client
     _own_changes: Transaction | None
     _serves_event_loop: bool
+    _reading: Reading | None = None
 
     @property
     def _changes(self) -> Transaction | None:
@@ -98,7 +105,7 @@ class _Listing(AbstractFileSystem):  # type: ignore[misc]
         withdirs, detail = as_bool(withdirs, "withdirs"), as_bool(detail, "detail")
         name = self._strip_protocol(path)
         if maxdepth is not None or "/" not in name:
-            found = super().find(name, maxdepth, withdirs, True, **options)
+            found = self._find_by_levels(name, maxdepth, withdirs, options)
             if has_slash(path) and found.get(name, {}).get("type") != "directory":
                 found.pop(name, None)
             return found if detail else list(found)
@@ -133,7 +140,45 @@ class _Listing(AbstractFileSystem):  # type: ignore[misc]
         self, path: str, maxdepth: int | None, topdown: bool, on_error: Any, options: dict[str, Any]
     ) -> Iterator[Any]:
         if not has_slash(path) or self._strip_protocol(path).count("/") < 2 or self.isdir(path):
-            yield from super().walk(path, maxdepth, topdown, on_error, **options)
+            view = self if maxdepth == 1 else self._in_one_state([path], keeps_versions=False)
+            yield from AbstractFileSystem.walk(view, path, maxdepth, topdown, on_error, **options)
+
+    def _find_by_levels(self, name: str, maxdepth: int | None, withdirs: bool, options: dict[str, Any]) -> Any:
+        """Levels that come from a changing branch are one state if they are the same a second time."""
+        view = self if maxdepth == 1 else self._in_one_state([name], keeps_versions=False)
+        find = partial(AbstractFileSystem.find, view, name, maxdepth, withdirs, True, **options)
+        found = find()
+        if maxdepth in (None, 1) or "/" not in name or not view._can_change() or found == find():
+            return found
+        # One listing has one snapshot, but goes through all that is deeper too.
+        below = ((each[len(name) :], info) for each, info in view.find(name, None, withdirs, detail=True).items())
+        return {name + rest: info for rest, info in below if rest.count("/") <= (maxdepth or 0) and "//" not in rest}
+
+    def _in_one_state(self: Fs, paths: list[str], keeps_versions: bool = True) -> Fs:
+        """Returns a view of the file system for one operation, which reads these paths or patterns in several steps."""
+        if self._reading:
+            return self
+        prefixes: dict[Place, str] = {}
+        for path in paths:
+            repository, reference, inside = f"{before_wildcard(self._strip_protocol(path))}//".split("/", 2)
+            place, prefix = Place(self.client._connection, repository, reference), inside[:-2]
+            prefixes[place] = os.path.commonprefix([prefixes.get(place, prefix), prefix])
+        view: Fs = object.__new__(type(self))
+        view.__dict__ = self.__dict__ | {"_reading": Reading(prefixes, keeps_versions)}
+        return view
+
+    def _can_change(self) -> bool:
+        return bool(self._reading and self._reading.can_change())
+
+    def _meet(self, paths: list[str], again: bool = False) -> None:
+        """Looks at the files that this view has not met yet, or `again` at all, unless their ref is pinned."""
+        if reading := self._reading:
+            inside = [self._locate(path) for path in paths if self._is_in_ref(path)]
+            changing = [at for at in inside if not at.has_slash and not is_pinned(at.source)]
+            for at in looked_up([at for at in changing if again or not reading.has_met(at.source, at.path)]):
+                # The read itself reports these, for its own file.
+                with suppress(InvalidArgumentError, MissingRefError, PermissionDeniedError):
+                    at.entry()
 
     def _locate(self, path: str) -> Location:
         path = as_name(path, "path")
@@ -141,11 +186,15 @@ class _Listing(AbstractFileSystem):  # type: ignore[misc]
         reference, _, inside = rest.partition("/")
         if not repository or not reference:
             raise InvalidArgumentError(f"'{path}' names no ref: write braid://REPOSITORY/REF/PATH", subject=str(path))
-        return Location(Place(self.client._connection, repository, reference), inside, has_slash(path), self._changes)
+        place = Place(self.client._connection, repository, reference)
+        return Location(place, inside, has_slash(path), self._changes, reading=self._reading)
+
+    def _is_in_ref(self, path: str) -> bool:
+        return bool(re.match("[^/]+/[^/]+/", self._strip_protocol(path)))
 
     def _look_up(self, paths: list[str], with_urls: bool = False) -> Iterator[Location | None]:
         """Yields each path's location from a bulk lookup, or nothing if it is not inside a ref."""
-        are_inside = [bool(re.match("[^/]+/[^/]+/", self._strip_protocol(path))) for path in paths]
+        are_inside = [self._is_in_ref(path) for path in paths]
         found = looked_up([self._locate(path) for path in itertools.compress(paths, are_inside)], with_urls)
         return (next(found) if is_inside else None for is_inside in are_inside)
 
@@ -162,6 +211,10 @@ class _Listing(AbstractFileSystem):  # type: ignore[misc]
 
 def has_slash(path: Any) -> bool:
     return str(path).endswith("/")
+
+
+def before_wildcard(pattern: str) -> str:
+    return re.split(r"[*?\[]", pattern, maxsplit=1)[0]
 
 
 def listed(names: str | list[str]) -> list[str]:

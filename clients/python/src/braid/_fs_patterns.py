@@ -1,20 +1,21 @@
 """The part of the fsspec file system that expands patterns, and pairs sources with destinations."""
 
-import re
 from collections.abc import Callable
 from glob import has_magic
-from typing import Any
+from typing import Any, TypeVar
 
-from fsspec.utils import other_paths
-
-from braid import _moves
+from braid import _fs_places, _moves
 from braid._arguments import as_bool
 from braid._fs_arguments import as_depth, as_names
 from braid._fs_listing import _Listing, has_slash, listed
+from braid._lookups import BATCH_PATHS
+from braid._states import lost_state
 from braid.errors import (
     InvalidArgumentError,
     NotFoundError,
 )
+
+Fs = TypeVar("Fs", bound="_Patterns")
 
 
 class _Patterns(_Listing):
@@ -37,6 +38,20 @@ class _Patterns(_Listing):
         if not found:
             raise NotFoundError(f"no file matches '{path}'", subject=str(path))
         return sorted(found)
+
+    def _for_reading(self: Fs, path: str | list[str], recursive: bool, in_one_step: int = BATCH_PATHS) -> Fs:
+        """Returns a view of one state, unless the paths are only as many plain names as the caller reads at once."""
+        paths = listed(path)
+        return self._in_one_state(paths) if len(paths) > in_one_step or _expands(paths, recursive) else self
+
+    def _expand_once(self, path: str | list[str], recursive: bool, maxdepth: int | None) -> list[str]:
+        """Several listings of a changing branch are one state if they are the same a second time."""
+        names = self.expand_path(path, recursive, maxdepth)
+        if len(paths := listed(path)) > 1 and _expands(paths, recursive) and self._can_change():
+            for name in sorted(set(names).symmetric_difference(self.expand_path(path, recursive, maxdepth))):
+                at = self._locate(name)
+                raise lost_state(at.place, at.path)
+        return names
 
     def _is_pattern(self, path: str) -> bool:
         """The name of something that exists is no pattern. It is refused if as one it would match something else."""
@@ -70,20 +85,23 @@ class _Patterns(_Listing):
         """Returns the sources and destinations of a copy. They are those of fsspec, but by the rule for patterns."""
         if isinstance(source, list) and isinstance(destination, list):
             return source, destination
-        names = self.expand_path(source, recursive, maxdepth)
+        names = self._expand_once(source, recursive, maxdepth)
         if recursive or any("**" in each for each in listed(source)):
             self._refuse_hidden(source, maxdepth)
         if not isinstance(source, str):
-            return names, other_paths(names, destination, flatten=True)
+            return names, _fs_places.place_flat(names, destination, self.isdir)
         if not recursive or maxdepth is not None:
             names = self._without_directories([name for name in names if not has_slash(name)])
         if not names:
             return [], []
+        if not isinstance(destination, str):
+            return names, _fs_places.place_flat(names, destination, self.isdir)
+        root = self._strip_protocol(source)
         if self._is_pattern(source):
-            goes_inside = len(names) == 1
-        else:
-            goes_inside = isinstance(destination, str) and not has_slash(source) and is_directory(destination)
-        return names, other_paths(names, destination, exists=goes_inside)
+            return names, _fs_places.place_matches(root, names, destination)
+        if not has_slash(source) and is_directory(destination):
+            root = root.rpartition("/")[0]
+        return names, _fs_places.place_below(root, names, destination)
 
     def _refuse_hidden(self, source: Any, maxdepth: int | None) -> None:
         for each in listed(source):
@@ -112,9 +130,13 @@ class _Patterns(_Listing):
             names = [name for each in source for name in self._matches(each, recursive)]
             return [(at, to.child(at.name.rpartition("/")[2])) for at in map(self._locate, names)]
         if (names := self._matches(source, recursive)) != [source]:
-            root = re.split(r"[*?\[]", self._strip_protocol(source))[0].rpartition("/")[0]
+            root = _fs_places.folder_of_pattern(self._strip_protocol(source))
             return [(at, to.child(at.name[len(root) + 1 :])) for at in map(self._locate, names) if at.name != root]
         at = self._locate(source)
         is_directory = destination.endswith("/") or to.kind() == "directory"
         goes_inside = is_directory and not source.endswith("/") and at.name != to.name
         return [(at, to.child(at.name.rpartition("/")[2]) if goes_inside else to)]
+
+
+def _expands(paths: list[str], recursive: bool) -> bool:
+    return recursive or any(map(has_magic, paths))

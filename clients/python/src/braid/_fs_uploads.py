@@ -1,63 +1,74 @@
-"""Pairs the local files of a `put` with their destinations, without those that `.braidignore` files leave out."""
+"""Pairs the local files of a `put` with their destinations, without those that an upload leaves out."""
 
 import os
-import re
 from glob import has_magic
 from pathlib import Path
 from typing import Any
 
-from fsspec.implementations.local import make_path_posix
-from fsspec.spec import AbstractFileSystem
+from fsspec.implementations.local import LocalFileSystem, make_path_posix
 
-from braid._ignores import Ignores, warn_of_unwanted
+from braid._fs_listing import has_slash, listed
+from braid._fs_places import folder_of_pattern, place_below, place_flat, place_matches
+from braid._ignores import warn_of_unwanted
+from braid._left_out import LeftOut
+from braid._own_files import refuse_own
 from braid.errors import NotFoundError
 
 Pair = tuple[str, str]
 
 
-class _Rehearsal:
-    """Stands in for the file system in fsspec's own `put`, and so learns where that would put each file."""
-
-    def __init__(self, fs: Any) -> None:
-        self.pairs: list[Pair] = []
-        self._fs = fs
-
-    def put_file(self, lpath: str, rpath: str, **_: Any) -> None:
-        self.pairs.append((lpath, rpath))
-
-    def __getattr__(self, name: str) -> Any:
-        return getattr(self._fs, name)
-
-
 def pairs_of(
     fs: Any, source: str | list[str], destination: str | list[str], recursive: bool, maxdepth: int | None
 ) -> list[Pair]:
-    """A file that is named itself is never left out, as in the command line."""
-    rehearsal = _Rehearsal(fs)
-    AbstractFileSystem.put(rehearsal, source, destination, recursive, maxdepth=maxdepth)
-    if isinstance(source, list) and isinstance(destination, list):
-        return rehearsal.pairs
-    sources = [make_path_posix(each) for each in ([source] if isinstance(source, str) else source)]
-    pairs, named = rehearsal.pairs, {each.rstrip("/") for each in sources}
+    sources = [make_path_posix(each) for each in listed(source)]
+    is_paired = isinstance(source, list) and isinstance(destination, list)
+    for each in sources:
+        if is_paired or not has_magic(each):
+            refuse_own(each)
+    if is_paired:
+        return list(zip(source, destination, strict=False))
+    names: list[str] = LocalFileSystem().expand_path(sources, recursive=recursive, maxdepth=maxdepth)
+    if isinstance(source, str) and (not recursive or maxdepth is not None):
+        names = [name for name in names if not os.path.isdir(name)]
+    if not names:
+        return []
+    if not (kept := _kept(sources, names)):
+        raise NotFoundError(f".braidignore leaves out all that matches '{source}'", subject=str(source))
+    if isinstance(source, list):
+        names = kept
+    root = sources[0].rstrip("/")
+    if isinstance(source, list) or isinstance(destination, list):
+        places = place_flat(names, destination, os.path.isdir)
+    elif has_magic(root):
+        places = place_matches(root, names, destination)
+    else:
+        goes_inside = not has_slash(sources[0]) and (has_slash(destination) or fs.isdir(destination))
+        places = place_below(root.rpartition("/")[0] if goes_inside else root, names, destination)
+    wanted = set(kept)
+    return [pair for pair in zip(names, places, strict=True) if pair[0] in wanted]
+
+
+def _kept(sources: list[str], names: list[str]) -> list[str]:
+    """A file that is named itself is never ignored."""
+    named = {each.rstrip("/") for each in sources}
     folders = sorted({folder for each in sources if (folder := _folder_of(each))})
     for folder in folders:
-        ignores = Ignores(Path(folder))
-        pairs = [pair for pair in pairs if pair[0] in named or not _is_left_out(ignores, folder, pair[0])]
-    if rehearsal.pairs and not pairs:
-        raise NotFoundError(f".braidignore leaves out all that matches '{source}'", subject=str(source))
-    files = [file for file, _ in pairs if file not in named and not os.path.isdir(file)]
+        left_out = LeftOut(Path(folder))
+        names = [name for name in names if name in named or not _is_left_out(left_out, folder, name)]
+        left_out.warn()
+    files = [file for file in names if file not in named and not os.path.isdir(file)]
     for folder in folders:
         warn_of_unwanted(Path(folder), [file[len(folder) :] for file in files if file.startswith(folder)])
-    return pairs
+    return names
 
 
 def _folder_of(source: str) -> str | None:
     """Returns the uploaded folder with its slash. That of a pattern is the one before its first wildcard."""
     if has_magic(source):
-        return re.split(r"[*?\[]", source)[0].rpartition("/")[0] + "/"
+        return folder_of_pattern(source) + "/"
     return source.rstrip("/") + "/" if os.path.isdir(source) else None
 
 
-def _is_left_out(ignores: Ignores, folder: str, local: str) -> bool:
+def _is_left_out(left_out: LeftOut, folder: str, local: str) -> bool:
     inside = local[len(folder) :].rstrip("/") if local.startswith(folder) else ""
-    return bool(inside) and ignores.leaves_out(inside, os.path.isdir(local))
+    return bool(inside) and left_out.covers(inside, os.path.isdir(local))

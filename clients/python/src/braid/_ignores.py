@@ -2,7 +2,7 @@
 
 import os
 import re
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from contextlib import suppress
 from itertools import accumulate
 from pathlib import Path
@@ -10,15 +10,16 @@ from typing import NamedTuple
 
 from braid import _text_files
 from braid._globs import Rule, rule_of
-from braid._warnings import warn
+from braid._own_files import LINK_FILE
+from braid._warnings import Names, warn
 from braid.errors import InvalidArgumentError
 
-_IGNORE_FILE = ".braidignore"
+IGNORE_FILE = ".braidignore"
 _GIT_IGNORE_FILE = ".gitignore"
 # What the top of a Git repository has, and that of a working copy.
-_MARKS_OF_TOP = (".git", ".lakefs_ref.yaml")
-_UNFINISHED_DOWNLOAD = re.compile(r"\.braid-[0-9a-fA-F]{16}\.part")
-_NAMED_ENTRIES = 5
+_MARKS_OF_TOP = (".git", LINK_FILE)
+# Templates for macOS have a carriage return in the pattern `Icon[\r]`.
+_LINE_END = r"\r?\n|\r(?!\])"
 
 
 class _Rules:
@@ -48,16 +49,12 @@ class _Match(NamedTuple):
 class Ignores:
     """The `.braidignore` files of a folder, each read when it first matters. Paths are relative, with slashes."""
 
-    _name = _IGNORE_FILE
+    _name = IGNORE_FILE
 
     def __init__(self, root: Path) -> None:
         self._root = root
         self._rules: dict[str, _Rules | None] = {}
         self._folders: dict[str, str | None] = {}
-
-    def leaves_out(self, path: str, is_folder: bool) -> bool:
-        is_unfinished = not is_folder and _UNFINISHED_DOWNLOAD.fullmatch(path.rpartition("/")[2])
-        return bool(self.match(path, is_folder) or is_unfinished)
 
     def match(self, path: str, is_folder: bool) -> _Match | None:
         """Returns the outermost ignored folder around the path with its slash, or else the path if it is ignored."""
@@ -87,21 +84,7 @@ class Ignores:
         """A fault is an error, because any file of the folder may be one to leave out."""
         if not _has_ignore_file(folder):
             return []
-        file, rules = folder / _IGNORE_FILE, []
-        try:
-            lines = _lines_in(file)
-        except (OSError, ValueError) as error:
-            message = f"'{file}' cannot be read: {error}; nothing was uploaded, so repair or remove it"
-            raise InvalidArgumentError(message, subject=str(file)) from None
-        for number, line in enumerate(lines, 1):
-            try:
-                rules.append(rule_of(line))
-            except ValueError as error:
-                message = (
-                    f"line {number} of '{file}' is an invalid pattern: {error}; nothing was uploaded, so correct it"
-                )
-                raise InvalidArgumentError(message, subject=str(file)) from None
-        return [rule for rule in rules if rule]
+        return _rules_in(folder / IGNORE_FILE)
 
 
 class _Hints(Ignores):
@@ -128,20 +111,73 @@ class _Hints(Ignores):
     def _read(self, folder: Path) -> list[Rule]:
         rules = []
         with suppress(OSError, ValueError):
-            for line in _lines_in(folder / self._name):
+            for line in read_lines(folder / self._name):
                 with suppress(ValueError):
                     rules.append(rule_of(line))
         return [rule for rule in rules if rule]
 
 
+class _Supposed(_Hints):
+    """The rules of a folder as they are if its own ignore file has some others."""
+
+    def __init__(self, root: Path, above: Sequence[Path], own: list[Rule]) -> None:
+        super().__init__(root, IGNORE_FILE, above)
+        self._rules[""] = _Rules(own) if own else None
+
+
+def uncovering(file: Path, new: Path) -> Callable[[str, bool], bool] | None:
+    """Returns a test for the paths that are ignored only until `new` replaces an ignore file, if there can be any.
+
+    Either counts: an upload of the file's folder, or of one above. The file's path is real.
+    """
+    folder = file.parent
+    before, after = _rules_or(file, "*") if _has_ignore_file(folder) else [], _rules_or(new, "")
+    if before == after or not (before or any(rule.keeps for rule in after)):
+        return None
+    above = (_up_to_top([folder, *folder.parents]) or [folder, *folder.parents])[1:]
+    views = [(_Supposed(folder, each, before), _Supposed(folder, each, after)) for each in ([], above)]
+
+    def is_uncovered(path: str, is_folder: bool) -> bool:
+        return any(old.match(path, is_folder) and not now.match(path, is_folder) for old, now in views)
+
+    return is_uncovered
+
+
+def _rules_or(file: Path, line: str) -> list[Rule]:
+    """A faulty file counts as one with that line."""
+    try:
+        return _rules_in(file)
+    except InvalidArgumentError:
+        return [rule] if (rule := rule_of(line)) else []
+
+
+def _rules_in(file: Path) -> list[Rule]:
+    rules = []
+    try:
+        lines = read_lines(file)
+    except (OSError, ValueError) as error:
+        message = f"'{file}' cannot be read: {error}; nothing was uploaded, so repair or remove it"
+        raise InvalidArgumentError(message, subject=str(file)) from None
+    for number, line in enumerate(lines, 1):
+        try:
+            rules.append(rule_of(line))
+        except ValueError as error:
+            message = f"line {number} of '{file}' is an invalid pattern: {error}; nothing was uploaded, so correct it"
+            raise InvalidArgumentError(message, subject=str(file)) from None
+    return [rule for rule in rules if rule]
+
+
+def _up_to_top(folders: list[Path]) -> list[Path]:
+    """Returns the folders up to the first that is the top of a project, or none if none is."""
+    tops = (index for index, each in enumerate(folders) if any(os.path.lexists(each / mark) for mark in _MARKS_OF_TOP))
+    return folders[: next(tops, -1) + 1]
+
+
 def _hints_for(root: Path) -> list[_Hints]:
     """Looks up to the top of the project. Outside of one, a `.gitignore` above the folder means nothing."""
     above = list(root.parents)
-    tops = (
-        index for index, folder in enumerate(above) if any(os.path.lexists(folder / mark) for mark in _MARKS_OF_TOP)
-    )
-    in_project = above[: next(tops, -1) + 1]
-    return [_Hints(root, _IGNORE_FILE, in_project or above), _Hints(root, _GIT_IGNORE_FILE, in_project)]
+    in_project = _up_to_top(above)
+    return [_Hints(root, IGNORE_FILE, in_project or above), _Hints(root, _GIT_IGNORE_FILE, in_project)]
 
 
 def warn_of_unwanted(root: Path, files: Sequence[str]) -> None:
@@ -151,34 +187,31 @@ def warn_of_unwanted(root: Path, files: Sequence[str]) -> None:
     """
     if _has_ignore_file(root):
         return
-    hints, own = _hints_for(root.resolve()), root / _IGNORE_FILE
+    hints, own = _hints_for(root.resolve()), root / IGNORE_FILE
     by_source: dict[str, list[str]] = {}
     for file in files:
         matches = (match for each in hints if (match := each.match(file, is_folder=False)))
         if ".git" not in file.lower().split("/") and (first := next(matches, None)):
             by_source.setdefault(first.source, []).append(first.entry)
     for source, matched in by_source.items():
-        entries = sorted(set(matched))
-        named = ", ".join(map(repr, entries[:_NAMED_ENTRIES]))
-        more = f" and {len(entries) - _NAMED_ENTRIES:,} more" if len(entries) > _NAMED_ENTRIES else ""
         warn(
             f"the upload includes {len(matched):,} {'file' if len(matched) == 1 else 'files'} that {source} names: "
-            f"{named}{more}. To leave them out, put them in '{own}'; an empty one ends this warning"
+            f"{Names(sorted(set(matched)))}. To leave them out, put them in '{own}'; an empty one ends this warning"
         )
     if any(file.startswith(".git/") for file in files):
         warn(f"the upload includes '.git/'. To leave it out, put it in '{own}'; an empty one ends this warning")
 
 
 def _has_ignore_file(folder: Path) -> bool:
-    file = folder / _IGNORE_FILE
+    file = folder / IGNORE_FILE
     return os.path.islink(file) or (os.path.exists(file) and not os.path.isdir(file))
 
 
-def _lines_in(file: Path) -> list[str]:
+def read_lines(file: Path) -> list[str]:
     # Reading a named pipe would wait for a writer.
     if not file.is_file():
         raise ValueError("it is not a file")
     try:
-        return re.split("\r?\n", _text_files.decode(file.read_bytes()))
+        return re.split(_LINE_END, _text_files.decode(file.read_bytes()))
     except ValueError as error:
         raise ValueError(f"it {error}") from None

@@ -4,6 +4,7 @@ from collections.abc import Sequence
 from contextlib import suppress
 
 from braid._branch import Branch
+from braid._new_names import check_new
 from braid._paths import Location
 from braid._transaction import Transaction
 from braid.errors import AlreadyExistsError, InvalidArgumentError, UnsupportedError
@@ -20,6 +21,8 @@ def move(moves: Sequence[Move], transaction: Transaction | None) -> None:
         if destination.name.startswith(source.name + "/"):
             raise InvalidArgumentError(f"cannot move '{source.name}' into itself", code="into_itself")
     moves = [(source, destination) for source, destination in moves if source.name != destination.name]
+    for source, destination in moves:
+        check_new(destination.path, source.path)
     if len(moves) == 1 and not transaction and _rename_directory(*moves[0]):
         return
     changes = transaction or (Transaction(moves[0][0].place.connection) if moves else None)
@@ -74,7 +77,7 @@ def _of_objects(moves: Sequence[Move], transaction: Transaction) -> list[Move]:
             raise source.not_found()
         if (replaced := destination.kind()) not in (None, kind):
             raise AlreadyExistsError(f"'{destination.name}' exists, and is no {kind}", subject=destination.path)
-        destination.claim(transaction, kind, source.path)
+        destination.claim(transaction, kind)
         if kind == "file":
             found[source] = destination.at(destination.file_path())
             continue
@@ -84,7 +87,7 @@ def _of_objects(moves: Sequence[Move], transaction: Transaction) -> list[Move]:
             found[source.at(path)] = to = destination.child(path[len(source.prefix) :])
             if replaced:
                 is_marker = path.endswith("/")
-                to.at(to.path.removesuffix("/")).claim(transaction, "directory" if is_marker else "file", path)
+                to.at(to.path.removesuffix("/")).claim(transaction, "directory" if is_marker else "file")
     taken = set(found)
     for destination in found.values():
         if destination in taken and not destination.path.endswith("/"):

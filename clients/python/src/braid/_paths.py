@@ -13,8 +13,10 @@ from braid import _listing, _names
 from braid._connection import INLINE, Place
 from braid._download import Download, LocalCopy, UnstagedDownload, presign, request_url, request_urls
 from braid._lookups import BATCH_PATHS, Answer
+from braid._new_names import find_flaw
 from braid._pending import PendingPaths, Stored, Uploaded
 from braid._records import time_of
+from braid._states import Reading
 from braid._transaction import Transaction
 from braid.errors import (
     AlreadyExistsError,
@@ -54,6 +56,8 @@ class Location(NamedTuple):
     # What `looked_up` has found.
     known_entry: Answer | None = None
     known_url: Answer | None = None
+    # It is part of an operation that reads one state.
+    reading: Reading | None = None
 
     @property
     def name(self) -> str:
@@ -65,12 +69,17 @@ class Location(NamedTuple):
         return _listing.directory(self.path)
 
     @property
+    def source(self) -> Place:
+        """The ref from which unchanged paths are read."""
+        return self.reading.source_of(self.place) if self.reading else self.place
+
+    @property
     def pending(self) -> PendingPaths:
         return self.transaction.pending(self.place) if self.transaction else _UNCHANGED
 
     def at(self, path: str) -> "Location":
         """Returns another path of the same ref."""
-        return Location(self.place, path, transaction=self.transaction)
+        return Location(self.place, path, transaction=self.transaction, reading=self.reading)
 
     def child(self, name: str) -> "Location":
         return self.at(self.prefix + name)
@@ -79,8 +88,11 @@ class Location(NamedTuple):
         """Returns the object with exactly this path."""
         source = self._origin()
         if isinstance(source, Stored):
+            entry = None
             with suppress(NotFoundError), needing_ref():
-                return self.known_entry() if self.known_entry else _listing.stat(*source)
+                entry = self.known_entry() if self.known_entry else _listing.stat(*source)
+            self._meet(source, entry)
+            return entry
         return source.entry if isinstance(source, Uploaded) else None
 
     def info(self) -> Info:
@@ -110,7 +122,7 @@ class Location(NamedTuple):
     @needing_ref()
     def has_objects(self, but_marker: bool = False) -> bool:
         """Returns whether there is an object in the directory of this name."""
-        return _names.has_objects_after(self.pending, self.place, self.prefix, self.prefix if but_marker else "")
+        return _names.has_objects_after(self.pending, self.source, self.prefix, self.prefix if but_marker else "")
 
     def is_visible_directory(self) -> bool:
         with suppress(PermissionDeniedError):
@@ -181,26 +193,22 @@ class Location(NamedTuple):
             if entry.size if path.endswith("/") else empty_names and "//" in path[len(self.path) :]:
                 raise InvalidArgumentError(f"'{path}' cannot be the name of a file: move it, or read it", subject=path)
 
-    def claim(self, changes: Transaction, kind: str, source: str = "") -> None:
+    def claim(self, changes: Transaction, kind: str) -> None:
         """Has a transaction fail unless there is room for a new file or directory here."""
-        changes.check_name(lambda: self.check_room(kind, source))
+        changes.check_name(lambda: self.check_room(kind))
 
-    def check_room(self, kind: str, source: str = "") -> None:
+    def check_room(self, kind: str) -> None:
         """Refuses a new file or directory that would hide something or be hidden, as far as the caller may look.
 
         This foresees what the server decides.
-        It may have an invalid name only if it is a copy of a `source` that has one.
         """
-        if _has_invalid_name(self.path) and not _has_invalid_name(source):
-            message = f"'{self.path}' is not the path of a {kind}: no name in it may be empty, '.' or '..'"
-            raise InvalidArgumentError(message, code="invalid_path", subject=self.path)
         if kind == "file" and self.is_visible_directory() and self.kind() != "file":
             raise AlreadyExistsError(f"the directory '{self.path}' exists", subject=self.path)
         names = self.path.split("/")
         around = accumulate(names[:-1] if kind == "file" else names, "{}/{}".format)
         # A directory in which the transaction has put something was checked then.
         unchecked = [path for path in around if path and not self.pending.existing(path + "/")]
-        for at in looked_up([self.at(path) for path in unchecked if not _has_invalid_name(path)]):
+        for at in looked_up([self.at(path) for path in unchecked if not find_flaw(path)]):
             with suppress(PermissionDeniedError):
                 if at.entry():
                     message = f"'{self.path}' cannot be made: '{at.path}' is a file"
@@ -219,13 +227,23 @@ class Location(NamedTuple):
     def _origin(self) -> Uploaded | Stored | None:
         """Returns where the object is to be found. An unchanged path is its own source."""
         pending = self.pending
-        return pending[self.path] if self.path in pending else Stored(self.place, self.path)
+        return pending[self.path] if self.path in pending else Stored(self.source, self.path)
+
+    def _meet(self, source: Stored, entry: object_pb2.Object | None) -> None:
+        if self.reading:
+            self.reading.meet(source.place, source.path, entry)
 
     @needing_ref()
     def _download(self) -> Download:
         source = self._origin()
         if isinstance(source, Stored):
-            return Download.of(*source, self.known_url)
+            try:
+                download = Download.of(*source, self.known_url)
+            except NotFoundError:
+                self._meet(source, None)
+                raise
+            self._meet(source, download.entry)
+            return download
         if source and self.transaction:
             if (data := self.transaction.local_copy(source)) is None:
                 return UnstagedDownload(source.place, source.link)
@@ -236,10 +254,14 @@ class Location(NamedTuple):
         return ((at.path, entry) for at in looked_up([self.at(path) for path in paths]) if (entry := at.entry()))
 
     def _unchanged(self, delimiter: str = "") -> Iterator[object_pb2.ListItem]:
-        pending = self.pending
+        pending, source = self.pending, self.source
         with needing_ref():
-            for item in _listing.items(self.place, self.prefix, delimiter):
-                if item.common_prefix or item.object.path not in pending:
+            for item in _listing.items(source, self.prefix, delimiter):
+                if item.common_prefix:
+                    yield item
+                elif item.object.path not in pending:
+                    if self.reading:
+                        self.reading.meet(source, item.object.path, item.object)
                     yield item
 
     def _below(self) -> Iterator[tuple[str, object_pb2.Object]]:
@@ -262,10 +284,6 @@ def looked_up(locations: Sequence[Location], with_urls: bool = False) -> Iterato
                 at = batch[index]
                 batch[index] = at._replace(known_url=answer) if with_urls else at._replace(known_entry=answer)
         yield from batch
-
-
-def _has_invalid_name(path: str) -> bool:
-    return bool(path) and not {"", ".", ".."}.isdisjoint(path.split("/"))
 
 
 def file_info(name: str, entry: object_pb2.Object) -> Info:

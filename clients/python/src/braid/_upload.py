@@ -3,6 +3,7 @@
 import base64
 import hashlib
 import io
+import os
 import threading
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import contextmanager, suppress
@@ -11,6 +12,7 @@ from typing import IO
 
 from braid._connection import INLINE, INLINE_PREFIX, Connection, Place
 from braid._http import BrokenError
+from braid._new_names import check_new
 from braid._parallel import in_order
 from braid._retries import Retries
 from braid._store import NeedsMd5Error, StaleUrlError, Tag, broken, refusal
@@ -34,6 +36,11 @@ class Target:
     content_type: str = ""
     metadata: Mapping[str, str] = field(default_factory=dict)
     if_generation: int | None = None
+    # The path of the object that this is a copy of.
+    source: str = ""
+
+    def __post_init__(self) -> None:
+        check_new(self.path, self.source)
 
 
 class Body:
@@ -41,17 +48,46 @@ class Body:
 
     def __init__(self, file: IO[bytes], sent: Callable[[int], None] = lambda _: None) -> None:
         self.size = file.seek(0, io.SEEK_END)
-        self.sent = sent
+        self._sent = sent
         self._file = file
         self._lock = threading.Lock()
 
     def read(self, start: int, length: int) -> bytes:
         with self._lock:
             self._file.seek(start)
-            data = self._file.read(length)
-        if len(data) != length:
-            raise ConflictError(f"'{self._file.name}' became shorter during its upload: upload it again")
+            return self._file.read(length)
+
+    def note_sent(self, size: int) -> None:
+        self._sent(size)
+
+
+class FileBody(Body):
+    """The content of a file that others can write. Its upload fails if the file is no longer as it was `found`."""
+
+    def __init__(self, file: IO[bytes], found: os.stat_result, sent: Callable[[int], None]) -> None:
+        super().__init__(file, sent)
+        self._stamp = _stamp_of(found)
+        self._check(is_whole=self.size == found.st_size)
+
+    def read(self, start: int, length: int) -> bytes:
+        data = super().read(start, length)
+        self._check(is_whole=len(data) == length)
         return data
+
+    def note_sent(self, size: int) -> None:
+        super().note_sent(size)
+        self._check(is_whole=True)
+
+    def _check(self, is_whole: bool) -> None:
+        name = self._file.name
+        with suppress(FileNotFoundError):
+            if is_whole and _stamp_of(os.stat(name)) == self._stamp:
+                return
+        raise ConflictError(f"'{name}' changed during its upload: upload it again", subject=name)
+
+
+def _stamp_of(found: os.stat_result) -> tuple[int, int]:
+    return found.st_size, found.st_mtime_ns
 
 
 class _Piece:
@@ -85,7 +121,7 @@ def put(place: Place, target: Target, body: Body, upload: object_pb2.Upload | No
         if upload.physical_address == INLINE_PREFIX:
             intent = INLINE_PREFIX + base64.b64encode(b"".join(piece)).decode()
             checksum = piece.md5.hexdigest()
-            body.sent(body.size)
+            body.note_sent(body.size)
             break
         try:
             intent = upload.intent
@@ -187,7 +223,7 @@ def _put(
             else:
                 retries.wait_after(error)
         else:
-            piece.body.sent(piece.size)
+            piece.body.note_sent(piece.size)
             return tag
 
 

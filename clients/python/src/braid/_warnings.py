@@ -2,15 +2,38 @@
 
 import sys
 import warnings
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from contextlib import AbstractContextManager, contextmanager
 from contextvars import ContextVar
 from types import FrameType
 
 # The packages whose frames lie between a program's call and a warning.
 _BETWEEN = {"braid", "contextlib", "fsspec"}
+_NAMED_PATHS = 5
 
 _held: ContextVar[list[str] | None] = ContextVar("braid_held_warnings", default=None)
+
+
+class Names:
+    """Counts paths, and keeps the first ones for a message."""
+
+    def __init__(self, paths: Iterable[str] = ()) -> None:
+        self._first: list[str] = []
+        self._count = 0
+        for path in paths:
+            self.add(path)
+
+    def add(self, path: str) -> None:
+        self._count += 1
+        if len(self._first) < _NAMED_PATHS:
+            self._first.append(path)
+
+    def __len__(self) -> int:
+        return self._count
+
+    def __str__(self) -> str:
+        others = self._count - len(self._first)
+        return ", ".join(map(repr, self._first)) + (f" and {others:,} more" if others else "")
 
 
 def warn(message: str) -> None:

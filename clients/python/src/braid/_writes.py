@@ -10,6 +10,7 @@ from dataclasses import replace
 from typing import IO
 
 from braid import _files, _upload
+from braid._new_names import check_new
 from braid._paths import Location, needing_ref
 from braid._retries import Retries
 from braid._transaction import Transaction
@@ -56,18 +57,22 @@ def _link_file(at: Location, link: object_pb2.Link) -> None:
 def copy_file(source: Location, destination: Location) -> None:
     """Copies a file within its repository."""
     changes = destination.transaction or Transaction(destination.place.connection)
-    destination.at(destination.file_path()).claim(changes, "file", source.path)
-    changes.copy(source.place, source.path, destination.place, destination.path)
+    check_new(destination.file_path(), source.path)
+    destination.claim(changes, "file")
+    origin = source.place if source.path in source.pending else source.source
+    changes.copy(origin, source.path, destination.place, destination.path)
     if not destination.transaction:
         changes.apply()
 
 
 @needing_ref()
-def make_directory(at: Location) -> None:
+def make_directory(at: Location, source: str = "") -> None:
+    """`source` is the directory that it is a copy of."""
     place = at.place
+    check_new(at.path, source)
     if at.transaction:
         at.claim(at.transaction, "directory")
-        _files.store(place, Target(at.prefix, _MARKER_TYPE), Body(io.BytesIO()), at.transaction)
+        _files.store(place, Target(at.prefix, _MARKER_TYPE, source=source), Body(io.BytesIO()), at.transaction)
         return
     request = file_system_pb2.MakeDirectoryRequest(repository=place.repository, branch=place.reference, path=at.path)
     place.connection.rpc.call(request, file_system_pb2.MakeDirectoryResponse)

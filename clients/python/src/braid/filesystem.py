@@ -5,7 +5,7 @@ Only a missing name counts as missing. The defaults of fsspec would take any fai
 
 import io
 import os
-from collections.abc import Mapping
+from collections.abc import Iterable, Iterator, Mapping
 from functools import partial
 from pathlib import Path
 from typing import Any
@@ -16,7 +16,7 @@ from fsspec.core import get_compression
 from fsspec.implementations.local import make_path_posix, trailing_sep
 from fsspec.spec import AbstractBufferedFile
 
-from braid import _files, _folders, _fs_uploads, _moves, _writes
+from braid import _files, _fs_uploads, _moves, _saving, _writes
 from braid._arguments import (
     as_bool,
     as_data,
@@ -30,16 +30,18 @@ from braid._arguments import (
 from braid._branch import Branch
 from braid._client import Client
 from braid._download import Download, changed
-from braid._erased import ErasedFiles
 from braid._fs_arguments import as_depth, as_local_name, as_local_names, as_name, as_names, check_callback
 from braid._fs_listing import has_slash, listed, surrounding
 from braid._fs_patterns import _Patterns
 from braid._fs_writing import TEXT_OPTIONS, open_writer, target_of
+from braid._lookups import BATCH_PATHS
+from braid._own_files import refuse_own
 from braid._parallel import in_order
 from braid._paths import Location, file_info, looked_up
 from braid._pending import Spool
+from braid._states import LostStateError
 from braid._transaction import Transaction
-from braid._upload import Body
+from braid._upload import Body, FileBody, Target
 from braid.errors import (
     InvalidArgumentError,
     PreconditionFailedError,
@@ -129,11 +131,12 @@ class BraidFileSystem(_Patterns):
 
     def cat(self, path: Any, recursive: bool = False, on_error: str = "raise", **options: Any) -> Any:
         path, on_error = as_names(path, "path"), as_str(on_error, "on_error")
-        names = self.expand_path(path, recursive, options.get("maxdepth"))
+        view = self._for_reading(path, as_bool(recursive, "recursive"))
+        names = view._expand_once(path, recursive, options.get("maxdepth"))
         if len(names) == 1 and not isinstance(path, list) and names[0] == self._strip_protocol(path):
-            return self.cat_file(names[0], **options)
+            return view.cat_file(names[0], **options)
         handling = "raise" if on_error == "raise" else "return"
-        read = self.cat_ranges(names, options.get("start"), options.get("end"), on_error=handling)
+        read = view.cat_ranges(names, options.get("start"), options.get("end"), on_error=handling)
         found = zip(names, read, strict=True)
         return {name: data for name, data in found if on_error == "return" or not isinstance(data, Exception)}
 
@@ -145,7 +148,7 @@ class BraidFileSystem(_Patterns):
             try:
                 return _read(at or self._locate(path), start, end)
             except Exception as error:
-                if on_error != "return":
+                if on_error != "return" or isinstance(error, LostStateError):
                     raise
                 return error
 
@@ -155,7 +158,7 @@ class BraidFileSystem(_Patterns):
             raise wrong_type(paths, "paths", "a list")
         paths, on_error = as_list(as_name, paths, "paths"), as_str(on_error, "on_error")
         starts, ends = _offsets(starts, "starts", len(paths)), _offsets(ends, "ends", len(paths))
-        jobs = zip(paths, self._look_up(paths, with_urls=True), starts, ends, strict=True)
+        jobs = zip(paths, self._look_up_urls(paths), starts, ends, strict=True)
         return list(in_order(read, jobs, _PARALLEL_READS))
 
     def get(
@@ -171,20 +174,19 @@ class BraidFileSystem(_Patterns):
         check_callback(callback)
         # A list may hold open files.
         lpath = lpath if isinstance(lpath, list) else make_path_posix(as_local_name(lpath, "lpath"))
-        names, files = self._copies(rpath, lpath, recursive, maxdepth, _is_folder)
-        if isinstance(lpath, str):
-            for name, file in zip(names, files, strict=True):
-                if inside := file[len(lpath.rstrip("/")) + 1 :].removesuffix("/"):
-                    _folders.file_in(Path(lpath), inside, name)
-        callback.set_size(len(files))
-        erased = ErasedFiles()
-        for name, at, file in callback.wrap(zip(names, self._look_up(names, with_urls=True), files, strict=True)):
-            with callback.branched(name, file) as child, erased.noting():
+        view, failures = self._for_reading(rpath, recursive), _saving.Failures()
+        copies = zip(*view._copies(rpath, lpath, recursive, maxdepth, _is_folder), strict=False)
+        named = {self._strip_protocol(each) for each in listed(rpath)}
+        pairs = _admitted(copies, named, lpath, failures)
+        callback.set_size(len(pairs))
+        found = view._look_up_urls([name for name, _ in pairs])
+        for (name, file), at in callback.wrap(zip(pairs, found, strict=True)):
+            with callback.branched(name, file) as child, failures.noting():
                 if at and isinstance(file, str | os.PathLike):
                     _save(at, Path(file), child)
                 else:
-                    self.get_file(name, file, child, **options)
-        erased.raise_any()
+                    view.get_file(name, file, child, **options)
+        failures.raise_any()
 
     def get_file(
         self, rpath: str, lpath: Any = None, callback: Any = DEFAULT_CALLBACK, outfile: Any = None, **options: Any
@@ -196,7 +198,8 @@ class BraidFileSystem(_Patterns):
         if outfile is not None or (hasattr(lpath, "write") and not isinstance(lpath, os.PathLike)):
             super().get_file(rpath, lpath, callback, outfile, **options)
         else:
-            _save(self._locate(rpath), Path(as_local_name(lpath, "lpath")), callback)
+            refuse_own(file := as_local_name(lpath, "lpath"))
+            _save(self._locate(rpath), Path(file), callback)
 
     def pipe(self, path: Any, value: Any = None, **options: Any) -> None:
         given = path.items() if isinstance(path, Mapping) else [(path, value)]
@@ -228,6 +231,7 @@ class BraidFileSystem(_Patterns):
     ) -> None:
         lpath, rpath = as_local_name(lpath, "lpath"), as_name(rpath, "rpath")
         check_callback(callback)
+        refuse_own(lpath)
         if os.path.isdir(lpath):
             if not os.listdir(lpath):
                 self.makedirs(rpath, exist_ok=True)
@@ -235,34 +239,31 @@ class BraidFileSystem(_Patterns):
         at = self._locate(rpath)
         target = target_of(at, mode, **options)
         with open(lpath, "rb") as content:
-            body = Body(content, callback.relative_update)
+            body = FileBody(content, os.fstat(content.fileno()), callback.relative_update)
             callback.set_size(body.size)
             _writes.create_file(at, target, body)
 
     def cp_file(self, path1: str, path2: str, **_: Any) -> None:
-        source, destination = self._locate(as_name(path1, "path1")), self._locate(as_name(path2, "path2"))
-        kind = source.kind()
-        if kind is None:
-            raise source.not_found()
-        if kind == "directory":
-            if not source.has_objects(but_marker=True):
-                self.makedirs(path2, exist_ok=True)
-        elif source.place.repository == destination.place.repository:
-            _writes.copy_file(source, destination)
-        else:
-            download = source.download()
-            kept: dict[str, Any] = {"content_type": download.entry.content_type, "metadata": download.entry.metadata}
-            with self.open(path2, "wb", **kept) as file:
-                file.writelines(download.chunks(0, download.entry.size))
+        _copy(self._locate(as_name(path1, "path1")), self._locate(as_name(path2, "path2")))
 
     def copy(
         self, path1: Any, path2: Any, recursive: bool = False, maxdepth: int | None = None, **options: Any
     ) -> None:
         path1, path2 = as_names(path1, "path1"), as_names(path2, "path2")
         recursive, maxdepth = as_bool(recursive, "recursive"), as_depth(maxdepth)
-        old, new = self._copies(path1, path2, recursive, maxdepth, lambda path: has_slash(path) or self.isdir(path))
-        # By default, a recursive copy would skip a file that has disappeared.
-        super().copy(old, new, recursive, maxdepth, options.pop("on_error", None) or "raise", **options)
+        view = self._for_reading(path1, recursive, in_one_step=1)
+        old, new = view._copies(path1, path2, recursive, maxdepth, lambda path: has_slash(path) or self.isdir(path))
+        pairs = [(view._locate(source), self._locate(to)) for source, to in zip(old, new, strict=False)]
+        view._meet(old)
+        for source, destination in pairs:
+            try:
+                _copy(source, destination)
+            except FileNotFoundError:
+                if (options.get("on_error") or "raise") == "raise":
+                    raise
+        # The server copies what is at a path by then, so only a later look shows that this was the version met.
+        replaced = {destination.name for _, destination in pairs}
+        view._meet([name for name in old if self._strip_protocol(name) not in replaced], again=True)
 
     def mv(self, path1: Any, path2: Any, recursive: bool = False, maxdepth: int | None = None, **_: Any) -> None:
         """Moves atomically. A directory that is named moves whole; one that a pattern matches only if `recursive`."""
@@ -294,14 +295,7 @@ class BraidFileSystem(_Patterns):
         self.makedirs(path, exist_ok=create_parents)
 
     def makedirs(self, path: str, exist_ok: bool = False) -> None:
-        at, exist_ok = self._locate(path), as_bool(exist_ok, "exist_ok")
-        kind = at.kind()
-        if kind is None and at.has_slash:
-            kind = at._replace(has_slash=False).kind()
-        if kind is None:
-            _writes.make_directory(at)
-        elif kind == "file" or not exist_ok:
-            raise _files.exists(at.place, at.path)
+        _make_directories(self._locate(path), as_bool(exist_ok, "exist_ok"))
 
     def rmdir(self, path: str) -> None:
         at = self._locate(path)
@@ -356,6 +350,14 @@ class BraidFileSystem(_Patterns):
         cache = {"cache_type": options.get("cache_type", "readahead"), "cache_options": cache_options}
         return BraidFile(self, at, download, block_size=block_size, **cache)
 
+    def _look_up_urls(self, paths: list[str]) -> Iterator[Location | None]:
+        """One lookup has one snapshot. More must agree with a first look at all their files."""
+        if len(paths) <= BATCH_PATHS:
+            return self._look_up(paths, with_urls=True)
+        view = self._in_one_state(paths)
+        view._meet(paths)
+        return view._look_up(paths, with_urls=True)
+
     def _branch(self, at: Location) -> Branch:
         branch = Branch(at.place)
         branch._transaction = at.transaction
@@ -402,7 +404,54 @@ def _save(at: Location, file: Path, callback: Any) -> None:
         os.makedirs(file, exist_ok=True)
         return
     callback.set_size(download.entry.size)
-    _folders.save_through(download, file, callback.relative_update)
+    _saving.save_through(download, file, callback.relative_update)
+
+
+def _admitted(
+    copies: Iterable[tuple[str, Any]], named: set[str], destination: str | list[Any], failures: _saving.Failures
+) -> list[tuple[str, Any]]:
+    """Returns the names and local files that a download may write. It refuses before anything is written."""
+    folder = _saving.Folder(Path(destination), follows_links=True) if isinstance(destination, str) else None
+    pairs = []
+    for name, file in copies:
+        inside = file[len(str(destination).rstrip("/")) + 1 :].removesuffix("/") if folder else ""
+        if inside:
+            _saving.check_name(inside, name)
+        if isinstance(file, str | os.PathLike) and (name in named or not folder):
+            refuse_own(os.fspath(file))
+        with failures.noting():
+            if not (folder and inside) or folder.admits(inside, name):
+                pairs.append((name, file))
+    if folder:
+        folder.warn_of_skipped()
+    return pairs
+
+
+def _copy(source: Location, destination: Location) -> None:
+    kind = source.kind()
+    if kind is None:
+        raise source.not_found()
+    if kind == "directory":
+        if not source.has_objects(but_marker=True):
+            _make_directories(destination, exist_ok=True, source=source.path)
+    elif source.place.repository == destination.place.repository:
+        _writes.copy_file(source, destination)
+    else:
+        download = source.download()
+        entry = download.entry
+        target = Target(destination.file_path(), entry.content_type, dict(entry.metadata), source=source.path)
+        with _files.Writer(destination.name, lambda data: _writes.create_file(destination, target, Body(data))) as file:
+            file.writelines(download.chunks(0, entry.size))
+
+
+def _make_directories(at: Location, exist_ok: bool, source: str = "") -> None:
+    kind = at.kind()
+    if kind is None and at.has_slash:
+        kind = at._replace(has_slash=False).kind()
+    if kind is None:
+        _writes.make_directory(at, source)
+    elif kind == "file" or not exist_ok:
+        raise _files.exists(at.place, at.path)
 
 
 def _is_folder(local: str) -> bool:
