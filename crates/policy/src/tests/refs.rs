@@ -73,10 +73,8 @@ proptest! {
 #[test]
 fn two_names_read_alike_only_with_the_same_paths_on_both() {
     let reads_alike = |grants: &[(&str, &str)]| {
-        let rules =
-            grants.iter().map(|(refs, path)| crate::Grant::new("reader", "lake", refs, path).unwrap());
-        crate::Rights::new(rules.map(|grant| std::sync::Arc::new(grant.rules("ada"))))
-            .reads_alike("lake", ["main", "c0ffee"])
+        let rules = grants.iter().map(|(refs, path)| Grant::new("reader", "lake", refs, path).unwrap());
+        Rights::new(rules.map(|grant| Arc::new(grant.rules("ada")))).reads_alike("lake", ["main", "c0ffee"])
     };
     assert!(reads_alike(&[("", "")]));
     assert!(reads_alike(&[("", "open/")]));

@@ -222,7 +222,7 @@ async fn a_user_who_may_not_delete_commits_new_files_and_no_deletion() {
         r#"{"statement": [{"effect": "deny", "action": ["fs:DeleteObject"], "resource": "*"}]}"#,
     )
     .unwrap();
-    user.run(&["user", "create", "adder", "--role", "writer"]).await.done();
+    user.run(&["user", "create", "adder", "--role", "writer", "--repo", "lake"]).await.done();
     user.run(&["policy", "create", "keep", policy.to_str().unwrap()]).await.done();
     user.run(&["policy", "attach", "keep", "--user", "adder"]).await.done();
     let key = user.run(&["user", "key", "create", "adder", "-o", "json"]).await.json().remove(0);
