@@ -67,7 +67,8 @@ class FileBody(Body):
     def __init__(self, file: IO[bytes], found: os.stat_result, sent: Callable[[int], None]) -> None:
         super().__init__(file, sent)
         self._stamp = _stamp_of(found)
-        self._check(is_whole=self.size == found.st_size)
+        # A URL may have been signed for that size.
+        self.size = found.st_size
 
     def read(self, start: int, length: int) -> bytes:
         data = super().read(start, length)
