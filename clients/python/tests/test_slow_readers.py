@@ -6,7 +6,7 @@ import time
 
 import pytest
 from harness.clock import MINUTE, Clock
-from lakes import Lake, counting, fill, stage
+from lakes import Lake, counting, files_in, fill, stage
 
 import braid
 from braid._rpc import Rpc
@@ -88,6 +88,13 @@ def test_a_url_is_renewed_only_for_the_same_object(main, slowly):
     stage(main, ["a", "b"])
     with pytest.raises(braid.ConflictError, match="main/b' was replaced"):
         list(slowly(main.urls(), lambda: main.write("b", b"new")))
+
+
+def test_a_download_that_outlasts_its_urls_keeps_to_its_commit(main, slowly, tmp_path):
+    fill(main, ["a", "b", "c"], b"old")
+    pauses = slowly(iter([1]), lambda: fill(main, ["a", "b", "c"], b"new"))
+    main.download("", tmp_path, parallel=1, progress=lambda _: list(pauses))
+    assert files_in(tmp_path) == dict.fromkeys("abc", b"old")
 
 
 def test_a_slow_reader_gets_all_changes(main, slowly):
