@@ -109,9 +109,18 @@ pub(super) fn uncompared(columns: &[Pairing], sides: &[Rows; 2]) -> Option<Strin
         (!names.is_empty()).then(|| cell(&names.join(", ")))
     });
     let (removed, added) = removed.zip(added)?;
+    let way_out = match sides.iter().all(has_guessed_header) {
+        true => " If the first row is data, turn the header off (`--header false`).",
+        false => "",
+    };
     Some(format!(
-        "The cells of {removed} (removed) were not compared with those of {added} (added). If a column was renamed, they may have changed too."
+        "The cells of {removed} (removed) were not compared with those of {added} (added). If a column was renamed, they may have changed too.{way_out}"
     ))
+}
+
+/// Returns whether it is CSV of which nobody has said whether the first record names the columns.
+fn has_guessed_header(side: &Rows) -> bool {
+    side.set.files.iter().any(|file| matches!(&file.format, Format::Csv(options) if options.header.is_none()))
 }
 
 /// Returns whether only its rows tell its columns, in no particular order.
@@ -174,12 +183,27 @@ fn mark_key(columns: &mut [Pairing], sides: &[Rows; 2], name: &str) -> Result<()
     let shared =
         columns.iter().filter(|column| column.is_shared()).filter_map(|column| column.field(sides, AFTER));
     let names: Vec<_> = shared.map(|field| format!("'{}'", field.name)).collect();
-    let names = if names.is_empty() { "none".to_owned() } else { names.join(", ") };
+    let choice = match names.is_empty() {
+        true => "the two sides have no column in common".to_owned(),
+        false => format!("choose among the columns that both sides have: {}", names.join(", ")),
+    };
+    let near = describe_near_names(sides, name);
     // A column can be missing because its rows were misread, as in another encoding.
     let warnings: std::collections::BTreeSet<_> =
         sides.iter().flat_map(|side| side.survey.warnings.to_vec()).collect();
     let warnings: String = warnings.iter().flat_map(|warning| ["\n", warning]).collect();
-    Err(cell(&format!(
-        "the key column '{name}' {problem}; choose among the columns that both sides have: {names}"
-    )) + &warnings)
+    Err(cell(&format!("the key column '{name}' {problem}{near}; {choice}")) + &warnings)
+}
+
+/// Names the columns that differ from `name` only in letter case or in blanks, on the sides that lack it.
+fn describe_near_names(sides: &[Rows; 2], name: &str) -> String {
+    let plain = |name: &str| name.trim().to_lowercase();
+    let near = |(side, version): (&Rows, &str)| {
+        let mut names = side.fields.iter().map(|field| &field.name);
+        let lacks_it = names.clone().all(|other| other != name);
+        let near = names.find(|other| lacks_it && plain(other) == plain(name))?;
+        Some(format!(", but the {version} version has '{near}'"))
+    };
+    let near: Vec<String> = sides.iter().zip(["old", "new"]).filter_map(near).collect();
+    near.concat().replacen("', but", "' and", 1)
 }

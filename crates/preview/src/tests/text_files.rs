@@ -71,6 +71,31 @@ fn a_key_that_a_side_lacks_is_refused() {
 }
 
 #[test]
+fn a_key_in_another_spelling_is_named() {
+    for (old, new, said) in [
+        (
+            "id",
+            "ID",
+            "'id' was removed, but the new version has 'ID'; the two sides have no column in common",
+        ),
+        ("id ", "id", "'id' was added, but the old version has 'id '"),
+        ("Id", "ID", "does not exist, but the old version has 'Id' and the new version has 'ID'"),
+    ] {
+        let files = Files::new();
+        let sides = [old, new].map(|name| set([files.add("a.csv", format!("{name}\n1\n"))]));
+        assert_says(&[files.diff(&job(sides, &["id"])).unwrap_err()], said);
+    }
+}
+
+#[test]
+fn a_changed_first_row_that_is_taken_for_a_header_names_the_option() {
+    let labels = diff("a.csv", "1.jpg,cat\n2.jpg,dog\n", "1.jpg,cow\n2.jpg,dog\n", &[]);
+    assert_says(&labels.not_compared, "--header false");
+    let records = diff("a.jsonl", "{\"a\":1,\"b\":1}", "{\"a\":1,\"c\":1}", &[]);
+    assert!(!records.not_compared.concat().contains("--header"), "{records:?}");
+}
+
+#[test]
 fn a_key_that_another_encoding_hides_is_refused_with_the_option() {
     let files = Files::new();
     let sides = [0xe8, 0xe9]
