@@ -8,6 +8,8 @@
 //! DATA/kv.redb.log  its newest changes
 //! DATA/objects/     the local object store
 //! ```
+//!
+//! Braid's clients know the folder by the first line of `FORMAT`, and never transfer it. Its ignore files are for Git and the web UI.
 
 use std::fs::{File, OpenOptions, TryLockError};
 use std::io::{Read, Write};
@@ -23,6 +25,7 @@ const FORMAT_FILE: &str = "FORMAT";
 const FORMAT_TITLE: &str = "braid data folder";
 const LOCK_FILE: &str = "LOCK";
 const MASTER_KEY_FILE: &str = "master.key";
+const IGNORE_FILES: [&str; 2] = [".gitignore", ".braidignore"];
 
 /// An error in using a data folder.
 #[derive(Debug, thiserror::Error)]
@@ -84,6 +87,9 @@ impl DataFolder {
         if found.is_none() {
             let text = format!("{FORMAT_TITLE}\nversion {FORMAT_VERSION}\n");
             write_durably(path, FORMAT_FILE, text.as_bytes(), 0o644)?;
+        }
+        for name in IGNORE_FILES.into_iter().filter(|name| !path.join(name).exists()) {
+            write_durably(path, name, b"*\n", 0o644)?;
         }
         Ok(Self { path: path.to_owned(), _lock: lock })
     }
@@ -244,6 +250,16 @@ mod tests {
         assert_eq!(folder.master_key(&SystemRandom).unwrap().to_hex(), key);
         let mode = std::fs::metadata(path.join(MASTER_KEY_FILE)).unwrap().permissions().mode();
         assert_eq!(mode & 0o777, 0o600);
+    }
+
+    #[test]
+    fn a_folder_of_an_earlier_release_gets_ignore_files_too() {
+        let folder = tempfile::tempdir().unwrap();
+        std::fs::write(folder.path().join(FORMAT_FILE), "braid data folder\nversion 1\n").unwrap();
+        DataFolder::open(folder.path()).unwrap();
+        for name in [".gitignore", ".braidignore"] {
+            assert_eq!(std::fs::read_to_string(folder.path().join(name)).unwrap(), "*\n");
+        }
     }
 
     #[test]
