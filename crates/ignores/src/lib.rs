@@ -1,9 +1,16 @@
-//! Ignore files: patterns, in gitignore syntax, for the files of a folder and its subfolders.
+//! Ignore files: patterns, in gitignore syntax, for the files of a folder and its subfolders. Also the names that no upload
+//! takes, whatever the patterns say.
+
+mod held;
+mod own;
 
 use std::collections::HashMap;
 use std::path::{Path, PathBuf};
 
 use ignore::gitignore::{Gitignore, GitignoreBuilder};
+
+pub use held::{format_held, parse_held};
+pub use own::{DATA_FOLDER_FILE, DATA_FOLDER_TITLE, HELD_FILE, LINK_FILE, Own};
 
 /// Name of the ignore file that uploads obey.
 pub const IGNORE_FILE: &str = ".braidignore";
@@ -30,7 +37,7 @@ impl Ignores {
     /// The first of its faults.
     pub fn add(&mut self, folder: &Path, text: &str) -> Result<(), Fault> {
         let (mut patterns, mut invalid) = (GitignoreBuilder::new("."), None);
-        for (number, line) in (1..).zip(text.lines()) {
+        for (number, line) in (1..).zip(lines(text)) {
             if let Err(error) = patterns.add_line(None, line) {
                 invalid.get_or_insert(format!("has an invalid pattern: line {number}: {error}"));
             }
@@ -69,6 +76,15 @@ impl Ignores {
     }
 }
 
+/// Splits a text at line ends of any system. A carriage return before `]` is none: patterns for macOS name the file `Icon[\r]` so.
+fn lines(text: &str) -> impl Iterator<Item = &str> {
+    text.lines().flat_map(|line| {
+        let ends = line.match_indices('\r').map(|(at, _)| at).filter(|at| !line[at + 1..].starts_with(']'));
+        let mut start = 0;
+        ends.chain([line.len()]).map(move |end| &line[std::mem::replace(&mut start, end + 1)..end])
+    })
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -84,6 +100,11 @@ mod tests {
             assert_eq!(ignores.matching_folder(Path::new(path), false), folder.map(Path::new), "{path}");
         }
         assert!(ignores.covers(Path::new("a/cache/kept.log")) && !ignores.covers(Path::new("a/cache")));
+    }
+
+    #[test]
+    fn a_lone_carriage_return_ends_a_line() {
+        assert!(lines("a\rb\r\nIcon[\r]\nc\r").eq(["a", "b", "Icon[\r]", "c", ""]));
     }
 
     #[test]
