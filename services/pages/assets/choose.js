@@ -2,7 +2,9 @@
 
 const BATCH = 250;
 const MOST_NAMED = 100;
-const IGNORE_FILE = /(^|\/)\.(braid|git)ignore$/;
+const IGNORE_FILE = /(^|\/)\.(braidignore|gitignore|braid-held-back)$/;
+/** Ignore files, and the marks of a working copy and of a data folder. */
+const DECIDING_FILE = /(^|\/)(\.braidignore|\.gitignore|\.braid-held-back|\.lakefs_ref\.yaml|FORMAT)$/;
 const IGNORE_FILE_BYTES = 256 << 10;
 
 /** @typedef {{ name: string, file: File }} Chosen */
@@ -68,12 +70,12 @@ async function textOf(file) {
  * @returns {Promise<Verdict[]>}
  */
 async function judge(chosen, destination) {
-  const ignoreFiles = chosen.filter(({ name }) => IGNORE_FILE.test(name));
+  const ignoreFiles = chosen.filter(({ name }) => DECIDING_FILE.test(name));
   const texts = await Promise.all(ignoreFiles.map(async ({ name, file }) => ({ name, text: await textOf(file) })));
   const [verdicts, faults] = [/** @type {Verdict[]} */ ([]), new Set()];
   for (let start = 0; start < chosen.length; start += BATCH) {
     const names = chosen.slice(start, start + BATCH).map(({ name }) => name);
-    const above = texts.filter(({ name }) => names.some((each) => each.startsWith(name.replace(IGNORE_FILE, '$1'))));
+    const above = texts.filter(({ name }) => names.some((each) => each.startsWith(name.replace(DECIDING_FILE, '$1'))));
     const ignores = JSON.stringify(Object.fromEntries(above.map(({ name, text }) => [name, text])));
     const body = new URLSearchParams({ step: 'plan', folder: destination, names: JSON.stringify(names), ignores });
     const response = await fetch(steps, { method: 'POST', body });

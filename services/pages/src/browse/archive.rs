@@ -7,6 +7,7 @@ use std::sync::Arc;
 use axum::body::Body;
 use axum::response::IntoResponse;
 use braid_gateway::BoundService;
+use braid_ignores::Own;
 use braid_metadata::{ObjectData, Service};
 use braid_policy::Action;
 use braid_types::{Code, Error, ObjectPath, RefExpression, RepositoryName, Result, Time};
@@ -194,11 +195,12 @@ fn date(time: Time) -> Option<DateTime> {
     .ok()
 }
 
-/// Returns a name that stays below the folder into which the archive is unpacked.
+/// Returns a name that stays below the folder into which the archive is unpacked, and replaces no file of Braid's own there.
 fn entry_name(path: &str) -> String {
     let name = |name: &str| match name {
         "" => "%2F".to_owned(),
         "." | ".." => name.replace('.', "%2E"),
+        _ if Own::of_name(name).is_some() => name.replacen('.', "%2E", 1),
         _ => name.replace('\\', "%5C").replace('\0', "%00"),
     };
     path.strip_suffix('/').unwrap_or(path).split('/').map(name).collect::<Vec<_>>().join("/")
@@ -227,5 +229,10 @@ mod tests {
     #[test]
     fn no_name_leaves_the_folder() {
         assert_eq!(entry_name("/a/../..\\b/./c.d"), "%2F/a/%2E%2E/..%5Cb/%2E/c.d");
+    }
+
+    #[test]
+    fn no_entry_unpacks_as_the_link_of_a_working_copy() {
+        assert_eq!(entry_name("a/.lakefs_ref.yaml"), "a/%2Elakefs_ref.yaml");
     }
 }

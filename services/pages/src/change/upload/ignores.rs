@@ -1,15 +1,19 @@
 //! The rule for the ignore files of a folder, as all clients have it: `.braidignore` is obeyed. `.gitignore` often names the data
 //! itself, so the user is asked about its matches, unless a `.braidignore` at the folder's top has settled that.
+//! Braid's own files, and those that are held back, are always left out.
 
-use std::collections::{BTreeMap, HashMap};
+use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::path::Path;
 
-use braid_ignores::{Fault, GIT_IGNORE_FILE, IGNORE_FILE, Ignores};
+use braid_ignores::{
+    DATA_FOLDER_FILE, DATA_FOLDER_TITLE, Fault, GIT_IGNORE_FILE, HELD_FILE, IGNORE_FILE, Ignores, LINK_FILE,
+    Own, parse_held,
+};
 
 /// Maximum size of an ignore file.
 const FILE_BYTES: usize = 256 << 10;
 
-/// The ignore files of an upload by their paths. One that is not text has `None`.
+/// The ignore files of an upload, and those that mark Braid's own folders, by their paths. One that is not text has `None`.
 pub(super) type Texts = BTreeMap<String, Option<String>>;
 
 /// What becomes of one file.
@@ -41,7 +45,18 @@ pub(super) fn judge<'a>(paths: &'a [String], texts: &Texts) -> (Vec<Verdict<'a>>
         entered: HashMap::new(),
         faults: Vec::new(),
     });
+    let held = read_held(texts, &mut braid.faults);
     let verdict = |path: &'a String| {
+        if let Some(own) = steps(path).find(|step| is_own(step, texts)) {
+            return Verdict::Ignore(own);
+        }
+        let lists_it = |folder: &str| {
+            held.get(folder)
+                .is_some_and(|list| list.as_ref().is_none_or(|list| list.contains(&path[folder.len()..])))
+        };
+        if [""].into_iter().chain(folders(path)).any(lists_it) {
+            return Verdict::Ignore(path);
+        }
         if let Some(ignored) = steps(path).find(|step| braid.matches(step).unwrap_or(true)) {
             return Verdict::Ignore(ignored);
         }
@@ -53,6 +68,34 @@ pub(super) fn judge<'a>(paths: &'a [String], texts: &Texts) -> (Vec<Verdict<'a>>
     };
     let verdicts = paths.iter().map(verdict).collect();
     (verdicts, braid.faults)
+}
+
+/// Returns whether a file, or a folder with its slash, is Braid's own. A folder that the user has chosen may be a working copy.
+fn is_own(step: &str, texts: &Texts) -> bool {
+    let mut names = step.trim_end_matches('/').rsplit('/');
+    let (name, folder, above) = (names.next().unwrap_or_default(), names.next(), names.next());
+    let is_state =
+        above == Some("braid") && folder.is_some_and(|folder| Own::of_state(folder, name).is_some());
+    let marker = |name: &str| step.ends_with('/').then(|| texts.get(&format!("{step}{name}")))?;
+    Own::of_name(name).is_some()
+        || is_state
+        || marker(DATA_FOLDER_FILE)
+            .and_then(Option::as_ref)
+            .is_some_and(|text| text.starts_with(DATA_FOLDER_TITLE))
+        || (folder.is_some() && marker(LINK_FILE).is_some())
+}
+
+/// Returns the files that are held back, by the folder of their list. A list that cannot be read has `None`, and a sentence in `faults`.
+fn read_held<'a>(texts: &'a Texts, faults: &mut Vec<String>) -> HashMap<&'a str, Option<BTreeSet<String>>> {
+    let lists = texts.iter().filter_map(|(file, text)| {
+        let folder = file.strip_suffix(HELD_FILE)?;
+        let paths = text.as_deref().and_then(|text| parse_held(text).ok());
+        if paths.is_none() {
+            faults.push(format!("{file} is too large or invalid, so its folder is left out."));
+        }
+        Some((folder, paths))
+    });
+    lists.collect()
 }
 
 /// Returns the folders above a path, from the top and each with its slash.
@@ -137,6 +180,27 @@ mod tests {
             ("other/.env", Upload),
         ];
         assert_eq!(check(&texts, &expected), [""; 0]);
+    }
+
+    #[test]
+    fn own_files_and_those_that_are_held_back_are_left_out() {
+        let texts = [
+            ("p/.lakefs_ref.yaml", Some("")),
+            ("p/in/.lakefs_ref.yaml", None),
+            ("lake/FORMAT", Some("braid data folder\nversion 1\n")),
+            ("p/FORMAT", Some("other")),
+            ("p/.braid-held-back", Some("\"d/.env\"")),
+            ("q/.braid-held-back", None),
+        ];
+        let expected = [
+            ("p/.lakefs_ref.yaml", Ignore("p/.lakefs_ref.yaml")),
+            ("p/a", Upload),
+            ("p/in/a", Ignore("p/in/")),
+            ("lake/master.key", Ignore("lake/")),
+            ("p/d/.env", Ignore("p/d/.env")),
+            ("q/a", Ignore("q/a")),
+        ];
+        assert!(check(&texts, &expected)[0].starts_with("q/.braid-held-back is"));
     }
 
     #[test]
