@@ -154,7 +154,7 @@ impl Commit {
                 .await?
             }
         };
-        session.console.report(&CommitLine::from(commit)).await?;
+        session.console.report(&CommitLine::from(commit).on(&address.repository, &address.reference)).await?;
         Ok(Exit::Done)
     }
 

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::fmt;
 
 use braid_client::CommitInfo;
+use braid_types::{BranchName, RepositoryName};
 use serde::Serialize;
 
 use super::RunView;
@@ -88,17 +89,41 @@ impl fmt::Display for CommitView {
 
 /// A newly created commit.
 #[derive(Serialize)]
-#[serde(transparent)]
-pub(crate) struct CommitLine(CommitView);
+pub(crate) struct CommitLine {
+    #[serde(flatten)]
+    commit: CommitView,
+    #[serde(flatten)]
+    branch: Option<CommittedTo>,
+}
+
+#[derive(Serialize)]
+struct CommittedTo {
+    repository: String,
+    branch: String,
+}
+
+impl CommitLine {
+    /// Names the branch that has got the commit.
+    pub(crate) fn on(self, repository: &RepositoryName, branch: &BranchName) -> Self {
+        Self {
+            branch: Some(CommittedTo { repository: repository.to_string(), branch: branch.to_string() }),
+            ..self
+        }
+    }
+}
 
 impl From<CommitInfo> for CommitLine {
     fn from(info: CommitInfo) -> Self {
-        Self(info.into())
+        Self { commit: info.into(), branch: None }
     }
 }
 
 impl fmt::Display for CommitLine {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{} {}", self.0.id, Plain(self.0.message.lines().next().unwrap_or_default()))
+        write!(f, "{} {}", self.commit.id, Plain(self.commit.message.lines().next().unwrap_or_default()))?;
+        match &self.branch {
+            Some(CommittedTo { repository, branch }) => write!(f, " (braid://{repository}/{branch})"),
+            None => Ok(()),
+        }
     }
 }

@@ -137,6 +137,9 @@ pub(crate) struct BroughtView {
 struct Place {
     folder: String,
     source: String,
+    repository: String,
+    #[serde(rename = "ref")]
+    reference: String,
     commit_id: String,
     deleted: u64,
     kept: u64,
@@ -148,6 +151,8 @@ impl BroughtView {
             working_copy: Place {
                 folder: copy.folder.to_string_lossy().into_owned(),
                 source: copy.link.source.to_string(),
+                repository: copy.link.source.repository.to_string(),
+                reference: copy.link.source.reference.to_string(),
                 commit_id: copy.link.commit.to_hex(),
                 deleted: plan.delete.len() as u64,
                 kept: plan.kept.len() as u64,
@@ -158,7 +163,7 @@ impl BroughtView {
 
 impl fmt::Display for BroughtView {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Place { folder, source, commit_id, deleted, kept } = &self.working_copy;
+        let Place { folder, source, commit_id, deleted, kept, .. } = &self.working_copy;
         write!(f, "{} has {} at {}", Plain(folder), Plain(source), ShortId(commit_id))?;
         if *deleted > 0 {
             write!(f, ", {} deleted", Count(*deleted, "file"))?;
