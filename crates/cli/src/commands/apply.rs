@@ -19,7 +19,7 @@ use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::session::Session;
 use crate::text::Plain;
-use crate::transfer::{LocalFile, Parallel, open};
+use crate::transfer::{LocalFile, Parallel, open, refuse_own};
 
 /// Arguments of `apply`.
 #[derive(Debug, Args)]
@@ -113,6 +113,7 @@ async fn upload(
     client: &Client,
     limit: &TransferLimit,
 ) -> Result<(BranchObjectAddress, Operation), Failure> {
+    refuse_own(&put.file, "upload")?;
     let what = format!("upload '{}'", put.file.display());
     let size = tokio::fs::metadata(&put.file).await.map_err(Failure::local(what.clone()))?.len();
     let _permit = limit.admit(size).await;

@@ -3,24 +3,26 @@
 use std::fs;
 use std::io;
 use std::path::{Path, PathBuf};
+use std::str::FromStr;
 
 use braid_client::{Client, DiffBranch};
-use braid_types::{BranchName, Code, ObjectPath, View};
+use braid_types::{BranchName, Code, ObjectPath, PathPrefix, RefExpression, RepositoryName, View};
 use clap::Args;
 use futures::StreamExt;
 
-use crate::address::{TreeAddress, directory};
+use crate::address::{AddressError, RepositoryAddress, TreeAddress, directory};
 use crate::commands::working::update;
 use crate::console::Console;
 use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::session::Session;
-use crate::transfer::Parallel;
+use crate::transfer::{Parallel, refuse_own};
 use crate::working_copy::{Access, CLONE, Goal, Link, Prefer, Source, WorkingCopy, is_gone};
 
 /// Arguments of `clone`.
 #[derive(Debug, Args)]
 #[command(after_help = "Examples:
+  braid clone braid://lake                      the default branch
   braid clone braid://lake/main/data/
   braid clone braid://lake/main/data/ here
   braid clone braid://lake/v1.0 release
@@ -29,8 +31,8 @@ The folder becomes a working copy: `braid status` shows what was changed in it, 
 it up to the branch. It gets the committed state. `lakectl local` works on the same folder. After an interrupt, the same command
 goes on. `braid init` is for a folder that has files already.")]
 pub struct Clone {
-    /// braid://repository/ref/directory/, or braid://repository/ref for everything
-    source: TreeAddress,
+    /// braid://repository, which may go on with /ref and /directory/
+    source: Remote,
 
     /// Folder to create; an existing one must be empty [default: the directory's name, or the repository's]
     folder: Option<PathBuf>,
@@ -39,10 +41,38 @@ pub struct Clone {
     parallel: Parallel,
 }
 
+/// What a folder is to follow.
+#[derive(Debug, Clone)]
+pub(super) enum Remote {
+    /// The whole default branch.
+    Repository(RepositoryName),
+    Directory(TreeAddress),
+}
+
+impl FromStr for Remote {
+    type Err = AddressError;
+
+    fn from_str(text: &str) -> Result<Self, AddressError> {
+        match text.parse() {
+            Ok(RepositoryAddress(name)) if text.contains("://") => Ok(Self::Repository(name)),
+            Ok(_) | Err(AddressError::MoreThanRepository { .. }) => text.parse().map(Self::Directory),
+            Err(error) => Err(error),
+        }
+    }
+}
+
 impl Clone {
     pub(crate) async fn run(self, mut session: Session<'_>) -> Result<Exit, Failure> {
-        let source = source_at(&self.source, &session.client).await?;
+        let source = match &self.source {
+            Remote::Directory(address) => source_at(address, &session.client).await?,
+            Remote::Repository(name) => {
+                let branch = session.client.get_repository(name).await?.default_branch;
+                let reference = RefExpression::parse(branch.as_str())?;
+                Source { repository: name.clone(), reference, prefix: PathPrefix::default() }
+            }
+        };
         let folder = self.folder.clone().unwrap_or_else(|| default_folder(&source));
+        refuse_own(&folder, "keep a working copy in")?;
         let mut copy = match is_unfinished(&folder, &source)? {
             true => WorkingCopy::open(&folder, Access::Write, &mut session).await?,
             false => {
@@ -127,8 +157,8 @@ fn is_unfinished(folder: &Path, source: &Source) -> Result<bool, Failure> {
     }
 }
 
-/// Creates the folder and returns its canonical path. It must not be inside another working copy, or it would
-/// become part of that one's data.
+/// Creates the folder and returns its canonical path. It must not be inside another working copy, which would
+/// lose the files that it has at that path.
 fn make_folder(folder: &Path) -> Result<PathBuf, Failure> {
     let shown = folder.display();
     let absolute = std::path::absolute(folder).map_err(Failure::local(format!("create folder '{shown}'")))?;

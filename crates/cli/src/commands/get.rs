@@ -19,8 +19,8 @@ use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::session::Session;
 use crate::transfer::{
-    Fetching, Found, LocalName, Meter, Outcome, Parallel, Selection, Tally, Target, Transferred, fetch_all,
-    fetch_one, is_unchanged, object_paths, surplus_files,
+    Fetching, Found, LocalName, Meter, Outcome, OwnFiles, Parallel, Refusal, Selection, Tally, Target,
+    Transferred, fetch_all, fetch_one, is_symlink, is_unchanged, object_paths, refuse_own, surplus_files,
 };
 
 /// Arguments of `get`.
@@ -37,11 +37,13 @@ use crate::transfer::{
 A path that ends in a slash, or at which there is no object, is a directory, and so is every path with -r. Files appear when
 they are complete; files of the same name are replaced. Empty objects whose names end in a slash become folders. Nothing is written
 outside of the target folder: objects whose names cannot be file names are listed, the others are downloaded, and the exit code is 3.
+So are lakectl's symlinks, and objects that would land in a server's data folder or in a working copy below the target. Link files
+are skipped.
 
 --changed leaves files alone that are there with the same size and checksum: use it to continue an interrupted download.
 
---delete first deletes the folder's files that have no object in the directory. Symlinks, `.git` and what patterns or `.braidignore`
-leave out are not deleted, and nothing is if the directory is empty.
+--delete first deletes the folder's files that have no object in the directory. Symlinks, `.git`, Braid's own files and what
+patterns or `.braidignore` leave out are not deleted, and nothing is if the directory is empty.
 
 Patterns work as with `aws s3`: they are compared with the path of an object below the directory, `*` matches slashes too, and the last
 one that matches decides. A name without wildcards also excludes the folder of that name.")]
@@ -133,6 +135,9 @@ impl Get {
             let source = &self.source;
             return Err(Failure::Usage(format!("--delete is for directories, and '{source}' is an object")));
         }
+        if is_symlink(&download.object.entry) {
+            return Err(Failure::Unfit(format!("cannot download '{path}': {}", Refusal::Symlink)));
+        }
         let (target, name) = place(&self.target, &path)?;
         if self.changed && is_unchanged(&target, &name, &download.object).await {
             session.console.report(&Outcome::present(&path, "unchanged")).await?;
@@ -149,6 +154,7 @@ impl Get {
         let fetched = fetch_one(&fetching, &target, name, download).await;
         let size = fetched.map_err(|error| error.into_failure(&what))?;
         session.console.bar.finish_and_clear();
+        target.report_held(|_| false, session.console);
         session.console.report(&Outcome::Done { path, size }).await?;
         Ok(Exit::Done)
     }
@@ -163,6 +169,7 @@ impl Get {
         missing: Option<Error>,
     ) -> Result<Exit, Failure> {
         let prefix = directory(&self.source.path)?;
+        refuse_own(&self.target, "download to")?;
         let target = match self.dry_run {
             true => self.target.exists().then(|| Target::existing(&self.target)).transpose()?,
             false => Some(Target::created(&self.target)?),
@@ -181,8 +188,11 @@ impl Get {
         if !self.dry_run {
             session.on_interrupt.set_with_advice(ready(()), move || transferred.advice("downloaded", &words));
         }
-        let fetched =
-            fetch_all(&fetching, &prefix, target.as_ref(), self.parallel, &mut tally, session.console).await;
+        let into = (target.as_ref(), OwnFiles::below(&self.target));
+        let fetched = fetch_all(&fetching, &prefix, into, self.parallel, &mut tally, session.console).await;
+        if let Some(target) = &target {
+            target.report_held(|_| false, session.console);
+        }
         if fetched.is_err() {
             tally.break_off(session.console);
         }
@@ -237,9 +247,8 @@ impl Get {
                     Ok(()) => Outcome::Deleted { path },
                     Err(error) => Outcome::Failed { path, reason: format!("it cannot be deleted: {error}") },
                 },
-                Found::Skipped { path, reason } | Found::Unfit { path, reason } => {
-                    Outcome::Skipped { path, reason }
-                }
+                Found::Skipped { path, reason } => Outcome::Skipped { path, reason: reason.to_string() },
+                Found::Unfit { path, reason } => Outcome::Skipped { path, reason },
             };
             tally.take(outcome, session.console).await?;
         }
@@ -267,11 +276,13 @@ fn place(target: &Path, path: &str) -> Result<(Target, LocalName), Failure> {
         let name = LocalName::new(last).map_err(|refusal| {
             Failure::Unfit(format!("cannot download '{path}' into a folder: {refusal}"))
         })?;
+        refuse_own(&target.join(last), "download to")?;
         return Ok((Target::existing(target)?, name));
     }
     let Some(file) = target.file_name() else {
         return Err(Failure::Usage(format!("'{}' is not a valid file name", target.display())));
     };
+    refuse_own(target, "download to")?;
     let folder = target.parent().filter(|folder| !folder.as_os_str().is_empty()).unwrap_or(Path::new("."));
     Ok((Target::existing(folder)?, LocalName { folders: Vec::new(), file: file.to_owned() }))
 }

@@ -10,15 +10,15 @@ use braid_types::{BranchName, Code, Error, PathPrefix, RefExpression, Repository
 use clap::Args;
 use futures::TryStreamExt;
 
-use super::clone::{has_uncommitted, source_at};
+use super::clone::{Remote, has_uncommitted, source_at};
 use super::working::{bring, few, look_ahead, note_git_ignored, note_unfit};
-use crate::address::{AddressError, RepositoryAddress, TreeAddress};
+use crate::address::{AddressError, TreeAddress};
 use crate::console::Console;
 use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::session::Session;
 use crate::text::Count;
-use crate::transfer::{LINK_FILE, Parallel};
+use crate::transfer::{LINK_FILE, Parallel, refuse_own};
 use crate::working_copy::{Access, CLONE, Change, Goal, Link, Prefer, Preview, Source, WorkingCopy};
 
 /// Arguments of `init`.
@@ -51,14 +51,6 @@ enum Place {
     Folder(PathBuf),
 }
 
-/// What the folder is to follow.
-#[derive(Debug, Clone)]
-enum Remote {
-    /// The whole default branch.
-    Repository(RepositoryName),
-    Directory(TreeAddress),
-}
-
 impl FromStr for Place {
     type Err = AddressError;
 
@@ -66,11 +58,7 @@ impl FromStr for Place {
         if !text.contains("://") {
             return Ok(Self::Folder(text.into()));
         }
-        match text.parse() {
-            Err(AddressError::MoreThanRepository { .. }) => text.parse().map(Remote::Directory),
-            parsed => parsed.map(|RepositoryAddress(name)| Remote::Repository(name)),
-        }
-        .map(Self::Remote)
+        text.parse().map(Self::Remote)
     }
 }
 
@@ -89,6 +77,7 @@ impl Init {
             check_downloadable(address.path.as_str())?;
         }
         let folder = existing_folder(&typed)?;
+        refuse_own(&folder, "keep a working copy in")?;
         let is_new = !is_unfinished(&folder, remote.as_ref())?;
         let mut copy = match is_new {
             true => Box::pin(link(folder, remote, &mut session)).await?,

@@ -6,7 +6,7 @@ use crate::console::Console;
 use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::text::{Count, Few, Plain};
-use crate::transfer::{GitIgnored, Outcome, Parallel, Tally, is_of_git};
+use crate::transfer::{GitIgnored, Outcome, Parallel, Tally, describe_held, is_of_git};
 use crate::view::{BroughtView, FileChangeView};
 use crate::working_copy::{Change, Changes, Goal, Plan, Prefer, Preview, Scan, WorkingCopy};
 
@@ -42,6 +42,9 @@ pub(crate) async fn look_ahead(
     let way_out = match (goal.prefer, goal.operation) {
         _ if preview.plan.conflicts.iter().any(|path| is_of_git(path)) => {
             "No option deletes a Git repository: move it away"
+        }
+        _ if !preview.plan.own_in_the_way.is_empty() => {
+            "No option deletes a data folder, another working copy or Braid's other files: move them away"
         }
         (Prefer::Neither, "checkout") => {
             "Commit your changes first, or discard them with `braid checkout --force`"
@@ -99,7 +102,9 @@ pub(crate) async fn bring(
     if exit == Exit::Done {
         console.report(&BroughtView::new(copy, &preview.plan)).await?;
     } else {
-        console.note("`braid pull` goes on, to whichever commit is the newest then");
+        let source = &copy.link.source;
+        console
+            .note(format_args!("`braid pull` goes on, to whichever commit is the newest then in {source}"));
     }
     Ok(exit)
 }
@@ -150,6 +155,9 @@ pub(crate) fn note_git_ignored(copy: &WorkingCopy, changes: &Changes, console: &
 pub(crate) fn note_unfit(scan: &Scan, console: &mut Console) {
     for (path, reason) in &scan.unfit {
         console.note(format_args!("left out: {path}: {reason}"));
+    }
+    for (list, paths) in &scan.held {
+        console.warn(&describe_held(list, paths));
     }
     if let Some((path, reason)) = &scan.faulty_ignore_file {
         console.note(format_args!("{path}: {reason}"));

@@ -53,7 +53,9 @@ impl Batch {
 
     fn add(&mut self, prefix: &PathPrefix, found: Found) {
         match found {
-            Found::Skipped { path, reason } => self.outcomes.push(Outcome::Skipped { path, reason }),
+            Found::Skipped { path, reason } => {
+                self.outcomes.push(Outcome::Skipped { path, reason: reason.to_string() });
+            }
             Found::Unfit { path, reason } => self.outcomes.push(Outcome::Failed { path, reason }),
             Found::File(relative, file) => match ObjectPath::new(format!("{prefix}{relative}")) {
                 Ok(path) => self.push(path, file),

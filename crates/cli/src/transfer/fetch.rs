@@ -16,7 +16,8 @@ use crate::transfer::names::Names;
 use crate::transfer::report::Outcome;
 use crate::transfer::target::Partial;
 use crate::transfer::{
-    Filter, LocalName, Meter, Parallel, Tally, Target, TransferError, Transferred, next_after_flush,
+    Filter, LocalName, Meter, OwnFiles, Owned, Parallel, Refusal, Tally, Target, TransferError, Transferred,
+    is_symlink, next_after_flush,
 };
 
 /// Size in bytes up to which an object is received before its file is created, so that one step on another thread does both.
@@ -44,6 +45,8 @@ enum Place {
     File(LocalName),
     /// A folder, as its path components.
     Folder(Vec<OsString>),
+    /// Nowhere, since it has the name of one of Braid's own files.
+    Own(Owned),
 }
 
 /// Downloads everything selected under `prefix` into `target`. A failed file is
@@ -55,7 +58,7 @@ enum Place {
 pub(crate) async fn fetch_all(
     fetching: &Fetching<'_>,
     prefix: &PathPrefix,
-    target: Option<&Target>,
+    (target, mut own): (Option<&Target>, OwnFiles),
     parallel: Parallel,
     tally: &mut Tally,
     console: &mut Console,
@@ -77,7 +80,7 @@ pub(crate) async fn fetch_all(
         found.store(true, Ordering::Relaxed);
         let relative = path_of(&download).strip_prefix(prefix.as_str());
         let is_selected = relative.is_none_or(|path| fetching.filter.accepts(path));
-        let place = is_selected.then(|| place(&mut names, relative, download.object.entry.size));
+        let place = is_selected.then(|| place((&mut names, &mut own), relative, &download.object));
         ready(Ok(place.map(|place| (download, place))))
     });
     let outcomes = planned.map(|planned| async move { settle(fetching, limit, target, planned?).await });
@@ -109,6 +112,7 @@ async fn settle(
     }
     let ended = match (place, target.filter(|_| !fetching.dry_run)) {
         (Err(refused), _) => Err(refused),
+        (Ok(Place::Own(owned)), _) => return Ok(Outcome::Skipped { path, reason: owned.to_string() }),
         (Ok(_), None) => Ok(size),
         (Ok(Place::File(name)), Some(target)) => Box::pin(fetch_one(fetching, target, name, download)).await,
         (Ok(Place::Folder(names)), Some(target)) => target.make_folder(names).await.map(|()| 0),
@@ -156,13 +160,24 @@ pub(crate) async fn fetch_partial(
     Ok(partial)
 }
 
-/// Returns the destination of an object of `size` bytes at the path `relative` to the prefix. An empty object
+/// Returns the destination of an object at the path `relative` to the prefix. An empty object
 /// whose name ends in a slash stands for a folder: S3 consoles and Hadoop write them.
-fn place(names: &mut Names, relative: Option<&str>, size: u64) -> Result<Place, TransferError> {
+fn place(
+    (names, own): (&mut Names, &mut OwnFiles),
+    relative: Option<&str>,
+    object: &Object,
+) -> Result<Place, TransferError> {
     let Some(relative) = relative else {
         return Err(TransferError::file("the server sent a path outside the requested prefix"));
     };
-    let is_folder = size == 0 && (relative.is_empty() || relative.ends_with('/'));
+    match own.judge(relative) {
+        // This is data that the user will miss, unlike a link file.
+        Some(owned) if owned.kind.is_folder() => return Err(TransferError::file(owned)),
+        Some(owned) => return Ok(Place::Own(owned)),
+        None if is_symlink(&object.entry) => return Err(TransferError::file(Refusal::Symlink)),
+        None => {}
+    }
+    let is_folder = object.entry.size == 0 && (relative.is_empty() || relative.ends_with('/'));
     let place = match is_folder {
         true => names.accept_folder(relative).map(Place::Folder),
         false => names.accept(relative).map(Place::File),

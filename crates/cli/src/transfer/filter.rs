@@ -58,6 +58,11 @@ impl Filter {
         self.rules.is_empty()
     }
 
+    /// Returns whether a rule includes files again, which may be in a folder whose name is excluded.
+    pub(crate) fn may_include(&self) -> bool {
+        self.rules.iter().any(|rule| rule.action == Action::Include)
+    }
+
     /// Returns whether the file at `path` is transferred. `path` is slash-separated and relative to the
     /// folder or prefix.
     pub(crate) fn accepts(&self, path: &str) -> bool {

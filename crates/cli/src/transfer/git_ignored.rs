@@ -8,7 +8,7 @@ use std::fmt;
 use std::io;
 use std::path::{Path, PathBuf};
 
-use braid_ignores::{GIT_IGNORE_FILE, Ignores};
+use braid_ignores::{GIT_IGNORE_FILE, HELD_FILE, Ignores};
 use braid_types::limits::PAGE_ITEMS;
 use braid_types::{ObjectPath, PathPrefix, RefExpression};
 use tokio::task::spawn_blocking;
@@ -18,9 +18,12 @@ use crate::confirm::confirm;
 use crate::failure::Failure;
 use crate::session::Session;
 use crate::text::{Count, Few, Plain};
+use crate::transfer::held::Held;
 use crate::transfer::ignores::{describe_fault, has_ignore_file, read_ignore_file};
 use crate::transfer::unobeyed::{Match, Unobeyed};
-use crate::transfer::{Found, IGNORE_FILE, Selection, Sending, Skip, walk};
+use crate::transfer::{
+    Found, IGNORE_FILE, LocalFile, OwnFiles, Selection, Sending, Skip, locate, real_path, refuse_own, walk,
+};
 
 /// Number of entries that the warning names.
 const NAMED: usize = 5;
@@ -73,7 +76,33 @@ impl GitIgnored {
         let matches = spawn_blocking(move || matches(&root, &selection)).await;
         let matches = matches.map_err(io::Error::other).map_err(Failure::local("list files"))?;
         let object = |(file, size)| Some((ObjectPath::new(format!("{prefix}{file}")).ok()?, file, size));
-        let matches: Vec<(ObjectPath, String, u64)> = matches.into_iter().filter_map(object).collect();
+        Self::of_matches(sending, folder, matches.into_iter().filter_map(object).collect()).await
+    }
+
+    /// Like [`Self::of_upload`] for single files, whose folder is the nearest one that has them all.
+    pub(crate) async fn of_files(
+        sending: &Sending<'_>,
+        files: &[(ObjectPath, LocalFile)],
+    ) -> Result<Option<Self>, Failure> {
+        let places: Vec<PathBuf> = files.iter().map(|(_, file)| locate(&file.path)).collect();
+        let mut above = places.iter().take(1).flat_map(|first| first.ancestors().skip(1));
+        let Some(folder) = above.find(|folder| places.iter().all(|place| place.starts_with(folder))) else {
+            return Ok(None);
+        };
+        let mut patterns = Unobeyed::of(folder);
+        let matches = files.iter().zip(&places).filter_map(|((path, file), place)| {
+            let name = place.strip_prefix(folder).ok()?.to_str()?;
+            patterns.find(name).map(|_| (path.clone(), name.to_owned(), file.size))
+        });
+        Self::of_matches(sending, folder, matches.collect()).await
+    }
+
+    /// Returns those of `matches` that `sending` would not skip. Each has its object's path, its own in `folder`, and its size.
+    async fn of_matches(
+        sending: &Sending<'_>,
+        folder: &Path,
+        matches: Vec<(ObjectPath, String, u64)>,
+    ) -> Result<Option<Self>, Failure> {
         if sending.skip == Skip::Nothing {
             return Ok(Self::among(folder, matches.iter().map(|(_, file, _)| file.as_str())));
         }
@@ -152,12 +181,20 @@ impl fmt::Display for GitIgnored {
     }
 }
 
-/// Applies the rule for ignored files to an upload that finds its own `files`, which are relative to `folder`: removes those that a
-/// `.braidignore` leaves out, and returns the warning about those that a `.gitignore` names.
+/// Applies the rule for ignored files to an upload that finds its own `files`, which are relative to `folder`: removes Braid's own,
+/// and those that are held back or that a `.braidignore` leaves out. Returns the warning about those that a `.gitignore` names.
 ///
 /// # Errors
-/// A `.braidignore` cannot be used.
+/// The folder is Braid's own, or a file with rules cannot be used.
 pub fn apply_ignore_files(folder: &Path, files: &mut Vec<PathBuf>) -> Result<Option<String>, String> {
+    refuse_own(folder, "upload").map_err(|failure| failure.to_string())?;
+    let (real, mut own, mut held) = (real_path(folder), OwnFiles::below(folder), Held::default());
+    files.retain(|file| own.judge(&file.to_string_lossy()).is_none());
+    let places: Vec<PathBuf> = files.iter().map(|file| real.join(file)).collect();
+    for above in places.iter().flat_map(|file| file.ancestors().skip(1)).collect::<BTreeSet<_>>() {
+        let shown = || above.join(HELD_FILE).display().to_string();
+        held.read(above).map_err(|fault| format!("'{}': {}", shown(), describe_fault(&fault)))?;
+    }
     let (mut ignores, mut read) = (Ignores::default(), HashSet::new());
     for above in files.iter().flat_map(|file| file.ancestors().skip(1)) {
         if read.insert(above) {
@@ -166,7 +203,7 @@ pub fn apply_ignore_files(folder: &Path, files: &mut Vec<PathBuf>) -> Result<Opt
                 .map_err(|fault| format!("'{}': {}", shown(), describe_fault(&fault)))?;
         }
     }
-    files.retain(|file| !ignores.covers(file));
+    files.retain(|file| !ignores.covers(file) && held.find_list(&real.join(file)).is_none());
     Ok(GitIgnored::among(folder, files.iter().filter_map(|file| file.to_str()))
         .map(|found| found.to_string()))
 }
@@ -234,6 +271,17 @@ mod tests {
                 sources.split(' ').map(|file| format!("'{}'", top.join(file).display())).collect();
             assert!(found.to_string().contains(&format!("that {} names", sources.join(" or "))), "{found}");
         }
+    }
+
+    #[test]
+    fn a_list_of_files_loses_own_files_and_those_that_are_held_back() {
+        let own =
+            [("lake/FORMAT", "braid data folder\n"), ("in/.lakefs_ref.yaml", ""), (HELD_FILE, "\"d/a\"")];
+        let folder = folder(&own);
+        let mut files = [HELD_FILE, "d/a", "d/b", "in/a", "lake/master.key"].map(PathBuf::from).to_vec();
+        assert_eq!(apply_ignore_files(folder.path(), &mut files), Ok(None));
+        assert_eq!(files, [PathBuf::from("d/b")]);
+        assert!(apply_ignore_files(&folder.path().join("lake"), &mut files).is_err());
     }
 
     #[test]

@@ -3,7 +3,7 @@
 use std::fs;
 use std::path::Path;
 
-use braid_ignores::{Fault, Ignores};
+use braid_ignores::{Fault, Ignores, LINK_FILE};
 use braid_types::text_file::text_of;
 
 /// Adds the ignore file `name` of `folder` in `root`, if it has one.
@@ -16,7 +16,13 @@ pub(super) fn read_ignore_file(
     if !has_ignore_file(&root.join(folder), name) {
         return Ok(());
     }
-    to.add(folder, &text(&root.join(folder).join(name)).map_err(Fault::Unusable)?)
+    to.add(folder, &read_text(&root.join(folder).join(name)).map_err(Fault::Unusable)?)
+}
+
+/// Returns the nearest top of a Git repository or a working copy at or above the real path `folder`. Ignore files above it are about
+/// another project.
+pub(super) fn find_project(folder: &Path) -> Option<&Path> {
+    folder.ancestors().find(|above| [".git", LINK_FILE].iter().any(|name| above.join(name).exists()))
 }
 
 /// Words a fault as the reason for which its ignore file is listed.
@@ -33,7 +39,7 @@ pub(super) fn has_ignore_file(folder: &Path, name: &str) -> bool {
 }
 
 /// Returns the text of a file, or else the problem, worded to complete a sentence about it.
-fn text(file: &Path) -> Result<String, String> {
+pub(super) fn read_text(file: &Path) -> Result<String, String> {
     let unreadable = |error| format!("cannot be read: {error}");
     // Reading a named pipe would wait for a writer.
     if !fs::metadata(file).map_err(unreadable)?.is_file() {

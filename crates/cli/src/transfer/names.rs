@@ -6,13 +6,13 @@
 
 use std::ffi::OsString;
 
-use braid_types::Random;
+use braid_ignores::Own;
+use braid_types::{Entry, NameFault, Random};
 
-/// Name of the file that marks a folder as a working copy.
-pub(crate) const LINK_FILE: &str = ".lakefs_ref.yaml";
+/// Metadata key under which lakectl stores the target of a symlink, with an empty object.
+pub(crate) const SYMLINK_KEY: &str = "::lakefs::symlink-target";
 
-/// Maximum length of a file or folder name on file systems, in bytes.
-const COMPONENT_BYTES: usize = 255;
+const FINDER_FILE: &str = ".DS_Store";
 
 /// A path relative to a folder: subfolders, then a file.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -28,16 +28,12 @@ pub(crate) struct LocalName {
 pub(crate) enum Refusal {
     #[error("it has the same name as the folder, and is not empty")]
     Folder,
-    #[error("a file name cannot begin or end with '/', or have two in a row")]
-    EmptyComponent,
-    #[error("'{0}' is not allowed as a path component")]
-    Relative(String),
-    #[error("there is a NUL in its name")]
-    Nul,
-    #[error("a path component has {0} bytes; the file system limit is {COMPONENT_BYTES}")]
-    LongComponent(usize),
+    #[error(transparent)]
+    Name(#[from] NameFault),
     #[error("'{0}' is an object too, and cannot be both a file and a folder")]
     UnderFile(String),
+    #[error("it stands for a symlink, which Braid does not create: `braid stat` shows its target")]
+    Symlink,
 }
 
 impl LocalName {
@@ -53,13 +49,8 @@ impl LocalName {
 }
 
 fn component(text: &str) -> Result<OsString, Refusal> {
-    match text {
-        "" => Err(Refusal::EmptyComponent),
-        "." | ".." => Err(Refusal::Relative(text.to_owned())),
-        _ if text.contains('\0') => Err(Refusal::Nul),
-        _ if text.len() > COMPONENT_BYTES => Err(Refusal::LongComponent(text.len())),
-        _ => Ok(text.into()),
-    }
+    NameFault::check(text)?;
+    Ok(text.into())
 }
 
 /// Returns the folders above `path`, from the top: `a` and `a/b` for `a/b/c`.
@@ -72,20 +63,20 @@ pub(crate) fn file_name(path: &str) -> &str {
     path.rsplit('/').next().unwrap_or(path)
 }
 
-/// Returns a name for a file that is being written.
+/// Returns a name for a file that is being written. It is [`Own::Unfinished`].
 pub(crate) fn temporary_name(random: &dyn Random) -> String {
     format!(".braid-{}.part", hex::encode(random.bytes::<8>()))
 }
 
-/// Returns whether the file at `path` has a [`temporary_name`]. A process that is killed leaves such files.
-pub(crate) fn is_temporary(path: &str) -> bool {
-    let digits = file_name(path).strip_prefix(".braid-").and_then(|rest| rest.strip_suffix(".part"));
-    digits.is_some_and(|digits| digits.len() == 16 && digits.bytes().all(|byte| byte.is_ascii_hexdigit()))
+/// Returns whether an object stands for a symlink. As a file, it would pass for empty data.
+pub(crate) fn is_symlink(entry: &Entry) -> bool {
+    entry.size == 0 && entry.metadata.contains_key(SYMLINK_KEY)
 }
 
-/// Returns whether nothing is lost with the file at `path`.
+/// Returns whether nothing is lost with the file at `path`, once the other files of its folder are gone.
 pub(crate) fn is_disposable(path: &str) -> bool {
-    file_name(path) == ".DS_Store" || is_temporary(path)
+    let name = file_name(path);
+    name == FINDER_FILE || matches!(Own::of_name(name), Some(Own::Unfinished | Own::HeldList))
 }
 
 /// Returns whether `path` is in a Git repository's own folder.
@@ -93,9 +84,9 @@ pub(crate) fn is_of_git(path: &str) -> bool {
     path.split('/').any(|part| part.eq_ignore_ascii_case(".git"))
 }
 
-/// Returns whether the file at `path` belongs to a tool and not to the user's data.
-pub(crate) fn is_passed_over(path: &str) -> bool {
-    file_name(path).eq_ignore_ascii_case(LINK_FILE) || is_disposable(path) || is_of_git(path)
+/// Returns whether the file at `path` belongs to Git or to the Finder. `put` uploads such files, and working copies do not.
+pub(crate) fn is_of_a_tool(path: &str) -> bool {
+    file_name(path) == FINDER_FILE || is_of_git(path)
 }
 
 /// Accepts names that come in byte order; refuses those below a name that was accepted as a file.
@@ -148,19 +139,19 @@ mod tests {
 
     #[test]
     fn hostile_names_are_refused() {
-        let relative = |text: &str| Refusal::Relative(text.to_owned());
+        let relative = |text: &str| Refusal::Name(NameFault::Relative(text.to_owned()));
         for (name, refusal) in [
             ("", Refusal::Folder),
             ("../x", relative("..")),
             ("a/../../x", relative("..")),
             ("..", relative("..")),
             ("./x", relative(".")),
-            ("/etc/x", Refusal::EmptyComponent),
-            ("a//b", Refusal::EmptyComponent),
-            ("a/", Refusal::EmptyComponent),
-            ("/", Refusal::EmptyComponent),
-            ("a\0b", Refusal::Nul),
-            (&format!("a/{}", "x".repeat(256)), Refusal::LongComponent(256)),
+            ("/etc/x", NameFault::Empty.into()),
+            ("a//b", NameFault::Empty.into()),
+            ("a/", NameFault::Empty.into()),
+            ("/", NameFault::Empty.into()),
+            ("a\0b", NameFault::Nul.into()),
+            (&format!("a/{}", "x".repeat(256)), NameFault::Long(256).into()),
         ] {
             assert_eq!(LocalName::new(name), Err(refusal), "{name:?}");
         }

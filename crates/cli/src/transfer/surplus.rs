@@ -1,7 +1,7 @@
 //! What `--delete` deletes: the objects or files that the source of a transfer lacks.
 //!
-//! What the transfer leaves out is never deleted: paths that patterns or ignore files exclude, and paths at
-//! or below symlinks, special files and folders that cannot be read.
+//! What the transfer leaves out is never deleted: Braid's own files, paths that patterns or ignore files exclude, and
+//! paths at or below symlinks, special files and folders that cannot be read.
 
 use std::collections::BTreeSet;
 use std::path::Path;
@@ -11,7 +11,7 @@ use braid_types::{Error, PathPrefix, RefExpression, RepositoryName};
 use futures::TryStreamExt;
 
 use crate::transfer::{
-    Filter, Found, IGNORE_FILE, Selection, file_name, folders_above, is_passed_over, walk,
+    Filter, Found, IGNORE_FILE, Omission, OwnFiles, Selection, file_name, folders_above, is_of_a_tool, walk,
 };
 
 /// Returns the paths of the objects under `prefix`, relative to it.
@@ -48,28 +48,35 @@ pub(crate) fn surplus_objects(
             Found::Skipped { path, .. } | Found::Unfit { path, .. } => drop(unseen.insert(path)),
         }
     }
+    let mut own = OwnFiles::below(folder);
     objects.retain(|path| {
         let is_unseen =
             ["", path.as_str()].into_iter().chain(folders_above(path)).any(|at| unseen.contains(at));
         let marks_a_folder = (path.is_empty() || path.ends_with('/')) && folder.join(path).is_dir();
-        selection.filter.accepts(path) && !is_unseen && !marks_a_folder && !entries.leaves_out(path)
+        selection.filter.accepts(path)
+            && !is_unseen
+            && !marks_a_folder
+            && !entries.leaves_out(path)
+            && own.judge(path).is_none()
     });
     objects
 }
 
-/// Returns whether `folder` holds nothing but folders and ignored files.
+/// Returns whether `folder` holds nothing but folders, Braid's own files, and files that are ignored or held back.
 pub(crate) fn has_no_files(folder: &Path, selection: &Selection) -> bool {
-    walk(folder, &Selection { filter: Filter::default(), ..selection.clone() }).next().is_none()
+    walk(folder, &Selection { filter: Filter::default(), ..selection.clone() })
+        .all(|found| matches!(found, Found::Skipped { reason: Omission::Own(_) | Omission::Held(_), .. }))
 }
 
-/// Returns the files of `folder` that are none of `objects`, and what cannot be read. Files of Git and the
-/// link of a working copy are not data, and stay.
+/// Returns the files of `folder` that are none of `objects`, with Braid's own folders and what cannot be read.
+/// Files of Git are not data, and stay.
 pub(crate) fn surplus_files(folder: &Path, selection: &Selection, objects: &BTreeSet<String>) -> Vec<Found> {
     let surplus = walk(folder, selection).filter(|found| match found {
         // Without its ignore file, the next run would delete what this one spares.
         Found::File(path, _) if file_name(path) == IGNORE_FILE => false,
-        Found::File(path, _) => !objects.contains(path) && !is_passed_over(path),
-        Found::Unfit { path, .. } => !is_passed_over(path),
+        Found::File(path, _) => !objects.contains(path) && !is_of_a_tool(path),
+        Found::Unfit { path, .. } => !is_of_a_tool(path),
+        Found::Skipped { reason: Omission::Own(owned), .. } => owned.kind.is_folder(),
         Found::Skipped { .. } => false,
     });
     surplus.collect()

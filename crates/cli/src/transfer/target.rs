@@ -3,32 +3,81 @@
 //! The folder is opened once. Every later access starts from that handle, goes component by component and
 //! follows no symlink, so it cannot escape the folder even under concurrent changes. A file is written under
 //! a temporary name and renamed when complete; the temporary file is removed if the download is aborted.
+//!
+//! An ignore file is replaced or deleted only through [`change_rules`].
 
-use std::ffi::OsString;
+use std::collections::BTreeSet;
+use std::ffi::{OsStr, OsString};
 use std::io::{self, Write};
 use std::os::unix::fs::PermissionsExt;
-use std::path::Path;
-use std::sync::Arc;
+use std::path::{Path, PathBuf};
+use std::sync::{Arc, Mutex, PoisonError};
 
+use braid_ignores::HELD_FILE;
 use braid_types::Random;
 use cap_fs_ext::DirExt;
 use cap_std::ambient_authority;
 use cap_std::fs::{Dir, FileType, Metadata, OpenOptions};
 
+use crate::console::Console;
 use crate::failure::Failure;
 use crate::transfer::blocking::on_disk;
-use crate::transfer::{LocalName, TransferError, folders_above, temporary_name};
+use crate::transfer::uncover::change_rules;
+use crate::transfer::{
+    IGNORE_FILE, LocalName, TransferError, describe_held, edit_list, folders_above, is_missing, real_path,
+    temporary_name,
+};
 
 /// The destination folder of a download. Clones share the same handle.
 #[derive(Debug, Clone)]
-pub(crate) struct Target(Arc<Dir>);
+pub(crate) struct Target(Arc<Root>);
+
+#[derive(Debug)]
+struct Root {
+    folder: Dir,
+    /// The folder's real path.
+    path: PathBuf,
+    /// The real paths of the folders whose ignore files were written or deleted.
+    with_new_rules: Mutex<BTreeSet<PathBuf>>,
+}
+
+impl Root {
+    /// Returns the real path of the folder whose rules change with the file `name` in `folders`, if any do.
+    fn find_rules(&self, folders: impl IntoIterator<Item: AsRef<Path>>, name: &OsStr) -> Option<PathBuf> {
+        // The disk may ignore letter case.
+        if !name.eq_ignore_ascii_case(IGNORE_FILE) {
+            return None;
+        }
+        let mut folder = self.path.clone();
+        folder.extend(folders);
+        self.with_new_rules.lock().unwrap_or_else(PoisonError::into_inner).insert(folder.clone());
+        Some(folder)
+    }
+}
 
 impl Target {
     /// Opens the folder at `path`, which must exist.
     pub(crate) fn existing(path: &Path) -> Result<Self, Failure> {
         let opened = Dir::open_ambient_dir(path, ambient_authority());
         let folder = opened.map_err(Failure::local(format!("open folder '{}'", path.display())))?;
-        Ok(Self(Arc::new(folder)))
+        Ok(Self(Arc::new(Root { folder, path: real_path(path), with_new_rules: Mutex::default() })))
+    }
+
+    /// Warns of the files that are held back where ignore files have changed. A file that `is_tracked`, by its path in the folder, is
+    /// in a commit already, and is taken off its list.
+    pub(crate) fn report_held(&self, is_tracked: impl Fn(&str) -> bool, console: &mut Console) {
+        for folder in self.0.with_new_rules.lock().unwrap_or_else(PoisonError::into_inner).iter() {
+            let is_held = |path: &String| {
+                let file = folder.join(path);
+                let relative = file.strip_prefix(&self.0.path).ok().and_then(Path::to_str);
+                !relative.is_some_and(&is_tracked) && !is_missing(&file)
+            };
+            match edit_list(folder, |held| held.retain(is_held)) {
+                Ok(held) if held.is_empty() => {}
+                Ok(held) => console.warn(&describe_held(&folder.join(HELD_FILE), &held)),
+                Err(error) => console.warn(&error.to_string()),
+            }
+        }
     }
 
     /// Opens the folder at `path`, creating it if needed.
@@ -44,14 +93,14 @@ impl Target {
     /// [`TransferError::File`] if something is in the way.
     pub(crate) async fn make_folder(&self, names: Vec<OsString>) -> Result<(), TransferError> {
         let root = Arc::clone(&self.0);
-        on_disk(move || enter_all(&root, &names).map(drop)).await?
+        on_disk(move || enter_all(&root.folder, &names).map(drop)).await?
     }
 
     /// Opens the file `name` for reading. Returns `None` if it is missing or not a file.
     pub(crate) async fn open(&self, name: &LocalName) -> Option<std::fs::File> {
         let (root, name) = (Arc::clone(&self.0), name.clone());
         on_disk(move || {
-            let mut folder = root.try_clone().ok()?;
+            let mut folder = root.folder.try_clone().ok()?;
             for part in &name.folders {
                 folder = folder.open_dir_nofollow(part).ok()?;
             }
@@ -67,12 +116,18 @@ impl Target {
     pub(crate) fn delete(&self, path: &str) -> io::Result<()> {
         let (folders, file) = path.rsplit_once('/').unwrap_or(("", path));
         let mut parts = folders.split('/').filter(|part| !part.is_empty());
-        let folder = parts.try_fold(self.0.try_clone()?, |folder, part| folder.open_dir_nofollow(part));
-        match folder.and_then(|folder| folder.remove_file(file)) {
+        let rules = self.0.find_rules(parts.clone(), file.as_ref());
+        let folder =
+            parts.try_fold(self.0.folder.try_clone()?, |folder, part| folder.open_dir_nofollow(part));
+        let deleted = folder.and_then(|folder| match rules {
+            Some(rules) => change_rules(&rules, None, || folder.remove_file(file)),
+            None => folder.remove_file(file),
+        });
+        match deleted {
             Err(error) if error.kind() != io::ErrorKind::NotFound => return Err(error),
             _ => {}
         }
-        let _ = folders_above(path).rev().try_for_each(|above| self.0.remove_dir(above));
+        let _ = folders_above(path).rev().try_for_each(|above| self.0.folder.remove_dir(above));
         Ok(())
     }
 
@@ -92,12 +147,13 @@ impl Target {
     }
 }
 
-fn begin(root: &Dir, name: LocalName, temporary: OsString, data: &[u8]) -> Result<Partial, TransferError> {
-    let folder = enter_all(root, &name.folders)?;
+fn begin(root: &Root, name: LocalName, temporary: OsString, data: &[u8]) -> Result<Partial, TransferError> {
+    let folder = enter_all(&root.folder, &name.folders)?;
     let replaced = check_way(&folder, name.file.as_ref())?;
     let mut options = OpenOptions::new();
     let file = folder.open_with(&temporary, options.write(true).create_new(true))?.into_std();
-    let partial = Partial { folder, temporary, name: name.file, file, is_kept: false };
+    let rules = root.find_rules(&name.folders, &name.file);
+    let partial = Partial { folder, temporary, name: name.file, file, rules, is_kept: false };
     if let Some(replaced) = replaced {
         take_mode(&partial.file, &replaced)?;
     }
@@ -174,6 +230,8 @@ pub(crate) struct Partial {
     temporary: OsString,
     name: OsString,
     file: std::fs::File,
+    /// The real path of its folder, if it is an ignore file.
+    rules: Option<PathBuf>,
     is_kept: bool,
 }
 
@@ -190,7 +248,11 @@ impl Partial {
 
     /// Like [`Self::keep`], but no interrupt can come between the rename and what the caller does next.
     pub(crate) fn keep_now(mut self) -> io::Result<()> {
-        self.folder.rename(&self.temporary, &self.folder, &self.name)?;
+        let rename = || self.folder.rename(&self.temporary, &self.folder, &self.name);
+        match &self.rules {
+            Some(rules) => change_rules(rules, Some(&self.folder.read(&self.temporary)?), rename)?,
+            None => rename()?,
+        }
         self.is_kept = true;
         Ok(())
     }

@@ -6,8 +6,8 @@ use std::path::{Path, PathBuf};
 
 use braid_ignores::{GIT_IGNORE_FILE, Ignores};
 
-use crate::transfer::ignores::read_ignore_file;
-use crate::transfer::{IGNORE_FILE, LINK_FILE, folders_above, is_of_git};
+use crate::transfer::ignores::{find_project, read_ignore_file};
+use crate::transfer::{IGNORE_FILE, folders_above, is_of_git};
 
 /// The patterns for the files of a folder. An ignore file in it is read when it is first needed.
 ///
@@ -35,8 +35,7 @@ impl Unobeyed {
     /// `.gitignore` above it counts, and every `.braidignore` does.
     pub(super) fn of(folder: &Path) -> Self {
         let folder = fs::canonicalize(folder).unwrap_or_else(|_| folder.to_owned());
-        let is_top = |above: &&Path| [".git", LINK_FILE].iter().any(|name| above.join(name).exists());
-        let project = folder.ancestors().skip(1).find(is_top);
+        let project = folder.parent().and_then(find_project);
         let top = project.or(folder.ancestors().last()).unwrap_or(&folder);
         let inner = folder.strip_prefix(top).unwrap_or(Path::new(""));
         let (mut of_git, mut of_braid) = (Ignores::default(), Ignores::default());

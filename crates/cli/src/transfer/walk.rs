@@ -1,36 +1,60 @@
 //! Walking a folder to find the files to upload.
 
 use std::collections::BTreeMap;
+use std::fmt;
 use std::fs::FileType;
 use std::os::unix::fs::FileTypeExt;
 use std::path::{Path, PathBuf};
 
-use braid_ignores::{Fault, Ignores};
+use braid_ignores::{Fault, HELD_FILE, Ignores};
 use walkdir::{DirEntry, Error, WalkDir};
 
+use crate::transfer::held::Held;
 use crate::transfer::ignores::{describe_fault, read_ignore_file};
-use crate::transfer::{Filter, IGNORE_FILE, LocalFile, is_temporary};
+use crate::transfer::own::judge_named;
+use crate::transfer::{Filter, IGNORE_FILE, LocalFile, Owned, judge_entry, real_path};
 
 /// Selects the files of a folder to upload.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Selection {
     /// Whether to follow symlinks; otherwise they are skipped.
     pub(crate) follow: bool,
-    /// Whether to skip files that match an ignore file.
+    /// Whether to skip files that match an ignore file, or are held back.
     pub(crate) ignore_files: bool,
     /// The user's patterns.
     pub(crate) filter: Filter,
 }
 
-/// An entry of a folder, other than a subfolder.
+/// An entry of a folder, other than a subfolder that is entered.
 #[derive(Debug, PartialEq, Eq)]
 pub(crate) enum Found {
     /// A file, with its slash-separated path relative to the folder.
     File(String, LocalFile),
-    /// An entry skipped at the user's request.
-    Skipped { path: String, reason: String },
+    /// An entry that is left out on purpose.
+    Skipped { path: String, reason: Omission },
     /// An entry that cannot be uploaded.
     Unfit { path: String, reason: String },
+}
+
+/// The reason why an entry is skipped.
+#[derive(Debug, PartialEq, Eq)]
+pub(crate) enum Omission {
+    Symlink,
+    Own(Owned),
+    /// This list holds it back.
+    Held(PathBuf),
+}
+
+impl fmt::Display for Omission {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Symlink => f.write_str("it is a symlink; --follow follows them"),
+            Self::Own(owned) => owned.fmt(f),
+            Self::Held(list) => {
+                write!(f, "it is held back; to take it in, delete its line in '{}'", list.display())
+            }
+        }
+    }
 }
 
 impl Found {
@@ -42,14 +66,16 @@ impl Found {
 }
 
 /// The selected entries of a folder and its subfolders. Only ignore files hide files; `.gitignore` and a
-/// leading dot do not.
+/// leading dot do not. Braid's own files are always skipped.
 pub(crate) struct Walk {
     root: PathBuf,
+    real_root: PathBuf,
     selection: Selection,
     /// The only entry of the root to visit.
     only: Option<&'static str>,
     entries: walkdir::IntoIter,
     ignores: Ignores,
+    held: Held,
     /// Folders whose ignore file cannot be read, with the report of that. It is given in place of the first
     /// selected entry of the folder, and the others are dropped.
     withheld: BTreeMap<PathBuf, Option<Found>>,
@@ -59,10 +85,12 @@ pub(crate) struct Walk {
 pub(crate) fn walk(folder: &Path, selection: &Selection) -> Walk {
     Walk {
         root: folder.to_owned(),
+        real_root: real_path(folder),
         selection: selection.clone(),
         only: None,
         entries: WalkDir::new(folder).follow_links(selection.follow).into_iter(),
         ignores: Ignores::default(),
+        held: Held::default(),
         withheld: BTreeMap::new(),
     }
 }
@@ -120,13 +148,34 @@ impl Walk {
         if entry.depth() == 0 {
             return self.enter(path);
         }
-        if self.only.is_some_and(|only| !path.starts_with(only)) || self.ignores.matches(&path, is_folder) {
+        let is_hidden =
+            self.only.is_some_and(|only| !path.starts_with(only)) || self.ignores.matches(&path, is_folder);
+        let omission = if is_hidden { None } else { self.find_omission(entry, &path) };
+        if is_hidden || omission.is_some() {
             if is_folder {
                 self.entries.skip_current_dir();
             }
-            return None;
+            return omission.map(|reason| Found::Skipped { path: shown(&self.root, entry.path()), reason });
         }
         if is_folder { self.enter(path) } else { Some(found(&self.root, entry, self.selection.follow)) }
+    }
+
+    fn find_omission(&self, entry: &DirEntry, path: &Path) -> Option<Omission> {
+        let (real, is_followed) =
+            (self.real_root.join(path), self.selection.follow && entry.path_is_symlink());
+        let owned = judge_entry(&real, entry.file_type().is_dir())
+            .or_else(|| is_followed.then(|| judge_named(&real))?);
+        owned.map(Omission::Own).or_else(|| self.held.find_list(&real).map(Omission::Held))
+    }
+
+    /// Reads the list of files that are held back in a folder; for the root, also those above it. Reports one that cannot be used.
+    fn read_held(&mut self, folder: &Path) -> Option<Found> {
+        let real = self.real_root.join(folder);
+        let count = if real == self.real_root { usize::MAX } else { 1 };
+        real.ancestors().take(count).find_map(|at| {
+            let reason = describe_fault(&self.held.read(at).err()?);
+            Some(Found::Unfit { path: shown(&self.real_root, &at.join(HELD_FILE)), reason })
+        })
     }
 
     /// Reads the ignore file of a folder. Reports an invalid pattern, which may have been meant to exclude
@@ -134,6 +183,9 @@ impl Walk {
     fn enter(&mut self, folder: PathBuf) -> Option<Found> {
         if !self.selection.ignore_files {
             return None;
+        }
+        if let Some(report) = self.read_held(&folder) {
+            self.withheld.insert(folder.clone(), Some(report));
         }
         let fault = read_ignore_file(&mut self.ignores, &self.root, &folder, IGNORE_FILE).err()?;
         let path = folder.join(IGNORE_FILE).to_string_lossy().into_owned();
@@ -159,13 +211,10 @@ fn is_selected(filter: &Filter, found: &Found) -> bool {
 fn found(root: &Path, entry: &DirEntry, follow: bool) -> Found {
     let (path, kind) = (shown(root, entry.path()), entry.file_type());
     if kind.is_symlink() {
-        return Found::Skipped { path, reason: "it is a symlink; --follow follows them".into() };
+        return Found::Skipped { path, reason: Omission::Symlink };
     }
     if !kind.is_file() {
         return Found::Unfit { path, reason: format!("it is {}", special(kind)) };
-    }
-    if is_temporary(&path) {
-        return Found::Skipped { path, reason: "it is an unfinished download".into() };
     }
     let Some(relative) = relative(root, entry.path()) else {
         return Found::Unfit { path, reason: "its name is not UTF-8".into() };

@@ -14,7 +14,7 @@ use md5::{Digest, Md5};
 use tokio::task::spawn_blocking;
 
 use crate::failure::Failure;
-use crate::transfer::{Attributes, MODIFIED_KEY, file_name};
+use crate::transfer::{Attributes, MODIFIED_KEY, SYMLINK_KEY, file_name};
 use crate::working_copy::WorkingCopy;
 use crate::working_copy::changes::{Change, Changes};
 use crate::working_copy::erased::refuse_renamed;
@@ -126,6 +126,8 @@ fn renamed(stamp: Stamp) -> Stamp {
 pub(crate) fn attributes_of(entry: &Entry) -> Attributes {
     let mut metadata = entry.metadata.clone();
     metadata.remove(MODIFIED_KEY);
+    // A file that replaces a symlink is none.
+    metadata.remove(SYMLINK_KEY);
     Attributes { content_type: Some(entry.content_type.clone()).filter(|text| !text.is_empty()), metadata }
 }
 

@@ -41,7 +41,7 @@ pub(crate) struct Preview {
     /// Objects that the folder cannot hold or that are erased, with the reason.
     pub(crate) left_out: Vec<(String, String)>,
     /// Differences between the rows and the commit.
-    pub(super) targets: Targets,
+    pub(crate) targets: Targets,
     /// Changed files that already have the commit's data, with stamps that prove it.
     pub(super) alike: Vec<(String, Stamp)>,
 }
@@ -54,7 +54,7 @@ impl WorkingCopy {
         console: &mut Console,
     ) -> Result<Preview, Failure> {
         let (mut targets, mut left_out) = (Targets::new(), Vec::new());
-        if goal.commit != self.link.commit || self.index.toward.is_some() {
+        if self.may_differ_from(&goal.commit) {
             let mut files = self.files_at(&goal.commit).await?;
             left_out = self.leave_out(&mut files);
             targets = self.index.differences(files);
@@ -67,6 +67,11 @@ impl WorkingCopy {
         let mut preview = Preview { scan, targets, left_out, ..Preview::default() };
         Box::pin(self.make_plan(&mut preview, &goal.commit, goal.prefer, console)).await?;
         Ok(preview)
+    }
+
+    /// Returns whether the rows may not be the files of `commit`. An object that was left out may have room by now.
+    fn may_differ_from(&self, commit: &CommitId) -> bool {
+        *commit != self.link.commit || self.index.toward.is_some() || !self.index.is_complete
     }
 
     /// A repository that was restored from an earlier dump, or made anew, may not know the folder's commit. The
@@ -185,8 +190,12 @@ impl WorkingCopy {
             let executor =
                 PlanExecutor::new(self, goal.commit, &preview.scan.files, parallel)?.leaving_out_erased();
             let record = |done| match done {
-                Done::Deleted(path) => self.index.set(path, None),
+                Done::Deleted(path) => {
+                    self.unsynced.add(&path);
+                    self.index.set(path, None);
+                }
                 Done::Fetched(path, stamp) => {
+                    self.unsynced.add(&path);
                     self.index.set(path.clone(), Some(preview.plan.fetch[&path].clone()));
                     self.written.push((path, stamp));
                 }
@@ -195,12 +204,14 @@ impl WorkingCopy {
                     refused.insert(path);
                 }
             };
-            Box::pin(executor.carry_out(&preview.plan, record, tally, console)).await?;
+            let ended = Box::pin(executor.carry_out(&preview.plan, record, tally, console)).await;
+            executor.report_held(&self.index.rows, console);
+            ended?;
         }
         if tally.failed() > failed {
             return Ok(());
         }
-        if goal.commit != self.link.commit || self.index.toward.is_some() {
+        if self.may_differ_from(&goal.commit) {
             self.index.is_complete = preview.left_out.is_empty() && refused.is_empty();
         }
         self.settle().await;
@@ -216,9 +227,11 @@ impl WorkingCopy {
     fn begin(&mut self, goal: &Goal, plan: &Plan) -> Result<(), Failure> {
         let deleted = plan.delete.iter().map(|path| (path.clone(), None));
         let fetched = plan.fetch.iter().map(|(path, version)| (path.clone(), Some(version.clone())));
-        (self.index.toward, self.index.pending) = (Some(goal.commit), deleted.chain(fetched).collect());
-        self.save_index();
+        let toward = self.index.toward.replace(goal.commit);
+        self.index.pending = deleted.chain(fetched).collect();
+        let saved = self.require_saved_index();
         self.index.pending.clear();
+        saved.inspect_err(|_| self.index.toward = toward)?;
         self.is_unsaved = true;
         if !self.is_cloning() {
             self.link.unfinished = goal.operation.to_owned();
@@ -239,6 +252,7 @@ impl WorkingCopy {
     pub(super) fn arrive(&mut self, source: Source, commit: CommitId) -> Result<(), Failure> {
         // If the link cannot be written, the rows must not pass for those of its commit.
         (self.index.toward, self.is_unsaved) = (Some(commit), true);
+        self.sync_files()?;
         let link = Link { source, commit, unfinished: String::new() };
         if link != self.link {
             link.write(&self.folder, &*self.random)?;

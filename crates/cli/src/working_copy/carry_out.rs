@@ -19,6 +19,7 @@ use crate::transfer::{
     next_after_flush,
 };
 use crate::working_copy::WorkingCopy;
+use crate::working_copy::index::Rows;
 use crate::working_copy::link::Source;
 use crate::working_copy::plan::Plan;
 use crate::working_copy::remote::{is_few, named};
@@ -131,6 +132,11 @@ impl<'a> PlanExecutor<'a> {
         }
         meter.finish();
         Ok(())
+    }
+
+    /// Warns of the files without a row that are held back because the steps have changed ignore files.
+    pub(crate) fn report_held(&self, rows: &Rows, console: &mut Console) {
+        self.target.report_held(|path| rows.contains_key(path), console);
     }
 
     fn delete(&self, path: &str) -> Result<(), TransferError> {

@@ -91,7 +91,16 @@ mod tests {
 
     fn row(seen: Option<(Stamp, bool)>) -> Row {
         let seen = seen.map(|(stamp, is_same)| Seen { stamp, is_same });
-        Row { version: Version { size: 3, checksum: "a".to_owned(), modified: 5, erased: None }, seen }
+        Row {
+            version: Version {
+                size: 3,
+                checksum: "a".to_owned(),
+                modified: 5,
+                erased: None,
+                is_symlink: false,
+            },
+            seen,
+        }
     }
 
     #[test]

@@ -1,6 +1,7 @@
 //! A working copy: a folder, its source, and the index of its files.
 
-use std::fs::{File, TryLockError};
+use std::fs::{self, File, TryLockError};
+use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
@@ -11,9 +12,10 @@ use braid_types::{Clock, Code, CommitId, Error, Random, RefExpression};
 use crate::console::Console;
 use crate::failure::Failure;
 use crate::session::Session;
-use crate::transfer::Meter;
+use crate::transfer::{Meter, refuse_own};
 use crate::working_copy::compare::{Comparer, Objects};
 use crate::working_copy::disk::{Disk, ignores_case};
+use crate::working_copy::durable::Unsynced;
 use crate::working_copy::index::{self, Index, Seen};
 use crate::working_copy::link::Link;
 use crate::working_copy::remote::named;
@@ -55,6 +57,7 @@ pub(crate) struct WorkingCopy {
     /// Stamps of files that were just given the data of their rows. Those that have settled when the index is
     /// saved go into it.
     pub(super) written: Vec<(String, Stamp)>,
+    pub(super) unsynced: Unsynced,
     /// Whether the index differs from its file.
     pub(super) is_unsaved: bool,
     /// Path of the index file, unless there is no cache or another command has the lock.
@@ -74,12 +77,14 @@ impl WorkingCopy {
         session: &mut Session<'_>,
     ) -> Result<Self, Failure> {
         let (folder, _) = Link::find(path)?;
+        refuse_own(&folder, "keep a working copy in")?;
         let lock = lock(&folder, access, session.console).await?;
         // The command that had the lock may have moved the link.
         let (folder, link) = Link::find(&folder)?;
         let found = session.cache.as_deref().and_then(|cache| Index::load(&index::place(cache, &folder)));
         let mut copy = Self::new(folder, link, lock, session);
         Box::pin(copy.recover(found, session.console)).await?;
+        copy.forget_own_files();
         Ok(copy)
     }
 
@@ -93,7 +98,7 @@ impl WorkingCopy {
         let mut copy = Self::new(folder, link, lock, session);
         copy.index.toward = Some(copy.link.commit);
         // First, since an earlier working copy at this path may have left an index.
-        copy.save_index();
+        copy.require_saved_index()?;
         copy.write_link()?;
         copy.ignores_case = ignores_case(&copy.folder);
         Ok(copy)
@@ -108,6 +113,7 @@ impl WorkingCopy {
             random: session.random.clone(),
             ignores_case: ignores_case(&folder),
             written: Vec::new(),
+            unsynced: Unsynced::default(),
             is_unsaved: false,
             place: cache.map(|cache| index::place(cache, &folder)),
             _lock: lock,
@@ -178,16 +184,39 @@ impl WorkingCopy {
 
     /// Saves the index. Errors are ignored: without an index, no file is taken for unchanged that is not.
     pub(super) fn save_index(&mut self) {
+        let _ = self.write_index();
+    }
+
+    /// Saves the index before steps that, after an interrupt, only it can tell from the user's changes.
+    pub(super) fn require_saved_index(&mut self) -> Result<(), Failure> {
+        let (Err(error), Some(place)) = (self.write_index(), self.place.clone()) else { return Ok(()) };
+        // The steps of a clone follow from its link, unless an older index is there to contradict it.
+        if self.is_cloning() && (fs::remove_file(&place).is_ok() || File::open(&place).is_err()) {
+            self.place = None;
+            return Ok(());
+        }
+        Err(Failure::Unfit(format!(
+            "no file was changed, because the folder's index cannot be saved in '{}': {error}. Make room there, or set \
+             XDG_CACHE_HOME to a folder that you can write",
+            place.parent().unwrap_or(&place).display()
+        )))
+    }
+
+    /// Waits until the files that were written and deleted are so on the disk.
+    pub(super) fn sync_files(&mut self) -> Result<(), Failure> {
+        self.unsynced.sync(&self.folder).map_err(Failure::local(format!("write '{}'", self.folder.display())))
+    }
+
+    fn write_index(&mut self) -> io::Result<()> {
+        self.is_unsaved = false;
+        self.unsynced.sync(&self.folder)?;
         let now = self.clock.now();
         for (path, stamp) in self.written.drain(..).filter(|(_, stamp)| stamp.is_settled(now)) {
             if let Some(row) = self.index.rows.get_mut(&path) {
                 row.seen = Some(Seen { stamp, is_same: true });
             }
         }
-        if let Some(place) = &self.place {
-            let _ = self.index.save(place);
-        }
-        self.is_unsaved = false;
+        self.place.as_ref().map_or(Ok(()), |place| self.index.save(place, &*self.random))
     }
 }
 

@@ -9,7 +9,7 @@ use std::path::Path;
 use walkdir::WalkDir;
 
 use crate::failure::Failure;
-use crate::transfer::{LINK_FILE, is_disposable};
+use crate::transfer::{LINK_FILE, is_disposable, judge_entry};
 use crate::working_copy::plan::Obstacle;
 use crate::working_copy::stamp::Stamp;
 
@@ -96,23 +96,35 @@ impl<'a> Disk<'a> {
             }
         }
         let obstacles = blocked.into_iter().map(|((path, is_folder), blocks)| match is_folder {
-            true => Ok(Obstacle { files: self.files_in(&path)?, folder: Some(path), blocks }),
-            false => Ok(Obstacle { files: vec![path], folder: None, blocks }),
+            true => {
+                self.files_in(&path).map(|(files, own)| Obstacle { folder: Some(path), files, own, blocks })
+            }
+            false => Ok(Obstacle { folder: None, files: vec![path], own: Vec::new(), blocks }),
         });
         obstacles.collect()
     }
 
-    /// Returns everything below `folder` that is neither a folder nor disposable.
-    fn files_in(&self, folder: &str) -> Result<Vec<String>, Failure> {
-        let mut files = Vec::new();
-        for entry in WalkDir::new(self.folder.join(folder)) {
+    /// Returns everything in `folder` that is neither a folder nor disposable: the user's files, and what is Braid's own.
+    fn files_in(&self, folder: &str) -> Result<(Vec<String>, Vec<String>), Failure> {
+        let (mut files, mut own) = (Vec::new(), Vec::new());
+        let mut entries = WalkDir::new(self.folder.join(folder)).into_iter();
+        while let Some(entry) = entries.next() {
             let entry = entry.map_err(io::Error::from).map_err(Failure::local(format!("list '{folder}'")))?;
             let path = entry.path().strip_prefix(self.folder).unwrap_or(entry.path()).to_string_lossy();
-            if !entry.file_type().is_dir() && !is_disposable(&path) {
-                files.push(path.into_owned());
+            let is_folder = entry.file_type().is_dir();
+            match judge_entry(entry.path(), is_folder) {
+                _ if !is_folder && is_disposable(&path) => {}
+                Some(_) => {
+                    own.push(path.into_owned());
+                    if is_folder {
+                        entries.skip_current_dir();
+                    }
+                }
+                None if is_folder => {}
+                None => files.push(path.into_owned()),
             }
         }
-        Ok(files)
+        Ok((files, own))
     }
 }
 

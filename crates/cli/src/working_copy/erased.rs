@@ -13,7 +13,7 @@ use crate::working_copy::remote::{Files, named};
 impl WorkingCopy {
     /// Removes from `files` those that the folder cannot hold or cannot get, and returns them with the reasons.
     pub(super) fn leave_out(&self, files: &mut Files) -> Vec<(String, String)> {
-        let mut left_out = leave_out(files, self.ignores_case);
+        let mut left_out = leave_out(files, &self.folder, self.ignores_case);
         let mut disk = self.disk();
         files.retain(|path, version| {
             let Some(tombstone) = version.erased.take() else { return true };

@@ -12,9 +12,10 @@ use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
 use std::time::UNIX_EPOCH;
 
-use braid_types::{CommitId, IdentityHasher};
+use braid_types::{CommitId, IdentityHasher, Random};
 use serde::{Deserialize, Serialize};
 
+use crate::transfer::temporary_name;
 use crate::working_copy::changes::{Verdict, judge};
 use crate::working_copy::link::Link;
 use crate::working_copy::remote::{Files, Targets};
@@ -194,24 +195,37 @@ impl Index {
                 .for_each(|row| row.seen = row.seen.filter(|seen| !seen.stamp.is_whole_second()));
         }
         let toward = toward.map(|commit| commit.parse()).transpose().ok()?;
-        let version = |(size, checksum, modified)| Version { size, checksum, modified, erased: None };
+        let version = |(size, checksum, modified)| Version {
+            size,
+            checksum,
+            modified,
+            erased: None,
+            is_symlink: false,
+        };
         let pending = pending.into_iter().map(|(path, target)| (path, target.map(version))).collect();
         Some(Self { tree, birth, rows, is_complete, toward, pending, upload, is_old_format })
     }
 
-    /// Writes the index to `place`.
-    pub(crate) fn save(&self, place: &Path) -> io::Result<()> {
+    /// Writes the index to `place`. One with pending steps survives a power cut.
+    pub(crate) fn save(&self, place: &Path, random: &dyn Random) -> io::Result<()> {
         let folder = place.parent().unwrap_or(Path::new("."));
         fs::create_dir_all(folder)?;
-        let mut writer = BufWriter::new(tempfile::NamedTempFile::new_in(folder)?);
+        let mut writer = BufWriter::new(
+            tempfile::Builder::new().prefix(&temporary_name(random)).rand_bytes(0).tempfile_in(folder)?,
+        );
         serde_json::to_writer(&mut writer, &self.header())?;
         writer.write_all(b"\n")?;
         for (path, row) in &self.rows {
             serde_json::to_writer(&mut writer, &line(path, row))?;
             writer.write_all(b"\n")?;
         }
-        writer.into_inner().map_err(io::IntoInnerError::into_error)?.persist(place)?;
-        Ok(())
+        let file = writer.into_inner().map_err(io::IntoInnerError::into_error)?;
+        if self.pending.is_empty() {
+            return Ok(file.persist(place).map(drop)?);
+        }
+        file.as_file().sync_data()?;
+        file.persist(place)?;
+        fs::File::open(folder)?.sync_all()
     }
 
     fn header(&self) -> Header {
@@ -241,7 +255,7 @@ fn line(path: &str, row: &Row) -> Line {
 fn read(line: &str) -> Option<(String, Row)> {
     let Line(path, size, checksum, modified, seen) = serde_json::from_str(line).ok()?;
     let seen = seen.map(|(stamp, is_same)| Seen { stamp, is_same });
-    Some((path, Row { version: Version { size, checksum, modified, erased: None }, seen }))
+    Some((path, Row { version: Version { size, checksum, modified, erased: None, is_symlink: false }, seen }))
 }
 
 #[cfg(test)]
@@ -251,7 +265,16 @@ mod tests {
     fn row(checksum: &str, seen: Option<bool>) -> Row {
         let stamp = Stamp { size: 1, modified: -2, touched: 3, inode: u64::MAX };
         let seen = seen.map(|is_same| Seen { stamp, is_same });
-        Row { version: Version { size: 1, checksum: checksum.to_owned(), modified: 5, erased: None }, seen }
+        Row {
+            version: Version {
+                size: 1,
+                checksum: checksum.to_owned(),
+                modified: 5,
+                erased: None,
+                is_symlink: false,
+            },
+            seen,
+        }
     }
 
     fn index() -> Index {
@@ -278,7 +301,7 @@ mod tests {
         let folder = tempfile::tempdir().unwrap();
         let place = place(folder.path(), Path::new("/data"));
         assert_eq!(Index::load(&place), None);
-        index().save(&place).unwrap();
+        index().save(&place, &braid_types::SeededRandom::new(1)).unwrap();
         assert_eq!(Index::load(&place), Some(index()));
     }
 
@@ -298,7 +321,7 @@ mod tests {
     fn a_part_of_an_index_is_none() {
         let folder = tempfile::tempdir().unwrap();
         let place = folder.path().join("index");
-        index().save(&place).unwrap();
+        index().save(&place, &braid_types::SeededRandom::new(1)).unwrap();
         let text = fs::read_to_string(&place).unwrap();
         let (rest, _) = text.trim_end().rsplit_once('\n').unwrap();
         for part in [rest, &text[..text.len() - 2], "", "\0\0\0"] {

@@ -19,6 +19,7 @@ mod copy;
 mod decide;
 mod disk;
 mod doubts;
+mod durable;
 mod erased;
 mod index;
 mod link;

@@ -1,41 +1,46 @@
 //! Rules for which objects become files of a working copy.
 
 use std::collections::{BTreeSet, HashMap};
+use std::path::Path;
 
-use crate::transfer::{LocalName, folders_above, is_passed_over};
+use crate::transfer::{LocalName, OwnFiles, Refusal, folders_above, is_of_a_tool};
 use crate::working_copy::remote::Files;
+use crate::working_copy::version::Version;
 
 /// The local form of an object.
 #[derive(Debug, PartialEq, Eq)]
 enum Place {
     /// A file.
     File,
-    /// Silently omitted: a directory marker or an ignored name.
+    /// Silently omitted: a directory marker, or the name of a tool's file or of Braid's own.
     Nowhere,
     /// A folder cannot hold it, for this reason.
     Unfit(String),
 }
 
 /// Returns the local form of the object at `path`, relative to the directory.
-fn place(path: &str, size: u64) -> Place {
-    let is_marker = path.is_empty() || (path.ends_with('/') && size == 0);
-    if is_marker || is_passed_over(path) {
+fn place(path: &str, version: &Version, own: &mut OwnFiles) -> Place {
+    let is_marker = path.is_empty() || (path.ends_with('/') && version.size == 0);
+    if is_marker || is_of_a_tool(path) {
         return Place::Nowhere;
     }
-    match LocalName::new(path) {
-        Ok(_) => Place::File,
+    match LocalName::new(path).map(|_| own.judge(path)) {
+        Ok(Some(owned)) if owned.kind.is_folder() => Place::Unfit(owned.to_string()),
+        Ok(Some(_)) => Place::Nowhere,
+        Ok(None) if version.is_symlink => Place::Unfit(Refusal::Symlink.to_string()),
+        Ok(None) => Place::File,
         Err(refusal) => Place::Unfit(refusal.to_string()),
     }
 }
 
-/// Removes from `files` those that a folder cannot hold. Returns them with the reasons, except markers and
+/// Removes from `files` those that `folder` cannot hold. Returns them with the reasons, except markers and
 /// files of tools. Of two that cannot be in a folder together, the first in the order of paths stays.
-pub(crate) fn leave_out(files: &mut Files, ignores_case: bool) -> Vec<(String, String)> {
+pub(crate) fn leave_out(files: &mut Files, folder: &Path, ignores_case: bool) -> Vec<(String, String)> {
     let (mut taken, mut spellings) = (BTreeSet::new(), Spellings::default());
-    let mut left_out = Vec::new();
+    let (mut left_out, mut own) = (Vec::new(), OwnFiles::below(folder));
     for (path, version) in files.iter() {
         let reason =
-            match (place(path, version.size), folders_above(path).find(|above| taken.contains(above))) {
+            match (place(path, version, &mut own), folders_above(path).find(|above| taken.contains(above))) {
                 (Place::Nowhere, _) => Some(String::new()),
                 (Place::Unfit(reason), _) => Some(reason),
                 (Place::File, Some(file)) => {
@@ -73,12 +78,17 @@ impl<'a> Spellings<'a> {
 mod tests {
     use super::*;
     use crate::transfer::LINK_FILE;
-    use crate::working_copy::version::Version;
+
+    fn place(path: &str, size: u64) -> Place {
+        let version = Version { size, checksum: String::new(), modified: 0, erased: None, is_symlink: false };
+        super::place(path, &version, &mut OwnFiles::below(tempfile::tempdir().unwrap().path()))
+    }
 
     fn left_out(paths: &[&str], ignores_case: bool) -> Vec<String> {
-        let version = Version { size: 1, checksum: String::new(), modified: 0, erased: None };
+        let version =
+            Version { size: 1, checksum: String::new(), modified: 0, erased: None, is_symlink: false };
         let mut files: Files = paths.iter().map(|path| (path.to_string(), version.clone())).collect();
-        let left_out = leave_out(&mut files, ignores_case);
+        let left_out = leave_out(&mut files, tempfile::tempdir().unwrap().path(), ignores_case);
         assert_eq!(files.len() + left_out.len(), paths.len());
         left_out.into_iter().map(|(path, reason)| format!("{path}: {reason}")).collect()
     }

@@ -5,7 +5,7 @@ use std::fs;
 use std::path::{Component, Path, PathBuf};
 
 use crate::failure::Failure;
-use crate::transfer::folders_above;
+use crate::transfer::{OwnFiles, folders_above};
 use crate::working_copy::changes::{Change, Changes};
 
 /// Paths relative to a working copy; the empty one stands for all of it.
@@ -16,9 +16,19 @@ impl Paths {
     /// Resolves local paths, which need not exist, in the working copy with the canonical path `folder`.
     ///
     /// # Errors
-    /// [`Failure::Unfit`] if one is outside of it.
+    /// [`Failure::Unfit`] if one is outside of it, or is Braid's own.
     pub(crate) fn new(folder: &Path, paths: impl IntoIterator<Item = PathBuf>) -> Result<Self, Failure> {
-        paths.into_iter().map(|path| relative(folder, &path)).collect::<Result<_, _>>().map(Self)
+        let paths: BTreeSet<String> =
+            paths.into_iter().map(|path| relative(folder, &path)).collect::<Result<_, _>>()?;
+        let mut own = OwnFiles::below(folder);
+        // With its slash, a path is judged as a folder too.
+        let mut judge = |path: &str| own.judge(path).or_else(|| own.judge(&format!("{path}/")));
+        match paths.iter().filter(|path| !path.is_empty()).find_map(|path| Some((path, judge(path)?.kind))) {
+            Some((path, kind)) => Err(Failure::Unfit(format!(
+                "'{path}' is not data of the working copy: it is, or is in, {kind}"
+            ))),
+            None => Ok(Self(paths)),
+        }
     }
 
     /// Returns whether `file` itself is one of the paths.

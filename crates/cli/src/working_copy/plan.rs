@@ -21,6 +21,8 @@ pub(crate) struct Plan {
     pub(crate) clear: BTreeSet<String>,
     /// Paths at which local changes would be lost. The plan may be applied only if there are none.
     pub(crate) conflicts: BTreeSet<String>,
+    /// The conflicts that are Braid's own files or folders, which no preference gives up.
+    pub(crate) own_in_the_way: BTreeSet<String>,
     /// The files that are in doubt. Each is a conflict or, if a side is preferred, is fetched with a warning.
     pub(crate) doubts: BTreeMap<String, Doubt>,
     /// Local changes that are preserved.
@@ -32,8 +34,10 @@ pub(crate) struct Plan {
 pub(crate) struct Obstacle {
     /// Its path, if it is a folder.
     pub(crate) folder: Option<String>,
-    /// All that it consists of, except folders.
+    /// All that it consists of, except folders and `own`.
     pub(crate) files: Vec<String>,
+    /// Braid's own files and folders in it, or itself if it is one.
+    pub(crate) own: Vec<String>,
     /// The files that it is in the way of.
     pub(crate) blocks: Vec<String>,
 }
@@ -109,13 +113,15 @@ impl Plan {
     /// Decides about what is in the way of the files to write, unless it is deleted anyway. If the folder wins,
     /// these files are not written, and count as removed.
     pub(crate) fn make_way(&mut self, obstacles: Vec<Obstacle>, prefer: Prefer) {
-        for Obstacle { folder, mut files, blocks } in obstacles {
+        for Obstacle { folder, mut files, own, blocks } in obstacles {
             files.retain(|file| !self.delete.contains(file));
-            if prefer == Prefer::Folder && !files.is_empty() {
+            if prefer == Prefer::Folder && !(files.is_empty() && own.is_empty()) {
                 blocks.iter().for_each(|path| drop(self.fetch.remove(path)));
                 self.kept.extend(blocks);
                 continue;
             }
+            self.conflicts.extend(own.iter().cloned());
+            self.own_in_the_way.extend(own);
             for file in files {
                 self.kept.remove(&file);
                 let is_given_up =
@@ -149,7 +155,7 @@ mod tests {
     type Files = BTreeMap<String, char>;
 
     fn version(data: char) -> Version {
-        Version { size: 1, checksum: data.to_string(), modified: 0, erased: None }
+        Version { size: 1, checksum: data.to_string(), modified: 0, erased: None, is_symlink: false }
     }
 
     /// Plans as if the folder had been compared with the base, and applies the plan to a map.
@@ -178,6 +184,7 @@ mod tests {
         let obstacle = |path: &String| Obstacle {
             folder: None,
             files: clashing(&names, path),
+            own: Vec::new(),
             blocks: vec![path.clone()],
         };
         plan.make_way(plan.fetch.keys().map(obstacle).collect(), prefer);

@@ -33,7 +33,7 @@ impl WorkingCopy {
             true => self.index.files(),
             false => remote::files(&self.client, &self.link.source, commit).await?,
         };
-        leave_out(&mut files, self.ignores_case);
+        leave_out(&mut files, &self.folder, self.ignores_case);
         if let Some(path) = paths.unmatched(files.keys()) {
             self.refuse_erased(commit, path).await?;
             return Err(Failure::Unfit(format!(
@@ -77,19 +77,22 @@ impl WorkingCopy {
     ) -> Result<(), Failure> {
         let executor = PlanExecutor::new(self, commit, &preview.scan.files, parallel)?;
         let record = |done| {
-            if let Done::Fetched(path, stamp) = done
-                && self
-                    .index
-                    .rows
-                    .get(&path)
-                    .is_some_and(|row| row.version.is_same_data(&preview.plan.fetch[&path]))
+            let Done::Fetched(path, stamp) = done else { return };
+            self.unsynced.add(&path);
+            if self
+                .index
+                .rows
+                .get(&path)
+                .is_some_and(|row| row.version.is_same_data(&preview.plan.fetch[&path]))
             {
                 self.written.push((path, stamp));
                 self.is_unsaved = true;
             }
         };
-        Box::pin(executor.carry_out(&preview.plan, record, tally, console)).await?;
+        let ended = Box::pin(executor.carry_out(&preview.plan, record, tally, console)).await;
+        executor.report_held(&self.index.rows, console);
+        ended?;
         self.settle().await;
-        Ok(())
+        self.sync_files()
     }
 }

@@ -7,7 +7,7 @@ use braid_types::CommitId;
 
 use crate::console::Console;
 use crate::failure::Failure;
-use crate::transfer::{Meter, file_name};
+use crate::transfer::{Meter, OwnFiles, file_name};
 use crate::working_copy::WorkingCopy;
 use crate::working_copy::compare::{Likeness, Pair};
 use crate::working_copy::disk::Entry;
@@ -36,7 +36,7 @@ impl WorkingCopy {
         }
         if self.index.is_old_format {
             let mut files = self.index.files();
-            leave_out(&mut files, self.ignores_case);
+            leave_out(&mut files, &self.folder, self.ignores_case);
             self.index.rows.retain(|path, _| files.contains_key(path));
         }
         if self.is_cloning() && self.index.toward.is_none() {
@@ -55,6 +55,16 @@ impl WorkingCopy {
         (self.index.tree, self.index.birth, self.index.is_old_format) = (tree, birth, false);
         self.save_index();
         Ok(())
+    }
+
+    /// Drops the rows of files that have become Braid's own, or that an earlier release took for data. Without a row, a file is never
+    /// deleted, and its object is never committed as removed.
+    pub(super) fn forget_own_files(&mut self) {
+        let (mut own, count) = (OwnFiles::below(&self.folder), self.index.rows.len());
+        self.index.rows.retain(|path, _| own.judge(path).is_none());
+        if self.index.rows.len() < count {
+            (self.index.is_complete, self.is_unsaved) = (false, true);
+        }
     }
 
     /// Returns the files of a commit and whether none is left out, or `None` if it can no longer be read.

@@ -4,14 +4,15 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::io;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
+use braid_ignores::{HELD_FILE, Own};
 use braid_types::Time;
 use tokio::task::spawn_blocking;
 
 use crate::failure::Failure;
 use crate::transfer::{
-    Found, IGNORE_FILE, Meter, Selection, file_name, folders_above, is_passed_over, is_temporary, walk,
+    Found, IGNORE_FILE, Meter, Omission, Selection, file_name, folders_above, is_of_a_tool, walk,
 };
 use crate::working_copy::changes::{Change, Changes, Compared, compare};
 use crate::working_copy::compare::{Comparer, Likeness, Pair};
@@ -30,7 +31,9 @@ pub(crate) struct Scan {
     pub(crate) unfit: Vec<(String, String)>,
     /// Paths of rows at or below such entries. They do not count as removed.
     pub(crate) hidden: BTreeSet<String>,
-    /// An ignore file that cannot be used, with the reason.
+    /// Files without a row that are held back, by their list.
+    pub(crate) held: BTreeMap<PathBuf, BTreeSet<String>>,
+    /// An ignore file or such a list that cannot be used, with the reason.
     pub(crate) faulty_ignore_file: Option<(String, String)>,
     /// Temporary files of commands that were killed.
     pub(crate) leftovers: Vec<String>,
@@ -60,6 +63,10 @@ impl Scanner<'_> {
         let listed = spawn_blocking(move || list(&folder)).await;
         let mut scan = listed.map_err(io::Error::other).map_err(Failure::local("list files"))?;
         self.add_ignored(rows, &mut scan);
+        scan.held.retain(|_, paths| {
+            paths.retain(|path| !rows.contains_key(path));
+            !paths.is_empty()
+        });
         let Compared { changes, unclear } = compare(rows, &scan.files);
         scan.changes = changes;
         let pair =
@@ -124,17 +131,26 @@ fn list(folder: &Path) -> Scan {
     let mut scan = Scan::default();
     for found in walk(folder, &Selection { ignore_files: true, ..Selection::default() }) {
         match found {
-            Found::Skipped { path, .. } if is_temporary(&path) => scan.leftovers.push(path),
             Found::File(path, _) | Found::Skipped { path, .. } | Found::Unfit { path, .. }
-                if is_passed_over(&path) => {}
+                if is_of_a_tool(&path) => {}
+            Found::Skipped { path, reason: Omission::Own(owned) } => match owned.kind {
+                Own::Unfinished => scan.leftovers.push(path),
+                kind if kind.is_folder() => scan.unfit.push((path, owned.to_string())),
+                _ => {}
+            },
+            Found::Skipped { path, reason: Omission::Held(list) } => {
+                scan.held.entry(list).or_default().insert(path);
+            }
             Found::File(path, file) => match fs::symlink_metadata(&file.path) {
                 Ok(metadata) => drop(scan.files.insert(path, Stamp::of(&metadata))),
                 // It has just been deleted.
                 Err(error) if error.kind() == io::ErrorKind::NotFound => {}
                 Err(error) => scan.unfit.push((path, error.to_string())),
             },
-            Found::Skipped { path, .. } => scan.unfit.push((path, "it is a symlink".to_owned())),
-            Found::Unfit { path, reason } if file_name(&path) == IGNORE_FILE => {
+            Found::Skipped { path, reason: Omission::Symlink } => {
+                scan.unfit.push((path, "it is a symlink".to_owned()))
+            }
+            Found::Unfit { path, reason } if [IGNORE_FILE, HELD_FILE].contains(&file_name(&path)) => {
                 scan.faulty_ignore_file = Some((path, reason));
             }
             Found::Unfit { path, reason } => scan.unfit.push((path, reason)),
@@ -156,7 +172,8 @@ mod tests {
     const LATER: Time = Time::from_seconds(8_000_000_000);
 
     fn rows(paths: &[&str]) -> BTreeMap<String, Row> {
-        let version = Version { size: 3, checksum: ABC.to_owned(), modified: 5, erased: None };
+        let version =
+            Version { size: 3, checksum: ABC.to_owned(), modified: 5, erased: None, is_symlink: false };
         paths.iter().map(|path| (path.to_string(), Row { version: version.clone(), seen: None })).collect()
     }
 

@@ -3,7 +3,7 @@
 use braid_types::Entry;
 use braid_types::erasure::Tombstone;
 
-use crate::transfer::MODIFIED_KEY;
+use crate::transfer::{MODIFIED_KEY, is_symlink};
 
 /// The version of a path in a commit, limited to the properties that a file can have.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -16,6 +16,8 @@ pub(crate) struct Version {
     pub(crate) modified: i64,
     /// Set if the server has just shown the data as erased. The index does not store it.
     pub(crate) erased: Option<Box<Tombstone>>,
+    /// Whether the object stands for a symlink. Such a version gets no row.
+    pub(crate) is_symlink: bool,
 }
 
 impl Version {
@@ -27,6 +29,7 @@ impl Version {
             checksum: entry.checksum.clone(),
             modified: noted.unwrap_or(entry.mtime.seconds),
             erased: Tombstone::of_address(&entry.address).map(Box::new),
+            is_symlink: is_symlink(entry),
         }
     }
 

@@ -11,7 +11,7 @@ use crate::console::Console;
 use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::session::Session;
-use crate::transfer::{Outcome, Tally};
+use crate::transfer::{Outcome, Tally, describe_held};
 use crate::view::CommitLine;
 use crate::working_copy::{
     Access, Change, Changes, Goal, Paths, Prefer, Scan, Text, WorkingCopy, folder_around,
@@ -62,6 +62,7 @@ impl Commit {
         }
         let console = session.console;
         if self.dry_run {
+            console.note(format_args!("this would be committed to {}", copy.link.source));
             return show_changes(&changes, console).await;
         }
         let carried = Box::pin(copy.carry_attributes(&changes, &scan.changes)).await?;
@@ -88,7 +89,7 @@ impl Commit {
         if !followed.is_ok_and(|is_there| is_there) {
             console.note("the commit succeeded, but the folder was not updated to it: run `braid pull`");
         }
-        console.report(&CommitLine::from(commit)).await?;
+        console.report(&CommitLine::from(commit).on(&copy.link.source.repository, &branch)).await?;
         Ok(Exit::Done)
     }
 
@@ -116,20 +117,19 @@ impl Commit {
         console: &mut Console,
     ) -> Result<Option<Scan>, Failure> {
         let goal = pull_to(copy, copy.newest().await?);
-        let preview = look_ahead(copy, &goal, console).await?;
+        let mut preview = look_ahead(copy, &goal, console).await?;
         check(copy, &preview.scan, paths)?;
-        let is_behind = goal.commit != copy.link.commit || copy.is_unfinished();
-        let kept = preview.plan.kept.clone();
-        let mut scan = if is_behind && !self.dry_run {
+        let is_behind =
+            goal.commit != copy.link.commit || copy.is_unfinished() || !preview.targets.is_empty();
+        let scan = if is_behind && !self.dry_run {
             if bring(copy, &goal, &preview, self.parallel, console).await? != Exit::Done {
                 return Ok(None);
             }
             copy.scan(console).await?
         } else {
+            preview.scan.changes.retain(|path, _| preview.plan.kept.contains(path));
             preview.scan
         };
-        // A pull that changes an ignore file uncovers files which the user has not seen as changes.
-        scan.changes.retain(|path, _| kept.contains(path));
         note_unfit(&scan, console);
         Ok(Some(scan))
     }
@@ -176,12 +176,14 @@ fn check(copy: &WorkingCopy, scan: &Scan, paths: Option<&Paths>) -> Result<(), F
     if let Some((path, reason)) = &scan.faulty_ignore_file {
         return Err(Failure::Unfit(format!("nothing was committed: mend '{path}' first: {reason}")));
     }
-    match paths.and_then(|paths| paths.unmatched(scan.files.keys().chain(copy.index.rows.keys()))) {
-        Some(path) => Err(Failure::Unfit(format!(
-            "nothing was committed: the working copy has no file at '{path}', or ignores it"
-        ))),
-        None => Ok(()),
-    }
+    let Some(paths) = paths else { return Ok(()) };
+    let Some(path) = paths.unmatched(scan.files.keys().chain(copy.index.rows.keys())) else { return Ok(()) };
+    let reason =
+        match scan.held.iter().find(|(_, held)| held.iter().any(|file| Path::new(file).starts_with(path))) {
+            Some((list, held)) => describe_held(list, held),
+            None => format!("the working copy has no file at '{path}', or ignores it"),
+        };
+    Err(Failure::Unfit(format!("nothing was committed: {reason}")))
 }
 
 async fn show_changes(changes: &Changes, console: &mut Console) -> Result<Exit, Failure> {
