@@ -2,9 +2,9 @@
 
 mod several;
 mod single;
+mod sources;
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::fs;
 use std::io;
 use std::path::{Path, PathBuf};
 
@@ -31,7 +31,7 @@ use crate::transfer::{
 #[derive(Debug, Args)]
 #[command(after_help = "Examples:
   braid put a.csv braid://lake/main/data/a.csv
-  braid put a.csv b.csv images braid://lake/main/data/
+  braid put a.csv b.csv braid://lake/main/data/
   braid put data braid://lake/main/data/ --parallel 32
   braid put data braid://lake/main/data/ --changed
   braid put data braid://lake/main/data/ --changed --delete --dry-run
@@ -39,11 +39,12 @@ use crate::transfer::{
   gzip -c a.csv | braid put - braid://lake/main/data/a.csv.gz
   braid put a.csv braid://lake/main/data/a.csv --if-absent
 
-A file keeps its name if the target is a directory, or ends in a slash. The contents of a single folder go into the target; among
-several sources, a folder keeps its name too.
+A file keeps its name if the target is a directory, or ends in a slash; several files need such a target. The contents of a folder go
+into the target, so a folder must be the only source: write `out`, not `out/*`.
 
 A folder is uploaded with everything in it, in transactions of up to 128 files. Files that cannot be uploaded are listed, the
-others are uploaded, and the exit code is 3. Symlinks are skipped unless --follow is given.
+others are uploaded, and the exit code is 3. Symlinks are skipped unless --follow is given. Braid's own files always are: link files,
+a server's data folder, and working copies below the folder.
 
 --changed and --if-absent skip files before their data is sent: use them to continue an interrupted upload. --changed compares size and
 checksum, not content type or metadata.
@@ -53,8 +54,8 @@ leave out is not deleted.
 
 Patterns work as with `aws s3`: they are compared with the path of a file in the folder, `*` matches slashes too, and the last one that
 matches decides. A name without wildcards also excludes the folder of that name. A file `.braidignore` in a folder, with the syntax of
-.gitignore, leaves files out of every upload. A `.gitignore` does not: its matches are named first, and on a terminal you are asked,
-unless the folder has a `.braidignore`.")]
+.gitignore, leaves files out of every upload, also if they are named as sources. A `.gitignore` does not: its matches are named first,
+and on a terminal you are asked, unless the folder has a `.braidignore`.")]
 pub struct Put {
     /// Files or folders to upload; `-` reads standard input
     #[arg(value_name = "SOURCE", required = true)]
@@ -70,6 +71,10 @@ pub struct Put {
     /// Follow symbolic links in a folder
     #[arg(long)]
     follow: bool,
+
+    /// Upload the named sources even if a `.braidignore` above them leaves them out
+    #[arg(long)]
+    allow_ignored: bool,
 
     #[command(flatten)]
     filters: Filters,
@@ -119,14 +124,10 @@ impl Put {
         if self.source().as_os_str() == "-" {
             return Box::pin(self.send_stdin(&mut session)).await;
         }
-        let shown = self.source().display();
-        let found = fs::metadata(self.source()).map_err(Failure::local(format!("read '{shown}'")))?;
-        match found.file_type() {
-            kind if kind.is_dir() => Box::pin(self.send_folder(&mut session)).await,
-            kind if kind.is_file() => Box::pin(self.send_file(&mut session, found.len())).await,
-            _ => Err(Failure::Unfit(format!(
-                "'{shown}' is neither a file nor a folder; `-` reads from a pipe"
-            ))),
+        let (_, found) = self.sort_sources()?.taken.swap_remove(0);
+        match found.is_dir() {
+            true => Box::pin(self.send_folder(&mut session)).await,
+            false => Box::pin(self.send_file(&mut session, found.len())).await,
         }
     }
 

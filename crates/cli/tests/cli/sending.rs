@@ -78,7 +78,7 @@ async fn patterns_and_ignore_files_choose_what_is_uploaded() {
     fs::write(folder.path().join(".braidignore"), "*.log\nd\n").unwrap();
     put(&lake, folder.path(), "braid://lake/main/", &[]).await;
     assert_eq!(lake.paths(), [".braidignore", "a.csv", "b/c.csv"]);
-    let file = folder.path().join("d");
+    let file = folder.path().join("a.csv");
     let refused = put(&lake, &file, "braid://lake/main/", &["--exclude", "d"]).await;
     assert_eq!(refused.exit, Exit::Usage);
     assert!(refused.stderr.contains("--exclude and --include are for folders"), "{}", refused.stderr);

@@ -79,10 +79,10 @@ async fn several_sources_keep_their_names_or_none_is_uploaded() {
     lake.run("put ~/c.csv ~/more/c.csv %main/new").refused(2, &["would both become 'new/c.csv'"]);
     lake.run("put ~/b.csv ~/c.csv %main/p.csv").refused(2, &["is an object"]);
     lake.run("put ~/b.csv ~/more %main/data --delete").refused(2, &["--delete needs a single source"]);
-    lake.run("put ~/b.csv ~/more %main/new --dry-run").ok();
+    lake.run("put ~/b.csv ~/c.csv %main/new/ --dry-run").ok();
     assert_eq!(lake.changes(), [""; 0]);
-    assert!(lake.run("put ~/b.csv ~/c.csv ~/more %main/new").ok().contains("uploaded 3 files"));
-    assert_eq!(lake.changes(), ["new/b.csv", "new/c.csv", "new/more/c.csv"]);
+    assert!(lake.run("put ~/b.csv ~/more/c.csv %main/new/").ok().contains("uploaded 2 files"));
+    assert_eq!(lake.changes(), ["new/b.csv", "new/c.csv"]);
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

@@ -1,57 +1,59 @@
-//! Uploading several files and folders into one directory, each under its own name.
+//! Uploading several files into one directory, each under its own name.
 
 use std::collections::BTreeMap;
-use std::fs;
-use std::path::Path;
+use std::fs::Metadata;
+use std::path::{Path, PathBuf};
 
+use braid_client::Client;
 use braid_types::{ObjectPath, PathPrefix};
 
 use super::Put;
 use super::single::name_of;
+use super::sources::Sources;
 use crate::address::directory;
 use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::session::Session;
-use crate::transfer::{LocalFile, Meter, Tally, send_all, send_files};
-
-/// The sources, with the paths that they get.
-#[derive(Default)]
-struct Sources<'a> {
-    files: Vec<(ObjectPath, LocalFile)>,
-    folders: Vec<(PathPrefix, &'a Path)>,
-}
+use crate::transfer::{GitIgnored, LocalFile, Meter, Tally, send_files};
 
 impl Put {
     pub(super) async fn send_several(self, session: &mut Session<'_>) -> Result<Exit, Failure> {
         self.refuse_for_several()?;
-        let Sources { files, folders } = self.sort_sources()?;
-        let target = self.target.read()?;
-        if !target.is_written_as_directory() && target.has_object(&session.client).await == Ok(true) {
-            return Err(Failure::Usage(format!(
-                "'{target}' is an object, and several sources need a directory"
-            )));
-        }
+        let Sources { taken, skipped } = self.sort_sources()?;
+        let files = self.place_files(taken, &directory(&self.target.path)?)?;
         self.check_branch(&session.client).await?;
-        let selection = self.selection();
-        for (prefix, folder) in &folders {
-            Box::pin(self.warn_of_git(folder, prefix, session)).await?;
+        self.check_directory(&session.client).await?;
+        let mut tally = Tally::new("uploaded").dry_run(self.dry_run);
+        for outcome in skipped {
+            tally.take(outcome, session.console).await?;
         }
-        let bytes = folders.is_empty().then(|| files.iter().map(|(_, file)| file.size).sum());
-        let sending = self.sending(&session.client, Meter::start(session.console, bytes));
+        if !self.allow_ignored
+            && let Some(found) =
+                GitIgnored::of_files(&self.sending(&session.client, Meter::hidden()), &files).await?
+        {
+            found.confirm(self.dry_run, session).await?;
+        }
+        let bytes = files.iter().map(|(_, file)| file.size).sum();
+        let sending = self.sending(&session.client, Meter::start(session.console, Some(bytes)));
         if !self.dry_run {
             self.prepare_for_interrupt(session, &sending.log);
         }
-        let mut tally = Tally::new("uploaded").dry_run(self.dry_run);
-        let sent = async {
-            send_files(&sending, files, &mut tally, session.console).await?;
-            for (prefix, folder) in &folders {
-                send_all(&sending, folder, &selection, prefix, &mut tally, session.console).await?;
-            }
-            Ok(())
-        };
-        sent.await.inspect_err(|_: &Failure| tally.break_off(session.console))?;
+        let sent = send_files(&sending, files, &mut tally, session.console).await;
+        sent.inspect_err(|_| tally.break_off(session.console))?;
         self.filters.warn_of_unmatched(session.console);
         tally.finish(session.console).await
+    }
+
+    /// Refuses a target that one of the files alone would take for its own name.
+    async fn check_directory(&self, client: &Client) -> Result<(), Failure> {
+        if self.target.as_typed(client).await?.is_written_as_directory() {
+            return Ok(());
+        }
+        let target = self.target.read()?;
+        Err(Failure::Usage(match target.has_object(client).await {
+            Ok(true) => format!("'{target}' is an object, and several sources need a directory"),
+            _ => format!("several sources need a directory: write '{target}/' with its slash"),
+        }))
     }
 
     fn refuse_for_several(&self) -> Result<(), Failure> {
@@ -70,28 +72,45 @@ impl Put {
         }
     }
 
-    /// Looks at all sources, so that a wrong one is refused before anything is uploaded.
-    fn sort_sources(&self) -> Result<Sources<'_>, Failure> {
-        let (prefix, filter) = (directory(&self.target.path)?, self.filters.filter());
-        let (mut sources, mut names) = (Sources::default(), BTreeMap::new());
-        for source in &self.sources {
-            let (name, shown) = (name_of(source)?, source.display());
-            if let Some(other) = names.insert(name, source) {
+    /// Returns the selected files with the paths that they get.
+    fn place_files(
+        &self,
+        sources: Vec<(PathBuf, Metadata)>,
+        prefix: &PathPrefix,
+    ) -> Result<Vec<(ObjectPath, LocalFile)>, Failure> {
+        let (filter, mut files, mut names) = (self.filters.filter(), Vec::new(), BTreeMap::new());
+        for (source, found) in sources {
+            if found.is_dir() {
+                match name_of(&source) {
+                    Ok(name) if !filter.accepts(name) && !filter.may_include() => continue,
+                    _ => return Err(self.refuse_folder(&source)),
+                }
+            }
+            let name = name_of(&source)?;
+            if let Some(other) = names.insert(name.to_owned(), source.clone()) {
                 return Err(Failure::Usage(format!(
-                    "'{}' and '{shown}' would both become '{prefix}{name}'",
-                    other.display()
+                    "'{}' and '{}' would both become '{prefix}{name}'",
+                    other.display(),
+                    source.display()
                 )));
             }
-            let found = fs::metadata(source).map_err(Failure::local(format!("read '{shown}'")))?;
-            if found.is_dir() {
-                sources.folders.push((PathPrefix::new(format!("{prefix}{name}/"))?, source));
-            } else if !found.is_file() {
-                return Err(Failure::Unfit(format!("'{shown}' is neither a file nor a folder")));
-            } else if filter.accepts(name) {
-                let file = LocalFile { path: source.clone(), size: found.len(), follow: true };
-                sources.files.push((ObjectPath::new(format!("{prefix}{name}"))?, file));
+            if filter.accepts(name) {
+                let path = ObjectPath::new(format!("{prefix}{name}"))?;
+                files.push((path, LocalFile { path: source, size: found.len(), follow: true }));
             }
         }
-        Ok(sources)
+        Ok(files)
+    }
+
+    /// Alone, a folder loses its name. If it kept it in company, a pattern would put it elsewhere whenever it is the only match.
+    fn refuse_folder(&self, folder: &Path) -> Failure {
+        let parent = folder.parent().filter(|parent| !parent.as_os_str().is_empty());
+        Failure::Usage(format!(
+            "'{}' is a folder, which must be the only source, so nothing was uploaded. To keep its name, upload the folder \
+             around it: `braid put {} {}`; --exclude and --include choose among its files",
+            folder.display(),
+            parent.unwrap_or(Path::new(".")).display(),
+            self.target
+        ))
     }
 }
