@@ -7,8 +7,11 @@ mod following;
 mod ignoring;
 mod looking;
 mod model;
+mod own_files;
 mod recovering;
+mod sources;
 mod starting;
+mod uncovering;
 
 use std::fs;
 use std::io::{Read, Seek};

@@ -181,7 +181,27 @@ async fn what_was_ignored_or_half_downloaded_is_not_committed() {
     user.publish(&[(".braidignore", "*.log")]).await;
     user.commit(&folder).await.done();
     assert!(listing(&user.client, "main@").await.keys().eq([".braidignore", "new"]));
+    fs::remove_file(folder.join(".braid-held-back")).unwrap();
     assert_eq!(files(&folder), pairs(".braidignore=*.log .env=mine new=mine"));
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_commit_and_a_pull_name_their_repository_and_branch() {
+    let user = User::with(&[("a", "1")]).await;
+    let folder = user.cloned("folder").await;
+    user.folder("folder", "b=1");
+    assert!(user.typed(&folder, "commit -m x").await.done().ends_with(" x (braid://lake/main)\n"));
+    assert!(user.typed(&folder, "pull").await.done().contains("braid://lake/main/"));
+    user.folder("folder", "c=1");
+    for line in ["commit -m x -o json", "commit braid://lake/main -m x --allow-empty -o json"] {
+        let commit = user.typed(&folder, line).await.json().pop().unwrap();
+        assert!(
+            commit["repository"] == "lake" && commit["branch"] == "main" && commit["id"].is_string(),
+            "{commit}"
+        );
+    }
+    let pulled = &user.typed(&folder, "pull -o json").await.json()[0]["working_copy"];
+    assert!(pulled["repository"] == "lake" && pulled["ref"] == "main", "{pulled}");
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

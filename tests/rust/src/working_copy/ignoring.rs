@@ -50,12 +50,9 @@ async fn put_names_what_git_ignores_among_the_files_that_it_uploads() {
     let folder = user.project();
     let put = async |more: &str| user.typed(&folder, &format!("put . braid://lake/main/{more}")).await;
     put(" --exclude .venv --dry-run").await.said("1 file that .gitignore names: .env.");
-    let (one, other) = (folder.to_str().unwrap(), folder.join("a.csv"));
-    for sources in [&[one][..], &[other.to_str().unwrap(), one]] {
-        let words = [&["put"], sources, &["braid://lake/main/"]].concat();
-        run_at_terminal(&user.environment, &words, "n\n").await.refused(WARNING);
-        assert!(listing(&user.client, "main").await.is_empty());
-    }
+    let words = ["put", folder.to_str().unwrap(), "braid://lake/main/"];
+    run_at_terminal(&user.environment, &words, "n\n").await.refused(WARNING);
+    assert!(listing(&user.client, "main").await.is_empty());
     put("").await.said(WARNING);
     assert!(listing(&user.client, "main").await.contains_key(".env"));
     assert!(!put(" --changed").await.stderr.contains(".gitignore names"));
@@ -81,5 +78,5 @@ async fn ignore_files_above_the_folder_are_warned_of() {
     user.typed(&plain, put).await.said("/i/.braidignore' names: a.log.");
     assert!(listing(&user.client, "main").await.contains_key("sub/a.log"));
     fs::write(plain.join(".braidignore"), "sub/").unwrap();
-    assert!(!user.typed(&plain, put).await.stderr.contains("the upload includes"));
+    assert_eq!(user.typed(&plain, &format!("{put} --allow-ignored")).await.stderr, "");
 }

@@ -185,3 +185,18 @@ async fn a_command_waits_for_another_and_ends_in_order_when_it_is_terminated() {
     kill_process(Pid::from_raw(pull.id().unwrap().cast_signed()).unwrap(), Signal::TERM).unwrap();
     assert_eq!(pull.wait().await.unwrap().code(), Some(130));
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_pull_that_cannot_save_the_index_takes_no_step_and_a_clone_needs_none() {
+    let user = User::with(&[("a", "1")]).await;
+    // No folder can be created below a file.
+    fs::write(user.files.path().join("cache"), "").unwrap();
+    let folder = user.cloned("folder").await;
+    user.publish(&[("a", "2"), ("b", "2")]).await;
+    user.typed(&folder, "pull").await.refused("XDG_CACHE_HOME");
+    assert_eq!(files(&folder), pairs("a=1"));
+    fs::remove_file(user.files.path().join("cache")).unwrap();
+    assert!(user.typed(&folder, "status").await.done().ends_with("nothing to commit\n"));
+    user.typed(&folder, "pull").await.done();
+    assert_eq!(files(&folder), pairs("a=2 b=2"));
+}

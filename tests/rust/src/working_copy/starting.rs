@@ -119,3 +119,13 @@ async fn a_new_branch_starts_at_the_folders_commit_and_takes_its_changes() {
     user.typed(&folder, "checkout -b next --from main").await.done();
     assert_eq!(files(&folder), pairs("a=theirs"));
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_clone_of_a_repository_follows_its_default_branch() {
+    let user = User::with(&[]).await;
+    let folder = user.folder("first", "a=1");
+    user.typed(&folder, "init braid://pets/trunk").await.done();
+    user.typed(&folder, "commit -m x").await.done();
+    assert!(user.typed(user.files.path(), "clone braid://pets").await.done().contains("braid://pets/trunk/"));
+    assert_eq!(files(&user.files.path().join("pets")), pairs("a=1"));
+}
