@@ -4,7 +4,7 @@ import time
 
 import pytest
 from activity import Watchdog
-from items import DATA, PATHS, make_scratch
+from items import DATA, PATHS, make_scratch, seed_of
 from lake import start_lake
 from listing import check_claims
 
@@ -76,10 +76,13 @@ def fs(lake):
 
 @pytest.fixture(scope="session")
 def wide(large_lake):
-    """The paths of the uncommitted objects of the branch `wide`, each in a directory of its own."""
+    """The paths of the uncommitted objects of the branch `wide`, each in a directory of its own.
+
+    All have the content of the first object of `old`. It is in the bucket, so presigning need not copy it there.
+    """
     paths = [f"{path}/part" for path in PATHS]
     large_lake.grpc.call("CreateBranch", name="wide", source="empty")
-    large_lake.fill("wide", "old", paths)
+    large_lake.fill("wide", "old", paths, lambda _: seed_of(0))
     return paths
 
 

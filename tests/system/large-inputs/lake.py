@@ -159,13 +159,13 @@ class Lake:
         seeds = {f"{age}-{seed}": content_of_seed(age, seed) for age in ("old", "new") for seed in range(2 * SEEDS)}
         self.run(f"put -r {write_files(self.cluster.folder / 'seeds', seeds)} braid://{name}/seeds/")
 
-    def fill(self, branch, version, paths=PATHS, repository="lake"):
-        """Stages an object at each path."""
+    def fill(self, branch, version, paths=PATHS, choose_seed=seed_of):
+        """Stages a copy of a seed at each path."""
         copies = [
-            {"reference": "seeds", "source": f"{version}-{seed_of(number)}", "path": path}
+            {"reference": "seeds", "source": f"{version}-{choose_seed(number)}", "path": path}
             for number, path in enumerate(paths)
         ]
-        operations = [{"repository": repository, "branch": branch, "copy": copy} for copy in copies]
+        operations = [{"repository": "lake", "branch": branch, "copy": copy} for copy in copies]
         for batch in split_into_batches(operations):
             self.grpc.call("Apply", operations=batch)
 

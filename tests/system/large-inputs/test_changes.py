@@ -8,6 +8,7 @@ from items import (
     DATA,
     ITEMS,
     NAMES,
+    PAGED,
     PATHS,
     SERIAL,
     assert_same,
@@ -15,6 +16,7 @@ from items import (
     files_of,
     make_scratch,
     read_files,
+    seed_of,
     write_files,
 )
 from lake import select
@@ -64,13 +66,15 @@ def test_get_deletes_all_that_the_directory_lacks(lake, branch, folder):
 
 @exercises("braid apply")
 def test_apply(lake, branch, files, tmp_path):
-    puts = [
-        {"op": "put", "address": f"braid://lake/{branch}/{name[:5]}", "file": str(files / name)}
-        for name in NAMES[:OPERATIONS]
-    ]
-    (tmp_path / "puts").write_text("".join(json.dumps(put) + "\n" for put in puts))
+    def describe(number):
+        source = {"op": "put", "file": str(files / NAMES[number])}
+        if number >= PAGED:
+            source = {"op": "copy", "from": f"braid://lake/seeds/old-{seed_of(number)}"}
+        return json.dumps(source | {"address": f"braid://lake/{branch}/{number:05}"})
+
+    (tmp_path / "lines").write_text("\n".join(map(describe, range(OPERATIONS))))
     before = lake.count_store_requests()
-    lake.run_suspended(f"apply {tmp_path}/puts", lambda: lake.count_store_requests() > before)
+    lake.run_suspended(f"apply {tmp_path}/lines", lambda: lake.count_store_requests() > before)
     expected = [(name[:5], checksum) for name, checksum in checksums_of("old", "", OPERATIONS)]
     assert_same(lake.find_checksums("lake", branch), expected)
 

@@ -163,7 +163,7 @@ def test_a_clean_branch_is_read_as_it_was_before_a_merge(job, read):
 # Clones and data sets read a commit in any case.
 @pytest.mark.parametrize("read", [GET, COPY, ZIP, DOWNLOAD, FS_GET, FS_CAT])
 @pytest.mark.parametrize("prepare", [make_dirty, limit_to_its_branch])
-def test_a_branch_that_cannot_be_pinned_gives_one_state_or_fails(job, prepare, read):
+def test_a_dirty_branch_or_a_limited_user_gets_one_state_or_a_failure(job, prepare, read):
     before = prepare(job)
     try:
         found = read(job)
@@ -182,7 +182,7 @@ def test_a_user_of_one_branch_reads_the_commit_that_it_had(job, read):
 
 
 @pytest.mark.parametrize("read", [GET, COPY, DOWNLOAD])
-def test_a_branch_that_cannot_be_pinned_is_read_to_its_end_if_it_does_not_change(job, read):
+def test_a_dirty_branch_is_read_to_its_end_if_it_does_not_change(job, read):
     expected = make_dirty(job)
     limit_to_its_branch(job)
     job.meanwhile = None

@@ -1,6 +1,5 @@
 """Listings, searches, diffs and events are complete, although their reader stops for longer than a snapshot lasts."""
 
-import hashlib
 import time
 import urllib.request
 
@@ -11,7 +10,7 @@ from listing import exercises
 
 MAIN = f"braid://lake/main/{DATA}"
 DIRECTORIES = [f"{path}/" for path in PATHS]
-BYTES = sum(map(len, files_of("old").values()))
+WIDE_CONTENT = content_of("old", 0)
 # The paths in the file system.
 FILES = [f"lake/main/{path}" for path in PATHS]
 
@@ -40,19 +39,19 @@ def test_ls_of_uncommitted_directories_as_text(lake, wide):
 
 
 @exercises("braid find")
-def test_find_with_urls(lake):
-    hits = lake.read_slowly(f"find {MAIN} 'size>0' --presign")
-    assert_same(describe_objects(select("object", hits)), checksums_of("old"))
+def test_find_with_urls(lake, wide):
+    hits = lake.read_slowly(f"find braid://lake/wide/{DATA} 'size>0' --presign")
+    assert_same(select("path", select("object", hits)), wide)
     # Those that were already in the pipe have expired there.
     if ITEMS > PAGED:
-        assert fetch(hits[-1]["url"]) == content_of("old", ITEMS - 1)
+        assert fetch(hits[-1]["url"]) == WIDE_CONTENT
 
 
 @exercises("braid du")
 def test_du(lake, wide):
     usages = lake.read_slowly(f"du braid://lake/wide/{DATA} --directories")
-    expected = [(directory, 1, len(content_of("old", number))) for number, directory in enumerate(DIRECTORIES)]
-    assert_same([tuple(usage.values()) for usage in usages], [*expected, (DATA, ITEMS, BYTES)])
+    expected = [(directory, 1, len(WIDE_CONTENT)) for directory in DIRECTORIES]
+    assert_same([tuple(usage.values()) for usage in usages], [*expected, (DATA, ITEMS, ITEMS * len(WIDE_CONTENT))])
 
 
 @exercises("braid blame")
@@ -164,11 +163,11 @@ def test_find_in_python(lake, repository, order):
 
 
 @exercises("Ref.urls")
-def test_urls_work_when_they_are_given(lake, repository):
-    urls = lake.iterate_slowly(repository.branch("main").urls(DATA))
-    assert_same([(url.object.path, url.object.checksum) for url in urls], checksums_of("old"))
+def test_urls_work_when_they_are_given(lake, repository, wide):
+    urls = lake.iterate_slowly(repository.branch("wide").urls(DATA))
+    assert_same([url.object.path for url in urls], wide)
     assert_same([url.object.path for url in urls[1:] if url.expires_at.timestamp() < time.time()], [])
-    assert hashlib.md5(fetch(urls[-1].url)).hexdigest() == urls[-1].object.checksum
+    assert fetch(urls[1].url) == fetch(urls[-1].url) == WIDE_CONTENT
 
 
 @exercises("Ref.diff")
