@@ -79,6 +79,8 @@ class World:
         self.disk, self.branches, self.data_folder = Disk(self.home), {}, "braid-data"
         # The files that a user has written or deleted, and that no update or commit has settled since.
         self.edited, self.deleted = set(), set()
+        # The deletions at the place of a moved folder, which count again when it has left.
+        self._deleted_beneath = {}
         # Pairs of a folder and a file that an upload of it would leave out, if Braid had not changed the rules.
         self.uncovered = set()
         # The marks that some command was entitled to upload.
@@ -112,7 +114,10 @@ class World:
         def rename(path):
             return new + path[len(old) :] if path == old or is_below(path, old) else path
 
-        edited, deleted = ({rename(path) for path in paths} for paths in (self.edited, self.deleted))
+        self._deleted_beneath[new] = {path for path in self.deleted if is_below(path, new)}
+        edited = {rename(path) for path in self.edited}
+        deleted = {rename(path) for path in self.deleted - self._deleted_beneath[new]}
+        deleted |= self._deleted_beneath.pop(old, set())
         uncovered = {(rename(root), rename(path)) for root, path in self.uncovered}
         self.edit(f"mkdir -p ./{dirname(new)}; mv {old} {new}")
         self.edited, self.deleted, self.uncovered = edited, deleted, uncovered
