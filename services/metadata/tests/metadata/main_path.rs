@@ -199,7 +199,10 @@ async fn a_reset_drops_what_is_uncommitted() {
     assert_eq!(paths(&client, "main").await, ["c"]);
     let head = client.get_branch(&lake(), &main_branch()).await.unwrap();
     let reset = client.reset_branch(&lake(), &main_branch(), ResetScope::All).await.unwrap();
-    assert_eq!((paths(&client, "main").await.len(), reset), (0, head));
+    assert_eq!(
+        (paths(&client, "main").await.len(), reset),
+        (0, braid_client::Branch { is_protected: None, ..head })
+    );
 }
 
 #[tokio::test]
