@@ -119,7 +119,7 @@ async fn limits_are_named() {
     let file = files.path().join("file");
     fs::write(&file, "1").unwrap();
     let file = file.to_str().unwrap();
-    let long = format!("braid://lake/main/{}", "p".repeat(1025));
+    let long = format!("braid://lake/main/{}", "pppp/".repeat(205) + "p");
     used.refused(1, &["put", file, &long], &["1024"]).await;
     let metadata = format!("k={}", "v".repeat(64 << 10));
     used.refused(1, &["put", file, "braid://lake/main/x", "--meta", &metadata], &["65536"]).await;

@@ -84,7 +84,8 @@ async fn a_store_that_has_begun_to_ignore_conditions_gets_no_upload_urls_and_no_
     server.terminate().await;
     s3.set(with(&[Quirk::IgnoresConditions])).unwrap();
     let lake = Installation { server: start_server(&data, &s3).await, s3, key, data };
-    let file = lake.data.path().join("file");
+    let files = tempfile::tempdir().unwrap();
+    let file = files.path().join("file");
     std::fs::write(&file, "x".repeat(100_000)).unwrap();
     for command in [&["put", file.to_str().unwrap(), "braid://lake/main/a"][..], &["repo", "create", "pond"]]
     {
