@@ -87,8 +87,9 @@ class FileBody(Body):
         raise ConflictError(f"'{name}' changed during its upload: upload it again", subject=name)
 
 
-def _stamp_of(found: os.stat_result) -> tuple[int, int]:
-    return found.st_size, found.st_mtime_ns
+def _stamp_of(found: os.stat_result) -> tuple[int, int, int]:
+    """A writer can set the time of modification back, but not that of the status."""
+    return found.st_size, found.st_mtime_ns, found.st_ctime_ns
 
 
 class _Piece:

@@ -83,7 +83,7 @@ fn open_now(found: &LocalFile) -> Result<Opened, TransferError> {
     if !metadata.is_file() || metadata.len() != found.size {
         return Err(TransferError::file("it changed while it was read"));
     }
-    Ok(Opened { body: Body::File(FileBody::new(file, &metadata)?), modified: metadata.modified().ok() })
+    Ok(Opened { modified: metadata.modified().ok(), body: Body::File(FileBody::new(file, metadata)) })
 }
 
 #[cfg(test)]

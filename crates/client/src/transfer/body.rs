@@ -2,11 +2,10 @@
 
 use std::fs::{File, Metadata};
 use std::io;
-use std::os::unix::fs::FileExt;
+use std::os::unix::fs::{FileExt, MetadataExt};
 use std::path::Path;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex};
-use std::time::SystemTime;
 
 use bytes::Bytes;
 use futures::stream::{self, BoxStream, StreamExt};
@@ -30,17 +29,13 @@ pub enum Body {
 #[derive(Debug, Clone)]
 pub struct FileBody {
     file: Arc<File>,
-    size: u64,
-    modified: SystemTime,
+    found: Metadata,
 }
 
 impl FileBody {
-    /// Takes a file in the state that `metadata` describes.
-    ///
-    /// # Errors
-    /// If the file system has no times of modification.
-    pub fn new(file: File, metadata: &Metadata) -> io::Result<Self> {
-        Ok(Self { file: Arc::new(file), size: metadata.len(), modified: metadata.modified()? })
+    /// Takes a file in the state that was `found`.
+    pub fn new(file: File, found: Metadata) -> Self {
+        Self { file: Arc::new(file), found }
     }
 
     /// Fills `buffer` with the bytes at `from`. Blocks the thread.
@@ -49,8 +44,12 @@ impl FileBody {
     /// If the file has changed, because these bytes and those read earlier may then be of two versions.
     pub fn read_at(&self, buffer: &mut [u8], from: u64) -> io::Result<()> {
         let read = self.file.read_exact_at(buffer, from);
-        let now = self.file.metadata()?;
-        if now.len() != self.size || now.modified()? != self.modified {
+        let (now, found) = (self.file.metadata()?, &self.found);
+        // A writer can set the time of modification back, but not that of the status. That also moves when the file gains or loses a
+        // name, as when a new version replaces it, which leaves its data as it is.
+        let status_time = |state: &Metadata| (state.ctime(), state.ctime_nsec());
+        let is_touched = now.nlink() == found.nlink() && status_time(&now) != status_time(found);
+        if is_touched || now.len() != found.len() || now.modified()? != found.modified()? {
             return Err(io::Error::other("it changed while it was read"));
         }
         read
@@ -64,7 +63,7 @@ impl Body {
     /// Those of the file system.
     pub fn from_file(file: File) -> io::Result<Self> {
         let metadata = file.metadata()?;
-        FileBody::new(file, &metadata).map(Self::File)
+        Ok(Self::File(FileBody::new(file, metadata)))
     }
 
     /// Creates a body from the whole file at `path`.
@@ -79,7 +78,7 @@ impl Body {
     pub fn size(&self) -> u64 {
         match self {
             Self::Bytes(bytes) => bytes.len() as u64,
-            Self::File(file) => file.size,
+            Self::File(file) => file.found.len(),
         }
     }
 
@@ -90,7 +89,7 @@ impl Body {
                 take(bytes);
                 return Ok(());
             }
-            Self::File(file) => (file, file.size),
+            Self::File(file) => (file, self.size()),
         };
         let mut buffer = vec![0; CHUNK_BYTES.min(size) as usize];
         let mut from = 0;

@@ -210,6 +210,24 @@ async fn a_file_that_is_written_again_during_its_upload_is_not_linked() {
 }
 
 #[tokio::test]
+async fn a_file_has_changed_if_its_time_was_set_back_but_not_if_it_was_replaced() {
+    let [edited, replaced] = [(); 2].map(|()| tempfile::NamedTempFile::new().unwrap());
+    for mut file in [edited.as_file(), replaced.as_file()] {
+        file.write_all(DATA).unwrap();
+    }
+    let found = edited.as_file().metadata().unwrap();
+    let bodies = [Body::open(edited.path()).await.unwrap(), Body::open(replaced.path()).await.unwrap()];
+    // The clock of a file system is coarse.
+    while edited.as_file().metadata().unwrap().modified().unwrap() == found.modified().unwrap() {
+        std::fs::write(edited.path(), DATA.to_ascii_uppercase()).unwrap();
+    }
+    edited.as_file().set_modified(found.modified().unwrap()).unwrap();
+    drop(replaced);
+    assert!(bodies[0].has_checksum(&md5(DATA)).await.is_err());
+    assert!(bodies[1].has_checksum(&md5(DATA)).await.unwrap());
+}
+
+#[tokio::test]
 async fn a_refused_link_is_the_servers_word() {
     let store = Store::start(vec![Act::Take]).await;
     store.offer_upload("one", 60);
