@@ -1,9 +1,19 @@
-//! The calls that give data a name without uploading it. Like uploads, they refuse a name that could not be downloaded.
+//! The calls that give data a name, and refuse one that could not be downloaded.
 
-use braid_types::{Error, check_downloadable};
-use braid_wire::{CopyObject, Import, MoveDirectory, MoveObject, Object, StartImport, rpc};
+use braid_types::{Code, Error, check_downloadable};
+use braid_wire::{CopyObject, Import, MoveDirectory, MoveObject, Object, StartImport, UploadTarget, rpc};
 
 use crate::client::Client;
+
+/// Checks the path of an upload. Only the empty marker of a directory can end in a slash.
+pub(crate) fn check_target(UploadTarget { path, size, .. }: &UploadTarget) -> Result<(), Error> {
+    if path.as_str().ends_with('/') && size.is_some_and(|size| size > 0) {
+        let message =
+            format!("'{path}' names a directory, so no client could download its data: add a file's name");
+        return Err(Error::new(Code::InvalidPath, path.as_str(), message));
+    }
+    check_downloadable(path.as_str())
+}
 
 impl Client {
     /// Copies an object without copying its data.

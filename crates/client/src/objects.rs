@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use braid_types::{BranchName, Error, ObjectPath, RefExpression, RepositoryName, check_downloadable};
+use braid_types::{BranchName, Error, ObjectPath, RefExpression, RepositoryName};
 use braid_wire::proto::lookup_result::Result as Found;
 use braid_wire::{
     Apply, ApplyFiles, ApplyResult, CreateUpload, CreateUploads, DeleteObject, DeleteObjects, Download,
@@ -12,6 +12,7 @@ use braid_wire::{
 
 use crate::call::{Entries, answer, as_many, malformed};
 use crate::client::Client;
+use crate::new_names::check_target;
 
 impl Client {
     /// Returns the object at a path. Concurrent lookups at one ref may be batched into one call; each succeeds or fails
@@ -82,7 +83,7 @@ impl Client {
         target: UploadTarget,
         without_headers: bool,
     ) -> Result<Upload, Error> {
-        check_downloadable(target.path.as_str())?;
+        check_target(&target)?;
         let (repository, branch) = (repository.clone(), branch.clone());
         let request = CreateUpload { repository, branch, target, without_headers };
         self.call(rpc::CREATE_UPLOAD, request).await
@@ -95,7 +96,7 @@ impl Client {
         branch: &BranchName,
         targets: Vec<UploadTarget>,
     ) -> Result<Vec<Upload>, Error> {
-        targets.iter().try_for_each(|target| check_downloadable(target.path.as_str()))?;
+        targets.iter().try_for_each(check_target)?;
         let asked = targets.len();
         let request = CreateUploads { repository: repository.clone(), branch: branch.clone(), targets };
         let uploads = self.call(rpc::CREATE_UPLOADS, request).await?;

@@ -162,6 +162,9 @@ fn read(line: Written) -> Result<Line, String> {
             if source.repository != address.repository {
                 return Err(format!("'{from}' and '{address}' are in different repositories"));
             }
+            if address.path.as_str().ends_with('/') && !source.path.as_str().ends_with('/') {
+                return Err(format!("'{address}' names a directory: give the copy's whole path"));
+            }
             let copy = Copy {
                 reference: Some(source.reference),
                 source: source.path,

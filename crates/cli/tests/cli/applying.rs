@@ -178,3 +178,20 @@ async fn no_command_creates_a_name_that_cannot_be_downloaded_and_such_objects_ca
     }
     assert_eq!(lake.paths(), ["a", "f/./x", "x"]);
 }
+
+#[tokio::test]
+async fn apply_puts_no_data_at_the_path_of_a_directory() {
+    let lake = Lake::start().await.with(&[("a", "1")]);
+    let folder = tempfile::tempdir().unwrap();
+    let (file, lines) = (folder.path().join("data"), folder.path().join("lines"));
+    fs::write(&file, "1").unwrap();
+    for source in [
+        format!(r#""op": "put", "file": "{}""#, file.display()),
+        r#""op": "copy", "from": "braid://lake/main/a""#.to_owned(),
+    ] {
+        fs::write(&lines, format!(r#"{{{source}, "address": "braid://lake/main/d/"}}"#)).unwrap();
+        let refused = ran(&lake, &["apply", lines.to_str().unwrap()]).await;
+        assert!(refused.stderr.contains("names a directory"), "{}", refused.stderr);
+    }
+    assert_eq!(lake.paths(), ["a"]);
+}

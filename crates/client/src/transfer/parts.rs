@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
-use braid_types::{BranchName, ObjectPath, RepositoryName, check_downloadable, limits};
+use braid_types::{BranchName, ObjectPath, RepositoryName, limits};
 use braid_wire::{
     CompleteMultipartUpload, CompletedPart, CreateMultipartUpload, MultipartUpload, Object, PartTarget,
     UploadAddress,
@@ -12,9 +12,10 @@ use futures::{StreamExt, TryStreamExt, stream};
 
 use super::body::{Body, Piece};
 use super::store::Next;
-use super::upload::Destination;
+use super::upload::{Destination, target};
 use super::{Progress, TransferError, UploadOptions};
 use crate::client::Client;
+use crate::new_names::check_target;
 
 /// Size in bytes above which a body is sent as a multipart upload.
 pub const IN_PARTS_ABOVE: u64 = 64 << 20;
@@ -48,7 +49,7 @@ impl Client {
         body: &Body,
         options: &UploadOptions,
     ) -> Result<SentParts, TransferError> {
-        check_downloadable(path.as_str())?;
+        check_target(&target(path, body, options))?;
         let create = CreateMultipartUpload {
             repository: repository.clone(),
             branch: branch.clone(),
@@ -111,16 +112,16 @@ impl Client {
         piece: Piece,
         progress: Option<Progress>,
     ) -> Result<CompletedPart, TransferError> {
-        let target = || vec![PartTarget { number, size: Some(piece.size()) }];
+        let part = || vec![PartTarget { number, size: Some(piece.size()) }];
         let mut retries = self.retries();
-        let mut place = self.presign_parts(upload.clone(), target()).await?.remove(0);
+        let mut place = self.presign_parts(upload.clone(), part()).await?.remove(0);
         loop {
             let to = Destination { path: upload.path.as_str(), url: &place.url, headers: &place.headers };
             match self.put_once(to, piece.clone(), progress.clone()).await? {
                 Ok(etag) => return Ok(CompletedPart { number, etag }),
                 Err(refusal) => {
                     if refusal.recover(&mut retries).await? == Next::Renew {
-                        place = self.presign_parts(upload.clone(), target()).await?.remove(0);
+                        place = self.presign_parts(upload.clone(), part()).await?.remove(0);
                     }
                 }
             }

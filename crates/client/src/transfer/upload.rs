@@ -168,7 +168,7 @@ pub(super) struct Destination<'a> {
     pub(super) headers: &'a BTreeMap<String, String>,
 }
 
-fn target(path: &ObjectPath, body: &Body, options: &UploadOptions) -> UploadTarget {
+pub(super) fn target(path: &ObjectPath, body: &Body, options: &UploadOptions) -> UploadTarget {
     UploadTarget { path: path.clone(), content_type: options.content_type.clone(), size: Some(body.size()) }
 }
 

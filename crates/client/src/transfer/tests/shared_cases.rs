@@ -81,7 +81,7 @@ async fn names_are_refused_as_in_all_clients() {
     let fake = Fake::start().await;
     let (client, options) = (fake.client(), UploadOptions::default());
     let (repository, branch, reference) = (&repository(), &branch(), reference());
-    let data = Body::Bytes("1".into());
+    let data = Body::Bytes("".into());
     for case in cases("names") {
         let new = ObjectPath::new(case["path"].as_str().unwrap()).unwrap();
         let (directory, overwrite) = (PathPrefix::new(new.as_str()).unwrap(), false);
