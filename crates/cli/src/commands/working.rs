@@ -46,6 +46,9 @@ pub(crate) async fn look_ahead(
         _ if !preview.plan.own_in_the_way.is_empty() => {
             "No option deletes a data folder, another working copy or Braid's other files: move them away"
         }
+        _ if !preview.plan.ignored_in_the_way.is_empty() => {
+            "A file that is ignored or held back here is in the way: move it away first"
+        }
         (Prefer::Neither, "checkout") => {
             "Commit your changes first, or discard them with `braid checkout --force`"
         }

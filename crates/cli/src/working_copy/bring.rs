@@ -126,13 +126,15 @@ impl WorkingCopy {
     ) -> Result<(), Failure> {
         let Preview { scan, targets, .. } = preview;
         let (mut disk, now, mut pairs) = (self.disk(), self.clock.now(), Vec::new());
+        let mut ignored = BTreeSet::new();
         for (path, version) in targets.iter().filter_map(|(path, target)| Some((path, target.as_ref()?))) {
-            // An ignored file is a change like any other where the commit has its path.
+            // An ignored file is compared like a new one where the commit has its path.
             if !scan.files.contains_key(path)
                 && let Entry::File(stamp) = disk.find(path)?
             {
                 scan.files.insert(path.clone(), stamp);
                 scan.changes.insert(path.clone(), Change::Added(stamp));
+                ignored.insert(path.clone());
             }
             let stamp = scan.changes.get(path).and_then(Change::stamp);
             pairs.extend(stamp.map(|stamp| Pair { path: path.clone(), stamp, version: version.clone() }));
@@ -145,6 +147,7 @@ impl WorkingCopy {
         self.comparer(named(commit)?).compare_all(pairs, meter, take).await?;
         let are_alike: BTreeSet<String> = alike.keys().cloned().collect();
         let mut plan = plan(&self.index.rows, &scan.changes, targets, &are_alike, prefer);
+        plan.keep_out(ignored);
         for path in std::mem::take(&mut plan.delete) {
             // A symlink that took the place of a file is the user's.
             if matches!(disk.find(&path)?, Entry::File(_)) {

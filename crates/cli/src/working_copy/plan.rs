@@ -23,6 +23,8 @@ pub(crate) struct Plan {
     pub(crate) conflicts: BTreeSet<String>,
     /// The conflicts that are Braid's own files or folders, which no preference gives up.
     pub(crate) own_in_the_way: BTreeSet<String>,
+    /// The conflicts that are ignored or held back.
+    pub(crate) ignored_in_the_way: BTreeSet<String>,
     /// The files that are in doubt. Each is a conflict or, if a side is preferred, is fetched with a warning.
     pub(crate) doubts: BTreeMap<String, Doubt>,
     /// Local changes that are preserved.
@@ -103,6 +105,13 @@ impl Plan {
             self.fetch.retain(|path, _| !self.doubts.contains_key(path));
             self.conflicts.extend(self.doubts.keys().cloned());
         }
+    }
+
+    /// Decides about `ignored` files at paths that the target has. To keep one would give it a row, so the next commit would upload it.
+    pub(crate) fn keep_out(&mut self, mut ignored: BTreeSet<String>) {
+        ignored.retain(|path| self.kept.remove(path) || self.conflicts.contains(path));
+        self.conflicts.extend(ignored.iter().cloned());
+        self.ignored_in_the_way = ignored;
     }
 
     /// Returns whether there is nothing to do.

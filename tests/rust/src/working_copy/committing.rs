@@ -258,3 +258,25 @@ async fn a_user_who_may_not_delete_commits_new_files_and_no_deletion() {
     user.commit(&folder).await.refused("fs:DeleteObject");
     assert_eq!([read(&user.client, "main@", "a").await, read(&user.client, "main@", "b").await], ["1", "2"]);
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn keeping_an_ignored_file_against_the_branch_does_not_upload_it() {
+    let user = User::with(&[(".braidignore", "*.env")]).await;
+    let folder = user.cloned("folder").await;
+    fs::write(folder.join("s.env"), "secret").unwrap();
+    user.publish(&[("s.env", "public")]).await;
+    for line in ["pull", "pull --keep", "commit -m mine"] {
+        user.typed(&folder, line).await.refused("ignored or held back");
+    }
+    assert_eq!(read(&user.client, "main", "s.env").await, "public");
+    assert_eq!(fs::read_to_string(folder.join("s.env")).unwrap(), "secret");
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_path_does_not_send_a_commit_to_an_inner_working_copy() {
+    let user = User::with(&[("a", "1")]).await;
+    let (outer, inner) = (user.cloned("outer").await, user.cloned("inner").await);
+    fs::write(inner.join("b"), "2").unwrap();
+    fs::rename(inner, outer.join("inner")).unwrap();
+    user.typed(&outer, "commit -m mine -- inner/b").await.refused("is not data of the working copy");
+}

@@ -14,7 +14,7 @@ use crate::session::Session;
 use crate::transfer::{Outcome, Tally, describe_held};
 use crate::view::CommitLine;
 use crate::working_copy::{
-    Access, Change, Changes, Goal, Paths, Prefer, Scan, Text, WorkingCopy, folder_around,
+    Access, Change, Changes, Goal, Link, Paths, Prefer, Scan, Text, WorkingCopy, folder_around,
 };
 
 impl Commit {
@@ -32,8 +32,9 @@ impl Commit {
         }
         let paths: Vec<PathBuf> =
             self.paths.iter().map(|path| folder.unwrap_or(Path::new("")).join(path)).collect();
-        let around =
-            folder.or_else(|| paths.first().map(|path| folder_around(path))).unwrap_or(Path::new("."));
+        // Paths choose the working copy only outside of one. Otherwise one below it would get the commit.
+        let choosing = paths.first().filter(|_| !matches!(Link::around(Path::new(".")), Ok(Some(_))));
+        let around = folder.or_else(|| choosing.map(|path| folder_around(path))).unwrap_or(Path::new("."));
         let mut copy = WorkingCopy::open(around, Access::unless_dry(self.dry_run), &mut session).await?;
         let paths = (!paths.is_empty()).then(|| Paths::new(&copy.folder, paths)).transpose()?;
         let (branch, console) = (copy.branch().await?, &mut *session.console);
