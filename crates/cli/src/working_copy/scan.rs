@@ -148,7 +148,7 @@ fn list(folder: &Path) -> Scan {
                 Err(error) => scan.unfit.push((path, error.to_string())),
             },
             Found::Skipped { path, reason: Omission::Symlink } => {
-                scan.unfit.push((path, "it is a symlink".to_owned()))
+                scan.unfit.push((path, "it is a symlink".to_owned()));
             }
             Found::Unfit { path, reason } if [IGNORE_FILE, HELD_FILE].contains(&file_name(&path)) => {
                 scan.faulty_ignore_file = Some((path, reason));
