@@ -1,7 +1,7 @@
 //! The decoder process. Sizes and nesting are claims of a file, and a failed allocation or a stack overflow ends a process. So a child
 //! process reads Parquet, rows and PDFs, which can open nothing and asks its parent for ranges of the files.
 
-use std::io::{self, Read, Write, stdin, stdout};
+use std::io::{self, Read, StdoutLock, Write, stdin, stdout};
 use std::sync::Arc;
 
 use bytes::Bytes;
@@ -141,7 +141,18 @@ fn send(message: &FromDecoder) -> io::Result<()> {
     if let FromDecoder::Batch { bytes, .. } = message {
         line.extend_from_slice(bytes);
     }
-    let mut output = stdout().lock();
-    output.write_all(&line)?;
-    output.flush()
+    Unbuffered(stdout().lock()).write_all(&line)
+}
+
+/// Standard output without its buffer for lines, which searches all that is written for a line's end.
+struct Unbuffered(StdoutLock<'static>);
+
+impl Write for Unbuffered {
+    fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
+        Ok(rustix::io::write(&self.0, bytes)?)
+    }
+
+    fn flush(&mut self) -> io::Result<()> {
+        Ok(())
+    }
 }

@@ -136,10 +136,7 @@ impl Reader<'_, '_> {
             let operations = rows.own.iter().chain(&rows.of_base);
             let named: HashSet<_> = operations.flat_map(Operation::files).map(|file| &**file).collect();
             let is_named = |file: &str| named.contains(file);
-            let states = [
-                base.state_of(&is_named, NO_FILE).await?,
-                side.state_of(&is_named, self.reading.with_statistics).await?,
-            ];
+            let states = base.states_with(side, &is_named, self.reading.with_statistics).await?;
             self.compare_states(states)?;
         } else if self.changes.changes_domains {
             self.changes.changes_domains = base.state_without_files().await?.own_domains()

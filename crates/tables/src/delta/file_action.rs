@@ -46,7 +46,8 @@ impl FileAction {
 
     /// Returns the path in an action's URI, which is the id of a file without a deletion vector.
     pub(super) fn decode_uri(uri: &str) -> Cow<'_, str> {
-        percent_decode_str(uri).decode_utf8_lossy()
+        // Few URIs have an escape, and finding one is several times as fast as decoding.
+        if uri.contains('%') { percent_decode_str(uri).decode_utf8_lossy() } else { uri.into() }
     }
 
     /// Returns its fields.

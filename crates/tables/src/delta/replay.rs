@@ -8,7 +8,7 @@ use serde_json::Value;
 
 use super::checkpoint::{EachStored, page_bytes};
 use super::file_action::FileAction;
-use super::log::{Log, Object};
+use super::log::{Log, Object, Segment};
 use super::version::{for_each_action, lines, parse_line};
 use crate::error::{about, invalid};
 use crate::fingerprints::Fingerprints;
@@ -35,7 +35,8 @@ pub(super) struct Action<'a> {
 
 pub(super) type EachAction<'a> = dyn FnMut(Action<'_>) -> Result<()> + Send + 'a;
 
-struct Replay<'a, 'e> {
+/// The replay of one log.
+pub(super) struct Replay<'a, 'e> {
     wanted: &'a [&'a str],
     selection: &'a Selection<'a>,
     /// The keys of the versions' actions so far.
@@ -43,7 +44,41 @@ struct Replay<'a, 'e> {
     each: &'a mut EachAction<'e>,
 }
 
-impl Replay<'_, '_> {
+impl<'a, 'e> Replay<'a, 'e> {
+    /// Replays the versions of a segment. The actions of its checkpoint must follow.
+    pub(super) async fn begin(
+        (log, segment): (&Log<'_>, &Segment),
+        wanted: &'a [&'a str],
+        selection: &'a Selection<'a>,
+        each: &'a mut EachAction<'e>,
+    ) -> Result<Self> {
+        let mut replay = Self { wanted, selection, seen: Fingerprints::new(log.tree.budget()), each };
+        let newest_first: Vec<_> = segment.versions.iter().rev().cloned().collect();
+        log.read_each(&newest_first, &mut |_, (path, _), file| {
+            replay.take_version(file).map_err(|error| about(format_args!("'{path}'"), &error))
+        })
+        .await?;
+        Ok(replay)
+    }
+
+    /// Takes an action of the checkpoint.
+    pub(super) fn take_stored(&mut self, name: &str, fields: Value) -> Result<()> {
+        self.take(name, fields, false)
+    }
+
+    /// Replays the sidecars that the checkpoint has named.
+    pub(super) async fn finish(mut self, log: &Log<'_>, sidecars: &[String]) -> Result<()> {
+        let wanted: Vec<_> = self.wanted.iter().copied().filter(|name| FILES.contains(name)).collect();
+        for path in sidecars {
+            let entry = log.tree.entry(path).await?;
+            let entry = entry.ok_or_else(|| invalid(format_args!("its log lacks '{path}'")))?;
+            let (sidecar, selection) = ((path.clone(), entry), self.selection);
+            log.read_part(&sidecar, &wanted, selection, &mut |name, fields| self.take_stored(name, fields))
+                .await?;
+        }
+        Ok(())
+    }
+
     fn take(&mut self, name: &str, fields: Value, is_in_version: bool) -> Result<()> {
         let text = |field: &str| FileId::from(fields[field].as_str().unwrap_or_default());
         let key = match name {
@@ -92,35 +127,34 @@ impl Log<'_> {
         selection: &Selection<'_>,
         each: &mut EachAction<'_>,
     ) -> Result<()> {
-        let mut segment = self.segment().await?;
-        let mut replay = Replay { wanted, selection, seen: Fingerprints::new(self.tree.budget()), each };
-        segment.versions.reverse();
-        self.read_each(&segment.versions, &mut |_, (path, _), file| {
-            replay.take_version(file).map_err(|error| about(format_args!("'{path}'"), &error))
-        })
-        .await?;
+        let segment = self.segment().await?;
+        let mut replay = Replay::begin((self, &segment), wanted, selection, each).await?;
+        let mut take = |name: &str, fields| replay.take_stored(name, fields);
+        let sidecars = self.read_checkpoint(&segment, wanted, selection, &mut take).await?;
+        replay.finish(self, &sidecars).await
+    }
+
+    /// Calls `each` with the wanted actions in the parts of a segment's checkpoint, and returns the paths of its sidecars.
+    pub(super) async fn read_checkpoint(
+        &self,
+        segment: &Segment,
+        wanted: &[&str],
+        selection: &Selection<'_>,
+        each: &mut EachStored<'_>,
+    ) -> Result<Vec<String>> {
         let in_parts = [wanted, if wanted.contains(&"add") { &["sidecar"] } else { &[] }].concat();
-        let in_sidecars: Vec<_> = wanted.iter().copied().filter(|name| FILES.contains(name)).collect();
+        let mut sidecars = Vec::new();
         for part in segment.checkpoint.iter().flat_map(|(_, parts)| parts) {
-            let mut sidecars = Vec::new();
             self.read_part(part, &in_parts, selection, &mut |name, fields| {
                 if name != "sidecar" {
-                    return replay.take(name, fields, false);
+                    return each(name, fields);
                 }
                 sidecars.push(self.sidecar_path(&fields));
                 Ok(())
             })
             .await?;
-            for path in sidecars {
-                let entry = self.tree.entry(&path).await?;
-                let entry = entry.ok_or_else(|| invalid(format_args!("its log lacks '{path}'")))?;
-                self.read_part(&(path, entry), &in_sidecars, selection, &mut |name, fields| {
-                    replay.take(name, fields, false)
-                })
-                .await?;
-            }
         }
-        Ok(())
+        Ok(sidecars)
     }
 
     /// Calls `each` with the wanted actions of a checkpoint's file. It may leave out those on files that are not selected.

@@ -5,9 +5,10 @@ use std::sync::OnceLock;
 
 use braid_boxed::boxed;
 use braid_types::{Entry, Error, Result};
+use serde_json::Value;
 
 use super::log::{Log, Object, READ_AT_ONCE, Tree, is_same};
-use super::replay::Selection;
+use super::replay::{ALL, Action, NO_FILE, Replay, Selection};
 use super::state::State;
 use super::version::Version;
 use crate::error::about;
@@ -76,6 +77,46 @@ impl<'a> SideLog<'a> {
         with_statistics: &Selection<'_>,
     ) -> Result<State> {
         self.log.state_of(selection, with_statistics).await.map_err(|error| self.about(&error))
+    }
+
+    /// Returns the selected files of this table and of a `later` one, in which `with_statistics` chooses those that keep all their
+    /// statistics. The two mostly have the same checkpoint, which is then decoded once.
+    pub(super) async fn states_with(
+        &self,
+        later: &SideLog<'_>,
+        selection: &Selection<'_>,
+        with_statistics: &Selection<'_>,
+    ) -> Result<[State; 2]> {
+        let (about_own, about_later) =
+            (|error: Error| self.about(&error), |error: Error| later.about(&error));
+        let segment = self.log.segment().await.map_err(about_own)?;
+        let later_segment = later.log.segment().await.map_err(about_later)?;
+        if segment.checkpoint != later_segment.checkpoint {
+            return Ok([
+                self.state_of(selection, NO_FILE).await?,
+                later.state_of(selection, with_statistics).await?,
+            ]);
+        }
+        let (mut own, mut of_later, budget) = (State::default(), State::default(), self.log.tree.budget());
+        let mut take_own = |action: Action<'_>| own.apply(action, false, budget);
+        let mut take_later = |action: Action<'_>| {
+            let keeps_statistics = with_statistics(&action.key);
+            of_later.apply(action, keeps_statistics, budget)
+        };
+        let mut first =
+            Replay::begin((&self.log, &segment), ALL, selection, &mut take_own).await.map_err(about_own)?;
+        let mut second = Replay::begin((&later.log, &later_segment), ALL, selection, &mut take_later)
+            .await
+            .map_err(about_later)?;
+        let mut take = |name: &str, fields: Value| {
+            first.take_stored(name, fields.clone())?;
+            second.take_stored(name, fields)
+        };
+        let sidecars =
+            self.log.read_checkpoint(&segment, ALL, selection, &mut take).await.map_err(about_own)?;
+        first.finish(&self.log, &sidecars).await.map_err(about_own)?;
+        second.finish(&later.log, &sidecars).await.map_err(about_later)?;
+        Ok([own.checked().map_err(about_own)?, of_later.checked().map_err(about_later)?])
     }
 
     /// Adds the side to an error.

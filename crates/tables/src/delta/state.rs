@@ -94,7 +94,12 @@ impl Definition {
 }
 
 impl State {
-    fn apply(&mut self, action: Action<'_>, keeps_statistics: bool, budget: &Budget) -> Result<()> {
+    pub(super) fn apply(
+        &mut self,
+        action: Action<'_>,
+        keeps_statistics: bool,
+        budget: &Budget,
+    ) -> Result<()> {
         let Action { name, key, fields } = action;
         match name {
             "add" => {
@@ -114,7 +119,7 @@ impl State {
         Ok(())
     }
 
-    fn checked(mut self) -> Result<Self> {
+    pub(super) fn checked(mut self) -> Result<Self> {
         self.definition = self.definition.checked()?;
         Ok(self)
     }

@@ -162,3 +162,25 @@ fn the_files_of_a_table_with_an_unknown_feature_are_not_guessed() {
     let error = now(table.log().unwrap().for_each_file(&mut |_, _| {})).unwrap_err();
     assert!(error.message().contains("'future'"), "{error}");
 }
+
+#[test]
+fn two_sides_read_their_common_checkpoint_once() {
+    use crate::delta::replay::NO_FILE;
+    use crate::delta::sides::SideLog;
+
+    let base = Commit::table().append("a1 a2").checkpoint();
+    let changed = base.rewrite("a0", "b0", true);
+    for side in [changed.checkpoint(), changed] {
+        let trees = Merge([&base, &base, &side]);
+        let [earlier, later] =
+            [&base, &side].map(|commit| SideLog::new(&trees, Side::Base, commit.log().unwrap()));
+        base.reads.store(0, Ordering::Relaxed);
+        let states = now(earlier.states_with(&later, &|file| !file.contains("a2"), NO_FILE)).unwrap();
+        assert_eq!(base.reads.load(Ordering::Relaxed), 2);
+        for (state, commit) in states.iter().zip([&base, &side]) {
+            let mut expected = commit.state().files;
+            expected.retain(|file, _| !file.contains("a2"));
+            assert_eq!((&state.files, expected.len()), (&expected, 2));
+        }
+    }
+}
