@@ -82,7 +82,17 @@ def rewrite(file):
         output.write(b"n")
 
 
-@pytest.mark.parametrize("change", [rewrite, lambda file: file.write_bytes(b""), lambda file: file.unlink(True)])
+def rewrite_keeping_time(file):
+    # The time of a file's status has the coarse steps of the kernel's clock.
+    before = file.stat()
+    while file.stat().st_ctime_ns == before.st_ctime_ns:
+        rewrite(file)
+        os.utime(file, ns=(before.st_atime_ns, before.st_mtime_ns))
+
+
+@pytest.mark.parametrize(
+    "change", [rewrite, rewrite_keeping_time, lambda file: file.write_bytes(b""), lambda file: file.unlink(True)]
+)
 @pytest.mark.parametrize("in_parts", [False, True])
 @pytest.mark.parametrize("route", ["upload", "put_file", "put", "put in a transaction"])
 def test_a_file_that_changes_during_its_upload_is_not_staged(

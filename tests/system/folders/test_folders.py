@@ -69,7 +69,15 @@ def finish(world):
     world.script.append("# the end")
     for copy in world.copies.values():
         world.write(f"{copy.folder}/last.txt")
-        for outcome in (copies.pull(world, copy, "--keep"), copies.commit(world, copy)):
+        pulled = copies.pull(world, copy, "--keep")
+        if "ignored or held back here is in the way" in pulled.said:
+            left_out = world.disk.find_ignored(copy.folder) | world.disk.read_held_back()
+            branch = copy.place(pulled.branches[copy.repository, copy.branch].committed)
+            for path in sorted(left_out & branch.keys() & world.disk.files.keys()):
+                if not copy.tracks(path):
+                    world.edit(f"rm {path}")
+            pulled = copies.pull(world, copy, "--keep")
+        for outcome in (pulled, copies.commit(world, copy)):
             if not outcome.is_done:
                 raise Failure(f"fault: stuck working copy: {copy.folder}\n{outcome.said}")
 

@@ -155,6 +155,7 @@ impl WorkingCopy {
             }
         }
         plan.make_way(disk.obstacles(plan.fetch.keys())?, prefer);
+        plan.spare_held(scan.held.values().flatten());
         for path in &plan.delete {
             if !scan.files.contains_key(path)
                 && let Ok(found) = self.folder.join(path).symlink_metadata()

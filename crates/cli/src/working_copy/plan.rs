@@ -114,6 +114,18 @@ impl Plan {
         self.ignored_in_the_way = ignored;
     }
 
+    /// Makes a conflict of each `held` file that would be replaced or deleted, whichever side is preferred. Its owner
+    /// last knew it as ignored, and no commit has it.
+    pub(crate) fn spare_held<'a>(&mut self, held: impl Iterator<Item = &'a String>) {
+        for path in held {
+            if self.fetch.remove(path).is_some() || self.delete.remove(path) || self.conflicts.contains(path)
+            {
+                self.conflicts.insert(path.clone());
+                self.ignored_in_the_way.insert(path.clone());
+            }
+        }
+    }
+
     /// Returns whether there is nothing to do.
     pub(crate) fn is_empty(&self) -> bool {
         self.fetch.is_empty() && self.delete.is_empty()

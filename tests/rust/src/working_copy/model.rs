@@ -386,7 +386,10 @@ async fn no_change_is_missed_or_overwritten_and_one_command_leads_to_the_head() 
         for _ in 0..STEPS {
             Box::pin(world.step()).await;
         }
-        let side = [Side::Mine, Side::Theirs, Side::AllTheirs][world.below(3)];
+        let mut sides = vec![Side::Mine, Side::Theirs, Side::AllTheirs];
+        // An ignored file in the way cannot be kept.
+        sides.retain(|side| updated(&world.base, &world.files(), &world.head, *side).is_some());
+        let side = sides[world.below(sides.len())];
         world.pull(side, false).await;
         let summary = world.check_status().await;
         assert!(

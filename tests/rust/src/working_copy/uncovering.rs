@@ -72,7 +72,24 @@ async fn a_file_that_the_pull_of_a_commit_uncovers_stays_out_of_the_next_commit_
     write(&user.client, "main", "mine.log", "theirs").await;
     commit(&user.client, "main").await.unwrap();
     user.typed(&folder, "pull").await.refused("mine.log");
+    fs::remove_file(folder.join("mine.log")).unwrap();
+    user.typed(&folder, "pull").await.done();
     fs::write(folder.join(LIST), "mine.log").unwrap();
-    user.typed(&folder, "pull --keep").await.done();
     user.typed(&folder, "commit -m x").await.refused("mend '.braid-held-back' first");
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn no_force_replaces_or_deletes_a_file_that_is_held_back() {
+    for (number, mine) in ["a.log", "a.log/below"].into_iter().enumerate() {
+        let user = User::with(&[(".braidignore", "*.log")]).await;
+        let folder = user.cloned(&number.to_string()).await;
+        user.folder(&number.to_string(), &format!("{mine}=mine"));
+        user.publish(&[(".braidignore", "")]).await;
+        user.typed(&folder, "pull").await.said(HELD);
+        user.publish(&[("a.log", "theirs")]).await;
+        for line in ["pull --force", "checkout main --force"] {
+            user.typed(&folder, line).await.refused("ignored or held back");
+        }
+        assert_eq!(fs::read_to_string(folder.join(mine)).unwrap(), "mine");
+    }
 }

@@ -19,6 +19,10 @@ fn is_below(path: &str, folder: &str) -> bool {
     path.starts_with(&format!("{folder}/"))
 }
 
+fn is_ignored(path: &str) -> bool {
+    path.contains(".log")
+}
+
 /// Returns whether a folder cannot have files at both paths.
 pub(super) fn clashes(one: &str, other: &str) -> bool {
     is_below(one, other) || is_below(other, one)
@@ -28,7 +32,7 @@ pub(super) fn clashes(one: &str, other: &str) -> bool {
 pub(super) fn changes(base: &Files, folder: &Files) -> BTreeMap<String, String> {
     let change = |path: &String| match (base.get(path), folder.get(path)) {
         (old, new) if old == new => None,
-        (None, _) if path.contains(".log") => None,
+        (None, _) if is_ignored(path) => None,
         (None, _) => Some("added"),
         (_, None) => Some("removed"),
         _ => Some("modified"),
@@ -50,6 +54,7 @@ pub(super) fn updated(base: &Files, folder: &Files, head: &Files, side: Side) ->
             Side::AllTheirs => true,
             _ if theirs == old => false,
             Side::Neither => return None,
+            Side::Mine if old.is_none() && is_ignored(path) => return None,
             Side::Mine => false,
             Side::Theirs => true,
         };
