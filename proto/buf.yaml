@@ -1,4 +1,10 @@
 version: v2
 breaking:
   # The strictest rules. Beside the bytes on the wire, they keep the names and files that generated code depends on.
-  use: [FILE]
+  use: [FILE, FIELD_NO_DELETE_UNLESS_NAME_RESERVED, FIELD_NO_DELETE_UNLESS_NUMBER_RESERVED]
+  # A field may go if its number and its name stay reserved.
+  except: [FIELD_NO_DELETE]
+  # The last release has calls about users with full access by default, which no longer exist.
+  ignore_only:
+    RPC_NO_DELETE: [braid/v1/auth.proto]
+    MESSAGE_NO_DELETE: [braid/v1/auth.proto]

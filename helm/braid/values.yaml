@@ -114,8 +114,6 @@ auth:
   firstKey:
     # -- Secret with `BRAID_ACCESS_KEY_ID` and `BRAID_SECRET_ACCESS_KEY`. They become the key of the user `admin` if no key was ever created
     secretName: ""
-  # -- [Require roles](../../docs/operations/access-control.md#users-without-a-role), and give `admin` the role `admin`. A new cluster needs `auth.firstKey` for it. Servers refuse to start if other users would lose their access
-  requireRoles: false
   clientCertificates:
     # -- Secret with `ca.crt`, the CA of the certificates with which clients sign in. Gateways accept them only with `tls.allPorts`
     secretName: ""

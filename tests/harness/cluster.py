@@ -249,7 +249,7 @@ class Cluster:
         return group
 
     def create_key(self, user: str = "admin") -> Key:
-        """Creates a key in the shared key-value store, and its user with full access."""
+        """Creates a key in the shared key-value store, and its user with the role admin."""
         return Key.printed_in(self.execute([self.braid, "key", "create", "--user", user]))
 
     def command(self, node: Server, key: Key, *arguments: str, braid: str | None = None) -> str:

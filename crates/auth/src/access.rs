@@ -1,6 +1,7 @@
 //! Groups, policies and grants.
 
 mod change;
+mod ending;
 mod revision;
 #[cfg(test)]
 mod tests;
@@ -12,7 +13,7 @@ use braid_types::{Code, Error, Reason, RepositoryName, Time};
 
 pub use self::change::AccessChange;
 pub(crate) use self::change::{MOST_LINKS, NAME_BYTES, save_user};
-pub(crate) use self::revision::{Edit, LOCK_WAIT};
+pub(crate) use self::revision::Edit;
 use crate::cache::Grants;
 use crate::loader::{Known, Loader, Named, find, load_user};
 use crate::record::{self, Link, StoredGrant, StoredGroup, StoredPolicy, StoredRevision, StoredUser};
@@ -53,8 +54,6 @@ pub struct Policy {
 /// What a user or a group was given. Each list is ordered by name.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Access {
-    /// Whether it is a user who has full access because it was never given anything.
-    pub is_unrestricted: bool,
     /// Whether it is a suspended user.
     pub is_suspended: bool,
     /// The identity of a user from OIDC or a certificate; otherwise empty.
@@ -132,7 +131,7 @@ impl Keys {
                 let mut groups = Known::default();
                 let groups = groups.follow(&*txn, &user.groups).await?;
                 access.groups = groups.into_iter().map(|(link, stored)| group(&link.name, stored)).collect();
-                (access.is_unrestricted, access.is_suspended) = (user.rights.is_none(), user.is_suspended);
+                access.is_suspended = user.is_suspended;
                 user.identity().unwrap_or(&user.origin).clone_into(&mut access.origin);
                 if is_effective {
                     Loader::default().given(&*txn, &user).await?

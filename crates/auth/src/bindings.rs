@@ -233,7 +233,7 @@ async fn remove_unbound_members(
                 link.name != group.name || !link.is_claimed || is_bound(link, before.issuer(), bindings)
             });
             if user != before {
-                save_user(txn, &name, &before, user);
+                save_user(txn, &name, &before, &user);
                 removed.push(name);
             }
         }

@@ -59,9 +59,6 @@ pub enum AuthError {
         /// The key's id.
         id: String,
     },
-    /// A key has already been created.
-    #[error("the installation already has its first access key")]
-    AlreadySetUp,
     /// The stored secrets were sealed under another master key.
     #[error("the master key does not match the one that sealed this store's secrets")]
     WrongMasterKey,
@@ -120,7 +117,6 @@ impl From<AuthError> for Error {
             AuthError::KeyNotFound { id, .. } => Error::new(Code::KeyNotFound, id, message),
             AuthError::TooManyKeys { user, .. } => Error::new(Code::LimitExceeded, user, message),
             AuthError::InvalidKey { id } => Error::new(Code::InvalidArgument, id, message),
-            AuthError::AlreadySetUp => Error::new(Code::UserExists, "installation", message),
             AuthError::WrongMasterKey => Error::new(Code::PreconditionFailed, "master key", message),
             AuthError::Corrupt { record, .. } => Error::new(Code::Corrupt, record, message),
             AuthError::Format { record, .. } => Error::new(Code::UnsupportedFormat, record, message),

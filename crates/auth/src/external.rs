@@ -15,7 +15,7 @@ use crate::cache::Account;
 use crate::identities::{IndexUsers, users_of};
 use crate::keys::check_user;
 use crate::loader::find_user;
-use crate::record::{self, Link, StoredNames, StoredRevision, StoredUser};
+use crate::record::{self, Link, StoredNames, StoredRevision, StoredRights, StoredUser};
 use crate::users::keys_of;
 use crate::{AuthError, Freshness, Keys, Principal, Proof};
 
@@ -247,7 +247,9 @@ impl ExternalUser {
     /// Returns the record of the name, for an identity that has no user.
     async fn free_user(&self, keys: &Keys, txn: &dyn Transaction) -> Result<StoredUser, AuthError> {
         let name = &self.name;
-        let Some(user) = find_user(txn, name).await? else { return Ok(keys.new_user(None)) };
+        let Some(user) = find_user(txn, name).await? else {
+            return Ok(keys.new_user(StoredRights::default()));
+        };
         // An administrator may create the user beforehand, to give it rights.
         if user.origin.is_empty() {
             if keys_of(txn, name).await?.is_empty() {
@@ -327,7 +329,7 @@ impl Edit for ExternalUser {
             row.save(txn, record::identity(&self.identity.text()));
         }
         let changes = membership_changes(&before.groups, &after.groups);
-        save_user(txn, &name, &before, after);
+        save_user(txn, &name, &before, &after);
         Ok((name, changes))
     }
 }

@@ -129,7 +129,7 @@ impl Edit for UnbindUser<'_> {
         let before = release(keys, txn, self.0).await?;
         let mut user = before.clone();
         (user.origin, user.certificate) = (record::UNBOUND.to_owned(), String::new());
-        save_user(txn, self.0, &before, user);
+        save_user(txn, self.0, &before, &user);
         Ok(())
     }
 }
@@ -171,7 +171,7 @@ impl Edit for RebindUser<'_> {
         let claimed: Vec<Link> = other.groups.iter().filter(|link| link.is_claimed).cloned().collect();
         set_claimed_groups(name, &mut user, claimed)?;
         user.unconfirmed_groups.clone_from(&other.unconfirmed_groups);
-        save_user(txn, name, &before, user);
+        save_user(txn, name, &before, &user);
         Ok(())
     }
 }

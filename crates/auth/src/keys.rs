@@ -18,7 +18,6 @@ use crate::key_ring::KeyRing;
 use crate::last_use::Uses;
 use crate::loader::find_user;
 use crate::record::{self, StoredKey, StoredRights, StoredUser};
-use crate::required_roles::are_roles_required;
 use crate::secret::random_key_id;
 use crate::tokens::Tokens;
 use crate::{AuthError, MasterKey, Secret};
@@ -115,8 +114,7 @@ impl Keys {
         Ok(self.kv.snapshot().await?.get(record::CHECK).await?.unwrap_or_default().to_vec())
     }
 
-    /// Creates a key for `user`, and the user too if it does not exist: with full access, or with the role admin if roles are
-    /// required.
+    /// Creates a key for `user`, and the user too if it does not exist, with the role admin.
     ///
     /// # Errors
     /// [`AuthError::Suspended`].
@@ -124,7 +122,7 @@ impl Keys {
     pub async fn create(&self, user: &str) -> Result<NewKey, AuthError> {
         check_user(user)?;
         let key = self.new_key();
-        self.put_new(user, &key, Marker::Mine).await?;
+        self.put_new(user, StoredRights::of_administrator(), &key, Marker::Mine).await?;
         Ok(key)
     }
 
@@ -135,7 +133,7 @@ impl Keys {
     #[boxed]
     pub async fn import_key(&self, user: &str, key: &NewKey) -> Result<(), AuthError> {
         self.user(user).await?;
-        self.put_new(user, key, Marker::Mine).await.map(drop)
+        self.put_new(user, StoredRights::default(), key, Marker::Mine).await.map(drop)
     }
 
     /// Creates the key of the first administrator, unless a key was ever created before. Of concurrent
@@ -143,24 +141,17 @@ impl Keys {
     #[boxed]
     pub async fn create_first_admin(&self) -> Result<Option<NewKey>, AuthError> {
         let key = self.new_key();
-        let first = self.put_new(FIRST_ADMIN_USER, &key, Marker::Only).await?;
-        Ok(first.then_some(key))
+        Ok(self.set_up(&key).await?.then_some(key))
     }
 
-    /// Creates the installation's first key, for `user`: `given`, or a random one.
+    /// Like [`create_first_admin`](Self::create_first_admin), with a given key. Returns whether it was created.
     ///
     /// # Errors
-    /// [`AuthError::AlreadySetUp`] if a key was ever created before; [`AuthError::InvalidKey`] if the given
-    /// key is invalid.
+    /// [`AuthError::InvalidKey`].
     #[boxed]
-    pub async fn set_up(&self, user: &str, given: Option<NewKey>) -> Result<NewKey, AuthError> {
-        check_user(user)?;
-        let key = given.unwrap_or_else(|| self.new_key());
+    pub async fn set_up(&self, key: &NewKey) -> Result<bool, AuthError> {
         key.check()?;
-        match self.put_new(user, &key, Marker::Only).await? {
-            true => Ok(key),
-            false => Err(AuthError::AlreadySetUp),
-        }
+        self.put_new(FIRST_ADMIN_USER, StoredRights::of_administrator(), key, Marker::Only).await
     }
 
     /// Returns whether a key was ever created.
@@ -182,8 +173,15 @@ impl Keys {
         Ok(all)
     }
 
-    async fn put_new(&self, user: &str, key: &NewKey, marker: Marker) -> Result<bool, AuthError> {
-        let created = self.new_user(None);
+    /// The user gets `rights` if it is new.
+    async fn put_new(
+        &self,
+        user: &str,
+        rights: StoredRights,
+        key: &NewKey,
+        marker: Marker,
+    ) -> Result<bool, AuthError> {
+        let created = self.new_user(rights);
         let change = PutNew { keys: self, user, key, created: &created, marker };
         carry_out(&self.kv, user, &change).await
     }
@@ -198,9 +196,9 @@ impl Keys {
         u64::from_be_bytes(self.random.bytes()).max(1)
     }
 
-    pub(crate) fn new_user(&self, rights: Option<StoredRights>) -> StoredUser {
+    pub(crate) fn new_user(&self, rights: StoredRights) -> StoredUser {
         let mut user = StoredUser::new(self.clock.now());
-        (user.id, user.rights) = (self.new_id(), rights);
+        (user.id, user.rights) = (self.new_id(), Some(rights));
         user
     }
 
@@ -256,11 +254,7 @@ impl Change for PutNew<'_> {
                 return Err(AuthError::Suspended { name: self.user.to_owned() });
             }
             Some(_) => txn.lock(record::user(self.user)),
-            None => {
-                let mut user = self.created.clone();
-                user.rights = are_roles_required(txn).await?.then(StoredRights::of_administrator);
-                txn.insert(record::user(self.user), user.encode_value());
-            }
+            None => txn.insert(record::user(self.user), self.created.encode_value()),
         }
         self.keys.put(txn, self.user, self.key, None).await?;
         Ok(true)

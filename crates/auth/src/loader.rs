@@ -164,8 +164,6 @@ impl Loader {
     ) -> Result<Rights, AuthError> {
         if user.is_suspended {
             return Ok(Rights::new([]));
-        } else if user.rights.is_none() {
-            return Ok(Rights::full());
         }
         let (given, mut sources) = (self.given(txn, user).await?, Vec::new());
         for stored in &given.grants {

@@ -17,7 +17,6 @@
 //! | `a v <user>` | the user's id, the epoch of its tokens, and the latest end of a revoked one |
 //! | `a h <repository> 00 <repository id> <name>` | a secret of that repository, sealed, with who set it and when |
 //! | `a w` | the server's variables and hosts that are bound, each with its repositories |
-//! | `a d` | nothing: new users get no implicit full access |
 //! | `a z` | nothing: backups are full unless the operator chooses otherwise |
 //! | `a r` | the number of changes of rights, the latest of them, and the name of an administrator |
 //! | `a o <user> 00 <access key id>` | when that key of the user's was made |
@@ -73,7 +72,7 @@ pub(crate) const FIRST_ADMIN: &[u8] = b"af";
 /// The key of the first issuer's record.
 pub(crate) const FIRST_ISSUER: &[u8] = b"as";
 
-/// The key of the marker which records that roles are required.
+/// The key of a marker of data formats 4 and 5, which the upgrade deletes.
 pub(crate) const ROLES_REQUIRED: &[u8] = b"ad";
 
 /// The key of the marker which records that the installation was upgraded from a release without incremental backups.
@@ -190,7 +189,7 @@ pub(crate) struct StoredUser {
     /// Tells the user from earlier ones of its name.
     #[prost(fixed64, tag = "3")]
     pub(crate) id: u64,
-    /// Without it, the user has full access.
+    /// Before data format 6, a user without it had full access. Only the upgrade still reads it so.
     #[prost(message, optional, tag = "4")]
     pub(crate) rights: Option<StoredRights>,
     #[prost(message, repeated, tag = "5")]

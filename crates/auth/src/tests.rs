@@ -7,7 +7,10 @@ use braid_policy::{Action, Grant, Resource};
 use braid_types::{Error, ManualClock, Reason, SeededRandom, Time};
 use bytes::Bytes;
 
-use crate::{AuthError, ExternalIdentity, ExternalUser, Freshness, Keys, MasterKey, NewKey, Principal};
+use crate::{
+    AccessChange, AuthError, ExternalIdentity, ExternalUser, Freshness, Keys, MasterKey, NewKey, Principal,
+    Subject,
+};
 
 pub(crate) struct Installation {
     pub(crate) kv: Arc<dyn Kv>,
@@ -46,7 +49,7 @@ impl Installation {
         Keys::open(Arc::clone(&self.kv), &master, self.random.clone()).await
     }
 
-    /// Returns an installation with the administrator `root`, its keys, and a key of `ada`, who has full access, too.
+    /// Returns an installation with the administrator `root`, its keys, and a key of `ada`, who is an administrator too.
     pub(crate) async fn with_users() -> (Self, Keys, NewKey) {
         let installation = Self::new();
         let keys = installation.open().await.unwrap();
@@ -57,6 +60,12 @@ impl Installation {
 }
 
 impl Keys {
+    /// Takes the role admin from a user.
+    pub(crate) async fn demote(&self, user: &str) {
+        let (subject, admin) = (Subject::User(user.to_owned()), Grant::new("admin", "", "", "").unwrap());
+        self.change_access(&AccessChange::Revoke(subject, admin)).await.unwrap();
+    }
+
     pub(crate) async fn create_key_of(&self, user: &str, expires: Option<Time>) -> Result<NewKey, AuthError> {
         let key = self.new_key();
         self.add_key(user, &key, expires).await?;

@@ -4,17 +4,16 @@
 mod tests;
 
 use braid_boxed::boxed;
-use braid_kv::{Mode, ScanOptions, Snapshot, Transaction};
+use braid_kv::{ScanOptions, Snapshot, Transaction};
 use braid_policy::Grant;
 use braid_types::{Code, Error, Time};
 use bytes::Bytes;
 
-use crate::access::{Edit, LOCK_WAIT, MOST_LINKS};
+use crate::access::{Edit, MOST_LINKS};
 use crate::change::{Change, carry_out};
 use crate::identities::unindex;
 use crate::keys::{Keys, check_user};
 use crate::record::{self, StoredGrant, StoredKey, StoredRights, StoredUser};
-use crate::required_roles::are_roles_required;
 use crate::{AuthError, NewKey, last_use, loader};
 
 /// Maximum number of users or keys per page.
@@ -30,16 +29,13 @@ pub struct User {
     pub name: String,
     /// Creation time.
     pub created: Time,
-    /// Whether it has full access because it was never given anything.
-    pub is_unrestricted: bool,
     /// Whether it is suspended.
     pub is_suspended: bool,
 }
 
 impl User {
     pub(crate) fn new(name: String, stored: &StoredUser) -> Self {
-        let (is_unrestricted, is_suspended) = (stored.rights.is_none(), stored.is_suspended);
-        Self { name, created: stored.created(), is_unrestricted, is_suspended }
+        Self { name, created: stored.created(), is_suspended: stored.is_suspended }
     }
 }
 
@@ -79,14 +75,14 @@ pub struct Part<T> {
 }
 
 impl Keys {
-    /// Creates a user without a key. It has these grants, or with `None` full access, unless roles are required.
+    /// Creates a user without a key. It has these grants, and no other permissions.
     ///
     /// # Errors
     /// [`AuthError::UserExists`].
     #[boxed]
-    pub async fn create_user(&self, name: &str, grants: Option<&[Grant]>) -> Result<User, AuthError> {
+    pub async fn create_user(&self, name: &str, grants: &[Grant]) -> Result<User, AuthError> {
         check_user(name)?;
-        if grants.is_some_and(|grants| grants.len() > MOST_LINKS) {
+        if grants.len() > MOST_LINKS {
             return Err(Error::new(
                 Code::LimitExceeded,
                 name,
@@ -94,18 +90,17 @@ impl Keys {
             )
             .into());
         }
-        let rights = |grants: &[Grant]| StoredRights {
+        let user = self.new_user(StoredRights {
             policies: Vec::new(),
             grants: grants.iter().map(StoredGrant::new).collect(),
-        };
-        let user = self.new_user(grants.map(rights));
+        });
         let create = CreateUser(name, &user);
-        let made = match grants {
+        match grants.is_empty() {
+            true => carry_out(&self.kv, name, &create).await?,
             // Grants are cached by the revision.
-            Some([_, ..]) => self.revise(name, &create).await?,
-            _ => carry_out(&self.kv, name, &create).await?,
-        };
-        Ok(User::new(name.to_owned(), &made))
+            false => self.revise(name, &create).await?,
+        }
+        Ok(User::new(name.to_owned(), &user))
     }
 
     /// Creates a user of another system, without any permission. It keeps its age, and so stays the author of what it made there.
@@ -117,7 +112,7 @@ impl Keys {
         check_user(name)?;
         let mut user = StoredUser::new(created);
         (user.id, user.rights) = (self.new_id(), Some(StoredRights::default()));
-        carry_out(&self.kv, name, &CreateUser(name, &user)).await.map(drop)
+        carry_out(&self.kv, name, &CreateUser(name, &user)).await
     }
 
     /// Returns the user with this name.
@@ -252,34 +247,27 @@ struct CreateUser<'a>(&'a str, &'a StoredUser);
 
 #[boxed]
 impl Edit for CreateUser<'_> {
-    type Outcome = StoredUser;
+    type Outcome = ();
 
     const KEEPS_ADMINISTRATOR: bool = false;
 
-    async fn write(&self, _: &Keys, txn: &mut dyn Transaction) -> Result<StoredUser, AuthError> {
+    async fn write(&self, _: &Keys, txn: &mut dyn Transaction) -> Result<(), AuthError> {
         self.attempt(txn, false).await
     }
 }
 
 #[boxed]
 impl Change for CreateUser<'_> {
-    type Answer = StoredUser;
+    type Answer = ();
 
-    const MODE: Mode = Mode::Pessimistic;
-
-    async fn attempt(&self, txn: &mut dyn Transaction, again: bool) -> Result<StoredUser, AuthError> {
-        let (name, mut user) = (self.0, self.1.clone());
-        if user.rights.is_none() {
-            // Concurrent creations wait here, and would otherwise conflict.
-            txn.lock_for_update(record::ROLES_REQUIRED, LOCK_WAIT).await?;
-            user.rights = are_roles_required(txn).await?.then(StoredRights::default);
-        }
+    async fn attempt(&self, txn: &mut dyn Transaction, again: bool) -> Result<(), AuthError> {
+        let Self(name, user) = *self;
         match loader::find_user(txn, name).await? {
-            Some(found) if again && found.id == user.id => return Ok(found),
+            Some(found) if again && found.id == user.id => {}
             Some(_) => return Err(AuthError::UserExists { name: name.to_owned() }),
             None => txn.insert(record::user(name), user.encode_value()),
         }
-        Ok(user)
+        Ok(())
     }
 }
 

@@ -114,6 +114,7 @@ pub use ports::observer::{Observed, Observer};
 pub use ports::owner_file::OwnerStore;
 pub use ports::part_workers::PartWorkers;
 pub use ports::peers::Peers;
+pub use ports::repository_access::RepositoryAccess;
 pub use ports::storage::{Folder, Storage};
 pub use ports::table_merge::{MergedTree, TableMerge, UnwrittenFiles};
 pub use ports::table_store::{

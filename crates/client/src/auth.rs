@@ -3,14 +3,14 @@
 use braid_types::Error;
 use braid_wire::{
     AccessKey, CreateAccessKey, CreateUser, DeleteAccessKey, DeleteUser, GetAccessKey, GetUser, NewAccessKey,
-    SubjectGrant, UnrestrictedUsers, User, proto, rpc,
+    SubjectGrant, User, proto, rpc,
 };
 
 use crate::call::Entries;
 use crate::client::Client;
 
 impl Client {
-    /// Creates a user without a key. The request is sent once: it is not retried after an unknown outcome.
+    /// Creates a user without a key or permissions. The request is sent once: it is not retried after an unknown outcome.
     ///
     /// # Errors
     /// `user_exists`, `invalid_name`.
@@ -26,11 +26,6 @@ impl Client {
     pub async fn get_user(&self, name: &str) -> Result<User, Error> {
         let request = GetUser { name: name.to_owned() };
         self.call(rpc::GET_USER, request).await
-    }
-
-    /// Returns the users who have full access because they were never given a role, a policy or a group.
-    pub async fn list_unrestricted_users(&self) -> Result<UnrestrictedUsers, Error> {
-        self.call(rpc::LIST_UNRESTRICTED_USERS, proto::ListUnrestrictedUsersRequest {}).await
     }
 
     /// Deletes a user and all their keys.

@@ -99,8 +99,10 @@ pub struct Grant {
     pub repository: String,
     /// A pattern of names of refs; empty for all.
     pub reference: String,
-    /// A prefix of paths, without wildcards; empty for all.
+    /// A directory or an object, without wildcards; empty for all. With a final `/`, it is only the directory.
     pub path: String,
+    /// The prefix of all that is in the directory of that name.
+    directory: String,
 }
 
 fn invalid(subject: &str, message: String) -> Error {
@@ -149,7 +151,9 @@ impl Grant {
         }
         PathPrefix::new(path)?;
         let (repository, reference, path) = (repository.to_owned(), reference.to_owned(), path.to_owned());
-        Ok(Self { role, repository, reference, path })
+        let directory =
+            if path.is_empty() || path.ends_with('/') { path.clone() } else { format!("{path}/") };
+        Ok(Self { role, repository, reference, path, directory })
     }
 
     /// Checks a grant that is about to be given. Stored grants are not held to this, so that they can be read and revoked.
@@ -160,7 +164,7 @@ impl Grant {
         let (path, reference) = (&self.path, &self.reference);
         if path.starts_with('/') || path.contains('*') {
             let message = format!(
-                "the path '{path}' would be taken literally: give the beginning of paths, without wildcards and \
+                "the path '{path}' would be taken literally: give a directory or an object, without wildcards and \
                  without '/' in front, such as images/"
             );
             return Err(invalid(path, message));
@@ -177,15 +181,24 @@ impl Grant {
         Glob::parse(&self.repository).matches(repository.as_str())
     }
 
+    /// Returns the object that it reaches beside its directory, which it does if its path has no final `/`.
+    pub fn object(&self) -> Option<&str> {
+        (self.path != self.directory).then_some(&self.path)
+    }
+
     /// Returns all that it allows in the one repository that it names, as if it were not limited by ref.
     pub fn permissions(&self) -> Vec<Permission<'_>> {
         let (given, repository) = (Rights::new([Arc::new(self.delegated_rules())]), self.repository.as_str());
         let resources = [
-            Resource::Prefix(repository, EVERY_REF, &self.path),
+            Resource::Prefix(repository, EVERY_REF, &self.directory),
             Resource::Ref(repository, EVERY_REF),
             Resource::Repository(repository),
         ];
-        let all = resources.into_iter().flat_map(|on| Action::ALL.iter().map(move |action| action.on(on)));
+        let object = self.object().map(|path| Resource::Object(repository, EVERY_REF, path));
+        let all = resources
+            .into_iter()
+            .chain(object)
+            .flat_map(|on| Action::ALL.iter().map(move |action| action.on(on)));
         all.filter(|permission| given.coverage(permission) != Coverage::None).collect()
     }
 
@@ -231,7 +244,8 @@ impl Grant {
             return vec![rule(Actions::ALL, &[Glob::under("")], false)];
         }
         let refs = [Glob::parse(""), Glob::under(BRANCH), Glob::under(TAG)];
-        let objects = [Glob::under(&[OBJECT, &self.path].concat())];
+        let mut objects = vec![Glob::under(&[OBJECT, &self.directory].concat())];
+        objects.extend(self.object().map(|path| literal(OBJECT).chain(literal(path)).collect::<Glob>()));
         let (writes, of) = (self.role >= Role::Writer, Actions::of);
         let mut deletion = rule(of(&[DeleteBranch]), &refs, true);
         // To delete a branch discards all its paths.

@@ -75,7 +75,7 @@ impl Rights {
     /// Returns the right to do everything.
     pub fn full() -> Self {
         let rules = vec![Rule::allow(Actions::ALL, vec![Glob::under("")])];
-        Self::new([Arc::new(Rules { label: "the full access of a user without a role".to_owned(), rules })])
+        Self::new([Arc::new(Rules { label: "full access".to_owned(), rules })])
     }
 
     /// Returns those of the rights that `scope` allows, too.

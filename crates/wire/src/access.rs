@@ -52,7 +52,7 @@ record! {
         repository: String,
         /// The name of a branch or a tag, or a pattern; empty for all.
         reference: String,
-        /// A prefix of paths, without wildcards; empty for all.
+        /// A directory or an object, without wildcards; empty for all. With a final `/`, it is only the directory.
         path: String,
     } with new
 }
@@ -114,8 +114,6 @@ record! {
 record! {
     /// What a user or a group was given.
     Access = Access {
-        /// Whether it is a user who has full access because it was never given a role, a policy or a group.
-        unrestricted: bool,
         /// Who vouches for a user from OIDC or a certificate; otherwise empty.
         origin: String,
         /// The groups of a user, sorted by name.
@@ -132,14 +130,12 @@ record! {
 impl Access {
     /// Creates it for a group, or a user that is not suspended.
     pub fn new(
-        unrestricted: impl Into<bool>,
         origin: impl Into<String>,
         groups: impl Into<Vec<Group>>,
         policies: impl Into<Vec<Policy>>,
         grants: impl Into<Vec<Grant>>,
     ) -> Self {
         Self {
-            unrestricted: unrestricted.into(),
             origin: origin.into(),
             groups: groups.into(),
             policies: policies.into(),

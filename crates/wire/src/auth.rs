@@ -12,8 +12,6 @@ record! {
         name: String,
         /// The creation time.
         created_at: Time as required,
-        /// Whether it has full access because it was never given a role, a policy or a group.
-        unrestricted: bool,
         /// Whether it is suspended.
         suspended: bool,
     };

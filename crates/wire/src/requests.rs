@@ -365,19 +365,16 @@ macro_rules! with_requests { ($with:ident) => { $with! {
     // AuthService
     CREATE_USER: WriteOnce, Short, create_user(CreateUser) -> User, custom(client);
     GET_USER: Read, Short, get_user(GetUser) -> User, custom(client);
-    LIST_UNRESTRICTED_USERS: Read, Short, list_unrestricted_users(proto::ListUnrestrictedUsersRequest) -> UnrestrictedUsers, custom(client);
     DELETE_USER: WriteOnce, Short, delete_user(DeleteUser) -> (), custom(client);
     CREATE_ACCESS_KEY: WriteOnce, Short, create_access_key(CreateAccessKey) -> NewAccessKey, custom(client);
     GET_ACCESS_KEY: Read, Short, get_access_key(GetAccessKey) -> AccessKey, custom(client);
     DELETE_ACCESS_KEY: WriteOnce, Short, delete_access_key(DeleteAccessKey) -> (), custom(client);
-    /// Lists a page of users, and tells which are suspended or have implicit full access.
+    /// Lists a page of users, and tells which are suspended.
     LIST_USERS: Read, Short, list_users(ListUsers) -> Users;
     /// Refuses all credentials of a user, and ends its sessions and tokens for good.
     SUSPEND_USER: WriteOnce, Short, suspend_user(SuspendUser) -> ();
     /// Ends a suspension.
     RESUME_USER: WriteOnce, Short, resume_user(ResumeUser) -> ();
-    /// Ends that implicit full access, for present and future users. The request is sent once.
-    REQUIRE_ROLES: WriteOnce, Short, require_roles(RequireRoles) -> RoleChanges;
     /// Creates a key that expires. The request is sent once.
     CREATE_EXPIRING_ACCESS_KEY: WriteOnce, Short, create_expiring_access_key(CreateExpiringAccessKey) -> NewAccessKey;
     /// Lists a page of a user's keys, ordered by id.

@@ -3,7 +3,7 @@ masterKey: {secretName: braid-master-key}
 kv: {pd: [basic-pd.tikv:2379]}
 storage: {uri: s3://lake/braid}
 tls: {certManager: {issuer: lake}}
-auth: {firstKey: {secretName: braid-first-key}, requireRoles: true}
+auth: {firstKey: {secretName: braid-first-key}}
 metadata:
   ingress:
     enabled: true

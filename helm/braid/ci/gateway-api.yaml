@@ -3,7 +3,7 @@ masterKey: {secretName: braid-master-key}
 kv: {pd: [basic-pd.tikv:2379]}
 storage: {uri: s3://lake/braid}
 tls: {allPorts: true, certManager: {issuer: lake}}
-auth: {firstKey: {secretName: braid-first-key}, requireRoles: true}
+auth: {firstKey: {secretName: braid-first-key}}
 gateway: {s3Domain: s3.lake.example}
 routes:
   parentRefs: [{name: public, namespace: gateways, sectionName: https}]

@@ -9,7 +9,7 @@ gateway:
   autoscaling: {enabled: true, min: 3}
   s3Domain: s3.lake.example
   ingress: {enabled: true, className: nginx, host: lake.example, routeS3Domain: true, tlsSecretName: lake-tls}
-auth: {firstKey: {secretName: braid-first-key}, requireRoles: true}
+auth: {firstKey: {secretName: braid-first-key}}
 networkPolicy:
   loadBalancers: [{namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: ingress}}}]
 monitoring: {port: 9090}

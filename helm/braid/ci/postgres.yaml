@@ -1,6 +1,6 @@
 # The smallest cluster that survives a lost machine: two nodes and two gateways over a PostgreSQL with a synchronous standby.
 masterKey: {secretName: braid-master-key}
-auth: {firstKey: {secretName: braid-first-key}, requireRoles: true}
+auth: {firstKey: {secretName: braid-first-key}}
 kv:
   postgres:
     hosts: [db1.example, "db2.example:6432"]

@@ -5,7 +5,6 @@ storage: {uri: s3://lake/braid}
 tls: {allPorts: true, secretName: braid-tls}
 auth:
   firstKey: {secretName: braid-first-key}
-  requireRoles: true
   clientCertificates: {secretName: braid-client-ca, crl: true}
   oidc:
     issuers:
@@ -13,7 +12,7 @@ auth:
       - https://kubernetes.default.svc.cluster.local?name=pods&audience=braid&ca=/etc/braid/kubernetes/ca.crt&token-file=/etc/braid/kubernetes/token
     secretName: braid-oidc
     serviceAccountToken: true
-settings: {BRAID_DEFAULT_ROLE: none, BRAID_AUDIT_RETENTION: 90d}
+settings: {BRAID_AUDIT_RETENTION: 90d}
 networkPolicy:
   # Policies see the port of the API server, not that of its service.
   egress: [{ports: [{port: 6443}]}]

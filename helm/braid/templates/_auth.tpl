@@ -10,12 +10,6 @@
 {{- $env = append $env (dict "name" (printf "BRAID_FIRST_%s" .) "valueFrom" $source) }}
 {{- end }}
 {{- end }}
-{{- if and (or $auth.firstKey.secretName (eq .role "single")) (not (hasKey .root.Values.settings "BRAID_SETUP_ROUTE")) }}
-{{- $env = append $env (dict "name" "BRAID_SETUP_ROUTE" "value" "closed") }}
-{{- end }}
-{{- if $auth.requireRoles }}
-{{- $env = append $env (dict "name" "BRAID_REQUIRE_ROLES" "value" "true") }}
-{{- end }}
 {{- /* A server refuses a client CA if none of its ports has TLS, and a gateway has the HTTP port only. */}}
 {{- if and $auth.clientCertificates.secretName (or (ne .role "gateway") .root.Values.tls.allPorts) }}
 {{- $_ := set $sources "clients" (list (dict "secret" (dict "name" $auth.clientCertificates.secretName))) }}

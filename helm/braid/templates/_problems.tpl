@@ -47,10 +47,8 @@
 {{- $problems = append $problems (printf "settings.%s is set by the chart, with the probes, mounts and network policies for it. Use %s" $variable $place) }}
 {{- end }}
 {{- end }}
-{{- range $variable, $place := dict "BRAID_FIRST_ACCESS_KEY_ID" "auth.firstKey.secretName" "BRAID_REQUIRE_ROLES" "auth.requireRoles" }}
-{{- if hasKey $.Values.settings $variable }}
-{{- $problems = append $problems (printf "settings.%s is set by the chart. Use %s" $variable $place) }}
-{{- end }}
+{{- if hasKey .Values.settings "BRAID_FIRST_ACCESS_KEY_ID" }}
+{{- $problems = append $problems "settings.BRAID_FIRST_ACCESS_KEY_ID is set by the chart. Use auth.firstKey.secretName" }}
 {{- end }}
 {{- if .Values.tls.allPorts }}
 {{- if not (include "braid.tlsSecret" .) }}

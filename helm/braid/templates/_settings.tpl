@@ -45,7 +45,7 @@
 
 {{/* The settings that `mode: single` takes, as YAML. Others, such as BRAID_STORAGE, would move its data. */}}
 {{- define "braid.singleSettings" -}}
-{{- $names := "DEFAULT_ROLE|TRUSTED_PROXIES|SESSION_LIFETIME|AUDIT_.+|WEBHOOK_HOSTS|HOOK_.+|LOG|LOG_FORMAT|MEMORY_BUDGET|S3_DOMAIN" }}
+{{- $names := "TRUSTED_PROXIES|SESSION_LIFETIME|AUDIT_.+|WEBHOOK_HOSTS|HOOK_.+|LOG|LOG_FORMAT|MEMORY_BUDGET|S3_DOMAIN" }}
 {{- $set := dict }}
 {{- range $variable, $value := .Values.settings }}
 {{- if regexMatch (printf "^(BRAID_(%s)|OTEL_.+|LAKEFSACTION_.+)$" $names) $variable }}{{ $_ := set $set $variable $value }}{{ end }}

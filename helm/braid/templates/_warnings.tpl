@@ -34,12 +34,6 @@ WARNING: the network policies may block the hosts of settings.BRAID_WEBHOOK_HOST
 WARNING: the network policies admit nothing from outside of the namespace. Name the load balancer or its proxies in networkPolicy.loadBalancers.
 {{- end }}
 {{- end }}
-{{- $mayLackKey := and .Release.IsInstall (eq .Values.mode "cluster") (not (or .Values.auth.firstKey.secretName .Values.restore.backup)) }}
-{{- if and $mayLackKey .Values.auth.requireRoles }}
-WARNING: with auth.requireRoles, the servers of a new installation start only with a first key. Set auth.firstKey.secretName.
-{{- else if and $mayLackKey $hasHttp }}
-WARNING: until an access key exists, anyone who reaches a gateway can become the administrator. Set auth.firstKey.secretName.
-{{- end }}
 {{- if .Values.routes.http.host }}
 {{- if not .Values.monitoring.port }}
 WARNING: the route publishes /metrics and /readyz, which need no key. Set monitoring.port, such as 9090.

@@ -9,7 +9,7 @@ use braid_metadata::AuditSettings;
 use braid_oidc::IssuerConfig;
 use braid_tls::Clients;
 use braid_types::parse_duration;
-use clap::{Args, ValueEnum};
+use clap::Args;
 use ipnet::IpNet;
 
 use crate::config::AccessConfig;
@@ -20,18 +20,6 @@ use crate::values::switch;
 /// Options of the servers that users call. Give all of them the same.
 #[derive(Debug, Args)]
 pub(crate) struct AccessOptions {
-    /// What a user gets who is created without a role by someone with full access; `braid user require-roles` overrides it
-    #[arg(long, value_name = "ROLE", env = "BRAID_DEFAULT_ROLE", default_value = "admin")]
-    default_role: DefaultRole,
-
-    /// Require roles at each start, as `braid user require-roles` does; the user `admin` keeps its access
-    #[arg(long, env = "BRAID_REQUIRE_ROLES", value_parser = switch)]
-    require_roles: bool,
-
-    /// Whether anyone may create the first access key by lakeFS's `POST /api/v1/setup_lakefs`
-    #[arg(long, value_name = "STATE", env = "BRAID_SETUP_ROUTE", default_value = "open")]
-    setup_route: SetupRoute,
-
     /// OIDC issuers whose users may sign in, such as `https://id.example?name=corp&client-id=braid&groups-claim=groups`
     #[arg(long, value_name = "URL,…", env = "BRAID_OIDC_ISSUERS", value_delimiter = ',')]
     oidc_issuers: Vec<String>,
@@ -63,22 +51,6 @@ pub(crate) struct AccessOptions {
     /// Delete audit records after this time, such as 90d; at least 1d [default: keep them]
     #[arg(long, value_name = "DURATION", env = "BRAID_AUDIT_RETENTION", value_parser = retention)]
     audit_retention: Option<Duration>,
-}
-
-#[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
-enum DefaultRole {
-    /// Full access, until its first role, policy or group
-    Admin,
-    /// No permissions
-    None,
-}
-
-#[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
-enum SetupRoute {
-    /// Until the installation has its first key
-    Open,
-    /// Never
-    Closed,
 }
 
 /// Interval for writing audit records, which a crash can lose.
@@ -121,11 +93,8 @@ impl AccessOptions {
                 )
             })
         };
-        let mut setup = Setup::new(self.require_roles, |name| std::env::var(name).ok())?;
-        setup.is_route_closed = self.setup_route == SetupRoute::Closed;
         Ok(AccessConfig {
-            setup,
-            default_full_access: self.default_role == DefaultRole::Admin,
+            setup: Setup::new(|name| std::env::var(name).ok())?,
             issuers: listed(&self.oidc_issuers).iter().map(issuer).collect::<Result<_, _>>()?,
             session_lifetime: self.session_lifetime,
             trusted_proxies: listed(&self.trusted_proxies).iter().map(network).collect::<Result<_, _>>()?,

@@ -94,8 +94,6 @@ pub struct HttpConfig {
 /// Configuration of sign-in, rights and the audit log. The fields are those of the service's settings.
 #[derive(Debug, Clone)]
 pub struct AccessConfig {
-    /// Whether a user without a role can get full access.
-    pub default_full_access: bool,
     /// The OIDC issuers.
     pub issuers: Vec<IssuerConfig>,
     /// Lifetime of their users' sessions.
@@ -110,16 +108,8 @@ pub struct AccessConfig {
 
 impl Default for AccessConfig {
     fn default() -> Self {
-        let Settings { default_full_access, issuers, session_lifetime, trusted_proxies, audit, .. } =
-            Settings::default();
-        Self {
-            default_full_access,
-            issuers,
-            session_lifetime,
-            trusted_proxies,
-            audit,
-            setup: crate::setup::Setup::default(),
-        }
+        let Settings { issuers, session_lifetime, trusted_proxies, audit, .. } = Settings::default();
+        Self { issuers, session_lifetime, trusted_proxies, audit, setup: crate::setup::Setup::default() }
     }
 }
 

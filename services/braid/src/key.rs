@@ -45,7 +45,7 @@ struct Create {
     #[command(flatten)]
     store: Store,
 
-    /// User that the key is for; created if it does not exist, with full access or, if roles are required, the role admin
+    /// User that the key is for; created if it does not exist, with the role admin
     #[arg(long, value_name = "NAME", default_value = "admin", allow_hyphen_values = true)]
     user: String,
 }

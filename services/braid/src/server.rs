@@ -126,7 +126,7 @@ impl Server {
         let services = async {
             let (peers, peer_port) = Box::pin(forwarding::open(&config, &bootstrap.master)).await?;
             let keys = Arc::new(bootstrap.keys(&kv).await?);
-            Box::pin(config.access.setup.check(&keys, config.first_key)).await?;
+            config.access.setup.check()?;
             let local_cluster =
                 Box::pin(LocalCluster::start(&mut config, &bootstrap, stores.clone())).await?;
             let cluster = ring::cluster(&config, &bootstrap.master, &stop)?;
@@ -164,9 +164,6 @@ impl Server {
                     .await?;
             }
             let first_key = Box::pin(config.access.setup.apply(&keys, config.first_key)).await?;
-            if config.gateway && first_key.is_none() {
-                config.access.setup.warn_of_open_route(&keys).await?;
-            }
             if let Err(error) = service.prepare_issuers().await {
                 tracing::warn!(%error, "cannot prepare the store for OIDC; the next sign-in tries again");
             }
@@ -333,10 +330,8 @@ pub(crate) fn settings(config: &ServerConfig) -> Settings {
         tracing::warn!("BRAID_TEST_TINY_TREES is set, which makes trees slow: use it only for tests");
         defaults = defaults.with_tiny_trees();
     }
-    let AccessConfig { default_full_access, issuers, session_lifetime, trusted_proxies, audit, setup: _ } =
-        config.access.clone();
+    let AccessConfig { issuers, session_lifetime, trusted_proxies, audit, setup: _ } = config.access.clone();
     Settings {
-        default_full_access,
         issuers,
         session_lifetime,
         trusted_proxies,
@@ -376,7 +371,6 @@ fn over(metadata: &Metadata, parts: Parts, settings: Settings, config: &ServerCo
         s3_domain: config.s3_domain.clone(),
         encrypts: config.storage.encrypts(),
         uploads_need_headers: parts.stores.uploads_need_headers(),
-        allows_setup: !config.access.setup.is_route_closed,
         zone: config.zone.clone(),
     };
     let Parts { keys, kv, random, .. } = parts;

@@ -117,7 +117,7 @@ pub(crate) async fn find_repository(metadata: &Metadata, stores: &dyn Stores) ->
     first_failure.map_or(Ok(()), Err)
 }
 
-/// Converts the catalog's rows, in a store whose format was just raised or that is being filled from an older backup.
+/// Converts the catalog's rows and the permissions, in a store whose format was just raised or that is being filled from an older backup.
 #[boxed]
 pub(crate) async fn convert_rows(metadata: &Metadata, report: Report<'_>) -> Result<()> {
     metadata.catalog().convert_role().await?;
@@ -126,5 +126,5 @@ pub(crate) async fn convert_rows(metadata: &Metadata, report: Report<'_>) -> Res
     report(format!("converted the records of all repositories ({repositories})"));
     metadata.catalog().begin_reflog().await?;
     report("the reflog records every move of a ref".to_owned());
-    Ok(())
+    metadata.service().convert_access(report).await
 }

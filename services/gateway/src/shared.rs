@@ -36,8 +36,6 @@ pub struct Settings {
     pub encrypts: bool,
     /// Whether presigned uploads work only with headers, which lakeFS's clients do not send.
     pub uploads_need_headers: bool,
-    /// Whether anyone may create the first access key by lakeFS's setup route.
-    pub allows_setup: bool,
     /// The zone that this process runs in.
     pub zone: Option<String>,
 }

@@ -2,9 +2,9 @@
 
 mod authentication;
 mod bindings;
-mod grants;
+pub(crate) mod grants;
 pub(crate) mod groups;
 pub(crate) mod login;
-mod required_roles;
 mod tokens;
+mod upgrade;
 mod users;

@@ -61,9 +61,6 @@ pub struct Settings {
     pub tls: Option<ServerTls>,
     /// How changes of a busy branch are forwarded to its owner; without it, they are not.
     pub peers: Option<PeerSettings>,
-    /// Whether a user who is created without a role, by someone with full access, gets full access, unless the
-    /// installation requires roles.
-    pub default_full_access: bool,
     /// The OIDC issuers whose users may sign in.
     pub issuers: Vec<IssuerConfig>,
     /// Lifetime of the session of such a user.
@@ -117,7 +114,6 @@ impl Default for Settings {
             drain: Duration::from_secs(30),
             tls: None,
             peers: None,
-            default_full_access: true,
             issuers: Vec::new(),
             session_lifetime: Duration::from_secs(12 * 3600),
             trusted_proxies: Vec::new(),

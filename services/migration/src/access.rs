@@ -5,7 +5,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use braid_auth::{Access, AccessChange, FIRST_ADMIN_USER, Keys, NewKey, Span, Subject};
+use braid_auth::{Access, AccessChange, Keys, NewKey, Span, Subject};
 use braid_boxed::boxed;
 use braid_policy::{BUILT_IN_GROUPS, Document, built_in_policy};
 use braid_types::{Code, Error, Result, Time};
@@ -70,10 +70,6 @@ impl Wanted {
         }
         wanted.check_groups_and_policies(keys, findings).await?;
         wanted.check_users(keys, findings).await?;
-        findings.notes.push(match wanted.can_require_roles(keys).await? {
-            true => "Braid will require roles, so that a new user has no permissions, as in lakeFS".to_owned(),
-            false => "Braid has users with full access by default, and a new user gets it too: see `braid user require-roles`".to_owned(),
-        });
         Ok(Some(wanted))
     }
 
@@ -250,7 +246,7 @@ impl Wanted {
                 findings.refusals.extend(surplus.map(|(id, _)| format!("user '{name}' has the key '{id}' in Braid, but not in lakeFS: delete it, or give --no-users")));
                 continue;
             }
-            user.is_merged = user.is_administrator && is_administrator(name, &access);
+            user.is_merged = user.is_administrator && is_administrator(&access);
             match user.is_merged {
                 true => findings.notes.push(format!(
                     "user '{name}' is an administrator in both systems, and keeps the keys of both"
@@ -259,12 +255,6 @@ impl Wanted {
             }
         }
         Ok(())
-    }
-
-    /// Requiring roles must neither take full access from a user of Braid, nor make one an administrator.
-    async fn can_require_roles(&self, keys: &Keys) -> Result<bool> {
-        let unrestricted = keys.unrestricted_users().await?;
-        Ok(unrestricted.names.iter().all(|name| self.users.get(name).is_some_and(|user| user.is_merged)))
     }
 
     /// Creates what is missing, and tries each key.
@@ -294,11 +284,7 @@ impl Wanted {
                 change(AccessChange::Attach(Subject::User(name.clone()), policy.clone())).await?;
             }
         }
-        self.create_keys(keys).await?;
-        if self.can_require_roles(keys).await? {
-            keys.require_roles("", &keys.unrestricted_users().await?.names).await?;
-        }
-        Ok(())
+        self.create_keys(keys).await
     }
 
     async fn create_keys(&self, keys: &Keys) -> Result<()> {
@@ -323,20 +309,17 @@ impl Wanted {
     }
 }
 
-fn is_administrator(name: &str, access: &Access) -> bool {
+fn is_administrator(access: &Access) -> bool {
     let is_granted = access
         .grants
         .iter()
         .any(|grant| braid_policy::Grant::new("admin", "", "", "").is_ok_and(|admin| *grant == admin));
-    let is_admin = is_granted
-        || access.groups.iter().any(|group| group.name == ADMINS)
-        || (access.is_unrestricted && name == FIRST_ADMIN_USER);
+    let is_admin = is_granted || access.groups.iter().any(|group| group.name == ADMINS);
     is_admin && access.origin.is_empty() && !access.is_suspended
 }
 
 fn is_within(access: &Access, groups: &BTreeSet<String>, policies: &BTreeSet<String>) -> bool {
     access.grants.is_empty()
-        && !access.is_unrestricted
         && access.groups.iter().all(|group| groups.contains(&group.name))
         && access.policies.iter().all(|policy| policies.contains(&policy.name))
 }

@@ -1,4 +1,4 @@
-"""What the admin of a repository can do, requiring roles, and what the audit log tells."""
+"""What the admin of a repository can do, what a new user can do, and what the audit log tells."""
 
 import json
 from pathlib import Path
@@ -7,8 +7,7 @@ import lakefs_sdk
 import pytest
 import requests
 from botocore.exceptions import ClientError
-from harness import Cluster
-from servers import Refused, Server, User, eventually
+from servers import Refused, Server, User
 
 
 @pytest.fixture
@@ -45,13 +44,10 @@ def test_the_admin_of_a_repository_runs_it_and_nothing_else(server: Server, admi
         "audit",
         "audit --repo other",
         "user suspend member",
-        "user require-roles --yes",
         "token list --user member",
     ]:
         with pytest.raises(Refused, match="lacks the permission"):
             lead.run(line)
-    with pytest.raises(Refused, match="would lose it everywhere"):
-        lead.run("grant reader --user admin --repo lake")
     lead.run("revoke writer --user member --repo lake --path ml/")
     with pytest.raises(Refused, match="lacks the permission"):
         member.run("cat braid://lake/main/ml/lake")
@@ -61,34 +57,19 @@ def test_rules_that_may_not_do_what_was_meant_are_warned_of(admin: User) -> None
     assert "no repository 'laek'" in warnings(admin, "user create ada --role reader --repo laek")
     assert not warnings(admin, "grant writer --user ada --repo lake")
     admin.run("repo delete lake --yes")
-    assert "user 'ada' is writer on 'lake'" in warnings(admin, "repo create lake")
+    admin.run("repo create lake")
+    assert not admin.json("grants --repo lake")
     deny = {"effect": "deny", "action": ["fs:*"], "resource": "arn:lakefs:fs:::repository/lake"}
     for verb in ["create", "update"]:
         assert "warning" in warnings(admin, f"policy {verb} p -", json.dumps({"statement": [deny]}))
 
 
-def test_one_command_ends_implicit_full_access_for_good(cluster: Cluster) -> None:
-    def pointed_at(server: Server) -> list[str]:
-        return [line.split()[1] for line in server.admin.run("user list").splitlines() if "full access" in line]
-
-    with Server(cluster) as first:
-        for name in ["deploy", "old"]:
-            first.admin.run(f"user create {name}")
-        assert not pointed_at(first)
-        first.admin.run("user create limited --role none")
-        assert pointed_at(first) == ["admin", "deploy", "old"]
-    with Server(cluster, like=first) as second:
-        eventually(lambda: any("require-roles" in line and "deploy" in line for line in second.log.open()))
-        with pytest.raises(Refused, match="take all permissions from 'old'"):
-            second.admin.run("user require-roles --keep deploy")
-        [changes] = second.admin.json("user require-roles --keep deploy --yes")
-        assert (changes["administrators"], changes["restricted"]) == (["admin", "deploy"], ["old"])
-    with Server(cluster, like=second) as third:
-        third.admin.lakefs().sdk_client.auth_api.create_user(lakefs_sdk.UserCreation(id="by-sdk"))
-        assert not pointed_at(third)
-        for name in ["old", "by-sdk"]:
-            with pytest.raises(Refused, match="no role or policy allows it"):
-                third.admin.run(f"can-i ListUsers --user {name}")
+def test_a_new_user_has_no_permissions(admin: User) -> None:
+    admin.run("user create by-command")
+    admin.lakefs().sdk_client.auth_api.create_user(lakefs_sdk.UserCreation(id="by-sdk"))
+    for name in ["by-command", "by-sdk"]:
+        with pytest.raises(Refused, match="no role or policy allows it"):
+            admin.run(f"can-i ReadRepository lake --user {name}")
 
 
 @pytest.mark.parametrize(

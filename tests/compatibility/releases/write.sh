@@ -173,7 +173,7 @@ hooks:
   create_key di suspended-key
   with_key suspended-key braid watch teams --consumer own --until-now
   braid user suspend di
-  braid user require-roles --keep ada --yes
+  if has_command user require-roles; then braid user require-roles --keep ada --yes; fi
   ask pr show -o json "$(cat pull)"
 }
 

@@ -145,7 +145,8 @@ routes.grpc.host is also a host|--set routes.http.host=a,routes.grpc.host=grpc.a
 '/routes/timeout'|--set routes.timeout=1d
 settings.BRAID_FIRST_SECRET_ACCESS_KEY is a secret|--set settings.BRAID_FIRST_SECRET_ACCESS_KEY=x
 Use auth.firstKey.secretName|--set settings.BRAID_FIRST_ACCESS_KEY_ID=x
-Use auth.requireRoles|--set-string settings.BRAID_REQUIRE_ROLES=true
+requireRoles|--set auth.requireRoles=true
+BRAID_SETUP_ROUTE|--set settings.BRAID_SETUP_ROUTE=closed
 extraEnv has BRAID_FIRST_ACCESS_KEY_ID|--set auth.firstKey.secretName=key,extraEnv[0].name=BRAID_FIRST_ACCESS_KEY_ID
 metadata.autoscaling.min is above metadata.autoscaling.max|--set metadata.autoscaling.min=20
 worker.cache.memory is above|--set worker.cache.memory=16Gi
@@ -182,7 +183,6 @@ backup needs mode=cluster|--set mode=single,backup.storage=s3://backups
 '/overload/repositoryRate'|--set overload.repositoryRate=0.5
 '/auth/oidc/issuers/0'|--set auth.oidc.issuers={idp.example}
 '/monitoring/port'|--set monitoring.port=80
-'/settings/BRAID_DEFAULT_ROLE'|--set settings.BRAID_DEFAULT_ROLE=reader
 'storge' not allowed|--set storge.uri=s3://lake
 '/mode'|--set mode=clustered
 '/kv/pd'|--set kv.pd=pd:2379
@@ -224,7 +224,7 @@ while IFS='|' read -r text options; do
   check "warning '$text': $options" warns "$text" $options
 done <<'CASES'
 settings.BRAID_S3_CONCURENCY is not a variable|--set-string settings.BRAID_S3_CONCURENCY=9
-|--set-string settings.BRAID_S3_CONCURRENCY=9,settings.AWS_PROFILE=a,settings.BRAID_DEFAULT_ROLE=none
+|--set-string settings.BRAID_S3_CONCURRENCY=9,settings.AWS_PROFILE=a
 settings.BRAID_GC_INTERVAL overrides the 7d|--set gc.interval=7d,settings.BRAID_GC_INTERVAL=1d
 |--set-string settings.BRAID_BACKUP_INTERVAL=1d,settings.BRAID_BACKUP_KEEP=3
 |--values helm/braid/ci/postgres.yaml --set kv.pd=null
@@ -250,10 +250,6 @@ the network policies admit nothing from outside|--set metadata.ingress.enabled=t
 the network policies admit nothing from outside|--set routes.parentRefs[0].name=a,routes.http.host=a
 |--set metadata.service.type=LoadBalancer,networkPolicy.clients[0].ipBlock.cidr=10.0.0.0/8
 |--set metadata.service.type=LoadBalancer,networkPolicy.enabled=false
-until an access key exists|--set gateway.service.type=LoadBalancer
-until an access key exists|--set routes.parentRefs[0].name=a,routes.http.host=a
-with auth.requireRoles|--set auth.requireRoles=true
-|--set auth.requireRoles=true,mode=single
 the route publishes /metrics|--set routes.parentRefs[0].name=a,routes.http.host=a
 the route leaves out the buckets|--set routes.parentRefs[0].name=a,routes.http.host=a,gateway.s3Domain=s3.a
 clients get data from single.publicUrl|--set routes.parentRefs[0].name=a,routes.http.host=a,mode=single

@@ -151,11 +151,11 @@ class Rendered(unittest.TestCase):
     def test_one_pod_takes_no_settings_that_move_its_data(self):
         release = Release(
             "single",
-            "settings.BRAID_DEFAULT_ROLE=none,settings.BRAID_AUDIT_RETENTION=9d,settings.BRAID_STORAGE=s3://other",
+            "settings.BRAID_SESSION_LIFETIME=1h,settings.BRAID_AUDIT_RETENTION=9d,settings.BRAID_STORAGE=s3://other",
         )
         self.assertEqual(
-            [release.env("single").get(f"BRAID_{name}") for name in ("DEFAULT_ROLE", "AUDIT_RETENTION", "STORAGE")],
-            ["none", "9d", None],
+            [release.env("single").get(f"BRAID_{name}") for name in ("SESSION_LIFETIME", "AUDIT_RETENTION", "STORAGE")],
+            ["1h", "9d", None],
         )
         self.assertEqual(release.ports("single", "egress"), set())
 
@@ -321,24 +321,13 @@ class Rendered(unittest.TestCase):
         self.assertNotIn("localhost", certificate["dnsNames"])
         self.assertNotIn("ipAddresses", certificate)
 
-    def test_the_setup_route_is_closed_if_the_chart_makes_the_first_key(self):
-        for release, roles in (
-            (Release("alb"), {"metadata", "gateway"}),
-            (Release("smallest", SINGLE), {"single"}),
-            (Release("smallest"), set()),
-        ):
-            self.assertEqual(release.having("BRAID_SETUP_ROUTE"), roles)
-            for role in roles:
-                self.assertEqual(release.env(role)["BRAID_SETUP_ROUTE"], "closed")
-
-    def test_only_pods_that_serve_clients_get_the_first_key_and_require_roles(self):
+    def test_only_pods_that_serve_clients_get_the_first_key(self):
         for values, roles in ("", {"metadata", "gateway"}), (SINGLE, {"single"}):
             release, without = Release("alb", values), Release("smallest", values)
-            for variable in "BRAID_FIRST_ACCESS_KEY_ID", "BRAID_FIRST_SECRET_ACCESS_KEY", "BRAID_REQUIRE_ROLES":
+            for variable in "BRAID_FIRST_ACCESS_KEY_ID", "BRAID_FIRST_SECRET_ACCESS_KEY":
                 self.assertEqual(release.having(variable), roles)
                 self.assertEqual(without.having(variable), set())
             for role in roles:
-                self.assertEqual(release.env(role)["BRAID_REQUIRE_ROLES"], "true")
                 for name in "ACCESS_KEY_ID", "SECRET_ACCESS_KEY":
                     source = {"secretKeyRef": {"name": "braid-first-key", "key": f"BRAID_{name}"}}
                     self.assertIn({"name": f"BRAID_FIRST_{name}", "valueFrom": source}, release.container(role)["env"])

@@ -165,7 +165,7 @@ admin=$(cat "$work/admin.env")
 from_here "$admin" localhost user create ada >/dev/null
 ada=$(from_here "$admin" 127.0.0.1 user key create ada | sed -n 's/^ *export //p')
 from_here "$ada" localhost whoami >/dev/null
-if from_here "$ada" localhost repo create refused >/dev/null 2>&1; then die "roles are not required"; fi
+if from_here "$ada" localhost repo create refused >/dev/null 2>&1; then die "a user without a role has created a repository"; fi
 
 say "helm test: the main job"
 helm test braid --logs --timeout 3m >"$work/test.log" 2>&1 || { cat "$work/test.log"; die "helm test"; }

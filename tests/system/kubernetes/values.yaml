@@ -10,7 +10,7 @@ storage:
   endpoint: http://store.$NAMESPACE.svc:9000
   credentialsSecretName: test-storage
 tls: {secretName: test-tls}
-auth: {firstKey: {secretName: test-key}, requireRoles: true}
+auth: {firstKey: {secretName: test-key}}
 settings: {AWS_EC2_METADATA_DISABLED: "true"}
 metadata: {resources: {requests: {cpu: 10m, memory: 64Mi}}}
 gateway: {resources: {requests: {cpu: 10m, memory: 64Mi}}}

@@ -62,7 +62,6 @@ UNEXERCISED = {
         "braid gc": "undo",
         "braid key": "reseal",
         "braid kv": "upgrade",
-        "braid user": "require-roles",
         "Branch": "changes_digest cherry_pick merge preview_merge promote revert rollback",
         "PullRequest": "merge",
     },

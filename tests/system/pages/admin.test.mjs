@@ -81,16 +81,14 @@ test('rights are given and taken, and the audit log shows it', async (t) => {
   assert.equal(await copied(), 401);
 });
 
-test('sessions are revoked, users are suspended, and full access is pointed out', async (t) => {
+test('sessions are revoked, and users are suspended', async (t) => {
   const [server, admin] = await session(t);
   const key = server.createUser('ada', 'reader --repo lake');
-  server.run('user create legacy');
   const ada = await Session.open(t, server, key);
   const isSignedIn = async () => (await ada.context.request.get('/api/v1/user')).ok();
   const marks = (name) => admin.page.locator('li.item', { hasText: name }).locator('.badge').allTextContents();
   await admin.follow('Users');
-  await admin.sees('braid user require-roles');
-  assert.deepEqual([await marks('legacy'), await marks('ada')], [['full access'], []]);
+  assert.deepEqual(await marks('ada'), []);
 
   await admin.follow('ada');
   await admin.press('Revoke session');

@@ -42,7 +42,7 @@ test("a user's page tells where each permission comes from", async (t) => {
     'grant reader --group finance --repo ledger',
     'grant writer --group finance --repo ledger --path payroll/',
     'policy attach no-salaries --group finance',
-    'user create legacy',
+    'user create newcomer',
   ]) server.run(line);
   const admin = await Session.open(t, server, server.admin);
   await admin.page.goto('/ui/user?name=member');
@@ -55,8 +55,8 @@ test("a user's page tells where each permission comes from", async (t) => {
   await admin.page.reload();
   await admin.sees('None while the user is suspended');
   await admin.inspect('effective');
-  await admin.page.goto('/ui/user?name=legacy');
-  await admin.sees('Full access', 'because roles are not required');
+  await admin.page.goto('/ui/user?name=newcomer');
+  await admin.sees('None. Give the user a role');
 
   const key = server.createUser('auditor');
   server.run('policy create read-users', file(policy('allow', 'auth:ReadUser')));

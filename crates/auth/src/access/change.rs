@@ -111,9 +111,6 @@ impl Edit for AccessChange {
             Self::Grant(subject, grant)
             | Self::DelegatedGrant(subject, grant)
             | Self::Revoke(subject, grant) => {
-                if let Self::DelegatedGrant(Subject::User(name), _) = self {
-                    check_restricted(txn, name).await?;
-                }
                 let (is_given, what) = (!matches!(self, Self::Revoke(..)), format!("role {grant}"));
                 let mut grant = StoredGrant::new(grant);
                 grant.is_delegated = matches!(self, Self::DelegatedGrant(..));
@@ -156,18 +153,6 @@ async fn changeable<T: Named>(txn: &dyn Transaction, name: &str) -> Result<T, Au
         return Err(Error::new(Code::InvalidArgument, name, message).into());
     }
     load(txn, name).await
-}
-
-/// Refuses a user with implicit full access.
-async fn check_restricted(txn: &dyn Transaction, name: &str) -> Result<(), AuthError> {
-    if load_user(txn, name).await?.rights.is_some() {
-        return Ok(());
-    }
-    let message = format!(
-        "user '{name}' has full access without a role, and would lose it everywhere: an administrator of the \
-         installation must give it its first role"
-    );
-    Err(Error::new(Code::PreconditionFailed, name, message).into())
 }
 
 /// Adds a grant or removes it. The admins of each repository have a limit of their own, so that they use up nobody else's.
@@ -243,7 +228,7 @@ async fn edit_rights(
             edit(&mut rights)?;
             let mut user = before.clone();
             user.rights = Some(rights);
-            save_user(txn, name, &before, user);
+            save_user(txn, name, &before, &user);
             Ok(())
         }
     }
@@ -267,19 +252,18 @@ async fn set_member(
     user.unconfirmed_groups.retain(|known| !is_it(known));
     user.groups.iter_mut().filter(|known| known.name == group).for_each(|known| *known = link.clone());
     set(&mut user.groups, link, is_member, &Subject::User(name.to_owned()), &format!("group '{group}'"))?;
-    save_user(txn, name, &before, user);
+    save_user(txn, name, &before, &user);
     Ok(())
 }
 
-/// Writes a user with the rows of its groups, and ends its full access for good.
-pub(crate) fn save_user(txn: &mut dyn Transaction, name: &str, before: &StoredUser, mut user: StoredUser) {
+/// Writes a user with the rows of its groups.
+pub(crate) fn save_user(txn: &mut dyn Transaction, name: &str, before: &StoredUser, user: &StoredUser) {
     for link in before.groups.iter().filter(|link| !user.groups.contains(link)) {
         txn.delete(record::member(link, name));
     }
     for link in user.groups.iter().filter(|link| !before.groups.contains(link)) {
         txn.put(record::member(link, name), Bytes::from_static(record::NOTHING));
     }
-    user.rights.get_or_insert_default();
     txn.put(record::user(name), user.encode_value());
 }
 

@@ -12,7 +12,7 @@ use crate::identities::index_users;
 use crate::record::{self, StoredRevision};
 use crate::{AuthError, Keys};
 
-pub(crate) const LOCK_WAIT: Duration = Duration::from_secs(20);
+pub(super) const LOCK_WAIT: Duration = Duration::from_secs(20);
 
 /// Number of changes whose ids are kept.
 const REMEMBERED: usize = 256;

@@ -26,7 +26,7 @@ async fn apply<const N: usize>(keys: &Keys, changes: [AccessChange; N]) {
 }
 
 #[tokio::test]
-async fn full_access_ends_for_good_with_the_first_grant_policy_or_group() {
+async fn a_user_has_only_what_a_grant_a_policy_or_a_group_gives() {
     let (role, policy, group) =
         (on_lake("reader", "", ""), || "FSReadAll".to_owned(), || "Viewers".to_owned());
     for (give, take) in [
@@ -35,8 +35,9 @@ async fn full_access_ends_for_good_with_the_first_grant_policy_or_group() {
         (AddMember(group(), "ada".into()), RemoveMember(group(), "ada".into())),
     ] {
         let (_, keys, key) = Installation::with_users().await;
+        keys.demote("ada").await;
         keys.change_access(&take).await.unwrap_err();
-        assert!(owner(&keys, &key).await.unwrap().rights.is_full());
+        assert!(!reads(&owner(&keys, &key).await.unwrap()));
         apply(&keys, [give]).await;
         let ada = owner(&keys, &key).await.unwrap();
         assert!(reads(&ada) && !ada.rights.is_full());
@@ -48,6 +49,7 @@ async fn full_access_ends_for_good_with_the_first_grant_policy_or_group() {
 #[tokio::test]
 async fn another_node_follows_within_ten_seconds_and_at_once_if_it_asks() {
     let (installation, keys, key) = Installation::with_users().await;
+    keys.demote("ada").await;
     apply(&keys, [AddMember("Viewers".into(), "ada".into()), CreatePolicy("p".into(), deny("fs:ListTags"))])
         .await;
     apply(&keys, [Attach(Subject::Group("Viewers".into()), "p".into())]).await;
@@ -65,6 +67,7 @@ async fn another_node_follows_within_ten_seconds_and_at_once_if_it_asks() {
 #[tokio::test]
 async fn what_is_created_under_a_former_name_inherits_nothing() {
     let (_, keys, key) = Installation::with_users().await;
+    keys.demote("ada").await;
     let (group, create) = (Subject::Group("g".into()), CreateGroup("g".into(), String::new()));
     let policy = CreatePolicy("p".into(), deny("fs:ListTags"));
     apply(
@@ -94,7 +97,7 @@ async fn what_is_created_under_a_former_name_inherits_nothing() {
     let ada = owner(&keys, &key).await.unwrap();
     let session = keys.begin_session(&ada);
     keys.delete_user("ada").await.unwrap();
-    keys.create_user("ada", Some(&[])).await.unwrap();
+    keys.create_user("ada", &[]).await.unwrap();
     assert_eq!(keys.access(&user("ada"), true).await.unwrap(), Access::default());
     assert!(keys.members("g", Span { limit: 9, ..Span::default() }).await.unwrap().items.is_empty());
     assert!(owner(&keys, &key).await.is_err() && keys.bearer(&session.token).await.is_err());
@@ -104,6 +107,7 @@ async fn what_is_created_under_a_former_name_inherits_nothing() {
 #[tokio::test]
 async fn the_last_administrator_cannot_be_removed_in_any_way() {
     let (installation, keys, key) = Installation::with_users().await;
+    keys.demote("ada").await;
     let admins = || Subject::Group("Admins".into());
     apply(&keys, [AddMember("Admins".into(), "ada".into()), CreatePolicy("p".into(), deny("fs:ListTags"))])
         .await;
@@ -181,7 +185,7 @@ async fn the_grants_on_a_repository_are_read_again_only_after_a_change_or_a_whil
     assert_eq!(count("lake").await, 0);
     apply(&keys, [Grant(user("ada"), role.clone())]).await;
     assert_eq!((count("lake").await, count("pond").await), (1, 0));
-    keys.create_user("bo", Some(&[role])).await.unwrap();
+    keys.create_user("bo", &[role]).await.unwrap();
     assert_eq!(count("lake").await, 2);
 
     // This is how an older release creates a user.

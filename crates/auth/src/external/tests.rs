@@ -54,14 +54,14 @@ async fn sign_in_at_older_version(
     groups: &[&str],
 ) {
     let mut txn = fixture.kv.begin(Mode::Optimistic).await.unwrap();
-    let before = keys.new_user(None);
+    let before = keys.new_user(record::StoredRights::default());
     let mut user = before.clone();
     origin.clone_into(&mut user.origin);
     for name in groups {
         let group = crate::access::load::<record::StoredGroup>(&*txn, name).await.unwrap();
         user.groups.push(Link { is_claimed: true, ..Link::new(name, group.id) });
     }
-    save_user(&mut *txn, name, &before, user);
+    save_user(&mut *txn, name, &before, &user);
     let known = StoredRevision::decode_value(txn.get(record::REVISION).await.unwrap().as_deref()).unwrap();
     let revision = StoredRevision { number: known.number + 1, is_indexed: false, ..known };
     txn.put(record::REVISION.into(), record::encode(&revision));
@@ -81,10 +81,6 @@ async fn an_external_user_begins_with_nothing_and_has_the_groups_of_its_last_sig
     assert!(with(&["ml"]).await.changes.is_empty());
     assert_eq!(with(&[]).await.changes, [MembershipChange { group: "ml".into(), claims: Vec::new() }]);
     assert!(!reads(&keys.refresh(&joined.principal, Freshness::Cached).await.unwrap()));
-
-    keys.create_user("id:cy", None).await.unwrap();
-    let cy = sign_in(&keys, token("id:cy", FIRST, "2", &[])).await.unwrap();
-    assert!(!reads(&cy), "also if it was created with full access");
 }
 
 #[tokio::test]

@@ -73,6 +73,7 @@ async fn a_token_is_accepted_only_from_this_installation_and_for_its_purpose() {
 #[tokio::test]
 async fn no_chain_of_tokens_is_wider_or_longer_than_its_maker() {
     let (_, keys, key) = Installation::with_users().await;
+    keys.demote("ada").await;
     let grant = AccessChange::Grant(Subject::User("ada".into()), on_lake("writer", "dev-*", "a/"));
     keys.change_access(&grant).await.unwrap();
     let resources =

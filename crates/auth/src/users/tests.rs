@@ -15,9 +15,9 @@ fn first(limit: usize) -> Span<'static> {
 async fn users_are_made_once_listed_by_name_and_deleted() {
     let keys = keys().await;
     for name in ["carl", "ada", "bob"] {
-        keys.create_user(name, None).await.unwrap();
+        keys.create_user(name, &[]).await.unwrap();
     }
-    assert_eq!(keys.create_user("ada", None).await, Err(AuthError::UserExists { name: "ada".into() }));
+    assert_eq!(keys.create_user("ada", &[]).await, Err(AuthError::UserExists { name: "ada".into() }));
     let names = |part: &Part<User>| part.items.iter().map(|user| user.name.clone()).collect::<Vec<_>>();
     let page = keys.users(first(2)).await.unwrap();
     assert_eq!((names(&page), page.more), (vec!["ada".into(), "bob".into()], true));
@@ -35,8 +35,8 @@ async fn users_are_made_once_listed_by_name_and_deleted() {
 async fn a_user_has_several_keys_and_each_can_be_taken_away() {
     let keys = keys().await;
     assert!(keys.create_key_of("ada", None).await.is_err(), "there is no such user");
-    keys.create_user("ada", None).await.unwrap();
-    keys.create_user("ad", None).await.unwrap();
+    keys.create_user("ada", &[]).await.unwrap();
+    keys.create_user("ad", &[]).await.unwrap();
     let (one, two) =
         (keys.create_key_of("ada", None).await.unwrap(), keys.create_key_of("ada", None).await.unwrap());
     let ids = |part: Part<KeyInfo>| part.items.into_iter().map(|key| key.id).collect::<Vec<_>>();
@@ -63,14 +63,14 @@ async fn the_keys_of_a_user_go_with_the_user() {
     keys.authenticate(&key.id, key.secret.expose(), None).await.unwrap();
     keys.delete_user("ada").await.unwrap();
     assert!(keys.authenticate(&key.id, key.secret.expose(), None).await.is_err());
-    keys.create_user("ada", None).await.unwrap();
+    keys.create_user("ada", &[]).await.unwrap();
     assert!(keys.keys_of("ada", first(10)).await.unwrap().items.is_empty());
 }
 
 #[tokio::test]
 async fn keys_of_a_user_are_bounded() {
     let keys = keys().await;
-    keys.create_user("ada", None).await.unwrap();
+    keys.create_user("ada", &[]).await.unwrap();
     for _ in 0..MOST_KEYS {
         keys.create_key_of("ada", None).await.unwrap();
     }
@@ -84,17 +84,16 @@ async fn an_installation_is_set_up_once() {
     assert!(!keys.is_set_up().await.unwrap());
     let given = NewKey { id: "AKIAIOSFOLQUICKSTART".into(), secret: crate::Secret::new("s".repeat(40)) };
     let short = NewKey { id: "A".into(), ..given.clone() };
-    assert!(matches!(keys.set_up("ada", Some(short)).await, Err(AuthError::InvalidKey { .. })));
-    let made = keys.set_up("ada", Some(given.clone())).await.unwrap();
-    assert_eq!(made.id, given.id);
-    keys.authenticate(&given.id, given.secret.expose(), None).await.unwrap();
+    assert!(matches!(keys.set_up(&short).await, Err(AuthError::InvalidKey { .. })));
+    assert!(keys.set_up(&given).await.unwrap());
+    assert!(keys.authenticate(&given.id, given.secret.expose(), None).await.unwrap().rights.is_full());
     assert!(keys.is_set_up().await.unwrap());
-    assert_eq!(keys.set_up("eve", None).await.unwrap_err(), AuthError::AlreadySetUp);
+    assert!(!keys.set_up(&keys.new_key()).await.unwrap());
 }
 
 #[tokio::test]
 async fn whoever_made_a_key_set_the_installation_up() {
     let keys = keys().await;
     keys.create("ada").await.unwrap();
-    assert_eq!(keys.set_up("eve", None).await.unwrap_err(), AuthError::AlreadySetUp);
+    assert!(!keys.set_up(&keys.new_key()).await.unwrap());
 }

@@ -42,8 +42,8 @@ pub(super) struct Limits {
     /// Only this branch or tag; '*' and '?' are wildcards
     #[arg(long = "ref", value_name = "NAME")]
     reference: Option<Named<String>>,
-    /// Only paths that begin with this, such as images/
-    #[arg(long, value_name = "PREFIX", value_parser = prefix, allow_hyphen_values = true)]
+    /// Only this directory or object, such as images/
+    #[arg(long, value_name = "PATH", value_parser = path, allow_hyphen_values = true)]
     path: Option<String>,
 }
 
@@ -59,10 +59,10 @@ fn repositories(text: &str) -> Result<String, String> {
     }
 }
 
-fn prefix(text: &str) -> Result<String, &'static str> {
+fn path(text: &str) -> Result<String, &'static str> {
     match text.starts_with('/') || text.contains('*') {
         true => {
-            Err("it is the beginning of paths, without wildcards and without '/' in front, such as images/")
+            Err("it is a directory or an object, without wildcards and without '/' in front, such as images/")
         }
         false => not_empty(text),
     }
@@ -80,13 +80,6 @@ impl Limits {
         let reference = self.reference.map(|named| named.within(&repository)).transpose()?;
         Ok(client::Grant::new(role, repository, reference.unwrap_or_default(), self.path.unwrap_or_default()))
     }
-}
-
-/// Says so if a user is about to lose the full access of a user without a role. Who may not read that is not told.
-pub(super) async fn full_access_note(session: &Session<'_>, subject: &Subject) -> Option<String> {
-    let Subject::User(name) = subject else { return None };
-    let access = session.client.get_access(GetAccess::new(subject.clone(), false)).await.ok()?;
-    access.unrestricted.then(|| format!("user '{name}' had full access, and now has only what it is given"))
 }
 
 /// Arguments of `grant`.
@@ -113,10 +106,8 @@ pub struct Grant {
 impl Grant {
     pub(crate) async fn run(self, session: Session<'_>) -> Result<Exit, Failure> {
         let (subject, grant) = (self.who.subject(), self.limits.grant(&self.role)?);
-        let note = full_access_note(&session, &subject).await;
         session.client.add_grant(AddGrant::new(subject.clone(), grant.clone())).await?;
         session.console.report(&GrantLine::from(SubjectGrant::new(subject, grant))).await?;
-        note.into_iter().for_each(|note| session.console.note(note));
         Ok(Exit::Done)
     }
 }

@@ -6,7 +6,6 @@ use braid_client::{
 };
 use clap::{Args, Subcommand};
 
-use super::grant::full_access_note;
 use crate::arguments::not_blank;
 use crate::confirm::confirm;
 use crate::exit::Exit;
@@ -123,10 +122,8 @@ impl Group {
                 session.console.report(&DeletedView { deleted: format!("group {group}") }).await?;
             }
             Action::Add { group, user } => {
-                let note = full_access_note(&session, &Subject::User(user.clone())).await;
                 session.client.add_group_member(AddGroupMember::new(&group, &user)).await?;
                 session.console.report(&MemberView { group, user, member: true }).await?;
-                note.into_iter().for_each(|note| session.console.note(note));
             }
             Action::Remove { group, user } => {
                 session.client.remove_group_member(RemoveGroupMember::new(&group, &user)).await?;

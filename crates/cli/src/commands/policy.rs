@@ -7,7 +7,7 @@ use std::path::PathBuf;
 use braid_client::{AttachPolicy, CreatePolicy, DeletePolicy, DetachPolicy, GetPolicy, ListPolicies};
 use clap::{Args, Subcommand};
 
-use super::grant::{Who, full_access_note};
+use super::grant::Who;
 use crate::confirm::confirm;
 use crate::exit::Exit;
 use crate::failure::Failure;
@@ -113,13 +113,11 @@ impl Policy {
             }
             Action::Attach { policy, who } => {
                 let subject = who.subject();
-                let note = full_access_note(&session, &subject).await;
                 session.client.attach_policy(AttachPolicy::new(subject.clone(), &policy)).await?;
                 session
                     .console
                     .report(&AttachedView { policy, subject: subject.into(), attached: true })
                     .await?;
-                note.into_iter().for_each(|note| session.console.note(note));
             }
             Action::Detach { policy, who } => {
                 let subject = who.subject();

@@ -1,9 +1,7 @@
 //! `user`: users and their access keys.
 
 use braid_client::{CreateExpiringAccessKey, CreateUserWithGrants, GetAccess, Subject};
-use braid_client::{
-    ListAccessKeys, ListUsers, RebindUser, RequireRoles, ResumeUser, SuspendUser, UnbindUser,
-};
+use braid_client::{ListAccessKeys, ListUsers, RebindUser, ResumeUser, SuspendUser, UnbindUser};
 use clap::builder::PossibleValuesParser;
 use clap::{Args, Subcommand};
 
@@ -13,10 +11,7 @@ use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::moment::Moment;
 use crate::session::Session;
-use crate::view::{
-    AccessView, DeletedView, KeyLine, NewKeyView, ReboundView, RoleChangesView, SuspendedView, UserInfoLine,
-    UserLine,
-};
+use crate::view::{AccessView, DeletedView, KeyLine, NewKeyView, ReboundView, SuspendedView, UserLine};
 
 /// Arguments of `user`.
 #[derive(Debug, Args)]
@@ -33,7 +28,7 @@ enum Action {
     Create {
         /// Name of the user
         user: String,
-        /// Its first role [default: full access if you have that and the server gives it to new users; else none]
+        /// Its first role [default: none, so that it has no permissions]
         #[arg(long, value_parser = PossibleValuesParser::new(ROLES.into_iter().chain(["none"])))]
         role: Option<String>,
         #[command(flatten)]
@@ -48,7 +43,7 @@ Every role lets users show themselves. `braid whoami` tells your name.")]
         /// Name of the user
         user: String,
     },
-    /// List users, and mark those who are suspended or have full access without a role
+    /// List users, and mark those who are suspended
     #[command(after_help = "Example:
   braid user list --prefix team-")]
     List {
@@ -84,26 +79,6 @@ Example:
     Resume {
         /// Name of the user
         user: String,
-    },
-    /// End the full access of users without a role, for the whole installation
-    #[command(
-        after_help = "Of the users who have it now, you and those named by --keep get the role admin. The others have no \
-permissions until they are given some, and neither have new users without a role.
-
-Examples:
-  braid user require-roles
-  braid user require-roles --keep deploy --keep backup --yes"
-    )]
-    RequireRoles {
-        /// Give this user the role admin in place of its full access; can be repeated
-        #[arg(long, value_name = "USER", allow_hyphen_values = true)]
-        keep: Vec<String>,
-        /// Let new users have full access without a role again; no present user changes
-        #[arg(long, conflicts_with = "keep")]
-        off: bool,
-        /// Skip the confirmation prompt, which comes only if a user would lose its permissions
-        #[arg(long, short)]
-        yes: bool,
     },
     /// Release a user from its issuer and 'sub', or its CA and subject, and end its sessions and tokens
     #[command(
@@ -183,9 +158,6 @@ impl User {
             Action::Delete { user, yes } => delete(&user, yes, session).await,
             Action::Suspend { user } => set_suspended(user, true, session).await,
             Action::Resume { user } => set_suspended(user, false, session).await,
-            Action::RequireRoles { keep, off, yes } => {
-                require_roles(RequireRoles::new(keep, off), yes, session).await
-            }
             Action::Unbind { user } => unbind(user, session).await,
             Action::Rebind { user, from, yes } => rebind(user, from, yes, session).await,
             Action::Key(Key { action: KeyAction::Create { user, expires } }) => {
@@ -211,41 +183,31 @@ async fn create(
     limits: Limits,
     session: Session<'_>,
 ) -> Result<Exit, Failure> {
-    let with =
-        |grants: Vec<_>| session.client.create_user_with_grants(CreateUserWithGrants::new(user, grants));
     let made = match role {
         None | Some("none") if !limits.is_empty() => {
             return Err(Failure::Usage("--repo, --ref and --path need a --role".into()));
         }
-        None => session.client.create_user(user).await?,
-        Some("none") => with(Vec::new()).await?,
-        Some(role) => with(vec![limits.grant(role)?]).await?,
+        None | Some("none") => session.client.create_user(user).await?,
+        Some(role) => {
+            let request = CreateUserWithGrants::new(user, vec![limits.grant(role)?]);
+            session.client.create_user_with_grants(request).await?
+        }
     };
     session.console.report(&UserLine::from(made)).await?;
     Ok(Exit::Done)
 }
 
 async fn list(prefix: String, session: Session<'_>) -> Result<Exit, Failure> {
-    let are_roles_in_use = session.client.list_unrestricted_users().await?.roles_in_use;
-    let (mut request, mut has_marks) = (ListUsers { prefix, ..ListUsers::default() }, false);
+    let mut request = ListUsers { prefix, ..ListUsers::default() };
     loop {
         let page = session.client.list_users(request.clone()).await?;
         let last = page.users.last().map(|user| user.name.clone()).filter(|_| page.more);
         for user in page.users {
-            let line = UserInfoLine::new(user, are_roles_in_use);
-            has_marks |= line.is_marked();
-            session.console.show(&line).await?;
+            session.console.show(&UserLine::from(user)).await?;
         }
-        let Some(last) = last else { break };
+        let Some(last) = last else { return Ok(Exit::Done) };
         request.after = last;
     }
-    if has_marks {
-        session.console.flush().await?;
-        session.console.note(
-            "warning: some users have full access without a role: `braid user require-roles` ends that",
-        );
-    }
-    Ok(Exit::Done)
 }
 
 async fn set_suspended(user: String, suspended: bool, session: Session<'_>) -> Result<Exit, Failure> {
@@ -254,21 +216,6 @@ async fn set_suspended(user: String, suspended: bool, session: Session<'_>) -> R
         false => session.client.resume_user(ResumeUser::new(&user)).await?,
     }
     session.console.report(&SuspendedView { user, suspended }).await?;
-    Ok(Exit::Done)
-}
-
-async fn require_roles(request: RequireRoles, yes: bool, mut session: Session<'_>) -> Result<Exit, Failure> {
-    let is_required = !request.off;
-    if is_required && !yes {
-        let caller = session.client.who_am_i().await?.user;
-        let mut losing = session.client.list_unrestricted_users().await?;
-        losing.users.retain(|user| *user != caller && !request.keep.contains(user));
-        let (names, more) = (losing.users.join("', '"), if losing.more { " and others" } else { "" });
-        let is_harmless = losing.users.is_empty() && !losing.more;
-        confirm(&mut session, is_harmless, format_args!("take all permissions from '{names}'{more}")).await?;
-    }
-    let changes = session.client.require_roles(request).await?;
-    session.console.report(&RoleChangesView::new(is_required, changes)).await?;
     Ok(Exit::Done)
 }
 

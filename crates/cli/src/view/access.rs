@@ -213,7 +213,6 @@ impl fmt::Display for AttachedView {
 #[derive(Serialize)]
 pub(crate) struct AccessView {
     name: String,
-    unrestricted: bool,
     suspended: bool,
     origin: String,
     groups: Vec<String>,
@@ -228,7 +227,6 @@ impl AccessView {
     pub(crate) fn new(name: String, access: Access) -> Self {
         Self {
             name,
-            unrestricted: access.unrestricted,
             suspended: access.suspended,
             origin: access.origin,
             groups: access.groups.into_iter().map(|group| group.name).collect(),
@@ -259,11 +257,10 @@ impl fmt::Display for AccessView {
         }
         self.grants.iter().try_for_each(|grant| write!(f, "\nrole    {grant}"))?;
         self.policies.iter().try_for_each(|name| write!(f, "\npolicy  {}", Plain(name)))?;
-        match self.unrestricted {
-            true => f.write_str("\nrights  full access, until the first role, policy or group"),
-            false if self.grants.is_empty() && self.policies.is_empty() => f.write_str("\nrights  none"),
-            false => Ok(()),
+        if self.grants.is_empty() && self.policies.is_empty() {
+            f.write_str("\nrights  none")?;
         }
+        Ok(())
     }
 }
 

@@ -69,5 +69,5 @@ pub(crate) use secret::{DeletedSecretView, SecretLine, ServerBindingLine};
 pub(crate) use server::{IdentityView, ServerView};
 pub(crate) use table::{SnapshotLine, TableLine, TableView};
 pub(crate) use usage::UsageLine;
-pub(crate) use user::{KeyLine, NewKeyView, RoleChangesView, SuspendedView, UserInfoLine, UserLine};
+pub(crate) use user::{KeyLine, NewKeyView, SuspendedView, UserLine};
 pub(crate) use working_copy::{BroughtView, FileChangeView, StatusView};

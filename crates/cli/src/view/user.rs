@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use braid_client::{AccessKey, NewAccessKey, RoleChanges, User};
+use braid_client::{AccessKey, NewAccessKey, User};
 use serde::Serialize;
 
 use crate::text::Plain;
@@ -12,50 +12,20 @@ use crate::text::Plain;
 pub(crate) struct UserLine {
     name: String,
     created_at: String,
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    suspended: bool,
 }
 
 impl From<User> for UserLine {
     fn from(user: User) -> Self {
-        Self { name: user.name, created_at: user.created_at.to_string() }
+        Self { name: user.name, created_at: user.created_at.to_string(), suspended: user.suspended }
     }
 }
 
 impl fmt::Display for UserLine {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{}  {}", self.created_at, Plain(&self.name))
-    }
-}
-
-/// A user with its state, on one line.
-#[derive(Serialize)]
-pub(crate) struct UserInfoLine {
-    #[serde(flatten)]
-    user: UserLine,
-    #[serde(skip_serializing_if = "std::ops::Not::not")]
-    unrestricted: bool,
-    #[serde(skip_serializing_if = "std::ops::Not::not")]
-    suspended: bool,
-    /// Implicit full access is worth a mark only where others have roles.
-    #[serde(skip)]
-    are_roles_in_use: bool,
-}
-
-impl UserInfoLine {
-    pub(crate) fn new(info: User, are_roles_in_use: bool) -> Self {
-        let user = UserLine { name: info.name, created_at: info.created_at.to_string() };
-        Self { user, unrestricted: info.unrestricted, suspended: info.suspended, are_roles_in_use }
-    }
-
-    /// Returns whether the line points at implicit full access.
-    pub(crate) fn is_marked(&self) -> bool {
-        self.unrestricted && self.are_roles_in_use
-    }
-}
-
-impl fmt::Display for UserInfoLine {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let full = if self.is_marked() { "  (full access without a role)" } else { "" };
-        write!(f, "{}{full}{}", self.user, if self.suspended { "  (suspended)" } else { "" })
+        let mark = if self.suspended { "  (suspended)" } else { "" };
+        write!(f, "{}  {}{mark}", self.created_at, Plain(&self.name))
     }
 }
 
@@ -69,35 +39,6 @@ pub(crate) struct SuspendedView {
 impl fmt::Display for SuspendedView {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "user {} is {}", Plain(&self.user), if self.suspended { "suspended" } else { "active" })
-    }
-}
-
-/// Whether roles are required, and what became of the users without one.
-#[derive(Serialize)]
-pub(crate) struct RoleChangesView {
-    roles_required: bool,
-    administrators: Vec<String>,
-    restricted: Vec<String>,
-}
-
-impl RoleChangesView {
-    pub(crate) fn new(roles_required: bool, changes: RoleChanges) -> Self {
-        Self { roles_required, administrators: changes.administrators, restricted: changes.restricted }
-    }
-}
-
-impl fmt::Display for RoleChangesView {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        self.administrators
-            .iter()
-            .try_for_each(|name| writeln!(f, "user {} now has the role admin", Plain(name)))?;
-        self.restricted
-            .iter()
-            .try_for_each(|name| writeln!(f, "user {} now has no permissions", Plain(name)))?;
-        f.write_str(match self.roles_required {
-            true => "roles are required: a user without one has no permissions",
-            false => "roles are not required: a new user without one can get full access",
-        })
     }
 }
 

@@ -361,10 +361,9 @@ impl Kept {
                 destination_commit_id: "a".repeat(64),
                 has_hidden_changes: false,
             })),
-            "AuthService/ListUnrestrictedUsers"
-            | "CheckService/ListApprovals"
-            | "CheckService/ListCheckRuns"
-            | "GcService/GetBranchExpiry" => Ok(Reply::ok(&())),
+            "CheckService/ListApprovals" | "CheckService/ListCheckRuns" | "GcService/GetBranchExpiry" => {
+                Ok(Reply::ok(&()))
+            }
             _ => Err(Error::new(Code::Unimplemented, method, format!("'{method}' is not in the script"))),
         }
     }

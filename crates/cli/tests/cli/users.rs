@@ -34,21 +34,12 @@ async fn users_are_listed_page_by_page() {
 }
 
 #[tokio::test]
-async fn implicit_full_access_is_marked_only_once_roles_are_in_use() {
-    for roles_in_use in [false, true] {
-        let lake = Lake::start().await;
-        let found = proto::ListUnrestrictedUsersResponse { roles_in_use, ..Default::default() };
-        lake.on("AuthService/ListUnrestrictedUsers", Reply::ok(&found));
-        let users = vec![
-            proto::User { unrestricted: true, ..user("ada") },
-            proto::User { suspended: true, ..user("bob") },
-        ];
-        lake.on("AuthService/ListUsers", Reply::ok(&proto::ListUsersResponse { users, more: false }));
-        let listed = ran(&lake, &["user", "list"]).await;
-        assert_eq!(listed.stdout.contains("ada  (full access without a role)\n"), roles_in_use);
-        assert_eq!(listed.stderr.contains("braid user require-roles"), roles_in_use);
-        assert!(listed.stdout.ends_with("bob  (suspended)\n"), "{}", listed.stdout);
-    }
+async fn a_suspended_user_is_marked() {
+    let lake = Lake::start().await;
+    let users = vec![user("ada"), proto::User { suspended: true, ..user("bob") }];
+    lake.on("AuthService/ListUsers", Reply::ok(&proto::ListUsersResponse { users, more: false }));
+    let listed = ran(&lake, &["user", "list"]).await.stdout;
+    assert!(listed.contains("ada\n") && listed.ends_with("bob  (suspended)\n"), "{listed}");
 }
 
 #[tokio::test]

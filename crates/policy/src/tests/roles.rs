@@ -40,6 +40,24 @@ fn a_writer_changes_its_refs_and_paths_and_reads_its_paths_on_every_ref() {
 }
 
 #[test]
+fn a_name_reaches_that_object_and_that_directory_and_no_neighbour() {
+    let expected = [
+        (ReadObject, Object("lake", "main", "team1"), true),
+        (ReadObject, Prefix("lake", "main", "team1/"), true),
+        (ReadObject, Object("lake", "main", "team1.csv"), false),
+        (ListObjects, Resource::Within("lake", "main", "team10/"), false),
+        (ListObjects, Resource::Within("lake", "main", "team1-private/"), false),
+    ];
+    let grant = Grant::new("reader", "lake", "", "team1").unwrap();
+    let own = rights("reader", "lake", "", "team1");
+    check(&own, &expected);
+    check(&Rights::full().narrowed(grant.scope()), &expected);
+    let directory = rights("reader", "lake", "", "team1/");
+    let can_give = |giver: &Rights| grant.permissions().iter().all(|permission| giver.allows(permission));
+    assert!(can_give(&own) && !can_give(&directory));
+}
+
+#[test]
 fn a_reader_reads_only_its_refs() {
     let expected = [
         (ReadObject, Object("lake", "main", "a"), true),

@@ -16,7 +16,6 @@ use super::body::JsonBody;
 use super::endpoints::Endpoints;
 use super::error::ApiError;
 use super::query::Query;
-use super::setup::Key;
 use crate::http::Anonymous;
 use crate::origin::Origin;
 use crate::session::{self, cookie, set_cookie};
@@ -30,6 +29,13 @@ pub(crate) fn routes() -> Endpoints {
         .routes(routes!(by_token))
         .routes(routes!(start))
         .routes(routes!(finish))
+}
+
+#[derive(Deserialize, ToSchema)]
+#[schema(as = AccessKeyCredentials)]
+struct Key {
+    access_key_id: String,
+    secret_access_key: String,
 }
 
 #[derive(Serialize, ToSchema)]

@@ -1,22 +1,17 @@
-//! Initial setup.
+//! lakeFS's routes for the initial setup. They create nothing, because anyone can reach them.
 
 use axum::Json;
 use axum::extract::State;
-use braid_auth::{AuthError, NewKey, Secret};
 use braid_types::Error;
-use http::header::ORIGIN;
-use http::{HeaderMap, StatusCode};
-use serde::{Deserialize, Serialize};
+use http::StatusCode;
+use serde::Serialize;
 use serde_json::{Value, json};
 use utoipa::ToSchema;
 use utoipa_axum::routes;
 
 use super::App;
-use super::body::JsonBody;
 use super::endpoints::Endpoints;
 use super::error::ApiError;
-use super::view::NewKeyView;
-use crate::http::Anonymous;
 use crate::session::SESSION_COOKIE;
 
 pub(crate) fn routes() -> Endpoints {
@@ -64,54 +59,17 @@ async fn state(State(app): State<App>) -> Result<Json<SetupState>, ApiError> {
     }))
 }
 
-#[derive(Deserialize, ToSchema)]
-#[schema(as = Setup)]
-struct SetUp {
-    username: String,
-    key: Option<Key>,
-}
-
-#[derive(Deserialize, ToSchema)]
-#[schema(as = AccessKeyCredentials)]
-pub(super) struct Key {
-    pub(super) access_key_id: String,
-    pub(super) secret_access_key: String,
-}
-
-/// Create the first user and key.
-#[utoipa::path(
-    post, path = "/setup_lakefs", operation_id = "setup",
-    request_body = SetUp, responses((status = 200, body = NewKeyView), (status = 400), (status = 403), (status = 409)),
-)]
-async fn set_up(
-    State(app): State<App>,
-    Anonymous { service, .. }: Anonymous,
-    headers: HeaderMap,
-    JsonBody(asked): JsonBody<SetUp>,
-) -> Result<Json<NewKeyView>, ApiError> {
-    // No page of Braid's calls this. One that seems to be of this origin may have pointed its own host name here.
-    if headers.contains_key(ORIGIN) || headers.contains_key("sec-fetch-site") {
-        return Err(ApiError::new(
-            StatusCode::FORBIDDEN,
-            "a web page cannot create the first key: run `braid key create`",
-        ));
+/// Refuse to create the first user and key.
+///
+/// The operator creates them with `braid key create`.
+#[utoipa::path(post, path = "/setup_lakefs", operation_id = "setup", responses((status = 403), (status = 409)))]
+async fn set_up(State(app): State<App>) -> Result<StatusCode, ApiError> {
+    if is_set_up(&app).await? {
+        return Err(ApiError::new(StatusCode::CONFLICT, "lakeFS already initialized"));
     }
-    if !app.settings.allows_setup && !is_set_up(&app).await? {
-        let message = "the server has --setup-route closed: create the first key with `braid key create`";
-        return Err(ApiError::new(StatusCode::FORBIDDEN, message));
-    }
-    let given =
-        asked.key.map(|key| NewKey { id: key.access_key_id, secret: Secret::new(key.secret_access_key) });
-    let made = app.parts.keys.set_up(&asked.username, given).await.map_err(|error| match error {
-        AuthError::AlreadySetUp => ApiError::new(StatusCode::CONFLICT, "lakeFS already initialized"),
-        other => Error::from(other).into(),
-    })?;
-    service.service.audit_setup(&service.caller, &asked.username, &made.id);
-    Ok(Json(NewKeyView {
-        access_key_id: made.id,
-        secret_access_key: made.secret.expose().to_owned(),
-        creation_date: app.parts.clock.now().seconds,
-    }))
+    let message = "this route creates no key: run `braid key create`, or start the server with BRAID_FIRST_ACCESS_KEY_ID and \
+                   BRAID_FIRST_SECRET_ACCESS_KEY";
+    Err(ApiError::new(StatusCode::FORBIDDEN, message))
 }
 
 /// Communication preferences, which are not used.

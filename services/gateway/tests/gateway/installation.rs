@@ -72,7 +72,6 @@ pub(crate) async fn installation(settings: braid_metadata::Settings) -> Installa
         s3_domain: None,
         encrypts: false,
         uploads_need_headers: false,
-        allows_setup: true,
         zone: None,
     };
     let authorization = format!("Basic {}", STANDARD.encode(format!("{}:{}", key.id, key.secret.expose())));

@@ -1,7 +1,9 @@
 //! Grants. An administrator of the installation changes any, and the admin of a repository those on that repository.
 
-use braid_auth::{AccessChange, Principal, Subject};
-use braid_catalog::PageRequest;
+use braid_auth::{AccessChange, Keys, Principal, Subject};
+use braid_boxed::boxed;
+use braid_catalog::{PageRequest, RepositoryAccess};
+use braid_kv::Transaction;
 use braid_policy::{Action, Coverage, Grant, Resource};
 use braid_types::{Code, Error, RepositoryName};
 use braid_wire as wire;
@@ -18,8 +20,6 @@ use crate::service::Service;
 use crate::service::caller::Caller;
 use crate::service::requests::{ChangeGrant, ListGrants};
 
-/// Maximum number of grants that a warning names.
-const NAMED_GRANTS: usize = 5;
 /// Maximum number of a new user's grants whose repositories are looked up.
 const LOOKUPS: usize = 200;
 /// Number of repositories among which a pattern's match is looked for.
@@ -37,7 +37,7 @@ impl Service {
             .concerning(only_repository(&request.grants));
         let handle = move |request: wire::CreateUserWithGrants, _| async move {
             let grants = request.grants.iter().map(new_grant).collect::<Result<Vec<_>, _>>()?;
-            let made = self.keys.create_user(&request.name, Some(&grants)).await?;
+            let made = self.keys.create_user(&request.name, &grants).await?;
             for grant in grants.iter().take(LOOKUPS) {
                 self.warn_of_absent_repository(caller, grant).await;
             }
@@ -88,25 +88,6 @@ impl Service {
         Box::pin(async move {
             let call = call!(LIST_REPOSITORY_GRANTS, request.repository);
             self.stream(&self.refreshed(caller, call.name).await?, call, request, open).await
-        })
-    }
-
-    /// Tells the creator of a repository of the grants that have its name already, such as those of a deleted one.
-    pub(crate) fn warn_of_earlier_grants<'a>(
-        &'a self,
-        caller: &'a Caller,
-        name: &'a RepositoryName,
-    ) -> BoxFuture<'a, ()> {
-        Box::pin(async move {
-            let warning = match self.keys.grants_on(name).await {
-                Ok(mut grants) => {
-                    grants.retain(|(_, grant)| grant.repository == name.as_str());
-                    let listing = Action::ListGrants.on(Resource::Repository(name.as_str()));
-                    earlier_grants(name, &grants, caller.principal.rights.allows(&listing))
-                }
-                Err(error) => Some(format!("cannot tell whether earlier grants apply to '{name}': {error}")),
-            };
-            warning.iter().for_each(|warning| caller.warnings.add(warning));
         })
     }
 
@@ -167,6 +148,16 @@ impl Service {
     }
 }
 
+/// The grants on single repositories.
+pub(crate) struct RepositoryGrants<'a>(pub(crate) &'a Keys);
+
+#[boxed]
+impl RepositoryAccess for RepositoryGrants<'_> {
+    async fn end(&self, txn: &mut dyn Transaction, repository: &RepositoryName) -> Result<(), Error> {
+        Ok(self.0.revoke_grants_on(txn, repository).await?)
+    }
+}
+
 /// Returns whether a caller that may not change the grants of a subject may change those on the repository. A deny on the
 /// subject wins. A pattern would reach other repositories.
 fn is_delegated(principal: &Principal, change: &ChangeGrant) -> bool {
@@ -192,22 +183,6 @@ fn access_change(caller: &Principal, change: &ChangeGrant) -> Result<AccessChang
     authorize(caller, &given.permissions())
         .map_err(|refusal| explained("the admin of a repository can give only what it has", &refusal))?;
     Ok(AccessChange::DelegatedGrant(subject, given))
-}
-
-/// Returns the warning about the grants that a new repository finds.
-fn earlier_grants(name: &RepositoryName, grants: &[(Subject, Grant)], may_list: bool) -> Option<String> {
-    if grants.is_empty() {
-        return None;
-    }
-    let shown = grants.iter().take(if may_list { NAMED_GRANTS } else { 0 });
-    let mut named: Vec<_> =
-        shown.map(|(subject, grant)| format!("{} is {grant}", described(subject))).collect();
-    match grants.len() - named.len() {
-        0 => {}
-        all if named.is_empty() => named.push(format!("{all} in all")),
-        rest => named.push(format!("and {rest} more")),
-    }
-    Some(format!("earlier grants apply to '{name}' (see `braid grants --repo {name}`): {}", named.join("; ")))
 }
 
 /// Returns the repository of a grant; `None` for a pattern or the installation.
@@ -236,7 +211,7 @@ fn role(given: &wire::Grant) -> String {
     grant(given).map(|grant| format!("role {grant}")).unwrap_or_default()
 }
 
-fn described(subject: &Subject) -> String {
+pub(super) fn described(subject: &Subject) -> String {
     match subject {
         Subject::User(name) => Resource::User(name).to_string(),
         Subject::Group(name) => Resource::Group(name).to_string(),

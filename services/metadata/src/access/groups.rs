@@ -197,8 +197,7 @@ impl Service {
             let groups: Vec<_> = access.groups.into_iter().map(group).collect();
             let policies: Vec<_> = access.policies.into_iter().map(policy).collect();
             let grants: Vec<_> = access.grants.into_iter().map(shown_grant).collect();
-            let mut shown =
-                wire::Access::new(access.is_unrestricted, access.origin, groups, policies, grants);
+            let mut shown = wire::Access::new(access.origin, groups, policies, grants);
             shown.suspended = access.is_suspended;
             Ok(shown)
         };

@@ -12,20 +12,12 @@ use crate::service::Service;
 use crate::service::caller::Caller;
 use crate::service::requests::GetOwnUser;
 
-const FULL_ACCESS_WARNING: &str =
-    "the new user has full access, until it gets its first role, policy or group";
-
 impl Service {
-    /// Creates a user. It has full access if its maker has and that is the default; otherwise no right.
+    /// Creates a user without permissions.
     pub fn create_user<'a>(&'a self, caller: &'a Caller, request: wire::CreateUser) -> Reply<'a, wire::User> {
         let call = call!(CREATE_USER);
-        let handle = move |request: wire::CreateUser, maker: Principal| async move {
-            let is_full = self.settings.default_full_access && maker.rights.is_full();
-            let made = self.keys.create_user(&request.name, (!is_full).then_some(&[])).await?;
-            if made.is_unrestricted {
-                caller.warnings.add(FULL_ACCESS_WARNING);
-            }
-            Ok(user(made))
+        let handle = move |request: wire::CreateUser, _| async move {
+            Ok(user(self.keys.create_user(&request.name, &[]).await?))
         };
         self.manage(caller, call, request, handle)
     }
@@ -178,12 +170,7 @@ pub(super) fn span<'a>(prefix: &'a str, after: &'a str, page_size: Option<u32>) 
 }
 
 pub(super) fn user(user: User) -> wire::User {
-    wire::User {
-        name: user.name,
-        created_at: user.created,
-        unrestricted: user.is_unrestricted,
-        suspended: user.is_suspended,
-    }
+    wire::User { name: user.name, created_at: user.created, suspended: user.is_suspended }
 }
 
 fn key(key: KeyInfo) -> wire::AccessKey {

@@ -149,8 +149,6 @@ pub(crate) async fn run(service: Arc<Service>, stop: CancellationToken) {
         tokio::join!(
             service.load_erasures(),
             service.report_backups(),
-            service.report_unrestricted_users(),
-            service.report_unbound(),
             join_all(TASKS.iter().map(|task| task.repeat(&service))),
             durable_copies::run(&service),
             storage_watch::run(&service),

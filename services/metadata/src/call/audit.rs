@@ -9,14 +9,12 @@ use std::time::Duration;
 use braid_audit::{AuditLog, Priority, Record, STARTED, Target};
 use braid_auth::Principal;
 use braid_boxed::boxed;
-use braid_policy::Action;
 use braid_policy::{Impact, Permission, Resource};
 use braid_types::{Code, Error, Reason};
 use braid_wire::Call as Effect;
 use tokio_util::sync::CancellationToken;
 
 use crate::service::Service;
-use crate::service::caller::Caller;
 
 /// Maximum length of a text in a record, in bytes. Refused requests can have any.
 const TEXT_BYTES: usize = 2048;
@@ -106,17 +104,6 @@ impl Service {
             record.pair = u64::from_be_bytes(self.random.bytes()).max(1);
         }
         Some(Entry { log: Arc::clone(&self.audit), record: Some(record), is_change, is_quiet })
-    }
-
-    /// Records that a caller has created the first user and its key.
-    pub fn audit_setup(&self, caller: &Caller, user: &str, key_id: &str) {
-        let needed =
-            [Action::CreateUser, Action::CreateCredentials].map(|action| action.on(Resource::User(user)));
-        let made = Record {
-            detail: format!("access key {key_id}"),
-            ..record(&caller.principal, "auth.set_up", &needed)
-        };
-        self.audit.add(ended(made, None), Priority::High);
     }
 
     /// Records a refused request.

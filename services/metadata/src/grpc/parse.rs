@@ -11,7 +11,7 @@ use crate::operation::lookups::{Lookup, StatBatch};
 use crate::service::caller::{Caller, MessageSize, Remote};
 use crate::service::deadline::Deadline;
 use crate::service::requests::{GetServerInfo, LinkEach, ListCoordinators, ListGrants, ListWorkers, WhoAmI};
-use crate::service::requests::{ListBackups, ListUnrestrictedUsers, StartBackup, TakeOver};
+use crate::service::requests::{ListBackups, StartBackup, TakeOver};
 use crate::uploads::check_count;
 
 /// The header of a caller that takes messages of [`proto::MAX_MESSAGE_BYTES`].
@@ -113,7 +113,6 @@ without_fields!(
     GetServerInfo = GetServerInfoRequest,
     WhoAmI = WhoAmIRequest,
     ListGrants = ListGrantsRequest,
-    ListUnrestrictedUsers = ListUnrestrictedUsersRequest,
     ListWorkers = ListWorkersRequest,
     ListCoordinators = ListCoordinatorsRequest,
     StartBackup = StartBackupRequest,

@@ -8,6 +8,7 @@ use braid_wire as wire;
 use futures::FutureExt;
 use futures::TryStreamExt;
 
+use crate::access::grants::RepositoryGrants;
 use crate::call::stream::Batches;
 use crate::call::visible_page::visible_page;
 use crate::call::{Reply, call};
@@ -34,9 +35,7 @@ impl Service {
                 name: request.name,
                 default_branch: request.default_branch.map_or_else(|| BranchName::new(DEFAULT_BRANCH), Ok)?,
             };
-            let created = self.catalog.create_repository(create, &by).await?;
-            self.warn_of_earlier_grants(caller, &created.name).await;
-            Ok(convert::repository(created))
+            Ok(convert::repository(self.catalog.create_repository(create, &by).await?))
         };
         self.write(caller, call, request, handle)
     }
@@ -73,7 +72,7 @@ impl Service {
         self.read(caller, call!(LIST_REPOSITORIES), request, handle)
     }
 
-    /// Deletes a repository, or only one whose data is deleted. It deletes nothing in the bucket.
+    /// Deletes a repository with the roles on it, or only one whose data is deleted. It deletes nothing in the bucket.
     pub fn delete_repository<'a>(
         &'a self,
         caller: &'a Caller,
@@ -81,7 +80,13 @@ impl Service {
     ) -> Reply<'a, ()> {
         let call = call!(DELETE_REPOSITORY, request.repository);
         let handle = move |request: wire::DeleteRepository, by: RequestContext| async move {
-            self.catalog.delete_repository_if(&request.repository, request.only_if_data_deleted, &by).await?;
+            let grants = RepositoryGrants(&self.keys);
+            self.catalog
+                .delete_repository_if(&request.repository, request.only_if_data_deleted, Some(&grants), &by)
+                .await?;
+            if let Err(error) = self.keys.reload_revision().await {
+                tracing::warn!(%error, "the roles on a deleted repository end here within 10 seconds, as on other nodes");
+            }
             if let Err(error) = Box::pin(self.forget_secrets(&request.repository)).await {
                 tracing::warn!(%error, "the sealed secrets of a deleted repository stay, but no hook can use them");
             }

@@ -22,8 +22,6 @@ fixed! {
     wire::RebindUser => [CreateCredentials: User(user), DeleteUser: User(user), DeleteUser: User(source)];
     wire::SuspendUser => [SuspendUser: User(user)];
     wire::ResumeUser => [SuspendUser: User(user)];
-    local::ListUnrestrictedUsers => [ListUsers: Installation];
-    wire::RequireRoles => [AttachPolicy: Installation, DetachPolicy: Installation];
 
     wire::CreateToken => [CreateToken: Installation];
     wire::ListTokens => [ListTokens: User(user)];

@@ -32,10 +32,6 @@ pub(crate) struct ChangeGrant {
     pub(crate) is_delegated: bool,
 }
 
-/// Asks for the users with implicit full access.
-#[derive(Debug, Clone, Copy, Default)]
-pub struct ListUnrestrictedUsers;
-
 /// Begins a session with an access key.
 #[derive(Debug, Clone)]
 pub struct LogIn {

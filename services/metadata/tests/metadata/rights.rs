@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use braid_client::{
-    AddGrant, CherryPick, Client, CreateExpiringAccessKey, CreateUserWithGrants, GetAccess, Grant, ListItem,
+    AddGrant, CherryPick, Client, CreateExpiringAccessKey, CreateUserWithGrants, Grant, ListItem,
     ListObjects, Merge, MergeStrategy, MoveDirectory, RemoveGrant, Revert, Subject, Watch,
 };
 use braid_types::{Code, Error, Reason, ResetScope, WatchFrom};
@@ -207,29 +207,13 @@ async fn a_watch_ends_with_the_right_to_it() {
 }
 
 #[tokio::test]
-async fn a_user_without_a_role_has_full_access_only_by_default_and_from_a_maker_who_has_it() {
-    for (default_full_access, maker, expected) in
-        [(true, "Admins", true), (false, "Admins", false), (true, "", false)]
-    {
-        let node = Installation::new().start(Settings { default_full_access, ..Settings::default() }).await;
-        let (bo, subject) =
-            (bo(&node, Grant::new("reader", "lake", "", "")).await, Subject::User("bo".into()));
-        match maker {
-            "" => node
-                .client()
-                .attach_policy(braid_client::AttachPolicy::new(subject, "AuthFullAccess"))
-                .await
-                .unwrap(),
-            group => {
-                node.client().add_group_member(braid_client::AddGroupMember::new(group, "bo")).await.unwrap();
-            }
-        }
-        bo.create_user("cy").await.unwrap();
-        assert_eq!(
-            bo.get_access(GetAccess::new(Subject::User("cy".into()), true)).await.unwrap().unrestricted,
-            expected
-        );
-    }
+async fn a_new_user_has_no_permissions() {
+    let (node, client) = Node::with_lake().await;
+    client.create_user("cy").await.unwrap();
+    let made = client.create_access_key("cy").await.unwrap();
+    let cy = node.client_as(&made.key.id, made.secret.expose());
+    assert_eq!(code(cy.get_commit(&lake(), &reference("main")).await), Code::PermissionDenied);
+    assert_eq!(code(cy.create_access_key("ada").await), Code::PermissionDenied);
 }
 
 #[tokio::test]

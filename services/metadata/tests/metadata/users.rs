@@ -1,7 +1,7 @@
 use braid_client::{
     AddGrant, AttachPolicy, Client, ClientConfig, CreatePolicy, CreateToken, CreateUserWithGrants,
     Credentials, DeleteRepository, Grant, ListAccessKeys, ListRepositoryGrants, ListTokens, ListUsers,
-    RemoveGrant, RequireRoles, ResumeUser, RevokeAllTokens, RevokeToken, SignOut, Subject, SuspendUser,
+    RemoveGrant, ResumeUser, RevokeAllTokens, RevokeToken, SignOut, Subject, SuspendUser,
     TemporaryCredentials, Warnings, Watch,
 };
 use braid_types::{Code, WatchFrom};
@@ -86,7 +86,10 @@ async fn nobody_can_say_so_over_a_connection() {
 #[tokio::test]
 async fn a_watch_ends_when_its_access_key_is_deleted() {
     let (node, client) = Node::with_lake().await;
-    client.create_user("grace").await.unwrap();
+    client
+        .create_user_with_grants(CreateUserWithGrants::new("grace", vec![role("reader", "lake")]))
+        .await
+        .unwrap();
     let made = client.create_access_key("grace").await.unwrap();
     let watch =
         Watch { repository: lake(), filter: None, from: WatchFrom::Latest, consumer: None, until_now: false };
@@ -204,7 +207,7 @@ async fn no_deny_is_got_round_by_the_admin_of_a_repository() {
 }
 
 #[tokio::test]
-async fn a_grant_that_gives_nothing_is_refused_or_warned_of_and_so_is_one_that_outlives_its_repository() {
+async fn a_grant_that_gives_nothing_is_refused_or_warned_of() {
     let (node, warnings) = (Node::start().await, Warnings::default());
     let client = node.client().collecting_warnings(&warnings);
     bo(&node, role("reader", "*")).await;
@@ -226,21 +229,46 @@ async fn a_grant_that_gives_nothing_is_refused_or_warned_of_and_so_is_one_that_o
         client.add_grant(AddGrant::new(user("bo"), role("reader", pattern))).await.unwrap();
         assert_eq!(warnings.take().concat().contains("no repository matches"), is_warned_of, "{pattern}");
     }
-
-    client.delete_repository(DeleteRepository::new(lake())).await.unwrap();
-    create_lake(&client).await;
-    assert!(warnings.take().concat().ends_with(": user 'bo' is writer on 'lake'"));
 }
 
 #[tokio::test]
-async fn once_roles_are_required_no_node_creates_a_user_with_full_access() {
-    let (node, warnings) = (Node::start().await, Warnings::default());
-    let other = node.installation.start(Settings::default()).await;
-    let changes = node.client().require_roles(RequireRoles::new(Vec::new(), false)).await.unwrap();
-    assert_eq!(changes.administrators, ["ada"]);
-    let client = other.client().collecting_warnings(&warnings);
-    client.create_user("bo").await.unwrap();
-    let users = client.list_users(ListUsers::default()).await.unwrap().users;
-    assert!(users.len() == 2 && users.iter().all(|user| !user.unrestricted) && warnings.take().is_empty());
-    assert!(client.list_unrestricted_users().await.unwrap().roles_required);
+async fn the_roles_on_a_repository_end_with_it_and_patterns_stay() {
+    let (node, client) = Node::with_lake().await;
+    let bo = bo(&node, role("admin", "lake")).await;
+    let group = Subject::Group("Viewers".to_owned());
+    for repository in ["lake", "la*", "lakes"] {
+        client.add_grant(AddGrant::new(group.clone(), role("reader", repository))).await.unwrap();
+    }
+    let read = async || bo.get_commit(&lake(), &reference("main")).await;
+    read().await.unwrap();
+
+    bo.delete_repository(DeleteRepository::new(lake())).await.unwrap();
+    create_lake(&client).await;
+    assert_eq!(code(read().await), Code::PermissionDenied);
+    let left: Vec<_> =
+        client.list_grants().map_ok(|given| given.grant.repository).try_collect().await.unwrap();
+    assert_eq!(left, ["la*", "lakes", ""]);
+    client.add_grant(AddGrant::new(user("bo"), role("reader", "lake"))).await.unwrap();
+    read().await.unwrap();
+}
+
+#[tokio::test]
+async fn an_upgrade_names_what_it_changes_in_permissions() {
+    let metadata = metadata(&Installation::new(), Settings::default()).await;
+    let (service, said) = (metadata.service(), parking_lot::Mutex::new(Vec::new()));
+    let caller = braid_metadata::Caller::new(ada());
+    let grants = [("gone", ""), ("*", "team1"), ("*", "team2/")];
+    let grants = grants.map(|(repository, path)| Grant::new("reader", repository, "", path));
+    service.create_user_with_grants(&caller, CreateUserWithGrants::new("bo", grants.to_vec())).await.unwrap();
+
+    service.convert_access(&|sentence| said.lock().push(sentence)).await.unwrap();
+    let said = said.into_inner();
+    assert!(
+        said.len() == 2
+            && said[0].starts_with("revoked the role reader on 'gone'")
+            && said[1].contains("'team1/'"),
+        "{said:?}"
+    );
+    let access = service.get_access(&caller, braid_client::GetAccess::new(user("bo"), false)).await.unwrap();
+    assert_eq!(access.grants, grants[1..]);
 }

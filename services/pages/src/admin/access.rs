@@ -86,7 +86,7 @@ pub(super) fn typed_grant(form: &Fields, repository: String) -> Result<Grant> {
     let role = form.text("role");
     if role.parse::<Role>()? < Role::Maintainer {
         form.required("ref", "a branch or tag, or * for all")?;
-        form.required("path", "the beginning of paths, or * for all")?;
+        form.required("path", "a directory or an object, or * for all")?;
     }
     let limit =
         |typed: &str| if ["*", ""].contains(&typed.trim()) { String::new() } else { typed.to_owned() };

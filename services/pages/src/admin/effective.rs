@@ -19,7 +19,6 @@ const GROUPS: usize = 20;
 #[template(path = "effective.html")]
 pub(super) struct Effective {
     is_suspended: bool,
-    is_unrestricted: bool,
     roles: Vec<(Grant, Vec<Source>)>,
     policies: Vec<(ShownPolicy, Vec<Source>)>,
 }
@@ -50,12 +49,7 @@ impl Effective {
             let has_it = |access: &Access| access.policies.iter().any(|held| held.name == policy.name);
             (ShownPolicy::new(visit, policy), sources(own, &groups, has_it))
         });
-        Ok(Self {
-            is_suspended: all.suspended,
-            is_unrestricted: all.unrestricted,
-            roles,
-            policies: policies.collect(),
-        })
+        Ok(Self { is_suspended: all.suspended, roles, policies: policies.collect() })
     }
 }
 

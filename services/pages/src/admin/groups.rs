@@ -55,19 +55,7 @@ pub(crate) async fn list(visit: &Visit) -> Answer {
         visit.may(Action::CreateGroup, Resource::Group("*")),
     );
     let rows = groups.into_iter().map(row).collect();
-    visit.page(
-        "Groups",
-        &List {
-            title: "Groups",
-            noun: "group",
-            hint,
-            filter,
-            rows,
-            has_unrestricted: false,
-            may_create,
-            pager,
-        },
-    )
+    visit.page("Groups", &List { title: "Groups", noun: "group", hint, filter, rows, may_create, pager })
 }
 
 pub(crate) async fn create(visit: &Visit) -> Answer {

@@ -3,11 +3,11 @@
 use std::time::Duration;
 
 use askama::Template;
-use braid_metadata::{ListUnrestrictedUsers, Service};
+use braid_metadata::Service;
 use braid_policy::{Action, Resource};
 use braid_types::Result;
 use braid_wire::{
-    AccessKey, CreateAccessKey, CreateExpiringAccessKey, CreateUserWithGrants, DeleteAccessKey, DeleteUser,
+    AccessKey, CreateAccessKey, CreateExpiringAccessKey, CreateUser, DeleteAccessKey, DeleteUser,
     ListAccessKeys, ListUsers, NewAccessKey, ResumeUser, RevokeAllTokens, RevokeToken, Subject, SuspendUser,
     User,
 };
@@ -33,8 +33,6 @@ pub(super) struct List {
     pub(super) hint: &'static str,
     pub(super) filter: String,
     pub(super) rows: Vec<Row>,
-    /// Whether roles are in use, while some users have full access because they have none.
-    pub(super) has_unrestricted: bool,
     pub(super) may_create: bool,
     pub(super) pager: Pager,
 }
@@ -91,31 +89,23 @@ pub(crate) async fn list(visit: &Visit) -> Answer {
     };
     let mut users = visit.call(Service::list_users, asked).await?.users;
     let pager = visit.cut(&mut users, |user| user.name.clone());
-    let unrestricted = visit.call(Service::list_unrestricted_users, ListUnrestrictedUsers).await?;
-    let has_unrestricted = unrestricted.roles_in_use && !unrestricted.users.is_empty();
-    let row = |user: User| {
-        let marks = [(user.suspended, "suspended"), (user.unrestricted && has_unrestricted, "full access")];
-        Row {
-            link: link(&user.name),
-            marks: marks.into_iter().filter_map(|(applies, mark)| applies.then_some(mark)).collect(),
-            description: format!("created {}", visit.when(user.created_at).rough),
-            name: user.name,
-        }
+    let row = |user: User| Row {
+        link: link(&user.name),
+        marks: user.suspended.then_some("suspended").into_iter().collect(),
+        description: format!("created {}", visit.when(user.created_at).rough),
+        name: user.name,
     };
     let rows = users.into_iter().map(row).collect();
     let (hint, may_create) = (
         "A new user has no permissions until you give a role or a group.",
         visit.may(Action::CreateUser, Resource::User("*")),
     );
-    visit.page(
-        "Users",
-        &List { title: "Users", noun: "user", hint, filter, rows, has_unrestricted, may_create, pager },
-    )
+    visit.page("Users", &List { title: "Users", noun: "user", hint, filter, rows, may_create, pager })
 }
 
 pub(crate) async fn create(visit: &Visit) -> Answer {
-    let asked = CreateUserWithGrants::new(visit.form.text("name"), Vec::new());
-    done(&link(&visit.call(Service::create_user_with_grants, asked).await?.name), "created")
+    let asked = CreateUser { name: visit.form.text("name") };
+    done(&link(&visit.call(Service::create_user, asked).await?.name), "created")
 }
 
 pub(crate) async fn show(visit: &Visit) -> Answer {

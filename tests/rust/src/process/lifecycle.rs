@@ -27,22 +27,17 @@ async fn the_first_key_is_printed_once_and_goes_on_working() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn the_first_key_and_required_roles_can_come_from_the_environment() {
+async fn the_first_key_can_come_from_the_environment() {
     let data = tempfile::tempdir().unwrap();
     let key = Key {
         id: "AKIAFIRSTKEYOFTHELAK".to_owned(),
         secret: "the-secret-of-the-first-key-of-this-lake".to_owned(),
     };
     for secret in [format!("{}\n", key.secret), "a-later-secret-which-changes-nothing-here".to_owned()] {
-        let environment = [
-            ("BRAID_FIRST_ACCESS_KEY_ID", &*key.id),
-            ("BRAID_FIRST_SECRET_ACCESS_KEY", &secret),
-            ("BRAID_REQUIRE_ROLES", "true"),
-        ];
+        let environment =
+            [("BRAID_FIRST_ACCESS_KEY_ID", &*key.id), ("BRAID_FIRST_SECRET_ACCESS_KEY", &secret)];
         let server = Server::start_with(data.path(), &[], &environment).await;
-        let created = key.run(&server, &["user", "create", &format!("user-{}", &secret[..1])]);
-        assert!(!created.stderr.contains("full access"), "{created:?}");
-        created.ok();
+        key.run(&server, &["user", "create", &format!("user-{}", &secret[..1])]).ok();
         let (_, printed, logged) = server.terminate().await;
         assert!(!printed.contains("ACCESS_KEY") && !logged.contains(&key.secret), "{printed}");
         assert_eq!(logged.contains("is ignored"), secret.starts_with("a-later"), "{logged}");
@@ -60,16 +55,6 @@ async fn the_id_of_the_first_key_does_not_set_an_installation_up_again() {
     assert_eq!(response.status(), 409);
     server.terminate().await;
     key.run(&Server::start(data.path()).await, &["whoami"]).ok();
-}
-
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_start_that_requires_roles_takes_nobodys_access() {
-    let data = tempfile::tempdir().unwrap();
-    let (server, key) = Server::first(data.path()).await;
-    let created = key.run(&server, &["user", "create", "ada"]);
-    assert!(created.stderr.contains("full access"), "{created:?}");
-    server.terminate().await;
-    refused_start(data.path(), &["--require-roles"]).refused(1, &["'ada'", "braid user require-roles"]);
 }
 
 #[tokio::test]

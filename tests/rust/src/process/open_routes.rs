@@ -12,7 +12,6 @@ use super::server::{Key, Server};
 use crate::lake::create_lake;
 
 const S3_DOMAIN: &str = "s3.lake.test";
-const WARNING: &str = "whoever first calls POST /api/v1/setup_lakefs";
 
 /// Returns the operations in the first column of the manual's table.
 fn listed() -> BTreeSet<String> {
@@ -110,9 +109,8 @@ async fn assert_only_listed_are_open(http: &Server, grpc: &Server, state: &str) 
     );
 }
 
-async fn set_up(server: &Server, user: &str, headers: &[(&str, &str)]) -> (u16, Value) {
+async fn set_up(server: &Server, user: &str) -> (u16, Value) {
     let request = crate::http::client().post(format!("http://{}/api/v1/setup_lakefs", server.http));
-    let request = headers.iter().fold(request, |request, (name, value)| request.header(*name, *value));
     let response = request.body(json!({"username": user}).to_string()).send().await.unwrap();
     (response.status().as_u16(), serde_json::from_str(&response.text().await.unwrap()).unwrap())
 }
@@ -132,7 +130,7 @@ async fn only_what_the_manual_lists_works_without_a_key() {
     };
     let before = state();
     assert_only_listed_are_open(&gateway, &node, "a cluster with a key").await;
-    assert_eq!((set_up(&gateway, "second", &[]).await.0, state()), (409, before));
+    assert_eq!((set_up(&gateway, "second").await.0, state()), (409, before));
 
     let data = tempfile::tempdir().unwrap();
     let mut single = Server::start_with(data.path(), &[], &[domain]).await;
@@ -142,25 +140,17 @@ async fn only_what_the_manual_lists_works_without_a_key() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn the_setup_route_serves_only_programs_and_the_operator_is_told() {
+async fn the_setup_route_creates_nothing_and_the_operator_is_told_of_earlier_keys() {
     let cluster = ClusterFixture::new().await;
-    let closed = cluster.gateway_with(&[("BRAID_SETUP_ROUTE", "closed")]).await;
-    let (status, refusal) = set_up(&closed, "visitor", &[]).await;
+    let gateway = cluster.gateway_with(&[]).await;
+    let (status, refusal) = set_up(&gateway, "visitor").await;
     assert!(status == 403 && refusal.to_string().contains("braid key create"), "{refusal}");
-    assert!(!closed.terminate().await.2.contains(WARNING));
-
-    let open = cluster.gateway_with(&[]).await;
-    for header in [("origin", "https://other.test"), ("sec-fetch-site", "same-origin")] {
-        assert_eq!(set_up(&open, "page", &[header]).await.0, 403, "{header:?}");
-    }
-    let login = crate::http::client().post(format!("http://{}/api/v1/auth/login", open.http));
+    let login = crate::http::client().post(format!("http://{}/api/v1/auth/login", gateway.http));
     assert_eq!(login.header("origin", "https://other.test").send().await.unwrap().status(), 403);
-    let (status, made) = set_up(&open, "visitor", &[]).await;
-    assert_eq!(status, 200);
-    assert!(open.terminate().await.2.contains(WARNING));
 
-    let (created, earlier) =
-        (cluster.create_key(), format!("{} of 'visitor'", made["access_key_id"].as_str().unwrap()));
+    let first = cluster.create_key();
+    assert!(!first.stderr.contains("exist already"), "{first:?}");
+    let (created, earlier) = (cluster.create_key(), format!("{} of 'ada'", printed_key(&first.stdout).id));
     assert!(
         created.stderr.contains(&earlier) && !created.stderr.contains(&printed_key(&created.stdout).id),
         "{created:?}"
@@ -170,5 +160,5 @@ async fn the_setup_route_serves_only_programs_and_the_operator_is_told() {
         ("BRAID_FIRST_SECRET_ACCESS_KEY", "the-secret-of-the-operator"),
     ];
     let log = cluster.gateway_with(&first_key).await.terminate().await.2;
-    assert!(log.contains("is ignored") && log.contains(&earlier) && !log.contains(WARNING), "{log}");
+    assert!(log.contains("is ignored") && log.contains(&earlier), "{log}");
 }

@@ -99,8 +99,17 @@ async fn answers_as_before(upgraded: &Upgraded) {
             true => old.replace("and no content remains", "and lists no content that remains"),
             false => old.to_owned(),
         };
-        let found: String =
-            found.split_inclusive('\n').filter(|line| !line.contains("it did not search")).collect();
+        // The upgrade turns full access by default into the role admin.
+        let old = old.replace(r#""unrestricted":false,"#, "");
+        let is_new_role = |found: &str| {
+            line.starts_with("grants")
+                && found.contains(r#""role":"admin""#)
+                && !old.contains(found.trim_end())
+        };
+        let found: String = found
+            .split_inclusive('\n')
+            .filter(|line| !line.contains("it did not search") && !is_new_role(line))
+            .collect();
         assert_eq!(found.lines().count(), old.lines().count(), "{line}: {found}");
         for (found, old) in found.lines().zip(old.lines()) {
             let parse = |text: &str| serde_json::from_str(text).unwrap_or_else(|_| Value::from(text));

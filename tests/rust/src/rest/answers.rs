@@ -137,9 +137,12 @@ async fn the_first_commit_has_no_author_and_an_uncommitted_deletion_no_bytes() {
 async fn the_warnings_of_the_service_are_in_a_header() {
     let folder = tempfile::tempdir().unwrap();
     let served = serve(folder.path()).await;
-    let user = served.send(Method::POST, "/auth/users", &serde_json::json!({ "id": "ada" }));
-    let answer = user.send().await.unwrap();
+    let resource = "arn:lakefs:fs:::repository/lake/object/hr/";
+    let statement =
+        serde_json::json!({ "effect": "deny", "action": ["fs:ReadObject"], "resource": resource });
+    let policy = serde_json::json!({ "id": "narrow", "statement": [statement] });
+    let answer = served.send(Method::POST, "/auth/policies", &policy).send().await.unwrap();
     assert_eq!(answer.status(), StatusCode::CREATED);
-    assert!(answer.headers()["braid-warning"].to_str().unwrap().contains("full access"));
+    assert!(answer.headers()["braid-warning"].to_str().unwrap().contains("hr/"));
     served.server.stop().await.unwrap();
 }

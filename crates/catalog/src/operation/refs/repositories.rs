@@ -17,6 +17,7 @@ use crate::guards::reuse::note_deletion;
 use crate::jobs::deleting::refuse_running_erasure;
 use crate::model::protection::{DirectChange, Protection};
 use crate::model::request_context::RequestContext;
+use crate::ports::repository_access::RepositoryAccess;
 use crate::record::gc::{Deadline, GcKey};
 use crate::record::gc_run::{self, DeletionState, GcRun};
 use crate::record::pending_deletion::{self, PendingDeletion};
@@ -248,20 +249,21 @@ impl Context {
     /// It first suspends the leases of readers and waits them out, so no process serves the repository once it is deleted.
     #[boxed]
     pub async fn delete_repository(&self, name: &RepositoryName, by: &RequestContext) -> Result<()> {
-        self.delete_repository_if(name, false, by).await
+        self.delete_repository_if(name, false, None, by).await
     }
 
     /// Like [`delete_repository`](Self::delete_repository). With `only_emptied`, a repository is not found unless the deletion
-    /// of its data has finished. That spares a new repository of the same name.
+    /// of its data has finished. That spares a new repository of the same name. The `access` ends with the repository.
     #[boxed]
     pub async fn delete_repository_if(
         &self,
         name: &RepositoryName,
         only_emptied: bool,
+        access: Option<&dyn RepositoryAccess>,
         by: &RequestContext,
     ) -> Result<()> {
         let mut waited = None;
-        while let Some(suspension) = self.delete_or_suspend(name, only_emptied, by, waited).await? {
+        while let Some(suspension) = self.delete_or_suspend(name, only_emptied, access, by, waited).await? {
             self.read_leases.wait_out().await;
             waited = Some(suspension);
         }
@@ -274,6 +276,7 @@ impl Context {
         &self,
         name: &RepositoryName,
         only_emptied: bool,
+        access: Option<&dyn RepositoryAccess>,
         by: &RequestContext,
         waited: Option<(RepositoryId, u64)>,
     ) -> Result<Option<(RepositoryId, u64)>> {
@@ -313,6 +316,9 @@ impl Context {
             // Hold the fence exclusively, so that no more branches or tags are created.
             let held = repository.fence().exclusive(&mut *txn, self.settings.lock_wait).await?;
             held.seal(&mut *txn);
+            if let Some(access) = access {
+                access.end(&mut *txn, name).await?;
+            }
             note_deletion(&mut *txn, &repository, self.now()).await?;
             txn.delete(record::repository::key(name));
             // Receipts outlive their repository.

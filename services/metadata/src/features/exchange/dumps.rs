@@ -124,9 +124,7 @@ impl Service {
         request.storage_namespace.iter_mut().for_each(|namespace| self.respell(namespace));
         let call = call!(RESTORE_REFS, request.repository);
         let open = move |request: wire::RestoreRefs, by: RequestContext| async move {
-            let name = request.repository.clone();
             let restore = self.catalog.restore(restore_request(request)?, &by).await?;
-            self.warn_of_earlier_grants(caller, &name).await;
             self.honour_erasures(restore.storage_namespace()).await?;
             let state = (restore, self.erasures().service()?, caller.warnings.clone());
             Ok(items_of(state, async |(mut restore, service, warnings)| {

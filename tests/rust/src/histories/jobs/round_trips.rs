@@ -64,7 +64,7 @@ impl Server {
         let installation = Installation::new(1, Arc::new(Log::new())).await;
         let node = installation.open().await.unwrap();
         let key = node.keys.new_key();
-        node.keys.create_user("ada", None).await.unwrap();
+        node.keys.create_user("ada", &[]).await.unwrap();
         node.keys.add_key("ada", &key, None).await.unwrap();
         let caller = Caller::new(node.keys.authenticate(&key.id, key.secret.expose(), None).await.unwrap());
         let mut server = Self { installation, node, caller, names: 0 };

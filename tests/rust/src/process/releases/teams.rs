@@ -7,7 +7,7 @@ use super::Upgraded;
 pub(super) fn all_work(upgraded: &Upgraded) {
     bindings_and_kept_denies_hold(upgraded);
     authors_and_approvers_are_known(upgraded);
-    suspensions_and_required_roles_hold(upgraded);
+    suspensions_hold(upgraded);
 }
 
 fn bindings_and_kept_denies_hold(upgraded: &Upgraded) {
@@ -29,12 +29,10 @@ fn authors_and_approvers_are_known(upgraded: &Upgraded) {
     upgraded.run(&format!("pr merge {}", upgraded.read("pull").trim())).ok();
 }
 
-fn suspensions_and_required_roles_hold(upgraded: &Upgraded) {
+fn suspensions_hold(upgraded: &Upgraded) {
     let watch = || upgraded.run_with_key("suspended-key", "watch teams --consumer own --until-now");
     watch().refused(1, &["suspended"]);
     upgraded.run("user resume di").ok();
     watch().ok();
     assert!(upgraded.run("token list -o json --user cy").json().is_empty());
-    upgraded.run("user create newcomer").ok();
-    assert!(!upgraded.run("user list").ok().contains("full access"));
 }

@@ -94,20 +94,15 @@ async fn a_start_that_fails_and_a_tool_leave_an_older_store_as_it_is() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn roles_that_cannot_be_required_stop_the_start_before_the_upgrade() {
-    let unpacked = unpack("format-1");
-    let data = unpacked.path().join("data");
-    start_and_fail(&data, &["--require-roles"], &[]).refused(1, &["'ada' has no role"]);
-    binary::run(&["key", "create", "--data", data.to_str().unwrap()], &[]).refused(1, &["have format 1"]);
-}
-
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn an_upgrade_by_hand_says_what_it_did_and_a_second_one_changes_nothing() {
     let unpacked = unpack("format-1");
     let data = unpacked.path().join("data");
     let upgrade = || binary::run(&["kv", "upgrade", "--data", data.to_str().unwrap()], &[]).ok();
     let said = upgrade();
     assert!(said.contains("from 1 to 6") && said.contains("all repositories (1)"), "{said}");
+    for user in ["ada", "admin"] {
+        assert!(said.contains(&format!("user '{user}' had full access without a role")), "{said}");
+    }
     let rows = read_rows(&data).await;
     let formats: Vec<_> = rows
         .iter()

@@ -114,7 +114,7 @@ impl Context {
             repeatable(txn.finish(name.as_str()).await)
         })
         .await?;
-        self.delete_repository_if(name, false, by).await
+        self.delete_repository_if(name, false, None, by).await
     }
 
     /// Makes the copy with the digest of `finished` the repository, which stays read-only if it was in lakeFS. If the storage namespace is held

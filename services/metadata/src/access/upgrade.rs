@@ -1,0 +1,40 @@
+//! The permissions of a store from before data format 6.
+
+use braid_auth::AccessChange;
+use braid_boxed::boxed;
+use braid_types::{Code, RepositoryName, Result};
+
+use super::grants::described;
+use crate::service::Service;
+
+#[boxed]
+impl Service {
+    /// Converts the permissions of an older data format, and tells `report` of each user or group whose permissions change.
+    pub async fn convert_access(&self, report: &(dyn Fn(String) + Sync)) -> Result<()> {
+        for name in self.keys.convert_default_access().await? {
+            report(format!("user '{name}' had full access without a role, and now has the role admin"));
+        }
+        for (subject, grant) in self.keys.grants().await? {
+            let held = format!("the role {grant} of {}", described(&subject));
+            if self.is_absent(&grant.repository).await? {
+                // It may have outlived its repository, and would then give away the next one of that name.
+                self.keys.change_access(&AccessChange::Revoke(subject, grant)).await?;
+                report(format!("revoked {held}, because there is no such repository"));
+            } else if let Some(path) = grant.object() {
+                report(format!(
+                    "{held} now reaches only that object and the directory '{path}/'; other names that begin so need a policy"
+                ));
+            }
+        }
+        Ok(())
+    }
+
+    /// Returns whether `named` is the name of one repository, which does not exist.
+    async fn is_absent(&self, named: &str) -> Result<bool> {
+        let Ok(name) = RepositoryName::new(named) else { return Ok(false) };
+        match self.catalog.repository(&name).await {
+            Err(error) if error.code() == Code::RepositoryNotFound => Ok(true),
+            found => found.map(|_| false),
+        }
+    }
+}
