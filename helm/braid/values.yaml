@@ -92,9 +92,9 @@ storage:
 tls:
   # -- Whether gRPC is encrypted. Clients send access keys by TLS only, or to their own machine: turn it off only if something in front of the nodes does it
   enabled: true
-  # -- Also encrypt the HTTP and monitoring ports, and use mutual TLS between pods. The certificate must [name the pods](../../docs/operations/kubernetes.md#tls)
+  # -- Also encrypt the HTTP and monitoring ports, and the workers' port for data. The certificate must [name them](../../docs/operations/kubernetes.md#tls)
   allPorts: false
-  # -- Secret with `tls.crt` and `tls.key`, and `ca.crt` with `tls.allPorts` or if clients do not know the CA
+  # -- Secret with `tls.crt` and `tls.key`, and `ca.crt` if clients do not know the CA, or for the PodMonitor with `tls.allPorts`
   secretName: ""
   certManager:
     # -- Issuer of cert-manager that makes the certificate, instead of `tls.secretName`

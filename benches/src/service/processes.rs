@@ -41,7 +41,8 @@ impl Process {
     async fn serving(mut child: Child) -> anyhow::Result<Self> {
         let mut limits = Limits::of(child.id()?);
         variable("CAP_MIB")?.map(|cap| limits.memory((cap as u64) << 20)).transpose()?;
-        let grpc = child.printed_after("gRPC ").await?.trim_start_matches("http://").to_owned();
+        let url = child.printed_after("gRPC ").await?;
+        let grpc = url.trim_start_matches("https://").trim_start_matches("http://").to_owned();
         let http = child.printed_after("HTTP ").await?.trim_start_matches("http://").parse()?;
         Ok(Self { limits, child, grpc, http })
     }

@@ -93,11 +93,6 @@ impl PostgresUri {
         self.servers.iter().map(endpoint).collect()
     }
 
-    /// Returns whether connections never go without TLS.
-    pub fn requires_tls(&self) -> bool {
-        self.servers.iter().any(|server| self.ssl_mode(server) >= SslMode::Require)
-    }
-
     /// Unlike libpq, the default verifies the server, unless that is on this machine.
     pub(crate) fn ssl_mode(&self, server: &Server) -> SslMode {
         let has_files = self.tls.authorities.is_some() || self.tls.certificate.is_some();

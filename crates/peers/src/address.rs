@@ -5,8 +5,6 @@ use std::time::Duration;
 use braid_types::flow_control::{CONNECTION_WINDOW, STREAM_WINDOW};
 use tonic::transport::Endpoint;
 
-const CONNECT_TIMEOUT: Duration = Duration::from_millis(500);
-
 /// A hung process is detected after this interval plus the probe timeout.
 const PROBE_INTERVAL: Duration = Duration::from_secs(5);
 const PROBE_TIMEOUT: Duration = Duration::from_secs(2);
@@ -41,8 +39,6 @@ pub(crate) fn endpoint(process: &'static str, address: &str) -> Result<Endpoint,
     }
     let endpoint = Endpoint::from_shared(format!("http://{address}")).map_err(|_| invalid())?;
     Ok(endpoint
-        .connect_timeout(CONNECT_TIMEOUT)
-        .tcp_nodelay(true)
         .http2_keep_alive_interval(PROBE_INTERVAL)
         .keep_alive_timeout(PROBE_TIMEOUT)
         .initial_stream_window_size(STREAM_WINDOW)

@@ -21,7 +21,7 @@ fn large_body() -> Body {
 
 #[tokio::test]
 async fn unread_requests_and_responses_block_no_other_call() {
-    let (key, listener) = (InstallationKey::new([0; 32]), TcpListener::bind("127.0.0.1:0").await.unwrap());
+    let (key, listener) = (InstallationKey::from([0; 32]), TcpListener::bind("127.0.0.1:0").await.unwrap());
     let address = listener.local_addr().unwrap().to_string();
     let answer = service_fn(|request: Request<Body>| async move {
         match request.uri().path() {
@@ -31,7 +31,7 @@ async fn unread_requests_and_responses_block_no_other_call() {
         Ok::<_, Infallible>(Response::new(large_body()))
     });
     tokio::spawn(key.server().serve_with_incoming(answer, key.incoming(listener)));
-    let channel = crate::address::endpoint("worker", &address).unwrap().connect_lazy();
+    let channel = key.channel("worker", &address).unwrap();
     let call = |path| channel.clone().oneshot(Request::post(path).body(large_body()).unwrap());
     let calls = async {
         let mut unread = Vec::new();

@@ -1,8 +1,9 @@
-//! TLS for servers and for the connections between them. Certificates are read again when their files change.
+//! TLS for servers, whose certificates are read again when their files change, and for the connections between them, whose
+//! certificates are derived from a key.
 
-mod client;
 mod client_certificate;
 mod connection;
+mod derived;
 mod holder;
 mod pem;
 mod reloading;
@@ -14,9 +15,9 @@ pub mod testing;
 #[cfg(test)]
 mod tests;
 
-pub use client::ClientTls;
 pub use client_certificate::{ClientCertificate, RefusedCertificate};
 pub use connection::{Connection, Peer, incoming};
+pub use derived::{DerivedTls, HandshakeError};
 pub use holder::Holder;
 pub use reloading::{Decode, InvalidTls};
 pub use server::{Clients, Protocol, ServerTls, TlsFiles};

@@ -35,8 +35,6 @@ pub enum Clients {
         /// PEM file with their revocation lists. With it, every authority needs a list that has not expired.
         revocations: Option<PathBuf>,
     },
-    /// A certificate from the authorities in this PEM file, or no connection.
-    Required(PathBuf),
 }
 
 /// What a port offers by ALPN.
@@ -52,6 +50,7 @@ pub enum Protocol {
 #[derive(Clone)]
 pub struct ServerTls(pub(crate) Arc<Reloading<Loaded>>);
 
+#[derive(Clone)]
 pub(crate) struct Loaded {
     pub(crate) config: Arc<ServerConfig>,
     pub(crate) clients: Arc<dyn ClientCertVerifier>,
@@ -65,21 +64,23 @@ impl ServerTls {
     /// Names the file that is missing or invalid.
     pub fn load(files: &TlsFiles, clients: &Clients, protocol: Protocol) -> Result<Self, InvalidTls> {
         let mut paths = vec![&*files.certificates, &files.key];
-        match clients {
-            Clients::Anonymous => {}
-            Clients::Optional { authorities, revocations } => {
-                paths.extend([Some(authorities.as_path()), revocations.as_deref()].into_iter().flatten());
-            }
-            Clients::Required(authorities) => paths.push(authorities),
+        if let Clients::Optional { authorities, revocations } = clients {
+            paths.extend([Some(authorities.as_path()), revocations.as_deref()].into_iter().flatten());
         }
-        let is_optional = matches!(clients, Clients::Optional { .. });
-        let build = Box::new(move |files: &[File]| build(files, is_optional, protocol));
+        let build = Box::new(move |files: &[File]| build(files, protocol));
         Ok(Self(Arc::new(Reloading::new(&paths, files.decode, build)?)))
+    }
+
+    pub(crate) fn without_files(loaded: Loaded) -> Self {
+        let fixed =
+            Reloading::new(&[], std::convert::identity, Box::new(move |_: &[File]| Ok(loaded.clone())));
+        Self(Arc::new(fixed.expect("it reads no file")))
     }
 }
 
-fn build(files: &[File], is_optional: bool, protocol: Protocol) -> Result<Loaded, InvalidTls> {
+fn build(files: &[File], protocol: Protocol) -> Result<Loaded, InvalidTls> {
     let clients = files.get(2).map(|authorities| verifier(authorities, files.get(3))).transpose()?;
+    let is_optional = clients.is_some();
     let clients = clients.unwrap_or_else(|| Arc::new(NoClientAuth));
     let at_handshake =
         if is_optional { Arc::new(VerifiedLater(Arc::clone(&clients))) } else { Arc::clone(&clients) };

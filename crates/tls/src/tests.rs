@@ -1,12 +1,16 @@
 use std::io;
+use std::path::Path;
+use std::sync::Arc;
 
+use rustls::ClientConfig;
 use tempfile::TempDir;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::{TcpListener, TcpStream};
+use tokio_rustls::TlsConnector;
 
-use crate::reloading::INTERVAL;
+use crate::reloading::{File, INTERVAL};
 use crate::testing::Authority;
-use crate::{ClientTls, Clients, Connection, Peer, Protocol, ServerTls, TlsFiles};
+use crate::{Clients, Connection, Peer, Protocol, ServerTls, TlsFiles, pem};
 
 fn authority() -> (Authority, TempDir) {
     let folder = tempfile::tempdir().unwrap();
@@ -17,13 +21,23 @@ fn server(files: &TlsFiles, clients: &Clients) -> ServerTls {
     ServerTls::load(files, clients, Protocol::Grpc).unwrap()
 }
 
+fn client(files: &TlsFiles, authorities: &Path) -> TlsConnector {
+    let read = |path: &Path| File { path: path.to_owned(), content: std::fs::read(path).unwrap() };
+    let config = ClientConfig::builder_with_provider(pem::provider())
+        .with_safe_default_protocol_versions()
+        .unwrap()
+        .with_root_certificates(pem::authorities(&read(authorities)).unwrap())
+        .with_client_cert_resolver(pem::identity(&read(&files.certificates), &read(&files.key)).unwrap());
+    TlsConnector::from(Arc::new(config))
+}
+
 /// Sends one byte, and returns what the server knows of the client.
-async fn connect(server: &ServerTls, client: &ClientTls) -> io::Result<Peer> {
+async fn connect(server: &ServerTls, client: &TlsConnector) -> io::Result<Peer> {
     let listener = TcpListener::bind("127.0.0.1:0").await?;
     let stream = TcpStream::connect(listener.local_addr()?).await?;
     let mut connection = Connection::new(listener.accept().await?.0, Some(server));
     let send = async {
-        let mut stream = client.connect("localhost", stream).await?;
+        let mut stream = client.connect("localhost".try_into().unwrap(), stream).await?;
         stream.write_all(b"x").await.map(|()| stream)
     };
     tokio::try_join!(send, connection.read_u8())?;
@@ -38,9 +52,7 @@ fn verdict(peer: &Peer) -> String {
 async fn a_client_is_named_or_told_why_not_also_on_a_connection_that_is_open() {
     let ((ours, _folder), (other, _other_folder)) = (authority(), authority());
     let server = server(&ours.issue("server"), &ours.clients());
-    let peer = async |files| {
-        connect(&server, &ClientTls::load(&files, &ours.file("ca.pem")).unwrap()).await.unwrap()
-    };
+    let peer = async |files| connect(&server, &client(&files, &ours.file("ca.pem"))).await.unwrap();
     let (ada, bob) = (peer(ours.issue("ada")).await, peer(ours.issue("bob")).await);
     assert_eq!((verdict(&ada), verdict(&bob)), ("ada".into(), "bob".into()));
     assert_eq!(verdict(&peer(ours.issue_until("old", 2021)).await), "the client certificate has expired");
@@ -51,29 +63,18 @@ async fn a_client_is_named_or_told_why_not_also_on_a_connection_that_is_open() {
 }
 
 #[tokio::test]
-async fn both_sides_follow_their_files_and_survive_invalid_ones() {
+async fn a_server_follows_its_files_and_survives_invalid_ones() {
     let (old, folder) = authority();
     let (files, authorities) = (old.issue("node"), old.file("ca.pem"));
-    let server = server(&files, &Clients::Required(authorities.clone()));
-    let client = ClientTls::load(&files, &authorities).unwrap();
+    let (server, stale) = (server(&files, &old.clients()), client(&files, &authorities));
     std::fs::write(&files.key, "half written").unwrap();
     tokio::time::sleep(INTERVAL).await;
-    connect(&server, &client).await.unwrap();
+    connect(&server, &stale).await.unwrap();
 
-    let kept = tempfile::tempdir().unwrap();
-    std::fs::copy(&authorities, kept.path().join("ca.pem")).unwrap();
-    let stale = ClientTls::load(&old.issue("stale"), &kept.path().join("ca.pem")).unwrap();
-    Authority::new(folder.path()).issue("node");
+    let renewed = client(&Authority::new(folder.path()).issue("node"), &authorities);
     tokio::time::sleep(INTERVAL).await;
-    connect(&server, &client).await.unwrap();
+    assert_eq!(verdict(&connect(&server, &renewed).await.unwrap()), "node");
     connect(&server, &stale).await.unwrap_err();
-}
-
-#[tokio::test]
-async fn a_required_certificate_is_checked_in_the_handshake() {
-    let ((ours, _folder), (other, _other_folder)) = (authority(), authority());
-    let server = server(&ours.issue("server"), &Clients::Required(ours.file("ca.pem")));
-    connect(&server, &ClientTls::load(&other.issue("eve"), &ours.file("ca.pem")).unwrap()).await.unwrap_err();
 }
 
 #[test]
@@ -89,7 +90,11 @@ fn a_file_of_no_use_is_named() {
             Clients::Anonymous,
             "one.key': it has no certificate",
         ),
-        (one.clone(), Clients::Required(authority.file("none.pem")), "cannot read the TLS file"),
+        (
+            one.clone(),
+            Clients::Optional { authorities: authority.file("none.pem"), revocations: None },
+            "cannot read the TLS file",
+        ),
         (one, as_list, "other.pem': it has no revocation list"),
     ];
     for (files, clients, said) in cases {

@@ -43,11 +43,6 @@ helm.sh/chart: {{ .root.Chart.Name }}-{{ .root.Chart.Version }}
 {{- if .Values.monitoring.port }}monitoring{{ else }}http{{ end }}
 {{- end }}
 
-{{/* What follows the pod's name in the address of a worker. A wildcard in a certificate matches only with two or more labels after it. */}}
-{{- define "braid.workerDomain" -}}
-{{- include "braid.name" . }}-worker{{ if .Values.tls.allPorts }}.{{ .Release.Namespace }}.svc{{ end }}
-{{- end }}
-
 {{/* Whether a kind of pod runs in a cluster: `true` or nothing. Coordinators are for workers. */}}
 {{- define "braid.runs" -}}
 {{- $part := index .root.Values .role }}

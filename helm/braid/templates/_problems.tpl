@@ -54,11 +54,6 @@
 {{- if not (include "braid.tlsSecret" .) }}
 {{- $problems = append $problems "tls.allPorts needs tls.enabled=true, and a certificate in tls.secretName or tls.certManager.issuer" }}
 {{- end }}
-{{- range $variable, $_ := .Values.settings }}
-{{- if hasPrefix "BRAID_CLUSTER_TLS_" $variable }}
-{{- $problems = append $problems (printf "settings.%s and tls.allPorts are both set. Choose one" $variable) }}
-{{- end }}
-{{- end }}
 {{- if and (eq .Values.mode "single") (hasPrefix "http://" .Values.single.publicUrl) }}
 {{- $problems = append $problems "single.publicUrl begins with http://, but tls.allPorts encrypts that port. Set it to https://HOST:PORT, with a host that the certificate names" }}
 {{- end }}

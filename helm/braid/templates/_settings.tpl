@@ -20,7 +20,7 @@
 {{- else if .Values.worker.replicas }}
 {{- $workers := list }}
 {{- range until (int .Values.worker.replicas) }}
-{{- $workers = append $workers (printf "%s-worker-%d.%s:8002" $name . (include "braid.workerDomain" $)) }}
+{{- $workers = append $workers (printf "%s-worker-%d.%s-worker:8002" $name . $name) }}
 {{- end }}
 {{- $_ := set $set "BRAID_WORKERS" (join "," $workers) }}
 {{- end }}

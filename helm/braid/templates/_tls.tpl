@@ -3,18 +3,12 @@
 {{- $secret := include "braid.tlsSecret" .root }}
 {{- $prefixes := list }}
 {{- if has .role (list "metadata" "single") }}{{ $prefixes = append $prefixes "BRAID_TLS" }}{{ end }}
-{{- if .root.Values.tls.allPorts }}
-{{- $prefixes = append $prefixes "BRAID_HTTP_TLS" }}
-{{- if ne .role "single" }}{{ $prefixes = append $prefixes "BRAID_CLUSTER_TLS" }}{{ end }}
-{{- end }}
+{{- if .root.Values.tls.allPorts }}{{ $prefixes = append $prefixes "BRAID_HTTP_TLS" }}{{ end }}
 {{- if and $secret $prefixes }}
 env:
   {{- range $prefixes }}
   - {name: {{ . }}_CERT, value: /etc/braid/tls/tls.crt}
   - {name: {{ . }}_KEY, value: /etc/braid/tls/tls.key}
-  {{- end }}
-  {{- if has "BRAID_CLUSTER_TLS" $prefixes }}
-  - {name: BRAID_CLUSTER_TLS_CA, value: /etc/braid/tls/ca.crt}
   {{- end }}
 mounts:
   - {name: tls, mountPath: /etc/braid/tls, readOnly: true}

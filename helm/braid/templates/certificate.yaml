@@ -3,14 +3,12 @@
 {{- $name := include "braid.name" $ }}
 {{- $cluster := eq $.Values.mode "cluster" }}
 {{- $services := list (printf "%s%s" $name (ternary "-metadata" "" $cluster)) }}
-{{- $pods := list }}
+{{- $names := list }}
 {{- if and .allPorts $cluster }}
 {{- $services = append $services (printf "%s-gateway" $name) }}
-{{- /* As many pods as there can be, so that scaling needs no new certificate. */}}
-{{- $pods = list (printf "*.%s" (include "braid.workerDomain" $)) }}
-{{- range until 5 }}{{ $pods = append $pods (printf "%s-coordinator-%d.%s-coordinator" $name . $name) }}{{ end }}
+{{- /* Clients read cached data from the workers themselves. */}}
+{{- if $.Values.worker.cache.dataPercent }}{{ $names = list (printf "*.%s-worker.%s.svc" $name $.Release.Namespace) }}{{ end }}
 {{- end }}
-{{- $names := list }}
 {{- range $service := $services }}
 {{- $names = append $names $service }}
 {{- range list "" ".svc" ".svc.cluster.local" }}
@@ -27,12 +25,9 @@ metadata:
 spec:
   secretName: {{ include "braid.name" $ }}-tls
   issuerRef: {name: {{ .certManager.issuer }}, kind: {{ .certManager.kind }}}
-  dnsNames: {{- concat $names $pods .certManager.dnsNames | uniq | toYaml | nindent 4 }}
+  dnsNames: {{- concat $names .certManager.dnsNames | uniq | toYaml | nindent 4 }}
   {{- if $localhost }}
   ipAddresses: [127.0.0.1, "::1"]
-  {{- end }}
-  {{- if $pods }}
-  usages: [digital signature, server auth, client auth]
   {{- end }}
   duration: {{ .certManager.duration }}
   renewBefore: {{ .certManager.renewBefore }}

@@ -14,7 +14,7 @@
 {{- if include "braid.runs" (dict "root" . "role" "coordinator") }}
 {{- $_ := set $pod "env" (concat $env (list
   (dict "name" "POD" "valueFrom" (dict "fieldRef" (dict "fieldPath" "metadata.name")))
-  (dict "name" "BRAID_ADVERTISE" "value" (printf "$(POD).%s:8002" (include "braid.workerDomain" .))))) }}
+  (dict "name" "BRAID_ADVERTISE" "value" (printf "$(POD).%s-worker:8002" (include "braid.name" .))))) }}
 {{- end }}
 {{- if $data }}
 {{- $url := printf "%s://$(DATA_POD).%s-worker.%s.svc:8004" (include "braid.httpScheme" .) (include "braid.name" .) .Release.Namespace }}

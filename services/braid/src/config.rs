@@ -8,7 +8,6 @@ use braid_auth::MasterKey;
 use braid_cache::FileCacheOptions;
 use braid_metadata::{AuditSettings, LoadSettings, Schedule, Settings};
 use braid_oidc::IssuerConfig;
-use braid_peers::PeerTls;
 use braid_tls::ServerTls;
 use ipnet::IpNet;
 
@@ -57,8 +56,6 @@ pub struct ServerConfig {
     pub coordinators: Vec<String>,
     /// Zone of this process. Workers in the same zone are preferred.
     pub zone: Option<String>,
-    /// TLS identity for connections to the other processes of the cluster; without it, they are not encrypted.
-    pub cluster_tls: Option<PeerTls>,
     /// Where other nodes and gateways reach this one.
     pub forwarding: ForwardingConfig,
     /// The address under which this process is registered, if it is a worker.
@@ -146,7 +143,6 @@ impl ServerConfig {
             workers: Vec::new(),
             coordinators: Vec::new(),
             zone: None,
-            cluster_tls: None,
             forwarding: ForwardingConfig::default(),
             worker_name: None,
             local_worker: None,

@@ -16,7 +16,6 @@ use crate::http::Ports;
 use crate::memory_options::MemoryOptions;
 use crate::options::{MasterKeyOptions, advertised};
 use crate::server::reachable;
-use crate::tls_options::ClusterTls;
 use crate::tls_options::HttpOptions;
 use crate::{http, logging, metrics, ring, shutdown};
 
@@ -51,10 +50,7 @@ pub struct CoordinatorNode {
     #[command(flatten)]
     master_key: MasterKeyOptions,
 
-    #[command(flatten)]
-    tls: ClusterTls,
-
-    /// Address for the processes of the cluster. Without --cluster-tls-cert, keep it inside a private network
+    /// Address for the processes of the cluster
     #[arg(long, value_name = "ADDR", default_value = "127.0.0.1:8003", env = "BRAID_GRPC")]
     grpc: SocketAddr,
 
@@ -71,9 +67,7 @@ impl CoordinatorNode {
     pub(crate) async fn run(self) -> anyhow::Result<()> {
         logging::start("braid-coordinator", "info,openraft=off");
         MemoryOptions::default().apply(0)?;
-        let tls = self.tls.given()?;
-        let scheme = if tls.is_some() { "https" } else { "http" };
-        let key = ring::installation_key(&self.master_key.required()?, ring::COORDINATORS, tls);
+        let key = ring::installation_key(&self.master_key.required()?, ring::COORDINATORS);
         let (grpc, web) = (
             http::bind(self.grpc, "gRPC").await?,
             Ports::bind(self.http, &self.web.given(&Clients::Anonymous)?).await?,
@@ -91,7 +85,7 @@ impl CoordinatorNode {
 
         let signal = shutdown::watch()?;
         println!("Braid {} coordinator is up.", env!("CARGO_PKG_VERSION"));
-        println!("  gRPC     {scheme}://{}", reachable(grpc.local_addr()?));
+        println!("  gRPC     https://{}", reachable(grpc.local_addr()?));
         println!("  HTTP     {}", web.addresses.url());
         web.addresses.print_monitoring();
         println!("  address  {address}");

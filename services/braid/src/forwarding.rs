@@ -44,14 +44,7 @@ pub(crate) async fn open(
         );
         return Ok((None, None));
     };
-    // Whoever has the key of these calls can change branches, just like one who reaches the key-value store.
-    if kv.requires_tls() && config.cluster_tls.is_none() {
-        tracing::warn!(
-            "the key-value store has TLS, so changes of busy branches are forwarded only with --cluster-tls-cert"
-        );
-        return Ok((None, None));
-    }
-    let key = installation_key(master, PEERS, config.cluster_tls.clone());
+    let key = installation_key(master, PEERS);
     let ForwardingConfig { forward_listen, forward_advertise } = &config.forwarding;
     let wanted =
         forward_listen.unwrap_or_else(|| SocketAddr::new(config.grpc.unwrap_or(config.http).ip(), 0));

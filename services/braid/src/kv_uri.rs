@@ -33,13 +33,6 @@ impl KvUri {
         }
     }
 
-    pub(crate) fn requires_tls(&self) -> bool {
-        match self {
-            Self::Postgres(uri) => uri.requires_tls(),
-            Self::Tikv(uri) => uri.tls().is_some(),
-        }
-    }
-
     /// Returns whether the store must be spread; `None` accepts either layout.
     pub(crate) fn spread(&self) -> Option<bool> {
         match self {

@@ -37,7 +37,7 @@ impl LocalCluster {
         let mut cluster =
             Self { jobs: Arc::default(), stop: CancellationToken::new(), tasks: JoinSet::new() };
         config.coordinators = vec![cluster.start_coordinator(&data.join("coordinator"), bootstrap).await?];
-        let key = ring::installation_key(&bootstrap.master, ring::WORKERS, None);
+        let key = ring::installation_key(&bootstrap.master, ring::WORKERS);
         let server = WorkerServer::new(stores, cache, key, Some(cluster.jobs.clone()));
         config.worker_name =
             Some(cluster.start_worker(server, config.coordinators.clone(), bootstrap).await?);
@@ -53,7 +53,7 @@ impl LocalCluster {
             return Err(error).with_context(|| format!("cannot empty '{}'", data.display()));
         }
         let (listener, address) = free_port().await?;
-        let key = ring::installation_key(&bootstrap.master, ring::COORDINATORS, None);
+        let key = ring::installation_key(&bootstrap.master, ring::COORDINATORS);
         let options = CoordinatorOptions {
             data: data.to_owned(),
             address: address.clone(),
@@ -79,7 +79,7 @@ impl LocalCluster {
         bootstrap: &Bootstrap,
     ) -> anyhow::Result<String> {
         let (listener, address) = free_port().await?;
-        let key = ring::installation_key(&bootstrap.master, ring::COORDINATORS, None);
+        let key = ring::installation_key(&bootstrap.master, ring::COORDINATORS);
         let coordinators = Coordinators::new(coordinators, key)?;
         let process = ProcessId(bootstrap.random.bytes());
         let worker =

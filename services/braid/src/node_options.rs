@@ -39,7 +39,6 @@ impl NodeOptions {
             mvcc_retention: cluster.retention(Some(&self.kv))?,
             webhook_hosts: listed(&webhooks.webhook_hosts),
             workers: listed(&workers.workers),
-            cluster_tls: workers.cluster.tls.given()?,
             coordinators: listed(&workers.cluster.coordinators),
             zone: workers.cluster.zone,
             ..ServerConfig::in_cluster(self.kv, master_key, storage)

@@ -20,7 +20,7 @@ use clap::{Args, ValueEnum};
 use crate::azure_options::AzureOptions;
 use crate::kv_uri::KvUri;
 use crate::storage::StorageConfig;
-use crate::tls_options::{ClusterTls, load};
+use crate::tls_options::load;
 use crate::values::{domain, listed_host, switch, url, url_without_path};
 
 /// Variable that holds the master key itself, as an alternative to a file.
@@ -147,9 +147,6 @@ pub(crate) struct RingOptions {
     /// Zone that this process runs in, such as eu-north-1a: nodes ask workers of their own zone first
     #[arg(long, value_name = "ZONE", env = "BRAID_ZONE")]
     pub(crate) zone: Option<String>,
-
-    #[command(flatten)]
-    pub(crate) tls: ClusterTls,
 }
 
 /// Returns the addresses of a list, skipping empty ones, such as that of an empty variable.

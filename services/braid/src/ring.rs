@@ -5,7 +5,7 @@ use std::sync::Arc;
 use braid_auth::MasterKey;
 use braid_cache::{DataWorkers, GrantKeys, WorkerPlace, Workers};
 use braid_coordinator::{Coordinators, Ring};
-use braid_peers::{InstallationKey, PeerTls};
+use braid_peers::InstallationKey;
 use braid_worker::{WorkerConnector, follow_data_caches};
 use tokio_util::sync::CancellationToken;
 
@@ -18,9 +18,9 @@ pub(crate) const WORKERS: &str = "workers";
 pub(crate) const COORDINATORS: &str = "coordinators";
 
 /// Returns the credentials that this process presents to processes of one kind.
-pub(crate) fn installation_key(master: &MasterKey, purpose: &str, tls: Option<PeerTls>) -> InstallationKey {
+pub(crate) fn installation_key(master: &MasterKey, purpose: &str) -> InstallationKey {
     let keys = master.derive_all(purpose);
-    InstallationKey::new(*keys.signing()).accepting(keys.accepted()).with_tls(tls)
+    InstallationKey::new(keys.signing(), &keys.accepted()[1..])
 }
 
 /// Returns the keys of the grants that nodes sign, and workers that cache data check.
@@ -38,13 +38,13 @@ pub(crate) fn cluster(
     if config.workers.is_empty() && config.coordinators.is_empty() {
         return Ok(None);
     }
-    let key = installation_key(master, WORKERS, config.cluster_tls.clone());
+    let key = installation_key(master, WORKERS);
     let workers = braid_worker::connect(&config.workers, key.clone())?.seen_from(config.zone.clone());
     let workers = Arc::new(workers.seen_by(config.worker_name.clone()));
     let coordinators = match &config.coordinators[..] {
         [] => None,
         addresses => {
-            let key = installation_key(master, COORDINATORS, config.cluster_tls.clone());
+            let key = installation_key(master, COORDINATORS);
             Some(Coordinators::new(addresses.to_vec(), key)?)
         }
     };

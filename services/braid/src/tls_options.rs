@@ -3,7 +3,6 @@
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 
-use braid_peers::PeerTls;
 use braid_tls::{Clients, Protocol, ServerTls, TlsFiles};
 use braid_types::text_file::to_utf8;
 use clap::Args;
@@ -56,31 +55,5 @@ pub(crate) struct HttpOptions {
 impl HttpOptions {
     pub(crate) fn given(&self, clients: &Clients) -> anyhow::Result<HttpConfig> {
         Ok(HttpConfig { tls: self.tls.given(clients)?, monitoring: self.monitoring })
-    }
-}
-
-/// TLS options for connections between the processes of a cluster.
-#[derive(Debug, Args)]
-pub(crate) struct ClusterTls {
-    /// PEM file with the certificate chain of this process, for encrypted connections between nodes, workers and coordinators. It names
-    /// the host of the process, and all of them need one
-    #[arg(long, value_name = "FILE", env = "BRAID_CLUSTER_TLS_CERT", requires = "cluster_tls_key")]
-    cluster_tls_cert: Option<PathBuf>,
-
-    /// PEM file with the certificate's private key
-    #[arg(long, value_name = "FILE", env = "BRAID_CLUSTER_TLS_KEY", requires = "cluster_tls_ca")]
-    cluster_tls_key: Option<PathBuf>,
-
-    /// PEM file with the CA that signed the certificates of all processes of the cluster
-    #[arg(long, value_name = "FILE", env = "BRAID_CLUSTER_TLS_CA", requires = "cluster_tls_cert")]
-    cluster_tls_ca: Option<PathBuf>,
-}
-
-impl ClusterTls {
-    /// Loads the certificate, if one was given.
-    pub(crate) fn given(&self) -> anyhow::Result<Option<PeerTls>> {
-        let given = files(self.cluster_tls_cert.as_deref(), self.cluster_tls_key.as_deref())
-            .zip(self.cluster_tls_ca.as_deref());
-        Ok(given.map(|(files, authority)| PeerTls::load(&files, authority)).transpose()?)
     }
 }

@@ -7,7 +7,6 @@ use anyhow::Context;
 use braid_auth::MasterKey;
 use braid_coordinator::{Coordinators, ProcessId, Worker};
 use braid_objects::{StorageUri, Stores};
-use braid_peers::PeerTls;
 use braid_tls::Clients;
 use braid_types::{Random, SystemClock, SystemRandom};
 use braid_worker::{Computer, WorkerServer};
@@ -61,7 +60,7 @@ pub struct WorkerNode {
     #[command(flatten)]
     master_key: MasterKeyOptions,
 
-    /// Address for the nodes of the cluster. Without --cluster-tls-cert, keep it inside a private network
+    /// Address for the nodes of the cluster
     #[arg(long, value_name = "ADDR", default_value = "127.0.0.1:8002", env = "BRAID_GRPC")]
     grpc: SocketAddr,
 
@@ -98,7 +97,7 @@ impl WorkerNode {
         logging::start("braid-worker", "info");
         let cache = self.cache.within(self.memory.bytes());
         self.memory.apply(cache.memory_bytes)?;
-        let (master, tls) = (self.master_key.required()?, self.ring.tls.given()?);
+        let master = self.master_key.required()?;
         let storage = self.s3.storage(&self.storage).await?;
         storage.check()?;
         let stores = storage.stores(None, Arc::new(SystemClock), Arc::new(SystemRandom));
@@ -120,14 +119,13 @@ impl WorkerNode {
         };
         let data = self.data.open(surroundings).await?;
 
-        let registration = self.registration(&master, tls.clone(), grpc.local_addr()?)?;
+        let registration = self.registration(&master, grpc.local_addr()?)?;
         let name = registration.as_ref().map(|(_, worker)| worker.address.clone());
 
-        let scheme = if tls.is_some() { "https" } else { "http" };
         let signal = shutdown::watch()?;
         log_budget();
         println!("Braid {} worker is up.", env!("CARGO_PKG_VERSION"));
-        println!("  gRPC     {scheme}://{}", reachable(grpc.local_addr()?));
+        println!("  gRPC     https://{}", reachable(grpc.local_addr()?));
         println!("  HTTP     {}", web.addresses.url());
         web.addresses.print_monitoring();
         if let Some(data) = &data {
@@ -151,8 +149,8 @@ impl WorkerNode {
                 None => told.await,
             }
         };
-        let key = ring::installation_key(&master, ring::WORKERS, tls.clone());
-        let jobs = self.jobs(&master, tls, name, storage, &stores, &stop)?;
+        let key = ring::installation_key(&master, ring::WORKERS);
+        let jobs = self.jobs(&master, name, storage, &stores, &stop)?;
         let (computer, working) = jobs.unzip();
         let computer = computer.map(|jobs| jobs as Arc<dyn Computer>);
         let server = WorkerServer::new(stores, cache, key, computer);
@@ -171,7 +169,6 @@ impl WorkerNode {
     fn jobs(
         &self,
         master: &MasterKey,
-        cluster_tls: Option<PeerTls>,
         name: Option<String>,
         storage: StorageConfig,
         stores: &Arc<dyn Stores>,
@@ -183,7 +180,6 @@ impl WorkerNode {
             coordinators: listed(&self.ring.coordinators),
             zone: self.ring.zone.clone(),
             worker_name: name,
-            cluster_tls,
             ..ServerConfig::in_cluster(kv.clone(), master.clone(), storage)
         };
         Ok(Some(WorkerJobs::start(config, Arc::clone(stores), stop.clone())))
@@ -193,14 +189,13 @@ impl WorkerNode {
     fn registration(
         &self,
         master: &MasterKey,
-        tls: Option<PeerTls>,
         grpc: SocketAddr,
     ) -> anyhow::Result<Option<(Coordinators, Worker)>> {
         let coordinators = listed(&self.ring.coordinators);
         if coordinators.is_empty() {
             return Ok(None);
         }
-        let key = ring::installation_key(master, ring::COORDINATORS, tls);
+        let key = ring::installation_key(master, ring::COORDINATORS);
         let coordinators = Coordinators::new(coordinators, key)?;
         let random: &dyn Random = &SystemRandom;
         let worker = Worker {

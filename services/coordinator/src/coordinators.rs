@@ -4,12 +4,10 @@ use std::collections::VecDeque;
 use std::sync::Arc;
 use std::time::Duration;
 
-use braid_peers::{InstallationKey, InvalidAddress, check_address};
+use braid_peers::{InstallationKey, InvalidAddress, PeerChannel, check_address};
 use dashmap::DashMap;
 use parking_lot::Mutex;
 use tokio::time::timeout;
-use tonic::service::interceptor::InterceptedService;
-use tonic::transport::Channel;
 use tonic::{Code, Response, Status};
 
 /// Timeout for one coordinator, after which another is tried.
@@ -20,9 +18,6 @@ const MOST_REFERRALS: usize = 3;
 
 /// Metadata key under which a follower names the leader.
 const LEADER: &str = "braid-leader";
-
-/// A connection that signs its calls.
-pub(crate) type Connection = InterceptedService<Channel, InstallationKey>;
 
 /// An error from a request to the coordinators.
 #[derive(Debug, Clone, thiserror::Error)]
@@ -50,7 +45,7 @@ pub enum AskError {
 pub struct Coordinators {
     pub(crate) addresses: Arc<[String]>,
     pub(crate) key: InstallationKey,
-    connections: Arc<DashMap<String, Channel>>,
+    connections: Arc<DashMap<String, PeerChannel>>,
     /// The last known leader.
     leader: Arc<Mutex<Option<String>>>,
 }
@@ -74,24 +69,20 @@ impl Coordinators {
     }
 
     /// Returns the connection to one coordinator.
-    pub(crate) fn connection(&self, address: &str) -> Result<Connection, Status> {
-        let channel = self.connections.get(address).map(|known| known.clone());
-        let channel = match channel {
-            Some(channel) => channel,
-            None => {
-                let channel = self.key.channel("coordinator", address);
-                let channel = channel.map_err(|error| Status::invalid_argument(error.to_string()))?;
-                self.connections.entry(address.to_owned()).or_insert(channel).clone()
-            }
-        };
-        Ok(InterceptedService::new(channel, self.key.clone()))
+    pub(crate) fn connection(&self, address: &str) -> Result<PeerChannel, Status> {
+        if let Some(known) = self.connections.get(address) {
+            return Ok(known.clone());
+        }
+        let channel = self.key.channel("coordinator", address);
+        let channel = channel.map_err(|error| Status::invalid_argument(error.to_string()))?;
+        Ok(self.connections.entry(address.to_owned()).or_insert(channel).clone())
     }
 
     /// Calls one coordinator, with a short timeout.
     pub(crate) async fn ask<T, F: Future<Output = Result<Response<T>, Status>>>(
         &self,
         address: &str,
-        call: impl FnOnce(Connection) -> F,
+        call: impl FnOnce(PeerChannel) -> F,
     ) -> Result<T, Status> {
         self.ask_within(TIMEOUT, address, call).await
     }
@@ -100,10 +91,10 @@ impl Coordinators {
         &self,
         patience: Duration,
         address: &str,
-        call: impl FnOnce(Connection) -> F,
+        call: impl FnOnce(PeerChannel) -> F,
     ) -> Result<T, Status> {
         match timeout(patience, call(self.connection(address)?)).await {
-            Ok(answer) => answer.map(Response::into_inner).map_err(|status| self.key.explain(status)),
+            Ok(answer) => answer.map(Response::into_inner),
             Err(_) => Err(Status::deadline_exceeded(format!("no answer within {patience:?}"))),
         }
     }
@@ -111,7 +102,7 @@ impl Coordinators {
     /// Calls the leader, following redirects.
     pub(crate) async fn ask_leader<T, F: Future<Output = Result<Response<T>, Status>>>(
         &self,
-        call: impl Fn(Connection) -> F,
+        call: impl Fn(PeerChannel) -> F,
     ) -> Result<T, AskError> {
         self.ask_leader_within(TIMEOUT, call).await
     }
@@ -120,7 +111,7 @@ impl Coordinators {
     pub(crate) async fn ask_leader_within<T, F: Future<Output = Result<Response<T>, Status>>>(
         &self,
         patience: Duration,
-        call: impl Fn(Connection) -> F,
+        call: impl Fn(PeerChannel) -> F,
     ) -> Result<T, AskError> {
         let last_leader = self.leader.lock().clone();
         let mut next: VecDeque<String> =

@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use braid_peers::PeerChannel;
 use braid_wire::proto;
 use braid_wire::proto::append_entries_response::Outcome;
 use braid_wire::proto::consensus_service_client::ConsensusServiceClient;
@@ -16,7 +17,7 @@ use openraft::{BasicNode, RaftNetwork, RaftNetworkFactory};
 use tokio::time::timeout;
 use tonic::{Response, Status};
 
-use crate::coordinators::{Connection, Coordinators};
+use crate::coordinators::Coordinators;
 use crate::group::{Group, Snapshot, Vote};
 use crate::record::{
     Malformed, entry_to_wire, position_from_wire, position_to_wire, snapshot_to_wire, vote_from_wire,
@@ -50,7 +51,7 @@ impl Link {
     async fn call<T, F: Future<Output = Result<Response<T>, Status>>>(
         &self,
         patience: Duration,
-        call: impl FnOnce(ConsensusServiceClient<Connection>) -> F,
+        call: impl FnOnce(ConsensusServiceClient<PeerChannel>) -> F,
     ) -> Result<T, Unreachable> {
         let asked = async {
             let client = ConsensusServiceClient::new(self.coordinators.connection(&self.address)?);

@@ -5,7 +5,6 @@ use std::time::Duration;
 
 use braid_boxed::boxed;
 use braid_meters::GrpcCalls;
-use braid_peers::InstallationKey;
 use braid_types::{Clock, Random};
 use braid_wire::proto::MAX_MESSAGE_BYTES;
 use braid_wire::proto::consensus_service_server::ConsensusServiceServer;
@@ -15,9 +14,7 @@ use tokio::net::TcpListener;
 use tokio::time::{Instant, MissedTickBehavior, interval};
 use tokio_util::sync::CancellationToken;
 use tonic::codec::CompressionEncoding::Gzip;
-use tonic::service::interceptor::InterceptedService;
 use tonic::transport;
-use tonic::{Request, Status};
 
 use crate::consensus::Consensus;
 use crate::coordinator::{CoordinatorOptions, Core, StartError};
@@ -41,7 +38,6 @@ pub enum ServeError {
 /// One coordinator of an installation.
 pub struct Coordinator {
     pub(crate) core: Arc<Core>,
-    key: InstallationKey,
 }
 
 impl Coordinator {
@@ -54,8 +50,7 @@ impl Coordinator {
         clock: Arc<dyn Clock>,
         random: Arc<dyn Random>,
     ) -> BoxFuture<'static, Result<Self, StartError>> {
-        let key = options.key.clone();
-        Box::pin(async move { Ok(Self { core: Core::start(options, clock, random).await?, key }) })
+        Box::pin(async move { Ok(Self { core: Core::start(options, clock, random).await? }) })
     }
 
     /// Serves until `shutdown` completes.
@@ -72,7 +67,7 @@ impl Coordinator {
 
     #[boxed]
     async fn serve_until(self, listener: TcpListener, shutdown: BoxFuture<'_, ()>) -> Result<(), ServeError> {
-        let Self { core, key } = self;
+        let Self { core } = self;
         let stop = CancellationToken::new();
         let _on_any_end = stop.clone().drop_guard();
         spawn_until(&stop, {
@@ -84,9 +79,6 @@ impl Coordinator {
             async move { core.lead().await }
         });
 
-        let check = move |request: Request<()>| -> Result<Request<()>, Status> {
-            key.check(request.metadata(), "coordinator").map(|()| request)
-        };
         let service = Service { core: Arc::clone(&core), stop: stop.clone() };
         let service = CoordinatorServiceServer::new(service).accept_compressed(Gzip);
         let consensus = ConsensusServiceServer::new(Consensus(Arc::clone(&core)))
@@ -104,8 +96,8 @@ impl Coordinator {
             stop.cancel();
         };
         let served = server
-            .add_service(InterceptedService::new(service, check.clone()))
-            .add_service(InterceptedService::new(consensus, check))
+            .add_service(service)
+            .add_service(consensus)
             .serve_with_incoming_shutdown(core.coordinators.key.incoming(listener), end)
             .await;
         // The result is already known.

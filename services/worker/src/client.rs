@@ -6,7 +6,7 @@ use std::time::Duration;
 use braid_boxed::boxed;
 use braid_cache::{TreeFile, Worker, Workers};
 use braid_objects::ByteRange;
-use braid_peers::{InstallationKey, InvalidAddress};
+use braid_peers::{InstallationKey, InvalidAddress, PeerChannel};
 use braid_tree::Value;
 use braid_types::{Code, Error};
 use braid_wire::WorkerFigures;
@@ -17,8 +17,7 @@ use braid_wire::proto::{
 };
 use bytes::{Bytes, BytesMut};
 use tokio::time::timeout;
-use tonic::transport::Channel;
-use tonic::{Request, Status};
+use tonic::Status;
 
 use crate::convert::{file_to_wire, part_to_wire};
 
@@ -40,7 +39,7 @@ impl WorkerConnector {
     /// # Errors
     /// If the address is invalid.
     pub fn worker(&self, address: &str) -> Result<Arc<dyn Worker>, InvalidAddress> {
-        Ok(Arc::new(RemoteWorker::new(address, self.0.clone())?))
+        Ok(Arc::new(RemoteWorker::new(address, &self.0)?))
     }
 
     /// Returns the statistics of the worker at `host:port`.
@@ -51,10 +50,8 @@ impl WorkerConnector {
     #[boxed]
     pub async fn figures(&self, address: &str) -> Result<WorkerFigures, Error> {
         let invalid = |error: InvalidAddress| Error::new(Code::InvalidArgument, address, error.to_string());
-        let worker = RemoteWorker::new(address, self.0.clone()).map_err(invalid)?;
-        let mut request = Request::new(GetFiguresRequest {});
-        self.0.sign(&mut request);
-        worker.heard(worker.client.clone().get_figures(request)).await?.into_inner().try_into()
+        let worker = RemoteWorker::new(address, &self.0).map_err(invalid)?;
+        worker.heard(worker.client.clone().get_figures(GetFiguresRequest {})).await?.into_inner().try_into()
     }
 }
 
@@ -71,20 +68,18 @@ pub fn connect(addresses: &[String], key: impl Into<InstallationKey>) -> Result<
 
 struct RemoteWorker {
     address: String,
-    client: WorkerServiceClient<Channel>,
-    key: InstallationKey,
+    client: WorkerServiceClient<PeerChannel>,
 }
 
 impl RemoteWorker {
-    fn new(address: &str, key: InstallationKey) -> Result<Self, InvalidAddress> {
+    fn new(address: &str, key: &InstallationKey) -> Result<Self, InvalidAddress> {
         let client = WorkerServiceClient::new(key.channel("worker", address)?)
             .max_decoding_message_size(MAX_MESSAGE_BYTES)
             .max_encoding_message_size(MAX_MESSAGE_BYTES);
-        Ok(Self { address: address.to_owned(), client, key })
+        Ok(Self { address: address.to_owned(), client })
     }
 
-    fn error(&self, status: Status) -> Error {
-        let status = self.key.explain(status);
+    fn error(&self, status: &Status) -> Error {
         if status.code() == tonic::Code::Unauthenticated {
             tracing::warn!(worker = self.address, reason = status.message(), "a worker refuses this node");
         }
@@ -95,13 +90,11 @@ impl RemoteWorker {
 
 impl RemoteWorker {
     async fn read_file(&self, request: ReadFileRequest) -> Result<Option<Bytes>, Error> {
-        let mut request = Request::new(request);
-        self.key.sign(&mut request);
         match self.client.clone().read_file(request).await {
             Ok(answer) => Ok(Some(answer.into_inner().content)),
             Err(status) => match status.code() {
                 tonic::Code::NotFound | tonic::Code::OutOfRange | tonic::Code::DataLoss => Ok(None),
-                _ => Err(self.error(status)),
+                _ => Err(self.error(&status)),
             },
         }
     }
@@ -110,7 +103,7 @@ impl RemoteWorker {
     async fn heard<T>(&self, next: impl Future<Output = Result<T, Status>>) -> Result<T, Error> {
         let next = timeout(HEARTBEAT_TIMEOUT, next).await;
         next.unwrap_or_else(|_| Err(Status::deadline_exceeded("it is silent")))
-            .map_err(|status| self.error(status))
+            .map_err(|status| self.error(&status))
     }
 }
 
@@ -135,24 +128,20 @@ impl Worker for RemoteWorker {
     }
 
     async fn find(&self, tree: &TreeFile, key: &[u8]) -> Result<Option<Value>, Error> {
-        let mut request =
-            Request::new(FindRecordRequest { tree: Some(file_to_wire(tree)), path: key.to_vec() });
-        self.key.sign(&mut request);
-        let answer = self.client.clone().find_record(request).await.map_err(|status| self.error(status))?;
+        let request = FindRecordRequest { tree: Some(file_to_wire(tree)), path: key.to_vec() };
+        let answer = self.client.clone().find_record(request).await.map_err(|status| self.error(&status))?;
         let value = answer.into_inner().value.map(Value::from_bytes).transpose();
-        value.map_err(|reason| self.error(Status::data_loss(reason.to_string())))
+        value.map_err(|reason| self.error(&Status::data_loss(reason.to_string())))
     }
 
     async fn keep(&self, file: &TreeFile, content: Bytes) -> Result<(), Error> {
-        let mut request = Request::new(KeepFileRequest { file: Some(file_to_wire(file)), content });
-        self.key.sign(&mut request);
+        let request = KeepFileRequest { file: Some(file_to_wire(file)), content };
         let kept = self.client.clone().keep_file(request).await;
-        kept.map(|_| ()).map_err(|status| self.error(status))
+        kept.map(|_| ()).map_err(|status| self.error(&status))
     }
 
     async fn compute(&self, task: Bytes) -> Result<Bytes, Error> {
-        let mut request = Request::new(ComputePartRequest { task });
-        self.key.sign(&mut request);
+        let request = ComputePartRequest { task };
         let mut client = self.client.clone();
         let mut answer = self.heard(client.compute_part(request)).await?.into_inner();
         let mut part = BytesMut::new();

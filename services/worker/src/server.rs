@@ -21,7 +21,6 @@ use tokio::net::TcpListener;
 use tokio::time::timeout;
 use tokio_util::sync::CancellationToken;
 use tonic::codec::CompressionEncoding::Gzip;
-use tonic::service::interceptor::InterceptedService;
 use tonic::transport;
 use tonic::{Request, Response, Status};
 
@@ -118,14 +117,9 @@ impl WorkerServer {
             .accept_compressed(Gzip)
             .max_decoding_message_size(MAX_MESSAGE_BYTES)
             .max_encoding_message_size(MAX_MESSAGE_BYTES);
-        let key = core.key.clone();
-        // Authenticate before reading the request's body.
-        let check = move |request: Request<()>| key.check(request.metadata(), "worker").map(|()| request);
-        let service = InterceptedService::new(service, check.clone());
         let stop = CancellationToken::new();
         let data_service = DataService::new(data.as_ref(), core.key.clone(), stop.clone());
-        let data_service =
-            InterceptedService::new(DataCacheServiceServer::new(data_service).accept_compressed(Gzip), check);
+        let data_service = DataCacheServiceServer::new(data_service).accept_compressed(Gzip);
         let incoming = core.key.incoming(listener);
         let mut server = core.key.server().layer(GrpcCalls::new("worker", braid_wire::methods()));
         let server = server.add_service(service).add_service(data_service);

@@ -158,7 +158,6 @@ test.accessKeySecretName needs tls|--set test.accessKeySecretName=key,tls.enable
 tls.allPorts needs tls.enabled=true|--set tls.allPorts=true,tls.enabled=false
 tls.allPorts needs tls.enabled=true|--set tls.allPorts=true,mode=single,tls.secretName=
 single.publicUrl begins with http://|--set tls.allPorts=true,mode=single
-settings.BRAID_CLUSTER_TLS_CA and tls.allPorts are both set|--set tls.allPorts=true,settings.BRAID_CLUSTER_TLS_CA=/ca
 Use tls.allPorts|--set settings.BRAID_HTTP_TLS_CERT=/cert
 Use monitoring.port|--set settings.BRAID_MONITORING=0.0.0.0:9090
 Use auth.oidc.issuers|--set settings.BRAID_OIDC_ISSUERS=https://idp.example

@@ -59,14 +59,13 @@ class Rendered(unittest.TestCase):
     def test_by_default_only_grpc_has_tls_and_there_is_no_monitoring_port(self):
         release = Release("smallest")
         self.assertEqual(release.having("BRAID_TLS_CERT"), {"metadata"})
-        for variable in "BRAID_HTTP_TLS_CERT", "BRAID_CLUSTER_TLS_CERT", "BRAID_MONITORING":
+        for variable in "BRAID_HTTP_TLS_CERT", "BRAID_MONITORING":
             self.assertEqual(release.having(variable), set())
         self.assertEqual(release.container("gateway")["readinessProbe"]["httpGet"], {"path": "/readyz", "port": "http"})
 
     def test_every_pod_has_tls_and_is_probed_by_it(self):
         for release in Release("all-ports"), Release("all-ports", SINGLE):
             self.assertEqual(release.having("BRAID_HTTP_TLS_KEY"), set(release.pods))
-            self.assertEqual(release.having("BRAID_CLUSTER_TLS_CA"), set(release.pods) - {"single"})
             for role in release.pods:
                 probes = [
                     release.container(role)[f"{kind}Probe"]["httpGet"] for kind in ("startup", "liveness", "readiness")
@@ -76,26 +75,14 @@ class Rendered(unittest.TestCase):
                     [("HTTPS", "http")] * 2 + [("HTTPS", "monitoring")],
                 )
 
-    def test_the_certificate_names_every_address_between_pods(self):
-        release, listed = (
-            Release("all-ports", "coordinator.replicas=5"),
-            Release("all-ports", "coordinator.enabled=false"),
-        )
-        certificate = release.of("Certificate")["tls"]["spec"]
-        self.assertIn("client auth", certificate["usages"])
-        addresses = [
-            *release.env("coordinator")["BRAID_PEERS"].split(","),
-            *listed.of("ConfigMap")["settings"]["data"]["BRAID_WORKERS"].split(","),
-            release.env("worker")["BRAID_ADVERTISE"],
-            release.of("PodMonitor")["monitoring"]["spec"]["podMetricsEndpoints"][0]["tlsConfig"]["serverName"],
-            "braid-gateway.lake.svc",
-        ]
-        for address in addresses:
-            host = address.split(":")[0]
-            domain = host.split(".", 1)[1]
-            self.assertTrue(
-                host in certificate["dnsNames"] or ("." in domain and f"*.{domain}" in certificate["dnsNames"]), host
-            )
+    def test_the_certificate_names_what_clients_call_and_no_other_pod(self):
+        release = Release("all-ports")
+        names = release.of("Certificate")["tls"]["spec"]["dnsNames"]
+        monitored = release.of("PodMonitor")["monitoring"]["spec"]["podMetricsEndpoints"][0]["tlsConfig"]["serverName"]
+        data = release.env("worker")["BRAID_DATA_URL"].removesuffix(":8004").split(".", 1)[1]
+        self.assertLessEqual({monitored, "braid-gateway.lake.svc", f"*.{data}"}, set(names))
+        uncached = Release("all-ports", "worker.cache.dataPercent=0").of("Certificate")["tls"]["spec"]["dnsNames"]
+        self.assertEqual([name for name in uncached if "worker" in name or "coordinator" in name], [])
 
     def test_only_nodes_and_gateways_forward_to_each_other(self):
         release, servers = Release("alb"), {"metadata", "gateway"}

@@ -245,12 +245,11 @@ if health --tls --ready --http 127.0.0.1:8000; then die "/readyz is still on the
 health_from_client() { client braid health --http "braid-gateway.$NAMESPACE.svc:8000" "$@" >/dev/null 2>&1; }
 health_from_client --tls || die "the HTTP port does not answer with TLS"
 if health_from_client; then die "the HTTP port answers without TLS"; fi
-# Workers register, and nodes hear of them, by mutual TLS.
 knows_workers() {
   kubectl get --raw "/api/v1/namespaces/$NAMESPACE/pods/https:$(pods_of metadata | sed -n '1s,pod/,,p'):9090/proxy/metrics" >"$work/metrics" &&
     grep -q '^braid_coordinators_heard 1' "$work/metrics" && grep -q '^braid_workers{state="used"} 2' "$work/metrics"
 }
-eventually "with mutual TLS, a node does not know both workers" knows_workers
+eventually "with TLS on every port, a node does not know both workers" knows_workers
 
 say "routes of Gateway API, with TLS to the pods"
 # The version that this Traefik is built with.

@@ -24,7 +24,7 @@ from harness import Cluster, Failure, counts, figure, program, run, setting, wai
 from harness.cluster import shared_store
 from harness.history import Client, Load
 from harness.ledger import Ledger
-from installation import CLUSTER_TLS, Installation, Places, name_buckets, require_namespaces
+from installation import Installation, Places, name_buckets, require_namespaces
 from network import Network
 
 NODES = ["node1", "node2"]
@@ -129,8 +129,6 @@ class Trial:
 def check(cluster: Cluster, kv: str, names: list[str]) -> list[str]:
     """Returns what is wrong."""
     seconds, network = setting("CUT_SECONDS", 8), Network(HOSTS, setting("DELAY_MS", 1) / 1000)
-    # If the key-value store has TLS, nodes forward the changes of a busy branch only with certificates.
-    cluster.variables |= CLUSTER_TLS
     with contextlib.closing(Installation(cluster, program("BRAID_HISTORY"), network, PLACES, kv)) as installation:
         installation.start_nodes(with_zone=False)
         trial = Trial(f"hosts.{kv}", installation, len(names) * seconds)

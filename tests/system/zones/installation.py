@@ -34,11 +34,6 @@ S3_HOST = "s3.zones.test"
 # Below the ports of `Cluster`.
 S3_PORT = 9000
 TLS = ["--tls-cert", "site.pem", "--tls-key", "site.key"]
-CLUSTER_TLS = {
-    "BRAID_CLUSTER_TLS_CERT": "site.pem",
-    "BRAID_CLUSTER_TLS_KEY": "site.key",
-    "BRAID_CLUSTER_TLS_CA": "ca.pem",
-}
 
 
 @dataclass(frozen=True)

@@ -10,7 +10,6 @@ use braid_wire::proto::peer_service_server::{PeerService, PeerServiceServer};
 use braid_wire::proto::{ForwardRequest, ForwardResponse, MAX_MESSAGE_BYTES};
 use futures::future::BoxFuture;
 use tokio::net::TcpListener;
-use tonic::service::interceptor::InterceptedService;
 use tonic::{Request, Response, Status};
 
 use super::ServeError;
@@ -41,9 +40,6 @@ impl Metadata {
             let incoming = key.incoming(listener);
             let server = key.server().http2_keepalive_interval(Some(PROBE_INTERVAL));
             let service = PeerServiceServer::new(owner).max_decoding_message_size(MAX_MESSAGE_BYTES);
-            // An interceptor refuses a call before its message is read.
-            let check = move |request: Request<()>| key.check(request.metadata(), "node").map(|()| request);
-            let service = InterceptedService::new(service, check);
             Ok(server.serve_with_incoming_shutdown(service, incoming, draining.cancelled_owned()).await?)
         })
     }
@@ -52,8 +48,7 @@ impl Metadata {
 #[cfg(test)]
 mod tests {
     use braid_catalog::Peers;
-    use braid_peers::{InstallationKey, PeerTls};
-    use braid_tls::testing::Authority;
+    use braid_peers::InstallationKey;
     use braid_types::Code;
     use bytes::Bytes;
 
@@ -81,19 +76,6 @@ mod tests {
         let address = served([1; 32].into()).await;
         assert_eq!(call([1; 32].into(), &address).await, Ok(()));
         assert_eq!(call([2; 32].into(), &address).await, Err(Code::Unauthenticated));
-    }
-
-    #[tokio::test]
-    async fn with_tls_a_process_is_known_by_the_name_that_it_publishes() {
-        let folder = tempfile::tempdir().unwrap();
-        let authority = Authority::new(folder.path());
-        let tls = PeerTls::load(&authority.issue("node"), &authority.file("ca.pem")).unwrap();
-        let key = InstallationKey::new([1; 32]).with_tls(Some(tls));
-        let address = served(key.clone()).await;
-        assert!(address.starts_with("localhost@127.0.0.1:"), "{address}");
-        assert_eq!(call(key.clone(), &address).await, Ok(()));
-        assert!(call(key, &address.replace("localhost", "another")).await.is_err());
-        assert!(call([1; 32].into(), &address).await.is_err());
     }
 
     #[tokio::test]

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use braid_boxed::boxed;
 use braid_cache::{Block, Blocks, DataObject, DataWorker, TombstonePages, WarmedBlocks};
-use braid_peers::{InstallationKey, InvalidAddress};
+use braid_peers::{InstallationKey, InvalidAddress, PeerChannel};
 use braid_types::{Code, Error};
 use braid_wire::proto::data_cache_service_client::DataCacheServiceClient;
 use braid_wire::proto::{
@@ -16,8 +16,6 @@ use braid_wire::proto::{
 use braid_wire::{Call, error_from_status};
 use futures::{StreamExt, stream};
 use tokio::time::timeout;
-use tonic::service::interceptor::InterceptedService;
-use tonic::transport::Channel;
 use tonic::{Status, Streaming};
 
 use super::convert::{page_to_wire, piece_to_wire};
@@ -39,13 +37,13 @@ const SYNC_CALLS: usize = 3;
 
 pub(super) struct RemoteCache {
     pub(super) address: String,
-    client: DataCacheServiceClient<InterceptedService<Channel, InstallationKey>>,
+    client: DataCacheServiceClient<PeerChannel>,
 }
 
 impl RemoteCache {
     /// Connects lazily to the worker at `host:port`.
     pub(super) fn new(address: &str, key: &InstallationKey) -> Result<Self, InvalidAddress> {
-        let client = DataCacheServiceClient::with_interceptor(key.channel("worker", address)?, key.clone());
+        let client = DataCacheServiceClient::new(key.channel("worker", address)?);
         Ok(Self { address: address.to_owned(), client })
     }
 

@@ -158,8 +158,7 @@ mod long {
         let lake = Lake::new();
         let worker = lake.worker_without_lease(Arc::new(TempDir::new().unwrap()), Some(64 * MIB), None).await;
         let key = InstallationKey::from(CLUSTER_KEY);
-        let mut node =
-            DataCacheServiceClient::with_interceptor(key.channel("worker", &worker.address).unwrap(), key);
+        let mut node = DataCacheServiceClient::new(key.channel("worker", &worker.address).unwrap());
         node.set_data_peers(SetDataPeersRequest::default()).await.unwrap();
         assert_eq!(get(&lake.download_url(&worker, &imported(&lake, "a", 9).await)).await.status, 503);
         assert!(worker.files().is_empty());

@@ -54,9 +54,9 @@ async fn a_grant_ends_at_its_time_also_for_cached_data() {
 #[tokio::test]
 async fn blocks_go_only_to_processes_of_the_installation() {
     let worker = Lake::new().worker().await;
-    let other = InstallationKey::new([1; 32]);
+    let other = InstallationKey::from([1; 32]);
     let channel = other.channel("worker", &worker.address).unwrap();
-    let mut client = DataCacheServiceClient::with_interceptor(channel, other);
+    let mut client = DataCacheServiceClient::new(channel);
     let refused = client.read_blocks(ReadBlocksRequest { piece: None }).await.unwrap_err();
     assert_eq!(refused.code(), tonic::Code::Unauthenticated);
 }

@@ -1,11 +1,16 @@
-//! Nodes of a cluster that uses TLS with client authentication.
+//! TLS in a cluster: towards a TiKV that asks for client certificates, and between the processes.
 
 use std::path::Path;
 
 use braid_tikv::testing::{Authority, Certified, Options};
+use tokio::io::{AsyncReadExt, AsyncWriteExt};
+use tokio::net::TcpStream;
 
 use super::ground::ClusterFixture;
 use crate::lake::{create_lake, read, write};
+
+/// The first byte of the record with which TLS ends a connection.
+const TLS_ALERT: u8 = 21;
 
 /// Returns options for a cluster with a certificate from `authority` for `tikv.example`.
 fn cluster(authority: &Authority, client_ca: Option<&Authority>) -> Options {
@@ -43,54 +48,33 @@ async fn nodes_reach_a_cluster_by_tls_and_show_who_they_are_where_it_asks() {
     }
 }
 
-/// Returns the options that make a process present a certificate from `authority` and trust `trusted`.
-fn cluster_options(folder: &Path, authority: &Authority, trusted: &Authority) -> Vec<String> {
-    let Certified { certificate, key } = authority.issue("127.0.0.1");
-    let option = |name: &str, content: &str| {
-        let file = folder.join(name);
-        std::fs::write(&file, content).unwrap();
-        [format!("--cluster-tls-{name}"), file.display().to_string()]
-    };
-    [option("cert", &certificate), option("key", &key), option("ca", &trusted.pem())].concat()
-}
-
 mod long {
     use super::*;
 
     #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-    async fn processes_of_a_cluster_prove_themselves_to_each_other() {
+    async fn processes_of_a_cluster_prove_themselves_to_each_other_without_an_option() {
         let ground = ClusterFixture::new().await;
         let key = ground.key();
-        let (authority, stranger) = (Authority::generate(), Authority::generate());
-        let folders = [tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap()];
-        let own = cluster_options(folders[0].path(), &authority, &authority);
-        let own: Vec<&str> = own.iter().map(String::as_str).collect();
-        let strange = cluster_options(folders[1].path(), &stranger, &authority);
-        let strange: Vec<&str> = strange.iter().map(String::as_str).collect();
-
-        let coordinator = ground.coordinator(&own).await;
+        let coordinator = ground.coordinator(&[]).await;
         let address = coordinator.grpc.to_string();
         let coordinators = ["--coordinators", &*address];
-        let worker = ground.worker(&[&coordinators, &own[..]].concat()).await;
-        let node = ground.node_with(&[&coordinators, &own[..]].concat()).await;
-        let is_shown = async {
-            let name = worker.grpc.to_string();
-            while !key.run(&node, &["admin", "workers"]).ok().contains(&format!("active   {name}  memory")) {
-                tokio::time::sleep(std::time::Duration::from_millis(100)).await;
-            }
-        };
-        is_shown.await;
+        let (worker, node) = tokio::join!(ground.worker(&coordinators), ground.node_with(&coordinators));
+        let name = worker.grpc.to_string();
+        while !key.run(&node, &["admin", "workers"]).ok().contains(&format!("active   {name}  memory")) {
+            tokio::time::sleep(std::time::Duration::from_millis(100)).await;
+        }
+        for port in [coordinator.grpc, worker.grpc] {
+            let mut stream = TcpStream::connect(port).await.unwrap();
+            stream.write_all(b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n").await.unwrap();
+            assert_eq!(stream.read_u8().await.unwrap(), TLS_ALERT);
+        }
 
-        let members = ["admin", "coordinator", "members"];
-        let node = ground.node_with(&[&coordinators, &strange[..]].concat()).await;
-        key.run(&node, &members).refused(1, &[&address, "refuse the certificate of this process"]);
-        let node = ground.node_with(&coordinators).await;
-        key.run(&node, &members).refused(1, &[&address, "--cluster-tls-cert"]);
-        coordinator.kill().await;
-        let coordinator = ground.coordinator(&[]).await;
-        let open = coordinator.grpc.to_string();
-        let node = ground.node_with(&[&["--coordinators", &*open], &own[..]].concat()).await;
-        key.run(&node, &members).refused(1, &[&open, "does not use TLS"]);
-        ground.refused_with(&["--cluster-tls-cert", "x"]).refused(2, &["--cluster-tls-key"]);
+        let other = ClusterFixture::new().await;
+        std::fs::write(other.key_file(), "6".repeat(64)).unwrap();
+        let foreign = other.coordinator(&[]).await;
+        let address = foreign.grpc.to_string();
+        let node = ground.node_with(&["--coordinators", &address]).await;
+        let members = key.run(&node, &["admin", "coordinator", "members"]);
+        members.refused(1, &[&address, "all processes need the same master key"]);
     }
 }
