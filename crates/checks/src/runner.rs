@@ -36,19 +36,22 @@ pub struct HookSettings {
     pub variables: BTreeMap<String, String>,
     /// The endpoint of a script's S3 client that names none; AWS if `None`.
     pub s3_endpoint: Option<String>,
+    /// The same for its Glue client.
+    pub glue_endpoint: Option<String>,
     /// The program that [serves a script](crate::serve_script) when it gets [`SCRIPT_ARGUMENT`](crate::SCRIPT_ARGUMENT).
     pub program: Option<PathBuf>,
 }
 
 impl Default for HookSettings {
     fn default() -> Self {
-        let (variables, s3_endpoint, program) = Default::default();
+        let (variables, s3_endpoint, glue_endpoint, program) = Default::default();
         Self {
             timeout: Duration::from_secs(600),
             memory: 256 << 20,
             processes: 32,
             variables,
             s3_endpoint,
+            glue_endpoint,
             program,
         }
     }

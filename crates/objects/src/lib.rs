@@ -38,8 +38,8 @@ pub use port::{
 };
 pub use range::{ByteRange, Served};
 pub use s3::{
-    InvalidCaBundle, NoCredentials, S3Buckets, S3Config, S3Credentials, S3Encryption, S3Timeouts,
-    check_ca_bundle, decode_name, encode_name, send_presigned,
+    ConfiguredEndpoints, InvalidCaBundle, NoCredentials, S3Buckets, S3Config, S3Credentials, S3Encryption,
+    S3Timeouts, check_ca_bundle, decode_name, encode_name, send_presigned,
 };
 pub use storage_map::{InvalidMapping, MappedStores, StorageMap, StorageMapping};
 pub use stores::{Buckets, Durability, FastCopies, SingleStore, StoreSet, Stores};

@@ -105,6 +105,7 @@ impl OperationOptions {
                 processes: self.hook_processes.get().into(),
                 variables: variables.filter(|(name, _)| name.starts_with(VARIABLE_PREFIX)).collect(),
                 s3_endpoint: None,
+                glue_endpoint: None,
                 program: own_program(),
             },
             load: LoadSettings { max_requests: max_requests as usize, user_rate, repository_rate },

@@ -9,8 +9,8 @@ use braid_auth::MasterKey;
 use braid_kv_postgres::PostgresSettings;
 use braid_kv_tikv::TikvSettings;
 use braid_objects::{
-    Durability, FastCopies, InvalidStorageUri, LOCAL_BUCKET, S3Config, S3Encryption, StorageUri,
-    is_directory_bucket,
+    ConfiguredEndpoints, Durability, FastCopies, InvalidStorageUri, LOCAL_BUCKET, S3Config, S3Encryption,
+    StorageUri, is_directory_bucket,
 };
 use braid_tls::{Clients, Protocol, ServerTls};
 use braid_types::text_file::to_utf8;
@@ -351,6 +351,16 @@ impl S3Options {
         }
         if uri.bucket() == LOCAL_BUCKET && self.s3_endpoint.is_none() {
             bail!("storage '{uri}' is in the bucket of `braid store`: give its URL with --s3-endpoint");
+        }
+        // That endpoint is often meant for clients, and is then Braid's own gateway, so it is no default for the storage.
+        if self.s3_endpoint.is_none()
+            && let Some(url) = ConfiguredEndpoints::read().await.s3
+        {
+            bail!(
+                "storage '{uri}' would be in AWS, but AWS_ENDPOINT_URL, AWS_ENDPOINT_URL_S3 or the AWS profile names another \
+                 endpoint: add `--s3-endpoint {url}` if the bucket is there, or set AWS_IGNORE_CONFIGURED_ENDPOINT_URLS=true \
+                 if it is in AWS"
+            );
         }
         let found = S3Config::from_environment(self.s3_region.clone(), self.s3_endpoint.clone()).await;
         let found = found.with_context(|| {

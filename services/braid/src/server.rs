@@ -9,7 +9,6 @@ use braid_auth::installation::InstallationError;
 use braid_auth::{Keys, NewKey};
 use braid_boxed::boxed;
 use braid_cache::{CacheOptions, RangeMemory};
-use braid_checks::HookSettings;
 use braid_gateway::{BoundService, Gateway};
 use braid_kv::Kv;
 use braid_metadata::{Cluster, Metadata, Parts, RestApi, Service, Settings};
@@ -137,6 +136,7 @@ impl Server {
             };
             watch(&parts);
             let mapped_stores = Arc::clone(&parts.stores);
+            set_script_endpoints(&mut config).await;
             let settings = Settings { peers, ..settings(&config) };
             let metadata = Metadata::new(parts.clone(), settings.clone())?;
             let service = metadata.service();
@@ -321,6 +321,13 @@ pub(crate) fn watch(parts: &Parts) {
     }
 }
 
+/// Gives scripts that name no endpoint that of the storage, or else those of the environment, as lakeFS does.
+async fn set_script_endpoints(config: &mut ServerConfig) {
+    let configured = braid_objects::ConfiguredEndpoints::read().await;
+    config.operation.hooks.s3_endpoint = config.storage.s3_endpoint().or(configured.s3);
+    config.operation.hooks.glue_endpoint = configured.glue;
+}
+
 /// Processes of different releases wait out each other's leases, so this must not change.
 const READ_LEASE: Duration = Duration::from_millis(500);
 
@@ -338,10 +345,7 @@ pub(crate) fn settings(config: &ServerConfig) -> Settings {
         audit,
         default_storage_prefix: config.storage.default_prefix().to_string(),
         load: config.operation.load,
-        hooks: Some(HookSettings {
-            s3_endpoint: config.storage.s3_endpoint(),
-            ..config.operation.hooks.clone()
-        }),
+        hooks: Some(config.operation.hooks.clone()),
         schedule: config.operation.schedule.clone(),
         storage_kind: config.storage.kind().to_owned(),
         tls: config.tls.clone(),

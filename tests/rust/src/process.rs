@@ -5,6 +5,7 @@ mod addresses;
 mod administration;
 mod as_of;
 mod attributes;
+mod aws_endpoint;
 mod backups;
 mod binary;
 mod cluster;

@@ -17,7 +17,7 @@ use bytes::Bytes;
 use http_body_util::BodyExt;
 
 use super::config::{S3Config, S3Timeouts};
-use super::error::{no_response, refusal};
+use super::error::{name_host, no_response, refusal};
 use super::proxy::{ProxiedClient, connector};
 use crate::{ObjectError, Presigned};
 
@@ -101,8 +101,8 @@ pub async fn send_presigned(key: &str, signed: &Presigned, body: Bytes) -> Resul
     let request = HttpRequest::try_from(request).map_err(|error| invalid(error.to_string()))?;
     let timeouts = S3Timeouts::default();
     let exchange = async {
-        let mut response =
-            http_connector(&timeouts).call(request).await.map_err(|error| no_response(key, &error))?;
+        let response = http_connector(&timeouts).call(request).await.map_err(name_host(&signed.url));
+        let mut response = response.map_err(|error| no_response(key, &error))?;
         let broken = |reason: String| ObjectError::Unknown { key: key.to_owned(), reason };
         let body =
             response.take_body().collect().await.map_err(|error| broken(error.to_string()))?.to_bytes();

@@ -4,7 +4,8 @@ use std::error::Error;
 
 use aws_credential_types::provider::error::CredentialsError;
 use aws_sdk_s3::config::http::HttpResponse;
-use aws_sdk_s3::error::{DisplayErrorContext, ProvideErrorMetadata, SdkError};
+use aws_sdk_s3::error::{BoxError, DisplayErrorContext, ProvideErrorMetadata, SdkError};
+use aws_smithy_runtime_api::client::result::ConnectorError;
 use aws_smithy_types::error::metadata::ErrorMetadata;
 
 use super::xml;
@@ -55,10 +56,37 @@ fn response_error(key: String, response: &HttpResponse, meta: &ErrorMetadata) ->
     }
 }
 
+/// The cause of a request's failure, with the host that gave no response.
+#[derive(Debug, thiserror::Error)]
+#[error("{host}")]
+struct AtHost {
+    host: String,
+    source: BoxError,
+}
+
+/// Returns what adds the host of `url` to an error, for [`no_response`]. The error keeps its kind, on which retries depend.
+pub(super) fn name_host(url: &str) -> impl FnOnce(ConnectorError) -> ConnectorError + use<> {
+    let host = url.split(['/', '?']).nth(2).unwrap_or_default().to_owned();
+    move |error| {
+        let (is_timeout, is_io, is_user, kind) =
+            (error.is_timeout(), error.is_io(), error.is_user(), error.as_other());
+        let source = Box::new(AtHost { host, source: error.into_source() });
+        match () {
+            () if is_timeout => ConnectorError::timeout(source),
+            () if is_io => ConnectorError::io(source),
+            () if is_user => ConnectorError::user(source),
+            () => ConnectorError::other(source, kind),
+        }
+    }
+}
+
 /// Returns the error for a request that may have reached the store.
 pub(super) fn no_response(key: &str, error: &(impl Error + 'static)) -> ObjectError {
     tracing::warn!(key, error = %DisplayErrorContext(error), "an S3 request got no response");
-    let mut reason = root(error);
+    let mut reason = match causes(error).find_map(|cause| cause.downcast_ref::<AtHost>()) {
+        Some(AtHost { host, .. }) => format!("{host}: {}", root(error)),
+        None => root(error),
+    };
     if reason.contains("UnknownIssuer") {
         reason.push_str(": name the PEM file of the store's authority in AWS_CA_BUNDLE");
     }
@@ -156,6 +184,15 @@ mod tests {
     fn a_write_conflict_is_told_from_overload() {
         assert!(matches!(answer(409, "ConditionalRequestConflict"), ObjectError::WriteConflict { .. }));
         assert!(matches!(answer(503, "SlowDown"), ObjectError::Unavailable { .. }));
+    }
+
+    #[test]
+    fn a_lost_response_names_the_host_and_no_signature() {
+        let named = name_host("https://lake.store.example:9000/key?X-Amz-Signature=1");
+        let error = named(ConnectorError::io("connection refused".into()));
+        assert!(error.is_io());
+        let said = no_response("key", &error).to_string();
+        assert_eq!(said, "no response for \"key\": lake.store.example:9000: connection refused");
     }
 
     #[test]

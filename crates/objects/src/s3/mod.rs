@@ -10,6 +10,7 @@ mod copy;
 mod delete;
 mod directory_listing;
 mod encoding;
+mod endpoints;
 mod environment;
 mod erase;
 mod error;
@@ -42,6 +43,7 @@ pub use authorities::{InvalidCaBundle, check_ca_bundle};
 pub use bucket::S3Buckets;
 pub use client::send_presigned;
 pub use config::{S3Config, S3Credentials, S3Encryption, S3Timeouts};
+pub use endpoints::ConfiguredEndpoints;
 pub use environment::NoCredentials;
 
 #[cfg(test)]

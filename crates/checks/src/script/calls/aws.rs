@@ -26,7 +26,10 @@ pub(super) async fn call(
     let [Value::Array(client), arguments @ ..] = arguments.0 else {
         return Err("the client is missing".to_owned());
     };
-    let default_endpoint = job.settings.s3_endpoint.clone().filter(|_| !name.starts_with("glue"));
+    let default_endpoint = match name.starts_with("glue") {
+        true => job.settings.glue_endpoint.clone(),
+        false => job.settings.s3_endpoint.clone(),
+    };
     let (account, arguments) = (account(job, Arguments(client), default_endpoint)?, Arguments(arguments));
     if matches!(name, "s3_client" | "glue_client") {
         return Ok((Vec::new(), no_body()));

@@ -14,6 +14,7 @@ use tokio::time::{Instant, sleep};
 use super::Traffic;
 use super::latency::Latency;
 use super::retries::is_retry;
+use crate::s3::error::name_host;
 
 type Answer = Result<HttpResponse, ConnectorError>;
 
@@ -68,8 +69,9 @@ impl Traffic {
         if is_retry(&request) {
             self.retried();
         }
+        let name_host = name_host(request.uri());
         if request.body().bytes().is_none() {
-            return connector.call(request).await;
+            return connector.call(request).await.map_err(name_host);
         }
         let _place = self.place().await;
         let under_way = &self.meters().under_way;
@@ -87,7 +89,7 @@ impl Traffic {
                 latency.learn(started.elapsed());
             }
         }
-        answer
+        answer.map_err(name_host)
     }
 
     /// Returns the usual latency of requests like this one; none if it writes.
