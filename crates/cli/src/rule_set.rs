@@ -1,7 +1,7 @@
 //! Changing a set of rules that the server replaces as a whole, such as the patterns of protected branches.
 //!
-//! A *replacement* names the rules that it removes, and asks first on a terminal. An *edit* adds and removes single rules. An edit, and a
-//! replacement that the user has confirmed, are written only over the rules that were read, so they lose no concurrent change.
+//! A *replacement* names the rules that it removes, and needs a confirmation for that. An *edit* adds and removes single rules. Without
+//! `--yes`, both are written only over the rules that were read, so they lose no concurrent change.
 
 mod change;
 
@@ -52,7 +52,7 @@ pub(crate) struct Manner {
     /// Add or change the given rules, and keep the others
     #[arg(long)]
     pub(crate) add: bool,
-    /// Skip the confirmation prompt, which comes on a terminal if other rules would be removed
+    /// Remove other rules without asking; without a terminal, they are removed only with this
     #[arg(long, short)]
     pub(crate) yes: bool,
 }
@@ -73,7 +73,7 @@ pub(crate) struct Plan<S: RuleSet> {
     change: Change<S::Rule>,
     /// The set before the change; `None` if the user may not read it.
     seen: Option<S::Stored>,
-    /// The rules whose removal the user has confirmed.
+    /// The rules whose removal the user has confirmed; `None` for an edit, and with `--yes`.
     confirmed: Option<Vec<String>>,
 }
 
@@ -84,14 +84,14 @@ pub(crate) struct Changed<T> {
 }
 
 impl<S: RuleSet> Plan<S> {
-    /// Reads the set. On a terminal, it asks before a replacement removes rules, unless `yes` is set.
+    /// Reads the set. Unless `yes` is set, a replacement that removes rules needs a confirmation.
     pub(crate) async fn new(
         set: S,
         change: Change<S::Rule>,
         yes: bool,
         session: &mut Session<'_>,
     ) -> Result<Self, Failure> {
-        let is_asking = change.is_replacement() && session.may_ask && !yes;
+        let is_asking = change.is_replacement() && !yes;
         let seen = match set.read(&session.client).await {
             // The permission to set rules does not include that to read them.
             Err(error) if error.code() == Code::PermissionDenied && change.is_replacement() => None,
@@ -102,10 +102,10 @@ impl<S: RuleSet> Plan<S> {
         let title = plan.set.title();
         if is_asking && plan.seen.is_none() {
             confirm(session, false, format_args!("replace {title}, which you may not read")).await?;
-        } else if is_asking && !going.is_empty() {
+        } else if is_asking {
             let instead = if plan.could_add() { " (--add keeps the other rules)" } else { "" };
-            confirm(session, false, format_args!("remove {} from {title}{instead}", going.join(", ")))
-                .await?;
+            let what = format!("remove {} from {title}{instead}", going.join(", "));
+            confirm(session, going.is_empty(), what).await?;
             plan.confirmed = Some(going);
         }
         Ok(plan)
@@ -172,9 +172,6 @@ impl<S: RuleSet> Plan<S> {
         }
         for rule in removed {
             console.note(format_args!("removed from {title}: {rule}"));
-        }
-        if !removed.is_empty() && self.confirmed.is_none() && self.could_add() {
-            console.note("with --add, the command keeps the other rules");
         }
     }
 }

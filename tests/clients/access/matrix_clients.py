@@ -133,7 +133,7 @@ class CommandLine(StockClient):
         self.run(f"pr merge braid://lake/{pull}")
 
     def protect(self, patterns: Any) -> None:
-        self.run(f"repo protect lake {' '.join(patterns)}")
+        self.run(f"repo protect lake --yes {' '.join(patterns)}")
 
     def grant(self, user: str, path: str) -> None:
         self.run(f"grant reader --user {user} --repo lake --path {path}")

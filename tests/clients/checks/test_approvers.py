@@ -9,7 +9,7 @@ from test_script_permissions import member
 
 def require(lake, *checks):
     named = [{"name": f"rule{at}", "branches": ["main"], "type": "approvals", **one} for at, one in enumerate(checks)]
-    lake.run("check set LAKE -", json.dumps({"checks": named}))
+    lake.run("check set LAKE --yes -", json.dumps({"checks": named}))
 
 
 def propose(lake, *paths):

@@ -140,7 +140,7 @@ def test_a_script_has_the_rights_of_its_user(server, lake):
     writer.put("main", "a")
     writer.commit()
     assert [lake.hooks(run)[0][1] for run in lake.runs()] == ["401\n", "200\n"]
-    for line in ["check hooks LAKE off", "check set LAKE --none", "check list LAKE"]:
+    for line in ["check hooks LAKE off", "check set LAKE --none --yes", "check list LAKE"]:
         with pytest.raises(Refused, match="permission|allowed|may not"):
             writer.run(line)
 

@@ -108,7 +108,7 @@ test('a policy is written, attached, edited and deleted, and no text is lost', a
   await admin.fill({ Statements: wrong });
   await admin.press('Save policy');
   assert.equal(await typed(), wrong);
-  server.run('policy update mine', file(policy('allow', 'fs:ListObjects')));
+  server.run('policy update mine --yes', file(policy('allow', 'fs:ListObjects')));
   await admin.fill({ Statements: policy('allow', 'fs:WriteObject') });
   await admin.press('Save policy');
   await admin.sees('nothing was saved', 'The policy as it is now', 'fs:ListObjects');
@@ -142,7 +142,7 @@ test('the pages of policies fit, and the audit log shows a policy in words', asy
   await admin.inspect('policies');
   await admin.follow('shown');
   await admin.inspect('policy');
-  server.run('policy update shown', file(policy('deny', 'fs:WriteObject')));
+  server.run('policy update shown --yes', file(policy('deny', 'fs:WriteObject')));
   await admin.press('Save policy');
   await admin.inspect('policy-changed');
   await admin.follow('Audit log');
@@ -173,7 +173,7 @@ test('a form names the rules that it would drop, and asks', async (t) => {
     await admin.press('Remove and save');
     assert.notDeepEqual(stored(), before);
   }
-  server.run('gc rules rules --days 21');
+  server.run('gc rules rules --days 21 --yes');
   assert.match(await admin.refused('Save retention'), /nothing was saved/);
   await admin.follow('Audit log');
   await admin.sees('default days', '- {name: second');

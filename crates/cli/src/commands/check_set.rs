@@ -30,7 +30,7 @@ The file is YAML:
 The types are frozen, append_only, max_deleted, file_endings, attributes, commit_metadata, parquet_schema, quota, approvals,
 status, webhook, airflow and lua. docs/guides/checks.md has their keys.
 
-Without --add or --remove, the file replaces all checks. The command names those that go, and asks first on a terminal. With --add,
+Without --add or --remove, the file replaces all checks. Before any goes, the command asks, or needs --yes. With --add,
 a check of the file replaces only the one of its name.")]
 pub(super) struct Set {
     /// braid://repository, or just its name

@@ -36,14 +36,14 @@ enum Action {
     #[command(after_help = "Example:
   braid policy update no-salaries no-salaries.json
 
-The command names the statements that go or change, and asks first on a terminal. To give and take a statement on its own, make it a
+Before a statement goes or changes, the command asks, or needs --yes. To give and take a statement on its own, make it a
 policy and attach that.")]
     Update {
         /// Name of the policy
         policy: String,
         /// File with its statements in lakeFS's JSON; '-' for standard input
         file: PathBuf,
-        /// Skip the confirmation prompt, which comes on a terminal if a statement would be removed
+        /// Remove or change statements without asking; without a terminal, that needs this option
         #[arg(long, short)]
         yes: bool,
     },

@@ -117,7 +117,7 @@ The next commit on a branch with more than about 14 million objects pages its tr
 Programs that read physical addresses from the bucket themselves cannot read inline objects.
 
 Of a unit, changes on both sides conflict, and a chosen side is taken whole. Without --add or --remove-unit, the patterns of --unit
-replace all others. The command names those that go, and asks first on a terminal.
+replace all others. Before any goes, the command asks, or needs --yes.
 
 By default, an upload URL stops working once its upload is linked. With plain, it works until it expires, and readers refuse data
 that was replaced.

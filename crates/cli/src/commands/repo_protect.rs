@@ -18,7 +18,7 @@ use crate::view::ProtectionView;
   braid repo protect lake main 'release-*'    # only these
   braid repo protect lake                     # removes the protection
 
-Without --add or --remove, the patterns replace all others. The command names those that go, and asks first on a terminal.")]
+Without --add or --remove, the patterns replace all others. Before any goes, the command asks, or needs --yes.")]
 pub(super) struct Protect {
     /// braid://name, or just its name
     repository: RepositoryAddress,

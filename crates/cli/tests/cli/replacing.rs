@@ -37,12 +37,27 @@ async fn protecting(reads: &[&str], writes: impl IntoIterator<Item = Reply>) -> 
 }
 
 #[tokio::test]
-async fn a_script_replaces_without_a_condition_and_learns_what_went() {
+async fn a_script_removes_no_rule_without_yes() {
+    let lake = protecting(&["main"], []).await;
+    let refused = ran(&lake, &REPLACE).await;
+    assert!(refused.stderr.contains("use --yes to remove main from the protected branches"), "{refused:?}");
+    assert_eq!((refused.exit, written(&lake).len()), (Exit::Usage, 0));
+}
+
+#[tokio::test]
+async fn a_script_without_yes_keeps_a_rule_that_came_after_its_read() {
+    let lake = protecting(&["v*", "v* prod"], [changed(), protection("v*")]).await;
+    assert_eq!(ran(&lake, &REPLACE).await.exit, Exit::Refused);
+    assert_eq!(written(&lake), ["v* if v*"]);
+}
+
+#[tokio::test]
+async fn a_script_with_yes_replaces_without_a_condition_and_learns_what_went() {
     let lake = protecting(&["main", "main"], [protection("v*"), protection("v*")]).await;
-    let replaced = ran(&lake, &REPLACE).await;
+    let replaced = ran(&lake, &[&REPLACE[..], &["--yes"]].concat()).await;
     assert_eq!(replaced.stdout, "protected: v*\n");
-    assert!(replaced.stderr.starts_with("removed from the protected branches of 'lake': main\nwith --add"));
-    let replaced = ran(&lake, &[&REPLACE[..], &["-o", "json"]].concat()).await;
+    assert_eq!(replaced.stderr, "removed from the protected branches of 'lake': main\n");
+    let replaced = ran(&lake, &[&REPLACE[..], &["--yes", "-o", "json"]].concat()).await;
     assert_eq!(
         replaced.json(),
         [serde_json::json!({"patterns": ["v*"], "revision": "v*", "removed": ["main"]})]
@@ -63,7 +78,7 @@ async fn a_terminal_is_asked_only_if_a_rule_would_go() {
     assert_eq!(braid(&lake, &REPLACE).answering("").run().await.stderr, "");
     let forced = braid(&lake, &[&REPLACE[..], &["--yes"]].concat()).answering("").run().await;
     assert!(forced.stderr.starts_with("removed from"), "{forced:?}");
-    assert_eq!(written(&lake), ["v* if main", "v* if ", "v* if "]);
+    assert_eq!(written(&lake), ["v* if main", "v* if v*", "v* if "]);
 }
 
 #[tokio::test]
@@ -84,10 +99,12 @@ async fn an_edit_is_made_again_on_top_of_a_concurrent_change() {
 #[tokio::test]
 async fn a_user_who_may_not_read_the_rules_can_replace_but_not_edit_them() {
     let lake = protecting(&[], [protection("v*")]).await;
-    (0..3).for_each(|_| lake.on(GET, Reply::error(Error::new(Code::PermissionDenied, "read", "no"))));
+    (0..4).for_each(|_| lake.on(GET, Reply::error(Error::new(Code::PermissionDenied, "read", "no"))));
     assert_eq!(ran(&lake, &[&REPLACE[..], &["--add"]].concat()).await.exit, Exit::Refused);
     assert_eq!(braid(&lake, &REPLACE).answering("n\n").run().await.exit, Exit::Refused);
-    assert!(ran(&lake, &REPLACE).await.stderr.contains("which you may not read"));
+    assert_eq!(ran(&lake, &REPLACE).await.exit, Exit::Usage);
+    let replaced = ran(&lake, &[&REPLACE[..], &["--yes"]].concat()).await;
+    assert!(replaced.stderr.contains("which you may not read"), "{replaced:?}");
     assert_eq!(written(&lake), ["v* if "]);
 }
 

@@ -18,7 +18,7 @@ async fn branches_are_protected_by_patterns_and_freed_without_any() {
     assert_eq!(set.stdout, "protected: main v*\n");
     lake.on("SettingsService/GetBranchProtection", rules(&["main", "v*"]));
     lake.on("SettingsService/SetBranchProtection", rules(&[]));
-    let freed = ran(&lake, &["repo", "protect", "lake"]).await;
+    let freed = ran(&lake, &["repo", "protect", "lake", "--yes"]).await;
     assert_eq!(freed.stdout, "no branch is protected\n");
     let asked: Vec<proto::SetBranchProtectionRequest> = lake.asked("SettingsService/SetBranchProtection");
     assert_eq!(asked.iter().map(|asked| asked.patterns.len()).collect::<Vec<_>>(), [2, 0]);

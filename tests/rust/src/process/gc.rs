@@ -24,7 +24,7 @@ mod long {
         run("gc rules lake --expire-idle job-*=0").refused(1, &["at least 1 day"]);
         run("gc rules lake --days 7 --branch main=0").ok();
         assert_eq!(run("gc rules lake -o json").json()[0]["idle_branches"]["job-*"], 14);
-        let rules = run("gc rules lake --keep-idle -o json").json().remove(0);
+        let rules = run("gc rules lake --keep-idle --yes -o json").json().remove(0);
         assert_eq!((&rules["default_days"], &rules["idle_branches"]), (&7.into(), &serde_json::json!({})));
         assert_eq!(run("gc plan lake -o json").json()[0]["by_prefix"][0]["name"], "d/");
         assert_eq!(run("gc run lake --quarantine 7d -o json").json()[0]["quarantined"]["objects"], 1);

@@ -26,12 +26,15 @@ async fn each_set_names_what_a_replacement_removes_and_keeps_it_in_an_edit() {
     let rules = run("gc rules lake --remove-branch dev --expire-idle old-*=9 -o json").json().remove(0);
     assert_eq!((&rules["branches"], &rules["removed"]), (&json!({"main": 90}), &json!(["--branch dev=1"])));
     run("gc rules lake --remove-idle x").refused(1, &["which are: --expire-idle job-*=14"]);
-    run("gc rules lake --days 3 --keep-idle").refused(0, &["--branch main=90", "job-*=14", "old-*=9"]);
+    run("gc rules lake --days 3").refused(2, &["use --yes to remove --branch main=90"]);
+    run("gc rules lake --keep-idle").refused(2, &["use --yes"]);
+    run("gc rules lake --days 3 --keep-idle --yes").refused(0, &["--branch main=90", "job-*=14", "old-*=9"]);
     run("gc rules lake --add").refused(2, &["--add needs"]);
 
     run("repo protect lake main").ok();
     assert_eq!(run("repo protect lake --add v*").ok(), "protected: main v*\n");
-    run("repo protect lake v*").refused(0, &["removed from the protected branches of 'lake': main"]);
+    run("repo protect lake v*").refused(2, &["use --yes"]);
+    run("repo protect lake v* --yes").refused(0, &["removed from the protected branches of 'lake': main"]);
     assert_eq!(run("repo protect lake --remove v*").ok(), "no branch is protected\n");
 
     run("repo options lake --unit a").ok();
@@ -39,7 +42,8 @@ async fn each_set_names_what_a_replacement_removes_and_keeps_it_in_an_edit() {
     assert_eq!((&options["units"], &options["tables"]), (&json!(["a", "b"]), &json!("combine")));
     run("repo options lake --add --unit /c").refused(1, &["cannot have '/c'"]);
     run("repo options lake --remove-unit a").ok();
-    assert_eq!(run("repo options lake --unit c -o json").json()[0]["removed"], json!(["b"]));
+    run("repo options lake --unit c").refused(2, &["use --yes"]);
+    assert_eq!(run("repo options lake --unit c --yes -o json").json()[0]["removed"], json!(["b"]));
 
     let files = tempfile::tempdir().unwrap();
     let file = |content: &str| {
@@ -55,12 +59,15 @@ async fn each_set_names_what_a_replacement_removes_and_keeps_it_in_an_edit() {
     run("check set lake --remove one --if-revision 00").refused(1, &["not '00'"]);
     let left = run("check set lake --remove one").ok();
     assert!(left.contains("# About two.") && !left.contains("About one"), "{left}");
-    run(&format!("check set lake {}", check("three"))).refused(0, &["required checks of 'lake': two"]);
+    run(&format!("check set lake {}", check("three"))).refused(2, &["use --yes"]);
+    run(&format!("check set lake --yes {}", check("three"))).refused(0, &["required checks of 'lake': two"]);
 
     let allow = json!({"effect": "allow", "action": ["fs:*"], "resource": "*"});
     let deny = json!({"effect": "deny", "action": ["fs:DeleteObject"], "resource": "*"});
     run(&format!("policy create p {}", file(&json!({"statement": [allow, deny]}).to_string()))).ok();
-    let updated = run(&format!("policy update p {}", file(&format!("{:#}", json!({"statement": [allow]})))));
+    let update = format!("policy update p {}", file(&format!("{:#}", json!({"statement": [allow]}))));
+    run(&update).refused(2, &["use --yes"]);
+    let updated = run(&format!("{update} --yes"));
     updated.refused(0, &["removed from the statements of policy 'p'", "fs:DeleteObject"]);
     assert_eq!(updated.stderr.lines().count(), 1, "{updated:?}");
 }

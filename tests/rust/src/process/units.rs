@@ -18,12 +18,12 @@ async fn a_named_directory_conflicts_until_its_pattern_is_removed() {
         commit(&client, branch).await.unwrap();
     }
     assert!(run("repo options lake --unit models/* --unit **/*.zarr").ok().contains("**/*.zarr"));
-    run("repo options lake --unit /grids").refused(1, &["cannot have '/grids'"]);
+    run("repo options lake --unit /grids --yes").refused(1, &["cannot have '/grids'"]);
     assert_eq!(run("repo options lake -o json").json()[0]["units"], json!(["models/*", "**/*.zarr"]));
     let merge = run("merge braid://lake/job main");
     merge.refused(1, &["the directory 'grids/heat.zarr/' conflicts"]);
     assert!(merge.stdout.contains("heat.zarr/job (added in the source, absent in the branch)"), "{merge:?}");
 
-    assert!(!run("repo options lake --no-units").ok().contains("unit"));
+    assert!(!run("repo options lake --no-units --yes").ok().contains("unit"));
     run("merge braid://lake/job main").ok();
 }

@@ -25,8 +25,8 @@ use crate::view::RulesView;
 
 Without rules, all commits are kept. Heads of branches, tags and their merge bases are always kept.
 
---days with --branch replaces all rules for commits, and --expire-idle all rules for idle branches. The command names those that go,
-and asks first on a terminal. With --add, --remove-branch or --remove-idle, all other rules stay.
+--days with --branch replaces all rules for commits, and --expire-idle all rules for idle branches. Before any goes, the
+command asks, or needs --yes. With --add, --remove-branch or --remove-idle, all other rules stay.
 
 A GC run deletes the branches that match --expire-idle once their heads have not moved for that many days. It never deletes the
 default branch, a protected one, or one with uncommitted changes or an open pull request. `braid gc plan` lists what would be
