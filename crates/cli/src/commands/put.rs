@@ -43,8 +43,8 @@ A file keeps its name if the target is a directory, or ends in a slash; several 
 into the target, so a folder must be the only source: write `out`, not `out/*`.
 
 A folder is uploaded with everything in it, in transactions of up to 128 files. Files that cannot be uploaded are listed, the
-others are uploaded, and the exit code is 3. Symlinks are skipped unless --follow is given. Braid's own files always are: link files,
-a server's data folder, and working copies below the folder.
+others are uploaded, and the exit code is 3. That includes symlinks, unless they are ignored or --follow is given. Braid's own files
+are skipped: link files, a server's data folder, and working copies below the folder.
 
 --changed and --if-absent skip files before their data is sent: use them to continue an interrupted upload. --changed compares size and
 checksum, not content type or metadata.

@@ -11,7 +11,7 @@ use tokio::task::spawn_blocking;
 
 use crate::transfer::report::Outcome;
 use crate::transfer::walk::{Found, walk};
-use crate::transfer::{LocalFile, Selection};
+use crate::transfer::{LocalFile, Omission, Selection};
 
 /// Size in bytes at which a batch is full: none of its files is sent before all have been compared.
 const BATCH_BYTES: u64 = 1 << 30;
@@ -53,6 +53,10 @@ impl Batch {
 
     fn add(&mut self, prefix: &PathPrefix, found: Found) {
         match found {
+            Found::Skipped { path, reason: Omission::Symlink } => {
+                let reason = "it is a symlink: add --follow, or name it in .braidignore".to_owned();
+                self.outcomes.push(Outcome::Failed { path, reason });
+            }
             Found::Skipped { path, reason } => {
                 self.outcomes.push(Outcome::Skipped { path, reason: reason.to_string() });
             }

@@ -30,7 +30,7 @@ pub(crate) struct Selection {
 pub(crate) enum Found {
     /// A file, with its slash-separated path relative to the folder.
     File(String, LocalFile),
-    /// An entry that is left out on purpose.
+    /// An entry that the selection leaves out. Uploads count a symlink as failed, since it may stand for data.
     Skipped { path: String, reason: Omission },
     /// An entry that cannot be uploaded.
     Unfit { path: String, reason: String },
@@ -48,7 +48,7 @@ pub(crate) enum Omission {
 impl fmt::Display for Omission {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Self::Symlink => f.write_str("it is a symlink; --follow follows them"),
+            Self::Symlink => f.write_str("it is a symlink"),
             Self::Own(owned) => owned.fmt(f),
             Self::Held(list) => {
                 write!(f, "it is held back; to take it in, delete its line in '{}'", list.display())

@@ -41,6 +41,11 @@ impl Paths {
         places(file).any(|place| self.0.contains(place))
     }
 
+    /// Returns whether `entry` is one of the paths, or is below or above one.
+    pub(crate) fn overlaps(&self, entry: &str) -> bool {
+        self.contains(entry) || self.0.iter().flat_map(|path| places(path)).any(|place| place == entry)
+    }
+
     /// Returns the topmost of the paths that is a folder above `file`.
     pub(crate) fn folder_of<'a>(&self, file: &'a str) -> Option<&'a str> {
         places(file).find(|place| *place != file && self.0.contains(*place))

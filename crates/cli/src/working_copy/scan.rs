@@ -29,6 +29,8 @@ pub(crate) struct Scan {
     pub(crate) files: BTreeMap<String, Stamp>,
     /// Entries that cannot be committed, with the reason.
     pub(crate) unfit: Vec<(String, String)>,
+    /// Those of them that are Braid's own, and so are no data.
+    own_folders: BTreeSet<String>,
     /// Paths of rows at or below such entries. They do not count as removed.
     pub(crate) hidden: BTreeSet<String>,
     /// Files without a row that are held back, by their list.
@@ -110,6 +112,11 @@ impl Scanner<'_> {
 }
 
 impl Scan {
+    /// Returns the entries that may be data but cannot be committed, with the reason.
+    pub(crate) fn uncommittable(&self) -> impl Iterator<Item = &(String, String)> {
+        self.unfit.iter().filter(|(path, _)| !self.own_folders.contains(path))
+    }
+
     /// Drops apparent deletions at or below entries that are unreadable or are not files.
     fn spare_what_is_hidden(&mut self) {
         let unfit: BTreeSet<&str> = self.unfit.iter().map(|(path, _)| path.as_str()).collect();
@@ -135,7 +142,10 @@ fn list(folder: &Path) -> Scan {
                 if is_of_a_tool(&path) => {}
             Found::Skipped { path, reason: Omission::Own(owned) } => match owned.kind {
                 Own::Unfinished => scan.leftovers.push(path),
-                kind if kind.is_folder() => scan.unfit.push((path, owned.to_string())),
+                kind if kind.is_folder() => {
+                    scan.own_folders.insert(path.clone());
+                    scan.unfit.push((path, owned.to_string()));
+                }
                 _ => {}
             },
             Found::Skipped { path, reason: Omission::Held(list) } => {

@@ -96,16 +96,19 @@ async fn a_folder_that_brings_its_git_repository_is_said_to() {
 }
 
 #[tokio::test]
-async fn symlinks_are_left_out_unless_they_are_to_be_followed() {
+async fn a_symlink_fails_unless_it_is_left_out_or_followed() {
     let lake = Lake::start().await;
     let folder = folder(&["a"]);
     symlink("a", folder.path().join("link")).unwrap();
     let sent = put(&lake, folder.path(), "braid://lake/main/", &[]).await;
-    assert_eq!((sent.exit, lake.paths()), (Exit::Done, vec!["a".to_owned()]));
-    assert!(sent.stderr.contains("skipped: link: it is a symlink"), "{}", sent.stderr);
-    assert!(sent.stdout.contains("uploaded 1 file (1 B), skipped 1"));
-    put(&lake, folder.path(), "braid://lake/main/", &["--follow"]).await;
+    assert_eq!((sent.exit, lake.paths()), (Exit::Partial, vec!["a".to_owned()]));
+    assert!(sent.stderr.contains("failed: link: it is a symlink: add --follow"), "{}", sent.stderr);
+    for options in [&["--exclude", "link"][..], &["--follow"]] {
+        assert_eq!(put(&lake, folder.path(), "braid://lake/main/", options).await.exit, Exit::Done);
+    }
     assert_eq!(lake.paths(), ["a", "link"]);
+    fs::write(folder.path().join(".braidignore"), "link\n").unwrap();
+    assert_eq!(put(&lake, folder.path(), "braid://lake/main/", &[]).await.exit, Exit::Done);
 }
 
 #[tokio::test]
@@ -182,15 +185,16 @@ async fn objects_without_a_file_are_deleted_unless_they_are_left_out() {
     let folder = folder(&["a", "sub/b"]);
     fs::write(folder.path().join(".braidignore"), "*.log\nbuild/\n").unwrap();
     symlink("nowhere", folder.path().join("link")).unwrap();
-    let (before, options) = (lake.objects(), ["--delete", "--exclude", "*.csv", "--dry-run"]);
+    let (before, options) =
+        (lake.objects(), ["--delete", "--exclude", "*.csv", "--exclude", "link", "--dry-run"]);
     let branch = proto::Branch { name: "main".into(), commit_id: "c".repeat(64), ..Default::default() };
     lake.on("RefService/GetBranch", Reply::ok(&branch));
     let shown = put(&lake, folder.path(), "braid://lake/main/d/", &options).await;
-    let end = "would delete: d/gone\nwould delete: d/old/\nwould upload 3 files (19 B), would delete 2, skipped 1\n";
+    let end = "would delete: d/gone\nwould delete: d/old/\nwould upload 3 files (19 B), would delete 2\n";
     assert!(shown.stdout.ends_with(end) && shown.stdout.contains("would upload: d/a (1 B)\n"), "{shown:?}");
     assert_eq!(lake.objects(), before);
-    let sent = put(&lake, folder.path(), "braid://lake/main/d/", &options[..3]).await;
-    assert!(sent.stdout.ends_with("uploaded 3 files (19 B), deleted 2, skipped 1\n"), "{sent:?}");
+    let sent = put(&lake, folder.path(), "braid://lake/main/d/", &options[..5]).await;
+    assert!(sent.stdout.ends_with("uploaded 3 files (19 B), deleted 2\n"), "{sent:?}");
     let left = ".braidignore a build/x link/x spared.csv sub/ sub/b sub/x.log".split(' ');
     assert_eq!(lake.paths(), left.map(|path| format!("d/{path}")).chain(["d2".into()]).collect::<Vec<_>>());
 }

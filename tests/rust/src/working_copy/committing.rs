@@ -280,3 +280,22 @@ async fn a_path_does_not_send_a_commit_to_an_inner_working_copy() {
     fs::rename(inner, outer.join("inner")).unwrap();
     user.typed(&outer, "commit -m mine -- inner/b").await.refused("is not data of the working copy");
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_commit_that_would_leave_out_a_symlink_is_refused() {
+    let user = User::with(&[("a", "1"), ("b", "1")]).await;
+    let folder = user.cloned("folder").await;
+    for name in ["a", "b"] {
+        fs::write(folder.join(name), "changed").unwrap();
+    }
+    std::os::unix::fs::symlink("a", folder.join("weights")).unwrap();
+    let before = user.head().await;
+    for line in ["commit -m x", "commit -m x -- a weights", "commit -m x --dry-run"] {
+        user.typed(&folder, line).await.refused("'weights' cannot be uploaded, because it is a symlink");
+    }
+    assert_eq!(user.head().await, before);
+    user.typed(&folder, "commit -m x -- a").await.done();
+    fs::write(folder.join(".braidignore"), "weights\n").unwrap();
+    user.commit(&folder).await.done();
+    assert!(listing(&user.client, "main@").await.into_keys().eq([".braidignore", "a", "b"]));
+}

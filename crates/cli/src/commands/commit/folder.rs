@@ -177,6 +177,16 @@ fn check(copy: &WorkingCopy, scan: &Scan, paths: Option<&Paths>) -> Result<(), F
     if let Some((path, reason)) = &scan.faulty_ignore_file {
         return Err(Failure::Unfit(format!("nothing was committed: mend '{path}' first: {reason}")));
     }
+    let mut unfit = scan.uncommittable().filter(|(path, _)| paths.is_none_or(|paths| paths.overlaps(path)));
+    if let Some((path, reason)) = unfit.next() {
+        let others = match unfit.count() {
+            0 => String::new(),
+            count => format!(" (`braid status` lists {count} more)"),
+        };
+        return Err(Failure::Unfit(format!(
+            "nothing was committed: '{path}' cannot be uploaded, because {reason}{others}: replace it, or name it in .braidignore"
+        )));
+    }
     let Some(paths) = paths else { return Ok(()) };
     let Some(path) = paths.unmatched(scan.files.keys().chain(copy.index.rows.keys())) else { return Ok(()) };
     let reason =

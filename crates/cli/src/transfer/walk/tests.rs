@@ -47,7 +47,7 @@ fn what_is_no_file_is_named() {
     symlink("file", at("link")).unwrap();
     symlink("nowhere", at("dangling")).unwrap();
     symlink(".", at("loop")).unwrap();
-    let skipped = |name: &str| format!("{name} skipped: it is a symlink; --follow follows them");
+    let skipped = |name: &str| format!("{name} skipped: it is a symlink");
     let expected = [
         skipped("dangling"),
         "fifo unfit: it is a named pipe".into(),
