@@ -24,8 +24,8 @@ const DIRECTORY: &str = "_lakefs_actions/";
 pub const HOOK_FILES_WARNING: &str = "Braid does not run the hooks in _lakefs_actions/ of this repository until \
     `braid check hooks REPOSITORY on`: they check no commit or merge, and notify nobody";
 
-/// Maximum number of trees that are searched after a restore.
-const RESTORED_TREES: usize = 1000;
+/// Maximum number of branches that are searched for the warning after a restore.
+const RESTORED_BRANCHES: usize = 1000;
 /// Number of trees that are searched concurrently.
 const LOOKS: usize = 32;
 
@@ -78,18 +78,28 @@ impl Context {
             return;
         }
         let found = async {
-            let ranges = self.ranges(repository).await?;
             let mut branches = load_all_branches(&self.snapshot().await?, &repository.id).await?;
             branches.sort_by_key(|(name, _)| *name != repository.default_branch);
-            let mut seen = HashSet::new();
-            let trees = branches.iter().map(|(_, branch)| branch.base).filter(|tree| seen.insert(*tree));
-            let looks: Vec<_> =
-                trees.take(RESTORED_TREES).map(|tree| has_hook_files(ranges.clone(), tree)).collect();
-            let mut found =
-                stream::iter(looks).buffered(LOOKS).filter(|found| ready(!matches!(found, Ok(false))));
-            found.next().await.unwrap_or(Ok(false))
+            let trees = branches.iter().take(RESTORED_BRANCHES).map(|(_, branch)| branch.base).collect();
+            self.find_hook_files(repository, trees).await
         };
         note_search(&repository.name, Box::pin(found).await);
+    }
+
+    /// Returns whether one of a repository's trees has hook files.
+    #[boxed]
+    pub(crate) async fn find_hook_files(
+        &self,
+        repository: &RepositoryRecord,
+        mut trees: Vec<TreeId>,
+    ) -> Result<bool> {
+        let ranges = self.ranges(repository).await?;
+        let mut seen = HashSet::new();
+        trees.retain(|tree| seen.insert(*tree));
+        let looks: Vec<_> = trees.into_iter().map(|tree| has_hook_files(ranges.clone(), tree)).collect();
+        let mut found =
+            stream::iter(looks).buffered(LOOKS).filter(|found| ready(!matches!(found, Ok(false))));
+        found.next().await.unwrap_or(Ok(false))
     }
 }
 

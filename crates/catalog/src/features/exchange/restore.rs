@@ -35,8 +35,8 @@ use crate::model::refs_dump::RefsManifest;
 use crate::model::request_context::RequestContext;
 use crate::operation::refs::repositories::{check_namespace, refuse_taken};
 use crate::ports::storage::Folder;
-use crate::record::RepositoryRecord;
-use crate::transaction::load::{load_repository, load_writable};
+use crate::record::{HookMode, RepositoryRecord};
+use crate::transaction::load::{load_all_branches, load_repository, load_writable};
 use crate::transaction::write::Request;
 
 /// A request to restore a dump.
@@ -283,6 +283,7 @@ impl Restore {
                 None => Stage::Publish,
             },
             Stage::Publish => {
+                self.keep_hooks_running().await?;
                 self.restore_settings().await?;
                 self.adopt_packs().await?;
                 self.publish().await?;
@@ -290,6 +291,23 @@ impl Restore {
             }
             Stage::Done | Stage::Ended => Stage::Ended,
         })
+    }
+
+    /// Turns on the hooks of a dump that has no settings, since lakeFS runs all that it finds.
+    #[boxed]
+    async fn keep_hooks_running(&mut self) -> Result<()> {
+        let UnpublishedRepository { context, repository } = &self.hidden;
+        if !self.lacks_settings || repository.checks.hooks != HookMode::Auto {
+            return Ok(());
+        }
+        let branches = load_all_branches(&self.hidden.snapshot().await?, &repository.id).await?;
+        let trees = branches.iter().map(|(_, branch)| branch.base).collect();
+        // A tree that cannot be read now may have hooks.
+        if context.find_hook_files(repository, trees).await.unwrap_or(true) {
+            self.supplement.turn_hooks_on(u64::from_be_bytes(context.random().bytes()));
+            self.hidden.repository.checks = self.supplement.checks();
+        }
+        Ok(())
     }
 
     fn asked(&self) -> Request<'_> {

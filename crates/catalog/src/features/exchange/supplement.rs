@@ -148,14 +148,14 @@ impl Supplement {
         store.write(&name(manifest), [&row[..], &checksum(&row)].concat().into()).await
     }
 
-    /// Reads the supplement of a dump; the default if it has none.
+    /// Reads the supplement of a dump; one without settings if it has none.
     ///
     /// # Errors
     /// [`Code::Corrupt`](braid_types::Code::Corrupt) names a damaged file.
     pub(super) async fn read(store: &dyn FileStore, manifest: &RefsManifest) -> Result<Self> {
         let name = name(manifest);
         if !store.list().await?.contains(&name) {
-            return Ok(Self::default());
+            return Ok(Self::without_hooks());
         }
         let file = store.read(&name, 0..MOST_BYTES).await?;
         match file.split_last_chunk() {
