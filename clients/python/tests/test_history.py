@@ -23,6 +23,15 @@ def test_repositories_branches_and_tags_come_and_go(client):
     assert list(client.repositories("ref")) == []
 
 
+def test_a_read_only_repository_is_deleted_only_by_force(lake, client):
+    client.create_repository("archive")
+    lake.run("repo", "read-only", "archive")
+    with pytest.raises(braid.PermissionDeniedError, match="read-only"):
+        client.delete_repository("archive")
+    client.delete_repository("archive", force=True)
+    assert list(client.repositories("archive")) == []
+
+
 def test_commits_logs_and_diffs(repository, main):
     for path in ["a", "d/b", "gone"]:
         main.write(path, b"1")

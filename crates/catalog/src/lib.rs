@@ -102,7 +102,7 @@ pub use operation::read::stat::ObjectLookup;
 pub use operation::read::table_directories::DirectoryFormat;
 pub use operation::refs::branches::BranchInfo;
 pub use operation::refs::reflog::ReflogFilter;
-pub use operation::refs::repositories::CreateRepository;
+pub use operation::refs::repositories::{CreateRepository, DeleteIf};
 pub use operation::refs::uploads::ListUploads;
 pub use operation::staging::apply::{ApplyOperation, ApplyRequest, Precondition};
 pub use operation::staging::stage::{Applied, Condition, CopySource, StagedChange, StagedOperation};

@@ -47,9 +47,9 @@ impl Client {
     /// deletion.
     ///
     /// # Errors
-    /// `precondition_failed` if another repository uses any of the data; nothing is deleted then.
-    pub fn delete_repository_data(&self, repository: &RepositoryName) -> Entries<RepositoryDataProgress> {
-        let request = DeleteRepositoryData { repository: repository.clone() };
+    /// `precondition_failed` if another repository uses any of the data, and `read_only` for a read-only repository without `force`.
+    /// Nothing is deleted then.
+    pub fn delete_repository_data(&self, request: DeleteRepositoryData) -> Entries<RepositoryDataProgress> {
         self.stream(rpc::DELETE_REPOSITORY_DATA, request)
     }
 

@@ -57,12 +57,6 @@ record! {
         repository: RepositoryName,
     };
 
-    /// Deletes the data that a repository stores in its storage namespace.
-    DeleteRepositoryData = DeleteRepositoryDataRequest {
-        /// Its name.
-        repository: RepositoryName,
-    } mutation;
-
     /// The progress of counting or deleting a repository's data.
     #[derive(Copy, Default)]
     RepositoryDataProgress = RepositoryDataProgress {
@@ -82,7 +76,19 @@ record! {
         repository: RepositoryName,
         /// Whether the repository counts as not found unless the deletion of its data has finished. That spares a new one of its name.
         only_if_data_deleted: bool,
-    } mutation, new(repository: RepositoryName) without only_if_data_deleted
+        /// Whether to delete it even if it is read-only.
+        force: bool,
+    } mutation, new(repository: RepositoryName) without only_if_data_deleted, force
+}
+
+record! {
+    /// Deletes the data that a repository stores in its storage namespace.
+    DeleteRepositoryData = DeleteRepositoryDataRequest {
+        /// Its name.
+        repository: RepositoryName,
+        /// Whether to delete the data even if the repository is read-only.
+        force: bool,
+    } mutation, new(repository: RepositoryName) without force
 }
 
 batch!(RepositoryDataProgress = RepositoryDataResponse.progress);

@@ -205,6 +205,17 @@ test('a repository is deleted only by its name, and one that is being deleted is
   await admin.inspect('being-deleted');
 });
 
+test('a read-only repository is deleted only with a tick', async (t) => {
+  for (const line of ['repo create archive', 'repo read-only archive']) server.run(line);
+  const admin = await Session.open(t, server, server.admin);
+  await admin.page.goto('/ui/r/archive/delete-repository');
+  await admin.fill({ 'Type its name': 'archive' });
+  assert.match(await admin.refused('Delete repository'), /is read-only/);
+  await admin.page.getByLabel('Delete it although it is read-only').check();
+  await admin.press('Delete repository');
+  assert.doesNotMatch(server.run('repo list'), /archive/);
+});
+
 test('a secret is set and deleted, and no page has its value', async (t) => {
   server.run('repo create vault');
   const maintainer = await Session.open(t, server, server.createUser('warden', 'maintainer --repo vault'));

@@ -93,9 +93,9 @@ class Client:
         )
         return self.repository(self._connection.rpc.call(request, repository_pb2.Repository).name)
 
-    def delete_repository(self, name: str) -> None:
-        """Deletes a repository with its history. Its data stays in the bucket."""
-        request = repository_pb2.DeleteRepositoryRequest(repository=as_str(name, "name"))
+    def delete_repository(self, name: str, *, force: bool = False) -> None:
+        """Deletes a repository with its history, and a read-only one only with `force`. Its data stays in the bucket."""
+        request = repository_pb2.DeleteRepositoryRequest(repository=as_str(name, "name"), force=force)
         self._connection.rpc.call(request, repository_pb2.DeleteRepositoryResponse)
 
     def jobs(self, repository: str = "", *, kind: str = "", ended: bool = False) -> Iterator[Job]:

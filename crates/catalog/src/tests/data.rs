@@ -80,7 +80,7 @@ fn other() -> braid_types::RepositoryName {
 }
 
 async fn delete_data(lake: &Lake, objects: &Arc<Objects>) -> Result<DataProgress> {
-    let deletion = lake.catalog.delete_data(repo(), objects.clone(), lake.by());
+    let deletion = lake.catalog.delete_data(repo(), false, objects.clone(), lake.by());
     deletion.try_fold(DataProgress::default(), async |_, progress| Ok(progress)).await
 }
 
@@ -121,7 +121,7 @@ async fn no_lease_outlasts_the_data() {
 #[tokio::test]
 async fn a_deletion_that_broke_off_goes_on() {
     let (lake, objects, _) = filled().await;
-    let mut deletion = Box::pin(lake.catalog.delete_data(repo(), objects.clone(), lake.by()));
+    let mut deletion = Box::pin(lake.catalog.delete_data(repo(), false, objects.clone(), lake.by()));
     while deletion.next().await.unwrap().unwrap().objects == 0 {}
     drop(deletion);
     assert_eq!(objects.0.lock().len(), 4);
@@ -193,7 +193,7 @@ async fn a_link_and_a_deletion_never_both_succeed() {
     lake.catalog.announce_link(&other, &address).await.unwrap();
 
     lake.world.clock.advance(std::time::Duration::from_secs(3600));
-    let mut deletion = Box::pin(lake.catalog.delete_data(repo(), objects.clone(), lake.by()));
+    let mut deletion = Box::pin(lake.catalog.delete_data(repo(), false, objects.clone(), lake.by()));
     while deletion.next().await.unwrap().unwrap().objects == 0 {}
     assert_eq!(lake.catalog.announce_link(&other, &address).await.unwrap_err().code(), Code::Busy);
     assert_eq!(lake.catalog.collections_to_run().await, Ok(Vec::new()));
@@ -262,7 +262,7 @@ async fn a_slow_deletion_keeps_the_namespace_and_then_spares_the_next_repository
 #[tokio::test]
 async fn another_node_finishes_a_deletion_whose_node_was_lost() {
     let (lake, objects, _) = filled().await;
-    let mut lost = Box::pin(lake.catalog.delete_data(repo(), objects.clone(), lake.by()));
+    let mut lost = Box::pin(lake.catalog.delete_data(repo(), false, objects.clone(), lake.by()));
     while lost.next().await.unwrap().unwrap().objects == 0 {}
     let other = lake.restarted().catalog;
     assert_eq!(other.collections_to_run().await.unwrap(), []);
@@ -287,7 +287,7 @@ async fn a_deletion_stops_when_its_user_is_suspended() {
 #[tokio::test]
 async fn a_restored_installation_does_not_go_on_with_a_deletion_by_itself() {
     let (lake, objects, _) = filled().await;
-    let mut running = Box::pin(lake.catalog.delete_data(repo(), objects.clone(), lake.by()));
+    let mut running = Box::pin(lake.catalog.delete_data(repo(), false, objects.clone(), lake.by()));
     while running.next().await.unwrap().unwrap().objects == 0 {}
     let restored = lake.restarted().catalog;
     restored.adopt_backup("backup", 0, 0).await.unwrap();

@@ -122,7 +122,15 @@ async fn a_cancelled_deletion_loses_its_fence_and_keeps_its_lease() {
 async fn the_last_step_of_a_deletion_spares_every_repository_whose_data_is_not_deleted() {
     let lake = Lake::new().await;
     let delete = async || {
-        lake.catalog.delete_repository_if(&repo(), true, &lake.by()).await.map_err(|error| error.code())
+        lake.catalog
+            .delete_repository_if(
+                &repo(),
+                crate::DeleteIf { only_emptied: true, force: false },
+                None,
+                &lake.by(),
+            )
+            .await
+            .map_err(|error| error.code())
     };
     let (key, mut deletion) = mark(&lake, DeletionState::Stopped).await;
     assert_eq!(delete().await, Err(Code::RepositoryNotFound));

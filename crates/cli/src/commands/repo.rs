@@ -66,6 +66,9 @@ repository cannot be used. Without --data, `braid restore` can bring a dumped re
         /// Delete its data as well, to free the storage
         #[arg(long)]
         data: bool,
+        /// Delete it even if it is read-only
+        #[arg(long)]
+        force: bool,
         /// Skip the confirmation prompt
         #[arg(long, short)]
         yes: bool,
@@ -135,9 +138,11 @@ impl Repo {
             }
             Action::List { prefix } => list(&prefix, session).await,
             Action::Show { repository } => show(&repository, session).await,
-            Action::Delete { repository, data: false, yes } => delete(&repository, yes, session).await,
-            Action::Delete { repository, data: true, yes } => {
-                delete_with_data(&repository, yes, session).await
+            Action::Delete { repository, data: false, force, yes } => {
+                delete(&repository, force, yes, session).await
+            }
+            Action::Delete { repository, data: true, force, yes } => {
+                delete_with_data(&repository, force, yes, session).await
             }
             Action::SetDefaultBranch { repository, branch } => {
                 set_default_branch(&repository, &branch.within(&repository.0)?, session).await

@@ -1,6 +1,6 @@
 //! `repo delete`: deleting a repository and, with `--data`, its data in the storage namespace.
 
-use braid_client::{Client, DeleteRepository, Entries, GetJob, RepositoryDataProgress};
+use braid_client::{Client, DeleteRepository, DeleteRepositoryData, Entries, GetJob, RepositoryDataProgress};
 use braid_types::{Code, Error, RepositoryName};
 use futures::StreamExt;
 
@@ -16,11 +16,13 @@ use crate::view::{DataView, DeletedDataView, DeletedView};
 /// Deletes a repository; its data stays.
 pub(super) async fn delete(
     repository: &RepositoryAddress,
+    force: bool,
     yes: bool,
     mut session: Session<'_>,
 ) -> Result<Exit, Failure> {
     confirm(&mut session, yes, format_args!("delete {repository} with all its history")).await?;
-    session.client.delete_repository(DeleteRepository::new(repository.0.clone())).await?;
+    let request = DeleteRepository { force, ..DeleteRepository::new(repository.0.clone()) };
+    session.client.delete_repository(request).await?;
     session.console.report(&DeletedView { deleted: repository.to_string() }).await?;
     Ok(Exit::Done)
 }
@@ -28,6 +30,7 @@ pub(super) async fn delete(
 /// Deletes a repository and its data.
 pub(super) async fn delete_with_data(
     repository: &RepositoryAddress,
+    force: bool,
     yes: bool,
     mut session: Session<'_>,
 ) -> Result<Exit, Failure> {
@@ -42,9 +45,10 @@ pub(super) async fn delete_with_data(
         session.console.note(format_args!("deleting {}", Plain(&what)));
     }
     confirm(&mut session, yes, format_args!("delete {what}")).await?;
-    let deletion = session.client.delete_repository_data(&repository.0);
+    let request = DeleteRepositoryData { repository: repository.0.clone(), force };
+    let deletion = session.client.delete_repository_data(request);
     let deleted = last(&mut session, deletion, |progress| DataView::new("deleted", progress)).await;
-    let emptied = DeleteRepository { repository: repository.0.clone(), only_if_data_deleted: true };
+    let emptied = DeleteRepository { repository: repository.0.clone(), only_if_data_deleted: true, force };
     let ended = match &deleted {
         Ok(_) => session.client.delete_repository(emptied).await,
         Err(error) => Err(error.clone()),

@@ -107,7 +107,7 @@ async fn repositories_refs_and_the_server() {
             take_over: false,
         }));
         "RepositoryService/MeasureRepositoryData" <- first(client.measure_repository_data(&repository()));
-        "RepositoryService/DeleteRepositoryData" <- first(client.delete_repository_data(&repository()));
+        "RepositoryService/DeleteRepositoryData" <- first(client.delete_repository_data(crate::DeleteRepositoryData::new(repository())));
         "SettingsService/SetReadOnly" <- client.set_read_only(&repository(), true);
         "SettingsService/UpgradeRepository" <- client.upgrade_repository(&repository());
         "SettingsService/SetDefaultBranch" <- client.set_default_branch(&repository(), &branch());

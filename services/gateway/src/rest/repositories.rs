@@ -152,14 +152,7 @@ async fn delete(
     query: Query,
 ) -> Result<StatusCode, ApiError> {
     let repository = RepositoryName::new(repository)?;
-    if !query.flag("force")?
-        && service
-            .call(Service::get_repository, GetRepository { repository: repository.clone() })
-            .await?
-            .read_only
-    {
-        return Err(ApiError::new(StatusCode::FORBIDDEN, "read-only repository"));
-    }
-    service.call(Service::delete_repository, DeleteRepository::new(repository)).await?;
+    let request = DeleteRepository { force: query.flag("force")?, ..DeleteRepository::new(repository) };
+    service.call(Service::delete_repository, request).await?;
     Ok(StatusCode::NO_CONTENT)
 }

@@ -1,7 +1,7 @@
 //! Repositories.
 
 use braid_auth::SecretOwner;
-use braid_catalog::{CreateRepository, RequestContext};
+use braid_catalog::{CreateRepository, DeleteIf, RequestContext};
 use braid_policy::{Action, Resource};
 use braid_types::{BranchName, Code, Error, IdentityHasher, RepositoryName};
 use braid_wire as wire;
@@ -81,9 +81,8 @@ impl Service {
         let call = call!(DELETE_REPOSITORY, request.repository);
         let handle = move |request: wire::DeleteRepository, by: RequestContext| async move {
             let grants = RepositoryGrants(&self.keys);
-            self.catalog
-                .delete_repository_if(&request.repository, request.only_if_data_deleted, Some(&grants), &by)
-                .await?;
+            let condition = DeleteIf { only_emptied: request.only_if_data_deleted, force: request.force };
+            self.catalog.delete_repository_if(&request.repository, condition, Some(&grants), &by).await?;
             if let Err(error) = self.keys.reload_revision().await {
                 tracing::warn!(%error, "the roles on a deleted repository end here within 10 seconds, as on other nodes");
             }
@@ -118,8 +117,12 @@ impl Service {
         let call = call!(DELETE_REPOSITORY_DATA, request.repository);
         let open = move |request: wire::DeleteRepositoryData, by: RequestContext| async move {
             self.warn_of_versions(caller, &request.repository).await;
-            let progress =
-                self.catalog_for_jobs_of(caller).delete_data(request.repository, self.namespaces.clone(), by);
+            let progress = self.catalog_for_jobs_of(caller).delete_data(
+                request.repository,
+                request.force,
+                self.namespaces.clone(),
+                by,
+            );
             Ok(progress.map_ok(convert::data_progress))
         };
         self.write_with_progress(caller, call, request, open)

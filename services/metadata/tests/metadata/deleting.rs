@@ -2,7 +2,9 @@
 
 use std::collections::BTreeMap;
 
-use braid_client::{Client, CreateRepository, DeleteRepository, LinkObject, RepositoryDataProgress};
+use braid_client::{
+    Client, CreateRepository, DeleteRepository, DeleteRepositoryData, LinkObject, RepositoryDataProgress,
+};
 use braid_objects::{MAX_PAGE, ObjectStore, PutOptions};
 use braid_types::{Code, Error};
 use futures::TryStreamExt;
@@ -10,7 +12,7 @@ use futures::TryStreamExt;
 use super::support::*;
 
 async fn delete_data(client: &Client) -> Result<RepositoryDataProgress, Error> {
-    let deletion = client.delete_repository_data(&lake());
+    let deletion = client.delete_repository_data(DeleteRepositoryData::new(lake()));
     deletion.try_fold(RepositoryDataProgress::default(), async |_, progress| Ok(progress)).await
 }
 

@@ -37,6 +37,7 @@ pub(crate) async fn delete(visit: &Visit) -> Answer {
             format!("nothing was deleted, because '{name}' is another repository than the page showed");
         return Err(Error::new(Code::PreconditionFailed, name.as_str(), message));
     }
-    visit.call(Service::delete_repository, DeleteRepository::new(name.clone())).await?;
+    let request = DeleteRepository { force: visit.form.has("force"), ..DeleteRepository::new(name.clone()) };
+    visit.call(Service::delete_repository, request).await?;
     done(&Link::top(""), "repository-deleted")
 }

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use braid::{Server, ServerConfig, StorageConfig};
-use braid_client::{Client, RepositoryDataProgress};
+use braid_client::{Client, DeleteRepositoryData, RepositoryDataProgress};
 use braid_dev_s3::{BucketKind, DevS3, Fault, Operation, Options, Settings};
 use braid_objects::{Buckets, Durability, FastCopies, MAX_PAGE, S3Buckets};
 use braid_types::{SystemClock, SystemRandom};
@@ -164,7 +164,7 @@ async fn data_in_express_is_found_without_the_option_and_deleted_with_its_reposi
     assert!(address.starts_with("s3://lake/lake/"), "{address}");
 
     let cloud = cloud.restart(Storage::DataInExpress).await;
-    let deletion = cloud.client().await.delete_repository_data(&lake());
+    let deletion = cloud.client().await.delete_repository_data(DeleteRepositoryData::new(lake()));
     let deleted =
         deletion.try_fold(RepositoryDataProgress::default(), async |_, progress| Ok(progress)).await;
     // The data of two objects, a range and a metarange.

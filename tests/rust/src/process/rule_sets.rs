@@ -104,3 +104,18 @@ async fn concurrent_edits_all_land() {
         assert!(names.iter().all(|name| shown.contains(&format!("{name}{ending}"))), "{edit}: {shown}");
     }
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_read_only_repository_and_its_data_are_deleted_only_by_force() {
+    let data = tempfile::tempdir().unwrap();
+    let (server, key) = Server::first(data.path()).await;
+    let run = |line: &str| key.run(&server, &line.split(' ').collect::<Vec<_>>());
+    for (name, option) in [("lake", ""), ("pond", " --data")] {
+        run(&format!("repo create {name}")).ok();
+        run(&format!("repo read-only {name}")).ok();
+        run(&format!("repo delete {name} --yes{option}")).refused(1, &["is read-only", "--force"]);
+        assert!(run(&format!("repo show {name}")).ok().contains("read-only"));
+        run(&format!("repo delete {name} --yes --force{option}")).ok();
+    }
+    assert_eq!(run("repo list").ok(), "");
+}

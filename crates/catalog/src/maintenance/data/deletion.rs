@@ -72,11 +72,13 @@ impl Context {
     ///
     /// # Errors
     /// [`Code::PreconditionFailed`](braid_types::Code::PreconditionFailed) if a backup or another repository uses any of them;
+    /// [`Code::ReadOnly`](braid_types::Code::ReadOnly) for a read-only repository without `force`;
     /// [`Code::NamespaceInUse`](braid_types::Code::NamespaceInUse) if another installation holds the namespace;
     /// [`Code::Busy`](braid_types::Code::Busy) if another run keeps deleting them.
     pub fn delete_data(
         &self,
         name: RepositoryName,
+        force: bool,
         store: Arc<dyn DataStore>,
         by: RequestContext,
     ) -> impl Stream<Item = Result<DataProgress>> + Send + use<> {
@@ -85,7 +87,7 @@ impl Context {
             let repository = load_any_repository(&context.snapshot().await?, &name).await?;
             let (sender, mut reports) = mpsc::channel(0);
             let deletion = Deletion::new(&context, &repository, &*store, Some(sender));
-            let mut work = pin!(deletion.start(&by));
+            let mut work = pin!(deletion.start(force, &by));
             let done = loop {
                 let progress = tokio::select! {
                     biased;
@@ -151,7 +153,7 @@ impl<'a> Deletion<'a> {
 #[boxed]
 impl Deletion<'_> {
     /// Marks the repository if nothing uses its data, and runs the job.
-    async fn start(&self, by: &RequestContext) -> Result<()> {
+    async fn start(&self, force: bool, by: &RequestContext) -> Result<()> {
         let Self { context, repository, store, .. } = *self;
         let namespace = &repository.storage_namespace;
         let is_marked = repository.state == RepositoryState::Deleting;
@@ -166,7 +168,7 @@ impl Deletion<'_> {
         if !is_marked {
             self.search(&mut search).await?;
         }
-        let mark = Mark::set(context, repository, &places, by).await?;
+        let mark = Mark::set(context, repository, &places, force, by).await?;
         let mut stop = StopOnDrop(Some((context.clone(), mark.lease.clone())));
         let done = self.run(&mark, search).await;
         stop.0 = None;

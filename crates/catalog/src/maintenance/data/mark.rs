@@ -14,6 +14,7 @@ use crate::guards::legal_holds::refuse_held;
 use crate::jobs::deleting::refuse_running_erasure;
 use crate::jobs::lease::{JobRow, Lease};
 use crate::model::request_context::RequestContext;
+use crate::operation::refs::repositories::refuse_read_only;
 use crate::record::gc_run::{self, DeletionState, GcRun, Phase};
 use crate::record::ref_change::{RefEvent, RefMove};
 use crate::record::{self, RepositoryRecord, RepositoryState};
@@ -41,12 +42,13 @@ impl<'a> Mark<'a> {
         context: &'a Context,
         repository: &'a RepositoryRecord,
         places: &[String],
+        force: bool,
         by: &'a RequestContext,
     ) -> Result<Self> {
         let patience = GcRun::lifetime(&gc_run::deletion_key(&repository.id), &context.settings) + POLL;
         let began = Instant::now();
         loop {
-            match retry(context, || Self::try_set(context, repository, places, by)).await {
+            match retry(context, || Self::try_set(context, repository, places, force, by)).await {
                 Err(busy) if busy.code() == Code::Busy && began.elapsed() < patience => sleep(POLL).await,
                 set => return set,
             }
@@ -57,6 +59,7 @@ impl<'a> Mark<'a> {
         context: &'a Context,
         repository: &'a RepositoryRecord,
         places: &[String],
+        force: bool,
         by: &'a RequestContext,
     ) -> Result<Attempt<Self>> {
         let key = gc_run::deletion_key(&repository.id);
@@ -65,6 +68,7 @@ impl<'a> Mark<'a> {
         refuse_running_erasure(&txn, repository).await?;
         if current.state != RepositoryState::Deleting {
             refuse_held(&txn, repository).await?;
+            refuse_read_only(&current, force)?;
         }
         let earlier = load_row::<GcRun>(&txn, &key).await?;
         let mut run = GcRun {

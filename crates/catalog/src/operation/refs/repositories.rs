@@ -249,21 +249,20 @@ impl Context {
     /// It first suspends the leases of readers and waits them out, so no process serves the repository once it is deleted.
     #[boxed]
     pub async fn delete_repository(&self, name: &RepositoryName, by: &RequestContext) -> Result<()> {
-        self.delete_repository_if(name, false, None, by).await
+        self.delete_repository_if(name, DeleteIf::default(), None, by).await
     }
 
-    /// Like [`delete_repository`](Self::delete_repository). With `only_emptied`, a repository is not found unless the deletion
-    /// of its data has finished. That spares a new repository of the same name. The `access` ends with the repository.
+    /// Like [`delete_repository`](Self::delete_repository), under other conditions. The `access` ends with the repository.
     #[boxed]
     pub async fn delete_repository_if(
         &self,
         name: &RepositoryName,
-        only_emptied: bool,
+        condition: DeleteIf,
         access: Option<&dyn RepositoryAccess>,
         by: &RequestContext,
     ) -> Result<()> {
         let mut waited = None;
-        while let Some(suspension) = self.delete_or_suspend(name, only_emptied, access, by, waited).await? {
+        while let Some(suspension) = self.delete_or_suspend(name, condition, access, by, waited).await? {
             self.read_leases.wait_out().await;
             waited = Some(suspension);
         }
@@ -275,7 +274,7 @@ impl Context {
     async fn delete_or_suspend(
         &self,
         name: &RepositoryName,
-        only_emptied: bool,
+        condition: DeleteIf,
         access: Option<&dyn RepositoryAccess>,
         by: &RequestContext,
         waited: Option<(RepositoryId, u64)>,
@@ -294,13 +293,14 @@ impl Context {
                 return Err(no_repository(name));
             }
             refuse_running_erasure(&txn, &repository).await?;
-            if only_emptied {
+            if condition.only_emptied {
                 require_emptied(&txn, &repository).await?;
             }
             if repository.state == RepositoryState::Deleting {
                 self.refuse_running_deletion(&txn, &repository).await?;
             } else {
                 refuse_held(&txn, &repository).await?;
+                refuse_read_only(&repository, condition.force)?;
             }
             let has_waited =
                 waited.is_some_and(|(_, suspension)| repository.lease_suspension == Some(suspension));
@@ -342,6 +342,27 @@ impl Context {
         })
         .await
     }
+}
+
+/// The conditions for deleting a repository.
+#[derive(Debug, Clone, Copy, Default)]
+pub struct DeleteIf {
+    /// It is not found unless the deletion of its data has finished. That spares a new repository of the same name.
+    pub only_emptied: bool,
+    /// It may be read-only.
+    pub force: bool,
+}
+
+/// Refuses to delete a read-only repository, or its data, without `force`.
+pub(crate) fn refuse_read_only(repository: &RepositoryRecord, force: bool) -> Result<()> {
+    if force || repository.state != RepositoryState::ReadOnly {
+        return Ok(());
+    }
+    let name = &repository.name;
+    let message = format!(
+        "repository '{name}' is read-only, so it is deleted only by force: `braid repo delete {name} --force`"
+    );
+    Err(Error::new(Code::ReadOnly, name.as_str(), message))
 }
 
 /// Answers that a repository is not found, unless the deletion of its data has finished.

@@ -23,7 +23,7 @@ use crate::guards::legal_holds::{load_rules, rules_key};
 use crate::model::protection::Protection;
 use crate::model::refs_dump::RefsManifest;
 use crate::model::request_context::RequestContext;
-use crate::operation::refs::repositories::check_namespace;
+use crate::operation::refs::repositories::{DeleteIf, check_namespace};
 use crate::record::branch::widest_fence;
 use crate::record::erasure::{ErasureRules, LegalHold};
 use crate::record::setting::{self, Migration, RetentionRules, Setting};
@@ -114,7 +114,7 @@ impl Context {
             repeatable(txn.finish(name.as_str()).await)
         })
         .await?;
-        self.delete_repository_if(name, false, None, by).await
+        self.delete_repository_if(name, DeleteIf { force: true, ..DeleteIf::default() }, None, by).await
     }
 
     /// Makes the copy with the digest of `finished` the repository, which stays read-only if it was in lakeFS. If the storage namespace is held
