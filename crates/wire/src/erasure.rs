@@ -327,7 +327,10 @@ record! {
         path: String,
         /// Why it is held.
         reason: String,
-    } with new
+    } with new and {
+        /// Whether to set it even if nothing is found at the path. Otherwise that fails with `object_not_found`.
+        allow_unmatched: bool,
+    }
 }
 
 record! {

@@ -275,7 +275,7 @@ write_erasures() {
   http PUT /copies/main/copy --aws-sigv4 aws:amz:us-east-1:s3 -H 'x-amz-content-sha256: UNSIGNED-PAYLOAD' \
     -H 'x-amz-copy-source: erasures/main/again' >/dev/null
   erasure=$("$BRAID" erase erasures leaked --reason Leaked --yes -o json | field id)
-  braid erase hold add erasures held/ --reason 'Case 1'
+  braid erase hold add erasures held/ --reason 'Case 1' --yes
   braid erase approval erasures on
   braid erase erasures again --reason Asked --yes || [ $? = 3 ]
   ask stat -o json braid://erasures/main/leaked

@@ -54,9 +54,26 @@ def test_a_mistyped_path_is_explained_and_not_held_unless_it_exists(lake):
     lake.run("erase hold add lake keys/* --reason Case")
 
 
+def test_a_hold_that_covers_nothing_needs_a_confirmation(lake):
+    for path in ("kyes/", "key", "keys/a/"):
+        lake.fails(f"erase hold add lake {path} --reason Case", 2, "use --yes to hold")
+    assert lake.run("erase hold list lake") == ""
+    for path in ("deleted/a", "staged"):
+        lake.put(path, "1")
+    lake.run("commit @ -m Add -- deleted/a")
+    lake.run("rm @/deleted/a")
+    lake.run("commit @ -m Remove -- deleted/a")
+    lake.run("branch create braid://lake/other")
+    lake.run("cp @/staged braid://lake/other/elsewhere")
+    held = ["deleted", "deleted/a", "elsewhere", "keys", "staged"]
+    for path in [*held, "later --yes", "later"]:
+        lake.run(f"erase hold add lake {path} --reason Case")
+    assert len(lake.run("erase hold list lake").splitlines()) == len(held) + 1
+
+
 def test_a_reader_does_not_see_holds(lake):
     lake.run("grant reader --user ada --repo pond")
-    lake.run("erase hold add pond linked --reason Case")
+    lake.run("erase hold add pond linked --reason Case --yes")
     lake.fails("erase hold list pond", 1, "ManageErasureRules", "ada")
 
 

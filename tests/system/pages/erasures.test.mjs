@@ -46,6 +46,8 @@ test('data is erased only by a confirmed and approved plan, and leaves a receipt
   await admin.inspect('erase');
   await releaseHold(second, 'the whole repository');
   await addHold(second, 'contracts/');
+  await second.sees('Nothing was found at contracts/');
+  await second.press('Hold anyway');
   await admin.press('See the plan');
   await admin.sees(REASON, 'exports/ann.txt', 'v1', 'What will remain');
 

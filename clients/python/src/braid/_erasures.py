@@ -178,13 +178,17 @@ class ErasureMethods:
         )
         return self._change_rules(request)
 
-    def add_legal_hold(self, path: PathLike, *, reason: str) -> ErasureRules:
+    def add_legal_hold(self, path: PathLike, *, reason: str, allow_unmatched: bool = False) -> ErasureRules:
         """Forbids the erasure of a path, of a directory with a `/` at its end, or with `""` of anything.
 
+        A path at which nothing is found raises `NotFoundError`, unless `allow_unmatched` is set.
         While a repository has any hold, GC does not run in it, and it cannot be deleted.
         """
         path, reason = as_path(path, "path"), as_str(reason, "reason")
-        return self._change_rules(erasure_pb2.AddLegalHoldRequest(repository=self.name, path=path, reason=reason))
+        request = erasure_pb2.AddLegalHoldRequest(
+            repository=self.name, path=path, reason=reason, allow_unmatched=allow_unmatched
+        )
+        return self._change_rules(request)
 
     def release_legal_hold(self, path: PathLike) -> ErasureRules:
         path = as_path(path, "path")

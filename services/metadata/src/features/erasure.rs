@@ -9,6 +9,7 @@ mod bucket;
 mod checksums;
 mod documents;
 mod former_paths;
+mod held_paths;
 mod places;
 mod planning;
 mod remnants;

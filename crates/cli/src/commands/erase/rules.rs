@@ -1,14 +1,13 @@
 //! `erase hold` and `erase approval`: what a repository demands of erasures.
 
-use braid_client::{
-    AddLegalHold, Client, GetErasureRules, ListObjects, ReleaseLegalHold, SetErasureApproval,
-};
-use braid_types::{Code, Error, ObjectPath, PathPrefix, RefExpression, RepositoryName};
+use braid_client::{AddLegalHold, ErasureRules, GetErasureRules, ReleaseLegalHold, SetErasureApproval};
+use braid_types::{Code, RepositoryName};
 use clap::{Args, Subcommand};
 
 use super::selection::{path, repository};
 use crate::address::RepositoryAddress;
 use crate::arguments::not_blank;
+use crate::confirm::confirm;
 use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::session::Session;
@@ -29,6 +28,9 @@ Example:
         /// Why it is held
         #[arg(long, value_name = "TEXT", value_parser = not_blank, allow_hyphen_values = true)]
         reason: String,
+        /// Hold the path without asking, even if nothing is found there
+        #[arg(long, short)]
+        yes: bool,
     },
     /// Release a legal hold
     #[command(after_help = "Example:
@@ -70,18 +72,9 @@ pub(super) struct Approval {
 impl Hold {
     pub(super) async fn run(self, session: &mut Session<'_>) -> Result<Exit, Failure> {
         match self {
-            Self::Add { held: Held { repository, path }, reason } => {
+            Self::Add { held: Held { repository, path }, reason, yes } => {
                 let path = path.unwrap_or_default();
-                let rules = session
-                    .client
-                    .add_legal_hold(AddLegalHold::new(repository.clone(), &path, reason))
-                    .await?;
-                // The path may be mistyped, or only in history.
-                if !path.is_empty()
-                    && is_on_default_branch(&session.client, &repository, &path).await == Ok(false)
-                {
-                    session.console.warn(&format!("the default branch has no object at '{path}' now"));
-                }
+                let rules = add_hold(AddLegalHold::new(repository, &path, reason), yes, session).await?;
                 for hold in rules.holds.into_iter().filter(|hold| hold.path == path) {
                     session.console.report(&HoldLine::from(hold)).await?;
                 }
@@ -119,28 +112,19 @@ impl Approval {
     }
 }
 
-async fn is_on_default_branch(
-    client: &Client,
-    repository: &RepositoryName,
-    path: &str,
-) -> Result<bool, Error> {
-    let reference = RefExpression::parse(client.get_repository(repository).await?.default_branch.as_str())?;
-    let directory = format!("{}/", path.trim_end_matches('/'));
-    let table = format!("_tables/{}", path.replace('.', "/"));
-    for path in [path, &table].into_iter().filter(|_| path != directory) {
-        match client.stat_object(repository, &reference, &ObjectPath::existing(path)?).await {
+/// Sets a hold. One that covers nothing needs a confirmation.
+async fn add_hold(
+    mut request: AddLegalHold,
+    yes: bool,
+    session: &mut Session<'_>,
+) -> Result<ErasureRules, Failure> {
+    if !yes {
+        match session.client.add_legal_hold(request.clone()).await {
             Err(error) if error.code() == Code::ObjectNotFound => {}
-            found => return found.map(|_| true),
+            added => return Ok(added?),
         }
     }
-    let request = ListObjects {
-        repository: repository.clone(),
-        reference,
-        prefix: PathPrefix::new(directory)?,
-        delimiter: None,
-        after: None,
-        page_size: Some(1),
-        page_token: None,
-    };
-    Ok(!client.list_objects(request).await?.items.is_empty())
+    confirm(session, yes, format_args!("hold '{}', at which nothing was found", request.path)).await?;
+    request.allow_unmatched = true;
+    Ok(session.client.add_legal_hold(request).await?)
 }

@@ -1,12 +1,12 @@
 //! The requests about legal holds and approvals.
 
 use braid_auth::Principal;
-use braid_catalog::{ErasureRules, LegalHold, ListRequest};
+use braid_catalog::{ErasureRules, LegalHold};
 use braid_policy::{Action, Resource};
-use braid_types::{Code, Error, PathPrefix, RefExpression, RepositoryName, Result, Time, limits};
+use braid_types::{Code, Error, RepositoryName, Result, Time, limits};
 use braid_wire as wire;
 
-use super::selection::likely_mistake;
+use super::held_paths::check_held_path;
 use crate::call::{Reply, call};
 use crate::service::Service;
 use crate::service::caller::Caller;
@@ -54,9 +54,11 @@ impl Service {
         request: wire::AddLegalHold,
     ) -> Reply<'a, wire::ErasureRules> {
         let call = call!(ADD_LEGAL_HOLD, request.repository).about(format!("path '{}'", request.path));
-        let handle = move |wire::AddLegalHold { repository, path, reason, .. }| async move {
-            self.check_held_path(&repository, &path).await?;
+        let handle = move |wire::AddLegalHold { repository, path, reason, allow_unmatched }| async move {
             check_reason(&reason)?;
+            if !self.catalog.erasure_rules(&repository).await?.holds.contains_key(&path) {
+                check_held_path(&self.catalog, &repository, &path, allow_unmatched).await?;
+            }
             let hold =
                 LegalHold { reason, user: caller.principal.user.clone(), created: self.clock.now().seconds };
             let change = |rules: &mut ErasureRules| {
@@ -88,22 +90,6 @@ impl Service {
             self.catalog.change_erasure_rules(&repository, &change).await.map(shown)
         };
         self.change(caller, call, request, handle)
-    }
-
-    /// A mistyped hold protects nothing. Any other path is accepted, since it may be only in history.
-    async fn check_held_path(&self, repository: &RepositoryName, path: &str) -> Result<()> {
-        let list = ListRequest { prefix: PathPrefix::new(path)?, ..ListRequest::default() };
-        let Some(mistake) = likely_mistake(path) else { return Ok(()) };
-        let branch =
-            RefExpression::parse(self.catalog.repository(repository).await?.default_branch.as_str())?;
-        if self.catalog.object_cursor(repository, &branch, &list).await?.next_items(1).await?.is_empty() {
-            return Err(Error::new(
-                Code::InvalidArgument,
-                path,
-                format!("'{path}' was not found, and is not held: {mistake}"),
-            ));
-        }
-        Ok(())
     }
 
     /// Holds name paths and legal matters, so only those see them who set them or whom they stop.

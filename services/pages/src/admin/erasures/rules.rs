@@ -4,7 +4,7 @@ use askama::Template;
 use braid_metadata::Service;
 use braid_policy::Action;
 use braid_preview::one_line;
-use braid_types::Result;
+use braid_types::{Code, Result};
 use braid_wire::{AddLegalHold, GetErasureRules, LegalHold, ReleaseLegalHold, SetErasureApproval};
 
 use super::draft::unquoted;
@@ -66,7 +66,17 @@ pub(crate) async fn change(visit: &Visit) -> Answer {
             let is_whole = visit.form.required("path", "a path, or / for the whole repository")? == "/";
             let path = if is_whole { String::new() } else { unquoted(visit.form.get("path"))? };
             let reason = visit.form.required("reason", "the reason for the hold")?;
-            visit.call(Service::add_legal_hold, AddLegalHold::new(repository, path, reason)).await?;
+            let mut request = AddLegalHold::new(repository, &path, reason);
+            request.allow_unmatched = is_confirmed(visit);
+            match visit.call(Service::add_legal_hold, request).await {
+                Err(error) if error.code() == Code::ObjectNotFound => {
+                    let title = format!("Nothing was found at {}. Hold it anyway?", name(&path));
+                    let text = "A hold on a mistyped path protects no data. It does cover what is written there later.";
+                    let question = Question::new(title, text, "Hold anyway", &back);
+                    return Question { is_dangerous: false, ..question }.ask(visit);
+                }
+                added => drop(added?),
+            }
         }
         "release" => {
             let path = decoded(visit.form.get("path"))?;
