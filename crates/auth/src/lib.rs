@@ -47,7 +47,7 @@ pub use master_key::{DerivedKeys, InvalidMasterKey, MasterKey};
 pub use principal::{Author, Principal, Proof};
 pub use repository_secrets::{SecretInfo, SecretOwner};
 pub use secret::Secret;
-pub use server_bindings::{Bindable, BindingChange, Scope, ServerBindings};
+pub use server_bindings::{Bindable, BindingChange, FileDigest, Scope, ServerBindings};
 pub use signatures::{PublicKey, Signer};
 pub use tokens::{Session, TemporaryCredentials, TokenInfo};
 pub use upgrade::Upgraded;

@@ -10,7 +10,7 @@ record! {
     SecretInfo = SecretInfo {
         /// Its name.
         name: String,
-        /// `stored` in the repository, `bound` to it, or `server-wide`.
+        /// `stored` in the repository, `bound` to it, `server-wide`, or `unbound` for a variable that only the hooks of administrators get.
         source: String,
     } with new and {
         /// Who has set a stored secret.
@@ -71,7 +71,10 @@ record! {
         repositories: Vec<String>,
         /// Whether the server that answers has it.
         configured: bool,
-    } with new
+    } with new and {
+        /// Whether it is a variable that is neither bound nor shared. Only hooks that administrators have written get it.
+        unbound: bool,
+    }
 }
 
 record! {
@@ -97,7 +100,7 @@ record! {
         kind: String,
         /// Its name.
         name: String,
-        /// `bind` and `unbind` add and remove one repository. `share` gives it to all repositories again.
+        /// `bind` and `unbind` add and remove one repository. `share` gives it to all repositories.
         action: String,
         /// The repository; `None` for `share`.
         repository: Option<RepositoryName>,

@@ -7,9 +7,9 @@ use braid_cli::GlobalOptions;
 use clap::parser::ValueSource;
 use clap::{ArgMatches, Args, Command, Subcommand};
 
+use crate::Braid;
 use crate::config_file::{ConfigFile, SERVERS, complete};
 use crate::kv_uri::without_password;
-use crate::{Braid, unbound_check};
 
 /// Checks the configuration file of servers, or shows the effective options.
 #[derive(Debug, Args)]
@@ -20,7 +20,7 @@ pub struct Config {
 
 #[derive(Debug, Subcommand)]
 enum ConfigCommand {
-    /// Check a configuration file: names and values of all options, and unbound variables and hosts
+    /// Check a configuration file: names and values of all options
     Check {
         /// The file
         #[arg(value_name = "FILE", default_value = "braid.toml")]
@@ -43,10 +43,7 @@ impl Config {
                 for server in SERVERS {
                     file.of(&root, server).try_for_each(|setting| file.check(&root, server, setting))?;
                 }
-                let server = options_of(&root, file.server_with_store(), Some(&path))?;
-                for warning in unbound_check::warnings(&root, &path, &server).await {
-                    eprintln!("warning: {warning}");
-                }
+                options_of(&root, file.server_with_store(), Some(&path))?;
                 println!("'{}' is valid.", file.name);
             }
             ConfigCommand::Show { server } => show(&root, &server, options.config.as_deref())?,

@@ -51,7 +51,6 @@ mod store;
 mod system_memory;
 mod tls_options;
 mod traces;
-mod unbound_check;
 mod up;
 mod upgrade;
 mod values;

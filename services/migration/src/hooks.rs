@@ -1,7 +1,8 @@
 //! Which of a repository's hooks Braid cannot run, and what the others need of its servers.
 
-use std::collections::{BTreeSet, HashMap};
+use std::collections::{BTreeMap, BTreeSet, HashMap};
 
+use braid_auth::FileDigest;
 use braid_boxed::boxed;
 use braid_checks::{
     ACTION_BYTES, ACTIONS_DIRECTORY, Action, Dialect, Source, VARIABLE_PREFIX, validate_script,
@@ -14,11 +15,24 @@ use crate::LakeFs;
 use crate::lakefs::{Call, absent};
 use crate::repository::Listed;
 
+/// The variables that hooks name, each with the action files and scripts of those hooks.
+pub(crate) type Variables = BTreeMap<String, BTreeSet<FileDigest>>;
+
 /// Whether one state has action files, and what the operator must know of them.
 #[derive(Clone, Default)]
 pub(crate) struct Hooks {
     pub(crate) exist: bool,
     pub(crate) notes: BTreeSet<String>,
+    /// The variables that each action file names.
+    pub(crate) variables: BTreeMap<String, Variables>,
+}
+
+impl Hooks {
+    /// Returns each use of a variable: the action file's path, the variable's name, and the files that need it.
+    pub(crate) fn uses(&self) -> impl Iterator<Item = (&String, &String, &BTreeSet<FileDigest>)> {
+        let files = self.variables.iter();
+        files.flat_map(|(path, named)| named.iter().map(move |(name, digests)| (path, name, digests)))
+    }
 }
 
 /// The hooks of the commits that were looked at, so that a later pass need not look again.
@@ -50,9 +64,6 @@ pub(crate) async fn read(lakefs: &LakeFs, repository: &str, reference: &str) -> 
         hooks.exist = true;
         let Some(text) = content(path).await? else { continue };
         let mut note = |note: String| _ = hooks.notes.insert(format!("{path} {note}"));
-        if String::from_utf8_lossy(&text).contains(VARIABLE_PREFIX) {
-            note(format!("needs lakeFS's variables {VARIABLE_PREFIX}*: give them to Braid's servers too"));
-        }
         let action = Action::parse(&text).map_err(|fault| note(format!("will fail every event: {fault}")));
         for mut step in action.into_iter().flat_map(|action| action.hooks) {
             if let Some(url) = step.hook.url() {
@@ -60,11 +71,21 @@ pub(crate) async fn read(lakefs: &LakeFs, repository: &str, reference: &str) -> 
                     .map_or(url.to_owned(), |url| url[Position::BeforeHost..Position::AfterPort].to_owned());
                 note(format!("calls {host}, and fails unless Braid's servers have that in --webhook-hosts"));
             }
+            let named = step.hook.variables().into_iter().filter(|name| name.starts_with(VARIABLE_PREFIX));
+            let mut files = vec![FileDigest::of(&text)];
             let script = match step.hook.source() {
-                Some(Source::Text(script)) => Some(script.clone().into()),
-                Some(Source::Path(path)) => content(path).await?,
-                None => continue,
+                Some(Source::Text(script)) => Some(Some(script.clone().into())),
+                Some(Source::Path(path)) => {
+                    let script = content(path).await?;
+                    files.extend(script.as_deref().map(FileDigest::of));
+                    Some(script)
+                }
+                None => None,
             };
+            for name in named {
+                hooks.variables.entry(path.clone()).or_default().entry(name).or_default().extend(&files);
+            }
+            let Some(script) = script else { continue };
             match script.map(|script| validate_script(&script, Dialect::LakeFs)) {
                 Some(Ok(doubts)) => {
                     doubts.iter().for_each(|doubt| note(format!("has the hook '{}': {doubt}", step.id)));

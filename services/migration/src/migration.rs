@@ -5,7 +5,7 @@ use std::fmt;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
-use braid_auth::Keys;
+use braid_auth::{Bindable, BindingChange, Keys, SecretOwner};
 use braid_boxed::boxed;
 use braid_catalog::{Catalog, Migration as Record, RefsManifest, RepositoryState, RequestContext};
 use braid_metadata::Metadata;
@@ -209,6 +209,7 @@ impl Migration {
             },
             pull_requests: outline.pulls.len(),
             is_held_by_braid: false,
+            variables: outline.variables,
         };
         let mut findings = outline.findings;
         match self.check_place(&mut planned).await {
@@ -308,6 +309,7 @@ impl Migration {
             return Err(changed("the list of repositories"));
         }
         let keys = self.move_access(accounts, plan).await?;
+        self.bind_variables(plan).await?;
         self.open_all(&listed, plan, &verified, accounts.is_some()).await?;
         let sum = |part: fn(&Verified) -> usize| verified.iter().map(part).sum();
         Ok(Summary {
@@ -394,6 +396,19 @@ impl Migration {
         }
         wanted.create(&self.destination.keys).await?;
         Ok(wanted.users.values().map(|user| user.keys.len()).sum())
+    }
+
+    /// Gives the server's variables to the hooks that the plan names, as they were when it was made.
+    async fn bind_variables(&self, plan: &Plan) -> Result<()> {
+        for planned in plan.repositories.iter().filter(|planned| !planned.variables.is_empty()) {
+            let name = &RepositoryName::new(&planned.name)?;
+            let owner = SecretOwner { name, id: self.catalog().repository(name).await?.id };
+            for (variable, files) in &planned.variables {
+                let change = BindingChange::Vouch(owner, files);
+                self.destination.keys.change_server_binding(Bindable::Variable, variable, change).await?;
+            }
+        }
+        Ok(())
     }
 
     /// Opens the verified copies, and deletes those of repositories that lakeFS has deleted since.

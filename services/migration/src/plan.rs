@@ -3,6 +3,8 @@
 use braid_types::RepositoryName;
 use serde::Serialize;
 
+use crate::hooks::Variables;
+
 /// What never carries over.
 const NEVER_MOVED: &str = "the logs of hooks, unfinished uploads and imports, sessions, and the dates on which repositories, groups, policies \
                            and keys were created stay behind";
@@ -48,6 +50,9 @@ pub(crate) struct PlannedRepository {
     pub(crate) pull_requests: usize,
     #[serde(skip)]
     pub(crate) is_held_by_braid: bool,
+    /// The notes name these.
+    #[serde(skip)]
+    pub(crate) variables: Variables,
 }
 
 impl Plan {

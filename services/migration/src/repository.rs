@@ -12,7 +12,7 @@ use braid_types::{
 use futures::{StreamExt, TryStreamExt, stream, try_join};
 use serde::Deserialize;
 
-use crate::hooks::{self, Hooks, KnownHooks};
+use crate::hooks::{self, Hooks, KnownHooks, Variables};
 use crate::lakefs::{Call, PAGE, Page, absent};
 use crate::plan::Findings;
 use crate::{LakeFs, patterns, refusal};
@@ -104,6 +104,8 @@ pub(crate) struct Outline {
     protection: Protection,
     retention: Option<RetentionRules>,
     has_hooks: bool,
+    /// What the committed hooks of its branches name.
+    pub(crate) variables: Variables,
     /// What changes, and what cannot move.
     pub(crate) findings: Findings,
 }
@@ -172,7 +174,9 @@ impl Reader<'_> {
             heads.into_iter().map(|head| self.hooks.at(self.lakefs, &self.listed.name, head)).collect();
         let hooks: Vec<_> = stream::iter(looks).buffered(AT_ONCE).try_collect().await?;
         findings.notes.extend(hooks.iter().flat_map(|hooks| &hooks.notes).cloned().collect::<BTreeSet<_>>());
+        let variables = gather_variables(&hooks, &mut findings);
         Ok(Outline {
+            variables,
             branches,
             tags,
             pulls: pulls.into_iter().flatten().map(|pull| pull.id).collect(),
@@ -193,7 +197,15 @@ impl Reader<'_> {
             } else {
                 Hooks::default()
             };
-            Ok::<_, Error>((changes.len(), hooks.notes))
+            let mut notes = hooks.notes.clone();
+            for (path, name, files) in hooks.uses() {
+                if !outline.variables.get(name).is_some_and(|vouched| vouched.is_superset(files)) {
+                    notes.insert(format!(
+                        "{path} is not committed as it is on '{branch}', so the migration does not give it {name}: commit it in lakeFS"
+                    ));
+                }
+            }
+            Ok::<_, Error>((changes.len(), notes))
         };
         let surveys: Vec<_> = outline.branches.keys().map(survey).collect();
         let found: Vec<_> = stream::iter(surveys).buffered(AT_ONCE).try_collect().await?;
@@ -399,6 +411,19 @@ impl Pull {
             destination_head: None,
         })
     }
+}
+
+/// Returns the variables that the migration binds, and notes each hook that gets one.
+fn gather_variables(hooks: &[Hooks], findings: &mut Findings) -> Variables {
+    let (mut variables, mut notes) = (Variables::new(), BTreeSet::new());
+    for (path, name, files) in hooks.iter().flat_map(Hooks::uses) {
+        variables.entry(name.clone()).or_default().extend(files);
+        notes.insert(format!(
+            "{path} gets the variable {name}, whoever wrote it, and the last pass binds that to this repository: give it to Braid's servers too"
+        ));
+    }
+    findings.notes.extend(notes);
+    variables
 }
 
 fn refs<N: Ord>(

@@ -82,18 +82,19 @@ def test_a_new_repository_of_the_same_name_inherits_nothing(own_server):
     assert "no repository" in lake.run("secret list")
 
 
-def test_variables_and_hosts_are_for_all_until_they_are_bound(own_server, endpoint):
+def test_variables_and_hosts_reach_the_hooks_that_they_were_given_to(own_server, endpoint):
     finance = Lake.on(own_server.admin)
     sandbox = Lake.on(own_server.admin)
     writer = member(finance, "writer --repo LAKE")
     host = endpoint.url.removeprefix("http://")
     call = webhook(f"{endpoint.url}/fail")
     assert "nekot" in outcome(sandbox, leaking(VARIABLE))
-    assert "nekot" in outcome(writer, leaking(VARIABLE))
+    assert "only hooks that administrators wrote" in finance.run("secret list")
+    assert "unbound" in finance.run("secret list LAKE")
+    for author in writer, member(finance, "admin --repo LAKE"):
+        said = outcome(finance, leaking(VARIABLE), author)
+        assert "nekot" not in said and f"braid secret bind {finance.name}" in said
     assert "wrong data" in outcome(writer, call)
-    said = warnings(own_server.admin, "user require-roles --yes")
-    assert VARIABLE in said
-    assert host in said
 
     with pytest.raises(Refused, match="braid:ManageServerBindings"):
         member(sandbox, "admin --repo LAKE").run(f"secret bind LAKE {VARIABLE}")
@@ -112,7 +113,18 @@ def test_variables_and_hosts_are_for_all_until_they_are_bound(own_server, endpoi
     finance.run(f"secret unbind LAKE {VARIABLE}")
     assert "nekot" not in outcome(finance, leaking(VARIABLE)) + outcome(sandbox, leaking(VARIABLE))
     finance.run(f"secret share {VARIABLE}")
-    assert "nekot" in outcome(sandbox, leaking(VARIABLE))
+    assert "nekot" in outcome(writer, leaking(VARIABLE))
+    assert "all repositories" in finance.run("secret list")
+
+
+def test_an_administrator_who_commits_the_file_of_another_gives_it_no_unbound_variable(lake):
+    member(lake, "writer --repo LAKE").put("main", "drafts/a.yaml", action("pre-commit", leaking(VARIABLE)))
+    member(lake, "maintainer --repo LAKE").run("mv @main/drafts/ @main/_lakefs_actions/")
+    lake.run("check hooks LAKE off")
+    lake.commit()
+    lake.run("check hooks LAKE on")
+    said = required_outcome(lake)
+    assert "nekot" not in said and "it is not bound" in said
 
 
 def test_a_webhook_of_the_feed_stops_when_its_host_is_bound_elsewhere(own_server, endpoint):
@@ -121,18 +133,6 @@ def test_a_webhook_of_the_feed_stops_when_its_host_is_bound_elsewhere(own_server
     Lake.on(own_server.admin).run(f"host bind LAKE {endpoint.url.removeprefix('http://')}")
     lake.put("main", "a")
     eventually(lambda: "is not bound to repository" in lake.run("webhook list LAKE"))
-
-
-def test_config_check_and_the_start_name_what_is_unbound(cluster, endpoint):
-    with start_braid(cluster, endpoint) as server:
-        server.admin.run("user require-roles --yes")
-        Lake.on(server.admin).run(f"secret bind LAKE {VARIABLE}")
-    file = server.folder / "check.toml"
-    file.write_text(f'data = "{server.data}"\nwebhook-hosts = ["ci.test"]\n')
-    said = warnings(User(server, LAKEFSACTION_TOKEN="a", LAKEFSACTION_MORE="b"), f"config check {file}")
-    assert ["LAKEFSACTION_MORE" in said, "ci.test" in said, VARIABLE in said] == [True, True, False]
-    with start_braid(cluster, endpoint, like=server) as again:
-        eventually(lambda: "braid host bind REPOSITORY" in again.log.read_text())
 
 
 @pytest.mark.parametrize(
@@ -146,7 +146,8 @@ def test_config_check_and_the_start_name_what_is_unbound(cluster, endpoint):
 def test_what_a_former_author_wrote_gets_nothing(lake, endpoint, line, reason):
     author = member(lake, "maintainer --repo LAKE")
     author.install(action("pre-create-branch", webhook(f"{endpoint.url}/pass")))
-    author.run("check set LAKE -", check(lua("print()", args={"value": f"{{{{ ENV.{VARIABLE} }}}}"})))
+    author.run("secret set LAKE KEY", "stored-value")
+    author.run("check set LAKE -", check(lua("print()", args={"value": "{{ ENV.KEY }}"})))
     assert required_outcome(lake) == ""
     lake.run("branch create @before")
     lake.run(line.replace("NAME", author.login))
@@ -168,7 +169,9 @@ def test_required_checks_get_nothing_while_hooks_are_off(lake, endpoint):
     assert not endpoint.calls
 
 
-def test_a_hook_after_a_merge_has_the_scope_of_its_token_and_the_merge_says_if_that_may_not_do(lake):
+def test_a_hook_after_a_merge_has_the_scope_of_its_token_and_the_merge_says_if_that_may_not_do(own_server):
+    lake = Lake.on(own_server.admin)
+    lake.run(f"secret share {VARIABLE}")
     script = f'print(require("lakefs").get_object("{lake.name}", action.commit_id, "hr/pay"))'
     hook = lua(script, args={"value": f"{{{{ ENV.{VARIABLE} }}}}"})
     member(lake, "writer --repo LAKE").install(action("post-merge", hook), **{"hr/pay": "PLANTED"})

@@ -19,6 +19,8 @@ SEED, STEPS = int(os.environ.get("SEED") or 1), int(os.environ.get("STEPS") or 4
 PATTERNS = ["{rel,hot}-[0-9]*", "stable", "q?", "env-[!d]*"]
 PROTECTED = ["rel-1", "hot-99x", "stable", "q1", "env-prod"]
 UNPROTECTED = ["rel-x", "stable2", "q12"]
+USES_TOKEN = {"token": "{{ ENV.LAKEFSACTION_TOKEN }}"}
+SHOW = b"error(string.reverse(args.token))"
 CLIENTS = {
     "rest": lambda switch, api: by_rest(api),
     "sdk": lambda switch, api: by_sdk(api),
@@ -55,6 +57,14 @@ def fill_jobs(api):
     jobs.protect(*PATTERNS)
 
 
+def fill_exports(api):
+    """Makes a repository whose hook refuses tags, and shows the variable that it has got."""
+    exports = api.create("exports")
+    exports.put("main", "show.lua", SHOW)
+    exports.add_action("main", "pre-create-tag", "lua", script_path="show.lua", args=USES_TOKEN)
+    exports.commit("main")
+
+
 @pytest.fixture(scope="module")
 def moved(module_cluster, notes):
     notes.append(f"The history is that of SEED={SEED} STEPS={STEPS}.")
@@ -70,6 +80,7 @@ def moved(module_cluster, notes):
     rules = {"default_retention_days": 21, "branches": [{"branch_id": "production", "retention_days": 28}]}
     beta.call("PUT", "settings/gc_rules", rules)
     fill_jobs(old)
+    fill_exports(old)
     old.create("empty")
     archive = old.create("archive", read_only=True)
     archive.put("main", "kept", force="true")
@@ -94,7 +105,7 @@ def moved(module_cluster, notes):
     rows = switch.rows()
     switch.last_pass()
     assert switch.rows() == rows
-    switch.start_braid()
+    switch.start_braid(LAKEFSACTION_TOKEN="planted-token")
     answers = {name: (ask(switch, old), ask(switch, switch.new)) for name, ask in CLIENTS.items()}
     return Moved(switch, workloads, plan, answers)
 
@@ -145,6 +156,19 @@ def test_a_hook_refuses_as_before(jobs):
     response = jobs.try_commit("refused", refuse="yes")
     assert (response.status_code, REFUSAL in response.text) == (412, True)
     jobs.commit("refused")
+
+
+def test_a_hook_keeps_the_variable_that_the_plan_names_until_it_changes(moved):
+    def tag(repository):
+        return repository.send("POST", "tags", {"id": "v1", "ref": "main"}).text
+
+    switch = moved.switch
+    assert "exports: _lakefs_actions/lua.yaml gets the variable LAKEFSACTION_TOKEN" in moved.plan
+    assert "only exports" in switch.braid("secret", "list")
+    exports = switch.new.repository("exports")
+    assert "nekot" in tag(exports)
+    switch.braid("secret", "unbind", "exports", "LAKEFSACTION_TOKEN")
+    assert "nekot" not in tag(exports)
 
 
 def test_protection_holds(moved, jobs):

@@ -9,7 +9,7 @@ from braid.v1 import secret_pb2
 
 @dataclass(frozen=True)
 class Secret:
-    """A secret or a server's variable, without its value. `source` is `stored`, `bound` or `server-wide`."""
+    """A secret or a server's variable, without its value. `source` is `stored`, `bound`, `unbound` or `server-wide`."""
 
     name: str
     source: str

@@ -54,6 +54,9 @@ pub(crate) struct StoredServerBindings {
     pub(crate) variables: Vec<StoredServerBinding>,
     #[prost(message, repeated, tag = "2")]
     pub(crate) hosts: Vec<StoredServerBinding>,
+    /// The variables that all repositories get, in order. None of them is among `variables`.
+    #[prost(string, repeated, tag = "3")]
+    pub(crate) shared_variables: Vec<String>,
 }
 
 /// A variable or a host that only these repositories get. There may be none.
@@ -72,4 +75,7 @@ pub(crate) struct BoundRepository {
     pub(crate) name: String,
     #[prost(bytes = "vec", tag = "2")]
     pub(crate) id: Vec<u8>,
+    /// The digests of the action files and scripts that get the variable there whoever has written them, in order.
+    #[prost(bytes = "vec", repeated, tag = "3")]
+    pub(crate) vouched_files: Vec<Vec<u8>>,
 }

@@ -59,7 +59,7 @@ A hook or a check names it as {{ ENV.LAKEFSACTION_KEY }}. One line break at the 
     #[command(after_help = "Example:
   braid secret unbind lake LAKEFSACTION_KEY")]
     Unbind(Binding),
-    /// Give a variable of the server to all repositories again
+    /// Give a variable of the server to all repositories, where any writer's hook can use it
     #[command(after_help = "Example:
   braid secret share LAKEFSACTION_KEY")]
     Share {

@@ -39,11 +39,14 @@ pub(crate) struct ServerBindingLine {
     server_wide: bool,
     repositories: Vec<String>,
     configured: bool,
+    unbound: bool,
 }
 
 impl From<ServerBinding> for ServerBindingLine {
-    fn from(ServerBinding { name, server_wide, repositories, configured, .. }: ServerBinding) -> Self {
-        Self { name, server_wide, repositories, configured }
+    fn from(
+        ServerBinding { name, server_wide, repositories, configured, unbound, .. }: ServerBinding,
+    ) -> Self {
+        Self { name, server_wide, repositories, configured, unbound }
     }
 }
 
@@ -51,6 +54,7 @@ impl fmt::Display for ServerBindingLine {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let repositories = match &self.repositories[..] {
             _ if self.server_wide => "all repositories".to_owned(),
+            _ if self.unbound => "only hooks that administrators wrote".to_owned(),
             [] => "no repository".to_owned(),
             names => format!("only {}", names.join(", ")),
         };

@@ -148,6 +148,7 @@ impl Service {
         let shown = |name: String| {
             let source = match bindings.scope(kind, |bound| bound == name, repository) {
                 Scope::ServerWide => "server-wide",
+                Scope::Unbound => "unbound",
                 Scope::Bound => "bound",
                 Scope::Elsewhere => return None,
             };
@@ -158,11 +159,20 @@ impl Service {
 
     fn shown_bindings(&self, bindings: &ServerBindings) -> wire::ServerBindings {
         let shown = |kind| {
-            let unbound =
-                |name: String| (name.clone(), wire::ServerBinding::new(name, true, Vec::new(), true));
-            let mut all: BTreeMap<_, _> = self.configured(kind).into_iter().map(unbound).collect();
+            let configured = self.configured(kind);
+            let shared =
+                if kind == Bindable::Variable { bindings.shared_variables() } else { &configured[..] };
+            let mut all = BTreeMap::new();
+            for name in configured.iter().chain(shared) {
+                let is_shared = shared.contains(name);
+                let mut binding =
+                    wire::ServerBinding::new(name, is_shared, Vec::new(), configured.contains(name));
+                binding.unbound = !is_shared;
+                all.insert(name.clone(), binding);
+            }
             for (name, repositories) in bindings.list(kind) {
-                let binding = wire::ServerBinding::new(&name, false, repositories, all.contains_key(&name));
+                let binding =
+                    wire::ServerBinding::new(&name, false, repositories, configured.contains(&name));
                 all.insert(name, binding);
             }
             Vec::from_iter(all.into_values())

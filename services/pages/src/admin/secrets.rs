@@ -33,6 +33,7 @@ impl Row {
         let source = match (source.as_str(), user.zip(set_at)) {
             (_, Some((user, time))) => format!("set by {user}, {}", visit.when(time).rough),
             ("bound", None) => "from the server, bound to this repository".to_owned(),
+            ("unbound", None) => "from the server, only for hooks that administrators wrote".to_owned(),
             ("server-wide", None) => "from the server, for all repositories".to_owned(),
             (other, None) => other.to_owned(),
         };

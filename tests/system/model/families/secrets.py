@@ -48,7 +48,7 @@ class Vault:
 
     # The stored secret of each team.
     keys: dict = field(default_factory=dict)
-    # The teams that get each variable and the host. What is missing is server-wide.
+    # The teams that get each variable and the host. What is missing is shared.
     bindings: dict = field(default_factory=dict)
 
 
@@ -124,6 +124,7 @@ def found_homes(world):
         repository = world.state.repositories[home(team)]
         repository.is_reserved = repository.is_minor = True
         furnish(world, team)
+    world.node().call("ChangeServerBinding", action="share", repository="", **binding(world, COMMON))
 
 
 def scripts(world, team):

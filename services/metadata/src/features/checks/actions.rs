@@ -58,10 +58,10 @@ impl Run<'_> {
             } else if is_commit {
                 earlier.extend(files.iter().map(|file| file.content.clone()));
             }
-            for File { path, data_id, action, .. } in files {
+            for File { path, data_id, content, action } in files {
                 let Ok(action) = &*action else { continue };
                 if action.matches(&self.event.name, &self.event.branch) {
-                    let file = ScriptFile { at: at.clone(), path, data_id };
+                    let file = ScriptFile { at: at.clone(), path, data_id, content };
                     let each =
                         action.hooks.iter().map(|hook| self.with_script(&file, &own, hook.hook.clone()));
                     let (hooks, files): (Vec<_>, _) = try_join_all(each).await?.into_iter().unzip();
@@ -91,12 +91,12 @@ impl Run<'_> {
             (format!("post-{}", event_name(change.kind)), named(change.after.or(change.before)));
         let mut has_due_hooks = false;
         let earlier = OnceCell::new();
-        for File { path, data_id, action, .. } in self.files(&at).await? {
+        for File { path, data_id, content, action } in self.files(&at).await? {
             let Ok(action) = &*action else { continue };
             if action.matches(&event, &self.event.branch) {
                 has_due_hooks = true;
                 if change.kind == ChangeKind::Merge {
-                    let file = ScriptFile { at: at.clone(), path, data_id };
+                    let file = ScriptFile { at: at.clone(), path, data_id, content };
                     let earlier = earlier
                         .get_or_init(async || Box::pin(self.earlier_runs()).await.unwrap_or_default())
                         .await;
@@ -248,9 +248,8 @@ impl Run<'_> {
             .catalog
             .stat(repository, &RefExpression::parse(at)?, &ObjectPath::existing(path)?)
             .await?;
-        let file =
-            ScriptFile { at: at.to_owned(), path: path.to_owned(), data_id: script_data_id(&object.entry) };
-        Ok((self.content(&object).await?, file))
+        let (content, data_id) = (self.content(&object).await?, script_data_id(&object.entry));
+        Ok((content.clone(), ScriptFile { at: at.to_owned(), path: path.to_owned(), data_id, content }))
     }
 
     /// Runs the versions of one action in turn, and returns the results of each. A hook that they share runs once, and its

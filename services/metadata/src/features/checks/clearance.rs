@@ -1,10 +1,13 @@
 //! Which secrets, variables and hosts a hook or a required check gets.
 //!
-//! | its authors | what is server-wide | what is stored in its repository, or bound to it |
-//! |---|---|---|
-//! | all have `braid:UseSecrets` there | yes | yes |
-//! | one lacks that, or is not known exactly | yes | no |
-//! | one is deleted or suspended, or has lost access to the repository | no | no |
+//! | its authors | what is server-wide | what is stored in its repository, or bound to it | an unbound variable |
+//! |---|---|---|---|
+//! | all are recorded, and may bind variables | yes | yes | yes |
+//! | all have `braid:UseSecrets` there | yes | yes | no |
+//! | one lacks that, or is not known exactly | yes | no | no |
+//! | one is deleted or suspended, or has lost access to the repository | no | no | no |
+//!
+//! The authors of a file do not matter for a variable whose binding vouches for that file.
 //!
 //! A required check gets nothing while hooks are off. The user who triggers a run does not matter.
 
@@ -15,6 +18,7 @@ use braid_catalog::{HookMode, ScriptAuthor};
 use braid_checks::VARIABLE_PREFIX;
 use braid_policy::{Action, Resource};
 use braid_types::{Code, Error, Result};
+use bytes::Bytes;
 use reqwest::Url;
 
 use super::identity::{Authors, ScriptFile};
@@ -27,43 +31,79 @@ const VARIABLES: usize = 1_000;
 /// What one hook may use.
 pub(super) struct Clearance {
     bindings: ServerBindings,
+    limits: Vec<Limit>,
+}
+
+/// What the authors of one file, or of a required check, may not use.
+#[derive(Default)]
+struct Limit {
+    /// The file's content.
+    content: Option<Bytes>,
     /// Why it gets nothing.
     denial: Option<String>,
     /// Why it gets only what is server-wide.
     restriction: Option<String>,
+    /// Why it gets no unbound variable.
+    without_unbound: Option<String>,
 }
 
 impl Clearance {
     fn check(&self, scope: Scope, what: &str) -> Result<()> {
-        let restriction = self.restriction.as_ref().filter(|_| scope != Scope::ServerWide);
-        match self.denial.as_ref().or(restriction) {
+        self.check_unless(scope, what, &|_| false)
+    }
+
+    /// Leaves out the limits of the files whose content `is_vouched_for`.
+    fn check_unless(&self, scope: Scope, what: &str, is_vouched_for: &dyn Fn(&[u8]) -> bool) -> Result<()> {
+        let limits =
+            self.limits.iter().rev().filter(|limit| !limit.content.as_deref().is_some_and(is_vouched_for));
+        let denials = limits.clone().filter_map(|limit| limit.denial.as_ref());
+        let restrictions = limits.filter_map(|limit| match scope {
+            Scope::ServerWide => None,
+            Scope::Unbound => limit.without_unbound.as_ref(),
+            Scope::Bound | Scope::Elsewhere => limit.restriction.as_ref(),
+        });
+        match denials.chain(restrictions).next() {
             Some(reason) => Err(denied(format!("it may not use {what}, because {reason}"))),
             None => Ok(()),
         }
     }
+}
 
-    /// Narrows it to what these authors may use. `remedy` says how something else becomes the author.
-    fn limit_to(&mut self, authors: &Authors, repository: &str, what: &str, remedy: &str) {
+impl Limit {
+    /// Returns the limit of these authors. `remedy` says how something else becomes the author.
+    fn of(authors: &Authors, repository: &str, what: &str, remedy: &str) -> Self {
+        let mut limit = Self::default();
+        let may_bind = |user: &Principal| {
+            user.id().is_some()
+                && user.rights.allows(&Action::ManageServerBindings.on(Resource::Installation))
+        };
+        if authors.are_presumed || !authors.users.iter().all(may_bind) {
+            limit.without_unbound = Some(format!(
+                "it is not bound, and no administrator of the installation is on record as the author of {what}: \
+                 an administrator can bind it with `braid secret bind {repository} NAME`"
+            ));
+        }
         let may = |user: &Principal, action: Action| {
             user.rights.allows(&action.on(Resource::Repository(repository)))
         };
         if !authors.are_active {
-            self.denial = Some(format!("the author of {what} is deleted or suspended: {remedy}"));
+            limit.denial = Some(format!("the author of {what} is deleted or suspended: {remedy}"));
         }
         for author in &authors.users {
             let user = &author.user;
             if author.id().is_none() {
-                self.restriction =
+                limit.restriction =
                     Some(format!("Braid has no record of a user as the author of {what}: {remedy}"));
             } else if !may(author, Action::ReadRepository) && !may(author, Action::UseSecrets) {
-                self.denial =
+                limit.denial =
                     Some(format!("'{user}', who wrote {what}, has no access to the repository: {remedy}"));
             } else if !may(author, Action::UseSecrets) {
                 let action = Action::UseSecrets.name();
-                self.restriction =
+                limit.restriction =
                     Some(format!("'{user}', who wrote {what}, lacks {action}, which maintainers have"));
             }
         }
+        limit
     }
 }
 
@@ -74,12 +114,9 @@ impl Run<'_> {
         for file in files {
             let remedy = "change that file and upload it again, without a scoped token";
             let authors = self.authors_of(file).await?;
-            clearance.limit_to(
-                &authors,
-                self.change.repository.name.as_str(),
-                &format!("'{}'", file.path),
-                remedy,
-            );
+            let repository = self.change.repository.name.as_str();
+            let limit = Limit::of(&authors, repository, &format!("'{}'", file.path), remedy);
+            clearance.limits.push(Limit { content: Some(file.content.clone()), ..limit });
         }
         Ok(clearance)
     }
@@ -89,20 +126,16 @@ impl Run<'_> {
         let repository = self.change.repository.name.as_str();
         let mut clearance = self.full_clearance().await?;
         let remedy = "set all checks again with `braid check set`, without a scoped token";
-        clearance.limit_to(&self.author_of_check(check).await?, repository, "the check", remedy);
+        let mut limit = Limit::of(&self.author_of_check(check).await?, repository, "the check", remedy);
         if self.change.repository.checks.hooks == HookMode::Off {
-            clearance.denial =
-                Some(format!("hooks are off: `braid check hooks {repository} on` turns them on"));
+            limit.denial = Some(format!("hooks are off: `braid check hooks {repository} on` turns them on"));
         }
+        clearance.limits.push(limit);
         Ok(clearance)
     }
 
     async fn full_clearance(&self) -> Result<Clearance> {
-        Ok(Clearance {
-            bindings: self.service.keys.server_bindings().await?,
-            denial: None,
-            restriction: None,
-        })
+        Ok(Clearance { bindings: self.service.keys.server_bindings().await?, limits: Vec::new() })
     }
 
     async fn author_of_check(&self, check: &str) -> Result<Authors> {
@@ -141,7 +174,9 @@ impl Run<'_> {
                 clearance.check(Scope::Bound, &format!("the secret {name}"))?;
                 values.insert(name.clone(), secret.expose().to_owned());
             } else if let Some(value) = variable.filter(|_| scope != Scope::Elsewhere) {
-                clearance.check(scope, &format!("the variable {name}"))?;
+                let is_vouched_for =
+                    |content: &[u8]| clearance.bindings.is_vouched_for(name, repository.id, content);
+                clearance.check_unless(scope, &format!("the variable {name}"), &is_vouched_for)?;
                 values.insert(name.clone(), value.clone());
             } else if name.starts_with(VARIABLE_PREFIX) {
                 let repository = &repository.name;

@@ -15,6 +15,7 @@ use braid_auth::{Principal, Subject};
 use braid_catalog::{Creator, HookAuthor, HookLimits, Phase, is_script_path};
 use braid_policy::{Document, Grant, RefFact, Relation, Rights, Rules};
 use braid_types::{Error, PathPrefix, Reason, RefExpression, Result};
+use bytes::Bytes;
 use futures::TryStreamExt;
 
 use super::run::Run;
@@ -31,6 +32,7 @@ pub(super) struct ScriptFile {
     pub(super) at: String,
     pub(super) path: String,
     pub(super) data_id: String,
+    pub(super) content: Bytes,
 }
 
 /// Who has written a file.
@@ -41,15 +43,17 @@ pub(super) struct Authors {
     pub(super) limit: String,
     /// Whether none is known to be deleted or suspended.
     pub(super) are_active: bool,
+    /// Whether a committer stands in, who may have committed the file for someone else.
+    pub(super) are_presumed: bool,
 }
 
 impl Authors {
     pub(super) fn known(users: Vec<Principal>, limit: String) -> Self {
-        Self { users, limit, are_active: true }
+        Self { users, limit, are_active: true, are_presumed: false }
     }
 
     pub(super) fn unknown(are_active: bool, limit: String) -> Self {
-        Self { users: vec![Principal::anonymous()], limit, are_active }
+        Self { users: vec![Principal::anonymous()], limit, are_active, are_presumed: false }
     }
 }
 
@@ -165,7 +169,7 @@ impl Run<'_> {
             |are_active, reason: &str| Ok(Authors::unknown(are_active, format!("'{path}' {reason}")));
         let author = |author: Principal| {
             let limit = format!("'{}', who wrote '{path}', does not have it", author.user);
-            Ok(Authors::known(vec![author], limit))
+            Ok::<_, Error>(Authors::known(vec![author], limit))
         };
         if !is_script_path(path) {
             let is_active = match self.committer_of(file).await? {
@@ -198,7 +202,7 @@ impl Run<'_> {
         match (self.committer_of(file).await?, copier) {
             (Some((name, time)), copier) => match (self.present_committer(&name, time).await?, copier) {
                 (None, _) => nobody(self.may_be_active(&name, time).await?, gone),
-                (Some(committer), None) => author(committer),
+                (Some(committer), None) => author(committer).map(|one| Authors { are_presumed: true, ..one }),
                 (Some(committer), Some(copier)) => {
                     let limit =
                         format!("'{name}' or '{}', who committed and copied '{path}', lacks it", copier.user);
