@@ -11,7 +11,8 @@ from dataclasses import dataclass
 
 import pytest
 from answers import assert_same, by_boto3, by_lakectl, by_rest, by_sdk, contents
-from harness import wait_until
+from api import Api
+from harness import Key, wait_until
 from switch import Switch, s3_client
 from workload import REFUSAL, Workload
 
@@ -159,16 +160,21 @@ def test_a_hook_refuses_as_before(jobs):
 
 
 def test_a_hook_keeps_the_variable_that_the_plan_names_until_it_changes(moved):
-    def tag(repository):
+    def refusal(repository):
         return repository.send("POST", "tags", {"id": "v1", "ref": "main"}).text
 
     switch = moved.switch
     assert "exports: _lakefs_actions/lua.yaml gets the variable LAKEFSACTION_TOKEN" in moved.plan
     assert "only exports" in switch.braid("secret", "list")
-    exports = switch.new.repository("exports")
-    assert "nekot" in tag(exports)
-    switch.braid("secret", "unbind", "exports", "LAKEFSACTION_TOKEN")
-    assert "nekot" not in tag(exports)
+    assert "nekot" in refusal(switch.new.repository("exports"))
+
+    # As the author of these files, a writer would not get a bound variable.
+    switch.braid("user", "create", "guest", "--role", "writer", "--repo", "exports")
+    exports = Api(switch.new.url, Key.printed_in(switch.braid("user", "key", "create", "guest"))).repository("exports")
+    for script, is_given in [(SHOW + b" ", False), (SHOW, True)]:
+        exports.put("main", "show.lua", script)
+        exports.commit("main")
+        assert ("nekot" in refusal(exports)) == is_given
 
 
 def test_protection_holds(moved, jobs):

@@ -94,8 +94,8 @@ class Client:
         return self.repository(self._connection.rpc.call(request, repository_pb2.Repository).name)
 
     def delete_repository(self, name: str, *, force: bool = False) -> None:
-        """Deletes a repository with its history, and a read-only one only with `force`. Its data stays in the bucket."""
-        request = repository_pb2.DeleteRepositoryRequest(repository=as_str(name, "name"), force=force)
+        """Deletes a repository with its history. Its data stays in the bucket. A read-only one needs `force`."""
+        request = repository_pb2.DeleteRepositoryRequest(repository=as_str(name, "name"), force=as_bool(force, "force"))
         self._connection.rpc.call(request, repository_pb2.DeleteRepositoryResponse)
 
     def jobs(self, repository: str = "", *, kind: str = "", ended: bool = False) -> Iterator[Job]:

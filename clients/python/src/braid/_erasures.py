@@ -186,7 +186,7 @@ class ErasureMethods:
         """
         path, reason = as_path(path, "path"), as_str(reason, "reason")
         request = erasure_pb2.AddLegalHoldRequest(
-            repository=self.name, path=path, reason=reason, allow_unmatched=allow_unmatched
+            repository=self.name, path=path, reason=reason, allow_unmatched=as_bool(allow_unmatched, "allow_unmatched")
         )
         return self._change_rules(request)
 

@@ -1,5 +1,7 @@
 //! Warnings about the files of lakeFS's hooks, on the command line, by REST and in the log.
 
+use std::path::{Path, PathBuf};
+
 use braid_client::{Body, CommitBranch, CommitPaths, DeleteRepository, UploadOptions, Warnings};
 use braid_types::PathPrefix;
 use futures::future::join_all;
@@ -107,11 +109,16 @@ async fn the_hooks_of_a_dump_without_settings_run_after_its_restore() {
     let namespace = client.get_repository(&lake()).await.unwrap().storage_namespace;
     run("repo delete lake --yes").ok();
     // Without its supplement, the dump is as lakeFS writes it.
-    let entries = walkdir::WalkDir::new(data.path()).into_iter().flatten();
-    let supplements = entries.map(walkdir::DirEntry::into_path).find(|at| at.ends_with("_braid/dumps"));
-    std::fs::remove_dir_all(supplements.unwrap()).unwrap();
+    std::fs::remove_dir_all(find_supplements(data.path()).unwrap()).unwrap();
 
     run(&format!("restore lake --storage-namespace {namespace}")).refused(0, &["has only commits"]);
     run("tag create braid://lake/v1 side").refused(1, &["never"]);
     run("merge braid://lake/side main").refused(1, &["never"]);
+}
+
+fn find_supplements(folder: &Path) -> Option<PathBuf> {
+    if folder.ends_with("_braid/dumps") {
+        return Some(folder.to_owned());
+    }
+    std::fs::read_dir(folder).ok()?.flatten().find_map(|entry| find_supplements(&entry.path()))
 }
