@@ -58,9 +58,8 @@ pub(crate) async fn read(lakefs: &LakeFs, repository: &str, reference: &str) -> 
     let files: Vec<Listed> = absent(lakefs.list(call).await)?.unwrap_or_default();
     let content = async |path: &str| lakefs.object(repository, reference, path, ACTION_BYTES + 1).await;
     let mut hooks = Hooks::default();
-    for Listed { path, .. } in
-        files.iter().filter(|file| file.path.ends_with(".yaml") || file.path.ends_with(".yml"))
-    {
+    // Servers take each file there for an action, whatever its name ends in.
+    for Listed { path, .. } in files.iter().filter(|file| !file.path.ends_with('/')) {
         hooks.exist = true;
         let Some(text) = content(path).await? else { continue };
         let mut note = |note: String| _ = hooks.notes.insert(format!("{path} {note}"));
