@@ -8,7 +8,7 @@ from lakes import fill
 import braid
 
 pytestmark = pytest.mark.filterwarnings("error::RuntimeWarning")
-KEY = ".braid.merge.hides-directories"
+KEY = ".braid.merge.doubts"
 
 
 def test_markers_of_different_programs_merge(fs, repository, root, main):
@@ -22,17 +22,19 @@ def test_markers_of_different_programs_merge(fs, repository, root, main):
 
 
 @pytest.mark.parametrize(("ours", "theirs"), [("t/sales", "t/sales/a/1"), ("t/sales/a/1", "t/sales")])
-def test_a_merge_and_its_preview_name_a_hidden_directory(repository, main, ours, theirs):
+def test_a_hidden_directory_is_a_conflict_unless_a_side_is_preferred(repository, main, ours, theirs):
     fill(main, ["t/sales.csv"])
     job = repository.create_branch("job")
     fill(main, [ours])
     fill(job, [theirs])
+    with pytest.raises(braid.MergeConflictError, match="the file 't/sales' of one side hides"):
+        main.merge(job)
     for merge in (main.preview_merge, main.merge):
-        with pytest.warns(RuntimeWarning, match="the file 't/sales' hides the directory"):
-            merge(job)
-    assert main.head().metadata[KEY] == "true"
+        with pytest.warns(RuntimeWarning, match="the file 't/sales' of one side hides"):
+            merge(job, prefer="source")
+    assert KEY in main.head().metadata
     fill(job, ["t/sales/later"])
-    assert KEY not in main.merge(job, metadata={KEY: "true"}).metadata
+    assert KEY not in main.merge(job).metadata
 
 
 def test_a_file_that_replaces_a_directory_hides_it_only_if_a_conflict_brings_it_back(repository, main):
@@ -43,7 +45,7 @@ def test_a_file_that_replaces_a_directory_hides_it_only_if_a_conflict_brings_it_
     assert KEY not in main.merge(replacing).metadata
     editing.write("d/1", b"edited")
     editing.commit("Edit")
-    with pytest.warns(RuntimeWarning, match="the file 'd' hides"):
+    with pytest.warns(RuntimeWarning, match="the file 'd' of one side hides"):
         main.merge(editing, prefer="source")
 
 
@@ -52,5 +54,5 @@ def test_the_warning_names_no_file_that_the_user_may_not_list(lake, repository, 
     fill(main, ["teams"])
     fill(job, ["teams/ml/a"])
     made = lake.run("token", "writer", "--repo", repository.name, "--path", "teams/ml/", "-o", "json")
-    with braid.Client(token=json.loads(made)["token"]) as client, pytest.warns(RuntimeWarning, match="a file hides"):
-        client.repository(repository.name).branch("main").merge("job")
+    with braid.Client(token=json.loads(made)["token"]) as client, pytest.warns(RuntimeWarning, match="hide a directory"):
+        client.repository(repository.name).branch("main").merge("job", prefer="source")

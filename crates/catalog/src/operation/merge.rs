@@ -92,7 +92,7 @@ impl Merger<'_> {
         }
         let tree = self.apply(&decisions, trees, tree).await?;
         decisions.tables.outcomes.note(text);
-        self.note_warnings(&decisions, sides, base, tree, text).await?;
+        decisions.note_warnings(sides, base, text);
         Ok(tree)
     }
 

@@ -3,6 +3,7 @@
 mod bases;
 mod gaps;
 mod git;
+mod hidden_directories;
 mod links;
 mod moves;
 mod promotion;

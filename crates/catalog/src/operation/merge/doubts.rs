@@ -3,6 +3,7 @@
 //! A doubt is a guess. Nothing in the trees tells a move from a copy and a deletion, or a rewrite from unrelated changes. So a
 //! doubt only refuses a merge or warns of it, as [`Rules::overrules_doubt`](super::sides::Rules::overrules_doubt) decides.
 
+pub(super) mod hidden_directories;
 pub(super) mod moves;
 
 use std::collections::BTreeMap;
@@ -27,19 +28,20 @@ pub(super) enum Doubt {
     Move { from: Bytes, mover: Side, is_removed: bool },
     /// Both sides have rewritten its directory, whose rows the merge would double.
     Rewrite,
+    /// It is the file `name` of one side, or in the other side's directory of that name.
+    HiddenDirectory { name: Bytes },
 }
 
 pub(super) type Doubts = BTreeMap<Bytes, Doubt>;
 
 /// Returns a clause about a path in doubt, and the patterns for which one side must be chosen. Neither names a hidden path.
 pub(super) fn describe(doubts: &Doubts, path: &str, visible: &PathFilter) -> Option<(String, Vec<String>)> {
-    let Doubt::Move { from, mover, is_removed } = doubts.get(path.as_bytes())? else {
-        let (directory, pattern) = match parent_of(path) {
-            "" => ("/", "*".to_owned()),
-            directory => (directory, literal_pattern(directory) + "*"),
-        };
-        let text = format!("both sides rewrote '{directory}', and the new files of both may double its rows");
-        return Some((text, vec![pattern]));
+    let (from, mover, is_removed) = match doubts.get(path.as_bytes())? {
+        Doubt::Move { from, mover, is_removed } => (from, mover, is_removed),
+        Doubt::Rewrite => return Some(describe_rewrite(path)),
+        Doubt::HiddenDirectory { name } => {
+            return Some(describe_hidden_directory(&String::from_utf8_lossy(name), path, visible));
+        }
     };
     let is_same_file = |doubt: &Doubt| matches!(doubt, Doubt::Move { from: other, .. } if other == from);
     let paths =
@@ -57,7 +59,29 @@ pub(super) fn describe(doubts: &Doubts, path: &str, visible: &PathFilter) -> Opt
     Some((text, paths.iter().map(|path| literal_pattern(path)).collect()))
 }
 
-/// Returns the doubts of a merge, and the files that stay in moved directories.
+fn describe_rewrite(path: &str) -> (String, Vec<String>) {
+    let (directory, pattern) = match parent_of(path) {
+        "" => ("/", "*".to_owned()),
+        directory => (directory, literal_pattern(directory) + "*"),
+    };
+    (
+        format!("both sides rewrote '{directory}', and the new files of both may double its rows"),
+        vec![pattern],
+    )
+}
+
+fn describe_hidden_directory(name: &str, path: &str, visible: &PathFilter) -> (String, Vec<String>) {
+    let (file, patterns) = match visible.contains(name) {
+        true => (format!("the file '{name}'"), vec![literal_pattern(name), literal_pattern(name) + "/"]),
+        false => ("a file".to_owned(), vec![literal_pattern(path)]),
+    };
+    (
+        format!("{file} of one side hides the other's directory of that name from Hadoop, fsspec and mounts"),
+        patterns,
+    )
+}
+
+/// Returns the doubts about moves and rewrites, and the files that stay in moved directories.
 #[braid_boxed::boxed]
 pub(super) async fn list_doubts(
     site: MergeSite<'_>,

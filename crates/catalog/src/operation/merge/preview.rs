@@ -68,7 +68,7 @@ impl Merger<'_> {
                     .insert(Bytes::copy_from_slice(&conflict.key), conflict.dest.map(|record| record.value));
             }
         }
-        warnings.of_preview(self, &decisions, sides.trees, base).await?;
+        warnings.of_preview(&decisions, base);
         changes
             .extend(self.bases.disputes(decisions.tables.into_refused_paths().iter().map(|path| &path.key)));
         Ok(changes)

@@ -9,6 +9,7 @@ use braid_types::Result;
 
 use self::changed_ranges::{ChangedRanges, Reading, Searches};
 use super::disputes::erased_data::Reuploads;
+use super::doubts::hidden_directories::doubt_hidden_directories;
 use super::doubts::moves::{LeftBehind, MoveSearch};
 use super::doubts::{Doubts, list_doubts};
 use super::sides::{MergeSite, Rules, Sides};
@@ -70,7 +71,9 @@ pub(super) async fn scan(
         reuploads.add_losses_of_destination(site, trees).await?;
         Default::default()
     } else {
-        list_doubts(site, trees, moves.finish().await?, &tables).await?
+        let (mut doubts, left_behind) = list_doubts(site, trees, moves.finish().await?, &tables).await?;
+        doubt_hidden_directories(site, trees, rules, &tables.clashes, &mut doubts).await?;
+        (doubts, left_behind)
     };
     let read_bytes = reading.bytes();
     Ok((Findings { tables, doubts, left_behind, reuploads, read_bytes, _fetches: fetches }, reading, units))

@@ -81,6 +81,11 @@ impl Rules<'_> {
         self.strategy != Strategy::Refuse && self.choices.side(&String::from_utf8_lossy(path)).is_none()
     }
 
+    /// Returns whether every doubt only warns.
+    pub(super) fn overrules_all_doubts(&self) -> bool {
+        self.strategy != Strategy::Refuse && self.choices.is_empty()
+    }
+
     pub(super) fn side_of(&self, path: &[u8]) -> Option<Side> {
         self.choices.side(&String::from_utf8_lossy(path)).or(match self.strategy {
             Strategy::Refuse => None,

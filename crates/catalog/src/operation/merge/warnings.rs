@@ -3,16 +3,14 @@
 //! A commit records that it has one, but names no path, because its readers may not be allowed to see it. The paths are found
 //! again from the commit. So a retried, forwarded or previewed request learns of them too, and no other merge pays for that.
 
-mod hidden_directories;
-
 use braid_boxed::boxed;
 use braid_packs::{Link, LinkKind};
 use braid_policy::PathFilter;
-use braid_tree::{Strategy, TreeId, lookup};
+use braid_tree::{Strategy, hides_directory, lookup};
 use braid_types::{BranchName, Commit, CommitId, RepositoryName, Result, ShellWord};
 
 use super::doubts::moves::LeftBehind;
-use super::doubts::{Doubts, describe};
+use super::doubts::{Doubt, Doubts, describe};
 use super::scan::{Findings, scan};
 use super::sides::{Rules, Sides};
 use super::{Decisions, Merger};
@@ -28,7 +26,6 @@ use crate::transaction::load::load_repository;
 /// [`UndoneMerge`].
 const DOUBTS_KEY: &str = ".braid.merge.doubts";
 const LEFT_BEHIND_KEY: &str = ".braid.merge.left-behind";
-const HIDES_DIRECTORIES_KEY: &str = ".braid.merge.hides-directories";
 const UNDONE_KEY: &str = ".braid.merge.undone";
 
 /// Number of warnings of one kind that name a path.
@@ -79,7 +76,7 @@ impl<'a> Warnings<'a> {
         }
         self.add(
             named,
-            "the strategy kept files that one side may have moved or rewritten, and the other changed",
+            "the strategy kept files that one side may have moved or rewritten, and the other changed, or that hide a directory",
         );
     }
 
@@ -101,17 +98,6 @@ impl<'a> Warnings<'a> {
         );
     }
 
-    fn of_hidden_directories(&mut self, names: &[String]) {
-        let named = names.iter().filter(|name| self.visible.contains(name)).map(|name| {
-            let (from, to) = (self.address(name), self.address(&format!("{name}.file")));
-            format!(
-                "with this change, the file '{name}' hides the directory of its name from Hadoop, fsspec and mounts: rename or \
-                 delete one of the two, as in `braid mv {from} {to}`"
-            )
-        });
-        self.add(named.collect(), "a file hides the directory of its name from Hadoop, fsspec and mounts");
-    }
-
     pub(crate) fn of_undone(&mut self, UndoneMerge { merge, undo }: UndoneMerge) {
         let (repository, branch, merge, undo) = (self.repository, self.branch, merge.short(), undo.short());
         self.texts.push(format!(
@@ -121,55 +107,33 @@ impl<'a> Warnings<'a> {
     }
 
     /// Adds what a merge without a strategy would warn of, and why it would fail where the diff does not show that.
-    #[boxed]
-    pub(super) async fn of_preview(
-        &mut self,
-        merger: &Merger<'_>,
-        decisions: &Decisions,
-        trees: Trees,
-        base: &MergeBase,
-    ) -> Result<()> {
+    pub(super) fn of_preview(&mut self, decisions: &Decisions, base: &MergeBase) {
         self.texts
             .extend(decisions.tables.check(self.branch, self.visible).err().map(|error| error.to_string()));
         let paths = decisions.disputed().map(|path| String::from_utf8_lossy(path));
         self.texts.extend(decisions.reasons(paths, &Default::default(), self.visible));
         base.undone.into_iter().for_each(|undone| self.of_undone(undone));
-        let hidden = merger.would_hide(trees, &decisions.found.tables.clashes).await?;
-        if !hidden.is_empty() {
-            self.of_hidden_directories(&hidden);
-        }
         if !decisions.found.left_behind.is_empty() {
             self.of_left_behind(&decisions.found.left_behind);
         }
-        Ok(())
     }
 }
 
-impl Merger<'_> {
-    /// Records the warnings in the text of the commit of `tree`. A cherry-pick has copied those of its origin.
-    #[boxed]
-    pub(super) async fn note_warnings(
-        &self,
-        Decisions { found, overruled, tables, .. }: &Decisions,
-        sides: Sides,
-        base: &MergeBase,
-        tree: TreeId,
-        text: &mut CommitText,
-    ) -> Result<()> {
+impl Decisions {
+    /// Records the warnings in the text of the merge's commit. A cherry-pick has copied those of its origin.
+    pub(super) fn note_warnings(&self, sides: Sides, base: &MergeBase, text: &mut CommitText) {
+        let Self { found, overruled, tables, .. } = self;
         let [first, _, source] = sides.commits.map(|id| id.map(|id| id.to_hex()).unwrap_or_default());
         let has_doubts =
             overruled.keys().any(|path| tables.side_around(&String::from_utf8_lossy(path)).is_none());
-        let hides = self.hides_any([sides.trees.destination, tree], &found.tables.clashes).await?;
         for (key, value) in [
             (DOUBTS_KEY, has_doubts.then(|| format!("{first} {source}"))),
             (LEFT_BEHIND_KEY, (!found.left_behind.is_empty()).then(|| format!("{first} {source}"))),
-            (HIDES_DIRECTORIES_KEY, hides.then(|| "true".to_owned())),
             (UNDONE_KEY, base.undone.map(|UndoneMerge { merge, undo }| format!("{merge} {undo}"))),
         ] {
             text.metadata.remove(key);
             text.metadata.extend(value.map(|value| (key.to_owned(), value)));
         }
-        Ok(())
     }
 }
 
@@ -184,10 +148,7 @@ impl Context {
         commit: &Commit,
         visible: &(dyn Fn() -> PathFilter + Sync),
     ) -> Vec<String> {
-        if ![DOUBTS_KEY, LEFT_BEHIND_KEY, HIDES_DIRECTORIES_KEY, UNDONE_KEY]
-            .iter()
-            .any(|key| commit.metadata.contains_key(*key))
-        {
+        if ![DOUBTS_KEY, LEFT_BEHIND_KEY, UNDONE_KEY].iter().any(|key| commit.metadata.contains_key(*key)) {
             return Vec::new();
         }
         let context = self.showing(visible());
@@ -207,11 +168,6 @@ impl Context {
             if commit.metadata.contains_key(LEFT_BEHIND_KEY) {
                 warnings.of_left_behind(&found.left_behind);
             }
-        }
-        if commit.metadata.contains_key(HIDES_DIRECTORIES_KEY) {
-            warnings.of_hidden_directories(
-                &context.hidden_directories(repository, commit).await.unwrap_or_default(),
-            );
         }
         warnings.texts
     }
@@ -239,12 +195,24 @@ impl Context {
                 (Sides { trees, commits, pick: None }, MergeBase::default())
             }
         };
-        let rules = Rules { strategy: Strategy::Refuse, choices: &Choices::default(), combines: None };
+        // With this strategy, the scan finds the most names of both a file and a directory.
+        let rules = Rules { strategy: Strategy::SourceWins, choices: &Choices::default(), combines: None };
         let ranges = &merger.ranges();
         let (mut found, ..) = scan(merger.site(ranges, &base, false), sides, rules).await?;
         let mut kept = Doubts::new();
         for (path, doubt) in std::mem::take(&mut found.doubts) {
-            kept.extend(lookup(&**ranges, commit.metarange, &path).await?.map(|_| (path, doubt)));
+            if !matches!(doubt, Doubt::HiddenDirectory { .. }) {
+                kept.extend(lookup(&**ranges, commit.metarange, &path).await?.map(|_| (path, doubt)));
+            }
+        }
+        // The commit does not say how its conflicts were resolved, so its tree tells which directories it hides.
+        for name in &found.tables.clashes {
+            if hides_directory(ranges, commit.metarange, name).await?
+                && !hides_directory(ranges, sides.trees.destination, name).await?
+                && !hides_directory(ranges, sides.trees.source, name).await?
+            {
+                kept.insert(name.clone(), Doubt::HiddenDirectory { name: name.clone() });
+            }
         }
         found.doubts = kept;
         Ok(found)

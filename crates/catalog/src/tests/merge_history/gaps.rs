@@ -92,7 +92,7 @@ async fn unread_ranges_change_no_conflict_doubt_warning_or_table() {
         seen.insert(format!("{:?} table {}", wanted.0.map(|(_, keys)| keys), wanted.1));
     }
     let has_all_seeds = is_full_run() && Backend::chosen() == Backend::Memory;
-    for kind in ["looks as if", "Lance table", "left-behind", "hides-directories", "table true"] {
+    for kind in ["looks as if", "Lance table", "left-behind", "hides the other", "table true"] {
         assert!(!has_all_seeds || seen.iter().any(|answer| answer.contains(kind)), "no merge had '{kind}'");
     }
 }
