@@ -36,15 +36,10 @@ impl Query {
     /// Answers a listing in a ref that does not exist. An engine would take an empty one for an empty table, and a sync tool would
     /// delete its copies. `NoSuchBucket` is the code at which all of them stop.
     ///
-    /// But engines look for names such as `_delta_log` at the root of a bucket, and programs list a ref to see whether it exists.
+    /// But engines look for names such as `_delta_log` at the root of a bucket, and programs probe a ref to see whether it exists.
     fn in_missing_ref(&self) -> S3Result<ListingPage> {
         let (reference, path) = self.prefix.split_once('/').unwrap_or_default();
-        let is_probe = self.limit <= PROBED_KEYS;
-        let is_empty = match path {
-            "" => is_probe || !self.is_from_sync_tool,
-            _ => is_probe && reference.starts_with(['_', '.']),
-        };
-        if is_empty {
+        if self.limit <= PROBED_KEYS && (path.is_empty() || reference.starts_with(['_', '.'])) {
             return Ok(ListingPage::default());
         }
         Err(refuse!(
@@ -261,7 +256,7 @@ mod tests {
         };
         assert!(is_refused("gone/sales/", 1000, "Boto3/1") && is_refused("gone/sales/", 1, "Hadoop"));
         assert!(is_refused("gone/", 1000, "aws-cli/2.0") && is_refused("_gone/sales/", 1000, "Hadoop"));
-        assert!(!is_refused("gone/", 1000, "Boto3/1") && !is_refused("gone/", 1, "rclone/v1"));
+        assert!(is_refused("gone/", 3, "Boto3/1") && !is_refused("gone/", 2, "rclone/v1"));
         assert!(
             !is_refused("_delta_log/", 2, "Hadoop") && !is_refused(".hoodie/hoodie.properties/", 2, "Hadoop")
         );

@@ -48,8 +48,10 @@ async fn paths_are_listed_below_their_ref() {
     assert_eq!(keys(&list("main/").delimiter("/").send().await.unwrap()), ["main/a", "main/c", "main/b/"]);
     assert_eq!(keys(&list("main/b/").send().await.unwrap()), ["main/b/1", "main/b/2"]);
     assert_eq!(keys(&list("main/").start_after("main/b/1").send().await.unwrap()), ["main/b/2", "main/c"]);
-    for nothing in ["none/", "main/x", "no such/"] {
-        assert!(keys(&list(nothing).send().await.unwrap()).is_empty(), "{nothing}");
+    assert!(keys(&list("main/x").send().await.unwrap()).is_empty());
+    for missing in ["mian/", "no such/"] {
+        assert_eq!(refusal(list(missing).send().await), refused(404, "NoSuchBucket"), "{missing}");
+        assert!(keys(&list(missing).max_keys(2).send().await.unwrap()).is_empty(), "{missing}");
     }
     let none = list("main/").max_keys(0).send().await.unwrap();
     assert_eq!((keys(&none), none.is_truncated()), (vec![], Some(false)));
