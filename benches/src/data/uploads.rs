@@ -5,7 +5,7 @@
 
 use std::collections::BTreeMap;
 
-use braid_types::{AddressType, Entry, Time};
+use braid_types::{AddressType, ChecksumSource, Entry, Time};
 
 use super::rng::SplitMix64;
 
@@ -50,6 +50,7 @@ impl Uploads {
             address_type: AddressType::Relative,
             size: self.rng.next_u64() % (64 << 20),
             checksum: format!("{:016x}{:016x}", self.rng.next_u64(), self.rng.next_u64()),
+            checksum_source: ChecksumSource::Unknown,
             content_type: "application/vnd.apache.parquet".to_owned(),
             metadata: BTreeMap::new(),
             mtime,

@@ -148,7 +148,8 @@ def test_data_is_verified_as_in_all_clients(case):
     entry = object_pb2.Object(physical_address=address, size=9, checksum=checksum, mtime={"seconds": 100})
     headers = case["headers"] | ({"last-modified": formatdate(case["written"])} if "written" in case else {})
     tag = Tag.of(headers, address, checksum)
-    verdict = judge(entry, tag, lambda: Origin(not case.get("is_import"), case.get("copied_until", -math.inf)))
+    origin = Origin(not case.get("is_import"), case.get("copied_until", -math.inf), case.get("store_etag", ""))
+    verdict = judge(entry, tag, lambda: origin)
     accepted = [] if verdict is Verdict.NEEDS_MD5 else ["range"]
     for name, data in [("data", b"123456789"), ("other data", b"123456780")]:
         check = Check(entry, headers, tag)

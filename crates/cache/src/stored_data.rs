@@ -16,7 +16,7 @@ use std::sync::Arc;
 use braid_boxed::boxed;
 use braid_objects::{ByteRange, ByteStream, ObjectError, ObjectMeta, ObjectStore, Reading, Transport};
 use braid_types::integrity::{Found, Recorded, Verdict};
-use braid_types::second_read;
+use braid_types::{ChecksumSource, second_read};
 use bytes::Bytes;
 use futures::future::{join, try_join_all};
 use futures::{StreamExt, stream};
@@ -140,6 +140,7 @@ impl StoredData {
             address: key.to_owned(),
             size: meta.size,
             checksum: meta.etag.clone(),
+            checksum_source: ChecksumSource::Unknown,
             modified: meta.last_modified,
             is_own: true,
             copied_until: None,

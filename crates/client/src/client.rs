@@ -117,7 +117,7 @@ impl Client {
 
     /// Returns a client for a caller that transfers data only with [`put`](Self::put) and [`get`](Self::get).
     /// Its uploads and downloads of [inline objects](braid_types::inline) have no URL, and need no request to
-    /// the object store.
+    /// the object store. `get` verifies what it reads, so the server does not look at imported files before it signs their URLs.
     #[must_use]
     pub fn accepting_inline(&self) -> Self {
         Self { accepts_inline: true, ..self.clone() }

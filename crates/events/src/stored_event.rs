@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::str::FromStr;
 
-use braid_types::{AddressType, Code, Entry, Error, Event, EventKind, Result, Time};
+use braid_types::{AddressType, ChecksumSource, Code, Entry, Error, Event, EventKind, Result, Time};
 use prost::Message;
 use serde::{Deserialize, Serialize};
 
@@ -129,7 +129,7 @@ fn optional<T>(text: &str, read: impl Fn(&str) -> Option<T>) -> Result<Option<T>
 }
 
 fn write_entry(entry: Entry) -> String {
-    let Entry { address, address_type, size, checksum, content_type, metadata, mtime } = entry;
+    let Entry { address, address_type, size, checksum, content_type, metadata, mtime, .. } = entry;
     json(&StoredEntry {
         address,
         address_type: address_type as usize,
@@ -152,6 +152,7 @@ fn read_entry(text: &str) -> Option<Entry> {
         address_type,
         size,
         checksum,
+        checksum_source: ChecksumSource::Unknown,
         content_type,
         metadata,
         mtime: Time { seconds: mtime, nanos: mtime_nanos },

@@ -134,7 +134,7 @@ impl Listings {
 
 #[cfg(test)]
 pub(crate) mod tests {
-    use braid_types::{AddressType, Entry, ObjectPath, Time};
+    use braid_types::{AddressType, ChecksumSource, Entry, ObjectPath, Time};
 
     use super::*;
 
@@ -145,6 +145,7 @@ pub(crate) mod tests {
             address_type: AddressType::Full,
             size: 1,
             checksum,
+            checksum_source: ChecksumSource::Unknown,
             content_type,
             metadata,
             mtime: Time::default(),

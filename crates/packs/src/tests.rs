@@ -5,7 +5,9 @@ use std::sync::Arc;
 
 use braid_files::FileStore;
 use braid_files::testing::MemoryFiles;
-use braid_types::{AddressType, Code, Commit, Entry, MetarangeId, Result, SeededRandom, Time};
+use braid_types::{
+    AddressType, ChecksumSource, Code, Commit, Entry, MetarangeId, Result, SeededRandom, Time,
+};
 use bytes::Bytes;
 
 use crate::{
@@ -36,6 +38,7 @@ fn entry(size: u32) -> Entry {
         address_type: AddressType::Relative,
         size: size.into(),
         checksum: "sum".to_owned(),
+        checksum_source: ChecksumSource::Unknown,
         content_type: String::new(),
         metadata: BTreeMap::from([("key".to_owned(), "value".to_owned())]),
         mtime: Time::default(),

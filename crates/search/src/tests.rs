@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use braid_tree::{RangeDescriptor, Record};
-use braid_types::{AddressType, Entry, RangeId, SearchOrder, Time};
+use braid_types::{AddressType, ChecksumSource, Entry, RangeId, SearchOrder, Time};
 use bytes::Bytes;
 use proptest::proptest;
 
@@ -25,6 +25,7 @@ fn records() -> Vec<Record> {
                 address_type: AddressType::Relative,
                 size,
                 checksum: "c".into(),
+                checksum_source: ChecksumSource::Unknown,
                 content_type: content_type.into(),
                 metadata,
                 mtime,

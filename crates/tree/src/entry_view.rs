@@ -1,10 +1,12 @@
 //! Entries read in place from their stored form, without a copy.
 
 use braid_types::protobuf::{DecodeError, Fields, text};
-use braid_types::{AddressType, Entry, Time};
+use braid_types::{AddressType, ChecksumSource, Entry, Time};
 
 use crate::ValueError;
-use crate::stored_entry::{ADDRESS, ADDRESS_TYPE, CONTENT_TYPE, E_TAG, LAST_MODIFIED, METADATA, SIZE};
+use crate::stored_entry::{
+    ADDRESS, ADDRESS_TYPE, CONTENT_TYPE, E_TAG, LAST_MODIFIED, METADATA, SIZE, STORE_ETAG,
+};
 
 /// An entry that borrows its strings from its stored form.
 #[derive(Debug, Clone, Copy)]
@@ -17,6 +19,8 @@ pub struct EntryView<'a> {
     pub size: u64,
     /// As [`Entry::checksum`].
     pub checksum: &'a str,
+    /// The stored form of [`Entry::checksum_source`].
+    store_etag: Option<&'a str>,
     /// As [`Entry::content_type`].
     pub content_type: &'a str,
     /// As [`Entry::mtime`].
@@ -68,6 +72,15 @@ impl<'a> EntryView<'a> {
         Some((path, parts.view(Texts { address, checksum, content_type }).ok()?))
     }
 
+    /// Returns [`Entry::checksum_source`].
+    pub fn checksum_source(&self) -> ChecksumSource {
+        match self.store_etag {
+            None => ChecksumSource::Unknown,
+            Some("") => ChecksumSource::Store,
+            Some(etag) => ChecksumSource::Caller { store_etag: etag.to_owned() },
+        }
+    }
+
     /// Returns an owned copy of the entry.
     pub fn to_entry(&self) -> Entry {
         Entry {
@@ -75,6 +88,7 @@ impl<'a> EntryView<'a> {
             address_type: self.address_type,
             size: self.size,
             checksum: self.checksum.to_owned(),
+            checksum_source: self.checksum_source(),
             content_type: self.content_type.to_owned(),
             metadata: self.metadata.iter().map(|(key, value)| (key.to_owned(), value.to_owned())).collect(),
             mtime: self.mtime,
@@ -83,9 +97,11 @@ impl<'a> EntryView<'a> {
 
     /// Overwrites an owned entry, and reuses the memory of its strings.
     pub fn copy_to(&self, entry: &mut Entry) {
-        let Entry { address, address_type, size, checksum, content_type, metadata, mtime } = entry;
+        let Entry { address, address_type, size, checksum, checksum_source, content_type, metadata, mtime } =
+            entry;
         self.address.clone_into(address);
         self.checksum.clone_into(checksum);
+        *checksum_source = self.checksum_source();
         self.content_type.clone_into(content_type);
         (*address_type, *size, *mtime) = (self.address_type, self.size, self.mtime);
         if !(metadata.is_empty() && self.metadata.is_empty()) {
@@ -136,6 +152,7 @@ struct Parts<'a> {
     nanos: i32,
     size: i64,
     e_tag: &'a [u8],
+    store_etag: Option<&'a str>,
     metadata: MetadataView<'a>,
     address_type: i32,
     content_type: &'a [u8],
@@ -149,6 +166,7 @@ impl<'a> Parts<'a> {
             address_type: address_type(self.address_type)?,
             size: u64::try_from(self.size).map_err(|_| format!("size {} is negative", self.size))?,
             checksum,
+            store_etag: self.store_etag,
             content_type,
             mtime: time(self.seconds, self.nanos)?,
             metadata: self.metadata,
@@ -175,6 +193,7 @@ impl<'a> Parts<'a> {
                 }
                 ADDRESS_TYPE => self.address_type = fields.number(wire_type)? as i32,
                 CONTENT_TYPE => replace(&mut self.content_type, fields.bytes(wire_type)?)?,
+                STORE_ETAG => self.store_etag = Some(fields.text(wire_type)?),
                 _ => fields.skip(number, wire_type)?,
             }
         }

@@ -68,7 +68,7 @@ fn is_safer(one: &Entry, other: &Entry) -> bool {
 
 #[cfg(test)]
 mod tests {
-    use braid_types::{AddressType, Time};
+    use braid_types::{AddressType, ChecksumSource, Time};
 
     use super::*;
 
@@ -78,6 +78,7 @@ mod tests {
             address_type: AddressType::ByPrefix,
             size: 1,
             checksum: "1".into(),
+            checksum_source: ChecksumSource::Unknown,
             content_type: String::new(),
             metadata: [("label".to_owned(), label.to_owned())].into(),
             mtime: Time::from_seconds(mtime),

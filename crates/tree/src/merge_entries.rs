@@ -28,7 +28,7 @@ pub(crate) fn with_checksums_of(entry: &Entry, sides: [&Value; 2]) -> Value {
 
 #[cfg(test)]
 mod tests {
-    use braid_types::{AddressType, Time};
+    use braid_types::{AddressType, ChecksumSource, Time};
 
     use super::*;
     use crate::merge_address::with_merged_address;
@@ -39,6 +39,7 @@ mod tests {
             address_type: AddressType::Relative,
             size: 3,
             checksum: "tag".to_owned(),
+            checksum_source: ChecksumSource::Unknown,
             content_type: String::new(),
             metadata: attributes.iter().map(|name| ((*name).to_owned(), "1".to_owned())).collect(),
             mtime: Time::from_seconds(1),

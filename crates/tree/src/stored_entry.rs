@@ -1,11 +1,11 @@
 //! The stored form of entries: lakeFS's protobuf `Entry`.
 //!
 //! The field numbers are lakeFS's. Maps are written in key order, so that equal entries have equal bytes; unknown
-//! fields are ignored. One field is Braid's own: the checksums of S3's protocol, which are opaque here.
+//! fields are ignored. Two fields are Braid's own: the source of the checksum, and the checksums of S3's protocol, which are opaque here.
 //! [`EntryView`](crate::EntryView) reads what is written here.
 
 use braid_types::protobuf::{Fields, LENGTH_DELIMITED};
-use braid_types::{AddressType, Entry, Time};
+use braid_types::{AddressType, ChecksumSource, Entry, Time};
 use prost::Message;
 use prost::encoding::{WireType, btree_map, encode_key, encode_varint, int32, int64, message, string};
 
@@ -16,7 +16,8 @@ pub(crate) const E_TAG: u32 = 4;
 pub(crate) const METADATA: u32 = 5;
 pub(crate) const ADDRESS_TYPE: u32 = 6;
 pub(crate) const CONTENT_TYPE: u32 = 7;
-/// Far from lakeFS's numbers, which may grow.
+/// Braid's numbers are far from lakeFS's, which may grow. This field has the store's ETag, or is empty if that is the checksum.
+pub(crate) const STORE_ETAG: u32 = 999;
 const CHECKSUMS: u32 = 1000;
 
 /// `google.protobuf.Timestamp`.
@@ -49,6 +50,11 @@ pub(crate) fn encode(entry: &Entry, out: &mut Vec<u8>) {
         int32::encode(ADDRESS_TYPE, &address_type, out);
     }
     put_text(CONTENT_TYPE, &entry.content_type, out);
+    match &entry.checksum_source {
+        ChecksumSource::Unknown => {}
+        ChecksumSource::Store => string::encode(STORE_ETAG, &String::new(), out),
+        ChecksumSource::Caller { store_etag } => string::encode(STORE_ETAG, store_etag, out),
+    }
 }
 
 /// Appends an entry's checksums, if it has any.
@@ -159,6 +165,7 @@ mod tests {
                 address_type,
                 size,
                 checksum,
+                checksum_source: ChecksumSource::Unknown,
                 content_type,
                 metadata,
                 mtime,
@@ -181,6 +188,7 @@ mod tests {
             address_type: *kinds.get(usize::try_from(stored.address_type).ok()?)?,
             size: u64::try_from(stored.size).ok()?,
             checksum: stored.e_tag,
+            checksum_source: ChecksumSource::Unknown,
             content_type: stored.content_type,
             metadata: stored.metadata,
             mtime: Time { seconds: time.seconds, nanos },
@@ -280,6 +288,7 @@ mod tests {
             address_type: AddressType::Full,
             size: 3,
             checksum: "e".into(),
+            checksum_source: ChecksumSource::Unknown,
             content_type: "c".into(),
             metadata: BTreeMap::from([("y".into(), "2".into()), ("x".into(), "1".into())]),
             mtime: Time { seconds: 5, nanos: 6 },
@@ -288,6 +297,22 @@ mod tests {
             \x2a\x06\x0a\x01x\x12\x011\x2a\x06\x0a\x01y\x12\x012\x30\x02\x3a\x01c";
         assert_eq!(encode(&entry), expected);
         assert_eq!(Value::with_checksums(&entry, b"s").data(), [&expected[..], b"\xc2\x3e\x01s"].concat());
+    }
+
+    #[test]
+    fn the_source_of_a_checksum_is_outside_the_identity_and_skipped_by_other_readers() {
+        let plain = decode(b"\x0a\x01a\x22\x01e").unwrap();
+        let caller = ChecksumSource::Caller { store_etag: "t".into() };
+        for (checksum_source, field) in
+            [(ChecksumSource::Store, &b"\xba\x3e\x00"[..]), (caller, b"\xba\x3e\x01t")]
+        {
+            let entry = Entry { checksum_source, ..plain.clone() };
+            assert_eq!(encode(&entry), [&encode(&plain)[..], field].concat());
+            let value = Value::with_checksums(&entry, b"s");
+            assert_eq!((value.identity(), value.checksums()), (&plain.identity()[..], &b"s"[..]));
+            assert_eq!(decode_by_prost(value.data()), Some(plain.clone()));
+            assert_eq!(value.entry(), Ok(entry));
+        }
     }
 
     #[test]

@@ -35,6 +35,32 @@ impl AddressType {
     }
 }
 
+/// Where an entry's checksum came from.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub enum ChecksumSource {
+    /// The entry does not say: it is an upload, or lakeFS or a release up to 0.6 wrote it.
+    #[default]
+    Unknown,
+    /// It is the ETag that the store gave the data when that was imported or linked.
+    Store,
+    /// The caller of a link gave it.
+    Caller {
+        /// The ETag that the store gave the data then. It is not empty.
+        store_etag: String,
+    },
+}
+
+impl ChecksumSource {
+    /// Returns the source of `checksum`, for data that has `store_etag` now.
+    pub fn of(checksum: &str, store_etag: String) -> Self {
+        match store_etag.as_str() {
+            "" => Self::Unknown,
+            etag if etag == checksum => Self::Store,
+            _ => Self::Caller { store_etag },
+        }
+    }
+}
+
 /// An object's metadata: the address and the properties of its data.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Entry {
@@ -46,6 +72,8 @@ pub struct Entry {
     pub size: u64,
     /// The data's checksum as the writer gave it: an S3 entity tag without quotes.
     pub checksum: String,
+    /// Where `checksum` came from. It is part of neither the identity nor the generation.
+    pub checksum_source: ChecksumSource,
     /// MIME type; may be empty.
     pub content_type: String,
     /// User metadata.
@@ -142,6 +170,7 @@ mod tests {
             address_type: AddressType::Relative,
             size: 3,
             checksum: "900150983cd24fb0d6963f7d28e17f72".into(),
+            checksum_source: ChecksumSource::Unknown,
             content_type: "text/plain".into(),
             metadata: BTreeMap::from([("k".into(), "v".into())]),
             mtime: Time::from_seconds(1),

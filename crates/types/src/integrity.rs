@@ -17,7 +17,7 @@ pub use whole_check::{Crc, WholeCheck};
 
 use md5::{Digest, Md5};
 
-use crate::Entry;
+use crate::{ChecksumSource, Entry};
 
 /// What an entry records of its data.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -28,6 +28,8 @@ pub struct Recorded {
     pub size: u64,
     /// Usually the store's ETag. lakeFS and its clients may record the MD5 of a multipart object, or any text.
     pub checksum: String,
+    /// Where `checksum` came from. If that is known, so is the ETag that the data must have.
+    pub checksum_source: ChecksumSource,
     /// The modification time, in seconds since 1970.
     pub modified: i64,
     /// Whether the data is in its repository's storage namespace, and not imported.
@@ -72,9 +74,19 @@ impl Recorded {
             address,
             size: entry.size,
             checksum: entry.checksum.clone(),
+            checksum_source: entry.checksum_source.clone(),
             modified: entry.mtime.seconds,
             is_own,
             copied_until: None,
+        }
+    }
+
+    /// Returns the ETag that the store gave the data, if the entry says so.
+    pub fn store_etag(&self) -> Option<&str> {
+        match &self.checksum_source {
+            ChecksumSource::Unknown => None,
+            ChecksumSource::Store => Some(&self.checksum),
+            ChecksumSource::Caller { store_etag } => Some(store_etag),
         }
     }
 
@@ -89,8 +101,14 @@ impl Recorded {
         if looks_like_md5(&self.checksum) && looks_like_md5(&found.etag) && !self.is_opaque(found) {
             return Verdict::Other;
         }
+        if self.store_etag() == Some(&found.etag) {
+            return Verdict::Same;
+        }
         if found.etag.is_empty() || self.may_be_a_copy(found) {
             return Verdict::Unproven;
+        }
+        if self.store_etag().is_some() {
+            return Verdict::Other;
         }
         // A directory bucket's ETags have no fixed form, and uploads can be in one outside the storage namespace.
         if self.is_in_directory_bucket() {
@@ -124,16 +142,17 @@ impl Recorded {
             && (!self.is_opaque(found) || is_no_etag())
     }
 
-    /// Returns whether a read of the whole object must compute its MD5. It need not if the ETag is the recorded one and the
+    /// Returns whether a read of the whole object must compute its MD5. It need not if the ETag is the checksum and the
     /// store's own checksum is compared.
     pub fn needs_md5(&self, found: &Found, has_store_checksum: bool) -> bool {
-        self.has_md5(found) && !(has_store_checksum && self.judge(found) == Verdict::Same)
+        self.has_md5(found) && !(has_store_checksum && is_etag_of(&found.etag, &self.checksum))
     }
 
     /// Returns whether a shared cache may keep what a response has, going by its headers.
     pub fn may_cache(&self, found: &Found) -> bool {
         match self.judge(found) {
-            Verdict::Same => true,
+            // Caches tell data apart by its checksum, and two links can claim the same one.
+            Verdict::Same => is_etag_of(&found.etag, &self.checksum),
             Verdict::Unproven => self.is_own,
             Verdict::NeedsMd5 | Verdict::Other => false,
         }

@@ -10,7 +10,8 @@ use crate::page::page;
 /// The kind of an import source.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum ImportSourceKind {
-    /// All objects whose addresses start with the URI, imported as a directory.
+    /// All objects whose addresses start with the URI, imported as a directory. The name of a directory is refused if it also
+    /// matches its neighbours.
     Prefix,
     /// One object, imported at a path.
     Object,

@@ -3,7 +3,8 @@
 use std::collections::BTreeMap;
 
 use braid_types::{
-    AddressType, BranchName, Entry, Error, ObjectPath, PathPrefix, RefExpression, RepositoryName,
+    AddressType, BranchName, ChecksumSource, Entry, Error, ObjectPath, PathPrefix, RefExpression,
+    RepositoryName,
 };
 
 use crate::field::{Field, conversions, in_field, message, record, required};
@@ -182,6 +183,7 @@ impl Field for Object {
             address_type: AddressType::Full,
             size: wire.size,
             checksum: wire.checksum,
+            checksum_source: ChecksumSource::Unknown,
             content_type: wire.content_type,
             metadata: wire.metadata,
             mtime: in_field("mtime", required(wire.mtime))?,

@@ -3,7 +3,7 @@
 
 use std::collections::BTreeMap;
 
-use braid_types::{AddressType, Code, Entry, Error, ObjectPath, Time};
+use braid_types::{AddressType, ChecksumSource, Code, Entry, Error, ObjectPath, Time};
 use prost_types::Timestamp;
 
 use crate::Object;
@@ -70,6 +70,7 @@ impl<'a> ObjectView<'a> {
             address_type: AddressType::Full,
             size: self.size,
             checksum: self.checksum.to_owned(),
+            checksum_source: ChecksumSource::Unknown,
             content_type: self.content_type.to_owned(),
             metadata,
             mtime: self.mtime,

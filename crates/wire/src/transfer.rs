@@ -155,6 +155,8 @@ record! {
         is_own: bool,
         /// Data that was written up to this time may be a copy with another ETag.
         copied_until: Option<Time> as optional,
+        /// The ETag that the data had when it was linked with another checksum; empty for other objects.
+        store_etag: String,
     };
 
     /// Streams download URLs for all objects under a prefix.

@@ -18,7 +18,9 @@ use braid_catalog::{
 };
 use braid_objects::{ObjectError, ObjectMeta, PresignPutOptions, Presigned};
 use braid_types::integrity::is_etag_of;
-use braid_types::{BranchName, Code, Entry, Error, ObjectPath, RepositoryName, Time, inline, limits};
+use braid_types::{
+    BranchName, ChecksumSource, Code, Entry, Error, ObjectPath, RepositoryName, Time, inline, limits,
+};
 use braid_wire::{Link, LinkUpload, Object, Upload, UploadTarget};
 use bytes::Bytes;
 use futures::future::join;
@@ -378,6 +380,7 @@ impl Checked {
             address_type: upload_address_type(&self.address),
             size: self.link.size,
             checksum: self.link.checksum.clone(),
+            checksum_source: ChecksumSource::Unknown,
             content_type: self.link.content_type.clone(),
             metadata: self.link.metadata.clone(),
             mtime,

@@ -6,8 +6,8 @@ use braid_boxed::boxed;
 use braid_catalog::{LakeFsRepository, Protection, PullRecord, PullState, RefsManifest, RetentionRules};
 use braid_checks::ACTIONS_DIRECTORY;
 use braid_types::{
-    AddressType, BranchName, Code, CommitId, Entry, Error, IdentityHasher, ObjectPath, RepositoryName,
-    Result, TagName, Time,
+    AddressType, BranchName, ChecksumSource, Code, CommitId, Entry, Error, IdentityHasher, ObjectPath,
+    RepositoryName, Result, TagName, Time,
 };
 use futures::{StreamExt, TryStreamExt, stream, try_join};
 use serde::Deserialize;
@@ -375,6 +375,7 @@ impl Listed {
             address_type,
             size,
             checksum,
+            checksum_source: ChecksumSource::Unknown,
             content_type,
             metadata,
             mtime: Time::from_seconds(self.mtime),

@@ -372,7 +372,8 @@ class Branch(Ref):
         """Replaces a directory with the objects whose addresses begin with `uri`, without copying them, and waits.
 
         `inventory` is the `manifest.json` of an S3 Inventory to read instead of listing. With `message`, the import is
-        committed. It fails if there is no such object, unless `allow_empty` is set.
+        committed. It fails if there is no such object, unless `allow_empty` is set, or if it would discard
+        an uncommitted upload. The name of a directory needs its slash if it also matches other objects.
         """
         self._refuse_in_transaction("an import")
         uri, inventory = as_str(uri, "uri"), optional(as_str, inventory, "inventory")

@@ -174,7 +174,7 @@ class Download:
         return _MismatchError(message, subject=self.entry.path)
 
     def _renew(self, cached: bool) -> None:
-        headers = self._place.connection.cache_headers(cached)
+        headers = INLINE + self._place.connection.cache_headers(cached)
         found = _renewed(self._place, self.entry, partial(request_url, self._place, self.entry.path, headers))
         self._url, self._expires_at = found.url, found.expires_at.seconds
 

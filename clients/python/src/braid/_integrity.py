@@ -42,6 +42,8 @@ class Origin(NamedTuple):
 
     is_own: bool
     copied_until: float
+    # The ETag that the data had when it was linked with another checksum.
+    store_etag: str = ""
 
     @staticmethod
     def ask(place: Place, entry: object_pb2.Object) -> "Origin":
@@ -54,7 +56,9 @@ class Origin(NamedTuple):
             if found.HasField("origin") and found.object.physical_address == entry.physical_address:
                 origin = found.origin
                 until = origin.copied_until.seconds if origin.HasField("copied_until") else -math.inf
-                return Origin(origin.is_own, until)
+                # The file may have been replaced and linked again.
+                is_same_link = (found.object.checksum, found.object.mtime) == (entry.checksum, entry.mtime)
+                return Origin(origin.is_own, until, origin.store_etag if is_same_link else "")
         # The object is no longer at its path.
         return Origin._of_repository(place, entry)
 
@@ -88,8 +92,8 @@ def judge(entry: object_pb2.Object, tag: Tag, origin: Callable[[], Origin]) -> V
         return Verdict.READABLE
     if tag.is_md5(checksum) and tag.is_md5(tag.text):
         return Verdict.NEEDS_MD5
-    (is_own, copied_until), modified = origin(), tag.modified()
-    if (modified or 0) <= copied_until:
+    (is_own, copied_until, store_etag), modified = origin(), tag.modified()
+    if tag.text == store_etag or (modified or 0) <= copied_until:
         return readable
     if not is_own or is_in_directory_bucket(entry.physical_address) or _MULTIPART.fullmatch(checksum):
         return Verdict.NEEDS_MD5

@@ -3,6 +3,7 @@
 use std::ops::Range;
 
 use braid_objects::split_address;
+use braid_types::ChecksumSource;
 use braid_types::erasure::{DataId, DataRef};
 use braid_types::integrity::{Recorded, looks_like_etag, looks_like_md5};
 use sha2::{Digest, Sha256};
@@ -60,9 +61,15 @@ impl DataObject {
     /// Returns the data of an entry. Returns `None` if it is not cached: it is inline or
     /// empty, or it could be replaced unnoticed.
     pub fn of(recorded: Recorded) -> Option<Self> {
-        let has_etag =
-            recorded.is_upload_of_braid() || (recorded.is_own && !looks_like_md5(&recorded.checksum));
-        let Recorded { address, size, checksum, modified, is_own, copied_until } = recorded;
+        let has_etag = match recorded.checksum_source {
+            ChecksumSource::Store => true,
+            // Workers know data only by its checksum.
+            ChecksumSource::Caller { .. } => return None,
+            ChecksumSource::Unknown => {
+                recorded.is_upload_of_braid() || (recorded.is_own && !looks_like_md5(&recorded.checksum))
+            }
+        };
+        let Recorded { address, size, checksum, modified, is_own, copied_until, .. } = recorded;
         // A checksum that is known to be the ETag must match whatever the entry's time is, which a copy of the entry moves forward.
         let modified = if has_etag { 0 } else { modified };
         let modified = copied_until.map_or(modified, |until| modified.max(until.saturating_add(1)));
@@ -110,7 +117,8 @@ impl DataObject {
 
     pub(super) fn recorded(&self) -> Recorded {
         let Self { address, size, checksum, modified, is_own } = self.clone();
-        Recorded { address, size, checksum, modified, is_own, copied_until: modified.checked_sub(1) }
+        let (checksum_source, copied_until) = (ChecksumSource::Unknown, modified.checked_sub(1));
+        Recorded { address, size, checksum, checksum_source, modified, is_own, copied_until }
     }
 }
 

@@ -4,7 +4,7 @@ use std::ops::Range;
 
 use braid_boxed::boxed;
 use braid_objects::{ByteRange, ObjectError, PartPlace, PutResult};
-use braid_types::integrity::{Found, Verdict, is_etag_of, looks_like_etag};
+use braid_types::integrity::{Found, Verdict, looks_like_etag};
 
 use super::{DataError, StoredData};
 
@@ -33,23 +33,31 @@ impl StoredData {
     }
 
     /// Compares what the store says of the data with the entry, and returns it.
-    #[boxed]
-    pub async fn check_headers(&self) -> Result<Found, DataError> {
+    async fn check_headers(&self) -> Result<Found, DataError> {
         let mut transfer = self.open(0..self.recorded.size.min(1)).await?;
         transfer.next_chunk().await?;
         Ok(transfer.found)
     }
 
+    /// Fails if a read would find the data replaced. It takes one `HEAD`, unless the ETag is not the recorded one.
+    #[boxed]
+    pub async fn check_unchanged(&self) -> Result<(), DataError> {
+        if self.has_recorded_etag().await? { Ok(()) } else { self.check_headers().await.map(drop) }
+    }
+
     /// Checks the data once before ranges of it are copied. All of it is read if only its MD5 can tell.
     #[boxed]
     pub async fn check_before_copies(&self) -> Result<(), DataError> {
+        if self.has_recorded_etag().await? { Ok(()) } else { self.checked_etag(true).await.map(drop) }
+    }
+
+    /// Only a read tells whether an ETag is opaque, so `false` is no verdict.
+    async fn has_recorded_etag(&self) -> Result<bool, DataError> {
         let meta = self.store.head(&self.key).await.map_err(|error| self.failed(error))?;
-        if meta.size == self.recorded.size
-            && is_etag_of(meta.etag_for(&self.recorded.checksum), &self.recorded.checksum)
-        {
-            return Ok(());
-        }
-        self.checked_etag(true).await.map(drop)
+        let etag = meta.etag_for(&self.recorded.checksum).to_owned();
+        let found =
+            Found { size: meta.size, etag, has_opaque_etag: false, modified: Some(meta.last_modified) };
+        Ok(self.recorded.judge(&found) == Verdict::Same)
     }
 
     async fn copy_if_unchanged<F: Future<Output = Result<PutResult, ObjectError>>>(

@@ -76,6 +76,7 @@ impl StoredData {
         );
         self.report("changed");
         let Recorded { address, size, checksum, is_own, .. } = &self.recorded;
+        let etag = self.recorded.store_etag().unwrap_or(checksum);
         let (code, done, redo) = if *is_own {
             (Code::Corrupt, "uploaded", "upload")
         } else {
@@ -83,7 +84,7 @@ impl StoredData {
         };
         let message = format!(
             "the data of '{}' changed after it was {done}: '{address}' has {found} now, and had {size} bytes and \
-             '{checksum}'; put the old data back, or {redo} it again{advice}",
+             '{etag}'; put the old data back, or {redo} it again{advice}",
             self.name
         );
         DataError::Refused(Error::new(code, &self.name, message))

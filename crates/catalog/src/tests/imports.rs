@@ -5,6 +5,7 @@ mod intervals;
 mod inventory;
 mod replaced;
 mod unordered;
+mod uploads;
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -172,6 +173,7 @@ async fn thousands_of_objects_replace_a_directory_in_one_commit() {
     let found = lake.catalog.stat(&repo(), &expr("main"), &path("raw/03/007")).await.unwrap().entry;
     assert_eq!(found.address, "s3://bucket/in/03/007");
     assert_eq!(found.address_type, braid_types::AddressType::Full);
+    assert_eq!(found.checksum_source, braid_types::ChecksumSource::Store);
 }
 
 /// Generates a bucket and sources from a seed.

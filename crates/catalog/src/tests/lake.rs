@@ -5,8 +5,8 @@ use std::time::Duration;
 
 use braid_tree::Strategy;
 use braid_types::{
-    AddressType, BranchName, Code, CommitId, Entry, ObjectPath, PathPrefix, RefExpression, RepositoryName,
-    RequestId, Result, Time,
+    AddressType, BranchName, ChecksumSource, Code, CommitId, Entry, ObjectPath, PathPrefix, RefExpression,
+    RepositoryName, RequestId, Result, Time,
 };
 
 use super::world::World;
@@ -53,6 +53,7 @@ pub(super) fn entry(content: &str) -> Entry {
         address_type: AddressType::Relative,
         size: content.len() as u64,
         checksum: content.to_owned(),
+        checksum_source: ChecksumSource::Unknown,
         content_type: String::new(),
         metadata: BTreeMap::new(),
         mtime: Time::from_seconds(1),

@@ -6,8 +6,8 @@ use std::sync::Arc;
 
 use async_stream::try_stream;
 use braid_kv::Snapshot;
-use braid_tree::{Change, Cursor, RangeStore, Record, TreeCursor, TreeError};
-use futures::Stream;
+use braid_tree::{Bounds, Change, Cursor, RangeStore, Record, TreeCursor, TreeError};
+use futures::{Stream, StreamExt, stream};
 
 use super::composed::Composed;
 use super::overlay::TreePiece;
@@ -39,6 +39,18 @@ pub(super) fn compared_changes(view: View, snapshot: Arc<dyn Snapshot>, piece: P
             yield change;
         }
     })
+}
+
+impl View {
+    /// Returns the changes that its layers make within `bounds`. Some may be no-ops.
+    pub(crate) fn changes_within(&self, snapshot: &Arc<dyn Snapshot>, bounds: &Bounds) -> Changes {
+        let pieces = self.stack.pieces().into_iter().filter_map(|piece| piece.within(bounds));
+        let streams = pieces.map(|piece| match piece.lies_on(self.stack.base) {
+            true => staged_changes(snapshot, &self.ranges, &piece),
+            false => compared_changes(self.clone(), Arc::clone(snapshot), piece),
+        });
+        stream::iter(streams.collect::<Vec<_>>()).flatten().boxed()
+    }
 }
 
 /// Compares an interval with the same paths in the tree below all layers.

@@ -9,7 +9,7 @@ use braid_tree::{
     Bounds, ListQuery, Listed, Pool, RangeStore, Record, TreeFormat, TreeId, Usage, Value, build, fold,
     list_page,
 };
-use braid_types::{AddressType, Entry, LayerId, PathPrefix, StagingToken, SystemClock, Time};
+use braid_types::{AddressType, ChecksumSource, Entry, LayerId, PathPrefix, StagingToken, SystemClock, Time};
 use bytes::Bytes;
 use futures::{StreamExt, stream};
 use proptest::prelude::*;
@@ -110,6 +110,7 @@ fn value(number: u64) -> Value {
         address_type: AddressType::Relative,
         size: number,
         checksum: number.to_string(),
+        checksum_source: ChecksumSource::Unknown,
         content_type: String::new(),
         metadata: BTreeMap::new(),
         mtime: Time::from_seconds(1),

@@ -34,9 +34,12 @@ const LAST_PAUSE: Duration = Duration::from_millis(300);
   braid import --follow 5f0c… braid://lake/main/
 
 No data is copied: the new paths refer to the objects in the bucket. All objects whose addresses begin with the URI are imported into
-the destination directory, under what follows the URI's last slash, and replace what was there, all in one step. With -m the import is
-committed, and the branch must have no uncommitted changes; without -m it stays uncommitted. If no address begins with the URI, the import
-fails and changes nothing, unless --allow-empty is given.
+the destination directory, under what follows the URI's last slash, and replace what was there, all in one step. The name of a directory
+without its slash is refused if it also matches others, as raw matches raw-private/. If no address begins with the URI, the import fails and
+changes nothing, unless --allow-empty is given.
+
+With -m the import is committed, and the branch must have no uncommitted changes. Without -m it stays uncommitted, and the destination must
+have no uncommitted uploads.
 
 An object with the same address, size and checksum as before keeps its attributes, content type and time. If nothing has changed, no
 commit is made.

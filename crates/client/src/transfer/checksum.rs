@@ -152,6 +152,7 @@ mod tests {
                 address: "s3://lake/a".to_owned(),
                 size: 3,
                 checksum: checksum.to_owned(),
+                checksum_source: braid_types::ChecksumSource::Unknown,
                 modified: 0,
                 is_own: false,
                 copied_until: Some(i64::MAX),

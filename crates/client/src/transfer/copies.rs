@@ -1,10 +1,11 @@
-//! Data whose ETag is not the recorded one. Only the server knows whether its storage is a copy, in which that is no damage.
+//! Data whose ETag is not the recorded one. Only the server knows whether it was linked with another checksum, or its storage is a
+//! copy, in which that is no damage.
 
 use std::collections::HashSet;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use braid_types::integrity::{Found, Recorded, StorageHistory, Verdict};
-use braid_types::{Error, RefExpression, RepositoryName};
+use braid_types::{ChecksumSource, Error, RefExpression, RepositoryName};
 use braid_wire::{Download, GetDownloadUrl, Object, rpc};
 
 use super::download::mismatch;
@@ -49,19 +50,19 @@ impl Client {
         object: &Object,
         mut found: Found,
         md5: Option<&str>,
-    ) -> Result<(), Error> {
+    ) -> Result<Verdict, Error> {
         let version = [object.entry.address.clone(), object.entry.checksum.clone(), found.etag.clone()];
         if found.etag.is_empty() || (md5.is_none() && self.accepted_copies().lock().contains(&version)) {
-            return Ok(());
+            return Ok(Verdict::Unproven);
         }
         let recorded = match self.recorded_by_server(repository, reference, object).await? {
             Some(recorded) => recorded,
             None => self.recorded_by_repository(repository, object).await?,
         };
         match judge_as_client(&recorded, &mut found, md5) {
-            Verdict::Same | Verdict::Unproven => {
+            verdict @ (Verdict::Same | Verdict::Unproven) => {
                 self.accepted_copies().insert(version);
-                Ok(())
+                Ok(verdict)
             }
             Verdict::NeedsMd5 | Verdict::Other => Err(mismatch(object, &found, recorded.advice(&found))),
         }
@@ -81,11 +82,18 @@ impl Client {
             Err(error) if error.is_retryable() => return Err(error),
             Err(_) => return Ok(None),
         };
-        let is_same = download.object.entry.address == object.entry.address;
+        let (now, entry) = (&download.object.entry, &object.entry);
+        let is_same = now.address == entry.address;
+        // The file may have been replaced and linked again.
+        let is_same_link = (&now.checksum, now.mtime) == (&entry.checksum, entry.mtime);
         Ok(download.origin.filter(|_| is_same).map(|origin| Recorded {
+            checksum_source: match is_same_link {
+                true => ChecksumSource::of(&entry.checksum, origin.store_etag),
+                false => ChecksumSource::Unknown,
+            },
             is_own: origin.is_own,
             copied_until: origin.copied_until.map(|time| time.seconds),
-            ..Recorded::of(&object.entry, "")
+            ..Recorded::of(entry, "")
         }))
     }
 

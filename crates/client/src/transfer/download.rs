@@ -111,8 +111,11 @@ impl Client {
                     }
                     Verdict::Unproven => {
                         let (found, md5) = (writing.found().clone(), writing.md5());
-                        self.settle((repository, reference), &download.object, found, md5.as_deref()).await?;
-                        tracing::warn!(path = %download.object.path, "data was checked by its size only: its entity tag has changed");
+                        let settled =
+                            self.settle((repository, reference), &download.object, found, md5.as_deref());
+                        if settled.await? == Verdict::Unproven {
+                            tracing::warn!(path = %download.object.path, "data was checked by its size only: its entity tag has changed");
+                        }
                         return writing.deliver(&download.object).await;
                     }
                     Verdict::Same => return writing.deliver(&download.object).await,
@@ -132,7 +135,7 @@ impl Client {
         reference: &RefExpression,
         object: Object,
     ) -> Result<Download, Error> {
-        let download = self.get_download_url(repository, reference, &object.path).await?;
+        let download = self.accepting_inline().get_download_url(repository, reference, &object.path).await?;
         if download.object.entry.address == object.entry.address {
             return Ok(download);
         }

@@ -24,7 +24,8 @@ impl Client {
     ) -> Result<Next, Error> {
         match refusal.recover(retries).await {
             Err(missing) if missing.code() == Code::DataNotFound => {
-                let asked = self.get_download_url(repository, reference, &object.path).await;
+                let asked =
+                    self.accepting_inline().get_download_url(repository, reference, &object.path).await;
                 Err(asked.err().filter(|error| error.reason() == Some(Reason::Erased)).unwrap_or(missing))
             }
             next => next,

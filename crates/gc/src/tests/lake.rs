@@ -8,7 +8,7 @@ use braid_boxed::boxed;
 use braid_files::testing::MemoryFiles;
 use braid_tree::testing::MemoryRangeStore;
 use braid_tree::{FileId, PageFormat, Pool, RecordEncoder, TreeFormat, build};
-use braid_types::{AddressType, Entry, MetarangeId, Result, SeededRandom, Time};
+use braid_types::{AddressType, ChecksumSource, Entry, MetarangeId, Result, SeededRandom, Time};
 use bytes::Bytes;
 use futures::{FutureExt, stream};
 
@@ -66,6 +66,7 @@ impl Lake {
                 address_type: AddressType::Relative,
                 size: 1,
                 checksum: upload.to_string(),
+                checksum_source: ChecksumSource::Unknown,
                 content_type: String::new(),
                 metadata: [].into(),
                 mtime: Time::default(),

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, HashMap, HashSet};
 
 use braid_boxed::boxed;
 use braid_memory_budget::Budget;
-use braid_types::{AddressType, Entry, Result, Time};
+use braid_types::{AddressType, ChecksumSource, Entry, Result, Time};
 use bytes::Bytes;
 
 use super::file_action::{FileAction, paths_of};
@@ -88,6 +88,7 @@ impl<'a> Draft<'a> {
             address_type: AddressType::Relative,
             size: file.len() as u64,
             checksum: String::new(),
+            checksum_source: ChecksumSource::Unknown,
             content_type: String::new(),
             metadata: BTreeMap::new(),
             mtime: Time::default(),

@@ -13,7 +13,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 
 use braid_boxed::boxed;
 use braid_memory_budget::{Budget, budget};
-use braid_types::{AddressType, Entry, Result, SeededRandom, Time};
+use braid_types::{AddressType, ChecksumSource, Entry, Result, SeededRandom, Time};
 use bytes::Bytes;
 use futures::FutureExt;
 use serde_json::{Value, json};
@@ -141,6 +141,7 @@ impl Commit {
             address_type: AddressType::Relative,
             size: content.len() as u64,
             checksum: data.len().to_string(),
+            checksum_source: ChecksumSource::Unknown,
             content_type: String::new(),
             metadata: BTreeMap::new(),
             mtime: Time::default(),

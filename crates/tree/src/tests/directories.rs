@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use braid_types::{AddressType, Entry, Time};
+use braid_types::{AddressType, ChecksumSource, Entry, Time};
 use bytes::Bytes;
 use futures::executor::block_on;
 use proptest::collection::btree_set;
@@ -24,6 +24,7 @@ fn object(path: &str, text: &str) -> Option<Record> {
         address_type: AddressType::Relative,
         size: u64::from(tag == "full"),
         checksum: tag.to_owned(),
+        checksum_source: ChecksumSource::Unknown,
         content_type: tag.to_owned(),
         metadata: attributes.map(|(key, value)| (key.to_owned(), value.to_owned())).collect(),
         mtime: Time::from_seconds(1),

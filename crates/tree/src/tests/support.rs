@@ -5,7 +5,7 @@ use std::iter;
 use std::sync::{Arc, LazyLock};
 
 use braid_sstable::{BlockEnds, Compression, WriterOptions};
-use braid_types::{AddressType, Entry, Time};
+use braid_types::{AddressType, ChecksumSource, Entry, Time};
 use bytes::Bytes;
 use futures::executor::block_on;
 use futures::stream;
@@ -42,6 +42,7 @@ pub(crate) fn record(key: &Bytes, item: Item) -> Record {
         address_type: AddressType::Relative,
         size: u64::from(item.content) * 1000 + 1,
         checksum: format!("{}", item.content),
+        checksum_source: ChecksumSource::Unknown,
         content_type: String::new(),
         metadata: BTreeMap::new(),
         mtime: Time::from_seconds(i64::from(item.place)),

@@ -16,6 +16,7 @@ fn own(checksum: &str) -> Recorded {
         address: "s3://lake/a".into(),
         size: 9,
         checksum: checksum.into(),
+        checksum_source: ChecksumSource::Unknown,
         modified: 0,
         is_own: true,
         copied_until: None,
@@ -76,6 +77,40 @@ fn a_replacement_shows_whatever_form_the_etags_of_a_store_have() {
     assert_eq!([found(MD5, 0), found("other", -1)].map(|found| upload.judge(&found)), [Other; 2]);
 }
 
+fn foreign(checksum: &str, store_etag: &str) -> Recorded {
+    Recorded {
+        checksum_source: ChecksumSource::of(checksum, store_etag.into()),
+        is_own: false,
+        ..own(checksum)
+    }
+}
+
+#[test]
+fn a_recorded_etag_decides_whatever_its_form_and_the_times() {
+    for (checksum, store_etag, other) in [
+        ("0x8DC0A1", "0x8DC0A1", MD5),
+        (PARTS, PARTS, OTHER_PARTS),
+        ("sha256:abc", MD5, OTHER),
+        (MD5, PARTS, OTHER_PARTS),
+    ] {
+        let recorded = foreign(checksum, store_etag);
+        for modified in [-1, 0, 1] {
+            let verdicts = [store_etag, other].map(|etag| recorded.judge(&found(etag, modified)));
+            assert_eq!(verdicts, [Same, Other], "{checksum} {modified}");
+        }
+        let replica = Recorded { copied_until: Some(0), ..recorded };
+        assert_eq!([0, 1].map(|modified| replica.judge(&found(other, modified))), [Unproven, Other]);
+    }
+}
+
+#[test]
+fn the_md5_that_a_link_claims_is_still_checked_and_keys_no_cache() {
+    let (linked, found_then) = (foreign(MD5, PARTS), found(PARTS, 0));
+    assert!(linked.needs_md5(&found_then, true) && !linked.may_cache(&found_then));
+    assert_eq!([DATA, DAMAGED].map(|bytes| whole(&linked, &found_then, None, bytes)), [Same, Other]);
+    assert_eq!(foreign(MD5, OTHER).judge(&found(OTHER, 0)), Other);
+}
+
 #[test]
 fn an_opaque_etag_is_not_taken_for_an_md5() {
     let opaque = |etag| Found { has_opaque_etag: true, ..found(etag, 1) };
@@ -130,6 +165,7 @@ fn another_etag_is_accepted_only_for_objects_that_a_known_copy_wrote() {
         address_type: AddressType::Relative,
         size: 9,
         checksum: PARTS.into(),
+        checksum_source: ChecksumSource::Unknown,
         content_type: String::new(),
         metadata: BTreeMap::new(),
         mtime: Time::from_seconds(10),
@@ -190,6 +226,7 @@ fn a_copy_of_an_entry_from_a_dump_is_known_by_its_address() {
             address_type: AddressType::Relative,
             size: 9,
             checksum: MD5.into(),
+            checksum_source: ChecksumSource::Unknown,
             content_type: String::new(),
             metadata: BTreeMap::new(),
             mtime: Time::from_seconds(20),

@@ -1,6 +1,6 @@
 use braid_types::{
-    AddressType, Code, MetarangeId, ObjectPath, PathPattern, PathPrefix, RefExpression, RepositoryId,
-    RequestId, TagName, Time, limits,
+    AddressType, ChecksumSource, Code, MetarangeId, ObjectPath, PathPattern, PathPrefix, RefExpression,
+    RepositoryId, RequestId, TagName, Time, limits,
 };
 use proptest::option;
 use proptest::prelude::*;
@@ -546,6 +546,7 @@ fn addresses_become_whole() {
             address_type,
             size: 1,
             checksum: "c".into(),
+            checksum_source: ChecksumSource::Unknown,
             content_type: String::new(),
             metadata: Default::default(),
             mtime: Time::default(),

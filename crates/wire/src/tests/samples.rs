@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 
 use braid_types::{
-    AddressType, BranchName, Commit, CommitId, Entry, MetarangeId, ObjectPath, PathPrefix, RefExpression,
-    RepositoryName, TagName, Time,
+    AddressType, BranchName, ChecksumSource, Commit, CommitId, Entry, MetarangeId, ObjectPath, PathPrefix,
+    RefExpression, RepositoryName, TagName, Time,
 };
 use proptest::option;
 use proptest::prelude::*;
@@ -57,6 +57,7 @@ pub(crate) fn object() -> impl Strategy<Value = Object> {
                 address_type: AddressType::Full,
                 size,
                 checksum,
+                checksum_source: ChecksumSource::Unknown,
                 content_type,
                 metadata,
                 mtime,

@@ -97,7 +97,7 @@ async fn start(
     let message = if commit.message.is_empty() { MESSAGE.to_owned() } else { commit.message };
     let commit = Some(ImportCommit { message, metadata: commit.metadata.unwrap_or_default() });
     let import = StartImport { repository, branch, sources, commit, allow_empty };
-    let started = service.call(Service::start_import, import).await?;
+    let started = service.call(Service::start_prefix_import, import).await?;
     Ok((StatusCode::ACCEPTED, Json(Started { id: started.id.to_hex() })))
 }
 

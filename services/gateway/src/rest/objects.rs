@@ -2,6 +2,7 @@
 
 mod change;
 mod copied_parts;
+mod copy;
 mod incoming;
 mod list;
 mod parts;
@@ -23,7 +24,7 @@ pub(crate) fn routes() -> Endpoints {
         .routes(routes!(list::list))
         .routes(routes!(stat::stage_allowed))
         .routes(routes!(change::delete_many))
-        .routes(routes!(change::copy))
+        .routes(routes!(copy::copy))
         .routes(routes!(change::update_metadata))
         .routes(routes!(stage::place, stage::link))
         .routes(routes!(parts::create))

@@ -1,4 +1,4 @@
-//! Copying objects. Within a repository a copy shares the data of its source; between two, the data is copied.
+//! Copying objects. A copy shares the data that its repository owns. Imported data, and that of another repository, is copied.
 
 use braid_metadata::{CopyData, Service};
 use braid_s3_server::protocol::{ReadConditions, copied_output};
@@ -34,11 +34,10 @@ impl LakeS3 {
             described.conditions.check(&service, &at).await?;
             check_change(&input, &source, &at)?;
             let kept = checksums_of_copy(&input, &source).await?;
-            if source.repository != at.repository {
+            if source.repository != at.repository || !source.data.is_owned() {
                 let tag = copy_data(&service, &at, &source, described, &kept).await?;
                 return Ok(response(&tag, self.shared.parts.clock.now().seconds, &kept));
             }
-            source.data.check_source().await.map_err(|error| data_error(&error, &source.key))?;
             match share_data(&service, &at, &source, described, &kept).await {
                 Ok(entry) => return Ok(response(&entry.checksum, entry.mtime.seconds, &kept)),
                 // The source or the destination was replaced. The next attempt checks the conditions of both.

@@ -61,7 +61,8 @@ impl LakeS3 {
         let range = copied_range(input.copy_source_range.as_deref(), source.data.object.entry.size)?;
         let upload = Upload::open(&service, &input.bucket, &input.key, &input.upload_id).await?;
         let object = &source.data.object;
-        let origin = (source.repository == upload.address.repository).then(|| PartSource {
+        let may_share = source.repository == upload.address.repository && source.data.is_owned();
+        let origin = may_share.then(|| PartSource {
             reference: source.reference.text().to_owned(),
             path: object.path.to_string(),
             generation: object.generation,

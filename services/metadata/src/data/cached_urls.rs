@@ -72,8 +72,8 @@ impl ObjectData {
     /// Returns the URL of the worker that caches the data at `offset`, one in `zone` if it can. That worker serves any part of
     /// the object, for as long as a presigned URL lasts. Keep the URL out of logs.
     ///
-    /// Returns `None` if no worker caches data, or this object is not cached: it is empty, inline, erased, or linked without an
-    /// entity tag.
+    /// Returns `None` if no worker caches data, or this object is not cached: it is empty, inline, erased, or linked with another
+    /// checksum than its entity tag.
     pub fn cached_url(&self, offset: u64, zone: Option<&str>, form: UrlForm) -> Option<String> {
         let (urls, object) = self.cached()?;
         let grant = urls.grant(object, offset);
@@ -128,7 +128,7 @@ mod tests {
     use braid_boxed::boxed;
     use braid_cache::{Blocks, DataMember, DataWorker, GrantKeys, WarmedBlocks};
     use braid_objects::{MemoryStore, SingleStore};
-    use braid_types::{AddressType, Error, ManualClock, ObjectPath};
+    use braid_types::{AddressType, ChecksumSource, Error, ManualClock, ObjectPath};
     use braid_wire::Object;
 
     use super::*;
@@ -165,6 +165,7 @@ mod tests {
             address_type: AddressType::Full,
             size: EXTENTS * EXTENT_BYTES,
             checksum: String::new(),
+            checksum_source: ChecksumSource::Unknown,
             content_type: String::new(),
             metadata: std::collections::BTreeMap::new(),
             mtime: NOW,

@@ -6,13 +6,13 @@ use std::time::Duration;
 use braid_audit::{AuditLog, Priority};
 use braid_auth::Principal;
 use braid_boxed::boxed;
-use braid_cache::Grant;
+use braid_cache::{DataError, Grant, StoredData};
 use braid_catalog::{ListRequest, Listing};
 use braid_objects::{ObjectError, PresignGetOptions};
 use braid_policy::{Action, PathFilter, Resource};
 use braid_types::erasure::{DataRef, ErasedData, Tombstone};
-use braid_types::integrity::looks_like_etag;
-use braid_types::{Error, ObjectPath, Time, inline};
+use braid_types::integrity::{StorageHistory, looks_like_etag};
+use braid_types::{ChecksumSource, Error, ObjectPath, Time, inline};
 use braid_types::{RefExpression, RepositoryName};
 use braid_wire::{DataOrigin, Download, GetDownloadUrl, StreamDownloads};
 use futures::{Stream, TryStreamExt, stream};
@@ -27,7 +27,7 @@ use crate::service::caller::Caller;
 use crate::service::storage_histories::recorded_in;
 use crate::storage::importable::source_error;
 use crate::storage::inline_copies::InlineCopies;
-use crate::storage::namespaces::Namespaces;
+use crate::storage::namespaces::{Location, Namespaces};
 use crate::storage::store_error::store_error;
 
 /// The most by which the store's time of an upload may be later than the entry's, which can come from a server's clock.
@@ -36,8 +36,8 @@ const CLOCK_TOLERANCE_SECONDS: i64 = 60;
 /// Number of items read from a listing at once.
 pub(crate) const READ_ITEMS: usize = 500;
 
-/// Number of URLs signed before the first is sent. Signing is cheap and needs no request.
-pub(crate) const READ_AHEAD: usize = 16;
+/// Number of URLs that are made concurrently. That of an imported object can need a request.
+pub(crate) const READ_AHEAD: usize = 64;
 
 /// Creates URLs for objects.
 pub(crate) struct Downloads {
@@ -45,6 +45,8 @@ pub(crate) struct Downloads {
     ttl: Duration,
     /// None if the caller needs no URLs of inline objects.
     copies: Option<InlineCopies>,
+    /// What imported data is judged by before it gets a URL. None if the caller verifies what it reads.
+    history: Option<StorageHistory>,
     /// The caller and the ref, if the right to read must be checked for each object.
     reader: Option<(Principal, RepositoryName, RefExpression)>,
     audit: Arc<AuditLog>,
@@ -70,11 +72,16 @@ impl Service {
             let written_until =
                 (!is_comparable).then(|| recorded.modified.saturating_add(CLOCK_TOLERANCE_SECONDS));
             let copied_until = recorded.copied_until.max(written_until).map(Time::from_seconds);
-            Some(DataOrigin { is_own: recorded.is_own, copied_until })
+            let store_etag = match recorded.checksum_source {
+                ChecksumSource::Caller { store_etag } => store_etag,
+                ChecksumSource::Store | ChecksumSource::Unknown => String::new(),
+            };
+            Some(DataOrigin { is_own: recorded.is_own, copied_until, store_etag })
         } else {
             None
         };
-        let downloads = self.downloads(caller, &asked.repository, caller.accepts_inline).await?;
+        let mut downloads = self.downloads(caller, &asked.repository, caller.accepts_inline).await?;
+        downloads.history.take_if(|_| asked.with_origin);
         Ok(Download { origin, ..downloads.download(object).await? })
     }
 
@@ -105,6 +112,7 @@ impl Service {
         Ok(made.try_buffered(READ_AHEAD))
     }
 
+    /// Only Braid's clients accept inline data, and they verify what they read. Any other program gets whatever is behind a URL.
     pub(crate) async fn downloads(
         &self,
         caller: &Caller,
@@ -116,10 +124,12 @@ impl Service {
         } else {
             None
         };
+        let history = if accepts_inline { None } else { Some(self.storage_history(repository).await?) };
         Ok(Downloads {
             namespaces: Arc::clone(&self.namespaces),
             ttl: self.settings.presign_ttl,
             copies: (!accepts_inline).then(|| self.inline_copies.clone()),
+            history,
             reader: None,
             audit: Arc::clone(&self.audit),
             cache: urls.map(|urls| (urls, caller.zone.clone())),
@@ -162,20 +172,20 @@ impl Downloads {
         Self { ttl, cache: None, ..self }
     }
 
-    /// Returns the URL of an object that was asked for by its path. Fails if its data was erased.
+    /// Returns the URL of an object that was asked for by its path. Fails if its data was erased or replaced.
     pub(crate) async fn download(&self, object: braid_catalog::Object) -> Result<Download, Error> {
         self.authorize_reader(&object)?;
-        match self.tombstone(&object).await? {
+        match self.check(&object).await? {
             Some(tombstone) => Err(tombstone.error(object.path.as_str())),
             None => self.with_url(object).await,
         }
     }
 
-    /// Returns the URL of an object in a listing. One that is erased, or may be, gets an empty URL that has expired. So a client that
-    /// does not know its kind of address asks for a new one, and gets the error.
+    /// Returns the URL of an object in a listing. One that is erased or replaced, or may be, gets an empty URL that has expired. So a
+    /// client that does not know its kind of address asks for a new one, and gets the error.
     pub(crate) async fn listed(&self, object: braid_catalog::Object) -> Result<Download, Error> {
         self.authorize_reader(&object)?;
-        let tombstone = match self.tombstone(&object).await {
+        let tombstone = match self.check(&object).await {
             Ok(None) => return self.with_url(object).await,
             Err(error) if error.is_retryable() => return Err(error),
             Ok(tombstone) => tombstone,
@@ -197,6 +207,33 @@ impl Downloads {
                 ended(record(principal, "object.get_download_url", &needed), Some(error)),
                 Priority::Low,
             );
+        })
+    }
+
+    /// Returns the tombstone of erased data. Fails if a URL would return other bytes than the object's.
+    async fn check(&self, object: &braid_catalog::Object) -> Result<Option<Tombstone>, Error> {
+        let tombstone = self.tombstone(object).await?;
+        if let (None, Some(history)) = (&tombstone, self.history)
+            && !self.namespaces.owns_data(&object.namespace, &object.entry)
+        {
+            self.check_imported(object, history).await?;
+        }
+        Ok(tombstone)
+    }
+
+    #[boxed]
+    async fn check_imported(
+        &self,
+        object: &braid_catalog::Object,
+        history: StorageHistory,
+    ) -> Result<(), Error> {
+        let braid_catalog::Object { path, entry, namespace } = object;
+        let Location { store, key } = self.namespaces.locate(&*self.namespaces.open(namespace)?, entry)?;
+        let recorded = recorded_in(history, self.namespaces.storage_map(), entry, namespace);
+        let data = StoredData::new(store, key, recorded, path.as_str());
+        data.check_unchanged().await.map_err(|error| match error {
+            DataError::Store(error) => source_error(&error, path.as_str()),
+            DataError::Refused(error) => error,
         })
     }
 

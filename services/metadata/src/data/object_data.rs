@@ -16,6 +16,7 @@ use futures::TryStreamExt;
 use super::source_failure::SourceFailure;
 use super::{BucketLocation, CachedUrls};
 use crate::service::storage_histories::recorded_in;
+use crate::storage::namespaces::owns_data;
 
 /// An object, with access to its data.
 pub struct ObjectData {
@@ -168,13 +169,9 @@ impl ObjectData {
         to.store.put_part(part, source).await.map_err(|error| failure.or(error.into()))
     }
 
-    /// Checks an imported object before another entry shares its data. That entry gets a later time, which could hide a replacement.
-    #[boxed]
-    pub async fn check_source(&self) -> Result<(), DataError> {
-        match self.data()? {
-            Data::At(place) if !self.recorded().is_own => self.stored(place).check_headers().await.map(drop),
-            _ => Ok(()),
-        }
+    /// Returns whether the data is its repository's own. A copy must not share imported data, which others can delete.
+    pub fn is_owned(&self) -> bool {
+        owns_data(&*self.stores, &self.namespace, &self.object.entry)
     }
 
     /// Checks the data once before ranges of it become part of another object.
@@ -193,7 +190,7 @@ impl ObjectData {
 #[cfg(test)]
 mod tests {
     use braid_objects::{MemoryStore, PutOptions, SingleStore};
-    use braid_types::{AddressType, Code, Entry, ManualClock, ObjectPath, Time};
+    use braid_types::{AddressType, ChecksumSource, Code, Entry, ManualClock, ObjectPath, Time};
     use futures::StreamExt;
 
     use super::*;
@@ -218,6 +215,7 @@ mod tests {
             address_type: AddressType::Full,
             size: data.len() as u64,
             checksum: put.etag,
+            checksum_source: ChecksumSource::Unknown,
             content_type: String::new(),
             metadata: std::collections::BTreeMap::new(),
             mtime: Time::from_seconds(SECOND),

@@ -26,7 +26,7 @@ use crate::service::requests::{
 #[derive(Debug, Clone)]
 #[expect(clippy::large_enum_variant, reason = "most items are objects")]
 pub enum ListedDownload {
-    /// An object and its URL, which is empty if its data was erased.
+    /// An object and its URL, which is empty if its data was erased or replaced.
     Object(wire::Download),
     /// A prefix that several paths share.
     CommonPrefix(String),

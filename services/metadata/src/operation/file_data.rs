@@ -7,7 +7,7 @@ use std::time::Duration;
 use braid_catalog::{Condition, FileChange, FileOperation, RequestContext, StagedOperation};
 use braid_objects::Source;
 use braid_policy::{Action, Permission, Resource};
-use braid_types::{AddressType, Code, Entry, Error, FilePath, ObjectPath, Time, limits};
+use braid_types::{AddressType, ChecksumSource, Code, Entry, Error, FilePath, ObjectPath, Time, limits};
 use braid_wire as wire;
 use bytes::Bytes;
 
@@ -320,6 +320,7 @@ fn located(address: String, size: u64, checksum: String, mtime: Time) -> Entry {
         address_type: AddressType::Full,
         size,
         checksum,
+        checksum_source: ChecksumSource::Unknown,
         content_type: String::new(),
         metadata: BTreeMap::new(),
         mtime,

@@ -12,7 +12,7 @@ use braid_memory_cache::Cache;
 use braid_objects::{Durability, LOCAL_BUCKET, ObjectError, ObjectStore, PutOptions, StorageUri, Stores};
 use braid_tree::{FileId, RangeStore};
 use braid_types::erasure::ErasedData;
-use braid_types::{AddressType, Code, Entry, Error, Random, Result, Time};
+use braid_types::{AddressType, Code, Entry, Error, Random, Result, Time, inline};
 use futures::{StreamExt, TryStreamExt, stream};
 use parking_lot::RwLock;
 
@@ -150,6 +150,11 @@ impl Namespaces {
         })
     }
 
+    /// See [`owns_data`].
+    pub(crate) fn owns_data(&self, namespace: &str, entry: &Entry) -> bool {
+        owns_data(&*self.stores, namespace, entry)
+    }
+
     /// Locates the data of an entry: in `namespace`, or at its full URI.
     pub(crate) fn locate(&self, namespace: &Namespace, entry: &Entry) -> Result<Location> {
         self.locate_address(namespace, &entry.address, entry.address_type)
@@ -251,6 +256,15 @@ pub(crate) fn upload_address_type(address: &str) -> AddressType {
     } else {
         AddressType::Relative
     }
+}
+
+/// Returns whether an entry's data is that of the repository in `namespace`. Others can replace or delete all other data.
+pub(crate) fn owns_data(stores: &dyn Stores, namespace: &str, entry: &Entry) -> bool {
+    let has_it = |place: &StorageUri| place.relative(&entry.address).is_some();
+    !entry.address_type.is_whole(&entry.address)
+        || entry.address.starts_with(inline::PREFIX)
+        || parse(namespace)
+            .is_ok_and(|own| has_it(&own) || stores.data_place(&own).as_ref().is_some_and(has_it))
 }
 
 #[boxed]

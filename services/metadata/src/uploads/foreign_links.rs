@@ -1,12 +1,11 @@
 //! Links to external objects: a path refers in place to an object that is already in a bucket.
 //!
 //! This is an import of one object, with a checksum supplied by the caller: the store's checksum of a
-//! multipart object is a hash of hashes, and callers may have a better one.
+//! multipart object is a hash of hashes, and callers may have a better one. Readers judge the data by the store's.
 
 use braid_catalog::{ImportSource, ImportStore, RequestContext, StagedOperation};
 use braid_types::erasure::DataRef;
-use braid_types::integrity::{Found, Recorded, Verdict, looks_like_etag};
-use braid_types::{AddressType, Code, Entry, Error, ObjectPath, Time, blob_url};
+use braid_types::{AddressType, ChecksumSource, Code, Entry, Error, blob_url};
 use braid_wire::{LinkObject, Object};
 
 use crate::service::Service;
@@ -44,57 +43,15 @@ impl Service {
             address,
             address_type: AddressType::Full,
             size: found.size,
+            checksum_source: ChecksumSource::of(&asked.checksum, etag),
             checksum: asked.checksum,
             content_type: asked.content_type,
             metadata: asked.metadata,
             mtime: asked.mtime.unwrap_or(found.mtime),
         };
         entry.check(path.as_str())?;
-        refuse_unreadable(&path, &entry, etag, found.mtime)?;
         let operation = StagedOperation::Put { path, entry, condition };
         self.catalog.stage_in(&record, &asked.branch, std::slice::from_ref(&operation), by).await?;
         Ok(self.staged(operation, &record.storage_namespace).expect("a put stages an object"))
-    }
-}
-
-/// Refuses a link that readers would take for a replaced file at once. With S3's ETags, released versions accept any link.
-fn refuse_unreadable(path: &ObjectPath, entry: &Entry, etag: String, written: Time) -> Result<(), Error> {
-    let found = Found { size: entry.size, etag, has_opaque_etag: true, modified: Some(written.seconds) };
-    if looks_like_etag(&found.etag) || Recorded::of(entry, "").judge(&found) != Verdict::Other {
-        return Ok(());
-    }
-    let reason = format!(
-        "'{}' has the ETag '{}' and was written at {written}, so it would be taken for a replaced file: give that ETag as \
-         the checksum, or a later time",
-        entry.address, found.etag
-    );
-    Err(mismatch(path.as_str(), &reason))
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn a_link_that_could_never_be_read_is_refused() {
-        let link = |checksum: &str, second| {
-            let entry = Entry {
-                address: "s3://source/a".to_owned(),
-                address_type: AddressType::Full,
-                size: 1,
-                checksum: checksum.to_owned(),
-                content_type: String::new(),
-                metadata: std::collections::BTreeMap::new(),
-                mtime: Time::from_seconds(second),
-            };
-            refuse_unreadable(
-                &ObjectPath::new("a").unwrap(),
-                &entry,
-                "0x8D".to_owned(),
-                Time::from_seconds(5),
-            )
-        };
-        assert_eq!([link("0x8D", 1), link("claimed", 5)], [Ok(()), Ok(())]);
-        assert_eq!(link("claimed", 1).unwrap_err().code(), Code::UploadMismatch);
     }
 }

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use braid_catalog::RepositoryRecord;
 use braid_objects::PutOptions;
-use braid_types::{Entry, Error};
+use braid_types::{ChecksumSource, Entry, Error};
 use bytes::Bytes;
 use md5::{Digest, Md5};
 
@@ -50,6 +50,7 @@ impl Service {
             address,
             size: 0,
             checksum,
+            checksum_source: ChecksumSource::Unknown,
             content_type: String::new(),
             metadata: BTreeMap::new(),
             mtime: self.clock.now().whole_seconds(),

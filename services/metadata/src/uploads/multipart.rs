@@ -11,7 +11,7 @@ use braid_catalog::{
 };
 use braid_objects::{MAX_PAGE, ObjectError, PartMeta, PartPlace};
 use braid_policy::PathFilter;
-use braid_types::{BranchName, Code, Entry, Error, IdentityHasher, ObjectPath, Time, limits};
+use braid_types::{BranchName, ChecksumSource, Code, Entry, Error, IdentityHasher, ObjectPath, Time, limits};
 use braid_wire::{
     AssembleMultipartUpload, CompleteMultipartUpload, CompletedPart, CreateMultipartUpload, Link,
     ListMultipartUploads, ListParts, MultipartUpload, MultipartUploads, Object, Part, PartUpload, Parts,
@@ -462,6 +462,7 @@ fn entry(record: &UploadRecord, completed: &CompletedUpload) -> Entry {
         address_type: upload_address_type(&record.address),
         size: completed.size,
         checksum: completed.etag.clone(),
+        checksum_source: ChecksumSource::Unknown,
         content_type: record.content_type.clone(),
         metadata: record.metadata.clone(),
         mtime: completed.mtime,

@@ -1,9 +1,11 @@
 //! Links to objects that are in a bucket already.
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
 use braid_client::LinkObject;
-use braid_objects::{PutOptions, StorageUri};
+use braid_metadata::Settings;
+use braid_objects::{Counted, PutOptions, SingleStore, StorageUri};
 use braid_types::{Code, Time};
 
 use super::support::*;
@@ -78,4 +80,27 @@ async fn what_is_not_there_or_not_to_be_linked_is_refused() {
     assert_eq!(code(client.link_object(nowhere).await), Code::BranchNotFound);
     client.set_read_only(&lake(), true).await.unwrap();
     assert_eq!(code(client.link_object(link).await), Code::ReadOnly);
+}
+
+#[tokio::test]
+async fn a_url_costs_one_head_if_neither_the_data_nor_the_client_is_braids() {
+    let installation = Installation::new();
+    let store = Counted::new(installation.objects.clone());
+    let counters = store.counters();
+    let node = installation
+        .with_stores(Arc::new(SingleStore::new(Arc::new(store))))
+        .start(Settings::default())
+        .await;
+    let client = node.client();
+    create_lake(&client).await;
+    client.link_object(foreign(&node).await).await.unwrap();
+    node.write(&client, &main_branch(), "own", "data").await;
+    for (client, at, heads) in
+        [(client.clone(), "linked", 1), (client.accepting_inline(), "linked", 0), (client, "own", 0)]
+    {
+        let before = counters.counts();
+        client.get_download_url(&lake(), &reference("main"), &path(at)).await.unwrap();
+        let counts = counters.counts().since(&before);
+        assert_eq!((counts.heads, counts.requests()), (heads, heads), "{at}");
+    }
 }

@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use braid_client::{
     Client, Grant, Import, ImportCommit, ImportSource, ImportSourceKind, ImportStatus, StartImport,
+    StartInventoryImport,
 };
 use braid_objects::{InternalKey, LocalBuckets, LocalStore, PutOptions, SingleStore, StorageUri, StoreSet};
 use braid_types::{Code, ImportId, SystemClock};
@@ -71,6 +72,33 @@ async fn objects_of_another_bucket_are_read_where_they_are() {
 }
 
 #[tokio::test]
+async fn the_name_of_a_directory_is_refused_if_it_also_matches_a_neighbour() {
+    for neighbour in ["raw-private/people", "raw.csv", "raw0", "raws/1"] {
+        let (node, client) = Node::with_lake().await;
+        fill(&node, 2).await;
+        let store = node.installation.stores.open(&"s3://theirs".parse().unwrap()).unwrap();
+        let start = |uri| client.start_import(import(vec![prefix_of(uri, "a/")], None));
+        store.put("raw", "its own name".into(), PutOptions::default()).await.unwrap();
+        assert_eq!(ended(&client, start("s3://theirs/raw").await.unwrap()).await.objects, 3);
+
+        store.put(neighbour, "other".into(), PutOptions::default()).await.unwrap();
+        let refused = start("s3://theirs/raw").await.unwrap_err();
+        assert_eq!(refused.code(), Code::InvalidArgument);
+        assert!(refused.message().contains(&format!("also 's3://theirs/{neighbour}'")), "{refused}");
+        let source = prefix_of("s3://theirs/raw", "a/");
+        let by_inventory =
+            StartInventoryImport::new(lake(), main_branch(), "s3://reports/manifest.json".into(), source);
+        assert_eq!(
+            client.start_inventory_import(by_inventory).await.unwrap_err().message(),
+            refused.message()
+        );
+        for (uri, objects) in [("s3://theirs/raw/", 2), ("s3://theirs/ra", 4)] {
+            assert_eq!(ended(&client, start(uri).await.unwrap()).await.objects, objects, "{uri}");
+        }
+    }
+}
+
+#[tokio::test]
 async fn sources_that_cannot_be_imported_are_refused_by_name() {
     let (_node, client) = Node::with_lake().await;
     let own = client.get_repository(&lake()).await.unwrap().storage_namespace;
@@ -95,6 +123,7 @@ async fn a_prefix_without_objects_is_named_and_empties_a_directory_only_if_that_
     let (node, client) = Node::with_lake().await;
     fill(&node, 3).await;
     node.write(&client, &main_branch(), "a/old", "x").await;
+    commit(&client, &main_branch(), "old").await.unwrap();
     let misspelt = import(vec![prefix_of("s3://theirs/wra/", "a/")], None);
     let failed = ended(&client, client.start_import(misspelt.clone()).await.unwrap()).await;
     let why = (failed.error_code.as_deref(), failed.error_message.as_deref());

@@ -9,7 +9,7 @@ use braid_cache::{FileCache, FileCacheOptions, Workers};
 use braid_catalog::{
     CommitRequest, CommitText, Condition, CreateRepository, RequestContext, StagedOperation,
 };
-use braid_types::{AddressType, CommitId, Entry, Error, RequestId};
+use braid_types::{AddressType, ChecksumSource, CommitId, Entry, Error, RequestId};
 use braid_worker::{Computer, WorkerServer};
 use bytes::Bytes;
 use tokio::net::TcpListener;
@@ -76,6 +76,7 @@ async fn commit_many(installation: &Installation, workers: Option<Arc<Workers>>)
             address_type: AddressType::Relative,
             size: 1,
             checksum: number.to_string(),
+            checksum_source: ChecksumSource::Unknown,
             content_type: String::new(),
             metadata: [].into(),
             mtime: START,

@@ -7,7 +7,7 @@ use std::time::Duration;
 use braid_cache::DataObject;
 use braid_objects::{Failure, Operation};
 use braid_types::integrity::Recorded;
-use braid_types::{AddressType, Entry, Time};
+use braid_types::{AddressType, ChecksumSource, Entry, Time};
 use bytes::Bytes;
 use futures::future::join_all;
 use tempfile::TempDir;
@@ -186,10 +186,36 @@ async fn another_etag_is_accepted_only_in_a_known_copy_of_the_storage() {
         (lake.worker().await, lake.put("a", &data).await);
     for (copied_until, status) in [(None, 500), (Some(modified - 1), 500), (Some(modified), 200)] {
         let (address, checksum) = (address.clone(), format!("{}-2", "0".repeat(32)));
-        let recorded =
-            Recorded { address, size, checksum, modified: modified + 60, is_own: true, copied_until };
+        let recorded = Recorded {
+            address,
+            size,
+            checksum,
+            checksum_source: ChecksumSource::Unknown,
+            modified: modified + 60,
+            is_own: true,
+            copied_until,
+        };
         assert_eq!(get(&lake.download_url(&worker, &DataObject::of(recorded).unwrap())).await.status, status);
     }
+}
+
+#[tokio::test]
+async fn an_entry_that_has_the_etag_of_its_store_is_held_to_it_whatever_its_time() {
+    let lake = Lake::new();
+    let (worker, DataObject { address, size, modified, .. }) =
+        (lake.worker().await, lake.put("a", &content(100)).await);
+    let recorded = |checksum_source| Recorded {
+        address: address.clone(),
+        size,
+        checksum: format!("{}-2", "0".repeat(32)),
+        checksum_source,
+        modified: modified + 60,
+        is_own: false,
+        copied_until: None,
+    };
+    let imported = DataObject::of(recorded(ChecksumSource::Store)).unwrap();
+    assert_eq!(get(&lake.download_url(&worker, &imported)).await.status, 412);
+    assert_eq!(DataObject::of(recorded(ChecksumSource::Caller { store_etag: "other".to_owned() })), None);
 }
 
 #[test]
@@ -200,6 +226,7 @@ fn empty_inline_and_untagged_objects_are_not_cached() {
             address_type: AddressType::Full,
             size,
             checksum: checksum.to_owned(),
+            checksum_source: ChecksumSource::Unknown,
             content_type: String::new(),
             metadata: std::collections::BTreeMap::new(),
             mtime: Time::from_seconds(0),

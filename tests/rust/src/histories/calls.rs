@@ -10,8 +10,8 @@ use braid_catalog::{
 };
 use braid_history_checker::{Answer, Ask, Member, Of, To, Tree, Write};
 use braid_types::{
-    AddressType, BranchName, Code, Entry, Error, ObjectPath, PathPrefix, RefExpression, RepositoryName,
-    TagName, Time,
+    AddressType, BranchName, ChecksumSource, Code, Entry, Error, ObjectPath, PathPrefix, RefExpression,
+    RepositoryName, TagName, Time,
 };
 
 use super::importing;
@@ -242,6 +242,7 @@ pub(super) fn entry(value: &str) -> Entry {
         address_type: AddressType::Relative,
         size: value.len() as u64,
         checksum: value.to_owned(),
+        checksum_source: ChecksumSource::Unknown,
         content_type: String::new(),
         metadata: BTreeMap::new(),
         mtime: Time::from_seconds(1),

@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use braid_catalog::{Choices, CommitRequest, CommitText, Condition, MergeRequest, StagedOperation, Strategy};
 use braid_objects::PutOptions;
-use braid_types::{AddressType, Code, CommitId, Entry, Error, SeededRandom};
+use braid_types::{AddressType, ChecksumSource, Code, CommitId, Entry, Error, SeededRandom};
 use futures::future::join_all;
 
 use super::below;
@@ -261,6 +261,7 @@ fn entry(address: &str, text: &str) -> Entry {
         address_type: AddressType::Relative,
         size: text.len() as u64,
         checksum: text.to_owned(),
+        checksum_source: ChecksumSource::Unknown,
         content_type: String::new(),
         metadata: BTreeMap::new(),
         mtime: braid_types::Time::from_seconds(1),

@@ -7,10 +7,11 @@ use braid::{ServerConfig, StorageConfig, StoreServer};
 use braid_client::{ImportCommit, ImportSource, ImportSourceKind, ImportStatus, LinkObject, StartImport};
 use braid_objects::{Buckets, ObjectStore, PutOptions, S3Buckets, S3Config, S3Credentials};
 use braid_types::{ObjectPath, SystemClock, SystemRandom, Time};
+use serde_json::{Value, json};
 
 use super::signed::http;
 use super::{Lake, refusal, refused};
-use crate::lake::{branch, lake as name};
+use crate::lake::{branch, lake as name, reference};
 
 /// A lake on an object store that others also write to, through `source`.
 struct Shared {
@@ -93,6 +94,52 @@ impl Shared {
         answer.headers().clone()
     }
 
+    /// Calls the REST API below the repository. With a body, it is a `POST`.
+    async fn rest(&self, route: &str, body: Option<Value>) -> reqwest::Response {
+        let (address, key) = (self.lake.server.http_address(), self.lake.server.first_key().unwrap());
+        let url = format!("http://{address}/api/v1/repositories/lake/{route}");
+        let request = match body {
+            Some(body) => http().post(url).header("content-type", "application/json").body(body.to_string()),
+            None => http().get(url),
+        };
+        request.basic_auth(&key.id, Some(key.secret.expose())).send().await.unwrap()
+    }
+
+    async fn rest_json(&self, route: &str, body: Option<Value>) -> Value {
+        let answer = self.rest(route, body).await.error_for_status().unwrap();
+        serde_json::from_str(&answer.text().await.unwrap()).unwrap()
+    }
+
+    async fn address(&self, path: &str) -> Value {
+        self.rest_json(&format!("refs/main/objects/stat?path={path}"), None).await["physical_address"].take()
+    }
+
+    /// Copies an object of `main` by each of the ways that S3 and REST have, and returns the paths of the copies.
+    async fn copy_in_all_ways(&self, from: &str) -> [String; 3] {
+        let (s3, source) = (&self.lake.s3, format!("lake/main/{from}"));
+        let [whole, parts, by_rest] = ["whole", "parts", "rest"].map(|way| format!("{from}-{way}"));
+        s3.copy_object()
+            .copy_source(&source)
+            .bucket("lake")
+            .key(format!("main/{whole}"))
+            .send()
+            .await
+            .unwrap();
+        let key = format!("main/{parts}");
+        let created = s3.create_multipart_upload().bucket("lake").key(&key).send().await.unwrap();
+        let id = created.upload_id().unwrap();
+        let copy =
+            s3.upload_part_copy().copy_source(&source).bucket("lake").key(&key).upload_id(id).part_number(1);
+        let tag = copy.send().await.unwrap().copy_part_result.unwrap().e_tag;
+        let part = aws_sdk_s3::types::CompletedPart::builder().part_number(1).set_e_tag(tag).build();
+        let all = aws_sdk_s3::types::CompletedMultipartUpload::builder().parts(part).build();
+        let complete = s3.complete_multipart_upload().bucket("lake").key(&key).upload_id(id);
+        complete.multipart_upload(all).send().await.unwrap();
+        let route = format!("branches/main/objects/copy?dest_path={by_rest}");
+        self.rest_json(&route, Some(json!({"src_path": from}))).await;
+        [whole, parts, by_rest]
+    }
+
     async fn stop(self) {
         self.lake.server.stop().await.unwrap();
         self.store.stop().await.unwrap();
@@ -124,6 +171,82 @@ async fn data_that_was_replaced_after_its_import_is_no_longer_served() {
     assert_eq!(lake.get("main/b").await, "kept");
     shared.write("a", "i3").await;
     assert_eq!(lake.get("main/a").await, "i3", "the old data is the right data");
+    shared.stop().await;
+}
+
+#[tokio::test]
+async fn replaced_data_gets_no_presigned_url_whatever_its_checksum() {
+    let shared = Shared::start().await;
+    shared.write("imported", "data").await;
+    shared.write("kept", "data").await;
+    shared.import().await;
+    shared.link("sha256:claimed", Time::from_seconds(4_000_000_000)).await;
+    let have_urls = async || {
+        let listed = shared.rest_json("refs/main/objects/ls?presign=true", None).await;
+        let has_url = |object: &Value| object["physical_address"].as_str().unwrap().starts_with("http");
+        listed["results"].as_array().unwrap().iter().map(has_url).collect::<Vec<_>>()
+    };
+    let get_linked = async || {
+        let (path, mut data) = (ObjectPath::new("linked").unwrap(), Vec::new());
+        shared
+            .lake
+            .grpc
+            .download(&name(), &reference("main"), &path, &mut data, None)
+            .await
+            .map(|_| data)
+            .ok()
+    };
+    assert_eq!((have_urls().await, get_linked().await), (vec![true; 3], Some(b"data".to_vec())));
+    assert_eq!(shared.lake.get("main/linked").await, "data");
+
+    shared.write("imported", "DATA").await;
+    shared.write("data", "DATA").await;
+    for route in ["objects?presign=true", "objects/stat?presign=true", "objects?presign=false"] {
+        for path in ["imported", "linked"] {
+            assert_eq!(
+                shared.rest(&format!("refs/main/{route}&path={path}"), None).await.status(),
+                412,
+                "{route} {path}"
+            );
+        }
+    }
+    assert_eq!((have_urls().await, get_linked().await), (vec![false, true, false], None));
+    shared.stop().await;
+}
+
+#[tokio::test]
+async fn a_copy_outlives_an_imported_source_and_shares_an_uploaded_one() {
+    let shared = Shared::start().await;
+    shared.write("imported", "data").await;
+    shared.import().await;
+    let copies = shared.copy_in_all_ways("imported").await;
+    let shallow = json!({"src_path": "imported", "shallow": true});
+    shared.rest_json("branches/main/objects/copy?dest_path=shallow", Some(shallow)).await;
+    assert_eq!(shared.address("shallow").await, "s3://source.local/imported");
+    shared.source.delete("imported").await.unwrap();
+    for copy in copies {
+        assert_eq!(shared.lake.get(&format!("main/{copy}")).await, "data", "{copy}");
+    }
+    shared.lake.put("main/own", "uploaded").await;
+    for copy in shared.copy_in_all_ways("own").await {
+        assert_eq!(shared.address(&copy).await, shared.address("own").await, "{copy}");
+    }
+    shared.stop().await;
+}
+
+#[tokio::test]
+async fn the_rest_api_imports_plain_prefixes_as_lakefs_does() {
+    let shared = Shared::start().await;
+    shared.write("raw/a", "data").await;
+    shared.write("raw-too/a", "data").await;
+    let paths = json!([{"type": "common_prefix", "path": "s3://source.local/raw", "destination": ""}]);
+    let started = shared.rest_json("branches/main/import", Some(json!({"paths": paths}))).await;
+    let route = format!("branches/main/import?id={}", started["id"].as_str().unwrap());
+    let mut status = Value::Null;
+    while status["completed"] != true && status["error"].is_null() {
+        status = shared.rest_json(&route, None).await;
+    }
+    assert_eq!(shared.lake.get("main/raw-too/a").await, "data");
     shared.stop().await;
 }
 

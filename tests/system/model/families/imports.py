@@ -35,6 +35,10 @@ def importing(world, node):
         return job.status != RUNNING and job
 
     job = poll("the import has ended", ended)
+    if job.error_code == "dirty_branch":
+        discarded = job.error_message.split("'")[1]
+        expect(discarded.startswith(directory) and discarded in branch.tree, f"the import would discard nothing: {job}")
+        return
     expect(job.status == FINISHED, f"the import did not finish: {job}")
     branch.tree = without_prefix(branch.tree, directory)
     for name, data in files.items():

@@ -41,6 +41,7 @@ pub(crate) mod record;
 mod run;
 mod store;
 mod task;
+mod uploads;
 
 use std::sync::Arc;
 
@@ -72,7 +73,7 @@ pub struct ImportRequest {
     /// Sources and their destinations; at least one, at most [`limits::IMPORT_SOURCES`].
     pub sources: Vec<ImportSource>,
     /// Text of the commit to create, which requires a branch without uncommitted changes. With `None`, the
-    /// import stays uncommitted.
+    /// import stays uncommitted, and must discard no uncommitted upload.
     pub commit: Option<CommitText>,
     /// Whether a prefix without objects may empty its destination, and whether a commit is made even if nothing changes.
     pub allow_empty: bool,

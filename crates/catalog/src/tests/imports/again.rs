@@ -107,12 +107,16 @@ async fn an_import_that_changes_nothing_makes_a_commit_only_on_request() {
 }
 
 /// Returns a lake whose imports begin their transactions one after the other, however slow the test is.
-async fn without_heartbeats() -> Lake {
+pub(super) async fn without_heartbeats() -> Lake {
     Lake::with_layers().await.restarted_with(|settings| settings.import_beat = Duration::from_secs(3600))
 }
 
 /// Runs `interruption` before the transaction of an import that begins after `skipped` others.
-fn interrupt_after(lake: &Lake, skipped: usize, interruption: futures::future::BoxFuture<'static, ()>) {
+pub(super) fn interrupt_after(
+    lake: &Lake,
+    skipped: usize,
+    interruption: futures::future::BoxFuture<'static, ()>,
+) {
     let next = lake.restarted();
     lake.world.interrupt_begin(move || async move {
         match skipped.checked_sub(1) {

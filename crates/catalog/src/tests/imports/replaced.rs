@@ -63,8 +63,8 @@ async fn an_import_counts_what_its_destinations_had() {
         lake.put("main", "one", "1").await;
         lake.commit("main").await;
         if !is_committed {
-            lake.put("main", "raw/staged", "1").await;
-            lake.put("main", "raw/staged too", "1").await;
+            let staged = ["raw/staged", "raw/staged too"].map(|to| object("s3://bucket/in/00/000", to));
+            lake.done(&import_of(staged.into(), false), &Arc::new(Bucket::filled(1, 1))).await;
             lake.delete("main", "one").await;
         }
         let bucket = Arc::new(Bucket::filled(2, 5));

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use braid_types::integrity::{Crc, Found, Recorded, Verdict};
-use braid_types::{Code, Error, ObjectPath, PathPrefix, RetryPolicy, SystemRandom};
+use braid_types::{ChecksumSource, Code, Error, ObjectPath, PathPrefix, RetryPolicy, SystemRandom};
 use braid_wire::{
     CopyObject, ImportSource, ImportSourceKind, MoveDirectory, MoveObject, Retries, StartImport, UploadTarget,
 };
@@ -26,10 +26,15 @@ fn cases(kind: &str) -> Vec<Value> {
 /// Returns whether a range is accepted, and whether a whole read of each of [`DATA`] is.
 fn accepts(case: &Value) -> [bool; 3] {
     let header = |name: &str| case["headers"][name].as_str();
+    let checksum = case["checksum"].as_str().unwrap();
     let recorded = Recorded {
         address: case["address"].as_str().unwrap_or("s3://lake/a").to_owned(),
         size: 9,
-        checksum: case["checksum"].as_str().unwrap().to_owned(),
+        checksum: checksum.to_owned(),
+        checksum_source: ChecksumSource::of(
+            checksum,
+            case["store_etag"].as_str().unwrap_or_default().to_owned(),
+        ),
         modified: 100,
         is_own: case["is_import"] != true,
         copied_until: case["copied_until"].as_i64(),

@@ -160,7 +160,7 @@ impl Store {
         let copied_until = copied_until.map(|seconds| prost_types::Timestamp { seconds, nanos: 0 });
         let download = proto::Download {
             object: Some(object(place, b"", "")),
-            origin: Some(proto::DataOrigin { is_own: false, copied_until }),
+            origin: Some(proto::DataOrigin { is_own: false, copied_until, ..Default::default() }),
             expires_at: Some(self.expiry(60)),
             url: String::new(),
         };

@@ -1,12 +1,12 @@
-//! Deleting and copying objects, and changing their metadata.
+//! Deleting objects, and changing their metadata.
 
 use std::collections::BTreeMap;
 
 use axum::Json;
 use axum::extract::Extension;
 use braid_metadata::Service;
-use braid_types::{ObjectPath, RefExpression};
-use braid_wire::{CopyObject, DeleteObject, DeleteObjects, GetBranch, SetObjectMetadata};
+use braid_types::ObjectPath;
+use braid_wire::{DeleteObject, DeleteObjects, GetBranch, SetObjectMetadata};
 use http::StatusCode;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
@@ -18,7 +18,6 @@ use crate::rest::names::{ObjectOn, PathQuery, branch_on};
 use crate::rest::openapi::Writing;
 use crate::rest::query::Query;
 use crate::rest::route::Segments;
-use crate::rest::view::{ObjectStats, Shown};
 
 /// Maximum number of paths that one request may delete.
 const MOST_PATHS: usize = 1000;
@@ -115,41 +114,6 @@ pub(crate) async fn delete_many(
         }
     }
     Ok(Json(ObjectErrorList { errors }))
-}
-
-#[derive(Deserialize, ToSchema)]
-pub(crate) struct ObjectCopyCreation {
-    src_path: String,
-    src_ref: Option<String>,
-}
-
-/// Copy an object.
-#[utoipa::path(
-    post, path = "/repositories/{repository}/branches/{branch}/objects/copy", operation_id = "copyObject",
-    params(("dest_path" = String, Query, min_length = 1)), request_body = ObjectCopyCreation,
-    responses((status = 201, body = ObjectStats), Writing),
-)]
-pub(crate) async fn copy(
-    Extension(service): Extension<BoundService>,
-    Segments(segments): Segments<(String, String)>,
-    query: Query,
-    JsonBody(asked): JsonBody<ObjectCopyCreation>,
-) -> Result<(StatusCode, Json<ObjectStats>), ApiError> {
-    let (repository, branch) = branch_on(segments)?;
-    let source = asked.src_ref.filter(|reference| !reference.is_empty());
-    let request = CopyObject {
-        repository,
-        reference: RefExpression::parse(source.as_deref().unwrap_or(branch.as_str()))?,
-        source: ObjectPath::existing(asked.src_path)?,
-        path: ObjectPath::new(query.required("dest_path")?)?,
-        branch,
-        metadata: None,
-        if_absent: false,
-        if_etag: None,
-        if_generation: None,
-    };
-    let object = service.call(Service::copy_object, request).await?;
-    Ok((StatusCode::CREATED, Json(ObjectStats::of(object, Shown { metadata: true }))))
 }
 
 #[derive(Deserialize, ToSchema)]

@@ -1,5 +1,6 @@
 //! Imports of objects that are already in a bucket.
 
+mod neighbours;
 pub(crate) mod runner;
 
 use braid_catalog::{CommitText, ImportRecord, ImportRequest, ImportSource, ImportState, RequestContext};
@@ -14,10 +15,35 @@ use crate::permissions::{authorize, is_creator};
 use crate::service::Service;
 use crate::service::caller::Caller;
 
+/// What the URIs of sources mean if they do not end in a slash.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum SourceUris {
+    Names,
+    Prefixes,
+}
+
 impl Service {
-    /// Starts an import.
+    /// Starts an import. A source that is the name of a directory must reach nothing else.
     pub fn start_import<'a>(
         &'a self,
+        caller: &'a Caller,
+        request: wire::StartImport,
+    ) -> Reply<'a, wire::Import> {
+        self.start_import_of(SourceUris::Names, caller, request)
+    }
+
+    /// Starts an import whose sources are plain prefixes, as lakeFS's API defines them.
+    pub fn start_prefix_import<'a>(
+        &'a self,
+        caller: &'a Caller,
+        request: wire::StartImport,
+    ) -> Reply<'a, wire::Import> {
+        self.start_import_of(SourceUris::Prefixes, caller, request)
+    }
+
+    fn start_import_of<'a>(
+        &'a self,
+        uris: SourceUris,
         caller: &'a Caller,
         mut request: wire::StartImport,
     ) -> Reply<'a, wire::Import> {
@@ -31,6 +57,9 @@ impl Service {
                 allow_empty: request.allow_empty,
                 inventory: None,
             };
+            if uris == SourceUris::Names {
+                self.refuse_neighbours(&request.repository, &import.sources).await?;
+            }
             self.begin_import(caller, &request.repository, &import, &by).await
         };
         self.write(caller, call, request, handle)
@@ -53,6 +82,7 @@ impl Service {
                 allow_empty: request.allow_empty,
                 inventory: Some(request.manifest),
             };
+            self.refuse_neighbours(&request.repository, &import.sources).await?;
             self.begin_import(caller, &request.repository, &import, &by).await
         };
         self.write(caller, call, request, handle)

@@ -13,7 +13,7 @@ use braid_tables::iceberg::{Metadata, Size, canonical_uri};
 use braid_tables::{FILE_BYTES, Kind, Stamp};
 use braid_types::erasure::DataRef;
 use braid_types::integrity::{Recorded, StorageHistory};
-use braid_types::{AddressType, Clock, Code, Entry, Error, Random, Result, inline};
+use braid_types::{AddressType, ChecksumSource, Clock, Code, Entry, Error, Random, Result, inline};
 use bytes::Bytes;
 use futures::TryStreamExt;
 use md5::{Digest, Md5};
@@ -242,6 +242,7 @@ impl TableFiles {
             address,
             size: file.len() as u64,
             checksum: checksum(file),
+            checksum_source: ChecksumSource::Unknown,
             content_type: String::new(),
             metadata: BTreeMap::new(),
             mtime: self.clock.now().whole_seconds(),

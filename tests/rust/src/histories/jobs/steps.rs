@@ -13,8 +13,8 @@ use braid_metadata::{Caller, StartBackup, TakeOver};
 use braid_policy::Grant;
 use braid_tree::Strategy;
 use braid_types::{
-    AddressType, BranchName, Clock, Code, Entry, GcOptions, GcState, ImportId, ObjectPath, PathPrefix,
-    RefExpression, RepositoryName, RequestId, Result, xid,
+    AddressType, BranchName, ChecksumSource, Clock, Code, Entry, GcOptions, GcState, ImportId, ObjectPath,
+    PathPrefix, RefExpression, RepositoryName, RequestId, Result, xid,
 };
 use braid_wire as wire;
 use futures::TryStreamExt;
@@ -188,6 +188,7 @@ impl User {
             address_type: AddressType::Relative,
             size: address.len() as u64,
             checksum,
+            checksum_source: ChecksumSource::Unknown,
             content_type: String::new(),
             metadata: BTreeMap::new(),
             mtime: store.now().whole_seconds(),

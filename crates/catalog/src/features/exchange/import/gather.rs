@@ -6,7 +6,9 @@ use std::pin::Pin;
 use std::sync::Arc;
 
 use braid_tree::{Record, RecordEncoder};
-use braid_types::{AddressType, Code, Entry, Error, ObjectPath, PathPrefix, Result, content_type};
+use braid_types::{
+    AddressType, ChecksumSource, Code, Entry, Error, ObjectPath, PathPrefix, Result, content_type,
+};
 use bytes::Bytes;
 use futures::future::BoxFuture;
 use futures::{Stream, StreamExt, TryStreamExt, stream};
@@ -190,6 +192,7 @@ fn record(path: String, object: Importable, encoder: &mut RecordEncoder) -> Resu
         checksum: object.etag,
         metadata: std::collections::BTreeMap::new(),
         mtime: object.mtime,
+        checksum_source: ChecksumSource::Store,
     };
     let in_source = |error: Error| {
         let message = format!("'{}' cannot be imported: {}", entry.address, error.message());

@@ -24,7 +24,7 @@ pub(super) struct Gathered {
     /// Their number.
     pub(super) objects: u64,
     /// Directories that are replaced with the tree's content.
-    replaced: Vec<PathPrefix>,
+    pub(super) replaced: Vec<PathPrefix>,
     /// Objects of the tree outside those directories.
     pub(super) beside: Vec<(Bytes, Value)>,
 }

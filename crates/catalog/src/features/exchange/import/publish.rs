@@ -63,6 +63,7 @@ struct ImportStep {
 
 /// An import that stays uncommitted.
 struct Uncommitted<'a> {
+    branch: &'a BranchName,
     claim: &'a Claim,
     compared: &'a Compared,
     /// The state that it was compared with.
@@ -132,10 +133,12 @@ impl Publisher<'_> {
         if compared.is_unchanged() {
             return self.end_unchanged(&compared, None).await;
         }
-        let change = Uncommitted { claim: self.claim, compared: &compared, seen };
+        let branch = &self.record.branch;
+        compared.gathered.refuse_lost_uploads(scene, branch).await?;
+        let change = Uncommitted { branch, claim: self.claim, compared: &compared, seen };
         let by = self.by();
         let request = by.with(self.claim.identity());
-        self.context.restructure(self.repository, &self.record.branch, &request, &change).await.map(drop)
+        self.context.restructure(self.repository, branch, &request, &change).await.map(drop)
     }
 
     async fn compare(&self, scene: &BranchSnapshot<'_>, view: &View) -> Result<Compared> {
@@ -283,6 +286,7 @@ impl Gathered {
 
 impl Uncommitted<'_> {
     /// Returns whether the import is known to keep the entries of all unchanged objects in this state of the branch.
+    /// Fails if an upload has arrived that it would discard.
     #[boxed]
     async fn is_current(&self, scene: &BranchSnapshot<'_>) -> Result<bool> {
         let gathered = &self.compared.gathered;
@@ -291,8 +295,11 @@ impl Uncommitted<'_> {
         {
             return Ok(true);
         }
-        Ok(gathered.objects <= COMPARED_UNDER_LOCK
-            && self.compared.keeps_entries_of(&scene.view, &scene.snapshot).await?)
+        if gathered.objects > COMPARED_UNDER_LOCK {
+            return Ok(false);
+        }
+        gathered.refuse_lost_uploads(scene, self.branch).await?;
+        self.compared.keeps_entries_of(&scene.view, &scene.snapshot).await
     }
 }
 

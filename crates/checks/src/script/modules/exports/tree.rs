@@ -7,7 +7,7 @@ use braid_boxed::boxed;
 use braid_preview::InProcess;
 use braid_tables::FILE_BYTES;
 use braid_tables::delta::{Checkpoints, Tree};
-use braid_types::{AddressType, Code, Entry, Error, Result, Time};
+use braid_types::{AddressType, ChecksumSource, Code, Entry, Error, Result, Time};
 use bytes::Bytes;
 use serde::Deserialize;
 use serde_json::{Value, json};
@@ -122,6 +122,7 @@ impl Object {
             address_type: AddressType::Full,
             size: self.size_bytes,
             checksum: self.checksum,
+            checksum_source: ChecksumSource::Unknown,
             content_type: String::new(),
             metadata: BTreeMap::new(),
             mtime: Time::default(),

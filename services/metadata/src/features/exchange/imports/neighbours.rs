@@ -1,0 +1,51 @@
+//! The name of a directory as the source of an import. As a prefix, `raw` also matches `raw-private/`.
+
+use braid_boxed::boxed;
+use braid_catalog::{ImportSource, ImportStore};
+use braid_types::{Code, Error, RepositoryName, Result, limits};
+
+use crate::service::Service;
+
+impl Service {
+    /// Refuses a prefix that is the name of a directory and matches more. A slash at its end changes the paths that objects get, so
+    /// only the caller can add it.
+    #[boxed]
+    pub(super) async fn refuse_neighbours(
+        &self,
+        repository: &RepositoryName,
+        sources: &[ImportSource],
+    ) -> Result<()> {
+        let names = sources.iter().filter_map(|source| match source {
+            ImportSource::Prefix { uri, .. } if !uri.ends_with('/') => Some((source, uri)),
+            _ => None,
+        });
+        let names: Vec<_> = names.take(limits::IMPORT_PREFIXES).collect();
+        for (source, name) in names {
+            let namespace = self.catalog.repository(repository).await?.storage_namespace;
+            ImportStore::check(&*self.namespaces, &namespace, source)?;
+            if let Some(neighbour) = find_neighbour(&*self.namespaces, name).await? {
+                let message = format!(
+                    "'{name}' matches the directory '{name}/' and also '{neighbour}': add a slash to import only what is in \
+                     that directory, and import the others by their own names"
+                );
+                return Err(Error::new(Code::InvalidArgument, name, message));
+            }
+        }
+        Ok(())
+    }
+}
+
+/// Returns an address that begins with the name of a directory, and is neither that name nor in the directory.
+async fn find_neighbour(store: &dyn ImportStore, name: &str) -> Result<Option<String>> {
+    let directory = format!("{name}/");
+    if store.first(&directory, None).await?.is_none() {
+        return Ok(None);
+    }
+    for after in [name.to_owned(), format!("{directory}{}", char::MAX)] {
+        let next = store.first(name, Some(&after)).await?;
+        if next.as_ref().is_some_and(|address| !address.starts_with(&directory)) {
+            return Ok(next);
+        }
+    }
+    Ok(None)
+}
