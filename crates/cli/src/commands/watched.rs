@@ -46,6 +46,17 @@ fn name(text: &str) -> Result<Named<TagName>, &'static str> {
 }
 
 impl Watched {
+    /// Refuses a path in the address that could be the name of a directory. As a prefix, it would match its neighbours too.
+    pub(super) fn refuse_bare_name(&self) -> Result<(), Failure> {
+        let name = self.address.1.prefix.as_str();
+        if name.is_empty() || name.ends_with('/') || self.prefix.is_some() {
+            return Ok(());
+        }
+        Err(Failure::Usage(format!(
+            "'{name}' would also match its neighbours: write '{name}/' for that directory, or use --prefix for all paths that begin with it"
+        )))
+    }
+
     /// Resolves the arguments. Prints a note for refs that do not exist: they may be mistyped, or be created
     /// later.
     pub(super) async fn resolve(

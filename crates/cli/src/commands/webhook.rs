@@ -158,6 +158,7 @@ impl Webhook {
         let client = session.client.clone();
         match self.action {
             Action::Create { watched, name, url, attempts } => {
+                watched.refuse_bare_name()?;
                 let (repository, filter, from) = watched.resolve(&mut session).await?;
                 let secret = client
                     .create_webhook(CreateWebhook {

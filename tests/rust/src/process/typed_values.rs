@@ -31,6 +31,7 @@ async fn commands_take_dates_and_days_and_note_what_matches_nothing() {
     run("ls one\r\ntwo").refused(2, &[r"one\r\ntwo"]);
 
     run("webhook create lake hook http://127.0.0.1:1/ --ref release-*").refused(2, &["not a pattern"]);
+    run("webhook create braid://lake/main/team1 hook http://127.0.0.1:1/").refused(2, &["write 'team1/'"]);
     run("repo protect lake .main").refused(1, &["can match no branch"]);
     assert_eq!(
         run("repo protect lake main m?i* relase-*").stderr,
