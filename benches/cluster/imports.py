@@ -86,7 +86,7 @@ def main() -> None:
     source = Source(counts("OBJECTS", "2000000")[0])
     trees = set()
     if before := programs().get("before."):
-        trees.add(measure("before.import.listing.workers_0", before, source, "listing", 0).tree)
+        measure("before.import.listing.workers_0", before, source, "listing", 0)
     if "merge" in parts:
         measure_merges(program("BRAID"), source)
     for part in (part for part in parts if part in OPTIONS):

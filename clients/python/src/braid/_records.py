@@ -49,7 +49,7 @@ class Directory:
 
 @dataclass(frozen=True)
 class Url:
-    """A presigned URL. Whoever has it can get the data until it expires."""
+    """A presigned URL. Whoever has it can get the data until it expires. It is empty for erased or replaced data."""
 
     object: Object
     url: str = field(repr=False)
