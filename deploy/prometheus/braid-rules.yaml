@@ -235,8 +235,15 @@ groups:
         for: 30m
         labels: {severity: warning}
         annotations:
-          summary: "A restored installation is on standby, and makes no backups"
+          summary: "A restored installation is on standby, so it refuses writes and makes no backups"
           runbook_url: docs/operations/alerts.md#braidstandby
+
+      - alert: BraidCopied
+        expr: count by (namespace) (braid_installation_copied == 1)
+        labels: {severity: warning}
+        annotations:
+          summary: "A copy of the installation was noticed, so nothing is deleted until a take-over"
+          runbook_url: docs/operations/alerts.md#braidcopied
 
       - alert: BraidReplaced
         expr: braid_installation_replaced == 1

@@ -50,6 +50,7 @@ use crate::ports::peers::Peers;
 use crate::ports::storage::{Folder, Storage};
 use crate::ports::table_store::TableStore;
 use crate::primary::namespace_lease::NamespaceLeases;
+use crate::primary::own_tokens::OwnTokens;
 use crate::primary::role_lease::RoleLease;
 use crate::record::lease::Holder;
 use crate::record::pending_deletion::SearchStart;
@@ -176,8 +177,10 @@ pub struct Settings {
     pub clock_namespace: Option<String>,
     /// The URI of the folder for new backups, without a slash at its end.
     pub backup_place: Option<String>,
-    /// The location in which this process looks for a take-over. `None` if the installation cannot have backups.
+    /// The location in which this process looks for a take-over. `None` if no other key-value store can name its files.
     pub owner_location: Option<String>,
+    /// Facts of the key-value store that a restart and a fail-over keep, but that a copy of its files or rows gets anew. May be empty.
+    pub birthmarks: Vec<String>,
     /// Time for which a process acknowledges writes after it found no take-over. It must be the same in an installation
     /// and in those restored from it.
     pub owner_lease: Duration,
@@ -253,6 +256,7 @@ impl Default for Settings {
             clock_namespace: None,
             backup_place: None,
             owner_location: None,
+            birthmarks: Vec::new(),
             owner_lease: Duration::from_secs(5),
             read_lease: Duration::ZERO,
             tree_format: None,
@@ -293,6 +297,7 @@ pub struct Context {
     pub(crate) confirmed_time: Arc<Mutex<Option<Time>>>,
     pub(crate) seen_leases: Arc<Mutex<SeenLeases>>,
     pub(crate) role_lease: Arc<RoleLease>,
+    pub(crate) own_tokens: Arc<tokio::sync::Mutex<OwnTokens>>,
     pub(crate) namespace_leases: NamespaceLeases,
     pub(crate) read_leases: ReadLeases,
     pub(crate) owners: Owners,
@@ -357,6 +362,7 @@ impl Context {
                 settings.owner_location.clone(),
                 settings.owner_lease,
             )),
+            own_tokens: Arc::default(),
             namespace_leases: NamespaceLeases::new(
                 Arc::clone(&parts.storage),
                 parts.kv.clock(),

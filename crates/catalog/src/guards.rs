@@ -2,6 +2,7 @@
 
 pub(crate) mod backup_list;
 pub(crate) mod checks;
+pub(crate) mod copies;
 pub(crate) mod deletion;
 pub(crate) mod gc;
 pub(crate) mod hook_files;

@@ -11,3 +11,4 @@ pub(crate) mod repository_access;
 pub(crate) mod storage;
 pub(crate) mod table_merge;
 pub(crate) mod table_store;
+pub(crate) mod token_files;

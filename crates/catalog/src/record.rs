@@ -7,7 +7,7 @@
 //! |---|---|---|
 //! | `B` | backup | [`backup`] |
 //! | `D`, `X` | erased data, and the copies that Braid has made; erasures | [`erasure`] |
-//! | `O` | what tells a restored installation from its original | [`ownership`] |
+//! | `O` | what tells a restored or copied installation from its original | [`ownership`], [`tokens`] |
 //! | `R` | the reflog: where branches and tags have been | [`reflog`] |
 //! | `E` | repositories that background tasks are to visit | [`visit`] |
 //! | `H`, `K` | checks: prepared commits, runs, approvals, comments, statuses | [`check`] |
@@ -75,6 +75,7 @@ pub(crate) mod stager;
 pub(crate) mod tag;
 #[cfg(test)]
 mod tests;
+pub(crate) mod tokens;
 pub(crate) mod upload;
 pub(crate) mod value;
 pub(crate) mod visit;

@@ -14,6 +14,7 @@ mod commit_trees;
 mod committing;
 mod concurrency;
 mod conditions;
+mod copied_stores;
 mod copies;
 mod costs;
 mod crash;

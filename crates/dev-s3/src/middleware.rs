@@ -61,6 +61,11 @@ impl ParsedRequest {
         Self { parts, target, operation }
     }
 
+    /// Servers send these by the clock, so they would blur the count of what an operation costs.
+    fn is_watch_for_copies(&self) -> bool {
+        self.parts.uri.path().contains("/_braid/copies/")
+    }
+
     fn fault_target(&self) -> FaultTarget {
         let headers = &self.parts.headers;
         FaultTarget {
@@ -78,7 +83,10 @@ impl Middleware {
         let (parts, body) = request.into_parts();
         let asked = ParsedRequest::of(parts);
         let settings = self.settings.read().clone();
-        let row = self.counters.request(asked.target.kind, asked.operation);
+        let row = match asked.is_watch_for_copies() {
+            true => Arc::default(),
+            false => self.counters.request(asked.target.kind, asked.operation),
+        };
         let faults = self.faults.draw(&settings.faults, &asked.fault_target());
         let latency = wait(settings.latency(asked.target.kind), chance(&self.latency_random));
         // Even a zero-length sleep takes a millisecond.

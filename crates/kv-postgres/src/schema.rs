@@ -97,6 +97,17 @@ async fn id_of(database: &Database, connection: &Connection) -> Result<String, K
     }
 }
 
+/// Returns the OIDs of the database and of a table. A standby has the same, but a clone by template or by dump rarely does.
+pub(crate) async fn read_birthmark(database: &Database, connection: &Connection) -> Result<String, KvError> {
+    let statement = "select format('%s/%s', d.oid, c.oid) from pg_database d, pg_class c join pg_namespace n on n.oid = c.relnamespace \
+        where d.datname = current_database() and n.nspname = $1 and c.relname = 'latest'";
+    let rows = connection
+        .read("upkeep", statement, &[(&database.uri.schema, Type::NAME)])
+        .await
+        .map_err(|failure| failure.error)?;
+    Ok(rows.first().ok_or_else(crate::reads::malformed)?.get(0))
+}
+
 /// Returns a sentence for each setting of the server that can lose acknowledged commits.
 pub(crate) async fn warnings(connection: &Connection) -> Result<Vec<String>, Failure> {
     const RISKS: [&str; 3] = [

@@ -43,6 +43,7 @@ const COMMITS: u32 = 1 << 24;
 pub struct Postgres {
     store: Arc<Store>,
     home: Arc<str>,
+    birthmark: Arc<str>,
 }
 
 pub(crate) struct Store {
@@ -75,6 +76,7 @@ impl Postgres {
         let database = Arc::new(Database::new(uri, ages));
         let connection = database.connect().await?;
         let id = schema::open(&database, &connection, random).await?;
+        let birthmark = schema::read_birthmark(&database, &connection).await?.into();
         let store = Store {
             reads: Reads::new(Arc::clone(&database)),
             writer: Writer::start(Arc::clone(&database), connection).await,
@@ -86,12 +88,17 @@ impl Postgres {
             next_owner: AtomicI64::new(i64::from_be_bytes(random.bytes())),
         };
         store.reads.head().await?;
-        Ok(Self { store: Arc::new(store), home: format!("the PostgreSQL store {id}").into() })
+        Ok(Self { store: Arc::new(store), home: format!("the PostgreSQL store {id}").into(), birthmark })
     }
 
     /// Returns the store's identity, for display and comparison. It stays the same after a fail-over, and in a dump.
     pub fn home(&self) -> &str {
         &self.home
+    }
+
+    /// Returns a value that stays the same after a fail-over, but rarely in a loaded dump or in a database made from a template.
+    pub fn birthmark(&self) -> &str {
+        &self.birthmark
     }
 }
 

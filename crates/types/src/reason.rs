@@ -76,6 +76,8 @@ reasons! {
     DataLost = "data_lost";
     /// Another installation has taken over from this one, which accepts no more writes.
     Replaced = "replaced";
+    /// The installation was restored from a backup, and accepts no writes until it has taken over.
+    Standby = "standby";
     /// The position in the change feed is later than the backup from which the installation was restored.
     Restored = "restored";
     /// The commit's tree is still being written. Repeating the request waits for the same work.

@@ -33,7 +33,7 @@ const CLOCK_WAIT: Duration = Duration::from_secs(30);
 
 /// Data folder, master key and address of the key-value store of a server process.
 pub(crate) struct Bootstrap {
-    folder: Option<DataFolder>,
+    pub(crate) folder: Option<DataFolder>,
     kv: KvPlace,
     retention: Option<Duration>,
     pub(crate) master: MasterKey,
@@ -53,12 +53,14 @@ pub(crate) struct OpenKv {
     pub(crate) home: String,
     /// What kept this version from serving the store when it was opened, and what an upgrade mends.
     pub(crate) outdated: Option<InstallationError>,
+    /// What tells the store from a copy of its files or rows.
+    pub(crate) birthmarks: Vec<String>,
     lease: Option<Arc<HomeLease>>,
 }
 
 impl OpenKv {
     fn new(kv: Arc<dyn Kv>, home: &str) -> Self {
-        Self { kv, home: home.to_owned(), outdated: None, lease: None }
+        Self { kv, home: home.to_owned(), outdated: None, birthmarks: Vec::new(), lease: None }
     }
 
     /// Stops this process if a restore, a move or a later upgrade takes its store. Its background tasks would act on a part of the rows, or on old ones.
@@ -151,7 +153,8 @@ impl Bootstrap {
         if let Some(wants_spread) = self.wants_spread() {
             installation::check_layout(&*raw.kv.snapshot().await?, &raw.home, wants_spread).await?;
         }
-        Ok(OpenKv::new(braid_kv::open_spread(Arc::clone(&raw.kv)).await?, &raw.home))
+        let kv = braid_kv::open_spread(Arc::clone(&raw.kv)).await?;
+        Ok(OpenKv { birthmarks: raw.birthmarks.clone(), ..OpenKv::new(kv, &raw.home) })
     }
 
     /// Opens the key-value store without applying its layout, so that all copies of spread rows are visible.
@@ -162,7 +165,8 @@ impl Bootstrap {
                 let settings = EmbeddedSettings { cache_bytes, ..EmbeddedSettings::default() };
                 let kv = Embedded::open(path, settings, Arc::clone(&self.clock), &*self.random)?;
                 let home = format!("the embedded store {}", hex::encode(kv.store_id()));
-                OpenKv::new(Arc::new(kv), &home)
+                let birthmarks = self.folder.as_ref().map(DataFolder::birthmarks).unwrap_or_default();
+                OpenKv { birthmarks, ..OpenKv::new(Arc::new(kv), &home) }
             }
             KvPlace::Cluster(KvUri::Tikv(uri)) => {
                 let settings = TikvSettings { retention: self.retention, ..TikvSettings::default() };
@@ -174,7 +178,10 @@ impl Bootstrap {
                 let settings =
                     PostgresSettings { retention: self.retention.unwrap_or(defaults.retention), ..defaults };
                 let kv = Postgres::connect(uri, settings, &*self.random).await?;
-                OpenKv::new(Arc::new(kv.clone()), kv.home())
+                OpenKv {
+                    birthmarks: vec![kv.birthmark().to_owned()],
+                    ..OpenKv::new(Arc::new(kv.clone()), kv.home())
+                }
             }
         })
     }

@@ -2,6 +2,7 @@
 //!
 //! ```text
 //! DATA/FORMAT       what this is, and the version of its layout
+//! DATA/ID           what an external key-value store knows this folder by
 //! DATA/LOCK         held while a process uses the folder
 //! DATA/master.key   the key that seals stored secrets (mode 0600)
 //! DATA/kv.redb      mutable state
@@ -13,8 +14,9 @@
 
 use std::fs::{File, OpenOptions, TryLockError};
 use std::io::{Read, Write};
-use std::os::unix::fs::{DirBuilderExt, OpenOptionsExt};
+use std::os::unix::fs::{DirBuilderExt, MetadataExt, OpenOptionsExt};
 use std::path::{Path, PathBuf};
+use std::time::UNIX_EPOCH;
 
 use braid_auth::MasterKey;
 use braid_types::Random;
@@ -23,6 +25,7 @@ use braid_types::Random;
 const FORMAT_VERSION: u32 = 1;
 const FORMAT_FILE: &str = "FORMAT";
 const FORMAT_TITLE: &str = "braid data folder";
+const ID_FILE: &str = "ID";
 const LOCK_FILE: &str = "LOCK";
 const MASTER_KEY_FILE: &str = "master.key";
 const IGNORE_FILES: [&str; 2] = [".gitignore", ".braidignore"];
@@ -116,6 +119,27 @@ impl DataFolder {
     /// Returns the folder's path.
     pub fn path(&self) -> &Path {
         &self.path
+    }
+
+    /// Returns the inode and the time of creation of a file that is never replaced, or nothing if the file system keeps no such time.
+    pub(crate) fn birthmarks(&self) -> Vec<String> {
+        let read = || {
+            let file = std::fs::metadata(self.path.join(FORMAT_FILE)).ok()?;
+            let created = file.created().ok()?.duration_since(UNIX_EPOCH).ok()?;
+            Some(vec![file.ino().to_string(), created.as_nanos().to_string()])
+        };
+        read().unwrap_or_default()
+    }
+
+    /// Returns the folder's id, which is created by the first call.
+    pub(crate) fn id(&self, random: &dyn Random) -> Result<[u8; 16], DataFolderError> {
+        let mut id: [u8; 16] = random.bytes();
+        match read_optional(&self.path.join(ID_FILE))? {
+            Some(text) => hex::decode_to_slice(text.trim(), &mut id)
+                .map_err(|error| self.foreign(format!("'{ID_FILE}': {error}")))?,
+            None => write_durably(&self.path, ID_FILE, hex::encode(id).as_bytes(), 0o644)?,
+        }
+        Ok(id)
     }
 
     /// Returns the installation's master key. Creates it if the folder has neither a key nor data that needs

@@ -17,6 +17,7 @@ mod data_folder;
 mod demo;
 mod dev_s3;
 mod dispatch;
+mod folder_claim;
 mod forwarding;
 mod gateway;
 mod health;

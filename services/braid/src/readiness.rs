@@ -156,6 +156,8 @@ impl Readiness {
         let checked = timeout(PROBE_TIMEOUT, service.check_writable()).await;
         match checked.map_err(|_| too_slow(PROBE_TIMEOUT))? {
             Ok(()) => *self.replaced.write() = None,
+            // It serves reads, and must be reachable for its take-over.
+            Err(error) if error.reason() == Some(Reason::Standby) => *self.replaced.write() = None,
             Err(error) if error.reason() == Some(Reason::Replaced) => {
                 *self.replaced.write() = Some(error.message().to_owned());
             }

@@ -18,9 +18,10 @@ use tokio::task::JoinHandle;
 use tokio_util::sync::CancellationToken;
 
 use crate::bootstrap::{Bootstrap, OpenKv};
-use crate::config::{AccessConfig, ServerConfig};
+use crate::config::{AccessConfig, KvConfig, ServerConfig};
 use crate::data_folder::DataFolder;
 use crate::dispatch::{Dispatch, FrontDoor, GatewaySlot};
+use crate::folder_claim;
 use crate::forwarding;
 use crate::http::{self, Addresses, Ports};
 use crate::local_cluster::LocalCluster;
@@ -137,7 +138,8 @@ impl Server {
             watch(&parts);
             let mapped_stores = Arc::clone(&parts.stores);
             set_script_endpoints(&mut config).await;
-            let settings = Settings { peers, ..settings(&config) };
+            let mut settings = Settings { peers, ..settings(&config) };
+            settings.catalog.birthmarks.clone_from(&store.birthmarks);
             let metadata = Metadata::new(parts.clone(), settings.clone())?;
             let service = metadata.service();
             let pages = braid_pages::Pages::new(braid_pages::Parts {
@@ -163,6 +165,13 @@ impl Server {
                     .run()
                     .await?;
             }
+            if let Some(folder) =
+                bootstrap.folder.as_ref().filter(|_| kv.is_remote() && config.storage.is_local())
+            {
+                Box::pin(folder_claim::claim(folder, &*kv, &metadata, &*mapped_stores, &*bootstrap.random))
+                    .await?;
+            }
+            service.find_role().await;
             let first_key = Box::pin(config.access.setup.apply(&keys, config.first_key)).await?;
             if let Err(error) = service.prepare_issuers().await {
                 tracing::warn!(%error, "cannot prepare the store for OIDC; the next sign-in tries again");
@@ -358,6 +367,9 @@ pub(crate) fn settings(config: &ServerConfig) -> Settings {
         catalog: braid_metadata::CatalogSettings {
             table_grace: config.operation.table_grace.unwrap_or(defaults.table_grace),
             owner_lease: config.operation.owner_lease.unwrap_or(defaults.owner_lease),
+            // Only an embedded store is copied together with the files in its folder.
+            owner_location: matches!(config.kv, KvConfig::Cluster(_))
+                .then(|| config.storage.default_prefix().to_string()),
             read_lease: READ_LEASE,
             fence_delay: config.mvcc_retention.unwrap_or(defaults.fence_delay),
             ..defaults

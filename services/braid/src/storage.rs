@@ -63,6 +63,11 @@ impl StorageConfig {
         }
     }
 
+    /// Returns whether the files are in the data folder.
+    pub(crate) fn is_local(&self) -> bool {
+        matches!(self, Self::Local | Self::LocalOverHttp)
+    }
+
     /// Returns the URL of an S3-compatible store.
     pub(crate) fn s3_endpoint(&self) -> Option<String> {
         match self {

@@ -580,7 +580,7 @@ impl Service {
         (Call { stream_entry: Some(Arc::clone(&limits.entry)), ..call }, limits)
     }
 
-    /// Refuses if another installation has taken over, or if that cannot be ruled out.
+    /// Refuses on a standby, if another installation has taken over, or if that cannot be ruled out.
     pub fn check_writable(&self) -> Reply<'_, ()> {
         self.catalog.check_writable()
     }

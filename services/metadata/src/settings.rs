@@ -86,7 +86,7 @@ impl Settings {
         self.hooks.iter().flat_map(|hooks| hooks.variables.keys().cloned()).collect()
     }
 
-    /// Returns whether the data is in this server's own folder, which no other installation can reach.
+    /// Returns whether the data is in this server's own folder.
     pub(crate) fn has_local_storage(&self) -> bool {
         self.storage_kind == "local"
     }

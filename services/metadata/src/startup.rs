@@ -118,7 +118,9 @@ impl Metadata {
                 braid_catalog::Settings {
                     upload_grace,
                     backup_place: backup_place(&settings),
-                    owner_location: clock_namespace.clone(),
+                    owner_location: clock_namespace
+                        .clone()
+                        .or_else(|| settings.catalog.owner_location.clone()),
                     clock_namespace,
                     ..settings.catalog.clone()
                 },

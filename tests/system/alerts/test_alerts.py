@@ -4,6 +4,7 @@ import itertools
 import os
 import re
 import resource
+import shutil
 from functools import partial
 from pathlib import Path
 
@@ -138,6 +139,14 @@ def test_a_restored_installation_waits_and_then_takes_over(cluster):
     prometheus.assert_fires("BraidReplaced", instance=user.server.http)
     prometheus.wait_for('absent(ALERTS{alertname="BraidStandby"})')
     assert prometheus.active(instance=restored.http) == set()
+
+
+def test_a_copy_of_the_data_folder_is_reported(cluster):
+    cluster.s3()
+    cluster.server("up", "--data", "original").stop()
+    shutil.copytree(cluster.folder / "original", cluster.folder / "copy")
+    prometheus = Prometheus(cluster, *(cluster.server("up", "--data", name) for name in ("original", "copy")))
+    prometheus.assert_fires("BraidCopied")
 
 
 def test_a_healthy_cluster_is_quiet_until_its_worker_and_coordinators_die(cluster):

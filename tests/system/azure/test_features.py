@@ -4,12 +4,13 @@ import hashlib
 import io
 import random
 import re
+import shutil
 from pathlib import Path
 
 import lakefs
 import pytest
 from azure_lake import CHECKOUT, Lake, attempt
-from harness import BUCKET, Key
+from harness import BUCKET, Failure, Key
 from harness.azurite import ACCOUNT, CONTAINER_URL, start_azurite
 
 import braid
@@ -172,6 +173,19 @@ def test_gc_backups_and_the_deletion_of_a_repository(lake):
     lake.run("backup", "create")
     code, said = attempt(lake.cluster, "backup", "list", f"az://{BUCKET}/braid/_backups")
     assert code == 0 and "finished" in said, said
+
+
+def test_neither_a_data_folder_nor_its_copy_collects(lake):
+    cluster = lake.cluster
+    first = Lake(cluster, cluster.up())
+    first.run("repo", "create", "copied")
+    first.server.stop()
+    folder = shutil.copytree(cluster.folder / first.server.name, cluster.folder / "copy")
+    servers = [cluster.up(like=first.server), cluster.up("--data", str(folder))]
+    for server in servers:
+        with pytest.raises(Failure, match="shares its storage with a copy"):
+            cluster.command(server, first.key, "gc", "run", "copied")
+        server.stop()
 
 
 @pytest.mark.parametrize(("unreplicated", "verdict"), [("true", "complete"), ("false", "unknown")])

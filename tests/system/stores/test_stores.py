@@ -160,6 +160,7 @@ def aged_lake(store, past):
         bucket.put_object(Bucket=BUCKET, Key=key, Body=data)
     data = shutil.copytree(before.store.cluster.folder / before.server.name, store.cluster.folder / "aged")
     server = store.cluster.up("--data", str(data))
+    store.cluster.command(server, before.key, "backup", "take-over", "--yes")
     yield Lake(store, server, before.key)
     server.stop()
 

@@ -51,6 +51,10 @@ def test_the_previous_holder_of_a_namespace_refuses_writes_to_it(install, origin
 def test_the_original_acknowledges_no_write_after_a_take_over(original):
     copy = original.restore(original.backup(), "copy")
     wait_until("the copy reports its role", lambda: copy.node.metric("braid_installation_standby") == 1)
+    with pytest.raises(Refused, match="refuses writes.*braid backup take-over"):
+        copy.client.put("main", "early", b"lost")
+    assert "braid backup take-over" in copy.run("info").stderr
+    assert "is on standby" in copy.node.log.read_text() and copy.node.ready()
     acknowledged, finished = [], []
 
     def write():
@@ -69,6 +73,7 @@ def test_the_original_acknowledges_no_write_after_a_take_over(original):
         with pytest.raises(Refused, match="has taken over"):
             writing.result()
     assert acknowledged[-1] < finished[0]
+    assert "take-over" not in copy.run("info").stderr
 
     for line in [
         "commit braid://lake/main -m lost",

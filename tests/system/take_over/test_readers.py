@@ -22,14 +22,17 @@ def test_positions_of_the_original_and_of_another_copy_are_refused(original):
     backup = original.backup()
     copy, sibling = original.restore(backup, "copy"), original.restore(backup, "sibling")
     assert watch(copy, "earliest") == kept
+    lost_events = []
+    for other, successor in ((original, sibling), (sibling, copy)):
+        other.client.put("main", "lost", b"lost")
+        lost_events.append(watch(other, "earliest")[-1])
+        successor.take_over()
     for path in "abc":
         copy.client.put("main", path, b"new")
     new = watch(copy, kept[-1]["data"]["position"])
     assert summary(new) == ["braid.feed.incomplete", "a", "b", "c"]
 
-    for other in (original, sibling):
-        other.client.put("main", "lost", b"lost")
-        lost = watch(other, "earliest")[-1]
+    for lost in lost_events:
         assert lost["id"] not in [event["id"] for event in new]
         refusal = copy.refusal(f"watch lake --until-now -o json --from {lost['data']['position']}")
         assert '"snapshot_expired"' in refusal and '"restored"' in refusal

@@ -1,7 +1,7 @@
 //! The one decision on whether files in a bucket may be deleted or replaced.
 //!
 //! A caller first finds files that no ref, staged change or row names any more, and describes them by a [`FileUsage`].
-//! [`DeletionGuard::permit`] then checks the owner of the storage, the clock, legal holds and all backups. If any of them cannot be
+//! [`DeletionGuard::permit`] then checks the owner of the storage and its copies, the clock, legal holds and all backups. If any of them cannot be
 //! read, the files stay. Only a [`Permit`] deletes: `clippy.toml` forbids the deleting methods of the stores elsewhere.
 
 mod permit;
@@ -16,6 +16,7 @@ pub(crate) use self::retired::retirement;
 use crate::context::Context;
 use crate::guards::legal_holds::refuse_held;
 use crate::guards::ownership::load_ownership;
+use crate::primary::own_tokens::Occasion;
 use crate::record::{BackupRecord, RepositoryRecord};
 
 /// A backup that began this many seconds before a file was published may still name it. Both clocks may be off, and the
@@ -104,13 +105,13 @@ impl<'a> DeletionGuard<'a> {
     /// Allows one batch of files to be deleted or replaced now.
     ///
     /// # Errors
-    /// [`Code::PreconditionFailed`] if another installation owns the storage, the clock is wrong, or a legal hold or a backup keeps the
+    /// [`Code::PreconditionFailed`] if another installation owns or shares the storage, the clock is wrong, or a legal hold or a backup keeps the
     /// files. Any other error means that one of these could not be checked.
     #[boxed]
     pub async fn permit(&self, usage: FileUsage) -> Result<Permit<'a>> {
         let (context, namespace) = (self.context, self.namespace);
         if usage != FileUsage::Scratch {
-            context.check_owner(namespace).await?;
+            context.find_objection(namespace, Occasion::Deletion).await?.map_or(Ok(()), Err)?;
         }
         if matches!(usage, FileUsage::Expired | FileUsage::Referenced { .. }) {
             context.checked_now().await?;

@@ -17,6 +17,7 @@ use futures::{StreamExt, TryStreamExt, future, stream};
 use crate::context::Context;
 use crate::graph::Commits;
 use crate::guards::reuse::note_uncommitted_trees;
+use crate::primary::role_lease::InstallationRole;
 use crate::record::gc::{Condemnation, Deadline, Expiry, GcKey};
 use crate::record::gc_run::{self, GcRun, Phase};
 use crate::record::{self, RepositoryRecord, RepositoryState, Row};
@@ -218,7 +219,7 @@ impl Context {
         if current.is_some_and(|current| current.gc_epoch != planned.gc_epoch) {
             return Ok(Admission::Outdated(Vec::new()));
         }
-        if self.role_lease.is_standby().await? {
+        if self.role_lease.current().await? != InstallationRole::Primary {
             self.refuse_announced_deletions(planned).await?;
         }
         self.note_pages(planned, trees).await?;

@@ -1,14 +1,17 @@
-//! Which installation may write and delete: an original, or a copy that was restored from its backup.
+//! Which installation may write and delete: an original, a copy of it, or one that was restored from its backup.
+
+use std::time::Duration;
 
 use braid_boxed::boxed;
-use braid_types::{Code, Error, Reason, RepositoryName, Result};
+use braid_types::{Code, Error, RepositoryName, Result};
 
 use crate::context::Context;
 use crate::ports::owner_file::{Owner, OwnerFile};
-use crate::primary::role_lease::{InstallationRole, replaced};
+use crate::primary::own_tokens::Occasion;
+use crate::primary::role_lease::InstallationRole;
 use crate::record::ownership::{self, Ownership, SharedRepository};
-use crate::record::{self, RepositoryRecord, RepositoryState};
-use crate::transaction::attempt::{finish, repeatable, retry};
+use crate::record::{self, RepositoryRecord, RepositoryState, Row};
+use crate::transaction::attempt::{Attempt, finish, repeatable, retry};
 use crate::transaction::load::{load_any_repository, load_row, reload_repository};
 use crate::view::Reads;
 
@@ -23,10 +26,15 @@ impl Context {
         self.role_lease.renew().await
     }
 
+    /// Returns the role that this process last read. Sends no request.
+    pub fn last_known_role(&self) -> Option<InstallationRole> {
+        self.role_lease.last_known()
+    }
+
     /// Refuses if this installation accepts no writes.
     ///
     /// # Errors
-    /// [`Code::ReadOnly`] if it was replaced; [`Code::Unavailable`] if that cannot be ruled out.
+    /// [`Code::ReadOnly`] if it is on standby or was replaced; [`Code::Unavailable`] if that cannot be ruled out.
     #[boxed]
     pub async fn check_writable(&self) -> Result<()> {
         self.role_lease.check().await
@@ -38,22 +46,37 @@ impl Context {
         Ok(load_ownership(&self.snapshot().await?).await?.is_standby)
     }
 
+    /// Returns whether this installation is known to delete nothing until a take-over.
+    #[boxed]
+    pub async fn awaits_take_over(&self) -> Result<bool> {
+        Ok(InstallationRole::stored_in(&load_ownership(&self.snapshot().await?).await?)
+            != InstallationRole::Primary)
+    }
+
     /// Returns why this installation may not delete or replace files in a storage namespace; `None` if it may.
     ///
     /// # Errors
     /// [`Code::PreconditionFailed`] if the owner file is damaged, or is missing after a take-over.
     #[boxed]
     pub(crate) async fn foreign_owner(&self, namespace: &str) -> Result<Option<Error>> {
+        self.find_objection(namespace, Occasion::Watch).await
+    }
+
+    /// Like [`foreign_owner`](Self::foreign_owner), for an occasion that may need a new token.
+    #[boxed]
+    pub(super) async fn find_objection(&self, namespace: &str, occasion: Occasion) -> Result<Option<Error>> {
+        let is_alone = self.is_alone(occasion).await?;
         let snapshot = self.snapshot().await?;
         let own = load_ownership(&snapshot).await?;
-        let refusal = |message: &str| Error::new(Code::PreconditionFailed, namespace, message);
-        if own.is_replaced || self.role_lease.is_replaced().await? {
-            return Ok(Some(refusal(replaced().message()).with_reason(Reason::Replaced)));
-        }
-        if own.is_standby {
-            return Ok(Some(refusal(
-                "this installation was restored from a backup, and deletes nothing until `braid backup take-over`",
-            )));
+        let role = match InstallationRole::stored_in(&own) {
+            InstallationRole::Primary if !is_alone => InstallationRole::Copied,
+            InstallationRole::Primary if self.role_lease.current().await? == InstallationRole::Replaced => {
+                InstallationRole::Replaced
+            }
+            stored => stored,
+        };
+        if let Some(refusal) = role.refusal(Code::PreconditionFailed, namespace) {
+            return Ok(Some(refusal));
         }
         let Some(store) = self.parts.storage.owners() else { return Ok(None) };
         if let Some(held) = store.foreign_holder(namespace).await? {
@@ -76,7 +99,7 @@ impl Context {
     }
 
     /// Returns whether another installation can reach this one's storage.
-    pub(crate) fn shares_storage(&self) -> bool {
+    pub fn shares_storage(&self) -> bool {
         self.settings.owner_location.is_some()
     }
 
@@ -114,7 +137,27 @@ impl Context {
 
     /// Waits until all leases that began before this call have expired. The margin covers clocks that run at different rates.
     pub(crate) async fn outlast_leases(&self) {
-        tokio::time::sleep(self.settings.owner_lease * 6 / 5).await;
+        tokio::time::sleep(self.time_to_outlast_leases()).await;
+    }
+
+    pub(super) fn time_to_outlast_leases(&self) -> Duration {
+        self.settings.owner_lease * 6 / 5
+    }
+
+    /// Applies an idempotent change to the record of this installation's role.
+    pub(crate) async fn edit_ownership(&self, edit: &(dyn Fn(&mut Ownership) + Sync)) -> Result<()> {
+        retry(self, || async {
+            let mut txn = self.begin().await?;
+            let stored = load_ownership(&txn).await?;
+            let mut edited = stored.clone();
+            edit(&mut edited);
+            if edited == stored {
+                return Ok(Attempt::Done(()));
+            }
+            txn.put(ownership::key(), edited.to_row());
+            repeatable(finish(txn, "installation").await)
+        })
+        .await
     }
 
     /// Returns what this installation writes into owner files.

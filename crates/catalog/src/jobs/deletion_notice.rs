@@ -84,7 +84,7 @@ impl Context {
         }
         let name = repository.name.as_str();
         let message = format!(
-            "deletions by the original installation in repository '{name}' may still reach the bucket: try again in {} seconds",
+            "deletions by the previous primary in repository '{name}' may still reach the bucket: try again in {} seconds",
             rest.as_secs() + 1
         );
         Err(Error::new(Code::Busy, name, message).with_reason(Reason::CollectionRunning))

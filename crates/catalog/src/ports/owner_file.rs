@@ -38,8 +38,7 @@ pub(crate) struct Owner {
 
 impl Owner {
     fn encode(&self) -> Bytes {
-        let body = [&self.id.to_be_bytes()[..], self.storage.as_bytes()].concat();
-        [&body[..], &IdentityHasher::new().bytes(&body).finish()[..8]].concat().into()
+        with_checksum(&[&self.id.to_be_bytes()[..], self.storage.as_bytes()].concat())
     }
 
     fn decode(file: &[u8]) -> Option<Self> {
@@ -51,6 +50,10 @@ impl Owner {
     }
 }
 
+pub(super) fn with_checksum(body: &[u8]) -> Bytes {
+    [body, &IdentityHasher::new().bytes(body).finish()[..8]].concat().into()
+}
+
 /// One owner file. It is displayed as its URI.
 pub(crate) struct OwnerFile<'a> {
     store: &'a dyn OwnerStore,
@@ -59,6 +62,10 @@ pub(crate) struct OwnerFile<'a> {
 }
 
 impl<'a> OwnerFile<'a> {
+    pub(super) fn new(store: &'a dyn OwnerStore, location: &'a str, key: String) -> Self {
+        Self { store, location, key }
+    }
+
     /// Returns the file that says who may delete in a storage namespace, or in the folder of a backup.
     pub(crate) fn of_namespace(store: &'a dyn OwnerStore, location: &'a str) -> Self {
         Self { store, location, key: "_braid/gc/owner/id".to_owned() }
@@ -74,17 +81,25 @@ impl<'a> OwnerFile<'a> {
     /// # Errors
     /// [`Code::PreconditionFailed`] if the file is empty or damaged.
     pub(crate) async fn read(&self) -> Result<Option<Owner>> {
+        self.read_as(Owner::decode).await
+    }
+
+    pub(super) async fn read_as<T>(&self, decode: fn(&[u8]) -> Option<T>) -> Result<Option<T>> {
         for _ in 0..ATTEMPTS {
             let Some(file) = self.store.read_owner(self.location, &self.key).await? else { return Ok(None) };
-            if let Some(owner) = Owner::decode(&file) {
-                return Ok(Some(owner));
+            if let Some(content) = decode(&file) {
+                return Ok(Some(content));
             }
         }
         Err(self.unusable("is empty or damaged"))
     }
 
     pub(crate) async fn write(&self, owner: &Owner) -> Result<()> {
-        self.store.write_owner(self.location, &self.key, owner.encode()).await
+        self.write_bytes(owner.encode()).await
+    }
+
+    pub(super) async fn write_bytes(&self, content: Bytes) -> Result<()> {
+        self.store.write_owner(self.location, &self.key, content).await
     }
 
     /// Returns the error for a file that does not name this installation.

@@ -10,7 +10,7 @@ use super::value::Row;
 /// The default is that of an installation that was never backed up or restored.
 #[derive(Clone, PartialEq, Message)]
 pub(crate) struct Ownership {
-    /// The id that it writes into owner files: random after a restore, otherwise 0.
+    /// The id that it writes into owner files: random after a restore or a take-over from a copy, otherwise 0.
     #[prost(fixed64, tag = "1")]
     pub(crate) id: u64,
     /// Whether it was restored or replaced, and has not taken over since.
@@ -28,6 +28,31 @@ pub(crate) struct Ownership {
     /// Distinguishes its page tokens from those of its original. It is 0 unless data format 4 or later made the restore.
     #[prost(fixed64, tag = "6")]
     pub(crate) token_salt: u64,
+    /// Set from when a copy of its key-value store was noticed until it takes over.
+    #[prost(message, optional, tag = "7")]
+    pub(crate) copied: Option<Copied>,
+}
+
+impl Ownership {
+    pub(crate) fn add_storage(&mut self, location: &str) {
+        if !self.storages.iter().any(|known| known == location) {
+            self.storages.push(location.to_owned());
+        }
+    }
+}
+
+/// What an installation knows of a [copy](crate::guards::copies).
+#[derive(Clone, PartialEq, Message)]
+pub(crate) struct Copied {
+    /// The owner id that both have.
+    #[prost(fixed64, tag = "1")]
+    pub(crate) id: u64,
+    /// Where both look for tokens.
+    #[prost(string, tag = "2")]
+    pub(crate) location: String,
+    /// Whether the other may have deleted files, or served events, that this one knows nothing of.
+    #[prost(bool, tag = "3")]
+    pub(crate) is_behind: bool,
 }
 
 impl Row for Ownership {

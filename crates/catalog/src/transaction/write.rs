@@ -11,7 +11,7 @@
 //! requests takes them itself. Request results, ref changes and path changes can be logged only in a `Write`,
 //! and only this module can begin or commit one. A rule for all writes therefore belongs here.
 //!
-//! An installation that was [replaced](crate::primary::role_lease) begins, commits and acknowledges no write.
+//! An installation that is on standby or was [replaced](crate::primary::role_lease) begins, commits and acknowledges no write.
 
 mod reads;
 mod request;
@@ -179,6 +179,7 @@ impl Write {
     pub(crate) async fn finish_with_conflict(self, subject: &str) -> Result<(Attempt<()>, Option<Bytes>)> {
         self.lease.check().await?;
         let outcome = self.txn.commit().await;
+        self.lease.count_change();
         let key = if let Outcome::Conflict(conflict) = &outcome { Some(conflict.key.clone()) } else { None };
         let attempt = attempt_of(outcome, subject)?.map(drop);
         // The process may have been paused during the commit, for longer than a take-over waits.

@@ -56,7 +56,7 @@ impl BackupAction {
                 }
                 if listed.standby {
                     session.console.note(
-                        "this installation was restored or replaced, and deletes nothing until `braid backup take-over`",
+                        "this installation was restored or replaced, so it refuses writes and deletes nothing until `braid backup take-over`",
                     );
                 }
             }

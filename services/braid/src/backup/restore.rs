@@ -187,7 +187,7 @@ impl Restore {
         let storage =
             if source.mappings.is_empty() { "the same --storage" } else { "--storage in the replica" };
         println!(
-            "Start servers on it with the {key} master key and {storage}. They delete nothing until `braid backup take-over`."
+            "Start servers on it with the {key} master key and {storage}. They refuse writes until `braid backup take-over`."
         );
     }
 }

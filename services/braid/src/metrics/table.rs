@@ -255,6 +255,8 @@ pub const METRICS: &[Metric] = &[
         "Seconds for which this process has seen PD's clock stand still; 0 while it runs"),
     Metric::new("braid_installation_standby", Gauge, Count, &[],
         "1 while a restored installation is on standby, else 0"),
+    Metric::new("braid_installation_copied", Gauge, Count, &[],
+        "1 while deletions wait for a take-over because a copy of the installation was noticed, else 0"),
     Metric::new("braid_installation_replaced", Gauge, Count, &[],
         "1 once another installation has taken over from this one, else 0"),
 

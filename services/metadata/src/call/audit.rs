@@ -118,15 +118,24 @@ impl Service {
         self.audit.add(ended(record(principal, operation, missing), Some(error)), priority);
     }
 
-    /// Writes the records and the last uses of keys that this process holds, within a short time.
+    /// Writes the records and the last uses of keys that this process holds, and a token for its last changes, within a short time.
     #[boxed]
     pub async fn flush(&self) {
         let write = async {
             self.audit.flush().await?;
             Ok::<_, Error>(self.keys.save_last_uses().await?)
         };
-        if !matches!(tokio::time::timeout(LAST_WRITE, Box::pin(write)).await, Ok(Ok(()))) {
+        let (written, outdated) = tokio::join!(
+            tokio::time::timeout(LAST_WRITE, Box::pin(write)),
+            tokio::time::timeout(LAST_WRITE, self.catalog.outdate_copies())
+        );
+        if !matches!(written, Ok(Ok(()))) {
             tracing::warn!("the last records of the audit log may not be written");
+        }
+        if !matches!(outdated, Ok(Ok(()))) {
+            tracing::warn!(
+                "a copy that lacks the last changes may not be noticed until this installation runs again"
+            );
         }
     }
 

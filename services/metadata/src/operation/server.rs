@@ -1,6 +1,7 @@
 //! The server itself.
 
 use braid_auth::Principal;
+use braid_catalog::InstallationRole;
 use braid_wire as wire;
 
 use crate::call::{Reply, call};
@@ -9,7 +10,7 @@ use crate::service::caller::Caller;
 use crate::service::requests::{GetServerInfo, WhoAmI};
 
 impl Service {
-    /// Returns the server's version and limits, and warns of a key-value store that can lose changes.
+    /// Returns the server's version and limits, and warns of a key-value store that can lose changes, and of an awaited take-over.
     pub fn get_server_info<'a>(
         &'a self,
         caller: &'a Caller,
@@ -17,6 +18,10 @@ impl Service {
     ) -> Reply<'a, wire::ServerInfo> {
         let handle = move |_| async move {
             self.keys.store_warnings().iter().for_each(|warning| caller.warnings.add(warning));
+            if let Some(restriction) = self.catalog.last_known_role().and_then(InstallationRole::restriction)
+            {
+                caller.warnings.add(restriction);
+            }
             Ok(wire::ServerInfo {
                 version: self.settings.version.clone(),
                 storage_kind: self.settings.storage_kind.clone(),

@@ -6,6 +6,7 @@
 
 mod bucket;
 mod checks;
+mod copies;
 mod faults;
 mod installation;
 mod round_trips;
@@ -41,7 +42,7 @@ async fn run(seed: u64, log: Arc<Log>) {
 }
 
 /// Returns the history of a seed, and why it has failed.
-fn run_alone(seed: u64) -> (Arc<Log>, Option<String>) {
+fn run_alone(run: impl AsyncFn(u64, Arc<Log>), seed: u64) -> (Arc<Log>, Option<String>) {
     // The SDK of S3 draws the pauses between its retries from this.
     fastrand::seed(seed);
     let mut runtime = tokio::runtime::Builder::new_current_thread();
@@ -55,16 +56,25 @@ fn run_alone(seed: u64) -> (Arc<Log>, Option<String>) {
     (log, failure.map(message))
 }
 
-/// `SEEDS` sets the number of seeds and `FIRST_SEED` the first one.
 #[test]
 fn jobs_finish_and_lose_nothing() {
+    run_seeds(run, braid_test_inputs::short_or_full(2, 24));
+}
+
+#[test]
+fn neither_an_installation_nor_its_copy_deletes() {
+    run_seeds(copies::run, braid_test_inputs::short_or_full(2, 12));
+}
+
+/// `SEEDS` sets the number of seeds and `FIRST_SEED` the first one.
+fn run_seeds(run: impl AsyncFn(u64, Arc<Log>) + Copy + Sync, seeds: u64) {
     let first = braid_test_inputs::number("FIRST_SEED", 0);
-    let end = first + braid_test_inputs::number("SEEDS", braid_test_inputs::short_or_full(2, 24));
+    let end = first + braid_test_inputs::number("SEEDS", seeds);
     let (next, failed, faults) =
         (AtomicU64::new(first), Mutex::new(BTreeMap::new()), Mutex::new(BTreeMap::new()));
     let work = || {
         while let Some(seed) = Some(next.fetch_add(1, Ordering::Relaxed)).filter(|seed| *seed < end) {
-            let (log, failure) = run_alone(seed);
+            let (log, failure) = run_alone(run, seed);
             log.faults
                 .lock()
                 .iter()
@@ -85,19 +95,19 @@ fn jobs_finish_and_lose_nothing() {
 mod long {
     use super::*;
 
-    braid_test_inputs::full_runs!(jobs_finish_and_lose_nothing);
+    braid_test_inputs::full_runs!(jobs_finish_and_lose_nothing, neither_an_installation_nor_its_copy_deletes);
 
     /// In this seed, a node dies with a lock while PD's clock stands.
     #[test]
     fn the_lock_of_a_dead_node_expires_while_the_clock_stands() {
-        assert_eq!(run_alone(7535).1, None);
+        assert_eq!(run_alone(run, 7535).1, None);
     }
 
     #[test]
     fn a_seed_reproduces_its_history() {
         let first = braid_test_inputs::number("FIRST_SEED", 1000);
         for seed in first..first + braid_test_inputs::number("SEEDS", 3) {
-            let [one, other] = [(); 2].map(|()| run_alone(seed).0);
+            let [one, other] = [(); 2].map(|()| run_alone(run, seed).0);
             let (first, second) = (one.requests.lock(), other.requests.lock());
             let different: Vec<_> = first.symmetric_difference(&second).take(6).collect();
             assert!(different.is_empty(), "two runs of seed {seed} differ: {different:#?}");

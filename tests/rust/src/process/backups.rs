@@ -143,17 +143,17 @@ mod long {
         let restored = Server::start_with(data.path(), &options, &ground.environment()).await;
         assert_eq!(read(&key.client(&restored), "main", "b").await, "staged");
         assert!(ask(&key, &restored, "grants").ok().contains("bo"));
-        commit(&key.client(&restored), "main").await.unwrap();
         ask(&key, &restored, "fsck braid://lake --history").ok();
 
         let delete = format!("backup delete {name} --yes");
-        for line in ["gc run lake", &delete] {
+        for line in ["commit braid://lake/main -m early", "gc run lake", &delete] {
             ask(&key, &restored, line).refused(1, &["braid backup take-over"]);
         }
         ask(&key, &original, "gc run lake").ok();
         ask(&key, &original, "repo delete lake --data --yes").refused(1, &[name]);
         ask(&key, &original, "backup take-over --yes").refused(1, &["was not restored"]);
         ask(&key, &restored, "backup take-over --yes").ok();
+        commit(&key.client(&restored), "main").await.unwrap();
         for line in ["gc run lake", &delete] {
             ask(&key, &original, line).refused(1, &["has taken over"]);
             ask(&key, &restored, line).ok();

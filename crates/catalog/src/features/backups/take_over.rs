@@ -1,4 +1,4 @@
-//! How a restored installation replaces its original, and how the original undoes that.
+//! How a restored or copied installation replaces its original, and how the original undoes that.
 //!
 //! A take-over first stops the writes of the previous primary, then writes the owner file of each storage namespace and
 //! backup, and leaves standby once no deletion of the previous primary can arrive. It can be repeated after a failure at any step.
@@ -16,7 +16,6 @@ use crate::ports::owner_file::{Owner, OwnerFile, OwnerStore};
 use crate::primary::role_lease::InstallationRole;
 use crate::record::ownership::{self, Ownership, SharedRepository};
 use crate::record::{RepositoryRecord, Row};
-use crate::transaction::attempt::{Attempt, finish, repeatable, retry};
 use crate::transaction::load::load_repositories;
 
 const SUBJECT: &str = "backup";
@@ -29,7 +28,7 @@ impl Context {
     /// Stores where this server looks for a take-over, so that an installation restored from the next backup can tell it.
     pub(super) async fn record_storage(&self) -> Result<()> {
         let Some(location) = &self.settings.owner_location else { return Ok(()) };
-        self.edit_ownership(&|own| add_storage(own, location)).await
+        self.edit_ownership(&|own| own.add_storage(location)).await
     }
 
     /// Puts an installation on standby whose rows were just restored. Writes nothing to the object store.
@@ -39,7 +38,14 @@ impl Context {
         }
         let id = u64::from_be_bytes(self.random().bytes()).max(1);
         self.edit_ownership(&|own| {
-            *own = Ownership { id, token_salt: id, is_standby: true, is_replaced: false, ..own.clone() }
+            *own = Ownership {
+                id,
+                token_salt: id,
+                is_standby: true,
+                is_replaced: false,
+                copied: None,
+                ..own.clone()
+            }
         })
         .await
     }
@@ -53,15 +59,17 @@ impl Context {
         }
         let token_salt = u64::from_be_bytes(self.random().bytes()).max(1);
         self.edit_ownership(&|own| own.token_salt = token_salt).await?;
+        self.forget_birthmarks().await?;
         self.write_rows(self.without_processes().await?).await
     }
 
     /// Makes this installation the primary. Returns a warning for each location that could not be taken over.
     ///
     /// # Errors
-    /// [`Code::PreconditionFailed`] if it was neither restored nor replaced, and no owner file needs repair.
+    /// [`Code::PreconditionFailed`] if it was not restored, copied or replaced, and no owner file needs repair.
     #[boxed]
     pub async fn take_over(&self) -> Result<Vec<String>> {
+        self.part_from_copies().await?;
         let is_primary = self.role().await == Ok(InstallationRole::Primary);
         let own = load_ownership(&self.snapshot().await?).await?;
         let repositories = load_repositories(&self.snapshot().await?).await?;
@@ -69,7 +77,7 @@ impl Context {
             repositories.iter().map(|found| found.storage_namespace.to_string()).collect();
         locations.extend(self.backups().await?.into_iter().map(|backup| backup.location));
         if is_primary && own.id == 0 && own.since == 0 && self.owns_all(&locations).await {
-            let message = "this installation was not restored from a backup, so it takes nothing over";
+            let message = "this installation was not restored from a backup and has no known copy, so it takes nothing over";
             return Err(Error::new(Code::PreconditionFailed, SUBJECT, message));
         }
         let mut warnings = Vec::new();
@@ -87,6 +95,8 @@ impl Context {
         if self.role().await? != InstallationRole::Primary {
             return Err(overtaken());
         }
+        // If this fails, the next look of any server publishes the first token.
+        _ = self.watch_copies().await;
         warnings.extend(self.retire_all_foreign_segments(&repositories).await);
         Ok(warnings)
     }
@@ -162,7 +172,7 @@ impl Context {
             read => read?.map(|previous| previous.storage).filter(|storage| !storage.is_empty()),
         };
         if let Some(location) = &previous {
-            self.edit_ownership(&|own| add_storage(own, location)).await?;
+            self.edit_ownership(&|own| own.add_storage(location)).await?;
         }
         file.write(owner).await?;
         Ok(previous)
@@ -170,8 +180,13 @@ impl Context {
 
     async fn become_primary(&self, before: &Ownership, repositories: &[RepositoryRecord]) -> Result<()> {
         let mut shared = Vec::with_capacity(repositories.len());
+        let is_behind = before.copied.as_ref().is_some_and(|copied| copied.is_behind);
         for repository in repositories {
-            if before.is_replaced {
+            if is_behind {
+                // The other side may have given the same positions and file names to other events.
+                self.begin_feed_epoch(repository).await?;
+            }
+            if before.is_replaced || is_behind {
                 // The other installation may have run GC, and sent its own events to the same readers.
                 self.forget_collections(repository).await?;
                 self.queue_restore_event(repository).await?;
@@ -181,30 +196,12 @@ impl Context {
             shared.push((ownership::shared_key(&repository.storage_namespace), Some(record.to_row())));
         }
         self.write_rows(shared).await?;
-        let since = if before.is_standby { self.now().seconds } else { before.since };
-        self.edit_ownership(&|own| (own.is_standby, own.is_replaced, own.since) = (false, false, since)).await
-    }
-
-    /// Applies an idempotent change to the record of this installation's role.
-    async fn edit_ownership(&self, edit: &(dyn Fn(&mut Ownership) + Sync)) -> Result<()> {
-        retry(self, || async {
-            let mut txn = self.begin().await?;
-            let stored = load_ownership(&txn).await?;
-            let mut edited = stored.clone();
-            edit(&mut edited);
-            if edited == stored {
-                return Ok(Attempt::Done(()));
-            }
-            txn.put(ownership::key(), edited.to_row());
-            repeatable(finish(txn, SUBJECT).await)
+        let since =
+            if before.is_standby || before.copied.is_some() { self.now().seconds } else { before.since };
+        self.edit_ownership(&|own| {
+            *own = Ownership { is_standby: false, is_replaced: false, copied: None, since, ..own.clone() }
         })
         .await
-    }
-}
-
-fn add_storage(own: &mut Ownership, location: &str) {
-    if !own.storages.iter().any(|known| known == location) {
-        own.storages.push(location.to_owned());
     }
 }
 

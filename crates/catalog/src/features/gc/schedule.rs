@@ -18,7 +18,7 @@ impl Context {
     /// Advances a round of all repositories. Starts a collection in each that has rules for commits or for idle branches, and had none for `interval`.
     #[boxed]
     pub async fn start_due_collections(&self, interval: Duration) -> Result<()> {
-        if self.is_standby().await? || self.take_lease(Task::Collections).await?.is_none() {
+        if self.awaits_take_over().await? || self.take_lease(Task::Collections).await?.is_none() {
             return Ok(());
         }
         let mut result = Ok(());

@@ -109,7 +109,8 @@ impl Context {
     #[boxed]
     pub async fn resume_commit_job(&self) -> Result<()> {
         for (key, job) in self.job_rows::<JobRecord>(commit_job::range(None)).await? {
-            if Run::take_over(self, &key, &job).await? {
+            // A standby could not publish the commit, which would end its job.
+            if self.is_standby().await? || Run::take_over(self, &key, &job).await? {
                 break;
             }
             let now = self.now();

@@ -40,7 +40,7 @@ impl Service {
 
     /// Returns `false` if the work is not for this process now.
     async fn maintain_audit_files(&self, hour: Time) -> Result<bool> {
-        if self.catalog.is_standby().await? {
+        if self.catalog.awaits_take_over().await? {
             return Ok(false);
         }
         if self.audit.has_unsealed_before(hour).await? {

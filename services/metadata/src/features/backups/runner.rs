@@ -110,7 +110,9 @@ impl Service {
         }
         let (keep, now) = (self.settings.schedule.backup_keep, self.clock.now());
         // Most runs have nothing to delete, and need not ask the bucket.
-        if surplus(self.catalog.backup_records().await?, keep, now).is_empty() {
+        if surplus(self.catalog.backup_records().await?, keep, now).is_empty()
+            || self.catalog.awaits_take_over().await?
+        {
             return Ok(());
         }
         self.catalog.expire_backups_alone(self.remove_surplus_backups(keep)).await

@@ -54,9 +54,9 @@ impl Service {
         }
     }
 
-    /// Follows the erasures of the installation from whose backup this one was restored.
+    /// Follows the erasures of the installation from which this one was restored or copied.
     pub(crate) async fn adopt_erasures_on_standby(&self) -> Result<()> {
-        if self.catalog.is_standby().await? {
+        if self.catalog.awaits_take_over().await? {
             for warning in self.adopt_all_erasures().await? {
                 tracing::warn!(%warning, "erased data may still be served");
             }

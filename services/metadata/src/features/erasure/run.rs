@@ -33,7 +33,7 @@ impl Service {
     pub(crate) async fn resume_erasures(&self) -> Result<()> {
         self.follow_erasures().await?;
         let running = self.catalog.running_erasures().await?;
-        if !running.is_empty() && !self.catalog.is_standby().await? {
+        if !running.is_empty() && !self.catalog.awaits_take_over().await? {
             running.into_iter().for_each(|(repository, id)| self.spawn_erasure(repository, id));
         }
         self.note_workers().await

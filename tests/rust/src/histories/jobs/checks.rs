@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use braid_catalog::{FsckEvent, FsckRequest, ImportState, JobFilter, ListRequest, Listing};
+use braid_types::Result;
 use tokio::time::{Instant, sleep};
 
 use super::steps::{IMPORTED, MAIN, PATIENCE, User, insist, lake, reference};
@@ -35,8 +36,8 @@ impl User {
         }
     }
 
-    /// `main` has what was acknowledged, and the bucket has its data and the top of its tree.
-    pub(super) async fn check_main(&mut self) {
+    /// Returns the address of each path on `main`, and the key of the top of its tree.
+    pub(super) async fn read_main(&mut self) -> Result<(BTreeMap<String, String>, Option<String>)> {
         let (listed, tree) = insist!(self, |node, _by| {
             let catalog = node.metadata.catalog();
             let listed = catalog
@@ -46,15 +47,20 @@ impl User {
                 .await?;
             let head = catalog.resolve_ref(&lake(), &reference(MAIN)).await?.commit;
             Ok((listed, catalog.created_commit(&lake(), head).await?.metarange))
-        })
-        .unwrap_or_else(|error| panic!("main cannot be read: {error}"));
+        })?;
         let found = listed.into_iter().filter_map(|item| match item {
             Listing::Object(object) => Some((object.path.to_string(), object.entry.address)),
             Listing::CommonPrefix(_) => None,
         });
-        assert_eq!(found.collect::<BTreeMap<_, _>>(), self.model.main, "the objects on main");
+        Ok((found.collect(), tree.map(|tree| format!("_lakefs/{}", tree.to_hex()))))
+    }
+
+    /// `main` has what was acknowledged, and the bucket has its data and the top of its tree.
+    pub(super) async fn check_main(&mut self) {
+        let (found, tree) =
+            self.read_main().await.unwrap_or_else(|error| panic!("main cannot be read: {error}"));
+        assert_eq!(found, self.model.main, "the objects on main");
         let buckets = self.installation.store.buckets.lock();
-        let tree = tree.map(|tree| format!("_lakefs/{}", tree.to_hex()));
         for key in self.model.main.values().chain(&tree) {
             assert!(
                 buckets.objects.contains_key(&format!("lake/sales/{key}")),

@@ -7,13 +7,14 @@ use std::time::Duration;
 use braid_auth::installation::{Restore, claim};
 use braid_auth::{Keys, MasterKey};
 use braid_cache::{CacheOptions, RangeMemory, Worker, Workers};
-use braid_kv::Kv;
+use braid_kv::{KeyRange, Kv, Mode, Outcome, ScanOptions};
 use braid_kv_tikv::{TestPlace, TikvSettings};
 use braid_metadata::{CatalogSettings, Metadata, Parts, Settings};
 use braid_objects::testing::in_memory::answered_by;
 use braid_objects::{S3Buckets, S3Config, S3Timeouts, StoreSet, Stores};
 use braid_tikv::testing::{Effect, Filter, Lifeline, Options, TestCluster};
-use braid_types::{Error, Result, SeededRandom};
+use braid_types::{Clock, Error, Result, SeededRandom};
+use bytes::Bytes;
 use parking_lot::Mutex;
 use rand::rngs::StdRng;
 use rand::{RngExt, SeedableRng};
@@ -27,6 +28,7 @@ use crate::histories::world::{NODES, PausedClock, hasty};
 const HOME: &str = "the simulation";
 /// The slot of the worker, which runs no scheduler.
 pub(super) const WORKER: usize = NODES;
+pub(super) const OWNER_LEASE: Duration = Duration::from_secs(15);
 const BACKUPS: &str = "s3://lake/_backups";
 
 pub(super) struct Installation {
@@ -78,6 +80,7 @@ fn settings() -> Settings {
         catalog: CatalogSettings {
             compute_threads: 0,
             lease_lifetime,
+            owner_lease: OWNER_LEASE,
             import_beat: often / 4,
             ..CatalogSettings::default()
         },
@@ -87,7 +90,36 @@ fn settings() -> Settings {
 
 impl Installation {
     pub(super) async fn new(seed: u64, log: Arc<Log>) -> Arc<Self> {
-        let store = Arc::new(Store::new(seed, log));
+        Self::over(Arc::new(Store::new(seed, log)), seed).await
+    }
+
+    /// Returns all rows of one moment, as a dump of the database has them.
+    pub(super) async fn dump(&self) -> Vec<(Bytes, Bytes)> {
+        loop {
+            let read = async {
+                let snapshot = self.connect(self.next_seed()).await?.0.snapshot().await?;
+                Ok::<_, Error>(snapshot.scan(&KeyRange::prefix(b""), ScanOptions::first(100_000)).await?)
+            };
+            if let Ok(rows) = read.await {
+                return rows;
+            }
+        }
+    }
+
+    /// Loads a dump into a cluster of its own, with the same bucket. No node runs there yet.
+    pub(super) async fn copy(&self, rows: Vec<(Bytes, Bytes)>) -> Arc<Self> {
+        let copy = Self::over(Arc::clone(&self.store), self.seed).await;
+        // Its processes must draw other numbers than the original's.
+        copy.started.store(1 << 15, Ordering::Relaxed);
+        copy.cluster().advance(self.store.now().since(PausedClock { begun: Instant::now() }.now()));
+        let (kv, _lifeline) = copy.connect(copy.next_seed()).await.unwrap();
+        let mut txn = kv.begin(Mode::Optimistic).await.unwrap();
+        rows.into_iter().for_each(|(key, value)| txn.put(key, value));
+        assert!(matches!(txn.commit().await, Outcome::Committed(_)));
+        copy
+    }
+
+    async fn over(store: Arc<Store>, seed: u64) -> Arc<Self> {
         let place =
             TestPlace::started(Options { stores: 1, seed, in_memory: true, ..Options::default() }).await;
         let (started, nodes, lead, jumped) = Default::default();
@@ -140,11 +172,11 @@ impl Installation {
         Arc::clone(node.as_ref().unwrap())
     }
 
-    /// Starts a node outside of the slots, without its background tasks.
-    pub(super) async fn open(&self) -> Result<Node> {
-        let seed = (self.seed << 16) + self.started.fetch_add(1, Ordering::Relaxed);
-        let (steady, random) =
-            (Arc::new(PausedClock { begun: Instant::now() }), Arc::new(SeededRandom::new(seed)));
+    fn next_seed(&self) -> u64 {
+        (self.seed << 16) + self.started.fetch_add(1, Ordering::Relaxed)
+    }
+
+    async fn connect(&self, seed: u64) -> Result<(Arc<dyn Kv>, Lifeline)> {
         let (kv, lifeline) = self
             .place
             .open_mortal(
@@ -153,11 +185,18 @@ impl Installation {
                     batch_commands: !self.seed.is_multiple_of(7),
                     ..hasty(client, seed)
                 },
-                steady,
+                Arc::new(PausedClock { begun: Instant::now() }),
                 seed,
             )
             .await?;
-        let kv: Arc<dyn Kv> = Arc::new(kv);
+        Ok((Arc::new(kv), lifeline))
+    }
+
+    /// Starts a node outside of the slots, without its background tasks.
+    pub(super) async fn open(&self) -> Result<Node> {
+        let seed = self.next_seed();
+        let random = Arc::new(SeededRandom::new(seed));
+        let (kv, lifeline) = self.connect(seed).await?;
         claim(&*kv, HOME)
             .await
             .map_err(|error| Error::new(braid_types::Code::Unavailable, HOME, error.to_string()))?;

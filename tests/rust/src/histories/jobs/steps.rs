@@ -14,7 +14,7 @@ use braid_policy::Grant;
 use braid_tree::Strategy;
 use braid_types::{
     AddressType, BranchName, ChecksumSource, Clock, Code, Entry, GcOptions, GcState, ImportId, ObjectPath,
-    PathPrefix, RefExpression, RepositoryName, RequestId, Result, xid,
+    PathPrefix, Reason, RefExpression, RepositoryName, RequestId, Result, xid,
 };
 use braid_wire as wire;
 use futures::TryStreamExt;
@@ -120,6 +120,19 @@ impl User {
         user
     }
 
+    /// Returns the same user at a copy of the installation. The model is empty.
+    pub(super) fn at_copy(&mut self, installation: Arc<Installation>) -> Self {
+        let (random, key) = (StdRng::seed_from_u64(self.random.random()), self.key.clone());
+        Self {
+            installation,
+            model: Model::default(),
+            erased: BTreeSet::new(),
+            random,
+            key,
+            numbers: self.numbers,
+        }
+    }
+
     pub(super) fn new_request(&mut self) -> RequestContext {
         self.numbers += 1;
         RequestContext {
@@ -219,7 +232,7 @@ impl User {
     }
 
     /// Commits an upload that has replaced an uncommitted one.
-    async fn write(&mut self, on: &str, path: &str) {
+    pub(super) async fn write(&mut self, on: &str, path: &str) {
         self.upload(on, path).await;
         let address = self.upload(on, path).await;
         self.commit(on).await;
@@ -250,7 +263,7 @@ impl User {
         name
     }
 
-    async fn merge(&mut self) {
+    pub(super) async fn merge(&mut self) {
         let side = self.create_branch("side").await;
         self.write(&side, "merged").await;
         self.write(MAIN, "a").await;
@@ -415,28 +428,36 @@ impl User {
             self.note("the backup is restored");
             self.installation.restore(&name).await.unwrap();
             self.model = saved;
-            let writes_on_standby = self.random.random_bool(0.3);
-            if writes_on_standby {
-                self.come_back().await;
-            }
-            insist!(self, |node, by| node
-                .metadata
-                .service()
-                .take_over(&self.caller(node, by).await?, TakeOver)
-                .await)
-            .unwrap();
+            self.check_read_only(Reason::Standby).await;
+            self.take_over().await;
             // Each node learns of the take-over within its lease.
             self.installation.restart_all().await;
             self.check_main().await;
-            if !writes_on_standby {
-                self.come_back().await;
-            }
+            self.come_back().await;
             self.import(false).await;
             self.wait_for_jobs(&["import"]).await;
         } else {
             self.come_back().await;
         }
         self.delete_backups().await;
+    }
+
+    pub(super) async fn take_over(&mut self) {
+        insist!(self, |node, by| node
+            .metadata
+            .service()
+            .take_over(&self.caller(node, by).await?, TakeOver)
+            .await)
+        .unwrap();
+    }
+
+    pub(super) async fn check_read_only(&mut self, reason: Reason) {
+        let created = insist!(self, |node, by| node
+            .metadata
+            .catalog()
+            .create_branch(&lake(), &branch("refused"), &reference(MAIN), by)
+            .await);
+        assert_eq!(created.err().and_then(|error| error.reason()), Some(reason));
     }
 
     /// While PD's clock is far ahead, nothing is deleted.

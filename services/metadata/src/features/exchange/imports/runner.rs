@@ -32,7 +32,8 @@ impl Service {
     /// Queues all imports that have no run, so that each user's get their turn. The first node with a place for one runs it.
     pub(crate) async fn resume_imports(&self) -> Result<()> {
         for (repository, id) in self.catalog.imports_to_run().await? {
-            if self.imports().spawned.lock().contains(&id) {
+            // A standby could not publish the import, which would end it.
+            if self.catalog.is_standby().await? || self.imports().spawned.lock().contains(&id) {
                 continue;
             }
             let user = self.import(&repository, id).await?.by.principal;
