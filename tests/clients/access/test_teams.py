@@ -56,12 +56,19 @@ def test_the_admin_of_a_repository_runs_it_and_nothing_else(server: Server, admi
 def test_rules_that_may_not_do_what_was_meant_are_warned_of(admin: User) -> None:
     assert "no repository 'laek'" in warnings(admin, "user create ada --role reader --repo laek")
     assert not warnings(admin, "grant writer --user ada --repo lake")
-    admin.run("repo delete lake --yes")
-    admin.run("repo create lake")
-    assert not admin.json("grants --repo lake")
     deny = {"effect": "deny", "action": ["fs:*"], "resource": "arn:lakefs:fs:::repository/lake"}
     for verb in ["create", "update"]:
         assert "warning" in warnings(admin, f"policy {verb} p -", json.dumps({"statement": [deny]}))
+
+
+def test_roles_and_checks_end_with_their_repository(server: Server, admin: User) -> None:
+    lead = server.create_user("lead", "admin --repo lake")
+    lead.run("check set lake -", "checks: [{name: by-lead, branches: [main], type: approvals, users: [lead]}]")
+    lead.run("repo delete lake --yes")
+    admin.run("repo create lake")
+    assert not admin.json("grants --repo lake") and "by-lead" not in admin.run("check get lake")
+    with pytest.raises(Refused, match="lacks the permission"):
+        lead.run("ls braid://lake/main/")
 
 
 def test_a_new_user_has_no_permissions(admin: User) -> None:
