@@ -65,11 +65,15 @@ impl Target<'_> {
     }
 
     /// Makes the rows those of an installation on standby, in the newest data format.
-    pub(super) async fn adopt(&self, source: &Source) -> anyhow::Result<Metadata> {
+    pub(super) async fn adopt(
+        &self,
+        source: &Source,
+        report: upgrade::Report<'_>,
+    ) -> anyhow::Result<Metadata> {
         let (metadata, manifest) =
             (open_metadata(self.bootstrap, self.kv, source).await?, source.reader.manifest());
         if self.restore.raise_format(&**self.kv).await? {
-            upgrade::convert_rows(&metadata, &|_| {}).await?;
+            upgrade::convert_rows(&metadata, report).await?;
         }
         metadata.catalog().adopt_backup(&manifest.name, manifest.rows, manifest.bytes).await?;
         Ok(metadata)
@@ -100,7 +104,7 @@ impl Scratch {
             restore.write(&*kv, vec![storage_map::row(&map)]).await?;
         }
         restore.drop_secrets(&*kv).await?;
-        let metadata = target.adopt(source).await?;
+        let metadata = target.adopt(source, &|_| {}).await?;
         Ok(Self { metadata, kv, _folder: folder })
     }
 

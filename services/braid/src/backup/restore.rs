@@ -131,7 +131,7 @@ impl Restore {
         if self.without_secrets {
             target.drop_secrets(source).await?;
         }
-        let metadata = target.adopt(source).await?;
+        let metadata = target.adopt(source, &|done| eprintln!("upgrade: {done}")).await?;
         for warning in metadata.service().adopt_all_erasures().await? {
             eprintln!("warning: {warning}");
         }
