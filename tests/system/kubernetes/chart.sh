@@ -146,7 +146,6 @@ routes.grpc.host is also a host|--set routes.http.host=a,routes.grpc.host=grpc.a
 settings.BRAID_FIRST_SECRET_ACCESS_KEY is a secret|--set settings.BRAID_FIRST_SECRET_ACCESS_KEY=x
 Use auth.firstKey.secretName|--set settings.BRAID_FIRST_ACCESS_KEY_ID=x
 requireRoles|--set auth.requireRoles=true
-BRAID_SETUP_ROUTE|--set settings.BRAID_SETUP_ROUTE=closed
 extraEnv has BRAID_FIRST_ACCESS_KEY_ID|--set auth.firstKey.secretName=key,extraEnv[0].name=BRAID_FIRST_ACCESS_KEY_ID
 metadata.autoscaling.min is above metadata.autoscaling.max|--set metadata.autoscaling.min=20
 worker.cache.memory is above|--set worker.cache.memory=16Gi

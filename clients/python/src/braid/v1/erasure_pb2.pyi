@@ -267,14 +267,16 @@ class SetErasureApprovalRequest(_message.Message):
     def __init__(self, repository: _Optional[str] = ..., needs_approval: bool = ...) -> None: ...
 
 class AddLegalHoldRequest(_message.Message):
-    __slots__ = ("repository", "path", "reason")
+    __slots__ = ("repository", "path", "reason", "allow_unmatched")
     REPOSITORY_FIELD_NUMBER: _ClassVar[int]
     PATH_FIELD_NUMBER: _ClassVar[int]
     REASON_FIELD_NUMBER: _ClassVar[int]
+    ALLOW_UNMATCHED_FIELD_NUMBER: _ClassVar[int]
     repository: str
     path: str
     reason: str
-    def __init__(self, repository: _Optional[str] = ..., path: _Optional[str] = ..., reason: _Optional[str] = ...) -> None: ...
+    allow_unmatched: bool
+    def __init__(self, repository: _Optional[str] = ..., path: _Optional[str] = ..., reason: _Optional[str] = ..., allow_unmatched: bool = ...) -> None: ...
 
 class ReleaseLegalHoldRequest(_message.Message):
     __slots__ = ("repository", "path")

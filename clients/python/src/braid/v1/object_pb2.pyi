@@ -440,12 +440,14 @@ class Download(_message.Message):
     def __init__(self, object: _Optional[_Union[Object, _Mapping]] = ..., url: _Optional[str] = ..., expires_at: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., origin: _Optional[_Union[DataOrigin, _Mapping]] = ...) -> None: ...
 
 class DataOrigin(_message.Message):
-    __slots__ = ("is_own", "copied_until")
+    __slots__ = ("is_own", "copied_until", "store_etag")
     IS_OWN_FIELD_NUMBER: _ClassVar[int]
     COPIED_UNTIL_FIELD_NUMBER: _ClassVar[int]
+    STORE_ETAG_FIELD_NUMBER: _ClassVar[int]
     is_own: bool
     copied_until: _timestamp_pb2.Timestamp
-    def __init__(self, is_own: bool = ..., copied_until: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ...) -> None: ...
+    store_etag: str
+    def __init__(self, is_own: bool = ..., copied_until: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., store_etag: _Optional[str] = ...) -> None: ...
 
 class StreamDownloadsRequest(_message.Message):
     __slots__ = ("repository", "reference", "prefix", "after")

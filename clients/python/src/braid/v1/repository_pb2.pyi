@@ -75,14 +75,16 @@ class ListRepositoriesResponse(_message.Message):
     def __init__(self, repositories: _Optional[_Iterable[_Union[Repository, _Mapping]]] = ..., next_page_token: _Optional[str] = ...) -> None: ...
 
 class DeleteRepositoryRequest(_message.Message):
-    __slots__ = ("repository", "request_id", "only_if_data_deleted")
+    __slots__ = ("repository", "request_id", "only_if_data_deleted", "force")
     REPOSITORY_FIELD_NUMBER: _ClassVar[int]
     REQUEST_ID_FIELD_NUMBER: _ClassVar[int]
     ONLY_IF_DATA_DELETED_FIELD_NUMBER: _ClassVar[int]
+    FORCE_FIELD_NUMBER: _ClassVar[int]
     repository: str
     request_id: str
     only_if_data_deleted: bool
-    def __init__(self, repository: _Optional[str] = ..., request_id: _Optional[str] = ..., only_if_data_deleted: bool = ...) -> None: ...
+    force: bool
+    def __init__(self, repository: _Optional[str] = ..., request_id: _Optional[str] = ..., only_if_data_deleted: bool = ..., force: bool = ...) -> None: ...
 
 class DeleteRepositoryResponse(_message.Message):
     __slots__ = ()
@@ -95,12 +97,14 @@ class MeasureRepositoryDataRequest(_message.Message):
     def __init__(self, repository: _Optional[str] = ...) -> None: ...
 
 class DeleteRepositoryDataRequest(_message.Message):
-    __slots__ = ("repository", "request_id")
+    __slots__ = ("repository", "request_id", "force")
     REPOSITORY_FIELD_NUMBER: _ClassVar[int]
     REQUEST_ID_FIELD_NUMBER: _ClassVar[int]
+    FORCE_FIELD_NUMBER: _ClassVar[int]
     repository: str
     request_id: str
-    def __init__(self, repository: _Optional[str] = ..., request_id: _Optional[str] = ...) -> None: ...
+    force: bool
+    def __init__(self, repository: _Optional[str] = ..., request_id: _Optional[str] = ..., force: bool = ...) -> None: ...
 
 class RepositoryDataProgress(_message.Message):
     __slots__ = ("searched_files", "objects", "bytes")

@@ -51,16 +51,18 @@ class DeleteSecretRequest(_message.Message):
     def __init__(self, repository: _Optional[str] = ..., name: _Optional[str] = ...) -> None: ...
 
 class ServerBinding(_message.Message):
-    __slots__ = ("name", "server_wide", "repositories", "configured")
+    __slots__ = ("name", "server_wide", "repositories", "configured", "unbound")
     NAME_FIELD_NUMBER: _ClassVar[int]
     SERVER_WIDE_FIELD_NUMBER: _ClassVar[int]
     REPOSITORIES_FIELD_NUMBER: _ClassVar[int]
     CONFIGURED_FIELD_NUMBER: _ClassVar[int]
+    UNBOUND_FIELD_NUMBER: _ClassVar[int]
     name: str
     server_wide: bool
     repositories: _containers.RepeatedScalarFieldContainer[str]
     configured: bool
-    def __init__(self, name: _Optional[str] = ..., server_wide: bool = ..., repositories: _Optional[_Iterable[str]] = ..., configured: bool = ...) -> None: ...
+    unbound: bool
+    def __init__(self, name: _Optional[str] = ..., server_wide: bool = ..., repositories: _Optional[_Iterable[str]] = ..., configured: bool = ..., unbound: bool = ...) -> None: ...
 
 class ServerBindings(_message.Message):
     __slots__ = ("variables", "hosts")
