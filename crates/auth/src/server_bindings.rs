@@ -136,11 +136,11 @@ impl ServerBindings {
         let mut repositories = all.iter().find(|one| one.name == name).map(|one| one.repositories.clone());
         match change {
             BindingChange::Bind(owner) => {
-                add_repository(repositories.get_or_insert_default(), owner, &BTreeSet::new())
+                add_repository(repositories.get_or_insert_default(), owner, &BTreeSet::new());
             }
             BindingChange::Vouch(..) if is_shared => return true,
             BindingChange::Vouch(owner, files) => {
-                add_repository(repositories.get_or_insert_default(), owner, files)
+                add_repository(repositories.get_or_insert_default(), owner, files);
             }
             BindingChange::Unbind(repository) => {
                 let Some(bound) = &mut repositories else { return false };

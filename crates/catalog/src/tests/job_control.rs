@@ -125,7 +125,7 @@ async fn the_last_step_of_a_deletion_spares_every_repository_whose_data_is_not_d
         lake.catalog
             .delete_repository_if(
                 &repo(),
-                crate::DeleteIf { only_emptied: true, force: false },
+                DeleteIf { only_emptied: true, force: false },
                 None,
                 &lake.by(),
             )

@@ -74,7 +74,7 @@ fn request_of(repository: RepositoryName, action: JobAction<'_>) -> Box<dyn Perm
         }
         JobAction::CollectGarbage => Box::new(wire::StartGc { repository, options: GcOptions::default() }),
         JobAction::Erase => Box::new(wire::PlanErasure::new(repository, wire::ErasureSelection::default())),
-        JobAction::DeleteData => Box::new(wire::DeleteRepositoryData { repository }),
+        JobAction::DeleteData => Box::new(wire::DeleteRepositoryData::new(repository)),
     }
 }
 
