@@ -73,7 +73,7 @@ fn report(role: InstallationRole, last: Option<InstallationRole>) {
     match role.restriction() {
         Some(restriction) if last != Some(role) => tracing::warn!("{restriction}"),
         None if last.is_some_and(|last| last != role) => {
-            tracing::info!("this installation is the primary now")
+            tracing::info!("this installation is the primary now");
         }
         _ => {}
     }
