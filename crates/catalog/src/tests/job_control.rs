@@ -123,12 +123,7 @@ async fn the_last_step_of_a_deletion_spares_every_repository_whose_data_is_not_d
     let lake = Lake::new().await;
     let delete = async || {
         lake.catalog
-            .delete_repository_if(
-                &repo(),
-                DeleteIf { only_emptied: true, force: false },
-                None,
-                &lake.by(),
-            )
+            .delete_repository_if(&repo(), DeleteIf { only_emptied: true, force: false }, None, &lake.by())
             .await
             .map_err(|error| error.code())
     };

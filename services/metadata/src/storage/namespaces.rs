@@ -251,7 +251,7 @@ impl Namespace {
 
 /// Returns the type with which an upload's address is stored in an entry.
 pub(crate) fn upload_address_type(address: &str) -> AddressType {
-    if braid_objects::split_source(address).is_some() || address.starts_with(braid_types::inline::PREFIX) {
+    if braid_objects::split_source(address).is_some() || address.starts_with(inline::PREFIX) {
         AddressType::Full
     } else {
         AddressType::Relative

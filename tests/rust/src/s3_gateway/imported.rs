@@ -223,7 +223,7 @@ async fn a_copy_outlives_an_imported_source_and_shares_an_uploaded_one() {
     let shallow = json!({"src_path": "imported", "shallow": true});
     shared.rest_json("branches/main/objects/copy?dest_path=shallow", Some(shallow)).await;
     assert_eq!(shared.address("shallow").await, "s3://source.local/imported");
-    shared.source.delete("imported").await.unwrap();
+    shared.write("imported", "gone").await;
     for copy in copies {
         assert_eq!(shared.lake.get(&format!("main/{copy}")).await, "data", "{copy}");
     }
