@@ -54,7 +54,7 @@ async fn sign_in_at_older_version(
     groups: &[&str],
 ) {
     let mut txn = fixture.kv.begin(Mode::Optimistic).await.unwrap();
-    let before = keys.new_user(record::StoredRights::default());
+    let before = keys.new_user(StoredRights::default());
     let mut user = before.clone();
     origin.clone_into(&mut user.origin);
     for name in groups {
