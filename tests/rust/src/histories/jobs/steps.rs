@@ -93,7 +93,7 @@ impl User {
     pub(super) async fn new(installation: Arc<Installation>, seed: u64) -> Self {
         let node = installation.node(0).await;
         let (key, catalog) = (node.keys.new_key(), node.metadata.catalog());
-        node.keys.create_user("ada", &[]).await.unwrap();
+        node.keys.create_user("ada", &[Grant::new("admin", "", "", "").unwrap()]).await.unwrap();
         node.keys.add_key("ada", &key, None).await.unwrap();
         installation.start_all().await;
         for number in 0..IMPORTED {
