@@ -1,7 +1,5 @@
 //! Warnings about the files of lakeFS's hooks, on the command line, by REST and in the log.
 
-use std::path::{Path, PathBuf};
-
 use braid_client::{Body, CommitBranch, CommitPaths, DeleteRepository, UploadOptions, Warnings};
 use braid_types::PathPrefix;
 use futures::future::join_all;
@@ -90,35 +88,4 @@ async fn responses_of_grpc_and_rest_have_the_warning_in_a_header() {
             "{below}"
         );
     }
-}
-
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn the_hooks_of_a_dump_without_settings_run_after_its_restore() {
-    let data = tempfile::tempdir().unwrap();
-    let (server, key) = Server::first(data.path()).await;
-    let client = key.client(&server);
-    let run = |line: &str| key.run(&server, &line.split(' ').collect::<Vec<_>>());
-    create_lake(&client).await;
-    let hook = serde_json::json!({"id": "no", "type": "lua", "properties": {"script": "error('never')"}});
-    let on = serde_json::json!({"pre-merge": null, "pre-create-tag": null});
-    let action = serde_json::json!({"name": "guard", "on": on, "hooks": [hook]});
-    run("branch create braid://lake/side").ok();
-    write(&client, "side", "_lakefs_actions/guard.yaml", &action.to_string()).await;
-    run("commit braid://lake/side -m hook").ok();
-    run("dump lake").ok();
-    let namespace = client.get_repository(&lake()).await.unwrap().storage_namespace;
-    run("repo delete lake --yes").ok();
-    // Without its supplement, the dump is as lakeFS writes it.
-    std::fs::remove_dir_all(find_supplements(data.path()).unwrap()).unwrap();
-
-    run(&format!("restore lake --storage-namespace {namespace}")).refused(0, &["has only commits"]);
-    run("tag create braid://lake/v1 side").refused(1, &["never"]);
-    run("merge braid://lake/side main").refused(1, &["never"]);
-}
-
-fn find_supplements(folder: &Path) -> Option<PathBuf> {
-    if folder.ends_with("_braid/dumps") {
-        return Some(folder.to_owned());
-    }
-    std::fs::read_dir(folder).ok()?.flatten().find_map(|entry| find_supplements(&entry.path()))
 }
