@@ -100,8 +100,7 @@ async fn a_server_on_local_storage_starts_and_its_scripts_follow_the_variables()
     let mut server = Server::start_with(data.path(), &["--webhook-hosts", &hosts], &variables).await;
     let client = server.key().await.client(&server);
     create_lake(&client).await;
-    let action =
-        "{name: export, on: {pre-commit: {}}, hooks: [{id: a, type: lua, properties: {script_path: a.lua}}]}";
+    let action = "{name: export, on: {pre-commit: {}}, hooks: [{id: export, type: lua, properties: {script_path: a.lua}}]}";
     let script = r#"
         local aws = require("aws")
         pcall(aws.s3_client("id", "secret").get_object, "exports", "key")
