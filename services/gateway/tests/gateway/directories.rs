@@ -1,13 +1,12 @@
 //! A user of `teams/ml/` gets past the directories on the way there, and learns nothing of other paths.
 
 use axum::Router;
-use braid_auth::{AccessChange, Subject, basic_credentials};
+use braid_auth::basic_credentials;
 use braid_objects::S3Credentials;
 use braid_objects::testing::{sdk_client, serve_router};
-use braid_policy::Document;
 use serde_json::{Value, json};
 
-use crate::installation::{Installation, create_repository, installation, send};
+use crate::installation::{Installation, create_repository, installation, restrict_to, send};
 
 const OWN: &str = "arn:lakefs:fs:::repository/name/object/teams/ml/*";
 
@@ -28,11 +27,7 @@ async fn limited(paths: &[&str], statements: &[Value]) -> Installation {
         let uri = format!("/api/v1/repositories/name/branches/main/objects?path={path}");
         assert_eq!(send(&routes, key, "POST", &uri, "data").await.0, 201);
     }
-    let document = Document::parse(&json!({"statement": statements}).to_string()).unwrap();
-    let attach = AccessChange::Attach(Subject::User("ada".into()), "own".into());
-    for change in [AccessChange::CreatePolicy("own".into(), document), attach] {
-        installed.keys.change_access(&change).await.unwrap();
-    }
+    restrict_to(&installed.keys, statements).await;
     installed
 }
 

@@ -11,7 +11,7 @@ use braid_cache::{CacheOptions, RangeMemory};
 use braid_kv::{Kv, Memory, MemorySettings};
 use braid_metadata::{Caller, Metadata, Service};
 use braid_objects::{Counted, Counters, MemoryStore, ObjectStore, SingleStore};
-use braid_policy::{Document, Rights};
+use braid_policy::{Document, Grant, Rights};
 use braid_types::{Clock, ManualClock, Random, SeededRandom, Time};
 use http::{Request, StatusCode};
 use serde_json::{Value, json};
@@ -93,7 +93,14 @@ pub(crate) async fn restrict(keys: &Keys, allowed: &[String], denied: &[&str]) {
     let statement = |effect, actions: Value| json!({"effect": effect, "action": actions, "resource": "*"});
     let mut statements = vec![statement("allow", json!([allowed, &["fs:ReadConfig".to_owned()]].concat()))];
     statements.extend(denied.iter().map(|action| statement("deny", json!([action]))));
+    restrict_to(keys, &statements).await;
+}
+
+/// Leaves `ada` only these statements.
+pub(crate) async fn restrict_to(keys: &Keys, statements: &[Value]) {
     let document = Document::parse(&json!({"statement": statements}).to_string()).unwrap();
+    let admin = Grant::new("admin", "", "", "").unwrap();
+    keys.change_access(&AccessChange::Revoke(Subject::User("ada".into()), admin)).await.ok();
     keys.change_access(&AccessChange::DeletePolicy("own".into())).await.ok();
     keys.change_access(&AccessChange::CreatePolicy("own".into(), document)).await.unwrap();
     keys.change_access(&AccessChange::Attach(Subject::User("ada".into()), "own".into())).await.unwrap();

@@ -63,9 +63,7 @@ impl Server {
     async fn new() -> Self {
         let installation = Installation::new(1, Arc::new(Log::new())).await;
         let node = installation.open().await.unwrap();
-        let key = node.keys.new_key();
-        node.keys.create_user("ada", &[]).await.unwrap();
-        node.keys.add_key("ada", &key, None).await.unwrap();
+        let key = node.keys.create("ada").await.unwrap();
         let caller = Caller::new(node.keys.authenticate(&key.id, key.secret.expose(), None).await.unwrap());
         let mut server = Self { installation, node, caller, names: 0 };
         let storage_namespace = "s3://lake/sales".to_owned();
