@@ -264,6 +264,7 @@ write_past() {
 
 # A finished erasure, one that awaits approval, a legal hold, a relocation and a copy into another repository.
 write_erasures() {
+  local confirmed=()
   braid repo create erasures
   braid repo create copies
   put_at erasures/main/leaked 'a secret'
@@ -275,7 +276,8 @@ write_erasures() {
   http PUT /copies/main/copy --aws-sigv4 aws:amz:us-east-1:s3 -H 'x-amz-content-sha256: UNSIGNED-PAYLOAD' \
     -H 'x-amz-copy-source: erasures/main/again' >/dev/null
   erasure=$("$BRAID" erase erasures leaked --reason Leaked --yes -o json | field id)
-  braid erase hold add erasures held/ --reason 'Case 1' --yes
+  if "$BRAID" help erase hold add | grep -e --yes >/dev/null; then confirmed=(--yes); fi
+  braid erase hold add erasures held/ --reason 'Case 1' "${confirmed[@]}"
   braid erase approval erasures on
   braid erase erasures again --reason Asked --yes || [ $? = 3 ]
   ask stat -o json braid://erasures/main/leaked
