@@ -72,6 +72,11 @@ impl User {
     async fn check_trees(&mut self) {
         self.installation.restart_all().await;
         self.check_main().await;
+        let fault = self.find_fault().await;
+        assert!(fault.is_none(), "fsck finds {fault:?}");
+    }
+
+    pub(super) async fn find_fault(&mut self) -> Option<FsckEvent> {
         let node = self.any_node().await;
         let mut fsck = node
             .metadata
@@ -80,8 +85,11 @@ impl User {
             .await
             .unwrap();
         while let Some(event) = fsck.next().await.unwrap() {
-            assert!(!matches!(event, FsckEvent::Fault(_)), "fsck finds {event:?}");
+            if matches!(event, FsckEvent::Fault(_)) {
+                return Some(event);
+            }
         }
+        None
     }
 
     /// The faults have stopped, but an object may still be stuck.

@@ -1,6 +1,6 @@
 //! The store is copied at a random moment, and both sides then replace files and run GC.
 //!
-//! From the start of the copy until a take-over, no data and no tree may go. Afterwards the side that has taken over must get rid of
+//! From the start of the copy until a take-over, no data, tree or pack may go. Afterwards the side that has taken over must get rid of
 //! its garbage.
 
 use std::collections::BTreeSet;
@@ -34,8 +34,10 @@ pub(super) async fn run(seed: u64, log: Arc<Log>) {
 
     let lost: Vec<_> = before.difference(&files(&installation.store)).cloned().collect();
     assert!(lost.is_empty(), "files were deleted before a take-over: {lost:?}");
+    // Before the copy started, the original may have collected a part of its history.
+    let can_win = is_whole && copy.find_fault().await.is_none();
     let (mut winner, mut loser) =
-        if is_whole && random.random() { (copy, original) } else { (original, copy) };
+        if can_win && random.random() { (copy, original) } else { (original, copy) };
     winner.note("one side takes over");
     winner.take_over().await;
     loser.check_read_only(Reason::Replaced).await;
@@ -110,13 +112,13 @@ async fn read_role(user: &mut User) -> InstallationRole {
     insist!(user, |node, _by| node.metadata.catalog().role().await).unwrap()
 }
 
-/// Returns the names of all data and trees.
+/// Returns the names of all data, trees and packs.
 fn files(store: &Store) -> BTreeSet<String> {
     let buckets = store.buckets.lock();
     buckets
         .objects
         .keys()
-        .filter(|name| name.contains("/data/") || name.contains("/_lakefs/"))
+        .filter(|name| ["/data/", "/_lakefs/", "/packs/"].iter().any(|folder| name.contains(folder)))
         .cloned()
         .collect()
 }
