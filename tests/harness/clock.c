@@ -21,13 +21,14 @@ struct offsets {
 };
 
 static const volatile struct offsets *offsets;
-static int is_server, machine;
+static bool is_server;
+static int machine;
 
-__attribute__((constructor)) static void map_offsets(void) {
+[[gnu::constructor]] static void map_offsets() {
   const char *path = getenv("SHIFTED_CLOCK_FILE"), *role = getenv("SHIFTED_CLOCK_ROLE");
   if (!path) return;
   int file = open(path, O_RDONLY);
-  void *mapped = mmap(NULL, sysconf(_SC_PAGESIZE), PROT_READ, MAP_SHARED, file, 0);
+  void *mapped = mmap(nullptr, sysconf(_SC_PAGESIZE), PROT_READ, MAP_SHARED, file, 0);
   if (mapped == MAP_FAILED) abort();
   close(file);
   is_server = role && !strcmp(role, "server");
@@ -72,7 +73,7 @@ long syscall(long number, ...) {
   if (!next) next = dlsym(RTLD_NEXT, "syscall");
   long arguments[6];
   va_list given;
-  va_start(given, number);
+  va_start(given);
   for (int i = 0; i < 6; i++) arguments[i] = va_arg(given, long);
   va_end(given);
 

@@ -6,12 +6,12 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
-static const char MARKER[] = "upgrade: ";
+static constexpr char MARKER[] = "upgrade: ";
 
 ssize_t write(int file, const void *text, size_t size) {
   ssize_t written = syscall(SYS_write, file, text, size);
   const char *known = getenv("KNOWN_STEPS");
-  const char *step = file == STDERR_FILENO ? memmem(text, size, MARKER, strlen(MARKER)) : NULL;
+  const char *step = file == STDERR_FILENO ? memmem(text, size, MARKER, strlen(MARKER)) : nullptr;
   if (known && step && !memmem(known, strlen(known), step, (const char *)text + size - step)) kill(getpid(), SIGKILL);
   return written;
 }

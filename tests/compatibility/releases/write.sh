@@ -342,7 +342,7 @@ stage_from_past() (
   if has_past; then
     clock=$(mktemp -d)
     trap 'rm -r "$clock"' EXIT
-    cc -shared -fPIC -o "$clock/clock.so" "$checkout/tests/harness/clock.c" -ldl
+    cc -std=c23 -shared -fPIC -o "$clock/clock.so" "$checkout/tests/harness/clock.c"
     export SHIFTED_CLOCK_FILE=$clock/offsets
     shift_clock -90 0
     printf '#!/usr/bin/env bash\nSHIFTED_CLOCK_ROLE=server LD_PRELOAD=%q exec %q "$@"\n' "$clock/clock.so" "$BRAID" >"$clock/braid"
