@@ -107,7 +107,7 @@ install_oidc_provider() {
 
 # Exports OIDC_PROVIDER, the script of the issuer that oidc.py starts.
 use_oidc_provider() {
-  local package=oidc-provider@9.16.1 folder
+  local package=oidc-provider@9.17.0 folder
   folder=$(install_once oidc "$package $(cat "$checkout/tests/harness/provider.mjs")" install_oidc_provider $package)
   export OIDC_PROVIDER=$folder/provider.mjs
 }
@@ -147,7 +147,7 @@ use_real_stores() {
 
 # Exports AZURITE, the program of Microsoft's emulator of Blob Storage.
 use_azurite() {
-  local package=azurite@3.35.0 folder
+  local package=azurite@3.38.0 folder
   folder=$(install_once azurite $package npm_install $package)
   export AZURITE=$folder/node_modules/.bin/azurite-blob
 }

@@ -13,7 +13,7 @@ if printf '%s\n' "${scripts[@]}" | grep -v -e '^tests/.*js$' -e '^services/pages
 fi
 
 has npm "install Node.js" || exit 0
-packages=(eslint@10.17.0 @eslint/js@10.0.1 globals@17.15.1 typescript@7.1.2)
+packages=(eslint@10.17.0 @eslint/js@10.0.1 globals@17.16.0 typescript@7.1.2)
 install_eslint() {
   npm_install "$1" "${packages[@]}"
   cp tests/repository/lint/eslint.config.mjs "$1"

@@ -83,7 +83,7 @@ done
 if has_tool go; then
   render --values helm/braid/ci/gateway-api.yaml --set routes.grpc.kind=HTTPRoute,routes.timeout=0s >"$work/http-routes.yaml"
   # BackendTLSPolicy is stable from 1.4.
-  for version in 1.4.1 1.6.3; do
+  for version in 1.4.1 1.7.1; do
     definitions=$(gateway_api $version)
     check "fields of Gateway API $version" "$venv/bin/python" tests/system/kubernetes/custom_resources.py "$definitions" \
       "$work"/{gateway-api,http-routes}.yaml tests/system/kubernetes/router.yaml

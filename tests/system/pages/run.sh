@@ -5,7 +5,7 @@ set -euo pipefail
 here=$(cd "$(dirname "$0")" && pwd)
 . "$here/../../harness/suite.sh"
 
-packages=(playwright-core@1.66.1 axe-core@4.14.1 hyparquet-writer@0.17.0 fflate@0.8.4)
+packages=(playwright-core@1.66.1 axe-core@4.14.2 hyparquet-writer@0.17.0 fflate@0.8.4)
 
 require_tools nginx node npm python3
 CHROMIUM=${CHROMIUM:-$(command -v chromium)} || { echo "Chromium is missing: install it, or set CHROMIUM." >&2; exit 1; }
