@@ -4,8 +4,19 @@
 # locked_packages GROUP: prints the group's requirements in tests/python.lock, and fails if it has none.
 locked_packages() { grep -E "^[^#].*  #( .*)? $1( |$)" "$checkout/tests/python.lock" | sed 's/  #.*//'; }
 
+# The suites run on the Python of .python-version, because pyiceberg has no build for a newer one.
+python_version=$(<"$checkout/.python-version")
+
+# python_version_of GROUP: prints the version of the group's Python. PySpark 3.5 crashes on newer ones when it pickles a function.
+python_version_of() {
+  case $1 in
+    hudi | pyspark-3.5 | spark-3.5) echo 3.12 ;;
+    *) echo "$python_version" ;;
+  esac
+}
+
 install_uv() {
-  python3 -m venv "$1"
+  "python$python_version" -m venv "$1"
   "$1/bin/pip" install --quiet --disable-pip-version-check "$2"
 }
 
@@ -23,21 +34,23 @@ run_uv() (
 
 # install_group FOLDER REQUIREMENTS [CONDA_PACKAGE…]
 install_group() {
-  if [ $# -gt 2 ]; then conda_install "$1" "${@:3}"; else python3 -m venv --without-pip "$1"; fi
+  if [ $# -gt 2 ]; then conda_install "$1" "${@:3}"; else "python$python_version" -m venv --without-pip "$1"; fi
   echo "$2" >"$1/requirements.txt"
   run_uv pip install --python "$1/bin/python" --no-deps --requirements "$1/requirements.txt"
 }
 
 # use_python GROUP: sets `venv` to an environment with the locked packages of this group.
 use_python() {
-  local interpreter requirements from_conda=()
-  require_tools python3
-  interpreter=$(python3 -c 'import sys; print(sys.version, sys.base_prefix)')
+  local interpreter requirements version from_conda=()
+  require_tools "python$python_version"
+  interpreter=$("python$python_version" -c 'import sys; print(sys.version, sys.base_prefix)')
   if ! requirements=$(locked_packages "$1"); then
     echo "tests/python.lock has no group '$1': add it to tests/pyproject.toml, and run tools/lock-python." >&2
     exit 1
   fi
-  [ "$1" != torch ] || from_conda=(python=3.11 pytorch-cpu=2.10.0 'libblas=*=*openblas')
+  version=$(python_version_of "$1")
+  [ "$version" = "$python_version" ] || from_conda=("python=$version")
+  [ "$1" != torch ] || from_conda=("python=$version" pytorch-cpu=2.10.0 'libblas=*=*openblas')
   venv=$(install_once "$1" "$interpreter $requirements ${from_conda[*]}" install_group "$requirements" "${from_conda[@]}")
 }
 

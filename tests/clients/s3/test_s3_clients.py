@@ -3,7 +3,7 @@
 import hashlib
 import os
 import random
-from pathlib import Path
+from importlib.resources import files
 
 import pytest
 from clients import BUCKET, CLIENTS
@@ -108,10 +108,9 @@ def test_history(lake, tmp_path):
 
 def test_duckdb(lake, tmp_path):
     duckdb = pytest.importorskip("duckdb")
-    extensions = Path(pytest.importorskip("duckdb_ext").__path__[0]) / "extensions"
+    folder = files("duckdb_extension_httpfs") / "extensions" / f"v{duckdb.__version__}"
     connection = duckdb.connect()
-    (extension,) = extensions.glob(f"v{duckdb.__version__}/*/httpfs.duckdb_extension")
-    connection.execute(f"LOAD '{extension}'")
+    connection.execute(f"LOAD '{folder}/httpfs.duckdb_extension'")
     host = lake.endpoint.removeprefix("http://")
     connection.execute(
         f"CREATE SECRET (TYPE s3, KEY_ID '{lake.key_id}', SECRET '{lake.secret}', ENDPOINT '{host}', "

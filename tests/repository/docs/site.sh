@@ -5,7 +5,6 @@ set -euo pipefail
 cd "$(dirname "$0")/../../.."
 . tests/harness/suite.sh
 
-python3 -c 'import sys; sys.exit(0 if sys.version_info >= (3, 11) else "the site needs Python 3.11 or newer")'
 python3 tests/repository/docs/test_changelog.py --quiet
 tests/repository/docs/changelog.py
 use_python docs
