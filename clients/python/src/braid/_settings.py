@@ -7,7 +7,7 @@ import base64
 import hashlib
 import ipaddress
 import re
-import sys
+import tomllib
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 from pathlib import Path
@@ -15,11 +15,6 @@ from urllib.parse import urlsplit
 
 from braid import _text_files
 from braid.errors import InvalidArgumentError
-
-if sys.version_info >= (3, 11):
-    import tomllib
-else:
-    import tomli as tomllib
 
 Layer = dict[str, str]
 

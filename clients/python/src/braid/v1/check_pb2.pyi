@@ -1,8 +1,11 @@
+import datetime
+
 from google.protobuf import timestamp_pb2 as _timestamp_pb2
 from google.protobuf.internal import containers as _containers
 from google.protobuf import descriptor as _descriptor
 from google.protobuf import message as _message
-from typing import ClassVar as _ClassVar, Iterable as _Iterable, Mapping as _Mapping, Optional as _Optional, Union as _Union
+from collections.abc import Iterable as _Iterable, Mapping as _Mapping
+from typing import ClassVar as _ClassVar, Optional as _Optional, Union as _Union
 
 DESCRIPTOR: _descriptor.FileDescriptor
 
@@ -36,7 +39,7 @@ class SetChecksRequest(_message.Message):
     hooks: str
     expected_revision: str
     request_id: str
-    def __init__(self, repository: _Optional[str] = ..., replace_document: bool = ..., document: _Optional[str] = ..., hooks: _Optional[str] = ..., expected_revision: _Optional[str] = ..., request_id: _Optional[str] = ...) -> None: ...
+    def __init__(self, repository: _Optional[str] = ..., replace_document: _Optional[bool] = ..., document: _Optional[str] = ..., hooks: _Optional[str] = ..., expected_revision: _Optional[str] = ..., request_id: _Optional[str] = ...) -> None: ...
 
 class CheckRun(_message.Message):
     __slots__ = ("id", "event", "branch", "tag", "commit_id", "user", "started_at", "ended_at", "passed", "results")
@@ -60,7 +63,7 @@ class CheckRun(_message.Message):
     ended_at: _timestamp_pb2.Timestamp
     passed: bool
     results: _containers.RepeatedCompositeFieldContainer[CheckResult]
-    def __init__(self, id: _Optional[str] = ..., event: _Optional[str] = ..., branch: _Optional[str] = ..., tag: _Optional[str] = ..., commit_id: _Optional[str] = ..., user: _Optional[str] = ..., started_at: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., ended_at: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., passed: bool = ..., results: _Optional[_Iterable[_Union[CheckResult, _Mapping]]] = ...) -> None: ...
+    def __init__(self, id: _Optional[str] = ..., event: _Optional[str] = ..., branch: _Optional[str] = ..., tag: _Optional[str] = ..., commit_id: _Optional[str] = ..., user: _Optional[str] = ..., started_at: _Optional[_Union[datetime.datetime, _timestamp_pb2.Timestamp, _Mapping]] = ..., ended_at: _Optional[_Union[datetime.datetime, _timestamp_pb2.Timestamp, _Mapping]] = ..., passed: _Optional[bool] = ..., results: _Optional[_Iterable[_Union[CheckResult, _Mapping]]] = ...) -> None: ...
 
 class CheckResult(_message.Message):
     __slots__ = ("id", "action", "name", "status", "failure", "started_at", "ended_at", "log")
@@ -80,7 +83,7 @@ class CheckResult(_message.Message):
     started_at: _timestamp_pb2.Timestamp
     ended_at: _timestamp_pb2.Timestamp
     log: str
-    def __init__(self, id: _Optional[str] = ..., action: _Optional[str] = ..., name: _Optional[str] = ..., status: _Optional[str] = ..., failure: _Optional[str] = ..., started_at: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., ended_at: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., log: _Optional[str] = ...) -> None: ...
+    def __init__(self, id: _Optional[str] = ..., action: _Optional[str] = ..., name: _Optional[str] = ..., status: _Optional[str] = ..., failure: _Optional[str] = ..., started_at: _Optional[_Union[datetime.datetime, _timestamp_pb2.Timestamp, _Mapping]] = ..., ended_at: _Optional[_Union[datetime.datetime, _timestamp_pb2.Timestamp, _Mapping]] = ..., log: _Optional[str] = ...) -> None: ...
 
 class ListCheckRunsRequest(_message.Message):
     __slots__ = ("repository", "branch", "reference", "page_size", "page_token")
@@ -137,7 +140,7 @@ class TryChecksRequest(_message.Message):
     metadata: _containers.ScalarMap[str, str]
     document: str
     with_hooks: bool
-    def __init__(self, repository: _Optional[str] = ..., branch: _Optional[str] = ..., source: _Optional[str] = ..., pull_request_id: _Optional[str] = ..., message: _Optional[str] = ..., metadata: _Optional[_Mapping[str, str]] = ..., document: _Optional[str] = ..., with_hooks: bool = ...) -> None: ...
+    def __init__(self, repository: _Optional[str] = ..., branch: _Optional[str] = ..., source: _Optional[str] = ..., pull_request_id: _Optional[str] = ..., message: _Optional[str] = ..., metadata: _Optional[_Mapping[str, str]] = ..., document: _Optional[str] = ..., with_hooks: _Optional[bool] = ...) -> None: ...
 
 class Approval(_message.Message):
     __slots__ = ("user", "commit_id", "approved_at", "current")
@@ -149,7 +152,7 @@ class Approval(_message.Message):
     commit_id: str
     approved_at: _timestamp_pb2.Timestamp
     current: bool
-    def __init__(self, user: _Optional[str] = ..., commit_id: _Optional[str] = ..., approved_at: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., current: bool = ...) -> None: ...
+    def __init__(self, user: _Optional[str] = ..., commit_id: _Optional[str] = ..., approved_at: _Optional[_Union[datetime.datetime, _timestamp_pb2.Timestamp, _Mapping]] = ..., current: _Optional[bool] = ...) -> None: ...
 
 class Approvals(_message.Message):
     __slots__ = ("approvals",)
@@ -169,7 +172,7 @@ class ApprovePullRequestRequest(_message.Message):
     commit_id: str
     withdraw: bool
     request_id: str
-    def __init__(self, repository: _Optional[str] = ..., id: _Optional[str] = ..., commit_id: _Optional[str] = ..., withdraw: bool = ..., request_id: _Optional[str] = ...) -> None: ...
+    def __init__(self, repository: _Optional[str] = ..., id: _Optional[str] = ..., commit_id: _Optional[str] = ..., withdraw: _Optional[bool] = ..., request_id: _Optional[str] = ...) -> None: ...
 
 class ListApprovalsRequest(_message.Message):
     __slots__ = ("repository", "id")
@@ -191,7 +194,7 @@ class CommitStatus(_message.Message):
     description: str
     user: str
     reported_at: _timestamp_pb2.Timestamp
-    def __init__(self, name: _Optional[str] = ..., state: _Optional[str] = ..., description: _Optional[str] = ..., user: _Optional[str] = ..., reported_at: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ...) -> None: ...
+    def __init__(self, name: _Optional[str] = ..., state: _Optional[str] = ..., description: _Optional[str] = ..., user: _Optional[str] = ..., reported_at: _Optional[_Union[datetime.datetime, _timestamp_pb2.Timestamp, _Mapping]] = ...) -> None: ...
 
 class Statuses(_message.Message):
     __slots__ = ("commit_id", "statuses")

@@ -1,3 +1,5 @@
+import datetime
+
 from braid.v1 import object_pb2 as _object_pb2
 from braid.v1 import ref_pb2 as _ref_pb2
 from google.protobuf import timestamp_pb2 as _timestamp_pb2
@@ -5,7 +7,8 @@ from google.protobuf.internal import containers as _containers
 from google.protobuf.internal import enum_type_wrapper as _enum_type_wrapper
 from google.protobuf import descriptor as _descriptor
 from google.protobuf import message as _message
-from typing import ClassVar as _ClassVar, Iterable as _Iterable, Mapping as _Mapping, Optional as _Optional, Union as _Union
+from collections.abc import Iterable as _Iterable, Mapping as _Mapping
+from typing import ClassVar as _ClassVar, Optional as _Optional, Union as _Union
 
 DESCRIPTOR: _descriptor.FileDescriptor
 
@@ -74,7 +77,7 @@ class Commit(_message.Message):
     created_at: _timestamp_pb2.Timestamp
     generation: int
     version: int
-    def __init__(self, id: _Optional[str] = ..., parents: _Optional[_Iterable[str]] = ..., metarange_id: _Optional[str] = ..., committer: _Optional[str] = ..., message: _Optional[str] = ..., metadata: _Optional[_Mapping[str, str]] = ..., created_at: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., generation: _Optional[int] = ..., version: _Optional[int] = ...) -> None: ...
+    def __init__(self, id: _Optional[str] = ..., parents: _Optional[_Iterable[str]] = ..., metarange_id: _Optional[str] = ..., committer: _Optional[str] = ..., message: _Optional[str] = ..., metadata: _Optional[_Mapping[str, str]] = ..., created_at: _Optional[_Union[datetime.datetime, _timestamp_pb2.Timestamp, _Mapping]] = ..., generation: _Optional[int] = ..., version: _Optional[int] = ...) -> None: ...
 
 class CommitRequest(_message.Message):
     __slots__ = ("repository", "branch", "message", "metadata", "allow_empty", "date", "request_id")
@@ -99,7 +102,7 @@ class CommitRequest(_message.Message):
     allow_empty: bool
     date: _timestamp_pb2.Timestamp
     request_id: str
-    def __init__(self, repository: _Optional[str] = ..., branch: _Optional[str] = ..., message: _Optional[str] = ..., metadata: _Optional[_Mapping[str, str]] = ..., allow_empty: bool = ..., date: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., request_id: _Optional[str] = ...) -> None: ...
+    def __init__(self, repository: _Optional[str] = ..., branch: _Optional[str] = ..., message: _Optional[str] = ..., metadata: _Optional[_Mapping[str, str]] = ..., allow_empty: _Optional[bool] = ..., date: _Optional[_Union[datetime.datetime, _timestamp_pb2.Timestamp, _Mapping]] = ..., request_id: _Optional[str] = ...) -> None: ...
 
 class CommitPathsRequest(_message.Message):
     __slots__ = ("repository", "branch", "message", "metadata", "allow_empty", "date", "request_id", "paths")
@@ -126,7 +129,7 @@ class CommitPathsRequest(_message.Message):
     date: _timestamp_pb2.Timestamp
     request_id: str
     paths: _containers.RepeatedScalarFieldContainer[str]
-    def __init__(self, repository: _Optional[str] = ..., branch: _Optional[str] = ..., message: _Optional[str] = ..., metadata: _Optional[_Mapping[str, str]] = ..., allow_empty: bool = ..., date: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., request_id: _Optional[str] = ..., paths: _Optional[_Iterable[str]] = ...) -> None: ...
+    def __init__(self, repository: _Optional[str] = ..., branch: _Optional[str] = ..., message: _Optional[str] = ..., metadata: _Optional[_Mapping[str, str]] = ..., allow_empty: _Optional[bool] = ..., date: _Optional[_Union[datetime.datetime, _timestamp_pb2.Timestamp, _Mapping]] = ..., request_id: _Optional[str] = ..., paths: _Optional[_Iterable[str]] = ...) -> None: ...
 
 class CommitTreeRequest(_message.Message):
     __slots__ = ("repository", "branch", "metarange_id", "message", "metadata", "date", "request_id")
@@ -151,7 +154,7 @@ class CommitTreeRequest(_message.Message):
     metadata: _containers.ScalarMap[str, str]
     date: _timestamp_pb2.Timestamp
     request_id: str
-    def __init__(self, repository: _Optional[str] = ..., branch: _Optional[str] = ..., metarange_id: _Optional[str] = ..., message: _Optional[str] = ..., metadata: _Optional[_Mapping[str, str]] = ..., date: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., request_id: _Optional[str] = ...) -> None: ...
+    def __init__(self, repository: _Optional[str] = ..., branch: _Optional[str] = ..., metarange_id: _Optional[str] = ..., message: _Optional[str] = ..., metadata: _Optional[_Mapping[str, str]] = ..., date: _Optional[_Union[datetime.datetime, _timestamp_pb2.Timestamp, _Mapping]] = ..., request_id: _Optional[str] = ...) -> None: ...
 
 class GetCommitRequest(_message.Message):
     __slots__ = ("repository", "reference")
@@ -165,7 +168,7 @@ class Durability(_message.Message):
     __slots__ = ("durable",)
     DURABLE_FIELD_NUMBER: _ClassVar[int]
     durable: bool
-    def __init__(self, durable: bool = ...) -> None: ...
+    def __init__(self, durable: _Optional[bool] = ...) -> None: ...
 
 class LogRequest(_message.Message):
     __slots__ = ("repository", "reference", "limit", "first_parent", "since", "stop_at", "paths", "prefixes", "after")
@@ -187,7 +190,7 @@ class LogRequest(_message.Message):
     paths: _containers.RepeatedScalarFieldContainer[str]
     prefixes: _containers.RepeatedScalarFieldContainer[str]
     after: str
-    def __init__(self, repository: _Optional[str] = ..., reference: _Optional[str] = ..., limit: _Optional[int] = ..., first_parent: bool = ..., since: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., stop_at: _Optional[str] = ..., paths: _Optional[_Iterable[str]] = ..., prefixes: _Optional[_Iterable[str]] = ..., after: _Optional[str] = ...) -> None: ...
+    def __init__(self, repository: _Optional[str] = ..., reference: _Optional[str] = ..., limit: _Optional[int] = ..., first_parent: _Optional[bool] = ..., since: _Optional[_Union[datetime.datetime, _timestamp_pb2.Timestamp, _Mapping]] = ..., stop_at: _Optional[str] = ..., paths: _Optional[_Iterable[str]] = ..., prefixes: _Optional[_Iterable[str]] = ..., after: _Optional[str] = ...) -> None: ...
 
 class LogResponse(_message.Message):
     __slots__ = ("commits",)
@@ -261,7 +264,7 @@ class DiffEntry(_message.Message):
     left: _object_pb2.Object
     right: _object_pb2.Object
     conflict: bool
-    def __init__(self, path: _Optional[str] = ..., kind: _Optional[_Union[DiffKind, str]] = ..., left: _Optional[_Union[_object_pb2.Object, _Mapping]] = ..., right: _Optional[_Union[_object_pb2.Object, _Mapping]] = ..., conflict: bool = ...) -> None: ...
+    def __init__(self, path: _Optional[str] = ..., kind: _Optional[_Union[DiffKind, str]] = ..., left: _Optional[_Union[_object_pb2.Object, _Mapping]] = ..., right: _Optional[_Union[_object_pb2.Object, _Mapping]] = ..., conflict: _Optional[bool] = ...) -> None: ...
 
 class PrefixChanges(_message.Message):
     __slots__ = ("prefix", "added", "removed", "changed", "conflicts")
@@ -336,7 +339,7 @@ class MergeRequest(_message.Message):
     allow_empty: bool
     request_id: str
     choices: _containers.RepeatedCompositeFieldContainer[ConflictChoice]
-    def __init__(self, repository: _Optional[str] = ..., source: _Optional[str] = ..., destination: _Optional[str] = ..., strategy: _Optional[_Union[MergeStrategy, str]] = ..., message: _Optional[str] = ..., metadata: _Optional[_Mapping[str, str]] = ..., squash: bool = ..., allow_empty: bool = ..., request_id: _Optional[str] = ..., choices: _Optional[_Iterable[_Union[ConflictChoice, _Mapping]]] = ...) -> None: ...
+    def __init__(self, repository: _Optional[str] = ..., source: _Optional[str] = ..., destination: _Optional[str] = ..., strategy: _Optional[_Union[MergeStrategy, str]] = ..., message: _Optional[str] = ..., metadata: _Optional[_Mapping[str, str]] = ..., squash: _Optional[bool] = ..., allow_empty: _Optional[bool] = ..., request_id: _Optional[str] = ..., choices: _Optional[_Iterable[_Union[ConflictChoice, _Mapping]]] = ...) -> None: ...
 
 class ListMergeConflictsRequest(_message.Message):
     __slots__ = ("repository", "source", "destination")
@@ -405,7 +408,7 @@ class RevertRequest(_message.Message):
     request_id: str
     strategy: MergeStrategy
     choices: _containers.RepeatedCompositeFieldContainer[ConflictChoice]
-    def __init__(self, repository: _Optional[str] = ..., branch: _Optional[str] = ..., reference: _Optional[str] = ..., parent_number: _Optional[int] = ..., allow_empty: bool = ..., message: _Optional[str] = ..., metadata: _Optional[_Mapping[str, str]] = ..., request_id: _Optional[str] = ..., strategy: _Optional[_Union[MergeStrategy, str]] = ..., choices: _Optional[_Iterable[_Union[ConflictChoice, _Mapping]]] = ...) -> None: ...
+    def __init__(self, repository: _Optional[str] = ..., branch: _Optional[str] = ..., reference: _Optional[str] = ..., parent_number: _Optional[int] = ..., allow_empty: _Optional[bool] = ..., message: _Optional[str] = ..., metadata: _Optional[_Mapping[str, str]] = ..., request_id: _Optional[str] = ..., strategy: _Optional[_Union[MergeStrategy, str]] = ..., choices: _Optional[_Iterable[_Union[ConflictChoice, _Mapping]]] = ...) -> None: ...
 
 class CherryPickRequest(_message.Message):
     __slots__ = ("repository", "branch", "reference", "parent_number", "message", "metadata", "request_id", "strategy", "choices", "allow_empty")
@@ -436,7 +439,7 @@ class CherryPickRequest(_message.Message):
     strategy: MergeStrategy
     choices: _containers.RepeatedCompositeFieldContainer[ConflictChoice]
     allow_empty: bool
-    def __init__(self, repository: _Optional[str] = ..., branch: _Optional[str] = ..., reference: _Optional[str] = ..., parent_number: _Optional[int] = ..., message: _Optional[str] = ..., metadata: _Optional[_Mapping[str, str]] = ..., request_id: _Optional[str] = ..., strategy: _Optional[_Union[MergeStrategy, str]] = ..., choices: _Optional[_Iterable[_Union[ConflictChoice, _Mapping]]] = ..., allow_empty: bool = ...) -> None: ...
+    def __init__(self, repository: _Optional[str] = ..., branch: _Optional[str] = ..., reference: _Optional[str] = ..., parent_number: _Optional[int] = ..., message: _Optional[str] = ..., metadata: _Optional[_Mapping[str, str]] = ..., request_id: _Optional[str] = ..., strategy: _Optional[_Union[MergeStrategy, str]] = ..., choices: _Optional[_Iterable[_Union[ConflictChoice, _Mapping]]] = ..., allow_empty: _Optional[bool] = ...) -> None: ...
 
 class CommitSetRequest(_message.Message):
     __slots__ = ("members", "request_id")
@@ -490,7 +493,7 @@ class CommitJob(_message.Message):
     restarts: int
     files_written: int
     worker_parts: int
-    def __init__(self, user: _Optional[str] = ..., started_at: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., restarts: _Optional[int] = ..., files_written: _Optional[int] = ..., worker_parts: _Optional[int] = ...) -> None: ...
+    def __init__(self, user: _Optional[str] = ..., started_at: _Optional[_Union[datetime.datetime, _timestamp_pb2.Timestamp, _Mapping]] = ..., restarts: _Optional[int] = ..., files_written: _Optional[int] = ..., worker_parts: _Optional[int] = ...) -> None: ...
 
 class CancelCommitJobRequest(_message.Message):
     __slots__ = ("repository", "branch", "only_own")
@@ -500,10 +503,10 @@ class CancelCommitJobRequest(_message.Message):
     repository: str
     branch: str
     only_own: bool
-    def __init__(self, repository: _Optional[str] = ..., branch: _Optional[str] = ..., only_own: bool = ...) -> None: ...
+    def __init__(self, repository: _Optional[str] = ..., branch: _Optional[str] = ..., only_own: _Optional[bool] = ...) -> None: ...
 
 class CancelCommitJobResponse(_message.Message):
     __slots__ = ("cancelled",)
     CANCELLED_FIELD_NUMBER: _ClassVar[int]
     cancelled: bool
-    def __init__(self, cancelled: bool = ...) -> None: ...
+    def __init__(self, cancelled: _Optional[bool] = ...) -> None: ...

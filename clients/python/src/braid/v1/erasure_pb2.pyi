@@ -1,8 +1,11 @@
+import datetime
+
 from google.protobuf import timestamp_pb2 as _timestamp_pb2
 from google.protobuf.internal import containers as _containers
 from google.protobuf import descriptor as _descriptor
 from google.protobuf import message as _message
-from typing import ClassVar as _ClassVar, Iterable as _Iterable, Mapping as _Mapping, Optional as _Optional, Union as _Union
+from collections.abc import Iterable as _Iterable, Mapping as _Mapping
+from typing import ClassVar as _ClassVar, Optional as _Optional, Union as _Union
 
 DESCRIPTOR: _descriptor.FileDescriptor
 
@@ -18,7 +21,7 @@ class ErasureSelection(_message.Message):
     checksums: _containers.RepeatedScalarFieldContainer[str]
     tables: _containers.RepeatedScalarFieldContainer[str]
     check_logs: bool
-    def __init__(self, paths: _Optional[_Iterable[str]] = ..., prefixes: _Optional[_Iterable[str]] = ..., checksums: _Optional[_Iterable[str]] = ..., tables: _Optional[_Iterable[str]] = ..., check_logs: bool = ...) -> None: ...
+    def __init__(self, paths: _Optional[_Iterable[str]] = ..., prefixes: _Optional[_Iterable[str]] = ..., checksums: _Optional[_Iterable[str]] = ..., tables: _Optional[_Iterable[str]] = ..., check_logs: _Optional[bool] = ...) -> None: ...
 
 class PlanErasureRequest(_message.Message):
     __slots__ = ("repository", "selection")
@@ -144,7 +147,7 @@ class ErasureRemnant(_message.Message):
     what: str
     has_content: bool
     is_unknown: bool
-    def __init__(self, kind: _Optional[str] = ..., subject: _Optional[str] = ..., what: _Optional[str] = ..., has_content: bool = ..., is_unknown: bool = ...) -> None: ...
+    def __init__(self, kind: _Optional[str] = ..., subject: _Optional[str] = ..., what: _Optional[str] = ..., has_content: _Optional[bool] = ..., is_unknown: _Optional[bool] = ...) -> None: ...
 
 class ErasureSummary(_message.Message):
     __slots__ = ("plan_digest", "objects", "files", "bytes", "repositories", "needs_approval", "content_remains", "verdict")
@@ -164,7 +167,7 @@ class ErasureSummary(_message.Message):
     needs_approval: bool
     content_remains: bool
     verdict: str
-    def __init__(self, plan_digest: _Optional[str] = ..., objects: _Optional[int] = ..., files: _Optional[int] = ..., bytes: _Optional[int] = ..., repositories: _Optional[_Iterable[str]] = ..., needs_approval: bool = ..., content_remains: bool = ..., verdict: _Optional[str] = ...) -> None: ...
+    def __init__(self, plan_digest: _Optional[str] = ..., objects: _Optional[int] = ..., files: _Optional[int] = ..., bytes: _Optional[int] = ..., repositories: _Optional[_Iterable[str]] = ..., needs_approval: _Optional[bool] = ..., content_remains: _Optional[bool] = ..., verdict: _Optional[str] = ...) -> None: ...
 
 class Erasure(_message.Message):
     __slots__ = ("id", "repository", "state", "reason", "requested_by", "requested_at", "approved_by", "erased_at", "files", "files_done", "content_remains", "error", "verdict")
@@ -194,7 +197,7 @@ class Erasure(_message.Message):
     content_remains: bool
     error: str
     verdict: str
-    def __init__(self, id: _Optional[str] = ..., repository: _Optional[str] = ..., state: _Optional[str] = ..., reason: _Optional[str] = ..., requested_by: _Optional[str] = ..., requested_at: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., approved_by: _Optional[str] = ..., erased_at: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., files: _Optional[int] = ..., files_done: _Optional[int] = ..., content_remains: bool = ..., error: _Optional[str] = ..., verdict: _Optional[str] = ...) -> None: ...
+    def __init__(self, id: _Optional[str] = ..., repository: _Optional[str] = ..., state: _Optional[str] = ..., reason: _Optional[str] = ..., requested_by: _Optional[str] = ..., requested_at: _Optional[_Union[datetime.datetime, _timestamp_pb2.Timestamp, _Mapping]] = ..., approved_by: _Optional[str] = ..., erased_at: _Optional[_Union[datetime.datetime, _timestamp_pb2.Timestamp, _Mapping]] = ..., files: _Optional[int] = ..., files_done: _Optional[int] = ..., content_remains: _Optional[bool] = ..., error: _Optional[str] = ..., verdict: _Optional[str] = ...) -> None: ...
 
 class ErasureFinding(_message.Message):
     __slots__ = ("is_fault", "subject", "what")
@@ -204,7 +207,7 @@ class ErasureFinding(_message.Message):
     is_fault: bool
     subject: str
     what: str
-    def __init__(self, is_fault: bool = ..., subject: _Optional[str] = ..., what: _Optional[str] = ...) -> None: ...
+    def __init__(self, is_fault: _Optional[bool] = ..., subject: _Optional[str] = ..., what: _Optional[str] = ...) -> None: ...
 
 class ErasureReport(_message.Message):
     __slots__ = ("progress", "object", "reference", "remnant", "finding", "summary", "erasure")
@@ -240,7 +243,7 @@ class LegalHold(_message.Message):
     reason: str
     user: str
     created_at: _timestamp_pb2.Timestamp
-    def __init__(self, path: _Optional[str] = ..., reason: _Optional[str] = ..., user: _Optional[str] = ..., created_at: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ...) -> None: ...
+    def __init__(self, path: _Optional[str] = ..., reason: _Optional[str] = ..., user: _Optional[str] = ..., created_at: _Optional[_Union[datetime.datetime, _timestamp_pb2.Timestamp, _Mapping]] = ...) -> None: ...
 
 class ErasureRules(_message.Message):
     __slots__ = ("needs_approval", "waiver_requested_by", "holds")
@@ -250,7 +253,7 @@ class ErasureRules(_message.Message):
     needs_approval: bool
     waiver_requested_by: str
     holds: _containers.RepeatedCompositeFieldContainer[LegalHold]
-    def __init__(self, needs_approval: bool = ..., waiver_requested_by: _Optional[str] = ..., holds: _Optional[_Iterable[_Union[LegalHold, _Mapping]]] = ...) -> None: ...
+    def __init__(self, needs_approval: _Optional[bool] = ..., waiver_requested_by: _Optional[str] = ..., holds: _Optional[_Iterable[_Union[LegalHold, _Mapping]]] = ...) -> None: ...
 
 class GetErasureRulesRequest(_message.Message):
     __slots__ = ("repository",)
@@ -264,7 +267,7 @@ class SetErasureApprovalRequest(_message.Message):
     NEEDS_APPROVAL_FIELD_NUMBER: _ClassVar[int]
     repository: str
     needs_approval: bool
-    def __init__(self, repository: _Optional[str] = ..., needs_approval: bool = ...) -> None: ...
+    def __init__(self, repository: _Optional[str] = ..., needs_approval: _Optional[bool] = ...) -> None: ...
 
 class AddLegalHoldRequest(_message.Message):
     __slots__ = ("repository", "path", "reason", "allow_unmatched")
@@ -276,7 +279,7 @@ class AddLegalHoldRequest(_message.Message):
     path: str
     reason: str
     allow_unmatched: bool
-    def __init__(self, repository: _Optional[str] = ..., path: _Optional[str] = ..., reason: _Optional[str] = ..., allow_unmatched: bool = ...) -> None: ...
+    def __init__(self, repository: _Optional[str] = ..., path: _Optional[str] = ..., reason: _Optional[str] = ..., allow_unmatched: _Optional[bool] = ...) -> None: ...
 
 class ReleaseLegalHoldRequest(_message.Message):
     __slots__ = ("repository", "path")

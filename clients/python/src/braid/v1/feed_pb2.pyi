@@ -1,9 +1,12 @@
+import datetime
+
 from braid.v1 import object_pb2 as _object_pb2
 from google.protobuf import timestamp_pb2 as _timestamp_pb2
 from google.protobuf.internal import containers as _containers
 from google.protobuf import descriptor as _descriptor
 from google.protobuf import message as _message
-from typing import ClassVar as _ClassVar, Iterable as _Iterable, Mapping as _Mapping, Optional as _Optional, Union as _Union
+from collections.abc import Iterable as _Iterable, Mapping as _Mapping
+from typing import ClassVar as _ClassVar, Optional as _Optional, Union as _Union
 
 DESCRIPTOR: _descriptor.FileDescriptor
 
@@ -18,7 +21,7 @@ class WatchRequest(_message.Message):
     filter: EventFilter
     consumer: str
     until_now: bool
-    def __init__(self, repository: _Optional[str] = ..., filter: _Optional[_Union[EventFilter, _Mapping]] = ..., consumer: _Optional[str] = ..., until_now: bool = ..., **kwargs) -> None: ...
+    def __init__(self, repository: _Optional[str] = ..., filter: _Optional[_Union[EventFilter, _Mapping]] = ..., consumer: _Optional[str] = ..., until_now: _Optional[bool] = ..., **kwargs) -> None: ...
 
 class WatchResponse(_message.Message):
     __slots__ = ("items",)
@@ -123,7 +126,7 @@ class ReadDeadLettersRequest(_message.Message):
     name: str
     redeliver: bool
     discard: bool
-    def __init__(self, repository: _Optional[str] = ..., name: _Optional[str] = ..., redeliver: bool = ..., discard: bool = ...) -> None: ...
+    def __init__(self, repository: _Optional[str] = ..., name: _Optional[str] = ..., redeliver: _Optional[bool] = ..., discard: _Optional[bool] = ...) -> None: ...
 
 class ReadDeadLettersResponse(_message.Message):
     __slots__ = ("items",)
@@ -172,7 +175,7 @@ class Event(_message.Message):
     layer: int
     tree: str
     attributes: _containers.ScalarMap[str, str]
-    def __init__(self, position: _Optional[str] = ..., kind: _Optional[str] = ..., time: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., user: _Optional[str] = ..., request_id: _Optional[str] = ..., reference: _Optional[str] = ..., path: _Optional[str] = ..., source: _Optional[str] = ..., old: _Optional[_Union[_object_pb2.Object, _Mapping]] = ..., new: _Optional[_Union[_object_pb2.Object, _Mapping]] = ..., old_commit: _Optional[str] = ..., commit: _Optional[str] = ..., message: _Optional[str] = ..., layer: _Optional[int] = ..., tree: _Optional[str] = ..., attributes: _Optional[_Mapping[str, str]] = ...) -> None: ...
+    def __init__(self, position: _Optional[str] = ..., kind: _Optional[str] = ..., time: _Optional[_Union[datetime.datetime, _timestamp_pb2.Timestamp, _Mapping]] = ..., user: _Optional[str] = ..., request_id: _Optional[str] = ..., reference: _Optional[str] = ..., path: _Optional[str] = ..., source: _Optional[str] = ..., old: _Optional[_Union[_object_pb2.Object, _Mapping]] = ..., new: _Optional[_Union[_object_pb2.Object, _Mapping]] = ..., old_commit: _Optional[str] = ..., commit: _Optional[str] = ..., message: _Optional[str] = ..., layer: _Optional[int] = ..., tree: _Optional[str] = ..., attributes: _Optional[_Mapping[str, str]] = ...) -> None: ...
 
 class EventFilter(_message.Message):
     __slots__ = ("refs", "prefix", "list_branches")
@@ -182,7 +185,7 @@ class EventFilter(_message.Message):
     refs: _containers.RepeatedScalarFieldContainer[str]
     prefix: str
     list_branches: bool
-    def __init__(self, refs: _Optional[_Iterable[str]] = ..., prefix: _Optional[str] = ..., list_branches: bool = ...) -> None: ...
+    def __init__(self, refs: _Optional[_Iterable[str]] = ..., prefix: _Optional[str] = ..., list_branches: _Optional[bool] = ...) -> None: ...
 
 class Consumer(_message.Message):
     __slots__ = ("name", "position", "lag")
@@ -228,7 +231,7 @@ class DeadLetter(_message.Message):
     time: _timestamp_pb2.Timestamp
     error: str
     body: str
-    def __init__(self, id: _Optional[str] = ..., time: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., error: _Optional[str] = ..., body: _Optional[str] = ...) -> None: ...
+    def __init__(self, id: _Optional[str] = ..., time: _Optional[_Union[datetime.datetime, _timestamp_pb2.Timestamp, _Mapping]] = ..., error: _Optional[str] = ..., body: _Optional[str] = ...) -> None: ...
 
 class WebhookSecret(_message.Message):
     __slots__ = ("secret",)

@@ -1,10 +1,13 @@
+import datetime
+
 from braid.v1 import object_pb2 as _object_pb2
 from google.protobuf import timestamp_pb2 as _timestamp_pb2
 from google.protobuf.internal import containers as _containers
 from google.protobuf.internal import enum_type_wrapper as _enum_type_wrapper
 from google.protobuf import descriptor as _descriptor
 from google.protobuf import message as _message
-from typing import ClassVar as _ClassVar, Iterable as _Iterable, Mapping as _Mapping, Optional as _Optional, Union as _Union
+from collections.abc import Iterable as _Iterable, Mapping as _Mapping
+from typing import ClassVar as _ClassVar, Optional as _Optional, Union as _Union
 
 DESCRIPTOR: _descriptor.FileDescriptor
 
@@ -40,7 +43,7 @@ class FileStatus(_message.Message):
     modified_at: _timestamp_pb2.Timestamp
     attributes: _containers.ScalarMap[str, str]
     object: _object_pb2.Object
-    def __init__(self, path: _Optional[str] = ..., directory: bool = ..., size: _Optional[int] = ..., modified_at: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., attributes: _Optional[_Mapping[str, str]] = ..., object: _Optional[_Union[_object_pb2.Object, _Mapping]] = ...) -> None: ...
+    def __init__(self, path: _Optional[str] = ..., directory: _Optional[bool] = ..., size: _Optional[int] = ..., modified_at: _Optional[_Union[datetime.datetime, _timestamp_pb2.Timestamp, _Mapping]] = ..., attributes: _Optional[_Mapping[str, str]] = ..., object: _Optional[_Union[_object_pb2.Object, _Mapping]] = ...) -> None: ...
 
 class GetFileStatusRequest(_message.Message):
     __slots__ = ("repository", "reference", "path", "with_objects")
@@ -52,7 +55,7 @@ class GetFileStatusRequest(_message.Message):
     reference: str
     path: str
     with_objects: bool
-    def __init__(self, repository: _Optional[str] = ..., reference: _Optional[str] = ..., path: _Optional[str] = ..., with_objects: bool = ...) -> None: ...
+    def __init__(self, repository: _Optional[str] = ..., reference: _Optional[str] = ..., path: _Optional[str] = ..., with_objects: _Optional[bool] = ...) -> None: ...
 
 class ListDirectoryRequest(_message.Message):
     __slots__ = ("repository", "reference", "path", "after", "limit", "with_objects")
@@ -68,7 +71,7 @@ class ListDirectoryRequest(_message.Message):
     after: str
     limit: int
     with_objects: bool
-    def __init__(self, repository: _Optional[str] = ..., reference: _Optional[str] = ..., path: _Optional[str] = ..., after: _Optional[str] = ..., limit: _Optional[int] = ..., with_objects: bool = ...) -> None: ...
+    def __init__(self, repository: _Optional[str] = ..., reference: _Optional[str] = ..., path: _Optional[str] = ..., after: _Optional[str] = ..., limit: _Optional[int] = ..., with_objects: _Optional[bool] = ...) -> None: ...
 
 class ListDirectoryResponse(_message.Message):
     __slots__ = ("entries",)
@@ -108,7 +111,7 @@ class CreateFileRequest(_message.Message):
     link: _object_pb2.Link
     parents: bool
     request_id: str
-    def __init__(self, repository: _Optional[str] = ..., branch: _Optional[str] = ..., link: _Optional[_Union[_object_pb2.Link, _Mapping]] = ..., parents: bool = ..., request_id: _Optional[str] = ...) -> None: ...
+    def __init__(self, repository: _Optional[str] = ..., branch: _Optional[str] = ..., link: _Optional[_Union[_object_pb2.Link, _Mapping]] = ..., parents: _Optional[bool] = ..., request_id: _Optional[str] = ...) -> None: ...
 
 class MakeDirectoryRequest(_message.Message):
     __slots__ = ("repository", "branch", "path", "attributes", "request_id")
@@ -151,7 +154,7 @@ class RenamePathRequest(_message.Message):
     mode: RenameMode
     request_id: str
     implied_parents: bool
-    def __init__(self, repository: _Optional[str] = ..., branch: _Optional[str] = ..., source: _Optional[str] = ..., destination: _Optional[str] = ..., mode: _Optional[_Union[RenameMode, str]] = ..., request_id: _Optional[str] = ..., implied_parents: bool = ...) -> None: ...
+    def __init__(self, repository: _Optional[str] = ..., branch: _Optional[str] = ..., source: _Optional[str] = ..., destination: _Optional[str] = ..., mode: _Optional[_Union[RenameMode, str]] = ..., request_id: _Optional[str] = ..., implied_parents: _Optional[bool] = ...) -> None: ...
 
 class RenamePathResponse(_message.Message):
     __slots__ = ()
@@ -169,13 +172,13 @@ class DeletePathRequest(_message.Message):
     path: str
     recursive: bool
     request_id: str
-    def __init__(self, repository: _Optional[str] = ..., branch: _Optional[str] = ..., path: _Optional[str] = ..., recursive: bool = ..., request_id: _Optional[str] = ...) -> None: ...
+    def __init__(self, repository: _Optional[str] = ..., branch: _Optional[str] = ..., path: _Optional[str] = ..., recursive: _Optional[bool] = ..., request_id: _Optional[str] = ...) -> None: ...
 
 class DeletePathResponse(_message.Message):
     __slots__ = ("existed",)
     EXISTED_FIELD_NUMBER: _ClassVar[int]
     existed: bool
-    def __init__(self, existed: bool = ...) -> None: ...
+    def __init__(self, existed: _Optional[bool] = ...) -> None: ...
 
 class ApplyFilesRequest(_message.Message):
     __slots__ = ("preconditions", "operations", "request_id")

@@ -1,9 +1,12 @@
+import datetime
+
 from google.protobuf import timestamp_pb2 as _timestamp_pb2
 from google.protobuf.internal import containers as _containers
 from google.protobuf.internal import enum_type_wrapper as _enum_type_wrapper
 from google.protobuf import descriptor as _descriptor
 from google.protobuf import message as _message
-from typing import ClassVar as _ClassVar, Iterable as _Iterable, Mapping as _Mapping, Optional as _Optional, Union as _Union
+from collections.abc import Iterable as _Iterable, Mapping as _Mapping
+from typing import ClassVar as _ClassVar, Optional as _Optional, Union as _Union
 
 DESCRIPTOR: _descriptor.FileDescriptor
 
@@ -68,7 +71,7 @@ class StartImportRequest(_message.Message):
     commit: ImportCommit
     request_id: str
     allow_empty: bool
-    def __init__(self, repository: _Optional[str] = ..., branch: _Optional[str] = ..., sources: _Optional[_Iterable[_Union[ImportSource, _Mapping]]] = ..., commit: _Optional[_Union[ImportCommit, _Mapping]] = ..., request_id: _Optional[str] = ..., allow_empty: bool = ...) -> None: ...
+    def __init__(self, repository: _Optional[str] = ..., branch: _Optional[str] = ..., sources: _Optional[_Iterable[_Union[ImportSource, _Mapping]]] = ..., commit: _Optional[_Union[ImportCommit, _Mapping]] = ..., request_id: _Optional[str] = ..., allow_empty: _Optional[bool] = ...) -> None: ...
 
 class StartInventoryImportRequest(_message.Message):
     __slots__ = ("repository", "branch", "manifest", "source", "commit", "allow_empty", "request_id")
@@ -86,7 +89,7 @@ class StartInventoryImportRequest(_message.Message):
     commit: ImportCommit
     allow_empty: bool
     request_id: str
-    def __init__(self, repository: _Optional[str] = ..., branch: _Optional[str] = ..., manifest: _Optional[str] = ..., source: _Optional[_Union[ImportSource, _Mapping]] = ..., commit: _Optional[_Union[ImportCommit, _Mapping]] = ..., allow_empty: bool = ..., request_id: _Optional[str] = ...) -> None: ...
+    def __init__(self, repository: _Optional[str] = ..., branch: _Optional[str] = ..., manifest: _Optional[str] = ..., source: _Optional[_Union[ImportSource, _Mapping]] = ..., commit: _Optional[_Union[ImportCommit, _Mapping]] = ..., allow_empty: _Optional[bool] = ..., request_id: _Optional[str] = ...) -> None: ...
 
 class GetImportRequest(_message.Message):
     __slots__ = ("repository", "id")
@@ -156,4 +159,4 @@ class Import(_message.Message):
     kept_objects: int
     objects_losing_attributes: int
     is_skipped: bool
-    def __init__(self, id: _Optional[str] = ..., branch: _Optional[str] = ..., status: _Optional[_Union[ImportStatus, str]] = ..., objects: _Optional[int] = ..., started_by: _Optional[str] = ..., started_at: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., updated_at: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., metarange_id: _Optional[str] = ..., commit_id: _Optional[str] = ..., error_code: _Optional[str] = ..., error_message: _Optional[str] = ..., replaced_objects: _Optional[int] = ..., kept_objects: _Optional[int] = ..., objects_losing_attributes: _Optional[int] = ..., is_skipped: bool = ...) -> None: ...
+    def __init__(self, id: _Optional[str] = ..., branch: _Optional[str] = ..., status: _Optional[_Union[ImportStatus, str]] = ..., objects: _Optional[int] = ..., started_by: _Optional[str] = ..., started_at: _Optional[_Union[datetime.datetime, _timestamp_pb2.Timestamp, _Mapping]] = ..., updated_at: _Optional[_Union[datetime.datetime, _timestamp_pb2.Timestamp, _Mapping]] = ..., metarange_id: _Optional[str] = ..., commit_id: _Optional[str] = ..., error_code: _Optional[str] = ..., error_message: _Optional[str] = ..., replaced_objects: _Optional[int] = ..., kept_objects: _Optional[int] = ..., objects_losing_attributes: _Optional[int] = ..., is_skipped: _Optional[bool] = ...) -> None: ...

@@ -1,9 +1,12 @@
+import datetime
+
 from braid.v1 import object_pb2 as _object_pb2
 from google.protobuf import timestamp_pb2 as _timestamp_pb2
 from google.protobuf.internal import containers as _containers
 from google.protobuf import descriptor as _descriptor
 from google.protobuf import message as _message
-from typing import ClassVar as _ClassVar, Iterable as _Iterable, Mapping as _Mapping, Optional as _Optional, Union as _Union
+from collections.abc import Iterable as _Iterable, Mapping as _Mapping
+from typing import ClassVar as _ClassVar, Optional as _Optional, Union as _Union
 
 DESCRIPTOR: _descriptor.FileDescriptor
 
@@ -30,7 +33,7 @@ class MultipartUpload(_message.Message):
     content_type: str
     metadata: _containers.ScalarMap[str, str]
     started_at: _timestamp_pb2.Timestamp
-    def __init__(self, branch: _Optional[str] = ..., path: _Optional[str] = ..., upload_id: _Optional[str] = ..., physical_address: _Optional[str] = ..., content_type: _Optional[str] = ..., metadata: _Optional[_Mapping[str, str]] = ..., started_at: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ...) -> None: ...
+    def __init__(self, branch: _Optional[str] = ..., path: _Optional[str] = ..., upload_id: _Optional[str] = ..., physical_address: _Optional[str] = ..., content_type: _Optional[str] = ..., metadata: _Optional[_Mapping[str, str]] = ..., started_at: _Optional[_Union[datetime.datetime, _timestamp_pb2.Timestamp, _Mapping]] = ...) -> None: ...
 
 class CreateMultipartUploadRequest(_message.Message):
     __slots__ = ("repository", "branch", "path", "content_type", "metadata")
@@ -93,7 +96,7 @@ class ListMultipartUploadsResponse(_message.Message):
     MORE_FIELD_NUMBER: _ClassVar[int]
     uploads: _containers.RepeatedCompositeFieldContainer[MultipartUpload]
     more: bool
-    def __init__(self, uploads: _Optional[_Iterable[_Union[MultipartUpload, _Mapping]]] = ..., more: bool = ...) -> None: ...
+    def __init__(self, uploads: _Optional[_Iterable[_Union[MultipartUpload, _Mapping]]] = ..., more: _Optional[bool] = ...) -> None: ...
 
 class PartTarget(_message.Message):
     __slots__ = ("number", "size")
@@ -128,7 +131,7 @@ class PartUpload(_message.Message):
     url: str
     headers: _containers.ScalarMap[str, str]
     expires_at: _timestamp_pb2.Timestamp
-    def __init__(self, number: _Optional[int] = ..., url: _Optional[str] = ..., headers: _Optional[_Mapping[str, str]] = ..., expires_at: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ...) -> None: ...
+    def __init__(self, number: _Optional[int] = ..., url: _Optional[str] = ..., headers: _Optional[_Mapping[str, str]] = ..., expires_at: _Optional[_Union[datetime.datetime, _timestamp_pb2.Timestamp, _Mapping]] = ...) -> None: ...
 
 class PresignPartsResponse(_message.Message):
     __slots__ = ("parts",)
@@ -156,7 +159,7 @@ class Part(_message.Message):
     size: int
     etag: str
     uploaded_at: _timestamp_pb2.Timestamp
-    def __init__(self, number: _Optional[int] = ..., size: _Optional[int] = ..., etag: _Optional[str] = ..., uploaded_at: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ...) -> None: ...
+    def __init__(self, number: _Optional[int] = ..., size: _Optional[int] = ..., etag: _Optional[str] = ..., uploaded_at: _Optional[_Union[datetime.datetime, _timestamp_pb2.Timestamp, _Mapping]] = ...) -> None: ...
 
 class ListPartsResponse(_message.Message):
     __slots__ = ("parts", "more")
@@ -164,7 +167,7 @@ class ListPartsResponse(_message.Message):
     MORE_FIELD_NUMBER: _ClassVar[int]
     parts: _containers.RepeatedCompositeFieldContainer[Part]
     more: bool
-    def __init__(self, parts: _Optional[_Iterable[_Union[Part, _Mapping]]] = ..., more: bool = ...) -> None: ...
+    def __init__(self, parts: _Optional[_Iterable[_Union[Part, _Mapping]]] = ..., more: _Optional[bool] = ...) -> None: ...
 
 class CompletedPart(_message.Message):
     __slots__ = ("number", "etag")
@@ -199,7 +202,7 @@ class CompleteMultipartUploadRequest(_message.Message):
     if_etag: str
     request_id: str
     if_generation: int
-    def __init__(self, upload: _Optional[_Union[UploadAddress, _Mapping]] = ..., parts: _Optional[_Iterable[_Union[CompletedPart, _Mapping]]] = ..., content_type: _Optional[str] = ..., metadata: _Optional[_Mapping[str, str]] = ..., if_absent: bool = ..., if_etag: _Optional[str] = ..., request_id: _Optional[str] = ..., if_generation: _Optional[int] = ...) -> None: ...
+    def __init__(self, upload: _Optional[_Union[UploadAddress, _Mapping]] = ..., parts: _Optional[_Iterable[_Union[CompletedPart, _Mapping]]] = ..., content_type: _Optional[str] = ..., metadata: _Optional[_Mapping[str, str]] = ..., if_absent: _Optional[bool] = ..., if_etag: _Optional[str] = ..., request_id: _Optional[str] = ..., if_generation: _Optional[int] = ...) -> None: ...
 
 class AssembleMultipartUploadRequest(_message.Message):
     __slots__ = ("upload", "parts")

@@ -1,9 +1,12 @@
+import datetime
+
 from braid.v1 import errors_pb2 as _errors_pb2
 from google.protobuf import timestamp_pb2 as _timestamp_pb2
 from google.protobuf.internal import containers as _containers
 from google.protobuf import descriptor as _descriptor
 from google.protobuf import message as _message
-from typing import ClassVar as _ClassVar, Iterable as _Iterable, Mapping as _Mapping, Optional as _Optional, Union as _Union
+from collections.abc import Iterable as _Iterable, Mapping as _Mapping
+from typing import ClassVar as _ClassVar, Optional as _Optional, Union as _Union
 
 DESCRIPTOR: _descriptor.FileDescriptor
 
@@ -32,7 +35,7 @@ class Object(_message.Message):
     metadata: _containers.ScalarMap[str, str]
     mtime: _timestamp_pb2.Timestamp
     generation: int
-    def __init__(self, path: _Optional[str] = ..., physical_address: _Optional[str] = ..., size: _Optional[int] = ..., checksum: _Optional[str] = ..., content_type: _Optional[str] = ..., metadata: _Optional[_Mapping[str, str]] = ..., mtime: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., generation: _Optional[int] = ...) -> None: ...
+    def __init__(self, path: _Optional[str] = ..., physical_address: _Optional[str] = ..., size: _Optional[int] = ..., checksum: _Optional[str] = ..., content_type: _Optional[str] = ..., metadata: _Optional[_Mapping[str, str]] = ..., mtime: _Optional[_Union[datetime.datetime, _timestamp_pb2.Timestamp, _Mapping]] = ..., generation: _Optional[int] = ...) -> None: ...
 
 class StatObjectRequest(_message.Message):
     __slots__ = ("repository", "reference", "path")
@@ -70,7 +73,7 @@ class Lookup(_message.Message):
     WITH_URL_FIELD_NUMBER: _ClassVar[int]
     path: str
     with_url: bool
-    def __init__(self, path: _Optional[str] = ..., with_url: bool = ...) -> None: ...
+    def __init__(self, path: _Optional[str] = ..., with_url: _Optional[bool] = ...) -> None: ...
 
 class LookupResult(_message.Message):
     __slots__ = ("object", "download", "failure")
@@ -260,7 +263,7 @@ class CreateUploadRequest(_message.Message):
     branch: str
     target: UploadTarget
     without_headers: bool
-    def __init__(self, repository: _Optional[str] = ..., branch: _Optional[str] = ..., target: _Optional[_Union[UploadTarget, _Mapping]] = ..., without_headers: bool = ...) -> None: ...
+    def __init__(self, repository: _Optional[str] = ..., branch: _Optional[str] = ..., target: _Optional[_Union[UploadTarget, _Mapping]] = ..., without_headers: _Optional[bool] = ...) -> None: ...
 
 class CreateUploadsRequest(_message.Message):
     __slots__ = ("repository", "branch", "targets")
@@ -293,7 +296,7 @@ class Upload(_message.Message):
     headers: _containers.ScalarMap[str, str]
     expires_at: _timestamp_pb2.Timestamp
     intent: str
-    def __init__(self, path: _Optional[str] = ..., physical_address: _Optional[str] = ..., url: _Optional[str] = ..., headers: _Optional[_Mapping[str, str]] = ..., expires_at: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., intent: _Optional[str] = ...) -> None: ...
+    def __init__(self, path: _Optional[str] = ..., physical_address: _Optional[str] = ..., url: _Optional[str] = ..., headers: _Optional[_Mapping[str, str]] = ..., expires_at: _Optional[_Union[datetime.datetime, _timestamp_pb2.Timestamp, _Mapping]] = ..., intent: _Optional[str] = ...) -> None: ...
 
 class CreateUploadsResponse(_message.Message):
     __slots__ = ("uploads",)
@@ -328,7 +331,7 @@ class Link(_message.Message):
     if_absent: bool
     if_etag: str
     if_generation: int
-    def __init__(self, path: _Optional[str] = ..., intent: _Optional[str] = ..., checksum: _Optional[str] = ..., size: _Optional[int] = ..., content_type: _Optional[str] = ..., metadata: _Optional[_Mapping[str, str]] = ..., if_absent: bool = ..., if_etag: _Optional[str] = ..., if_generation: _Optional[int] = ...) -> None: ...
+    def __init__(self, path: _Optional[str] = ..., intent: _Optional[str] = ..., checksum: _Optional[str] = ..., size: _Optional[int] = ..., content_type: _Optional[str] = ..., metadata: _Optional[_Mapping[str, str]] = ..., if_absent: _Optional[bool] = ..., if_etag: _Optional[str] = ..., if_generation: _Optional[int] = ...) -> None: ...
 
 class LinkUploadRequest(_message.Message):
     __slots__ = ("repository", "branch", "link", "request_id")
@@ -413,7 +416,7 @@ class LinkObjectRequest(_message.Message):
     if_absent: bool
     if_etag: str
     request_id: str
-    def __init__(self, repository: _Optional[str] = ..., branch: _Optional[str] = ..., path: _Optional[str] = ..., physical_address: _Optional[str] = ..., checksum: _Optional[str] = ..., size: _Optional[int] = ..., content_type: _Optional[str] = ..., metadata: _Optional[_Mapping[str, str]] = ..., mtime: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., if_absent: bool = ..., if_etag: _Optional[str] = ..., request_id: _Optional[str] = ...) -> None: ...
+    def __init__(self, repository: _Optional[str] = ..., branch: _Optional[str] = ..., path: _Optional[str] = ..., physical_address: _Optional[str] = ..., checksum: _Optional[str] = ..., size: _Optional[int] = ..., content_type: _Optional[str] = ..., metadata: _Optional[_Mapping[str, str]] = ..., mtime: _Optional[_Union[datetime.datetime, _timestamp_pb2.Timestamp, _Mapping]] = ..., if_absent: _Optional[bool] = ..., if_etag: _Optional[str] = ..., request_id: _Optional[str] = ...) -> None: ...
 
 class GetDownloadUrlRequest(_message.Message):
     __slots__ = ("repository", "reference", "path", "with_origin")
@@ -425,7 +428,7 @@ class GetDownloadUrlRequest(_message.Message):
     reference: str
     path: str
     with_origin: bool
-    def __init__(self, repository: _Optional[str] = ..., reference: _Optional[str] = ..., path: _Optional[str] = ..., with_origin: bool = ...) -> None: ...
+    def __init__(self, repository: _Optional[str] = ..., reference: _Optional[str] = ..., path: _Optional[str] = ..., with_origin: _Optional[bool] = ...) -> None: ...
 
 class Download(_message.Message):
     __slots__ = ("object", "url", "expires_at", "origin")
@@ -437,7 +440,7 @@ class Download(_message.Message):
     url: str
     expires_at: _timestamp_pb2.Timestamp
     origin: DataOrigin
-    def __init__(self, object: _Optional[_Union[Object, _Mapping]] = ..., url: _Optional[str] = ..., expires_at: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., origin: _Optional[_Union[DataOrigin, _Mapping]] = ...) -> None: ...
+    def __init__(self, object: _Optional[_Union[Object, _Mapping]] = ..., url: _Optional[str] = ..., expires_at: _Optional[_Union[datetime.datetime, _timestamp_pb2.Timestamp, _Mapping]] = ..., origin: _Optional[_Union[DataOrigin, _Mapping]] = ...) -> None: ...
 
 class DataOrigin(_message.Message):
     __slots__ = ("is_own", "copied_until", "store_etag")
@@ -447,7 +450,7 @@ class DataOrigin(_message.Message):
     is_own: bool
     copied_until: _timestamp_pb2.Timestamp
     store_etag: str
-    def __init__(self, is_own: bool = ..., copied_until: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., store_etag: _Optional[str] = ...) -> None: ...
+    def __init__(self, is_own: _Optional[bool] = ..., copied_until: _Optional[_Union[datetime.datetime, _timestamp_pb2.Timestamp, _Mapping]] = ..., store_etag: _Optional[str] = ...) -> None: ...
 
 class StreamDownloadsRequest(_message.Message):
     __slots__ = ("repository", "reference", "prefix", "after")
@@ -489,7 +492,7 @@ class CopyObjectRequest(_message.Message):
     metadata: ObjectMetadata
     if_etag: str
     if_generation: int
-    def __init__(self, repository: _Optional[str] = ..., reference: _Optional[str] = ..., source: _Optional[str] = ..., branch: _Optional[str] = ..., path: _Optional[str] = ..., if_absent: bool = ..., request_id: _Optional[str] = ..., metadata: _Optional[_Union[ObjectMetadata, _Mapping]] = ..., if_etag: _Optional[str] = ..., if_generation: _Optional[int] = ...) -> None: ...
+    def __init__(self, repository: _Optional[str] = ..., reference: _Optional[str] = ..., source: _Optional[str] = ..., branch: _Optional[str] = ..., path: _Optional[str] = ..., if_absent: _Optional[bool] = ..., request_id: _Optional[str] = ..., metadata: _Optional[_Union[ObjectMetadata, _Mapping]] = ..., if_etag: _Optional[str] = ..., if_generation: _Optional[int] = ...) -> None: ...
 
 class ObjectMetadata(_message.Message):
     __slots__ = ("entries",)
@@ -545,7 +548,7 @@ class DeleteObjectResponse(_message.Message):
     __slots__ = ("existed",)
     EXISTED_FIELD_NUMBER: _ClassVar[int]
     existed: bool
-    def __init__(self, existed: bool = ...) -> None: ...
+    def __init__(self, existed: _Optional[bool] = ...) -> None: ...
 
 class DeleteObjectsRequest(_message.Message):
     __slots__ = ("repository", "branch", "paths", "request_id")
@@ -581,7 +584,7 @@ class DeletePrefixResponse(_message.Message):
     __slots__ = ("existed",)
     EXISTED_FIELD_NUMBER: _ClassVar[int]
     existed: bool
-    def __init__(self, existed: bool = ...) -> None: ...
+    def __init__(self, existed: _Optional[bool] = ...) -> None: ...
 
 class MoveObjectRequest(_message.Message):
     __slots__ = ("repository", "branch", "source", "destination", "overwrite", "request_id")
@@ -597,7 +600,7 @@ class MoveObjectRequest(_message.Message):
     destination: str
     overwrite: bool
     request_id: str
-    def __init__(self, repository: _Optional[str] = ..., branch: _Optional[str] = ..., source: _Optional[str] = ..., destination: _Optional[str] = ..., overwrite: bool = ..., request_id: _Optional[str] = ...) -> None: ...
+    def __init__(self, repository: _Optional[str] = ..., branch: _Optional[str] = ..., source: _Optional[str] = ..., destination: _Optional[str] = ..., overwrite: _Optional[bool] = ..., request_id: _Optional[str] = ...) -> None: ...
 
 class MoveObjectResponse(_message.Message):
     __slots__ = ()
@@ -617,7 +620,7 @@ class MoveDirectoryRequest(_message.Message):
     destination: str
     overwrite: bool
     request_id: str
-    def __init__(self, repository: _Optional[str] = ..., branch: _Optional[str] = ..., source: _Optional[str] = ..., destination: _Optional[str] = ..., overwrite: bool = ..., request_id: _Optional[str] = ...) -> None: ...
+    def __init__(self, repository: _Optional[str] = ..., branch: _Optional[str] = ..., source: _Optional[str] = ..., destination: _Optional[str] = ..., overwrite: _Optional[bool] = ..., request_id: _Optional[str] = ...) -> None: ...
 
 class MoveDirectoryResponse(_message.Message):
     __slots__ = ()
@@ -637,7 +640,7 @@ class Precondition(_message.Message):
     absent: bool
     etag: str
     generation: int
-    def __init__(self, repository: _Optional[str] = ..., branch: _Optional[str] = ..., path: _Optional[str] = ..., absent: bool = ..., etag: _Optional[str] = ..., generation: _Optional[int] = ...) -> None: ...
+    def __init__(self, repository: _Optional[str] = ..., branch: _Optional[str] = ..., path: _Optional[str] = ..., absent: _Optional[bool] = ..., etag: _Optional[str] = ..., generation: _Optional[int] = ...) -> None: ...
 
 class Removal(_message.Message):
     __slots__ = ("path", "if_etag", "if_generation")
@@ -665,7 +668,7 @@ class Copy(_message.Message):
     if_absent: bool
     if_etag: str
     if_generation: int
-    def __init__(self, reference: _Optional[str] = ..., source: _Optional[str] = ..., path: _Optional[str] = ..., metadata: _Optional[_Union[ObjectMetadata, _Mapping]] = ..., if_absent: bool = ..., if_etag: _Optional[str] = ..., if_generation: _Optional[int] = ...) -> None: ...
+    def __init__(self, reference: _Optional[str] = ..., source: _Optional[str] = ..., path: _Optional[str] = ..., metadata: _Optional[_Union[ObjectMetadata, _Mapping]] = ..., if_absent: _Optional[bool] = ..., if_etag: _Optional[str] = ..., if_generation: _Optional[int] = ...) -> None: ...
 
 class ApplyOperation(_message.Message):
     __slots__ = ("repository", "branch", "put", "delete", "copy")
@@ -697,7 +700,7 @@ class ApplyResult(_message.Message):
     EXISTED_FIELD_NUMBER: _ClassVar[int]
     object: Object
     existed: bool
-    def __init__(self, object: _Optional[_Union[Object, _Mapping]] = ..., existed: bool = ...) -> None: ...
+    def __init__(self, object: _Optional[_Union[Object, _Mapping]] = ..., existed: _Optional[bool] = ...) -> None: ...
 
 class ApplyResponse(_message.Message):
     __slots__ = ("results",)

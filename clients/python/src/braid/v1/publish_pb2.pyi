@@ -4,7 +4,8 @@ from braid.v1 import undo_pb2 as _undo_pb2
 from google.protobuf.internal import containers as _containers
 from google.protobuf import descriptor as _descriptor
 from google.protobuf import message as _message
-from typing import ClassVar as _ClassVar, Iterable as _Iterable, Mapping as _Mapping, Optional as _Optional, Union as _Union
+from collections.abc import Iterable as _Iterable, Mapping as _Mapping
+from typing import ClassVar as _ClassVar, Optional as _Optional, Union as _Union
 
 DESCRIPTOR: _descriptor.FileDescriptor
 
@@ -63,7 +64,7 @@ class PromoteRequest(_message.Message):
     metadata: _containers.ScalarMap[str, str]
     allow_empty: bool
     request_id: str
-    def __init__(self, repository: _Optional[str] = ..., source: _Optional[str] = ..., destination: _Optional[str] = ..., path: _Optional[str] = ..., message: _Optional[str] = ..., metadata: _Optional[_Mapping[str, str]] = ..., allow_empty: bool = ..., request_id: _Optional[str] = ...) -> None: ...
+    def __init__(self, repository: _Optional[str] = ..., source: _Optional[str] = ..., destination: _Optional[str] = ..., path: _Optional[str] = ..., message: _Optional[str] = ..., metadata: _Optional[_Mapping[str, str]] = ..., allow_empty: _Optional[bool] = ..., request_id: _Optional[str] = ...) -> None: ...
 
 class PublishRequest(_message.Message):
     __slots__ = ("change", "expected", "request_id")
@@ -103,7 +104,7 @@ class CompareRefsRequest(_message.Message):
     source: str
     destination: str
     two_dot: bool
-    def __init__(self, repository: _Optional[str] = ..., source: _Optional[str] = ..., destination: _Optional[str] = ..., two_dot: bool = ...) -> None: ...
+    def __init__(self, repository: _Optional[str] = ..., source: _Optional[str] = ..., destination: _Optional[str] = ..., two_dot: _Optional[bool] = ...) -> None: ...
 
 class Comparison(_message.Message):
     __slots__ = ("source_commit_id", "destination_commit_id", "has_hidden_changes")
@@ -113,7 +114,7 @@ class Comparison(_message.Message):
     source_commit_id: str
     destination_commit_id: str
     has_hidden_changes: bool
-    def __init__(self, source_commit_id: _Optional[str] = ..., destination_commit_id: _Optional[str] = ..., has_hidden_changes: bool = ...) -> None: ...
+    def __init__(self, source_commit_id: _Optional[str] = ..., destination_commit_id: _Optional[str] = ..., has_hidden_changes: _Optional[bool] = ...) -> None: ...
 
 class GetChangesDigestRequest(_message.Message):
     __slots__ = ("repository", "branch", "paths", "limit")

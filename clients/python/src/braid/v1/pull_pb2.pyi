@@ -1,10 +1,13 @@
+import datetime
+
 from braid.v1 import commit_pb2 as _commit_pb2
 from google.protobuf import timestamp_pb2 as _timestamp_pb2
 from google.protobuf.internal import containers as _containers
 from google.protobuf.internal import enum_type_wrapper as _enum_type_wrapper
 from google.protobuf import descriptor as _descriptor
 from google.protobuf import message as _message
-from typing import ClassVar as _ClassVar, Iterable as _Iterable, Mapping as _Mapping, Optional as _Optional, Union as _Union
+from collections.abc import Iterable as _Iterable, Mapping as _Mapping
+from typing import ClassVar as _ClassVar, Optional as _Optional, Union as _Union
 
 DESCRIPTOR: _descriptor.FileDescriptor
 
@@ -52,7 +55,7 @@ class PullRequest(_message.Message):
     closed_at: _timestamp_pb2.Timestamp
     merged_commit_id: str
     number: int
-    def __init__(self, id: _Optional[str] = ..., title: _Optional[str] = ..., description: _Optional[str] = ..., author: _Optional[str] = ..., source: _Optional[str] = ..., destination: _Optional[str] = ..., status: _Optional[_Union[PullRequestStatus, str]] = ..., created_at: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., closed_at: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., merged_commit_id: _Optional[str] = ..., number: _Optional[int] = ...) -> None: ...
+    def __init__(self, id: _Optional[str] = ..., title: _Optional[str] = ..., description: _Optional[str] = ..., author: _Optional[str] = ..., source: _Optional[str] = ..., destination: _Optional[str] = ..., status: _Optional[_Union[PullRequestStatus, str]] = ..., created_at: _Optional[_Union[datetime.datetime, _timestamp_pb2.Timestamp, _Mapping]] = ..., closed_at: _Optional[_Union[datetime.datetime, _timestamp_pb2.Timestamp, _Mapping]] = ..., merged_commit_id: _Optional[str] = ..., number: _Optional[int] = ...) -> None: ...
 
 class CreatePullRequestRequest(_message.Message):
     __slots__ = ("repository", "title", "description", "source", "destination", "request_id")
@@ -143,7 +146,7 @@ class MergePullRequestRequest(_message.Message):
     squash: bool
     request_id: str
     choices: _containers.RepeatedCompositeFieldContainer[_commit_pb2.ConflictChoice]
-    def __init__(self, repository: _Optional[str] = ..., id: _Optional[str] = ..., strategy: _Optional[_Union[_commit_pb2.MergeStrategy, str]] = ..., message: _Optional[str] = ..., metadata: _Optional[_Mapping[str, str]] = ..., squash: bool = ..., request_id: _Optional[str] = ..., choices: _Optional[_Iterable[_Union[_commit_pb2.ConflictChoice, _Mapping]]] = ...) -> None: ...
+    def __init__(self, repository: _Optional[str] = ..., id: _Optional[str] = ..., strategy: _Optional[_Union[_commit_pb2.MergeStrategy, str]] = ..., message: _Optional[str] = ..., metadata: _Optional[_Mapping[str, str]] = ..., squash: _Optional[bool] = ..., request_id: _Optional[str] = ..., choices: _Optional[_Iterable[_Union[_commit_pb2.ConflictChoice, _Mapping]]] = ...) -> None: ...
 
 class ListPullRequestCommitsRequest(_message.Message):
     __slots__ = ("repository", "id", "commit_id")
@@ -167,7 +170,7 @@ class PullRequestCommits(_message.Message):
     commits: _containers.RepeatedCompositeFieldContainer[_commit_pb2.Commit]
     has_more: bool
     is_unrecorded: bool
-    def __init__(self, source_commit_id: _Optional[str] = ..., destination_commit_id: _Optional[str] = ..., commits: _Optional[_Iterable[_Union[_commit_pb2.Commit, _Mapping]]] = ..., has_more: bool = ..., is_unrecorded: bool = ...) -> None: ...
+    def __init__(self, source_commit_id: _Optional[str] = ..., destination_commit_id: _Optional[str] = ..., commits: _Optional[_Iterable[_Union[_commit_pb2.Commit, _Mapping]]] = ..., has_more: _Optional[bool] = ..., is_unrecorded: _Optional[bool] = ...) -> None: ...
 
 class ListPullRequestChecksRequest(_message.Message):
     __slots__ = ("repository", "id")
@@ -209,7 +212,7 @@ class Comment(_message.Message):
     text: str
     created_at: _timestamp_pb2.Timestamp
     is_own: bool
-    def __init__(self, id: _Optional[str] = ..., user: _Optional[str] = ..., text: _Optional[str] = ..., created_at: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., is_own: bool = ...) -> None: ...
+    def __init__(self, id: _Optional[str] = ..., user: _Optional[str] = ..., text: _Optional[str] = ..., created_at: _Optional[_Union[datetime.datetime, _timestamp_pb2.Timestamp, _Mapping]] = ..., is_own: _Optional[bool] = ...) -> None: ...
 
 class AddCommentRequest(_message.Message):
     __slots__ = ("repository", "pull_request_id", "text", "request_id")

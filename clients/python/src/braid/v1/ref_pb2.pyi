@@ -1,9 +1,12 @@
+import datetime
+
 from google.protobuf import timestamp_pb2 as _timestamp_pb2
 from google.protobuf.internal import containers as _containers
 from google.protobuf.internal import enum_type_wrapper as _enum_type_wrapper
 from google.protobuf import descriptor as _descriptor
 from google.protobuf import message as _message
-from typing import ClassVar as _ClassVar, Iterable as _Iterable, Mapping as _Mapping, Optional as _Optional, Union as _Union
+from collections.abc import Iterable as _Iterable, Mapping as _Mapping
+from typing import ClassVar as _ClassVar, Optional as _Optional, Union as _Union
 
 DESCRIPTOR: _descriptor.FileDescriptor
 
@@ -28,7 +31,7 @@ class Branch(_message.Message):
     commit_id: str
     last_activity: _timestamp_pb2.Timestamp
     is_protected: bool
-    def __init__(self, name: _Optional[str] = ..., commit_id: _Optional[str] = ..., last_activity: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., is_protected: bool = ...) -> None: ...
+    def __init__(self, name: _Optional[str] = ..., commit_id: _Optional[str] = ..., last_activity: _Optional[_Union[datetime.datetime, _timestamp_pb2.Timestamp, _Mapping]] = ..., is_protected: _Optional[bool] = ...) -> None: ...
 
 class Tag(_message.Message):
     __slots__ = ("name", "commit_id")
@@ -50,7 +53,7 @@ class CreateBranchRequest(_message.Message):
     source: str
     request_id: str
     hidden: bool
-    def __init__(self, repository: _Optional[str] = ..., name: _Optional[str] = ..., source: _Optional[str] = ..., request_id: _Optional[str] = ..., hidden: bool = ...) -> None: ...
+    def __init__(self, repository: _Optional[str] = ..., name: _Optional[str] = ..., source: _Optional[str] = ..., request_id: _Optional[str] = ..., hidden: _Optional[bool] = ...) -> None: ...
 
 class GetBranchRequest(_message.Message):
     __slots__ = ("repository", "branch")
@@ -74,7 +77,7 @@ class ListBranchesRequest(_message.Message):
     page_token: str
     after: str
     include_hidden: bool
-    def __init__(self, repository: _Optional[str] = ..., prefix: _Optional[str] = ..., page_size: _Optional[int] = ..., page_token: _Optional[str] = ..., after: _Optional[str] = ..., include_hidden: bool = ...) -> None: ...
+    def __init__(self, repository: _Optional[str] = ..., prefix: _Optional[str] = ..., page_size: _Optional[int] = ..., page_token: _Optional[str] = ..., after: _Optional[str] = ..., include_hidden: _Optional[bool] = ...) -> None: ...
 
 class ListBranchesResponse(_message.Message):
     __slots__ = ("branches", "next_page_token")
@@ -208,7 +211,7 @@ class ResolvedRef(_message.Message):
     commit_id: str
     kind: RefKind
     can_pin: bool
-    def __init__(self, commit_id: _Optional[str] = ..., kind: _Optional[_Union[RefKind, str]] = ..., can_pin: bool = ...) -> None: ...
+    def __init__(self, commit_id: _Optional[str] = ..., kind: _Optional[_Union[RefKind, str]] = ..., can_pin: _Optional[bool] = ...) -> None: ...
 
 class FindMergeBaseRequest(_message.Message):
     __slots__ = ("repository", "left", "right")

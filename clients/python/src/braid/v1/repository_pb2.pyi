@@ -1,9 +1,12 @@
+import datetime
+
 from google.protobuf import timestamp_pb2 as _timestamp_pb2
 from google.protobuf.internal import containers as _containers
 from google.protobuf.internal import enum_type_wrapper as _enum_type_wrapper
 from google.protobuf import descriptor as _descriptor
 from google.protobuf import message as _message
-from typing import ClassVar as _ClassVar, Iterable as _Iterable, Mapping as _Mapping, Optional as _Optional, Union as _Union
+from collections.abc import Iterable as _Iterable, Mapping as _Mapping
+from typing import ClassVar as _ClassVar, Optional as _Optional, Union as _Union
 
 DESCRIPTOR: _descriptor.FileDescriptor
 
@@ -34,7 +37,7 @@ class Repository(_message.Message):
     default_branch: str
     created_at: _timestamp_pb2.Timestamp
     read_only: bool
-    def __init__(self, name: _Optional[str] = ..., id: _Optional[str] = ..., storage_namespace: _Optional[str] = ..., default_branch: _Optional[str] = ..., created_at: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., read_only: bool = ...) -> None: ...
+    def __init__(self, name: _Optional[str] = ..., id: _Optional[str] = ..., storage_namespace: _Optional[str] = ..., default_branch: _Optional[str] = ..., created_at: _Optional[_Union[datetime.datetime, _timestamp_pb2.Timestamp, _Mapping]] = ..., read_only: _Optional[bool] = ...) -> None: ...
 
 class CreateRepositoryRequest(_message.Message):
     __slots__ = ("name", "storage_namespace", "default_branch", "request_id")
@@ -84,7 +87,7 @@ class DeleteRepositoryRequest(_message.Message):
     request_id: str
     only_if_data_deleted: bool
     force: bool
-    def __init__(self, repository: _Optional[str] = ..., request_id: _Optional[str] = ..., only_if_data_deleted: bool = ..., force: bool = ...) -> None: ...
+    def __init__(self, repository: _Optional[str] = ..., request_id: _Optional[str] = ..., only_if_data_deleted: _Optional[bool] = ..., force: _Optional[bool] = ...) -> None: ...
 
 class DeleteRepositoryResponse(_message.Message):
     __slots__ = ()
@@ -104,7 +107,7 @@ class DeleteRepositoryDataRequest(_message.Message):
     repository: str
     request_id: str
     force: bool
-    def __init__(self, repository: _Optional[str] = ..., request_id: _Optional[str] = ..., force: bool = ...) -> None: ...
+    def __init__(self, repository: _Optional[str] = ..., request_id: _Optional[str] = ..., force: _Optional[bool] = ...) -> None: ...
 
 class RepositoryDataProgress(_message.Message):
     __slots__ = ("searched_files", "objects", "bytes")
@@ -132,7 +135,7 @@ class FsckRequest(_message.Message):
     reference: str
     history: bool
     data: bool
-    def __init__(self, repository: _Optional[str] = ..., reference: _Optional[str] = ..., history: bool = ..., data: bool = ...) -> None: ...
+    def __init__(self, repository: _Optional[str] = ..., reference: _Optional[str] = ..., history: _Optional[bool] = ..., data: _Optional[bool] = ...) -> None: ...
 
 class FsckFault(_message.Message):
     __slots__ = ("kind", "subject", "offset", "what")
@@ -210,7 +213,7 @@ class DumpRefsRequest(_message.Message):
     ALL_COMMITS_FIELD_NUMBER: _ClassVar[int]
     repository: str
     all_commits: bool
-    def __init__(self, repository: _Optional[str] = ..., all_commits: bool = ...) -> None: ...
+    def __init__(self, repository: _Optional[str] = ..., all_commits: _Optional[bool] = ...) -> None: ...
 
 class DumpedRefs(_message.Message):
     __slots__ = ("manifest", "manifest_uri", "commits", "branches", "tags", "uncommitted", "uncommitted_branches")
@@ -258,7 +261,7 @@ class RestoreRefsRequest(_message.Message):
     default_branch: str
     take_over: bool
     request_id: str
-    def __init__(self, repository: _Optional[str] = ..., manifest: _Optional[_Union[RefsManifest, _Mapping]] = ..., storage_namespace: _Optional[str] = ..., default_branch: _Optional[str] = ..., take_over: bool = ..., request_id: _Optional[str] = ...) -> None: ...
+    def __init__(self, repository: _Optional[str] = ..., manifest: _Optional[_Union[RefsManifest, _Mapping]] = ..., storage_namespace: _Optional[str] = ..., default_branch: _Optional[str] = ..., take_over: _Optional[bool] = ..., request_id: _Optional[str] = ...) -> None: ...
 
 class RestoredRefs(_message.Message):
     __slots__ = ("repository", "commits", "branches", "tags")

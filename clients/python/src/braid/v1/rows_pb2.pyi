@@ -2,7 +2,8 @@ from braid.v1 import commit_pb2 as _commit_pb2
 from google.protobuf.internal import containers as _containers
 from google.protobuf import descriptor as _descriptor
 from google.protobuf import message as _message
-from typing import ClassVar as _ClassVar, Iterable as _Iterable, Mapping as _Mapping, Optional as _Optional, Union as _Union
+from collections.abc import Iterable as _Iterable, Mapping as _Mapping
+from typing import ClassVar as _ClassVar, Optional as _Optional, Union as _Union
 
 DESCRIPTOR: _descriptor.FileDescriptor
 
@@ -44,7 +45,7 @@ class ReadOptions(_message.Message):
     encoding: str
     quoting: bool
     skip_lines: int
-    def __init__(self, format: _Optional[str] = ..., delimiter: _Optional[str] = ..., header: bool = ..., encoding: _Optional[str] = ..., quoting: bool = ..., skip_lines: _Optional[int] = ...) -> None: ...
+    def __init__(self, format: _Optional[str] = ..., delimiter: _Optional[str] = ..., header: _Optional[bool] = ..., encoding: _Optional[str] = ..., quoting: _Optional[bool] = ..., skip_lines: _Optional[int] = ...) -> None: ...
 
 class DiffRowsResponse(_message.Message):
     __slots__ = ("progress",)
@@ -100,7 +101,7 @@ class RowDiff(_message.Message):
     differs: bool
     respelled: int
     respelled_pairs: int
-    def __init__(self, before: _Optional[_Union[RowSource, _Mapping]] = ..., after: _Optional[_Union[RowSource, _Mapping]] = ..., columns: _Optional[_Iterable[_Union[ColumnDiff, _Mapping]]] = ..., reordered: bool = ..., added: _Optional[int] = ..., removed: _Optional[int] = ..., changed: _Optional[int] = ..., unchanged: _Optional[int] = ..., examples: _Optional[_Iterable[_Union[RowChange, _Mapping]]] = ..., other_differences: _Optional[_Iterable[str]] = ..., not_compared: _Optional[_Iterable[str]] = ..., notes: _Optional[_Iterable[str]] = ..., skipped_files: _Optional[int] = ..., bytes_read: _Optional[int] = ..., differs: bool = ..., respelled: _Optional[int] = ..., respelled_pairs: _Optional[int] = ...) -> None: ...
+    def __init__(self, before: _Optional[_Union[RowSource, _Mapping]] = ..., after: _Optional[_Union[RowSource, _Mapping]] = ..., columns: _Optional[_Iterable[_Union[ColumnDiff, _Mapping]]] = ..., reordered: _Optional[bool] = ..., added: _Optional[int] = ..., removed: _Optional[int] = ..., changed: _Optional[int] = ..., unchanged: _Optional[int] = ..., examples: _Optional[_Iterable[_Union[RowChange, _Mapping]]] = ..., other_differences: _Optional[_Iterable[str]] = ..., not_compared: _Optional[_Iterable[str]] = ..., notes: _Optional[_Iterable[str]] = ..., skipped_files: _Optional[int] = ..., bytes_read: _Optional[int] = ..., differs: _Optional[bool] = ..., respelled: _Optional[int] = ..., respelled_pairs: _Optional[int] = ...) -> None: ...
 
 class RowSource(_message.Message):
     __slots__ = ("format", "files", "rows")
@@ -124,7 +125,7 @@ class ColumnDiff(_message.Message):
     is_key: bool
     changed_cells: int
     respelled_cells: int
-    def __init__(self, before: _Optional[_Union[ColumnSummary, _Mapping]] = ..., after: _Optional[_Union[ColumnSummary, _Mapping]] = ..., is_key: bool = ..., changed_cells: _Optional[int] = ..., respelled_cells: _Optional[int] = ...) -> None: ...
+    def __init__(self, before: _Optional[_Union[ColumnSummary, _Mapping]] = ..., after: _Optional[_Union[ColumnSummary, _Mapping]] = ..., is_key: _Optional[bool] = ..., changed_cells: _Optional[int] = ..., respelled_cells: _Optional[int] = ...) -> None: ...
 
 class ColumnSummary(_message.Message):
     __slots__ = ("name", "kind", "nulls", "min", "max")

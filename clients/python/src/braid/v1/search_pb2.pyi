@@ -1,10 +1,13 @@
+import datetime
+
 from braid.v1 import object_pb2 as _object_pb2
 from google.protobuf import timestamp_pb2 as _timestamp_pb2
 from google.protobuf.internal import containers as _containers
 from google.protobuf.internal import enum_type_wrapper as _enum_type_wrapper
 from google.protobuf import descriptor as _descriptor
 from google.protobuf import message as _message
-from typing import ClassVar as _ClassVar, Iterable as _Iterable, Mapping as _Mapping, Optional as _Optional, Union as _Union
+from collections.abc import Iterable as _Iterable, Mapping as _Mapping
+from typing import ClassVar as _ClassVar, Optional as _Optional, Union as _Union
 
 DESCRIPTOR: _descriptor.FileDescriptor
 
@@ -41,7 +44,7 @@ class SearchRequest(_message.Message):
     page_size: int
     page_token: str
     omit_total: bool
-    def __init__(self, repository: _Optional[str] = ..., reference: _Optional[str] = ..., prefix: _Optional[str] = ..., query: _Optional[str] = ..., order: _Optional[_Union[SearchOrder, str]] = ..., presign: bool = ..., page_size: _Optional[int] = ..., page_token: _Optional[str] = ..., omit_total: bool = ...) -> None: ...
+    def __init__(self, repository: _Optional[str] = ..., reference: _Optional[str] = ..., prefix: _Optional[str] = ..., query: _Optional[str] = ..., order: _Optional[_Union[SearchOrder, str]] = ..., presign: _Optional[bool] = ..., page_size: _Optional[int] = ..., page_token: _Optional[str] = ..., omit_total: _Optional[bool] = ...) -> None: ...
 
 class SearchResults(_message.Message):
     __slots__ = ("hits", "total", "next_page_token")
@@ -61,4 +64,4 @@ class SearchHit(_message.Message):
     object: _object_pb2.Object
     url: str
     expires_at: _timestamp_pb2.Timestamp
-    def __init__(self, object: _Optional[_Union[_object_pb2.Object, _Mapping]] = ..., url: _Optional[str] = ..., expires_at: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ...) -> None: ...
+    def __init__(self, object: _Optional[_Union[_object_pb2.Object, _Mapping]] = ..., url: _Optional[str] = ..., expires_at: _Optional[_Union[datetime.datetime, _timestamp_pb2.Timestamp, _Mapping]] = ...) -> None: ...

@@ -1,8 +1,11 @@
+import datetime
+
 from google.protobuf import timestamp_pb2 as _timestamp_pb2
 from google.protobuf.internal import containers as _containers
 from google.protobuf import descriptor as _descriptor
 from google.protobuf import message as _message
-from typing import ClassVar as _ClassVar, Iterable as _Iterable, Mapping as _Mapping, Optional as _Optional, Union as _Union
+from collections.abc import Iterable as _Iterable, Mapping as _Mapping
+from typing import ClassVar as _ClassVar, Optional as _Optional, Union as _Union
 
 DESCRIPTOR: _descriptor.FileDescriptor
 
@@ -16,7 +19,7 @@ class SecretInfo(_message.Message):
     source: str
     user: str
     set_at: _timestamp_pb2.Timestamp
-    def __init__(self, name: _Optional[str] = ..., source: _Optional[str] = ..., user: _Optional[str] = ..., set_at: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ...) -> None: ...
+    def __init__(self, name: _Optional[str] = ..., source: _Optional[str] = ..., user: _Optional[str] = ..., set_at: _Optional[_Union[datetime.datetime, _timestamp_pb2.Timestamp, _Mapping]] = ...) -> None: ...
 
 class Secrets(_message.Message):
     __slots__ = ("secrets", "hosts")
@@ -62,7 +65,7 @@ class ServerBinding(_message.Message):
     repositories: _containers.RepeatedScalarFieldContainer[str]
     configured: bool
     unbound: bool
-    def __init__(self, name: _Optional[str] = ..., server_wide: bool = ..., repositories: _Optional[_Iterable[str]] = ..., configured: bool = ..., unbound: bool = ...) -> None: ...
+    def __init__(self, name: _Optional[str] = ..., server_wide: _Optional[bool] = ..., repositories: _Optional[_Iterable[str]] = ..., configured: _Optional[bool] = ..., unbound: _Optional[bool] = ...) -> None: ...
 
 class ServerBindings(_message.Message):
     __slots__ = ("variables", "hosts")

@@ -2,7 +2,8 @@ from braid.v1 import repository_pb2 as _repository_pb2
 from google.protobuf.internal import containers as _containers
 from google.protobuf import descriptor as _descriptor
 from google.protobuf import message as _message
-from typing import ClassVar as _ClassVar, Iterable as _Iterable, Mapping as _Mapping, Optional as _Optional, Union as _Union
+from collections.abc import Iterable as _Iterable, Mapping as _Mapping
+from typing import ClassVar as _ClassVar, Optional as _Optional, Union as _Union
 
 DESCRIPTOR: _descriptor.FileDescriptor
 
@@ -14,7 +15,7 @@ class SetReadOnlyRequest(_message.Message):
     repository: str
     read_only: bool
     request_id: str
-    def __init__(self, repository: _Optional[str] = ..., read_only: bool = ..., request_id: _Optional[str] = ...) -> None: ...
+    def __init__(self, repository: _Optional[str] = ..., read_only: _Optional[bool] = ..., request_id: _Optional[str] = ...) -> None: ...
 
 class SetDefaultBranchRequest(_message.Message):
     __slots__ = ("repository", "branch", "request_id")

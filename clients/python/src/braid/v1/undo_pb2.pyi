@@ -1,10 +1,13 @@
+import datetime
+
 from braid.v1 import commit_pb2 as _commit_pb2
 from braid.v1 import ref_pb2 as _ref_pb2
 from google.protobuf import timestamp_pb2 as _timestamp_pb2
 from google.protobuf.internal import containers as _containers
 from google.protobuf import descriptor as _descriptor
 from google.protobuf import message as _message
-from typing import ClassVar as _ClassVar, Iterable as _Iterable, Mapping as _Mapping, Optional as _Optional, Union as _Union
+from collections.abc import Iterable as _Iterable, Mapping as _Mapping
+from typing import ClassVar as _ClassVar, Optional as _Optional, Union as _Union
 
 DESCRIPTOR: _descriptor.FileDescriptor
 
@@ -24,7 +27,7 @@ class ReflogEntry(_message.Message):
     user: str
     old_commit_id: str
     commit_id: str
-    def __init__(self, name: _Optional[str] = ..., kind: _Optional[_Union[_ref_pb2.RefKind, str]] = ..., action: _Optional[str] = ..., time: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., user: _Optional[str] = ..., old_commit_id: _Optional[str] = ..., commit_id: _Optional[str] = ...) -> None: ...
+    def __init__(self, name: _Optional[str] = ..., kind: _Optional[_Union[_ref_pb2.RefKind, str]] = ..., action: _Optional[str] = ..., time: _Optional[_Union[datetime.datetime, _timestamp_pb2.Timestamp, _Mapping]] = ..., user: _Optional[str] = ..., old_commit_id: _Optional[str] = ..., commit_id: _Optional[str] = ...) -> None: ...
 
 class ListReflogRequest(_message.Message):
     __slots__ = ("repository", "name", "deleted_branches", "include_hidden", "page_size", "page_token")
@@ -40,7 +43,7 @@ class ListReflogRequest(_message.Message):
     include_hidden: bool
     page_size: int
     page_token: str
-    def __init__(self, repository: _Optional[str] = ..., name: _Optional[str] = ..., deleted_branches: bool = ..., include_hidden: bool = ..., page_size: _Optional[int] = ..., page_token: _Optional[str] = ...) -> None: ...
+    def __init__(self, repository: _Optional[str] = ..., name: _Optional[str] = ..., deleted_branches: _Optional[bool] = ..., include_hidden: _Optional[bool] = ..., page_size: _Optional[int] = ..., page_token: _Optional[str] = ...) -> None: ...
 
 class ListReflogResponse(_message.Message):
     __slots__ = ("entries", "next_page_token")
