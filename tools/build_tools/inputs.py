@@ -1,7 +1,5 @@
 """Fingerprints of all that decides whether a suite passes."""
 
-from __future__ import annotations
-
 import hashlib
 import os
 import re
@@ -63,13 +61,13 @@ def fingerprint(suite: Suite) -> str:
 
 
 def _python(groups: list[str]) -> list[str]:
-    """Returns pytest's settings and the locked packages of these groups."""
+    """Returns Python's version, pytest's settings and the locked packages of these groups."""
     if not groups:
         return []
     settings = (CHECKOUT / "tests/pyproject.toml").read_text().partition("[dependency-groups]")[0]
     lines = [line.partition("  #") for line in (CHECKOUT / "tests/python.lock").read_text().splitlines()]
     packages = [f"{group} {package}" for group in groups for package, _, users in lines if group in users.split()]
-    return [settings, *packages]
+    return [(CHECKOUT / ".python-version").read_text(), settings, *packages]
 
 
 def _crates(packages: list[str]) -> tuple[str, tuple[str, ...]]:

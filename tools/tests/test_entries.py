@@ -13,6 +13,7 @@ class EntriesTest(ProjectTest):
         shutil.copytree(TOOLS.parent / "tests/harness", self.checkout / "tests/harness")
         self.write("tests/pyproject.toml", "[dependency-groups]\n")
         self.write("tests/python.lock", LOCK)
+        shutil.copy(TOOLS.parent / ".python-version", self.checkout)
 
     def define(self, *fields):
         self.write("tests/suites.ini", "\n".join(["[suite]", "help =", "job = all", *fields]))
