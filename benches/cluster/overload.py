@@ -22,7 +22,7 @@ from concurrent.futures import ProcessPoolExecutor, ThreadPoolExecutor
 from contextlib import ExitStack, contextmanager
 from dataclasses import dataclass
 from threading import Event
-from typing import Any, TypeVar
+from typing import Any
 
 from harness import MIB, Cluster, Failure, Key, Server, counts, figure, programs, quantile, run, setting, wait_until
 from harness.client import Client, at_once
@@ -34,8 +34,6 @@ QUIET_RATE = 100
 QUIET_SECONDS = 5
 # The share of capacity is also given for the worst part of this length.
 PART_SECONDS = 5
-
-Sample = TypeVar("Sample")
 
 
 @dataclass(frozen=True)
@@ -99,7 +97,7 @@ def closed_loop(clients: Sequence[Client], request: Any) -> float:
 
 
 @contextmanager
-def sampled(read: Callable[[], Sample], interval: float) -> Iterator[list[Sample]]:
+def sampled[Sample](read: Callable[[], Sample], interval: float) -> Iterator[list[Sample]]:
     """Yields a list, to which a thread adds readings until the block ends."""
     samples: list[Sample] = []
     over = Event()

@@ -73,7 +73,7 @@ def jump(clock: Clock, database: Postgres, node: Server, seconds: int) -> None:
     wait_until("the store's timestamps have followed", lambda: timestamp_seconds() > clock.now() - MINUTE)
     before = runs()
     clock.advance_timers(TIMER_JUMP)
-    wait_until("the background tasks have run", lambda: all(map(operator.gt, runs(), before)))
+    wait_until("the background tasks have run", lambda: all(map(operator.gt, runs(), before, strict=True)))
     # This is the time for autovacuum.
     time.sleep(1.5)
 

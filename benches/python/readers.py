@@ -6,12 +6,9 @@ import time
 from collections.abc import Callable, Iterable
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass
-from typing import TypeVar
 
 from harness import Failure, counts
 from lake import FILE_BYTES
-
-T = TypeVar("T")
 
 # Takes the number of a process and how many there are, and returns the bytes that it has read.
 Reader = Callable[[int, int], int]
@@ -43,7 +40,7 @@ def time_epoch(read: Reader, files: int) -> Epoch:
     return Epoch(files / seconds, (_cpu_of_children() - cpu) / files * 1e6)
 
 
-def in_threads(read: Callable[[Iterable[T]], int], items: list[T], threads: int) -> int:
+def in_threads[T](read: Callable[[Iterable[T]], int], items: list[T], threads: int) -> int:
     """Lets threads take the items from one iterator, and adds up their results."""
     shared = iter(items)
     with ThreadPoolExecutor(threads) as pool:

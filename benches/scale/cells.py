@@ -25,7 +25,7 @@ class Settings:
     node_options: str
 
     @staticmethod
-    def from_environment() -> "Settings":
+    def from_environment() -> Settings:
         quota, period = setting("QUOTA", 6), setting("PERIOD_MS", 20)
         if quota * period < 100 or not 1 <= period <= 1000:
             raise Failure("PERIOD_MS must be 1 to 1000, and QUOTA percent of it at least 1 ms")

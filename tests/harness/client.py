@@ -12,7 +12,7 @@ import uuid
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
-from typing import Any, TypeVar
+from typing import Any
 from urllib.parse import urlsplit
 
 import grpc
@@ -26,9 +26,6 @@ PROTO = Path(__file__).resolve().parents[2] / "proto"
 CALL_SECONDS = 120
 # The field `details` of google.rpc.Status.
 DETAILS = 3
-
-Item = TypeVar("Item")
-Result = TypeVar("Result")
 
 
 @functools.cache
@@ -178,7 +175,7 @@ class Client:
         return response.getheader("etag", "").strip('"'), body
 
 
-def at_once(work: Callable[[Item], Result], items: Iterable[Item]) -> list[Result]:
+def at_once[Item, Result](work: Callable[[Item], Result], items: Iterable[Item]) -> list[Result]:
     """Works on each item in a thread of its own."""
     every = list(items)
     pool = ThreadPoolExecutor(len(every))

@@ -23,7 +23,9 @@ class Clock:
 
     def __init__(self, cluster: Cluster) -> None:
         library, offsets = cluster.folder / "clock.so", cluster.folder / "clock"
-        cluster.execute(["cc", "-std=c23", "-shared", "-fPIC", "-o", str(library), str(Path(__file__).with_suffix(".c"))])
+        cluster.execute(
+            ["cc", "-std=c23", "-shared", "-fPIC", "-o", str(library), str(Path(__file__).with_suffix(".c"))]
+        )
         offsets.write_bytes(bytes(mmap.PAGESIZE))
         # PostgreSQL may run as another user.
         library.chmod(0o755)

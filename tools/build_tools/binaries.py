@@ -1,7 +1,5 @@
 """How each binary is built, so that a profile has one set of features and no crate is compiled twice."""
 
-from __future__ import annotations
-
 import os
 import shutil
 import sys

@@ -4,8 +4,6 @@ Cargo judges by paths and file times, so it compiles a fresh clone again, and mi
 time. Here it only ever sees one copy of the source, in which a file gets a new time exactly when its content changes.
 """
 
-from __future__ import annotations
-
 import fcntl
 import os
 import shutil
@@ -158,7 +156,7 @@ def cargo(arguments: Sequence[str], output: IO[bytes] | None = None) -> int:
     try:
         return wait_for(["cargo", *arguments], SOURCE, environment, output)
     except FileNotFoundError:
-        sys.exit("cargo is missing: install Rust 1.95 or newer")
+        sys.exit("cargo is missing: install Rust 1.100 or newer")
 
 
 def cargo_output(arguments: Sequence[str]) -> str:

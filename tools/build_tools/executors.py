@@ -1,7 +1,5 @@
 """Two ways to run test programs. With nextest, each test has a process, a time limit and a recorded time."""
 
-from __future__ import annotations
-
 import json
 import shutil
 import signal

@@ -3,8 +3,6 @@
 The key starts from the built file, which covers the sources, features, included files and the compiler.
 """
 
-from __future__ import annotations
-
 import configparser
 import hashlib
 import json

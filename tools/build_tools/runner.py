@@ -1,7 +1,5 @@
 """Runs many suites, two at a time, and remembers which have passed with which inputs."""
 
-from __future__ import annotations
-
 import math
 import os
 import shutil

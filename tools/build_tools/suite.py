@@ -1,7 +1,5 @@
 """The entries of tests/suites.ini, which describes their fields."""
 
-from __future__ import annotations
-
 import configparser
 import os
 from dataclasses import dataclass

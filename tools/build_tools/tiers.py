@@ -1,7 +1,5 @@
 """Runs one tier of the Rust tests, and skips each program whose tests have all passed with the same inputs."""
 
-from __future__ import annotations
-
 import json
 import os
 from collections.abc import Sequence

@@ -5,7 +5,7 @@ import inspect
 import io
 import re
 from dataclasses import is_dataclass
-from datetime import datetime, timezone
+from datetime import UTC, datetime
 from pathlib import Path, PureWindowsPath
 
 import numpy
@@ -65,7 +65,7 @@ def test_every_argument_of_every_public_method_refuses_a_wrong_type(client, repo
         "plan": repository.plan_erasure("a"),
         "ref": main,
         "starts": None,
-        "time": datetime.now(timezone.utc),
+        "time": datetime.now(UTC),
     }
     # Without these, the argument has no meaning.
     needs = {"content_type": {"mode": "w"}, "metadata": {"mode": "w"}}

@@ -54,5 +54,8 @@ def test_the_warning_names_no_file_that_the_user_may_not_list(lake, repository, 
     fill(main, ["teams"])
     fill(job, ["teams/ml/a"])
     made = lake.run("token", "writer", "--repo", repository.name, "--path", "teams/ml/", "-o", "json")
-    with braid.Client(token=json.loads(made)["token"]) as client, pytest.warns(RuntimeWarning, match="hide a directory"):
+    with (
+        braid.Client(token=json.loads(made)["token"]) as client,
+        pytest.warns(RuntimeWarning, match="hide a directory"),
+    ):
         client.repository(repository.name).branch("main").merge("job", prefer="source")

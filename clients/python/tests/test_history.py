@@ -1,7 +1,7 @@
 """Repositories, refs, commits and the change feed."""
 
 import json
-from datetime import datetime, timezone
+from datetime import UTC, datetime
 
 import pytest
 from lakes import contents
@@ -57,7 +57,7 @@ def test_commits_logs_and_diffs(repository, main):
 def test_a_branch_is_read_as_of_a_time(repository, main, fs) -> None:
     main.write("a", b"old")
     first = main.commit("First")
-    then = datetime.now(timezone.utc)
+    then = datetime.now(UTC)
     main.write("a", b"new")
     main.commit("Second")
     for name in (f"main@{{{then.isoformat()}}}", f"main@..{then:%Y%m%dT%H%M%S.%fZ}"):

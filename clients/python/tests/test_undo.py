@@ -1,6 +1,6 @@
 """Undoing changes, the reflog, and reading a branch as of a time."""
 
-from datetime import date, datetime, timedelta, timezone
+from datetime import UTC, date, datetime, timedelta, timezone
 
 import pytest
 from lakes import contents
@@ -86,20 +86,20 @@ def test_a_list_has_the_last_activity_of_each_branch(repository, main):
     head = commit(main, a="1")
     idle, busy = repository.branch_details()
     assert (idle.name, busy.name, busy.commit) == ("idle", "main", head.id)
-    assert idle.last_activity <= busy.last_activity <= datetime.now(timezone.utc)
+    assert idle.last_activity <= busy.last_activity <= datetime.now(UTC)
 
 
 def test_a_branch_is_read_as_of_a_time_in_any_zone(repository, main):
     first = commit(main, a="1")
     then = next(repository.reflog(main)).time
     commit(main, a="2")
-    for zone in [timezone.utc, timezone(timedelta(hours=-5))]:
+    for zone in [UTC, timezone(timedelta(hours=-5))]:
         earlier = main.as_of(then.astimezone(zone))
         assert (earlier.head(), contents(earlier)) == (first, {"a": b"1"})
     main.rollback(earlier)
     assert main.read("a") == b"1"
     with pytest.raises(braid.InvalidArgumentError):
-        main.as_of(datetime(2001, 1, 1, tzinfo=timezone.utc)).head()
+        main.as_of(datetime(2001, 1, 1, tzinfo=UTC)).head()
 
 
 @pytest.mark.parametrize(("time", "words"), [(datetime(2027, 1, 1), "ambiguous"), (date(2027, 1, 1), "datetime")])

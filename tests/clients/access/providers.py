@@ -72,7 +72,7 @@ class Provider:
         self.server = ThreadingHTTPServer(("127.0.0.1", 0), Handler)
         self.url = self.iss = f"http://127.0.0.1:{self.server.server_port}"
 
-    def __enter__(self) -> "Provider":
+    def __enter__(self) -> Provider:
         threading.Thread(target=self.server.serve_forever, daemon=True).start()
         return self
 

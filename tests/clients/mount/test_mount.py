@@ -12,7 +12,7 @@ import threading
 import time
 import urllib.request
 from contextlib import contextmanager
-from datetime import datetime, timezone
+from datetime import UTC, datetime
 from functools import partial
 
 import pytest
@@ -239,7 +239,7 @@ def test_a_program_runs_and_df_shows_the_cache(lake):
 def test_a_branch_is_mounted_as_of_a_time_but_not_followed(lake, tmp_path) -> None:
     lake.run("repo", "create", "past")
     lake.commit("past/main", {"a": b"old"})
-    then = f"past/main@{{{datetime.now(timezone.utc).isoformat()}}}/"
+    then = f"past/main@{{{datetime.now(UTC).isoformat()}}}/"
     lake.commit("past/main", {"a": b"new"})
     assert "only a branch" in lake.run("mount", f"braid://{then}", tmp_path, "--follow", succeeds=False)
     with lake.mount(then) as folder:

@@ -3,7 +3,7 @@
 import random
 import subprocess
 import time
-from datetime import datetime, timedelta, timezone
+from datetime import UTC, datetime, timedelta
 
 import botocore.exceptions
 import pytest
@@ -60,7 +60,7 @@ def test_a_copy_of_the_bucket_is_read_once_it_is_declared_and_later_changes_are_
 
 def test_a_copy_cannot_be_declared_for_the_future(lake):
     def declare(minutes):
-        time = datetime.now(timezone.utc) + timedelta(minutes=minutes)
+        time = datetime.now(UTC) + timedelta(minutes=minutes)
         lake.rest("POST", "metadata", json={"metadata": {".braid.storage.copied-at": time.isoformat()}})
 
     lake.write(LARGE, 5 * MIB)

@@ -5,7 +5,7 @@ import random
 import string
 import struct
 import zlib
-from datetime import date, datetime, timezone
+from datetime import UTC, date, datetime
 from decimal import Decimal
 
 import pyarrow as pa
@@ -221,7 +221,7 @@ def test_delta_updates_and_deletes(review):
 
 
 def test_partition_values_equal_the_same_values_in_files(review):
-    values = [7, True, date(2026, 1, 31), datetime(2026, 1, 31, 1, 2, 3, 4, timezone.utc), Decimal("1.50"), "a/b c%"]
+    values = [7, True, date(2026, 1, 31), datetime(2026, 1, 31, 1, 2, 3, 4, UTC), Decimal("1.50"), "a/b c%"]
     data = pa.table({"id": [1, 2]} | {f"c{index}": [value, None] for index, value in enumerate(values)})
     table = Delta(review)
     table.append(data)

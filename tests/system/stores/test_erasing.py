@@ -3,7 +3,7 @@
 import json
 import os
 import subprocess
-from datetime import datetime, timedelta, timezone
+from datetime import UTC, datetime, timedelta
 
 import boto3
 import pytest
@@ -115,7 +115,7 @@ def test_locks_are_named_and_not_bypassed_and_a_second_erasure_takes_what_was_re
     found = sorted(versions(minio, "locked", "people/data/")[0], key=lambda item: item["Size"])
     _, held, retained = [{"Bucket": "locked", "Key": item["Key"], "VersionId": item["VersionId"]} for item in found]
     minio.put_object_legal_hold(**held, LegalHold={"Status": "ON"})
-    tomorrow = datetime.now(timezone.utc) + timedelta(days=1)
+    tomorrow = datetime.now(UTC) + timedelta(days=1)
     minio.put_object_retention(**retained, Retention={"Mode": "GOVERNANCE", "RetainUntilDate": tomorrow})
 
     for locked in ([held, retained], [retained]):

@@ -10,11 +10,9 @@ import re
 from collections.abc import Callable, Iterable
 from contextlib import suppress
 from pathlib import PurePath
-from typing import Any, TypeVar
+from typing import Any
 
 from braid.errors import ArgumentTypeError, InvalidArgumentError
-
-T = TypeVar("T")
 
 PathLike = str | os.PathLike[str]
 Paths = PathLike | Iterable[PathLike]
@@ -30,7 +28,7 @@ def wrong_type(value: object, name: str, wanted: str, way_out: str = "") -> Argu
     return ArgumentTypeError(f"{name} must be {wanted}, but is {found}{way_out and ': '}{way_out}", subject=name)
 
 
-def optional(convert: Callable[[Any, str], T], value: object, name: str) -> T | None:
+def optional[T](convert: Callable[[Any, str], T], value: object, name: str) -> T | None:
     return None if value is None else convert(value, name)
 
 
@@ -86,7 +84,7 @@ def as_local_path(value: object, name: str) -> str:
     return path
 
 
-def as_list(convert: Callable[[Any, str], T], values: object, name: str) -> list[T]:
+def as_list[T](convert: Callable[[Any, str], T], values: object, name: str) -> list[T]:
     """Takes one string or `Path` as one item, and not as its letters."""
     if isinstance(values, str | bytes | os.PathLike):
         return [convert(values, name)]
@@ -177,7 +175,7 @@ def as_number(value: object, name: str) -> float:
     return float(value)
 
 
-def as_choice(value: T, name: str, choices: Iterable[str]) -> T:
+def as_choice[T](value: T, name: str, choices: Iterable[str]) -> T:
     *others, last = choices = list(choices)
     wanted = f"{', '.join(map(repr, others))} or {last!r}"
     if not isinstance(value, str):
@@ -187,7 +185,7 @@ def as_choice(value: T, name: str, choices: Iterable[str]) -> T:
     return value
 
 
-def as_function(value: T, name: str) -> T | None:
+def as_function[T](value: T, name: str) -> T | None:
     """Takes `False` for none, as in `progress=verbose and print`."""
     if value is None or value is False:
         return None

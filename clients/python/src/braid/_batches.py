@@ -4,7 +4,6 @@ from collections import deque
 from collections.abc import Callable, Iterable, Iterator
 from contextlib import suppress
 from functools import partial
-from typing import TypeVar
 
 from braid import _upload
 from braid._connection import Place
@@ -13,9 +12,6 @@ from braid._transaction import Transaction, stage
 from braid._upload import Target
 from braid._warnings import held_in, warn
 from braid.v1 import object_pb2
-
-T = TypeVar("T")
-R = TypeVar("R")
 
 # The server asks the store about each upload that it stages, so the last batch is a wait that nothing hides.
 _FILES = 128
@@ -45,7 +41,7 @@ def stage_all(
         pass
 
 
-def _batches(items: Iterable[T], size: Callable[[T], int]) -> Iterator[list[T]]:
+def _batches[T](items: Iterable[T], size: Callable[[T], int]) -> Iterator[list[T]]:
     batch: list[T] = []
     total = 0
     for item in items:
@@ -58,7 +54,7 @@ def _batches(items: Iterable[T], size: Callable[[T], int]) -> Iterator[list[T]]:
         yield batch
 
 
-def _overlapping(call: Callable[[T], R], items: Iterable[T], most: int) -> Iterator[R]:
+def _overlapping[T, R](call: Callable[[T], R], items: Iterable[T], most: int) -> Iterator[R]:
     """Yields the results of calls, of which `most` run at once. Their warnings are given in this thread.
 
     After an error it waits for the other calls, so that nothing is staged once the caller has that error.

@@ -5,7 +5,7 @@ import threading
 from collections.abc import Iterator, Mapping
 from contextlib import contextmanager
 from dataclasses import replace
-from datetime import datetime, timezone
+from datetime import UTC, datetime
 from pathlib import Path
 from typing import IO, Any, Literal, overload
 
@@ -53,7 +53,7 @@ class Branch(Ref):
         self._owner: int | None = None
 
     @contextmanager
-    def transaction(self) -> Iterator["Branch"]:
+    def transaction(self) -> Iterator[Branch]:
         """Stages the changes of a `with` block together at its end, or none if it raises. Reads do not see them before.
 
         They are those made through this object by this thread, and through the yielded object by any thread.
@@ -426,7 +426,7 @@ class Branch(Ref):
         if time.utcoffset() is None:
             message = f"the time {time} is ambiguous, because it has no time zone: pass tzinfo, or call astimezone()"
             raise InvalidArgumentError(message)
-        in_utc = time.astimezone(timezone.utc).isoformat().replace("+00:00", "Z")
+        in_utc = time.astimezone(UTC).isoformat().replace("+00:00", "Z")
         return Ref(replace(self._place, reference=f"{self.name}@{{{in_utc}}}"))
 
     def _merge_request(

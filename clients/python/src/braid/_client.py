@@ -63,7 +63,7 @@ class Client:
         # fsspec reuses a file system whose arguments print alike, so clients with other credentials must not.
         return f"Client('{','.join(self._connection.settings.endpoints)}', id={self._connection.fingerprint()})"
 
-    def __enter__(self) -> "Client":
+    def __enter__(self) -> Client:
         return self
 
     def __exit__(self, *_: object) -> None:

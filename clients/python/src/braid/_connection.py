@@ -33,7 +33,7 @@ class Connection:
             return ()
         return (("braid-prefer-cache", "1"), *([("braid-zone", self.zone)] if self.zone else []))
 
-    def over(self, http: Http) -> "Connection":
+    def over(self, http: Http) -> Connection:
         """Returns a connection that shares all but the way to the object store."""
         other = object.__new__(Connection)
         vars(other).update(vars(self), http=http)
@@ -58,6 +58,6 @@ class Place:
     def address(self, path: str = "") -> str:
         return f"braid://{self.repository}/{self.reference}/{path}"
 
-    def at_head(self) -> "Place":
+    def at_head(self) -> Place:
         """Returns a branch without its uncommitted changes."""
         return replace(self, reference=f"{self.reference}@")

@@ -51,7 +51,7 @@ class Download:
         self._origin: Origin | None = None
 
     @staticmethod
-    def of(place: Place, path: str, answer: Answer | None = None) -> "Download":
+    def of(place: Place, path: str, answer: Answer | None = None) -> Download:
         """Returns the version that is at the path now, or the one that a bulk lookup has found."""
         found = answer() if answer else request_url(place, path, INLINE + place.connection.cache_headers())
         return Download(place, found.object, found.url, found.expires_at.seconds)

@@ -6,10 +6,10 @@ import re
 from collections.abc import Iterator
 from contextlib import contextmanager, suppress
 from contextvars import ContextVar
-from datetime import datetime, timezone
+from datetime import UTC, datetime
 from functools import partial
 from glob import has_magic
-from typing import Any, TypeVar
+from typing import Any, Self
 
 from fsspec.spec import AbstractFileSystem
 
@@ -30,8 +30,6 @@ from braid.errors import (
     NotFoundError,
     PermissionDeniedError,
 )
-
-Fs = TypeVar("Fs", bound="_Listing")
 
 # The transactions that the running code is inside of. asyncio passes them on to its tasks and their threads.
 surrounding: ContextVar[tuple[tuple[str, Transaction], ...]] = ContextVar("braid_transactions", default=())
@@ -75,7 +73,7 @@ class _Listing(AbstractFileSystem):  # type: ignore[misc]
         modified: datetime | None = at.info().get("mtime")
         if not modified and at.path and (marker := at.child("").entry()):
             return time_of(marker.mtime)
-        return modified or datetime.fromtimestamp(0, timezone.utc)
+        return modified or datetime.fromtimestamp(0, UTC)
 
     def ls(self, path: str, detail: bool = True, **_: Any) -> list[Any]:
         path, detail = as_name(path, "path"), as_bool(detail, "detail")
@@ -154,7 +152,7 @@ class _Listing(AbstractFileSystem):  # type: ignore[misc]
         below = ((each[len(name) :], info) for each, info in view.find(name, None, withdirs, detail=True).items())
         return {name + rest: info for rest, info in below if rest.count("/") <= (maxdepth or 0) and "//" not in rest}
 
-    def _in_one_state(self: Fs, paths: list[str], keeps_versions: bool = True) -> Fs:
+    def _in_one_state(self, paths: list[str], keeps_versions: bool = True) -> Self:
         """Returns a view of the file system for one operation, which reads these paths or patterns in several steps."""
         if self._reading:
             return self
@@ -163,7 +161,7 @@ class _Listing(AbstractFileSystem):  # type: ignore[misc]
             repository, reference, inside = f"{before_wildcard(self._strip_protocol(path))}//".split("/", 2)
             place, prefix = Place(self.client._connection, repository, reference), inside[:-2]
             prefixes[place] = os.path.commonprefix([prefixes.get(place, prefix), prefix])
-        view: Fs = object.__new__(type(self))
+        view: Self = object.__new__(type(self))
         view.__dict__ = self.__dict__ | {"_reading": Reading(prefixes, keeps_versions)}
         return view
 

@@ -2,7 +2,7 @@
 
 from collections.abc import Callable
 from glob import has_magic
-from typing import Any, TypeVar
+from typing import Any, Self
 
 from braid import _fs_places, _moves
 from braid._arguments import as_bool
@@ -14,8 +14,6 @@ from braid.errors import (
     InvalidArgumentError,
     NotFoundError,
 )
-
-Fs = TypeVar("Fs", bound="_Patterns")
 
 
 class _Patterns(_Listing):
@@ -39,7 +37,7 @@ class _Patterns(_Listing):
             raise NotFoundError(f"no file matches '{path}'", subject=str(path))
         return sorted(found)
 
-    def _for_reading(self: Fs, path: str | list[str], recursive: bool, in_one_step: int = BATCH_PATHS) -> Fs:
+    def _for_reading(self, path: str | list[str], recursive: bool, in_one_step: int = BATCH_PATHS) -> Self:
         """Returns a view of one state, unless the paths are only as many plain names as the caller reads at once."""
         paths = listed(path)
         return self._in_one_state(paths) if len(paths) > in_one_step or _expands(paths, recursive) else self

@@ -46,7 +46,7 @@ class Origin(NamedTuple):
     store_etag: str = ""
 
     @staticmethod
-    def ask(place: Place, entry: object_pb2.Object) -> "Origin":
+    def ask(place: Place, entry: object_pb2.Object) -> Origin:
         """Asks the server."""
         request = object_pb2.GetDownloadUrlRequest(
             repository=place.repository, reference=place.reference, path=entry.path, with_origin=True
@@ -63,7 +63,7 @@ class Origin(NamedTuple):
         return Origin._of_repository(place, entry)
 
     @staticmethod
-    def _of_repository(place: Place, entry: object_pb2.Object) -> "Origin":
+    def _of_repository(place: Place, entry: object_pb2.Object) -> Origin:
         """A repository knows of all copies except replicas."""
         call, name = place.connection.rpc.call, place.repository
         repository = call(repository_pb2.GetRepositoryRequest(repository=name), repository_pb2.Repository)

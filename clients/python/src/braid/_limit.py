@@ -5,14 +5,10 @@ import sys
 from collections.abc import Callable, Iterable, Iterator
 from contextlib import contextmanager, suppress
 from dataclasses import replace
-from typing import TypeVar
 
 from braid._connection import Place
 from braid._parallel import as_completed
 from braid._window import Window
-
-T = TypeVar("T")
-R = TypeVar("R")
 
 # Each file in flight has a thread. More of them would only wait for the interpreter's lock.
 _SMALL_FILES = 128
@@ -39,7 +35,9 @@ class Limit:
         self.place = replace(place, connection=place.connection.over(self._window))
 
     @contextmanager
-    def running(self, work: Callable[[T], R], items: Iterable[T], weight: Callable[[T], int]) -> Iterator[Iterator[R]]:
+    def running[T, R](
+        self, work: Callable[[T], R], items: Iterable[T], weight: Callable[[T], int]
+    ) -> Iterator[Iterator[R]]:
         """Gives the block the results as they come. No work outlives the block."""
         results = as_completed(work, items, self._files, weight, self._bytes, self._window.stop)
         try:

@@ -88,7 +88,7 @@ class Order:
         """Returns the rank's indexes into the places. Those past their end stand for those at their start."""
         return _share(self._of_all_ranks(), self.rank, self.world_size)
 
-    def after(self, epoch: int, stages: Sequence[Stage]) -> "Order":
+    def after(self, epoch: int, stages: Sequence[Stage]) -> Order:
         """Returns the order of the samples that no rank delivered in the stages."""
         order = self
         for stage in stages:

@@ -8,12 +8,8 @@ import threading
 from collections import deque
 from collections.abc import Callable, Generator, Iterable
 from queue import SimpleQueue
-from typing import Generic, TypeVar
 
 from braid.errors import InvalidArgumentError, UnsupportedError
-
-T = TypeVar("T")
-R = TypeVar("R")
 
 # Items that are taken ahead for each thread, and how many while a slow one is the next: it must not stop the others.
 _AHEAD = 4
@@ -21,7 +17,7 @@ _MOST_AHEAD = 16
 _AHEAD_BYTES = 256 << 20
 
 
-class _Task(Generic[T, R]):
+class _Task[T, R]:
     result: R
 
     def __init__(self, item: T, size: int) -> None:
@@ -31,7 +27,7 @@ class _Task(Generic[T, R]):
         self.unfinished.acquire()
 
 
-class _Pool(Generic[T, R]):
+class _Pool[T, R]:
     def __init__(self, work: Callable[[T], R], most_threads: int) -> None:
         self.tasks: deque[_Task[T, R]] = deque()
         self.held_bytes = 0
@@ -101,7 +97,7 @@ class _Pool(Generic[T, R]):
         return self.tasks.popleft()
 
 
-class _UnorderedPool(_Pool[T, R]):
+class _UnorderedPool[T, R](_Pool[T, R]):
     def __init__(self, work: Callable[[T], R], most_threads: int) -> None:
         super().__init__(work, most_threads)
         self._finished: SimpleQueue[_Task[T, R]] = SimpleQueue()
@@ -119,9 +115,9 @@ class _UnorderedPool(_Pool[T, R]):
         return task
 
 
-def in_order(
+def in_order[T, R](
     work: Callable[[T], R], items: Iterable[T], threads: int, size: Callable[[T], int] = lambda _: 0
-) -> Generator[R, None, None]:
+) -> Generator[R]:
     """Yields the result for each item. The first error ends it, once the work in progress has ended.
 
     `size` is the memory that the result of an item will take, in bytes.
@@ -148,14 +144,14 @@ def in_order(
         pool.stop()
 
 
-def as_completed(
+def as_completed[T, R](
     work: Callable[[T], R],
     items: Iterable[T],
     threads: int,
     size: Callable[[T], int],
     most_bytes: int,
     interrupt: Callable[[], None],
-) -> Generator[R, None, None]:
+) -> Generator[R]:
     """Yields results as they come. The sizes of the items in progress add up to at most `most_bytes`.
 
     The first error ends it. The caller must close it, which calls `interrupt` and waits for the work in progress.
@@ -177,7 +173,7 @@ def as_completed(
         pool.join()
 
 
-def beside(work: Callable[[], R]) -> Callable[[], R]:
+def beside[R](work: Callable[[], R]) -> Callable[[], R]:
     """Begins work in another thread. The returned function waits for its result, and is called at most once."""
     pool: _Pool[None, R] = _Pool(lambda _: work(), 1)
     try:

@@ -77,11 +77,11 @@ class Location(NamedTuple):
     def pending(self) -> PendingPaths:
         return self.transaction.pending(self.place) if self.transaction else _UNCHANGED
 
-    def at(self, path: str) -> "Location":
+    def at(self, path: str) -> Location:
         """Returns another path of the same ref."""
         return Location(self.place, path, transaction=self.transaction, reading=self.reading)
 
-    def child(self, name: str) -> "Location":
+    def child(self, name: str) -> Location:
         return self.at(self.prefix + name)
 
     def entry(self) -> object_pb2.Object | None:

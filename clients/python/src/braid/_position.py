@@ -19,7 +19,7 @@ class Position:
     stages: tuple[Stage, ...] = ()
 
     @staticmethod
-    def parse(saved: Mapping[str, Any]) -> "Position":
+    def parse(saved: Mapping[str, Any]) -> Position:
         stages = (
             Stage(stage["world_size"], stage["workers"], tuple(Pass(*each) for each in stage["passes"]))
             for stage in (*saved.get("earlier", ()), saved)
@@ -31,13 +31,13 @@ class Position:
         *earlier, last = (stage._asdict() | {"passes": [list(each) for each in stage.passes]} for stage in self.stages)
         return ({"format": 2, "earlier": earlier} if earlier else {"format": 1}) | {"epoch": self.epoch} | last
 
-    def continued_by(self, world_size: int, workers: int) -> "Position":
+    def continued_by(self, world_size: int, workers: int) -> Position:
         """Returns the same position, with a last stage of so many ranks and workers."""
         if self.stages and self.stages[-1][:2] == (world_size, workers):
             return self
         return replace(self, stages=(*self.stages, Stage(world_size, workers, ())))
 
-    def after(self, latest: Pass) -> "Position":
+    def after(self, latest: Pass) -> Position:
         *earlier, last = self.stages
         return replace(self, stages=(*earlier, last._replace(passes=(*last.passes, latest))))
 

@@ -3,13 +3,10 @@
 import os
 from collections.abc import Callable, Iterable, Iterator
 from dataclasses import dataclass
-from typing import TypeVar
 
 from braid._arguments import as_path_or_root
 from braid._listing import directory
 from braid._warnings import warn
-
-T = TypeVar("T")
 
 
 @dataclass(frozen=True)
@@ -23,7 +20,7 @@ class Prefix:
         """The text for a call that selects no single object."""
         return directory(self.text) if self.is_path else self.text
 
-    def select(self, items: Iterable[T], path_of: Callable[[T], str], *, is_sorted: bool = True) -> Iterator[T]:
+    def select[T](self, items: Iterable[T], path_of: Callable[[T], str], *, is_sorted: bool = True) -> Iterator[T]:
         """Yields what it means among the results for `text`. Warns if a string was probably meant as a directory."""
         if self.text == directory(self.text):
             return iter(items)
@@ -34,7 +31,7 @@ class Prefix:
         for _ in self.select(paths, str):
             pass
 
-    def _inside(self, items: Iterable[T], path_of: Callable[[T], str], is_sorted: bool) -> Iterator[T]:
+    def _inside[T](self, items: Iterable[T], path_of: Callable[[T], str], is_sorted: bool) -> Iterator[T]:
         for item in items:
             following = self._following(path_of(item))
             if following in ("", "/"):
@@ -42,7 +39,7 @@ class Prefix:
             elif is_sorted and following > "/":
                 return
 
-    def _with_hint(self, items: Iterable[T], path_of: Callable[[T], str]) -> Iterator[T]:
+    def _with_hint[T](self, items: Iterable[T], path_of: Callable[[T], str]) -> Iterator[T]:
         rest, has_directory, neighbour = iter(items), False, ""
         for item in rest:
             following = self._following(path := path_of(item))

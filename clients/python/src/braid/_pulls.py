@@ -101,11 +101,11 @@ class PullRequest:
         """Reads its approvals, also those of earlier commits."""
         return self._approvals(check_pb2.ListApprovalsRequest(repository=self._place.repository, id=self.id))
 
-    def close(self) -> "PullRequest":
+    def close(self) -> PullRequest:
         """Closes it without a merge, and returns its new state."""
         return self._set_status(pull_pb2.PULL_REQUEST_STATUS_CLOSED)
 
-    def reopen(self) -> "PullRequest":
+    def reopen(self) -> PullRequest:
         """Opens a closed pull request again, and returns its new state."""
         return self._set_status(pull_pb2.PULL_REQUEST_STATUS_OPEN)
 
@@ -115,7 +115,7 @@ class PullRequest:
         found = self._place.connection.rpc.call(request, check_pb2.Approvals).approvals
         return [Approval(one.user, one.commit_id, one.current, time_of(one.approved_at)) for one in found]
 
-    def _set_status(self, status: pull_pb2.PullRequestStatus) -> "PullRequest":
+    def _set_status(self, status: pull_pb2.PullRequestStatus) -> PullRequest:
         request = pull_pb2.UpdatePullRequestRequest(repository=self._place.repository, id=self.id, status=status)
         return pull_request_of(self._place, self._place.connection.rpc.call(request, pull_pb2.PullRequest))
 

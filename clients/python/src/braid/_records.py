@@ -1,7 +1,7 @@
 """What calls return. Times are in UTC."""
 
 from dataclasses import dataclass, field
-from datetime import datetime, timedelta, timezone
+from datetime import UTC, datetime, timedelta
 from typing import IO, Literal
 
 from google.protobuf.timestamp_pb2 import Timestamp
@@ -149,7 +149,7 @@ class Job:
 
 
 def time_of(stamp: Timestamp) -> datetime:
-    return stamp.ToDatetime(timezone.utc)
+    return stamp.ToDatetime(UTC)
 
 
 def object_of(place: Place, entry: object_pb2.Object) -> Object:

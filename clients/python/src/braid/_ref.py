@@ -66,7 +66,7 @@ class Ref:
         request = commit_pb2.GetCommitRequest(repository=self._place.repository, reference=self.name)
         return commit_of(self._place.connection.rpc.call(request, commit_pb2.Commit))
 
-    def pin(self) -> "Ref":
+    def pin(self) -> Ref:
         """Returns the commit that it names now as a ref, which never changes."""
         return Ref(replace(self._place, reference=self.head().id))
 
@@ -161,7 +161,7 @@ class Ref:
         )
         return self._log(request, named)
 
-    def diff(self, other: "RefLike", prefix: PathLike = "", *, merge: bool = False) -> Iterator[Change]:
+    def diff(self, other: RefLike, prefix: PathLike = "", *, merge: bool = False) -> Iterator[Change]:
         """Yields the changes from this ref's commit to the other's. With `merge`, from their merge base to the other's.
 
         A branch stands for its head, with a warning if it has uncommitted changes. `other="main$"` includes those.
@@ -171,7 +171,7 @@ class Ref:
 
     def diff_rows(
         self,
-        other: "RefLike",
+        other: RefLike,
         path: PathLike,
         *,
         key: Sequence[str] = (),

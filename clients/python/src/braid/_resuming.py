@@ -5,7 +5,7 @@ import math
 from collections.abc import Callable, Generator, Hashable, Iterator, Sequence
 from contextlib import closing
 from dataclasses import dataclass
-from typing import Any, Generic, TypeVar
+from typing import Any
 
 from google.protobuf.message import Message
 
@@ -15,14 +15,12 @@ from braid._retries import Retries
 from braid._rpc import SNAPSHOT, Headers, Rpc
 from braid.errors import BraidError, ExpiredError
 
-T = TypeVar("T", bound=Message)
-
 # A shorter list has arrived whole before its reader sees an item, so it needs no commit to fall back on.
 _LONG_ITEMS = 100
 
 
 @dataclass(frozen=True)
-class Shape(Generic[T]):
+class Shape[T: Message]:
     """A kind of list. `describe` tells items apart, and `after` gives the request's field that goes on behind one.
 
     A list without `after` comes in pages, and any other as a stream.
@@ -45,7 +43,7 @@ class _Digest:
         self.hash.update("".join([f"{self._describe(item)}\n" for item in items]).encode())
 
 
-class OneState(Generic[T]):
+class OneState[T: Message]:
     """The items of one state of a ref, without a gap or a repeat.
 
     A list that breaks goes on behind its last item, if the ref is a commit or the server still has the snapshot.
@@ -95,7 +93,7 @@ class OneState(Generic[T]):
         if not (self._is_fixed and self._after):
             self._given.add(batch)
 
-    def _rest(self) -> Generator[Sequence[T], None, None]:
+    def _rest(self) -> Generator[Sequence[T]]:
         if self._after and (self._is_fixed or self._snapshot):
             with closing(self._open(self._after)) as batches:
                 yield from batches
@@ -114,7 +112,7 @@ class OneState(Generic[T]):
             yield rest
             yield from batches
 
-    def _open(self, after: str) -> Generator[Sequence[T], None, None]:
+    def _open(self, after: str) -> Generator[Sequence[T]]:
         rpc, request, shape = self._place.connection.rpc, self._request, self._shape
         if not shape.after:
             request.page_token = ""

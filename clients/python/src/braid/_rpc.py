@@ -16,7 +16,7 @@ from contextlib import closing
 from functools import cache
 from itertools import count
 from pathlib import Path
-from typing import Any, TypeVar
+from typing import Any
 from urllib.parse import urlsplit
 
 import grpc
@@ -30,7 +30,6 @@ from braid._warnings import warn
 from braid.errors import BraidError, ExpiredError, UnsupportedError
 from braid.v1._time_limits import LONG_REQUESTS, LONG_SECONDS, SHORT_SECONDS
 
-R = TypeVar("R", bound=Message)
 Headers = tuple[tuple[str, str], ...]
 
 SNAPSHOT = "braid-snapshot"
@@ -67,18 +66,18 @@ class Rpc:
         self._open_streams: defaultdict[tuple[int, str, int], set[Any]] = defaultdict(set)
         self._failures = 0
 
-    def call(self, request: Any, response: type[R], headers: Headers = ()) -> R:
+    def call[R: Message](self, request: Any, response: type[R], headers: Headers = ()) -> R:
         """Makes a call. A change gets one request id for all its attempts, so that it is made once."""
         is_write = hasattr(request, "request_id")
         if is_write:
             request.request_id = uuid.uuid4().hex
         return self._call_with_retries(request, response, headers, is_write=is_write, is_repeatable=True)
 
-    def change_once(self, request: Message, response: type[R]) -> R:
+    def change_once[R: Message](self, request: Message, response: type[R]) -> R:
         """Makes a change that has no request id. It is sent again only if it has certainly not happened."""
         return self._call_with_retries(request, response, (), is_write=True, is_repeatable=False)
 
-    def pages(self, request: Any, response: type[R], headers: Headers = ()) -> Iterator[R]:
+    def pages[R: Message](self, request: Any, response: type[R], headers: Headers = ()) -> Iterator[R]:
         """Yields the pages of a list."""
         while True:
             page: Any = self.call(request, response, headers)
@@ -87,9 +86,9 @@ class Rpc:
                 return
             request.page_token = page.next_page_token
 
-    def stream(
+    def stream[R: Message](
         self, request: Message, response: type[R], advance: Callable[[R], bool] | None
-    ) -> Generator[R, None, None]:
+    ) -> Generator[R]:
         """Yields the batches of a stream that has no snapshot to keep to, and opens it again if it breaks.
 
         `advance` changes the request so that it goes on after a batch, and returns whether it could. Otherwise the
@@ -109,9 +108,9 @@ class Rpc:
                 if not (has_advanced and isinstance(error, ExpiredError)):
                     retries.wait_after(error)
 
-    def attempt_stream(
+    def attempt_stream[R: Message](
         self, request: Message, response: type[R], headers: Headers = ()
-    ) -> Generator[tuple[R, str], None, None]:
+    ) -> Generator[tuple[R, str]]:
         """Yields the batches of one call, each with the name of its snapshot if other nodes can read that."""
         endpoint = self._endpoint()
         try:
@@ -120,7 +119,7 @@ class Rpc:
         except grpc.RpcError as failure:
             raise self._failed(failure, endpoint, is_write=False) from None
 
-    def whole_stream(self, request: Any, response: type[R]) -> list[R]:
+    def whole_stream[R: Message](self, request: Any, response: type[R]) -> list[R]:
         """Returns the batches of the first attempt that does not break. A change gets one request id for all."""
         is_write = hasattr(request, "request_id")
         if is_write:
@@ -142,7 +141,7 @@ class Rpc:
     def __del__(self) -> None:
         _fork.inherited.extend(channel for key, channel in self._channels.items() if key[0] != os.getpid())
 
-    def _call_with_retries(
+    def _call_with_retries[R: Message](
         self, request: Message, response: type[R], headers: Headers, *, is_write: bool, is_repeatable: bool
     ) -> R:
         retries = Retries(self._attempts)

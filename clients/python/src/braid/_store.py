@@ -30,7 +30,7 @@ class Tag(NamedTuple):
     last_modified: str = ""
 
     @staticmethod
-    def of(headers: Mapping[str, str], address: str, checksum: str | None = None) -> "Tag":
+    def of(headers: Mapping[str, str], address: str, checksum: str | None = None) -> Tag:
         """S3 does, except with KMS keys or a customer's, and in directory buckets.
 
         Azure keeps an MD5 beside its ETag. That is the tag, unless the recorded `checksum` is no MD5.

@@ -80,7 +80,7 @@ class BraidTransaction(fsspec.transaction.Transaction):  # type: ignore[misc]
 class BraidFile(AbstractBufferedFile):  # type: ignore[misc]
     """One version of a file, for reading."""
 
-    def __init__(self, fs: "BraidFileSystem", at: Location, download: Download, **options: Any) -> None:
+    def __init__(self, fs: BraidFileSystem, at: Location, download: Download, **options: Any) -> None:
         self._download = download
         self._details = file_info(at.name, download.entry)
         self._options = options | {"checksum": download.entry.checksum}

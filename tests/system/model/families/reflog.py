@@ -1,7 +1,7 @@
 """Mistaken resets and deletions, and reading refs as of a time."""
 
 import os
-from datetime import datetime, timezone
+from datetime import UTC, datetime
 from time import sleep
 
 from harness.clock import HOUR
@@ -28,7 +28,7 @@ def note_moment(world: World, repository: Repository) -> None:
     moments = repository.part(Moments)
     refs = {name: branch.head for name, branch in repository.branches.items()} | repository.tags
     if not moments or moments[-1][1] != refs:
-        moments.append((datetime.fromtimestamp(world.clock.now(), timezone.utc).isoformat(), refs))
+        moments.append((datetime.fromtimestamp(world.clock.now(), UTC).isoformat(), refs))
         sleep(STORE_LAG)
 
 

@@ -5,7 +5,7 @@ from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 
 
 class Handler(BaseHTTPRequestHandler):
-    server: "Echo"
+    server: Echo
 
     def do_GET(self) -> None:
         self.server.paths.append(self.path)

@@ -49,7 +49,7 @@ class Glue:
         self.boto = boto3.client("glue", endpoint_url=self.url, **login)
         threading.Thread(target=self._server.serve_forever, args=[0.02]).start()
 
-    def __enter__(self) -> "Glue":
+    def __enter__(self) -> Glue:
         return self
 
     def __exit__(self, *_: object) -> None:
