@@ -4,7 +4,7 @@ set -euo pipefail
 cd "$(dirname "$0")/../../.."
 source tests/repository/lint/common.sh
 
-for tool in actionlint buf cargo-deny mypy npm ruff shellcheck; do has $tool || exit 0; done
+for tool in actionlint buf cargo-deny npm "python$(<.python-version)" ruff shellcheck; do has "$tool" || exit 0; done
 release=$(read_last_release)
 has_release "$release" || exit 0
 

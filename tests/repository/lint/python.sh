@@ -3,6 +3,7 @@
 set -euo pipefail
 cd "$(dirname "$0")/../../.."
 source tests/repository/lint/common.sh
+source tests/harness/suite.sh
 
 find_scripts python
 [ ${#scripts[@]} -gt 0 ] || exit 0
@@ -21,10 +22,11 @@ for file in "${scripts[@]}"; do
     *) sources+=("$file") ;;
   esac
 done
-if [ ${#sources[@]} -gt 0 ] && has mypy; then
+if [ ${#sources[@]} -gt 0 ] && has "python$python_version" "install Python $python_version"; then
+  use_python mypy
   # One file at a time: scripts in different folders may have the same name.
   for file in "${sources[@]}"; do
-    MYPYPATH=tests mypy --strict --ignore-missing-imports --follow-imports silent --no-error-summary \
+    MYPYPATH=tests "$venv/bin/mypy" --strict --ignore-missing-imports --follow-imports silent --no-error-summary \
       --cache-dir "$cache/braid-mypy" -- "$file" || status=1
   done
 fi
