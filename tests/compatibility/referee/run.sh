@@ -22,7 +22,7 @@ fail() {
 }
 
 require_tools() {
-    command -v go >/dev/null || fail "go is not on the PATH: install Go 1.21 or later"
+    command -v go >/dev/null || fail "go is not on the PATH: install Go 1.27"
     command -v sst_dump >/dev/null && command -v ldb >/dev/null && command -v curl >/dev/null && return
     [ "$(id -u)" = 0 ] || fail "sst_dump, ldb or curl is missing: install the Debian packages rocksdb-tools and curl"
     apt-get update -qq

@@ -182,7 +182,7 @@ func check(t *testing.T, state string, acknowledged map[string]bool) {
 	t.Helper()
 	found, balances := map[string]int{}, map[string]int{}
 	records := map[string]bool{}
-	for _, pair := range strings.Fields(state) {
+	for pair := range strings.FieldsSeq(state) {
 		key, value, _ := strings.Cut(pair, "=")
 		name, isTransfer := strings.CutPrefix(key, "transfer/")
 		if !isTransfer {

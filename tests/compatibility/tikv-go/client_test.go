@@ -76,7 +76,7 @@ func (c *theirs) begin(how way) *transaction.KVTxn {
 
 // Write puts pairs into a transaction, and locks their keys first if it is pessimistic.
 func write(txn *transaction.KVTxn, pairs string) error {
-	for _, pair := range strings.Fields(pairs) {
+	for pair := range strings.FieldsSeq(pairs) {
 		key, value, _ := strings.Cut(pair, "=")
 		if txn.IsPessimistic() {
 			lock := kv.NewLockCtx(txn.StartTS(), 5000, time.Now())

@@ -1,6 +1,6 @@
 module braid/referee/pebble
 
-go 1.21
+go 1.27
 
 require github.com/cockroachdb/pebble v0.0.0-20230106151110-65ff304d3d7a
 

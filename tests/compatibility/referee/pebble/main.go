@@ -11,6 +11,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"github.com/cockroachdb/pebble"
@@ -110,8 +111,7 @@ func checkScan(iterator sstable.Iterator, expected []record) error {
 
 // Seeks each key, from the last to the first so that no seek can be a step, and what comes right before and after it.
 func checkSeeks(iterator sstable.Iterator, expected []record) error {
-	for index := len(expected) - 1; index >= 0; index-- {
-		record := expected[index]
+	for index, record := range slices.Backward(expected) {
 		if err := checkSeek(iterator, record.key, expected[index:]); err != nil {
 			return err
 		}
