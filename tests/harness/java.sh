@@ -7,6 +7,17 @@ export SPARK_LOCAL_IP=127.0.0.1
 # These runs of Java end before its optimising compiler pays for itself.
 short_jvm=-XX:TieredStopAtLevel=1
 
+java_release=25
+
+# Makes Java 17 the JDK of this suite, for engines that cannot run on 25: Hadoop before 3.4.3 calls what Java 24 has disabled.
+use_java_17() {
+  local package=openjdk=17.0.18
+  JAVA_HOME=$(install_once java $package conda_install $package)/lib/jvm
+  export JAVA_HOME
+  PATH=$JAVA_HOME/bin:$PATH
+  java_release=17
+}
+
 # maven ARGUMENT…: runs one Maven at a time, because its local repository is not safe for concurrent downloads.
 maven() { MAVEN_OPTS="$short_jvm ${MAVEN_OPTS:-}" flock "$envs/maven.lock" mvn --quiet --batch-mode "$@" >&2; }
 
@@ -22,12 +33,12 @@ use_jars() {
 }
 
 # `path` warns of manifests in Hadoop's dependencies, which name jars that do not exist.
-run_javac() { javac "-J$short_jvm" -Xlint:all,-path -Werror -proc:none --release 17 -encoding UTF-8 -d "$1" -cp "${@:2}"; }
+run_javac() { javac "-J$short_jvm" -Xlint:all,-path -Werror -proc:none --release "$java_release" -encoding UTF-8 -d "$1" -cp "${@:2}"; }
 
 # add_classes VARIABLE FILE…: compiles the files if they have changed, and adds their classes to the class path in the variable.
 add_classes() {
   local classes
-  classes=$(install_once classes "${!1} $(cat "${@:2}")" run_javac "${!1}" "${@:2}")
+  classes=$(install_once classes "$java_release ${!1} $(cat "${@:2}")" run_javac "${!1}" "${@:2}")
   export "$1=$classes:${!1}"
 }
 

@@ -20,7 +20,7 @@ public final class Load {
 
   private Load() {}
 
-  public static void main(String[] unused) throws IOException {
+  static void main() throws IOException {
     Calls.serve((name, words) -> {
       Side side = SIDES.get(words.get(0));
       return switch (name) {

@@ -9,21 +9,16 @@ use_s3_tools() {
   PATH+=:$(install_once s3-tools "${packages[*]}" conda_install "${packages[@]}")/bin
 }
 
-# Exports JAVA_25, the folder of a JDK.
-use_java_25() {
-  JAVA_25=$(install_once java openjdk=25.0.2 conda_install openjdk=25.0.2)/lib/jvm
-  export JAVA_25
-}
-
 # Exports TRINO_CLASSES, the class path of Trino and of the program that runs its statements.
 use_trino() {
-  use_java_25
   use_jars TRINO_CLASSES "$engines/trino/pom.xml"
-  PATH=$JAVA_25/bin:$PATH add_classes TRINO_CLASSES "$engines/trino/Statements.java"
+  add_classes TRINO_CLASSES "$engines/trino/Statements.java"
 }
 
 # Exports FLINK_CLASSES, the class path of the Flink in `venv` with Iceberg, and FLINK_S3, the jar of its plug-in.
 use_flink() {
+  # The plug-in contains Hadoop 3.3.
+  use_java_17
   use_jars FLINK_S3 "$engines/flink/pom.xml" s3
   use_jars FLINK_CLASSES "$engines/flink/pom.xml" iceberg
   FLINK_CLASSES=$(printf '%s:' "$venv"/lib/python3*/site-packages/pyflink/lib/*.jar)$FLINK_CLASSES
@@ -32,9 +27,9 @@ use_flink() {
 
 # Exports KEYCLOAK_ARCHIVE, the file of its distribution.
 use_keycloak() {
-  local pom
-  use_java_25
+  local pom folder
   pom=$(cat "$engines/keycloak/pom.xml")
-  KEYCLOAK_ARCHIVE=$(echo "$(install_once keycloak "$pom" copy_jars "$pom")"/jars/*.tar.gz)
+  folder=$(install_once keycloak "$pom" copy_jars "$pom")
+  KEYCLOAK_ARCHIVE=$(echo "$folder"/jars/*.tar.gz)
   export KEYCLOAK_ARCHIVE
 }

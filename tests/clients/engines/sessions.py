@@ -19,10 +19,10 @@ class SqlError(Exception):
 
 
 @contextmanager
-def session(folder, java, classes, *options, variables=None):
+def session(folder, classes, *options, variables=None):
     """Starts the engine, and yields a function that runs a statement and returns its first column as texts."""
     log = folder / "engine.log"
-    command = [java, "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-Xmx2g", f"-Djava.io.tmpdir={folder}", *options]
+    command = ["java", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-Xmx2g", f"-Djava.io.tmpdir={folder}", *options]
     own = os.environ | {"CLASSPATH": classes, **(variables or {})}
     pipes = {"stdin": subprocess.PIPE, "stdout": subprocess.PIPE, "text": True}
     with (

@@ -18,7 +18,6 @@ SHORT_RUN = ("-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC")
 def java(cluster, *arguments, classes=()):
     """Returns a command that keeps its temporary files in the cluster's folder."""
     properties = {
-        "file.encoding": "UTF-8",
         "java.io.tmpdir": cluster.folder,
         "hadoop.tmp.dir": cluster.folder / "hadoop",
         "test.build.data": cluster.folder / "local",

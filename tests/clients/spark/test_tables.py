@@ -1,8 +1,7 @@
 """Writers on two branches at once, and what a merge makes of their work: Delta Lake, Iceberg and DuckDB."""
 
-import subprocess
 from concurrent.futures import ThreadPoolExecutor
-from pathlib import Path
+from importlib import resources
 
 import pyarrow
 import pytest
@@ -155,10 +154,8 @@ def test_iceberg(lake, branches, tmp_path):
 
 def test_duckdb(lake, branches):
     import duckdb
-    import duckdb_ext
 
-    folder = Path(duckdb_ext.__path__[0]) / "extensions"
-    (extension,) = folder.glob(f"v{duckdb.__version__}/*/httpfs.duckdb_extension")
+    extension = resources.files("duckdb_extension_httpfs") / f"extensions/v{duckdb.__version__}/httpfs.duckdb_extension"
 
     def connect():
         connection = duckdb.connect()

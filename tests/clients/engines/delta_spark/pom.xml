@@ -1,5 +1,5 @@
 <?xml version="1.0" encoding="UTF-8"?>
-<!-- What Spark 4.1 lacks: Delta Lake. It reaches Braid by WebHDFS, which needs nothing. -->
+<!-- What Spark 4.2 lacks: Delta Lake. It reaches Braid by WebHDFS, which needs nothing. -->
 <project xmlns="http://maven.apache.org/POM/4.0.0">
   <modelVersion>4.0.0</modelVersion>
   <groupId>braid</groupId>
@@ -8,7 +8,7 @@
   <dependencies>
     <dependency>
       <groupId>io.delta</groupId>
-      <artifactId>delta-spark_4.1_2.13</artifactId>
+      <artifactId>delta-spark_4.2_2.13</artifactId>
       <version>4.4.1</version>
     </dependency>
   </dependencies>

@@ -12,12 +12,12 @@
         <dependency>
           <groupId>org.apache.iceberg</groupId>
           <artifactId>iceberg-flink-runtime-2.1</artifactId>
-          <version>1.11.0</version>
+          <version>1.12.0</version>
         </dependency>
         <dependency>
           <groupId>org.apache.iceberg</groupId>
           <artifactId>iceberg-aws-bundle</artifactId>
-          <version>1.11.0</version>
+          <version>1.12.0</version>
         </dependency>
         <dependency>
           <groupId>org.apache.hadoop</groupId>

@@ -34,7 +34,7 @@ def flink(server, tmp_path_factory):
     (folder / "plugins/s3/s3.jar").symlink_to(os.environ["FLINK_S3"])
     variables = {"FLINK_CONF_DIR": str(folder), "FLINK_PLUGINS_DIR": str(folder / "plugins")}
     options = [f"--add-opens=java.base/{package}=ALL-UNNAMED" for package in OPENED]
-    with session(folder, "java", os.environ["FLINK_CLASSES"], *options, variables=variables) as run:
+    with session(folder, os.environ["FLINK_CLASSES"], *options, variables=variables) as run:
         run(STREAM)
         yield run
 

@@ -9,7 +9,7 @@
     <dependency>
       <groupId>org.apache.hudi</groupId>
       <artifactId>hudi-spark3.5-bundle_2.12</artifactId>
-      <version>1.0.2</version>
+      <version>1.2.0</version>
       <exclusions>
         <exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion>
       </exclusions>

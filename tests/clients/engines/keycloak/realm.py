@@ -65,7 +65,6 @@ def start_keycloak(cluster, gateway):
     address = cluster.address()
     host, port = address.split(":")
     variables = [
-        f"JAVA_HOME={os.environ['JAVA_25']}",
         "JAVA_OPTS_APPEND=-XX:TieredStopAtLevel=1",
         # Keycloak would look for SSSD on the system's bus.
         f"DBUS_SYSTEM_BUS_ADDRESS=unix:path={home}/no-bus",

@@ -3,28 +3,24 @@ import io.trino.plugin.hive.HivePlugin;
 import io.trino.plugin.iceberg.IcebergPlugin;
 import io.trino.testing.StandaloneQueryRunner;
 import io.trino.testing.TestingSession;
-import java.io.PrintStream;
-import java.util.Scanner;
 
 /** Runs a Trino server on the loopback address, and answers statements as sessions.py describes. */
-public class Statements {
-  public static void main(String[] arguments) {
-    PrintStream answers = System.out;
-    System.setOut(System.err);
-    var trino = new StandaloneQueryRunner(TestingSession.testSessionBuilder().build());
-    trino.installPlugin(new IcebergPlugin());
-    trino.installPlugin(new HivePlugin());
+void main() {
+  PrintStream answers = System.out;
+  System.setOut(System.err);
+  var trino = new StandaloneQueryRunner(TestingSession.testSessionBuilder().build());
+  trino.installPlugin(new IcebergPlugin());
+  trino.installPlugin(new HivePlugin());
 
-    Scanner statements = new Scanner(System.in);
-    while (statements.hasNextLine()) {
-      try {
-        trino.execute(statements.nextLine()).forEach(row -> answers.println("row " + row.getField(0)));
-        answers.println("done");
-      } catch (RuntimeException error) {
-        error.printStackTrace();
-        answers.println("error " + Throwables.getCausalChain(error).toString().replace('\n', ' '));
-      }
+  Scanner statements = new Scanner(System.in);
+  while (statements.hasNextLine()) {
+    try {
+      trino.execute(statements.nextLine()).forEach(row -> answers.println("row " + row.getField(0)));
+      answers.println("done");
+    } catch (RuntimeException error) {
+      error.printStackTrace();
+      answers.println("error " + Throwables.getCausalChain(error).toString().replace('\n', ' '));
     }
-    System.exit(0);
   }
+  System.exit(0);
 }

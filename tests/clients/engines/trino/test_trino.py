@@ -11,9 +11,8 @@ from sessions import SqlError, session
 
 @pytest.fixture(scope="module")
 def trino(server, tmp_path_factory):
-    java = f"{os.environ['JAVA_25']}/bin/java"
     options = ["--add-modules=jdk.incubator.vector", "--enable-native-access=ALL-UNNAMED"]
-    with session(tmp_path_factory.mktemp("trino"), java, os.environ["TRINO_CLASSES"], *options) as run:
+    with session(tmp_path_factory.mktemp("trino"), os.environ["TRINO_CLASSES"], *options) as run:
         yield run
 
 

@@ -21,7 +21,7 @@ public final class Client {
 
   private Client() {}
 
-  public static void main(String[] unused) throws IOException {
+  static void main() throws IOException {
     // The log binds to standard error at its first use, which must not be while a command's errors are captured.
     LoggerFactory.getLogger(Client.class);
     Calls.serve((name, arguments) -> switch (name) {

@@ -1,5 +1,5 @@
 <?xml version="1.0" encoding="UTF-8"?>
-<!-- What Spark 3.5 lacks: Delta Lake for the tests, and S3A for the benchmark. WebHDFS needs nothing. -->
+<!-- What Spark 4.2 lacks: Delta Lake for the tests, and S3A for the benchmark. WebHDFS needs nothing. -->
 <project xmlns="http://maven.apache.org/POM/4.0.0">
   <modelVersion>4.0.0</modelVersion>
   <groupId>braid</groupId>
@@ -11,8 +11,8 @@
       <dependencies>
         <dependency>
           <groupId>io.delta</groupId>
-          <artifactId>delta-spark_2.12</artifactId>
-          <version>3.3.2</version>
+          <artifactId>delta-spark_4.2_2.13</artifactId>
+          <version>4.4.1</version>
         </dependency>
       </dependencies>
     </profile>
@@ -23,13 +23,13 @@
         <dependency>
           <groupId>org.apache.hadoop</groupId>
           <artifactId>hadoop-aws</artifactId>
-          <version>3.3.4</version>
+          <version>3.5.0</version>
         </dependency>
         <!-- Binds Spark's writes to S3A's committers. -->
         <dependency>
           <groupId>org.apache.spark</groupId>
-          <artifactId>spark-hadoop-cloud_2.12</artifactId>
-          <version>3.5.10</version>
+          <artifactId>spark-hadoop-cloud_2.13</artifactId>
+          <version>4.2.1</version>
           <exclusions>
             <exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion>
           </exclusions>
