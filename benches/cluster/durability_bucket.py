@@ -27,7 +27,7 @@ class Bucket:
             page = ElementTree.fromstring(self._request("GET", "", query) or b"")
             for item in page.findall("{*}Contents"):
                 if found := re.search(r"/([0-9a-f]{64})$", item.findtext("{*}Key", "")):
-                    written = item.findtext("{*}LastModified", "").replace("Z", "+00:00")
+                    written = item.findtext("{*}LastModified", "")
                     files[found[1]] = int(datetime.fromisoformat(written).timestamp())
             if not (token := page.findtext("{*}NextContinuationToken")):
                 return files
