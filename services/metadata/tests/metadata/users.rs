@@ -159,8 +159,9 @@ async fn the_admin_of_a_repository_changes_grants_there_and_nothing_beyond() {
         let removed = bo.remove_grant(RemoveGrant::new(user("cy"), beyond)).await;
         assert_eq!([code(added), code(removed)], [Code::PermissionDenied; 2]);
     }
-    let demoting = bo.add_grant(AddGrant::new(user("ada"), role("reader", "lake"))).await.unwrap_err();
-    assert!(demoting.message().contains("would lose it everywhere"), "{demoting}");
+    // A role takes nothing away from an administrator.
+    bo.add_grant(AddGrant::new(user("ada"), role("reader", "lake"))).await.unwrap();
+    client.remove_grant(RemoveGrant::new(user("ada"), role("reader", "lake"))).await.unwrap();
 
     bo.remove_grant(RemoveGrant::new(user("cy"), role("writer", "lake"))).await.unwrap();
     let listed: Vec<_> =
