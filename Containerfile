@@ -1,6 +1,6 @@
 # The image of all servers. `make image` builds it; --target debug --output DIR gives its debug information.
 
-FROM docker.io/library/rust:1.95-bookworm AS build
+FROM docker.io/library/rust:1.100-bookworm AS build
 WORKDIR /src
 ENV CARGO_PROFILE_RELEASE_DEBUG=line-tables-only CARGO_PROFILE_RELEASE_STRIP=none
 COPY . .
@@ -13,7 +13,7 @@ FROM scratch AS debug
 COPY --from=build /braid.debug /
 
 # The load generator has an image of its own, which `make image-bench` builds.
-FROM docker.io/library/rust:1.95-bookworm AS build-bench
+FROM docker.io/library/rust:1.100-bookworm AS build-bench
 WORKDIR /src
 COPY . .
 RUN --mount=type=cache,target=/usr/local/cargo/registry --mount=type=cache,target=/src/target \

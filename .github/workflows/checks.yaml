@@ -20,7 +20,7 @@ permissions:
 env:
   CACHED: ${{ !inputs.full && (github.event_name == 'push' || github.event_name == 'pull_request') && '1' || '' }}
   REQUIRE_TOOLS: "1"
-  RUSTUP_TOOLCHAIN: "1.95"
+  RUSTUP_TOOLCHAIN: "1.100"
 
 jobs:
   workspace:

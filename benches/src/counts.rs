@@ -41,9 +41,9 @@ impl Recorder for Only {
     fn register_counter(&self, key: &Key, _: &Metadata<'_>) -> Counter {
         match key.name() {
             "braid_kv_mutations_total" | "braid_tikv_mutations_total" => {
-                Counter::from_arc(Arc::clone(&MUTATIONS.0))
+                Counter::from_arc(Arc::<AtomicU64>::clone(&MUTATIONS.0))
             }
-            "braid_tikv_calls_total" => Counter::from_arc(Arc::clone(&TIKV_CALLS.0)),
+            "braid_tikv_calls_total" => Counter::from_arc(Arc::<AtomicU64>::clone(&TIKV_CALLS.0)),
             _ => Counter::noop(),
         }
     }

@@ -13,6 +13,16 @@ runs:
       with:
         go-version-file: tests/compatibility/tikv-go/go.mod
         cache: false
+    - uses: actions/setup-python@v6
+      with:
+        python-version-file: .python-version
+    - uses: actions/setup-java@v5
+      with:
+        distribution: temurin
+        java-version: "25"
+    - uses: actions/setup-node@v6
+      with:
+        node-version: "26"
     - uses: mamba-org/setup-micromamba@v3
       with:
         init-shell: none

@@ -49,6 +49,7 @@ impl Trust {
     fn new_connector(&self) -> TlsConnector {
         let mut authorities = self.authorities.clone();
         authorities.add_parsable_certificates(rustls_native_certs::load_native_certs().certs);
+        #[expect(deprecated, reason = "TLS uses ring, which has no post-quantum key exchange")]
         let config = ClientConfig::builder_with_provider(Arc::new(rustls::crypto::ring::default_provider()))
             .with_safe_default_protocol_versions()
             .expect("the provider has both versions")

@@ -147,8 +147,12 @@ impl Tokens {
     pub(crate) fn new(sessions: &DerivedKeys, temporary: &DerivedKeys) -> Self {
         let prefix = |key| format!("ASIA{}", hex::encode_upper(&digest(key, "")[..2]));
         Self {
-            signing: EncodingKey::from_secret(sessions.signing()),
-            checking: sessions.accepted().iter().map(|key| DecodingKey::from_secret(key)).collect(),
+            signing: EncodingKey::from_secret(sessions.signing()).expect("a key has 32 bytes"),
+            checking: sessions
+                .accepted()
+                .iter()
+                .map(|key| DecodingKey::from_secret(key).expect("a key has 32 bytes"))
+                .collect(),
             temporary: temporary.accepted().iter().map(|key| (prefix(key), *key)).collect(),
         }
     }

@@ -75,7 +75,7 @@ impl FetchedRanges {
 
     fn reserve(&self, bytes: u64) -> Option<Reserved> {
         let add = |total: u64| total.checked_add(bytes).filter(|total| *total <= self.most_bytes);
-        self.bytes.fetch_update(Ordering::Relaxed, Ordering::Relaxed, add).ok()?;
+        self.bytes.try_update(Ordering::Relaxed, Ordering::Relaxed, add).ok()?;
         Some(Reserved { bytes, total: Arc::clone(&self.bytes) })
     }
 }

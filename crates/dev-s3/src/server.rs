@@ -209,7 +209,7 @@ async fn middleware(
     service.set_auth(keys.clone());
     service.set_access(BucketsOnly(Arc::clone(&buckets)));
     Ok(Middleware {
-        front: Front::new(service.build(), keys.clone(), Encryption::Always, Arc::clone(&random))
+        front: Front::new(service, keys.clone(), Encryption::Always, Arc::clone(&random))
             .with_tags()
             .with_versions(),
         authentication: Authentication { keys, sessions: Sessions::new(clock, random) },

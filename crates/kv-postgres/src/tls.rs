@@ -14,6 +14,7 @@ use tokio_postgres_rustls::MakeRustlsConnect;
 
 /// Reads the files anew, so that renewed certificates need no restart. The error is a sentence for the operator.
 pub(crate) fn connector(options: &TlsOptions, mode: SslMode) -> Result<MakeRustlsConnect, String> {
+    #[expect(deprecated, reason = "TLS uses ring, which has no post-quantum key exchange")]
     let provider = Arc::new(rustls::crypto::ring::default_provider());
     let given = options.authorities.as_deref().map(|path| certificates("sslrootcert", path)).transpose()?;
     let authorities = match &given {

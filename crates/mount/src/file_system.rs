@@ -235,14 +235,7 @@ impl Filesystem for FileSystem {
                 Err(errno) => return reply.error(errno),
             };
             let mut add = |number, next, name: &str, item: &Item| {
-                reply.add(
-                    INodeNo(number),
-                    next,
-                    name,
-                    &state.name_lifetime,
-                    &state.attributes(number, item),
-                    Generation(0),
-                )
+                reply.add(next, name, &state.name_lifetime, &state.attributes(number, item), Generation(0))
             };
             let _is_full = dots(offset)
                 .any(|(next, name)| add(number.0, next, name, &Item::Directory("".into())))

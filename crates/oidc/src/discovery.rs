@@ -17,6 +17,9 @@ pub(crate) const KEYS_LIFETIME: Duration = Duration::from_secs(300);
 /// Minimum time between two requests for keys, so that unknown key ids cause no flood.
 pub(crate) const PAUSE: Duration = Duration::from_secs(2);
 
+/// RFC 7518 forbids shorter keys. A character of their Base64 has 6 bits.
+const LEAST_RSA_BITS: usize = 2048;
+
 #[derive(Default, Deserialize)]
 pub(crate) struct Endpoints {
     issuer: String,
@@ -95,10 +98,7 @@ impl Issuer {
         let url = self.config.keys_url.as_deref().unwrap_or(&endpoints.jwks_uri);
         // A key of an unknown kind does not spoil the others.
         let keys = self.get::<KeySet>(url).await?.keys.into_iter();
-        let keys = keys.filter_map(|key| serde_json::from_value(key).ok()).filter(|key: &Jwk| {
-            key.common.public_key_use.as_ref().is_none_or(|usage| *usage == PublicKeyUse::Signature)
-                && !matches!(key.algorithm, AlgorithmParameters::OctetKey(_))
-        });
+        let keys = keys.filter_map(|key| serde_json::from_value(key).ok()).filter(proves_signatures);
         Ok(Discovered { endpoints, keys: keys.collect() })
     }
 
@@ -113,5 +113,33 @@ impl Issuer {
             return Err(self.unavailable(format!("it calls itself '{}'", endpoints.issuer.escape_debug())));
         }
         Ok(endpoints)
+    }
+}
+
+/// Returns whether only the issuer can make a signature that this key accepts.
+fn proves_signatures(key: &Jwk) -> bool {
+    let is_safe = match &key.algorithm {
+        AlgorithmParameters::OctetKey(_) => false,
+        AlgorithmParameters::RSA(rsa) => rsa.n.len() * 6 >= LEAST_RSA_BITS,
+        _ => true,
+    };
+    is_safe && key.common.public_key_use.as_ref().is_none_or(|usage| *usage == PublicKeyUse::Signature)
+}
+
+#[cfg(test)]
+mod tests {
+    use base64::Engine;
+    use base64::engine::general_purpose::URL_SAFE_NO_PAD;
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn a_short_rsa_key_is_left_out() {
+        let is_used = |bits: usize| {
+            let key = json!({"kty": "RSA", "e": "AQAB", "n": URL_SAFE_NO_PAD.encode(vec![0xff; bits / 8])});
+            proves_signatures(&serde_json::from_value(key).unwrap())
+        };
+        assert_eq!([1024, 2040, 2048, 4096].map(is_used), [false, false, true, true]);
     }
 }

@@ -37,6 +37,7 @@ pub(crate) struct Refusal {
 /// Builds a client that follows no redirect.
 pub(crate) fn client(config: &IssuerConfig) -> Result<Client, String> {
     // Fails only if there is a provider already.
+    #[expect(deprecated, reason = "TLS uses ring, which has no post-quantum key exchange")]
     let _ = rustls::crypto::ring::default_provider().install_default();
     let builder = || {
         let builder = Client::builder().redirect(Policy::none()).timeout(TIMEOUT).user_agent("braid");

@@ -212,7 +212,8 @@ async fn bad_tokens_are_refused_by_their_cause() {
     let claims = provider.claims(&json!({"email": "a@b"}));
     provider.issuers.verify(&key.sign_with("typ", json!("application/at+JWT"), &claims)).await.unwrap();
     let by_secret =
-        jsonwebtoken::encode(&Header::default(), &claims, &EncodingKey::from_secret(&key.public)).unwrap();
+        jsonwebtoken::encode(&Header::default(), &claims, &EncodingKey::from_secret(&key.public).unwrap())
+            .unwrap();
     let unsigned = format!("eyJhbGciOiJub25lIn0.{}.", by_secret.split('.').nth(1).unwrap());
     let cases = [
         (by_secret, "public-key"),

@@ -40,8 +40,14 @@ fn split(key: &[u8]) -> (&[u8], u64) {
 
 /// Returns the length of the common prefix of two keys.
 pub(crate) fn shared_prefix(left: &[u8], right: &[u8]) -> usize {
-    let words =
-        left.chunks_exact(8).zip(right.chunks_exact(8)).take_while(|(left, right)| left == right).count() * 8;
+    let words = left
+        .as_chunks::<8>()
+        .0
+        .iter()
+        .zip(right.as_chunks::<8>().0)
+        .take_while(|(left, right)| left == right)
+        .count()
+        * 8;
     let bytes = left[words..].iter().zip(&right[words..]).take_while(|(left, right)| left == right).count();
     words + bytes
 }

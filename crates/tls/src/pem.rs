@@ -10,6 +10,7 @@ use rustls::sign::{CertifiedKey, SingleCertAndKey};
 
 use crate::reloading::{File, InvalidTls};
 
+#[expect(deprecated, reason = "TLS uses ring, which has no post-quantum key exchange")]
 pub(crate) fn provider() -> Arc<CryptoProvider> {
     Arc::new(rustls::crypto::ring::default_provider())
 }

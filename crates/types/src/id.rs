@@ -80,7 +80,9 @@ macro_rules! random_id {
 
 bytes_id!(
     /// Names a commit: the hash of its content.
-    CommitId, 32, "commit id"
+    CommitId,
+    32,
+    "commit id"
 );
 
 impl CommitId {
@@ -98,35 +100,46 @@ impl CommitId {
 
 bytes_id!(
     /// Names a range: the hash of its records.
-    RangeId, 32, "range id"
+    RangeId,
+    32,
+    "range id"
 );
 bytes_id!(
     /// Names a metarange, and with it a whole tree: the hash of its range descriptors.
-    MetarangeId, 32, "metarange id"
+    MetarangeId,
+    32,
+    "metarange id"
 );
 random_id!(
     /// A repository's id. Unlike its name, it is never reused.
-    RepositoryId, "repository id"
+    RepositoryId,
+    "repository id"
 );
 random_id!(
     /// The id under which a branch's uncommitted entries are kept.
-    StagingToken, "staging token"
+    StagingToken,
+    "staging token"
 );
 random_id!(
     /// Names one sealed layer of a branch.
-    LayerId, "layer id"
+    LayerId,
+    "layer id"
 );
 random_id!(
     /// Names one import of objects.
-    ImportId, "import id"
+    ImportId,
+    "import id"
 );
 bytes_id!(
     /// Names one erasure, and its receipt.
-    ErasureId, 16, "erasure id"
+    ErasureId,
+    16,
+    "erasure id"
 );
 random_id!(
     /// Distinguishes a branch from a later one of the same name.
-    Incarnation, "incarnation"
+    Incarnation,
+    "incarnation"
 );
 
 /// Identifies one mutating request of a client, to distinguish a retry from a new request.

@@ -47,22 +47,28 @@ macro_rules! name {
 
 name!(
     /// A repository's name: `^[a-z0-9][a-z0-9-]{2,62}$`.
-    RepositoryName, "repository",
-    "3 to 63 lower-case letters, digits and '-', the first not a '-'", valid_repository
+    RepositoryName,
+    "repository",
+    "3 to 63 lower-case letters, digits and '-', the first not a '-'",
+    valid_repository
 );
 name!(
     /// A branch's name: lakeFS's `^\w[-\w]*$`, and dots inside where a tag may have them; at most 255 bytes.
     ///
     /// Every branch name is a valid tag name, and none holds a character that means something in a ref expression.
-    BranchName, "branch",
+    BranchName,
+    "branch",
     "1 to 255 letters, digits, '_', '-' and '.', beginning with a letter, digit or '_', \
-     without '..' and not ending in '.' or '.lock'", valid_branch
+     without '..' and not ending in '.' or '.lock'",
+    valid_branch
 );
 name!(
     /// A tag's name: as Git's, but `~` is allowed and `/` is not; at most 255 bytes.
-    TagName, "tag",
+    TagName,
+    "tag",
     "1 to 255 bytes without blanks, control characters, '..', '@{' or any of /^:?*[\\, not '@', \
-     not ending in '.' or '.lock'", valid_tag
+     not ending in '.' or '.lock'",
+    valid_tag
 );
 
 fn valid_repository(name: &str) -> bool {

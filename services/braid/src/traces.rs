@@ -40,6 +40,7 @@ where
         return Ok(None);
     }
     // Fails only if the process already has a provider, which is fine.
+    #[expect(deprecated, reason = "TLS uses ring, which has no post-quantum key exchange")]
     let _ = rustls::crypto::ring::default_provider().install_default();
     let exporter = exporter(variable).map_err(|error| format!("no traces are sent: {error}"))?;
     let exporter = Exporter {

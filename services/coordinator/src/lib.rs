@@ -1,6 +1,8 @@
 //! Coordinators: a small Raft group that agrees on which workers an installation has. Correctness never
 //! depends on it.
 
+#![expect(clippy::result_large_err, reason = "these are the errors of openraft")]
+
 mod administration;
 mod admission;
 mod consensus;

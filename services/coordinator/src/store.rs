@@ -12,6 +12,7 @@ use braid_wire::proto::{self, Candidacy, LogEntry, LogPosition};
 use openraft::LogState;
 use parking_lot::Mutex;
 use prost::Message;
+use redb::backends::FileBackend;
 use redb::{
     Database, DatabaseError, Durability, ReadableDatabase, ReadableTable, TableDefinition, WriteTransaction,
 };
@@ -92,7 +93,8 @@ fn create_if_absent(folder: &Path) -> Result<(), StoreError> {
     }
     let file =
         File::options().read(true).write(true).create(true).truncate(true).open(folder.join(NEW_FILE))?;
-    drop(Database::builder().create_file(file.try_clone()?).map_err(disk)?);
+    let backend = FileBackend::new(file.try_clone()?).map_err(disk)?;
+    drop(Database::builder().create_with_backend(backend).map_err(disk)?);
     file.sync_all()?;
     Ok(std::fs::rename(folder.join(NEW_FILE), folder.join(FILE))?)
 }

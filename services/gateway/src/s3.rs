@@ -69,7 +69,7 @@ pub(crate) fn api(shared: &Arc<Shared>) -> S3Gateway {
     }
     let encryption = if shared.settings.encrypts { Encryption::Always } else { Encryption::None };
     let (keys, random) = (auth::UserKeys::new(Arc::clone(shared)), Arc::clone(&shared.parts.random));
-    let front = Front::new(builder.build(), keys, encryption, random).with_tags();
+    let front = Front::new(builder, keys, encryption, random).with_tags();
     S3Gateway::new(front, table_files::front(shared, encryption), domain, Arc::clone(shared))
 }
 

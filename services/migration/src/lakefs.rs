@@ -243,6 +243,7 @@ fn with_causes(error: reqwest::Error) -> String {
 
 /// It follows no redirect, which would take the keys elsewhere.
 fn client() -> Result<Client> {
+    #[expect(deprecated, reason = "TLS uses ring, which has no post-quantum key exchange")]
     let _ = rustls::crypto::ring::default_provider().install_default();
     let builder = || {
         Client::builder()

@@ -7,6 +7,7 @@ pub(crate) fn client() -> reqwest::Client {
 
 /// The same, for further settings.
 pub(crate) fn builder() -> reqwest::ClientBuilder {
+    #[expect(deprecated, reason = "TLS uses ring, which has no post-quantum key exchange")]
     let _ = rustls::crypto::ring::default_provider().install_default();
     reqwest::Client::builder().no_proxy()
 }

@@ -57,7 +57,7 @@ async fn as_many_parts_are_written_at_once_as_there_are_lanes() {
         world.sizes.index_parts = 20;
         let base = world.back_up(None).await;
         world.put((0..5000).map(|number| number * 10)).await;
-        let plan = world.plan(Some(&base).filter(|_| has_base)).await;
+        let plan = world.plan(has_base.then_some(&base)).await;
         let mut writer = world.open(&plan).await;
         // Each step starts a lane. Later on, a lane may end while all others hang, so that none can be split to replace it.
         advance(&mut writer, plan.lanes as u32).await;

@@ -16,7 +16,7 @@ struct Suspending(AtomicUsize);
 impl Callers for Suspending {
     async fn confirm(&self, caller: &JobCaller, _: &RepositoryName, _: JobAction<'_>) -> Result<()> {
         assert_eq!((caller.user.as_str(), &caller.credentials[..]), ("tester", &b"a key"[..]));
-        let left = self.0.fetch_update(Ordering::SeqCst, Ordering::SeqCst, |left| left.checked_sub(1));
+        let left = self.0.try_update(Ordering::SeqCst, Ordering::SeqCst, |left| left.checked_sub(1));
         left.map(drop).map_err(|_| Error::new(Code::PermissionDenied, "tester", "the user is suspended"))
     }
 }

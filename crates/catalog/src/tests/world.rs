@@ -497,7 +497,7 @@ impl Transaction for TestTransaction {
                     && self
                         .world
                         .lost_replies
-                        .fetch_update(Ordering::SeqCst, Ordering::SeqCst, is_lost)
+                        .try_update(Ordering::SeqCst, Ordering::SeqCst, is_lost)
                         .is_ok();
                 if lost { Outcome::Unknown("the reply was lost".into()) } else { outcome }
             }

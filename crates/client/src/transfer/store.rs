@@ -38,6 +38,7 @@ impl HttpClient {
 /// Creates a client with a pool of keep-alive connections.
 pub(crate) fn http_client(config: &ClientConfig) -> Result<HttpClient, Error> {
     // Fails only if the process has already installed a provider, which is fine.
+    #[expect(deprecated, reason = "TLS uses ring, which has no post-quantum key exchange")]
     let _ = rustls::crypto::ring::default_provider().install_default();
     let authorities = authorities(config)?;
     let proxies = proxies(|name| std::env::var(name).ok());

@@ -23,7 +23,7 @@ impl Operations {
         if !self.buckets.create(&name).await.map_err(S3Error::internal_error)? {
             return Err(s3_error!(BucketAlreadyOwnedByYou, "bucket \"{name}\" already exists"));
         }
-        Ok(S3Response::new(CreateBucketOutput { location: Some(format!("/{name}")) }))
+        Ok(S3Response::new(CreateBucketOutput { location: Some(format!("/{name}")), bucket_arn: None }))
     }
 
     pub(super) async fn remove_bucket(

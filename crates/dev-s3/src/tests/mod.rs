@@ -117,6 +117,7 @@ fn said(status: u16, code: &str) -> (u16, String) {
 /// Returns a plain HTTP client that resolves `host` to this machine.
 fn http(server: &DevS3, host: &str) -> reqwest::Client {
     // Another test may have installed it.
+    #[expect(deprecated, reason = "TLS uses ring, which has no post-quantum key exchange")]
     let _ = rustls::crypto::ring::default_provider().install_default();
     reqwest::Client::builder().no_proxy().resolve(host, server.address()).build().unwrap()
 }

@@ -86,7 +86,7 @@ fn make(path: &Path, random: &dyn Random) -> Result<(), KvError> {
     let file = OpenOptions::new().read(true).write(true).create(true).truncate(true).open(&new);
     let file = file.map_err(|error| storage("make the file", &error))?;
     let kept = file.try_clone().map_err(|error| storage("make the file", &error))?;
-    let database = redb::Builder::new().create_file(file);
+    let database = FileBackend::new(file).and_then(|file| redb::Builder::new().create_with_backend(file));
     let database = database.map_err(|error| failure("make the file", error))?;
     format::prepare(&database, random)?;
     drop(database);

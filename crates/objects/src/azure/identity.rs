@@ -22,6 +22,7 @@ const TOKEN_TIMEOUT: Duration = Duration::from_secs(10);
 /// Returns a client that follows no redirect, and uses the proxy of the environment unless it is `direct`.
 pub(super) fn http_client(is_direct: bool) -> Result<Client, InvalidAzureConfig> {
     // Fails only if there is a provider already.
+    #[expect(deprecated, reason = "TLS uses ring, which has no post-quantum key exchange")]
     let _ = rustls::crypto::ring::default_provider().install_default();
     let builder = || {
         let builder =

@@ -15,7 +15,7 @@ pub(super) struct Element<'a>(BytesStart<'a>);
 impl Element<'_> {
     /// Returns the name without the prefix of its namespace.
     pub(super) fn name(&self) -> &str {
-        str::from_utf8(self.0.local_name().into_inner()).unwrap_or_default()
+        self.0.local_name().into_inner()
     }
 }
 
@@ -43,7 +43,7 @@ impl<'a> Scanner<'a> {
 
     /// Returns the text of the element that has just begun, and passes its end. The element must have nothing but text.
     pub(super) fn text(&mut self, element: &Element<'a>) -> Option<Cow<'a, str>> {
-        match self.0.read_text(element.0.name()).ok()?.decode().ok()? {
+        match self.0.read_text(element.0.name()).ok()?.into_inner() {
             Cow::Borrowed(escaped) if !escaped.contains('<') => unescape(escaped).ok(),
             _ => None,
         }

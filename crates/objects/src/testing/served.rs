@@ -94,6 +94,7 @@ pub fn sdk_client(config: &S3Config, endpoint_url: Option<&str>) -> aws_sdk_s3::
 /// Returns a plain HTTP client.
 pub fn http() -> reqwest::Client {
     // Another test may have installed it.
+    #[expect(deprecated, reason = "TLS uses ring, which has no post-quantum key exchange")]
     let _ = rustls::crypto::ring::default_provider().install_default();
     reqwest::Client::new()
 }

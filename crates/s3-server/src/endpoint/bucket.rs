@@ -33,7 +33,7 @@ impl LocalS3 {
         request: S3Request<CreateBucketInput>,
     ) -> S3Result<S3Response<CreateBucketOutput>> {
         let location = Some(format!("/{}", request.input.bucket));
-        Ok(S3Response::new(CreateBucketOutput { location }))
+        Ok(S3Response::new(CreateBucketOutput { location, bucket_arn: None }))
     }
 
     pub(super) async fn bucket_head(

@@ -57,7 +57,7 @@ pub fn s3_endpoint(
     let keys = || SimpleAuth::from_single(key.access_key_id.as_str(), key.secret.as_str());
     builder.set_auth(keys());
     builder.set_access(access::LocalBucketsOnly);
-    S3Endpoint::new(Front::new(builder.build(), keys(), Encryption::None, Arc::new(SystemRandom)))
+    S3Endpoint::new(Front::new(builder, keys(), Encryption::None, Arc::new(SystemRandom)))
 }
 
 /// Returns the S3 operations on `store`, for an endpoint with its own bucket `rules`. Requests must already

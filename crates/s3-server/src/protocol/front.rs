@@ -5,13 +5,14 @@ use std::sync::Arc;
 
 use axum::body::Body;
 use braid_types::Random;
-use http::{Request, Response, StatusCode};
+use http::{HeaderName, Request, Response, StatusCode};
 use s3s::auth::S3Auth;
-use s3s::service::S3Service;
+use s3s::service::{S3Service, S3ServiceBuilder};
 use tower::Service;
 
 use super::contents::with_contents;
 use super::headers::{ENCRYPTION, Encryption};
+use super::library_config::{LibraryConfig, accept_headers};
 use super::parameters::Addressing;
 use super::refusal::{Extras, refusal, refused};
 use super::request_id::RequestId;
@@ -31,12 +32,13 @@ pub struct Front {
 impl Front {
     /// Wraps `service`, whose callers authenticate with `keys`. Request ids are generated from `random`.
     pub fn new(
-        service: S3Service,
+        mut service: S3ServiceBuilder,
         keys: impl S3Auth,
         encryption: Encryption,
         random: Arc<dyn Random>,
     ) -> Self {
-        Self { service, keys: Arc::new(keys), encryption, extras: Extras::default(), random }
+        service.set_config(Arc::new(LibraryConfig));
+        Self { service: service.build(), keys: Arc::new(keys), encryption, extras: Extras::default(), random }
     }
 
     /// Allows object tags, for a service that stores them.
@@ -63,9 +65,10 @@ impl Front {
 
     async fn carry_out(&self, bucket: Option<&str>, request: Request<Body>) -> Response<Body> {
         let (mut parts, body) = request.into_parts();
-        if let Err(error) = signed::take_headers_from_query(&mut parts) {
-            return refused(error);
-        }
+        let mut added = match signed::take_headers_from_query(&mut parts) {
+            Ok(added) => added,
+            Err(error) => return refused(error),
+        };
         let addressing = if bucket.is_some() { Addressing::Host } else { Addressing::Path };
         if let Some(refusal) = refusal(&parts, addressing, self.encryption, self.extras) {
             return refused(refusal.into());
@@ -75,10 +78,10 @@ impl Front {
         {
             return refused(error);
         }
-        signed::take_time_from_date(&mut parts);
+        added.extend(signed::take_time_from_date(&mut parts));
         let encryption = parts.headers.get(ENCRYPTION).cloned();
         let (body, damage) = documents::checked(&parts, body);
-        let mut response = self.call(Request::from_parts(parts, body)).await;
+        let mut response = self.call(Request::from_parts(parts, body), &added).await;
         if let Some(error) = damage.and_then(|damage| damage.take()) {
             return refused(error);
         }
@@ -91,8 +94,8 @@ impl Front {
         response
     }
 
-    async fn call(&self, request: Request<Body>) -> Response<Body> {
-        match Service::call(&mut self.service.clone(), request).await {
+    async fn call(&self, request: Request<Body>, added: &[HeaderName]) -> Response<Body> {
+        match accept_headers(added, Service::call(&mut self.service.clone(), request)).await {
             Ok(response) => with_contents(response.map(Body::new)).await,
             Err(error) => {
                 tracing::error!(?error, "request not answered");

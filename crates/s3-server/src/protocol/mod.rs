@@ -11,6 +11,7 @@ mod documents;
 mod entity_tags;
 mod front;
 mod headers;
+mod library_config;
 mod listing;
 mod names;
 mod operations;

@@ -2,7 +2,7 @@
 
 use http::header::{CONTENT_SECURITY_POLICY, X_CONTENT_TYPE_OPTIONS};
 use http::{HeaderMap, HeaderValue};
-use s3s::dto::{HeadObjectInput, HeadObjectOutput};
+use s3s::dto::{HeadObjectInput, HeadObjectOutput, TimestampFormat};
 use s3s::{S3Result, s3_error as refuse};
 
 /// A browser may show the object, but it runs no script, loads nothing else, and has no access to this origin.
@@ -31,6 +31,10 @@ pub fn overridden(mut output: HeadObjectOutput, input: HeadObjectInput) -> S3Res
             .map_err(|_| refuse!(InvalidRequest, "{asked:?} is not valid in a header"))?;
         *header = Some(asked);
     }
-    output.expires = input.response_expires.or(output.expires);
+    if let Some(time) = input.response_expires {
+        let mut date = Vec::new();
+        time.format(TimestampFormat::HttpDate, &mut date).map_err(|error| refuse!(error, InvalidRequest))?;
+        output.expires = Some(String::from_utf8_lossy(&date).into_owned());
+    }
     Ok(output)
 }

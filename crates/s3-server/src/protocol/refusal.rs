@@ -2,14 +2,13 @@
 //! headers, so `PUT key?tagging` would replace the object with an empty one.
 
 use axum::body::Body;
-use braid_objects::MAX_PRESIGN_TTL;
 use http::request::Parts;
 use http::{HeaderMap, Method, Response, StatusCode, Uri, header};
 use s3s::{S3Error, S3ErrorCode};
 
 use super::headers::{Encryption, TAGGING, refused_header};
 use super::parameters::{Addressing, Target, is_known, names_a_post, parameters, target};
-use super::{signed, version_2};
+use super::version_2;
 
 /// The reason for rejecting a request: an S3 code and a message.
 #[derive(Debug, PartialEq, Eq)]
@@ -58,14 +57,6 @@ pub(super) fn refusal(
     let target = target(uri.path(), addressing);
     if let Some(refusal) = refused_version_2(method, uri, headers, target) {
         return Some(refusal);
-    }
-    if method == Method::PUT && signed::has_unsigned_source(request) {
-        let message = "the header \"x-amz-copy-source\" must be signed".to_owned();
-        return Some(Refusal { code: "AccessDenied", message });
-    }
-    if lives_too_long(uri) {
-        let message = format!("X-Amz-Expires must be at most {} seconds", MAX_PRESIGN_TTL.as_secs());
-        return Some(Refusal { code: "AuthorizationQueryParametersError", message });
     }
     if let Some(refusal) = refused_header(headers, encryption) {
         return Some(refusal);
@@ -122,13 +113,6 @@ fn refused_version_2(method: &Method, uri: &Uri, headers: &HeaderMap, target: Ta
                        Config(signature_version=\"s3v4\")";
         Refusal { code: "InvalidRequest", message: message.to_owned() }
     })
-}
-
-/// Returns whether a URL was presigned for longer than S3 allows. The library does not check this.
-fn lives_too_long(uri: &Uri) -> bool {
-    let asked = parameters(uri).find(|(name, _)| *name == "X-Amz-Expires");
-    let seconds = asked.and_then(|(_, value)| value.parse::<u64>().ok());
-    seconds.is_some_and(|seconds| seconds > MAX_PRESIGN_TTL.as_secs())
 }
 
 #[cfg(test)]
@@ -202,13 +186,6 @@ mod tests {
         assert!(!refused("PUT", "/key?partNumber=1&uploadId=x"));
         assert!(refused("GET", "/key?torrent"));
         assert!(refused("PUT", "/key?tagging"));
-    }
-
-    #[test]
-    fn urls_live_a_week_at_most() {
-        let url = |seconds: u64| format!("/b.local/key?X-Amz-Expires={seconds}&X-Amz-Signature=b");
-        assert_eq!(refused("GET", &url(604_800)), None);
-        assert_eq!(refused("GET", &url(604_801)), Some("AuthorizationQueryParametersError"));
     }
 
     #[test]

@@ -9,7 +9,6 @@ use s3s::{S3Result, s3_error as refuse};
 
 use super::parameters::parameters;
 
-const COPY_SOURCE: &str = "x-amz-copy-source";
 const AMAZON_DATE: &str = "x-amz-date";
 
 /// Parameters that belong to the signature, or that an SDK adds without knowing the content.
@@ -29,11 +28,12 @@ const NO_HEADERS: [&str; 10] = [
 /// The CRC32 of no content, which AWS's SDK for JavaScript puts into the URL for an upload of any content.
 const EMPTY_CRC32: (&str, &str) = ("x-amz-checksum-crc32", "AAAAAA==");
 
-/// Turns the `x-amz-` parameters of a URL into the headers that they stand for. The signature covers them as parameters.
+/// Turns the `x-amz-` parameters of a URL into the headers that they stand for, and returns their names. The signature covers them as parameters.
 ///
 /// # Errors
 /// `InvalidArgument` for a value that no header can have.
-pub(super) fn take_headers_from_query(request: &mut Parts) -> S3Result<()> {
+pub(super) fn take_headers_from_query(request: &mut Parts) -> S3Result<Vec<HeaderName>> {
+    let mut added = Vec::new();
     for (name, value) in parameters(&request.uri) {
         let is_amazon = name.get(..6).is_some_and(|start| start.eq_ignore_ascii_case("x-amz-"));
         if !is_amazon || NO_HEADERS.iter().any(|known| known.eq_ignore_ascii_case(name)) {
@@ -43,51 +43,26 @@ pub(super) fn take_headers_from_query(request: &mut Parts) -> S3Result<()> {
         let value = decode_name(value).ok_or_else(invalid)?;
         if (name, value.as_str()) != EMPTY_CRC32 {
             let header = HeaderName::from_bytes(name.as_bytes()).map_err(|_| invalid())?;
-            request.headers.insert(header, HeaderValue::try_from(value).map_err(|_| invalid())?);
+            request.headers.insert(&header, HeaderValue::try_from(value).map_err(|_| invalid())?);
+            added.push(header);
         }
     }
-    Ok(())
+    Ok(added)
 }
 
-/// Adds `x-amz-date` to a request that has its time in `Date`. The signature covers the time wherever it stands.
-pub(super) fn take_time_from_date(request: &mut Parts) {
+/// Adds `x-amz-date` to a request that has its time in `Date`, and returns that name. The signature covers the time wherever it stands.
+pub(super) fn take_time_from_date(request: &mut Parts) -> Option<HeaderName> {
     let headers = &mut request.headers;
     if headers.contains_key(AMAZON_DATE) || !headers.contains_key(AUTHORIZATION) {
-        return;
+        return None;
     }
-    let Some(date) = headers.get(DATE) else { return };
+    let date = headers.get(DATE)?;
     // Any other format than that of HTTP is left for the library to judge.
     let time = DateTimeParser::new().parse_timestamp(date.as_bytes()).ok();
     let time = time.and_then(|time| HeaderValue::try_from(time.strftime("%Y%m%dT%H%M%SZ").to_string()).ok());
     let time = time.unwrap_or_else(|| date.clone());
     headers.insert(AMAZON_DATE, time);
-}
-
-/// Returns whether a request names a source to copy that its signature does not cover. Whoever has a URL for uploading one object
-/// could otherwise fill it with any other that the signer may read.
-pub(super) fn has_unsigned_source(request: &Parts) -> bool {
-    if !request.headers.contains_key(COPY_SOURCE) {
-        return false;
-    }
-    let query: Vec<_> = parameters(&request.uri)
-        .filter_map(|(name, value)| Some((decode_name(name)?, decode_name(value)?)))
-        .collect();
-    let values = |wanted: &'static str| {
-        query.iter().filter(move |(name, _)| name == wanted).map(|(_, value)| value.as_str())
-    };
-    if values(COPY_SOURCE).any(|source| request.headers[COPY_SOURCE] == source) {
-        return false;
-    }
-    let lists: Vec<&str> = if values("X-Amz-Signature").next().is_some() {
-        values("X-Amz-SignedHeaders").collect()
-    } else {
-        let authorization = request.headers.get(AUTHORIZATION).and_then(|value| value.to_str().ok());
-        authorization.unwrap_or_default().split("SignedHeaders=").skip(1).collect()
-    };
-    let covers = |list: &str| {
-        list.split(',').next().unwrap_or_default().split(';').any(|name| name.trim() == COPY_SOURCE)
-    };
-    !matches!(lists[..], [list] if covers(list))
+    Some(HeaderName::from_static(AMAZON_DATE))
 }
 
 #[cfg(test)]
@@ -122,21 +97,5 @@ mod tests {
         let mut both = request("", &[("authorization", "a"), ("date", "other"), (AMAZON_DATE, "first")]);
         take_time_from_date(&mut both);
         assert_eq!(both.headers[AMAZON_DATE], "first");
-    }
-
-    #[test]
-    fn the_source_of_a_copy_is_covered_by_the_signature_that_counts() {
-        let covering = "AWS4-HMAC-SHA256 Credential=k, SignedHeaders=host;x-amz-copy-source, Signature=0";
-        for (query, authorization, is_unsigned) in [
-            ("", covering, false),
-            ("", "AWS4-HMAC-SHA256 Credential=k, SignedHeaders=host, Signature=0", true),
-            ("X-Amz-Signature=0&X-Amz-SignedHeaders=host%3Bx-amz-copy-source", "", false),
-            ("X-Amz-Signature=0&X-Amz-SignedHeaders=host&x-amz-copy-source=b%2Fsource", "", false),
-            ("X-Amz-Signature=0&X-Amz-SignedHeaders=host", covering, true),
-            ("X-Amz-Signatur%65=0&X-Amz-SignedHeaders=host", covering, true),
-        ] {
-            let asked = request(query, &[(COPY_SOURCE, "b/source"), ("authorization", authorization)]);
-            assert_eq!(has_unsigned_source(&asked), is_unsigned, "{query} {authorization}");
-        }
     }
 }

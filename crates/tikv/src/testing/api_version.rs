@@ -9,7 +9,7 @@ use crate::proto::kvrpcpb::{ApiVersion, Context, KeyError};
 /// First byte of keys in a keyspace.
 const TXN: u8 = b'x';
 /// First bytes of TiDB's keys, which version 2 accepts from version 1 clients.
-const TIDB: [u8; 2] = [b'm', b't'];
+const TIDB: [u8; 2] = *b"mt";
 
 /// Maximum length of a written key, as stored.
 const KEY_BYTES: usize = 8 << 10;

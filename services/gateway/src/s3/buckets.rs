@@ -42,6 +42,7 @@ impl LakeS3 {
         }
         let next = found.last().filter(|_| more).map(|last| token(last.name.as_str()));
         let bucket = |found: braid_wire::Repository| Bucket {
+            bucket_arn: None,
             name: Some(found.name.to_string()),
             creation_date: Some(timestamp(found.created_at.seconds)),
             bucket_region: Some(REGION.to_owned()),

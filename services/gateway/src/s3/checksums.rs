@@ -41,7 +41,7 @@ macro_rules! stated_checksums {
             checksum_crc64nvme: $input.checksum_crc64nvme.clone(),
             checksum_sha1: $input.checksum_sha1.clone(),
             checksum_sha256: $input.checksum_sha256.clone(),
-            checksum_type: None,
+            ..Default::default()
         }
     };
 }

@@ -9,7 +9,6 @@ use braid_wire::StatObject;
 use http::HeaderValue;
 use s3s::dto::{
     Checksum, GetObjectInput, GetObjectOutput, HeadObjectInput, HeadObjectOutput, Range, StreamingBlob,
-    Timestamp, TimestampFormat,
 };
 use s3s::{S3Error, S3ErrorCode, S3Request, S3Response, S3Result, s3_error as refuse};
 
@@ -60,8 +59,7 @@ macro_rules! described {
                 .map(|range| content_range(&range, entry.size)),
             content_type: Some(found.content_type()),
             e_tag: Some(etag(&entry.checksum)),
-            expires: header("Expires")
-                .and_then(|date| Timestamp::parse(TimestampFormat::HttpDate, &date).ok()),
+            expires: header("Expires"),
             last_modified: Some(timestamp(entry.mtime.seconds)),
             metadata: metadata::answered(&entry.metadata),
             missing_meta: metadata::missing(&entry.metadata),

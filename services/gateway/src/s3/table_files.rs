@@ -45,7 +45,7 @@ pub(super) fn front(shared: &Arc<Shared>, encryption: Encryption) -> Front {
     let mut builder = S3ServiceBuilder::new(service.clone());
     builder.set_auth(service.clone());
     builder.set_access(service.clone());
-    Front::new(builder.build(), service, encryption, Arc::clone(&shared.parts.random))
+    Front::new(builder, service, encryption, Arc::clone(&shared.parts.random))
 }
 
 #[async_trait::async_trait]

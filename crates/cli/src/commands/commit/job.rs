@@ -77,7 +77,7 @@ async fn follow(
     cancel.only_own = true;
     on_interrupt.set(async move { drop(canceller.cancel_commit_job(cancel).await) });
     if !console.draws {
-        return std::future::pending().await;
+        std::future::pending::<()>().await;
     }
     let spinner = Spinner::start(console);
     loop {

@@ -51,7 +51,7 @@ fn losing_some(
     let left = Arc::new(AtomicUsize::new(count));
     let lose = move |request: Request, next: Next| {
         let less = |left: usize| left.checked_sub(1);
-        let loses = which(&request) && left.fetch_update(Ordering::Relaxed, Ordering::Relaxed, less).is_ok();
+        let loses = which(&request) && left.try_update(Ordering::Relaxed, Ordering::Relaxed, less).is_ok();
         async move {
             match (loses, lost) {
                 (false, _) => next.run(request).await,

@@ -123,6 +123,29 @@ async fn a_changed_url_is_refused() {
 }
 
 #[tokio::test]
+async fn urls_live_a_week_at_most() {
+    let (_server, store) = served().await;
+    let url = get_url(&store).await;
+    for (seconds, code) in
+        [(604_800, "SignatureDoesNotMatch"), (604_801, "AuthorizationQueryParametersError")]
+    {
+        let (_, said) = fetch(&url.replace("X-Amz-Expires=60", &format!("X-Amz-Expires={seconds}"))).await;
+        assert!(said.contains(code), "{said}");
+    }
+}
+
+#[tokio::test]
+async fn an_upload_url_takes_no_header_that_is_not_signed() {
+    let (_server, store) = served().await;
+    let put = store.presign_put("new", TTL, PresignPutOptions::default()).await.unwrap();
+    for (name, value) in [("x-amz-copy-source", "braid.local/other"), ("x-amz-meta-owner", "me")] {
+        let said = http().put(&put.url).header(name, value).send().await.unwrap().text().await.unwrap();
+        assert!(said.contains("not signed"), "{name}: {said}");
+    }
+    assert!(matches!(store.head("new").await, Err(ObjectError::NotFound { .. })));
+}
+
+#[tokio::test]
 async fn an_expired_url_is_refused() {
     let server = serve(clock_off_by(-1)).await;
     let store = server.on_disk(&internal_key());

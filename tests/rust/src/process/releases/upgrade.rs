@@ -24,7 +24,7 @@ pub(super) fn kill_at_each_step(folder: &Path, options: &[&str]) {
     let source = braid_test_inputs::file("tests/compatibility/releases/kill_at_step.c");
     assert!(
         Command::new("cc")
-            .args(["-shared", "-fPIC", "-o"])
+            .args(["-std=c23", "-shared", "-fPIC", "-o"])
             .args([&library, &source])
             .status()
             .unwrap()

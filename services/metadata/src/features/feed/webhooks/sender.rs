@@ -173,6 +173,7 @@ fn digest(key: &[u8; 32], text: &str) -> [u8; 32] {
 /// Follows no redirect and uses no proxy, so only allowed hosts are reached.
 fn http_client() -> Result<Client, String> {
     // Fails only if there is a provider already.
+    #[expect(deprecated, reason = "TLS uses ring, which has no post-quantum key exchange")]
     let _ = rustls::crypto::ring::default_provider().install_default();
     let builder = || Client::builder().no_proxy().redirect(Policy::none()).user_agent("braid");
     builder().build().or_else(|_| builder().tls_certs_only([]).build()).map_err(|error| root_cause(&error))
