@@ -11,6 +11,7 @@ from pathlib import Path
 from typing import Any
 
 import fsspec
+from fsspec.asyn import running_async
 from fsspec.callbacks import DEFAULT_CALLBACK
 from fsspec.core import get_compression
 from fsspec.implementations.local import make_path_posix, trailing_sep
@@ -102,7 +103,7 @@ class BraidFileSystem(_Patterns):
 
     def __init__(self, client: Client | None = None, **options: Any) -> None:
         super().__init__()
-        self._serves_event_loop = bool(options.get("asynchronous"))
+        self._serves_event_loop = bool(options.get("asynchronous")) or running_async()
         options = {name: value for name, value in options.items() if name not in _COMMON_OPTIONS}
         if not isinstance(client, Client | None):
             raise wrong_type(client, "client", "a braid.Client")
