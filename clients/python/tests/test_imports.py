@@ -79,5 +79,8 @@ def test_an_import_of_nothing_must_be_allowed(main):
         main.import_objects(f"s3://{BUCKET}/none/", "raw/")
     with pytest.raises(braid.InvalidArgumentError, match="message"):
         main.import_objects(f"s3://{BUCKET}/none/", "raw/", metadata={"job": "1"})
+    with pytest.raises(braid.PreconditionFailedError, match="would discard 'raw/old'"):
+        main.import_objects(f"s3://{BUCKET}/none/", "raw/", allow_empty=True)
+    main.commit("Add a file")
     assert main.import_objects(f"s3://{BUCKET}/none/", "raw/", allow_empty=True).objects == 0
     assert contents(main) == {}
