@@ -48,7 +48,7 @@ def directory(cluster: Cluster) -> None:
 
 
 def spark_job(cluster: Cluster) -> None:
-    """Spark's default committer on both sides, and S3A's own `magic`, which renames nothing."""
+    """Hadoop's classic committer on both sides, and S3A's own `magic`, which renames nothing."""
     cluster.s3(latency_ms=S3_LATENCY_MS)
     braid = Up(cluster)
     roots = {"braid": braid.root, "s3a": S3A_ROOT, "s3a_magic": S3A_ROOT}

@@ -12,6 +12,13 @@ from pyspark.sql import SparkSession
 from pyspark.sql.functions import col
 
 ROWS_A_FILE = 100
+CLASSIC = {
+    "spark.sql.sources.commitProtocolClass": (
+        "org.apache.spark.sql.execution.datasources.SQLHadoopMapReduceCommitProtocol"
+    ),
+    "spark.sql.parquet.output.committer.class": "org.apache.parquet.hadoop.ParquetOutputCommitter",
+    "fs.s3a.committer.name": "file",
+}
 MAGIC = {
     "spark.sql.sources.commitProtocolClass": "org.apache.spark.internal.io.cloud.PathOutputCommitProtocol",
     "spark.sql.parquet.output.committer.class": "org.apache.spark.internal.io.cloud.BindingParquetOutputCommitter",
@@ -44,7 +51,7 @@ def main() -> None:
     for pair in sys.argv[3:]:
         side, root = pair.split("=", 1)
         spark = context.newSession()
-        for name, value in MAGIC.items() if side == "s3a_magic" else ():
+        for name, value in (MAGIC if side == "s3a_magic" else CLASSIC).items():
             spark.conf.set(name, value)
         write(spark, f"{root}/{side}-warm", 2, 2)
         print(f"begin {side}", flush=True)

@@ -7,13 +7,21 @@ from pathlib import Path
 import pytest
 from pyspark.sql.functions import col
 
-# How Spark is told to use S3A's own committers; without this it takes Hadoop's, which renames files.
+# Hadoop's committer, which renames files. It is the default of Spark 3.5, while that of Spark 4.3 is `magic`.
+CLASSIC = {
+    "spark.sql.sources.commitProtocolClass": (
+        "org.apache.spark.sql.execution.datasources.SQLHadoopMapReduceCommitProtocol"
+    ),
+    "spark.sql.parquet.output.committer.class": "org.apache.parquet.hadoop.ParquetOutputCommitter",
+    "fs.s3a.committer.name": "file",
+}
+# How Spark is told to use S3A's own committers.
 BINDING = {
     "spark.sql.sources.commitProtocolClass": "org.apache.spark.internal.io.cloud.PathOutputCommitProtocol",
     "spark.sql.parquet.output.committer.class": "org.apache.spark.internal.io.cloud.BindingParquetOutputCommitter",
 }
 COMMITTERS = {
-    "classic": {},
+    "classic": CLASSIC,
     "directory": BINDING | {"fs.s3a.committer.name": "directory"},
     "partitioned": BINDING | {"fs.s3a.committer.name": "partitioned"},
     "magic": BINDING | {"fs.s3a.committer.name": "magic"},
@@ -64,7 +72,7 @@ def test_a_table_is_written_appended_to_and_overwritten(committer, lake):
 def test_partitions_are_replaced_where_there_is_new_data(spark, lake):
     """Hadoop's own committer does this by Spark's setting, S3A's by one of its own."""
     for name, settings, mode in [
-        ("classic", {"spark.sql.sources.partitionOverwriteMode": "dynamic"}, "overwrite"),
+        ("classic", CLASSIC | {"spark.sql.sources.partitionOverwriteMode": "dynamic"}, "overwrite"),
         ("partitioned", COMMITTERS["partitioned"] | {"fs.s3a.committer.staging.conflict-mode": "replace"}, "append"),
     ]:
         session, root = spark.newSession(), f"s3a://lake/main/replaced/{name}"
