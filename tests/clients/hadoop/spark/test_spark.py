@@ -25,7 +25,8 @@ def context(shared_cluster, server):
     # Spark must not open ports to others.
     os.environ.update(server.variables, SPARK_LOCAL_IP="127.0.0.1")
     settings = DELTA | {
-        "spark.driver.extraClassPath": os.environ["SPARK_JARS"],
+        # These come after Spark's own jars, whose libraries are newer.
+        "spark.jars": os.environ["SPARK_JARS"].replace(":", ","),
         "spark.driver.extraJavaOptions": "-XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=256m",
         "spark.sql.shuffle.partitions": "2",
         "spark.sql.warehouse.dir": str(shared_cluster.folder / "warehouse"),
