@@ -17,6 +17,9 @@ use crate::part::Part;
 /// The key in the footer's metadata that lists the checksums.
 pub(crate) const CHECKSUMS: &str = "braid.xxh3";
 
+/// Another release may finish a file that this one began, and must write the same bytes. So they do not name today's library.
+const CREATED_BY: &str = "parquet-rs version 60.2.0";
+
 /// A file ends with the footer's length and four magic bytes.
 pub(crate) const TRAILER_BYTES: usize = 8;
 
@@ -33,6 +36,7 @@ impl FileWriter {
     /// Starts a file with a schema in Parquet's text form.
     pub fn new(schema: &str) -> Result<Self> {
         let properties = WriterProperties::builder()
+            .set_created_by(CREATED_BY.to_owned())
             .set_compression(Compression::SNAPPY)
             .set_dictionary_enabled(false)
             .set_column_encoding("path".into(), Encoding::DELTA_BYTE_ARRAY)
