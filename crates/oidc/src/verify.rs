@@ -24,6 +24,9 @@ impl Issuer {
         let header = header
             .filter(|header| ![Algorithm::HS256, Algorithm::HS384, Algorithm::HS512].contains(&header.alg));
         let header = header.ok_or_else(|| refused("the token is not signed with a public-key algorithm"))?;
+        if unverified(token, 0).ok_or_else(|| refused(not_a_jwt()))?.get("crit").is_some() {
+            return Err(refused("the token needs an extension of JWT ('crit') that Braid does not know"));
+        }
         let discovered = self.discover(|known| known.keys.iter().any(|key| is_named(key, &header))).await?;
         let mut keys = discovered.keys.iter().filter(|key| is_named(key, &header)).peekable();
         keys.peek().ok_or_else(|| {
@@ -31,7 +34,7 @@ impl Issuer {
         })?;
         let claims = keys.find_map(|key| signed_claims(token, key, header.alg));
         let claims = claims.ok_or_else(|| refused("the token's signature is wrong"))?;
-        check_kind(token, &header, &claims).map_err(refused)?;
+        check_kind(&header, &claims).map_err(refused)?;
         self.config.check(&claims, self.clock.now().seconds as f64).map_err(refused)?;
         Ok(claims)
     }
@@ -44,10 +47,7 @@ pub(crate) fn unverified(token: &str, part: usize) -> Option<Value> {
 }
 
 /// Refuses what an issuer signs for other purposes, such as telling of a logout.
-fn check_kind(token: &str, header: &Header, claims: &Value) -> Result<(), String> {
-    if unverified(token, 0).ok_or_else(not_a_jwt)?.get("crit").is_some() {
-        return Err("the token needs an extension of JWT ('crit') that Braid does not know".to_owned());
-    }
+fn check_kind(header: &Header, claims: &Value) -> Result<(), String> {
     let kind = header.typ.as_deref().unwrap_or_default().to_ascii_lowercase();
     let purpose = kind.trim_start_matches("application/").strip_suffix("+jwt");
     if purpose.is_some_and(|purpose| !matches!(purpose, "at" | "id_token")) || claims["events"].is_object() {

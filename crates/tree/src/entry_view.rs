@@ -187,7 +187,7 @@ impl<'a> Parts<'a> {
                 SIZE => self.size = fields.number(wire_type)?.cast_signed(),
                 E_TAG => replace(&mut self.e_tag, fields.bytes(wire_type)?)?,
                 METADATA => {
-                    pair(fields.map_entry()?)?;
+                    pair(fields.message(wire_type)?)?;
                     let start: &[u8] = metadata.get_or_insert(before);
                     self.metadata = MetadataView { fields: &start[..start.len() - fields.rest().len()] };
                 }
@@ -225,7 +225,7 @@ fn replace<'a>(field: &mut &'a [u8], value: &'a [u8]) -> Result<(), DecodeError>
 fn next_pair<'a>(fields: &mut Fields<'a>) -> Result<Option<(&'a str, &'a str)>, DecodeError> {
     while let Some((number, wire_type)) = fields.next_field()? {
         if number == METADATA {
-            return pair(fields.map_entry()?).map(Some);
+            return pair(fields.message(wire_type)?).map(Some);
         }
         fields.skip(number, wire_type)?;
     }

@@ -96,7 +96,7 @@ pub(crate) fn size(data: &[u8]) -> Option<u64> {
         match number {
             SIZE => size = fields.number(wire_type).ok()?.cast_signed(),
             METADATA => {
-                fields.map_entry().ok()?;
+                fields.message(wire_type).ok()?;
             }
             _ => fields.skip(number, wire_type).ok()?,
         }

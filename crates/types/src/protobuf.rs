@@ -78,12 +78,6 @@ impl<'a> Fields<'a> {
     #[inline]
     pub fn message(&mut self, wire_type: u8) -> Result<Self, DecodeError> {
         expect_type(LENGTH_DELIMITED, wire_type)?;
-        self.map_entry()
-    }
-
-    /// Reads a map entry. Like `prost`, it ignores the wire type.
-    #[inline]
-    pub fn map_entry(&mut self) -> Result<Self, DecodeError> {
         Ok(Self { rest: self.take_bytes()?, depth: self.depth + 1 })
     }
 

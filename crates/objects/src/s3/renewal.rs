@@ -123,7 +123,8 @@ mod tests {
         let mut config = served.config_for(provide_credentials_fn(move || {
             std::future::ready(Ok(Credentials::new(*current.lock(), "secret", None, None, "test")))
         }));
-        config.timeouts.credentials = Duration::ZERO;
+        // The SDK asks again in the last 10 seconds.
+        config.timeouts.credentials = Duration::from_secs(9);
         let store = S3Buckets::new(&config, clock(), Arc::new(SeededRandom::new(1))).bucket(BUCKET);
         for id in ["first", "second"] {
             *key.lock() = id;

@@ -40,12 +40,14 @@ async fn only_true_signatures_of_known_keys_are_taken() {
         "AWS4-HMAC-SHA256 ",
         "AWS4-HMAC-SHA256 Credential=",
         "AWS4-HMAC-SHA256 Credential=a/b, x",
-        "AWS4-HMAC-SHA256 Credential=a/20260101/r/s3/aws4_request, SignedHeaders=, Signature=",
         "AWS a:b",
     ] {
         let (status, code) = told_of(http().get(&url).header("authorization", authorization)).await;
         assert_eq!((status.as_u16(), code.as_str()), (400, "InvalidRequest"), "{authorization}");
     }
+    let empty = "AWS4-HMAC-SHA256 Credential=a/20260101/r/s3/aws4_request, SignedHeaders=, Signature=";
+    let (status, code) = told_of(http().get(&url).header("authorization", empty)).await;
+    assert_eq!((status.as_u16(), code.as_str()), (403, "SignatureDoesNotMatch"));
     let (status, code) = told_of(http().get(&url)).await;
     assert_eq!((status.as_u16(), code.as_str()), (403, "AccessDenied"));
     lake.server.stop().await.unwrap();
@@ -81,16 +83,16 @@ async fn presigned_urls_are_taken_as_they_were_signed_and_while_they_live() {
         (url(&lake, minutes(5), minutes(1)).await, 403, "AccessDenied"),
         (change("X-Amz-Expires", "604801"), 400, "AuthorizationQueryParametersError"),
         (change("X-Amz-Expires", "120"), 403, "SignatureDoesNotMatch"),
-        (change("X-Amz-Expires", "soon"), 400, "InvalidRequest"),
-        (change("X-Amz-Date", "yesterday"), 400, "InvalidRequest"),
-        (change("X-Amz-Credential", "nobody"), 400, "InvalidRequest"),
+        (change("X-Amz-Expires", "soon"), 400, "AuthorizationQueryParametersError"),
+        (change("X-Amz-Date", "yesterday"), 400, "AuthorizationQueryParametersError"),
+        (change("X-Amz-Credential", "nobody"), 400, "AuthorizationQueryParametersError"),
         (change("X-Amz-Signature", &"0".repeat(64)), 403, "SignatureDoesNotMatch"),
-        (change("X-Amz-Signature", "00"), 400, "InvalidRequest"),
+        (change("X-Amz-Signature", "00"), 400, "AuthorizationQueryParametersError"),
         (changed(&good, "X-Amz-Signature", None), 403, "AccessDenied"),
         (good.replace("/lake/main/a?", "/lake/main/b?"), 403, "SignatureDoesNotMatch"),
     ];
     for name in ["X-Amz-Date", "X-Amz-Expires", "X-Amz-SignedHeaders"] {
-        cases.push((changed(&good, name, None), 400, "InvalidRequest"));
+        cases.push((changed(&good, name, None), 400, "AuthorizationQueryParametersError"));
     }
     for (url, status, code) in cases {
         assert_eq!(
