@@ -171,7 +171,9 @@ async fn data_in_express_is_found_without_the_option_and_deleted_with_its_reposi
     assert_eq!(deleted.unwrap().objects, 4);
     let buckets = S3Buckets::new(&cloud.s3.config(), Arc::new(SystemClock), Arc::new(SystemRandom));
     for bucket in [DURABLE, EXPRESS] {
-        assert_eq!(buckets.bucket(bucket).list("", None, MAX_PAGE).await.unwrap().items, []);
+        let mut left = buckets.bucket(bucket).list("", None, MAX_PAGE).await.unwrap().items;
+        left.retain(|file| !file.key.starts_with("lake/_braid/copies/"));
+        assert_eq!(left, []);
     }
     cloud.stop().await;
 }

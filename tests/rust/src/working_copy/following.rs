@@ -170,7 +170,7 @@ async fn a_file_that_is_edited_during_a_pull_stays_even_if_it_is_forced() {
     user.publish(&[("a", "2"), ("b", "2")]).await;
     let watched = folder.clone();
     let edit = std::future::poll_fn(move |_| {
-        if fs::read_to_string(watched.join(".lakefs_ref.yaml")).unwrap().contains("operation: pull") {
+        if fs::read_to_string(watched.join(".lakefs_ref.yaml")).unwrap().contains("pull") {
             fs::write(watched.join("b"), "mine").unwrap();
         }
         std::task::Poll::Pending

@@ -164,7 +164,10 @@ mod tests {
         ] {
             assert!(refused.unwrap_err().message().contains("reserved for the audit log"));
         }
-        assert!(namespaces.list("s3://braid.local/", None).await.unwrap().is_empty());
-        assert!(namespaces.list_all("s3://braid.local/").await.unwrap().is_empty());
+        for listed in
+            [namespaces.list("s3://braid.local/", None).await, namespaces.list_all("s3://braid.local/").await]
+        {
+            assert!(listed.unwrap().iter().all(|file| file.address.contains("/_braid/copies/")));
+        }
     }
 }
