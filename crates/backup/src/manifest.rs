@@ -80,12 +80,16 @@ pub struct Origin {
     pub pin: i64,
     /// Whether the schedule made it.
     pub scheduled: bool,
+    /// Whether the installation was not the only primary, so that another side may have newer changes in an older backup.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub contested: bool,
 }
 
 impl Origin {
     pub(crate) fn checksum(&self) -> String {
-        let Self { installation, location, pin, scheduled } = self;
-        part::checksum(format!("{installation} {location} {pin} {scheduled}").as_bytes())
+        let Self { installation, location, pin, scheduled, contested } = self;
+        let contested = if *contested { " contested" } else { "" };
+        part::checksum(format!("{installation} {location} {pin} {scheduled}{contested}").as_bytes())
     }
 }
 

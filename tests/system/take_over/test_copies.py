@@ -68,6 +68,23 @@ def test_the_copy_of_a_running_server_deletes_nothing_until_one_takes_over(clust
         original.run(line)
 
 
+def test_the_backup_of_a_copy_does_not_pass_for_the_latest(cluster):
+    cluster.s3()
+    original = create(cluster)
+    original.copy("copy")
+    original.commit("tuesday")
+    original.run("backup")
+    latest = "backup verify s3://lake/braid/_backups --latest"
+    copy = Folder(cluster, "copy", key=original.key)
+    copy.assert_waits()
+    copy.run("backup")
+    with pytest.raises(Failure, match="had a copy.*give the location"):
+        original.run(latest)
+    original.run("backup take-over --yes")
+    original.run("backup")
+    original.run(latest)
+
+
 def test_the_copy_of_a_stopped_server_deletes_nothing(cluster):
     cluster.s3()
     original = create(cluster)

@@ -113,5 +113,11 @@ fn latest(backups: &[StoredBackup]) -> anyhow::Result<&StoredBackup> {
     if let Err(error) = &backup.manifest {
         bail!("the newest is {}, but {error}; give the location of an older one", backup.name);
     }
+    ensure!(
+        backup.origin().is_none_or(|origin| !origin.contested),
+        "the newest is {}, but it was made while the installation had a copy or was not the primary, and may lack what the \
+         other side has; give the location of the one that you want, which `braid backup list` shows",
+        backup.name
+    );
     Ok(backup)
 }

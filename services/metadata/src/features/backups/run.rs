@@ -35,7 +35,7 @@ struct Run {
 
 impl Service {
     /// Writes a backup whose lease this process has. Only its first run has a `snapshot`.
-    pub(super) fn spawn_backup(
+    pub(super) async fn spawn_backup(
         &self,
         record: BackupRecord,
         snapshot: Option<Arc<dyn Snapshot>>,
@@ -45,6 +45,7 @@ impl Service {
             location: record.location.clone(),
             pin: record.pin,
             scheduled: record.is_scheduled,
+            contested: self.catalog.awaits_take_over().await?,
         };
         let place = self.backup_store(record.place())?;
         let run =

@@ -43,7 +43,7 @@ impl Service {
         let timestamp = is_incremental.then(|| snapshot.timestamp().into());
         let backup = BackupRecord { key_check, timestamp, ..backup };
         self.catalog.save_backup(&backup).await?;
-        self.spawn_backup(backup.clone(), Some(snapshot))?;
+        self.spawn_backup(backup.clone(), Some(snapshot)).await?;
         Ok(Some(backup))
     }
 
@@ -51,7 +51,7 @@ impl Service {
     pub(crate) async fn resume_backup(&self) -> Result<()> {
         let Some(backup) = self.catalog.resume_backup().await? else { return Ok(()) };
         tracing::info!(backup = backup.name, "resuming the backup of a lost node");
-        self.spawn_backup(backup, None)
+        self.spawn_backup(backup, None).await
     }
 
     async fn fail_abandoned_backups(&self) -> Result<()> {
