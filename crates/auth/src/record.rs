@@ -41,7 +41,8 @@ use sha2::{Digest, Sha256};
 pub(crate) use self::access::{Link, StoredGrant, StoredGroup, StoredPolicy, StoredRevision, StoredRights};
 pub(crate) use self::sign_in::{StoredBinding, StoredBindings, StoredFirstIssuer, StoredNames};
 pub(crate) use self::tokens::{
-    StoredRevocations, StoredToken, expired_range, revocations, token, token_of_expiry,
+    StoredRevocations, StoredToken, expired_range, parse_token, revocations, token, token_of_expiry,
+    token_range,
 };
 use crate::AuthError;
 

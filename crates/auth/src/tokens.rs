@@ -28,7 +28,7 @@ use serde::{Deserialize, Serialize};
 use sha2::Sha256;
 
 pub use self::issued::TokenInfo;
-pub(crate) use self::revocation::end_all_tokens;
+pub(crate) use self::revocation::{end_all_tokens, end_tokens_on};
 use crate::machine_expiry::MachineExpiry;
 use crate::{AuthError, DerivedKeys, Freshness, Keys, NewKey, Principal, Secret, record};
 

@@ -1,4 +1,4 @@
-//! The roles on a repository end with it, because anyone's next repository may take its name.
+//! The access that hangs on the name of a repository ends with it, because anyone's next repository may take its name.
 
 use braid_boxed::boxed;
 use braid_kv::Transaction;
@@ -6,28 +6,37 @@ use braid_types::RepositoryName;
 
 use super::revision::LOCK_WAIT;
 use super::{AccessChange, Edit, all_grants};
-use crate::record::{self, StoredRevision};
+use crate::loader::find;
+use crate::record::{self, StoredGroup, StoredRevision};
+use crate::tokens::end_tokens_on;
 use crate::{AuthError, Keys};
 
 impl Keys {
-    /// Revokes the grants on this very name, in the pessimistic transaction that deletes the repository. Patterns stay.
+    /// Revokes the grants and the tokens on this very name, and deletes the group of its hooks, in the pessimistic transaction
+    /// that deletes the repository. Patterns stay.
     ///
     /// After its commit, the caller [reloads the revision](Self::reload_revision).
     #[boxed]
-    pub async fn revoke_grants_on(
+    pub async fn end_access_of(
         &self,
         txn: &mut dyn Transaction,
         repository: &RepositoryName,
+        hooks_group: &str,
     ) -> Result<(), AuthError> {
         let value = txn.lock_for_update(record::REVISION, LOCK_WAIT).await?;
         let mut revision = StoredRevision::decode_value(value.as_deref())?;
         let mut grants = all_grants(txn).await?;
         grants.retain(|(_, grant)| grant.repository == repository.as_str());
-        if grants.is_empty() {
+        let mut changes: Vec<_> =
+            grants.into_iter().map(|(subject, grant)| AccessChange::Revoke(subject, grant)).collect();
+        if find::<StoredGroup>(txn, hooks_group).await?.is_some() {
+            changes.push(AccessChange::DeleteGroup(hooks_group.to_owned()));
+        }
+        if !end_tokens_on(txn, repository).await? && changes.is_empty() {
             return Ok(());
         }
-        for (subject, grant) in grants {
-            AccessChange::Revoke(subject, grant).write(self, txn).await?;
+        for change in changes {
+            change.write(self, txn).await?;
         }
         revision.number += 1;
         revision.save(txn);

@@ -51,7 +51,7 @@ pub(crate) struct StoredGrant {
     #[prost(string, tag = "1")]
     role: String,
     #[prost(string, tag = "2")]
-    repository: String,
+    pub(crate) repository: String,
     #[prost(string, tag = "3")]
     reference: String,
     #[prost(string, tag = "4")]

@@ -16,6 +16,18 @@ pub(crate) fn token(user: &str, id: &str) -> Bytes {
     [TOKEN, user.as_bytes(), b"\0", id.as_bytes()].concat().into()
 }
 
+/// Returns the keys of the tokens of all users.
+pub(crate) fn token_range() -> KeyRange {
+    KeyRange::prefix(TOKEN)
+}
+
+/// Returns the user and the id in the key of a token.
+pub(crate) fn parse_token(key: &[u8]) -> (String, String) {
+    let text = String::from_utf8_lossy(&key[TOKEN.len()..]);
+    let (user, id) = text.split_once('\0').unwrap_or_default();
+    (user.to_owned(), id.to_owned())
+}
+
 /// Returns the key of a user's [`StoredRevocations`].
 pub(crate) fn revocations(user: &str) -> Bytes {
     [b"av", user.as_bytes()].concat().into()

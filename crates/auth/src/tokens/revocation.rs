@@ -7,16 +7,16 @@
 use std::collections::HashSet;
 
 use braid_boxed::boxed;
-use braid_kv::Transaction;
-use braid_types::{Code, Error};
+use braid_kv::{ScanOptions, Transaction};
+use braid_types::{Code, Error, RepositoryName};
 use bytes::Bytes;
 
 use super::refused;
 use crate::access::Edit;
 use crate::cache::Account;
-use crate::loader::load_user;
+use crate::loader::{find_user, load_user};
 use crate::record::{self, StoredRevocations, StoredToken, StoredUser};
-use crate::{AuthError, Keys, Principal};
+use crate::{AuthError, Keys, MOST_LISTED, Principal};
 
 const REVOKED: &str = "the session or token was revoked, or its user has signed out";
 
@@ -119,6 +119,30 @@ pub(crate) async fn end_all_tokens(
     (revocations.epoch, revocations.until_seconds) = (keys.new_id(), 0);
     revocations.save(txn, name);
     Ok(())
+}
+
+/// Ends the tokens that are limited to this very repository, and returns whether there were any. The transaction must hold the revision.
+pub(crate) async fn end_tokens_on(
+    txn: &mut dyn Transaction,
+    repository: &RepositoryName,
+) -> Result<bool, AuthError> {
+    let (mut rest, mut has_ended) = (record::token_range(), false);
+    loop {
+        let page = txn.scan(&rest, ScanOptions::first(MOST_LISTED)).await?;
+        let Some((last, _)) = page.last() else { return Ok(has_ended) };
+        rest = rest.after(last);
+        for (key, value) in &page {
+            let token = StoredToken::decode_value(value)?;
+            if token.is_revoked || !token.scopes.iter().any(|scope| scope.repository == repository.as_str()) {
+                continue;
+            }
+            let (name, id) = record::parse_token(key);
+            if let Some(user) = find_user(txn, &name).await? {
+                end_token(txn, (&name, &user), &id, token).await?;
+                has_ended = true;
+            }
+        }
+    }
 }
 
 /// Marks a token as revoked, if it is the user's.

@@ -20,6 +20,9 @@ use crate::service::Service;
 use crate::service::caller::Caller;
 use crate::service::requests::{ChangeGrant, ListGrants};
 
+/// With the name of a repository, it names the group whose permissions its scripts have elsewhere.
+pub(crate) const HOOKS_GROUP_PREFIX: &str = "hooks:";
+
 /// Maximum number of a new user's grants whose repositories are looked up.
 const LOOKUPS: usize = 200;
 /// Number of repositories among which a pattern's match is looked for.
@@ -154,7 +157,7 @@ pub(crate) struct RepositoryGrants<'a>(pub(crate) &'a Keys);
 #[boxed]
 impl RepositoryAccess for RepositoryGrants<'_> {
     async fn end(&self, txn: &mut dyn Transaction, repository: &RepositoryName) -> Result<(), Error> {
-        Ok(self.0.revoke_grants_on(txn, repository).await?)
+        Ok(self.0.end_access_of(txn, repository, &format!("{HOOKS_GROUP_PREFIX}{repository}")).await?)
     }
 }
 

@@ -1,10 +1,10 @@
 //! The permissions of a store from before data format 6.
 
-use braid_auth::AccessChange;
+use braid_auth::{AccessChange, MOST_LISTED, Span};
 use braid_boxed::boxed;
 use braid_types::{Code, RepositoryName, Result};
 
-use super::grants::described;
+use super::grants::{HOOKS_GROUP_PREFIX, described};
 use crate::service::Service;
 
 #[boxed]
@@ -26,7 +26,27 @@ impl Service {
                 ));
             }
         }
-        Ok(())
+        self.delete_groups_of_absent_hooks(report).await
+    }
+
+    async fn delete_groups_of_absent_hooks(&self, report: &(dyn Fn(String) + Sync)) -> Result<()> {
+        let mut after = String::new();
+        loop {
+            let page = self
+                .keys
+                .groups(Span { prefix: HOOKS_GROUP_PREFIX, after: &after, limit: MOST_LISTED })
+                .await?;
+            for group in page.items {
+                after = group.name;
+                if self.is_absent(&after[HOOKS_GROUP_PREFIX.len()..]).await? {
+                    self.keys.change_access(&AccessChange::DeleteGroup(after.clone())).await?;
+                    report(format!("deleted the group '{after}', because there is no such repository"));
+                }
+            }
+            if !page.more {
+                return Ok(());
+            }
+        }
     }
 
     /// Returns whether `named` is the name of one repository, which does not exist.

@@ -1,8 +1,8 @@
 use braid_client::{
-    AddGrant, AttachPolicy, Client, ClientConfig, CreatePolicy, CreateToken, CreateUserWithGrants,
-    Credentials, DeleteRepository, Grant, ListAccessKeys, ListRepositoryGrants, ListTokens, ListUsers,
-    RemoveGrant, ResumeUser, RevokeAllTokens, RevokeToken, SignOut, Subject, SuspendUser,
-    TemporaryCredentials, Warnings, Watch,
+    AddGrant, AttachPolicy, Client, ClientConfig, CreateGroup, CreatePolicy, CreateToken,
+    CreateUserWithGrants, Credentials, DeleteRepository, Grant, ListAccessKeys, ListRepositoryGrants,
+    ListTokens, ListUsers, RemoveGrant, ResumeUser, RevokeAllTokens, RevokeToken, SignOut, Subject,
+    SuspendUser, TemporaryCredentials, Warnings, Watch,
 };
 use braid_types::{Code, WatchFrom};
 use futures::TryStreamExt;
@@ -254,6 +254,26 @@ async fn the_roles_on_a_repository_end_with_it_and_patterns_stay() {
 }
 
 #[tokio::test]
+async fn the_tokens_on_a_repository_and_the_group_of_its_hooks_end_with_it() {
+    let (node, client) = Node::with_lake().await;
+    let (_, job) = job(&node, &client).await;
+    let wide = client.create_token(CreateToken::new(role("reader", "la*"), None)).await.unwrap();
+    let credentials = Some(Credentials::token(wide.token.expose()).unwrap());
+    let wide = node.connect(&ClientConfig { credentials, ..node.config() });
+    for group in ["hooks:lake", "hooks:lakes"] {
+        client.create_group(CreateGroup::new(group, "")).await.unwrap();
+    }
+    job.get_repository(&lake()).await.unwrap();
+
+    client.delete_repository(DeleteRepository::new(lake())).await.unwrap();
+    create_lake(&client).await;
+    assert_eq!(code(job.get_repository(&lake()).await), Code::Unauthenticated);
+    wide.get_repository(&lake()).await.unwrap();
+    client.create_group(CreateGroup::new("hooks:lake", "")).await.unwrap();
+    client.create_group(CreateGroup::new("hooks:lakes", "")).await.unwrap_err();
+}
+
+#[tokio::test]
 async fn an_upgrade_names_what_it_changes_in_permissions() {
     let metadata = metadata(&Installation::new(), Settings::default()).await;
     let (service, said) = (metadata.service(), parking_lot::Mutex::new(Vec::new()));
@@ -261,11 +281,13 @@ async fn an_upgrade_names_what_it_changes_in_permissions() {
     let grants = [("gone", ""), ("*", "team1"), ("*", "team2/")];
     let grants = grants.map(|(repository, path)| Grant::new("reader", repository, "", path));
     service.create_user_with_grants(&caller, CreateUserWithGrants::new("bo", grants.to_vec())).await.unwrap();
+    service.create_group(&caller, CreateGroup::new("hooks:gone", "")).await.unwrap();
 
     service.convert_access(&|sentence| said.lock().push(sentence)).await.unwrap();
     let said = said.into_inner();
     assert!(
-        said.len() == 2
+        said.len() == 3
+            && said[2].starts_with("deleted the group 'hooks:gone'")
             && said[0].starts_with("revoked the role reader on 'gone'")
             && said[1].contains("'team1/'"),
         "{said:?}"

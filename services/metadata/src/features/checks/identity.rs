@@ -19,11 +19,9 @@ use bytes::Bytes;
 use futures::TryStreamExt;
 
 use super::run::Run;
+use crate::access::grants::HOOKS_GROUP_PREFIX;
 use crate::permissions::is_creator;
 use crate::service::Service;
-
-/// What the name of a repository follows in the name of the group whose permissions its scripts may use.
-const GROUP_PREFIX: &str = "hooks:";
 
 /// An action file, or a script that one names.
 #[derive(Debug, Clone)]
@@ -105,7 +103,7 @@ impl Service {
 
 impl Run<'_> {
     fn group(&self) -> String {
-        format!("{GROUP_PREFIX}{}", self.change.repository.name)
+        format!("{HOOKS_GROUP_PREFIX}{}", self.change.repository.name)
     }
 
     /// Returns who a required check is. That does not depend on the user who makes the change.
