@@ -38,7 +38,9 @@ impl Restore {
         bootstrap.audit(&kv, "backup.restore", target).await;
         println!("Restored repository '{restored}' from backup {}.", source.name());
         println!("Its change feed starts anew, so create its consumers and webhooks again.");
-        println!("It has no secrets, and no variable or host is bound to it.");
+        println!(
+            "It has no secrets, no variable or host is bound to it, and its roles must be granted again."
+        );
         Ok(())
     }
 

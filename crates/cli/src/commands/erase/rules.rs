@@ -124,7 +124,7 @@ async fn add_hold(
             added => return Ok(added?),
         }
     }
-    confirm(session, yes, format_args!("hold '{}', at which nothing was found", request.path)).await?;
+    confirm(session, yes, format_args!("hold '{}' (nothing was found there)", request.path)).await?;
     request.allow_unmatched = true;
     Ok(session.client.add_legal_hold(request).await?)
 }

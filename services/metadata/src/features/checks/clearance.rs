@@ -181,7 +181,8 @@ impl Run<'_> {
             } else if name.starts_with(VARIABLE_PREFIX) {
                 let repository = &repository.name;
                 return Err(denied(format!(
-                    "the server has no variable {name} for this repository: `braid secret set {repository} {name}` stores a secret"
+                    "the server has no variable {name} for this repository: `braid secret set {repository} {name}` stores a secret, \
+                     and `braid secret bind` gives it a variable of the server"
                 )));
             }
         }
