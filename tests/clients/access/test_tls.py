@@ -15,6 +15,17 @@ from cryptography.hazmat.primitives.serialization import Encoding, NoEncryption,
 from servers import Refused, Server, User, eventually
 
 NOW, DAY = datetime.now(UTC), timedelta(days=1)
+SIGNS_CERTIFICATES_AND_LISTS = x509.KeyUsage(
+    digital_signature=False,
+    content_commitment=False,
+    key_encipherment=False,
+    data_encipherment=False,
+    key_agreement=False,
+    key_cert_sign=True,
+    crl_sign=True,
+    encipher_only=False,
+    decipher_only=False,
+)
 
 
 class Authority:
@@ -32,6 +43,12 @@ class Authority:
         builder = x509.CertificateBuilder(self.name, subject, key.public_key(), self.serials[name], NOW - 2 * DAY, end)
         builder = builder.add_extension(x509.BasicConstraints(name == "ca", None), True)
         builder = builder.add_extension(x509.SubjectAlternativeName([x509.IPAddress(ip_address("127.0.0.1"))]), False)
+        # Python verifies strictly, and demands these.
+        builder = builder.add_extension(x509.SubjectKeyIdentifier.from_public_key(key.public_key()), False)
+        issuer = x509.AuthorityKeyIdentifier.from_issuer_public_key(self.key.public_key())
+        builder = builder.add_extension(issuer, False)
+        if name == "ca":
+            builder = builder.add_extension(SIGNS_CERTIFICATES_AND_LISTS, True)
         files = self.folder / f"{name}.pem", self.folder / f"{name}.key"
         files[0].write_bytes(builder.sign(self.key, SHA256()).public_bytes(Encoding.PEM))
         files[1].write_bytes(key.private_bytes(Encoding.PEM, PrivateFormat.PKCS8, NoEncryption()))
