@@ -168,8 +168,9 @@ def test_a_limited_writer_commits_a_working_copy_to_its_branch_only(server, admi
     assert CommandLine(admin).paths("dev-1@") == ["images/a", "images/b", "salaries/all"]
     assert admin.json("audit --refused --user writer") == []
     if "--ref" in limits:
-        with lacks("DeleteObject"):
+        with lacks("CreateBranch"):
             writer.run(f"commit {tmp_path / 'main'} -m change")
+        assert CommandLine(admin).paths("main") == ["images/a", "salaries/all"]
 
 
 def test_a_batch_deletes_only_what_it_may(server, admin):
