@@ -11,11 +11,6 @@ const OBJECT = `/ui/r/lake/object?path=${PATH}`;
 const REASON = 'Request "17" <b>';
 const content = (word) => word.repeat(4000);
 
-async function addHold(user, path) {
-  await user.fill({ Path: path, Reason: 'Lawsuit' });
-  await user.press('Add hold');
-}
-
 async function releaseHold(user, name) {
   await user.press(`Release ${name}`);
   await user.press('Release hold');
@@ -37,7 +32,8 @@ test('data is erased only by a confirmed and approved plan, and leaves a receipt
   await second.press('Require approval');
   await second.sees('two users');
   await second.press('Require approval');
-  await addHold(second, '/');
+  await second.fill({ Path: '/', Reason: 'Lawsuit' });
+  await second.press('Add hold');
   await admin.page.goto(OBJECT);
   await admin.follow('Erase…');
   await admin.fill({ Reason: REASON });
@@ -45,7 +41,9 @@ test('data is erased only by a confirmed and approved plan, and leaves a receipt
   await admin.sees(/legal hold/);
   await admin.inspect('erase');
   await releaseHold(second, 'the whole repository');
-  await addHold(second, 'contracts/');
+  await second.fill({ Path: 'contracts/', Reason: 'Lawsuit' });
+  // The question loads no new page.
+  await second.control('button', 'Add hold').click();
   await second.sees('Nothing was found at contracts/');
   await second.press('Hold anyway');
   await admin.press('See the plan');
