@@ -21,6 +21,9 @@ jobs:
       - uses: actions/checkout@v5
         with:
           persist-credentials: false
+      - uses: actions/setup-python@v6
+        with:
+          python-version-file: .python-version
       - run: make dist-check TAG="$GITHUB_REF_NAME"
       - run: make dist-chart
       - uses: actions/upload-artifact@v5
@@ -40,6 +43,9 @@ jobs:
       - uses: actions/checkout@v5
         with:
           persist-credentials: false
+      - uses: actions/setup-python@v6
+        with:
+          python-version-file: .python-version
       - run: make dist-image ENGINE=docker
       # The image's program needs an older C library than one compiled on the runner would.
       - name: Pack the image's program
