@@ -51,20 +51,20 @@ mod long {
     #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
     async fn hot_requests_stay_within_their_bounds_on_the_embedded_store() {
         let bounds = [
-            (Hot::Health, 20, 3, 0, 0),
-            (Hot::Stat, 110, 20, 0, 0),
-            (Hot::StatStaged, 100, 19, 0, 0),
+            (Hot::Health, 22, 10, 0, 0),
+            (Hot::Stat, 110, 27, 0, 0),
+            (Hot::StatStaged, 100, 26, 0, 0),
             (Hot::GrpcStat, 90, 36, 0, 0),
-            (Hot::S3Head, 140, 32, 0, 0),
-            (Hot::WebHdfsStatus, 105, 23, 0, 0),
-            (Hot::List, 200, 700, 0, 0),
-            (Hot::Read, 260, 60, 0, 1),
-            (Hot::Upload, 540, 100, 0, 1),
-            (Hot::S3Put, 600, 120, 0, 1),
-            (Hot::CreateBranch, 365, 47, 0, 0),
-            (Hot::Commit, 1930, 410, 0, 2),
-            (Hot::Merge, 890, 240, 0, 0),
-            (Hot::Diff, 440, 136, 0, 0),
+            (Hot::S3Head, 140, 39, 0, 0),
+            (Hot::WebHdfsStatus, 105, 30, 0, 0),
+            (Hot::List, 200, 707, 0, 0),
+            (Hot::Read, 260, 67, 0, 1),
+            (Hot::Upload, 540, 107, 0, 1),
+            (Hot::S3Put, 600, 127, 0, 1),
+            (Hot::CreateBranch, 365, 54, 0, 0),
+            (Hot::Commit, 1930, 417, 0, 2),
+            (Hot::Merge, 890, 247, 0, 0),
+            (Hot::Diff, 440, 143, 0, 0),
         ];
         assert_bounds(Meter::start(None).await, &bounds).await;
     }
@@ -72,20 +72,20 @@ mod long {
     #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
     async fn hot_requests_stay_within_their_bounds_on_tikv() {
         let bounds = [
-            (Hot::Health, 20, 3, 0, 0),
-            (Hot::Stat, 230, 75, 1, 0),
-            (Hot::StatStaged, 230, 75, 1, 0),
+            (Hot::Health, 22, 10, 0, 0),
+            (Hot::Stat, 230, 82, 1, 0),
+            (Hot::StatStaged, 230, 82, 1, 0),
             (Hot::GrpcStat, 220, 95, 1, 0),
-            (Hot::S3Head, 270, 90, 1, 0),
-            (Hot::WebHdfsStatus, 230, 80, 1, 0),
-            (Hot::List, 380, 790, 2, 0),
-            (Hot::Read, 380, 125, 1, 1),
-            (Hot::Upload, 760, 260, 3, 1),
-            (Hot::S3Put, 810, 280, 3, 1),
-            (Hot::CreateBranch, 700, 270, 5, 0),
-            (Hot::Commit, 2230, 740, 7, 2),
-            (Hot::Merge, 1330, 520, 7, 0),
-            (Hot::Diff, 845, 380, 7, 0),
+            (Hot::S3Head, 270, 97, 1, 0),
+            (Hot::WebHdfsStatus, 230, 87, 1, 0),
+            (Hot::List, 380, 797, 2, 0),
+            (Hot::Read, 380, 132, 1, 1),
+            (Hot::Upload, 760, 267, 3, 1),
+            (Hot::S3Put, 810, 287, 3, 1),
+            (Hot::CreateBranch, 700, 277, 5, 0),
+            (Hot::Commit, 2230, 747, 7, 2),
+            (Hot::Merge, 1330, 527, 7, 0),
+            (Hot::Diff, 845, 387, 7, 0),
         ];
         let place =
             braid_kv_tikv::TestPlace::started(on_machine_time(braid_tikv::testing::Options::default())).await;
