@@ -183,7 +183,8 @@ impl Disk {
 
 impl Folder for Disk {
     fn length(&self) -> u64 {
-        self.files().0.len().unwrap()
+        // A few rows in such a file are always due for a compaction.
+        self.files().0.len().unwrap().max(1 << 20)
     }
 
     fn create_copy(&self) -> Result<Arc<dyn StorageBackend>, redb::Error> {
