@@ -106,10 +106,25 @@ fn naive_usages(content: &Content, prefix: &str, delimiter: &str) -> Vec<(String
     names.into_iter().map(|name| (name.to_owned(), sum(content, name))).collect()
 }
 
+/// Returns the names that only a merge would give to both a file and a directory, however it resolves its conflicts.
+fn naive_hidden_directories(base: &Content, left: &Content, right: &Content) -> Vec<String> {
+    let hides = |content: &Content, name: &str| {
+        content.contains_key(name) && content.keys().any(|path| path.starts_with(&format!("{name}/")))
+    };
+    let mut merged: Content = left.clone().into_iter().chain(right.clone()).collect();
+    merged.retain(|path, _| {
+        [left, right].iter().all(|side| side.contains_key(path) || !base.contains_key(path))
+    });
+    let names =
+        merged.keys().filter(|name| hides(&merged, name) && !hides(left, name) && !hides(right, name));
+    names.cloned().collect()
+}
+
 /// The differences from `left` to `right` that concern a merge; with `left` as the base, all of them.
 fn naive_diff(base: &Content, left: &Content, right: &Content, query: &DiffQuery) -> Vec<String> {
     let (prefix, delimiter) = (query.prefix.as_str(), query.delimiter.as_str());
     let paths: std::collections::BTreeSet<_> = left.keys().chain(right.keys()).collect();
+    let hidden = naive_hidden_directories(base, left, right);
     let mut items: Vec<(String, bool, [u64; 4])> = Vec::new();
     for path in paths.into_iter().filter(|path| path.starts_with(prefix)) {
         let kind = match (left.get(path), right.get(path)) {
@@ -118,7 +133,8 @@ fn naive_diff(base: &Content, left: &Content, right: &Content, query: &DiffQuery
             (one, other) if one != other => 2,
             _ => continue,
         };
-        if right.get(path) == base.get(path) {
+        let is_in_doubt = hidden.iter().any(|name| path == name || path.starts_with(&format!("{name}/")));
+        if right.get(path) == base.get(path) && !is_in_doubt {
             continue;
         }
         let name = rolled(path, prefix, delimiter);
@@ -131,7 +147,7 @@ fn naive_diff(base: &Content, left: &Content, right: &Content, query: &DiffQuery
         }
         let counts = &mut items.last_mut().unwrap().2;
         counts[kind] += 1;
-        counts[3] += u64::from(left.get(path) != base.get(path));
+        counts[3] += u64::from(left.get(path) != base.get(path) || is_in_doubt);
     }
     let shown =
         |(name, is_prefix, [added, removed, changed, conflicts]): (String, bool, [u64; 4])| match is_prefix {
