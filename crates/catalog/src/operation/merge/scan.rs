@@ -72,7 +72,7 @@ pub(super) async fn scan(
         Default::default()
     } else {
         let (mut doubts, left_behind) = list_doubts(site, trees, moves.finish().await?, &tables).await?;
-        doubt_hidden_directories(site, trees, rules, &reading.changed, &tables.clashes, &mut doubts).await?;
+        doubt_hidden_directories(site, trees, rules, &tables.clashes, &mut doubts).await?;
         (doubts, left_behind)
     };
     let read_bytes = reading.bytes();

@@ -3,19 +3,14 @@
 use std::collections::BTreeSet;
 
 use braid_boxed::boxed;
-use braid_tree::{Record, Side, hides_directory, key_after, lookup};
+use braid_tree::{Record, Side, hides_directory, key_after};
 use braid_types::Result;
 use bytes::Bytes;
-use futures::future::try_join_all;
-use futures::{StreamExt, TryStreamExt, stream};
 
 use super::{Doubt, Doubts};
-use crate::operation::merge::scan::changed_ranges::{ChangedRanges, end_of};
+use crate::operation::merge::scan::changed_ranges::end_of;
 use crate::operation::merge::sides::{MergeSite, Rules};
 use crate::ports::table_merge::Trees;
-
-/// Number of names that are examined concurrently.
-const NAMES_AT_ONCE: usize = 128;
 
 /// Adds the doubts about those of the names that only the merge would give to both a file and a directory.
 #[boxed]
@@ -23,14 +18,16 @@ pub(in crate::operation::merge) async fn doubt_hidden_directories(
     site: MergeSite<'_>,
     trees: Trees,
     rules: Rules<'_>,
-    changed: &ChangedRanges,
     names: &BTreeSet<Bytes>,
     doubts: &mut Doubts,
 ) -> Result<()> {
-    let examined: Vec<_> = names.iter().map(|name| would_hide(site, trees, rules, changed, name)).collect();
-    let verdicts: Vec<bool> = stream::iter(examined).buffered(NAMES_AT_ONCE).try_collect().await?;
-    for (name, hides) in names.iter().zip(verdicts) {
-        if !hides {
+    for name in names {
+        let directory = Bytes::from([name, &b"/"[..]].concat());
+        let is_in_doubt = would_have(site, trees, rules, name, key_after(name)).await?
+            && would_have(site, trees, rules, &directory, end_of(&directory)).await?
+            && !hides_directory(site.ranges, trees.destination, name).await?
+            && !hides_directory(site.ranges, trees.source, name).await?;
+        if !is_in_doubt {
             continue;
         }
         let doubt = Doubt::HiddenDirectory { name: name.clone() };
@@ -39,38 +36,13 @@ pub(in crate::operation::merge) async fn doubt_hidden_directories(
             continue;
         }
         // The directory's paths are in doubt too, so that a choice of sides gives either the file or the directory.
-        let mut differing = site.diff(trees.destination, trees.source).under(&directory_of(name));
+        let mut differing = site.diff(trees.destination, trees.source).under(&directory);
         while let Some(file) = differing.next().await? {
             site.memory.keep(1, file.key.len())?;
             doubts.insert(Bytes::copy_from_slice(&file.key), doubt.clone());
         }
     }
     Ok(())
-}
-
-fn directory_of(name: &[u8]) -> Bytes {
-    [name, b"/"].concat().into()
-}
-
-/// Returns whether the plain result would have both a file and a directory of this name, and neither side has both.
-#[boxed]
-async fn would_hide(
-    site: MergeSite<'_>,
-    trees: Trees,
-    rules: Rules<'_>,
-    changed: &ChangedRanges,
-    name: &Bytes,
-) -> Result<bool> {
-    // Most names are guesses from the edges of ranges. One round trip shows that neither side has such a file.
-    let source = changed.meets(Side::Source, &(name.clone(), name.clone())).then_some(trees.source);
-    let sides = source.into_iter().chain([trees.destination]);
-    let lookups: Vec<_> = sides.map(|tree| lookup(&**site.ranges, tree, name)).collect();
-    let directory = directory_of(name);
-    Ok(try_join_all(lookups).await?.iter().any(Option::is_some)
-        && would_have(site, trees, rules, name, key_after(name)).await?
-        && would_have(site, trees, rules, &directory, end_of(&directory)).await?
-        && !hides_directory(site.ranges, trees.destination, name).await?
-        && !hides_directory(site.ranges, trees.source, name).await?)
 }
 
 /// Returns whether the plain result would have a path in an interval, however its open conflicts are resolved.

@@ -2,10 +2,11 @@
 
 use std::collections::BTreeSet;
 
-use braid_tree::{Difference, NameClashes, Side, Strategy, has_prefixes, key_after};
+use braid_tree::{Difference, NameClashes, Side, Strategy, has_prefixes, key_after, lookup};
 use braid_types::Result;
 use braid_types::partition::{is_data_file, parent_of};
 use bytes::Bytes;
+use futures::future::try_join_all;
 
 use crate::model::table::{DELTA_LOG, Table, possible_logs};
 use crate::model::unit::directories_around;
@@ -149,12 +150,12 @@ impl<'a> TableSearch<'a> {
         self.found.entries.len() + self.found.delta.len() + self.candidates.len()
     }
 
-    /// Adds what the edges of ranges tell. Any other table reaches across one.
-    fn add_edges(&mut self) {
-        let (reading, changed) = (self.reading, &self.reading.changed);
+    /// Adds what the edges of ranges tell. Any other table reaches across one. Returns the names that may clash there.
+    fn add_edges(&mut self) -> BTreeSet<Bytes> {
+        let (reading, changed, mut names) = (self.reading, &self.reading.changed, BTreeSet::new());
         for span in &changed.of_source[1] {
             if !reading.is_read(span) && reading.agreement(span).is_none() {
-                self.found.clashes.extend(clashes_across_edges(span, changed.spans(Side::Dest)));
+                names.extend(clashes_across_edges(span, changed.spans(Side::Dest)));
             }
         }
         // A table that has lost files there and is not gone has the first or the last of them.
@@ -175,26 +176,49 @@ impl<'a> TableSearch<'a> {
                 }
             }
         }
+        names
     }
 
     /// Returns the tables, with the candidates that are Delta tables in the destination.
     pub(crate) async fn finish(mut self) -> Result<Found> {
-        if !self.reading.searches.all {
-            self.add_edges();
-        }
-        let Self { merge, mut found, candidates, clashes, .. } = self;
+        let at_edges = if self.reading.searches.all { BTreeSet::new() } else { self.add_edges() };
+        let Self { merge, reading, mut found, candidates, clashes, .. } = self;
         found.clashes.extend(clashes.finish().await?);
         let first_versions =
             |directory: &String| (Bytes::from([directory, DELTA_LOG, "0"].concat()), directory.clone());
         let mut logs: Vec<_> = candidates.difference(&found.delta).map(first_versions).collect();
         logs.sort();
         let (prefixes, directories): (Vec<_>, Vec<_>) = logs.into_iter().unzip();
-        let has_logs = has_prefixes(&**merge.ranges, merge.trees.destination, &prefixes).await?;
+        let has_logs = async { Ok(has_prefixes(&**merge.ranges, merge.trees.destination, &prefixes).await?) };
+        let (has_logs, files) = futures::try_join!(has_logs, keep_files(&merge, reading, at_edges))?;
+        found.clashes.extend(files);
         found.delta.extend(
             directories.into_iter().zip(has_logs).filter_map(|(directory, has)| has.then_some(directory)),
         );
         Ok(found)
     }
+}
+
+/// Returns those of the names that are a file on either side. Most names at the edges of ranges are only directories.
+#[braid_boxed::boxed]
+async fn keep_files(merge: &TableMerge<'_>, reading: &Reading, names: BTreeSet<Bytes>) -> Result<Vec<Bytes>> {
+    const LOOKUPS_AT_ONCE: usize = 128;
+    let mut places = Vec::new();
+    for name in names {
+        if reading.changed.meets(Side::Source, &(name.clone(), name.clone())) {
+            places.push((merge.trees.source, name.clone()));
+        }
+        places.push((merge.trees.destination, name));
+    }
+    let mut files = Vec::new();
+    for places in places.chunks(LOOKUPS_AT_ONCE) {
+        let lookups: Vec<_> =
+            places.iter().map(|(tree, name)| lookup(&**merge.ranges, *tree, name)).collect();
+        files.extend(
+            try_join_all(lookups).await?.into_iter().flatten().map(|file| Bytes::copy_from_slice(&file.key)),
+        );
+    }
+    Ok(files)
 }
 
 /// Finds the Delta tables whose log both sides changed. Each side's diff skips ahead to the other's, so the
