@@ -5,7 +5,6 @@ import json
 import mmap
 import os
 import random
-import select
 import signal
 import subprocess
 import threading
@@ -296,15 +295,15 @@ def test_a_signal_leaves_no_dead_mount_even_while_it_is_in_use(lake, number):
 def test_a_killed_mount_leaves_a_later_one_at_its_folder(lake):
     with lake.mount("lake/main/") as folder:
         first, in_use = lake.mounting, os.open(folder, os.O_RDONLY)
-        watchdog = os.pidfd_open(int(shell(f"cat /proc/{first.pid}/task/*/children", "/")))
+        watchdog = int(shell(f"cat /proc/{first.pid}/task/*/children", "/"))
         lake.run("umount", folder)
         with lake.mount("lake/main/"):
             first.kill()
-            assert select.select([watchdog], [], [], 60)[0]
+            # A process that has ended has no program, also before its parent has waited for it.
+            eventually(lambda: not os.path.exists(f"/proc/{watchdog}/exe"))
             assert (folder / "a.txt").is_file()
         first.wait(60)
         os.close(in_use)
-        os.close(watchdog)
 
 
 def test_what_cannot_be_mounted_is_refused_by_its_cause(lake, tmp_path):
