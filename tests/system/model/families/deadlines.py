@@ -21,7 +21,8 @@ from .skew import clocks_off_by
 EXTRA_PATH = PATHS[-1]
 QUARANTINE = 5 * MINUTE
 # The time that a commit gets to overtake a deletion. It should wait for the deletion instead.
-OVERTAKING_SECONDS = 2
+# This must stay well below the 3 seconds after which a request to S3 Express counts as lost.
+OVERTAKING_SECONDS = 1
 
 
 def choose_skews(world):
