@@ -106,8 +106,8 @@ fn naive_usages(content: &Content, prefix: &str, delimiter: &str) -> Vec<(String
     names.into_iter().map(|name| (name.to_owned(), sum(content, name))).collect()
 }
 
-/// Returns the names that only a merge would give to both a file and a directory, however it resolves its conflicts.
-fn naive_hidden_directories(base: &Content, left: &Content, right: &Content) -> Vec<String> {
+/// Returns the paths in doubt because only a merge would give a name to both a file and a directory, however it resolves its conflicts.
+fn naive_doubts(base: &Content, left: &Content, right: &Content) -> Vec<String> {
     let hides = |content: &Content, name: &str| {
         content.contains_key(name) && content.keys().any(|path| path.starts_with(&format!("{name}/")))
     };
@@ -117,14 +117,24 @@ fn naive_hidden_directories(base: &Content, left: &Content, right: &Content) -> 
     });
     let names =
         merged.keys().filter(|name| hides(&merged, name) && !hides(left, name) && !hides(right, name));
-    names.cloned().collect()
+    let names: Vec<_> = names.collect();
+    let differing = left.keys().chain(right.keys()).filter(|path| left.get(*path) != right.get(*path));
+    differing
+        .filter(|path| names.iter().any(|name| path == name || path.starts_with(&format!("{name}/"))))
+        .cloned()
+        .collect()
 }
 
 /// The differences from `left` to `right` that concern a merge; with `left` as the base, all of them.
-fn naive_diff(base: &Content, left: &Content, right: &Content, query: &DiffQuery) -> Vec<String> {
+fn naive_diff(
+    base: &Content,
+    left: &Content,
+    right: &Content,
+    doubts: &[String],
+    query: &DiffQuery,
+) -> Vec<String> {
     let (prefix, delimiter) = (query.prefix.as_str(), query.delimiter.as_str());
     let paths: std::collections::BTreeSet<_> = left.keys().chain(right.keys()).collect();
-    let hidden = naive_hidden_directories(base, left, right);
     let mut items: Vec<(String, bool, [u64; 4])> = Vec::new();
     for path in paths.into_iter().filter(|path| path.starts_with(prefix)) {
         let kind = match (left.get(path), right.get(path)) {
@@ -133,7 +143,7 @@ fn naive_diff(base: &Content, left: &Content, right: &Content, query: &DiffQuery
             (one, other) if one != other => 2,
             _ => continue,
         };
-        let is_in_doubt = hidden.iter().any(|name| path == name || path.starts_with(&format!("{name}/")));
+        let is_in_doubt = doubts.contains(path);
         if right.get(path) == base.get(path) && !is_in_doubt {
             continue;
         }
@@ -189,7 +199,7 @@ async fn diffs_agree(states: &States, after: &str, size: usize) {
         for delimiter in ["/", "", "/c"] {
             let query = DiffQuery { prefix: prefix(text), delimiter: delimiter.into(), after: after.into() };
             let uncommitted = catalog.diff_branch(&repo(), &branch("main"), &query).await.unwrap();
-            let expected = naive_diff(&states.head, &states.head, &states.working, &query);
+            let expected = naive_diff(&states.head, &states.head, &states.working, &[], &query);
             assert_eq!(lines(uncommitted).await, expected, "uncommitted: {query:?}");
             let States { base, left: other, head, working, .. } = states;
             for (left, right, mode, base, before, now) in [
@@ -203,7 +213,9 @@ async fn diffs_agree(states: &States, after: &str, size: usize) {
             ] {
                 let request =
                     DiffRequest { left: expr(left), right: expr(right), mode, query: query.clone() };
-                let expected = naive_diff(base, before, now, &query);
+                // A merge takes no staged changes.
+                let doubts = naive_doubts(base, before, if right == "main$" { head } else { now });
+                let expected = naive_diff(base, before, now, &doubts, &query);
                 let all = catalog.diff(&repo(), &request).await.unwrap();
                 assert_eq!(lines(all).await, expected, "{left} {right} {mode:?} {query:?}");
                 assert_eq!(
