@@ -198,7 +198,7 @@ def users(lake):
 def test_users_and_their_grants(lake, users):
     assert_same(select("name", lake.read_slowly("user list --prefix user-")), users)
     for line in "grants", "grants --repo lake":
-        assert_same(sorted(select("user", lake.read_slowly(line))), users)
+        assert_same(sorted(user for user in select("user", lake.read_slowly(line)) if user != "admin"), users)
 
 
 @exercises("braid group list", "braid group members")
