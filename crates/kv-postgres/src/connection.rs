@@ -1,26 +1,22 @@
 //! One connection to one server.
 
 use crate::{
-    failure::{self, Failure},
-    tls,
-    uri::{Password, PostgresUri, Server, SslMode},
+    failure::Failure,
+    log_in::log_in,
+    uri::{PostgresUri, Server},
 };
 use braid_kv::KvError;
-use braid_types::text_file::text_of;
 use parking_lot::Mutex;
 use std::{future::poll_fn, sync::Arc, time::Duration};
 use tokio::{task::AbortHandle, time::timeout};
 use tokio_postgres::{
-    AsyncMessage, Client, Config, Row, SimpleQueryMessage, SimpleQueryRow, config,
-    error::{Severity, SqlState},
+    AsyncMessage, Client, Row, SimpleQueryMessage, SimpleQueryRow,
+    error::Severity,
     types::{ToSql, Type},
 };
 
 /// The longest wait for an answer. A statement is never cancelled: PostgreSQL would then show a commit that no standby has.
 const ANSWER_TIMEOUT: Duration = Duration::from_secs(20);
-
-/// The time after which the kernel gives up a connection whose packets get no answer.
-const SILENCE: Duration = Duration::from_secs(5);
 
 /// What every write begins with, so that the defaults of the database do not matter. A writer must see the commit before its own,
 /// and hear of a commit that was not replicated.
@@ -48,7 +44,7 @@ impl Connection {
     /// Connects to a server, which must not be a standby.
     pub(crate) async fn open(uri: &PostgresUri, server: &Server) -> Result<Self, KvError> {
         let opening = async {
-            let connection = Self::log_in(uri, server).await?;
+            let connection = Self::start(uri, server).await?;
             let rows = connection
                 .read("upkeep", "select pg_is_in_recovery()", &[])
                 .await
@@ -65,18 +61,8 @@ impl Connection {
         opened.inspect_err(|_| metrics::counter!(ERRORS).increment(1))
     }
 
-    async fn log_in(uri: &PostgresUri, server: &Server) -> Result<Self, KvError> {
-        let (mode, name) = (uri.ssl_mode(server), server.to_string());
-        let connector = tls::connector(&uri.tls, mode).map_err(|cause| KvError::Cluster { cause })?;
-        let mut config = config_of(uri, server).await?;
-        let mut connected = config.connect(connector.clone()).await;
-        let is_turned_away = |error: &tokio_postgres::Error| {
-            error.code() == Some(&SqlState::INVALID_AUTHORIZATION_SPECIFICATION)
-        };
-        if mode == SslMode::Allow && connected.as_ref().is_err_and(is_turned_away) {
-            connected = config.ssl_mode(config::SslMode::Prefer).connect(connector).await;
-        }
-        let (client, mut messages) = connected.map_err(|error| failure::of_connecting(&name, &error))?;
+    async fn start(uri: &PostgresUri, server: &Server) -> Result<Self, KvError> {
+        let (client, mut messages) = log_in(uri, server).await?;
         let warning = Arc::<Mutex<Option<String>>>::default();
         let noted = Arc::clone(&warning);
         // A warning is noted here before the client gets the rest of its statement's answer.
@@ -89,7 +75,7 @@ impl Connection {
                 }
             }
         });
-        Ok(Self { client, server: name, warning, task: task.abort_handle() })
+        Ok(Self { client, server: server.to_string(), warning, task: task.abort_handle() })
     }
 
     pub(crate) fn is_closed(&self) -> bool {
@@ -190,61 +176,5 @@ impl Values {
 
     pub(crate) fn number(&self, column: usize) -> Option<u64> {
         self.text(column)?.parse().ok()
-    }
-}
-
-async fn config_of(uri: &PostgresUri, server: &Server) -> Result<Config, KvError> {
-    let mut config = Config::new();
-    config
-        .host(&server.host)
-        .port(server.port)
-        .user(&uri.user)
-        .dbname(&uri.database)
-        .application_name(&uri.application_name);
-    config.tcp_user_timeout(SILENCE).keepalives_idle(SILENCE).keepalives_interval(Duration::from_secs(1));
-    config.channel_binding(uri.tls.channel_binding.unwrap_or(config::ChannelBinding::Prefer));
-    config.ssl_mode(match uri.ssl_mode(server) {
-        SslMode::Disable | SslMode::Allow => config::SslMode::Disable,
-        SslMode::Prefer => config::SslMode::Prefer,
-        SslMode::Require | SslMode::VerifyCa | SslMode::VerifyFull => config::SslMode::Require,
-    });
-    match &uri.password {
-        Some(Password::Given(password)) => config.password(password),
-        // It is read for each connection, so that it can be rotated.
-        Some(Password::File(path)) => match read_password(path).await {
-            Ok(password) => config.password(password),
-            Err(error) => {
-                return Err(KvError::Cluster {
-                    cause: format!("cannot read the password-file '{}': {error}", path.display()),
-                });
-            }
-        },
-        None => &mut config,
-    };
-    Ok(config)
-}
-
-async fn read_password(file: &std::path::Path) -> Result<String, String> {
-    let content = tokio::fs::read(file).await.map_err(|error| error.to_string())?;
-    let text = text_of(&content).map_err(|reason| format!("it {reason}"))?;
-    match text.trim_end_matches(['\r', '\n']) {
-        "" => Err("it is empty".to_owned()),
-        password => Ok(password.to_owned()),
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[tokio::test]
-    async fn a_password_file_is_text_and_not_empty() {
-        let file = tempfile::NamedTempFile::new().unwrap();
-        for (content, read) in
-            [(&b"\xff\xfea\0\r\0\n\0"[..], Ok("a".into())), (b"\n", Err("it is empty".into()))]
-        {
-            std::fs::write(&file, content).unwrap();
-            assert_eq!(read_password(file.path()).await, read);
-        }
     }
 }

@@ -11,6 +11,7 @@ mod database;
 mod failure;
 mod keys;
 mod large;
+mod log_in;
 mod reads;
 mod schema;
 mod settings;
