@@ -1,5 +1,6 @@
 //! Shared state of all operations: stores, clock, randomness, settings and caches.
 
+pub(crate) mod abandoned_runs;
 pub(crate) mod fold_queue;
 pub(crate) mod hints;
 pub(crate) mod known_stagers;
@@ -32,6 +33,7 @@ use braid_types::{
 use bytes::Bytes;
 use parking_lot::Mutex;
 
+use crate::context::abandoned_runs::AbandonedRuns;
 use crate::context::hints::Hints;
 use crate::context::opened_refs::OpenedRefs;
 use crate::context::owners::Owners;
@@ -293,6 +295,7 @@ pub struct Context {
     pub(crate) deletion_search: Arc<Mutex<SearchStart>>,
     pub(crate) results: Arc<RequestResults>,
     pub(crate) reservations: Reservations,
+    pub(crate) abandoned_runs: AbandonedRuns,
     /// The last time that the object store confirmed.
     pub(crate) confirmed_time: Arc<Mutex<Option<Time>>>,
     pub(crate) seen_leases: Arc<Mutex<SeenLeases>>,
@@ -353,6 +356,7 @@ impl Context {
             deletion_search: Arc::default(),
             results: Arc::new(RequestResults::new(Arc::clone(&parts.kv))),
             reservations: Reservations::default(),
+            abandoned_runs: AbandonedRuns::default(),
             confirmed_time: Arc::default(),
             seen_leases: Arc::default(),
             role_lease: Arc::new(RoleLease::new(

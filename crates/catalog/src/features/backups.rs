@@ -118,8 +118,10 @@ impl Context {
             ..BackupRecord::default()
         };
         txn.lock(backup::key(""));
-        Lease::grant(self, &mut *txn, backup::key(&backup.name), &mut backup);
-        Ok(finish(txn, SUBJECT).await?.map(|()| Some(backup)))
+        let lease = Lease::grant(self, &mut *txn, backup::key(&backup.name), &mut backup);
+        let committed = finish(txn, SUBJECT).await;
+        lease.note_grant(self, &committed);
+        Ok(committed?.map(|()| Some(backup)))
     }
 
     /// Copies the files that a backup's state has only in the fast store to the durable one. Files that are already known to be

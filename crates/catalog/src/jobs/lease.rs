@@ -3,6 +3,8 @@
 //! A job's row has a *fence*, which changes with every run, and the time until which that run holds the job. The store's clock
 //! only decides when another run may begin. Safety comes from the fence: every transaction of a run checks it, so a paused run
 //! that has lost its job cannot commit. A deletion in a bucket cannot be fenced, so it must [end in time](Lease::delete).
+//!
+//! A run can end without being able to store that. Its process then [remembers it](Lease::abandon), and need not wait for the lease.
 
 use std::marker::PhantomData;
 use std::sync::Arc;
@@ -15,6 +17,7 @@ use bytes::Bytes;
 use parking_lot::Mutex;
 use tokio::time::{Instant, sleep, timeout};
 
+use crate::context::abandoned_runs::AbandonedRun;
 use crate::context::reservations::Resource;
 use crate::context::{Context, Settings};
 use crate::record::lease::{Holder, LeaseRecord};
@@ -62,7 +65,13 @@ pub(crate) trait JobRow: JobBytes + Clone + Send + Sync + 'static {
         // Deletions may be in flight until the lease has ended by the store's clock, which writers go by too.
         let is_outwaited =
             || !Self::DELETES && context.has_outwaited(key, self.fence(), until, until.since(now));
-        self.is_open() && (!is_before(until, now, Self::lifetime(key, &context.settings)) || is_outwaited())
+        let has_ended = !is_before(until, now, Self::lifetime(key, &context.settings));
+        self.is_open() && (has_ended || self.is_abandoned(key, context) || is_outwaited())
+    }
+
+    /// Returns whether this process knows that the run which has the lease is over.
+    fn is_abandoned(&self, key: &[u8], context: &Context) -> bool {
+        context.abandoned_runs.is_over(key, self.fence(), self.leased_until())
     }
 }
 
@@ -121,10 +130,37 @@ impl<R: JobRow> Lease<R> {
     /// Gives a row to a new run, from the commit of `txn` on. The row must be new or [free](JobRow::is_free).
     pub(crate) fn grant(context: &Context, txn: &mut dyn Transaction, key: Bytes, row: &mut R) -> Self {
         let (fence, until) = (row.fence(), row.leased_until());
-        row.begin_run(context.holder(), txn.timestamp().into());
+        // Transactions that race can have one timestamp. A run that deletes must never pass for another, which was abandoned.
+        let unique =
+            if R::DELETES { u64::from_be_bytes(context.random().bytes()) } else { txn.timestamp().into() };
+        row.begin_run(context.holder(), unique);
         assert_ne!(row.fence(), fence, "only a new fence keeps the earlier run from committing");
         store(context, txn, &key, row, until, R::lifetime(&key, &context.settings));
         Self::of(key, row)
+    }
+
+    /// Takes note of how the commit that [grants](Self::grant) this lease has ended. If that is unknown, the run must not begin,
+    /// and this process may begin another at once.
+    pub(crate) fn note_grant(&self, context: &Context, committed: &Result<Attempt<()>>) {
+        match committed {
+            Ok(Attempt::Done(())) => context.abandoned_runs.forget(&self.key),
+            Err(error) if error.code() == Code::OutcomeUnknown => {
+                let until = self.term.lock().until;
+                self.note_end(context, Some(until));
+            }
+            _ => {}
+        }
+    }
+
+    /// Ends this run without the store, which has failed. This process may begin the next one once no deletion is in flight.
+    pub(crate) fn abandon(&self, context: &Context) {
+        self.note_end(context, None);
+    }
+
+    fn note_end(&self, context: &Context, only_until: Option<Time>) {
+        let settled = self.term.lock().unsettled_until.unwrap_or_else(Instant::now);
+        let run = AbandonedRun { fence: self.fence, only_until, settled };
+        context.abandoned_runs.add(self.key.clone(), run, self.lifetime(context));
     }
 
     pub(crate) fn key(&self) -> &Bytes {
@@ -254,6 +290,14 @@ impl<R: JobRow> Lease<R> {
 impl<R: JobRow> Lease<R> {
     /// Begins a run of a job, and returns its row too. `None` if it has ended, or another run has it.
     pub(crate) async fn take(context: &Context, key: Bytes) -> Result<Option<(Self, R)>> {
+        match Self::try_take(context, key.clone()).await {
+            // Each attempt can count as a run without progress, so further ones are left to the scheduler.
+            Err(error) if error.code() == Code::OutcomeUnknown => Self::try_take(context, key).await,
+            taken => taken,
+        }
+    }
+
+    async fn try_take(context: &Context, key: Bytes) -> Result<Option<(Self, R)>> {
         let mut txn = context.begin().await?;
         let found = txn.get(&key).await?.map(|row| R::read(&key, &row)).transpose()?;
         let Some(mut row) = found.filter(|row| row.is_free(&key, context)) else { return Ok(None) };
@@ -262,8 +306,10 @@ impl<R: JobRow> Lease<R> {
             context.checked_now().await?;
         }
         let lease = Self::grant(context, &mut *txn, key, &mut row);
+        let committed = finish(txn, "job").await;
+        lease.note_grant(context, &committed);
         // After a lost race, the winner has the job.
-        Ok(finish(txn, "job").await?.is_done().then_some((lease, row)))
+        Ok(committed?.is_done().then_some((lease, row)))
     }
 
     /// Makes a transaction conditional on this run holding the job.
@@ -313,23 +359,26 @@ impl<R: JobRow> Lease<R> {
         context: &Context,
         progress: &(dyn for<'c> Fn(&'c mut R) + Sync),
     ) -> Result<bool> {
-        self.save_for(context, self.lifetime(context), progress).await
+        let change = |_: &mut dyn Transaction, row: &mut R| {
+            progress(row);
+            Ok(())
+        };
+        Ok(self.hold_for(context, self.lifetime(context), &change).await?.is_some())
     }
 
-    /// Like [`save`](Self::save), but another run may begin after `time`.
-    pub(crate) async fn save_for(
+    /// Ends this run with a last change of its row. Another run may begin after `pause`. Returns whether this one still had the job.
+    pub(crate) async fn release(
         &self,
         context: &Context,
-        time: Duration,
-        progress: &(dyn for<'c> Fn(&'c mut R) + Sync),
+        pause: Duration,
+        last: &(dyn for<'c> Fn(&'c mut R) + Sync),
     ) -> Result<bool> {
-        let saved = self
-            .hold_for(context, time, &|_, row| {
-                progress(row);
-                Ok(())
-            })
-            .await?;
-        Ok(saved.is_some())
+        let change = |_: &mut dyn Transaction, row: &mut R| {
+            last(row);
+            Ok(())
+        };
+        let stored = self.hold_for(context, pause, &change).await;
+        Ok(stored.inspect_err(|_| self.abandon(context))?.is_some())
     }
 
     /// Renews the lease if less than half of its lifetime is left. Fails if this run has lost the job.

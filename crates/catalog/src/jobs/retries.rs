@@ -47,7 +47,7 @@ impl<R: JobRow> Lease<R> {
     ) -> Result<bool> {
         let Some(pause) = pause_after(self.runs_since_progress(), error) else { return Ok(false) };
         let pause = if self.is_deleting() { self.lifetime(context) } else { pause };
-        self.save_for(context, pause, trouble).await.map(|_| true)
+        self.release(context, pause, trouble).await.map(|_| true)
     }
 }
 

@@ -139,7 +139,7 @@ impl Context {
             Ok(found.map(|found| Lease::of(key.clone(), &found)))
         };
         for lease in scan_all(&self.snapshot().await?, lease::range(), own).await?.into_iter().flatten() {
-            lease.save_for(self, Duration::ZERO, &|_| {}).await?;
+            lease.release(self, Duration::ZERO, &|_| {}).await?;
         }
         Ok(())
     }
@@ -148,10 +148,13 @@ impl Context {
 impl Lease {
     /// Ends the lease of a repository, so that any process can do its next job.
     pub(crate) async fn end(self, context: &Context) -> Result<()> {
-        let mut txn = context.begin().await?;
-        self.check(&mut *txn).await?;
-        txn.delete(self.key().clone());
-        finish(txn, lease::task_of(self.key())).await.map(drop)
+        let ending = async {
+            let mut txn = context.begin().await?;
+            self.check(&mut *txn).await?;
+            txn.delete(self.key().clone());
+            finish(txn, lease::task_of(self.key())).await.map(drop)
+        };
+        ending.await.inspect_err(|_| self.abandon(context))
     }
 }
 

@@ -237,3 +237,39 @@ async fn malformed_ids_and_kinds_of_jobs_are_refused() {
         Lake::new().await.catalog.jobs(JobFilter { kind: Some("other"), ..JobFilter::default() }).await;
     assert_eq!(unknown.unwrap_err().code(), Code::InvalidArgument);
 }
+
+#[tokio::test]
+async fn a_job_whose_fence_counts_its_runs_is_taken_once_after_an_unknown_outcome() {
+    let lake = Lake::new().await;
+    let key = commit_job::key(&repository(&lake).await.id, &branch("main"));
+    let take = async || Lease::<JobRecord>::take(&lake.catalog, key.clone()).await.unwrap();
+    let waiting = JobRecord { branch: "main".into(), ..JobRecord::default() };
+    store(&lake, key.clone(), waiting.to_row()).await;
+    lake.world.lose_replies(1);
+    let (lease, _) = take().await.expect("the answer was lost");
+    assert!(is_held(&lake, &lease).await && take().await.is_none());
+
+    // A commit that never arrives leaves its fence to the next run, in this process or in another.
+    let other = lake.restarted().catalog;
+    for (catalog, seconds) in [(&lake.catalog, 0), (&other, 1)] {
+        store(&lake, key.clone(), waiting.to_row()).await;
+        let mut txn = lake.catalog.begin().await.unwrap();
+        let unsent = Lease::grant(&lake.catalog, &mut *txn, key.clone(), &mut waiting.clone());
+        unsent.note_grant(
+            &lake.catalog,
+            &Err(braid_types::Error::new(Code::OutcomeUnknown, "job", "no answer")),
+        );
+        lake.world.clock.advance(std::time::Duration::from_secs(seconds));
+        let (next, _) = Lease::<JobRecord>::take(catalog, key.clone()).await.unwrap().unwrap();
+        assert_eq!(next.fence(), unsent.fence());
+        assert!(take().await.is_none());
+    }
+}
+
+#[tokio::test]
+async fn a_backup_whose_beginning_has_an_unknown_outcome_does_not_hold_up_the_next() {
+    let lake = Lake::new().await;
+    lake.world.lose_replies(1);
+    assert!(lake.catalog.begin_backup("s3://backups", None).await.is_err());
+    assert_eq!(lake.catalog.fail_abandoned_backups().await.unwrap().len(), 1);
+}

@@ -150,7 +150,9 @@ impl Context {
             && match self.parts.kv.is_remote() {
                 true => !self.is_silent(backup) || self.can_resume_backup(backup),
                 // Only one process at a time can open an embedded store.
-                false => backup.writer == self.holder().0,
+                false => {
+                    backup.writer == self.holder().0 && !backup.is_abandoned(&backup::key(&backup.name), self)
+                }
             };
         !backup.is_finished && backup.failure.is_none() && !is_alive
     }
@@ -216,7 +218,9 @@ impl Context {
         }
         let mut row = found.unwrap_or(LeaseRecord { holder: self.holder(), fence: 0, expires: self.now() });
         let lease = Lease::grant(self, &mut *txn, key, &mut row);
-        Ok(finish(txn, EXPIRY).await?.is_done().then_some(lease))
+        let committed = finish(txn, EXPIRY).await;
+        lease.note_grant(self, &committed);
+        Ok(committed?.is_done().then_some(lease))
     }
 
     /// Nothing is kept for a backup whose lease has ended, so that must not be about to happen.
@@ -228,6 +232,7 @@ impl Context {
         let silence = Duration::from_secs(SILENCE.unsigned_abs());
         backup.heartbeat.is_some_and(|heartbeat| {
             self.now().seconds >= heartbeat + SILENCE
+                || backup.is_abandoned(&backup::key(&backup.name), self)
                 || self.has_outwaited(&backup::key(&backup.name), backup.runs, backup.leased_until(), silence)
         })
     }

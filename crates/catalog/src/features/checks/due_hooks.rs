@@ -94,7 +94,7 @@ impl Context {
         let work = Box::pin(follower.follow(checked.offset, end));
         let done = lease.while_held(LEASE / 3, work, || lease.save(self, &|_| {})).await;
         // The hooks stay due whatever has failed, so the scheduler begins another run.
-        let was_held = lease.save_for(self, Duration::ZERO, &|_| {}).await?;
+        let was_held = lease.release(self, Duration::ZERO, &|_| {}).await?;
         if was_held { done.map(|done| done.is_some()) } else { Ok(false) }
     }
 }

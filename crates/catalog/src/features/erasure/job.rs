@@ -328,7 +328,8 @@ impl ErasureRun {
             store(txn, &self.repository, &self.id, record);
             Ok(())
         };
-        let stored = lease.hold_for(context, pause.unwrap_or(LIFETIME), &end).await?;
+        let stored = lease.hold_for(context, pause.unwrap_or(LIFETIME), &end).await;
+        let stored = stored.inspect_err(|_| lease.abandon(context))?;
         ended.map(|_| stored.is_some())
     }
 }

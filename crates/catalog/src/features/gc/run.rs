@@ -40,49 +40,58 @@ impl Context {
         on_expiry: &(dyn for<'e> Fn(&'e IdleBranch, &'e RequestContext) + Sync),
     ) -> Result<bool> {
         let Some(job) = Job::claim(self, name).await? else { return Ok(false) };
-        if job.repository.is_deleting_files {
-            job.lease.inherit_deletions(self, &job.repository).await?;
+        let ended = Box::pin(run_to_end(&job, store, on_expiry)).await;
+        match ended.inspect_err(|_| job.lease.abandon(self))? {
+            Some(postponed) => Err(postponed),
+            None => Ok(true),
         }
-        let mut ended = Box::pin(collect(&job, store, on_expiry)).await;
-        if let Err(error) = &ended
-            && is_damage(error)
-        {
-            tracing::warn!(repository = %name, %error, "garbage collection is recounting all references");
-            job.change_record(|_, record| record.ledger = Manifest::default()).await?;
-            ended = Box::pin(collect(&job, store, on_expiry)).await;
-        }
-        let phase = match ended {
-            Ok(()) => Phase::Finished,
-            Err(error) => {
-                let run = job.run.lock().clone();
-                let trouble = |stored: &mut GcRun| {
-                    let note = Some(format!("it will be tried again: {error}"));
-                    // What a sweep has deleted counts only together with the ledger.
-                    let GcRun { is_pause_requested, deleted_objects, deleted_files, deleted_bytes, .. } =
-                        *stored;
-                    *stored = GcRun {
-                        note,
-                        is_pause_requested,
-                        deleted_objects,
-                        deleted_files,
-                        deleted_bytes,
-                        ..run.clone()
-                    };
-                };
-                if job.lease.postpone(self, &error, &trouble).await? {
-                    return Err(error);
-                }
-                if job.is_paused() {
-                    Phase::Paused
-                } else {
-                    job.run.lock().note = Some(failure_note(&error));
-                    Phase::Failed
-                }
-            }
-        };
-        job.release_files().await?;
-        job.end(phase).await.map(|()| true)
     }
+}
+
+/// Collects, and stores how that has ended. Returns the error for which the rest is left to a later run.
+async fn run_to_end(job: &Job<'_>, store: &dyn GcStore, on_expiry: OnExpiry<'_>) -> Result<Option<Error>> {
+    let context = job.context;
+    if job.repository.is_deleting_files {
+        job.lease.inherit_deletions(context, &job.repository).await?;
+    }
+    let mut ended = Box::pin(collect(job, store, on_expiry)).await;
+    if let Err(error) = &ended
+        && is_damage(error)
+    {
+        tracing::warn!(repository = %job.repository.name, %error, "garbage collection is recounting all references");
+        job.change_record(|_, record| record.ledger = Manifest::default()).await?;
+        ended = Box::pin(collect(job, store, on_expiry)).await;
+    }
+    let phase = match ended {
+        Ok(()) => Phase::Finished,
+        Err(error) => {
+            let run = job.run.lock().clone();
+            let trouble = |stored: &mut GcRun| {
+                let note = Some(format!("it will be tried again: {error}"));
+                // What a sweep has deleted counts only together with the ledger.
+                let GcRun { is_pause_requested, deleted_objects, deleted_files, deleted_bytes, .. } = *stored;
+                *stored = GcRun {
+                    note,
+                    is_pause_requested,
+                    deleted_objects,
+                    deleted_files,
+                    deleted_bytes,
+                    ..run.clone()
+                };
+            };
+            if job.lease.postpone(context, &error, &trouble).await? {
+                return Ok(Some(error));
+            }
+            if job.is_paused() {
+                Phase::Paused
+            } else {
+                job.run.lock().note = Some(failure_note(&error));
+                Phase::Failed
+            }
+        }
+    };
+    job.release_files().await?;
+    job.end(phase).await.map(|()| None)
 }
 
 fn failure_note(error: &Error) -> String {

@@ -64,7 +64,7 @@ async fn end(
         run.set_deletion_state(state);
         run.note = failure.map(Error::to_string);
     };
-    lease.save_for(context, time, &end).await.map(drop)
+    lease.release(context, time, &end).await.map(drop)
 }
 
 impl Context {
@@ -112,7 +112,7 @@ impl Context {
         let taken = Lease::<GcRun>::take(self, gc_run::deletion_key(&repository.id)).await?;
         let Some((lease, run)) = taken else { return Ok(false) };
         if run.deletion_state() != DeletionState::Running {
-            return lease.save_for(self, Duration::ZERO, &|_| {}).await.map(|_| false);
+            return lease.release(self, Duration::ZERO, &|_| {}).await.map(|_| false);
         }
         let deletion = Deletion::new(self, &repository, store, None);
         *deletion.progress.lock() =

@@ -88,7 +88,9 @@ impl<'a> Mark<'a> {
         let lease = Lease::grant(context, &mut *txn, key, &mut run);
         let mark = Self { context, repository, by: Some(by), lease, run };
         mark.set_state(&mut txn, current, RepositoryState::Deleting);
-        Ok(repeatable(txn.finish(repository.name.as_str()).await)?.map(|()| mark))
+        let committed = txn.finish(repository.name.as_str()).await;
+        mark.lease.note_grant(context, &committed);
+        Ok(repeatable(committed)?.map(|()| mark))
     }
 
     /// Adopts the mark of a run that was lost.

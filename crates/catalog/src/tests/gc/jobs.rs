@@ -72,3 +72,80 @@ async fn the_next_run_waits_out_the_lease_only_if_a_deletion_may_be_in_flight() 
     world.clock.advance(Duration::from_secs(1));
     assert_eq!(bucket.run().await.unwrap().state, GcState::Finished);
 }
+
+#[tokio::test]
+async fn a_lost_answer_to_the_taking_of_the_lease_does_not_pause_a_collection() {
+    let (bucket, _) = Bucket::with_garbage().await;
+    bucket.start(Duration::ZERO).await;
+    bucket.lake.world.lose_replies(1);
+    assert_eq!(bucket.run().await.unwrap().state, GcState::Finished);
+}
+
+#[tokio::test]
+async fn an_abandoned_run_keeps_its_job_while_a_deletion_may_be_in_flight() {
+    let (bucket, _) = Bucket::with_garbage().await;
+    let Lake { catalog, world } = &bucket.lake;
+    bucket.start(Duration::ZERO).await;
+    let id = catalog.repository(&repo()).await.unwrap().id;
+    let take =
+        async || Lease::<GcRun>::take(catalog, gc_run::key(&id)).await.unwrap().map(|(lease, _)| lease);
+    let transient = Error::new(Code::Unavailable, "bucket", "it does not answer");
+    let first = take().await.unwrap();
+    world.fuse.set(0);
+    first.postpone(catalog, &transient, &|_| {}).await.unwrap_err();
+    world.fuse.off();
+    let second = take().await.expect("the first run is over");
+    assert!(take().await.is_none());
+    second.delete(catalog, id, async { Err(transient.clone()) }).await.unwrap_err();
+    second.abandon(catalog);
+    assert!(take().await.is_none());
+}
+
+#[tokio::test]
+async fn a_run_that_has_won_a_race_is_not_taken_for_the_one_whose_outcome_is_unknown() {
+    let (bucket, _) = Bucket::with_garbage().await;
+    let catalog = &bucket.lake.catalog;
+    bucket.start(Duration::ZERO).await;
+    let key = gc_run::key(&catalog.repository(&repo()).await.unwrap().id);
+    let (mut winner, mut loser) = (catalog.begin().await.unwrap(), catalog.begin().await.unwrap());
+    let row = GcRun::from_row(&winner.get(&key).await.unwrap().unwrap()).unwrap();
+    Lease::grant(catalog, &mut *winner, key.clone(), &mut row.clone());
+    let lost = Lease::grant(catalog, &mut *loser, key, &mut row.clone());
+    assert!(winner.commit().await.may_have_happened());
+    lost.note_grant(catalog, &Err(Error::new(Code::OutcomeUnknown, "job", "no answer")));
+    assert!(catalog.collections_to_run().await.unwrap().is_empty());
+}
+
+mod long {
+    use super::*;
+
+    #[tokio::test]
+    async fn only_its_own_process_goes_on_at_once_after_a_run_that_could_not_store_its_end() {
+        let (mut interrupted, mut at_last_commit) = (0, 0);
+        for calls in 1.. {
+            let (bucket, _) = Bucket::with_garbage().await;
+            let Lake { catalog, world } = &bucket.lake;
+            // In quarantine, nothing is deleted, so no deletion is left in flight.
+            bucket.start(DAY).await;
+            world.fuse.set(calls);
+            if bucket.run().await.is_ok() {
+                break;
+            }
+            let other = bucket.lake.restarted().catalog;
+            let key = gc_run::key(&catalog.repository(&repo()).await.unwrap().id);
+            let Some(row) = catalog.snapshot().await.unwrap().get(&key).await.unwrap() else {
+                at_last_commit += 1;
+                continue;
+            };
+            let has_begun = GcRun::from_row(&row).unwrap().runs > 0;
+            interrupted += u32::from(has_begun);
+            assert_eq!(
+                other.collections_to_run().await.unwrap().is_empty(),
+                has_begun,
+                "after {calls} calls"
+            );
+            assert_eq!(bucket.run().await.unwrap().state, GcState::Finished, "after {calls} calls");
+        }
+        assert!(interrupted > 10 && at_last_commit > 0);
+    }
+}

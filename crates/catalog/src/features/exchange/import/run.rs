@@ -166,7 +166,7 @@ impl Context {
         let fail = |record: &mut ImportRecord| {
             (record.objects, record.state) = (objects, ImportState::Failed(error.clone()));
         };
-        claim.lease.save(self, &fail).await.map(|_| true)
+        claim.lease.release(self, claim.lease.lifetime(self), &fail).await.map(|_| true)
     }
 
     /// Returns the imports that no node is running. Also removes those that ended long ago.

@@ -193,7 +193,7 @@ impl Run {
             job.failure = failure.map(Into::into);
             job.ended = Some(self.context.now().seconds);
         };
-        self.lease.save(&self.context, &end).await.map(drop)
+        self.lease.release(&self.context, self.lease.lifetime(&self.context), &end).await.map(drop)
     }
 
     fn note_progress(&self, job: &mut JobRecord) {
