@@ -1,12 +1,14 @@
 //! Logging in to one server, as libpq does.
 
 use crate::{
-    failure, tls,
+    failure::Failure,
+    tls::{self, Handshake, Watched},
     uri::{Password, PostgresUri, Server, SslMode},
 };
 use braid_kv::KvError;
 use braid_types::text_file::text_of;
-use std::time::Duration;
+use std::{error::Error as _, io, time::Duration};
+use tokio::net::lookup_host;
 use tokio_postgres::{Client, Config, Socket, config, error::SqlState, tls::MakeTlsConnect};
 use tokio_postgres_rustls::MakeRustlsConnect;
 
@@ -17,17 +19,116 @@ const SILENCE: Duration = Duration::from_secs(5);
 pub(crate) type Messages =
     tokio_postgres::Connection<Socket, <MakeRustlsConnect as MakeTlsConnect<Socket>>::Stream>;
 
+/// Tries the addresses of a server in turn. An address that refuses the login tells more than one that cannot be reached, so its
+/// error is returned.
 pub(crate) async fn log_in(uri: &PostgresUri, server: &Server) -> Result<(Client, Messages), KvError> {
     let mode = uri.ssl_mode(server);
     let connector = tls::connector(&uri.tls, mode).map_err(|cause| KvError::Cluster { cause })?;
-    let mut config = config_of(uri, server).await?;
-    let mut connected = config.connect(connector.clone()).await;
-    let is_turned_away =
-        |error: &tokio_postgres::Error| error.code() == Some(&SqlState::INVALID_AUTHORIZATION_SPECIFICATION);
-    if mode == SslMode::Allow && connected.as_ref().is_err_and(is_turned_away) {
-        connected = config.ssl_mode(config::SslMode::Prefer).connect(connector).await;
+    let mut failure =
+        KvError::Unavailable { cause: format!("PostgreSQL at {server}: its name has no address") };
+    for config in for_each_address(config_of(uri, server).await?, server).await? {
+        match log_in_at(config, &connector, mode, server).await {
+            Ok(connected) => return Ok(connected),
+            Err(error) if matches!(failure, KvError::Unavailable { .. }) => failure = error,
+            Err(_) => {}
+        }
     }
-    connected.map_err(|error| failure::of_connecting(&server.to_string(), &error))
+    Err(failure)
+}
+
+async fn for_each_address(config: Config, server: &Server) -> Result<Vec<Config>, KvError> {
+    if !matches!(config.get_hosts(), [config::Host::Tcp(_)]) {
+        return Ok(vec![config]);
+    }
+    let addresses = lookup_host((server.host.as_str(), server.port)).await.map_err(|error| {
+        KvError::Unavailable { cause: format!("PostgreSQL at {server}: error connecting to server: {error}") }
+    })?;
+    Ok(addresses.map(|address| config.clone().hostaddr(address.ip()).clone()).collect())
+}
+
+/// Logs in at one address. `allow` and `prefer` have a second attempt, with the other choice of encryption.
+async fn log_in_at(
+    mut config: Config,
+    connector: &MakeRustlsConnect,
+    mode: SslMode,
+    server: &Server,
+) -> Result<(Client, Messages), KvError> {
+    let watched = Watched::new(connector.clone());
+    let first = match config.connect(watched.clone()).await {
+        Ok(connected) => return Ok(connected),
+        Err(error) => error,
+    };
+    let (other, first_choice) = match (mode, watched.handshake()) {
+        (SslMode::Allow, _) if is_turned_away(&first) => (config::SslMode::Prefer, "without TLS"),
+        (SslMode::Prefer, Handshake::Done) if is_turned_away(&first) => {
+            (config::SslMode::Disable, "with TLS")
+        }
+        (SslMode::Prefer, Handshake::Failed) => (config::SslMode::Disable, "with TLS"),
+        _ => return Err(of_connecting(server, &first)),
+    };
+    let second = match config.ssl_mode(other).connect(Watched::new(connector.clone())).await {
+        Ok(connected) => {
+            if watched.handshake() == Handshake::Failed {
+                let cause = in_words(&first);
+                tracing::warn!(%server, cause, "connected to PostgreSQL without TLS, as 'sslmode=prefer' permits");
+            }
+            return Ok(connected);
+        }
+        Err(error) => error,
+    };
+    let mut error = of_connecting(server, &second);
+    if let KvError::Unavailable { cause } | KvError::Cluster { cause } = &mut error
+        && in_words(&first) != in_words(&second)
+    {
+        *cause = format!("{cause}; and {first_choice}: {}", in_words(&first));
+    }
+    Err(error)
+}
+
+/// Returns whether the server has refused to authenticate the client. PgBouncer calls that a violation of the protocol.
+fn is_turned_away(error: &tokio_postgres::Error) -> bool {
+    let refusals = [
+        SqlState::INVALID_AUTHORIZATION_SPECIFICATION,
+        SqlState::INVALID_PASSWORD,
+        SqlState::PROTOCOL_VIOLATION,
+    ];
+    error.code().is_some_and(|code| refusals.contains(code))
+}
+
+/// Classifies an error from opening a connection.
+fn of_connecting(server: &Server, error: &tokio_postgres::Error) -> KvError {
+    if error.as_db_error().is_some() {
+        return Failure::of(&server.to_string(), error).error;
+    }
+    let cause = format!("PostgreSQL at {server}: {}", in_words(error));
+    let may_pass = tls_error(error).is_none() && (network_error(error).is_some() || error.is_closed());
+    if may_pass { KvError::Unavailable { cause } } else { KvError::Cluster { cause } }
+}
+
+/// Returns the cause of an error, and what to do about it.
+fn in_words(error: &tokio_postgres::Error) -> String {
+    if let Some(said) = error.as_db_error() {
+        return said.message().to_owned();
+    }
+    if let Some(error) = tls_error(error) {
+        return tls::in_words(error);
+    }
+    let cause = error.source().map_or_else(|| error.to_string(), |source| format!("{error}: {source}"));
+    if cause.contains("does not support TLS") {
+        cause + "; turn on its 'ssl', or add 'sslmode=disable' on a trusted network"
+    } else if cause.contains("password missing") {
+        cause + "; add 'password-file=FILE' to the address"
+    } else {
+        cause
+    }
+}
+
+fn network_error(error: &tokio_postgres::Error) -> Option<&io::Error> {
+    error.source()?.downcast_ref()
+}
+
+fn tls_error(error: &tokio_postgres::Error) -> Option<&rustls::Error> {
+    network_error(error)?.get_ref()?.downcast_ref()
 }
 
 async fn config_of(uri: &PostgresUri, server: &Server) -> Result<Config, KvError> {
