@@ -91,9 +91,10 @@ impl Keys {
         self.clock.standing_for()
     }
 
-    /// Returns a sentence for each setting of the key-value store that can lose acknowledged changes.
+    /// Returns a sentence if the key-value store takes no writes, and one for each of its settings that can lose acknowledged changes.
     pub fn store_warnings(&self) -> Vec<String> {
-        self.kv.warnings()
+        let refusal = self.kv.writable().err().map(|error| format!("this server cannot write: {error}"));
+        refusal.into_iter().chain(self.kv.warnings()).collect()
     }
 
     /// Returns the name of the installation. It is the same on all nodes and survives a rotation of the

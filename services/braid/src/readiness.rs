@@ -5,7 +5,7 @@
 //!
 //! * It has not reached both the key-value store and the storage since it started, or it is stopping.
 //! * It has lost both, so it is most likely cut off from the network, and can serve nothing.
-//! * Its own disk refuses writes.
+//! * Its own disk refuses writes. A shared store that refuses them still serves reads.
 //! * It must not serve: the data has a newer format, or another installation has taken over.
 //!
 //! The loss or slowness of one dependency may be shared by all processes, and none of them can tell. It shows in the report
@@ -128,18 +128,20 @@ impl Readiness {
 
     async fn ask(&self) -> Report {
         let kv = self.kv.read().clone();
+        let is_shared = matches!(&kv, KvState::There { kv, .. } if kv.is_remote());
         let (format, disk) = tokio::join!(
             self.kv_probes.probe(check_format(kv)),
             self.storage_probes.probe(check_disk(Arc::clone(&self.storage))),
         );
         let writable = self.kv_writable().unwrap_or(Ok(())).map_err(|error| error.to_string());
+        let is_own_disk_fine = is_shared || writable.is_ok();
         let mut storage = disk.flatten();
-        if format.is_ok() && writable.is_ok() && storage.is_ok() {
+        if format.is_ok() && is_own_disk_fine && storage.is_ok() {
             storage = self.ask_ownership().await;
         }
         let replaced = self.replaced.read().clone();
         let ready = can_serve(&[self.kv_probes.contact(), self.storage_probes.contact()])
-            && writable.is_ok()
+            && is_own_disk_fine
             && replaced.is_none();
         let word = |part: Result<(), String>| part.err().unwrap_or_else(|| "ok".to_owned());
         let storage = replaced.unwrap_or_else(|| word(storage));

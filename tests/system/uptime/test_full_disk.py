@@ -45,6 +45,9 @@ def test_writes_resume_after_a_full_disk(cluster, storage):
         assert not all(write(f"{turn}/{number}", 8000) for number in range(2000))
         server.wait_until("names the full disk", lambda: "disk is full" in request(server.http, "GET", "/readyz")[1])
         assert not server.ready() and server.metric("braid_kv_writable") == 0
+        variables = cluster.variables | key.variables() | {"BRAID_ENDPOINT": server.endpoint}
+        info = subprocess.run([cluster.braid, "info"], env=variables, capture_output=True, text=True, check=True)
+        assert "this server cannot write: the store's disk is full" in info.stderr
         assert request(server.http, "GET", "/healthz")[0] == 200
         check_written()
 

@@ -51,7 +51,7 @@ impl Keys {
         holder.tokens.push(self.new_token_id());
         let session = self.begin_session(&holder);
         holder.expires = Some(session.expires);
-        // Users must be able to sign in and read while the store is full.
+        // Users must be able to sign in and read while the store takes no writes. Such a session is not listed, but can be ended.
         if self.kv.writable().is_ok() {
             self.save_token(&holder).await?;
         }

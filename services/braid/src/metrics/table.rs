@@ -124,7 +124,7 @@ pub const METRICS: &[Metric] = &[
     Metric::new("braid_forwarded_calls_total", Counter, Count, &["result"],
         "Calls to the owners of busy branches, by result: answered, declined (the caller does the work), lost (the owner is replaced)"),
     Metric::new("braid_kv_writable", Gauge, Count, &[],
-        "0 while the embedded store refuses writes because its disk is full or has failed, else 1"),
+        "0 while the key-value store is known to refuse the writes of this process, or to leave them unanswered, else 1"),
     Metric::new("braid_kv_commits_total", Counter, Count, &["outcome"],
         "Commits to the embedded store or PostgreSQL, by outcome: committed, conflict, refused, unknown"),
     Metric::new("braid_kv_commit_seconds", Histogram, Seconds, &[],

@@ -10,7 +10,8 @@ use crate::service::caller::Caller;
 use crate::service::requests::{GetServerInfo, WhoAmI};
 
 impl Service {
-    /// Returns the server's version and limits, and warns of a key-value store that can lose changes, and of an awaited take-over.
+    /// Returns the server's version and limits, and warns of a key-value store that takes no writes or can lose
+    /// changes, and of an awaited take-over.
     pub fn get_server_info<'a>(
         &'a self,
         caller: &'a Caller,
