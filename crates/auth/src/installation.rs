@@ -5,6 +5,7 @@
 //! `record format (1) | data format (4, big endian) | home (UTF-8)`.
 
 mod layout;
+mod pinned;
 mod relocation;
 mod restore;
 mod upgrade;
@@ -15,8 +16,9 @@ use braid_types::{Code, DataFormat, Error};
 use bytes::{BufMut, Bytes, BytesMut};
 
 pub use self::layout::{check_layout, create_spread};
+pub use self::pinned::pin;
 pub use self::relocation::Move;
-pub use self::restore::{Restore, StoreContents, needs_other_key};
+pub use self::restore::{Occupant, Restore, StoreContents, needs_other_key};
 pub use self::upgrade::Upgrade;
 use self::upgrade::UpgradeMark;
 use crate::{AuthError, MasterKey, record};
@@ -284,6 +286,11 @@ async fn write_record(kv: &dyn Kv, format: u32, home: &str) {
         Installation { data_format: DataFormat(format), home: home.to_owned() }.encode(),
     );
     written(txn).await.unwrap();
+}
+
+#[cfg(test)]
+async fn occupant(kv: &dyn Kv) -> Occupant {
+    Occupant::read(&*kv.snapshot().await.unwrap()).await.unwrap()
 }
 
 #[cfg(test)]

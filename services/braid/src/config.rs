@@ -28,6 +28,8 @@ pub struct ServerConfig {
     pub master_key: Option<MasterKey>,
     /// Whether the first server of an installation creates the administrator's access key.
     pub first_key: bool,
+    /// Whether a new key-value store begins an installation even if the storage holds another.
+    pub new_installation: bool,
     /// Address of the gRPC API, if it is served; port 0 picks a free port.
     pub grpc: Option<SocketAddr>,
     /// Address for health checks, the object store and the gateway; port 0 picks a free port.
@@ -129,6 +131,7 @@ impl ServerConfig {
             mvcc_retention: Some(Duration::from_secs(24 * 3600)),
             master_key: None,
             first_key: true,
+            new_installation: false,
             grpc: Some(any_port),
             http: any_port,
             gateway: true,

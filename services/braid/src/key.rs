@@ -94,7 +94,13 @@ impl Key {
                 println!("  export BRAID_SECRET_ACCESS_KEY={}", key.secret.expose());
             }
             Action::Reseal(store) => {
-                with_store(&store, ("key.reseal", |_: &()| Target::default()), reseal).await?;
+                let bootstrap = store.open("key.reseal")?;
+                anyhow::ensure!(
+                    bootstrap.has_store().await?,
+                    "{} holds no installation",
+                    bootstrap.kv_place()
+                );
+                with_store(&bootstrap, ("key.reseal", |_: &()| Target::default()), reseal).await?;
             }
         }
         Ok(())
@@ -107,7 +113,8 @@ async fn create_key(create: &Create) -> anyhow::Result<NewKey> {
         other: format!("user '{}', access key {}", create.user, key.id),
         ..Target::default()
     };
-    with_store(&create.store, ("key.create", target), async |bootstrap, kv| {
+    let bootstrap = create.store.open("key.create")?;
+    with_store(&bootstrap, ("key.create", target), async |bootstrap, kv| {
         let keys = bootstrap.keys(kv).await?;
         let earlier = describe_keys(&keys).await?;
         let key = keys.create(&create.user).await?;
@@ -139,13 +146,12 @@ async fn reseal(bootstrap: &Bootstrap, kv: &Arc<dyn Kv>) -> anyhow::Result<()> {
 
 /// Opens the store, runs `work`, records that in the audit log, and closes the store.
 async fn with_store<T>(
-    store: &Store,
+    bootstrap: &Bootstrap,
     (operation, target): (&str, impl FnOnce(&T) -> Target),
     work: impl AsyncFnOnce(&Bootstrap, &Arc<dyn Kv>) -> anyhow::Result<T>,
 ) -> anyhow::Result<T> {
-    let bootstrap = store.open(operation)?;
     let kv = bootstrap.open_kv().await?.kv;
-    let done = work(&bootstrap, &kv).await;
+    let done = work(bootstrap, &kv).await;
     if let Ok(result) = &done {
         bootstrap.audit(&kv, operation, target(result)).await;
     }

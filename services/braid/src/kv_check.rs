@@ -1,6 +1,9 @@
 //! `braid kv`: a check that this version can use a cluster's records, to run before an upgrade, the upgrade by hand,
 //! and the move to another store.
 
+use std::time::Duration;
+
+use anyhow::bail;
 use braid_auth::MasterKey;
 use braid_auth::installation::{self, InstallationError};
 use braid_types::DataFormat;
@@ -8,12 +11,17 @@ use clap::{Args, Subcommand};
 
 use crate::bootstrap::{Bootstrap, OpenKv};
 use crate::config::KvConfig;
+use crate::first_start;
 use crate::key::Store;
 use crate::kv_move::MoveCommand;
 use crate::kv_uri::KvUri;
 use crate::logging;
 use crate::options::MasterKeyOptions;
 use crate::upgrade::StoreUpgrade;
+use crate::values::switch;
+
+/// Longest wait for the store of the running servers.
+const RUNNING_STORE_WAIT: Duration = Duration::from_secs(20);
 
 /// Works with the key-value store.
 #[derive(Debug, Args)]
@@ -49,6 +57,14 @@ struct Check {
     #[arg(long, value_name = "URI", env = "BRAID_KV")]
     kv: KvUri,
 
+    /// The store that the running servers use; the check fails if they would change from it to an empty one
+    #[arg(long, value_name = "URI", env = "BRAID_RUNNING_KV")]
+    running_kv: Option<KvUri>,
+
+    /// Accept an empty store, although the running servers use another
+    #[arg(long, env = "BRAID_NEW_INSTALLATION", value_parser = switch)]
+    new_installation: bool,
+
     #[command(flatten)]
     master_key: MasterKeyOptions,
 }
@@ -58,20 +74,7 @@ impl KvCommand {
     pub(crate) async fn run(self) -> anyhow::Result<()> {
         logging::start("braid", "warn");
         match self.action {
-            Action::Check(Check { kv, master_key }) => match inspect(&kv, master_key.required()?).await? {
-                Records::Absent => println!("{kv} has no records yet."),
-                Records::Current => println!("This version can serve the records in {kv}."),
-                Records::Outdated => println!(
-                    "This version can serve the records in {kv}.\nIts first server will raise them to data format {}, which stops \
-                     all older servers and cannot be undone. Make a backup first.",
-                    DataFormat::NEWEST
-                ),
-                Records::Upgrading => println!(
-                    "This version can serve the records in {kv}.\nAn upgrade to data format {} has begun, and no older server can \
-                     start. A server of this version finishes it, and so does `braid kv upgrade`.",
-                    DataFormat::NEWEST
-                ),
-            },
+            Action::Check(check) => Box::pin(check.run()).await?,
             Action::Upgrade(store) => upgrade(&store).await?,
             Action::Move(command) => command.run().await?,
         }
@@ -79,13 +82,67 @@ impl KvCommand {
     }
 }
 
+impl Check {
+    async fn run(&self) -> anyhow::Result<()> {
+        let (kv, master_key) = (&self.kv, self.master_key.required()?);
+        let records = inspect(kv, master_key.clone()).await?;
+        if let Some(running) =
+            self.running_kv.as_ref().filter(|_| records.are_new() && !self.new_installation)
+        {
+            refuse_change_of_store(kv, running, master_key).await?;
+        }
+        match records {
+            Records::Absent => println!("{kv} has no records yet."),
+            Records::Unused | Records::Current => println!("This version can serve the records in {kv}."),
+            Records::Outdated => println!(
+                "This version can serve the records in {kv}.\nIts first server will raise them to data format {}, which stops \
+                 all older servers and cannot be undone. Make a backup first.",
+                DataFormat::NEWEST
+            ),
+            Records::Upgrading => println!(
+                "This version can serve the records in {kv}.\nAn upgrade to data format {} has begun, and no older server can \
+                 start. A server of this version finishes it, and so does `braid kv upgrade`.",
+                DataFormat::NEWEST
+            ),
+        }
+        Ok(())
+    }
+}
+
+/// Refuses the `new` store, which no server has used, unless the running servers are known to leave nothing behind.
+async fn refuse_change_of_store(new: &KvUri, running: &KvUri, master_key: MasterKey) -> anyhow::Result<()> {
+    if new.to_string() == running.to_string() {
+        return Ok(());
+    }
+    let doubt = match tokio::time::timeout(RUNNING_STORE_WAIT, Box::pin(inspect(running, master_key))).await {
+        Ok(Ok(records)) if records.are_new() => return Ok(()),
+        Ok(Ok(_)) => String::new(),
+        Ok(Err(error)) => format!(" ({error:#})"),
+        Err(_) => " (it does not answer)".to_owned(),
+    };
+    bail!(
+        "{new} is empty, but the running servers use {running}{doubt}.\n  \
+         If the new address is mistyped, correct it.\n  \
+         To change the store, first run `braid kv move`, or `braid backup restore` if the old one is lost.\n  \
+         To start a second installation on purpose, add --new-installation, which is newInstallation=true in the Helm chart"
+    )
+}
+
 /// What a store holds that this version can use.
 #[derive(Debug, PartialEq, Eq)]
 enum Records {
     Absent,
+    /// Those of a tool or of a refused start: no server has used them.
+    Unused,
     Current,
     Outdated,
     Upgrading,
+}
+
+impl Records {
+    fn are_new(&self) -> bool {
+        matches!(self, Self::Absent | Self::Unused)
+    }
 }
 
 async fn upgrade(store: &Store) -> anyhow::Result<()> {
@@ -93,7 +150,7 @@ async fn upgrade(store: &Store) -> anyhow::Result<()> {
     let place = bootstrap.kv_place();
     match read_records(&bootstrap).await? {
         Records::Absent => println!("{place} has no records yet."),
-        Records::Current => println!("{place} already has the newest data format."),
+        Records::Unused | Records::Current => println!("{place} already has the newest data format."),
         Records::Outdated | Records::Upgrading => {
             let store = bootstrap.open_kv_to_upgrade().await?;
             let upgraded = async {
@@ -101,7 +158,9 @@ async fn upgrade(store: &Store) -> anyhow::Result<()> {
                 let report = &|done| println!("upgrade: {done}");
                 StoreUpgrade { bootstrap: &bootstrap, store: &store, metadata, report, on_wait: &|| {} }
                     .run()
-                    .await
+                    .await?;
+                first_start::admit_upgraded(&*store.kv).await;
+                anyhow::Ok(())
             };
             let upgraded = Box::pin(upgraded).await;
             store.kv.close().await;
@@ -117,10 +176,14 @@ async fn inspect(kv: &KvUri, master_key: MasterKey) -> anyhow::Result<Records> {
 
 /// Fails if this version cannot use the records with this master key. Writes none.
 async fn read_records(bootstrap: &Bootstrap) -> anyhow::Result<Records> {
+    if !bootstrap.has_store().await? {
+        return Ok(Records::Absent);
+    }
     let OpenKv { kv, home, .. } = bootstrap.connect_kv().await?;
     let read = async {
         let snapshot = kv.snapshot().await?;
         let records = match installation::check(&*snapshot, &home).await {
+            Ok(()) if first_start::is_new(&snapshot).await? => Records::Unused,
             Ok(()) => Records::Current,
             Err(InstallationError::Absent { .. }) => return Ok(Records::Absent),
             Err(InstallationError::Older { .. }) => Records::Outdated,
@@ -206,6 +269,8 @@ mod tests {
             assert_eq!(inspect(&place.uri().clone().into(), key("6")).await.unwrap(), Records::Absent);
         }
         let kv = served(&place).await;
+        assert_eq!(inspect(&place.uri().clone().into(), key("5")).await.unwrap(), Records::Unused);
+        first_start::admit_upgraded(&*kv).await;
         assert_eq!(inspect(&place.uri().clone().into(), key("5")).await.unwrap(), Records::Current);
         let error = inspect(&place.uri().clone().into(), key("6")).await.unwrap_err();
         assert!(error.to_string().contains("the master key does not match the one"), "{error}");

@@ -7,10 +7,9 @@ use std::time::{Duration, Instant};
 use anyhow::{Context, bail, ensure};
 use braid_audit::Target;
 use braid_auth::MasterKey;
-use braid_auth::installation::{self, InstallationError, Move, Restore, StoreContents};
+use braid_auth::installation::{self, InstallationError, Move, Occupant, Restore, StoreContents};
 use braid_boxed::boxed;
-use braid_kv::{KeyRange, Kv, ScanOptions, open_spread, store_layout};
-use braid_metadata::{StoreUsage, spread_layout};
+use braid_kv::{KeyRange, Kv, ScanOptions};
 use bytes::Bytes;
 use clap::Args;
 
@@ -20,12 +19,15 @@ use crate::data_folder::DataFolder;
 use crate::key::Store;
 use crate::kv_uri::{Discreet, KvUri};
 use crate::options::MasterKeyOptions;
+use crate::target_store::{Purpose, TargetStore};
 
 /// The rows of one read.
 const PAGE: usize = 2000;
 /// The bytes after which a transaction takes no more rows.
 const TRANSACTION_BYTES: usize = 2 << 20;
 const PROGRESS_INTERVAL: Duration = Duration::from_secs(2);
+
+const UNFINISHED: &str = "the move has not finished: run it again, or undo it with --cancel in place of --to";
 
 type Rows = Vec<(Bytes, Bytes)>;
 
@@ -96,6 +98,12 @@ struct Side {
     name: String,
 }
 
+impl Side {
+    fn as_target(&self) -> TargetStore<'_> {
+        TargetStore { raw: &self.store, place: &self.name, purpose: Purpose::Move }
+    }
+}
+
 #[boxed]
 impl MoveCommand {
     pub(crate) async fn run(self) -> anyhow::Result<()> {
@@ -110,6 +118,7 @@ impl MoveCommand {
             Place::Cluster(uri) => (PathBuf::new(), Some(uri)),
         };
         let bootstrap = Store { data, kv, master_key: self.master_key }.open("kv.move")?;
+        ensure!(bootstrap.has_store().await?, "{} holds no installation", self.from.name());
         let source = Side { store: bootstrap.connect_kv().await?, bootstrap, name: self.from.name() };
         let done = match &self.to {
             Some(to) => move_to(&source, to).await,
@@ -167,61 +176,65 @@ async fn move_between(source: &Side, target: &Side) -> anyhow::Result<usize> {
         source.store.home != target.store.home,
         "--from and --to are the same store, or one is a copy of the other"
     );
-    refuse_used_store(target).await?;
+    let erasable = target.as_target().inspect().await?;
+    if erasable.contents == StoreContents::FirstStart {
+        eprintln!(
+            "{} has an installation without repositories, which this replaces with its first user and key.",
+            target.name
+        );
+    }
     pass_time(to, from.snapshot().await?.timestamp(), &source.name).await?;
     let begun = Move::begin(from, &source.store.home, to, &target.name, random).await?;
+    let (restore, kv) = match empty_target(source, target, &begun, &erasable.occupant).await {
+        Ok(emptied) => emptied,
+        Err(error) => {
+            let outcome = match begun.withdraw(from, &source.store.home).await {
+                Ok(true) => format!("nothing has moved, and servers can start on {} again", source.name),
+                Ok(false) => {
+                    "this run has moved nothing: run it again, unless another one has finished the move"
+                        .to_owned()
+                }
+                Err(_) => UNFINISHED.to_owned(),
+            };
+            return Err(error.context(outcome));
+        }
+    };
     let moved = async {
-        let restore = begun.take(to, &source.name, random).await?;
-        let records = fill(source, target, &restore).await?;
+        let records = fill(source, target, &restore, &kv).await?;
         begun.finish(from, &restore, to, &target.store.home).await?;
         anyhow::Ok(records)
     };
-    moved.await.context("the move has not finished: run it again, or undo it with --cancel in place of --to")
+    moved.await.context(UNFINISHED)
 }
 
-async fn refuse_used_store(target: &Side) -> anyhow::Result<()> {
-    let snapshot = target.store.kv.snapshot().await?;
-    match installation::check(&*snapshot, &target.store.home).await {
-        Err(InstallationError::Moved { .. }) => return Ok(()),
-        Err(error @ InstallationError::Leaving { .. }) => return Err(error.into()),
-        _ => {}
-    }
-    let is_unused = match StoreContents::read(&*snapshot).await? {
-        StoreContents::Nothing => true,
-        StoreContents::FirstStart
-            if matches!(StoreUsage::read(&snapshot).await?, StoreUsage::NoRepositories) =>
-        {
-            eprintln!(
-                "{} has an installation without repositories, which this replaces with its first user and key.",
-                target.name
-            );
-            true
-        }
-        StoreContents::FirstStart | StoreContents::Users | StoreContents::Unknown => false,
-    };
-    ensure!(is_unused, "{} is not empty: move into a new folder, schema, keyspace or prefix", target.name);
-    Ok(())
-}
-
-/// Makes the target's rows those of the source, and returns their number.
+/// Takes the target and clears it, once no server can use either store. Returns it as [`TargetStore::clear`] does.
 #[boxed]
-async fn fill(source: &Side, target: &Side, restore: &Restore) -> anyhow::Result<usize> {
-    let (from, raw) = (&*source.store.kv, &target.store.kv);
-    if from.is_remote() || raw.is_remote() {
+async fn empty_target(
+    source: &Side,
+    target: &Side,
+    begun: &Move,
+    inspected: &Occupant,
+) -> anyhow::Result<(Restore, Arc<dyn Kv>)> {
+    let (from, to) = (&*source.store.kv, &*target.store.kv);
+    let restore = begun.take(to, inspected, &source.name, &*source.bootstrap.random).await?;
+    if from.is_remote() || to.is_remote() {
         eprintln!("Waiting {} seconds, until no server can use either store.", LEASES_END.as_secs());
         tokio::time::sleep(LEASES_END).await;
     }
-    pass_time(&**raw, from.snapshot().await?.timestamp(), &source.name).await?;
-    restore.clear(&**raw).await?;
-    if target.bootstrap.wants_spread() == Some(true) {
-        store_layout(&**raw, &spread_layout()).await?;
-    }
-    let kv = open_spread(Arc::clone(raw)).await?;
-    let records = copy(from, &*kv, restore).await?;
-    compare(from, &*kv).await?;
-    target.bootstrap.open_without_storage(&kv).await?.catalog().adopt_move().await?;
+    pass_time(to, from.snapshot().await?.timestamp(), &source.name).await?;
+    let kv = target.as_target().clear(&restore, target.bootstrap.wants_spread() == Some(true)).await?;
+    Ok((restore, kv))
+}
+
+/// Makes the rows in the target's `kv` those of the source, and returns their number.
+#[boxed]
+async fn fill(source: &Side, target: &Side, restore: &Restore, kv: &Arc<dyn Kv>) -> anyhow::Result<usize> {
+    let from = &*source.store.kv;
+    let records = copy(from, &**kv, restore).await?;
+    compare(from, &**kv).await?;
+    target.bootstrap.open_without_storage(kv).await?.catalog().adopt_move().await?;
     let other = format!("from {} to {}", source.name, target.name);
-    target.bootstrap.audit(&kv, "kv.move", Target { other, ..Target::default() }).await;
+    target.bootstrap.audit(kv, "kv.move", Target { other, ..Target::default() }).await;
     Ok(records)
 }
 

@@ -5,8 +5,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use anyhow::Context;
-use braid_auth::installation::InstallationError;
-use braid_auth::{Keys, NewKey};
+use braid_auth::installation::{self, InstallationError};
+use braid_auth::{AuthError, Keys, NewKey};
 use braid_boxed::boxed;
 use braid_cache::{CacheOptions, RangeMemory};
 use braid_gateway::{BoundService, Gateway};
@@ -21,6 +21,7 @@ use crate::bootstrap::{Bootstrap, OpenKv};
 use crate::config::{AccessConfig, KvConfig, ServerConfig};
 use crate::data_folder::DataFolder;
 use crate::dispatch::{Dispatch, FrontDoor, GatewaySlot};
+use crate::first_start::{self, Start};
 use crate::folder_claim;
 use crate::forwarding;
 use crate::http::{self, Addresses, Ports};
@@ -39,6 +40,9 @@ const COPY_INTERVAL: Duration = Duration::from_millis(500);
 
 /// Delay before retrying an unreachable key-value store.
 pub(crate) const KV_PAUSE: Duration = Duration::from_secs(1);
+
+/// Interval at which a worker looks whether a new key-value store has come into use.
+const FIRST_USE_PAUSE: Duration = Duration::from_millis(100);
 
 const STAYS_OUTDATED: &str =
     "the store keeps its older data format until the settings are right, or until you run `braid kv upgrade`";
@@ -120,7 +124,7 @@ impl Server {
 
         let place = bootstrap.kv_place();
         readiness.kv_is_missing(format!("being opened: {place}"));
-        let opened = wait_for_kv(&bootstrap, |missing| readiness.kv_is_missing(missing)).await;
+        let opened = open_when_reachable(&bootstrap, |missing| readiness.kv_is_missing(missing)).await;
         let store = opened?;
         let kv = Arc::clone(&store.kv);
         let services = async {
@@ -165,6 +169,16 @@ impl Server {
                     .run()
                     .await?;
             }
+            let start = Start {
+                store: &store,
+                place: &place,
+                installation: keys.installation(),
+                stores: &*mapped_stores,
+                storage: &config.storage.default_prefix(),
+                is_new_on_purpose: config.new_installation,
+                on_wait: &|reason| readiness.kv_is_missing(reason),
+            };
+            start.admit().await?;
             if let Some(folder) =
                 bootstrap.folder.as_ref().filter(|_| kv.is_remote() && config.storage.is_local())
             {
@@ -251,8 +265,13 @@ impl Server {
     }
 
     /// Makes the server [fail](Self::failed) when a restore, a move or a later upgrade takes its key-value store.
-    pub(crate) fn fail_on_restore(&self) {
+    pub(crate) fn stop_when_taken(&self) {
         self.store.stop_when_taken(&self.stop);
+    }
+
+    /// Returns whether the key-value store has lost commits since this server opened it.
+    pub(crate) fn has_store_gone_back(&self) -> bool {
+        self.store.has_gone_back()
     }
 
     /// Completes when a part of the server fails.
@@ -282,8 +301,49 @@ impl Server {
     }
 }
 
-/// Opens the key-value store as soon as it is reachable, whatever its older format. Reports each failure to `missing`.
+/// Opens the key-value store for a worker, as soon as it is reachable and no longer [new](first_start). Only nodes and gateways
+/// decide about a first start, and a worker's tasks would write to the storage before that.
+#[boxed]
 pub(crate) async fn wait_for_kv(
+    bootstrap: &Bootstrap,
+    missing: fn(String),
+) -> Result<OpenKv, InstallationError> {
+    loop {
+        let store = open_when_reachable(bootstrap, missing).await?;
+        if store.outdated.is_some()
+            || first_start::unless_taken(&store, wait_for_first_use(bootstrap, &store)).await.is_some()
+        {
+            return Ok(store);
+        }
+        store.kv.close().await;
+    }
+}
+
+/// Also returns for a store that has another master key, so that the caller refuses it at once.
+async fn wait_for_first_use(bootstrap: &Bootstrap, store: &OpenKv) {
+    let mut is_reported = false;
+    loop {
+        if let Ok(snapshot) = store.kv.snapshot().await
+            && installation::check(&*snapshot, &store.home).await.is_ok()
+        {
+            let key = installation::check_master_key(&*snapshot, &bootstrap.master).await;
+            if matches!(key, Err(AuthError::WrongMasterKey))
+                || first_start::is_new(&snapshot).await.is_ok_and(|is_new| !is_new)
+            {
+                return;
+            }
+        }
+        if !std::mem::replace(&mut is_reported, true) {
+            tracing::info!(
+                "this worker only caches until a node or a gateway has started on the key-value store"
+            );
+        }
+        tokio::time::sleep(FIRST_USE_PAUSE).await;
+    }
+}
+
+/// Opens the key-value store as soon as it is reachable, whatever its older format. Reports each failure to `missing`.
+async fn open_when_reachable(
     bootstrap: &Bootstrap,
     missing: impl Fn(String),
 ) -> Result<OpenKv, InstallationError> {

@@ -9,10 +9,15 @@ use crate::memory_options::MemoryOptions;
 use crate::operation_options::OperationOptions;
 use crate::options::Listen;
 use crate::tls_options::HttpOptions;
+use crate::values::switch;
 
 /// The options of every process that serves users' requests.
 #[derive(Debug, Args)]
 pub(crate) struct ServerOptions {
+    /// Begin a new installation in an empty key-value store even if --storage holds another; needed only for the first start
+    #[arg(long, env = "BRAID_NEW_INSTALLATION", value_parser = switch)]
+    new_installation: bool,
+
     #[command(flatten)]
     web: HttpOptions,
 
@@ -35,6 +40,7 @@ impl ServerOptions {
         let web = self.web.given(&self.access.clients())?;
         let access = self.access.given(web.tls.is_some() || base.tls.is_some())?;
         Ok(ServerConfig {
+            new_installation: self.new_installation,
             web,
             access,
             operation: self.operation.given(),

@@ -54,4 +54,4 @@ pub use service::{Metadata, Service};
 pub use settings::{AuditSettings, LoadSettings, PeerSettings, Schedule, Settings};
 pub use startup::Parts;
 pub use startup::part_workers::PartComputer;
-pub use storage::namespaces::MARKER as NAMESPACE_MARKER;
+pub use storage::namespaces::{MARKER as NAMESPACE_MARKER, holder_named_in};

@@ -177,7 +177,7 @@ def test_gc_backups_and_the_deletion_of_a_repository(lake):
 
 def test_neither_a_data_folder_nor_its_copy_collects(lake):
     cluster = lake.cluster
-    first = Lake(cluster, cluster.up())
+    first = Lake(cluster, cluster.up("--new-installation"))
     first.run("repo", "create", "copied")
     first.server.stop()
     folder = shutil.copytree(cluster.folder / first.server.name, cluster.folder / "copy")
@@ -190,7 +190,8 @@ def test_neither_a_data_folder_nor_its_copy_collects(lake):
 
 @pytest.mark.parametrize(("unreplicated", "verdict"), [("true", "complete"), ("false", "unknown")])
 def test_an_erasure_takes_snapshots_and_knows_what_it_cannot_see(lake, unreplicated, verdict):
-    own = Lake(lake.cluster, lake.cluster.up(variables={"BRAID_AZURE_UNREPLICATED": unreplicated}))
+    variables = {"BRAID_AZURE_UNREPLICATED": unreplicated}
+    own = Lake(lake.cluster, lake.cluster.up("--new-installation", variables=variables))
     own.run("repo", "create", verdict)
     own.put(f"braid://{verdict}/main/a", SMALL)
     own.run("commit", f"braid://{verdict}/main", "-m", "Add a file")

@@ -67,6 +67,7 @@ def test_another_installation_adopts_the_erasure_with_an_older_dump(start: Calla
     world.live.kill()
     with world.new_installation("other") as other:
         other.variables["BRAID_MASTER_KEY"] = world.random.randbytes(32).hex()
+        other.variables["BRAID_NEW_INSTALLATION"] = "true"
         other.start()
         leak.run(other, f"restore sales --storage-namespace {leak.sales.namespace} --take-over")
         leak.check(other)

@@ -35,7 +35,8 @@ class Lake:
             cluster.s3()
         cluster.variables["BRAID_KV"] = url
         self.key = cluster.create_key()
-        self.node = cluster.node()
+        # Some tests have several of these in one bucket.
+        self.node = cluster.node("--new-installation")
         self.run("repo", "create", "lake", "--storage-namespace", f"s3://lake/{self.node.name}")
 
     def attempt(self, *arguments):

@@ -15,12 +15,12 @@ STAGED = 3000
 GATE = """
 create table {schema}.closed as select;
 create function {schema}.gate() returns trigger language plpgsql security definer as $$ begin
-  if (select count(*) from {schema}.latest) > 100 then
+  if (select count(*) from {schema}.base) > 100 then
     while exists (select from {schema}.closed) loop perform pg_sleep(0.02); end loop;
   end if;
   return null;
 end $$;
-create trigger gate before insert on {schema}.latest execute function {schema}.gate()
+create trigger gate before insert on {schema}.base execute function {schema}.gate()
 """
 
 
@@ -130,13 +130,14 @@ def test_an_installation_grows_and_shrinks_again(cluster, install, database, new
 def kill_halfway(installation, database, schema):
     """Kills a move to a schema in one of its transactions, which then goes on. Returns the URL of the schema."""
     cluster, target = installation.cluster, database.url_with(schema=schema)
-    cluster.execute([cluster.braid, "kv", "check", "--kv", target])
+    # This creates the tables.
+    cluster.execute([cluster.braid, "key", "create", "--kv", target])
     database.sql(GATE.format(schema=schema))
     mover = cluster.start("move", installation.move_command(target))
     waiting = "select count(*) from pg_stat_activity where wait_event = 'PgSleep'"
     mover.wait_until("is halfway", lambda: database.sql(waiting) != "0")
     mover.kill()
-    assert 0 < int(database.sql(f"select count(*) from {schema}.latest")) < STAGED
+    assert 0 < int(database.sql(f"select count(*) from {schema}.base")) < STAGED
     database.sql(f"delete from {schema}.closed")
     return target
 
@@ -228,3 +229,44 @@ def test_a_move_is_refused_where_it_would_lose_data(cluster, install, database, 
     installation.start(installation.store)
     installation.write()
     installation.check()
+
+
+def start_paused(cluster, name, command, text):
+    """Starts a command, and pauses it once it has printed the text."""
+    process = cluster.start(name, command)
+    process.wait_until(f"prints '{text}'", lambda: text in process.log.read_text())
+    process.child.send_signal(signal.SIGSTOP)
+    return process
+
+
+def wake_to_fail(process):
+    process.child.send_signal(signal.SIGCONT)
+    assert process.child.wait(60) == 1, process.last_lines()
+    return process.log.read_text()
+
+
+def test_a_move_that_wakes_up_late_spares_the_moved_installation(cluster, install, database, new_schema):
+    installation = install(database.url_with(schema=new_schema()))
+    target = database.url_with(schema=new_schema())
+    installation.server.stop()
+    late = start_paused(cluster, "late", installation.move_command(target), "Waiting")
+    installation.move(target)
+    installation.start(target)
+    installation.write()
+    assert "has moved nothing" in wake_to_fail(late)
+    installation.write()
+    installation.check()
+
+
+def test_a_repository_is_not_restored_into_a_store_that_has_moved_meanwhile(cluster, install, database, new_schema):
+    installation = install(database.url_with(schema=new_schema()))
+    installation.run("backup")
+    installation.run("repo", "delete", "lake", "--yes")
+    installation.server.stop()
+    # This leaves time to pause the restore before it writes.
+    cluster.set_s3(latency_ms=300)
+    restore = ["backup", "restore", "s3://lake/braid/_backups", "--latest", "--repository", "lake"]
+    late = start_paused(cluster, "late", [cluster.braid, *restore, "--kv", installation.store], "records")
+    cluster.set_s3(latency_ms=0)
+    installation.move(database.url_with(schema=new_schema()))
+    assert "has taken the store" in wake_to_fail(late)

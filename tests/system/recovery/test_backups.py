@@ -25,7 +25,7 @@ def test_backups_are_listed_and_chosen_without_a_server(lake):
 def test_installations_that_share_a_folder_keep_their_backups_apart(lake):
     lake.backup()
     lake.key = None
-    lake.up("other")
+    lake.up("other", "--new-installation")
     own = lake.backup()
     assert lake.json("backup list") == [own]
     assert "several installations" in lake.refused(f"backup verify {BACKUPS} --latest")

@@ -79,7 +79,7 @@ def test_a_replica_may_have_other_etags_only_from_before_the_restore(lake):
 
 def test_a_store_that_nodes_started_on_is_cleared_and_they_stop(lake):
     restore = f"backup restore {lake.backup()['location']} --kv {lake.tikv()}"
-    early = lake.cluster.node()
+    early = lake.cluster.node("--new-installation")
     lake.cluster.create_key()
     lake.run(restore)
     early.child.wait(60)
@@ -103,7 +103,7 @@ def test_users_and_standbys_are_erased_only_on_request_and_a_primary_never(lake)
     restore = f"backup restore {lake.backup()['location']} --data"
     lake.server.stop()
     assert "is not empty" in lake.refused(f"{restore} first --replace")
-    lake.up("copy")
+    lake.up("copy", "--new-installation")
     lake.server.stop()
     lake.run("key create --data copy --user bo")
     for held in ["users", "standby"]:

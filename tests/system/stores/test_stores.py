@@ -119,7 +119,7 @@ def store(request):
 def lake(store):
     if store.name == UNSAFE:
         pytest.skip("no repository can be created")
-    return Lake(store, store.cluster.up())
+    return Lake(store, store.cluster.up("--new-installation"))
 
 
 @pytest.fixture(scope="module")
@@ -177,7 +177,7 @@ def test_the_check_tells_whether_the_store_can_be_used(store):
 
 
 def test_only_a_safe_store_gets_a_repository(store):
-    lake = Lake(store, store.cluster.up())
+    lake = Lake(store, store.cluster.up("--new-installation"))
     if store.name == UNSAFE:
         with pytest.raises(Failure, match="If-None-Match"):
             lake.create("first")

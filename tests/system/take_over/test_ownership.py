@@ -12,7 +12,7 @@ OWNER_FILE = "s3://lake/sales/_braid/gc/owner/id"
 
 
 def test_a_new_installation_with_the_same_master_key_must_take_a_namespace_over(install, original):
-    other = install("other")
+    other = install("other", "--new-installation")
     assert "another installation" in other.refusal("repo create lake --storage-namespace s3://lake/sales")
     copy = original.restore(original.backup(), "copy")
     copy.take_over()
@@ -29,7 +29,7 @@ def test_the_previous_holder_of_a_namespace_refuses_writes_to_it(install, origin
     original.run("dump lake")
     original.run("repo create kept")
     original.client.put("main", "before", b"renews the lease")
-    other = install("other")
+    other = install("other", "--new-installation")
     other.run("restore lake --storage-namespace s3://lake/sales --take-over")
 
     with pytest.raises(Refused, match="was taken over"):

@@ -9,7 +9,7 @@ use braid_kv::{Kv, Mode};
 use braid_types::{Code, DataFormat, Error, Random, Result};
 use bytes::Bytes;
 
-use super::{Installation, InstallationError, KEY, Restore, load, written};
+use super::{Installation, InstallationError, KEY, Occupant, Restore, load, written};
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Stage {
@@ -104,10 +104,29 @@ impl Move {
         replace(source, &record, mark.text()).await.map(|()| Self { mark, data_format })
     }
 
-    /// Takes the target, whatever it holds. `from` is the address of the source.
-    pub async fn take(&self, target: &dyn Kv, from: &str, random: &dyn Random) -> Result<Restore> {
+    /// Takes the target as [`Restore::begin`] does. `from` is the address of the source.
+    pub async fn take(
+        &self,
+        target: &dyn Kv,
+        inspected: &Occupant,
+        from: &str,
+        random: &dyn Random,
+    ) -> Result<Restore> {
         let id = format!("{}-{}", self.mark.id, hex::encode(random.bytes::<4>()));
-        Restore::begin_as(target, Mark { stage: Stage::Arriving, other: from.to_owned(), id }.text()).await
+        let mark = Mark { stage: Stage::Arriving, other: from.to_owned(), id };
+        Restore::begin_as(target, inspected, mark.text()).await
+    }
+
+    /// Gives the source its `home` back, and returns whether it did. It does not once another run has marked or closed the source.
+    pub async fn withdraw(&self, source: &dyn Kv, home: &str) -> Result<bool> {
+        if self.mark.stage != Stage::Leaving {
+            return Ok(false);
+        }
+        let record = Installation { data_format: self.data_format, home: self.mark.text() };
+        match replace(source, &record, home.to_owned()).await {
+            Err(error) if error.code() == Code::Conflict => Ok(false),
+            replaced => replaced.map(|()| true),
+        }
     }
 
     /// Closes the source for good, and then opens the target, which has the identity `home`.
@@ -124,7 +143,11 @@ impl Move {
     pub async fn cancel(source: &dyn Kv, home: &str) -> Result<bool> {
         let Some(record) = load(source).await? else { return Ok(false) };
         match record.compare(home) {
-            Ok(()) | Err(InstallationError::Older { .. }) => Ok(false),
+            Ok(()) | Err(InstallationError::Older { .. }) => {
+                // It may be the work of an earlier call whose outcome was unknown.
+                source.confirm_durable().await?;
+                Ok(false)
+            }
             Err(InstallationError::Leaving { .. }) => {
                 replace(source, &record, home.to_owned()).await.map(|()| true)
             }
@@ -163,7 +186,7 @@ mod tests {
     use braid_types::{SeededRandom, SystemClock};
 
     use super::*;
-    use crate::installation::{claim, write_record};
+    use crate::installation::{claim, occupant, write_record};
 
     async fn stores() -> (Memory, Memory, SeededRandom) {
         let store = || Memory::new(MemorySettings::default(), Arc::new(SystemClock));
@@ -173,10 +196,25 @@ mod tests {
     }
 
     #[tokio::test]
+    async fn a_late_move_changes_neither_store() {
+        let (source, target, random) = stores().await;
+        let inspected = occupant(&target).await;
+        let late = Move::begin(&source, "old", &target, "to", &random).await.unwrap();
+        let again = Move::begin(&source, "old", &target, "to", &random).await.unwrap();
+        let filled = again.take(&target, &inspected, "from", &random).await.unwrap();
+        again.finish(&source, &filled, &target, "new").await.unwrap();
+
+        let before = (load(&source).await, load(&target).await);
+        assert!(late.take(&target, &inspected, "from", &random).await.is_err());
+        assert_eq!(late.withdraw(&source, "old").await, Ok(false));
+        assert_eq!((load(&source).await, load(&target).await), before);
+    }
+
+    #[tokio::test]
     async fn a_cancelled_or_overtaken_move_never_opens_its_target() {
         let (source, target, random) = stores().await;
         let first = Move::begin(&source, "old", &target, "to", &random).await.unwrap();
-        let filled = first.take(&target, "from", &random).await.unwrap();
+        let filled = first.take(&target, &occupant(&target).await, "from", &random).await.unwrap();
         assert_eq!(
             claim(&source, "old").await,
             Err(InstallationError::Leaving { home: "old".into(), to: "to".into() })
@@ -200,14 +238,15 @@ mod tests {
         let (source, target, random) = stores().await;
         let begin = async |target| Move::begin(&source, "old", target, "to", &random).await;
         let first = begin(&target).await.unwrap();
-        let overtaken = first.take(&target, "from", &random).await.unwrap();
-        first.take(&target, "from", &random).await.unwrap();
+        let overtaken = first.take(&target, &occupant(&target).await, "from", &random).await.unwrap();
+        first.take(&target, &occupant(&target).await, "from", &random).await.unwrap();
         assert!(first.finish(&source, &overtaken, &target, "new").await.is_err());
 
         let other = stores().await.1;
         assert!(begin(&other).await.is_err() && Move::cancel(&source, "old").await.is_err());
         let again = begin(&target).await.unwrap();
-        let filled = again.take(&target, "from", &random).await.unwrap();
+        assert_eq!(again.withdraw(&source, "old").await, Ok(false));
+        let filled = again.take(&target, &occupant(&target).await, "from", &random).await.unwrap();
         again.finish(&source, &filled, &target, "new").await.unwrap();
         assert_eq!(
             load(&target).await,

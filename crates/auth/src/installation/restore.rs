@@ -2,14 +2,18 @@
 //!
 //! Until the restore ends, the installation record names it instead of the store. No server opens such a store. Each
 //! transaction of the restore checks that record, so of two restores into one store, the earlier one fails.
+//!
+//! An installation that was in the store keeps its rows until the restore clears them. Until then its record is kept too, under
+//! the key `v` and a zero byte, so that the store can be given back.
 
-use std::sync::OnceLock;
+use std::sync::{Arc, OnceLock};
 
 use braid_boxed::boxed;
-use braid_kv::{KeyRange, Kv, Mode, ScanOptions, Snapshot, Transaction};
+use braid_kv::{KeyRange, Kv, KvRead, Mode, ScanOptions, Snapshot, Transaction};
 use braid_types::{Code, DataFormat, Error, Random, Result};
 use bytes::Bytes;
 
+use super::pinned::{Pinned, TAKEN, begin_under};
 use super::relocation::{Mark, Stage};
 use super::upgrade::convert_rows;
 use super::{Installation, KEY, UNFINISHED_RESTORE, written};
@@ -18,10 +22,13 @@ use crate::{MasterKey, record};
 /// Number of rows that are deleted in one transaction.
 const DELETED_ROWS: usize = 10_000;
 
+/// The key of the record that a restore has displaced, until it clears the store.
+const DISPLACED: &[u8] = b"v\0";
+
 /// What a store holds, apart from repositories.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum StoreContents {
-    /// No rows, or those of a restore or a move that did not finish.
+    /// No rows, or those of a restore or a move that has begun to clear the store, and did not finish.
     Nothing,
     /// An installation with no more than the user and the access key that a first start creates.
     FirstStart,
@@ -41,9 +48,7 @@ impl StoreContents {
         let Some(found) = snapshot.get(KEY).await?.and_then(|value| supported(&value)) else {
             return Ok(Self::Unknown);
         };
-        if found.home.starts_with(UNFINISHED_RESTORE)
-            || Mark::parse(&found.home).is_some_and(|mark| mark.stage == Stage::Arriving)
-        {
+        if is_being_filled(&found) && snapshot.get(DISPLACED).await?.is_none() {
             return Ok(Self::Nothing);
         }
         for (prefix, most) in [
@@ -59,6 +64,52 @@ impl StoreContents {
         }
         Ok(Self::FirstStart)
     }
+}
+
+/// Tells what was in a store when it was inspected from what may be there later.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Occupant {
+    record: Option<Bytes>,
+    /// The id of the installation. Its record does not tell it from another one in the same store.
+    installation: Option<Bytes>,
+}
+
+#[boxed]
+impl Occupant {
+    /// Reads it from the state that is inspected.
+    pub async fn read(state: &dyn KvRead) -> Result<Self> {
+        let record = state.get(KEY).await?;
+        // The id in a store that is being filled comes and goes with the rows.
+        let installation = match record.as_deref().and_then(supported) {
+            Some(found) if is_being_filled(&found) => None,
+            _ => state.get(record::INSTALLATION).await?,
+        };
+        Ok(Self { record, installation })
+    }
+
+    /// Gives the store back to its installation, if this is a restore or a move that has erased nothing yet. Returns whether it is.
+    pub async fn give_back(&self, kv: &dyn Kv) -> Result<bool> {
+        let mut txn = kv.begin(Mode::Optimistic).await?;
+        let Some(displaced) = txn.get(DISPLACED).await? else { return Ok(false) };
+        if txn.get(KEY).await? != self.record {
+            return Ok(false);
+        }
+        txn.put(Bytes::from_static(KEY), displaced);
+        txn.delete(Bytes::from_static(DISPLACED));
+        written(txn).await.map(|()| true)
+    }
+
+    /// Returns its record, if servers may be using the store.
+    fn served_record(&self) -> Option<Bytes> {
+        let found = supported(self.record.as_deref()?)?;
+        let is_marked = is_being_filled(&found) || Mark::parse(&found.home).is_some();
+        self.record.clone().filter(|_| !is_marked)
+    }
+}
+
+fn is_being_filled(record: &Installation) -> bool {
+    record.home.starts_with(UNFINISHED_RESTORE)
+        || Mark::parse(&record.home).is_some_and(|mark| mark.stage == Stage::Arriving)
 }
 
 fn supported(value: &[u8]) -> Option<Installation> {
@@ -79,22 +130,46 @@ pub struct Restore {
 
 #[boxed]
 impl Restore {
-    /// Takes a store for a restore, whatever it holds.
-    pub async fn begin(kv: &dyn Kv, backup: &str, random: &dyn Random) -> Result<Self> {
-        Self::begin_as(kv, format!("{UNFINISHED_RESTORE}{backup} (run {})", hex::encode(random.bytes::<4>())))
-            .await
+    /// Takes a store for a restore.
+    ///
+    /// # Errors
+    /// [`Code::Conflict`] if it no longer has the `inspected` occupant. Nothing has changed then.
+    pub async fn begin(kv: &dyn Kv, inspected: &Occupant, backup: &str, random: &dyn Random) -> Result<Self> {
+        let home = format!("{UNFINISHED_RESTORE}{backup} (run {})", hex::encode(random.bytes::<4>()));
+        Self::begin_as(kv, inspected, home).await
     }
 
     /// Takes a store under a home that no other run has.
-    pub(super) async fn begin_as(kv: &dyn Kv, home: String) -> Result<Self> {
+    pub(super) async fn begin_as(kv: &dyn Kv, inspected: &Occupant, home: String) -> Result<Self> {
         let record = Installation { data_format: DataFormat::NEWEST, home }.encode();
-        let mut txn = kv.begin(Mode::Optimistic).await?;
-        txn.put(Bytes::from_static(KEY), record.clone());
-        written(txn).await.map(|()| Self { record, backup_format: OnceLock::new() })
+        loop {
+            let mut txn = kv.begin(Mode::Optimistic).await?;
+            if Occupant::read(&*txn).await? != *inspected {
+                let message = "a server, a restore or a move has begun to use the store since it was checked, so it is left as it is";
+                return Err(Error::new(Code::Conflict, "restore", message));
+            }
+            if let Some(displaced) = inspected.served_record() {
+                txn.put(Bytes::from_static(DISPLACED), displaced);
+            }
+            txn.put(Bytes::from_static(KEY), record.clone());
+            match written(txn).await {
+                // An earlier run may only have locked the record.
+                Err(error) if error.code() == Code::Conflict => {}
+                taken => return taken.map(|()| Self { record, backup_format: OnceLock::new() }),
+            }
+        }
     }
 
-    /// Deletes all earlier rows.
+    /// Returns the store such that its transactions commit only during this restore.
+    pub fn pin(&self, kv: Arc<dyn Kv>) -> Arc<dyn Kv> {
+        Arc::new(Pinned { kv, record: self.record.clone() })
+    }
+
+    /// Deletes all earlier rows. From its first step on, the store cannot be [given back](Occupant::give_back).
     pub async fn clear(&self, kv: &dyn Kv) -> Result<()> {
+        let mut txn = self.transaction(kv).await?;
+        txn.delete(Bytes::from_static(DISPLACED));
+        written(txn).await?;
         self.delete(kv, &KeyRange::all()).await
     }
 
@@ -181,39 +256,87 @@ impl Restore {
     }
 
     async fn transaction(&self, kv: &dyn Kv) -> Result<Box<dyn Transaction>> {
-        let mut txn = kv.begin(Mode::Optimistic).await?;
-        if txn.get(KEY).await?.as_ref() != Some(&self.record) {
-            return Err(Error::new(
-                Code::Conflict,
-                "restore",
-                "another restore or move into the same store has begun",
-            ));
-        }
-        txn.lock(Bytes::from_static(KEY));
-        Ok(txn)
+        let txn = begin_under(kv, &self.record, Mode::Optimistic).await?;
+        txn.ok_or_else(|| Error::new(Code::Conflict, "restore", TAKEN))
     }
 }
 
 #[cfg(test)]
 mod tests {
-    use std::sync::Arc;
-
     use braid_kv::{Memory, MemorySettings};
     use braid_types::{SeededRandom, SystemClock};
 
     use super::*;
-    use crate::installation::{InstallationError, claim};
+    use crate::installation::{InstallationError, claim, occupant};
+
+    fn store() -> Arc<dyn Kv> {
+        Arc::new(Memory::new(MemorySettings::default(), Arc::new(SystemClock)))
+    }
+
+    async fn begin(kv: &dyn Kv, seed: u64) -> Restore {
+        Restore::begin(kv, &occupant(kv).await, "name", &SeededRandom::new(seed)).await.unwrap()
+    }
+
+    async fn contents(kv: &dyn Kv) -> StoreContents {
+        StoreContents::read(&*kv.snapshot().await.unwrap()).await.unwrap()
+    }
+
+    #[tokio::test]
+    async fn a_store_is_not_taken_from_an_installation_that_came_after_the_check() {
+        for had_installation in [false, true] {
+            let kv = store();
+            if had_installation {
+                claim(&*kv, "home").await.unwrap();
+            }
+            let inspected = occupant(&*kv).await;
+            let other = begin(&*kv, 1).await;
+            other.clear(&*kv).await.unwrap();
+            other.set_id(&*kv, "other".to_owned()).await.unwrap();
+            other.finish(&*kv, "home").await.unwrap();
+
+            let late = Restore::begin(&*kv, &inspected, "name", &SeededRandom::new(2)).await;
+            assert!(late.is_err_and(|error| error.code() == Code::Conflict));
+            claim(&*kv, "home").await.unwrap();
+        }
+    }
+
+    #[tokio::test]
+    async fn a_store_can_be_given_back_until_it_is_cleared() {
+        let kv = store();
+        claim(&*kv, "home").await.unwrap();
+        begin(&*kv, 1).await;
+        let overtaken = occupant(&*kv).await;
+        let repeated = begin(&*kv, 2).await;
+        assert_eq!(contents(&*kv).await, StoreContents::FirstStart);
+        assert_eq!(overtaken.give_back(&*kv).await, Ok(false));
+        assert_eq!(occupant(&*kv).await.give_back(&*kv).await, Ok(true));
+        claim(&*kv, "home").await.unwrap();
+        assert!(repeated.clear(&*kv).await.is_err());
+
+        begin(&*kv, 3).await.clear(&*kv).await.unwrap();
+        assert_eq!(contents(&*kv).await, StoreContents::Nothing);
+        assert_eq!(occupant(&*kv).await.give_back(&*kv).await, Ok(false));
+    }
+
+    #[tokio::test]
+    async fn the_pinned_store_of_an_overtaken_restore_takes_no_writes() {
+        let kv = store();
+        let pinned = begin(&*kv, 1).await.pin(Arc::clone(&kv));
+        written(pinned.begin(Mode::Optimistic).await.unwrap()).await.unwrap();
+        begin(&*kv, 2).await;
+        assert!(pinned.begin(Mode::Optimistic).await.is_err());
+    }
 
     #[tokio::test]
     async fn a_later_restore_stops_an_earlier_one_and_removes_its_rows() {
         let (kv, random) =
             (Memory::new(MemorySettings::default(), Arc::new(SystemClock)), SeededRandom::new(1));
         let rows = || vec![(Bytes::from("row"), Bytes::from("value"))];
-        let earlier = Restore::begin(&kv, "name", &random).await.unwrap();
+        let earlier = Restore::begin(&kv, &occupant(&kv).await, "name", &random).await.unwrap();
         earlier.write(&kv, rows()).await.unwrap();
         assert!(matches!(claim(&kv, "home").await, Err(InstallationError::Restoring { .. })));
 
-        let later = Restore::begin(&kv, "name", &random).await.unwrap();
+        let later = Restore::begin(&kv, &occupant(&kv).await, "name", &random).await.unwrap();
         later.clear(&kv).await.unwrap();
         assert_eq!(earlier.write(&kv, rows()).await.unwrap_err().code(), Code::Conflict);
         assert_eq!(earlier.finish(&kv, "home").await.unwrap_err().code(), Code::Conflict);

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use anyhow::{Context, ensure};
-use braid_auth::installation::{Restore, needs_other_key};
+use braid_auth::installation::{Occupant, Restore, needs_other_key};
 use braid_boxed::boxed;
 use braid_kv::Kv;
 use braid_metadata::{Metadata, Settings};
@@ -96,7 +96,8 @@ impl Scratch {
         let data = DataFolder::open(&folder.path().join("backup"))?;
         let bootstrap = Bootstrap::open(Some(data), &KvConfig::Embedded, None)?;
         let kv = bootstrap.connect_kv().await?.kv;
-        let restore = begin(&bootstrap, &*kv, source).await?;
+        let occupant = Occupant::read(&*kv.snapshot().await?).await?;
+        let restore = begin(&bootstrap, &*kv, &occupant, source).await?;
         let target = Target { bootstrap: &bootstrap, kv: &kv, restore: &restore };
         target.fill(source, false).await?;
         if let Some(installation) = installation {
@@ -113,11 +114,16 @@ impl Scratch {
     }
 }
 
-/// Takes a store for the restore of a backup.
-pub(super) async fn begin(bootstrap: &Bootstrap, kv: &dyn Kv, source: &Source) -> anyhow::Result<Restore> {
+/// Takes a store for the restore of a backup, if it still has the `inspected` occupant.
+pub(super) async fn begin(
+    bootstrap: &Bootstrap,
+    kv: &dyn Kv,
+    inspected: &Occupant,
+    source: &Source,
+) -> anyhow::Result<Restore> {
     // The embedded store's time jumps with the next commit.
     kv.skip_past(source.reader.manifest().timestamp.into());
-    Ok(Restore::begin(kv, source.name(), &*bootstrap.random).await?)
+    Ok(Restore::begin(kv, inspected, source.name(), &*bootstrap.random).await?)
 }
 
 /// Opens the service on a store, without starting any of its tasks.

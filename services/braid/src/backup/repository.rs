@@ -23,8 +23,8 @@ impl Restore {
         source: &mut Source,
         name: &RepositoryName,
     ) -> anyhow::Result<()> {
-        let kv = bootstrap.apply_layout(raw).await?.kv;
-        installation::check(&*kv.snapshot().await?, &raw.home)
+        // A move would otherwise leave the repository behind in the old store.
+        let kv = installation::pin(bootstrap.apply_layout(raw).await?.kv, &raw.home)
             .await
             .context("--repository needs an installation that this version can serve")?;
         let installation = open_metadata(bootstrap, &kv, source).await?;

@@ -1,14 +1,12 @@
 //! `braid backup restore`, and the restore of a whole installation.
 
 use std::path::PathBuf;
-use std::sync::Arc;
 
-use anyhow::{Context, bail};
+use anyhow::{Context, bail, ensure};
 use braid_auth::installation::StoreContents;
 use braid_boxed::boxed;
 use braid_cli::{Exit, OutputFormat};
-use braid_kv::{Kv, open_spread, store_layout};
-use braid_metadata::{Metadata, StoreUsage, spread_layout};
+use braid_metadata::Metadata;
 use braid_types::RepositoryName;
 use clap::Args;
 
@@ -20,6 +18,7 @@ use crate::config::KvConfig;
 use crate::data_folder::DataFolder;
 use crate::kv_uri::KvUri;
 use crate::options::MasterKeyOptions;
+use crate::target_store::{Erasable, Purpose, TargetStore};
 
 #[derive(Debug, Args)]
 #[command(after_help = "Examples:\n  \
@@ -77,6 +76,11 @@ impl Restore {
     pub(super) async fn run(self) -> anyhow::Result<Exit> {
         let mut source = self.source.open().await?;
         let bootstrap = self.bootstrap()?;
+        ensure!(
+            self.repository.is_none() || bootstrap.has_store().await?,
+            "--repository needs an installation, and {} holds none",
+            bootstrap.kv_place()
+        );
         let opened = bootstrap.connect_raw_kv().await?;
         let restored = match &self.repository {
             Some(name) => self.restore_repository(&bootstrap, &opened, &mut source, name).await,
@@ -112,8 +116,9 @@ impl Restore {
             bail!("--spread is for TiKV, and would only slow PostgreSQL down: remove it");
         }
         let place = bootstrap.kv_place();
-        let contents = self.refuse_used_store(&*raw.kv, &place).await?;
-        let restore = begin(bootstrap, &*raw.kv, source).await?;
+        let store = TargetStore { raw, place: &place, purpose: Purpose::Restore { replaces: self.replace } };
+        let Erasable { occupant, contents } = store.inspect().await?;
+        let restore = begin(bootstrap, &*raw.kv, &occupant, source).await?;
         if contents != StoreContents::Nothing {
             eprintln!("Erasing the installation in {place}.");
             if raw.kv.is_remote() {
@@ -121,11 +126,7 @@ impl Restore {
                 tokio::time::sleep(LEASES_END).await;
             }
         }
-        restore.clear(&*raw.kv).await?;
-        if bootstrap.wants_spread().unwrap_or(self.spread) {
-            store_layout(&*raw.kv, &spread_layout()).await?;
-        }
-        let kv = open_spread(Arc::clone(&raw.kv)).await?;
+        let kv = store.clear(&restore, bootstrap.wants_spread().unwrap_or(self.spread)).await?;
         let target = Target { bootstrap, kv: &kv, restore: &restore };
         target.fill(source, !self.without_secrets).await?;
         if self.without_secrets {
@@ -141,29 +142,6 @@ impl Restore {
         restore.finish(&*kv, &raw.home).await?;
         self.print_next_steps(source, &place);
         Ok(())
-    }
-
-    /// Returns what a store holds, if that may be erased.
-    async fn refuse_used_store(&self, kv: &dyn Kv, place: &str) -> anyhow::Result<StoreContents> {
-        let snapshot = kv.snapshot().await?;
-        let contents = StoreContents::read(&*snapshot).await?;
-        let usage = match contents {
-            StoreContents::Nothing => return Ok(contents),
-            StoreContents::Unknown => bail!(
-                "{place} is not empty, and this version does not know its records: restore into a new store"
-            ),
-            StoreContents::FirstStart | StoreContents::Users => StoreUsage::read(&snapshot).await?,
-        };
-        let held = match usage {
-            StoreUsage::Primary => bail!(
-                "{place} is not empty: restore into a new store, or restore one repository with --repository"
-            ),
-            StoreUsage::NoRepositories if contents == StoreContents::FirstStart => return Ok(contents),
-            _ if self.replace => return Ok(contents),
-            StoreUsage::NoRepositories => "users or access keys, but no repositories",
-            StoreUsage::Standby => "an installation on standby",
-        };
-        bail!("{place} is not empty, since it holds {held}: stop its servers and add --replace to erase that")
     }
 
     pub(super) async fn check_rows(&self, metadata: &Metadata, source: &Source) -> anyhow::Result<()> {

@@ -190,8 +190,7 @@ impl Namespaces {
             Err(ObjectError::NotFound { .. } | ObjectError::InvalidRequest { .. }) => return Ok(None),
             marker => marker.map_err(|error| store_error(&error, namespace))?,
         };
-        let text = String::from_utf8_lossy(&marker);
-        Ok(text.strip_prefix(HELD_BY).and_then(|rest| rest.strip_suffix(".\n")).map(str::to_owned))
+        Ok(holder_named_in(&marker))
     }
 
     /// Returns whether a namespace or a bucket is in Braid's own store.
@@ -247,6 +246,12 @@ impl Namespace {
             None => key,
         }
     }
+}
+
+/// Returns the id of the installation of Braid that the content of a marker names. lakeFS's markers name none.
+pub fn holder_named_in(marker: &[u8]) -> Option<String> {
+    let text = String::from_utf8_lossy(marker);
+    text.strip_prefix(HELD_BY).and_then(|rest| rest.strip_suffix(".\n")).map(str::to_owned)
 }
 
 /// Returns the type with which an upload's address is stored in an entry.

@@ -21,6 +21,7 @@ def start_unrelated_installation(world):
     """It has the same master key and bucket, but must not get a namespace that is in use."""
     repository = world.repository()
     with world.new_installation("unrelated") as unrelated:
+        unrelated.variables["BRAID_NEW_INSTALLATION"] = "true"
         unrelated.start()
         with must_fail("creating a repository in another installation's namespace", "namespace_in_use"):
             unrelated.nodes[0].call("CreateRepository", name="other", storage_namespace=repository.namespace)

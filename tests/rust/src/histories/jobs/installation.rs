@@ -4,7 +4,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Weak};
 use std::time::Duration;
 
-use braid_auth::installation::{Restore, claim};
+use braid_auth::installation::{Occupant, Restore, claim};
 use braid_auth::{Keys, MasterKey};
 use braid_cache::{CacheOptions, RangeMemory, Worker, Workers};
 use braid_kv::{KeyRange, Kv, Mode, Outcome, ScanOptions};
@@ -346,7 +346,8 @@ impl Installation {
         let open = |uri: &str| stores.open(&uri.parse().unwrap()).unwrap();
         let mut reader =
             braid_backup::Reader::open(open(&format!("{BACKUPS}/{name}")), open(BACKUPS)).await?;
-        let restore = Restore::begin(&**kv, name, &SeededRandom::new(self.seed)).await?;
+        let occupant = Occupant::read(&*kv.snapshot().await?).await?;
+        let restore = Restore::begin(&**kv, &occupant, name, &SeededRandom::new(self.seed)).await?;
         restore.clear(&**kv).await?;
         while let Some(rows) = reader.read_part().await? {
             restore.write(&**kv, rows).await?;
