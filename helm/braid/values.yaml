@@ -127,6 +127,9 @@ auth:
     # -- Give nodes and gateways `token` and `ca.crt` in `/etc/braid/kubernetes`, for Kubernetes' own issuer
     serviceAccountToken: false
 
+# -- Begin a [new installation](../../docs/operations/deployment.md#the-first-start) in an empty key-value store, although `storage.uri` holds another or the release has used another store. Remove it afterwards
+newInstallation: false
+
 backup:
   # -- Make a [backup](../../docs/operations/backups.md) this often, such as `12h` or `1d`; by default only `braid backup` makes one. Not with `mode: single`
   interval: ""
@@ -408,7 +411,7 @@ podDisruptionBudget:
   enabled: true
 
 upgradeCheck:
-  # -- Before an upgrade or a rollback changes anything, check that the version to come can use what is stored
+  # -- Before an upgrade or a rollback changes anything, check that the version to come can use what is stored, and that its store is not another, empty one
   enabled: true
 
 test:

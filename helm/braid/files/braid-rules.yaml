@@ -257,7 +257,7 @@ groups:
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.instance }} cannot write to its disk"
+          summary: "{{ $labels.instance }} cannot write to its key-value store"
           runbook_url: docs/operations/alerts.md#braidstorenotwritable
 
       - alert: BraidMemoryExhausted

@@ -77,3 +77,24 @@ kv.postgres.hosts is not set, and kv.pd is not set. Name a PostgreSQL server, su
 {{- end }}
 {{- end }}
 {{- end }}
+
+{{/* The note on the connections that the pods can open to PostgreSQL, or nothing. A rolling update adds a pod to each deployment. */}}
+{{- define "braid.postgresConnections" -}}
+{{- with include "braid.postgres" . | fromYaml }}
+{{- $reads := int (.connections | default 8) }}
+{{- $pods := int $.Values.worker.replicas }}
+{{- $added := 0 }}
+{{- range $role := list "metadata" "gateway" }}
+{{- if include "braid.runs" (dict "root" $ "role" $role) }}
+{{- $part := index $.Values $role }}
+{{- $most := int $part.replicas }}
+{{- if ($part.autoscaling).enabled }}{{ $most = int $part.autoscaling.max }}{{ end }}
+{{- $pods = add $pods $most }}
+{{- if $most }}{{ $added = add1 $added }}{{ end }}
+{{- end }}
+{{- end }}
+{{- $each := add $reads 2 -}}
+PostgreSQL must allow {{ mul $each (add $pods $added) }} connections for Braid; its default max_connections is 100. Up to {{ $pods }} pods use it, and {{ $added }} more during
+an upgrade. Each opens up to {{ $each }}: {{ $reads }} for reads (kv.postgres.connections), 1 for commits and 1 for a large transaction.
+{{- end }}
+{{- end }}

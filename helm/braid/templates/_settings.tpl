@@ -4,6 +4,7 @@
 {{- $set := dict "BRAID_KV" (include "braid.kvUrl" .) }}
 {{- if not (include "braid.postgres" .) }}{{ $_ := set $set "BRAID_MVCC_RETENTION" (toString .Values.kv.retention) }}{{ end }}
 {{- $_ := set $set "BRAID_MASTER_KEY_FILE" (printf "/etc/braid/master-key/%s" .Values.masterKey.key) }}
+{{- if .Values.newInstallation }}{{ $_ := set $set "BRAID_NEW_INSTALLATION" "true" }}{{ end }}
 {{- with .Values.storage }}
 {{- $_ := set $set "BRAID_STORAGE" .uri }}
 {{- $cloud := ternary "AZURE" "S3" (not (empty (include "braid.azure" $))) }}

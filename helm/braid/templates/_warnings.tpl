@@ -9,6 +9,9 @@ WARNING: settings.{{ $variable }} has no effect with mode=single. To set it anyw
 {{- end }}
 {{- end }}
 {{- if eq .Values.mode "cluster" }}
+{{- if .Values.newInstallation }}
+WARNING: with newInstallation=true, a mistyped key-value store starts an empty lake. Remove the value once the servers have started.
+{{- end }}
 {{- range $variable, $value := include "braid.operation" . | fromYaml }}
 {{- if and (hasKey $.Values.settings $variable) (ne (get $.Values.settings $variable) $value) }}
 WARNING: settings.{{ $variable }} overrides the {{ $value }} of backup, gc or overload. Set it there instead.

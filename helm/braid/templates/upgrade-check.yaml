@@ -23,9 +23,11 @@ spec:
           args: [kv, check]
           # The settings of the version to come: those in the cluster are still the old ones.
           env:
-            {{- range list "BRAID_KV" "BRAID_MASTER_KEY_FILE" }}
-            - {name: {{ . }}, value: {{ get $settings . | quote }}}
+            {{- range $variable, $value := pick $settings "BRAID_KV" "BRAID_MASTER_KEY_FILE" "BRAID_NEW_INSTALLATION" }}
+            - {name: {{ $variable }}, value: {{ quote $value }}}
             {{- end }}
+            - name: BRAID_RUNNING_KV
+              valueFrom: {configMapKeyRef: {name: {{ include "braid.name" . }}, key: BRAID_KV, optional: true}}
             {{- with .Values.extraEnv }}
             {{- toYaml . | nindent 12 }}
             {{- end }}

@@ -222,6 +222,7 @@ while IFS='|' read -r text options; do
   check "warning '$text': $options" warns "$text" $options
 done <<'CASES'
 settings.BRAID_S3_CONCURENCY is not a variable|--set-string settings.BRAID_S3_CONCURENCY=9
+with newInstallation=true, a mistyped|--set newInstallation=true
 |--set-string settings.BRAID_S3_CONCURRENCY=9,settings.AWS_PROFILE=a
 settings.BRAID_GC_INTERVAL overrides the 7d|--set gc.interval=7d,settings.BRAID_GC_INTERVAL=1d
 |--set-string settings.BRAID_BACKUP_INTERVAL=1d,settings.BRAID_BACKUP_KEEP=3
@@ -252,6 +253,17 @@ the route publishes /metrics|--set routes.parentRefs[0].name=a,routes.http.host=
 the route leaves out the buckets|--set routes.parentRefs[0].name=a,routes.http.host=a,gateway.s3Domain=s3.a
 clients get data from single.publicUrl|--set routes.parentRefs[0].name=a,routes.http.host=a,mode=single
 CASES
+
+echo '# {{ include "braid.postgresConnections" . | replace "\n" " " }}' >"$work/chart/templates/connections.yaml"
+
+# needs_connections NUMBER OPTION… : the notes of the example for PostgreSQL ask for that many connections.
+needs_connections() {
+  helm template braid "$work/chart" --values helm/braid/ci/postgres.yaml "${@:2}" | grep -F "must allow $1 connections"
+}
+
+check "connections" needs_connections 60
+check "connections of a scaled cluster" needs_connections 70 \
+  --set kv.postgres.connections=3,worker.replicas=3,metadata.autoscaling.enabled=true,gateway.enabled=false
 
 check "what is rendered" "$venv/bin/python" tests/system/kubernetes/rendered.py
 check "the documented steps" "$venv/bin/python" tests/system/kubernetes/documented.py

@@ -194,6 +194,10 @@ before=$(pods_of metadata)
 if upgrade --set masterKey.secretName=other-master-key; then die "it was not refused"; fi
 [ "$before" = "$(pods_of metadata)" ] || die "pods were replaced"
 
+say "an upgrade to an empty store is refused before a pod changes"
+if upgrade --set kv.prefix=mistyped; then die "it was not refused"; fi
+[ "$before" = "$(pods_of metadata)" ] || die "pods were replaced"
+
 say "the master key is rotated"
 old=$(kubectl get secret test-master-key -o jsonpath='{.data.master\.key}' | base64 -d) new=$(openssl rand -hex 32) step=0
 for keys in "$old $new" "$new $old" "$new"; do
@@ -278,7 +282,7 @@ namespace=$(client braid repo show load -o json | sed -n 's/.*"storage_namespace
 kubectl delete pod tikv >/dev/null
 manifest tikv.yaml | kubectl apply -f - >/dev/null
 kubectl wait --for=condition=Ready pod/tikv --timeout 60s >/dev/null
-for part in deployment/braid-metadata deployment/braid-gateway; do kubectl rollout restart $part >/dev/null; done
+upgrade --reuse-values --set newInstallation=true || { cat "$work/upgrade.log"; die "a new installation on the used prefix"; }
 rolled_out >"$work/rollout.log"
 # The empty store has got the first key again.
 client braid restore load --storage-namespace "$namespace" --take-over >"$work/restore.log" 2>&1

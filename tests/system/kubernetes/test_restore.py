@@ -13,8 +13,11 @@ from harness import Authority, Postgres
 S3_KEY = {"AWS_ACCESS_KEY_ID": "dev-s3", "AWS_SECRET_ACCESS_KEY": "dev-s3-secret"}
 
 
-def run_job(cluster, postgres=None, **restore):
-    """Runs the restore job, or without `restore` the upgrade check, on the cluster's current stores and master key."""
+def run_job(cluster, postgres=None, running=None, is_new=False, **restore):
+    """Runs the restore job, or without `restore` the upgrade check, on the cluster's current stores and master key.
+
+    `running` is the key-value store in the settings of the release that is upgraded.
+    """
     values = {
         "kv": {"pd": [cluster.variables["BRAID_KV"].removeprefix("tikv://")]},
         "storage": {
@@ -24,6 +27,7 @@ def run_job(cluster, postgres=None, **restore):
         },
         "extraEnv": [{"name": "AWS_EC2_METADATA_DISABLED", "value": "true"}],
         "restore": restore,
+        "newInstallation": is_new,
     }
     of_postgres = {}
     if postgres:
@@ -43,7 +47,7 @@ def run_job(cluster, postgres=None, **restore):
     def outside(text):
         return re.sub(r"/etc/braid/[\w./-]+", lambda path: str(files[path[0]]), text)
 
-    variables = {name: outside(value) for name, value in variables_of(container, data)}
+    variables = {name: outside(value) for name, value in variables_of(container, data, running)}
     return subprocess.run(
         [cluster.braid, *map(outside, container["args"])],
         env={"HOME": str(cluster.folder), **variables},
@@ -53,10 +57,15 @@ def run_job(cluster, postgres=None, **restore):
     )
 
 
-def variables_of(container, data):
+def variables_of(container, data, running):
     for source in container.get("envFrom", []):
         yield from data[source["configMapRef"]["name"]].items()
     for variable in container["env"]:
+        if setting := variable.get("valueFrom", {}).get("configMapKeyRef"):
+            assert setting["optional"] and setting["key"] in data[setting["name"]]
+            if running:
+                yield variable["name"], running
+            continue
         secret = variable.get("valueFrom", {}).get("secretKeyRef")
         yield variable["name"], data[secret["name"]][secret["key"]] if secret else variable["value"]
 
@@ -103,13 +112,25 @@ def assert_serves_again(cluster, key):
 
 
 def test_the_job_restores_after_a_node_has_started_but_never_overwrites_a_primary(cluster, key):
-    cluster.node().stop()
+    cluster.node("--new-installation").stop()
     restore = {"backup": "s3://lake/braid/_backups", "latest": True, "extraArgs": ["--check", "history"]}
     assert_succeeds(run_job(cluster, **restore))
     assert_succeeds(run_job(cluster))
     assert_serves_again(cluster, key)
     again = run_job(cluster, **restore)
     assert (again.returncode, "not empty" in again.stderr) == (1, True), again.stderr
+
+
+def test_the_check_refuses_an_upgrade_to_another_store_that_is_empty(cluster):
+    cluster.tikv()
+    cluster.s3()
+    cluster.node()
+    running = cluster.variables["BRAID_KV"]
+    assert_succeeds(run_job(cluster, running=running))
+    cluster.tikv()
+    refused = run_job(cluster, running=running)
+    assert (refused.returncode, "newInstallation=true" in refused.stderr) == (1, True), refused.stderr
+    assert_succeeds(run_job(cluster, running=running, is_new=True))
 
 
 def test_the_jobs_reach_postgres_with_the_password_and_the_ca_of_secrets(cluster, key):
