@@ -23,7 +23,7 @@ from harness.client import Client
 from harness.clock import MINUTE, Clock
 
 PATHS = 25
-TABLES = ("latest", "past")
+TABLES = ("base", "version")
 TASKS = ("old_versions", "clean_up", "events")
 # Longer than the pause of each of these tasks.
 TIMER_JUMP = 13 * MINUTE
@@ -52,9 +52,9 @@ def write(client: Client, commits: int) -> dict[str, float]:
 
 def sizes(database: Postgres) -> dict[str, float]:
     queries = {f"{table}_rows": f"select count(*) from braid.{table}" for table in TABLES}
-    queries |= {f"{table}_kib": f"select pg_total_relation_size('braid.{table}') / 1024" for table in (*TABLES, "head")}
+    queries |= {f"{table}_kib": f"select pg_total_relation_size('braid.{table}') / 1024" for table in (*TABLES, "turn")}
     for name, letter in KINDS_OF_ROWS.items():
-        queries[name] = f"select count(*) from braid.latest where substr(key, 1, 1) = '{letter}'::bytea"
+        queries[name] = f"select count(*) from braid.base where substr(key, 1, 1) = '{letter}'::bytea"
     return dict(zip(queries, map(float, database.sql(*queries.values()).split()), strict=True))
 
 
@@ -66,7 +66,7 @@ def jump(clock: Clock, database: Postgres, node: Server, seconds: int) -> None:
         return [page.total("braid_background_runs_total", task=task, result="done") for task in TASKS]
 
     def timestamp_seconds() -> int:
-        return int(database.sql("select (ts >> 18) / 1000 from braid.head"))
+        return int(database.sql("select (ts >> 18) / 1000 from braid.newest"))
 
     clock.advance(seconds)
     # Until the node's next commit, even the newest snapshot is from before the jump.

@@ -3,7 +3,7 @@
 #[cfg(test)]
 mod tests;
 
-use crate::{connection::Values, keys};
+use crate::{connection::Values, database::Turn, keys};
 use braid_kv::{Conflict, ConflictReason, Timestamp};
 use bytes::Bytes;
 use std::{
@@ -16,7 +16,7 @@ const MEMBERS: usize = 256;
 const KEYS: usize = 4000;
 const BYTES: usize = 4 << 20;
 
-/// What a request does with a key. `schema.sql` explains the letters.
+/// What a request does with a key. `schema/schema.sql` explains the letters.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Action {
     Put(Bytes),
@@ -69,7 +69,7 @@ pub(crate) struct Request<R> {
     pub(crate) began: Timestamp,
     /// It relies on keys that it was given.
     pub(crate) has_held: bool,
-    /// At most one [portion].
+    /// At most one [portion]. A request without any asks for a turn that is logged.
     pub(crate) steps: Vec<Step>,
     pub(crate) reply: R,
 }
@@ -83,14 +83,12 @@ pub(crate) enum Verdict {
     Conflict(Conflict),
     /// The transaction is too old, or has lost a hold.
     Late,
-    /// It replaces more bytes than one turn may copy, and keeps its holds.
-    TooBig,
 }
 
 /// The result of a batch.
 pub(crate) struct Verdicts {
-    /// The newest state after it.
-    pub(crate) newest: Timestamp,
+    /// The newest turn after it.
+    pub(crate) turn: Turn,
     /// The database's time in milliseconds.
     pub(crate) clock: u64,
     pub(crate) of_members: Vec<Verdict>,
@@ -120,6 +118,7 @@ pub(crate) fn take<R>(queue: &mut VecDeque<Request<R>>) -> Vec<Request<R>> {
 /// Returns the statement for a batch.
 pub(crate) fn statement<R>(
     schema: &str,
+    history: u64,
     batch: &[Request<R>],
     released: &[i64],
     alive: Option<&[i64]>,
@@ -143,19 +142,36 @@ pub(crate) fn statement<R>(
         Some(alive) => call.array(alive.iter(), push_text),
         None => call.0.push_str("null,"),
     }
+    // The function of version 1, with which an upgrade begins, has no more parameters.
+    if history > 0 {
+        let must_log = batch.iter().any(|request| request.steps.is_empty());
+        push_text(&mut call.0, format_args!("{history},{must_log},"));
+    }
     call.0.pop();
     call.0 + ")"
 }
 
 /// Returns the statement for a portion of a [large transaction](crate::large).
-pub(crate) fn portion_statement(schema: &str, steps: &[Step], owner: i64, at: Timestamp) -> String {
-    format!("{}'{owner}','{at}')", Call::with_steps(schema, "write_portion", &[steps]).0)
+pub(crate) fn portion_statement(
+    schema: &str,
+    steps: &[Step],
+    owner: i64,
+    began: Timestamp,
+    at: Timestamp,
+) -> String {
+    format!("{}'{owner}','{began}','{at}')", Call::with_steps(schema, "write_portion", &[steps]).0)
 }
 
 /// Reads the result of a batch; `None` if it is malformed.
-pub(crate) fn verdicts<R>(batch: &[Request<R>], values: &Values) -> Option<Verdicts> {
+pub(crate) fn verdicts<R>(history: u64, batch: &[Request<R>], values: &Values) -> Option<Verdicts> {
     let of_members = verdicts_of(batch.iter().map(|request| &request.steps[..]), values, values.number(2)?)?;
-    Some(Verdicts { newest: values.number(3)?.into(), clock: values.number(4)?, of_members })
+    let turn = Turn {
+        history,
+        newest: values.number(3)?.into(),
+        written: values.number(5).unwrap_or(0),
+        is_durable: values.text(6) == Some("t"),
+    };
+    Some(Verdicts { turn, clock: values.number(4)?, of_members })
 }
 
 /// Reads the verdicts of members with these steps, of which the first commits after `base`.
@@ -177,7 +193,6 @@ pub(crate) fn verdicts_of<'a>(
             "e" => conflict(ConflictReason::Exists)?,
             "h" => conflict(ConflictReason::Held)?,
             "l" => Verdict::Late,
-            "b" => Verdict::TooBig,
             _ => return None,
         });
         first += steps.len();

@@ -21,7 +21,8 @@ const ANSWER_TIMEOUT: Duration = Duration::from_secs(20);
 /// What every write begins with, so that the defaults of the database do not matter. A writer must see the commit before its own,
 /// and hear of a commit that was not replicated.
 const WRITE_SETTINGS: &str = "set transaction isolation level read committed; set local synchronous_commit = on; \
-    set local client_min_messages = warning; set local statement_timeout = 0; set local lock_timeout = '5s'; ";
+    set local client_min_messages = warning; set local statement_timeout = 0; set local lock_timeout = '5s'; \
+    set local array_nulls = on; ";
 
 /// Counts round trips, by `kind`.
 const STATEMENTS: &str = "braid_postgres_statements_total";
@@ -35,6 +36,7 @@ pub(crate) type Parameters<'a> = [(&'a (dyn ToSql + Sync), Type)];
 pub(crate) struct Connection {
     client: Client,
     server: String,
+    answer_timeout: Duration,
     /// The last warning that the server has sent.
     warning: Arc<Mutex<Option<String>>>,
     task: AbortHandle,
@@ -75,7 +77,19 @@ impl Connection {
                 }
             }
         });
-        Ok(Self { client, server: server.to_string(), warning, task: task.abort_handle() })
+        Ok(Self {
+            client,
+            server: server.to_string(),
+            answer_timeout: ANSWER_TIMEOUT,
+            warning,
+            task: task.abort_handle(),
+        })
+    }
+
+    /// Returns the connection for statements that may take this long.
+    pub(crate) fn waiting_up_to(mut self, answer_timeout: Duration) -> Self {
+        self.answer_timeout = answer_timeout;
+        self
     }
 
     pub(crate) fn is_closed(&self) -> bool {
@@ -142,11 +156,11 @@ impl Connection {
         answer: impl Future<Output = Result<T, tokio_postgres::Error>>,
     ) -> Result<T, Failure> {
         metrics::counter!(STATEMENTS, "kind" => kind).increment(1);
-        let answered = match timeout(ANSWER_TIMEOUT, answer).await {
+        let answered = match timeout(self.answer_timeout, answer).await {
             Ok(answered) => answered.map_err(|error| Failure::of(&self.server, &error)),
             Err(_) => Err(Failure::lost(format!(
-                "PostgreSQL at {} did not answer within {ANSWER_TIMEOUT:?}",
-                self.server
+                "PostgreSQL at {} did not answer within {:?}",
+                self.server, self.answer_timeout
             ))),
         };
         answered.inspect_err(|_| metrics::counter!(ERRORS).increment(1))

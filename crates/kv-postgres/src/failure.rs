@@ -1,8 +1,7 @@
 //! What an error of PostgreSQL means: for the operator, for the connection, and for a write.
 
 use braid_kv::KvError;
-use rustls::CertificateError;
-use std::{error::Error as _, io};
+use std::error::Error as _;
 use tokio_postgres::error::{DbError, Severity, SqlState};
 
 /// A statement that has failed.
@@ -34,32 +33,6 @@ impl Failure {
             said.parsed_severity() == Some(Severity::Error) && !matches!(class(said), "08" | "57");
         Self { error: reported(server, said), is_rolled_back }
     }
-}
-
-/// Classifies an error from opening a connection.
-pub(crate) fn of_connecting(server: &str, error: &tokio_postgres::Error) -> KvError {
-    if let Some(said) = error.as_db_error() {
-        return reported(server, said);
-    }
-    let cause = format!("PostgreSQL at {server}: {}", with_causes(error));
-    let network = error.source().and_then(|source| source.downcast_ref::<io::Error>());
-    let tls = network.and_then(io::Error::get_ref).and_then(|inner| inner.downcast_ref::<rustls::Error>());
-    let advice = match tls {
-        Some(rustls::Error::InvalidCertificate(CertificateError::UnknownIssuer)) => {
-            "; give the authority that signed its certificate with 'sslrootcert=FILE'"
-        }
-        Some(rustls::Error::InvalidCertificate(
-            CertificateError::NotValidForName | CertificateError::NotValidForNameContext { .. },
-        )) => "; use a host name that its certificate has, or 'sslmode=verify-ca'",
-        Some(_) => "",
-        None if network.is_some() || error.is_closed() => return KvError::Unavailable { cause },
-        None if cause.contains("does not support TLS") => {
-            "; turn on its 'ssl', or add 'sslmode=disable' on a trusted network"
-        }
-        None if cause.contains("password missing") => "; add 'password-file=FILE' to the address",
-        None => "",
-    };
-    KvError::Cluster { cause: cause + advice }
 }
 
 fn reported(server: &str, said: &DbError) -> KvError {

@@ -7,7 +7,7 @@ use braid_kv::KeyRange;
 use bytes::Bytes;
 use ring::digest::{SHA256, SHA256_OUTPUT_LEN, digest};
 
-/// `schema.sql` has this number too.
+/// `schema/schema.sql` has this number too.
 const STEM: usize = 2000;
 
 /// Returns a key as the index has it.

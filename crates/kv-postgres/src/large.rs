@@ -8,7 +8,7 @@
 
 use crate::{
     batch::{self, Step, Verdict},
-    database::Database,
+    database::{Database, Turn},
     failure::Failure,
     reads::malformed,
     transaction::Open,
@@ -54,7 +54,7 @@ pub(crate) async fn commit(database: &Database, open: &mut Open, steps: &[Step])
     while !rest.is_empty() {
         let portion = batch::portion(rest);
         let values = connection
-            .run("write", &batch::portion_statement(schema, portion, open.owner, at))
+            .run("write", &batch::portion_statement(schema, portion, open.owner, open.began, at))
             .await
             .map_err(uncommitted)?;
         let verdict =
@@ -66,10 +66,11 @@ pub(crate) async fn commit(database: &Database, open: &mut Open, steps: &[Step])
         }
         rest = &rest[portion.len()..];
     }
-    let age = database.ages.young();
-    let finished = connection
-        .run("write", &format!("select {schema}.finish('{}', '{}', '{at}'); commit", open.owner, open.began))
-        .await?;
-    database.ages.note(finished.number(0).unwrap_or(at.into()), age);
+    database.known().check().map_err(Failure::refused)?;
+    let (history, age) = (database.known().history.began, database.ages.young());
+    let finish =
+        format!("select {schema}.finish({history}, '{}', '{}', '{at}'); commit", open.owner, open.began);
+    let written = connection.run("write", &finish).await?.number(0).unwrap_or(at.into());
+    database.note(Turn { history, newest: written.into(), written, is_durable: true }, age)?;
     Ok(Verdict::Done(at))
 }

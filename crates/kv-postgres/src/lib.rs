@@ -3,12 +3,13 @@
 //! Snapshots travel between processes as numbers and last for minutes, so PostgreSQL's own cannot serve. The store keeps versions
 //! in its tables, and every call is one statement on any connection. Nothing that other writers wait for stays open across the
 //! network, so a lost process holds nobody up, and a pooler in transaction mode can stand in between.
-//! `schema.sql` has the protocol.
+//! `schema/schema.sql` has the protocol.
 
 mod batch;
 mod connection;
 mod database;
 mod failure;
+mod history;
 mod keys;
 mod large;
 mod log_in;

@@ -17,6 +17,8 @@ pub struct PostgresSettings {
     pub pins: usize,
     /// See [`Kv::lanes`](braid_kv::Kv::lanes).
     pub lanes: u16,
+    /// The time after which a connection for reads that nobody has used is closed.
+    pub idle_time: Duration,
 }
 
 impl Default for PostgresSettings {
@@ -27,6 +29,7 @@ impl Default for PostgresSettings {
             retention: Duration::from_secs(1200),
             pins: 1024,
             lanes: 512,
+            idle_time: Duration::from_secs(30),
         }
     }
 }

@@ -13,7 +13,7 @@ use crate::{
 use braid_boxed::boxed;
 use braid_kv::{
     KeyRange, Kv, KvError, Mode, Snapshot, Timestamp, Transaction,
-    backend::{Ages, BufferedTransaction, LOGICAL_BITS, LockTable, SteadyClock},
+    backend::{Ages, BufferedTransaction, Engine, LOGICAL_BITS, LockTable, SteadyClock},
 };
 use braid_types::{Clock, Random};
 use std::{
@@ -29,7 +29,7 @@ use tokio::{
     time::Instant,
 };
 
-/// The age at which the function `is_late` refuses a transaction, as a difference of timestamps.
+/// The age at which the function `oldest_start` refuses a transaction, as a difference of timestamps.
 const TRANSACTION_LIFE: u64 = 120_000 << LOGICAL_BITS;
 
 /// The time by which a new snapshot may be behind the clock, as long as the database takes writes.
@@ -52,7 +52,7 @@ pub(crate) struct Store {
     /// Each commit in progress has a permit, so that closing can wait for them.
     pub(crate) commits: Arc<Semaphore>,
     reads: Reads,
-    writer: Writer,
+    pub(crate) writer: Writer,
     locks: LockTable,
     slots: Arc<Semaphore>,
     /// It begins at random, so that the owners of different processes differ.
@@ -71,15 +71,15 @@ impl Postgres {
         settings: PostgresSettings,
         random: &dyn Random,
     ) -> Result<Self, KvError> {
-        let ages =
-            Ages::new("PostgreSQL", settings.max_snapshot_age, settings.pins, Arc::new(SteadyClock::start()));
-        let database = Arc::new(Database::new(uri, ages));
+        let database = Arc::new(new_database(uri, &settings));
         let connection = database.connect().await?;
-        let id = schema::open(&database, &connection, random).await?;
-        let birthmark = schema::read_birthmark(&database, &connection).await?.into();
+        schema::create(&database, &connection, random).await?;
+        let home = format!("the PostgreSQL store {}", database.attach(&connection).await?).into();
+        let birthmark = schema::read_birthmark(&database, &connection).await?;
+        let birthmark = format!("{birthmark}/{}", database.known().history.lost).into();
         let store = Store {
             reads: Reads::new(Arc::clone(&database)),
-            writer: Writer::start(Arc::clone(&database), connection).await,
+            writer: Writer::start(Arc::clone(&database), connection, settings.idle_time).await,
             database,
             settings,
             commits: Arc::new(Semaphore::new(COMMITS as usize)),
@@ -88,7 +88,41 @@ impl Postgres {
             next_owner: AtomicI64::new(i64::from_be_bytes(random.bytes())),
         };
         store.reads.head().await?;
-        Ok(Self { store: Arc::new(store), home: format!("the PostgreSQL store {id}").into(), birthmark })
+        Ok(Self { store: Arc::new(store), home, birthmark })
+    }
+
+    /// Returns whether the schema has a store. Creates nothing.
+    #[boxed]
+    pub async fn exists(uri: &PostgresUri) -> Result<bool, KvError> {
+        let database = new_database(uri, &PostgresSettings::default());
+        schema::exists(&database, &database.connect().await?).await
+    }
+
+    /// Returns whether the schema is that of release 0.6. Such a store can be read, and takes small transactions.
+    pub fn is_outdated(&self) -> bool {
+        self.store.database.known().history.began == 0
+    }
+
+    /// Fails if [`raise_schema`](Self::raise_schema) would have to wait or be refused now. Older servers can go on.
+    #[boxed]
+    pub async fn check_raising(&self) -> Result<(), KvError> {
+        if self.is_outdated() { schema::check_migration(&self.store.database).await } else { Ok(()) }
+    }
+
+    /// Migrates an [outdated](Self::is_outdated) schema. That ends all open snapshots and transactions, and older servers can no longer write.
+    #[boxed]
+    pub async fn raise_schema(&self) -> Result<(), KvError> {
+        if self.is_outdated() {
+            schema::migrate(&self.store.database).await?;
+            // This opens the first history. A transaction that began before would be too late.
+            self.store.writer.log_turn().await?;
+        }
+        Ok(())
+    }
+
+    /// Returns whether the store has lost commits since this process opened it, which can then no longer use it.
+    pub fn has_gone_back(&self) -> bool {
+        self.store.database.known().check() == Err(KvError::WentBack)
     }
 
     /// Returns the store's identity, for display and comparison. It stays the same after a fail-over, and in a dump.
@@ -96,10 +130,16 @@ impl Postgres {
         &self.home
     }
 
-    /// Returns a value that stays the same after a fail-over, but rarely in a loaded dump or in a database made from a template.
+    /// Returns a value that stays the same after a fail-over, but not in a loaded dump, in a database made from a template, or after
+    /// a process has found commits missing.
     pub fn birthmark(&self) -> &str {
         &self.birthmark
     }
+}
+
+fn new_database(uri: &PostgresUri, settings: &PostgresSettings) -> Database {
+    let clock = Arc::new(SteadyClock::start());
+    Database::new(uri, Ages::new("PostgreSQL", settings.max_snapshot_age, settings.pins, clock))
 }
 
 impl fmt::Debug for Postgres {
@@ -161,6 +201,14 @@ impl Kv for Postgres {
         Ok(Box::new(BufferedTransaction::new(Arc::clone(store), mode, state, store.locks.owner(), open)))
     }
 
+    async fn confirm_durable(&self) -> Result<(), KvError> {
+        self.store.confirm_durable().await
+    }
+
+    fn lineage(&self) -> u32 {
+        self.store.database.known().history.lineage
+    }
+
     async fn destroy(&self, range: KeyRange) -> Result<(), KvError> {
         self.store.database.not_closed()?;
         upkeep::destroy(&self.store.database, &range).await
@@ -188,6 +236,10 @@ impl Kv for Postgres {
 
     fn clock(&self) -> Arc<dyn Clock> {
         self.store.database.ages.cluster_clock()
+    }
+
+    fn writable(&self) -> Result<(), KvError> {
+        self.store.writer.writable()
     }
 
     fn warnings(&self) -> Vec<String> {

@@ -1,10 +1,12 @@
 //! Tests on the real PostgreSQL in `BRAID_TEST_POSTGRES`, each in a schema of its own. `make test-postgres-port` starts one.
 
-use crate::{Postgres, PostgresSettings, PostgresUri, connection::Connection, database::Database};
+mod history;
+mod open_snapshot;
+
+use crate::{Postgres, PostgresSettings, PostgresUri, connection::Connection};
 use braid_kv::{
     Conflict, ConflictReason, KeyRange, Kv, KvError, Limits, Mode, Outcome, ScanOptions, Timestamp,
     Transaction,
-    backend::{Ages, SteadyClock},
     conformance::{self, Subject},
 };
 use braid_types::{Random, SystemRandom};
@@ -39,7 +41,8 @@ impl Place {
     /// Moves the timestamps ahead.
     async fn pass(&self, minutes: u64) {
         self.sql(&format!(
-            "select @.take_turn(); update @.head set ts = ts + ({minutes} * 60000::int8 << 18)"
+            "select @.wait_for_turn(); \
+             insert into @.turn select ts + ({minutes} * 60000::int8 << 18), written, floor, history from @.newest"
         ))
         .await;
     }
@@ -85,9 +88,9 @@ async fn processes_that_start_together_get_one_store() {
     let stores = join_all((0..4).map(|_| place.open())).await;
     assert!(stores.iter().all(|store| store.home() == stores[0].home()));
     assert_ne!(Place::new().open().await.home(), stores[0].home());
-    place.sql("update @.head set version = 2").await;
+    place.sql("update @.head set version = 3").await;
     let error = Postgres::connect(&place.0, PostgresSettings::default(), &SystemRandom).await.unwrap_err();
-    assert!(error.to_string().contains("has version 2"), "{error}");
+    assert!(error.to_string().contains("has version 3"), "{error}");
 }
 
 #[tokio::test]
@@ -190,13 +193,14 @@ async fn old_versions_go_unless_a_held_snapshot_needs_them() {
     let place = Place::new();
     let kv = place.open().await;
     let rows = || {
-        place.sql("select (select count(*) from @.latest) + (select count(*) from @.past) + (select count(*) from @.hold)")
+        place.sql("select (select count(*) from @.base) + (select count(*) from @.version) + (select count(*) from @.mark)")
     };
     let first = put(&kv, "a", "1").await;
     put(&kv, "a", "2").await;
     let held = kv.held_snapshot().await.unwrap();
     for value in [Some("1"), None] {
         let mut txn = writing(&kv, Mode::Optimistic, "a", "3").await;
+        txn.lock("c".into());
         for key in (0..5000).map(|key| Bytes::from(format!("b{key}"))) {
             match value {
                 Some(value) => txn.put(key, value.into()),
@@ -207,16 +211,20 @@ async fn old_versions_go_unless_a_held_snapshot_needs_them() {
     }
     place.pass(19).await;
     kv.collect_garbage().await.unwrap();
-    assert_eq!(rows().await, Some(10_004));
+    assert_eq!(rows().await, Some(10_006));
     place.pass(3).await;
     kv.collect_garbage().await.unwrap();
-    assert_eq!(rows().await, Some(10_003));
+    assert_eq!(rows().await, Some(10_006), "the key is still being written");
+    assert_eq!(place.sql("select count(*) from @.base where value = '1' and key = 'a'").await, Some(0));
     assert_eq!(held.get(b"a").await, Ok(Some("2".into())));
     assert_eq!(kv.held_snapshot_at(first).await.err(), Some(KvError::SnapshotExpired { timestamp: first }));
 
     place.sql("update @.pin set until = 0").await;
     kv.collect_garbage().await.unwrap();
     assert_eq!(rows().await, Some(1));
+    assert_eq!(place.sql("select count(*) from @.hold").await, Some(0));
+    assert!(place.sql("select count(*) from @.turn").await < Some(5));
+    assert_eq!(kv.snapshot().await.unwrap().get(b"a").await, Ok(Some("3".into())));
     let expired = KvError::SnapshotExpired { timestamp: held.timestamp() };
     assert_eq!(held.get(b"a").await, Err(expired.clone()));
     assert_eq!(held.scan(&KeyRange::all(), ScanOptions::first(1)).await, Err(expired));
@@ -235,7 +243,7 @@ async fn a_commit_with_a_warning_is_unknown_and_one_with_an_error_is_refused() {
                if new.key = 'ended' then perform pg_terminate_backend(pg_backend_pid()); end if;
                return new;
              end $$;
-             create trigger fault before insert on @.latest for each row execute function @.fault()",
+             create trigger fault before insert on @.base for each row execute function @.fault()",
         )
         .await;
     let commit = async |key| writing(&kv, Mode::Optimistic, key, "1").await.commit().await;
@@ -289,7 +297,7 @@ async fn others_write_while_a_large_transaction_commits() {
     let function = format!(
         "create function @.gate() returns trigger language plpgsql as $$ begin perform 1 from ({GATE}) g; return new; end $$"
     );
-    place.sql(&format!("{function}; create trigger gate before insert on @.latest for each row when (new.key = 'b9999') execute function @.gate()")).await;
+    place.sql(&format!("{function}; create trigger gate before insert on @.base for each row when (new.key = 'b9999') execute function @.gate()")).await;
     let large = async |value: &'static str| {
         let mut txn = kv.begin(Mode::Optimistic).await.unwrap();
         (0..10_000).for_each(|key| txn.put(format!("b{key:04}").into(), value.into()));
@@ -350,43 +358,103 @@ async fn a_transaction_that_begins_after_a_jump_of_the_clock_is_young() {
     committed(txn).await;
 }
 
-#[tokio::test]
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 #[ignore = "needs PostgreSQL"]
-async fn a_server_that_lacks_a_seen_commit_gets_no_connection() {
+async fn collections_beside_writers_and_destructions_keep_the_newest_state() {
     let place = Place::new();
-    let newest = put(&place.open().await, "a", "1").await;
-    let ages = Ages::new("PostgreSQL", LONG, 1, Arc::new(SteadyClock::start()));
-    let database = Database::new(&place.0, ages);
-    database.ages.note(newest, database.ages.young());
-    assert!(database.connect().await.is_ok());
-    database.ages.note(u64::from(newest) + (3_600_000 << 18), database.ages.young());
-    assert!(database.connect().await.is_err_and(|error| error.to_string().contains("lacks commits")));
+    let (kv, mut random, mut model) = (place.open().await, fastrand::Rng::with_seed(2), BTreeMap::new());
+    // This folds all that has been written, while the next transactions write the same keys again.
+    let collect = async || {
+        let connection = Connection::open(&place.0, &place.0.servers[0]).await.unwrap();
+        let statement =
+            format!("select {0}.collect((select ts from {0}.newest), 1000, 0, '')", place.0.schema);
+        loop {
+            connection.write("upkeep", &statement).await.unwrap();
+        }
+    };
+    let write = async {
+        for round in 0..600 {
+            let mut txn = kv.begin(Mode::Optimistic).await.unwrap();
+            for key in
+                std::iter::repeat_with(|| Bytes::from(vec![random.u8(..12)])).take(3).collect::<Vec<_>>()
+            {
+                if random.u8(..3) == 0 {
+                    model.remove(&key);
+                    txn.delete(key);
+                } else {
+                    model.insert(key.clone(), Bytes::from(round.to_string()));
+                    txn.put(key, round.to_string().into());
+                }
+            }
+            committed(txn).await;
+            if round % 50 == 49 {
+                model.retain(|key, _| key[0] >= 4);
+                kv.destroy(KeyRange::new(vec![0], vec![4])).await.unwrap();
+            }
+            let found = kv.snapshot().await.unwrap().scan(&KeyRange::all(), ScanOptions::first(20)).await;
+            assert_eq!(BTreeMap::from_iter(found.unwrap()), model, "round {round}");
+        }
+    };
+    tokio::select! {
+        () = collect() => {}
+        () = write => {}
+    }
+    place.pass(21).await;
+    kv.collect_garbage().await.unwrap();
+    let rows = place.sql("select (select count(*) from @.base) + (select count(*) from @.version)").await;
+    assert_eq!(rows, Some(model.len() as u64));
 }
 
 #[tokio::test]
 #[ignore = "needs PostgreSQL"]
-async fn a_small_transaction_that_replaces_large_values_does_not_copy_them_in_a_turn() {
+async fn a_collection_waits_for_no_writer_and_folds_no_key_that_is_being_written() {
     let place = Place::new();
     let kv = place.open().await;
-    let keys: Vec<Bytes> = (0..4).map(|key| vec![b'k', key].into()).collect();
-    for key in &keys {
-        let mut txn = kv.begin(Mode::Optimistic).await.unwrap();
-        txn.put(key.clone(), vec![7; 3 << 20].into());
-        committed(txn).await;
+    for value in ["1", "2"] {
+        put(&kv, "a", value).await;
     }
-    place
-        .sql(
-            "create function @.no_turn() returns trigger language plpgsql as $$ begin
-               assert not exists (select from pg_locks where locktype = 'advisory' and pid = pg_backend_pid()); return new;
-             end $$;
-             create trigger no_turn before insert on @.past for each row execute function @.no_turn()",
-        )
-        .await;
-    let (before, mut txn) = (kv.snapshot().await.unwrap(), kv.begin(Mode::Pessimistic).await.unwrap());
-    txn.lock_for_update(b"held", LONG).await.unwrap();
-    keys.iter().for_each(|key| txn.delete(key.clone()));
-    committed(txn).await;
-    assert!(before.get_many(&keys).await.unwrap().iter().all(Option::is_some));
-    assert!(kv.snapshot().await.unwrap().get_many(&keys).await.unwrap().iter().all(Option::is_none));
-    put(&kv, "held", "free").await;
+    place.pass(21).await;
+    let writer = Connection::open(&place.0, &place.0.servers[0]).await.unwrap();
+    let portion = "begin; select from @.newest, @.write_portion('{a}', '{null}', '{3}', '{p}', '{f}', array[ts], '{1}', 1, ts, ts + 1)";
+    writer.run("write", &portion.replace('@', &place.0.schema)).await.unwrap();
+    kv.collect_garbage().await.unwrap();
+    writer.run("write", "commit").await.unwrap();
+    assert_eq!(kv.snapshot().await.unwrap().get(b"a").await, Ok(Some("3".into())));
+}
+
+#[tokio::test]
+#[ignore = "needs PostgreSQL"]
+async fn a_hold_that_another_has_found_expired_does_not_come_back() {
+    let place = Place::new();
+    let (one, other) = (place.open().await, place.open().await);
+    let mut holder = writing(&one, Mode::Pessimistic, "b", "1").await;
+    holder.lock_for_update(b"a", LONG).await.unwrap();
+    let frozen = "create function @.stay() returns trigger language plpgsql as $$ begin return null; end $$;
+        update @.holder set until = 0; create trigger stay before update on @.holder for each row execute function @.stay()";
+    place.sql(frozen).await;
+    put(&other, "a", "1").await;
+    place.sql("drop trigger stay on @.holder; update @.holder set until = @.clock() + 5000").await;
+    assert!(is_late(&holder.commit().await));
+}
+
+#[tokio::test]
+#[ignore = "needs PostgreSQL"]
+async fn idle_connections_close() {
+    let mut place = Place::new();
+    let mut uri = place.0.clone();
+    uri.application_name.clone_from(&uri.schema);
+    place.0.application_name = "observer".to_owned();
+    let settings = PostgresSettings { idle_time: Duration::from_secs(2), ..PostgresSettings::default() };
+    let kv = Postgres::connect(&uri, settings, &SystemRandom).await.unwrap();
+    let (state, all) = (kv.snapshot().await.unwrap(), KeyRange::all());
+    join_all((0..8).map(|_| state.scan(&all, ScanOptions::first(1)))).await;
+    let connections = || place.sql("select count(*) from pg_stat_activity where application_name = '@'");
+    assert!(connections().await > Some(1));
+    let closed = async {
+        while connections().await != Some(1) {
+            tokio::time::sleep(Duration::from_millis(200)).await;
+        }
+    };
+    tokio::time::timeout(LONG, closed).await.unwrap();
+    assert_eq!(state.get(b"a").await, Ok(None));
 }

@@ -1,7 +1,8 @@
 //! TLS to the database, with the checks that libpq makes in each `sslmode`.
 //!
 //! rustls judges certificates by the rules of the web, which those from PostgreSQL's manual do not meet: they have X.509's version 1,
-//! and the host only in the common name. So certificates are judged here, and rustls gets only their keys.
+//! and the host only in the common name. So certificates are judged here, and rustls gets only their keys. A chain to one of the system's
+//! authorities must meet the rules of the web too.
 
 mod chain;
 mod handshake;
@@ -36,6 +37,7 @@ pub(crate) fn connector(options: &TlsOptions, mode: SslMode) -> Result<MakeRustl
     };
     let verifier = Verifier {
         authorities,
+        are_public: options.authorities.is_none(),
         checks_name: mode == SslMode::VerifyFull,
         algorithms: provider.signature_verification_algorithms,
     };

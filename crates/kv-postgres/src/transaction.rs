@@ -74,7 +74,7 @@ impl Open {
             let culprit = match verdict {
                 Verdict::Done(_) => None,
                 Verdict::Conflict(conflict) => Some(conflict.key),
-                Verdict::Late | Verdict::TooBig => return Err(late()),
+                Verdict::Late => return Err(late()),
             };
             let given = portion.iter().take_while(|step| Some(&step.key) != culprit.as_ref()).count();
             self.held.extend(rest[..given].iter().map(|step| step.key.clone()));
@@ -118,6 +118,12 @@ impl Engine for Store {
         }
     }
 
+    async fn confirm_durable(&self) -> Result<(), KvError> {
+        let known = self.database.known();
+        known.check()?;
+        if known.is_durable(known.written) { Ok(()) } else { self.writer.log_turn().await.map(drop) }
+    }
+
     async fn commit(&self, writes: Writes, owner: Owner, open: Open) -> Outcome {
         let Ok(running) = Arc::clone(&self.commits).try_acquire_owned() else {
             return Outcome::Refused(KvError::Closed);
@@ -148,11 +154,8 @@ pub(crate) struct Commit {
 }
 
 impl Commit {
-    /// Takes the verdict of a batch on these steps.
-    pub(crate) fn decide(mut self: Box<Self>, steps: Vec<Step>, verdict: Result<Verdict, Failure>) {
-        if verdict == Ok(Verdict::TooBig) {
-            return self.run_as_large(steps);
-        }
+    /// Takes the verdict of a batch.
+    pub(crate) fn decide(mut self: Box<Self>, verdict: Result<Verdict, Failure>) {
         self.open.is_released = verdict.is_ok() && !self.open.held.is_empty();
         self.end(verdict);
     }
@@ -184,7 +187,7 @@ fn outcome(answer: Result<Verdict, Failure>) -> Outcome {
     match answer {
         Ok(Verdict::Done(timestamp)) => Outcome::Committed(timestamp),
         Ok(Verdict::Conflict(conflict)) => Outcome::Conflict(conflict),
-        Ok(Verdict::Late | Verdict::TooBig) => Outcome::Refused(late()),
+        Ok(Verdict::Late) => Outcome::Refused(late()),
         Err(Failure { error, is_rolled_back: true }) => Outcome::Refused(error),
         Err(Failure { error, is_rolled_back: false }) => Outcome::Unknown(error.to_string()),
     }

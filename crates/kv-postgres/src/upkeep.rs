@@ -1,6 +1,7 @@
 //! Removing rows, and keeping old states. Rows go in portions, so that nobody waits for long.
 
 use crate::{
+    connection::Values,
     database::Database,
     keys::Segment,
     reads::{malformed, stamp},
@@ -17,38 +18,60 @@ const BY_INDEX: &str =
 
 /// Keeps the state at a timestamp for a while.
 pub(crate) async fn keep(database: &Database, timestamp: Timestamp) -> Result<(), KvError> {
-    let kept = database.upkeep(&format!("select {}.keep('{}')", database.schema, stamp(timestamp))).await?;
+    let (schema, at) = (&database.schema, stamp(timestamp));
+    let kept = database.upkeep(|history| format!("select {schema}.keep({history}, '{at}')")).await?;
     if kept.text(0) == Some("t") { Ok(()) } else { Err(KvError::SnapshotExpired { timestamp }) }
 }
 
-/// Deletes the versions and the marks of absent keys that no state within the retention needs.
+/// Deletes the rows that no state within the retention needs.
 pub(crate) async fn collect_garbage(database: &Database, retention: Duration) -> Result<(), KvError> {
-    let schema = &database.schema;
-    let raised = database.upkeep(&format!("select {schema}.raise_floor({})", retention.as_millis())).await?;
-    let floor = raised.number(0).ok_or_else(malformed)?;
-    while database.upkeep(&format!("select {schema}.forget_holds({PORTION})")).await?.number(0)
-        == Some(PORTION)
-    {}
-    for (table, column) in [("past", "until"), ("latest", "dead")] {
-        let mut reached = 0;
-        loop {
-            // A row that a commit has locked is about to be used again.
-            let statement = format!(
-                "{BY_INDEX} with gone as (delete from {schema}.{table} where ctid = any(array(select ctid from {schema}.{table} \
-                 where {column} between {reached} and {floor} order by {column} limit {PORTION} for update skip locked)) \
-                 returning {column}) select count(*), max({column}) from gone"
-            );
-            let gone = database.upkeep(&statement).await?;
-            match gone.number(1) {
-                Some(last) if gone.number(0) == Some(PORTION) => reached = last,
-                _ => break,
-            }
-        }
+    let (schema, retention) = (&database.schema, retention.as_millis());
+    let turn = database
+        .upkeep(|history| format!("select floor, ts from {schema}.raise_floor({history}, {retention})"))
+        .await?;
+    let (floor, newest) = turn.number(0).zip(turn.number(1)).ok_or_else(malformed)?;
+    let mut last = format!("0, {}", literal(""));
+    loop {
+        let statement = format!(
+            "select last_ts, encode(last_key, 'hex') from {schema}.collect({floor}, {PORTION}, {last})"
+        );
+        let reached = delete(database, &statement).await?;
+        let Some((timestamp, key)) = reached.number(0).zip(reached.text(1)) else { break };
+        last = format!("{timestamp}, {}", literal(key));
+    }
+    for (table, end) in [("mark", floor), ("hold", floor), ("turn", newest)] {
+        delete_before(database, table, end).await?;
     }
     Ok(())
 }
 
-/// Deletes the newest versions of a range. The older ones are out of reach then, and go with the garbage.
+/// Deletes the rows of a table whose timestamp is less than `end`.
+async fn delete_before(database: &Database, table: &str, end: u64) -> Result<(), KvError> {
+    let (schema, mut reached) = (&database.schema, 0);
+    loop {
+        let statement = format!(
+            "with gone as (delete from {schema}.{table} where ctid = any(array(select ctid from {schema}.{table} \
+             where ts > 0 and ts >= {reached} and ts < {end} order by ts limit {PORTION})) returning ts) select count(*), max(ts) from gone"
+        );
+        let gone = delete(database, &statement).await?;
+        match gone.number(1) {
+            Some(last) if gone.number(0) == Some(PORTION) => reached = last,
+            _ => return Ok(()),
+        }
+    }
+}
+
+/// Runs a statement that deletes rows. A store that has gone back may need them again.
+async fn delete(database: &Database, statement: &str) -> Result<Values, KvError> {
+    let schema = &database.schema;
+    database
+        .upkeep(|history| {
+            format!("do $$ begin perform {schema}.check_history({history}); end $$; {BY_INDEX} {statement}")
+        })
+        .await
+}
+
+/// Deletes the keys of a range. Their versions are out of reach then, and go with the garbage.
 pub(crate) async fn destroy(database: &Database, range: &KeyRange) -> Result<(), KvError> {
     let schema = &database.schema;
     for segment in Segment::all_of(range) {
@@ -60,11 +83,11 @@ pub(crate) async fn destroy(database: &Database, range: &KeyRange) -> Result<(),
         let (mut low, high) = (literal(&hex::encode(&segment.low)), literal(&hex::encode(&segment.high)));
         loop {
             let statement = format!(
-                "{BY_INDEX} with portion as materialized (select key from {schema}.latest where key >= {low} and key < {high}{tails} \
-                 order by key limit {PORTION}), gone as (delete from {schema}.latest where key = any(array(select key from portion))) \
+                "with portion as materialized (select key from {schema}.base where key >= {low} and key < {high}{tails} \
+                 order by key limit {PORTION}), gone as (delete from {schema}.base where key = any(array(select key from portion))) \
                  select encode(key, 'hex') from portion order by key offset {PORTION} - 1"
             );
-            match database.upkeep(&statement).await?.text(0) {
+            match delete(database, &statement).await?.text(0) {
                 Some(last) => low = literal(last),
                 None => break,
             }

@@ -28,6 +28,9 @@ const HEARTBEAT: Duration = Duration::from_secs(1);
 /// The interval at which the server's settings are read again.
 const SETTINGS_INTERVAL: Duration = Duration::from_secs(30);
 
+/// The time for which writes fail or hang before the store counts as not writable.
+const STALL: Duration = Duration::from_secs(3);
+
 /// A verdict, and the newest state after its batch.
 pub(crate) type Answer = Result<(Verdict, Timestamp, Age), Failure>;
 
@@ -51,6 +54,8 @@ struct Shared {
     warnings: Mutex<Vec<String>>,
     /// The start of the first batch since the last one that has succeeded.
     unanswered_since: Mutex<Option<Instant>>,
+    /// The last failure since then.
+    failure: Mutex<Option<KvError>>,
 }
 
 /// The handle of the task, which ends with the last clone.
@@ -62,7 +67,7 @@ pub(crate) struct Writer {
 
 impl Writer {
     /// Starts the task after a first heartbeat: a transaction that reads a timestamp from long ago could not commit.
-    pub(crate) async fn start(database: Arc<Database>, connection: Connection) -> Self {
+    pub(crate) async fn start(database: Arc<Database>, connection: Connection, idle_time: Duration) -> Self {
         // The limit of open transactions bounds the queue.
         let (messages, received) = mpsc::unbounded_channel();
         let (shared, now) = (Arc::<Shared>::default(), Instant::now());
@@ -74,7 +79,7 @@ impl Writer {
             released: Vec::new(),
             next_heartbeat: now,
             next_settings: now,
-            is_failing: false,
+            idle_time,
         };
         task.send_next().await;
         tokio::spawn(task.run(received));
@@ -89,18 +94,37 @@ impl Writer {
     /// Returns a state whose timestamp is the present. While writes fail or hang, it returns `None` without a wait, so that reads go on.
     pub(crate) async fn advance_time(&self) -> Option<(Timestamp, Age)> {
         let since = self.shared.unanswered_since.lock().unwrap_or_else(Instant::now);
+        if since.elapsed() >= HEARTBEAT {
+            return None;
+        }
+        timeout_at(since + HEARTBEAT, self.log_turn()).await.ok()?.ok()
+    }
+
+    /// Takes a turn that waits for the disk and the standby, and returns its state.
+    pub(crate) async fn log_turn(&self) -> Result<(Timestamp, Age), KvError> {
         let (answer, answered) = oneshot::channel();
-        (since.elapsed() < HEARTBEAT).then(|| {
-            self.submit(Request {
-                owner: 0,
-                began: Timestamp::default(),
-                has_held: false,
-                steps: Vec::new(),
-                reply: Reply::Hold(answer),
-            });
-        })?;
-        let (_, newest, age) = timeout_at(since + HEARTBEAT, answered).await.ok()?.ok()?.ok()?;
-        Some((newest, age))
+        self.submit(Request {
+            owner: 0,
+            began: Timestamp::default(),
+            has_held: false,
+            steps: Vec::new(),
+            reply: Reply::Hold(answer),
+        });
+        let (_, newest, age) =
+            answered.await.map_err(|_| KvError::Closed)?.map_err(|failure| failure.error)?;
+        Ok((newest, age))
+    }
+
+    /// Fails while no turn succeeds. The heartbeat tries one every second.
+    pub(crate) fn writable(&self) -> Result<(), KvError> {
+        let waited = self.shared.unanswered_since.lock().map_or(Duration::ZERO, |since| since.elapsed());
+        if waited < STALL {
+            return Ok(());
+        }
+        Err(self.shared.failure.lock().clone().unwrap_or_else(|| KvError::Unavailable {
+            cause: "PostgreSQL does not answer a write, which may be waiting for a synchronous standby"
+                .to_owned(),
+        }))
     }
 
     /// Renews the holds of a transaction from now on.
@@ -135,7 +159,8 @@ struct Task {
     released: Vec<i64>,
     next_heartbeat: Instant,
     next_settings: Instant,
-    is_failing: bool,
+    /// The time after which the pool's connections are closed.
+    idle_time: Duration,
 }
 
 impl Task {
@@ -186,23 +211,26 @@ impl Task {
         // The release of a hold that was given up may come in the same batch, and would be done before it.
         self.queue.retain(|request| !matches!(&request.reply, Reply::Hold(answer) if answer.is_closed()));
         let (batch, alive) = (batch::take(&mut self.queue), self.heartbeat());
-        let (statement, age) = (
-            batch::statement(&self.database.schema, &batch, &released, alive.as_deref()),
-            self.database.ages.young(),
-        );
+        let (history, age) = (self.database.known().history.began, self.database.ages.young());
+        let statement = batch::statement(&self.database.schema, history, &batch, &released, alive.as_deref());
         let written = connection.write("write", &statement).await.and_then(|values| {
-            batch::verdicts(&batch, &values)
-                .ok_or_else(|| Failure { error: malformed(), is_rolled_back: false })
+            let verdicts = batch::verdicts(history, &batch, &values)
+                .ok_or_else(|| Failure { error: malformed(), is_rolled_back: false })?;
+            self.database.ages.note_time(verdicts.clock);
+            self.database.note(verdicts.turn, age).map(|()| verdicts)
         });
         match written {
             Ok(verdicts) => {
                 self.connection = Some(connection);
-                self.is_failing = false;
+                *self.shared.failure.lock() = None;
                 *self.shared.unanswered_since.lock() = None;
-                self.database.note(verdicts.newest, verdicts.clock, age);
                 for (request, verdict) in batch.into_iter().zip(verdicts.of_members) {
-                    answer(request, Ok((verdict, verdicts.newest, age)));
+                    answer(request, Ok((verdict, verdicts.turn.newest, age)));
                 }
+            }
+            // Another process may have replaced the functions of version 1, which the next connection finds out.
+            Err(Failure { error: KvError::Cluster { cause }, is_rolled_back: true }) if history == 0 => {
+                self.fail(batch, &Failure::refused(KvError::Unavailable { cause }));
             }
             Err(failure) => {
                 if !failure.is_rolled_back {
@@ -219,6 +247,7 @@ impl Task {
             Some(connection) => (connection, false),
             None => (self.database.connect().await?, true),
         };
+        self.database.open_history(&connection).await?;
         if is_new || self.next_settings <= Instant::now() {
             let found = schema::warnings(&connection).await.map_err(|failure| failure.error)?;
             self.next_settings = Instant::now() + SETTINGS_INTERVAL;
@@ -237,12 +266,13 @@ impl Task {
         let now = Instant::now();
         (self.next_heartbeat <= now).then(|| {
             self.next_heartbeat = now + HEARTBEAT;
+            self.database.close_unused(self.idle_time);
             self.shared.alive.lock().iter().copied().collect()
         })
     }
 
-    fn fail(&mut self, requests: Vec<Request<Reply>>, failure: &Failure) {
-        if !std::mem::replace(&mut self.is_failing, true) {
+    fn fail(&self, requests: Vec<Request<Reply>>, failure: &Failure) {
+        if self.shared.failure.lock().replace(failure.error.clone()).as_ref() != Some(&failure.error) {
             tracing::warn!(error = %failure.error, "cannot write to PostgreSQL");
         }
         requests.into_iter().for_each(|request| answer(request, Err(failure.clone())));
@@ -251,7 +281,7 @@ impl Task {
 
 fn answer(request: Request<Reply>, answer: Answer) {
     match request.reply {
-        Reply::Commit(commit) => commit.decide(request.steps, answer.map(|(verdict, ..)| verdict)),
+        Reply::Commit(commit) => commit.decide(answer.map(|(verdict, ..)| verdict)),
         // The caller may have given up.
         Reply::Hold(sender) => _ = sender.send(answer),
     }

@@ -7,6 +7,7 @@
 mod convert;
 mod hold;
 mod keys;
+mod last_write;
 mod settings;
 mod shared;
 mod snapshot;
@@ -137,6 +138,14 @@ impl Kv for Tikv {
         Ok(Box::new(TikvTransaction { shared, inner, age, slot }))
     }
 
+    async fn confirm_durable(&self) -> Result<(), KvError> {
+        Ok(())
+    }
+
+    fn lineage(&self) -> u32 {
+        0
+    }
+
     async fn destroy(&self, range: KeyRange) -> Result<(), KvError> {
         self.shared.not_closed()?;
         if range.is_empty() {
@@ -171,6 +180,10 @@ impl Kv for Tikv {
 
     fn clock(&self) -> Arc<dyn Clock> {
         self.shared.ages.cluster_clock()
+    }
+
+    fn writable(&self) -> Result<(), KvError> {
+        self.shared.last_write.result()
     }
 
     fn lanes(&self) -> u16 {

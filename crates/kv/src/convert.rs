@@ -10,7 +10,9 @@ impl From<KvError> for Error {
             KvError::SnapshotExpired { .. } => Code::SnapshotExpired,
             KvError::LockTimeout { .. } | KvError::Deadlock { .. } | KvError::Busy { .. } => Code::Busy,
             KvError::TooLarge { .. } => Code::LimitExceeded,
-            KvError::Unavailable { .. } | KvError::Closed | KvError::Halted { .. } => Code::Unavailable,
+            KvError::Unavailable { .. } | KvError::Closed | KvError::WentBack | KvError::Halted { .. } => {
+                Code::Unavailable
+            }
             // Not `StorageFull`, which is final: an earlier attempt of the request may still take effect.
             KvError::DiskFull { .. } => Code::Unavailable,
             KvError::Format { .. } => Code::UnsupportedFormat,

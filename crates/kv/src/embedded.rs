@@ -228,6 +228,14 @@ impl Kv for Embedded {
         Ok(Box::new(BufferedTransaction::new(Arc::clone(&self.0), mode, state, owner, open)))
     }
 
+    async fn confirm_durable(&self) -> Result<(), KvError> {
+        Ok(())
+    }
+
+    fn lineage(&self) -> u32 {
+        0
+    }
+
     async fn destroy(&self, range: KeyRange) -> Result<(), KvError> {
         self.0.shared.writable()?;
         while self.0.destroy_some(range.clone()).await? {}
@@ -282,6 +290,10 @@ impl Engine for Inner {
         _: Wait,
     ) -> Result<Arc<dyn Snapshot>, KvError> {
         self.shared.settled(keys).await
+    }
+
+    async fn confirm_durable(&self) -> Result<(), KvError> {
+        Ok(())
     }
 
     async fn commit(&self, writes: Writes, owner: Owner, open: Open) -> Outcome {

@@ -57,6 +57,9 @@ pub enum KvError {
         /// The cause.
         cause: String,
     },
+    /// The store has lost commits since this process opened it, so nothing that the process has cached can be trusted.
+    #[error("the store has gone back to an earlier state, so this process must start again")]
+    WentBack,
     /// The store was closed.
     #[error("the store is closed")]
     Closed,
@@ -150,6 +153,7 @@ impl KvError {
             Self::SnapshotExpired { .. } => ErrorKind::Expired,
             Self::TooLarge { .. } => ErrorKind::Refused,
             Self::Closed
+            | Self::WentBack
             | Self::Halted { .. }
             | Self::DiskFull { .. }
             | Self::Cluster { .. }

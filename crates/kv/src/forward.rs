@@ -31,6 +31,17 @@ macro_rules! forward_kv {
             self.$field.destroy(range).await
         }
     };
+    (@confirm_durable $field:ident) => {
+        #[::braid_boxed::boxed]
+        async fn confirm_durable(&self) -> Result<(), $crate::KvError> {
+            self.$field.confirm_durable().await
+        }
+    };
+    (@lineage $field:ident) => {
+        fn lineage(&self) -> u32 {
+            self.$field.lineage()
+        }
+    };
     (@settled $field:ident) => {
         fn settled(&self, timestamp: $crate::Timestamp) -> $crate::Timestamp {
             self.$field.settled(timestamp)

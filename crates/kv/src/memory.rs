@@ -101,6 +101,14 @@ impl Kv for Memory {
         Ok(Box::new(BufferedTransaction::new(Arc::clone(&self.0), mode, state, owner, slot)))
     }
 
+    async fn confirm_durable(&self) -> Result<(), KvError> {
+        Ok(())
+    }
+
+    fn lineage(&self) -> u32 {
+        0
+    }
+
     async fn destroy(&self, range: KeyRange) -> Result<(), KvError> {
         let mut data = self.0.open_data()?;
         data.keys.retain(|key, _| !range.contains(key));
@@ -170,6 +178,10 @@ impl Engine for Shared {
         _: Wait,
     ) -> Result<Arc<dyn Snapshot>, KvError> {
         self.newest()
+    }
+
+    async fn confirm_durable(&self) -> Result<(), KvError> {
+        Ok(())
     }
 
     async fn commit(&self, writes: Writes, owner: Owner, _open: Self::Open) -> Outcome {

@@ -8,7 +8,8 @@
 //!    key that a decision relies on must be written or [locked](Transaction::lock).
 //! 2. **All or nothing.** A reader sees all writes of a transaction or none.
 //! 3. **Acknowledged is durable and visible.** After [`Outcome::Committed`], every later snapshot sees the writes, and
-//!    they survive a crash.
+//!    they survive a crash. The reverse need not hold: a state can be readable and still be lost in a fail-over, until
+//!    [`Kv::confirm_durable`] has returned or a later transaction has committed.
 //! 4. **Timestamps only grow**, also across restarts: a transaction that began after another was acknowledged
 //!    has the greater commit timestamp. Equal timestamps identify equal states.
 //! 5. **Every failed write reports whether it may have happened**: only [`Outcome::Unknown`] may have.
@@ -102,6 +103,14 @@ pub trait Kv: Send + Sync + 'static {
 
     /// Begins a transaction on the newest state.
     async fn begin(&self, mode: Mode) -> Result<Box<dyn Transaction>, KvError>;
+
+    /// Returns once every state that this process has read is durable. Whoever answers a write by what it has read, and not by a
+    /// commit of its own, must call this first. A store that shows only durable states returns at once.
+    async fn confirm_durable(&self) -> Result<(), KvError>;
+
+    /// Returns a random number that changes whenever the store may have lost commits by itself, as in a fail-over, and is 0 before
+    /// that. A transaction cannot commit across a change. Needs no round trip, and is never behind a state that this process has read.
+    fn lineage(&self) -> u32;
 
     /// Removes every key of the range, bypassing transactions and history. The caller guarantees that the
     /// range is no longer read or written: old snapshots may or may not still see it. Idempotent; must be
@@ -257,8 +266,8 @@ pub trait Transaction: KvRead {
     }
 
     /// Applies the writes atomically. Once this future has been polled, the commit runs to completion even if
-    /// the future is dropped. A transaction that neither writes nor locks commits at once, at its own
-    /// timestamp.
+    /// the future is dropped. A transaction that neither writes nor locks commits at its own
+    /// timestamp, once that state is [durable](Kv::confirm_durable).
     async fn commit(self: Box<Self>) -> Outcome;
 }
 

@@ -126,6 +126,14 @@ impl Kv for Spread<Arc<dyn Kv>> {
         Ok(Box::new(self.around(self.inner.begin(mode).await?)))
     }
 
+    async fn confirm_durable(&self) -> Result<(), KvError> {
+        self.inner.confirm_durable().await
+    }
+
+    fn lineage(&self) -> u32 {
+        self.inner.lineage()
+    }
+
     async fn destroy(&self, range: KeyRange) -> Result<(), KvError> {
         try_join_all(self.layout.to_destroy(&range).into_iter().map(|part| self.inner.destroy(part)))
             .await

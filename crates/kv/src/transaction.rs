@@ -45,6 +45,9 @@ pub trait Engine: Send + Sync + 'static {
         wait: Wait,
     ) -> Result<Arc<dyn Snapshot>, KvError>;
 
+    /// As [`Kv::confirm_durable`](crate::Kv::confirm_durable).
+    async fn confirm_durable(&self) -> Result<(), KvError>;
+
     /// Applies the writes unless they conflict, then drops `owner` and `open`. Runs to completion if dropped
     /// after its first poll.
     async fn commit(&self, writes: Writes, owner: Owner, open: Self::Open) -> Outcome;
@@ -145,7 +148,10 @@ impl<E: Engine> Transaction for BufferedTransaction<E> {
     async fn commit(self: Box<Self>) -> Outcome {
         let Self { engine, state, writes, owner, open, .. } = *self;
         if writes.is_empty() {
-            return Outcome::Committed(state.timestamp());
+            return match engine.confirm_durable().await {
+                Ok(()) => Outcome::Committed(state.timestamp()),
+                Err(error) => Outcome::Unknown(error.to_string()),
+            };
         }
         if let Err(refused) = writes.check(engine.limits()) {
             return Outcome::Refused(refused);

@@ -12,7 +12,7 @@ use anyhow::Context;
 use braid_audit::{AuditLog, Priority, Record, Target};
 use braid_auth::installation::{self, InstallationError};
 use braid_auth::{Keys, MasterKey};
-use braid_kv::{Embedded, EmbeddedSettings, Kv, Timestamp};
+use braid_kv::{Embedded, EmbeddedSettings, Kv, KvError, Timestamp};
 use braid_kv_postgres::{Postgres, PostgresSettings};
 use braid_kv_tikv::{Tikv, TikvSettings};
 use braid_memory_budget::{CacheKind, budget};
@@ -56,14 +56,45 @@ pub(crate) struct OpenKv {
     /// What tells the store from a copy of its files or rows.
     pub(crate) birthmarks: Vec<String>,
     lease: Option<Arc<HomeLease>>,
+    /// The same store, if it is on PostgreSQL.
+    postgres: Option<Postgres>,
 }
 
 impl OpenKv {
     fn new(kv: Arc<dyn Kv>, home: &str) -> Self {
-        Self { kv, home: home.to_owned(), outdated: None, birthmarks: Vec::new(), lease: None }
+        Self {
+            kv,
+            home: home.to_owned(),
+            outdated: None,
+            birthmarks: Vec::new(),
+            lease: None,
+            postgres: None,
+        }
     }
 
-    /// Stops this process if a restore, a move or a later upgrade takes its store. Its background tasks would act on a part of the rows, or on old ones.
+    /// Returns whether the store has the tables of an older release.
+    pub(crate) fn has_old_schema(&self) -> bool {
+        self.postgres.as_ref().is_some_and(Postgres::is_outdated)
+    }
+
+    /// Fails if [`raise_schema`](Self::raise_schema) could not begin now. It shuts nobody out.
+    pub(crate) async fn check_raising(&self) -> Result<(), KvError> {
+        let Some(postgres) = &self.postgres else { return Ok(()) };
+        postgres.check_raising().await
+    }
+
+    /// Migrates the tables of an older release, whose servers must have stopped.
+    pub(crate) async fn raise_schema(&self) -> Result<(), KvError> {
+        let Some(postgres) = &self.postgres else { return Ok(()) };
+        postgres.raise_schema().await
+    }
+
+    /// Returns whether the store has lost commits since it was opened.
+    pub(crate) fn has_gone_back(&self) -> bool {
+        self.postgres.as_ref().is_some_and(Postgres::has_gone_back)
+    }
+
+    /// Stops this process if a restore, a move or a later upgrade takes its store, or if that goes back. Its background tasks would act on a part of the rows, or on old ones.
     pub(crate) fn stop_when_taken(&self, stop: &CancellationToken) {
         if let Some(lease) = &self.lease {
             lease.watch(stop.clone());
@@ -127,12 +158,22 @@ impl Bootstrap {
             Err(error) if !error.needs_upgrade() => return Err(error),
             claimed => claimed.err(),
         };
+        if outdated.is_none() {
+            // An older release may have created the tables, and no installation in them.
+            raw.raise_schema().await?;
+        }
         let opened = OpenKv { outdated, ..self.apply_layout(&raw).await? };
         if !opened.kv.is_remote() {
             return Ok(opened);
         }
         let lease = HomeLease::take(Arc::clone(&opened.kv), &opened.home).await?;
         Ok(OpenKv { kv: lease.guarded(), lease: Some(lease), ..opened })
+    }
+
+    /// Returns whether opening the key-value store would find its tables, and not create them.
+    pub(crate) async fn has_store(&self) -> Result<bool, InstallationError> {
+        let KvPlace::Cluster(KvUri::Postgres(uri)) = &self.kv else { return Ok(true) };
+        Ok(Postgres::exists(uri).await?)
     }
 
     /// Opens the key-value store, which need not have an installation.
@@ -154,7 +195,11 @@ impl Bootstrap {
             installation::check_layout(&*raw.kv.snapshot().await?, &raw.home, wants_spread).await?;
         }
         let kv = braid_kv::open_spread(Arc::clone(&raw.kv)).await?;
-        Ok(OpenKv { birthmarks: raw.birthmarks.clone(), ..OpenKv::new(kv, &raw.home) })
+        Ok(OpenKv {
+            birthmarks: raw.birthmarks.clone(),
+            postgres: raw.postgres.clone(),
+            ..OpenKv::new(kv, &raw.home)
+        })
     }
 
     /// Opens the key-value store without applying its layout, so that all copies of spread rows are visible.
@@ -180,6 +225,7 @@ impl Bootstrap {
                 let kv = Postgres::connect(uri, settings, &*self.random).await?;
                 OpenKv {
                     birthmarks: vec![kv.birthmark().to_owned()],
+                    postgres: Some(kv.clone()),
                     ..OpenKv::new(Arc::new(kv.clone()), kv.home())
                 }
             }

@@ -225,7 +225,11 @@ async fn run_command(braid: Braid) -> ExitCode {
     };
     match served {
         Ok(()) => ExitCode::SUCCESS,
-        Err(error) => {
+        Err(mut error) => {
+            if error.is::<crate::shutdown::MustRestart>() {
+                traces::finish().await;
+                error = crate::shutdown::restart();
+            }
             complain(format_args!("error: {error:#}"));
             ExitCode::FAILURE
         }

@@ -13,12 +13,17 @@ pub(crate) async fn run(config: ServerConfig, announce: impl FnOnce(&Server)) ->
         started = Box::pin(Server::start(config)) => started?,
         () = &mut signal => return Ok(()),
     };
-    server.fail_on_restore();
+    server.stop_when_taken();
     log_budget();
     announce(&server);
     tokio::select! {
-        () = signal => {}
-        () = server.failed() => {}
+        () = &mut signal => {}
+        () = server.failed() => if server.has_store_gone_back() {
+            if let Err(error) = Box::pin(server.stop()).await {
+                tracing::warn!(%error, "the server has not stopped cleanly");
+            }
+            return shutdown::restart_unless(signal);
+        }
     }
     Box::pin(server.stop()).await
 }

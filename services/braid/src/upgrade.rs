@@ -18,6 +18,9 @@ use crate::bootstrap::{Bootstrap, LEASES_END, OpenKv};
 /// The pause before a step is tried again, and between looks at the progress of other processes.
 const PAUSE: Duration = Duration::from_millis(200);
 
+/// The further pause after the store has failed.
+const LONG_PAUSE: Duration = Duration::from_secs(2);
+
 /// Number of repositories among which a starting server must find one.
 const TRIED_REPOSITORIES: usize = 20;
 
@@ -46,8 +49,12 @@ impl StoreUpgrade<'_> {
                 Ok(()) => break,
                 // Another process has taken the step, or it is not known whether this one has. The record tells.
                 Err(error) if [Code::Conflict, Code::OutcomeUnknown].contains(&error.code()) => {}
-                Err(error) if error.is_retryable() => {
+                // The migration of the tables by another process ends all snapshots.
+                Err(error) if error.code() == Code::SnapshotExpired => {}
+                Err(error) if error.is_retryable() && !self.store.has_gone_back() => {
                     tracing::warn!(%error, "the upgrade waits for the key-value store");
+                    // Each attempt can hold the older servers up for a moment.
+                    sleep(LONG_PAUSE).await;
                 }
                 Err(error) => {
                     return Err(error).context(format!(
@@ -66,12 +73,17 @@ impl StoreUpgrade<'_> {
 
     async fn attempt(&self) -> Result<()> {
         let (OpenKv { kv, home, .. }, report, newest) = (self.store, self.report, DataFormat::NEWEST);
+        self.store.check_raising().await?;
         let Some(upgrade) = Upgrade::begin(&**kv, home, &*self.bootstrap.random).await? else {
             return Ok(());
         };
         if let Some(old) = upgrade.old_format() {
             report(format!("marked the store, to raise its data format from {old} to {newest}"));
             self.wait_for_old_servers(&upgrade).await?;
+            if self.store.has_old_schema() {
+                self.store.raise_schema().await?;
+                report("migrated the tables in PostgreSQL".to_owned());
+            }
             upgrade.raise(&**kv).await?;
             report(format!("raised the data format to {newest}"));
         }

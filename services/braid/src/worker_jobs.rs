@@ -5,6 +5,7 @@ use std::sync::{Arc, OnceLock};
 
 use braid_auth::installation::{self, InstallationError};
 use braid_boxed::boxed;
+use braid_kv::KvError;
 use braid_metadata::{Metadata, PartComputer, Parts};
 use braid_objects::Stores;
 use braid_types::{Code, Error};
@@ -17,6 +18,7 @@ use crate::bootstrap::{Bootstrap, OpenKv};
 use crate::config::ServerConfig;
 use crate::ring;
 use crate::server::{KV_PAUSE, parts, settings, wait_for_kv, watch};
+use crate::shutdown;
 
 /// Computes parts as soon as the key-value store can be reached.
 #[derive(Default)]
@@ -62,17 +64,19 @@ impl WorkerJobs {
         let opened = stop.run_until_cancelled(wait_for_upgraded_kv(&bootstrap)).await;
         let Some(opened) = opened.transpose()? else { return Ok(()) };
         opened.stop_when_taken(&stop);
-        let kv = opened.kv;
+        let (kv, signal) = (Arc::clone(&opened.kv), shutdown::watch()?);
         let keys = Arc::new(bootstrap.keys(&kv).await?);
         let cluster = ring::cluster(&config, &bootstrap.master, &stop)?;
         let workers = cluster.map(|cluster| Arc::clone(&cluster.workers));
         let parts = Parts { workers, ..parts(&bootstrap, &kv, stores, &keys).await? };
         watch(&parts);
-        let metadata = Metadata::new(parts, braid_metadata::Settings { hooks: None, ..settings(&config) })?;
+        let mut settings = braid_metadata::Settings { hooks: None, ..settings(&config) };
+        settings.catalog.birthmarks.clone_from(&opened.birthmarks);
+        let metadata = Metadata::new(parts, settings)?;
         self.compute_with(&metadata);
         metadata.run_background_tasks(stop.cancelled_owned()).await;
         kv.close().await;
-        Ok(())
+        if opened.has_gone_back() { shutdown::restart_unless(signal) } else { Ok(()) }
     }
 }
 
@@ -86,6 +90,8 @@ async fn wait_for_upgraded_kv(bootstrap: &Bootstrap) -> Result<OpenKv, Installat
         tokio::time::sleep(KV_PAUSE).await;
         match async { installation::check(&*store.kv.snapshot().await?, &store.home).await }.await {
             Err(error) if error.needs_upgrade() || error.may_pass() => {}
+            // The migration of the tables ends all snapshots.
+            Err(InstallationError::Kv(KvError::SnapshotExpired { .. })) => {}
             checked => break checked?,
         }
     }

@@ -93,7 +93,7 @@ def test_a_wrong_parameter(lake, secure, parameter, value):
 
 def test_a_newer_schema(lake, secure):
     lake.node.stop()
-    rows = "select count(*), max(ts) from braid.latest"
+    rows = "select count(*), max(ts) from braid.base"
     before = secure.sql("update braid.head set version = version + 41", rows)
     version = secure.sql("select version from braid.head")
     assert_refused(lake.cluster, secure.url, rf"version {version}\b")
@@ -112,10 +112,10 @@ def test_missing_privileges(lake, secure):
 
 
 def test_a_schema_with_a_table_of_someone_else(lake, secure):
-    secure.sql("set role braid", "create schema taken", "create table taken.latest as select 'theirs' as news")
-    assert_refused(lake.cluster, secure.url_with(schema="taken"), "latest")
-    assert secure.sql("select * from taken.latest") == "theirs"
-    assert secure.sql("select tablename from pg_tables where schemaname = 'taken'") == "latest"
+    secure.sql("set role braid", "create schema taken", "create table taken.base as select 'theirs' as news")
+    assert_refused(lake.cluster, secure.url_with(schema="taken"), "base")
+    assert secure.sql("select * from taken.base") == "theirs"
+    assert secure.sql("select tablename from pg_tables where schemaname = 'taken'") == "base"
 
 
 def test_a_standby(lake, secure):

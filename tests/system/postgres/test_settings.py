@@ -85,6 +85,7 @@ def test_the_defaults_of_a_database_break_nothing(cluster):
         "statement_timeout": "500ms",
         "search_path": "nowhere",
         "bytea_output": "escape",
+        "array_nulls": "off",
         "timezone": "Pacific/Kiritimati",
     }
     database.sql(*(f"alter role braid set {name} = '{value}'" for name, value in defaults.items()))
@@ -107,7 +108,7 @@ def test_the_defaults_of_a_database_break_nothing(cluster):
                 load.repeat(writer.round)
             write_until(3)
             # Commits then wait for longer than the timeout.
-            database.sql("begin", "lock table braid.head in exclusive mode", "select pg_sleep(1)", "commit")
+            database.sql("begin", "lock table braid.turn in exclusive mode", "select pg_sleep(1)", "commit")
             write_until(max(writer.rounds for writer in writers) + 2)
         database.crash()
         database.start()

@@ -144,7 +144,7 @@ struct ForgetfulTransaction {
 
 #[braid_boxed::boxed]
 impl Kv for Forgetful {
-    forward_kv!(inner: snapshot, snapshot_at, destroy, clock, lanes, max_snapshot_age, close);
+    forward_kv!(inner: snapshot, snapshot_at, confirm_durable, lineage, destroy, clock, lanes, max_snapshot_age, close);
 
     async fn begin(&self, mode: Mode) -> Result<Box<dyn Transaction>, KvError> {
         let inner = self.inner.begin(mode).await?;

@@ -5,7 +5,7 @@ mod remote_ranges;
 
 use std::collections::HashMap;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, AtomicI64, AtomicU64, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicI64, AtomicU32, AtomicU64, Ordering};
 use std::time::Duration;
 
 use braid_boxed::boxed;
@@ -43,6 +43,9 @@ pub(super) struct World {
     keeps_requests: Arc<AtomicBool>,
     /// Whether the store can destroy ranges.
     pub(super) destroys: Arc<AtomicBool>,
+    /// Whether the store can confirm that what was read is durable.
+    pub(super) confirms: Arc<AtomicBool>,
+    pub(super) lineage: Arc<AtomicU32>,
     /// Number of upcoming commits that are applied but lose their response.
     lost_replies: Arc<AtomicU64>,
     delay: Arc<Mutex<Delay>>,
@@ -173,6 +176,8 @@ impl World {
             pretended: Arc::default(),
             keeps_requests: Arc::new(AtomicBool::new(true)),
             destroys: Arc::new(AtomicBool::new(true)),
+            confirms: Arc::new(AtomicBool::new(true)),
+            lineage: Arc::default(),
             lost_replies: Arc::default(),
             delay: Arc::default(),
             seed: Arc::new(AtomicU64::new(1)),
@@ -366,6 +371,17 @@ impl Kv for TestKv {
             self.world.counters.exclusive.fetch_add(1, Ordering::Relaxed);
         }
         Ok(Box::new(TestTransaction { inner: self.inner.begin(mode).await?, world: self.world.clone() }))
+    }
+
+    async fn confirm_durable(&self) -> Result<(), KvError> {
+        if !self.world.confirms.load(Ordering::SeqCst) {
+            return Err(KvError::Unavailable { cause: "the standby is away".into() });
+        }
+        self.inner.confirm_durable().await
+    }
+
+    fn lineage(&self) -> u32 {
+        self.world.lineage.load(Ordering::SeqCst)
     }
 
     async fn destroy(&self, range: KeyRange) -> Result<(), KvError> {

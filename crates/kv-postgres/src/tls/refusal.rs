@@ -50,6 +50,11 @@ pub(super) enum Refusal {
     )]
     Constrained(String),
     #[error(
+        "its certificate lacks what those of the system's authorities need, such as the host in 'subjectAltName': issue it again, \
+         or give its authority with 'sslrootcert=FILE'"
+    )]
+    NotForTheWeb,
+    #[error(
         "its certificate does not have the name '{host}', but {names}: use a host name that it has, or 'sslmode=verify-ca'"
     )]
     OtherHost { host: String, names: String },

@@ -4,7 +4,8 @@ use super::{host::covers, in_words, verifier::Verifier};
 use rustls::{
     ClientConfig, ClientConnection, Connection, Error, ServerConfig, ServerConnection,
     SupportedProtocolVersion,
-    pki_types::PrivateKeyDer,
+    client::danger::ServerCertVerifier,
+    pki_types::{PrivateKeyDer, UnixTime},
     sign::{CertifiedKey, SingleCertAndKey},
     version::{TLS12, TLS13},
 };
@@ -32,7 +33,8 @@ fn shake_hands(version: &'static SupportedProtocolVersion, has_key: bool) -> Res
     let key = provider.key_provider.load_private_key(PrivateKeyDer::Pkcs8(key.serialize_der().into()))?;
     let chain = vec![shown.cert.der().clone()];
     let algorithms = provider.signature_verification_algorithms;
-    let verifier = Verifier { authorities: Some(chain.clone()), checks_name: true, algorithms };
+    let verifier =
+        Verifier { authorities: Some(chain.clone()), are_public: false, checks_name: true, algorithms };
     let server = ServerConfig::builder_with_provider(Arc::clone(&provider))
         .with_protocol_versions(&[version])?
         .with_no_client_auth()
@@ -61,4 +63,32 @@ fn a_server_must_have_the_key_of_its_certificate() {
         let refusal = in_words(&shake_hands(version, false).unwrap_err());
         assert!(refusal.starts_with("it has not proved that it has the key"), "{refusal}");
     }
+}
+
+#[test]
+fn the_common_name_counts_only_under_an_authority_that_was_given() {
+    use rcgen::{BasicConstraints, CertificateParams, CertifiedIssuer, DnType, IsCa, KeyPair};
+
+    let mut root = CertificateParams::default();
+    root.is_ca = IsCa::Ca(BasicConstraints::Unconstrained);
+    let root = CertifiedIssuer::self_signed(root, KeyPair::generate().unwrap()).unwrap();
+    #[expect(deprecated, reason = "TLS uses ring, which has no post-quantum key exchange")]
+    let algorithms = rustls::crypto::ring::default_provider().signature_verification_algorithms;
+    let passes = |names: &[String], are_public| {
+        let mut server = CertificateParams::new(names).unwrap();
+        server.distinguished_name.push(DnType::CommonName, "db");
+        let server = server.signed_by(&KeyPair::generate().unwrap(), &root).unwrap();
+        let verifier = Verifier {
+            authorities: Some(vec![root.der().clone()]),
+            are_public,
+            checks_name: true,
+            algorithms,
+        };
+        let now = UnixTime::since_unix_epoch(std::time::Duration::from_secs(1_800_000_000));
+        verifier.verify_server_cert(server.der(), &[], &"db".try_into().unwrap(), &[], now).is_ok()
+    };
+    assert_eq!(
+        [passes(&[], false), passes(&[], true), passes(&["db".to_owned()], true)],
+        [true, false, true]
+    );
 }

@@ -21,13 +21,15 @@ use x509_parser::certificate::X509Certificate;
 pub(super) struct Verifier {
     /// Without them, any certificate passes.
     pub(super) authorities: Option<Vec<CertificateDer<'static>>>,
+    /// Whether they are the system's, from which anyone can get a certificate. A chain must then also pass rustls's own checks.
+    pub(super) are_public: bool,
     pub(super) checks_name: bool,
     pub(super) algorithms: WebPkiSupportedAlgorithms,
 }
 
 impl Verifier {
-    /// Checks a chain whose authorities have name constraints by the rules of the web, under which the common name never counts.
-    fn check_constraints(
+    /// Checks a chain by the rules of the web, under which the common name never counts.
+    fn check_as_on_the_web(
         &self,
         own: &CertificateDer<'_>,
         authorities: &[&X509Certificate<'_>],
@@ -64,8 +66,10 @@ impl ServerCertVerifier for Verifier {
         }
         let constraining = authorities.iter().find(|one| !matches!(one.name_constraints(), Ok(None)));
         if let Some(constraining) = constraining {
-            self.check_constraints(own, &authorities, host, now)
+            self.check_as_on_the_web(own, &authorities, host, now)
                 .map_err(|_| Refusal::Constrained(subject(constraining)))?;
+        } else if self.are_public {
+            self.check_as_on_the_web(own, &authorities, host, now).map_err(|_| Refusal::NotForTheWeb)?;
         }
         Ok(ServerCertVerified::assertion())
     }

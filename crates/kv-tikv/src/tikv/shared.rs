@@ -1,6 +1,6 @@
 //! State shared by a store, its snapshots and its transactions.
 
-use super::{convert, keys::Keys};
+use super::{convert, keys::Keys, last_write::LastWrite};
 use braid_kv::backend::{Age, Ages};
 use braid_kv::{KeyRange, KvError, Limits};
 use braid_tikv::{Client, Timestamp};
@@ -27,6 +27,7 @@ pub(super) struct Shared {
     pub(super) client: Client,
     pub(super) keys: Keys,
     pub(super) ages: Ages,
+    pub(super) last_write: LastWrite,
     limits: Limits,
     slots: Arc<Semaphore>,
     closed: AtomicBool,
@@ -37,7 +38,16 @@ pub(super) struct Shared {
 impl Shared {
     pub(super) fn new(client: Client, keys: Keys, ages: Ages, limits: Limits) -> Self {
         let slots = Arc::new(Semaphore::new(limits.transactions));
-        Self { client, keys, ages, limits, slots, closed: AtomicBool::new(false), cleared: Mutex::default() }
+        Self {
+            client,
+            keys,
+            ages,
+            last_write: LastWrite::default(),
+            limits,
+            slots,
+            closed: AtomicBool::new(false),
+            cleared: Mutex::default(),
+        }
     }
 
     pub(super) fn failed(&self, error: braid_tikv::Error) -> KvError {

@@ -214,3 +214,29 @@ mod long {
         busy.seal(sealed).await;
     }
 }
+
+#[tokio::test]
+async fn a_store_is_not_writable_from_a_failed_commit_until_the_next_that_writes() {
+    use braid_kv::Outcome;
+    use braid_tikv::testing::{Call, Effect, Filter, Options, RegionFault};
+
+    let place = TestPlace::started(Options::default()).await;
+    let client =
+        braid_tikv::Settings { commit_deadline: Duration::from_secs(2), ..settings().client(place.uri()) };
+    let opened = Tikv::connect_as(place.uri(), client, settings(), clock(), &braid_types::SystemRandom).await;
+    let store = opened.unwrap();
+    let commits = async |keys: &[&'static str]| {
+        let mut txn = store.begin(Mode::Optimistic).await.unwrap();
+        for key in keys {
+            txn.put(Bytes::from_static(key.as_bytes()), Bytes::from_static(b"1"));
+        }
+        matches!(txn.commit().await, Outcome::Committed(_))
+    };
+    let server = place.server().expect("it was started");
+    server.inject(Filter::on(Call::KvPrewrite).with_key("Ba"), Effect::Region(RegionFault::DiskFull));
+    assert!(!commits(&["a"]).await);
+    assert!(commits(&[]).await);
+    assert!(matches!(store.writable(), Err(KvError::Unavailable { .. })));
+    assert!(commits(&["b"]).await);
+    assert_eq!(store.writable(), Ok(()));
+}

@@ -115,11 +115,18 @@ impl Transaction for TikvTransaction {
     async fn commit(self: Box<Self>) -> Outcome {
         let Self { shared, inner, slot, .. } = *self;
         let age = shared.ages.young();
+        let read_at = inner.timestamp();
         let outcome = inner.commit().instrument(debug_span!("kv.commit")).await;
         if let braid_tikv::Outcome::Committed(at) = outcome {
             shared.ages.note(at, age);
         }
         drop(slot);
-        convert::outcome(outcome, &shared.keys)
+        // A transaction without writes commits at its own timestamp, and asks nobody.
+        let is_empty = matches!(outcome, braid_tikv::Outcome::Committed(at) if at == read_at);
+        let outcome = convert::outcome(outcome, &shared.keys);
+        if !is_empty {
+            shared.last_write.note(&outcome);
+        }
+        outcome
     }
 }

@@ -45,26 +45,26 @@ impl HomeLease {
         Arc::new(Guarded(Arc::clone(self)))
     }
 
-    /// Renews the lease in the background, and cancels `stop` once the store is taken.
+    /// Renews the lease in the background, and cancels `stop` once the store is taken or has gone back.
     pub(super) fn watch(self: &Arc<Self>, stop: CancellationToken) {
         let lease = Arc::downgrade(self);
         tokio::spawn(async move {
             while stop.run_until_cancelled(sleep(RENEWAL)).await.is_some()
                 && let Some(lease) = lease.upgrade()
             {
-                if let Err(error) = lease.renew().await
-                    && !matches!(error, InstallationError::Kv(_))
-                {
-                    let what = match error {
-                        InstallationError::Newer { .. } => "upgraded",
-                        InstallationError::Leaving { .. }
+                let (error, what) = match lease.renew().await {
+                    Err(error @ InstallationError::Kv(KvError::WentBack)) => (error, "has lost commits"),
+                    Ok(()) | Err(InstallationError::Kv(_)) => continue,
+                    Err(error @ InstallationError::Newer { .. }) => (error, "is being upgraded"),
+                    Err(
+                        error @ (InstallationError::Leaving { .. }
                         | InstallationError::Moved { .. }
-                        | InstallationError::Arriving { .. } => "moved",
-                        _ => "restored",
-                    };
-                    tracing::error!(%error, "stopping, because the key-value store is being {what}");
-                    stop.cancel();
-                }
+                        | InstallationError::Arriving { .. }),
+                    ) => (error, "is being moved"),
+                    Err(error) => (error, "is being restored"),
+                };
+                tracing::error!(%error, "stopping, because the key-value store {what}");
+                stop.cancel();
             }
         });
     }
@@ -134,6 +134,14 @@ impl Kv for Guarded {
     async fn begin(&self, mode: Mode) -> Result<Box<dyn Transaction>, KvError> {
         let inner = self.0.passed(self.0.kv.begin(mode).await).await?;
         Ok(Box::new(GuardedTransaction { inner, lease: Arc::clone(&self.0) }))
+    }
+
+    async fn confirm_durable(&self) -> Result<(), KvError> {
+        self.0.kv.confirm_durable().await
+    }
+
+    fn lineage(&self) -> u32 {
+        self.0.kv.lineage()
     }
 
     async fn destroy(&self, range: KeyRange) -> Result<(), KvError> {

@@ -78,7 +78,7 @@ fn is_staged(key: &[u8]) -> bool {
 
 #[boxed]
 impl Kv for FlawedKv {
-    forward_kv!(inner: snapshot, snapshot_since, destroy, clock, lanes, max_snapshot_age, close);
+    forward_kv!(inner: snapshot, snapshot_since, confirm_durable, lineage, destroy, clock, lanes, max_snapshot_age, close);
 
     async fn snapshot_at(&self, timestamp: Timestamp) -> Result<Arc<dyn Snapshot>, KvError> {
         match self.flaw {

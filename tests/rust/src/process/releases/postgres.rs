@@ -51,8 +51,10 @@ async fn schema_1_of_release_0_6_and_its_backup_open_whole() {
     let psql = Path::new(&std::env::var("POSTGRES_BIN").expect("POSTGRES_BIN")).join("psql");
     let dump = unpacked.path().join("postgres.sql");
     let loaded =
-        Command::new(psql).args(["-Xq", "-v", "ON_ERROR_STOP=1", &url, "--file"]).arg(dump).output().unwrap();
+        Command::new(&psql).args(["-Xq", "-v", "ON_ERROR_STOP=1", &url, "--file"]).arg(dump).output().unwrap();
     assert!(loaded.status.success(), "{loaded:?}");
     Box::pin(opens_whole_after_kills(unpacked.path(), 5, &["--kv", &url])).await;
+    let version = Command::new(&psql).args(["-XAt", &url, "--command", "select version from braid.head"]).output().unwrap();
+    assert_eq!(version.stdout, b"2\n");
     Box::pin(restores_whole(name, 5, Some(&url_of_schema(name)))).await;
 }
