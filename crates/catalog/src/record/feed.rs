@@ -66,15 +66,18 @@ pub(crate) struct FeedHead {
     /// No change with an earlier stamp is queued, or ever will be.
     #[prost(uint64, tag = "3")]
     pub(crate) floor: u64,
-    /// One epoch for each restore, the oldest first.
+    /// One epoch for each restore and each later lineage of the store, the oldest first.
     #[prost(message, repeated, tag = "4")]
     pub(crate) epochs: Vec<Epoch>,
     /// Whether the next event must tell readers of a restore.
     #[prost(bool, tag = "5")]
     pub(crate) owes_restore_event: bool,
+    /// The [lineage](braid_kv::Kv::lineage) of the store in which the last epoch is valid.
+    #[prost(fixed32, tag = "6")]
+    pub(crate) lineage: u32,
 }
 
-/// The events of a feed from one restore to the next.
+/// The events of a feed from one restore or fail-over to the next.
 #[derive(Clone, Copy, PartialEq, Message)]
 pub(crate) struct Epoch {
     /// The first part of their positions.

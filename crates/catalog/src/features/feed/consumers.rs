@@ -43,7 +43,7 @@ impl Context {
                 }
                 match position {
                     Some(position) => {
-                        check_position(txn, &repository, position).await?;
+                        check_position(txn, &repository, position, self.parts.kv.lineage()).await?;
                         let found = found.unwrap_or_else(|| record.clone());
                         txn.put(key, ConsumerRecord { position: record.position.clone(), ..found }.to_row());
                     }

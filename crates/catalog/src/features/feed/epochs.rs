@@ -2,6 +2,10 @@
 //!
 //! After a restore, new events get offsets that the original has already used for others. Each restore therefore begins
 //! an *epoch*, whose positions and segment files carry a new feed number. Earlier events keep their positions.
+//!
+//! A fail-over of the key-value store can lose events too, and nobody may know whether it has. So each
+//! [lineage](braid_kv::Kv::lineage) of the store begins an epoch in every feed. That needs no write: the epoch follows from the
+//! lineage and the feed's end, and is stored with its first event.
 
 use braid_types::{Position, RepositoryId};
 
@@ -12,39 +16,52 @@ const FEWEST_CHOICES: u32 = 1 << 20;
 const MOST_CHOICES: u32 = 1 << 26;
 
 /// All epochs of a feed, including the one with which it was created.
-pub(super) struct Epochs(Vec<Epoch>);
+pub(super) struct Epochs {
+    all: Vec<Epoch>,
+    /// The lineage of the store in which they are valid.
+    pub(super) lineage: u32,
+}
 
 impl Epochs {
-    pub(super) fn new(repository: &RepositoryId, head: &FeedHead) -> Self {
+    pub(super) fn new(repository: &RepositoryId, head: &FeedHead, lineage: u32) -> Self {
         let first = Epoch { feed: Position::before(repository, 0).feed, start: 0 };
-        Self([&[first], &head.epochs[..]].concat())
+        let mut epochs = Self { all: [&[first], &head.epochs[..]].concat(), lineage };
+        if head.lineage != lineage {
+            epochs.begin(head.end, lineage);
+        }
+        epochs
+    }
+
+    /// Returns those that the head of a feed stores.
+    pub(super) fn later(&self) -> &[Epoch] {
+        &self.all[1..]
     }
 
     /// Returns the feed number of the event at an offset.
     pub(super) fn feed_of(&self, offset: u64) -> u32 {
-        self.0.iter().rfind(|epoch| epoch.start <= offset).expect("the first epoch starts at 0").feed
+        self.all.iter().rfind(|epoch| epoch.start <= offset).expect("the first epoch starts at 0").feed
     }
 
     /// Returns the position before an event. It belongs to the epoch of the previous event, whose id it is.
     pub(super) fn before(&self, offset: u64) -> Position {
-        let feed = offset.checked_sub(1).map_or(self.0[0].feed, |previous| self.feed_of(previous));
+        let feed = offset.checked_sub(1).map_or(self.all[0].feed, |previous| self.feed_of(previous));
         Position { feed, offset, after: None }
     }
 
     /// Returns whether everything before a position is in this feed, which has `end` events.
     pub(super) fn contains(&self, position: &Position, end: u64) -> bool {
-        let ends = self.0.iter().skip(1).map(|next| next.start).chain([end]);
-        self.0.iter().zip(ends).any(|(epoch, offset)| {
+        let ends = self.all.iter().skip(1).map(|next| next.start).chain([end]);
+        self.all.iter().zip(ends).any(|(epoch, offset)| {
             position.feed == epoch.feed && *position <= Position { feed: epoch.feed, offset, after: None }
         })
     }
 
-    /// Returns a new epoch. Its number is random, because one backup can be restored several times. It is also greater
+    /// Adds an epoch. Its number is random, because one backup can be restored several times. It is also greater
     /// than the last one while there is room, so that positions stay ordered.
-    pub(super) fn next(&self, start: u64, random: u32) -> Epoch {
+    pub(super) fn begin(&mut self, start: u64, random: u32) {
         let last = self.feed_of(u64::MAX);
         let choices = ((u32::MAX - last) / 4).clamp(FEWEST_CHOICES, MOST_CHOICES);
-        Epoch { feed: last.wrapping_add(1 + random % choices), start }
+        self.all.push(Epoch { feed: last.wrapping_add(1 + random % choices), start });
     }
 
     /// Returns whether a file is a segment whose name this installation will not write.
@@ -55,7 +72,7 @@ impl Epochs {
 
     /// Returns the file name of the segment that begins at an offset. A newer backup may need the original's file.
     pub(super) fn segment_name(&self, offset: u64) -> String {
-        match self.0[1..].last() {
+        match self.later().last() {
             Some(epoch) => format!("{offset:020}-{:08x}.parquet", epoch.feed),
             None => format!("{offset:020}.parquet"),
         }

@@ -30,20 +30,21 @@ pub(crate) async fn earliest(reads: &dyn Reads, id: &RepositoryId) -> Result<u64
     }
 }
 
-/// Rejects a position that this feed never had, or has lost in a restore.
+/// Rejects a position that this feed never had, or has lost in a restore or a fail-over.
 pub(super) async fn check_position(
     reads: &dyn Reads,
     repository: &RepositoryRecord,
     position: &Position,
+    lineage: u32,
 ) -> Result<()> {
     let head = load_feed_head(reads, &repository.id).await?;
-    let epochs = Epochs::new(&repository.id, &head);
+    let epochs = Epochs::new(&repository.id, &head, lineage);
     if epochs.contains(position, head.end) {
         return Ok(());
     }
-    if head.epochs.last().is_some_and(|current| current.feed != position.feed) {
+    if epochs.later().last().is_some_and(|current| current.feed != position.feed) {
         let message = format!(
-            "repository '{}' was restored from a backup that does not include position '{position}': watch from 'snapshot'",
+            "repository '{}' was restored to an earlier state, which does not include position '{position}': watch from 'snapshot'",
             repository.name
         );
         return Err(

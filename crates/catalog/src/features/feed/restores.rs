@@ -10,6 +10,7 @@ use braid_types::{Event, EventKind, RepositoryId, Result};
 
 use super::epochs::Epochs;
 use crate::context::Context;
+use crate::guards::ownership::load_ownership;
 use crate::ports::storage::Folder;
 use crate::record::feed::{FeedHead, FeedKey, SegmentRecord};
 use crate::record::{RepositoryRecord, Row};
@@ -21,18 +22,22 @@ const MESSAGE: &str = "The repository was restored to an earlier state. Start ag
 
 impl Context {
     pub(super) async fn feed_epochs(&self, id: &RepositoryId) -> Result<Epochs> {
-        Ok(Epochs::new(id, &load_feed_head(&self.snapshot().await?, id).await?))
+        // A later lineage than the state's would begin its epoch too early.
+        let lineage = self.parts.kv.lineage();
+        Ok(Epochs::new(id, &load_feed_head(&self.snapshot().await?, id).await?, lineage))
     }
 
     /// Begins a new epoch in a feed whose rows were just restored.
     pub(crate) async fn begin_feed_epoch(&self, repository: &RepositoryRecord) -> Result<()> {
         self.edit_feed_head(repository, &|head| {
-            let epoch =
-                Epochs::new(&repository.id, head).next(head.end, u32::from_be_bytes(self.random().bytes()));
-            head.epochs.push(epoch);
+            let mut epochs = Epochs::new(&repository.id, head, head.lineage);
+            epochs.begin(head.end, u32::from_be_bytes(self.random().bytes()));
+            (head.epochs, head.lineage) = (epochs.later().to_vec(), self.parts.kv.lineage());
             head.owes_restore_event = true;
         })
-        .await
+        .await?;
+        // The original may still need the file of a segment that it had begun.
+        self.write_rows(vec![(FeedKey::Intent.key(&repository.id, "", 0), None)]).await
     }
 
     /// Makes the next event of a feed tell readers that changes which they have seen may be gone.
@@ -42,11 +47,19 @@ impl Context {
 
     /// Returns the event about a restore if it is due. A standby that is only read keeps the feed of its backup.
     pub(super) async fn restore_event(&self, head: &FeedHead, has_changes: bool) -> Result<Option<Event>> {
-        let is_due = head.owes_restore_event && (has_changes || !self.is_standby().await?);
+        let is_due = match head.owes_restore_event {
+            true => has_changes || !self.is_standby().await?,
+            false => has_changes && head.lineage != self.parts.kv.lineage() && self.is_behind().await?,
+        };
         Ok(is_due.then(|| Event {
             message: MESSAGE.to_owned(),
             ..Event::new(EventKind::FeedIncomplete, self.now())
         }))
+    }
+
+    /// Returns whether the store is known to lack changes that readers may have seen.
+    async fn is_behind(&self) -> Result<bool> {
+        Ok(load_ownership(&self.snapshot().await?).await?.copied.is_some_and(|copied| copied.is_behind))
     }
 
     /// Retires the segments that the previous primary wrote after the backup. No row names them, so they would never expire.

@@ -1,6 +1,6 @@
 //! Sealing events into segments, and deleting segments after their retention.
 //!
-//! A segment's bounds and format are stored before its file is written. A late writer, or a retry after a crash, writes
+//! A segment's bounds, format and name are stored before its file is written. A late writer, or a retry after a crash, writes
 //! the same bytes under the same name, so no event is in two files.
 
 use std::time::Duration;
@@ -106,6 +106,8 @@ struct Sealer<'a> {
 /// The batches of a segment.
 struct Due {
     format: SegmentFormat,
+    /// The name under which its file was begun. A fail-over since then has changed the epoch.
+    name: Option<String>,
     first: Batch,
     /// The other batches, not decoded.
     rows: Vec<Bytes>,
@@ -148,19 +150,25 @@ impl Sealer<'_> {
 
     /// Seals one segment if one is full, or its first batch has this age.
     async fn seal(&mut self, age: Duration) -> Result<bool> {
-        let Some(Due { format, first, rows, mut keys }) = self.due(age).await? else { return Ok(false) };
+        let Some(Due { format, name, first, rows, mut keys }) = self.due(age).await? else {
+            return Ok(false);
+        };
         // Only the primary adds files to the folder, which other programs query.
         if !self.is_owner().await? {
             return Ok(false);
         }
         let (id, store) = (&self.repository.id, self.context.files(self.repository, Folder::Events)?);
         let offset = first.first;
-        let name = format!("{id}/{}", self.context.feed_epochs(id).await?.segment_name(offset));
+        let name = match name {
+            Some(name) => name,
+            None => format!("{id}/{}", self.context.feed_epochs(id).await?.segment_name(offset)),
+        };
         let later = rows.into_iter().map(|row| Batch::from_row(&row));
         let Segment { content, footer, end, time } =
             self.context.pool().run(move || encode_segment(&name, format, first, later)).await?;
         let mut segment =
             SegmentRecord { first: offset, end, time: time.seconds, ..SegmentRecord::default() };
+        segment.footer.name.clone_from(&footer.name);
         self.write(Some((FeedKey::Intent.key(id, "", 0), segment_intent::encode(&segment, format))), &[])
             .await?;
         store.write(&footer.name, content).await?;
@@ -181,10 +189,11 @@ impl Sealer<'_> {
         let intent = snapshot.get(&FeedKey::Intent.key(id, "", 0)).await?;
         let (intent, format) = intent.map(|row| segment_intent::decode(&row)).transpose()?.unzip();
         let format = format.unwrap_or(SegmentFormat::Micros);
-        let intended_last = intent.map(|intent| FeedKey::Batch.key(id, "", intent.end));
+        let intended_last = intent.as_ref().map(|intent| FeedKey::Batch.key(id, "", intent.end));
+        let name = intent.map(|intent| intent.footer.name).filter(|name| !name.is_empty());
         let is_due = intended_last.is_some() || self.context.now().since(first.time()) >= age;
         let keys = vec![FeedKey::Batch.key(id, "", first.end())];
-        let (mut due, mut bytes) = (Due { format, first, rows: Vec::new(), keys }, 0);
+        let (mut due, mut bytes) = (Due { format, name, first, rows: Vec::new(), keys }, 0);
         loop {
             let later = FeedKey::Batch.range(id).after(due.last_key());
             let rows = snapshot.scan(&later, ScanOptions::first(BATCHES)).await?;

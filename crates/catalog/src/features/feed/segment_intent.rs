@@ -1,4 +1,4 @@
-//! The segment whose file is being written: [`FeedKey::Intent`](crate::record::feed::FeedKey::Intent) → its bounds.
+//! The segment whose file is being written: [`FeedKey::Intent`](crate::record::feed::FeedKey::Intent) → its bounds, and from data format 6 on its name.
 //!
 //! The value has the format number of the file. All who write that file must write the same bytes, so a version that does
 //! not know the format refuses the intent.

@@ -10,6 +10,7 @@ use braid_types::{Code, Event, Result};
 use bytes::Bytes;
 use futures::{StreamExt, join, stream, try_join};
 
+use super::epochs::Epochs;
 use super::events::EventMaker;
 use super::layer_ends::layer_end;
 use super::queues::{BATCH_BYTES, Queued, QueuedChange, Unread, read_queues};
@@ -185,11 +186,13 @@ impl Context {
         for batch in Batch::split(head.end, taken.events.clone()) {
             txn.put(FeedKey::Batch.key(id, "", batch.end()), batch.to_row());
         }
+        let epochs = Epochs::new(id, head, self.parts.kv.lineage());
         let head = FeedHead {
             end: head.end + taken.events.len() as u64,
             ref_changes: head.ref_changes + taken.ref_changes,
             floor: head.floor.max(floor.into()),
-            epochs: head.epochs.clone(),
+            epochs: epochs.later().to_vec(),
+            lineage: epochs.lineage,
             owes_restore_event: false,
         };
         txn.put(FeedKey::Head.key(id, "", 0), head.to_row());

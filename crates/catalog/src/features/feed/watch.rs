@@ -93,7 +93,8 @@ impl Context {
         let offset = match from {
             WatchFrom::Snapshot => return Ok(None),
             WatchFrom::After(position) => {
-                return check_position(&self.snapshot().await?, repository, &position)
+                let snapshot = self.snapshot().await?;
+                return check_position(&snapshot, repository, &position, self.parts.kv.lineage())
                     .await
                     .map(|()| Some(position));
             }
@@ -135,6 +136,9 @@ impl Reader {
             }
             if self.stored.is_empty() {
                 self.stored = self.read().await?.into();
+                while self.epochs.lineage != self.context.parts.kv.lineage() {
+                    self.epochs = self.context.feed_epochs(&self.repository.id).await?;
+                }
             }
             while self.details.is_none()
                 && let Some(event) = self.stored.pop_front()

@@ -1,9 +1,14 @@
-//! A feed that goes on after restores.
+//! A feed that goes on after restores and fail-overs.
+
+use std::sync::atomic::Ordering;
 
 use braid_types::{EventFilter, Position, Reason, WatchFrom};
+use futures::StreamExt;
 
 use super::{DAY, after, merged, told};
+use crate::features::feed::watch::WatchRequest;
 use crate::ports::storage::Folder;
+use crate::record::ownership::Copied;
 use crate::tests::lake::{Lake, repo};
 
 async fn begin_epoch(lake: &Lake) {
@@ -37,6 +42,42 @@ async fn positions_stay_valid_and_ordered_across_restores_and_lost_ones_are_refu
         let refused = lake.try_events(WatchFrom::After(position), EventFilter::default()).await.unwrap_err();
         assert_eq!(refused.reason(), Some(Reason::Restored));
     }
+}
+
+#[tokio::test]
+async fn a_fail_over_refuses_lost_positions_and_keeps_all_others_also_for_a_running_watch() {
+    let lake = merged().await;
+    let mut known = lake.events().await;
+    let from = after(known.last().unwrap());
+    let mut running = lake.watch(WatchRequest { from, ..WatchRequest::default() }).await.unwrap();
+    for lineage in [7, 3] {
+        let end = known.last().unwrap().position.clone().unwrap();
+        let lost = WatchFrom::After(Position { offset: end.offset + 1, ..end });
+        lake.world.lineage.store(lineage, Ordering::SeqCst);
+        for path in ["c", "d"] {
+            let refused = lake.try_events(lost.clone(), EventFilter::default()).await.unwrap_err();
+            assert_eq!(refused.reason(), Some(Reason::Restored));
+            lake.put("main", path, &lineage.to_string()).await;
+            known.push(running.next().await.unwrap().unwrap());
+        }
+        assert_eq!(lake.events().await, known);
+    }
+    assert!(known.is_sorted_by_key(|event| event.position.clone()));
+}
+
+#[tokio::test]
+async fn a_store_that_is_known_to_have_gone_back_says_so_before_its_first_new_event() {
+    let lake = merged().await;
+    let known = lake.events().await;
+    lake.world.lineage.store(7, Ordering::SeqCst);
+    let copied = Copied { is_behind: true, ..Copied::default() };
+    lake.catalog.edit_ownership(&|own| own.copied = Some(copied.clone())).await.unwrap();
+    for path in ["c", "d"] {
+        lake.put("main", path, "1").await;
+        lake.events().await;
+    }
+    let new = told(&lake.events().await[known.len()..]);
+    assert_eq!(new, ["feed.incomplete", "object.created main c", "object.created main d"]);
 }
 
 #[tokio::test]

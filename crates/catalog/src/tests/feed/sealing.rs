@@ -29,6 +29,8 @@ async fn a_crash_at_any_step_repeats_nothing_and_loses_nothing() {
             return assert!(step > 20);
         }
         let next = lake.restarted();
+        // After a fail-over, new segments have other names.
+        next.world.lineage.store(7, std::sync::atomic::Ordering::SeqCst);
         let written = next.world.ranges.folder(Folder::Events).files.lock().clone();
         next.put("main", "later", "1").await;
         let events = next.events().await;
@@ -37,6 +39,8 @@ async fn a_crash_at_any_step_repeats_nothing_and_loses_nothing() {
         assert!(next.catalog.seal_feeds().await.unwrap());
         assert_eq!(next.events().await, events, "step {step}");
         let folder = next.world.ranges.folder(Folder::Events);
+        let first = format!("/{:020}", 0);
+        assert_eq!(folder.files.lock().keys().filter(|name| name.contains(&first)).count(), 1, "step {step}");
         assert!(
             folder.take_reads() > 0 && written.iter().all(|(name, file)| folder.files.lock()[name] == *file),
             "step {step}"
