@@ -1,4 +1,5 @@
 //! What every request passes: the check of its permissions, the audit log, its span, deadline, request id and retries.
+//! A write is acknowledged only once all that it has read is durable.
 
 pub(crate) mod audit;
 pub(crate) mod detached;
@@ -104,6 +105,8 @@ pub(crate) struct Call {
     is_scan: bool,
     is_cpu_bound: bool,
     is_revocable: bool,
+    /// Whether its success says that a write has happened, which it may only have read.
+    must_confirm: bool,
     /// For a sign-in: what stands for the user in its rate.
     applicant: Option<u64>,
     /// For the audit log.
@@ -142,6 +145,7 @@ impl Call {
             is_scan: false,
             is_cpu_bound: false,
             is_revocable: false,
+            must_confirm: false,
             applicant: None,
             request_id,
             detail,
@@ -152,7 +156,13 @@ impl Call {
 
     /// Applies what the table of requests says.
     pub(crate) fn with_properties(self, Properties { kind, time_limit }: Properties) -> Self {
-        Self { time_limit, effect: kind.effect(), is_idempotent: kind != Kind::WriteOnce, ..self }
+        let (effect, is_idempotent) = (kind.effect(), kind != Kind::WriteOnce);
+        Self { time_limit, effect, is_idempotent, must_confirm: effect == Effect::Write, ..self }
+    }
+
+    /// Marks a read whose answer acknowledges a write, as the state of a job does.
+    pub(crate) fn acknowledging(self) -> Self {
+        Self { must_confirm: true, ..self }
     }
 
     /// Adds to the audit log what the request's permissions do not say.
@@ -184,7 +194,8 @@ impl Call {
     pub(crate) fn signing_in(self, caller: &Caller, presented: &str) -> Self {
         let mut hasher = DefaultHasher::new();
         (caller.principal.rights.address(), presented).hash(&mut hasher);
-        Self { applicant: Some(hasher.finish()), ..self }
+        // Users must be able to sign in while the store takes no writes.
+        Self { applicant: Some(hasher.finish()), must_confirm: false, ..self }
     }
 
     /// Forbids retries.
@@ -194,7 +205,7 @@ impl Call {
 
     /// Marks a write that has no request id, and so is never retried.
     pub(crate) fn once(self) -> Self {
-        Self { effect: Effect::Write, ..self.unrepeated() }
+        Self { effect: Effect::Write, must_confirm: self.applicant.is_none(), ..self.unrepeated() }
     }
 
     /// Allows a request without an RPC the time for work that grows with the branch.
@@ -244,7 +255,27 @@ impl Service {
         F: Future<Output = Result<T, Error>> + Send + 'a,
     {
         let (call, by) = self.as_write(caller, call);
-        self.read(caller, call, request, move |request| handle(request, by.clone()))
+        self.read(caller, call.acknowledging(), request, move |request| handle(request, by.clone()))
+    }
+
+    /// Like [`write`](Self::write), for the frequent changes of objects and refs. Their operations in the catalog either commit, or
+    /// confirm what they have read. A second confirmation would cost a busy cluster another round trip.
+    pub(crate) fn write_self_confirming<'a, R, T, F>(
+        &'a self,
+        caller: &'a Caller,
+        call: Call,
+        request: R,
+        handle: impl Fn(R, RequestContext) -> F + Send + 'a,
+    ) -> Reply<'a, T>
+    where
+        R: Permissions + Clone + Send + 'a,
+        T: Send + 'a,
+        F: Future<Output = Result<T, Error>> + Send + 'a,
+    {
+        let (call, by) = self.as_write(caller, call);
+        self.read(caller, Call { must_confirm: false, ..call }, request, move |request| {
+            handle(request, by.clone())
+        })
     }
 
     fn as_write(&self, caller: &Caller, call: Call) -> (Call, RequestContext) {
@@ -543,7 +574,12 @@ impl Service {
                     self.follow_erasures().await?;
                 }
                 let attempt = attempts.attempt(may_repeat);
-                if call.is_cpu_bound { may_block(attempt).await } else { attempt.await }
+                let result = if call.is_cpu_bound { may_block(attempt).await } else { attempt.await };
+                result?;
+                if call.must_confirm {
+                    self.catalog.confirm_durable().await.map_err(|error| interrupted(call.effect, error))?;
+                }
+                Ok::<_, Error>(())
             };
             let error = tokio::select! {
                 biased;

@@ -1,5 +1,8 @@
 //! Retries with the same request id do the work once and return the first result.
 
+use std::sync::atomic::Ordering;
+
+use braid_tree::Strategy;
 use braid_types::{AttributeEdit, Code, RequestId};
 
 use super::lake::*;
@@ -18,6 +21,33 @@ async fn a_retried_put_does_not_undo_what_came_after() {
     lake.put("main", "a", "2").await;
     lake.catalog.stage(&repo(), &branch("main"), &first, &by("r1")).await.unwrap();
     assert_eq!(lake.get("main", "a").await.as_deref(), Some("2"));
+}
+
+#[tokio::test]
+async fn a_stored_result_acknowledges_nothing_until_it_is_durable() {
+    let lake = Lake::new().await;
+    let (catalog, lake_name, side) = (&lake.catalog, repo(), branch("side"));
+    let (commit, merge) =
+        (lake.commit_request("side", "m"), lake.merge_request("side", "main", Strategy::Refuse));
+    let send_all = async || {
+        [
+            catalog.create_branch(&lake_name, &side, &expr("main"), &by("branch")).await.err(),
+            catalog.stage(&lake_name, &side, &[put("a/1", "1"), put("b", "1")], &by("put")).await.err(),
+            catalog.delete_prefix(&lake_name, &side, &prefix("a/"), &by("erase")).await.err(),
+            catalog.commit(&lake_name, &commit, &by("commit")).await.err(),
+            catalog.merge(&lake_name, &merge, &by("merge")).await.err(),
+        ]
+    };
+    lake.world.confirms.store(false, Ordering::SeqCst);
+    assert_eq!(send_all().await, [const { None }; 5], "a commit of its own needs no confirmation");
+    for error in send_all().await {
+        assert!(
+            error.as_ref().is_some_and(|error| error.is_retryable() && error.may_have_happened()),
+            "{error:?}"
+        );
+    }
+    lake.world.confirms.store(true, Ordering::SeqCst);
+    assert_eq!(send_all().await, [const { None }; 5]);
 }
 
 #[tokio::test]

@@ -11,6 +11,8 @@
 //! requests takes them itself. Request results, ref changes and path changes can be logged only in a `Write`,
 //! and only this module can begin or commit one. A rule for all writes therefore belongs here.
 //!
+//! A request that succeeds without a commit of its own calls [`Context::confirm_outcome`], as the replay of a result does.
+//!
 //! An installation that is on standby or was [replaced](crate::primary::role_lease) begins, commits and acknowledges no write.
 
 mod reads;
@@ -19,6 +21,7 @@ mod request;
 use std::ops::{Deref, DerefMut};
 use std::sync::Arc;
 
+use braid_boxed::boxed;
 use braid_kv::{Mode, Outcome, Prefetch, Snapshot, Transaction};
 use braid_types::{Code, Error, RepositoryName, Result};
 use bytes::Bytes;
@@ -64,6 +67,20 @@ impl Context {
         self.role_lease.check().await?;
         let txn = self.results.transaction(self.parts.kv.begin(mode).await?);
         Ok(Write { txn, mode, lease: Arc::clone(&self.role_lease) })
+    }
+
+    /// Must pass before a write is acknowledged by what was read: its stored result, or a state in which there is nothing to do. A
+    /// fail-over can still lose a state that is readable.
+    #[boxed]
+    pub(crate) async fn confirm_outcome(&self) -> Result<()> {
+        self.confirm_durable().await.map_err(Error::that_may_have_happened)?;
+        self.role_lease.check().await.map_err(Error::that_may_have_happened)
+    }
+
+    /// Returns once all that this process has read is durable. See [`Kv::confirm_durable`](braid_kv::Kv::confirm_durable).
+    #[boxed]
+    pub async fn confirm_durable(&self) -> Result<()> {
+        Ok(self.parts.kv.confirm_durable().await?)
     }
 
     /// Begins a write, and reads what [`Request::open`] needs in one round trip. If this process knows the repository, that also has

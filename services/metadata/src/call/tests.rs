@@ -1,5 +1,7 @@
 use std::future::{pending, ready};
 
+use braid_boxed::boxed;
+use braid_kv::{Kv, KvError, Mode, Transaction, forward_kv};
 use braid_policy::Rights;
 use braid_types::Code;
 use braid_wire::GetRepository;
@@ -52,6 +54,43 @@ async fn an_interrupted_change_may_have_happened() {
         let late = service.write(&caller, call(), request(), |_, _| never()).await.unwrap_err();
         assert_eq!((late.code(), late.may_have_happened()), (Code::DeadlineExceeded, true));
     }
+}
+
+/// A store whose synchronous standby is away.
+struct Unconfirmed {
+    inner: Arc<dyn Kv>,
+}
+
+#[boxed]
+impl Kv for Unconfirmed {
+    forward_kv!(inner: snapshot, snapshot_at, lineage, destroy, clock, lanes, max_snapshot_age, close);
+
+    async fn begin(&self, mode: Mode) -> Result<Box<dyn Transaction>, KvError> {
+        self.inner.begin(mode).await
+    }
+
+    async fn confirm_durable(&self) -> Result<(), KvError> {
+        Err(KvError::Unavailable { cause: "the standby is away".into() })
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_change_that_has_only_read_is_not_acknowledged_before_that_is_durable() {
+    let plain = Installation::new();
+    let installation = Installation { kv: Arc::new(Unconfirmed { inner: Arc::clone(&plain.kv) }), ..plain };
+    let (service, caller) = (metadata(&installation, Settings::default()).await.service(), local());
+    let done = |_| ready(Ok(()));
+    for error in [
+        service.write(&caller, call(), request(), |_, _| ready(Ok(()))).await,
+        service.change(&caller, call(), request(), done).await,
+        service
+            .read(&caller, call().with_properties(braid_wire::rpc::SUSPEND_USER.properties), request(), done)
+            .await,
+    ] {
+        assert!(error.is_err_and(|error| error.may_have_happened()));
+    }
+    assert!(service.read(&caller, call().acknowledging(), request(), done).await.is_err());
+    assert_eq!(service.read(&caller, call(), request(), done).await, Ok(()));
 }
 
 #[tokio::test(start_paused = true)]

@@ -33,7 +33,7 @@ impl Service {
         caller: &'a Caller,
         request: wire::GetGcStatus,
     ) -> Reply<'a, braid_types::GcStatus> {
-        let call = call!(GET_GC_STATUS, request.repository);
+        let call = call!(GET_GC_STATUS, request.repository).acknowledging();
         let handle = move |request: wire::GetGcStatus| async move {
             self.warn_of_versions(caller, &request.repository).await;
             self.catalog.gc_status(&request.repository).await

@@ -74,7 +74,7 @@ impl Service {
         };
         Box::pin(async move {
             let request = JobRequest { id: request.id.parse()?, access: Access::See };
-            self.read(caller, call!(GET_JOB), request, handle).await
+            self.read(caller, call!(GET_JOB).acknowledging(), request, handle).await
         })
     }
 

@@ -39,7 +39,7 @@ impl Service {
             let id = self.naming_unwritable(caller, &repository, &commit.branch, made).await?;
             self.made(&repository, id).await
         };
-        self.write(caller, call, request, handle)
+        self.write_self_confirming(caller, call, request, handle)
     }
 
     /// Commits the uncommitted changes at some paths.
@@ -57,7 +57,7 @@ impl Service {
             let id = self.naming_unwritable(caller, &repository, &commit.commit.branch, made).await?;
             self.made(&repository, id).await
         };
-        self.write(caller, call, request, handle)
+        self.write_self_confirming(caller, call, request, handle)
     }
 
     /// Commits an existing tree.
@@ -76,7 +76,7 @@ impl Service {
             let id = self.guarded(caller).commit_tree(&request.repository, &commit, &by).await?;
             self.made(&request.repository, id).await
         };
-        self.write(caller, call, request, handle)
+        self.write_self_confirming(caller, call, request, handle)
     }
 
     /// Returns a commit.
@@ -234,7 +234,7 @@ impl Service {
             let id = self.taking_heads(caller, head, catalog.merge(&repository, &merge, &by)).await?;
             self.merged(caller, &repository, &branch, id).await
         };
-        self.write(caller, call, request, handle)
+        self.write_self_confirming(caller, call, request, handle)
     }
 
     /// Gives a branch the source's version of a directory.
@@ -248,7 +248,7 @@ impl Service {
             let id = self.taking_heads(caller, head, catalog.promote(&repository, &promote, &by)).await?;
             self.merged(caller, &repository, &promote.destination, id).await
         };
-        self.write(caller, call, request, handle)
+        self.write_self_confirming(caller, call, request, handle)
     }
 
     /// Streams the paths on which a merge would conflict.
@@ -312,7 +312,7 @@ impl Service {
                 .await?;
             self.merged(caller, &repository, &branch, id).await
         };
-        self.write(caller, call, request, handle)
+        self.write_self_confirming(caller, call, request, handle)
     }
 
     /// Applies the changes of a commit to a branch.
@@ -330,7 +330,7 @@ impl Service {
                 .await?;
             self.merged(caller, &repository, &branch, id).await
         };
-        self.write(caller, call, request, handle)
+        self.write_self_confirming(caller, call, request, handle)
     }
 
     /// Moves several refs in one transaction.
@@ -362,7 +362,7 @@ impl Service {
             }
             Ok(commits)
         };
-        self.write(caller, call, request, handle)
+        self.write_self_confirming(caller, call, request, handle)
     }
 }
 

@@ -150,12 +150,9 @@ impl Service {
     /// Stages an object that shares the data of another.
     pub fn copy_data<'a>(&'a self, caller: &'a Caller, request: CopyData) -> Reply<'a, wire::Object> {
         let call = call!(COPY_OBJECT, request.copy.repository);
-        self.write(
-            caller,
-            call,
-            request,
-            move |request, by| async move { self.share_data(request, &by).await },
-        )
+        self.write_self_confirming(caller, call, request, move |request, by| async move {
+            self.share_data(request, &by).await
+        })
     }
 
     /// Starts a multipart upload, and keeps which checksums it is to have.
@@ -227,6 +224,6 @@ impl Service {
                 None => self.complete_multipart(request, checksums, &by).await,
             }
         };
-        self.write(caller, call, request, handle)
+        self.write_self_confirming(caller, call, request, handle)
     }
 }

@@ -104,7 +104,9 @@ impl Service {
             )
             .await
         };
-        self.write(caller, call!(CREATE_FILE, request.at.repository), request, stage).await.map(drop)
+        self.write_self_confirming(caller, call!(CREATE_FILE, request.at.repository), request, stage)
+            .await
+            .map(drop)
     }
 
     async fn write_new_file(&self, caller: &Caller, request: WriteFile, source: Source) -> Result<(), Error> {
@@ -119,7 +121,9 @@ impl Service {
                 .await
                 .map(drop)
         };
-        let staged = self.write(caller, call!(CREATE_FILE, request.at.repository), request, stage).await;
+        let staged = self
+            .write_self_confirming(caller, call!(CREATE_FILE, request.at.repository), request, stage)
+            .await;
         discarding(staged, location).await
     }
 
@@ -212,7 +216,7 @@ impl Service {
             self.catalog.stage_in(record, &at.branch, &operations, &by).await.map(drop)
         };
         let write = |path| {
-            self.write(
+            self.write_self_confirming(
                 caller,
                 call!("grpc.file_system.rewrite_file", at.repository),
                 Replace { at, path, parts },

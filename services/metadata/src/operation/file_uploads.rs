@@ -28,7 +28,7 @@ impl Service {
         let handle = move |request, by: RequestContext| async move {
             self.apply_all_files(caller, request, &by).await
         };
-        self.write(caller, call, request, handle)
+        self.write_self_confirming(caller, call, request, handle)
     }
 
     /// Makes a new upload from a file and an upload that follows it. Its link requires the file's present generation.

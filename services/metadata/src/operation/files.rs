@@ -140,7 +140,7 @@ impl Service {
             self.change_files_in(caller, &record, &branch, create, Some(link.clone()), &by).await?;
             Ok(self.staged(link, &record.storage_namespace).expect("a link is a put"))
         };
-        self.write(caller, call, request, handle)
+        self.write_self_confirming(caller, call, request, handle)
     }
 
     /// Creates a directory and those around it, unless it exists.
@@ -154,7 +154,7 @@ impl Service {
             let operation = FileOperation::MakeDirectory { path, attributes };
             self.change_files(caller, &repository, &branch, operation, &by).await.map(drop)
         };
-        self.write(caller, call, request, handle)
+        self.write_self_confirming(caller, call, request, handle)
     }
 
     /// Renames a file or a directory.
@@ -168,7 +168,7 @@ impl Service {
                 let operation = FileOperation::Rename { source, destination, mode, implied_parents };
                 self.change_files(caller, &repository, &branch, operation, &by).await.map(drop)
             };
-        self.write(caller, call, request, handle)
+        self.write_self_confirming(caller, call, request, handle)
     }
 
     /// Deletes a file or a directory. Returns whether it existed.
@@ -179,7 +179,7 @@ impl Service {
             self.change_files(caller, &repository, &branch, FileOperation::Delete { path, recursive }, &by)
                 .await
         };
-        self.write(caller, call, request, handle)
+        self.write_self_confirming(caller, call, request, handle)
     }
 
     /// Changes the attributes of a file or a directory.
@@ -189,7 +189,7 @@ impl Service {
             let operation = FileOperation::Edit { path: at.path, edit, expects };
             self.change_files(caller, &at.repository, &at.branch, operation, &by).await.map(drop)
         };
-        self.write(caller, call, request, handle)
+        self.write_self_confirming(caller, call, request, handle)
     }
 
     /// Refuses a caller that could not write a file, or into a directory.

@@ -187,7 +187,7 @@ impl Service {
         let handle = move |request: wire::LinkUpload, by: RequestContext| async move {
             Ok(only(self.link_all(&request.repository, &request.branch, vec![request.link], &by).await?))
         };
-        self.write(caller, call, request, handle)
+        self.write_self_confirming(caller, call, request, handle)
     }
 
     /// Stages uploaded objects: all or none.
@@ -200,7 +200,7 @@ impl Service {
         let handle = move |request: wire::LinkUploads, by: RequestContext| async move {
             self.link_all(&request.repository, &request.branch, request.links, &by).await
         };
-        self.write(caller, call, request, handle)
+        self.write_self_confirming(caller, call, request, handle)
     }
 
     /// Stages uploaded objects independently, each under its own request id. Results are in the same order.
@@ -250,7 +250,7 @@ impl Service {
         let handle = move |request: wire::LinkObject, by: RequestContext| async move {
             self.link_foreign(request, &by).await
         };
-        self.write(caller, call, request, handle)
+        self.write_self_confirming(caller, call, request, handle)
     }
 
     /// Returns a presigned URL for downloading an object.
@@ -287,7 +287,7 @@ impl Service {
             let existed = self.delete(&request.repository, &request.branch, delete, &by).await?;
             Ok(only(existed))
         };
-        self.write(caller, call, request, handle)
+        self.write_self_confirming(caller, call, request, handle)
     }
 
     /// Copies an object without copying its data.
@@ -299,7 +299,7 @@ impl Service {
         let call = call!(COPY_OBJECT, request.repository);
         let handle =
             move |request: wire::CopyObject, by: RequestContext| async move { self.copy(request, &by).await };
-        self.write(caller, call, request, handle)
+        self.write_self_confirming(caller, call, request, handle)
     }
 
     /// Replaces the user metadata of an object.
@@ -313,7 +313,7 @@ impl Service {
             let (repository, branch) = (request.repository.clone(), request.branch.clone());
             Ok(caller.shown(&repository, &branch, self.set_metadata(request, &by).await?))
         };
-        self.write(caller, call, request, handle)
+        self.write_self_confirming(caller, call, request, handle)
     }
 
     /// Deletes objects in one transaction. Returns for each whether it existed.
@@ -328,7 +328,7 @@ impl Service {
             let deletes = request.paths.into_iter().map(delete).collect();
             self.delete(&request.repository, &request.branch, deletes, &by).await
         };
-        self.write(caller, call, request, handle)
+        self.write_self_confirming(caller, call, request, handle)
     }
 
     /// Removes from a request the paths that the caller may not delete, and returns them with their refusals. It is
@@ -354,7 +354,7 @@ impl Service {
         let handle = move |request: wire::DeletePrefix, by: RequestContext| async move {
             self.catalog.delete_prefix(&request.repository, &request.branch, &request.prefix, &by).await
         };
-        self.write(caller, call, request, handle)
+        self.write_self_confirming(caller, call, request, handle)
     }
 
     /// Moves one object.
@@ -367,7 +367,7 @@ impl Service {
                 .await?;
             Ok(())
         };
-        self.write(caller, call, request, handle)
+        self.write_self_confirming(caller, call, request, handle)
     }
 
     /// Moves a directory in one step.
@@ -379,7 +379,7 @@ impl Service {
             self.catalog.move_directory(&repository, &what, &by).await?;
             Ok(())
         };
-        self.write(caller, call, request, handle)
+        self.write_self_confirming(caller, call, request, handle)
     }
 
     /// Stages operations on several branches in one transaction, if all preconditions hold.
@@ -392,7 +392,7 @@ impl Service {
         let handle = move |request: wire::Apply, by: RequestContext| async move {
             self.apply_all(caller, request.into(), &by).await
         };
-        self.write(caller, call, request, handle)
+        self.write_self_confirming(caller, call, request, handle)
     }
 }
 

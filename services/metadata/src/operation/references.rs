@@ -41,7 +41,7 @@ impl Service {
             }
             Ok(convert::branch(made))
         };
-        self.write(caller, call, request, handle)
+        self.write_self_confirming(caller, call, request, handle)
     }
 
     /// Returns a branch.
@@ -89,7 +89,7 @@ impl Service {
         let handle = move |request: wire::DeleteBranch, by: RequestContext| async move {
             self.guarded(caller).delete_branch(&request.repository, &request.branch, &by).await
         };
-        self.write(caller, call, request, handle)
+        self.write_self_confirming(caller, call, request, handle)
     }
 
     /// Drops uncommitted changes.
@@ -119,7 +119,7 @@ impl Service {
             let branch = self.catalog.branch(&request.repository, &request.branch).await;
             branch.map(convert::branch).map_err(Error::that_may_have_happened)
         };
-        self.write(caller, call, request, handle)
+        self.write_self_confirming(caller, call, request, handle)
     }
 
     /// Drops the uncommitted changes of several objects in one transaction.
@@ -129,7 +129,7 @@ impl Service {
             check_count("paths", request.paths.len(), limits::PAGE_ITEMS)?;
             self.catalog.reset_paths(&request.repository, &request.branch, &request.paths, &by).await
         };
-        self.write(caller, call, request, handle)
+        self.write_self_confirming(caller, call, request, handle)
     }
 
     /// Moves a branch to a commit.
@@ -153,7 +153,7 @@ impl Service {
                 is_protected: None,
             })
         };
-        self.write(caller, call, request, handle)
+        self.write_self_confirming(caller, call, request, handle)
     }
 
     /// Creates a tag.
@@ -166,7 +166,7 @@ impl Service {
             let tagging = catalog.create_tag(&request.repository, &request.name, &request.reference, &by);
             Ok(convert::tag(self.taking_heads(caller, head, tagging).await?))
         };
-        self.write(caller, call, request, handle)
+        self.write_self_confirming(caller, call, request, handle)
     }
 
     /// Returns a tag.
@@ -209,7 +209,7 @@ impl Service {
         let handle = move |request: wire::DeleteTag, by: RequestContext| async move {
             self.guarded(caller).delete_tag(&request.repository, &request.tag, &by).await
         };
-        self.write(caller, call, request, handle)
+        self.write_self_confirming(caller, call, request, handle)
     }
 
     /// Returns the commit that a ref expression names.

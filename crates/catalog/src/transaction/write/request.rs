@@ -57,14 +57,13 @@ impl Request<'_> {
     pub(crate) async fn replay(&self, context: &Context, reads: &dyn Reads) -> Result<Option<Answer>> {
         let answer = self.replayed(context, reads.get(&self.key()).await?.as_ref())?;
         if answer.is_some() {
-            // Returning a stored result acknowledges the write.
-            context.role_lease.check().await.map_err(Error::that_may_have_happened)?;
+            context.confirm_outcome().await?;
         }
         Ok(answer)
     }
 
-    /// Like `replay`, given the value stored under [`Request::key`]. Outside a write, the caller must also call
-    /// [`Context::check_writable`].
+    /// Like `replay`, given the value stored under [`Request::key`]. Before the caller returns a result, it must commit or call
+    /// [`Context::confirm_outcome`].
     pub(crate) fn replayed(&self, context: &Context, stored: Option<&Bytes>) -> Result<Option<Answer>> {
         let Some(bytes) = stored else {
             return Ok(None);

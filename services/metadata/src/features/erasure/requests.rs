@@ -83,7 +83,7 @@ impl Service {
         caller: &'a Caller,
         request: wire::GetErasure,
     ) -> Reply<'a, wire::Erasure> {
-        let call = call!(GET_ERASURE, request.repository);
+        let call = call!(GET_ERASURE, request.repository).acknowledging();
         let handle = move |wire::GetErasure { repository, id, .. }| async move {
             let home = self.home_of(&caller.principal, &repository, Some(id)).await?;
             Ok(reports::erasure(&repository, id, self.catalog.erasure(&home, id).await?))
@@ -131,7 +131,7 @@ impl Service {
         caller: &'a Caller,
         request: wire::GetErasureReceipt,
     ) -> Reply<'a, Batches<wire::ReceiptPart>> {
-        let call = call!(GET_ERASURE_RECEIPT, request.repository).cpu_bound();
+        let call = call!(GET_ERASURE_RECEIPT, request.repository).acknowledging().cpu_bound();
         let open = move |wire::GetErasureReceipt { repository, id, .. }| async move {
             let home = self.home_of(&caller.principal, &repository, Some(id)).await?;
             let erasure = self.finished_erasure(&home, id).await?;

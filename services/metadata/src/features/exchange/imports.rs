@@ -90,7 +90,7 @@ impl Service {
 
     /// Returns an import.
     pub fn get_import<'a>(&'a self, caller: &'a Caller, request: wire::GetImport) -> Reply<'a, wire::Import> {
-        let call = call!(GET_IMPORT, request.repository);
+        let call = call!(GET_IMPORT, request.repository).acknowledging();
         let handle = move |request: wire::GetImport| async move {
             let record = self.import(&request.repository, request.id).await?;
             let branch = Resource::Ref(request.repository.as_str(), record.branch.as_str());

@@ -151,6 +151,9 @@ impl Batch<'_> {
         let keys: Vec<Bytes> = self.requests.iter().map(HeadRequest::key).collect();
         let stored = snapshot.get_many(&keys).await?;
         self.context.check_writable().await?;
+        if stored.iter().any(Option::is_some) {
+            self.context.confirm_outcome().await?;
+        }
         let mut results = Vec::with_capacity(stored.len());
         for (request, stored) in self.requests.iter().zip(stored) {
             results.push(

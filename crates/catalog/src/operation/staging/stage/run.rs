@@ -78,8 +78,10 @@ impl Context {
             return None;
         }
         let txn = self.begin().await.ok()?;
-        let answer = job.request().replay(self, &txn).await.ok()??;
-        Some(job.replayed(&answer))
+        match job.request().replay(self, &txn).await {
+            Ok(answer) => Some(job.replayed(&answer?)),
+            Err(error) => error.may_have_happened().then_some(Err(error)),
+        }
     }
 
     /// Makes one attempt to run all jobs in one transaction. After a lost race, no job was applied.
@@ -118,6 +120,9 @@ impl Context {
         let ended: Vec<JobResult> =
             jobs.iter().zip(&committed).map(|(job, committed)| running.job(job, committed)).collect();
         if !running.writes {
+            if ended.iter().any(Result::is_ok) {
+                self.confirm_outcome().await?;
+            }
             return Ok(Attempt::Done(ended));
         }
         Ok(running.staging.finish(self, branches[0].branch.as_str()).await?.map(|()| ended))
