@@ -1,6 +1,7 @@
 """Clients of two nodes go on while the database fails. One order must explain all answers, and no write may be lost."""
 
 import os
+import signal
 import time
 
 import pytest
@@ -117,6 +118,37 @@ def test_nothing_is_lost_in_crashes_and_a_fail_over(cluster, begin, record_prope
     trial.wait_until_served()
     record_property("note", f"Through 4 crashes of the primary, 3 of the standby and a fail-over: {trial.judge()}.")
     assert trial.unknown > 0
+
+
+def cut_off_standby_during_a_write(primary, standby):
+    """Ends the standby while the primary has a client's write that the standby lacks, and not only a heartbeat."""
+    is_of_client = f"{WAITING_COMMITS} and query ~ '{b'left-'.hex()}|{b'right-'.hex()}'"
+    receiver = int(standby.sql("select pid from pg_stat_wal_receiver"))
+    while True:
+        os.kill(receiver, signal.SIGSTOP)
+        wait_for_commits_in_flight(primary)
+        if primary.sql(is_of_client) != "0":
+            return standby.crash()
+        os.kill(receiver, signal.SIGCONT)
+        time.sleep(0.2)
+
+
+def test_a_restart_without_the_standby_shows_nothing_that_a_fail_over_then_loses(cluster, begin, record_property):
+    primary = cluster.postgres(track_activity_query_size="64kB")
+    standby = primary.standby()
+    trial = begin(primary.url_with(standby))
+    cut_off_standby_during_a_write(primary, standby)
+    primary.stop()
+    primary.start()
+    # The clients repeat their requests meanwhile, and PostgreSQL now shows the commit that was waiting.
+    wait_for_commits_in_flight(primary)
+    time.sleep(8)
+    primary.crash()
+    standby.start()
+    standby.promote()
+    trial.wait_until_served()
+    record_property("note", f"Through a restart without the standby, and its promotion: {trial.judge()}.")
+    cluster.command(trial.nodes[0], trial.key, "gc", "run", "lake")
 
 
 @pytest.mark.skipif(not os.environ.get("PGBOUNCER"), reason="pgbouncer is missing")
