@@ -1,4 +1,5 @@
 //! Where processes come from. Starting one takes longer than a small job, so a few wait for the next job of their user.
+//! When their time is over, a *spare* takes their place. It has seen no file, and so can wait for any user's job.
 
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -30,6 +31,7 @@ pub struct DecoderPool {
     program: Option<PathBuf>,
     /// The oldest is the first.
     idle: Arc<Mutex<Vec<Idle>>>,
+    spare: Arc<Mutex<Option<Process>>>,
 }
 
 struct Idle {
@@ -42,18 +44,28 @@ struct Idle {
 impl DecoderPool {
     /// `program` decodes when it is given [`DECODER_ARGUMENT`](braid_preview::DECODER_ARGUMENT). The default is that of this process.
     pub fn new(program: Option<PathBuf>) -> Self {
-        Self { program: program.or_else(own_program), idle: Arc::default() }
+        Self { program: program.or_else(own_program), idle: Arc::default(), spare: Arc::default() }
     }
 
     /// Begins a job, whose process holds `memory` until the job ends.
     pub fn start(&self, job: Job, cpu_seconds: u64, memory: ChildMemory) -> Result<Decoder> {
-        let process = self.take_idle().map_or_else(|| self.spawn(), Ok)?;
+        let process = self.take_idle().or_else(|| self.take_spare()).map_or_else(|| self.spawn(), Ok)?;
         Ok(process.begin(&ToDecoder { job, cpu_seconds }, memory))
     }
 
     /// Returns the ids of the processes that wait for a job.
     pub fn idle_processes(&self) -> Vec<u32> {
         self.idle.lock().iter().filter_map(|idle| idle.process.child.id()).collect()
+    }
+
+    /// Returns the id of the process that waits for its first job.
+    pub fn spare_process(&self) -> Option<u32> {
+        self.spare.lock().as_ref()?.child.id()
+    }
+
+    fn take_spare(&self) -> Option<Process> {
+        let mut spare = self.spare.lock().take()?;
+        matches!(spare.child.try_wait(), Ok(None)).then_some(spare)
     }
 
     fn take_idle(&self) -> Option<Process> {
@@ -76,8 +88,16 @@ impl DecoderPool {
         let Some(process) = decoder.finish().await else { return };
         let Some(id) = process.child.id().filter(|id| ChildMemory::is_small(*id)) else { return };
         let (pool, mut idle) = (Arc::downgrade(&self.idle), self.idle.lock());
+        let (spare, program) = (Arc::downgrade(&self.spare), self.program.clone());
         let expiry = tokio::spawn(async move {
             tokio::time::sleep(IDLE_TIME).await;
+            if let Some((spare, program)) = spare.upgrade().zip(program)
+                && spare.lock().is_none()
+            {
+                // If this fails, so does the next job, which says why.
+                let process = Process::spawn(&program).ok();
+                *spare.lock() = process;
+            }
             if let Some(idle) = pool.upgrade() {
                 idle.lock().retain(|idle| idle.process.child.id() != Some(id));
             }

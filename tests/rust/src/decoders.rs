@@ -90,7 +90,7 @@ async fn one_process_takes_the_jobs_of_a_user_and_those_of_no_other() {
 }
 
 #[tokio::test]
-async fn a_process_without_a_job_ends() {
+async fn a_process_without_a_job_ends_and_leaves_a_spare_for_any_user() {
     let pool = pool();
     let process = process_after_a_job(&pool).await;
     tokio::time::pause();
@@ -98,6 +98,9 @@ async fn a_process_without_a_job_ends() {
     tokio::time::resume();
     assert!(pool.idle_processes().is_empty());
     wait_for_end(process).await;
+    let spare = pool.spare_process().unwrap();
+    Tenant::new("ada", None).scope(process_after_a_job(&pool)).await;
+    assert_eq!((pool.idle_processes(), pool.spare_process()), (vec![spare], None));
 }
 
 #[tokio::test]
