@@ -3,7 +3,9 @@
 use std::path::Path;
 use std::process::Command;
 
-use super::{binary, opens_whole_after_kills, restores_whole, unpack};
+use super::{
+    Upgraded, all_works, answers_as_before, binary, opens_whole_after_kills, restores_whole, unpack,
+};
 
 fn database() -> String {
     std::env::var("BRAID_TEST_POSTGRES").expect("BRAID_TEST_POSTGRES")
@@ -11,6 +13,17 @@ fn database() -> String {
 
 fn url_of_schema(name: &str) -> String {
     format!("{}?schema={}", database(), name.replace(['-', '.'], "_"))
+}
+
+fn psql(options: &[&str]) -> String {
+    let program = Path::new(&std::env::var("POSTGRES_BIN").expect("POSTGRES_BIN")).join("psql");
+    let ended = Command::new(program)
+        .args(["-XqAt", "-v", "ON_ERROR_STOP=1", &database()])
+        .args(options)
+        .output()
+        .unwrap();
+    assert!(ended.status.success(), "{ended:?}");
+    String::from_utf8(ended.stdout).unwrap()
 }
 
 /// A move keeps the data format, so the upgrade takes place on PostgreSQL.
@@ -48,13 +61,22 @@ on_postgres! {
 async fn schema_1_of_release_0_6_and_its_backup_open_whole() {
     let name = "release-0.6-postgres";
     let (unpacked, url) = (unpack(name), database());
-    let psql = Path::new(&std::env::var("POSTGRES_BIN").expect("POSTGRES_BIN")).join("psql");
-    let dump = unpacked.path().join("postgres.sql");
-    let loaded =
-        Command::new(&psql).args(["-Xq", "-v", "ON_ERROR_STOP=1", &url, "--file"]).arg(dump).output().unwrap();
-    assert!(loaded.status.success(), "{loaded:?}");
+    psql(&["--file", unpacked.path().join("postgres.sql").to_str().unwrap()]);
     Box::pin(opens_whole_after_kills(unpacked.path(), 5, &["--kv", &url])).await;
-    let version = Command::new(&psql).args(["-XAt", &url, "--command", "select version from braid.head"]).output().unwrap();
-    assert_eq!(version.stdout, b"2\n");
+    assert_eq!(psql(&["--command", "select version from braid.head"]), "2\n");
     Box::pin(restores_whole(name, 5, Some(&url_of_schema(name)))).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "needs PostgreSQL: make test-postgres-releases"]
+async fn schema_2_opens_whole() {
+    let (unpacked, schema) = (unpack("format-6-postgres"), "schema_2");
+    let dump = unpacked.path().join("postgres.sql");
+    std::fs::write(&dump, std::fs::read_to_string(&dump).unwrap().replace("braid", schema)).unwrap();
+    psql(&["--file", dump.to_str().unwrap()]);
+    let current = Upgraded::open_with(unpacked.path(), &["--kv", &url_of_schema(schema)]).await;
+    Box::pin(answers_as_before(&current)).await;
+    // A loaded dump is a copy.
+    current.run("backup take-over --yes").ok();
+    Box::pin(all_works(&current, 6)).await;
 }
