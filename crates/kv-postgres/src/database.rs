@@ -156,7 +156,11 @@ impl Database {
     /// Compares a server's history with what this process has seen. Fails if the server must not be used.
     pub(crate) async fn follow(&self, connection: &Connection) -> Result<(), KvError> {
         let (before, server) = (self.known(), connection.server());
-        let (version, id) = schema::read_head(self, connection).await?;
+        // The schema was in order before, so a dump may be replacing it.
+        let (version, id) = schema::read_head(self, connection).await.map_err(|error| match error {
+            KvError::Cluster { cause } => KvError::Unavailable { cause },
+            other => other,
+        })?;
         if self.id.get() != Some(&id) {
             let cause = format!(
                 "PostgreSQL at {server} has another store in the schema '{}' than when this server started",
@@ -171,7 +175,8 @@ impl Database {
         }
         Err(KvError::Unavailable {
             cause: format!(
-                "PostgreSQL at {server} is a former primary, whose standby was promoted: stop it, or restart Braid's servers to go back to it"
+                "PostgreSQL at {server} is a former primary, whose standby was promoted: stop it. \
+                 If the new primary is gone for good, restart Braid's servers to go back to this one, which loses all later changes"
             ),
         })
     }
@@ -301,7 +306,7 @@ impl Database {
         let done = work(&connection).await;
         match &done {
             Ok(_) => self.idle.lock().push((connection, Instant::now())),
-            Err(failure) if failure.is_rolled_back => {}
+            // The others may lead to the same lost server, or to tables that are being replaced. A new one checks both.
             Err(_) => self.drop_connections(),
         }
         done.map_err(|failure| failure.error)
@@ -323,8 +328,8 @@ impl Answer {
         let flag = |column| row?.try_get::<_, bool>(column).ok();
         let (Some(newest), Some(floor), Some(clock)) = (number("ts"), number("floor"), number("clock"))
         else {
-            let what = "the table 'turn' has lost its rows".to_owned();
-            return Err(Failure::refused(KvError::Corrupted { what }));
+            let what = "the table 'turn' has no rows: wait until its dump is loaded".to_owned();
+            return Err(Failure::lost(what));
         };
         // A proxy may have passed the connection on to another server.
         if flag("is_standby") != Some(false) {

@@ -49,6 +49,11 @@ fn reported(server: &str, said: &DbError) -> KvError {
                 "{cause}; an earlier commit may be waiting for a synchronous standby, or a table of Braid is locked"
             ),
         },
+        (&SqlState::UNDEFINED_TABLE | &SqlState::UNDEFINED_FUNCTION | &SqlState::INVALID_SCHEMA_NAME, _) => {
+            KvError::Unavailable {
+                cause: format!("{cause}; Braid's tables were dropped, or are being replaced"),
+            }
+        }
         // Connections, conflicts, resources, the operator, and the server's machine.
         (_, "08" | "40" | "53" | "55" | "57" | "58") => KvError::Unavailable { cause },
         _ => KvError::Cluster { cause },

@@ -161,7 +161,9 @@ pub(crate) async fn find(
         "select h.began, h.after, h.lineage, h.lost, o.system, o.timeline, \
            least(n.ts, (select min(after) from {schema}.history where began > $1 or (began = h.began and began <> $1))), \
            h.origin = o.name and exists (select from {schema}.this_run where history = h.began and is_confirmed) \
-         from {schema}.newest n join {schema}.history h on h.began = n.history, {schema}.origin() o"
+         from {schema}.newest n join {schema}.history h on h.began = n.history, {schema}.origin() o \
+         where (select count(*) from pg_constraint where contype = 'p' \
+           and conrelid in ('{schema}.base'::regclass, '{schema}.version'::regclass, '{schema}.turn'::regclass)) = 3"
     );
     let rows = connection
         .read("upkeep", &statement, &[(&known.cast_signed(), Type::INT8)])
@@ -178,5 +180,9 @@ pub(crate) async fn find(
             is_open: row.try_get(7).ok()?,
         })
     };
-    rows.first().and_then(found).ok_or_else(malformed)
+    // A dump adds the key of a table after its rows.
+    let row = rows.first().ok_or_else(|| KvError::Unavailable {
+        cause: format!("the tables in the schema {schema} lack rows or keys: wait until its dump is loaded, or load it again"),
+    })?;
+    found(row).ok_or_else(malformed)
 }

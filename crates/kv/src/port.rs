@@ -108,7 +108,7 @@ pub trait Kv: Send + Sync + 'static {
     /// commit of its own, must call this first. A store that shows only durable states returns at once.
     async fn confirm_durable(&self) -> Result<(), KvError>;
 
-    /// Returns a random number that changes whenever the store may have lost commits by itself, as in a fail-over, and is 0 before
+    /// Returns a random number that changes whenever the store may have lost commits by itself, as in a restart or a fail-over, and is 0 before
     /// that. A transaction cannot commit across a change. Needs no round trip, and is never behind a state that this process has read.
     fn lineage(&self) -> u32;
 

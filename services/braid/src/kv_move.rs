@@ -232,7 +232,13 @@ async fn fill(source: &Side, target: &Side, restore: &Restore, kv: &Arc<dyn Kv>)
     let from = &*source.store.kv;
     let records = copy(from, &**kv, restore).await?;
     compare(from, &**kv).await?;
-    target.bootstrap.open_without_storage(kv).await?.catalog().adopt_move().await?;
+    target
+        .bootstrap
+        .open_without_storage(kv)
+        .await?
+        .catalog()
+        .adopt_move(from.lineage(), &source.store.birthmarks)
+        .await?;
     let other = format!("from {} to {}", source.name, target.name);
     target.bootstrap.audit(kv, "kv.move", Target { other, ..Target::default() }).await;
     Ok(records)

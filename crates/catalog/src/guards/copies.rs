@@ -212,13 +212,19 @@ impl Context {
         .await
     }
 
-    /// Lets rows that were moved here pass, since their former store refuses servers.
-    pub(crate) async fn forget_birthmarks(&self) -> Result<()> {
+    /// Lets rows that were moved here pass, since their former store refuses servers. If that one, which has these `birthmarks`,
+    /// was a copy already, this notes it and returns `true`.
+    pub(crate) async fn forget_birthmarks(&self, birthmarks: &[String]) -> Result<bool> {
         let Some(mut series) = load_row::<Tokens>(&self.snapshot().await?, &tokens::key()).await? else {
-            return Ok(());
+            return Ok(false);
         };
+        let is_copy = series.are_from_elsewhere(birthmarks);
+        if is_copy {
+            self.note_copy(&Copied { id: series.owner, location: series.location.clone(), is_behind: true })
+                .await?;
+        }
         series.birthmarks.clear();
-        self.write_rows(vec![(tokens::key(), Some(series.to_row()))]).await
+        self.write_rows(vec![(tokens::key(), Some(series.to_row()))]).await.map(|()| is_copy)
     }
 
     /// Stops all deletions until a take-over, unless one has ended the matter meanwhile.

@@ -144,8 +144,18 @@ async fn the_copy_of_a_stopped_original_is_known_by_its_birthmarks_unless_it_was
     delete(&born(&lake.world, ["a", "1"])).await.unwrap();
     delete(&born(&lake.world, ["a", "2"])).await.unwrap();
     let moved = born(&copy_of(&lake).await, ["b", "3"]);
-    moved.catalog.adopt_move().await.unwrap();
+    moved.catalog.adopt_move(0, &["a", "2"].map(str::to_owned)).await.unwrap();
     delete(&moved).await.unwrap();
+
+    let moved_copy = born(&copy_of(&moved).await, ["b", "3"]);
+    moved_copy.catalog.adopt_move(0, &["d", "5"].map(str::to_owned)).await.unwrap();
+    assert!(
+        crate::guards::ownership::load_ownership(&moved_copy.catalog.snapshot().await.unwrap())
+            .await
+            .unwrap()
+            .copied
+            .is_some()
+    );
 
     let copy = born(&copy_of(&moved).await, ["c", "4"]);
     assert_waits(&copy).await;

@@ -25,7 +25,8 @@ create index on @.mark (ts) where ts > 0;
 create table @.turn (ts int8 primary key, written int8 not null, floor int8 not null, history int8 not null);
 
 -- A history is the turns on one server from one of its starts on. It is named by its first timestamp, and follows the state `after`.
--- `lineage` changes whenever commits may have been lost, and `lost` is the last history that began because a process missed some.
+-- `lineage` is random, because any start may be that of an older copy of the disk. It is 0 until the store has been used. `lost` is
+-- the last history that began because a process missed commits.
 create table @.history (began int8 primary key, after int8 not null, origin text not null, lineage int4 not null, lost int8 not null);
 
 -- The history that is open. A restart, a crash, a fail-over and a loaded dump each remove this row or make it stale, and nobody
@@ -138,7 +139,7 @@ begin
   if is_loss or before.origin <> here or not exists (select from @.this_run where history = last.history) then
     last.history := greatest(last.ts, seen, @.clock() << 18) + 1;
     insert into @.history values (last.history, last.ts, here,
-      case when is_loss or before.origin <> here then 1 + floor(random() * 2147483646) else before.lineage end,
+      case when before.lineage = 0 and last.ts = before.began then 0 else 1 + floor(random() * 2147483646) end,
       case when is_loss then last.history else before.lost end);
     delete from @.holder;
     delete from @.run;

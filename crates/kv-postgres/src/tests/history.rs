@@ -21,18 +21,35 @@ impl Place {
 
 #[tokio::test]
 #[ignore = "needs PostgreSQL"]
-async fn a_restart_ends_open_transactions_and_changes_nothing_else() {
+async fn a_restart_ends_open_transactions_and_changes_only_the_lineage() {
     let place = Place::new();
     let kv = place.open().await;
     let before = kv.snapshot_at(put(&kv, "a", "1").await).await.unwrap();
     let open = writing(&kv, Mode::Optimistic, "a", "2").await;
+    assert_eq!(kv.lineage(), 0);
     place.sql("delete from @.run").await;
     assert!(kv.destroy(KeyRange::all()).await.is_err_and(|error| error.is_retryable()));
     let other = place.open().await;
     while !matches!(writing(&kv, Mode::Optimistic, "b", "1").await.commit().await, Outcome::Committed(_)) {}
     assert!(is_late(&open.commit().await));
     assert_eq!(before.get(b"a").await, Ok(Some("1".into())));
-    assert_eq!((kv.lineage(), other.birthmark()), (0, kv.birthmark()));
+    assert_ne!(kv.lineage(), 0);
+    assert_eq!(other.birthmark(), kv.birthmark());
+}
+
+#[tokio::test]
+#[ignore = "needs PostgreSQL"]
+async fn nothing_is_read_while_a_dump_is_loaded() {
+    let place = Place::new();
+    let kv = place.open().await;
+    put(&kv, "a", "1").await;
+    place.sql("delete from @.run; alter table @.version drop constraint version_pkey; alter table @.turn rename to gone").await;
+    place.sql("alter view @.answer rename to question").await;
+    assert!(kv.snapshot().await.is_err_and(|error| error.is_retryable()));
+    place.sql("alter table @.gone rename to turn; alter view @.question rename to answer").await;
+    assert!(kv.snapshot().await.is_err_and(|error| error.to_string().contains("until its dump is loaded")));
+    place.sql("alter table @.version add primary key (key, ts)").await;
+    assert_eq!(kv.snapshot().await.unwrap().get(b"a").await, Ok(Some("1".into())));
 }
 
 #[tokio::test]

@@ -88,7 +88,9 @@ async fn clients_that_send_no_headers_are_not_offered_urls_if_the_encryption_is_
     let endpoint = format!("http://{}", store.server.address());
     let options =
         ["--storage", "s3://braid.local/lake", "--s3-endpoint", &endpoint, "--s3-encryption", "aws:kms"];
-    let mut server = Server::start_with(data.path(), &options, &KEYS).await;
+    let login = store.server.key();
+    let keys = [("AWS_ACCESS_KEY_ID", &*login.access_key_id), ("AWS_SECRET_ACCESS_KEY", &*login.secret)];
+    let mut server = Server::start_with(data.path(), &options, &keys).await;
     let key = server.key().await;
     let request = crate::http::client().get(format!("http://{}/api/v1/config/storage", server.http));
     let config = request.basic_auth(&key.id, Some(&key.secret)).send().await.unwrap().text().await.unwrap();

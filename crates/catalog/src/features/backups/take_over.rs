@@ -51,15 +51,21 @@ impl Context {
     }
 
     /// Prepares rows that were just moved here from another key-value store. Page tokens and unfinished backups name states of
-    /// that store, which would read as a part of the rows here.
+    /// that store, which would read as a part of the rows here. Its `lineage` and `birthmarks` may show that it has gone back.
     #[boxed]
-    pub async fn adopt_move(&self) -> Result<()> {
+    pub async fn adopt_move(&self, lineage: u32, birthmarks: &[String]) -> Result<()> {
         for backup in self.backup_records().await? {
             self.stop_backup(&backup.name, "the installation has moved to another key-value store").await?;
         }
         let token_salt = u64::from_be_bytes(self.random().bytes()).max(1);
         self.edit_ownership(&|own| own.token_salt = token_salt).await?;
-        self.forget_birthmarks().await?;
+        let is_copy = self.forget_birthmarks(birthmarks).await?;
+        for repository in load_repositories(&self.snapshot().await?).await? {
+            self.adopt_feed(&repository, lineage).await?;
+            if is_copy {
+                self.queue_restore_event(&repository).await?;
+            }
+        }
         self.write_rows(self.without_processes().await?).await
     }
 

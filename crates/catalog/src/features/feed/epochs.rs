@@ -3,7 +3,7 @@
 //! After a restore, new events get offsets that the original has already used for others. Each restore therefore begins
 //! an *epoch*, whose positions and segment files carry a new feed number. Earlier events keep their positions.
 //!
-//! A fail-over of the key-value store can lose events too, and nobody may know whether it has. So each
+//! A restart or a fail-over of the key-value store can lose events too, and nobody may know whether it has. So each
 //! [lineage](braid_kv::Kv::lineage) of the store begins an epoch in every feed. That needs no write: the epoch follows from the
 //! lineage and the feed's end, and is stored with its first event.
 
@@ -14,6 +14,8 @@ use crate::record::feed::{Epoch, FeedHead};
 /// Bounds on the number of values from which a new feed number is drawn.
 const FEWEST_CHOICES: u32 = 1 << 20;
 const MOST_CHOICES: u32 = 1 << 26;
+/// Every restart of a database is a lineage, so its steps are small enough for positions to stay ordered through thousands.
+const LINEAGE_CHOICES: u32 = 1 << 16;
 
 /// All epochs of a feed, including the one with which it was created.
 pub(super) struct Epochs {
@@ -27,7 +29,7 @@ impl Epochs {
         let first = Epoch { feed: Position::before(repository, 0).feed, start: 0 };
         let mut epochs = Self { all: [&[first], &head.epochs[..]].concat(), lineage };
         if head.lineage != lineage {
-            epochs.begin(head.end, lineage);
+            epochs.begin_within(head.end, lineage, LINEAGE_CHOICES);
         }
         epochs
     }
@@ -59,9 +61,12 @@ impl Epochs {
     /// Adds an epoch. Its number is random, because one backup can be restored several times. It is also greater
     /// than the last one while there is room, so that positions stay ordered.
     pub(super) fn begin(&mut self, start: u64, random: u32) {
-        let last = self.feed_of(u64::MAX);
-        let choices = ((u32::MAX - last) / 4).clamp(FEWEST_CHOICES, MOST_CHOICES);
-        self.all.push(Epoch { feed: last.wrapping_add(1 + random % choices), start });
+        let choices = ((u32::MAX - self.feed_of(u64::MAX)) / 4).clamp(FEWEST_CHOICES, MOST_CHOICES);
+        self.begin_within(start, random, choices);
+    }
+
+    fn begin_within(&mut self, start: u64, random: u32, choices: u32) {
+        self.all.push(Epoch { feed: self.feed_of(u64::MAX).wrapping_add(1 + random % choices), start });
     }
 
     /// Returns whether a file is a segment whose name this installation will not write.

@@ -40,6 +40,18 @@ impl Context {
         self.write_rows(vec![(FeedKey::Intent.key(&repository.id, "", 0), None)]).await
     }
 
+    /// Stores the epochs of a feed whose rows were just moved here, from a store with this lineage.
+    pub(crate) async fn adopt_feed(&self, repository: &RepositoryRecord, lineage: u32) -> Result<()> {
+        let own = self.parts.kv.lineage();
+        if (lineage, own) == (0, 0) {
+            return Ok(());
+        }
+        self.edit_feed_head(repository, &|head| {
+            (head.epochs, head.lineage) = (Epochs::new(&repository.id, head, lineage).later().to_vec(), own);
+        })
+        .await
+    }
+
     /// Makes the next event of a feed tell readers that changes which they have seen may be gone.
     pub(crate) async fn queue_restore_event(&self, repository: &RepositoryRecord) -> Result<()> {
         self.edit_feed_head(repository, &|head| head.owes_restore_event = true).await

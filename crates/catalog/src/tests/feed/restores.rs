@@ -66,6 +66,18 @@ async fn a_fail_over_refuses_lost_positions_and_keeps_all_others_also_for_a_runn
 }
 
 #[tokio::test]
+async fn a_move_keeps_the_epoch_that_a_fail_over_of_its_source_has_begun() {
+    let lake = merged().await;
+    let end = lake.events().await.pop().unwrap().position.unwrap();
+    lake.catalog.adopt_move(7, &[]).await.unwrap();
+    lake.put("main", "c", "1").await;
+    lake.events().await;
+    let lost = WatchFrom::After(Position { offset: end.offset + 1, ..end });
+    let refused = lake.try_events(lost, EventFilter::default()).await.unwrap_err();
+    assert_eq!(refused.reason(), Some(Reason::Restored));
+}
+
+#[tokio::test]
 async fn a_store_that_is_known_to_have_gone_back_says_so_before_its_first_new_event() {
     let lake = merged().await;
     let known = lake.events().await;
