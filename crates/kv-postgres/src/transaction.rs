@@ -155,7 +155,7 @@ pub(crate) struct Commit {
 
 impl Commit {
     /// Takes the verdict of a batch.
-    pub(crate) fn decide(mut self: Box<Self>, verdict: Result<Verdict, Failure>) {
+    pub(crate) fn decide(mut self, verdict: Result<Verdict, Failure>) {
         self.open.is_released = verdict.is_ok() && !self.open.held.is_empty();
         self.end(verdict);
     }

@@ -22,6 +22,8 @@ from harness.cluster import shared_store
 from harness.writers import Consumer, Load, Writer, check_branches, compare, create_repository, fsck
 
 WRITERS = 8
+# What the last release says of PostgreSQL's new schema: when it starts, and when it writes.
+NEWER_SCHEMA, NEWER_FUNCTION = "use a newer release", "function braid.write("
 
 
 class CommandLine:
@@ -77,7 +79,7 @@ def expect_failure(cluster: Cluster, command: list[str], variables: dict[str, st
     try:
         cluster.execute(command, variables)
     except Failure as failure:
-        if "format" not in str(failure):
+        if not any(words in str(failure) for words in ("format", NEWER_SCHEMA, NEWER_FUNCTION)):
             raise
     else:
         raise Failure(f"{command} has succeeded after the upgrade")
@@ -123,7 +125,7 @@ def upgrade_under_load(old: str, new: str) -> None:
             figure(f"upgrade.{shared_store()}.stop_and_upgrade", time.monotonic() - begun, "s")
             check_woken_node(cluster, paused, key)
             observe("new_stopped", load, writers)
-            expect_refusal(cluster, "format", braid=old)
+            expect_refusal(cluster, NEWER_SCHEMA if shared_store() == "postgres" else "format", braid=old)
             expect_failure(cluster, [old, "kv", "check"], {})
             nodes[1] = cluster.node(braid=new, like=nodes[1])
             observe("new_new", load, writers)

@@ -1,4 +1,4 @@
-"""Fail-overs, recoveries and dumps: servers go on by themselves, readers of the feed miss nothing, and GC waits after a loss."""
+"""Fail-overs, recoveries and dumps: servers go on, readers of the feed miss nothing, and GC waits after a loss."""
 
 import json
 import re

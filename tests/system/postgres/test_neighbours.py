@@ -11,7 +11,8 @@ from lake import Lake
 
 RELEASE = Path(__file__).parents[2] / "compatibility/releases/release-0.6-postgres.tar.gz"
 PUBLICATION = "create publication everything for all tables"
-ROWS = "select md5(string_agg(t::text, '' order by key, ts)) from (table braid.version union all select key, ts, value from braid.base) t"
+ROWS = """select md5(string_agg(t::text, '' order by key, ts))
+    from (table braid.version union all select key, ts, value from braid.base) t"""
 
 
 def psql(server, *options):
@@ -20,8 +21,9 @@ def psql(server, *options):
 
 def dump_tables(cluster, server, schema):
     options = ["--schema-only", "--no-publications", "--schema", schema, server.url]
+    dump = cluster.execute([postgres_program("pg_dump"), *options])
     # Left out are a random key, and the names that PostgreSQL 18 has given to "not null" in a table that was renamed.
-    return re.sub(r"\\(un)?restrict .*|CONSTRAINT latest_\w+_not_null ", "", cluster.execute([postgres_program("pg_dump"), *options]))
+    return re.sub(r"\\(un)?restrict .*|CONSTRAINT latest_\w+_not_null ", "", dump)
 
 
 def test_a_subscriber_gets_all_rows_and_can_take_the_place_of_its_publisher(cluster):

@@ -278,12 +278,14 @@ def test_the_common_name_does_not_evade_name_constraints(bench):
 def test_the_certificate_of_a_client(bench, settings):
     bench.serve(bench.identity(SIGNED), "hostssl all braid all cert", **settings)
     options = {"sslmode": "verify-full", "sslrootcert": bench.file_of(ROOT), "password": None}
+    # The server closes the connection after its alert, which the client may notice first.
+    closed = "Broken pipe|Connection reset|connection closed"
     for made, expected in [
         (Made("braid", ROOT, key=RSA), TLS),
         (Made("braid", INTERMEDIATE), TLS),
         (Made("other", ROOT), "certificate authentication failed"),
-        (Made("braid", OTHER_ROOT), "refuses the client's certificate.*ssl_ca_file"),
-        (Made("braid", ROOT, dates=PAST), "'sslcert' as expired"),
+        (Made("braid", OTHER_ROOT), f"refuses the client's certificate.*ssl_ca_file|{closed}"),
+        (Made("braid", ROOT, dates=PAST), f"'sslcert' as expired|{closed}"),
     ]:
         own = bench.identity(made)
         bench.check(expected, sslcert=own.file, sslkey=own.key, **options)
