@@ -7,7 +7,7 @@ import time
 import pytest
 from harness import PgBouncer, program, wait_until
 from harness.history import Client, Load, judge_histories, read_back
-from harness.ledger import Ledger
+from harness.ledger import TRUNK, Ledger
 
 # The nodes that each client knows, by their index.
 CLIENTS = [[0], [0], [1], [1], [0, 1], [1, 0]]
@@ -25,9 +25,9 @@ class Trial:
         self.nodes = [cluster.node(), cluster.node()]
         cluster.command(self.nodes[0], self.key, "repo", "create", "lake")
 
-    def begin(self):
+    def begin(self, seconds):
         self.ledger = Ledger([self.new_client([0, 1]), self.new_client([1, 0])])
-        self.load = Load([self.new_client(nodes) for nodes in CLIENTS], seconds=15, seed=1)
+        self.load = Load([self.new_client(nodes) for nodes in CLIENTS], seconds=seconds, seed=1)
         self.wait_until_served()
 
     def new_client(self, nodes):
@@ -69,9 +69,9 @@ class Trial:
 def begin(cluster):
     trials = []
 
-    def begin(url):
+    def begin(url, seconds=15):
         trials.append(Trial(cluster, url))
-        trials[-1].begin()
+        trials[-1].begin(seconds)
         return trials[-1]
 
     yield begin
@@ -121,22 +121,24 @@ def test_nothing_is_lost_in_crashes_and_a_fail_over(cluster, begin, record_prope
 
 
 def cut_off_standby_during_a_write(primary, standby):
-    """Ends the standby while the primary has a client's write that the standby lacks, and not only a heartbeat."""
-    is_of_client = f"{WAITING_COMMITS} and query ~ '{b'left-'.hex()}|{b'right-'.hex()}'"
+    """Ends the standby while it lacks a put of the ledger, whose loss no later put can hide."""
+    paths = "|".join(f"{TRUNK}-{number}/".encode().hex() for number in range(2))
+    # The keys are the first array of the statement.
+    has_put = f"{WAITING_COMMITS} and query ~ '^[^}}]*({paths})'"
     receiver = int(standby.sql("select pid from pg_stat_wal_receiver"))
     while True:
         os.kill(receiver, signal.SIGSTOP)
         wait_for_commits_in_flight(primary)
-        if primary.sql(is_of_client) != "0":
+        if primary.sql(has_put) != "0":
             return standby.crash()
         os.kill(receiver, signal.SIGCONT)
-        time.sleep(0.2)
+        time.sleep(0.05)
 
 
 def test_a_restart_without_the_standby_shows_nothing_that_a_fail_over_then_loses(cluster, begin, record_property):
     primary = cluster.postgres(track_activity_query_size="64kB")
     standby = primary.standby()
-    trial = begin(primary.url_with(standby))
+    trial = begin(primary.url_with(standby), seconds=90)
     cut_off_standby_during_a_write(primary, standby)
     primary.stop()
     primary.start()
