@@ -40,7 +40,7 @@ def test_positions_of_the_original_and_of_another_copy_are_refused(original):
     gateway = copy.cluster.server("gateway", variables=copy.variables)
     login = base64.b64encode(f"{copy.key.id}:{copy.key.secret}".encode()).decode()
     headers = {"Authorization": f"Basic {login}", "Last-Event-ID": lost["data"]["position"]}
-    with pytest.raises(HttpError, match="410.*restored from a backup"):
+    with pytest.raises(HttpError, match="410.*restored to an earlier state"):
         Connection(gateway.http).send("GET", "/api/v1/repositories/lake/events?until_now=true", headers=headers)
 
 
