@@ -10,6 +10,7 @@ import pytest
 from lakes import contents, fill
 
 import braid
+from braid._request_ids import new_request_id
 
 
 def in_child(work):
@@ -40,6 +41,16 @@ def test_children_work_while_threads_of_the_parent_make_calls(repository, main):
     for thread in threads:
         thread.join()
     assert len(contents(main)) == 11 and all(reads)
+
+
+def test_request_ids_count_up_and_a_child_has_its_own():
+    ids = [new_request_id() for _ in range(300)]
+    assert ids == sorted(set(ids))
+
+    def check_prefix():
+        assert not new_request_id().startswith(ids[0].rpartition("-")[0])
+
+    in_child(check_prefix)
 
 
 def test_a_stream_stays_with_the_parent(main):

@@ -10,6 +10,7 @@ pub(crate) mod owners;
 pub(crate) mod read_lease;
 pub(crate) mod request_results;
 pub(crate) mod reservations;
+pub(crate) mod shared_reads;
 pub(crate) mod tails;
 
 use std::borrow::Cow;
@@ -17,9 +18,10 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
+use braid_boxed::boxed;
 use braid_files::FileStore;
 use braid_gc::Partition;
-use braid_kv::{Kv, LanePool, Mode, Snapshot, Timestamp, Transaction};
+use braid_kv::{Kv, LanePool, Mode, Prefetch, Snapshot, Timestamp, Transaction};
 use braid_memory_budget::{Budget, CacheKind, budget};
 use braid_memory_cache::{AsyncCache, Cache, CacheBuilder};
 use braid_packs::{PackCache, Sizes};
@@ -104,8 +106,8 @@ pub struct Settings {
     /// Delay between dropping a staging token and destroying it. Must exceed the lifetime of any snapshot.
     pub destroy_delay: Duration,
     /// Delay between destroying a staging token's content and its fence. A writer that saw the token open
-    /// must still hit the fence, however late it is. Matches the time for which the key-value store keeps old
-    /// versions.
+    /// must still hit the fence, however late it is. At least the time for which the key-value store keeps old
+    /// versions, and that for which an upload can be linked.
     pub fence_delay: Duration,
     /// A dropped staging token with at most this many rows is deleted by a transaction. A larger one is destroyed as a range.
     pub small_token_rows: usize,
@@ -186,7 +188,7 @@ pub struct Settings {
     /// Time for which a process acknowledges writes after it found no take-over. It must be the same in an installation
     /// and in those restored from it.
     pub owner_lease: Duration,
-    /// Time for which readers of a remote store rely on a repository's row and on a commit not having expired. Deletion and expiry
+    /// Time for which readers of a remote store rely on the rows of a repository and a tag, and on a commit not having expired. Deletion and expiry
     /// wait for as long, so it must be the same in all processes of an installation. Zero turns both off.
     pub read_lease: Duration,
     /// Overrides the tree format, for tests with small ranges. `None` uses that of the repository's format
@@ -415,6 +417,16 @@ impl Context {
     /// Returns the latest snapshot of the store.
     pub(crate) async fn snapshot(&self) -> Result<Arc<dyn Snapshot>> {
         Ok(self.results.snapshot(self.parts.kv.snapshot().await?))
+    }
+
+    /// Returns the latest snapshot, with rows read ahead. On PostgreSQL, that is one statement.
+    #[boxed]
+    pub(crate) async fn snapshot_with(&self, rows: Prefetch) -> Result<Arc<dyn Snapshot>> {
+        if !self.parts.kv.is_remote() {
+            return self.snapshot().await;
+        }
+        let newest = self.parts.kv.snapshot_expecting(&self.results.predict_stored(&rows)).await?;
+        Ok(rows.snapshot(self.results.snapshot(newest)).await?)
     }
 
     /// Returns the `pinned` snapshot, or else the latest.

@@ -8,6 +8,7 @@ pub(crate) mod creator;
 pub(crate) mod expected;
 pub(crate) mod file_rules;
 pub(crate) mod import_source;
+pub(crate) mod local_result;
 pub(crate) mod pack_rows;
 pub(crate) mod path_set;
 pub(crate) mod progress;

@@ -29,11 +29,12 @@
 //! | `m` | upload in parts that is under way | [`upload`] |
 //! | `n` | storage namespace taken by a repository | [`repository`] |
 //! | `o` | what was set of a repository | [`setting`] |
-//! | `p` | change log of the staged entries of tokens that are gone | [`moved_change`] |
+//! | `p` | change log of tokens that are gone, from before data format 6 | [`moved_change`] |
 //! | `q` | stored result of a request | [`request`], [`generation`] |
 //! | `r` | repository | [`repository`] |
 //! | `s` | what is under a staging token: fence (`0`) and staged entries (`1`) | [`staged`] |
 //! | `s` | change log of the staged entries (`2`) | [`path_change`] |
+//! | `s` | notes that the uploads issued under a token were linked (`ff`) | [`upload::note`] |
 //! | `t` | tag | [`tag`] |
 //! | `u` | pull request | [`pulls::record`](crate::features::pulls::record) |
 //! | `w` | change log of a repository's refs | [`ref_change`] |

@@ -212,7 +212,7 @@ impl Client {
     }
 
     pub(crate) fn fresh_request_id(&self) -> RequestId {
-        self.shared.request_ids.next(&*self.shared.random)
+        self.shared.request_ids.next_single_use(&*self.shared.random)
     }
 
     pub(crate) fn clock(&self) -> &dyn Clock {

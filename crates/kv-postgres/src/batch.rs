@@ -69,7 +69,7 @@ pub(crate) struct Request<R> {
     pub(crate) began: Timestamp,
     /// It relies on keys that it was given.
     pub(crate) has_held: bool,
-    /// At most one [portion]. A request without any asks for a turn that is logged.
+    /// At most one [portion]. A request without any asks for a proof that all turns are durable.
     pub(crate) steps: Vec<Step>,
     pub(crate) reply: R,
 }
@@ -144,11 +144,17 @@ pub(crate) fn statement<R>(
     }
     // The function of version 1, with which an upgrade begins, has no more parameters.
     if history > 0 {
-        let must_log = batch.iter().any(|request| request.steps.is_empty());
-        push_text(&mut call.0, format_args!("{history},{must_log},"));
+        push_text(&mut call.0, format_args!("{history},"));
     }
     call.0.pop();
     call.0 + ")"
+}
+
+/// Returns the statement that confirms the turn of a batch. Holds acknowledge nothing, so they can rely on another's confirmation.
+pub(crate) fn confirmation<R>(schema: &str, batch: &[Request<R>]) -> String {
+    let is_hold =
+        |request: &Request<R>| request.steps.first().is_some_and(|step| step.action == Action::Hold);
+    format!("select {schema}.confirm({})", !batch.iter().all(is_hold))
 }
 
 /// Returns the statement for a portion of a [large transaction](crate::large).
@@ -163,13 +169,18 @@ pub(crate) fn portion_statement(
 }
 
 /// Reads the result of a batch; `None` if it is malformed.
-pub(crate) fn verdicts<R>(history: u64, batch: &[Request<R>], values: &Values) -> Option<Verdicts> {
+pub(crate) fn verdicts<R>(
+    history: u64,
+    batch: &[Request<R>],
+    values: &Values,
+    is_durable: bool,
+) -> Option<Verdicts> {
     let of_members = verdicts_of(batch.iter().map(|request| &request.steps[..]), values, values.number(2)?)?;
     let turn = Turn {
         history,
         newest: values.number(3)?.into(),
         written: values.number(5).unwrap_or(0),
-        is_durable: values.text(6) == Some("t"),
+        is_durable,
     };
     Some(Verdicts { turn, clock: values.number(4)?, of_members })
 }

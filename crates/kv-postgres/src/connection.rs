@@ -6,8 +6,9 @@ use crate::{
     uri::{PostgresUri, Server},
 };
 use braid_kv::KvError;
+use futures::TryStreamExt;
 use parking_lot::Mutex;
-use std::{future::poll_fn, sync::Arc, time::Duration};
+use std::{future::poll_fn, pin::pin, sync::Arc, time::Duration};
 use tokio::{task::AbortHandle, time::timeout};
 use tokio_postgres::{
     AsyncMessage, Client, Row, SimpleQueryMessage, SimpleQueryRow,
@@ -23,6 +24,12 @@ const ANSWER_TIMEOUT: Duration = Duration::from_secs(20);
 const WRITE_SETTINGS: &str = "set transaction isolation level read committed; set local synchronous_commit = on; \
     set local client_min_messages = warning; set local statement_timeout = 0; set local lock_timeout = '5s'; \
     set local array_nulls = on; ";
+
+/// The same settings for a turn, which does not wait for the disk, and for its confirmation. Each has only those that concern it.
+const TURN_SETTINGS: &str = "begin isolation level read committed; set local synchronous_commit = off; \
+    set local statement_timeout = 0; set local lock_timeout = '5s'; set local array_nulls = on; ";
+const CONFIRMATION_SETTINGS: &str = "; commit; set transaction isolation level read committed; set local synchronous_commit = on; \
+    set local client_min_messages = warning; set local statement_timeout = 0; set local lock_timeout = 0; ";
 
 /// Counts round trips, by `kind`.
 const STATEMENTS: &str = "braid_postgres_statements_total";
@@ -126,6 +133,26 @@ impl Connection {
         self.run(kind, &[WRITE_SETTINGS, statements].concat()).await
     }
 
+    /// Commits a turn and then its confirmation, in one message. Returns the row of each.
+    pub(crate) async fn take_turn(
+        &self,
+        turn: &str,
+        confirmation: &str,
+    ) -> Result<(Values, Values), Failure> {
+        let (statements, mut rows) =
+            ([TURN_SETTINGS, turn, CONFIRMATION_SETTINGS, confirmation].concat(), Vec::new());
+        match self.collect_rows("write", &statements, &mut rows).await {
+            // After the turn's row, a later confirmation may still show what it has written.
+            Err(failure) => {
+                Err(Failure { is_rolled_back: failure.is_rolled_back && rows.is_empty(), ..failure })
+            }
+            Ok(()) => {
+                let mut rows = rows.into_iter();
+                Ok((Values(rows.next()), Values(rows.next())))
+            }
+        }
+    }
+
     /// Begins a transaction of several messages. If this process is lost, the server ends it before the process's holds.
     pub(crate) async fn begin(&self) -> Result<(), Failure> {
         self.run(
@@ -138,16 +165,33 @@ impl Connection {
 
     /// Sends statements in one message, and returns the last row of their results.
     pub(crate) async fn run(&self, kind: &'static str, statements: &str) -> Result<Values, Failure> {
+        let mut rows = Vec::new();
+        self.collect_rows(kind, statements, &mut rows).await.map(|()| Values(rows.pop()))
+    }
+
+    /// Sends statements in one message. After a failure, `rows` has those that came before it.
+    async fn collect_rows(
+        &self,
+        kind: &'static str,
+        statements: &str,
+        rows: &mut Vec<SimpleQueryRow>,
+    ) -> Result<(), Failure> {
         self.warning.lock().take();
-        let messages = self.answer(kind, self.client.simple_query(statements)).await?;
+        let collect = async {
+            let mut messages = pin!(self.client.simple_query_raw(statements).await?);
+            while let Some(message) = messages.try_next().await? {
+                if let SimpleQueryMessage::Row(row) = message {
+                    rows.push(row);
+                }
+            }
+            Ok(())
+        };
+        self.answer(kind, collect).await?;
         // If someone cancels the wait for a synchronous standby, the server reports success, with only a warning.
-        if let Some(warning) = self.warning.lock().take() {
-            return Err(Failure::lost(format!("PostgreSQL at {} warned: {warning}", self.server)));
+        match self.warning.lock().take() {
+            Some(warning) => Err(Failure::lost(format!("PostgreSQL at {} warned: {warning}", self.server))),
+            None => Ok(()),
         }
-        Ok(Values(messages.into_iter().rev().find_map(|message| match message {
-            SimpleQueryMessage::Row(row) => Some(row),
-            _ => None,
-        })))
     }
 
     async fn answer<T>(

@@ -204,6 +204,11 @@ impl Database {
         *self.known.lock()
     }
 
+    /// Returns whether the schema is still version 1, which has no histories.
+    pub(crate) fn is_outdated(&self) -> bool {
+        self.known().history.began == 0
+    }
+
     /// Records a turn that the database has reported after `age` began. A late answer from an earlier history counts for nothing.
     pub(crate) fn note(&self, turn: Turn, age: Age) -> Result<(), Failure> {
         let mut known = self.known.lock();
@@ -228,7 +233,7 @@ impl Database {
         let begun = Instant::now();
         loop {
             // Another process may replace the functions of version 1 during the statement.
-            let is_outdated = self.known().history.began == 0;
+            let is_outdated = self.is_outdated();
             let read = self.with_connection(async |connection| {
                 let (before, age) = (self.known(), self.ages.young());
                 let mut rows = connection.read(kind, statement, parameters).await?;

@@ -163,7 +163,8 @@ pub(crate) async fn find(
            h.origin = o.name and exists (select from {schema}.this_run where history = h.began and is_confirmed) \
          from {schema}.newest n join {schema}.history h on h.began = n.history, {schema}.origin() o \
          where (select count(*) from pg_constraint where contype = 'p' \
-           and conrelid in ('{schema}.base'::regclass, '{schema}.version'::regclass, '{schema}.turn'::regclass)) = 3"
+           and conrelid in ('{schema}.base'::regclass, '{schema}.version'::regclass, '{schema}.turn'::regclass, \
+             '{schema}.confirmation'::regclass)) = 4"
     );
     let rows = connection
         .read("upkeep", &statement, &[(&known.cast_signed(), Type::INT8)])

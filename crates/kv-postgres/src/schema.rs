@@ -73,7 +73,7 @@ pub(crate) async fn migrate(database: &Database) -> Result<(), KvError> {
 /// Runs statements in a writer's turn, unless another process has raised the schema.
 async fn change_version_1(database: &Database, statements: &str) -> Result<(), KvError> {
     let connection = database.connect().await?.waiting_up_to(MIGRATION_TIME);
-    if database.known().history.began > 0 {
+    if !database.is_outdated() {
         return Ok(());
     }
     let statements = format!("select @.take_turn(); {statements}").replace('@', &database.schema);
@@ -81,7 +81,7 @@ async fn change_version_1(database: &Database, statements: &str) -> Result<(), K
     database.follow(&connection).await?;
     database.drop_connections();
     match changed {
-        Err(Failure { error, .. }) if database.known().history.began == 0 => {
+        Err(Failure { error, .. }) if database.is_outdated() => {
             let what = format!("cannot change the tables in the schema '{}'", database.uri.schema);
             Err(match error {
                 KvError::Unavailable { cause } => KvError::Unavailable {

@@ -7,7 +7,9 @@ use crate::{
     upkeep,
 };
 use braid_boxed::boxed;
-use braid_kv::{KeyRange, KvError, KvRead, ScanOptions, Snapshot, Timestamp, backend::Age};
+use braid_kv::{
+    Fetched, KeyRange, KvError, KvRead, Prefetch, ScanOptions, Snapshot, Timestamp, backend::Age,
+};
 use bytes::Bytes;
 use std::{sync::Arc, time::Duration};
 use tokio::{sync::Mutex, time::Instant};
@@ -72,6 +74,13 @@ impl KvRead for PostgresSnapshot {
         let scan = tokio::spawn(scan(Arc::clone(&self.database), self.timestamp, range.clone(), options));
         let pairs = scan.await.unwrap_or(Err(KvError::Closed))?;
         self.check().await.map(|()| pairs)
+    }
+
+    async fn fetch(&self, rows: &Prefetch) -> Result<Fetched, KvError> {
+        match self.reads.fetch_at(self.timestamp, rows).await? {
+            Some(fetched) => self.check().await.map(|()| fetched),
+            None => rows.fetch_apart(self).await,
+        }
     }
 }
 

@@ -12,7 +12,7 @@ use crate::{
 };
 use braid_boxed::boxed;
 use braid_kv::{
-    KeyRange, Kv, KvError, Mode, Snapshot, Timestamp, Transaction,
+    KeyRange, Kv, KvError, Mode, Prefetch, Snapshot, Timestamp, Transaction,
     backend::{Ages, BufferedTransaction, Engine, LOGICAL_BITS, LockTable, SteadyClock},
 };
 use braid_types::{Clock, Random};
@@ -100,7 +100,7 @@ impl Postgres {
 
     /// Returns whether the schema is that of release 0.6. Such a store can be read, and takes small transactions.
     pub fn is_outdated(&self) -> bool {
-        self.store.database.known().history.began == 0
+        self.store.database.is_outdated()
     }
 
     /// Fails if [`raise_schema`](Self::raise_schema) would have to wait or be refused now. Older servers can go on.
@@ -115,7 +115,7 @@ impl Postgres {
         if self.is_outdated() {
             schema::migrate(&self.store.database).await?;
             // This opens the first history. A transaction that began before would be too late.
-            self.store.writer.log_turn().await?;
+            self.store.writer.confirm_turn().await?;
         }
         Ok(())
     }
@@ -158,15 +158,24 @@ impl Store {
         })
     }
 
-    /// After an outage or a jump of the clock, the next heartbeat would make a state expire that has only just been read.
     pub(crate) async fn newest(&self) -> Result<Arc<dyn Snapshot>, KvError> {
-        let head = self.reads.head().await?;
+        self.newest_with(&Prefetch::default()).await
+    }
+
+    /// Returns the newest state. It has the rows in memory if one statement can read them.
+    async fn newest_with(&self, rows: &Prefetch) -> Result<Arc<dyn Snapshot>, KvError> {
+        let (head, fetched) = self.reads.fetch_newest(rows).await?;
+        // After an outage or a jump of the clock, the next heartbeat would make a state expire that has only just been read.
         if head.lag > LONGEST_LAG
             && let Some((newest, age)) = Box::pin(self.writer.advance_time()).await
         {
             return Ok(self.at(newest, Lifetime::Limited(age)));
         }
-        Ok(self.at(head.newest, Lifetime::Limited(head.age)))
+        let state = self.at(head.newest, Lifetime::Limited(head.age));
+        Ok(match fetched {
+            Some(fetched) => rows.serve(fetched, state),
+            None => state,
+        })
     }
 }
 
@@ -174,6 +183,10 @@ impl Store {
 impl Kv for Postgres {
     async fn snapshot(&self) -> Result<Arc<dyn Snapshot>, KvError> {
         self.store.newest().await
+    }
+
+    async fn snapshot_expecting(&self, rows: &Prefetch) -> Result<Arc<dyn Snapshot>, KvError> {
+        self.store.newest_with(rows).await
     }
 
     async fn snapshot_at(&self, timestamp: Timestamp) -> Result<Arc<dyn Snapshot>, KvError> {
@@ -193,9 +206,13 @@ impl Kv for Postgres {
     }
 
     async fn begin(&self, mode: Mode) -> Result<Box<dyn Transaction>, KvError> {
+        self.begin_expecting(mode, &Prefetch::default()).await
+    }
+
+    async fn begin_expecting(&self, mode: Mode, rows: &Prefetch) -> Result<Box<dyn Transaction>, KvError> {
         let (store, limit) = (&self.store, self.store.settings.limits.transactions);
         let slot = Arc::clone(&store.slots).try_acquire_owned().map_err(|_| KvError::Busy { limit })?;
-        let state = store.newest().await?;
+        let state = store.newest_with(rows).await?;
         let owner = store.next_owner.fetch_add(1, Ordering::Relaxed);
         let open = Open::new(store.writer.clone(), owner, state.timestamp(), slot);
         Ok(Box::new(BufferedTransaction::new(Arc::clone(store), mode, state, store.locks.owner(), open)))

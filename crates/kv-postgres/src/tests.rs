@@ -1,11 +1,12 @@
 //! Tests on the real PostgreSQL in `BRAID_TEST_POSTGRES`, each in a schema of its own. `make test-postgres-port` starts one.
 
+mod confirmations;
 mod history;
 mod open_snapshot;
 
 use crate::{Postgres, PostgresSettings, PostgresUri, connection::Connection};
 use braid_kv::{
-    Conflict, ConflictReason, KeyRange, Kv, KvError, Limits, Mode, Outcome, ScanOptions, Timestamp,
+    Conflict, ConflictReason, KeyRange, Kv, KvError, Limits, Mode, Outcome, Prefetch, ScanOptions, Timestamp,
     Transaction,
     conformance::{self, Subject},
 };
@@ -42,7 +43,8 @@ impl Place {
     async fn pass(&self, minutes: u64) {
         self.sql(&format!(
             "select @.wait_for_turn(); \
-             insert into @.turn select ts + ({minutes} * 60000::int8 << 18), written, floor, history from @.newest"
+             insert into @.turn select ts + ({minutes} * 60000::int8 << 18), written, floor, history from @.newest; \
+             select @.confirm(true)"
         ))
         .await;
     }
@@ -141,6 +143,10 @@ async fn long_keys_are_read_scanned_and_destroyed_as_in_a_map() {
             }
             expected.truncate(options.limit);
             assert!(snapshot.scan(&range, options).await.unwrap() == expected, "round {round}");
+            if !options.reverse {
+                let rows = Prefetch::default().scans([(range.clone(), options.limit)]);
+                assert!(snapshot.fetch(&rows).await.unwrap().pages == [expected], "round {round}");
+            }
             assert_eq!(snapshot.get(&range.start).await.unwrap(), model.get(&range.start).cloned());
         }
     }
@@ -223,7 +229,10 @@ async fn old_versions_go_unless_a_held_snapshot_needs_them() {
     kv.collect_garbage().await.unwrap();
     assert_eq!(rows().await, Some(1));
     assert_eq!(place.sql("select count(*) from @.hold").await, Some(0));
-    assert!(place.sql("select count(*) from @.turn").await < Some(5));
+    assert!(
+        place.sql("select (select count(*) from @.turn) + (select count(*) from @.confirmation)").await
+            < Some(10)
+    );
     assert_eq!(kv.snapshot().await.unwrap().get(b"a").await, Ok(Some("3".into())));
     let expired = KvError::SnapshotExpired { timestamp: held.timestamp() };
     assert_eq!(held.get(b"a").await, Err(expired.clone()));

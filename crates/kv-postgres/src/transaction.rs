@@ -121,7 +121,7 @@ impl Engine for Store {
     async fn confirm_durable(&self) -> Result<(), KvError> {
         let known = self.database.known();
         known.check()?;
-        if known.is_durable(known.written) { Ok(()) } else { self.writer.log_turn().await.map(drop) }
+        if known.is_durable(known.written) { Ok(()) } else { self.writer.confirm_turn().await.map(drop) }
     }
 
     async fn commit(&self, writes: Writes, owner: Owner, open: Open) -> Outcome {

@@ -39,7 +39,7 @@ pub(crate) async fn collect_garbage(database: &Database, retention: Duration) ->
         let Some((timestamp, key)) = reached.number(0).zip(reached.text(1)) else { break };
         last = format!("{timestamp}, {}", literal(key));
     }
-    for (table, end) in [("mark", floor), ("hold", floor), ("turn", newest)] {
+    for (table, end) in [("mark", floor), ("hold", floor), ("turn", newest), ("confirmation", newest)] {
         delete_before(database, table, end).await?;
     }
     Ok(())

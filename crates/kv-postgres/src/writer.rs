@@ -3,7 +3,7 @@
 
 use crate::{
     batch::{self, Request, Verdict},
-    connection::Connection,
+    connection::{Connection, Values},
     database::Database,
     failure::Failure,
     reads::malformed,
@@ -75,6 +75,7 @@ impl Writer {
             database,
             shared: Arc::clone(&shared),
             connection: Some(connection),
+            is_connection_new: true,
             queue: VecDeque::new(),
             released: Vec::new(),
             next_heartbeat: now,
@@ -97,11 +98,11 @@ impl Writer {
         if since.elapsed() >= HEARTBEAT {
             return None;
         }
-        timeout_at(since + HEARTBEAT, self.log_turn()).await.ok()?.ok()
+        timeout_at(since + HEARTBEAT, self.confirm_turn()).await.ok()?.ok()
     }
 
-    /// Takes a turn that waits for the disk and the standby, and returns its state.
-    pub(crate) async fn log_turn(&self) -> Result<(Timestamp, Age), KvError> {
+    /// Takes a turn, waits until it is durable, and returns its state.
+    pub(crate) async fn confirm_turn(&self) -> Result<(Timestamp, Age), KvError> {
         let (answer, answered) = oneshot::channel();
         self.submit(Request {
             owner: 0,
@@ -155,6 +156,7 @@ struct Task {
     database: Arc<Database>,
     shared: Arc<Shared>,
     connection: Option<Connection>,
+    is_connection_new: bool,
     queue: VecDeque<Request<Reply>>,
     released: Vec<i64>,
     next_heartbeat: Instant,
@@ -213,12 +215,14 @@ impl Task {
         let (batch, alive) = (batch::take(&mut self.queue), self.heartbeat());
         let (history, age) = (self.database.known().history.began, self.database.ages.young());
         let statement = batch::statement(&self.database.schema, history, &batch, &released, alive.as_deref());
-        let written = connection.write("write", &statement).await.and_then(|values| {
-            let verdicts = batch::verdicts(history, &batch, &values)
-                .ok_or_else(|| Failure { error: malformed(), is_rolled_back: false })?;
-            self.database.ages.note_time(verdicts.clock);
-            self.database.note(verdicts.turn, age).map(|()| verdicts)
-        });
+        let written = self.take_turn(&connection, history, &statement, &batch).await.and_then(
+            |(values, is_durable)| {
+                let verdicts = batch::verdicts(history, &batch, &values, is_durable)
+                    .ok_or_else(|| Failure { error: malformed(), is_rolled_back: false })?;
+                self.database.ages.note_time(verdicts.clock);
+                self.database.note(verdicts.turn, age).map(|()| verdicts)
+            },
+        );
         match written {
             Ok(verdicts) => {
                 self.connection = Some(connection);
@@ -241,13 +245,34 @@ impl Task {
         }
     }
 
+    /// Returns the row of a batch, and whether this process has a proof that it is durable.
+    async fn take_turn(
+        &self,
+        connection: &Connection,
+        history: u64,
+        statement: &str,
+        batch: &[Request<Reply>],
+    ) -> Result<(Values, bool), Failure> {
+        // In version 1 of the schema, the turn itself waits for the disk.
+        if history == 0 {
+            return Ok((connection.write("write", statement).await?, false));
+        }
+        let confirmation = batch::confirmation(&self.database.schema, batch);
+        let (values, confirmed) = connection.take_turn(statement, &confirmation).await?;
+        Ok((values, confirmed.text(0) == Some("t")))
+    }
+
     /// Takes the connection, or opens another. A server may have changed its settings, or be another one.
     async fn connected(&mut self) -> Result<Connection, KvError> {
         let (connection, is_new) = match self.connection.take().filter(|connection| !connection.is_closed()) {
-            Some(connection) => (connection, false),
+            Some(connection) => (connection, std::mem::take(&mut self.is_connection_new)),
             None => (self.database.connect().await?, true),
         };
         self.database.open_history(&connection).await?;
+        if is_new && !self.database.is_outdated() {
+            let statement = format!("select {}.wait_for_confirmations()", self.database.schema);
+            connection.write("upkeep", &statement).await.map_err(|failure| failure.error)?;
+        }
         if is_new || self.next_settings <= Instant::now() {
             let found = schema::warnings(&connection).await.map_err(|failure| failure.error)?;
             self.next_settings = Instant::now() + SETTINGS_INTERVAL;

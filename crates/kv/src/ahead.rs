@@ -13,11 +13,22 @@ use std::{collections::HashMap, ops::Deref, sync::Arc, time::Duration};
 type Rows = Vec<(Bytes, Bytes)>;
 
 /// What to prefetch.
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 #[must_use]
 pub struct Prefetch {
-    keys: Vec<Bytes>,
-    scans: Vec<(KeyRange, usize)>,
+    /// The keys to look up.
+    pub keys: Vec<Bytes>,
+    /// The ranges to scan, each with its limit.
+    pub scans: Vec<(KeyRange, usize)>,
+}
+
+/// The rows of a [`Prefetch`], in its order.
+#[derive(Debug, Default, PartialEq, Eq)]
+pub struct Fetched {
+    /// The value of each key.
+    pub values: Vec<Option<Bytes>>,
+    /// The first rows of each range.
+    pub pages: Vec<Rows>,
 }
 
 impl Prefetch {
@@ -44,8 +55,13 @@ impl Prefetch {
         if !inner.is_remote() {
             return Ok(inner);
         }
-        let known = self.read(inner.get_many(&self.keys), |range, first| inner.scan(range, first)).await?;
-        Ok(Arc::new(Ahead { inner, known }))
+        let fetched = inner.fetch(&self).await?;
+        Ok(self.serve(fetched, inner))
+    }
+
+    /// Returns the snapshot, with the rows that were `fetched` from its state.
+    pub fn serve(&self, fetched: Fetched, inner: Arc<dyn Snapshot>) -> Arc<dyn Snapshot> {
+        Arc::new(Ahead { inner, known: Known::new(self, fetched) })
     }
 
     /// Returns the transaction, with the rows read.
@@ -54,7 +70,7 @@ impl Prefetch {
         if !inner.is_remote() {
             return Ok(inner);
         }
-        let known = self.read(inner.get_many(&self.keys), |range, first| inner.scan(range, first)).await?;
+        let known = Known::new(&self, inner.fetch(&self).await?);
         Ok(Box::new(Ahead { inner, known }))
     }
 
@@ -65,26 +81,21 @@ impl Prefetch {
         inner: Arc<dyn Snapshot>,
         mut txn: Box<dyn Transaction>,
     ) -> Result<(Arc<dyn Snapshot>, Box<dyn Transaction>), KvError> {
-        let known = self.read(inner.get_many(&self.keys), |range, first| inner.scan(range, first)).await?;
+        let known = Known::new(&self, inner.fetch(&self).await?);
         if txn.timestamp() == inner.timestamp() {
             txn = Box::new(Ahead { inner: txn, known: known.clone() });
         }
         Ok((Arc::new(Ahead { inner, known }), txn))
     }
 
-    async fn read<'a, S: Future<Output = Result<Rows, KvError>>>(
-        &'a self,
-        values: impl Future<Output = Result<Vec<Option<Bytes>>, KvError>>,
-        scan: impl Fn(&'a KeyRange, ScanOptions) -> S,
-    ) -> Result<Known, KvError> {
+    /// Reads the keys and each range by concurrent calls.
+    pub async fn fetch_apart<R: KvRead + ?Sized>(&self, reader: &R) -> Result<Fetched, KvError> {
         let mut pages = Vec::with_capacity(self.scans.len());
         for (range, limit) in &self.scans {
-            pages.push(scan(range, ScanOptions::first(*limit)));
+            pages.push(reader.scan(range, ScanOptions::first(*limit)));
         }
-        let (values, pages) = try_join(values, try_join_all(pages)).await?;
-        let ranges =
-            self.scans.iter().zip(pages).map(|((range, limit), rows)| Covered::new(range, *limit, rows));
-        Ok(Known { values: self.keys.iter().cloned().zip(values).collect(), ranges: ranges.collect() })
+        let (values, pages) = try_join(reader.get_many(&self.keys), try_join_all(pages)).await?;
+        Ok(Fetched { values, pages })
     }
 }
 
@@ -131,6 +142,12 @@ struct Known {
 }
 
 impl Known {
+    fn new(asked: &Prefetch, Fetched { values, pages }: Fetched) -> Self {
+        let ranges =
+            asked.scans.iter().zip(pages).map(|((range, limit), rows)| Covered::new(range, *limit, rows));
+        Self { values: asked.keys.iter().cloned().zip(values).collect(), ranges: ranges.collect() }
+    }
+
     fn get(&self, key: &[u8]) -> Option<Option<Bytes>> {
         self.values.get(key).cloned().or_else(|| self.ranges.iter().find_map(|covered| covered.get(key)))
     }

@@ -42,6 +42,7 @@ macro_rules! with_conformance_tests {
             reads::many_keys_are_read_in_their_order
             reads::scans_keep_range_limit_and_order
             reads::scans_of_nothing_are_empty
+            reads::expected_rows_are_those_of_the_chosen_state
             reads::a_transaction_sees_its_own_writes
             reads::a_transaction_reads_one_state
             reads::a_lock_changes_nothing_that_is_read

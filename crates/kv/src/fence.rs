@@ -18,12 +18,12 @@ mod lanes;
 mod stripe;
 
 pub use lanes::{LaneGuard, LanePool};
+pub use stripe::Stripe;
 
 use crate::{KeyRange, KvError, ScanOptions, Snapshot, Transaction};
 use braid_boxed::boxed;
 use bytes::{BufMut, Bytes, BytesMut};
 use std::time::Duration;
-use stripe::Stripe;
 
 /// A fence, whose stripes have the keys `prefix | lane as u16, big endian`. It has no other state and need
 /// not be created: a missing stripe is open and has assigned no number.
@@ -40,6 +40,8 @@ pub struct Pass {
     pub lane: u16,
     /// The lane's number for this transaction; the first of them when several were taken.
     pub number: u64,
+    /// Whether the lane is [watched](Stripe::is_watched).
+    pub is_watched: bool,
 }
 
 /// Failure to pass a fence.
@@ -112,12 +114,20 @@ impl Fence {
     ) -> Result<Pass, FenceError> {
         assert!(lane < self.lanes, "the fence has {} lanes, not a lane {lane}", self.lanes);
         let key = self.key(lane);
-        let stripe = decode(&key, txn.get(&key).await?)?;
+        let stripe = Stripe::read(&key, txn.get(&key).await?)?;
         if stripe.sealed {
             return Err(FenceError::Sealed);
         }
         txn.put(key, Stripe { next: stripe.next + count, ..stripe }.encode());
-        Ok(Pass { lane, number: stripe.next })
+        Ok(Pass { lane, number: stripe.next, is_watched: stripe.is_watched })
+    }
+
+    /// Marks the lane of a shared pass as [watched](Stripe::is_watched). The pass has taken `count` numbers.
+    pub fn watch(&self, txn: &mut dyn Transaction, pass: Pass, count: u64) {
+        txn.put(
+            self.key(pass.lane),
+            Stripe { sealed: false, is_watched: true, next: pass.number + count }.encode(),
+        );
     }
 
     /// Returns the count of numbers assigned by all lanes as of `snapshot`.
@@ -138,7 +148,7 @@ impl Fence {
         let stripes = snapshot.scan(&self.range(), ScanOptions::first(usize::from(u16::MAX))).await?;
         let lane = |(key, value): (Bytes, Bytes)| {
             let lane = key.last_chunk().map_or(0, |lane| u16::from_be_bytes(*lane));
-            Ok((lane, decode(&key, Some(value))?.next))
+            Ok((lane, Stripe::read(&key, Some(value))?.next))
         };
         stripes.into_iter().map(lane).collect()
     }
@@ -173,7 +183,7 @@ impl Fence {
     }
 
     fn held(&self, keys: &[Bytes], values: Vec<Option<Bytes>>) -> Result<Held, FenceError> {
-        let stripes = keys.iter().zip(values).map(|(key, value)| decode(key, value));
+        let stripes = keys.iter().zip(values).map(|(key, value)| Stripe::read(key, value));
         Ok(Held { fence: self.clone(), stripes: stripes.collect::<Result<_, _>>()?, advanced: Vec::new() })
     }
 }
@@ -214,7 +224,7 @@ impl Held {
         let number = stripe.next;
         stripe.next += count;
         self.advanced.push(lane);
-        Pass { lane, number }
+        Pass { lane, number, is_watched: stripe.is_watched }
     }
 
     /// Seals the fence permanently.
@@ -233,12 +243,5 @@ impl Held {
                 false => txn.lock(self.fence.key(lane)),
             }
         }
-    }
-}
-
-fn decode(key: &Bytes, value: Option<Bytes>) -> Result<Stripe, FenceError> {
-    match value {
-        None => Ok(Stripe::default()),
-        Some(value) => Stripe::decode(&value).ok_or_else(|| FenceError::Unreadable { key: key.clone() }),
     }
 }

@@ -29,10 +29,10 @@ pub mod backend {
     pub use crate::writes::{Change, Write, Writes};
 }
 
-pub use ahead::Prefetch;
+pub use ahead::{Fetched, Prefetch};
 pub use embedded::{Embedded, EmbeddedSettings};
 pub use error::{ErrorKind, KvError, Measure};
-pub use fence::{Fence, FenceError, Held, LaneGuard, LanePool, Pass};
+pub use fence::{Fence, FenceError, Held, LaneGuard, LanePool, Pass, Stripe};
 pub use key::KeyRange;
 #[cfg(any(test, feature = "testing"))]
 pub use memory::{Memory, MemorySettings};

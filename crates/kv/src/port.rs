@@ -16,7 +16,7 @@
 //! 6. **Pessimistic locks exclude.** While a transaction holds a key for update, no other one commits a write or a lock
 //!    of that key: it waits, or conflicts.
 
-use crate::{KeyRange, KvError};
+use crate::{Fetched, KeyRange, KvError, Prefetch};
 use braid_boxed::boxed;
 use braid_types::Clock;
 use bytes::Bytes;
@@ -90,6 +90,13 @@ pub trait Kv: Send + Sync + 'static {
     /// Returns the newest state, which includes every commit acknowledged before the call.
     async fn snapshot(&self) -> Result<Arc<dyn Snapshot>, KvError>;
 
+    /// As [`snapshot`](Kv::snapshot), for a caller that will read these rows. A store that can read them in the round trip which
+    /// chooses the state does so, and then serves them from memory.
+    async fn snapshot_expecting(&self, rows: &Prefetch) -> Result<Arc<dyn Snapshot>, KvError> {
+        let _ = rows;
+        self.snapshot().await
+    }
+
     /// Returns the state at an earlier [`KvRead::timestamp`] while it is [pinned](Snapshot::pin) and not
     /// older than [`max_snapshot_age`](Kv::max_snapshot_age); afterwards [`KvError::SnapshotExpired`].
     async fn snapshot_at(&self, timestamp: Timestamp) -> Result<Arc<dyn Snapshot>, KvError>;
@@ -103,6 +110,12 @@ pub trait Kv: Send + Sync + 'static {
 
     /// Begins a transaction on the newest state.
     async fn begin(&self, mode: Mode) -> Result<Box<dyn Transaction>, KvError>;
+
+    /// As [`begin`](Kv::begin), with the rows of [`snapshot_expecting`](Kv::snapshot_expecting).
+    async fn begin_expecting(&self, mode: Mode, rows: &Prefetch) -> Result<Box<dyn Transaction>, KvError> {
+        let _ = rows;
+        self.begin(mode).await
+    }
 
     /// Returns once every state that this process has read is durable. Whoever answers a write by what it has read, and not by a
     /// commit of its own, must call this first. A store that shows only durable states returns at once.
@@ -199,6 +212,11 @@ pub trait KvRead: Send + Sync {
 
     /// Returns the keys and values of a range, in order.
     async fn scan(&self, range: &KeyRange, options: ScanOptions) -> Result<Vec<(Bytes, Bytes)>, KvError>;
+
+    /// Reads keys and ranges together, in one request if the store has such.
+    async fn fetch(&self, rows: &Prefetch) -> Result<Fetched, KvError> {
+        rows.fetch_apart(self).await
+    }
 }
 
 /// One state of the store; it never changes.

@@ -6,6 +6,9 @@ use parking_lot::Mutex;
 /// Number of consecutive ids that share a random prefix.
 const ROW: u16 = 4096;
 
+/// An id that begins with this promises that no other request of its user has it.
+const SINGLE_USE: &str = "once-";
+
 /// Generates request ids in runs that share a random prefix. A store's records of one client's requests are
 /// then adjacent, which is cheaper to write, while those of different clients are spread out.
 #[derive(Debug, Default)]
@@ -28,6 +31,16 @@ impl RequestIds {
         let id = format!("{}-{:04x}", row.beginning, row.next);
         row.next += 1;
         RequestId::new(id).expect("a request id may be that long")
+    }
+
+    /// Returns a unique id that tells the server so, which then needs no row to notice a second use.
+    pub fn next_single_use(&self, random: &dyn Random) -> RequestId {
+        RequestId::new(format!("{SINGLE_USE}{}", self.next(random))).expect("a request id may be that long")
+    }
+
+    /// Returns whether an id promises that no other request has it.
+    pub fn is_single_use(id: &RequestId) -> bool {
+        id.as_str().starts_with(SINGLE_USE)
     }
 }
 

@@ -25,6 +25,7 @@ use crate::first_start::{self, Start};
 use crate::folder_claim;
 use crate::forwarding;
 use crate::http::{self, Addresses, Ports};
+use crate::kv_uri::KvUri;
 use crate::local_cluster::LocalCluster;
 use crate::metrics;
 use crate::readiness::Readiness;
@@ -400,6 +401,9 @@ async fn set_script_endpoints(config: &mut ServerConfig) {
 /// Processes of different releases wait out each other's leases, so this must not change.
 const READ_LEASE: Duration = Duration::from_millis(500);
 
+/// On PostgreSQL, a transaction that deletes a row writes many times as much log as a range that is destroyed, which needs one more commit.
+const SMALL_TOKEN_ROWS_ON_POSTGRES: usize = 12;
+
 pub(crate) fn settings(config: &ServerConfig) -> Settings {
     let mut defaults = braid_metadata::CatalogSettings::default();
     if std::env::var_os("BRAID_TEST_TINY_TREES").is_some_and(|value| value == "1") {
@@ -432,6 +436,10 @@ pub(crate) fn settings(config: &ServerConfig) -> Settings {
                 .then(|| config.storage.default_prefix().to_string()),
             read_lease: READ_LEASE,
             fence_delay: config.mvcc_retention.unwrap_or(defaults.fence_delay),
+            small_token_rows: match config.kv {
+                KvConfig::Cluster(KvUri::Postgres(_)) => SMALL_TOKEN_ROWS_ON_POSTGRES,
+                _ => defaults.small_token_rows,
+            },
             ..defaults
         },
         ..Settings::default()

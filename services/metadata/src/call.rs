@@ -13,12 +13,12 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use braid_auth::{Freshness, Principal};
-use braid_catalog::{RequestContext, resolving_for};
+use braid_catalog::{IdUse, LocalResult, RequestContext, resolving_for};
 use braid_policy::{OwnedPermission, Permission};
 use braid_shares::{Slot, Tenant};
 use braid_types::{Error, RepositoryName, RequestId};
 use braid_wire::rpc::{Kind, Properties, TimeLimit};
-use braid_wire::{Call as Effect, Retries, RetryPolicy};
+use braid_wire::{Call as Effect, RequestIds, Retries, RetryPolicy};
 use futures::future::BoxFuture;
 use futures::{FutureExt, Stream, StreamExt, TryFutureExt};
 use parking_lot::Mutex;
@@ -402,11 +402,16 @@ impl Service {
 
     /// Returns the author of a write, with this request id or a new one.
     pub(crate) fn request_context(&self, caller: &Caller, id: Option<RequestId>) -> RequestContext {
+        let id_use = match &id {
+            Some(id) => RequestIds::is_single_use(id).then_some(IdUse::OneRequest),
+            None => Some(IdUse::ThisProcess(LocalResult::default())),
+        };
         let request = id.unwrap_or_else(|| self.request_ids.next(&*self.random));
         RequestContext {
             principal: caller.principal.user.clone(),
             request,
             user_id: user_id(&caller.principal),
+            id_use,
         }
     }
 

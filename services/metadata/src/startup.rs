@@ -113,10 +113,12 @@ impl Metadata {
             };
             let clock_namespace = (!settings.has_local_storage()).then(|| default_prefix.to_string());
             let upload_grace = settings.catalog.upload_grace.max(settings.intent_ttl);
+            let fence_delay = settings.catalog.fence_delay.max(settings.intent_ttl);
             let catalog = Catalog::new(
                 components,
                 braid_catalog::Settings {
                     upload_grace,
+                    fence_delay,
                     backup_place: backup_place(&settings),
                     owner_location: clock_namespace
                         .clone()

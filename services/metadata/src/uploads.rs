@@ -19,7 +19,8 @@ use braid_catalog::{
 use braid_objects::{ObjectError, ObjectMeta, PresignPutOptions, Presigned};
 use braid_types::integrity::is_etag_of;
 use braid_types::{
-    BranchName, ChecksumSource, Code, Entry, Error, ObjectPath, RepositoryName, Time, inline, limits,
+    BranchName, ChecksumSource, Code, Entry, Error, ObjectPath, RepositoryName, StagingToken, Time, inline,
+    limits,
 };
 use braid_wire::{Link, LinkUpload, Object, Upload, UploadTarget};
 use bytes::Bytes;
@@ -54,6 +55,7 @@ pub(crate) struct Checked {
     data: Data,
     /// The end of the intent's life. Inline data has none: to send it again is a new write.
     expires: Option<Time>,
+    issued_under: Option<StagingToken>,
     checksums: Bytes,
 }
 
@@ -80,8 +82,8 @@ impl Service {
         }
         let is_bare = route == Route::BareUrl;
         let setting = async { Ok::<_, Error>(is_bare && self.wants_write_once(repository).await?) };
-        let (record, setting) = join(self.catalog.check_upload(repository, branch), setting).await;
-        let record = record?;
+        let (record, setting) = join(self.catalog.check_upload_to_layer(repository, branch), setting).await;
+        let (record, token) = record?;
         let namespace = self.namespaces.open(&record.storage_namespace)?;
         let (setting, can_replace) = (setting?, is_bare && !namespace.store.abilities().urls_only_create);
         let write_once = can_replace && (setting || !self.etags_are_md5(&record, &namespace).await?);
@@ -89,7 +91,9 @@ impl Service {
         for target in targets {
             uploads.push(match accepts_inline && is_inline(&record, &target) {
                 true => self.inline_upload(target.path),
-                false => self.new_upload(&record, branch, &namespace, target, route, write_once).await?,
+                false => {
+                    self.new_upload(&record, (branch, token), &namespace, target, route, write_once).await?
+                }
             });
         }
         Ok(uploads)
@@ -98,7 +102,7 @@ impl Service {
     async fn new_upload(
         &self,
         repository: &RepositoryRecord,
-        branch: &BranchName,
+        (branch, token): (&BranchName, StagingToken),
         namespace: &Namespace,
         target: UploadTarget,
         route: Route,
@@ -113,8 +117,11 @@ impl Service {
             (self.presign(namespace, &address, &target, route).await?, None)
         };
         let physical_address = whole_address(&repository.storage_namespace, &address);
-        let intent =
-            self.intents.sign(&Intent { upload, ..self.new_intent(repository, branch, &target, address) });
+        let intent = self.intents.sign(&Intent {
+            upload,
+            token: Some(token),
+            ..self.new_intent(repository, branch, &target, address)
+        });
         Ok(Upload {
             path: target.path,
             physical_address,
@@ -138,6 +145,7 @@ impl Service {
             content_type: target.content_type.clone(),
             expires: self.clock.now().plus(self.settings.intent_ttl).whole_seconds(),
             upload: None,
+            token: None,
         }
     }
 
@@ -307,15 +315,15 @@ impl Service {
         unsigned: Option<&Intent>,
     ) -> Result<Checked, Error> {
         check_new_path(&link.path)?;
-        let (address, data, expires) = match inline::data(&link.intent) {
+        let (address, data, expires, issued_under) = match inline::data(&link.intent) {
             Some(data) => {
                 check_inline(repository, &link, &data)?;
-                (link.intent.clone(), Data::Inline(self.clock.now().whole_seconds()), None)
+                (link.intent.clone(), Data::Inline(self.clock.now().whole_seconds()), None, None)
             }
             None => self.check_intent(repository, branch, &link, unsigned)?,
         };
         condition(&link)?;
-        let checked = Checked { link, address, data, expires, checksums: Bytes::new() };
+        let checked = Checked { link, address, data, expires, issued_under, checksums: Bytes::new() };
         let entry = checked.entry(Time::default());
         entry.check(checked.link.path.as_str())?;
         self.refuse_erased_upload(repository, &checked.link.path, &entry)?;
@@ -328,7 +336,7 @@ impl Service {
         branch: &BranchName,
         link: &Link,
         unsigned: Option<&Intent>,
-    ) -> Result<(String, Data, Option<Time>), Error> {
+    ) -> Result<(String, Data, Option<Time>, Option<StagingToken>), Error> {
         let place = Place { repository: repository.id, branch: branch.clone(), path: link.path.clone() };
         let intent = match unsigned {
             Some(intent) => intent.check(&place, self.clock.now()).map(|()| intent.clone())?,
@@ -345,7 +353,7 @@ impl Service {
         let location = self.namespaces.locate_upload(&namespace, &intent.address)?;
         let Place { repository, branch, path } = place;
         let upload = intent.upload.map(|upload| Box::new(UploadPlace { repository, branch, path, upload }));
-        Ok((intent.address, Data::Stored(location, upload), Some(intent.expires)))
+        Ok((intent.address, Data::Stored(location, upload), Some(intent.expires), intent.token))
     }
 
     /// Returns the object that a link stages.
@@ -370,8 +378,16 @@ impl Service {
 impl Checked {
     fn into_put(self, mtime: Time) -> Result<StagedOperation, Error> {
         let (entry, condition) = (self.entry(mtime), condition(&self.link)?);
-        let Self { link, checksums, expires, .. } = self;
-        Ok(StagedOperation::Link { path: link.path, entry, checksums, expires, restores: true, condition })
+        let Self { link, checksums, expires, issued_under, .. } = self;
+        Ok(StagedOperation::Link {
+            path: link.path,
+            entry,
+            checksums,
+            expires,
+            issued_under,
+            restores: true,
+            condition,
+        })
     }
 
     fn entry(&self, mtime: Time) -> Entry {

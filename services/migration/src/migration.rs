@@ -130,6 +130,7 @@ impl Migration {
             principal: "(migration)".to_owned(),
             request: RequestId::random(&*self.destination.random),
             user_id: None,
+            id_use: None,
         }
     }
 

@@ -13,6 +13,7 @@ mod jobs;
 mod network;
 mod owners;
 mod paging;
+mod raft_writes;
 mod round_trips;
 mod world;
 
@@ -80,7 +81,7 @@ async fn create_repositories(world: &World) {
         };
         let request = RequestId::new(name).expect("it is an id");
         let node = world.node(0).await.expect("nothing fails yet");
-        let by = RequestContext { principal: "first".into(), request, user_id: None };
+        let by = RequestContext { principal: "first".into(), request, user_id: None, id_use: None };
         node.catalog.create_repository(create, &by).await.expect("nothing fails yet");
     }
 }
@@ -263,6 +264,11 @@ fn every_history_of_files_and_directories_is_linearizable() {
     every_history_is_linearizable(Mix::Files, 8, &["list", "commit", "change of files"]);
 }
 
+#[test]
+fn every_history_of_writes_without_ids_is_linearizable() {
+    every_history_is_linearizable(Mix::WithoutIds, 16, &["get", "write"]);
+}
+
 /// Returns whether some seed's history exposes the flaw.
 fn is_caught(flaw: Flaw, mix: Mix) -> bool {
     let gives_away = |seed| {
@@ -303,7 +309,8 @@ mod long {
         every_history_of_everything_is_linearizable,
         every_history_of_structural_changes_is_linearizable,
         every_history_of_moving_heads_is_linearizable,
-        every_history_of_files_and_directories_is_linearizable
+        every_history_of_files_and_directories_is_linearizable,
+        every_history_of_writes_without_ids_is_linearizable
     );
 
     #[test]
@@ -331,6 +338,11 @@ mod long {
     #[test]
     fn answers_must_be_kept_for_retries() {
         assert!(is_caught(Flaw::RequestRecords, Mix::Puts));
+    }
+
+    #[test]
+    fn a_retry_without_an_id_must_find_the_earlier_attempt() {
+        assert!(is_caught(Flaw::LogRows, Mix::WithoutIds));
     }
 
     #[test]

@@ -66,6 +66,7 @@ impl Cluster {
                 principal: name.to_owned(),
                 request: RequestId::new(&id)?,
                 user_id: None,
+                id_use: None,
             })
         };
         let create = CreateRepository {

@@ -8,7 +8,6 @@ import os
 import re
 import ssl
 import sys
-import uuid
 import weakref
 from collections import defaultdict
 from collections.abc import Callable, Generator, Iterator
@@ -23,6 +22,7 @@ import grpc
 from google.protobuf.message import Message
 
 from braid import _fork
+from braid._request_ids import new_request_id
 from braid._retries import Retries
 from braid._settings import Settings
 from braid._status import error_of
@@ -70,7 +70,7 @@ class Rpc:
         """Makes a call. A change gets one request id for all its attempts, so that it is made once."""
         is_write = hasattr(request, "request_id")
         if is_write:
-            request.request_id = uuid.uuid4().hex
+            request.request_id = new_request_id()
         return self._call_with_retries(request, response, headers, is_write=is_write, is_repeatable=True)
 
     def change_once[R: Message](self, request: Message, response: type[R]) -> R:
@@ -123,7 +123,7 @@ class Rpc:
         """Returns the batches of the first attempt that does not break. A change gets one request id for all."""
         is_write = hasattr(request, "request_id")
         if is_write:
-            request.request_id = uuid.uuid4().hex
+            request.request_id = new_request_id()
         retries = Retries(self._attempts)
         while True:
             endpoint = self._endpoint()

@@ -11,9 +11,11 @@ use braid_kv::KeyRange;
 use braid_memory_cache::{Cache, CacheBuilder};
 use braid_types::{BranchName, RepositoryId, RepositoryName, Time};
 use bytes::Bytes;
+use parking_lot::Mutex;
 
 use crate::context::fold_queue::{FoldQueue, Urgency};
 use crate::context::known_stagers::KnownStagers;
+use crate::context::read_lease::Moment;
 use crate::model::branch_address::BranchAddress;
 use crate::record::{self, BranchRecord, OpenLayer, RepositoryRecord, staged};
 use crate::view::{FIRST_PAGE, Stack};
@@ -26,13 +28,27 @@ const IDLE: Duration = Duration::from_secs(3600);
 /// Time for which a branch is locked at once after an optimistic attempt has lost a race on it.
 const CONTENDED: Duration = Duration::from_secs(5);
 
+/// A write to a layer within this time of the last one has the feed watch its lane.
+const WRITTEN_OFTEN: Duration = Duration::from_secs(5);
+
 /// The last seen state of a branch.
-#[derive(Debug, PartialEq, Eq)]
 pub(crate) struct Hint {
     repository: RepositoryId,
     /// The open layer.
     pub(crate) open: OpenLayer,
     stack: Stack,
+    activity: Mutex<Activity>,
+}
+
+/// What this process has seen of the writes to a branch.
+#[derive(Default)]
+struct Activity {
+    /// Whether the open layer is known to have had entries.
+    has_entries: bool,
+    /// The time of this process's last write to that layer.
+    written: Option<Time>,
+    /// The beginning of its last write to the branch, which has found the repository without a suspension of leases.
+    upload_lease: Option<Moment>,
 }
 
 /// The last seen state of repositories and branches, keyed by name.
@@ -105,11 +121,15 @@ impl Hints {
         record: &BranchRecord,
     ) -> Arc<Hint> {
         self.note_layers(repository, branch, record);
-        let hint = Hint { repository: repository.id, open: record.open, stack: Stack::staged(record) };
-        if let Some(known) = self.of(&repository.name, branch).filter(|known| **known == hint) {
-            return known;
-        }
-        let hint = Arc::new(hint);
+        let (open, stack) = (record.open, Stack::staged(record));
+        let upload_lease = match self.of(&repository.name, branch) {
+            Some(known) if (known.repository, known.open, &known.stack) == (repository.id, open, &stack) => {
+                return known;
+            }
+            known => known.and_then(|known| known.upload_lease(&repository.id)),
+        };
+        let activity = Mutex::new(Activity { upload_lease, ..Activity::default() });
+        let hint = Arc::new(Hint { repository: repository.id, open, stack, activity });
         self.branches.insert((repository.name.clone(), branch.clone()), Arc::clone(&hint));
         hint
     }
@@ -142,6 +162,29 @@ impl Hints {
 }
 
 impl Hint {
+    /// Returns whether the branch has no staged entries, as far as this process knows.
+    pub(crate) fn may_be_clean(&self) -> bool {
+        !self.activity.lock().has_entries && self.stack.count_staged() == 1
+    }
+
+    pub(crate) fn note_entries(&self) {
+        self.activity.lock().has_entries = true;
+    }
+
+    /// Notes that this process has staged changes, in a transaction that grants this lease.
+    pub(crate) fn note_write(&self, now: Time, upload_lease: Option<Moment>) {
+        *self.activity.lock() = Activity { has_entries: true, written: Some(now), upload_lease };
+    }
+
+    pub(crate) fn is_written_often(&self, now: Time) -> bool {
+        self.activity.lock().written.is_some_and(|written| now < written.plus(WRITTEN_OFTEN))
+    }
+
+    /// Returns when the last lease for uploads to this repository began.
+    pub(crate) fn upload_lease(&self, repository: &RepositoryId) -> Option<Moment> {
+        self.activity.lock().upload_lease.filter(|_| self.repository == *repository)
+    }
+
     /// Returns the keys of the repository and of the branch.
     pub(crate) fn branch_keys(&self, repository: &RepositoryName, branch: &BranchName) -> [Bytes; 2] {
         [record::repository::key(repository), record::branch::key(&self.repository, branch)]
@@ -153,6 +196,18 @@ impl Hint {
         layers.map(|(token, from)| {
             (staged::range_between(&token, &from, braid_tree::prefix_end(&from).as_deref()), FIRST_PAGE)
         })
+    }
+
+    /// Returns the scans with which that listing goes on after a path.
+    pub(crate) fn later_pages(&self, directory: &[u8], after: &[u8]) -> Vec<(KeyRange, usize)> {
+        let rest = after.strip_prefix(directory).unwrap_or_default();
+        let later =
+            |(range, limit): (KeyRange, usize)| (range.after(&[&range.start[..], rest].concat()), limit);
+        if rest.is_empty() {
+            self.first_pages(directory).collect()
+        } else {
+            self.first_pages(directory).map(later).collect()
+        }
     }
 
     /// Returns the scans that read who has staged the branch's entries.

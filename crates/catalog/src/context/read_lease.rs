@@ -1,7 +1,7 @@
 //! What a process last found at each ref, and the lease under which its readers rely on that without asking the store.
 //!
-//! A read of the newest state grants the lease, which counts from before its snapshot was taken. The lease covers two facts:
-//! that the name belongs to this repository, and that the commit has not expired. Whoever ends one of them first
+//! A read of the newest state grants the lease, which counts from before its snapshot was taken. The lease covers three facts:
+//! that the name belongs to this repository, that a tag has its commit, and that the commit has not expired. Whoever ends one of them first
 //! writes a row that prevents new leases, and then waits until the granted ones have ended.
 
 use std::ops::RangeInclusive;
@@ -12,10 +12,13 @@ use braid_kv::{Snapshot, Timestamp};
 use braid_memory_budget::budget;
 use braid_memory_cache::{Cache, CacheBuilder};
 use braid_tree::TreeId;
-use braid_types::{CommitId, RefExpression, RefKind, RepositoryName, Time};
+use braid_types::{CommitId, RefExpression, RefKind, RepositoryName, Result, Time};
 use parking_lot::Mutex;
 use tokio::time::Instant;
 
+use crate::context::Context;
+use crate::context::opened_refs::OpenedRef;
+use crate::context::shared_reads::SharedReads;
 use crate::record::RepositoryRecord;
 
 /// Limits of the cache: the number of refs, and the time since last use.
@@ -33,13 +36,30 @@ pub(crate) struct Target {
     pub(crate) kind: RefKind,
     /// The commit and its tree; `None` for a branch with its uncommitted changes.
     pub(crate) commit: Option<(CommitId, TreeId)>,
+    /// Whether the lease covers that the expression names this commit.
+    pub(crate) is_fixed: bool,
 }
+
+/// The shared reads of a branch. Each returns a state and the branch in it, unless that is gone.
+pub(crate) type BranchReads = SharedReads<Result<Option<(Arc<dyn Snapshot>, OpenedRef)>>>;
 
 /// A moment by both clocks, because the monotonic one may stand still while a machine is suspended.
 #[derive(Clone, Copy)]
 pub(crate) struct Moment {
     pub(crate) monotonic: Instant,
     pub(crate) wall: Time,
+}
+
+impl Moment {
+    fn since(self, earlier: Self) -> Duration {
+        self.monotonic.duration_since(earlier.monotonic).max(self.wall.since(earlier.wall))
+    }
+}
+
+impl Context {
+    pub(crate) fn moment(&self) -> Moment {
+        Moment { monotonic: Instant::now(), wall: self.now() }
+    }
 }
 
 /// What a reader is told about a ref.
@@ -49,12 +69,14 @@ pub(crate) struct KnownRef {
     pub(crate) found_in: RangeInclusive<Timestamp>,
     /// The state that granted the lease, if this reader may rely on it.
     pub(crate) leased: Option<Arc<dyn Snapshot>>,
+    pub(crate) reads: Arc<BranchReads>,
 }
 
 struct Entry {
     target: Target,
     found_in: RangeInclusive<Timestamp>,
     lease: Option<Lease>,
+    reads: Arc<BranchReads>,
     /// The repository's suspension of leases, and when it was first seen.
     suspension: Option<(u64, Instant)>,
 }
@@ -87,6 +109,11 @@ impl ReadLeases {
         !self.lifetime.is_zero()
     }
 
+    /// Returns whether a lease that was granted by a read from `began` on has not ended.
+    pub(crate) fn lasts(&self, began: Moment, now: Moment) -> bool {
+        now.since(began) < self.lifetime
+    }
+
     /// Waits until all leases that any process holds now have ended. The margin is for clocks that run at different rates.
     pub(crate) async fn wait_out(&self) {
         if self.are_granted() {
@@ -99,7 +126,12 @@ impl ReadLeases {
         let entry = self.entries.get(key)?;
         let mut entry = entry.lock();
         let leased = entry.lease.as_mut().zip(now).and_then(|(lease, now)| lease.lend(now, self.lifetime));
-        Some(KnownRef { target: entry.target.clone(), found_in: entry.found_in.clone(), leased })
+        Some(KnownRef {
+            target: entry.target.clone(),
+            found_in: entry.found_in.clone(),
+            leased,
+            reads: Arc::clone(&entry.reads),
+        })
     }
 
     /// Notes what was read in a snapshot. If that was the newest when the read `began`, this grants a lease.
@@ -113,7 +145,13 @@ impl ReadLeases {
         began: Option<Moment>,
     ) -> bool {
         let at = snapshot.timestamp();
-        let new = || Entry { target: target.clone(), found_in: at..=at, lease: None, suspension: None };
+        let new = || Entry {
+            target: target.clone(),
+            found_in: at..=at,
+            lease: None,
+            reads: Arc::new(SharedReads::new()),
+            suspension: None,
+        };
         let entry = self.entries.get_with(key, || Arc::new(Mutex::new(new())));
         let mut entry = entry.lock();
         if entry.target.is_same(&target) {
@@ -146,7 +184,7 @@ impl Target {
 impl Lease {
     /// Returns its snapshot while it lasts. The first reader in its second half gets none, and so renews it for the others.
     fn lend(&mut self, now: Moment, lifetime: Duration) -> Option<Arc<dyn Snapshot>> {
-        let age = now.monotonic.duration_since(self.began.monotonic).max(now.wall.since(self.began.wall));
+        let age = now.since(self.began);
         let renews = age >= lifetime / 2 && !std::mem::replace(&mut self.is_renewing, true);
         (age < lifetime && !renews).then(|| Arc::clone(&self.snapshot))
     }

@@ -15,9 +15,10 @@
 
 mod reader;
 
+use std::borrow::Cow;
 use std::sync::Arc;
 
-use braid_kv::{Kv, KvError, Snapshot, Timestamp, Transaction};
+use braid_kv::{Kv, KvError, Prefetch, Snapshot, Timestamp, Transaction};
 use bytes::Bytes;
 use parking_lot::RwLock;
 
@@ -48,6 +49,16 @@ impl RequestResults {
     /// Returns a transaction that finds results by their plain keys.
     pub(crate) fn transaction(self: &Arc<Self>, inner: Box<dyn Transaction>) -> Box<dyn Transaction> {
         Box::new(Reader { inner, results: Arc::clone(self) })
+    }
+
+    /// Returns the rows that a read of these will probably ask the store for.
+    pub(crate) fn predict_stored<'a>(&self, rows: &'a Prefetch) -> Cow<'a, Prefetch> {
+        if !rows.keys.iter().any(|key| is_plain(key)) {
+            return Cow::Borrowed(rows);
+        }
+        let (mut keys, _) = stored_keys(&rows.keys, self.known.read().0.newest_read());
+        keys.push(generation::key());
+        Cow::Owned(Prefetch { keys, scans: rows.scans.clone() })
     }
 
     /// Writes a result. It must have been looked for in the transaction's state, which keeps the step up to date.
@@ -86,18 +97,22 @@ impl RequestResults {
 
 /// Reads keys, and looks for results in the generation `newest` and in the one before it.
 async fn read_generations(reads: &dyn Reads, keys: &[Bytes], newest: u64) -> Values {
-    if newest == 0 {
-        return reads.get_many(keys).await;
-    }
-    let (mut stored, mut results) = (keys.to_vec(), Vec::new());
-    for (index, key) in keys.iter().enumerate().filter(|(_, key)| is_plain(key)) {
-        stored[index] = record_key(newest, key);
-        stored.push(record_key(newest - 1, key));
-        results.push(index);
-    }
+    let (stored, results) = stored_keys(keys, newest);
     let mut values = reads.get_many(&stored).await?;
     for (index, older) in results.into_iter().zip(values.split_off(keys.len())) {
         values[index] = values[index].take().or(older);
     }
     Ok(values)
+}
+
+/// Returns the keys with those of results in the generation `newest`, and after them the same results in the one before it. Also
+/// returns the index that each of those has among the first.
+fn stored_keys(keys: &[Bytes], newest: u64) -> (Vec<Bytes>, Vec<usize>) {
+    let (mut stored, mut results) = (keys.to_vec(), Vec::new());
+    for (index, key) in keys.iter().enumerate().filter(|(_, key)| newest > 0 && is_plain(key)) {
+        stored[index] = record_key(newest, key);
+        stored.push(record_key(newest - 1, key));
+        results.push(index);
+    }
+    (stored, results)
 }

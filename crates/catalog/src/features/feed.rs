@@ -5,6 +5,7 @@
 
 mod consumers;
 mod details;
+mod dropped_tokens;
 mod epochs;
 mod events;
 mod layer_ends;
@@ -18,5 +19,6 @@ pub(crate) mod segment_intent;
 mod sequence;
 mod snapshot;
 pub(crate) mod watch;
+mod watched_lanes;
 pub(crate) mod webhooks;
 mod working_copies;

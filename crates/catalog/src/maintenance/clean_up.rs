@@ -4,7 +4,6 @@
 //! Each step is idempotent and may stop anywhere: the next run finds what is left. Nodes
 //! [share](crate::jobs::shared_tasks) the work by repository, under a lease that each of a job's transactions checks.
 
-mod change_log;
 mod checks;
 mod due;
 mod generations;
@@ -38,8 +37,6 @@ const SUBJECT: &str = "clean-up";
 /// Statistics of a clean-up run.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct CleanUpReport {
-    /// Rows of change logs moved out of staging tokens.
-    pub changes: usize,
     /// Staging tokens whose content was removed.
     pub tokens: usize,
     /// Fences removed, each some time after the data that it guarded.
@@ -116,7 +113,7 @@ impl Job for CleanUpJob<'_> {
                 }
             }
         }
-        cleaner.remove_tokens(&tokens).await
+        cleaner.remove_tokens(&self.repository, &tokens).await
     }
 }
 
@@ -131,7 +128,7 @@ impl Cleaner<'_> {
     /// Removes a deleted repository's refs and commits; the tokens of its branches are dropped in the transactions
     /// that remove the branches.
     async fn remove_repository(&self, id: &RepositoryId) -> Result<()> {
-        let dropped = DroppedToken { at: self.context.now(), branch: None, moved: None, is_destroyed: None };
+        let dropped = DroppedToken { at: self.context.now(), branch: None, is_destroyed: None };
         self.remove_rows(&record::branch::range(id, ""), |txn, value| {
             for token in BranchRecord::decode(value)?.tokens() {
                 PendingDeletion::Token(token).schedule(txn, &dropped);

@@ -3,6 +3,7 @@
 use braid_types::RequestId;
 
 use crate::model::creator::UserId;
+use crate::model::local_result::LocalResult;
 
 /// The user and the id of a request that changes something.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -13,9 +14,28 @@ pub struct RequestContext {
     pub request: RequestId,
     /// Tells the user from others that had the name; `None` if it is no stored user, or if that was not recorded.
     pub user_id: Option<UserId>,
+    /// What is known of the id, and can save storing the result of staged changes.
+    pub id_use: Option<IdUse>,
+}
+
+/// A promise about the id of a request.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum IdUse {
+    /// Its client gives it to no other request.
+    OneRequest,
+    /// No client knows it, so only this process retries the request, with a clone of the context.
+    ThisProcess(LocalResult),
 }
 
 impl RequestContext {
+    /// Returns where this process keeps the result, if no other can need it.
+    pub(crate) fn local_result(&self) -> Option<&LocalResult> {
+        match &self.id_use {
+            Some(IdUse::ThisProcess(local)) => Some(local),
+            Some(IdUse::OneRequest) | None => None,
+        }
+    }
+
     /// Returns what records store beside the user's name.
     pub fn user_number(&self) -> Option<u64> {
         self.user_id.map(|id| id.number)

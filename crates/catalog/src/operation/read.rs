@@ -1,5 +1,6 @@
 //! Read-only operations.
 
+mod clean_branch;
 pub(crate) mod diff;
 pub(crate) mod differences;
 mod digest;

@@ -3,13 +3,14 @@
 use braid_events::Batch;
 use braid_files::Part;
 use braid_kv::KeyRange;
-use braid_types::RepositoryId;
+use braid_types::{RepositoryId, Result};
 use bytes::Bytes;
 use prost::Message;
 
 use super::key::{self, Table};
+use super::moved_change::Origin;
 use super::ref_change::CommittedPaths;
-use super::value::Row;
+use super::value::{self, Row};
 use crate::model::creator::Creator;
 
 /// A kind of row. Kinds without a name use an empty one; kinds without a number use 0.
@@ -75,6 +76,35 @@ pub(crate) struct FeedHead {
     /// The [lineage](braid_kv::Kv::lineage) of the store in which the last epoch is valid.
     #[prost(fixed32, tag = "6")]
     pub(crate) lineage: u32,
+    #[prost(message, repeated, tag = "7")]
+    pub(crate) watched: Vec<WatchedLane>,
+}
+
+/// A lane of a staging token whose [change log](super::path_change) is a queue of the feed.
+#[derive(Clone, PartialEq, Message)]
+pub(crate) struct WatchedLane {
+    #[prost(bytes = "vec", tag = "1")]
+    pub(crate) token: Vec<u8>,
+    #[prost(uint32, tag = "2")]
+    pub(crate) lane: u32,
+    /// The number of its first change that is not in the feed.
+    #[prost(uint64, tag = "3")]
+    pub(crate) next: u64,
+    /// The stamp of the change before that.
+    #[prost(fixed64, tag = "4")]
+    pub(crate) stamp: u64,
+    /// The time of that change, in Unix seconds.
+    #[prost(int64, tag = "5")]
+    pub(crate) seconds: i64,
+}
+
+impl WatchedLane {
+    /// Returns the position of its first change that is not in the feed.
+    pub(crate) fn position(&self) -> Result<Origin> {
+        let lane =
+            self.lane.try_into().map_err(|_| value::corrupt(FeedHead::WHAT, "a lane is out of range"))?;
+        Ok(Origin { token: value::token(&self.token, FeedHead::WHAT)?, lane, number: self.next })
+    }
 }
 
 /// The events of a feed from one restore or fail-over to the next.
@@ -153,6 +183,26 @@ pub(crate) struct DeadLetterRecord {
 
 impl Row for Batch {
     const WHAT: &str = "batch of events";
+
+    /// Format 1 is not compressed.
+    const FORMAT: u8 = 2;
+
+    fn to_row(&self) -> Bytes {
+        [&[Self::FORMAT][..], &value::compress(&self.encode_to_vec())].concat().into()
+    }
+
+    fn from_row(row: &[u8]) -> Result<Self> {
+        match row.strip_prefix(&[Self::FORMAT]) {
+            Some(compressed) => value::expand(compressed, Self::WHAT),
+            None => value::decode_up_to(Self::FORMAT, row, Self::WHAT),
+        }
+    }
+}
+
+/// Returns the size of a stored [`Batch`], uncompressed.
+pub(crate) fn batch_size(row: &[u8]) -> Result<usize> {
+    row.strip_prefix(&[Batch::FORMAT])
+        .map_or(Ok(row.len()), |compressed| value::expanded_size(compressed, Batch::WHAT))
 }
 
 impl Row for FeedHead {

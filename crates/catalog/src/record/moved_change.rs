@@ -5,8 +5,7 @@
 //! of one transaction in number order. Branch names contain no NUL, so one branch's key is never a prefix of
 //! another's.
 //!
-//! Only rows that are not in the feed are stored here: pending ones, and those written by versions without a
-//! feed.
+//! Only releases before data format 6 have written these rows. The feed reads those that are still pending.
 
 use braid_kv::{KeyRange, Timestamp};
 use braid_types::{BranchName, RepositoryId, Result, StagingToken};
@@ -24,8 +23,8 @@ pub(crate) struct Owner {
     pub(crate) branch: BranchName,
 }
 
-/// A row's original position under its token.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+/// A change's position under its token.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct Origin {
     pub(crate) token: StagingToken,
     pub(crate) lane: u16,

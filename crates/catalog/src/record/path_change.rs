@@ -1,8 +1,10 @@
-//! Change log of staged entries: `s | token | 2 | lane | n` → one operation's change of one path.
+//! Change log of staged entries: `s | token | 2 | lane | n` → consecutive changes of one transaction, from the number `n` on.
 //!
 //! `lane` and `n` (big endian) are assigned by the token's fence; within a lane the numbers have no gaps.
 //! Rows are written in the transaction that makes the change. Two changes of one path are ordered by their
 //! stamps, regardless of lane, and within one transaction by their numbers.
+//!
+//! Before data format 6, each change had a row of its own.
 
 use braid_kv::{KeyRange, Timestamp};
 use braid_tree::{TreeId, Value};
@@ -11,13 +13,21 @@ use bytes::Bytes;
 use prost::Message;
 
 use super::key::{self, Table};
+use super::pending_changes::PendingChanges;
 use super::value::{self, StoredTime};
 use super::{layer, staged, who};
 use crate::model::request_context::RequestContext;
 
 const WHAT: &str = "change record";
 const CHANGE: u8 = 2;
-const FORMAT: u8 = 2;
+const FORMAT: u8 = 3;
+
+/// The last format of the rows with a single change.
+const SINGLE_FORMAT: u8 = 2;
+
+/// The number of changes, and their size, at which a row is full. The feed sequences a row in one transaction.
+const ROW_CHANGES: u64 = 128;
+const ROW_BYTES: usize = 256 << 10;
 
 /// The state of a path according to the staged layers.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -56,12 +66,33 @@ pub(crate) struct PathChange {
     pub(crate) path: Bytes,
     pub(crate) old: PathState,
     pub(crate) new: PathState,
-    /// The number in the key of its [pending row](super::pending_changes); none if a version without a feed wrote it.
-    pub(crate) pending: Option<u64>,
+}
+
+/// One row of the log.
+#[derive(Clone, PartialEq, Message)]
+pub(crate) struct LogRow {
+    /// The stamp of its changes.
+    #[prost(fixed64, tag = "1")]
+    pub(crate) stamp: u64,
+    #[prost(message, required, tag = "2")]
+    pub(crate) summary: PendingChanges,
+    /// A random number by which the writer knows its transaction, or 0.
+    #[prost(fixed64, tag = "3")]
+    pub(crate) nonce: u64,
+    /// The compressed [`StoredChanges`].
+    #[prost(bytes = "bytes", tag = "4")]
+    changes: Bytes,
+}
+
+#[derive(Clone, PartialEq, Message)]
+struct StoredChanges {
+    #[prost(message, repeated, tag = "1")]
+    changes: Vec<StoredChange>,
 }
 
 #[derive(Clone, PartialEq, Message)]
 struct StoredChange {
+    /// Only a row with a single change has it here.
     #[prost(fixed64, tag = "1")]
     stamp: u64,
     #[prost(message, optional, tag = "2")]
@@ -74,8 +105,6 @@ struct StoredChange {
     old: Option<StoredState>,
     #[prost(message, optional, tag = "6")]
     new: Option<StoredState>,
-    #[prost(uint64, optional, tag = "7")]
-    pending: Option<u64>,
 }
 
 /// Either a staged entry as [`staged`] encodes it, or the tree with the deltas above it.
@@ -146,47 +175,90 @@ impl TryFrom<StoredState> for PathState {
     }
 }
 
-impl PathChange {
-    pub(crate) fn encode(&self) -> Bytes {
-        value::encode_as(
-            FORMAT,
-            &StoredChange {
-                stamp: self.stamp.into(),
-                time: Some(self.time.into()),
-                by: Some((&self.by).into()),
-                path: self.path.clone(),
-                old: Some((&self.old).into()),
-                new: Some((&self.new).into()),
-                pending: self.pending,
-            },
-        )
+impl From<&PathChange> for StoredChange {
+    fn from(change: &PathChange) -> Self {
+        Self {
+            stamp: 0,
+            time: Some(change.time.into()),
+            by: Some((&change.by).into()),
+            path: change.path.clone(),
+            old: Some((&change.old).into()),
+            new: Some((&change.new).into()),
+        }
     }
+}
 
-    pub(crate) fn decode(bytes: &[u8]) -> Result<Self> {
-        let stored: StoredChange = value::decode_up_to(FORMAT, bytes, WHAT)?;
-        Ok(Self {
-            stamp: stored.stamp.into(),
-            time: value::time(stored.time),
-            by: who::read(stored.by, WHAT)?,
-            path: stored.path,
-            old: stored.old.unwrap_or_default().try_into()?,
-            new: stored.new.unwrap_or_default().try_into()?,
-            pending: stored.pending,
+impl StoredChange {
+    fn into_change(self, stamp: u64) -> Result<PathChange> {
+        Ok(PathChange {
+            stamp: stamp.into(),
+            time: value::time(self.time),
+            by: who::read(self.by, WHAT)?,
+            path: self.path,
+            old: self.old.unwrap_or_default().try_into()?,
+            new: self.new.unwrap_or_default().try_into()?,
         })
     }
+}
+
+impl LogRow {
+    /// Packs the first of a transaction's changes to a branch's layer, as many as fit. There must be at least one.
+    pub(crate) fn pack(branch: &str, layer: u64, nonce: u64, changes: &[PathChange]) -> Self {
+        let (mut message, mut count) = (Vec::new(), 0);
+        for change in changes {
+            prost::encoding::message::encode(1, &StoredChange::from(change), &mut message);
+            count += 1;
+            if count == ROW_CHANGES || message.len() >= ROW_BYTES {
+                break;
+            }
+        }
+        let (branch, bytes) = (branch.to_owned(), message.len() as u64);
+        let summary = PendingChanges { branch, layer, count, bytes, is_one_row: true, starts_watch: false };
+        Self { stamp: changes[0].stamp.into(), summary, nonce, changes: value::compress(&message).into() }
+    }
+
+    pub(crate) fn unpack(&self) -> Result<Vec<PathChange>> {
+        let StoredChanges { changes } = value::expand(&self.changes, WHAT)?;
+        changes.into_iter().map(|change| change.into_change(self.stamp)).collect()
+    }
+
+    pub(crate) fn encode(&self) -> Bytes {
+        value::encode_as(FORMAT, self)
+    }
+
+    pub(crate) fn decode(row: &[u8]) -> Result<Self> {
+        let decoded: Self = value::decode_up_to(FORMAT, row, WHAT)?;
+        if decoded.summary.count > 0 { Ok(decoded) } else { Err(value::corrupt(WHAT, "it has no changes")) }
+    }
+}
+
+/// Returns the changes in a row of any format.
+pub(crate) fn decode(row: &[u8]) -> Result<Vec<PathChange>> {
+    if row.first().is_some_and(|format| *format > SINGLE_FORMAT) {
+        return LogRow::decode(row)?.unpack();
+    }
+    let single: StoredChange = value::decode_up_to(SINGLE_FORMAT, row, WHAT)?;
+    let stamp = single.stamp;
+    Ok(vec![single.into_change(stamp)?])
+}
+
+/// Encodes a change as releases before data format 6 did.
+#[cfg(test)]
+pub(crate) fn encode_single(change: &PathChange) -> Bytes {
+    value::encode_as(SINGLE_FORMAT, &StoredChange { stamp: change.stamp.into(), ..change.into() })
 }
 
 pub(crate) fn key(token: &StagingToken, lane: u16, number: u64) -> Bytes {
     key::key(Table::Staging, &[token.as_bytes(), &[CHANGE], &lane.to_be_bytes(), &number.to_be_bytes()])
 }
 
-/// Decodes the path of a stored change.
-pub(crate) fn path(bytes: &[u8]) -> Result<Bytes> {
-    let stored: StoredChange = value::decode_up_to(FORMAT, bytes, WHAT)?;
-    Ok(stored.path)
+/// Returns the key range of a lane's rows that begin at these numbers.
+pub(crate) fn lane_range(token: &StagingToken, lane: u16, numbers: std::ops::Range<u64>) -> KeyRange {
+    KeyRange::new(key(token, lane, numbers.start), key(token, lane, numbers.end))
 }
 
 /// Returns the key range of a token's changes, ordered by lane and number.
+#[cfg(test)]
 pub(crate) fn range(token: &StagingToken) -> KeyRange {
     KeyRange::prefix(&key::key(Table::Staging, &[token.as_bytes(), &[CHANGE]]))
 }

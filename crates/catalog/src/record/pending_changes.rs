@@ -1,7 +1,8 @@
 //! Staged changes that are not in the feed yet: `y | repository id | stamp | token | lane | n` → their branch
 //! and their number.
 //!
-//! A row covers consecutive rows of a [token's log](super::path_change), and is written in their transaction.
+//! A row covers consecutive changes in a [token's log](super::path_change), and is written in their transaction. A lane that the feed
+//! [watches](super::feed::WatchedLane) needs none.
 
 use braid_kv::{KeyRange, Timestamp};
 use braid_types::{RepositoryId, Result};
@@ -20,9 +21,15 @@ pub(crate) struct PendingChanges {
     pub(crate) layer: u64,
     #[prost(uint64, tag = "3")]
     pub(crate) count: u64,
-    /// The size of the rows.
+    /// The size of the changes, uncompressed.
     #[prost(uint64, tag = "4")]
     pub(crate) bytes: u64,
+    /// Whether one row of the log has them all, as it does since data format 6.
+    #[prost(bool, tag = "5")]
+    pub(crate) is_one_row: bool,
+    /// Whether the feed must watch the lane for the changes after these.
+    #[prost(bool, tag = "6")]
+    pub(crate) starts_watch: bool,
 }
 
 impl Row for PendingChanges {

@@ -1,6 +1,6 @@
 //! Pending deletions: `i | t | token` and `i | r | repository id` → the time of the drop; `i | f | token` →
 //! the time at which the token's content was destroyed; `i | u | repository id` → a restore's last heartbeat.
-//! A token's record also holds its branch, and the progress of moving its change log. A fence's holds the branch.
+//! A token's record also holds its branch, and so does a fence's.
 //!
 //! Dropped tokens and fences wait in a [`Queue`] instead: `i | T | time | token` and `i | F | time | token`. The keys without a time
 //! are for tokens that may still be published, and for the rows from before data format 5.
@@ -69,8 +69,6 @@ pub(crate) struct DroppedToken {
     pub(crate) at: Time,
     /// The key of the branch that it belonged to; `None` if the change log is deleted with its repository.
     pub(crate) branch: Option<Bytes>,
-    /// The key of the last row of the change log that was moved out. Rows are moved in the order of their keys.
-    pub(crate) moved: Option<Bytes>,
     /// Whether its content is destroyed as a range, or deleted by a transaction. `None` before that is decided, and in the
     /// rows of earlier releases.
     pub(crate) is_destroyed: Option<bool>,
@@ -82,8 +80,7 @@ struct StoredDropped {
     at: Option<StoredTime>,
     #[prost(bytes = "bytes", tag = "2")]
     branch: Bytes,
-    #[prost(bytes = "bytes", tag = "3")]
-    moved: Bytes,
+    // Earlier releases have used the tag 3.
     #[prost(bool, optional, tag = "4")]
     is_destroyed: Option<bool>,
 }
@@ -91,14 +88,13 @@ struct StoredDropped {
 impl DroppedToken {
     /// Creates the record for a token dropped from the branch with this key.
     pub(crate) fn of(branch: &Bytes, at: Time) -> Self {
-        Self { at, branch: Some(branch.clone()), moved: None, is_destroyed: None }
+        Self { at, branch: Some(branch.clone()), is_destroyed: None }
     }
 
     pub(crate) fn encode(&self) -> Bytes {
         value::encode(&StoredDropped {
             at: Some(self.at.into()),
             branch: self.branch.clone().unwrap_or_default(),
-            moved: self.moved.clone().unwrap_or_default(),
             is_destroyed: self.is_destroyed,
         })
     }
@@ -109,7 +105,6 @@ impl DroppedToken {
         Ok(Self {
             at: value::time(stored.at),
             branch: some(stored.branch),
-            moved: some(stored.moved),
             is_destroyed: stored.is_destroyed,
         })
     }

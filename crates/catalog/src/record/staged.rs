@@ -1,6 +1,7 @@
 //! Staged entries: `s | token | 0 | lane` → fence stripe; `s | token | 1 | path` → entry or tombstone.
 //!
 //! Beside them, `s | token | 2 | …` is the [change log](super::path_change), and `s | token | 3 | …` has the [stagers](super::stager).
+//! The [notes on uploads](super::upload::note) under `s | token | ff` stay as long as the fence.
 //!
 //! An entry is kept in the form that ranges hold, so that folding copies bytes and decodes nothing.
 
@@ -15,6 +16,7 @@ use super::{OpenLayer, value};
 const WHAT: &str = "staged entry";
 const FENCE: u8 = 0;
 const ENTRY: u8 = 1;
+const NOTE: u8 = 0xff;
 const TOMBSTONE: u8 = 0;
 const PUT: u8 = 1;
 
@@ -86,9 +88,14 @@ pub(crate) fn whole_range(token: &StagingToken) -> KeyRange {
     KeyRange::prefix(&key::key(Table::Staging, &[token.as_bytes()]))
 }
 
-/// Returns the key range of everything under a token except its fence.
+/// Returns the key of the note on the upload with this name.
+pub(super) fn note_key(token: &StagingToken, name: &str) -> Bytes {
+    key::key(Table::Staging, &[token.as_bytes(), &[NOTE], name.as_bytes()])
+}
+
+/// Returns the key range of everything under a token except its fence and its notes.
 pub(crate) fn content_range(token: &StagingToken) -> KeyRange {
-    KeyRange::new(fence_range(token).end, whole_range(token).end)
+    KeyRange::new(fence_range(token).end, note_key(token, ""))
 }
 
 /// Returns the scan that reads an open layer's fence and at least its first `entries`.

@@ -14,10 +14,22 @@ const WHAT: &str = "tag record";
 struct StoredTag {
     #[prost(bytes = "vec", tag = "1")]
     commit: Vec<u8>,
+    #[prost(fixed64, optional, tag = "2")]
+    lease_suspension: Option<u64>,
 }
 
 pub(crate) fn encode(commit: &CommitId) -> Bytes {
-    value::encode(&StoredTag { commit: commit.as_bytes().to_vec() })
+    value::encode(&StoredTag { commit: commit.as_bytes().to_vec(), lease_suspension: None })
+}
+
+/// Encodes a tag that is about to be deleted, and for which readers get no lease. `suspension` is random.
+pub(crate) fn encode_suspended(commit: &CommitId, suspension: u64) -> Bytes {
+    value::encode(&StoredTag { commit: commit.as_bytes().to_vec(), lease_suspension: Some(suspension) })
+}
+
+/// Returns the suspension of a tag's leases, if it has one.
+pub(crate) fn decode_suspension(bytes: &[u8]) -> Result<Option<u64>> {
+    value::decode(bytes, WHAT).map(|stored: StoredTag| stored.lease_suspension)
 }
 
 pub(crate) fn decode(bytes: &[u8]) -> Result<CommitId> {

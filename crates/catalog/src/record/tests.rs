@@ -157,12 +157,13 @@ fn by() -> crate::RequestContext {
         principal: "somebody".into(),
         request: RequestId::new("r").unwrap(),
         user_id: None,
+        id_use: None,
     }
 }
 
 #[test]
 fn changes_of_paths_round_trip_and_lie_by_lane_and_number() {
-    use path_change::{PathChange, PathState};
+    use path_change::{LogRow, PathChange, PathState};
     let put = PathState::Put(Value::framed(b"identity", b"data"));
     let tree = PathState::Committed { tree: Some(MetarangeId::from_bytes([2; 32])), at: None };
     for (old, new) in [
@@ -173,9 +174,9 @@ fn changes_of_paths_round_trip_and_lie_by_lane_and_number() {
         (PathState::Deleted, put),
     ] {
         let time = Time { seconds: 3, nanos: 4 };
-        let change =
-            PathChange { stamp: 7.into(), time, by: by(), path: "a".into(), old, new, pending: Some(0) };
-        assert_eq!(PathChange::decode(&change.encode()).unwrap(), change);
+        let changes = vec![PathChange { stamp: 7.into(), time, by: by(), path: "a".into(), old, new }; 3];
+        assert_eq!(path_change::decode(&LogRow::pack("main", 1, 0, &changes).encode()).unwrap(), changes);
+        assert_eq!(path_change::decode(&path_change::encode_single(&changes[0])).unwrap(), changes[..1]);
     }
     let token = StagingToken::from_bytes([1; 16]);
     let keys = [(0, 256), (1, 1), (1, 2), (256, 0)].map(|(lane, n)| path_change::key(&token, lane, n));
@@ -252,13 +253,13 @@ fn dropped_things_round_trip() {
     assert_eq!(pending_deletion::decode(&pending_deletion::encode(at)).unwrap(), at);
     let key = branch::key(&RepositoryId::from_bytes([2; 16]), &BranchName::new("main").unwrap());
     let mut token = pending_deletion::DroppedToken::of(&key, at);
-    for moved in [None, Some(Bytes::from_static(b"s1"))] {
-        token.moved = moved;
+    for is_destroyed in [None, Some(true)] {
+        token.is_destroyed = is_destroyed;
         assert_eq!(pending_deletion::DroppedToken::decode(&token.encode()).unwrap(), token);
         assert_eq!(pending_deletion::decode(&token.encode()).unwrap(), at);
     }
     let old = pending_deletion::DroppedToken::decode(&pending_deletion::encode(at)).unwrap();
-    assert_eq!(old, pending_deletion::DroppedToken { at, branch: None, moved: None, is_destroyed: None });
+    assert_eq!(old, pending_deletion::DroppedToken { at, branch: None, is_destroyed: None });
 }
 
 #[test]

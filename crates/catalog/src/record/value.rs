@@ -8,6 +8,9 @@ use prost::Message;
 
 const FORMAT: u8 = 1;
 
+/// More than any compressed message has. Damaged bytes could claim gigabytes.
+const EXPANDED_BYTES: usize = 64 << 20;
+
 /// A record whose in-memory type is also its stored message.
 pub(crate) trait Row: Message + Default {
     /// Its name in errors.
@@ -54,6 +57,26 @@ pub(crate) fn decode_up_to<M: Message + Default>(newest: u8, value: &[u8], what:
         }
         None => Err(corrupt(what, "it is empty")),
     }
+}
+
+/// Compresses an encoded message with Snappy.
+pub(crate) fn compress(message: &[u8]) -> Vec<u8> {
+    snap::raw::Encoder::new().compress_vec(message).expect("a message is far below Snappy's limit")
+}
+
+/// Returns the size of a message before it was [compressed](compress).
+pub(crate) fn expanded_size(compressed: &[u8], what: &str) -> Result<usize> {
+    let size = snap::raw::decompress_len(compressed).ok().filter(|size| *size <= EXPANDED_BYTES);
+    size.ok_or_else(|| corrupt(what, "its size is malformed"))
+}
+
+/// Decodes a [compressed](compress) message.
+pub(crate) fn expand<M: Message + Default>(compressed: &[u8], what: &str) -> Result<M> {
+    let mut message = vec![0; expanded_size(compressed, what)?];
+    snap::raw::Decoder::new()
+        .decompress(compressed, &mut message)
+        .map_err(|error| corrupt(what, &error.to_string()))?;
+    M::decode(&message[..]).map_err(|error| corrupt(what, &error.to_string()))
 }
 
 /// Returns the error for a corrupt record.

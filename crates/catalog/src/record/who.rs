@@ -25,5 +25,6 @@ pub(super) fn read(stored: Option<StoredWho>, what: &str) -> braid_types::Result
         principal: stored.principal,
         request: braid_types::RequestId::new(stored.request)?,
         user_id: None,
+        id_use: None,
     })
 }

@@ -1,4 +1,4 @@
-//! The change logs: one row for each change, in the transaction that makes it.
+//! The change logs, which have each change from the transaction that makes it.
 
 use std::collections::BTreeMap;
 
@@ -29,8 +29,9 @@ impl Lake {
             let (lane, number) = path_change::parse_key(token, &key).unwrap();
             let expected = next.entry(lane).or_default();
             assert_eq!(number, *expected, "a gap in lane {lane}");
-            *expected += 1;
-            changes.push(PathChange::decode(&value).unwrap());
+            let of_row = path_change::decode(&value).unwrap();
+            *expected += of_row.len() as u64;
+            changes.extend(of_row);
         }
         changes.sort_by_key(|change| change.stamp);
         changes

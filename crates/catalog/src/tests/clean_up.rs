@@ -69,7 +69,7 @@ async fn a_run_reads_no_token_or_fence_that_is_not_due() {
 #[tokio::test]
 async fn a_large_token_is_destroyed_twice_and_holds_up_no_small_one() {
     let lake = Lake::new().await;
-    lake.fill("main", "large/", Settings::default().small_token_rows / 2 + 1).await;
+    lake.fill("main", "large/", Settings::default().small_token_rows + 1).await;
     let large = lake.record_of("main").await.open.token;
     lake.commit("main").await;
     commit_files(&lake, "a", 3).await;
@@ -129,7 +129,7 @@ async fn a_token_that_a_slow_clock_has_dated_is_found_within_an_hour() {
 #[tokio::test]
 async fn a_crash_at_any_step_leaves_no_row_behind_and_loses_no_event() {
     for step in crash_steps(5) {
-        let lake = Lake::new().await.restarted_with(|settings| settings.small_token_rows = 8);
+        let lake = Lake::new().await.restarted_with(|settings| settings.small_token_rows = 5);
         lake.fill("main", "large/", 5).await;
         lake.commit("main").await;
         commit_files(&lake, "a", 1).await;

@@ -1,8 +1,10 @@
 //! The change feed: its events and their order.
 
+mod dropped_tokens;
 mod model;
 mod restores;
 mod sealing;
+mod watched_lanes;
 mod webhooks;
 mod working_copies;
 
@@ -169,7 +171,7 @@ async fn changes_outlive_their_token_and_are_kept_once() {
             lake.events().await;
         }
         lake.world.clock.advance(DAY);
-        assert_eq!(lake.clean_up().await.changes, if is_read_first { 0 } else { 3 });
+        assert_eq!(lake.clean_up().await.tokens, 1);
         assert_eq!((lake.events().await.len(), rows_in(&lake, b"pwy").await), (10, 0));
     }
 }

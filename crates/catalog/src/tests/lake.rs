@@ -141,7 +141,13 @@ impl Lake {
             principal: "tester".into(),
             request: RequestId::random(self.catalog.random()),
             user_id: None,
+            id_use: None,
         }
+    }
+
+    /// Returns the context of a request whose client has given no id.
+    pub(super) fn without_id(&self) -> RequestContext {
+        RequestContext { id_use: Some(IdUse::ThisProcess(LocalResult::default())), ..self.by() }
     }
 
     pub(super) async fn stage(&self, on: &str, operations: &[StagedOperation]) -> Result<Vec<Applied>> {

@@ -229,8 +229,12 @@ async fn one_request_sent_twice_at_once_is_merged_once() {
     let lake = Lake::new().await;
     lake.sides(1).await;
     let (repo, request, by) = (repo(), lake.merge_request("s0", "main", Strategy::Refuse), lake.by());
-    let other =
-        RequestContext { principal: by.principal.clone(), request: by.request.clone(), user_id: None };
+    let other = RequestContext {
+        principal: by.principal.clone(),
+        request: by.request.clone(),
+        user_id: None,
+        id_use: None,
+    };
     let different = lake.merge_request("s0", "main", Strategy::SourceWins);
     let (one, two, three) = tokio::task::unconstrained(async {
         tokio::join!(

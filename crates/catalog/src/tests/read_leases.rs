@@ -59,7 +59,7 @@ async fn rewrite_row(lake: &Lake, change: impl FnOnce(&mut RepositoryRecord)) {
 async fn a_warm_read_makes_one_request_at_most_also_after_a_collection() {
     let (lake, id) = committed().await;
     rewrite_row(&lake, |row| row.gc_epoch = 1).await;
-    for (at, leased) in [("main", 1), ("main@", 1), ("v1", 1), (&id, 0)] {
+    for (at, leased) in [("main", 1), ("main@", 1), ("v1", 0), (&id, 0)] {
         read(&lake, at).await.unwrap();
         assert_eq!(gets(&lake, at).await, leased, "{at}");
         sleep(LEASE / 2).await;
@@ -209,4 +209,74 @@ async fn a_restore_into_an_empty_repository_is_seen_at_once() {
     }
     restored(&lake, request(None)).await.unwrap();
     assert_eq!([read(&reader, "main").await, read(&reader, &first).await], [Ok(()), Err(Code::RefNotFound)]);
+}
+
+#[tokio::test(start_paused = true)]
+async fn no_process_reads_a_tag_once_another_has_found_it_deleted() {
+    let (lake, _) = committed().await;
+    let (reader, name, by) = (leasing(&lake), TagName::new("v1").unwrap(), lake.by());
+    // The first deletion is interrupted, and leaves its suspension behind.
+    timeout(LEASE / 10, lake.catalog.delete_tag(&repo(), &name, &by)).await.unwrap_err();
+    read(&reader, "v1").await.unwrap();
+    assert_eq!(gets(&reader, "v1").await, 1);
+    for is_suspended in [true, false] {
+        let reads = async {
+            while lake.catalog.tag(&repo(), &name).await.is_ok() {
+                let _ = read(&reader, "v1").await;
+                sleep(LEASE / 20).await;
+            }
+            assert_eq!(read(&reader, "v1").await, Err(Code::RefNotFound), "{is_suspended}");
+        };
+        let (lake_name, by) = (repo(), lake.by());
+        tokio::join!(reads, lake.catalog.delete_tag(&lake_name, &name, &by)).1.unwrap();
+        tag(&lake, "v1").await;
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn readers_of_a_clean_branch_share_one_request_and_see_every_earlier_write() {
+    let (lake, _) = committed().await;
+    let (reader, counters) = (leasing(&lake), &lake.world.counters);
+    reader.content("main").await;
+    counters.gets.store(0, Ordering::Relaxed);
+    counters.scans.store(0, Ordering::Relaxed);
+    futures::future::join_all(
+        (0..20).map(|_| async { tokio::join!(reader.get("main", "a"), reader.content("main")) }),
+    )
+    .await;
+    assert_eq!([&counters.gets, &counters.scans].map(|count| count.load(Ordering::Relaxed)), [1, 1]);
+
+    lake.put("main", "a", "2").await;
+    assert_eq!(reader.get("main", "a").await.as_deref(), Some("2"));
+    assert_eq!(gets(&reader, "main").await, 1, "it now reads the path with the branch");
+    lake.commit("main").await;
+    reader.get("main", "a").await;
+    lake.delete("main", "a").await;
+    lake.seal("main").await;
+    assert_eq!(reader.get("main", "a").await, None);
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_write_saves_the_check_of_the_next_upload_for_as_long_as_the_repository_must_stay() {
+    let (lake, _) = committed().await;
+    let check = async || {
+        lake.world.counters.gets.store(0, Ordering::Relaxed);
+        let checked = lake.catalog.check_own_upload(&repo(), &branch("main")).await;
+        checked.map(|_| lake.world.counters.gets.load(Ordering::Relaxed)).map_err(|error| error.code())
+    };
+    lake.put("main", "c", "1").await;
+    assert_eq!(check().await, Ok(0));
+    lake.catalog.set_read_only(&repo(), true, &lake.by()).await.unwrap();
+    assert_eq!(check().await, Err(Code::ReadOnly));
+    leasing(&lake).catalog.set_read_only(&repo(), false, &lake.by()).await.unwrap();
+    assert_eq!(check().await, Ok(1), "a refusal comes from the store");
+
+    let other = leasing(&lake);
+    let (name, by) = (repo(), other.by());
+    let write = async {
+        sleep(LEASE * 9 / 10).await;
+        lake.put("main", "d", "1").await;
+    };
+    tokio::join!(other.catalog.delete_repository(&name, &by), write).0.unwrap();
+    assert_eq!(check().await, Err(Code::RepositoryNotFound));
 }

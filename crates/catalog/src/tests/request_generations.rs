@@ -142,7 +142,10 @@ async fn a_put_takes_as_many_reads_and_writes_in_each_step() {
         || [&counters.gets, &counters.mutations, &counters.commits].map(|one| one.swap(0, Ordering::Relaxed));
     for hours in [0, 25, 1] {
         pass(&lake, hours).await;
-        create(&lake.catalog, &lake.by()).await;
+        // After these, the feed watches both lanes.
+        for _ in 0..3 {
+            create(&lake.catalog, &lake.by()).await;
+        }
         take();
         create(&lake.catalog, &lake.by()).await;
         costs.push(take());

@@ -9,7 +9,12 @@ use super::lake::*;
 use crate::*;
 
 fn by(id: &str) -> RequestContext {
-    RequestContext { principal: "tester".into(), request: RequestId::new(id).unwrap(), user_id: None }
+    RequestContext {
+        principal: "tester".into(),
+        request: RequestId::new(id).unwrap(),
+        user_id: None,
+        id_use: None,
+    }
 }
 
 #[tokio::test]

@@ -97,7 +97,9 @@ async fn a_broken_repository_holds_up_no_other() {
     assert_eq!(lake.catalog.pack_due().await.unwrap_err().code(), Code::Corrupt);
     assert_eq!(lake.catalog.clean_up().await.unwrap_err().code(), Code::Corrupt);
     assert_eq!(is_sealed_and_packed(&lake, &sound).await, [true; 2]);
-    assert!(!has_rows(&lake, KeyRange::prefix(b"iT")).await);
+    let (snapshot, dropped) = (lake.catalog.snapshot().await.unwrap(), KeyRange::prefix(b"iT"));
+    let left = snapshot.scan(&dropped, ScanOptions::first(100)).await.unwrap();
+    assert_eq!(left.len(), 9, "the layers of the broken one stay, because its feed may lack their changes");
 }
 
 /// A job that tells when it has begun, and never ends.
@@ -176,7 +178,7 @@ async fn the_next_changes_are_read_while_the_first_are_appended() {
     counters.scans.store(0, Ordering::Relaxed);
     lake.world.interrupt(move || async move {
         tokio::task::yield_now().await;
-        assert_eq!(counters.scans.load(Ordering::Relaxed), 4, "both queues are read twice");
+        assert_eq!(counters.scans.load(Ordering::Relaxed), 6, "both queues and the lane are read twice");
     });
     assert_eq!(lake.catalog.catch_up(&repository).await, Ok(9));
 }

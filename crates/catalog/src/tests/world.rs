@@ -76,6 +76,8 @@ enum Delay {
     None,
     /// The next one is to be delayed.
     Next,
+    /// The next one is never to arrive.
+    Lose,
     /// It waits for the commit after it.
     Waiting(Box<dyn Transaction>),
 }
@@ -241,6 +243,11 @@ impl World {
     /// one.
     pub(super) fn delay_next_commit(&self) {
         *self.delay.lock() = Delay::Next;
+    }
+
+    /// Reports an unknown outcome for the next commit, and never sends it.
+    pub(super) fn lose_next_commit(&self) {
+        *self.delay.lock() = Delay::Lose;
     }
 
     pub(super) fn has_delayed_commit(&self) -> bool {
@@ -494,6 +501,7 @@ impl Transaction for TestTransaction {
         let delayed = std::mem::take(&mut *self.world.delay.lock());
         match delayed {
             Delay::None => {}
+            Delay::Lose => return Outcome::Unknown("the request is lost".into()),
             Delay::Next => {
                 *self.world.delay.lock() = Delay::Waiting(self.inner);
                 return Outcome::Unknown("the request is delayed".into());

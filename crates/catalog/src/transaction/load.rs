@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use braid_kv::{KeyRange, Prefetch, ScanOptions, Snapshot};
-use braid_types::{BranchName, Code, Error, RepositoryId, RepositoryName, Result};
+use braid_types::{BranchName, Code, CommitId, Error, RepositoryId, RepositoryName, Result};
 use bytes::Bytes;
 
 use crate::context::Context;
@@ -68,8 +68,14 @@ pub(crate) async fn decode_writable(
     row: Option<Bytes>,
 ) -> Result<RepositoryRecord> {
     let repository = decode_repository(name, row)?;
+    check_active(context, &repository).await.map(|()| repository)
+}
+
+/// Refuses a repository that is read-only or was taken over.
+pub(crate) async fn check_active(context: &Context, repository: &RepositoryRecord) -> Result<()> {
+    let name = &repository.name;
     match repository.state {
-        RepositoryState::Active => context.namespace_leases.check(&repository).await.map(|()| repository),
+        RepositoryState::Active => context.namespace_leases.check(repository).await,
         RepositoryState::ReadOnly | RepositoryState::Deleting => {
             Err(Error::new(Code::ReadOnly, name.as_str(), format!("repository '{name}' is read-only")))
         }
@@ -86,19 +92,56 @@ pub(crate) async fn load_branch(
 }
 
 impl Context {
-    /// Reads the rows of a repository and of a branch ahead, together with `more`, if this process knows the repository.
+    /// Returns the newest state with a repository's row read ahead. If this process knows the repository, it also has the `rows` which
+    /// are predicted from its record.
+    pub(crate) async fn repository_snapshot(
+        &self,
+        name: &RepositoryName,
+        rows: impl FnOnce(&RepositoryRecord) -> Prefetch,
+    ) -> Result<Arc<dyn Snapshot>> {
+        if !self.parts.kv.is_remote() {
+            return self.snapshot().await;
+        }
+        let rows = self.known_repository(name).map(|known| rows(&known)).unwrap_or_default();
+        self.snapshot_with(rows.and_keys([record::repository::key(name)])).await
+    }
+
+    /// Like [`repository_snapshot`](Self::repository_snapshot), with the row of a branch and `more`.
+    pub(crate) async fn branch_snapshot(
+        &self,
+        repository: &RepositoryName,
+        branch: &BranchName,
+        more: Prefetch,
+    ) -> Result<Arc<dyn Snapshot>> {
+        self.repository_snapshot(repository, |known| more.and_keys([record::branch::key(&known.id, branch)]))
+            .await
+    }
+
+    /// Like [`repository_snapshot`](Self::repository_snapshot), with the rows that the base of a ref may name.
+    pub(crate) async fn ref_snapshot(
+        &self,
+        repository: &RepositoryName,
+        base: &str,
+    ) -> Result<Arc<dyn Snapshot>> {
+        let rows = |RepositoryRecord { id, .. }: &RepositoryRecord| match CommitId::spelled_by(base) {
+            Some(commit) => Prefetch::keys([record::commit::key(id, &commit)]),
+            None => Prefetch::keys([record::branch::key_of(id, base), record::tag::key_of(id, base)]),
+        };
+        self.repository_snapshot(repository, rows).await
+    }
+
+    /// Reads the rows of a repository and of a branch ahead, if this process knows the repository.
     pub(crate) async fn with_branch_rows(
         &self,
         snapshot: Arc<dyn Snapshot>,
         repository: &RepositoryName,
         branch: &BranchName,
-        more: Prefetch,
     ) -> Result<Arc<dyn Snapshot>> {
         let Some(known) = snapshot.is_remote().then(|| self.known_repository(repository)).flatten() else {
             return Ok(snapshot);
         };
         let rows =
-            more.and_keys([record::repository::key(repository), record::branch::key(&known.id, branch)]);
+            Prefetch::keys([record::repository::key(repository), record::branch::key(&known.id, branch)]);
         Ok(rows.snapshot(snapshot).await?)
     }
 }

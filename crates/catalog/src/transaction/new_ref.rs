@@ -44,7 +44,7 @@ impl Context {
             });
         }
         let rows = Prefetch::keys(keys).scans([newest_entry_scan(id, name)]);
-        let mut txn = self.begin_write(Mode::Optimistic).await?.prefetch(rows).await?;
+        let mut txn = self.begin_write_with(Mode::Optimistic, rows).await?;
         let opened = request.open(self, &txn, repository).await?;
         if let Opened::Writable(found) = &opened {
             if found.id != expected.id {

@@ -5,45 +5,43 @@ use braid_types::{BranchName, RepositoryId};
 
 use crate::context::known_stagers::{KnownStagers, NewStagers};
 use crate::record::moved_change::Origin;
-use crate::record::path_change::{self, PathChange};
+use crate::record::path_change::{self, LogRow, PathChange};
 use crate::record::pending_changes::{self, PendingChanges};
 use crate::record::{BranchRecord, Row};
 use crate::transaction::stagers::store_stagers;
 use crate::transaction::write::Write;
 
-/// Number of changes that one pending row covers. The feed sequences them together, and they fit in one
-/// transaction even at maximum size.
-const PENDING_CHANGES: usize = 32;
+/// The log of a branch's open layer, at the numbers that its fence has given to a transaction.
+pub(crate) struct PathLog<'a> {
+    pub(crate) repository: &'a RepositoryId,
+    pub(crate) name: &'a BranchName,
+    pub(crate) branch: &'a BranchRecord,
+    pub(crate) pass: Pass,
+    /// Whether the transaction makes the lane a watched one.
+    pub(crate) starts_watch: bool,
+    /// See [`LogRow::nonce`].
+    pub(crate) nonce: u64,
+}
 
-/// Logs changes of a branch's open layer under the numbers that its fence assigned, and queues them for the
-/// feed. Returns the stagers to note once the transaction has committed.
-pub(crate) fn log_paths(
-    txn: &mut Write,
-    known: &KnownStagers,
-    repository: &RepositoryId,
-    name: &BranchName,
-    branch: &BranchRecord,
-    pass: Pass,
-    mut changes: Vec<PathChange>,
-) -> NewStagers {
-    let (token, lane) = (branch.open.token, pass.lane);
-    let stagers = store_stagers(txn, known, token, &pass, &changes);
-    for (first, changes) in (pass.number..).step_by(PENDING_CHANGES).zip(changes.chunks_mut(PENDING_CHANGES))
-    {
-        let key = pending_changes::key(repository, changes[0].stamp, Origin { token, lane, number: first });
-        let mut pending = PendingChanges {
-            branch: name.to_string(),
-            layer: branch.last_layer + 1,
-            count: changes.len() as u64,
-            bytes: 0,
-        };
-        for (number, change) in (first..).zip(changes) {
-            change.pending = Some(first);
-            let row = change.encode();
-            pending.bytes += row.len() as u64;
-            txn.put(path_change::key(&token, lane, number), row);
+impl PathLog<'_> {
+    /// Logs changes, and queues them for the feed unless that watches the lane. Returns the stagers to note once the transaction has
+    /// committed.
+    pub(crate) fn append(self, txn: &mut Write, known: &KnownStagers, changes: &[PathChange]) -> NewStagers {
+        let Self { repository, name, branch, pass, starts_watch, nonce } = self;
+        let mut first = Origin { token: branch.open.token, lane: pass.lane, number: pass.number };
+        let (mut rest, mut is_watched) = (changes, pass.is_watched);
+        while !rest.is_empty() {
+            let row = LogRow::pack(name.as_str(), branch.last_layer + 1, nonce, rest);
+            txn.put(path_change::key(&first.token, first.lane, first.number), row.encode());
+            let count = row.summary.count;
+            if !is_watched {
+                let key = pending_changes::key(repository, row.stamp.into(), first);
+                txn.put(key, PendingChanges { starts_watch, ..row.summary }.to_row());
+                is_watched = starts_watch;
+            }
+            first.number += count;
+            rest = &rest[count as usize..];
         }
-        txn.put(key, pending.to_row());
+        store_stagers(txn, known, first.token, &pass, changes)
     }
-    stagers
 }

@@ -69,6 +69,18 @@ impl Context {
         Ok(Write { txn, mode, lease: Arc::clone(&self.role_lease) })
     }
 
+    /// Begins a write, and reads rows ahead. On PostgreSQL, that is one statement.
+    #[boxed]
+    pub(crate) async fn begin_write_with(&self, mode: Mode, rows: Prefetch) -> Result<Write> {
+        if !self.parts.kv.is_remote() {
+            return self.begin_write(mode).await;
+        }
+        self.role_lease.check().await?;
+        let txn = self.parts.kv.begin_expecting(mode, &self.results.predict_stored(&rows)).await?;
+        let txn = rows.transaction(self.results.transaction(txn)).await?;
+        Ok(Write { txn, mode, lease: Arc::clone(&self.role_lease) })
+    }
+
     /// Must pass before a write is acknowledged by what was read: its stored result, or a state in which there is nothing to do. A
     /// fail-over can still lose a state that is readable.
     #[boxed]
@@ -97,7 +109,7 @@ impl Context {
         }
         let rows = self.known_repository(repository).map(|known| rows(&known)).unwrap_or_default();
         let rows = rows.and_keys([request.key(), record::repository::key(repository)]);
-        self.begin_write(mode).await?.prefetch(rows).await
+        self.begin_write_with(mode, rows).await
     }
 
     /// Applies a request to a repository at most once, retrying lost races, and returns its result. An error
@@ -172,12 +184,7 @@ impl Write {
         self.mode == Mode::Pessimistic
     }
 
-    /// Reads rows ahead, in one round trip.
-    pub(crate) async fn prefetch(self, rows: Prefetch) -> Result<Self> {
-        Ok(Self { txn: rows.transaction(self.txn).await?, ..self })
-    }
-
-    /// Like [`prefetch`](Self::prefetch), and shares the rows with a snapshot.
+    /// Reads rows ahead in one round trip, and shares them with a snapshot.
     pub(crate) async fn prefetch_shared(
         self,
         rows: Prefetch,

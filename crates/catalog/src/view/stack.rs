@@ -92,6 +92,11 @@ impl Stack {
         self.layers.is_empty()
     }
 
+    /// Returns the number of layers whose entries are rows.
+    pub(crate) fn count_staged(&self) -> usize {
+        self.layers.iter().filter(|layer| matches!(layer, Layer::Staged(_))).count()
+    }
+
     /// Returns the places in which `path` is looked up.
     pub(crate) fn trace(&self, path: &[u8]) -> Trace {
         let (mut staged, mut deltas, mut path) = (Vec::new(), Vec::new(), Bytes::copy_from_slice(path));

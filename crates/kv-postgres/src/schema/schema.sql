@@ -3,11 +3,15 @@
 -- A timestamp is the milliseconds since 1970, shifted by 18 bits, as in TiKV. Writers take turns under one advisory lock, which
 -- PostgreSQL releases only once their commit is visible. So nothing can appear below the newest turn, and a snapshot never changes.
 --
+-- A turn does not wait for the disk, or all writers would wait for each flush. Its writer confirms it afterwards, outside of the lock,
+-- in a transaction that does wait. The log is ordered, so that covers all earlier turns. Readers see only confirmed turns.
+--
 -- No row is updated often. While anyone has a snapshot open, as `pg_dump` does, PostgreSQL keeps every version of a row, and each
 -- lookup passes them all. So whatever changes often is inserted under a rising number, and read from the newest end of an index.
 -- Every table has a key, without which a publication would refuse updates and deletions.
 --
 -- The functions forbid all plans but index lookups: a plan is kept for the life of a connection, and may date from an empty table.
+-- Those that run for each request unnest arrays in a select list. In a `from` clause, each array would first be copied.
 -- The indexes on `ts` alone are for garbage. Their condition is always true, and keeps the lookup of a key from choosing them.
 
 -- `base` has a row for each key, with its first value and the timestamp `ts` of that. `tail` is the rest of a key that is too long
@@ -23,6 +27,9 @@ create index on @.mark (ts) where ts > 0;
 
 -- Only the newest row counts. States from `floor` to `ts` can be read, and `written` is the last turn that changed a key.
 create table @.turn (ts int8 primary key, written int8 not null, floor int8 not null, history int8 not null);
+
+-- Copies of turns that are durable. With the writer's transaction in the key, no writer waits for another's row.
+create table @.confirmation (like @.turn, writer xid8, primary key (ts, writer));
 
 -- A history is the turns on one server from one of its starts on. It is named by its first timestamp, and follows the state `after`.
 -- `lineage` is random, because any start may be that of an older copy of the disk. It is 0 until the store has been used. `lost` is
@@ -45,6 +52,8 @@ create index on @.hold (ts) where ts > 0;
 create function @.clock() returns int8 language sql as $$ select (date_part('epoch', clock_timestamp()) * 1000)::int8 $$;
 
 create view @.newest as select * from @.turn order by ts desc limit 1;
+
+create view @.durable as select * from @.confirmation order by ts desc limit 1;
 
 create view @.this_run as select * from @.run where started = pg_postmaster_start_time() and place = '@.run'::regclass::oid;
 
@@ -71,7 +80,7 @@ end $$;
 create view @.answer as
   select null::bytea as key, null::bytea as value, ts, floor, @.clock() as clock, pg_is_in_recovery() as is_standby, written, history,
       case when current_setting('synchronous_standby_names') <> '' then @.is_in_doubt(history) end as is_in_doubt
-    from @.newest;
+    from @.durable;
 
 -- The state at a timestamp, with a null value for some absent keys.
 create function @.state(at int8) returns table (key bytea, tail bytea, value bytea) language sql stable as $$
@@ -81,18 +90,6 @@ create function @.state(at int8) returns table (key bytea, tail bytea, value byt
       order by ts desc limit 1) v on true
     where b.ts <= at and (b.deleted is null or b.deleted > at) $$;
 
--- Returns the value of each key at its timestamp.
-create function @.read(keys bytea[], stamps int8[]) returns setof @.answer language plpgsql stable
-set plan_cache_mode = force_generic_plan set enable_seqscan = off set enable_bitmapscan = off set enable_memoize = off set jit = off as $$
-begin
-  return query select * from @.answer;
-  if keys <> '{}' then
-    return query select null::bytea, (select s.value from @.state(w.at) s where s.key = w.key),
-        null::int8, null::int8, null::int8, null::bool, null::int8, null::int8, null::bool
-      from unnest(keys, stamps) with ordinality w(key, at, place) order by w.place;
-  end if;
-end $$;
-
 create function @.pairs(at int8, low bytea, high bytea, keys_only bool) returns table (key bytea, tail bytea, pair @.answer)
 language sql stable as $$
   select s.key, s.tail, row(
@@ -100,6 +97,30 @@ language sql stable as $$
       case when keys_only then '' else s.value end,
       null, null, null, null, null, null, null)::@.answer
     from @.state(at) s where s.key >= low and s.key < high and s.value is not null $$;
+
+-- Returns the value of each key at its timestamp, and then the first pairs of each range, followed by a row without a key. A null
+-- timestamp stands for the state that the first row names.
+create function @.read(keys bytea[], stamps int8[], lows bytea[] = '{}', highs bytea[] = '{}', limits int8[] = '{}', range_stamps int8[] = '{}')
+returns setof @.answer language plpgsql stable
+set plan_cache_mode = force_generic_plan set enable_seqscan = off set enable_bitmapscan = off set enable_memoize = off set jit = off as $$
+declare
+  head @.answer;
+  ending @.answer;
+  at int8;
+begin
+  select * into head from @.answer;
+  return next head;
+  if keys <> '{}' then
+    return query select null::bytea, (select s.value from @.state(coalesce(w.stamp, head.ts)) s where s.key = w.key),
+        null::int8, null::int8, null::int8, null::bool, null::int8, null::int8, null::bool
+      from (select unnest(keys), unnest(stamps)) w(key, stamp);
+  end if;
+  for nth in 1 .. cardinality(lows) loop
+    at := coalesce(range_stamps[nth], head.ts);
+    return query select (s.pair).* from @.pairs(at, lows[nth], highs[nth], false) s order by s.key limit limits[nth];
+    return next ending;
+  end loop;
+end $$;
 
 -- Returns pairs in the order of the index. With `low_tail`, the range has long keys with one beginning, which are sorted here.
 create function @.scan(at int8, low bytea, high bytea, low_tail bytea, high_tail bytea, most int8, backward bool, keys_only bool)
@@ -121,6 +142,21 @@ end $$;
 -- The first number of the writers' lock spells "Brai".
 create function @.wait_for_turn() returns void language sql as $$
   select pg_advisory_xact_lock(1114792297, '@.head'::regclass::oid::int4) $$;
+
+-- Shows the newest turn to readers once the caller's transaction has committed, which must wait for the disk and the standby. Returns
+-- false if another has done so, unless the caller `needs_proof`: only its own commit tells it that the standby has answered.
+create function @.confirm(needs_proof bool) returns bool language plpgsql
+set enable_seqscan = off set enable_bitmapscan = off set jit = off as $$
+begin
+  perform pg_advisory_xact_lock_shared(1114792297, '@.confirmation'::regclass::oid::int4);
+  insert into @.confirmation select n.*, pg_current_xact_id() from @.newest n where needs_proof or n.ts > (select ts from @.durable);
+  return found;
+end $$;
+
+-- A session that waits for a lost standby stays when its client gives up. So a new connection takes no turn while one waits, or such
+-- sessions would use up all connections.
+create function @.wait_for_confirmations() returns void language sql as $$
+  select pg_advisory_xact_lock(1114792297, '@.confirmation'::regclass::oid::int4) $$;
 
 -- Begins a history unless one is open, and returns it. Its timestamps follow `seen`. A process that has missed commits gives the
 -- last loss that it knows. Unless another has recorded a later one, that ends all earlier states.
@@ -148,6 +184,7 @@ begin
   else
     insert into @.turn values (last.ts + 1, last.written, last.floor, last.history);
   end if;
+  perform @.confirm(true);
   return last.history;
 end $$;
 
@@ -211,19 +248,20 @@ begin
           when coalesce(v.ts, b.ts) > c.since or exists (select from @.mark where key = c.key and ts > c.since) then 'w'
           when c.is_new and coalesce(v.is_present, b.is_present) then 'e'
         end as verdict
-      from unnest(keys, actions, are_new, sinces, members) with ordinality c(key, action, is_new, since, member, place)
+      from (select unnest(keys), unnest(actions), unnest(are_new), unnest(sinces), unnest(members), generate_series(1, cardinality(keys)))
+        c(key, action, is_new, since, member, place)
       left join lateral (select ts, value is not null as is_present, has_versions from @.base where key = c.key offset 0) b on true
       left join lateral (select ts, value is not null as is_present from @.version where b.has_versions and key = c.key and ts >= b.ts
         order by ts desc limit 1) v on true
       left join lateral @.holder_of(c.key, oldest) h on true offset 0) checked
-    where verdict is not null or rival is not null order by place
+    where verdict is not null or rival is not null
   loop
     if failure.rival is not null and @.is_expired(failure.until, clock) then
       delete from @.holder where owner = failure.rival;
     elsif failure.rival is not null then
       failure.verdict := 'h';
     end if;
-    if failure.verdict is not null and verdicts[failure.member] = 'o' then
+    if failure.verdict is not null and (verdicts[failure.member] = 'o' or failure.place < culprits[failure.member]) then
       verdicts[failure.member] := failure.verdict;
       culprits[failure.member] := failure.place;
     end if;
@@ -234,7 +272,7 @@ begin
     -- The conflict locks the row even if it changes nothing, which keeps `collect` from folding the key meanwhile.
     with change as not materialized (
       select c.key, c.tail, c.value, start + c.member as ts
-        from unnest(keys, tails, vals, actions, members) c(key, tail, value, action, member)
+        from (select unnest(keys), unnest(tails), unnest(vals), unnest(actions), unnest(members)) c(key, tail, value, action, member)
         where c.action in ('p', 'd') and verdicts[c.member] = 'o'),
     placed as (
       insert into @.base as b select key, tail, value, ts, value is null, case when value is null then ts end from change
@@ -248,7 +286,7 @@ begin
   end if;
 
   if 'l' = any(actions) then
-    insert into @.mark select c.key, start + c.member from unnest(keys, actions, members) c(key, action, member)
+    insert into @.mark select c.key, start + c.member from (select unnest(keys), unnest(actions), unnest(members)) c(key, action, member)
       where c.action = 'l' and verdicts[c.member] = 'o';
     has_written := has_written or found;
   end if;
@@ -267,10 +305,10 @@ end $$;
 -- Runs a batch in one turn. A member that is too late has the verdict `l`. The holds of the owners in `released` end before it, and
 -- those in `ending` after it. Once a second, each process sends its living owners in `alive`. Any batch advances time.
 --
--- A turn that is logged waits for the disk and the standby, which proves all earlier ones durable too. `must_log` asks for that.
+-- The caller must `confirm` the turn before it uses any of the results: even a conflict may tell of a commit that can still be lost.
 create function @.write(keys bytea[], tails bytea[], vals bytea[], actions "char"[], are_new bool[], sinces int8[], members int4[],
-  owners int8[], began int8[], have_held bool[], released int8[], ending int8[], alive int8[], history int8, must_log bool,
-  out verdicts "char"[], out culprits int4[], out start int8, out newest int8, out clock int8, out written int8, out is_logged bool)
+  owners int8[], began int8[], have_held bool[], released int8[], ending int8[], alive int8[], history int8,
+  out verdicts "char"[], out culprits int4[], out start int8, out newest int8, out clock int8, out written int8)
 language plpgsql
 set plan_cache_mode = force_generic_plan set enable_seqscan = off set enable_bitmapscan = off set enable_memoize = off set jit = off as $$
 declare
@@ -278,6 +316,7 @@ declare
   oldest int8 := @.oldest_start(last);
   large @.holder;
   applied record;
+  is_logged bool;
 begin
   clock := @.clock();
   if alive <> '{}' then
@@ -306,7 +345,7 @@ begin
   if ending <> '{}' then
     delete from @.holder where owner = any(ending);
   end if;
-  is_logged := applied.has_written or must_log or start - last.ts >= 500::int8 << 18;
+  is_logged := applied.has_written or start - last.ts >= 500::int8 << 18;
   newest := case when is_logged then start + cardinality(owners) else last.ts end;
   written := case when applied.has_written then newest else last.written end;
   if is_logged then
@@ -336,6 +375,7 @@ begin
   end if;
   delete from @.holder where owner = who;
   insert into @.turn values (newest, newest, last.floor, history);
+  perform @.confirm(true);
   return newest;
 end $$;
 
@@ -363,6 +403,7 @@ begin
   last.floor := greatest(last.floor, least(last.ts - (retention << 18), (select min(ts) from @.pin)));
   last.ts := last.ts + 1;
   insert into @.turn values (last.*);
+  perform @.confirm(true);
   return last;
 end $$;
 
@@ -418,4 +459,5 @@ declare
 begin
   insert into @.history values (began, after, (@.origin()).name, 0, 0);
   insert into @.turn values (began, after, after, began);
+  perform @.confirm(true);
 end $$;

@@ -13,6 +13,7 @@ impl Place {
     async fn fail_over_to(&self, state: Timestamp) {
         self.sql(&format!(
             "select @.wait_for_turn(); delete from @.base where ts > {state}; delete from @.turn where ts > {state};
+             delete from @.confirmation where ts > {state};
              delete from @.run; update @.history set origin = 'the former primary'"
         ))
         .await;
@@ -81,7 +82,7 @@ async fn every_process_notices_a_lost_commit_whoever_writes_first() {
     place
         .sql(
             "select @.open_history(0, null); update @.run set is_confirmed = true;
-             insert into @.turn select ts + 1, ts + 1, floor, history from @.newest",
+             insert into @.turn select ts + 1, ts + 1, floor, history from @.newest; select @.confirm(true)",
         )
         .await;
     assert!(!open.commit().await.may_have_happened());

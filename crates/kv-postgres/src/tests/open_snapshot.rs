@@ -6,17 +6,18 @@ use super::*;
 const PROCEDURES: &str = r#"
 create function @.hold_branch(who int8) returns text language sql as $$
   select w.verdicts::text from @.newest n,
-    @.write('{branch}', '{null}', '{null}', '{h}', '{f}', '{0}', '{1}', array[who], array[n.ts], '{f}', '{}', '{}', array[who], n.history, false) w $$;
+    @.write('{branch}', '{null}', '{null}', '{h}', '{f}', '{0}', '{1}', array[who], array[n.ts], '{f}', '{}', '{}', array[who], n.history) w $$;
 create function @.move_branch(who int8) returns text language sql as $$
   select w.verdicts::text from @.newest n,
     @.write(array['branch', 'repository', ('row' || who)::bytea], '{null,null,null}', '{head,null,value}', '{p,l,p}', '{f,f,t}',
-      array[n.ts, n.ts, n.ts], '{1,1,1}', array[who], array[n.ts], '{t}', '{}', array[who], null, n.history, false) w $$;
+      array[n.ts, n.ts, n.ts], '{1,1,1}', array[who], array[n.ts], '{t}', '{}', array[who], null, n.history) w $$;
 create procedure @.commit_often(first int8, last int8) language plpgsql as $$
 begin
   for who in first .. last loop
     set local synchronous_commit = off;
     assert @.hold_branch(who) = '{o}';
     assert @.move_branch(who) = '{o}';
+    assert @.confirm(true);
     commit;
   end loop;
 end $$;

@@ -4,7 +4,7 @@ use super::{
     Subject,
     support::{all, b, commit, get, optimistic, pairs, put, put_all},
 };
-use crate::{KeyRange, Kv, ScanOptions, Transaction};
+use crate::{Fetched, KeyRange, Kv, Mode, Prefetch, ScanOptions, Transaction};
 use bytes::Bytes;
 
 const FIVE: [(&str, &str); 5] = [("a", "1"), ("b", "2"), ("ba", "3"), ("c", "4"), ("d", "5")];
@@ -125,4 +125,29 @@ pub async fn a_lock_changes_nothing_that_is_read(subject: Subject) {
     assert_eq!(scan(&*txn, ScanOptions::first(9)).await, pairs(&FIVE));
     commit(txn).await;
     assert_eq!(all(kv).await, pairs(&FIVE));
+}
+
+pub async fn expected_rows_are_those_of_the_chosen_state(subject: Subject) {
+    let kv = &*subject.kv;
+    put_all(kv, &FIVE).await;
+    let ranges = [
+        (KeyRange::prefix(b"b"), 9),
+        (KeyRange::prefix(b"x"), 9),
+        (KeyRange::all(), 1),
+        (KeyRange::prefix(b"b"), 9),
+    ];
+    let rows = Prefetch::keys([b("d"), b("x"), b("d")]).scans(ranges);
+    let (plain, expecting) = (kv.snapshot().await.unwrap(), kv.snapshot_expecting(&rows).await.unwrap());
+    let mut txn = kv.begin_expecting(Mode::Optimistic, &rows).await.unwrap();
+    put_all(kv, &[("b", "new"), ("c", "new"), ("x", "new")]).await;
+    let expected = Fetched {
+        values: vec![Some(b("5")), None, Some(b("5"))],
+        pages: vec![pairs(&FIVE[1..3]), Vec::new(), pairs(&FIVE[..1]), pairs(&FIVE[1..3])],
+    };
+    for fetched in [plain.fetch(&rows).await, expecting.fetch(&rows).await, txn.fetch(&rows).await] {
+        assert_eq!(fetched.unwrap(), expected);
+    }
+    assert_eq!(expecting.get(b"c").await.unwrap(), Some(b("4")));
+    txn.delete(b("d"));
+    assert_eq!(txn.get(b"d").await.unwrap(), None);
 }

@@ -10,7 +10,9 @@ use std::time::Duration;
 
 use braid_auth::installation::{self, InstallationError};
 use braid_boxed::boxed;
-use braid_kv::{KeyRange, Kv, KvError, KvRead, Mode, Outcome, ScanOptions, Snapshot, Timestamp, Transaction};
+use braid_kv::{
+    KeyRange, Kv, KvError, KvRead, Mode, Outcome, Prefetch, ScanOptions, Snapshot, Timestamp, Transaction,
+};
 use braid_types::{Clock, Time};
 use bytes::Bytes;
 use parking_lot::Mutex;
@@ -115,6 +117,10 @@ impl Kv for Guarded {
         self.0.passed(self.0.kv.snapshot().await).await
     }
 
+    async fn snapshot_expecting(&self, rows: &Prefetch) -> Result<Arc<dyn Snapshot>, KvError> {
+        self.0.passed(self.0.kv.snapshot_expecting(rows).await).await
+    }
+
     async fn snapshot_at(&self, timestamp: Timestamp) -> Result<Arc<dyn Snapshot>, KvError> {
         self.0.kv.snapshot_at(timestamp).await
     }
@@ -133,6 +139,11 @@ impl Kv for Guarded {
 
     async fn begin(&self, mode: Mode) -> Result<Box<dyn Transaction>, KvError> {
         let inner = self.0.passed(self.0.kv.begin(mode).await).await?;
+        Ok(Box::new(GuardedTransaction { inner, lease: Arc::clone(&self.0) }))
+    }
+
+    async fn begin_expecting(&self, mode: Mode, rows: &Prefetch) -> Result<Box<dyn Transaction>, KvError> {
+        let inner = self.0.passed(self.0.kv.begin_expecting(mode, rows).await).await?;
         Ok(Box::new(GuardedTransaction { inner, lease: Arc::clone(&self.0) }))
     }
 

@@ -203,6 +203,7 @@ mod tests {
             principal: "ada".to_owned(),
             request: RequestId::new(id).unwrap(),
             user_id: None,
+            id_use: None,
         };
         service.catalog.create_repository(create, &by("r1")).await.unwrap();
         service.catalog.delete_repository(&name, &by("r2")).await.unwrap();

@@ -7,7 +7,7 @@
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use braid_auth::DerivedKeys;
-use braid_types::{BranchName, Code, Error, ObjectPath, RepositoryId, Time};
+use braid_types::{BranchName, Code, Error, ObjectPath, RepositoryId, StagingToken, Time};
 use hmac::{Hmac, KeyInit, Mac};
 use prost::Message;
 use sha2::Sha256;
@@ -27,6 +27,8 @@ pub(crate) struct Intent {
     pub(crate) expires: Time,
     /// The multipart upload that the link completes, if the URL is write-once.
     pub(crate) upload: Option<String>,
+    /// The token of the branch's open layer at the time, under which the link is noted.
+    pub(crate) token: Option<StagingToken>,
 }
 
 /// A path on a branch.
@@ -53,6 +55,8 @@ struct Body {
     expires: i64,
     #[prost(string, optional, tag = "7")]
     upload: Option<String>,
+    #[prost(bytes = "vec", tag = "8")]
+    token: Vec<u8>,
 }
 
 impl Intent {
@@ -98,6 +102,7 @@ impl Intents {
             content_type: intent.content_type.clone(),
             expires: intent.expires.seconds,
             upload: intent.upload.clone(),
+            token: intent.token.map(|token| token.as_bytes().to_vec()).unwrap_or_default(),
         };
         self.seal("", body.encode_to_vec())
     }
@@ -147,6 +152,7 @@ impl Intents {
             content_type: body.content_type,
             expires,
             upload: body.upload,
+            token: StagingToken::from_slice(&body.token),
         })
     }
 }
@@ -174,6 +180,7 @@ mod tests {
             content_type: "text/plain".into(),
             expires: Time::from_seconds(100),
             upload: Some("id".into()),
+            token: Some(StagingToken::from_bytes([3; 16])),
         }
     }
 

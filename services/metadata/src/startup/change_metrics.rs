@@ -92,6 +92,7 @@ mod tests {
             principal: "ada".to_owned(),
             request: RequestId::new(id).unwrap(),
             user_id: None,
+            id_use: None,
         };
         let create = CreateRepository {
             name: lake.clone(),

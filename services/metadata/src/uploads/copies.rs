@@ -1,10 +1,10 @@
 //! Copies: staged entries that refer to existing data.
 
 use braid_catalog::{
-    Applied, ApplyOperation, ApplyRequest, BranchAddress, Condition, CopySource, RequestContext,
-    StagedOperation,
+    Applied, ApplyOperation, ApplyRequest, BranchAddress, Condition, CopySource, RepositoryRecord,
+    RequestContext, StagedOperation,
 };
-use braid_types::{BranchName, Error, RepositoryName};
+use braid_types::{BranchName, Code, Error, RepositoryName};
 use braid_wire::{Copy, CopyObject, Object, SetObjectMetadata};
 
 use crate::convert;
@@ -72,10 +72,27 @@ impl Service {
         copy: StagedOperation,
         by: &RequestContext,
     ) -> Result<Object, Error> {
+        if let Some(known) = self.catalog.known_repository(&repository) {
+            match self.restage_in(&known, branch.clone(), copy.clone(), by).await {
+                // Another repository may have taken its name.
+                Err(gone) if gone.code() == Code::RepositoryNotFound => {}
+                copied => return copied,
+            }
+        }
         let record = self.catalog.repository_for_request(&repository, by).await?;
+        self.restage_in(&record, branch, copy, by).await
+    }
+
+    async fn restage_in(
+        &self,
+        record: &RepositoryRecord,
+        branch: BranchName,
+        copy: StagedOperation,
+        by: &RequestContext,
+    ) -> Result<Object, Error> {
         // The entry's address may be relative to this repository, so another one with the same name must not
         // match.
-        let repository_id = Some(record.id);
+        let (repository, repository_id) = (record.name.clone(), Some(record.id));
         let operation =
             ApplyOperation { at: BranchAddress { repository, branch }, repository_id, operation: copy };
         let request = ApplyRequest { preconditions: Vec::new(), operations: vec![operation.clone()] };

@@ -25,9 +25,10 @@ impl Service {
         let call = call!(CREATE_UPLOAD, request.repository);
         let handle = move |CreateUpload { repository, branch, target, .. }| async move {
             self.check_target(&target)?;
-            let record = self.catalog.check_upload(&repository, &branch).await?;
+            let (record, token) = self.catalog.check_upload_to_layer(&repository, &branch).await?;
             let namespace = self.namespaces.open(&record.storage_namespace)?;
-            let upload = self.new_upload(&record, &branch, &namespace, target, Route::Direct, false).await?;
+            let upload =
+                self.new_upload(&record, (&branch, token), &namespace, target, Route::Direct, false).await?;
             let address = &upload.physical_address;
             let expires = self.note_expiry(address).expect("it was just issued");
             self.catalog.note_part(&record.id, address, expires, INTENT, upload.intent.as_bytes()).await?;

@@ -119,10 +119,10 @@ impl Service {
 
     async fn find(&self, upload: UploadAddress) -> Result<Found, Error> {
         check_id(&upload.upload_id)?;
-        let repository = self.catalog.repository(&upload.repository).await?;
-        let UploadAddress { branch, path, upload_id: upload, .. } = upload;
-        let place = UploadPlace { repository: repository.id, branch, path, upload };
-        let record = self.catalog.upload(&place).await?;
+        let (repository, place, record) = self
+            .catalog
+            .find_upload(&upload.repository, &upload.branch, &upload.path, &upload.upload_id)
+            .await?;
         let location = self.location(&record)?;
         Ok(Found { repository, location, place, record })
     }
@@ -219,6 +219,7 @@ impl Service {
             entry,
             checksums,
             expires: Some(self.expiry(&found.record)),
+            issued_under: None,
             restores: false,
             condition,
         };
@@ -254,8 +255,14 @@ impl Service {
         let UploadPlace { repository, branch, path, .. } = found.place;
         let UploadRecord { address, content_type, metadata, .. } = found.record;
         let place = Place { repository, branch, path: path.clone() };
-        let intent =
-            self.intents.sign(&Intent { place, address, content_type: String::new(), expires, upload: None });
+        let intent = self.intents.sign(&Intent {
+            place,
+            address,
+            content_type: String::new(),
+            expires,
+            upload: None,
+            token: None,
+        });
         Ok(Link {
             path,
             intent,

@@ -46,7 +46,7 @@ impl Service {
         target: &UploadTarget,
     ) -> Result<Option<Ticket>, Error> {
         self.check_target(target)?;
-        let record = self.catalog.check_upload(repository, branch).await?;
+        let record = self.catalog.check_own_upload(repository, branch).await?;
         let namespace = self.namespaces.open(&record.storage_namespace)?;
         if is_inline(&record, target) {
             return Ok(None);

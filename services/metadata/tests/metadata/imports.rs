@@ -193,6 +193,7 @@ async fn a_node_takes_over_what_nobody_does() {
         principal: "ada".to_owned(),
         request: braid_types::RequestId::new("r1").unwrap(),
         user_id: None,
+        id_use: None,
     };
     let store = catalog.import_store();
     let id = catalog.catalog().start_import(&lake(), &request, store, &by).await.unwrap();

@@ -137,7 +137,7 @@ async fn a_repeated_completion_never_overwrites_what_came_later() {
     service.end_old_multiparts().await.unwrap();
     assert_eq!(code(client.complete_multipart_upload_as(&id, request.clone()).await), Code::UploadNotFound);
     node.installation.clock.advance(Duration::from_secs(7 * 24 * 3600));
-    assert_eq!(service.catalog().remove_expired_upload_notes().await.unwrap(), 2);
+    assert_eq!(service.catalog().remove_expired_upload_notes().await.unwrap(), 1);
     assert_eq!(code(client.complete_multipart_upload(request).await), Code::UploadNotFound);
     assert_eq!(entry(&client, "main", "a").await.size, 5);
 }

@@ -62,6 +62,7 @@ async fn commit_many(installation: &Installation, workers: Option<Arc<Workers>>)
         principal: "ada".to_owned(),
         request: RequestId::new(id).unwrap(),
         user_id: None,
+        id_use: None,
     };
     let create = CreateRepository {
         name: lake(),

@@ -76,16 +76,18 @@ async fn a_batch_of_puts_takes_three_calls_and_two_timestamps_however_many_they_
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_batch_of_puts_over_several_regions_takes_three_calls_in_sequence() {
-    // Request results in one region, entries in the other.
-    let options = Options { split_at: vec!["Br".into()], ..Options::default() };
+    // The feed's queue, which the first write to a layer needs, is in another region than the entries.
+    let options = Options { split_at: vec!["Bs".into(), "Bt".into()], ..Options::default() };
     let measured = Measured::new(options).await;
-    let links = measured.uploaded("batch", 200).await;
+    commit(&measured.client, "main").await.unwrap();
+    let links = measured.uploaded("batch", 100).await;
     let (staged, counts) = measured.of(measured.client.link_uploads(&lake(), &branch("main"), links)).await;
     staged.unwrap();
     // One call of each kind per region, in parallel: a read, a prewrite and a commit.
     for call in [Call::KvBatchGet, Call::KvPrewrite, Call::KvCommit] {
         assert!(counts.of(call) <= 2, "{counts:?}");
     }
+    assert_eq!(counts.of(Call::KvPrewrite), 2);
     let kinds = counts.iter().filter(|(call, _)| *call != Call::Tso).count();
     assert!(kinds <= 3, "{counts:?}");
     assert!(counts.of(Call::Tso) <= 2, "{counts:?}");

@@ -37,6 +37,8 @@ pub(super) enum Mix {
     Sets,
     /// Puts, renames and deletions of directories, and commits.
     Structural,
+    /// Like `Puts`, without ids, so that only the node that has a request retries it.
+    WithoutIds,
 }
 
 impl Mix {
@@ -92,7 +94,7 @@ impl Mix {
                 _ => Ask::Get { path: path(rng, TRUNK), branch: TRUNK.to_owned(), of: Of::Working },
             },
             Self::Structural => structural(rng, name),
-            Self::Puts => match rng.random_range(0..10) {
+            Self::Puts | Self::WithoutIds => match rng.random_range(0..10) {
                 0..5 => one(Write { if_absent: true, ..write(rng, name, TRUNK) }),
                 5..8 => delete(rng, TRUNK),
                 _ => Ask::Get { path: path(rng, TRUNK), branch: TRUNK.to_owned(), of: Of::Working },

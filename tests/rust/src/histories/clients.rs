@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use braid_catalog::RequestContext;
+use braid_catalog::{IdUse, LocalResult, RequestContext};
 use braid_history_checker::{Answer, Ask, Member, Operation};
 use braid_types::RequestId;
 use parking_lot::Mutex;
@@ -58,17 +58,19 @@ pub(super) struct Client {
     pub(super) history: Arc<Mutex<History>>,
     place: usize,
     pub(super) rng: StdRng,
+    has_ids: bool,
 }
 
 impl Client {
     pub(super) fn new(number: usize, world: &Arc<World>, history: &Arc<Mutex<History>>, seed: u64) -> Self {
         let rng = StdRng::seed_from_u64(seed * 1_000 + number as u64);
         let (world, history) = (Arc::clone(world), Arc::clone(history));
-        Self { number, world, history, place: number % NODES, rng }
+        Self { number, world, history, place: number % NODES, rng, has_ids: true }
     }
 
     /// Runs `operations` operations sequentially.
     pub(super) async fn work(mut self, operations: usize, mix: Mix) {
+        self.has_ids = mix != Mix::WithoutIds;
         for n in 0..operations {
             let ask = mix.ask(&mut self.rng, &format!("{}-{n}", self.number));
             if self.rng.random_bool(mix.deadly()) {
@@ -125,6 +127,7 @@ impl Client {
             principal: format!("client {}", self.number),
             request: RequestId::new(format!("{:032x}", self.rng.random::<u128>())).expect("it is short"),
             user_id: None,
+            id_use: (!self.has_ids).then(|| IdUse::ThisProcess(LocalResult::default())),
         };
         let mut lost = false;
         for _ in 0..ATTEMPTS {
@@ -147,6 +150,11 @@ impl Client {
                 Some(Err(error)) if !error.may_have_happened() => {
                     return if lost { Answer::Unknown } else { Answer::Failed };
                 }
+                Some(Err(_)) if !self.has_ids && !node.dead.is_cancelled() => {
+                    lost = true;
+                    continue;
+                }
+                Some(Err(_)) | None if !self.has_ids => return Answer::Unknown,
                 Some(Err(_)) | None => lost = true,
             }
             self.elsewhere().await;

@@ -27,6 +27,8 @@ pub(super) enum Flaw {
     ImportRecords,
     /// Pages are read from the newest state instead of the one in their token.
     PageStates,
+    /// A retry does not find the row that an earlier attempt has added to the change log.
+    LogRows,
 }
 
 /// A store with a flaw.
@@ -55,7 +57,7 @@ impl FlawedTransaction {
             Flaw::WholeSets => self.commits && self.moved && key.starts_with(b"b"),
             Flaw::StagedRows => self.mode == Mode::Pessimistic && is_staged(key),
             Flaw::ImportRecords => self.mode == Mode::Pessimistic && key.starts_with(b"j"),
-            Flaw::Locks | Flaw::PageStates => false,
+            Flaw::Locks | Flaw::PageStates | Flaw::LogRows => false,
         }
     }
 
@@ -93,8 +95,14 @@ impl Kv for FlawedKv {
     }
 }
 
+#[boxed]
 impl KvRead for FlawedTransaction {
-    forward_kv!(inner: timestamp, get, get_many, scan);
+    forward_kv!(inner: timestamp, get_many, scan);
+
+    async fn get(&self, key: &[u8]) -> Result<Option<Bytes>, KvError> {
+        let is_hidden = self.flaw == Flaw::LogRows && key.first() == Some(&b's') && key.get(17) == Some(&2);
+        if is_hidden { Ok(None) } else { self.inner.get(key).await }
+    }
 }
 
 #[boxed]

@@ -20,7 +20,12 @@ pub(super) const CLIENTS: usize = 8;
 pub(super) const ROUNDS: usize = 12;
 
 pub(super) async fn ask(node: &Node, ask: Ask, id: &str) -> Answer {
-    let by = RequestContext { principal: "ada".into(), request: RequestId::new(id).unwrap(), user_id: None };
+    let by = RequestContext {
+        principal: "ada".into(),
+        request: RequestId::new(id).unwrap(),
+        user_id: None,
+        id_use: None,
+    };
     Box::pin(carry_out(&node.catalog, &ask, &by)).await.unwrap()
 }
 
@@ -162,6 +167,7 @@ mod long {
                     principal: "ada".into(),
                     request: RequestId::new("again").unwrap(),
                     user_id: None,
+                    id_use: None,
                 };
                 Box::pin(carry_out(&nodes[1 - dying].catalog, &merge(&name(1 - dying, 0)), &by))
                     .await

@@ -23,7 +23,12 @@ use super::round_trips::put;
 use super::world::{Node, World};
 
 pub(super) fn by(id: &str) -> RequestContext {
-    RequestContext { principal: "ada".into(), request: RequestId::new(id).unwrap(), user_id: None }
+    RequestContext {
+        principal: "ada".into(),
+        request: RequestId::new(id).unwrap(),
+        user_id: None,
+        id_use: None,
+    }
 }
 
 fn rename(from: &str, to: &str) -> Ask {

@@ -118,7 +118,7 @@ async fn round_trips(async_commit: bool) -> Vec<(&'static str, u128)> {
         counted.clear();
         for (number, (what, ask)) in steps.into_iter().enumerate() {
             let request = RequestId::new(format!("{side}-{number}")).unwrap();
-            let by = RequestContext { principal: "ada".into(), request, user_id: None };
+            let by = RequestContext { principal: "ada".into(), request, user_id: None, id_use: None };
             let work = async {
                 let answer = carry_out(catalog, &ask, &by).await.unwrap();
                 assert!(

@@ -60,7 +60,7 @@ impl PartWorkers for Worker {
 pub(super) struct World {
     place: TestPlace,
     ranges: Arc<MemoryRangeStore>,
-    clock: Arc<PausedClock>,
+    pub(super) clock: Arc<PausedClock>,
     seeds: AtomicU64,
     flaw: Option<Flaw>,
     /// Whether the nodes use async commit. By default they differ in that, and in whether they try without locks.

@@ -101,6 +101,7 @@ impl Machine {
             principal: "tester".into(),
             request: RequestId::random(&*self.random),
             user_id: None,
+            id_use: None,
         }
     }
 

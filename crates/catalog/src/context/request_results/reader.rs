@@ -6,7 +6,9 @@ use std::ops::Deref;
 use std::sync::Arc;
 use std::time::Duration;
 
-use braid_kv::{KeyRange, KvError, KvRead, Outcome, ScanOptions, Snapshot, Timestamp, Transaction};
+use braid_kv::{
+    Fetched, KeyRange, KvError, KvRead, Outcome, Prefetch, ScanOptions, Snapshot, Timestamp, Transaction,
+};
 use bytes::Bytes;
 use futures::future::BoxFuture;
 
@@ -46,6 +48,14 @@ impl<R: Reads + Deref<Target: KvRead>> KvRead for Reader<R> {
 
     fn scan<'a>(&'a self, range: &'a KeyRange, options: ScanOptions) -> Reply<'a, Vec<(Bytes, Bytes)>> {
         self.inner.scan(range, options)
+    }
+
+    fn fetch<'a>(&'a self, rows: &'a Prefetch) -> Reply<'a, Fetched> {
+        if rows.keys.iter().any(|key| is_plain(key)) {
+            Box::pin(rows.fetch_apart(self))
+        } else {
+            self.inner.fetch(rows)
+        }
     }
 }
 

@@ -146,6 +146,7 @@ impl Follower<'_> {
             principal: event.user,
             request: RequestId::new(event.request_id)?,
             user_id: None,
+            id_use: None,
         };
         let (kind, place) = (
             ChangeKind::from_name(&kind).ok_or_else(unknown)?,

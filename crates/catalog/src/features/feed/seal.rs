@@ -22,7 +22,7 @@ use crate::jobs::shared_tasks::Job;
 use crate::jobs::tasks::Task;
 use crate::jobs::visits::Visit;
 use crate::ports::storage::Folder;
-use crate::record::feed::{FeedKey, LayerEnd, SegmentRecord};
+use crate::record::feed::{FeedKey, LayerEnd, SegmentRecord, batch_size};
 use crate::record::{RepositoryRecord, Row};
 use crate::transaction::attempt::finish;
 use crate::transaction::load::{load_first, reload_repository};
@@ -201,7 +201,7 @@ impl Sealer<'_> {
                 return Ok(is_due.then_some(due));
             }
             for (key, row) in rows {
-                bytes += row.len();
+                bytes += batch_size(&row)?;
                 let is_full = bytes > settings.segment_bytes || due.keys.len() == DELETED_ROWS;
                 if intended_last.as_ref().map_or(is_full, |intended| intended == due.last_key()) {
                     return Ok(Some(due));

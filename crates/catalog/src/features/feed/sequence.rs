@@ -5,18 +5,19 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use braid_events::Batch;
-use braid_kv::{Snapshot, Timestamp};
-use braid_types::{Code, Event, Result};
+use braid_kv::{Snapshot, Timestamp, Transaction};
+use braid_types::{Code, Event, RepositoryId, Result};
 use bytes::Bytes;
 use futures::{StreamExt, join, stream, try_join};
 
 use super::epochs::Epochs;
 use super::events::EventMaker;
 use super::layer_ends::layer_end;
-use super::queues::{BATCH_BYTES, Queued, QueuedChange, Unread, read_queues};
+use super::queues::{BATCH_BYTES, Queued, QueuedChange, Unread, read_oldest, scan_queues};
+use super::watched_lanes;
 use crate::context::Context;
 use crate::context::tails::{Newest, Tail};
-use crate::record::feed::{FeedHead, FeedKey};
+use crate::record::feed::{FeedHead, FeedKey, WatchedLane};
 use crate::record::ref_change::CommittedPaths;
 use crate::record::{RepositoryRecord, Row};
 use crate::transaction::attempt::{Attempt, finish, lost_race, repeatable, retry};
@@ -33,6 +34,9 @@ const LONGEST_PAUSE: Duration = Duration::from_millis(100);
 /// Within these bounds, a pause is this many times shorter than the time since the last change.
 const POLLS_PER_SILENCE: u32 = 200;
 
+/// It is also at least this long for each watched lane, since every poll reads them all.
+const PAUSE_PER_LANE: Duration = Duration::from_micros(100);
+
 /// The result of the last sequencer transaction.
 pub(super) struct Sequenced {
     pub(super) newest: Newest,
@@ -40,6 +44,7 @@ pub(super) struct Sequenced {
     pub(super) snapshot: Arc<dyn Snapshot>,
     /// The last stamp that it sequenced, if changes remain. Otherwise the feed ends exactly at the snapshot.
     pub(super) stopped_at: Option<Timestamp>,
+    watched_lanes: u32,
 }
 
 impl Sequenced {
@@ -93,8 +98,10 @@ impl Context {
         let (_, mut head, queued) = try_join!(
             reload_repository(&snapshot, repository),
             load_feed_head(&snapshot, id),
-            read_queues(&snapshot, id, &unread, limit)
+            scan_queues(&snapshot, id, &unread, limit)
         )?;
+        let mut watched = head.watched.clone();
+        let queued = read_oldest(&snapshot, id, queued, &watched, limit).await?;
         let first = self.restore_event(&head, !queued.0.is_empty()).await?;
         let mut taken = self.take(repository, &snapshot, first, queued).await?;
         let settled = self.parts.kv.settled(snapshot.timestamp());
@@ -107,7 +114,9 @@ impl Context {
                     return Ok(None);
                 }
                 unread.pass(&taken.keys);
-                let queued = read_queues(&snapshot, id, &unread, limit).await?;
+                watched = watched_lanes::advance(&watched, &taken.lanes);
+                let queued = scan_queues(&snapshot, id, &unread, limit).await?;
+                let queued = read_oldest(&snapshot, id, queued, &watched, limit).await?;
                 self.take(repository, &snapshot, None, queued).await.map(Some)
             };
             let (appended, next) = join!(self.append(repository, &head, &taken, floor), read_next);
@@ -118,7 +127,8 @@ impl Context {
             self.tails.floors.insert(*id, floor);
             let Some(next) = next? else {
                 let newest = Newest { end: head.end, events: taken.events };
-                return Ok(Attempt::Done(Sequenced { newest, snapshot, stopped_at }));
+                let watched_lanes = head.watched.len() as u32;
+                return Ok(Attempt::Done(Sequenced { newest, snapshot, stopped_at, watched_lanes }));
             };
             taken = next;
         }
@@ -133,17 +143,18 @@ impl Context {
         (queued, is_all): (Vec<Queued>, bool),
     ) -> Result<Taken> {
         let maker = &EventMaker { context: self, repository, reads, ranges: self.ranges(repository).await? };
-        let make = |Queued { stamp, keys, change }| async move {
+        let make = |queued: Queued| async move {
+            let (lane, Queued { stamp, keys, change, .. }) = (queued.lane_after(), queued);
             let (is_ref, paths) = match &change {
                 QueuedChange::Ref(change) => (true, change.what.committed_paths.clone()),
                 QueuedChange::Paths { .. } => (false, None),
             };
-            (stamp, keys, is_ref, paths, maker.events(change).await)
+            (stamp, keys, lane, is_ref, paths, maker.events(change).await)
         };
         let (mut made, mut taken) = (stream::iter(queued).map(make).buffered(LOOKUPS), Taken::default());
         taken.events.extend(first);
         while taken.bytes < BATCH_BYTES
-            && let Some((stamp, keys, is_ref, paths, events)) = made.next().await
+            && let Some((stamp, keys, lane, is_ref, paths, events)) = made.next().await
         {
             if let Some(paths) = paths {
                 taken.bytes += paths.paths.iter().map(|path| path.len() as u64).sum::<u64>();
@@ -154,6 +165,7 @@ impl Context {
                 taken.events.push(event);
             }
             taken.keys.extend(keys);
+            taken.lanes.extend(lane);
             taken.stamp = stamp;
             taken.ref_changes += u64::from(is_ref);
         }
@@ -169,13 +181,38 @@ impl Context {
         taken: &Taken,
         floor: Timestamp,
     ) -> Result<Attempt<FeedHead>> {
-        if taken.keys.is_empty() && taken.events.is_empty() {
+        let now = self.now();
+        if taken.is_empty() && !head.watched.iter().any(|lane| watched_lanes::is_idle(lane, now)) {
             return Ok(Attempt::Done(head.clone()));
         }
         let (id, mut txn) = (&repository.id, self.begin().await?);
-        if try_join!(reload_repository(&txn, repository), load_feed_head(&txn, id))?.1 != *head {
+        let lanes = watched_lanes::advance(&head.watched, &taken.lanes);
+        let (_, current, stripes) = try_join!(
+            reload_repository(&txn, repository),
+            load_feed_head(&txn, id),
+            watched_lanes::read_stripes(&txn, &lanes)
+        )?;
+        if current != *head {
             return Ok(Attempt::LostRace(lost_race(repository.name.as_str())));
         }
+        let mut head =
+            FeedHead { watched: watched_lanes::release_finished(&mut *txn, lanes, stripes, now), ..current };
+        if !taken.is_empty() {
+            head = self.write_events(&mut *txn, id, head, taken, floor);
+        }
+        txn.put(FeedKey::Head.key(id, "", 0), head.to_row());
+        Ok(finish(txn, repository.name.as_str()).await?.map(|()| head))
+    }
+
+    /// Moves rows from the queues to the end of the feed, and returns the head after them.
+    fn write_events(
+        &self,
+        txn: &mut dyn Transaction,
+        id: &RepositoryId,
+        head: FeedHead,
+        taken: &Taken,
+        floor: Timestamp,
+    ) -> FeedHead {
         taken.keys.iter().for_each(|key| txn.delete(key.clone()));
         for (offset, event) in (head.end..).zip(&taken.events) {
             let only = taken.committed_paths.get(&(offset - head.end)).cloned();
@@ -186,17 +223,16 @@ impl Context {
         for batch in Batch::split(head.end, taken.events.clone()) {
             txn.put(FeedKey::Batch.key(id, "", batch.end()), batch.to_row());
         }
-        let epochs = Epochs::new(id, head, self.parts.kv.lineage());
-        let head = FeedHead {
+        let epochs = Epochs::new(id, &head, self.parts.kv.lineage());
+        FeedHead {
             end: head.end + taken.events.len() as u64,
             ref_changes: head.ref_changes + taken.ref_changes,
             floor: head.floor.max(floor.into()),
             epochs: epochs.later().to_vec(),
             lineage: epochs.lineage,
             owes_restore_event: false,
-        };
-        txn.put(FeedKey::Head.key(id, "", 0), head.to_row());
-        Ok(finish(txn, repository.name.as_str()).await?.map(|()| head))
+            watched: head.watched,
+        }
     }
 
     /// Keeps sequencing until a tail has no readers left.
@@ -205,6 +241,7 @@ impl Context {
         while !self.tails.retire(&repository.id, &tail) {
             let done = self.sequence(&repository).await;
             let is_drained = done.as_ref().is_ok_and(|done| done.stopped_at.is_none());
+            let reading = PAUSE_PER_LANE * done.as_ref().map_or(0, |done| done.watched_lanes);
             if !done
                 .as_ref()
                 .is_ok_and(|done| done.newest.end == std::mem::replace(&mut end, done.newest.end))
@@ -212,7 +249,7 @@ impl Context {
                 drop(tail.newest.send_replace(done.map(|done| Arc::new(done.newest))));
                 silence = Duration::ZERO;
             }
-            let pause = (silence / POLLS_PER_SILENCE).clamp(SHORTEST_PAUSE, LONGEST_PAUSE);
+            let pause = (silence / POLLS_PER_SILENCE).max(reading).clamp(SHORTEST_PAUSE, LONGEST_PAUSE);
             let is_silent = is_drained && tokio::time::timeout(pause, tail.written.notified()).await.is_err();
             silence = if is_silent { silence + pause } else { Duration::ZERO };
         }
@@ -226,11 +263,19 @@ struct Taken {
     /// What the commits of some paths included, by the index of their event.
     committed_paths: BTreeMap<u64, CommittedPaths>,
     keys: Vec<Bytes>,
+    /// Where watched lanes go on after each of their rows.
+    lanes: Vec<WatchedLane>,
     stamp: Timestamp,
     ref_changes: u64,
     bytes: u64,
     /// Whether more rows may be queued in the snapshot.
     has_more: bool,
+}
+
+impl Taken {
+    fn is_empty(&self) -> bool {
+        self.keys.is_empty() && self.lanes.is_empty() && self.events.is_empty()
+    }
 }
 
 /// Returns the size of an event's potentially large fields.

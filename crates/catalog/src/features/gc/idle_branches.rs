@@ -235,7 +235,7 @@ impl Job<'_> {
         for idle in context.idle_branches(repository).await? {
             self.step(0).await?;
             let request = RequestId::new(format!("expire-{}", hex::encode(context.random().bytes::<16>())))?;
-            let by = RequestContext { principal: COLLECTOR.to_owned(), request, user_id: None };
+            let by = RequestContext { principal: COLLECTOR.to_owned(), request, user_id: None, id_use: None };
             match context.expire_branch(&repository.name, &idle.name, &condition, &by).await {
                 Ok(_) => {
                     on_expiry(&idle, &by);

@@ -44,6 +44,7 @@ impl Context {
                 principal: String::new(),
                 request: RequestId::new(format!("gc-{}-{now}", repository.id))?,
                 user_id: None,
+                id_use: None,
             };
             self.start_gc(&repository.name, &GcOptions::default(), &by).await?;
         }

@@ -1,18 +1,19 @@
 //! Removal of dropped staging tokens.
 //!
-//! A token goes in two steps. Its content goes once no snapshot can see it, after its [change log](super::change_log) was
-//! moved out. Its fence stays longer, because a late writer must find the token sealed.
+//! A token goes in two steps. Its content goes once no snapshot can see it, and the feed has its change log. Its fence
+//! stays longer, because a late writer must find the token sealed, and so do the notes on its uploads.
 //!
 //! Small tokens are deleted by transaction, many at once. A large one is destroyed as a range, which costs every store of a
 //! cluster a call and bypasses snapshots. Before that, the store resolves all locks left by dead transactions, since the key
 //! that decides one of them may be in that range.
 
+use std::collections::HashSet;
+
 use braid_kv::{KeyRange, ScanOptions, Transaction};
-use braid_types::{Code, Result, StagingToken};
+use braid_types::{Code, RepositoryId, Result, StagingToken};
 use bytes::Bytes;
 use futures::{StreamExt, TryStreamExt, stream};
 
-use super::change_log::has_changes_to_move;
 use super::due::Due;
 use super::{BATCH, Cleaner};
 use crate::record::pending_deletion::{DroppedToken, PendingDeletion};
@@ -31,7 +32,6 @@ struct Step {
     record: DroppedToken,
     token: StagingToken,
     is_fence: bool,
-    has_changes_to_move: bool,
     /// The keys to delete, or `None` if the range must be destroyed.
     rows: Option<Vec<Bytes>>,
 }
@@ -43,21 +43,22 @@ impl Step {
 }
 
 impl Cleaner<'_> {
-    /// Takes the next step for each of these tokens.
-    pub(super) async fn remove_tokens(&self, due: &[Due]) -> Result<()> {
+    /// Takes the next step for each of these tokens of a repository.
+    pub(super) async fn remove_tokens(&self, repository: &RepositoryId, due: &[Due]) -> Result<()> {
+        let with_content = due.iter().filter(|due| matches!(due.what, PendingDeletion::Token(_)));
+        let with_content: HashSet<_> = with_content.filter_map(|due| due.what.token()).collect();
+        if !with_content.is_empty() {
+            self.context.sequence_dropped(repository, &with_content).await?;
+        }
         let mut reachable = Ok(());
         for group in due.chunks(GROUP) {
             self.lease.keep(self.context).await?;
             self.context.checked_now().await?;
             let steps = self.plan_steps(group).await?;
-            for step in steps.iter().filter(|step| step.has_changes_to_move) {
-                let changes = self.move_changes(step.token, &step.key, step.record.clone()).await?;
-                self.report.lock().changes += changes;
-            }
             let (small, large): (Vec<_>, Vec<_>) = steps.into_iter().partition(|step| step.rows.is_some());
             self.delete_small(&small).await?;
             if reachable.is_ok() {
-                match self.destroy_large(&large).await {
+                match self.destroy_large(large).await {
                     // Destroying a range needs every part of the store, but deleting rows does not.
                     Err(error) if error.code() == Code::Unavailable => reachable = Err(error),
                     destroyed => destroyed?,
@@ -88,9 +89,7 @@ impl Cleaner<'_> {
         record: DroppedToken,
     ) -> Result<Step> {
         let is_fence = matches!(due.what, PendingDeletion::Fence(_));
-        let has_changes_to_move = !is_fence && has_changes_to_move(txn, token, &record).await?;
-        let mut step =
-            Step { key: due.key.clone(), record, token, is_fence, has_changes_to_move, rows: None };
+        let mut step = Step { key: due.key.clone(), record, token, is_fence, rows: None };
         // A range that looks empty after it was destroyed may still have rows on a replica that lagged or was down. Earlier
         // releases have destroyed the content behind each of their fences.
         if !step.record.is_destroyed.unwrap_or(is_fence) {
@@ -116,25 +115,34 @@ impl Cleaner<'_> {
         Ok(())
     }
 
-    async fn destroy_large(&self, steps: &[Step]) -> Result<()> {
-        for step in steps {
-            // A backup's snapshot may still see the content. One that begins after this check has the moved rows.
-            if !step.is_fence && self.context.has_running_backup(self.context.checked_now().await?).await? {
-                continue;
-            }
-            self.lease.keep(self.context).await?;
-            let mut txn = self.begin().await?;
-            let Some(row) = txn.get(&step.key).await? else { continue };
+    async fn destroy_large(&self, mut steps: Vec<Step>) -> Result<()> {
+        // A backup's snapshot may still see the content. One that begins after this check has its changes in the feed.
+        if steps.iter().any(|step| !step.is_fence)
+            && self.context.has_running_backup(self.context.checked_now().await?).await?
+        {
+            steps.retain(|step| step.is_fence);
+        }
+        if steps.is_empty() {
+            return Ok(());
+        }
+        self.lease.keep(self.context).await?;
+        let mut txn = self.begin().await?;
+        let keys: Vec<_> = steps.iter().map(|step| step.key.clone()).collect();
+        let mut records = txn.get_many(&keys).await?.into_iter();
+        steps.retain(|_| records.next().flatten().is_some());
+        for step in steps.iter().filter(|step| step.record.is_destroyed != Some(true)) {
             txn.put(
                 step.key.clone(),
-                DroppedToken { is_destroyed: Some(true), ..DroppedToken::decode(&row)? }.encode(),
+                DroppedToken { is_destroyed: Some(true), ..step.record.clone() }.encode(),
             );
-            self.commit(txn).await?;
+        }
+        self.commit(txn).await?;
+        for step in &steps {
+            self.lease.keep(self.context).await?;
             // A paused holder may destroy the range late, which is safe: nothing will ever refer to it.
             self.context.parts.kv.destroy(step.range()).await?;
-            self.complete(std::slice::from_ref(step)).await?;
         }
-        Ok(())
+        self.complete(&steps).await
     }
 
     /// Deletes the rows and the records of steps, and schedules the removal of the fences that are left.
@@ -146,8 +154,7 @@ impl Cleaner<'_> {
             txn.delete(step.key.clone());
             if !step.is_fence {
                 let branch = step.record.branch.clone();
-                let fence =
-                    DroppedToken { at: now, branch, moved: None, is_destroyed: Some(step.rows.is_none()) };
+                let fence = DroppedToken { at: now, branch, is_destroyed: Some(step.rows.is_none()) };
                 PendingDeletion::Fence(step.token).schedule(&mut *txn, &fence);
             }
         }

@@ -231,7 +231,7 @@ impl Outcome for () {
 
 impl Call {
     pub(super) fn new(at: &BranchAddress, term: u64, by: Option<&RequestContext>, work: Work) -> Self {
-        let caller = by.cloned().map(|RequestContext { principal, request, user_id }| Caller {
+        let caller = by.cloned().map(|RequestContext { principal, request, user_id, .. }| Caller {
             principal,
             request: request.to_string(),
             user_id,
@@ -260,7 +260,7 @@ impl Call {
 
     pub(crate) fn by(&self) -> Result<RequestContext> {
         let Caller { principal, request, user_id } = self.caller.clone().ok_or_else(declined)?;
-        Ok(RequestContext { principal, request: RequestId::new(request)?, user_id })
+        Ok(RequestContext { principal, request: RequestId::new(request)?, user_id, id_use: None })
     }
 }
 

@@ -222,7 +222,7 @@ impl Plan<'_> {
                 None => update.foreign.then(|| staged::start(&update.found.open, 1)),
             });
         }
-        self.context.begin_write(Mode::Optimistic).await?.prefetch(reads).await
+        self.context.begin_write_with(Mode::Optimistic, reads).await
     }
 
     /// A single branch is only compared, unless flattening or writers compete for it.

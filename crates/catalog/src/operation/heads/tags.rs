@@ -5,7 +5,9 @@ use braid_kv::{Mode, Prefetch, ScanOptions, Transaction};
 use braid_types::{
     BranchName, Code, CommitId, Error, IdentityHasher, RefExpression, RepositoryName, Result, TagName,
 };
+use bytes::Bytes;
 use futures::future::try_join;
+use parking_lot::Mutex;
 
 use super::head_update::HeadUpdate;
 use super::plan::{Plan, StepContext};
@@ -20,7 +22,7 @@ use crate::record::ref_change::{RefEvent, RefMove};
 use crate::record::reflog::ReflogAction;
 use crate::record::request::Answer;
 use crate::record::{self, RepositoryRecord};
-use crate::transaction::attempt::Attempt;
+use crate::transaction::attempt::{Attempt, lost_race, repeatable, retry};
 use crate::transaction::load::load_repository;
 use crate::transaction::page::{Names, Page, PageRequest, PageStart, page_of};
 use crate::transaction::reflog::{LoggedMove, load_newest_date, newest_entry_scan};
@@ -101,7 +103,8 @@ impl Context {
     /// Returns the tag of this name.
     #[boxed]
     pub async fn tag(&self, repository: &RepositoryName, name: &TagName) -> Result<TagInfo> {
-        let snapshot = self.snapshot().await?;
+        let row = |known: &RepositoryRecord| Prefetch::keys([record::tag::key(&known.id, name)]);
+        let snapshot = self.repository_snapshot(repository, row).await?;
         let repository = load_repository(&snapshot, repository).await?;
         let bytes = snapshot.get(&record::tag::key(&repository.id, name)).await?;
         let commit = record::tag::decode(&bytes.ok_or_else(|| no_tag(&repository, name))?)?;
@@ -128,6 +131,8 @@ impl Context {
     }
 
     /// Deletes a tag, and returns its commit, which stays. That is `None` if an earlier release has completed the request.
+    ///
+    /// It first suspends the tag's leases and waits them out, so no process serves the tag once it is deleted.
     #[boxed]
     pub async fn delete_tag(
         &self,
@@ -141,6 +146,7 @@ impl Context {
             Prefetch::keys([record::tag::key(&known.id, name)])
                 .scans([newest_entry_scan(&known.id, name.as_str())])
         };
+        let waited = &Mutex::new(None);
         gate.retry(|| async {
             let mut txn = self.begin_request(Mode::Optimistic, &request, repository, rows).await?;
             let repository = match request.open(self, &txn, repository).await? {
@@ -150,13 +156,20 @@ impl Context {
             let key = record::tag::key(&repository.id, name);
             let found = txn.get(&key).await?.ok_or_else(|| no_tag(&repository, name))?;
             let previous = load_newest_date(&txn, &repository.id, name.as_str()).await?;
-            txn.delete(key);
             let commit = record::tag::decode(&found)?;
             if let Attempt::LostRace(unchecked) =
                 gate.admit(&mut txn, &repository, [Some(commit), None]).await?
             {
                 return Ok(Attempt::LostRace(unchecked));
             }
+            let suspension = record::tag::decode_suspension(&found)?;
+            if self.read_leases.are_granted() && (suspension.is_none() || suspension != *waited.lock()) {
+                drop(txn);
+                let suspension = self.wait_out_tag(&key).await?;
+                *waited.lock() = suspension;
+                return Ok(Attempt::LostRace(lost_race(name.as_str())));
+            }
+            txn.delete(key);
             let what = RefMove::new(RefEvent::TagDeleted, name.as_str(), Some(commit), None);
             request.log_move(
                 self,
@@ -167,6 +180,22 @@ impl Context {
             Ok(request.finish(self, txn, Answer::Commit(commit), name.as_str()).await?.map(|()| Some(commit)))
         })
         .await
+    }
+
+    /// Suspends the leases of the tag with this key, and waits until they have ended. Returns the suspension, unless the tag is gone.
+    #[boxed]
+    async fn wait_out_tag(&self, key: &Bytes) -> Result<Option<u64>> {
+        let suspension = retry(self, || async {
+            let mut txn = self.begin_write_with(Mode::Optimistic, Prefetch::keys([key.clone()])).await?;
+            let Some(row) = txn.get(key).await? else { return Ok(Attempt::Done(None)) };
+            let suspension = record::tag::decode_suspension(&row)?
+                .unwrap_or_else(|| u64::from_be_bytes(self.random().bytes()));
+            txn.put(key.clone(), record::tag::encode_suspended(&record::tag::decode(&row)?, suspension));
+            Ok(repeatable(txn.finish("the tag").await)?.map(|()| Some(suspension)))
+        })
+        .await?;
+        self.read_leases.wait_out().await;
+        Ok(suspension)
     }
 }
 

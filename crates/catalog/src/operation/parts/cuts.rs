@@ -1,17 +1,17 @@
 //! Split points that divide a fold into parts with equal work.
 //!
 //! Work is counted in entries. Descriptors give it for moved directories, deltas, and the ranges that changes touch.
-//! Staged entries are stored by path, and the number between two paths is unknown. But each write is also a
-//! numbered row of the change log, so the paths in evenly spaced rows serve as a sample.
+//! Staged entries are stored by path, and the number between two paths is unknown. But each write is also
+//! numbered in the change log, so the paths at evenly spaced numbers serve as a sample.
 
 use std::sync::Arc;
 
-use braid_kv::Snapshot;
+use braid_kv::{ScanOptions, Snapshot};
 use braid_tree::open_tree;
 use braid_types::{Result, StagingToken};
 use bytes::Bytes;
-use futures::TryStreamExt;
 use futures::future::try_join_all;
+use futures::{StreamExt, TryStreamExt, stream};
 
 use crate::context::Context;
 use crate::record::{self, BranchRecord, path_change};
@@ -19,6 +19,9 @@ use crate::view::{PathInterval, View};
 
 /// Number of paths sampled for each part.
 const SAMPLES: u64 = 16;
+
+/// Number of samples that are read concurrently.
+const READ_AT_ONCE: usize = 16;
 /// Number of entries that a touched range keeps for the work of writing one. Most of its blocks are copied.
 const KEPT_AS_ONE: u64 = 4;
 /// The most work that is expected of one staged row. Smaller commits are not searched for scattered changes.
@@ -69,17 +72,26 @@ impl Context {
 
 /// Returns the visible paths of `count` evenly spaced rows.
 async fn sample(lanes: &[Lane], view: &View, snapshot: &Arc<dyn Snapshot>, count: u64) -> Result<Vec<Bytes>> {
-    let chosen = spread(lanes, count);
-    let keys: Vec<Bytes> =
-        chosen.iter().map(|(lane, number)| path_change::key(&lane.token, lane.lane, *number)).collect();
-    let found = snapshot.get_many(&keys).await?;
-    let (intervals, mut paths) = (view.stack.pieces(), Vec::new());
-    for ((lane, _), row) in chosen.iter().zip(found) {
-        if let Some(row) = row {
-            paths.extend(seen_as(&intervals, lane.token, &path_change::path(&row)?));
-        }
-    }
-    Ok(paths)
+    let reads: Vec<_> =
+        spread(lanes, count).into_iter().map(|(lane, number)| read_path(snapshot, lane, number)).collect();
+    let found: Vec<_> = stream::iter(reads).buffered(READ_AT_ONCE).try_collect().await?;
+    let intervals = view.stack.pieces();
+    Ok(found.into_iter().flatten().filter_map(|(token, path)| seen_as(&intervals, token, &path)).collect())
+}
+
+/// Returns the path of the change with a number, if it was logged.
+async fn read_path(
+    snapshot: &Arc<dyn Snapshot>,
+    lane: Lane,
+    number: u64,
+) -> Result<Option<(StagingToken, Bytes)>> {
+    let rows = path_change::lane_range(&lane.token, lane.lane, 0..number + 1);
+    let Some((key, row)) = snapshot.scan(&rows, ScanOptions::last(1)).await?.pop() else { return Ok(None) };
+    let (_, first) = path_change::parse_key(&lane.token, &key)?;
+    Ok(path_change::decode(&row)?
+        .into_iter()
+        .nth((number - first) as usize)
+        .map(|change| (lane.token, change.path)))
 }
 
 /// Returns the lanes of all sealed staged layers.

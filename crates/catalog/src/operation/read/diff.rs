@@ -115,7 +115,7 @@ impl Context {
         query: &DiffQuery,
     ) -> Result<Differences> {
         let snapshot = self.stream_snapshot().await?;
-        let snapshot = self.with_branch_rows(snapshot, repository, branch, Prefetch::default()).await?;
+        let snapshot = self.with_branch_rows(snapshot, repository, branch).await?;
         let repository = load_repository(&snapshot, repository).await?;
         let record = load_branch(&snapshot, &repository, branch).await?;
         self.diff_branch_in(snapshot, &repository, &record, query).await
@@ -133,11 +133,10 @@ impl Context {
         limit: usize,
     ) -> Result<Vec<Changed>> {
         // Nearly every merge and diff asks, and usually there are none. Then this takes one read, and opens no tree.
-        let snapshot = self.snapshot().await?;
-        let hint = snapshot.is_remote().then(|| self.hints().of(repository, branch)).flatten();
+        let hint = self.parts.kv.is_remote().then(|| self.hints().of(repository, branch)).flatten();
         let first_entry =
             Prefetch::default().scans(hint.map(|hint| (record::staged::range(&hint.open.token), 1)));
-        let snapshot = self.with_branch_rows(snapshot, repository, branch, first_entry).await?;
+        let snapshot = self.branch_snapshot(repository, branch, first_entry).await?;
         let repository = load_repository(&snapshot, repository).await?;
         let record = load_branch(&snapshot, &repository, branch).await?;
         if snapshot.is_remote() {

@@ -50,7 +50,7 @@ impl Context {
         reference: &RefExpression,
         prefix: &PathPrefix,
     ) -> Result<Usage> {
-        let read = RefRead { repository, reference, paths: &[], listed: None };
+        let read = RefRead { repository, reference, paths: &[], listed: None, after: &[] };
         let OpenRef { snapshot, view, .. } = self.open_ref(read, None).await?;
         view.visible_usage(&snapshot, prefix, &self.visible).await
     }
@@ -65,8 +65,9 @@ impl Context {
         prefix: &PathPrefix,
         delimiter: &str,
     ) -> Result<DirectoryUsages> {
-        let open =
-            self.open_streamed_ref(RefRead { repository, reference, paths: &[], listed: None }).await?;
+        let open = self
+            .open_streamed_ref(RefRead { repository, reference, paths: &[], listed: None, after: &[] })
+            .await?;
         let list =
             ListRequest { prefix: prefix.clone(), delimiter: delimiter.to_owned(), after: String::new() };
         let listing = self.cursor_of(&open, &list);

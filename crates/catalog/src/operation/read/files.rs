@@ -79,7 +79,7 @@ impl Context {
         reference: &RefExpression,
         path: &FilePath,
     ) -> Result<Files> {
-        let read = RefRead { repository, reference, paths: &[path.as_str()], listed: None };
+        let read = RefRead { repository, reference, paths: &[path.as_str()], listed: None, after: &[] };
         let OpenRef { snapshot, view, repository, head, reset_at, .. } = self.open_streamed_ref(read).await?;
         Ok(Files { snapshot, view, visible: self.visible.clone(), repository, head, reset_at })
     }

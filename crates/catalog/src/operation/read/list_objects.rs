@@ -156,9 +156,10 @@ impl Context {
             &list.after,
         ];
         let mut position = PagePosition::of(self, page, &scope).await?;
-        let listed = (list.after.is_empty() && position.after.is_none()).then_some(list.prefix.as_bytes());
+        let (listed, after) =
+            (Some(list.prefix.as_bytes()), position.after.as_deref().unwrap_or(list.after.as_bytes()));
         let open = self
-            .open_ref(RefRead { repository, reference, paths: &[], listed }, position.pinned.take())
+            .open_ref(RefRead { repository, reference, paths: &[], listed, after }, position.pinned.take())
             .await?;
         let mut cursor = self.cursor_of(&open, list);
         let start = position.start_in(open.snapshot);
@@ -181,8 +182,9 @@ impl Context {
         reference: &RefExpression,
         list: &ListRequest,
     ) -> Result<ObjectCursor> {
-        let listed = list.after.is_empty().then_some(list.prefix.as_bytes());
-        let open = self.open_streamed_ref(RefRead { repository, reference, paths: &[], listed }).await?;
+        let (listed, after) = (Some(list.prefix.as_bytes()), list.after.as_bytes());
+        let open =
+            self.open_streamed_ref(RefRead { repository, reference, paths: &[], listed, after }).await?;
         Ok(self.cursor_of(&open, list))
     }
 

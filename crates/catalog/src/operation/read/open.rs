@@ -1,7 +1,7 @@
 //! Opening a ref for a read of its objects, in at most one round trip if this process has read it before.
 //!
-//! Under a [lease](crate::context::read_lease), a full commit id needs no request, and a branch or a tag needs no repository row.
-//! The rows of branches and tags always come from the reader's own snapshot.
+//! Under a [lease](crate::context::read_lease), a full commit id or a tag needs no request, and a branch needs no repository row.
+//! The row of a branch always comes from a state that was read after the reader arrived. Readers of a [clean one](super::clean_branch) share that.
 //!
 //! A local store has no round trips to save. There, a ref whose rows are unchanged is [not decoded again](crate::context::opened_refs).
 
@@ -11,11 +11,10 @@ use braid_boxed::boxed;
 use braid_kv::{Prefetch, Snapshot};
 use braid_tree::TreeId;
 use braid_types::{BranchName, CommitId, RefExpression, RefKind, RepositoryName, Result, TagName};
-use tokio::time::Instant;
 
 use crate::context::Context;
 use crate::context::opened_refs::{OpenedRef, RecordingReads};
-use crate::context::read_lease::{KnownRef, Moment, ReadLeases, Target};
+use crate::context::read_lease::{KnownRef, ReadLeases, Target};
 use crate::guards::resolution::resolve;
 use crate::record::gc::GcKey;
 use crate::record::{self, RepositoryRecord, RepositoryState};
@@ -31,8 +30,10 @@ pub(super) struct RefRead<'a> {
     pub(super) reference: &'a RefExpression,
     /// The paths that will be looked up.
     pub(super) paths: &'a [&'a str],
-    /// The prefix that will be listed from its start.
+    /// The prefix that will be listed.
     pub(super) listed: Option<&'a [u8]>,
+    /// The path after which that begins; empty for its start.
+    pub(super) after: &'a [u8],
 }
 
 /// One state of a ref.
@@ -96,7 +97,7 @@ impl Context {
     #[boxed]
     async fn open_remote(&self, read: RefRead<'_>, pinned: Option<Arc<dyn Snapshot>>) -> Result<OpenRef> {
         let key = ReadLeases::key(read.repository, read.reference);
-        let began = pinned.is_none().then(|| Moment { monotonic: Instant::now(), wall: self.now() });
+        let began = pinned.is_none().then(|| self.moment());
         let known = self.read_leases.get(&key, began);
         if let Some(known) = &known
             && let Some((snapshot, tree)) = remembered_commit(known, pinned.as_ref())
@@ -106,15 +107,19 @@ impl Context {
             let head = known.target.commit.map(|(id, _)| id);
             return Ok(OpenRef { snapshot, repository, view, head, reset_at: None, is_remembered: true });
         }
-        let (snapshot, last) = (self.or_newest(pinned).await?, known.as_ref().map(|known| &known.target));
-        if known.as_ref().is_some_and(|known| can_skip_repository(known, read.reference)) {
-            match self.open_in(Arc::clone(&snapshot), read, last, true).await {
+        let last = known.as_ref().map(|known| &known.target);
+        if let Some(known) = known.as_ref().filter(|known| can_skip_repository(known, read.reference)) {
+            if let Some((snapshot, opened)) = self.share_clean_branch(known, read.reference).await? {
+                return Ok(OpenRef::new(snapshot, opened));
+            }
+            match self.open_in(self.read_ahead(None, read, last, true).await?, read, last, true).await {
                 Ok((open, Some(_))) => return Ok(open),
                 Err(error) if error.is_retryable() => return Err(error),
                 // A restore replaces an empty repository without a wait, but deletes its only ref.
                 _ => {}
             }
         }
+        let snapshot = self.read_ahead(pinned, read, last, false).await?;
         let opened = self.open_in(Arc::clone(&snapshot), read, last, false).await;
         match &opened {
             Ok((open, Some(target))) => {
@@ -147,19 +152,29 @@ impl Context {
         self.view_of(snapshot, repository, &resolved, None).await
     }
 
-    /// Resolves a ref in a snapshot. What it resolved to `last` predicts the rows, and saves some of them if it `is_leased`.
+    /// Returns the `pinned` state or else the newest, with the rows that the ref's `last` target predicts.
+    async fn read_ahead(
+        &self,
+        pinned: Option<Arc<dyn Snapshot>>,
+        read: RefRead<'_>,
+        last: Option<&Target>,
+        is_leased: bool,
+    ) -> Result<Arc<dyn Snapshot>> {
+        match (self.predict_rows(read, last, is_leased), pinned) {
+            (None, pinned) => self.or_newest(pinned).await,
+            (Some(rows), None) => self.snapshot_with(rows).await,
+            (Some(rows), Some(pinned)) => Ok(rows.snapshot(pinned).await?),
+        }
+    }
+
+    /// Resolves a ref in a snapshot. What it resolved to `last` saves some rows if it `is_leased`.
     async fn open_in(
         &self,
-        mut snapshot: Arc<dyn Snapshot>,
+        snapshot: Arc<dyn Snapshot>,
         read: RefRead<'_>,
         last: Option<&Target>,
         is_leased: bool,
     ) -> Result<Opened> {
-        if snapshot.is_remote()
-            && let Some(rows) = self.predict_rows(read, last, is_leased)
-        {
-            snapshot = rows.snapshot(snapshot).await?;
-        }
         let leased = last.filter(|_| is_leased);
         let repository = match leased {
             Some(leased) => Arc::clone(&leased.repository),
@@ -168,10 +183,18 @@ impl Context {
         let (opened, resolved) = self.open_at(&snapshot, repository, read.reference, leased).await?;
         let is_prefix =
             resolved.kind == RefKind::Commit && CommitId::spelled_by(read.reference.base()).is_none();
+        let is_fixed = match resolved.kind {
+            RefKind::Commit => true,
+            RefKind::Tag if self.read_leases.are_granted() && resolved.direct_name.is_none() => {
+                is_leased_tag(&snapshot, &opened.repository, read.reference.base()).await?
+            }
+            _ => false,
+        };
         let target = (!is_prefix && !resolved.is_prepared).then(|| Target {
             repository: Arc::clone(&opened.repository),
             kind: resolved.kind,
             commit: resolved.staged_branch().is_none().then_some((resolved.commit, opened.view.stack.base)),
+            is_fixed,
         });
         Ok((OpenRef::new(snapshot, opened), target))
     }
@@ -209,17 +232,26 @@ impl Context {
         }
         let ranges = self.ranges(repository).await?;
         if let Some((name, branch)) = resolved.staged_branch().and(resolved.branch.as_ref()) {
-            let view = View::staged(branch, ranges);
-            return Ok(match repository.state {
-                RepositoryState::Active => view.with_alarm(self.deletion_alarm(&repository.name, name)),
-                _ => view,
-            });
+            return Ok(self.with_deletion_alarm(View::staged(branch, ranges), repository, name));
         }
         let tree = match leased.and_then(|leased| leased.commit) {
             Some((id, tree)) if id == resolved.commit => tree,
             _ => self.live_tree(reads, repository, &resolved.commit).await?,
         };
         Ok(View::committed(tree, ranges))
+    }
+
+    /// Lets the view of a branch ask for a fold, unless the repository is read-only.
+    pub(super) fn with_deletion_alarm(
+        &self,
+        view: View,
+        repository: &RepositoryRecord,
+        name: &BranchName,
+    ) -> View {
+        match repository.state {
+            RepositoryState::Active => view.with_alarm(self.deletion_alarm(&repository.name, name)),
+            _ => view,
+        }
     }
 
     /// Returns the rows that a read will probably need, if its repository is known.
@@ -246,7 +278,10 @@ impl Context {
             branch.filter(|_| commit.is_none()).and_then(|branch| self.hints().of(read.repository, &branch));
         let Some(hint) = hint else { return Some(Prefetch::keys(keys)) };
         keys.extend(read.paths.iter().flat_map(|path| hint.staged_keys(path.as_bytes())));
-        Some(Prefetch::keys(keys).scans(read.listed.into_iter().flat_map(|prefix| hint.first_pages(prefix))))
+        Some(
+            Prefetch::keys(keys)
+                .scans(read.listed.into_iter().flat_map(|prefix| hint.later_pages(prefix, read.after))),
+        )
     }
 
     /// Ends a suspension of leases. That is safe at any time: a deletion that still runs then suspends them again.
@@ -260,16 +295,27 @@ impl Context {
     }
 }
 
-/// Returns the tree of a full commit id and a state that has it, if both are known without a request.
+/// Returns whether readers may rely on a tag. A new commit could take the place of one that is named like an id.
+async fn is_leased_tag(reads: &dyn Reads, repository: &RepositoryRecord, name: &str) -> Result<bool> {
+    let row = reads.get(&record::tag::key_of(&repository.id, name)).await?;
+    let suspension = row.map(|row| record::tag::decode_suspension(&row)).transpose()?;
+    Ok(suspension == Some(None) && CommitId::spelled_by(name).is_none())
+}
+
+/// Returns the tree of a full commit id or a tag, and a state that has it, if both are known without a request.
 ///
 /// The empty tree is left out, because a restore replaces an empty repository without a wait.
 fn remembered_commit(
     known: &KnownRef,
     pinned: Option<&Arc<dyn Snapshot>>,
 ) -> Option<(Arc<dyn Snapshot>, TreeId)> {
-    let (_, tree) =
-        known.target.commit.filter(|(_, tree)| known.target.kind == RefKind::Commit && tree.is_some())?;
-    let pinned = pinned.filter(|pinned| known.found_in.contains(&pinned.timestamp()));
+    let (_, tree) = known.target.commit.filter(|(_, tree)| known.target.is_fixed && tree.is_some())?;
+    let was_found_at = |at| match known.target.kind {
+        RefKind::Commit => known.found_in.contains(&at),
+        // Between two reads, a tag may have named another commit.
+        _ => [*known.found_in.start(), *known.found_in.end()].contains(&at),
+    };
+    let pinned = pinned.filter(|pinned| was_found_at(pinned.timestamp()));
     Some((Arc::clone(pinned.or(known.leased.as_ref())?), tree))
 }
 

@@ -74,7 +74,7 @@ impl Context {
         reference: &RefExpression,
         path: &ObjectPath,
     ) -> Result<(Record, Arc<str>)> {
-        let read = RefRead { repository, reference, paths: &[path.as_str()], listed: None };
+        let read = RefRead { repository, reference, paths: &[path.as_str()], listed: None, after: &[] };
         let open = self.open_streamed_ref(read).await?;
         Ok((find_record(&open, reference, path).await?, Arc::clone(&open.repository.storage_namespace)))
     }
@@ -87,7 +87,8 @@ impl Context {
         reference: &RefExpression,
         paths: &[&str],
     ) -> Result<ObjectLookup> {
-        let mut open = self.open_ref(RefRead { repository, reference, paths, listed: None }, None).await?;
+        let mut open =
+            self.open_ref(RefRead { repository, reference, paths, listed: None, after: &[] }, None).await?;
         if open.snapshot.is_remote() && !open.view.stack.is_plain_tree() {
             // This is a request only if the branch's layers were not the predicted ones.
             let staged = Prefetch::keys(paths.iter().flat_map(|path| open.view.staged_keys(path.as_bytes())));
@@ -107,8 +108,9 @@ impl Context {
         paths: &[ObjectPath],
     ) -> Result<Vec<Option<Object>>> {
         let names: Vec<_> = paths.iter().map(ObjectPath::as_str).collect();
-        let open =
-            self.open_ref(RefRead { repository, reference, paths: &names, listed: None }, None).await?;
+        let open = self
+            .open_ref(RefRead { repository, reference, paths: &names, listed: None, after: &[] }, None)
+            .await?;
         objects_at(&open.view, open.snapshot, &open.repository, paths).await
     }
 
@@ -119,7 +121,7 @@ impl Context {
         repository: &RepositoryName,
         reference: &RefExpression,
     ) -> Result<(CommitId, Arc<Commit>)> {
-        let snapshot = self.snapshot().await?;
+        let snapshot = self.ref_snapshot(repository, reference.base()).await?;
         let repository = load_repository(&snapshot, repository).await?;
         let id = resolve(self, &snapshot, &repository, reference).await?.committed(reference)?.commit;
         Ok((id, self.load_commit(&snapshot, &repository, &id).await?))
@@ -149,7 +151,7 @@ impl Context {
         repository: &RepositoryName,
         reference: &RefExpression,
     ) -> Result<Resolved> {
-        let snapshot = self.snapshot().await?;
+        let snapshot = self.ref_snapshot(repository, reference.base()).await?;
         let repository = load_repository(&snapshot, repository).await?;
         resolve(self, &snapshot, &repository, reference).await
     }
@@ -164,7 +166,7 @@ impl Context {
         reference: &RefExpression,
         prefix: &PathPrefix,
     ) -> Result<(Resolved, bool)> {
-        let snapshot = self.snapshot().await?;
+        let snapshot = self.ref_snapshot(repository, reference.base()).await?;
         let repository = load_repository(&snapshot, repository).await?;
         let resolved = resolve(self, &snapshot, &repository, reference).await?;
         let Some(branch) = resolved.staged_branch() else { return Ok((resolved, true)) };

@@ -57,8 +57,7 @@ impl Context {
     /// Returns the branch of this name.
     #[boxed]
     pub async fn branch(&self, repository: &RepositoryName, name: &BranchName) -> Result<BranchInfo> {
-        let snapshot =
-            self.with_branch_rows(self.snapshot().await?, repository, name, Prefetch::default()).await?;
+        let snapshot = self.branch_snapshot(repository, name, Prefetch::default()).await?;
         let repository = load_repository(&snapshot, repository).await?;
         let branch = load_branch(&snapshot, &repository, name).await?;
         let is_protected = Some(repository.protection.covers(name));

@@ -7,7 +7,7 @@ use braid_boxed::boxed;
 use braid_kv::{Mode, Prefetch, ScanOptions};
 use braid_types::{
     BranchName, COMMIT_VERSION, Code, Commit, Error, RepositoryId, RepositoryName, RepositoryOptions, Result,
-    limits,
+    StagingToken, limits,
 };
 use bytes::Bytes;
 
@@ -27,8 +27,8 @@ use crate::record::request::Answer;
 use crate::record::{self, RepositoryRecord, RepositoryState, Row};
 use crate::transaction::attempt::{Attempt, repeatable, retry};
 use crate::transaction::load::{
-    load_any_repository, load_branch, load_repositories, load_repository, load_row, load_writable,
-    no_repository,
+    check_active, load_any_repository, load_branch, load_repositories, load_repository, load_row,
+    load_writable, no_repository,
 };
 use crate::transaction::page::{Names, Page, PageRequest, PageStart, page_of};
 use crate::transaction::reflog::LoggedMove;
@@ -174,7 +174,7 @@ impl Context {
     /// Returns the repository of this name.
     #[boxed]
     pub async fn repository(&self, name: &RepositoryName) -> Result<RepositoryRecord> {
-        load_repository(&self.snapshot().await?, name).await
+        load_repository(&self.repository_snapshot(name, |_| Prefetch::default()).await?, name).await
     }
 
     /// Returns all repositories, except those whose data is being deleted.
@@ -189,7 +189,7 @@ impl Context {
     #[boxed]
     pub async fn writable_repository(&self, name: &RepositoryName) -> Result<RepositoryRecord> {
         self.role_lease.check().await?;
-        load_writable(self, &self.snapshot().await?, name).await
+        load_writable(self, &self.repository_snapshot(name, |_| Prefetch::default()).await?, name).await
     }
 
     /// Like [`writable_repository`](Self::writable_repository), for preparing the request `by`. If that has already completed, a
@@ -203,9 +203,12 @@ impl Context {
         match self.writable_repository(name).await {
             Err(refusal) if refusal.code() == Code::ReadOnly => {
                 let snapshot = self.snapshot().await?;
-                match snapshot.get(&record::request::key(&by.principal, &by.request)).await? {
-                    Some(_) => load_repository(&snapshot, name).await,
-                    None => Err(refusal),
+                let was_tried = by.local_result().is_some_and(|local| local.last_attempt().is_some());
+                match was_tried
+                    || snapshot.get(&record::request::key(&by.principal, &by.request)).await?.is_some()
+                {
+                    true => load_repository(&snapshot, name).await,
+                    false => Err(refusal),
                 }
             }
             found => found,
@@ -216,16 +219,42 @@ impl Context {
     /// wasted upload.
     #[boxed]
     pub async fn check_upload(&self, name: &RepositoryName, branch: &BranchName) -> Result<RepositoryRecord> {
+        Ok(self.check_upload_to_layer(name, branch).await?.0)
+    }
+
+    /// Like [`check_upload`](Self::check_upload). Also returns the token of the branch's open layer, for
+    /// [`StagedOperation::Link`](crate::StagedOperation::Link).
+    #[boxed]
+    pub async fn check_upload_to_layer(
+        &self,
+        name: &RepositoryName,
+        branch: &BranchName,
+    ) -> Result<(RepositoryRecord, StagingToken)> {
         self.role_lease.check().await?;
-        let mut snapshot = self.snapshot().await?;
-        if let Some(known) = self.known_repository(name) {
-            let keys = [record::repository::key(name), record::branch::key(&known.id, branch)];
-            snapshot = Prefetch::keys(keys).snapshot(snapshot).await?;
-        }
+        let snapshot = self.branch_snapshot(name, branch, Prefetch::default()).await?;
         let repository = load_writable(self, &snapshot, name).await?;
-        self.hints().note(&repository, branch, &load_branch(&snapshot, &repository, branch).await?);
+        let record = load_branch(&snapshot, &repository, branch).await?;
+        self.hints().note(&repository, branch, &record);
         repository.protection.check(name, branch, DirectChange::Write)?;
-        Ok(repository)
+        Ok((repository, record.open.token))
+    }
+
+    /// Like [`check_upload`](Self::check_upload), for data that the caller writes and stages in one request. It reads nothing if this process
+    /// has written to the branch within a lease, since the repository then still exists. Staging refuses what has changed meanwhile.
+    #[boxed]
+    pub async fn check_own_upload(
+        &self,
+        name: &RepositoryName,
+        branch: &BranchName,
+    ) -> Result<Arc<RepositoryRecord>> {
+        if let Some((known, hint)) = self.known_repository(name).zip(self.hints().of(name, branch))
+            && hint.upload_lease(&known.id).is_some_and(|began| self.read_leases.lasts(began, self.moment()))
+            && known.protection.check(name, branch, DirectChange::Write).is_ok()
+            && check_active(self, &known).await.is_ok()
+        {
+            return self.role_lease.check().await.map(|()| known);
+        }
+        self.check_upload(name, branch).await.map(Arc::new)
     }
 
     /// Lists the repositories whose names begin with `prefix`, ordered by name.

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use braid_boxed::boxed;
-use braid_kv::Mode;
+use braid_kv::{Mode, Prefetch};
 use braid_types::{Code, Error, IdentityHasher, Reason, RepositoryName, RepositoryOptions, Result, limits};
 use bytes::Bytes;
 
@@ -139,12 +139,14 @@ impl Context {
             Ok(request.finish(self, txn, Answer::Done, name.as_str()).await?.map(|()| record))
         })
         .await
+        .inspect(|record| self.hints().note_repository(record))
     }
 
     /// Returns a repository's metadata.
     #[boxed]
     pub async fn repository_metadata(&self, name: &RepositoryName) -> Result<BTreeMap<String, String>> {
-        let snapshot = self.snapshot().await?;
+        let row = |known: &RepositoryRecord| Prefetch::keys([setting::key(&known.id, Setting::Metadata)]);
+        let snapshot = self.repository_snapshot(name, row).await?;
         let repository = load_repository(&snapshot, name).await?;
         load_metadata(&snapshot, &repository).await
     }

@@ -1,13 +1,15 @@
 //! Records of multipart uploads, and notes on uploads. The parts are in the object store, which this module does not access.
 
 use braid_boxed::boxed;
-use braid_kv::{KeyRange, Mode, ScanOptions};
-use braid_types::{BranchName, Code, Error, RepositoryId, Result, Time};
+use braid_kv::{KeyRange, Mode, Prefetch, ScanOptions};
+use braid_types::{BranchName, Code, Error, ObjectPath, RepositoryId, RepositoryName, Result, Time};
 use bytes::Bytes;
 
 use crate::context::Context;
+use crate::record::RepositoryRecord;
 use crate::record::upload::{self, UploadPlace, UploadRecord, note};
 use crate::transaction::attempt::{finish, repeatable, retry};
+use crate::transaction::load::load_repository;
 
 /// Number of rows read at once.
 const BATCH: usize = 1000;
@@ -37,7 +39,7 @@ impl ListUploads {
         let place = UploadPlace {
             repository: self.repository,
             branch: self.branch.clone(),
-            path: braid_types::ObjectPath::existing(path.as_str())?,
+            path: ObjectPath::existing(path.as_str())?,
             upload: id.clone(),
         };
         Ok(range.after(&place.key()))
@@ -64,6 +66,33 @@ impl Context {
     pub async fn upload(&self, place: &UploadPlace) -> Result<UploadRecord> {
         let row = self.snapshot().await?.get(&place.key()).await?;
         UploadRecord::decode(&row.ok_or_else(|| no_upload(place))?)
+    }
+
+    /// Returns the upload with an id to a path, and its repository, from one read.
+    ///
+    /// # Errors
+    /// [`Code::UploadNotFound`].
+    #[boxed]
+    pub async fn find_upload(
+        &self,
+        name: &RepositoryName,
+        branch: &BranchName,
+        path: &ObjectPath,
+        id: &str,
+    ) -> Result<(RepositoryRecord, UploadPlace, UploadRecord)> {
+        let place_in = |repository: &RepositoryRecord| UploadPlace {
+            repository: repository.id,
+            branch: branch.clone(),
+            path: path.clone(),
+            upload: id.to_owned(),
+        };
+        let snapshot =
+            self.repository_snapshot(name, |known| Prefetch::keys([place_in(known).key()])).await?;
+        let repository = load_repository(&snapshot, name).await?;
+        self.hints().note_repository(&repository);
+        let place = place_in(&repository);
+        let row = snapshot.get(&place.key()).await?.ok_or_else(|| no_upload(&place))?;
+        Ok((repository, place, UploadRecord::decode(&row)?))
     }
 
     /// Lists the in-progress uploads to a branch, ordered by path and then by id.
@@ -137,7 +166,7 @@ impl Context {
     ) -> Result<Vec<Bytes>> {
         let keys: Vec<_> =
             parts.iter().map(|part| note::part_key(expires, repository, address, *part)).collect();
-        let rows = self.snapshot().await?.get_many(&keys).await?;
+        let rows = self.snapshot_with(Prefetch::keys(keys.clone())).await?.get_many(&keys).await?;
         rows.into_iter().map(|row| row.map_or(Ok(Bytes::new()), |row| note::decode(&row))).collect()
     }
 

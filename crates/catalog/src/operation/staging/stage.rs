@@ -6,6 +6,7 @@ mod file_names;
 mod files;
 mod group;
 mod job;
+mod local_results;
 mod path_states;
 mod run;
 mod shared_paths;
@@ -18,7 +19,7 @@ use std::sync::Arc;
 
 use braid_types::{
     AttributeEdit, BranchName, Entry, Error, ObjectPath, RefExpression, RepositoryId, RepositoryName, Result,
-    Time, limits,
+    StagingToken, Time, limits,
 };
 use bytes::Bytes;
 
@@ -57,6 +58,8 @@ pub enum StagedOperation {
         checksums: Bytes,
         /// The time until which the upload can be linked; the same in each link of it. `None` if no caller can link it again.
         expires: Option<Time>,
+        /// The token that was [open](crate::Context::check_upload_to_layer) when the upload was issued; the same in each link of it.
+        issued_under: Option<StagingToken>,
         /// Whether it may be linked again once the path has no object.
         restores: bool,
         /// The condition on the path.
@@ -124,8 +127,8 @@ pub enum StagedOperation {
 impl StagedOperation {
     /// Returns the key of the note that an upload was linked, for an operation that needs one.
     fn note_key(&self, repository: &RepositoryId) -> Option<Bytes> {
-        let Self::Link { entry, expires: Some(expires), .. } = self else { return None };
-        Some(note::linked_key(*expires, repository, &entry.address))
+        let Self::Link { entry, expires: Some(expires), issued_under, .. } = self else { return None };
+        Some(note::linked_key(*expires, repository, issued_under.as_ref(), &entry.address))
     }
 }
 

@@ -27,7 +27,7 @@ use crate::record::stager::{self, Stager};
 use crate::record::{self, Layer, SealedLayer, staged};
 use crate::transaction::attempt::Attempt;
 use crate::transaction::branch_state::is_empty;
-use crate::transaction::path_log::log_paths;
+use crate::transaction::path_log::PathLog;
 use crate::transaction::write::{Request, Write, log_ref};
 use crate::view::Stack;
 use crate::view::snapshot_overlay::SnapshotOverlay;
@@ -147,12 +147,19 @@ impl<'a> Draft<'a> {
             self.rewritten.put(key.clone(), row.clone());
             self.txn.put(key, row);
             let (stamp, by) = (self.txn.timestamp(), by.clone());
-            changes.push(PathChange { stamp, time: context.now(), by, path, old, new, pending: None });
+            changes.push(PathChange { stamp, time: context.now(), by, path, old, new });
         }
         *snapshot = self.rewritten.frozen();
         let known = &context.hints().stagers;
-        let stagers = log_paths(&mut self.txn, known, &repository.id, &self.at.branch, branch, pass, changes);
-        self.new_stagers.extend(stagers);
+        let log = PathLog {
+            repository: &repository.id,
+            name: &self.at.branch,
+            branch,
+            pass,
+            starts_watch: false,
+            nonce: 0,
+        };
+        self.new_stagers.extend(log.append(&mut self.txn, known, &changes));
         Ok(())
     }
 

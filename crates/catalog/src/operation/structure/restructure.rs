@@ -100,10 +100,7 @@ impl Context {
         repository: &RepositoryName,
         branch: &BranchName,
     ) -> Result<BranchSnapshot<'_>> {
-        let mut snapshot = self.snapshot().await?;
-        if let Some(hint) = self.hints().of(repository, branch) {
-            snapshot = Prefetch::keys(hint.branch_keys(repository, branch)).snapshot(snapshot).await?;
-        }
+        let snapshot = self.branch_snapshot(repository, branch, Prefetch::default()).await?;
         let repository = load_writable(self, &snapshot, repository).await?;
         let record = load_branch(&snapshot, &repository, branch).await?;
         self.scene(repository, record, snapshot).await
@@ -216,7 +213,7 @@ impl<'a> Group<'a> {
     }
 
     async fn begin_locking(self) -> Result<Write> {
-        self.context.begin_write(Mode::Pessimistic).await?.prefetch(self.opening_reads()).await
+        self.context.begin_write_with(Mode::Pessimistic, self.opening_reads()).await
     }
 
     /// Makes an attempt that waits for the locks of the branch and of its fence.

@@ -83,10 +83,15 @@ impl Request<'_> {
     /// Writes the result in the transaction that does the work. The put conflicts with any other attempt of
     /// the same request, so the work is done once. Returns the row.
     pub(crate) fn record(&self, context: &Context, txn: &mut Write, answer: Answer) -> Bytes {
-        let expires = context.now().plus(context.settings.request_lifetime);
-        let row = RequestRecord { fingerprint: self.fingerprint, answer, expires }.encode();
+        let row = self.encode_result(context, answer);
         context.results.put(&mut **txn, &self.key(), row.clone());
         row
+    }
+
+    /// Returns the row of a result.
+    pub(crate) fn encode_result(&self, context: &Context, answer: Answer) -> Bytes {
+        let expires = context.now().plus(context.settings.request_lifetime);
+        RequestRecord { fingerprint: self.fingerprint, answer, expires }.encode()
     }
 
     /// Writes the request's ref change to the repository's change log, in the same transaction. Call it after

@@ -33,7 +33,8 @@ impl Pool {
     pub(super) fn adapt(&self, is_lagging: bool) {
         let is_queueing = self.slots.is_queueing();
         self.slots.resize(|Capacity { limit, .. }| {
-            let wanted = if is_lagging { limit * 3 / 4 } else { limit + usize::from(is_queueing) };
+            let wanted =
+                if is_lagging { limit * 3 / 4 } else { limit + usize::from(is_queueing) * (1 + limit / 8) };
             capacity(wanted.clamp(*self.bounds.start(), *self.bounds.end()))
         });
     }

@@ -83,6 +83,7 @@ impl Server {
             principal: "ada".into(),
             request: RequestId::new(self.name()).unwrap(),
             user_id: None,
+            id_use: None,
         }
     }
 

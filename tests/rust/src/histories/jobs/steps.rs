@@ -139,6 +139,7 @@ impl User {
             principal: "ada".to_owned(),
             request: RequestId::new(format!("r{}", self.numbers)).unwrap(),
             user_id: None,
+            id_use: None,
         }
     }
 

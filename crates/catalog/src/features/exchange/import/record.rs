@@ -177,8 +177,7 @@ mod tests {
                     by: RequestContext {
                         principal: text.clone(),
                         request: RequestId::new("r").unwrap(),
-                        user_id: Some(crate::UserId { number: seed, created: 6, is_scoped: true }),
-                    },
+                        user_id: Some(crate::UserId { number: seed, created: 6, is_scoped: true }), id_use: None },
                     started: Time::from_seconds(7),
                     updated: Time::from_seconds(8),
                     objects,

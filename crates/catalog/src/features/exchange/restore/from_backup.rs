@@ -4,8 +4,9 @@
 //! starts anew, so what holds positions in the old feed is left behind: consumers, webhooks, and hooks that were due.
 
 use braid_boxed::boxed;
-use braid_kv::{KeyRange, Mode, ScanOptions};
+use braid_kv::{KeyRange, Mode, ScanOptions, Stripe};
 use braid_types::{Incarnation, LayerId, RepositoryId, RepositoryName, Result, StagingToken};
+use bytes::Bytes;
 
 use super::hidden::UnpublishedRepository;
 use crate::context::Context;
@@ -19,6 +20,7 @@ use crate::record::{self, Layer, RepositoryRecord, Row, staged};
 use crate::transaction::attempt::{Attempt, repeatable, retry};
 use crate::transaction::load::{load_all_branches, load_repository, load_row};
 use crate::transaction::reflog::{ReflogSpan, start_row};
+use crate::view::scan_all;
 
 /// Limits of one transaction.
 const BATCH_ROWS: usize = 1000;
@@ -144,10 +146,21 @@ impl Transfer<'_> {
                 .put(&[(record::branch::key(&self.hidden.repository.id, &name), branch.encode())])
                 .await?;
             for (old, new) in old_tokens.into_iter().zip(branch.tokens()) {
-                self.copy_rows(staged::whole_range(&old), new.as_bytes()).await?;
+                self.copy_fence(old, new).await?;
+                self.copy_rows(staged::content_range(&old), new.as_bytes()).await?;
             }
         }
         Ok(())
+    }
+
+    /// Copies a token's stripes. The new feed watches none of their lanes.
+    async fn copy_fence(&self, old: StagingToken, new: StagingToken) -> Result<()> {
+        let unwatched = |key: &Bytes, row: &Bytes| {
+            let stripe = Stripe { is_watched: false, ..Stripe::read(key, Some(row.clone()))? };
+            Ok((record::with_owner(key, new.as_bytes()), stripe.encode()))
+        };
+        let stripes = scan_all(&self.source.snapshot().await?, staged::fence_range(&old), unwatched).await?;
+        if stripes.is_empty() { Ok(()) } else { self.hidden.put(&stripes).await }
     }
 
     async fn try_publish(&self) -> Result<Attempt<()>> {

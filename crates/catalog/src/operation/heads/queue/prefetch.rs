@@ -50,7 +50,7 @@ pub(super) async fn read(
             false => reads.scans([staged::start(&hint.open, 1)]),
         };
     }
-    Ok(reads.snapshot(context.snapshot().await?).await?)
+    context.snapshot_with(reads).await
 }
 
 /// Reads the trees of the requests' sources. Errors are ignored here and recur during planning.

@@ -11,8 +11,9 @@ use super::job::Job;
 use super::path_states::PathStates;
 use super::sources::{Committed, Source};
 use super::{Applied, Condition, CopySource, StagedOperation};
+use crate::record::Row;
 use crate::record::path_change::PathState;
-use crate::record::upload::note;
+use crate::record::upload::note::LinkNote;
 
 /// One path of one branch, before and after.
 #[derive(Debug, PartialEq, Eq)]
@@ -35,6 +36,8 @@ pub(super) struct Decision {
     pub(super) relied: Vec<(usize, Bytes)>,
     /// The notes on the uploads that are linked, with their keys.
     pub(super) notes: Vec<(Bytes, Bytes)>,
+    /// Whether one of them takes the place of the job's result.
+    pub(super) is_noted: bool,
     /// Total size of the entries copied so far, in bytes.
     copied_bytes: usize,
 }
@@ -91,10 +94,13 @@ impl<'a> Deciding<'a> {
             StagedOperation::Link { path, entry, checksums, restores, condition, .. } => {
                 self.demand(on, path, condition, what)?;
                 let (value, note_key) = (Value::with_checksums(entry, checksums), self.job.note_key(what.1));
-                match note_key.as_ref().and_then(|key| self.notes.get(key)) {
-                    Some(note) if self.is_repeated(on, path, entry, note, *restores)? => self.rely(on, path),
-                    _ => {
-                        self.decision.notes.extend(note_key.map(|key| (key, note::encode(value.identity()))));
+                let earlier = note_key.as_ref().and_then(|key| self.notes.get(key));
+                match earlier.map(|row| LinkNote::from_row(row)).transpose()? {
+                    Some(note) if self.is_repeated(on, path, entry, &note, *restores)? => self.rely(on, path),
+                    earlier => {
+                        if let Some(key) = note_key {
+                            self.note_link(key, &value, earlier);
+                        }
                         self.change(on, path, PathState::Put(value));
                     }
                 }
@@ -160,6 +166,14 @@ impl<'a> Deciding<'a> {
         }
     }
 
+    /// Writes the note on an upload. It goes on naming the request that came first.
+    fn note_link(&mut self, key: Bytes, value: &Value, earlier: Option<LinkNote>) {
+        let digest = self.job.note_digest();
+        self.decision.is_noted |= earlier.is_none() && digest.is_some();
+        let request = earlier.map(|note| note.request).or_else(|| digest.cloned()).unwrap_or_default();
+        self.decision.notes.push((key, LinkNote::new(value.identity(), request).to_row()));
+    }
+
     /// Returns whether a link of an upload that has this note asks for nothing new.
     ///
     /// # Errors
@@ -169,14 +183,14 @@ impl<'a> Deciding<'a> {
         on: usize,
         path: &ObjectPath,
         entry: &Entry,
-        note: &[u8],
+        note: &LinkNote,
         restores: bool,
     ) -> Result<bool> {
         let place = self.job.place(on, path);
         let found = self.value(on, path).map(Value::entry_view).transpose();
         let fate = match found.map_err(|error| unreadable(&place, &error))? {
             Some(found) if found.address == entry.address => {
-                return Ok(note::decode(note)? == entry.identity()[..]);
+                return Ok(note.has_identity(&entry.identity()[..]));
             }
             None if restores => return Ok(false),
             Some(_) => "replaced",

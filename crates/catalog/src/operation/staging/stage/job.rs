@@ -11,8 +11,10 @@ use super::sources::Source;
 use super::{Applied, Condition, StagedOperation};
 use crate::model::branch_address::BranchAddress;
 use crate::model::file_rules::FileChange;
-use crate::model::request_context::RequestContext;
+use crate::model::request_context::{IdUse, RequestContext};
+use crate::record::Row;
 use crate::record::request::Answer;
+use crate::record::upload::note::LinkNote;
 use crate::transaction::write::Request;
 
 /// One operation of a job, on one of its branches.
@@ -46,6 +48,7 @@ pub(crate) struct Job {
     pub(super) sources: BTreeMap<usize, Source>,
     by: RequestContext,
     fingerprint: [u8; 32],
+    note_digest: Option<Bytes>,
 }
 
 impl Job {
@@ -91,6 +94,7 @@ impl Job {
             sources: BTreeMap::new(),
             by: by.clone(),
             fingerprint,
+            note_digest: None,
         })
     }
 
@@ -111,7 +115,18 @@ impl Job {
         check(operations.len(), 0, operations.iter())?;
         let start =
             IdentityHasher::new().string("stage").string(at.repository.as_str()).string(at.branch.as_str());
-        let hasher = operations.iter().fold(start, operation_identity);
+        let fingerprint = operations.iter().fold(start, operation_identity).finish();
+        let is_link = |operation| {
+            matches!(operation, &StagedOperation::Link { expires: Some(_), issued_under: Some(_), .. })
+        };
+        let note_digest =
+            (by.id_use == Some(IdUse::OneRequest) && operations.iter().all(is_link)).then(|| {
+                let digest = IdentityHasher::new()
+                    .strings(&[&by.principal, by.request.as_str()])
+                    .bytes(&fingerprint)
+                    .finish();
+                Bytes::copy_from_slice(&digest[..16])
+            });
         let operations = operations.iter().map(|what| OnBranch { on: 0, what: what.clone() }).collect();
         Ok(Self {
             branches: vec![at],
@@ -122,7 +137,8 @@ impl Job {
             file_names: BTreeMap::new(),
             sources: BTreeMap::new(),
             by: by.clone(),
-            fingerprint: hasher.finish(),
+            fingerprint,
+            note_digest,
         })
     }
 
@@ -162,6 +178,7 @@ impl Job {
             sources,
             by,
             fingerprint,
+            note_digest: None,
         })
     }
 
@@ -173,6 +190,28 @@ impl Job {
     pub(super) fn note_key(&self, index: usize) -> Option<Bytes> {
         let placed = &self.operations[index];
         placed.what.note_key(self.pins[placed.on].as_ref()?)
+    }
+
+    pub(super) fn note_keys(&self) -> impl Iterator<Item = Bytes> {
+        (0..self.operations.len()).filter_map(|index| self.note_key(index))
+    }
+
+    /// Returns what stands for the request in the notes on its uploads, if those can take the place of its result. Every attempt reads
+    /// and writes the same notes, and they last as long as a retry is possible. They cannot show that an id was used for another request.
+    pub(super) fn note_digest(&self) -> Option<&Bytes> {
+        self.note_digest.as_ref()
+    }
+
+    /// Returns whether one of the notes on its uploads was written by an earlier attempt.
+    pub(super) fn is_noted_in<'a>(&self, mut notes: impl Iterator<Item = &'a Bytes>) -> bool {
+        self.note_digest().is_some_and(|digest| {
+            notes.any(|row| LinkNote::from_row(row).is_ok_and(|note| note.request == digest))
+        })
+    }
+
+    /// Returns the key of its stored result, if it can have one. A change of files may have ended as one of a directory, which stores it.
+    pub(super) fn result_key(&self) -> Option<Bytes> {
+        (self.by.local_result().is_none() || self.file.is_some()).then(|| self.request().key())
     }
 
     /// Returns the request's context.

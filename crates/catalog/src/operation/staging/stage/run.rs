@@ -42,7 +42,7 @@ struct Running<'a> {
 
 impl Context {
     /// Runs jobs on these branches until each has a result.
-    pub(super) async fn run_jobs(&self, branches: &[BranchAddress], jobs: &[&Job]) -> Vec<JobResult> {
+    pub(super) async fn run_attempts(&self, branches: &[BranchAddress], jobs: &[&Job]) -> Vec<JobResult> {
         let mut attempts = Attempts::new(self);
         loop {
             let failed = match self.try_jobs(branches, jobs).await {
@@ -65,7 +65,7 @@ impl Context {
         for job in jobs {
             ended.push(match together {
                 true => self.stored_result(job, &failed).await.unwrap_or_else(|| Err(failed.clone())),
-                false => Box::pin(self.run_jobs(branches, &[job])).await.remove(0),
+                false => Box::pin(self.run_attempts(branches, &[job])).await.remove(0),
             });
         }
         ended
@@ -78,6 +78,12 @@ impl Context {
             return None;
         }
         let txn = self.begin().await.ok()?;
+        if job.note_digest().is_some() {
+            let keys: Vec<_> = job.note_keys().collect();
+            if job.is_noted_in(txn.get_many(&keys).await.ok()?.iter().flatten()) {
+                return Some(self.confirm_outcome().await.map(|()| vec![Applied::Put; job.operations.len()]));
+            }
+        }
         match job.request().replay(self, &txn).await {
             Ok(answer) => Some(job.replayed(&answer?)),
             Err(error) => error.may_have_happened().then_some(Err(error)),
@@ -88,7 +94,7 @@ impl Context {
     async fn try_jobs(&self, branches: &[BranchAddress], jobs: &[&Job]) -> Result<Attempt<Vec<JobResult>>> {
         let asked = asked(branches.len(), jobs);
         let notes = asked.iter().flat_map(|of| &of.links).map(|(note, _)| note.clone());
-        let keys: Vec<Bytes> = jobs.iter().map(|job| job.request().key()).chain(notes).collect();
+        let keys: Vec<Bytes> = jobs.iter().filter_map(|job| job.result_key()).chain(notes).collect();
         let paths =
             asked.iter().enumerate().flat_map(|(on, of)| of.all.iter().map(move |path| (on, path.clone())));
         let ahead = Ahead { requests: keys.clone(), paths: paths.collect() };
@@ -133,9 +139,13 @@ impl Running<'_> {
     /// Decides a job on top of the previous ones and applies it. A rejected job has no effect.
     fn job(&mut self, job: &Job, committed: &Committed) -> JobResult {
         let request = job.request();
-        let key = request.key();
-        if let Some(answer) = request.replayed(self.context, self.rows.get(&key))? {
+        if let Some(answer) =
+            request.replayed(self.context, job.result_key().and_then(|key| self.rows.get(&key)))?
+        {
             return job.replayed(&answer);
+        }
+        if job.is_noted_in(job.note_keys().filter_map(|key| self.rows.get(&key))) {
+            return Ok(vec![Applied::Put; job.operations.len()]);
         }
         self.check_pins(job)?;
         self.check_protection(job)?;
@@ -165,6 +175,7 @@ impl Running<'_> {
         for step in &decision.steps {
             table_entries::check(step, &self.path_states[step.on])?;
         }
+        let has_steps = !decision.steps.is_empty();
         for step in decision.steps {
             if let (Some(directories), PathState::Put(_)) = (&mut self.directories, &step.new) {
                 add_directories(directories, &String::from_utf8_lossy(&step.path));
@@ -191,8 +202,19 @@ impl Running<'_> {
             self.staging.txn.put(key.clone(), row.clone());
             self.rows.insert(key, row);
         }
-        let result = request.record(self.context, &mut self.staging.txn, Job::answer(&decision.applied));
-        self.rows.insert(key, result);
+        let answer = Job::answer(&decision.applied);
+        match job.by().local_result() {
+            Some(local) if has_steps => {
+                self.staging.keep_result(local, request.encode_result(self.context, answer));
+            }
+            // A job without changes can simply run again.
+            Some(_) => {}
+            None if decision.is_noted => {}
+            None => {
+                let result = request.record(self.context, &mut self.staging.txn, answer);
+                self.rows.insert(request.key(), result);
+            }
+        }
         self.writes = true;
         Ok(decision.applied)
     }

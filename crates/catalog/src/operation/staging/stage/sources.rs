@@ -69,10 +69,9 @@ impl Context {
     /// [`Code::LimitExceeded`] when there are too many branches.
     pub(super) async fn place_sources(&self, job: &mut Job) -> Result<()> {
         let named = named(job);
-        if named.is_empty() {
-            return Ok(());
-        }
-        let snapshot = self.snapshot().await?;
+        let Some((on, first)) = named.keys().next() else { return Ok(()) };
+        // Copies usually name one ref, without a suffix.
+        let snapshot = self.ref_snapshot(&job.branches[*on].repository, first).await?;
         for ((on, text), copies) in named {
             let at = job.branches[on].clone();
             let resolved = async {

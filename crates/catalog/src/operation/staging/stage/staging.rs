@@ -6,7 +6,7 @@ use std::ops::Range;
 use std::sync::Arc;
 
 use braid_kv::{LaneGuard, Mode, Prefetch};
-use braid_types::{RepositoryName, Result};
+use braid_types::{Error, RepositoryName, Result};
 use bytes::Bytes;
 
 use super::decide::Step;
@@ -14,14 +14,16 @@ use crate::context::Context;
 use crate::context::fold_queue::FoldQueue;
 use crate::context::hints::Hint;
 use crate::context::known_stagers::{KnownStagers, NewStagers};
+use crate::context::read_lease::Moment;
 use crate::context::tails::Tails;
 use crate::model::branch_address::BranchAddress;
+use crate::model::local_result::{LocalResult, LogEvidence, SentAttempt};
 use crate::model::request_context::RequestContext;
 use crate::record::path_change::PathChange;
 use crate::record::{self, BranchRecord, RepositoryRecord, staged};
 use crate::transaction::attempt::{Attempt, lost_race};
 use crate::transaction::load::{decode_branch, decode_writable};
-use crate::transaction::path_log::log_paths;
+use crate::transaction::path_log::PathLog;
 use crate::transaction::whole_fence::whole_fence;
 use crate::transaction::write::Write;
 use crate::view::Reads;
@@ -40,6 +42,12 @@ pub(crate) struct Staging {
     tails: Tails,
     known_stagers: KnownStagers,
     new_stagers: NewStagers,
+    /// A moment before the transaction began.
+    began: Moment,
+    /// The results that are [kept in this process](super::local_results).
+    local_results: Vec<(LocalResult, Bytes)>,
+    /// What tells its rows in the change log from those of others, if there are such results.
+    nonce: u64,
 }
 
 /// A branch that the transaction writes to.
@@ -47,6 +55,7 @@ pub(crate) struct StagingBranch {
     pub(crate) at: BranchAddress,
     pub(crate) repository: RepositoryRecord,
     pub(crate) record: BranchRecord,
+    hint: Arc<Hint>,
     /// Held until the transaction has ended.
     lane: LaneGuard,
     /// The numbers taken in that lane.
@@ -67,13 +76,16 @@ impl Context {
         // Take the lanes before the transaction begins: its snapshot must include the lanes' last writes.
         let mut lanes = self.acquire_lanes(at, &hints).await;
         let rows = Prefetch::keys(ahead.keys(at, &hints, &lanes));
-        let txn = self.begin_write(Mode::Optimistic).await?.prefetch(rows).await?;
+        let began = self.moment();
+        let txn = self.begin_write_with(Mode::Optimistic, rows).await?;
         let seen = load_branches(self, &txn, at).await?;
-        for (at, (repository, record)) in at.iter().zip(&seen) {
-            self.hints().note(repository, &at.branch, record);
-        }
+        let noted: Vec<_> = at
+            .iter()
+            .zip(&seen)
+            .map(|(at, (repository, record))| self.hints().note(repository, &at.branch, record))
+            .collect();
         let mut branches = Vec::with_capacity(at.len());
-        for (index, (repository, record)) in seen.into_iter().enumerate() {
+        for (index, ((repository, record), hint)) in seen.into_iter().zip(noted).enumerate() {
             if record.open != hints[index].open {
                 return Ok(Attempt::LostRace(lost_race(at[index].branch.as_str())));
             }
@@ -82,6 +94,7 @@ impl Context {
                 at: at[index].clone(),
                 repository,
                 record,
+                hint,
                 lane,
                 numbers: 0..0,
                 read: BTreeSet::new(),
@@ -98,6 +111,9 @@ impl Context {
             tails: self.tails.clone(),
             known_stagers: self.hints().stagers.clone(),
             new_stagers: NewStagers::new(),
+            began,
+            local_results: Vec::new(),
+            nonce: 0,
         }))
     }
 
@@ -171,7 +187,6 @@ impl Staging {
             path: step.path,
             old: step.old,
             new: step.new,
-            pending: None,
         });
     }
 
@@ -183,6 +198,11 @@ impl Staging {
             self.txn.lock(staged::key(&record.open.token, &path));
             read.insert(path);
         }
+    }
+
+    /// Keeps the result of a job with changes in this process, instead of storing it.
+    pub(super) fn keep_result(&mut self, local: &LocalResult, row: Bytes) {
+        self.local_results.push((local.clone(), row));
     }
 
     /// Makes the transaction conflict with every concurrent writer of a branch.
@@ -203,12 +223,26 @@ impl Staging {
         }
         let mut order: Vec<usize> = (0..self.branches.len()).collect();
         order.sort_by_key(|&index| self.branches[index].record.open.token);
+        if !self.local_results.is_empty() {
+            self.nonce = u64::from_be_bytes(context.random().bytes()) | 1;
+        }
         for index in order {
             self.pass(index).await?;
         }
+        let (evidence, local_results) = (self.log_evidence(), std::mem::take(&mut self.local_results));
+        for (local, result) in &local_results {
+            local.set(Some(SentAttempt { result: result.clone(), evidence }));
+        }
         let ended = self.txn.finish_with_conflict(subject).await;
-        if matches!(ended, Ok((Attempt::Done(()), _))) {
+        let is_done = matches!(ended, Ok((Attempt::Done(()), _)));
+        if !ended.as_ref().is_err_and(Error::may_have_happened) {
+            for (local, result) in local_results {
+                local.set(is_done.then_some(SentAttempt { result, evidence: None }));
+            }
+        }
+        if is_done {
             self.known_stagers.note(self.new_stagers);
+            self.branches.iter().for_each(|branch| branch.note_write(self.began));
         }
         for branch in &self.branches {
             self.tails.wake(&branch.repository.id);
@@ -219,6 +253,19 @@ impl Staging {
             }
         }
         ended.map(|(attempt, _)| attempt)
+    }
+
+    /// Returns the first row that the transaction has added to a change log.
+    fn log_evidence(&self) -> Option<LogEvidence> {
+        let StagingBranch { record, lane, numbers, .. } =
+            self.branches.iter().find(|branch| !branch.numbers.is_empty())?;
+        Some(LogEvidence {
+            token: record.open.token,
+            lane: lane.lane(),
+            number: numbers.start,
+            nonce: self.nonce,
+            sent: self.began.wall,
+        })
     }
 
     /// Returns the [shared paths](super::shared_paths) that the transaction would write, by the index of their branch.
@@ -234,7 +281,7 @@ impl Staging {
 
     /// Passes the fence of a branch, and gives its change log rows the numbers that the fence assigns.
     pub(crate) async fn pass(&mut self, index: usize) -> Result<()> {
-        let StagingBranch { at, repository, record, lane, numbers, read } = &mut self.branches[index];
+        let StagingBranch { at, repository, record, hint, lane, numbers, read } = &mut self.branches[index];
         let (open, rows) = (record.open, std::mem::take(&mut self.log[index]));
         for row in &rows {
             read.remove(&row.path);
@@ -247,21 +294,30 @@ impl Staging {
         if (pass.number + count) / share > pass.number / share {
             self.fold_queue.note(at);
         }
-        let known = &self.known_stagers;
-        self.new_stagers.extend(log_paths(
-            &mut self.txn,
-            known,
-            &repository.id,
-            &at.branch,
-            record,
+        let starts_watch = count > 0 && !pass.is_watched && hint.is_written_often(self.began.wall);
+        if starts_watch {
+            open.fence().watch(&mut *self.txn, pass, count);
+        }
+        let log = PathLog {
+            repository: &repository.id,
+            name: &at.branch,
+            branch: record,
             pass,
-            rows,
-        ));
+            starts_watch,
+            nonce: self.nonce,
+        };
+        self.new_stagers.extend(log.append(&mut self.txn, &self.known_stagers, &rows));
         Ok(())
     }
 }
 
 impl StagingBranch {
+    fn note_write(&self, began: Moment) {
+        if !self.numbers.is_empty() {
+            self.hint.note_write(began.wall, self.repository.lease_suspension.is_none().then_some(began));
+        }
+    }
+
     /// Makes another conflict over `key` less likely, if it is this branch's lane or a path that was only read.
     async fn avoid_conflict(&self, context: &Context, key: &Bytes) -> Result<()> {
         let (open, lane) = (self.record.open, self.lane.lane());

@@ -154,6 +154,7 @@ impl ImportRecord {
                 principal: stored.principal,
                 request: RequestId::new(stored.request)?,
                 user_id: stored.user_id,
+                id_use: None,
             },
             started: value::time(stored.started),
             updated: value::time(stored.updated),

@@ -1,0 +1,96 @@
+//! One read of the store for all who wait for the same thing.
+//!
+//! A caller gets the result of a read that began after it arrived, and so sees all that was acknowledged before.
+
+use std::sync::Arc;
+
+use futures::future::BoxFuture;
+use parking_lot::Mutex;
+use tokio::sync::oneshot;
+use tokio::task::yield_now;
+
+/// The callers that wait for the next read. It is `None` while no task reads.
+pub(crate) struct SharedReads<T>(Mutex<Option<Vec<oneshot::Sender<T>>>>);
+
+impl<T: Clone + Send + 'static> SharedReads<T> {
+    pub(crate) fn new() -> Self {
+        Self(Mutex::new(None))
+    }
+
+    /// Waits for the next read. If no task reads now, `start` makes the function for a new one. Returns `None` if that task has panicked.
+    pub(crate) async fn join<R>(self: &Arc<Self>, start: impl FnOnce() -> R) -> Option<T>
+    where
+        R: Fn() -> BoxFuture<'static, T> + Send + 'static,
+    {
+        let (answer, answered) = oneshot::channel();
+        let is_first = {
+            let mut waiting = self.0.lock();
+            let is_first = waiting.is_none();
+            waiting.get_or_insert_default().push(answer);
+            is_first
+        };
+        if is_first {
+            tokio::spawn(Reading(Arc::clone(self)).serve(start()));
+        }
+        answered.await.ok()
+    }
+}
+
+/// The task that reads as long as anyone waits.
+struct Reading<T>(Arc<SharedReads<T>>);
+
+impl<T: Clone> Reading<T> {
+    async fn serve(self, read: impl Fn() -> BoxFuture<'static, T>) {
+        loop {
+            // The tasks that are ready to run may want the same.
+            yield_now().await;
+            let Some(callers) = self.take_callers() else { return };
+            let result = read().await;
+            for caller in callers {
+                // It may have given up.
+                let _ = caller.send(result.clone());
+            }
+        }
+    }
+
+    /// Returns `None` if nobody waits, and the next caller then starts another task.
+    fn take_callers(&self) -> Option<Vec<oneshot::Sender<T>>> {
+        let mut waiting = self.0.0.lock();
+        waiting.take().filter(|callers| !callers.is_empty()).inspect(|_| *waiting = Some(Vec::new()))
+    }
+}
+
+impl<T> Drop for Reading<T> {
+    fn drop(&mut self) {
+        if std::thread::panicking() {
+            *self.0.0.lock() = None;
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::sync::atomic::{AtomicU64, Ordering};
+    use std::time::Duration;
+
+    use futures::FutureExt;
+    use futures::future::join_all;
+    use tokio::time::sleep;
+
+    use super::*;
+
+    #[tokio::test(start_paused = true)]
+    async fn callers_share_a_read_but_never_one_that_began_before_them() {
+        let (reads, begun) = (Arc::new(SharedReads::new()), Arc::new(AtomicU64::new(0)));
+        let call = async |milliseconds| {
+            sleep(Duration::from_millis(milliseconds)).await;
+            let begun = Arc::clone(&begun);
+            let read = move || {
+                let number = begun.fetch_add(1, Ordering::Relaxed);
+                sleep(Duration::from_millis(10)).map(move |()| number).boxed()
+            };
+            reads.join(|| read).await.unwrap()
+        };
+        assert_eq!(join_all([0, 0, 3, 7, 15, 100].map(call)).await, [0, 0, 1, 1, 2, 3]);
+    }
+}

@@ -1,0 +1,59 @@
+//! The number of Raft writes of a lone put, on a cluster that has regions for each table.
+
+use std::time::Duration;
+
+use braid_catalog::{Condition, IdUse, LocalResult, RequestContext, StagedOperation};
+use braid_tikv::testing::Call;
+use braid_types::{Clock, ObjectPath, Time};
+use bytes::Bytes;
+
+use super::asks::TRUNK;
+use super::calls::{branch_at, entry};
+use super::create_repositories;
+use super::owners::by;
+use super::world::World;
+
+/// Links uploads one after the other, and returns the writes of the first and of the last.
+async fn count_writes(id_use: impl Fn() -> Option<IdUse>) -> [u64; 2] {
+    let mut world = World::new(1, None).await;
+    world.async_commit = Some(true);
+    for table in (b'A'..=b'Z').chain(b'a'..=b'z') {
+        world.cluster().split(&[b'B', table]);
+    }
+    create_repositories(&world).await;
+    let (catalog, at, mut counted) = (&world.node(0).await.unwrap().catalog, branch_at(TRUNK), Vec::new());
+    for number in 0..6 {
+        let (repository, token) = catalog.check_upload_to_layer(&at.repository, &at.branch).await.unwrap();
+        let name = format!("file-{number}");
+        let link = [StagedOperation::Link {
+            path: ObjectPath::new(name.clone()).unwrap(),
+            entry: entry(&name),
+            checksums: Bytes::new(),
+            expires: Some(Time::from_seconds(world.clock.now().seconds + 3600)),
+            issued_under: Some(token),
+            restores: true,
+            condition: Condition::Always,
+        }];
+        let by = RequestContext { id_use: id_use(), ..by(&name) };
+        world.cluster().take_counts();
+        catalog.stage_in(&repository, &at.branch, &link, &by).await.unwrap();
+        // The commits follow the response.
+        tokio::time::sleep(Duration::from_millis(10)).await;
+        let calls = world.cluster().take_counts();
+        counted.push(
+            [Call::KvPrewrite, Call::KvCommit, Call::KvPessimisticLock]
+                .map(|call| calls.of(call))
+                .iter()
+                .sum(),
+        );
+    }
+    [counted[0], counted[5]]
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_put_to_a_layer_in_use_takes_one_write_unless_it_stores_a_result() {
+    let without_id = count_writes(|| Some(IdUse::ThisProcess(LocalResult::default()))).await;
+    let single_use = count_writes(|| Some(IdUse::OneRequest)).await;
+    let other_id = count_writes(|| None).await;
+    assert_eq!([without_id, single_use, other_id], [[4, 1], [4, 1], [6, 4]]);
+}
