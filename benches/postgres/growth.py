@@ -66,16 +66,21 @@ def jump(clock: Clock, database: Postgres, node: Server, seconds: int) -> None:
         return [page.total("braid_background_runs_total", task=task, result="done") for task in TASKS]
 
     def timestamp_seconds() -> int:
-        return int(database.sql("select (ts >> 18) / 1000 from braid.newest"))
+        return int(database.sql("select (ts >> 18) / 1000 from braid.durable"))
 
     clock.advance(seconds)
     # Until the node's next commit, even the newest snapshot is from before the jump.
     wait_until("the store's timestamps have followed", lambda: timestamp_seconds() > clock.now() - MINUTE)
     before = runs()
-    clock.advance_timers(TIMER_JUMP)
-    wait_until("the background tasks have run", lambda: all(map(operator.gt, runs(), before, strict=True)))
-    # This is the time for autovacuum.
-    time.sleep(1.5)
+
+    def run_tasks() -> bool:
+        """A jump also ends the statements that are in flight, so a task may need another."""
+        clock.advance_timers(TIMER_JUMP)
+        # This is the time for autovacuum too.
+        time.sleep(2)
+        return all(map(operator.gt, runs(), before, strict=True))
+
+    wait_until("the background tasks have run", run_tasks)
 
 
 def measure(cluster: Cluster) -> None:

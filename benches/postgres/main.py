@@ -3,21 +3,25 @@
 Variables, besides those that each part's module lists:
     BRAID, BRAID_BENCH  the program and the load generator
     POSTGRES_BIN        the folder with PostgreSQL's programs
-    PARTS               "nodes round-trips commits growth"
+    PARTS               "nodes flush round-trips log commits growth"
 """
 
 import os
 import time
 from collections.abc import Callable
 
+import flush
 import growth
+import log_bytes
 import rates
 import round_trips
 from harness import Cluster, Failure, figure, program, run
 
 PARTS: dict[str, Callable[[Cluster], None]] = {
     "nodes": rates.by_nodes,
+    "flush": flush.measure,
     "round-trips": round_trips.measure,
+    "log": log_bytes.measure,
     "commits": rates.by_staged_rows,
     "growth": growth.measure,
 }

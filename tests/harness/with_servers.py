@@ -14,8 +14,8 @@ The command gets SERVERS_FOLDER, the temporary folder in which the servers run, 
     dev-s3  AWS_ENDPOINT_URL, AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and AWS_REGION. The bucket is `lake`.
             Later servers keep their objects there.
     store   The same, from `braid store`. The bucket is `braid.local`.
-    postgres  POSTGRES_URL, the address of a PostgreSQL for --kv. Its options are settings, such as `fsync=off`.
-            It is installed, unless POSTGRES_BIN names the folder with its programs.
+    postgres  POSTGRES_URL, the address of a PostgreSQL for --kv, and POSTGRES_PID. Its options are settings, such as
+            `fsync=off`. It is installed, unless POSTGRES_BIN names the folder with its programs.
     node    The variables of `up`, from a metadata node. It must follow `postgres`, and `dev-s3` or `store`.
     lakefs  The variables of lakectl, LAKEFS_PID, and LAKEFS_BLOCKS, where its objects are if there is no S3.
             Its options are settings, such as `logging.level=ERROR`. LAKEFS names the binary.
@@ -79,7 +79,8 @@ def settings_of(server: str, options: list[str]) -> dict[str, str]:
 
 
 def start_postgres(cluster: Cluster, options: list[str]) -> Variables:
-    return {"POSTGRES_URL": cluster.postgres(**settings_of("postgres", options)).url}
+    database = cluster.postgres(**settings_of("postgres", options))
+    return {"POSTGRES_URL": database.url, "POSTGRES_PID": str(database.process.pid)}
 
 
 def start_node(cluster: Cluster, options: list[str]) -> Variables:
