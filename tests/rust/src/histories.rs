@@ -10,6 +10,7 @@ mod flawed;
 mod hot_branch;
 mod importing;
 mod jobs;
+mod lost_outcomes;
 mod network;
 mod owners;
 mod paging;
@@ -40,7 +41,9 @@ const STEPS: usize = 100_000;
 
 /// Runs the scenario for a seed and returns its history.
 async fn run(seed: u64, mix: Mix, flaw: Option<Flaw>) -> Vec<Operation> {
-    let world = Arc::new(World::new(seed, flaw).await);
+    let mut world = World::new(seed, flaw).await;
+    world.loses_outcomes = mix == Mix::WithoutIds;
+    let world = Arc::new(world);
     let recorded = Arc::new(Mutex::new(History::default()));
     let client = |number: usize| Client::new(number, &world, &recorded, seed);
     create_repositories(&world).await;

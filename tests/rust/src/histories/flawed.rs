@@ -74,7 +74,7 @@ fn is_stripe(key: &[u8]) -> bool {
 }
 
 /// `s | token | 1 | path`
-fn is_staged(key: &[u8]) -> bool {
+pub(super) fn is_staged(key: &[u8]) -> bool {
     key.first() == Some(&b's') && key.get(17) == Some(&1)
 }
 

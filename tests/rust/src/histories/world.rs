@@ -21,6 +21,7 @@ use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 
 use super::flawed::{Flaw, FlawedKv};
+use super::lost_outcomes::LostOutcomesKv;
 use super::network::Network;
 
 /// Number of nodes.
@@ -65,6 +66,8 @@ pub(super) struct World {
     flaw: Option<Flaw>,
     /// Whether the nodes use async commit. By default they differ in that, and in whether they try without locks.
     pub(super) async_commit: Option<bool>,
+    /// Whether the nodes often do not learn the outcome of a write.
+    pub(super) loses_outcomes: bool,
     /// Number of lanes of new branches. With few, writers meet.
     pub(super) lanes: u16,
     pub(super) network: Arc<Network>,
@@ -105,6 +108,7 @@ impl World {
             seeds: AtomicU64::new(seed << RUN),
             flaw,
             async_commit: flaw.map(|_| false),
+            loses_outcomes: false,
             lanes: 3,
             network: Arc::default(),
             nodes: Default::default(),
@@ -136,7 +140,10 @@ impl World {
         let client = |client| braid_tikv::Settings { async_commit, ..hasty(client, seed) };
         let opened = self.place.open_mortal(settings, client, self.clock.clone(), seed);
         let (kv, lifeline) = opened.await.ok()?;
-        let kv: Arc<dyn Kv> = Arc::new(kv);
+        let mut kv: Arc<dyn Kv> = Arc::new(kv);
+        if self.loses_outcomes {
+            kv = Arc::new(LostOutcomesKv { inner: kv, rng: StdRng::seed_from_u64(seed).into() });
+        }
         let address = format!("node-{seed}");
         let mut parts = Components {
             kv: match self.flaw {
