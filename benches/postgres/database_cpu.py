@@ -1,10 +1,11 @@
 """The CPU time that PostgreSQL spends on a call of Braid, and on one of lakeFS. `benches/load/race` starts the servers.
 
-The arguments are those of `braid-bench run`, without targets. The targets take turns, and each turn has its own run.
+The arguments are those of `braid-bench run`, without targets and times. The targets take turns. A turn is a very
+short run and a long one, whose difference leaves out the preparation.
 
 Variables:
     BRAID_TARGET, LAKEFS_TARGET  the addresses for --target
-    BRAID_BENCH, POSTGRES_PID, ROUNDS
+    BRAID_BENCH, POSTGRES_PID, ROUNDS, SECONDS_EACH
 """
 
 import contextlib
@@ -16,7 +17,7 @@ import sys
 import tempfile
 from pathlib import Path
 
-from harness import Failure, counts, figure, program, run
+from harness import Failure, counts, figure, program, run, setting
 
 
 def read_database_seconds() -> float:
@@ -30,20 +31,29 @@ def read_database_seconds() -> float:
     return ticks / os.sysconf("SC_CLK_TCK")
 
 
-def measure_turn(target: str, workload: str, options: list[str]) -> float:
-    """Returns the database's milliseconds for each call."""
+def measure_run(target: str, workload: str, options: list[str]) -> tuple[float, int]:
+    """Returns the database's seconds, and the number of calls."""
     address = os.environ[f"{target.upper()}_TARGET"]
     with tempfile.NamedTemporaryFile(suffix=".json") as results:
         command = [program("BRAID_BENCH"), "run", workload, f"--target={target}={address}", f"--json={results.name}"]
         if target == "lakefs":
             command.append("--namespace=lakefs=s3://braid.local/lakefs-bench")
         before = read_database_seconds()
-        subprocess.run([*command, "--rounds=1", "--warm-up=0", *options], check=True, stdout=subprocess.DEVNULL)
+        subprocess.run([*command, "--rounds=1", *options], check=True, stdout=subprocess.DEVNULL)
         used = read_database_seconds() - before
         [turn] = json.loads(Path(results.name).read_text())["workloads"][0]["targets"][0]["rounds"]
     if turn["failed"]:
         raise Failure(f"calls of {workload} failed: {turn['errors']}")
-    return 1000 * used / int(turn["calls"])
+    return used, turn["calls"]
+
+
+def measure_turn(target: str, workload: str, options: list[str]) -> float:
+    """Returns the database's milliseconds for each call."""
+    short, long = (
+        measure_run(target, workload, [*options, "--warm-up=0.01", f"--seconds={seconds}"])
+        for seconds in (0.05, setting("SECONDS_EACH", 5))
+    )
+    return 1000 * (long[0] - short[0]) / (long[1] - short[1])
 
 
 def main() -> None:
