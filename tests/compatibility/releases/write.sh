@@ -356,6 +356,8 @@ stage_from_past() (
 case ${1:?name a released binary and an archive} in
   --write-folder)
     write_all
+    # Changes that are not yet in the feed would get other positions each time that the dump is loaded.
+    if is_on_postgres; then braid watch lake --until-now; fi
     kill -9 "$SERVER_PID"
     if is_on_postgres; then "$POSTGRES_BIN/pg_dump" --no-owner "$POSTGRES_URL" >postgres.sql; fi
     ;;
