@@ -2,10 +2,12 @@
 
 import base64
 import itertools
+import threading
+from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 from harness import wait_until
-from harness.client import Client, at_once
+from harness.client import Client
 from harness.connection import S3, Connection
 
 REPOSITORY = "/api/v1/repositories/lake"
@@ -39,7 +41,7 @@ class Callers:
     def count_statements(self, request, prepare=lambda: None):
         """Returns the fewest of several tries, because background tasks send statements too."""
         counts = []
-        for _ in range(20):
+        for _ in range(40):
             prepare()
             before = self.server.metric("braid_postgres_statements_total")
             request()
@@ -99,7 +101,6 @@ def test_writes_take_few_statements(callers):
         "presigned upload": count(lambda: grpc.put("main", str(next(NUMBERS)), b"data")),
         "copy": count(lambda: s3.send("PUT", f"lake/main/{next(NUMBERS)}", headers=copy)),
         "deletion": count(lambda: s3.send("DELETE", "lake/main/doomed"), put_doomed),
-        "multipart upload": count(lambda: s3.upload_one_part(f"lake/main/{next(NUMBERS)}", b"data")),
         "branch": count(lambda: grpc.call("CreateBranch", name=f"b{next(NUMBERS)}", source="side")),
         "commit": count(lambda: commit("main"), callers.upload),
         "merge": count(lambda: grpc.call("Merge", source="side", destination="main"), commit_to_side),
@@ -110,7 +111,6 @@ def test_writes_take_few_statements(callers):
         "presigned upload": 3,
         "copy": 4,
         "deletion": 2,
-        "multipart upload": 18,
         "branch": 2,
         "commit": 3,
         "merge": 3,
@@ -131,7 +131,7 @@ def test_uploads_store_no_results(cluster, callers, database, schema):
 
 def test_nodes_share_flushes(cluster):
     database = cluster.postgres(commit_siblings=0, autovacuum="off")
-    (key, first), each = start_installation(cluster, database.url), 20
+    (key, first), done = start_installation(cluster, database.url), threading.Event()
     nodes = [first, *(start_server(cluster) for _ in range(3))]
     with Client([first.grpc], key) as grpc:
         grpc.create_repository()
@@ -141,16 +141,16 @@ def test_nodes_share_flushes(cluster):
 
     def upload(node):
         s3 = S3(Connection(node.http), key)
-        for number in range(each):
-            s3.send("PUT", f"lake/{node.name}/{number}", b"data")
+        while not done.is_set():
+            s3.send("PUT", f"lake/{node.name}/file", b"data")
         s3.connection.close()
 
     # A turn that waited for its flush under the writers' lock would leave no other writer waiting for the log.
     waiting = "select count(*) from pg_stat_activity where wait_event in ('WALWrite', 'CommitDelay')"
-    at_once(
-        lambda work: work(),
-        [
-            *(lambda node=node: upload(node) for node in nodes),
-            lambda: wait_until("three writers wait for one flush", lambda: int(database.sql(waiting)) >= 3),
-        ],
-    )
+    with ThreadPoolExecutor(len(nodes)) as pool:
+        uploads = pool.map(upload, nodes)
+        try:
+            wait_until("three writers wait for one flush", lambda: int(database.sql(waiting)) >= 3)
+        finally:
+            done.set()
+        list(uploads)

@@ -265,6 +265,9 @@ async fn a_write_saves_the_check_of_the_next_upload_for_as_long_as_the_repositor
         checked.map(|_| lake.world.counters.gets.load(Ordering::Relaxed)).map_err(|error| error.code())
     };
     lake.put("main", "c", "1").await;
+    sleep(LEASE).await;
+    assert_eq!(check().await, Ok(1));
+    lake.put("main", "c", "2").await;
     assert_eq!(check().await, Ok(0));
     lake.catalog.set_read_only(&repo(), true, &lake.by()).await.unwrap();
     assert_eq!(check().await, Err(Code::ReadOnly));

@@ -9,6 +9,7 @@ use braid_types::{Random, SeededRandom};
 use super::rows_in;
 use crate::tests::backend::Backend;
 use crate::tests::lake::{Lake, put, repo};
+use crate::tests::world::World;
 use crate::transaction::load::load_feed_head;
 
 const IDLE: Duration = Duration::from_secs(10);
@@ -44,6 +45,18 @@ async fn a_batch_writes_its_entries_its_stripe_and_one_row_of_the_log() {
         .unwrap();
     assert_eq!(lake.world.counters.mutations.load(Ordering::Relaxed), 16 + 2);
     assert_eq!((rows_in(&lake, b"y").await, paths(&lake).await.len()), (0, 19));
+}
+
+#[tokio::test]
+async fn the_feed_of_a_restored_repository_gets_the_writes_to_lanes_that_the_original_watched() {
+    let (lake, world) = (watched().await, World::new().await);
+    let original = lake.catalog.repository(&repo()).await.unwrap();
+    let copy = Lake { catalog: world.catalog(), world };
+    copy.catalog.restore_from_backup(&lake.catalog, &original, repo()).await.unwrap();
+    for path in ["d", "e", "f"] {
+        copy.put("main", path, "1").await;
+    }
+    assert_eq!(paths(&copy).await, ["d", "e", "f"]);
 }
 
 #[tokio::test]
