@@ -171,6 +171,8 @@ async fn a_crash_among_concurrent_jobs_repeats_no_event_and_loses_none() {
 async fn the_next_changes_are_read_while_the_first_are_appended() {
     let lake = Lake::new().await;
     for number in 0..8 {
+        // The feed would watch the lane of frequent writes.
+        lake.world.clock.advance(Duration::from_secs(10));
         lake.put("main", &number.to_string(), "1").await;
     }
     let (repository, counters) =
@@ -178,7 +180,7 @@ async fn the_next_changes_are_read_while_the_first_are_appended() {
     counters.scans.store(0, Ordering::Relaxed);
     lake.world.interrupt(move || async move {
         tokio::task::yield_now().await;
-        assert_eq!(counters.scans.load(Ordering::Relaxed), 6, "both queues and the lane are read twice");
+        assert_eq!(counters.scans.load(Ordering::Relaxed), 4, "both queues are read twice");
     });
     assert_eq!(lake.catalog.catch_up(&repository).await, Ok(9));
 }
