@@ -1,42 +1,23 @@
 //! The commits that one history has and another lacks.
 
-use std::collections::HashSet;
 use std::sync::Arc;
 
 use braid_types::{Commit, CommitId, Result};
 
-use super::Commits;
-use super::queue::Queue;
+use super::{Commits, Walk};
 
-/// Returns up to `limit` commits that `head` reaches and no base does, each before its parents. It stops when only ancestors
-/// of bases wait, so it does not read the older history that both share.
+/// Returns up to `limit` commits that `head` reaches and no base does, each before its parents.
 pub(crate) async fn between(
     commits: &dyn Commits,
     bases: &[CommitId],
     head: CommitId,
     limit: usize,
 ) -> Result<Vec<(CommitId, Arc<Commit>)>> {
-    let (mut queue, mut found) = (Queue::default(), Vec::new());
-    let mut excluded: HashSet<_> = bases.iter().copied().collect();
-    let mut wanted = &HashSet::from([head]) - &excluded;
-    for tip in bases.iter().chain([&head]) {
-        queue.add(commits, *tip).await?;
-    }
-    while !wanted.is_empty()
-        && found.len() < limit
-        && let Some((id, commit)) = queue.take()
+    let (mut walk, mut found) = (Walk::excluding(commits, bases, head, false).await?, Vec::new());
+    while found.len() < limit
+        && let Some(commit) = walk.next(commits).await?
     {
-        let is_wanted = wanted.remove(&id);
-        for &parent in &commit.parents {
-            if !is_wanted {
-                excluded.insert(parent);
-                wanted.remove(&parent);
-            } else if !excluded.contains(&parent) {
-                wanted.insert(parent);
-            }
-            queue.add(commits, parent).await?;
-        }
-        found.extend(is_wanted.then_some((id, commit)));
+        found.push(commit);
     }
     Ok(found)
 }

@@ -57,6 +57,11 @@ impl Queue {
         self.waiting.pop().map(|waiting| (waiting.rank.2.0, waiting.commit))
     }
 
+    /// Returns the number of commits that wait.
+    pub(super) fn count(&self) -> usize {
+        self.waiting.len()
+    }
+
     /// Returns the highest generation in the queue.
     pub(super) fn highest_generation(&self) -> Option<u32> {
         self.waiting.peek().map(|waiting| waiting.rank.0)

@@ -1,5 +1,6 @@
 //! Backward traversal of history from a commit.
 
+use std::collections::HashSet;
 use std::sync::Arc;
 
 use braid_types::{Commit, CommitId, Result};
@@ -7,31 +8,52 @@ use braid_types::{Commit, CommitId, Result};
 use super::Commits;
 use super::queue::Queue;
 
-/// Visits a commit and all its ancestors, each once, every commit before its parents.
+/// Visits a commit and its ancestors, each once, every commit before its parents.
 #[derive(Debug)]
 pub(crate) struct Walk {
     queue: Queue,
     first_parent: bool,
+    /// The commits in the queue that a base reaches.
+    excluded: HashSet<CommitId>,
 }
 
 impl Walk {
     /// Starts a walk at `start`. With `first_parent`, it follows only the first parent of merges.
     pub(crate) async fn new(commits: &dyn Commits, start: CommitId, first_parent: bool) -> Result<Self> {
+        Self::excluding(commits, &[], start, first_parent).await
+    }
+
+    /// Like [`new`](Self::new), but leaves out the `bases` and their ancestors by any parent. It ends when only those wait, so it does not
+    /// read the older history that both sides share.
+    pub(crate) async fn excluding(
+        commits: &dyn Commits,
+        bases: &[CommitId],
+        start: CommitId,
+        first_parent: bool,
+    ) -> Result<Self> {
         let mut queue = Queue::default();
-        queue.add(commits, start).await?;
-        Ok(Self { queue, first_parent })
+        for tip in bases.iter().chain([&start]) {
+            queue.add(commits, *tip).await?;
+        }
+        Ok(Self { queue, first_parent, excluded: bases.iter().copied().collect() })
     }
 
     /// Returns the next commit.
     pub(crate) async fn next(&mut self, commits: &dyn Commits) -> Result<Option<(CommitId, Arc<Commit>)>> {
-        let Some((id, commit)) = self.queue.take() else {
-            return Ok(None);
-        };
-        let followed = if self.first_parent { 1 } else { usize::MAX };
-        for &parent in commit.parents.iter().take(followed) {
-            self.queue.add(commits, parent).await?;
+        while self.queue.count() > self.excluded.len()
+            && let Some((id, commit)) = self.queue.take()
+        {
+            let is_excluded = self.excluded.remove(&id);
+            let followed = if self.first_parent && !is_excluded { 1 } else { usize::MAX };
+            for &parent in commit.parents.iter().take(followed) {
+                self.queue.add(commits, parent).await?;
+            }
+            if !is_excluded {
+                return Ok(Some((id, commit)));
+            }
+            self.excluded.extend(&commit.parents);
         }
-        Ok(Some((id, commit)))
+        Ok(None)
     }
 }
 
@@ -55,6 +77,31 @@ mod tests {
             visited.sort();
             expected.sort();
             assert_eq!(visited, expected);
+        }
+    }
+
+    async fn collect_ids(mut walk: Walk, graph: &Graph) -> Vec<CommitId> {
+        let mut ids = Vec::new();
+        while let Some((id, _)) = walk.next(graph).await.unwrap() {
+            ids.push(id);
+        }
+        ids
+    }
+
+    #[tokio::test]
+    async fn a_base_removes_its_ancestors_and_nothing_else() {
+        for (seed, graph) in (0..).zip(random_graphs(1000)) {
+            let (base, start) = graph.pick_two(seed);
+            let below = graph.ancestors(base);
+            for (start, first_parent) in
+                [(start, false), (start, true), (graph.newest(), false), (graph.newest(), true)]
+            {
+                let mut expected =
+                    collect_ids(Walk::new(&graph, start, first_parent).await.unwrap(), &graph).await;
+                expected.retain(|id| !below.contains(id));
+                let walk = Walk::excluding(&graph, &[base], start, first_parent).await.unwrap();
+                assert_eq!(collect_ids(walk, &graph).await, expected, "seed {seed}");
+            }
         }
     }
 

@@ -54,9 +54,13 @@ async fn add_commits(lake: &Lake, name: &str, count: usize) -> Vec<CommitId> {
 
 /// Checks a log on a new node, and returns whether packs alone answered it.
 async fn is_answered_by_packs(lake: &Lake, at: &str, expected: CommitId) -> bool {
+    is_answered_by_packs_alone(lake, log_of("main", at), expected).await
+}
+
+async fn is_answered_by_packs_alone(lake: &Lake, request: LogRequest, expected: CommitId) -> bool {
     let trees = &lake.world.counters.metaranges;
     trees.store(0, Ordering::Relaxed);
-    assert_eq!(log(&lake.restarted(), log_of("main", at)).await, [expected]);
+    assert_eq!(log(&lake.restarted(), request).await, [expected]);
     trees.load(Ordering::Relaxed) == 0
 }
 
@@ -78,6 +82,27 @@ async fn packed_history_is_not_walked() {
     assert_eq!((found.2, gets()), (root, 6));
     lake.restarted().merge("old", "main").await;
     assert!(gets() < 30);
+}
+
+#[tokio::test]
+async fn a_log_up_to_a_commit_has_an_older_branch_and_reads_no_history_below_its_fork() {
+    //  … 30 ── fork ── 1 ── 2 ── seen ── merge
+    //           └── work ───────────────┘
+    let lake = Lake::new().await;
+    add_commits(&lake, "old", 30).await;
+    lake.branch("side", "main").await;
+    let seen = add_commits(&lake, "new", 3).await[2];
+    lake.put("side", "work", "text").await;
+    let work = lake.commit("side").await;
+    let merge = lake.merge("side", "main").await;
+    pack(&lake).await.unwrap();
+    let by_path = LogRequest { stop_at: Some(expr(&seen.to_hex())), ..log_of("main", "work") };
+    let all = LogRequest { paths: Vec::new(), ..by_path.clone() };
+    let (node, gets) = (lake.restarted(), &lake.world.counters.gets);
+    gets.store(0, Ordering::Relaxed);
+    assert_eq!(log(&node, all).await, [merge, work, seen]);
+    assert!(gets.load(Ordering::Relaxed) < 15, "{gets:?}");
+    assert!(!is_answered_by_packs_alone(&lake, by_path, work).await, "three commits need no packs");
 }
 
 #[tokio::test]

@@ -39,7 +39,7 @@ pub struct Log {
     #[arg(long, value_name = "TIME", value_parser = time)]
     since: Option<Time>,
 
-    /// Last commit to show
+    /// Last commit to show; its ancestors are left out, and no others
     #[arg(long, value_name = "REF")]
     stop_at: Option<NamedRef>,
 

@@ -9,9 +9,9 @@ use braid_kv::Snapshot;
 use braid_tree::{Diff, RangeStore, TreeId, lookup};
 use braid_types::{Commit, CommitId, ObjectPath, PathPrefix, RefExpression, RepositoryName, Result, Time};
 
-use self::candidates::{Candidates, Verdict};
+use self::candidates::{Candidate, Candidates, Verdict};
 use crate::context::Context;
-use crate::graph::{Walk, between};
+use crate::graph::between;
 use crate::guards::resolution::resolve;
 use crate::record::RepositoryRecord;
 use crate::transaction::commits::{ReadAhead, RepositoryCommits};
@@ -26,7 +26,7 @@ pub struct LogRequest {
     pub first_parent: bool,
     /// Only commits at or after this time.
     pub since: Option<Time>,
-    /// End with this commit, which is still shown.
+    /// Leave out the ancestors of this commit. If the log has the commit itself, that comes last.
     pub stop_at: Option<RefExpression>,
     /// Start after this commit.
     pub after: Option<CommitId>,
@@ -44,6 +44,8 @@ pub struct History {
     ranges: Arc<dyn RangeStore>,
     request: LogRequest,
     stop_at: Option<CommitId>,
+    /// The stop commit, once the walk has passed it. Commits of a lower rank may follow, and a reader may end at this one.
+    held_back: Option<Candidate>,
     /// The commit up to which the walk is still skipping.
     after: Option<CommitId>,
     walk: Option<Candidates>,
@@ -78,12 +80,7 @@ impl Context {
             }
             None => None,
         };
-        let commits = RepositoryCommits::new(self, &snapshot, &repository);
-        let walk =
-            match Box::pin(self.packed_candidates(&snapshot, &repository, &request, start, stop_at)).await? {
-                Some(candidates) => candidates,
-                None => Candidates::All(Walk::new(&commits, start, request.first_parent).await?),
-            };
+        let walk = Box::pin(self.find_candidates(&snapshot, &repository, &request, start, stop_at)).await?;
         let ranges = self.ranges(&repository).await?;
         Ok(History {
             context: self.clone(),
@@ -93,6 +90,7 @@ impl Context {
             after: request.after,
             request,
             stop_at,
+            held_back: None,
             ahead: walk.read_ahead(),
             walk: Some(walk),
         })
@@ -102,20 +100,8 @@ impl Context {
 impl History {
     /// Returns the next commit and its id.
     pub async fn next(&mut self) -> Result<Option<(CommitId, Arc<Commit>)>> {
-        let History { context, snapshot, repository, ranges, request, stop_at, after, walk: slot, ahead } =
-            self;
-        let commits = RepositoryCommits::new(context, snapshot, repository).continuing(ahead);
-        loop {
-            let Some(walk) = slot.as_mut() else {
-                return Ok(None);
-            };
-            let Some((id, commit, verdict)) = walk.next(&commits).await? else {
-                *slot = None;
-                return Ok(None);
-            };
-            if *stop_at == Some(id) {
-                *slot = None;
-            }
+        while let Some((id, commit, verdict)) = self.next_candidate().await? {
+            let History { context, snapshot, repository, ranges, request, after, .. } = self;
             if let Some(last) = *after {
                 if last == id {
                     *after = None;
@@ -133,6 +119,20 @@ impl History {
                 return Ok(Some((id, commit)));
             }
         }
+        Ok(None)
+    }
+
+    async fn next_candidate(&mut self) -> Result<Option<Candidate>> {
+        let History { context, snapshot, repository, stop_at, held_back, walk: slot, ahead, .. } = self;
+        let commits = RepositoryCommits::new(context, snapshot, repository).continuing(ahead);
+        while let Some(walk) = slot.as_mut() {
+            match walk.next(&commits).await? {
+                Some(stop) if Some(stop.0) == *stop_at => *held_back = Some(stop),
+                Some(candidate) => return Ok(Some(candidate)),
+                None => *slot = None,
+            }
+        }
+        Ok(held_back.take())
     }
 }
 

@@ -77,7 +77,8 @@ impl Model {
     }
 
     async fn check_log(&self, start: CommitId) {
-        let [after, stop_at] = [(); 2].map(|()| self.any(&[None, None, Some(self.any(&self.ids))]));
+        let stop_at = self.any(&[None, Some(self.any(&self.ids)), Some(self.any(&self.ids))]);
+        let after = self.any(&[None, None, None, stop_at, Some(self.any(&self.ids))]);
         let (first_parent, mut paths) = (self.any(&[true, false]), vec![self.any(&PATHS)]);
         let mut request = LogRequest {
             first_parent,
@@ -92,10 +93,16 @@ impl Model {
         let mut expected = self.ancestors(start, first_parent);
         let end_of =
             |ids: &[CommitId], end| ids.iter().position(|id| Some(*id) == end).map_or(ids.len(), |at| at + 1);
-        expected.truncate(end_of(&expected, stop_at));
+        if let Some(stop) = stop_at {
+            let (below, last) = (self.ancestors(stop, false), expected.contains(&stop).then_some(stop));
+            expected.retain(|id| !below.contains(id));
+            expected.extend(last);
+        }
         if after.is_some() {
             expected.drain(..end_of(&expected, after));
         }
+        let unfiltered = LogRequest { paths: Vec::new(), prefixes: Vec::new(), ..request.clone() };
+        assert_eq!(log(&self.lake, unfiltered).await, expected, "without paths: {request:?}");
         expected.retain(|id| self.changed(id, &paths, first_parent));
         assert_eq!(log(&self.lake, request.clone()).await, expected, "{request:?}");
     }
@@ -148,7 +155,9 @@ async fn answers_are_the_same_with_packs_of_no_some_and_all_commits() {
             }
             let newest = *model.ids.last().unwrap();
             for start in [newest, model.any(&model.ids)] {
-                model.check_log(start).await;
+                for _ in 0..3 {
+                    model.check_log(start).await;
+                }
                 model.check_merge_base(start, model.any(&model.ids)).await;
             }
             model.check_blame(newest).await;

@@ -31,6 +31,8 @@ pub(super) enum Verdict {
     Changed,
 }
 
+pub(super) type Candidate = (CommitId, Arc<Commit>, Verdict);
+
 pub(super) enum Candidates {
     All(Walk),
     /// With the packed graph and versions if trees may be gone, by which merges are then compared.
@@ -45,10 +47,7 @@ impl Candidates {
         }
     }
 
-    pub(super) async fn next(
-        &mut self,
-        commits: &dyn Commits,
-    ) -> Result<Option<(CommitId, Arc<Commit>, Verdict)>> {
+    pub(super) async fn next(&mut self, commits: &dyn Commits) -> Result<Option<Candidate>> {
         match self {
             Self::All(walk) => {
                 Ok(walk.next(commits).await?.map(|(id, commit)| (id, commit, Verdict::Unknown)))
@@ -69,31 +68,69 @@ impl Candidates {
 }
 
 impl Context {
-    /// Returns `None` if packs do not help.
-    pub(super) async fn packed_candidates(
+    /// Returns the candidates among `start` and its ancestors, without the ancestors of `stop_at`.
+    pub(super) async fn find_candidates(
         &self,
         reads: &dyn Reads,
         repository: &RepositoryRecord,
         request: &LogRequest,
         start: CommitId,
         stop_at: Option<CommitId>,
+    ) -> Result<Candidates> {
+        let commits = RepositoryCommits::new(self, reads, repository);
+        let bases = match stop_at {
+            Some(stop_at) => commits.commit(&stop_at).await?.parents.clone(),
+            None => Vec::new(),
+        };
+        match self.packed_candidates(reads, repository, request, start, &bases).await? {
+            Some(candidates) => Ok(candidates),
+            None => Walk::excluding(&commits, &bases, start, request.first_parent).await.map(Candidates::All),
+        }
+    }
+
+    /// Returns `None` if packs do not help.
+    async fn packed_candidates(
+        &self,
+        reads: &dyn Reads,
+        repository: &RepositoryRecord,
+        request: &LogRequest,
+        start: CommitId,
+        bases: &[CommitId],
     ) -> Result<Option<Candidates>> {
         let spans = spans(request);
         if spans.is_empty() {
             return Ok(None);
         }
+        let (commits, has_all_trees) =
+            (RepositoryCommits::new(self, reads, repository), repository.gc_epoch == 0);
+        // Packs cost by the whole history of the paths, so a few new commits are compared by their trees.
+        if has_all_trees && !bases.is_empty() {
+            let walk = Walk::excluding(&commits, bases, start, request.first_parent).await?;
+            if ends_within(walk, &commits, self.settings.short_walk).await? {
+                return Ok(None);
+            }
+        }
         let Some(packs) = self.open_packs(reads, repository, &spans).await? else { return Ok(None) };
-        let has_all_trees = repository.gc_epoch == 0;
         if has_all_trees && spans.iter().map(|span| packs.least_changes(span)).sum::<u64>() > MOST_CHANGES {
             return Ok(None);
         }
-        let (commits, graph) = (RepositoryCommits::new(self, reads, repository), packs.graph());
-        let ancestry = Ancestry::of(&commits, graph, start, request.first_parent).await?;
+        let graph = packs.graph();
+        let mut ancestry = Ancestry::of(&commits, graph, start, request.first_parent).await?;
         let reached = graph.reachable(&ancestry.frontier, request.first_parent);
-        // The log must visit its start and stop commits.
-        let ends = [request.after, stop_at].into_iter().filter_map(|id| graph.position(&id?));
-        let ends = ends.filter(|position| reached[*position as usize]).map(|position| graph.rank(position));
-        let mut chosen: BTreeMap<_, _> = ends.map(|rank| (rank, Verdict::Unchanged)).collect();
+        let mut wanted = reached.clone();
+        for base in bases {
+            let excluded = Ancestry::of(&commits, graph, *base, false).await?;
+            ancestry.unpacked.retain(|rank| !excluded.unpacked.contains(rank));
+            for (is_wanted, is_excluded) in wanted.iter_mut().zip(graph.reachable(&excluded.frontier, false))
+            {
+                *is_wanted &= !is_excluded;
+            }
+        }
+        // The log must visit the commit after which it begins.
+        let after =
+            request.after.and_then(|id| graph.position(&id)).filter(|position| wanted[*position as usize]);
+        let mut chosen =
+            BTreeMap::from_iter(after.map(|position| (graph.rank(position), Verdict::Unchanged)));
         chosen.extend(ancestry.unpacked.into_iter().map(|rank| (rank, Verdict::Unknown)));
         // A merge that took one path from a parent may differ from that parent at another path.
         let compares_merges =
@@ -106,7 +143,7 @@ impl Context {
                 *verdict = Verdict::Unknown.max(*verdict);
             }
         };
-        let search = Search { context: self, repository, packs: &packs, spans: &spans, reached: &reached };
+        let search = Search { context: self, repository, packs: &packs, spans: &spans, reached: &wanted };
         if !search.visit(Extent::First, visit).await? {
             return Ok(None);
         }
@@ -117,9 +154,21 @@ impl Context {
             return Ok(Some(Candidates::Chosen(chosen, None)));
         }
         let mut versions = Versions::new(graph);
+        // What a merge has is decided by excluded commits too.
+        let search = Search { reached: &reached, ..search };
         let is_read = search.visit(Extent::All, |touch| versions.add(touch)).await?;
         Ok(is_read.then(|| Candidates::Chosen(chosen, Some(Box::new((Arc::clone(graph), versions))))))
     }
+}
+
+/// Returns whether a walk has fewer commits than `steps`.
+async fn ends_within(mut walk: Walk, commits: &dyn Commits, steps: u32) -> Result<bool> {
+    for _ in 0..steps {
+        if walk.next(commits).await?.is_none() {
+            return Ok(true);
+        }
+    }
+    Ok(false)
 }
 
 /// The packed changes that a log is about.
