@@ -52,6 +52,14 @@ pub(crate) fn optional<T: Field>(wire: Option<T::Wire>) -> Result<Option<T>, Err
     wire.map(T::read).transpose()
 }
 
+/// Returns an entity tag without the quotes that it has in a header.
+pub(crate) fn unquote(etag: String) -> String {
+    match etag.strip_prefix('"').and_then(|rest| rest.strip_suffix('"')) {
+        Some(bare) => bare.to_owned(),
+        None => etag,
+    }
+}
+
 macro_rules! text {
     ($($name:ty, $parse:expr, $text:expr;)*) => {$(
         impl Text for $name {
@@ -185,13 +193,14 @@ impl Field for Time {
 /// Implements both conversions between a typed struct and the generated one with the same field names.
 ///
 /// A field that holds another message is marked `required` or `optional`. A field with a path that is about
-/// to be written is marked `new_path`, since new paths have a lower length limit than existing ones.
+/// to be written is marked `new_path`, since new paths have a lower length limit than existing ones. One that is marked
+/// `etag` may come in quotes, as HTTP gives it.
 /// `mutation` after the fields marks requests with a `request_id`, which is not a field of the typed struct.
-/// Fields after a semicolon are read and written by other types.
+/// Fields after a semicolon are read and written by other types. A name in brackets is the flag of a [`Sweeping`](crate::sweeping::Sweeping) request.
 macro_rules! message {
     (
         $name:ident = $proto:ident { $($field:ident $(: $kind:ident)?),* $(,)? $(; $($other:ident),*)? }
-        $($mutation:ident)?
+        $($mutation:ident)? $([$flag:ident])?
     ) => {
         impl crate::field::Field for $name {
             type Wire = crate::proto::$proto;
@@ -205,10 +214,12 @@ macro_rules! message {
                         crate::field::message!(@read $($kind)? wire.$field),
                     )?,)*
                 })
+                $(.and_then(|read| crate::sweeping::check_meant(read, stringify!($flag), wire.$flag)))?
             }
 
             fn write(self) -> Self::Wire {
                 crate::proto::$proto {
+                    $($flag: crate::sweeping::Sweeping::is_sweeping(&self),)?
                     $($field: crate::field::message!(@write $($kind)?, self.$field),)*
                     $(request_id: crate::field::message!(@$mutation),)?
                     $($($other: Default::default(),)*)?
@@ -222,10 +233,12 @@ macro_rules! message {
     (@read $wire:ident.$field:ident) => { crate::field::Field::read($wire.$field) };
     (@read required $wire:ident.$field:ident) => { crate::field::required($wire.$field) };
     (@read new_path $wire:ident.$field:ident) => { braid_types::ObjectPath::new($wire.$field) };
+    (@read etag $wire:ident.$field:ident) => { Ok(crate::field::unquote($wire.$field)) };
     (@read optional $wire:ident.$field:ident) => { crate::field::optional($wire.$field) };
     (@write, $value:expr) => { crate::field::Field::write($value) };
     (@write required, $value:expr) => { Some(crate::field::Field::write($value)) };
     (@write new_path, $value:expr) => { crate::field::Field::write($value) };
+    (@write etag, $value:expr) => { $value };
     (@write optional, $value:expr) => { $value.map(crate::field::Field::write) };
     (@mutation) => { String::new() };
     (@mutation $proto:ident) => { crate::mutation::mutation!($proto); };
@@ -238,21 +251,21 @@ pub(crate) use message;
 macro_rules! record {
     ($($(#[$meta:meta])* $name:ident = $proto:ident {
         $($(#[$doc:meta])* $field:ident: $type:ty $(as $kind:ident)?,)*
-    } $($mutation:ident)?);+ $(;)?) => {$(
+    } $($mutation:ident)? $([$flag:ident])?);+ $(;)?) => {$(
         $(#[$meta])*
         #[derive(Debug, Clone, PartialEq, Eq)]
         pub struct $name {
             $($(#[$doc])* pub $field: $type,)*
         }
 
-        crate::field::message!($name = $proto { $($field $(: $kind)?),* } $($mutation)?);
+        crate::field::message!($name = $proto { $($field $(: $kind)?),* } $($mutation)? $([$flag])?);
     )+};
     ($(#[$meta:meta])* $name:ident = $proto:ident {
         $($(#[$doc:meta])* $field:ident: $type:ty $(as $kind:ident)?,)*
-    } $($mutation:ident)?, new($($given:ident: $given_type:ty),*) without $($empty:ident),*) => {
+    } $($mutation:ident)? $([$flag:ident])?, new($($given:ident: $given_type:ty),*) without $($empty:ident),*) => {
         crate::field::record! { $(#[$meta])* $name = $proto {
             $($(#[$doc])* $field: $type $(as $kind)?,)*
-        } $($mutation)? }
+        } $($mutation)? $([$flag])? }
 
         impl $name {
             /// Creates it with nothing but these fields set.

@@ -147,7 +147,7 @@ record! {
         path: FilePath,
         /// Whether a directory may have entries.
         recursive: bool,
-    } mutation, new(repository: RepositoryName, branch: BranchName, path: FilePath, recursive: bool) without
+    } mutation [allow_root], new(repository: RepositoryName, branch: BranchName, path: FilePath, recursive: bool) without
 }
 
 single!(bool = DeletePathResponse.existed);

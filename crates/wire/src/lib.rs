@@ -65,6 +65,7 @@ mod server;
 mod settings;
 mod status;
 mod structure;
+mod sweeping;
 mod tokens;
 mod transfer;
 mod undo;

@@ -150,8 +150,8 @@ record! {
     CompletedPart = CompletedPart {
         /// Its number.
         number: u32,
-        /// The entity tag that the object store returned, without quotes.
-        etag: String,
+        /// The entity tag that the PUT returned, with or without quotes.
+        etag: String as etag,
     };
 }
 

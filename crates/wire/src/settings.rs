@@ -104,7 +104,7 @@ record! {
         repository: RepositoryName,
         /// The rules.
         retention: Retention as required,
-    } mutation;
+    } mutation [allow_zero_days];
 
     /// Deletes the retention rules.
     DeleteRetention = DeleteRetentionRequest {
@@ -152,7 +152,7 @@ record! {
         expected: Option<Retention> as optional,
         /// The new rules; `None` deletes the rules.
         retention: Option<Retention> as optional,
-    } mutation, new(repository: RepositoryName, expected: Option<Retention>, retention: Option<Retention>) without
+    } mutation [allow_zero_days], new(repository: RepositoryName, expected: Option<Retention>, retention: Option<Retention>) without
 }
 
 message!(RepositoryOptions = RepositoryOptions { inline_limit, event_retention_days });

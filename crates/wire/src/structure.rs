@@ -12,9 +12,9 @@ record! {
         repository: RepositoryName,
         /// The branch.
         branch: BranchName,
-        /// The prefix of the paths to delete.
+        /// The prefix of the paths to delete; empty for all objects.
         prefix: PathPrefix,
-    } mutation;
+    } mutation [allow_empty_prefix];
 
     /// Moves one object.
     MoveObject = MoveObjectRequest {

@@ -63,9 +63,9 @@ record! {
         path: ObjectPath as new_path,
         /// The token from the [`Upload`].
         intent: String,
-        /// The entity tag that the object store returned, without quotes.
-        checksum: String,
-        /// Size in bytes.
+        /// The entity tag that the PUT returned, with or without quotes. It is compared with the store's, unless it is empty.
+        checksum: String as etag,
+        /// Size in bytes. It is compared with the store's, unless it is 0.
         size: u64,
         /// MIME type; may be empty.
         content_type: String,

@@ -2,6 +2,7 @@
 
 mod apply;
 mod copies;
+mod dated;
 mod direct;
 mod erased;
 mod foreign_links;
@@ -191,6 +192,10 @@ impl Service {
                 }
             }
             Route::BareUrl => {
+                // Such a URL is not that of a part, so only the bucket's conditions keep it from replacing linked data.
+                if namespace.store.abilities().urls_only_create {
+                    namespace.require_conditions_for_uploads().await?;
+                }
                 PresignPutOptions { content_length: target.size, ..PresignPutOptions::default() }
             }
         };
@@ -324,7 +329,11 @@ impl Service {
         };
         condition(&link)?;
         let checked = Checked { link, address, data, expires, issued_under, checksums: Bytes::new() };
-        let entry = checked.entry(Time::default());
+        let mut entry = checked.entry(Time::default());
+        if entry.checksum.is_empty() {
+            // The store tells it later, and no check of an upload's entry depends on it.
+            "none".clone_into(&mut entry.checksum);
+        }
         entry.check(checked.link.path.as_str())?;
         self.refuse_erased_upload(repository, &checked.link.path, &entry)?;
         Ok(checked)
@@ -424,8 +433,13 @@ pub(crate) async fn uploaded(service: &Service, mut checked: Checked) -> Result<
     // The client knows only the ETag of its part, which the completion has checked.
     let is_of_part = upload.is_some() && !is_etag_of(&meta.etag, &checked.link.checksum);
     // A write tag identifies the upload too, but only the checksum makes equal content equal.
-    if is_of_part || meta.write_tag.as_ref() == Some(&checked.link.checksum) {
+    let is_write_tag = meta.write_tag.as_ref() == Some(&checked.link.checksum);
+    if is_of_part || is_write_tag || checked.link.checksum.is_empty() {
         checked.link.checksum.clone_from(&meta.etag);
+    }
+    // Protobuf cannot tell 0 from a size that was left out.
+    if checked.link.size == 0 {
+        checked.link.size = meta.size;
     }
     compare(&checked.link, &meta)?;
     checked.into_put(Time::from_seconds(meta.last_modified))

@@ -71,18 +71,37 @@ impl Service {
         link: &Link,
     ) -> Result<(), Error> {
         let path = link.path.as_str();
-        match location
-            .store
-            .complete_upload(&location.key, &place.upload, &[(1, link.checksum.clone())])
-            .await
-        {
-            Ok(_) | Err(ObjectError::NoSuchUpload { .. }) => self.catalog.remove_upload(place).await,
+        match complete_only_part(location, &place.upload, &link.checksum).await {
+            Ok(()) | Err(ObjectError::NoSuchUpload { .. }) => self.catalog.remove_upload(place).await,
+            Err(ObjectError::InvalidPart { .. }) if link.checksum.is_empty() => {
+                Err(mismatch(path, "nothing was uploaded for it"))
+            }
             Err(ObjectError::InvalidPart { .. }) => {
                 Err(mismatch(path, &format!("nothing with ETag '{}' was uploaded for it", link.checksum)))
             }
             Err(error) => Err(error.about(path)),
         }
     }
+}
+
+/// Completes an upload with its first part, which must have `etag` unless that is empty.
+async fn complete_only_part(
+    Location { store, key }: &Location,
+    upload: &str,
+    etag: &str,
+) -> Result<(), ObjectError> {
+    let etag = match etag {
+        "" => {
+            let part = store.list_parts(key, upload, 0, 1).await?.parts.pop();
+            part.ok_or_else(|| ObjectError::InvalidPart {
+                key: key.clone(),
+                rule: "there is none".to_owned(),
+            })?
+            .etag
+        }
+        given => given.to_owned(),
+    };
+    store.complete_upload(key, upload, &[(1, etag)]).await.map(drop)
 }
 
 /// Writes a part and aborts its upload, which leaves no object. Returns whether the part's ETag was its MD5.

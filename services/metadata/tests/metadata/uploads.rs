@@ -68,6 +68,21 @@ async fn a_link_must_be_true() {
 }
 
 #[tokio::test]
+async fn a_link_may_quote_its_checksum_or_leave_out_what_the_store_knows() {
+    let (node, client) = Node::with_lake().await;
+    for (at, is_quoted) in [("quoted", true), ("bare", false)] {
+        let full = node.uploaded(&client, &main_branch(), at, "data").await;
+        let checksum = if is_quoted { format!("\"{}\"", full.checksum) } else { String::new() };
+        client
+            .link_upload(&lake(), &main_branch(), Link { checksum, size: 0, ..full.clone() })
+            .await
+            .unwrap();
+        let linked = entry(&client, "main", at).await;
+        assert_eq!((linked.size, linked.checksum), (4, full.checksum));
+    }
+}
+
+#[tokio::test]
 async fn a_conditional_link_leaves_what_is_there() {
     let (node, client) = Node::with_lake().await;
     node.write(&client, &main_branch(), "a", "old").await;

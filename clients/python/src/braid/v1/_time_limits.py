@@ -26,7 +26,6 @@ LONG_REQUESTS = {
     "SearchRequest",
     "CountFilesRequest",
     "PrepareAppendRequest",
-    "ExportGcRootsRequest",
     "MergePullRequestRequest",
     "ListPullRequestCommitsRequest",
     "ListPullRequestChecksRequest",

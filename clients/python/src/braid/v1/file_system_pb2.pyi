@@ -161,18 +161,20 @@ class RenamePathResponse(_message.Message):
     def __init__(self) -> None: ...
 
 class DeletePathRequest(_message.Message):
-    __slots__ = ("repository", "branch", "path", "recursive", "request_id")
+    __slots__ = ("repository", "branch", "path", "recursive", "request_id", "allow_root")
     REPOSITORY_FIELD_NUMBER: _ClassVar[int]
     BRANCH_FIELD_NUMBER: _ClassVar[int]
     PATH_FIELD_NUMBER: _ClassVar[int]
     RECURSIVE_FIELD_NUMBER: _ClassVar[int]
     REQUEST_ID_FIELD_NUMBER: _ClassVar[int]
+    ALLOW_ROOT_FIELD_NUMBER: _ClassVar[int]
     repository: str
     branch: str
     path: str
     recursive: bool
     request_id: str
-    def __init__(self, repository: _Optional[str] = ..., branch: _Optional[str] = ..., path: _Optional[str] = ..., recursive: _Optional[bool] = ..., request_id: _Optional[str] = ...) -> None: ...
+    allow_root: bool
+    def __init__(self, repository: _Optional[str] = ..., branch: _Optional[str] = ..., path: _Optional[str] = ..., recursive: _Optional[bool] = ..., request_id: _Optional[str] = ..., allow_root: _Optional[bool] = ...) -> None: ...
 
 class DeletePathResponse(_message.Message):
     __slots__ = ("existed",)

@@ -569,16 +569,18 @@ class DeleteObjectsResponse(_message.Message):
     def __init__(self, existed: _Optional[_Iterable[bool]] = ...) -> None: ...
 
 class DeletePrefixRequest(_message.Message):
-    __slots__ = ("repository", "branch", "prefix", "request_id")
+    __slots__ = ("repository", "branch", "prefix", "request_id", "allow_empty_prefix")
     REPOSITORY_FIELD_NUMBER: _ClassVar[int]
     BRANCH_FIELD_NUMBER: _ClassVar[int]
     PREFIX_FIELD_NUMBER: _ClassVar[int]
     REQUEST_ID_FIELD_NUMBER: _ClassVar[int]
+    ALLOW_EMPTY_PREFIX_FIELD_NUMBER: _ClassVar[int]
     repository: str
     branch: str
     prefix: str
     request_id: str
-    def __init__(self, repository: _Optional[str] = ..., branch: _Optional[str] = ..., prefix: _Optional[str] = ..., request_id: _Optional[str] = ...) -> None: ...
+    allow_empty_prefix: bool
+    def __init__(self, repository: _Optional[str] = ..., branch: _Optional[str] = ..., prefix: _Optional[str] = ..., request_id: _Optional[str] = ..., allow_empty_prefix: _Optional[bool] = ...) -> None: ...
 
 class DeletePrefixResponse(_message.Message):
     __slots__ = ("existed",)

@@ -150,14 +150,16 @@ class Retention(_message.Message):
     def __init__(self, default_days: _Optional[int] = ..., branches: _Optional[_Iterable[_Union[BranchRetention, _Mapping]]] = ...) -> None: ...
 
 class SetRetentionRequest(_message.Message):
-    __slots__ = ("repository", "retention", "request_id")
+    __slots__ = ("repository", "retention", "request_id", "allow_zero_days")
     REPOSITORY_FIELD_NUMBER: _ClassVar[int]
     RETENTION_FIELD_NUMBER: _ClassVar[int]
     REQUEST_ID_FIELD_NUMBER: _ClassVar[int]
+    ALLOW_ZERO_DAYS_FIELD_NUMBER: _ClassVar[int]
     repository: str
     retention: Retention
     request_id: str
-    def __init__(self, repository: _Optional[str] = ..., retention: _Optional[_Union[Retention, _Mapping]] = ..., request_id: _Optional[str] = ...) -> None: ...
+    allow_zero_days: bool
+    def __init__(self, repository: _Optional[str] = ..., retention: _Optional[_Union[Retention, _Mapping]] = ..., request_id: _Optional[str] = ..., allow_zero_days: _Optional[bool] = ...) -> None: ...
 
 class DeleteRetentionRequest(_message.Message):
     __slots__ = ("repository", "request_id")
@@ -172,16 +174,18 @@ class DeleteRetentionResponse(_message.Message):
     def __init__(self) -> None: ...
 
 class SwapRetentionRequest(_message.Message):
-    __slots__ = ("repository", "expected", "retention", "request_id")
+    __slots__ = ("repository", "expected", "retention", "request_id", "allow_zero_days")
     REPOSITORY_FIELD_NUMBER: _ClassVar[int]
     EXPECTED_FIELD_NUMBER: _ClassVar[int]
     RETENTION_FIELD_NUMBER: _ClassVar[int]
     REQUEST_ID_FIELD_NUMBER: _ClassVar[int]
+    ALLOW_ZERO_DAYS_FIELD_NUMBER: _ClassVar[int]
     repository: str
     expected: Retention
     retention: Retention
     request_id: str
-    def __init__(self, repository: _Optional[str] = ..., expected: _Optional[_Union[Retention, _Mapping]] = ..., retention: _Optional[_Union[Retention, _Mapping]] = ..., request_id: _Optional[str] = ...) -> None: ...
+    allow_zero_days: bool
+    def __init__(self, repository: _Optional[str] = ..., expected: _Optional[_Union[Retention, _Mapping]] = ..., retention: _Optional[_Union[Retention, _Mapping]] = ..., request_id: _Optional[str] = ..., allow_zero_days: _Optional[bool] = ...) -> None: ...
 
 class SwapRetentionResponse(_message.Message):
     __slots__ = ()
