@@ -70,6 +70,8 @@ storage:
   endpoint: ""
   # -- The same endpoint as clients reach it, if that differs
   publicUrl: ""
+  # -- Give clients presigned URLs of the bucket. If false, [all data passes through the gateways](../../docs/operations/private-bucket.md)
+  presign: true
   # -- Secret with the access key of the storage. Leave it out where pods have a role: see `serviceAccount.annotations` of each part
   credentialsSecretName: ""
   azure:
@@ -229,6 +231,8 @@ gateway:
   enabled: true
   # -- Number of gateways; 0 stops them
   replicas: 2
+  # -- URL at which clients reach the gateways, without a path. Required with `storage.presign: false`
+  publicUrl: ""
   # -- Domain of the S3 API, so that `REPOSITORY.DOMAIN` is a bucket
   s3Domain: ""
   # -- Resources of each

@@ -5,7 +5,7 @@ use crate::ObjectError;
 /// What a store can do, as far as that is known without a request.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Abilities {
-    /// It can presign URLs. If not, data passes through the gateway.
+    /// Clients get presigned URLs of the store itself. If not, data passes through the gateway.
     pub signs_urls: bool,
     /// No URL for an upload can replace an object, whatever headers it is sent with.
     pub urls_only_create: bool,

@@ -12,6 +12,7 @@ mod part_buffer;
 mod port;
 mod presign;
 mod range;
+mod relay;
 mod s3;
 mod storage_map;
 mod stores;
@@ -37,6 +38,7 @@ pub use port::{
     PresignGetOptions, PresignPutOptions, Presigned, PutOptions, PutResult, check_key,
 };
 pub use range::{ByteRange, Served};
+pub use relay::{InvalidRelayGrant, Relay, RelayGrant, RelayRequest};
 pub use s3::{
     ConfiguredEndpoints, InvalidCaBundle, NoCredentials, S3Buckets, S3Config, S3Credentials, S3Encryption,
     S3Timeouts, check_ca_bundle, decode_name, encode_name, send_presigned,

@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use dashmap::DashMap;
 
+use crate::relay::{Relay, Relayed};
 use crate::storage_map::{self, StorageMap};
 use crate::{
     Cloud, Counted, Counters, Counts, LOCAL_BUCKET, ObjectError, ObjectStore, Prefixed, StorageUri,
@@ -111,6 +112,8 @@ pub struct StoreSet {
     /// Location for the data of remote namespaces.
     data: Option<StorageUri>,
     names_encryption: bool,
+    /// Set if clients get no URLs of the buckets.
+    relay: Option<Arc<Relay>>,
     open: DashMap<String, OpenBucket>,
     local_traffic: Arc<Counters>,
     remote_traffic: Arc<Counters>,
@@ -133,6 +136,7 @@ impl StoreSet {
             copies: None,
             data: None,
             names_encryption: false,
+            relay: None,
             open: DashMap::default(),
             local_traffic: Arc::default(),
             remote_traffic: Arc::default(),
@@ -155,6 +159,12 @@ impl StoreSet {
     #[must_use]
     pub fn naming_encryption(self, names_encryption: bool) -> Self {
         Self { names_encryption, ..self }
+    }
+
+    /// Makes every bucket give the URLs of `relay` in place of its own presigned ones.
+    #[must_use]
+    pub fn with_relay(self, relay: Option<Arc<Relay>>) -> Self {
+        Self { relay, ..self }
     }
 
     /// Returns what metrics call the remote storage.
@@ -203,7 +213,11 @@ impl StoreSet {
                 "the bucket '{name}' is in this server's data folder, where an earlier release put it, and not in S3"
             );
         }
-        let store = Arc::new(Counted::with(buckets.bucket(name), Arc::clone(traffic)));
+        let mut store = buckets.bucket(name);
+        if let Some(relay) = &self.relay {
+            store = Arc::new(Relayed::new(store, namespace.root(), Arc::clone(relay)));
+        }
+        let store = Arc::new(Counted::with(store, Arc::clone(traffic)));
         Ok(self.open.entry(name.to_owned()).or_insert(OpenBucket { store, is_local }).clone())
     }
 
@@ -239,7 +253,7 @@ impl Stores for StoreSet {
     }
 
     fn uploads_need_headers(&self) -> bool {
-        self.names_encryption
+        self.names_encryption && self.relay.is_none()
     }
 }
 
@@ -272,17 +286,8 @@ fn under_prefix(store: Arc<dyn ObjectStore>, namespace: &StorageUri) -> Arc<dyn 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::testing::clock;
+    use crate::testing::{OneBucket, clock};
     use crate::{MemoryStore, PutOptions};
-
-    #[derive(Debug)]
-    struct OneBucket(Arc<MemoryStore>);
-
-    impl Buckets for OneBucket {
-        fn bucket(&self, _name: &str) -> Arc<dyn ObjectStore> {
-            Arc::clone(&self.0) as Arc<dyn ObjectStore>
-        }
-    }
 
     fn uri(text: &str) -> StorageUri {
         text.parse().unwrap()
@@ -291,7 +296,7 @@ mod tests {
     #[tokio::test]
     async fn only_the_local_bucket_is_local_and_the_prefix_goes_in_front() {
         let (local, remote) = (Arc::new(MemoryStore::new(clock())), Arc::new(MemoryStore::new(clock())));
-        let buckets = |store: &Arc<MemoryStore>| Arc::new(OneBucket(Arc::clone(store))) as Arc<dyn Buckets>;
+        let buckets = |store: &Arc<MemoryStore>| Arc::new(OneBucket(store.clone())) as Arc<dyn Buckets>;
         let stores = StoreSet::new(Some(buckets(&local)), Some(buckets(&remote)));
         for (namespace, store, key) in [
             ("s3://braid.local/a", &local, "a/key"),
@@ -321,7 +326,7 @@ mod tests {
     #[tokio::test]
     async fn copies_are_apart_from_each_other_and_from_what_they_copy() {
         let remote = Arc::new(MemoryStore::new(clock()));
-        let buckets = Arc::new(OneBucket(Arc::clone(&remote)));
+        let buckets = Arc::new(OneBucket(remote.clone()));
         let storage = uri("s3://ranges--use1-az4--x-s3/copies");
         let copies = FastCopies { storage, durability: Durability::Durable };
         let stores = StoreSet::new(None, Some(buckets)).with_fast_copies(Some(copies));

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use braid_boxed::boxed;
 
-use crate::{Abilities, ByteRange, ObjectError, Page, Presigned, PutResult, Reading, Source};
+use crate::{Abilities, ByteRange, ObjectError, Page, Presigned, PutOptions, PutResult, Reading, Source};
 
 /// The highest part number, as in S3.
 pub const MAX_PART_NUMBER: u16 = 10_000;
@@ -36,17 +36,13 @@ pub trait Transfers: Send + Sync {
         Err(unsupported(key, "stream"))
     }
 
-    /// Writes the object from a source, replacing any existing one.
+    /// Writes the object from a source.
     ///
     /// # Errors
-    /// [`ObjectError::BrokenOff`] if the source fails.
-    async fn write(
-        &self,
-        key: &str,
-        source: Source,
-        content_type: Option<String>,
-    ) -> Result<PutResult, ObjectError> {
-        let _ = (source, content_type);
+    /// [`ObjectError::BrokenOff`] if the source fails; [`ObjectError::AlreadyExists`] if `if_absent` is set, and the key is
+    /// taken when the source ends.
+    async fn write(&self, key: &str, source: Source, options: PutOptions) -> Result<PutResult, ObjectError> {
+        let _ = (source, options);
         Err(unsupported(key, "stream"))
     }
 

@@ -35,6 +35,7 @@ mod pull_id;
 mod random;
 mod reason;
 mod reference;
+pub mod relay;
 mod repository_options;
 mod reset;
 mod retry_policy;

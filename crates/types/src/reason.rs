@@ -46,6 +46,8 @@ reasons! {
     TooManyAttempts = "too_many_attempts";
     /// The caller's rights changed while a response was streamed.
     RightsChanged = "rights_changed";
+    /// A client cannot connect to the host of a URL for data. No server reports this.
+    StoreUnreachable = "store_unreachable";
     /// The server may not send to the webhook's host.
     HostNotAllowed = "host_not_allowed";
     /// The setting was changed after the revision that the request names.

@@ -19,6 +19,9 @@
 {{- if not .Values.storage.uri }}
 {{- $problems = append $problems "storage.uri is not set. Name the bucket: s3://BUCKET/PREFIX" }}
 {{- end }}
+{{- if and (include "braid.noPresign" .) (not (and .Values.gateway.enabled .Values.gateway.publicUrl)) }}
+{{- $problems = append $problems "storage.presign=false needs gateways, and in gateway.publicUrl the URL at which clients reach them" }}
+{{- end }}
 {{- $azure := .Values.storage.azure }}
 {{- $kind := $azure.credentials }}
 {{- if not (include "braid.azure" .) }}

@@ -11,6 +11,7 @@
 {{- range $variable, $value := dict "AWS_REGION" .region (printf "BRAID_%s_ENDPOINT" $cloud) .endpoint (printf "BRAID_%s_PUBLIC_URL" $cloud) .publicUrl
   "BRAID_AZURE_CREDENTIALS" .azure.credentials "BRAID_AZURE_IDENTITY_ENDPOINT" .azure.identityEndpoint
   "BRAID_AZURE_UNREPLICATED" (and .azure.unreplicated "true")
+  "BRAID_NO_PRESIGN" (include "braid.noPresign" $) "BRAID_PUBLIC_URL" $.Values.gateway.publicUrl
   "BRAID_EXPRESS_STORAGE" .express.trees "BRAID_EXPRESS_DATA" .express.data }}
 {{- if $value }}{{ $_ := set $set $variable $value }}{{ end }}
 {{- end }}
@@ -59,6 +60,11 @@
 {{- $all := list }}
 {{- range until (int .Values.coordinator.replicas) }}{{ $all = append $all (printf "%s-%d.%s:8003" $name . $name) }}{{ end }}
 {{- join "," $all }}
+{{- end }}
+
+{{/* Not empty if clients get no URLs of the bucket. Reused values of an older chart lack the key. */}}
+{{- define "braid.noPresign" -}}
+{{- if eq (toString .Values.storage.presign) "false" }}true{{ end }}
 {{- end }}
 
 {{/* Not empty if the storage is in Azure. */}}

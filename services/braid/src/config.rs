@@ -50,6 +50,8 @@ pub struct ServerConfig {
     pub operation: OperationConfig,
     /// URL of a proxy in front of the HTTP port, without a path. The local store's presigned URLs are signed for it.
     pub public_url: Option<String>,
+    /// Whether clients get presigned URLs of the buckets. If not, they get URLs of the gateway.
+    pub presigns: bool,
     /// Storage for data and committed trees.
     pub storage: StorageConfig,
     /// Addresses of the workers that cache committed trees, each `host:port`.
@@ -142,6 +144,7 @@ impl ServerConfig {
             access: AccessConfig::default(),
             operation: OperationConfig::default(),
             public_url: None,
+            presigns: true,
             storage: StorageConfig::Local,
             workers: Vec::new(),
             coordinators: Vec::new(),

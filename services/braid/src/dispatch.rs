@@ -18,8 +18,9 @@ use braid_gateway::{Gateway, S3Gateway, presigned_by, serves_path, signer, unava
 use braid_memory_budget::{Exhausted, budget};
 use braid_metadata::LoadSettings;
 use braid_pages::Pages;
-use braid_s3_server::{NeverReplace, S3Endpoint};
+use braid_s3_server::{NeverReplace, RelayEndpoint, S3Endpoint};
 use braid_shares::{Capacity, Slots};
+use braid_types::relay;
 use futures::FutureExt;
 use futures::future::BoxFuture;
 use tokio::sync::SetOnce;
@@ -47,6 +48,8 @@ enum Destination {
     Pages,
     /// The local store's own endpoint.
     Store,
+    /// The URLs that stand in for a bucket's presigned ones.
+    Relay,
     /// The metrics of the process.
     Meters,
 }
@@ -97,6 +100,7 @@ pub(crate) struct Dispatch {
     checks: Router,
     store: Option<Arc<ServedStore>>,
     gateway: Option<GatewaySlot>,
+    relay: Option<Arc<RelayEndpoint>>,
     front_door: Arc<FrontDoor>,
     /// Whether it serves metrics and readiness.
     monitors: bool,
@@ -111,6 +115,7 @@ impl Dispatch {
             checks,
             store: store.map(Arc::new),
             gateway,
+            relay: None,
             front_door: Arc::default(),
             monitors: true,
             room: Slots::new(Capacity::of_tasks(0)),
@@ -121,6 +126,11 @@ impl Dispatch {
     /// Sets the addresses at which the port is reached.
     pub(crate) fn behind(self, front_door: FrontDoor) -> Self {
         Self { front_door: Arc::new(front_door), ..self }
+    }
+
+    /// Serves the URLs of a relay.
+    pub(crate) fn with_relay(self, relay: Option<RelayEndpoint>) -> Self {
+        Self { relay: relay.map(Arc::new), ..self }
     }
 
     /// Bounds the requests to the gateway. Uploads spend most of their time outside of the service's own limit.
@@ -145,7 +155,10 @@ impl Dispatch {
         let is_head = request.method() == Method::HEAD;
         let tenant = sender::sender(headers, presigned_by(uri));
         let slot = self.room.try_take(tenant, 1);
-        let is_limited = matches!(destination, Destination::Api | Destination::S3 | Destination::Pages);
+        let is_limited = matches!(
+            destination,
+            Destination::Api | Destination::S3 | Destination::Pages | Destination::Relay
+        );
         let dispatch = self.clone();
         let answering = async move {
             if is_limited
@@ -198,6 +211,10 @@ impl Dispatch {
             Destination::Meters if self.monitors => Box::pin(what_is_counted()),
             Destination::Meters => at_once(StatusCode::NOT_FOUND),
             Destination::Store => self.store(request),
+            Destination::Relay => match self.relay.clone() {
+                Some(relay) => Box::pin(async move { relay.answer(request).await }),
+                None => at_once(StatusCode::NOT_FOUND),
+            },
         }
     }
 
@@ -266,7 +283,8 @@ impl Service<Request<Body>> for Dispatch {
 /// Returns all operations of the HTTP port but those of S3, each as a method, a space and a path with `{parameters}`.
 pub fn http_operations() -> Vec<String> {
     let own = [HEALTH_PATH, READY_PATH, METRICS_PATH].map(|path| format!("GET {path}"));
-    [own.to_vec(), braid_gateway::operations(), braid_pages::operations()].concat()
+    let relayed = ["GET", "PUT"].map(|method| format!("{method} {}", relay::PATH));
+    [own.to_vec(), relayed.to_vec(), braid_gateway::operations(), braid_pages::operations()].concat()
 }
 
 fn overloaded(destination: Destination, uri: &Uri) -> Response<Body> {
@@ -313,6 +331,7 @@ fn destination(
     by_host: impl FnOnce() -> bool,
 ) -> Destination {
     match signer(uri, headers) {
+        _ if uri.path() == relay::PATH => Destination::Relay,
         Some(signer) if store_key == Some(signer) || !has_gateway => Destination::Store,
         Some(_) => Destination::S3,
         None if by_host() => Destination::S3,

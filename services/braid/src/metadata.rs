@@ -6,6 +6,7 @@ use crate::config::ServerConfig;
 use crate::node_options::NodeOptions;
 use crate::options::{ClusterOptions, Listen, MasterKeyOptions, S3Options, WebhookOptions, WorkerOptions};
 use crate::server_options::ServerOptions;
+use crate::values::url_without_path;
 use crate::{logging, serve};
 
 /// Starts a metadata node of a cluster. Nodes are stateless: run any number of them.
@@ -39,6 +40,10 @@ pub struct MetadataNode {
     #[command(flatten)]
     s3: S3Options,
 
+    /// URL at which clients reach the gateways, without a path. With --no-presign, the URLs for data begin with it
+    #[arg(long, value_name = "URL", env = "BRAID_PUBLIC_URL", value_parser = url_without_path)]
+    public_url: Option<String>,
+
     #[command(flatten)]
     server: ServerOptions,
 }
@@ -62,6 +67,6 @@ impl MetadataNode {
     async fn config(self) -> anyhow::Result<ServerConfig> {
         let node =
             self.node.config(&self.master_key, &self.s3, &self.cluster, &self.webhooks, self.workers).await?;
-        self.server.config_with_grpc(&self.listen, node)
+        self.server.config_with_grpc(&self.listen, ServerConfig { public_url: self.public_url, ..node })
     }
 }

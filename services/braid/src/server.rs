@@ -12,7 +12,8 @@ use braid_cache::{CacheOptions, RangeMemory};
 use braid_gateway::{BoundService, Gateway};
 use braid_kv::Kv;
 use braid_metadata::{Cluster, Metadata, Parts, RestApi, Service, Settings};
-use braid_objects::{MappedStores, Stores};
+use braid_objects::{MappedStores, Relay, Stores};
+use braid_s3_server::RelayEndpoint;
 use tokio::net::TcpListener;
 use tokio::task::JoinHandle;
 use tokio_util::sync::CancellationToken;
@@ -100,11 +101,14 @@ impl Server {
         let grpc_address = grpc.as_ref().map(TcpListener::local_addr).transpose()?;
         let http_address = http.addresses;
         let local = bootstrap.local_endpoint(http_address.url(), config.public_url.clone())?;
-        let stores = config.storage.stores(
+        let relay = create_relay(&config, &bootstrap, http_address);
+        let used_relay = (!config.presigns).then_some(&relay);
+        let stores = config.storage.open_stores(
             local.as_ref(),
             Arc::clone(&bootstrap.clock),
             Arc::clone(&bootstrap.random),
         );
+        let stores = Arc::new(stores.with_relay(used_relay.cloned()));
         metrics::read_from(&stores);
 
         let (stop, http_stop) = (CancellationToken::new(), CancellationToken::new());
@@ -117,9 +121,14 @@ impl Server {
             config.public_url.as_deref(),
             local.as_ref().map(|local| local.endpoint.as_str()),
             config.access.trusted_proxies.clone(),
-        );
-        let dispatch =
-            dispatch(&readiness, local, gateway.clone()).limited(config.operation.load).behind(front_door);
+        )
+        .with_relay_url(used_relay.map(|relay| relay.gateway_url()));
+        // Every gateway serves these URLs, so that the servers of a cluster can change their setting in any order.
+        let relay = config.gateway.then(|| RelayEndpoint::new(relay, stores.clone()));
+        let dispatch = dispatch(&readiness, local, gateway.clone())
+            .with_relay(relay)
+            .limited(config.operation.load)
+            .behind(front_door);
         tokio::spawn(metrics::keep_up(http_stop.clone()));
         let http = spawn_http(http, dispatch, http_stop.clone(), stop.clone());
 
@@ -444,6 +453,13 @@ pub(crate) fn settings(config: &ServerConfig) -> Settings {
         },
         ..Settings::default()
     }
+}
+
+/// Creates what signs and checks the URLs that stand in for presigned ones.
+fn create_relay(config: &ServerConfig, bootstrap: &Bootstrap, http: Addresses) -> Arc<Relay> {
+    let url = config.public_url.clone().unwrap_or_else(|| http.url());
+    let keys = bootstrap.master.derive_all("relay grants");
+    Arc::new(Relay::new(&url, keys.accepted(), Arc::clone(&bootstrap.clock)))
 }
 
 /// Creates a gateway over the services in this process.

@@ -18,6 +18,10 @@ pub(crate) struct ServerOptions {
     #[arg(long, env = "BRAID_NEW_INSTALLATION", value_parser = switch)]
     new_installation: bool,
 
+    /// Give clients no presigned URLs of the bucket: all data passes through the gateway, which they reach at --public-url
+    #[arg(long, env = "BRAID_NO_PRESIGN", value_parser = switch)]
+    no_presign: bool,
+
     #[command(flatten)]
     web: HttpOptions,
 
@@ -41,6 +45,7 @@ impl ServerOptions {
         let access = self.access.given(web.tls.is_some() || base.tls.is_some())?;
         Ok(ServerConfig {
             new_installation: self.new_installation,
+            presigns: !self.no_presign,
             web,
             access,
             operation: self.operation.given(),
@@ -56,6 +61,17 @@ impl ServerOptions {
         base: ServerConfig,
     ) -> anyhow::Result<ServerConfig> {
         let tls = listen.tls(&self.access.clients())?;
+        if self.no_presign && base.public_url.is_none() {
+            anyhow::ensure!(
+                base.gateway,
+                "with --no-presign, clients of this node get their data from a gateway: give its URL with --public-url"
+            );
+            if listen.http.ip().is_unspecified() {
+                tracing::warn!(
+                    "with --no-presign, clients of gRPC on other machines get no data until --public-url is set"
+                );
+            }
+        }
         self.config(ServerConfig { grpc: Some(listen.grpc), http: listen.http, tls, ..base })
     }
 }

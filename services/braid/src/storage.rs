@@ -142,9 +142,19 @@ impl StorageConfig {
         clock: Arc<dyn Clock>,
         random: Arc<dyn Random>,
     ) -> Arc<StoreSet> {
+        Arc::new(self.open_stores(local, clock, random))
+    }
+
+    /// The same, for a caller that has more to set.
+    pub(crate) fn open_stores(
+        &self,
+        local: Option<&LocalEndpoint>,
+        clock: Arc<dyn Clock>,
+        random: Arc<dyn Random>,
+    ) -> StoreSet {
         let s3 = |config: &S3Config| -> Arc<dyn Buckets> { Arc::new(S3Buckets::new(config, clock, random)) };
         let own = local.map(LocalEndpoint::direct);
-        Arc::new(match self {
+        match self {
             Self::Local => StoreSet::new(own, None),
             Self::LocalOverHttp => StoreSet::new(local.map(|local| s3(&local.s3_config())), None),
             Self::Azure { containers, .. } => {
@@ -158,7 +168,7 @@ impl StorageConfig {
                 let stores = stores.naming_encryption(config.encryption.is_some());
                 stores.with_fast_copies(express.clone()).with_data_in(express_data.clone())
             }
-        })
+        }
     }
 }
 

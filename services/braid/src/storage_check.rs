@@ -43,6 +43,10 @@ struct Check {
 
     #[command(flatten)]
     s3: S3Options,
+
+    /// Check for servers that have this option, and so need no presigned URLs
+    #[arg(long, env = "BRAID_NO_PRESIGN", value_parser = crate::values::switch)]
+    no_presign: bool,
 }
 
 /// Result of one check.
@@ -66,12 +70,12 @@ impl Storage {
     /// Runs the command.
     pub(crate) async fn run(self, options: &GlobalOptions) -> anyhow::Result<ExitCode> {
         logging::start("braid", "error");
-        let Action::Check(Check { storage, s3 }) = self.action;
+        let Action::Check(Check { storage, s3, no_presign }) = self.action;
         let config = s3.storage(&storage).await?;
         braid_objects::check_ca_bundle()?;
         let (clock, random) = (Arc::new(SystemClock), Arc::new(SystemRandom));
         let store = config.stores(None, clock, random).open(&storage)?;
-        let findings = check(&*store, single_permission(&storage), &SystemRandom).await;
+        let findings = check(&*store, single_permission(&storage), !no_presign, &SystemRandom).await;
         let mut output = std::io::stdout();
         for finding in &findings {
             let line = match options.output {
@@ -106,7 +110,12 @@ fn line(finding: &Finding) -> String {
 }
 
 /// Runs every check, even after one fails, unless there is no bucket or the store does not answer.
-async fn check(store: &dyn ObjectStore, single: Option<Permissions>, random: &dyn Random) -> Vec<Finding> {
+async fn check(
+    store: &dyn ObjectStore,
+    single: Option<Permissions>,
+    presigns: bool,
+    random: &dyn Random,
+) -> Vec<Finding> {
     let prefix = format!("_braid/check-{}-", hex::encode(random.bytes::<8>()));
     // Like those of a server, the keys have one length. Some stores sort others wrongly.
     let [key, copy, parts, parts_copy, by_url] = [1, 2, 3, 4, 5].map(|number| format!("{prefix}{number}"));
@@ -148,15 +157,15 @@ async fn check(store: &dyn ObjectStore, single: Option<Permissions>, random: &dy
     findings.add("abort an upload", &["s3:AbortMultipartUpload"], give_up(store, &parts).await);
     findings.add("list objects", &["s3:ListBucket"], list(store, &prefix, &key).await);
     let behaviour = behaviour.unwrap_or_default();
-    if store.abilities().signs_urls {
+    if presigns && store.abilities().signs_urls {
         findings.add("sign URLs", &[], use_urls(store, &key, &by_url, behaviour).await);
     }
     findings.note(
-        !store.abilities().signs_urls,
-        "these credentials sign no URLs, so Braid's command line and Python package cannot move data; the gateway can",
+        presigns && !store.abilities().signs_urls,
+        "these credentials sign no URLs, so Braid's command line and Python package move data only if the servers have --no-presign",
     );
     findings.note(
-        behaviour.needs_checksums,
+        presigns && behaviour.needs_checksums,
         "the bucket needs checksums, so lakeFS's clients and browsers upload through the gateway",
     );
     let keys = [key, copy, parts, parts_copy, by_url];
@@ -236,7 +245,7 @@ mod tests {
 
     /// Returns the lines that are more than "ok" and the name of a check.
     async fn remarks(config: &S3Config) -> Vec<String> {
-        let findings = check(&*open(config), None, &SeededRandom::new(1)).await;
+        let findings = check(&*open(config), None, true, &SeededRandom::new(1)).await;
         findings.iter().filter(|finding| !finding.ok || finding.note.is_some()).map(line).collect()
     }
 
@@ -266,7 +275,7 @@ mod tests {
         // This failure changes only reads, so the five deletions before the erasure pass.
         store.fail(Operation::Delete, 5, Failure::FlippedBit);
         store.fail(Operation::Delete, 1, Failure::Unavailable);
-        let findings = check(&store, None, &SeededRandom::new(1)).await;
+        let findings = check(&store, None, true, &SeededRandom::new(1)).await;
         let last = line(findings.last().unwrap());
         assert!(last.starts_with("ok       delete objects: `braid erase` would report"), "{last}");
     }
@@ -284,7 +293,7 @@ mod tests {
         let server = server.await.unwrap();
         let buckets = S3Buckets::new(&server.config(), Arc::new(SystemClock), Arc::new(SeededRandom::new(1)));
         for name in ["lake", "ranges--use1-az4--x-s3"] {
-            let findings = check(&*buckets.bucket(name), None, &SeededRandom::new(1)).await;
+            let findings = check(&*buckets.bucket(name), None, true, &SeededRandom::new(1)).await;
             let [finding] = &findings[..] else { panic!("{findings:?}") };
             assert!(line(finding).starts_with("missing  find the bucket: "), "{}", line(finding));
         }
@@ -295,7 +304,7 @@ mod tests {
         let server = serve(&[]).await;
         let store = Faulty::new(open(&server.config()));
         store.fail(Operation::Delete, 1, Failure::Unavailable);
-        let findings = check(&store, None, &SeededRandom::new(1)).await;
+        let findings = check(&store, None, true, &SeededRandom::new(1)).await;
         let missing: Vec<String> = findings.iter().filter(|finding| !finding.ok).map(line).collect();
         assert_eq!(missing.len(), 1, "{missing:?}");
         assert!(missing[0].starts_with("missing  delete objects: "), "{missing:?}");

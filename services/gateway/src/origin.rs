@@ -28,6 +28,8 @@ pub struct Entrance {
     pub public_url: Option<Arc<str>>,
     /// The base of the local store's presigned URLs, if the store accepts them under any host name.
     pub store_url: Option<Arc<str>>,
+    /// The base of the URLs that the server gives in place of a bucket's. They work under any host name.
+    pub relay_url: Option<Arc<str>>,
     /// Whether the connection is from a trusted proxy.
     pub is_from_trusted_proxy: bool,
 }
@@ -37,7 +39,8 @@ pub struct Entrance {
 pub struct Origin {
     is_secure: bool,
     authority: String,
-    store_url: Option<Arc<str>>,
+    /// The base of the URLs for data that can be moved to this origin.
+    movable_url: Option<Arc<str>>,
 }
 
 impl Origin {
@@ -51,7 +54,7 @@ impl Origin {
     }
 
     fn new(uri: &Uri, version: Version, headers: &HeaderMap, extensions: &Extensions) -> Self {
-        let Entrance { public_url, store_url, is_from_trusted_proxy } =
+        let Entrance { public_url, store_url, relay_url, is_from_trusted_proxy } =
             extensions.get::<Entrance>().cloned().unwrap_or_default();
         let host = first(headers, "host").or(uri.authority().map(Authority::as_str)).unwrap_or_default();
         // This one is believed from anyone: it only makes the sender's own URLs and cookies stricter.
@@ -76,7 +79,7 @@ impl Origin {
             Some((scheme, public)) if is_host_replaced() => (scheme == "https", public),
             _ => (is_secure, other_host.filter(|_| is_from_trusted_proxy).unwrap_or(host)),
         };
-        Self { is_secure, authority: authority.to_owned(), store_url }
+        Self { is_secure, authority: authority.to_owned(), movable_url: relay_url.or(store_url) }
     }
 
     /// Returns whether the client uses HTTPS.
@@ -89,10 +92,10 @@ impl Origin {
         &self.authority
     }
 
-    /// Returns a presigned URL as the client can use it. One of the local store is moved to this origin, unless it was signed
-    /// for the public URL. Those of other stores are unchanged.
+    /// Returns a presigned URL as the client can use it. One of the relay is moved to this origin, and so is one of the local
+    /// store, unless it was signed for the public URL. Those of other stores are unchanged.
     pub fn presigned(&self, url: String) -> String {
-        let below = self.store_url.as_deref().and_then(|base| url.strip_prefix(base));
+        let below = self.movable_url.as_deref().and_then(|base| url.strip_prefix(base));
         match below.filter(|below| below.starts_with('/') && parse_host(&self.authority).is_some()) {
             Some(below) => format!("{self}{below}"),
             None => url,

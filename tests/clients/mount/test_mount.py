@@ -174,6 +174,15 @@ def test_random_reads_fetch_one_block_each_and_sequential_reads_fetch_ahead(lake
         eventually(lambda: lake.gets() - before >= 2 * (4 + 3))
 
 
+def test_a_mount_needs_no_route_to_the_bucket_of_a_server_that_does_not_presign(cluster):
+    cluster.variables |= {"BRAID_NO_PRESIGN": "true", "BRAID_S3_PUBLIC_URL": f"http://{cluster.address()}"}
+    lake, data = Lake(cluster), random.Random(1).randbytes(9 * MIB)
+    lake.run("repo", "create", "lake")
+    lake.commit("lake/main", {"file": data})
+    with lake.mount("lake/main") as folder:
+        assert (folder / "file").read_bytes() == data
+
+
 def test_all_names_switch_at_once(lake):
     lake.run("repo", "create", "pairs")
     lake.commit("pairs/main", {"a": b"0", "d/b": b"0", "0/c": b""})

@@ -3,6 +3,7 @@
 import base64
 import http.server
 import json
+import random
 import ssl
 import threading
 import time
@@ -21,6 +22,14 @@ WITHOUT_KEY = {"AZURE_STORAGE_ACCOUNT_KEY": None}
 def azure(module_cluster):
     start_azurite(module_cluster)
     return module_cluster
+
+
+@pytest.fixture(scope="module")
+def relayed(azure):
+    variables = {"AZURE_STORAGE_SAS_TOKEN": account_sas(), "BRAID_AZURE_CREDENTIALS": "sas"}
+    lake = Lake(azure, azure.up("--no-presign", "--new-installation", variables=variables))
+    lake.run("repo", "create", "relayed")
+    return lake
 
 
 def test_the_check_passes_with_a_key(azure):
@@ -60,6 +69,13 @@ def test_with_a_sas_data_goes_through_the_gateway(azure):
     assert not lake.http("GET", "/api/v1/config").json()["storage_config"]["pre_sign_support"]
     code, said = lake.attempt("cat", "braid://shop/main/a")
     assert code != 0 and "only a SAS" in said and "sig=" not in said, said
+
+
+@pytest.mark.parametrize("size", [50_000, 9 << 20, 65 << 20])
+def test_with_a_sas_and_no_presign_the_command_line_moves_data(relayed, size):
+    data = random.Random(size).randbytes(size)
+    relayed.put(f"braid://relayed/main/{size}", data)
+    assert relayed.get(f"braid://relayed/main/{size}") == data
 
 
 class Issuer(http.server.BaseHTTPRequestHandler):

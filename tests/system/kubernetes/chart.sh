@@ -157,6 +157,8 @@ test.accessKeySecretName needs tls|--set test.accessKeySecretName=key,tls.enable
 tls.allPorts needs tls.enabled=true|--set tls.allPorts=true,tls.enabled=false
 tls.allPorts needs tls.enabled=true|--set tls.allPorts=true,mode=single,tls.secretName=
 single.publicUrl begins with http://|--set tls.allPorts=true,mode=single
+storage.presign=false needs gateways|--set storage.presign=false
+storage.presign=false needs gateways|--set storage.presign=false,gateway.publicUrl=https://lake.example,gateway.enabled=false
 Use tls.allPorts|--set settings.BRAID_HTTP_TLS_CERT=/cert
 Use monitoring.port|--set settings.BRAID_MONITORING=0.0.0.0:9090
 Use auth.oidc.issuers|--set settings.BRAID_OIDC_ISSUERS=https://idp.example

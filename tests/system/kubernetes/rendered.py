@@ -63,6 +63,17 @@ class Rendered(unittest.TestCase):
             self.assertEqual(release.having(variable), set())
         self.assertEqual(release.container("gateway")["readinessProbe"]["httpGet"], {"path": "/readyz", "port": "http"})
 
+    def test_only_on_request_do_all_servers_send_clients_to_the_gateways(self):
+        def settings(values):
+            return Release("smallest", values).of("ConfigMap")["settings"]["data"]
+
+        relayed = {"BRAID_NO_PRESIGN": "true", "BRAID_PUBLIC_URL": "https://lake.example"}
+        self.assertEqual(
+            settings("storage.presign=false,gateway.publicUrl=https://lake.example"), settings("") | relayed
+        )
+        for values in "", "storage.presign=null":
+            self.assertFalse(relayed.keys() & settings(values).keys())
+
     def test_every_pod_has_tls_and_is_probed_by_it(self):
         for release in Release("all-ports"), Release("all-ports", SINGLE):
             self.assertEqual(release.having("BRAID_HTTP_TLS_KEY"), set(release.pods))

@@ -208,6 +208,17 @@ test('dropped files and folders go straight to the store, large ones in parts', 
   assert.deepEqual(requests.filter((request) => /^PUT|api$/.test(request)), Array(3).fill('PUT braid.local'));
 });
 
+test('a server that does not presign takes uploads at its own address', async (t) => {
+  const [server, admin] = await session(t, ['dev-s3', '+', 'up', '--no-presign']);
+  const puts = [];
+  admin.page.on('request', (request) => request.method() === 'PUT' && puts.push(request.url().split('?')[0]));
+  await admin.page.goto('/ui/r/lake/upload?ref=main');
+  await admin.page.getByLabel('Choose files').setInputFiles({ name: 'a.txt', mimeType: 'text/plain', buffer: Buffer.from('data') });
+  await admin.sees('1 of 1 file uploaded');
+  assert.deepEqual(puts, [`${server.url}/_braid/relay`]);
+  assert.equal(String(await server.read('lake/main', 'a.txt')), 'data');
+});
+
 test('a bucket without CORS takes uploads through the gateway, and is imported with progress', async (t) => {
   const [server, admin] = await session(t, ['dev-s3', '+', 'up']);
   await admin.follow('lake');

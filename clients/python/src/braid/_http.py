@@ -28,10 +28,16 @@ _CHUNK_BYTES = 1 << 20
 _KEPT_CONNECTIONS = 256
 # This is in the URL of data that a worker serves.
 OF_WORKER = "/_braid/data?grant="
+# And this in the URL of data that a gateway passes on.
+OF_GATEWAY = "/_braid/relay?grant="
 
 
 class BrokenError(Exception):
     """The connection failed, or what came is not HTTP. The message has no URL, which is as secret as a password."""
+
+
+class UnreachableError(BrokenError):
+    """No connection could be made."""
 
 
 @dataclass
@@ -124,7 +130,7 @@ class Http:
         try:
             connection = self._connect(urlsplit(origin))
         except (OSError, ValueError, http.client.HTTPException) as error:
-            raise BrokenError(f"cannot connect: {error}") from None
+            raise UnreachableError(f"cannot connect: {error}") from None
         return self._exchange(connection, pool, method, path, lines, body)
 
     def close(self) -> None:

@@ -7,11 +7,14 @@ from contextlib import suppress
 from email.utils import mktime_tz, parsedate_tz
 from typing import NamedTuple
 
-from braid._http import BrokenError, Response, origin_of
+from braid._http import OF_GATEWAY, BrokenError, Response, UnreachableError, origin_of
 from braid.errors import BraidError, BusyError, CorruptError, PermissionDeniedError, UnavailableError
 
 _REFUSAL_BYTES = 4096
 _MD5 = re.compile("[0-9a-fA-F]{32}")
+# What an operator can do for a client that cannot connect to the host of a URL.
+_TO_GATEWAY = "the server needs another --public-url"
+_TO_STORE = "the server needs --no-presign, which sends data through its gateway, or another public URL"
 
 
 class StaleUrlError(PermissionDeniedError):
@@ -70,7 +73,10 @@ def is_in_directory_bucket(address: str) -> bool:
 def broken(url: str, path: str, cause: object) -> BraidError:
     """Returns the error for a transfer that did not reach its end."""
     message = f"the transfer of '{path}' with {origin_of(url)} failed: {cause}"
-    return UnavailableError(message, subject=path, retryable=True)
+    if not isinstance(cause, UnreachableError):
+        return UnavailableError(message, subject=path, retryable=True)
+    message += f"; if this machine has no route there, {_TO_GATEWAY if OF_GATEWAY in url else _TO_STORE}"
+    return UnavailableError(message, subject=path, reason="store_unreachable", retryable=True)
 
 
 def refusal(response: Response, path: str) -> BraidError:

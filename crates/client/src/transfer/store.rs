@@ -3,7 +3,7 @@
 use std::sync::LazyLock;
 use std::time::Duration;
 
-use braid_types::{Code, Error, Time};
+use braid_types::{Code, Error, Reason, Time, relay};
 use braid_wire::Retries;
 use http::{HeaderMap, StatusCode};
 use reqwest::{Certificate, Client, ClientBuilder, Proxy, RequestBuilder, Response, redirect};
@@ -16,6 +16,11 @@ use crate::transfer::proxy::proxies;
 
 /// Maximum number of bytes read from an error response. S3's are shorter.
 const REFUSAL_BYTES: usize = 4096;
+
+/// What an operator can do for a client that cannot connect to the host of a URL.
+const TO_GATEWAY: &str = "the server needs another --public-url";
+const TO_STORE: &str =
+    "the server needs --no-presign, which sends data through its gateway, or another public URL";
 
 /// The HTTP clients for transfers.
 #[derive(Debug)]
@@ -161,11 +166,20 @@ impl Refusal {
     pub(super) fn broken(path: &str, error: reqwest::Error) -> Self {
         let host =
             error.url().map(|url| format!(" at {}", url.origin().ascii_serialization())).unwrap_or_default();
+        let is_relayed = error.url().is_some_and(|url| url.path() == relay::PATH);
         let error = error.without_url();
         tracing::debug!(path, error = &error as &dyn std::error::Error, "a transfer failed");
-        let failed = if error.is_connect() { "cannot be reached" } else { "broke the connection" };
-        let message = format!("the object store{host} {failed} for '{path}': {}", root(&error));
-        Self::Busy(Error::new(Code::Unavailable, path, message))
+        let (peer, way_out) =
+            if is_relayed { ("the gateway", TO_GATEWAY) } else { ("the object store", TO_STORE) };
+        let cause = root(&error);
+        if !error.is_connect() {
+            let message = format!("{peer}{host} broke the connection for '{path}': {cause}");
+            return Self::Busy(Error::new(Code::Unavailable, path, message));
+        }
+        let message = format!(
+            "{peer}{host} cannot be reached for '{path}': {cause}; if this machine has no route there, {way_out}"
+        );
+        Self::Busy(Error::new(Code::Unavailable, path, message).with_reason(Reason::StoreUnreachable))
     }
 }
 

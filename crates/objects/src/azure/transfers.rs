@@ -13,7 +13,7 @@ use super::write::Write;
 use crate::transfers::check_source;
 use crate::{
     Abilities, ByteRange, ObjectError, ObjectMeta, ObjectStore, Page, PartPage, PartPlace, Presigned,
-    PutResult, Reading, Source, Transfers, Transport, UploadMeta,
+    PutOptions, PutResult, Reading, Source, Transfers, Transport, UploadMeta,
 };
 
 impl Container {
@@ -48,15 +48,12 @@ impl Transfers for Container {
         self.read_blob(key, range, None).await
     }
 
-    async fn write(
-        &self,
-        key: &str,
-        source: Source,
-        content_type: Option<String>,
-    ) -> Result<PutResult, ObjectError> {
+    async fn write(&self, key: &str, source: Source, options: PutOptions) -> Result<PutResult, ObjectError> {
         check_name(key)?;
         let length = source.length();
-        self.put_stream(&Write::of(key, content_type), source.into_chunks_for(key), length).await
+        let write = Write::of(key, options.content_type);
+        let write = if options.if_absent { write.replacing(None, self.new_id()) } else { write };
+        self.put_stream(&write, source.into_chunks_for(key), length).await
     }
 
     async fn copy(&self, from: &str, key: &str, if_etag: Option<&str>) -> Result<PutResult, ObjectError> {

@@ -12,8 +12,8 @@ use super::record::Attributes;
 use super::upload::{Upload, Written};
 use crate::transfers::check_source;
 use crate::{
-    ByteRange, ByteStream, MAX_PAGE, ObjectError, Page, PartMeta, PartPage, PartPlace, Presigned, PutResult,
-    Reading, Source, Transfers, Transport, UploadMeta,
+    ByteRange, ByteStream, MAX_PAGE, ObjectError, Page, PartMeta, PartPage, PartPlace, Presigned, PutOptions,
+    PutResult, Reading, Source, Transfers, Transport, UploadMeta,
 };
 
 impl LocalBucket {
@@ -39,8 +39,9 @@ impl LocalBucket {
         key: &str,
         written: Written,
         attributes: Attributes,
+        condition: Condition,
     ) -> Result<PutResult, ObjectError> {
-        let put = self.store.put(&self.bucket, key, written, attributes, Condition::None);
+        let put = self.store.put(&self.bucket, key, written, attributes, condition);
         Ok(PutResult { etag: put.await.map_err(object_error)? })
     }
 
@@ -63,14 +64,11 @@ impl Transfers for LocalBucket {
         Ok(Reading { meta, body: ByteStream::new(content.stream(range)), has_opaque_etag: false, crc: None })
     }
 
-    async fn write(
-        &self,
-        key: &str,
-        source: Source,
-        content_type: Option<String>,
-    ) -> Result<PutResult, ObjectError> {
+    async fn write(&self, key: &str, source: Source, options: PutOptions) -> Result<PutResult, ObjectError> {
         let written = self.receive(self.store.upload(key)?, key, source).await?;
-        self.name(key, written, Attributes { content_type, ..Attributes::default() }).await
+        let condition = if options.if_absent { Condition::Absent } else { Condition::None };
+        let attributes = Attributes { content_type: options.content_type, ..Attributes::default() };
+        self.name(key, written, attributes, condition).await
     }
 
     async fn copy(&self, from: &str, key: &str, if_etag: Option<&str>) -> Result<PutResult, ObjectError> {
@@ -78,7 +76,7 @@ impl Transfers for LocalBucket {
         check_source(from, &content.object().etag, if_etag)?;
         let (all, attributes) = (content.resolve(None)?, content.object().attributes.clone());
         let written = self.written(self.store.upload(key)?, content.stream(all)).await?;
-        self.name(key, written, attributes).await
+        self.name(key, written, attributes, Condition::None).await
     }
 
     async fn start_upload(&self, key: &str, content_type: Option<String>) -> Result<String, ObjectError> {

@@ -88,14 +88,9 @@ impl Transfers for MemoryStore {
         Ok(Reading { meta, body: body.into(), has_opaque_etag: false, crc: None })
     }
 
-    async fn write(
-        &self,
-        key: &str,
-        source: Source,
-        content_type: Option<String>,
-    ) -> Result<PutResult, ObjectError> {
+    async fn write(&self, key: &str, source: Source, options: PutOptions) -> Result<PutResult, ObjectError> {
         let bytes = collect(key, source).await?;
-        self.put(key, bytes, PutOptions { content_type, ..PutOptions::default() }).await
+        self.put(key, bytes, options).await
     }
 
     async fn copy(&self, from: &str, key: &str, if_etag: Option<&str>) -> Result<PutResult, ObjectError> {

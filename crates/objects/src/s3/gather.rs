@@ -22,7 +22,7 @@ pub(super) async fn write(
     bucket: &S3Bucket,
     key: &str,
     source: Source,
-    content_type: Option<String>,
+    options: PutOptions,
 ) -> Result<PutResult, ObjectError> {
     let part_bytes = usize::try_from(part_bytes(source.length())).unwrap_or(usize::MAX);
     let capacity = source.length().map_or(part_bytes, |length| length.min(part_bytes as u64) as usize);
@@ -34,15 +34,15 @@ pub(super) async fn write(
     };
     let first = parts.next().await?;
     if first.len() < part_bytes {
-        return bucket.put_bytes(key, first, PutOptions { content_type, ..PutOptions::default() }).await;
+        return bucket.put_bytes(key, first, options).await;
     }
-    let mut upload = Upload::start(bucket, key, content_type).await?;
+    let mut upload = Upload::start(bucket, key, options.content_type).await?;
     let mut part = first;
     while !part.is_empty() {
         upload.add(part).await?;
         part = parts.next().await?;
     }
-    upload.complete().await
+    upload.complete(options.if_absent).await
 }
 
 /// Content split into parts of equal size, which some stores require.

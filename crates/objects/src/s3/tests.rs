@@ -246,8 +246,8 @@ async fn write_all(store: &dyn ObjectStore) {
     let source = |length| Source::new(futures::stream::iter([Ok(Bytes::from(vec![1; 9 << 20]))]), length);
     store.put("put", "body".into(), PutOptions::default()).await.unwrap();
     store.put("created", "body".into(), PutOptions::if_absent()).await.unwrap();
-    store.write("streamed", source(Some(9 << 20)), None).await.unwrap();
-    store.write("gathered", source(None), None).await.unwrap();
+    store.write("streamed", source(Some(9 << 20)), PutOptions::default()).await.unwrap();
+    store.write("gathered", source(None), PutOptions::default()).await.unwrap();
     store.copy("put", "copied", None).await.unwrap();
     let upload = store.start_upload("parts", None).await.unwrap();
     let part = PartPlace { key: "parts", upload: &upload, number: 1 };
@@ -366,7 +366,10 @@ mod long {
             let store = bucket(&S3Config { checksums, ..server.config() });
             write_all(&*store).await;
             let chunks = (0..17).map(|_| Ok(Bytes::from(vec![1; 1 << 20])));
-            store.write("large", Source::new(futures::stream::iter(chunks), None), None).await.unwrap();
+            store
+                .write("large", Source::new(futures::stream::iter(chunks), None), PutOptions::default())
+                .await
+                .unwrap();
             for request in said.lock().iter() {
                 let newer = request.contains("x-amz-checksum-") || request.contains("x-amz-trailer");
                 let is_part = request.contains("x-id=UploadPart");

@@ -20,8 +20,8 @@ use super::copy::{Inspected, copy_in_parts, inspect_source, unchanged_source};
 use super::listing::check_advance;
 use super::{decode_name, encode_name, gather, request_error};
 use crate::{
-    ByteRange, MAX_PAGE, ObjectError, Page, PartMeta, PartPage, PartPlace, Presigned, PutResult, Reading,
-    Source, Transfers, Transport, UploadMeta, check_key,
+    ByteRange, MAX_PAGE, ObjectError, Page, PartMeta, PartPage, PartPlace, Presigned, PutOptions, PutResult,
+    Reading, Source, Transfers, Transport, UploadMeta, check_key,
 };
 
 /// Maximum size of one PUT in S3.
@@ -40,10 +40,11 @@ impl S3Bucket {
         key: &str,
         source: Source,
         length: u64,
-        content_type: Option<String>,
+        options: PutOptions,
     ) -> Result<PutResult, ObjectError> {
         let (body, broken) = streamed(key, source, length);
-        let request = self.put_request(key, body, content_type).await;
+        let request = self.put_request(key, body, options.content_type).await;
+        let request = request.set_if_none_match(options.if_absent.then(|| "*".to_owned()));
         let request = request.content_length(signed(key, length)?);
         let put = request.customize().config_override(carrying(&self.timeouts)).send().await;
         let put = put.map_err(|error| broken.or(request_error(key, error)))?;
@@ -86,25 +87,21 @@ impl Transfers for S3Bucket {
         self.get_stream(key, range).await
     }
 
-    async fn write(
-        &self,
-        key: &str,
-        source: Source,
-        content_type: Option<String>,
-    ) -> Result<PutResult, ObjectError> {
+    async fn write(&self, key: &str, source: Source, options: PutOptions) -> Result<PutResult, ObjectError> {
         check_key(key)?;
         match source.length() {
             Some(length) if (BUFFERED + 1..=MOST_IN_ONE_PUT).contains(&length) => {
-                self.put_streamed(key, source, length, content_type).await
+                self.put_streamed(key, source, length, options).await
             }
-            _ => gather::write(self, key, source, content_type).await,
+            _ => gather::write(self, key, source, options).await,
         }
     }
 
     async fn copy(&self, from: &str, key: &str, if_etag: Option<&str>) -> Result<PutResult, ObjectError> {
         check_key(key)?;
-        let streamed =
-            async || self.write(key, unchanged_source(self, from, None, if_etag).await?, None).await;
+        let streamed = async || {
+            self.write(key, unchanged_source(self, from, None, if_etag).await?, PutOptions::default()).await
+        };
         let inspect = || inspect_source(self, from, if_etag);
         let source = if self.copies_like_aws() { None } else { Some(inspect().await?) };
         if source.as_ref().is_some_and(|source| source.has_properties) {

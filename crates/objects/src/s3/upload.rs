@@ -51,15 +51,16 @@ impl Upload {
         length: u64,
     ) -> Result<PutResult, ObjectError> {
         (self.parts, self.length) = (parts, length);
-        self.complete().await
+        self.complete(false).await
     }
 
-    /// Completes the upload.
-    pub(super) async fn complete(&mut self) -> Result<PutResult, ObjectError> {
-        let completed = match self.bucket.complete_upload(&self.key, &self.id, &self.parts).await {
-            Err(ended @ ObjectError::NoSuchUpload { .. }) => self.made_before(ended).await,
-            other => other,
-        };
+    /// Completes the upload, with `if_absent` only if its key does not exist.
+    pub(super) async fn complete(&mut self, if_absent: bool) -> Result<PutResult, ObjectError> {
+        let completed =
+            match self.bucket.complete_upload_with(&self.key, &self.id, &self.parts, if_absent).await {
+                Err(ended @ ObjectError::NoSuchUpload { .. }) => self.made_before(ended).await,
+                other => other,
+            };
         // An upload that may have been completed is not safe to abort.
         self.over = completed.as_ref().map_or_else(ObjectError::may_have_happened, |_| true);
         completed

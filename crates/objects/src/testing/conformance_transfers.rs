@@ -9,7 +9,7 @@ macro_rules! conformance_transfers {
             a_part_replaces_its_number, wrong_parts_make_nothing, an_upload_ends_once, parts_can_be_copied,
             parts_are_listed_in_pages, uploads_are_listed_by_key, part_urls_say_what_they_are,
             what_is_no_part_is_refused, the_source_of_an_empty_part_is_read_to_its_end,
-            a_completion_can_spare_an_existing_object,
+            a_completion_can_spare_an_existing_object, a_stream_can_spare_an_existing_object,
         );
     };
     ($(#[$attribute:meta])? $make:path; $name:ident $(, $rest:ident)* $(,)?) => {
@@ -17,7 +17,7 @@ macro_rules! conformance_transfers {
         $(#[$attribute])?
         async fn $name() {
             let fixture = $make().await;
-            $crate::testing::transfers_suite::$name(&fixture.store).await;
+            $crate::testing::transfers_suite::$name(&$crate::testing::open_as_server(&fixture.store, "")).await;
         }
         $crate::testing::conformance_transfers!($(#[$attribute])? $make; $($rest),*);
     };
@@ -89,7 +89,7 @@ pub(crate) mod transfers_suite {
             let source = Source::new(tracked.chunks(CHUNKS, CHUNK), length);
             match length {
                 Some(_) => drop(store.put_part(place("parts", &upload, 1), source).await.unwrap()),
-                None => drop(store.write("whole", source, None).await.unwrap()),
+                None => drop(store.write("whole", source, PutOptions::default()).await.unwrap()),
             }
             assert!(tracked.most() <= 8 << 20, "{} bytes of {length:?}", tracked.most());
         }
@@ -102,7 +102,7 @@ pub(crate) mod transfers_suite {
 
     pub(crate) async fn a_stream_is_an_object(store: &Store) {
         let content = content(9_000_001);
-        let typed = Some("text/plain".to_owned());
+        let typed = PutOptions { content_type: Some("text/plain".to_owned()), ..PutOptions::default() };
         let PutResult { etag } =
             store.write("dir/large", source(&content, Some(9_000_001)), typed).await.unwrap();
         let reading = store.read("dir/large", None).await.unwrap();
@@ -111,7 +111,7 @@ pub(crate) mod transfers_suite {
         assert_eq!(meta.content_type.as_deref(), Some("text/plain"));
         assert_eq!(all(reading).await, content);
         assert_eq!(store.head("dir/large").await.unwrap(), meta);
-        store.write("dir/large", Bytes::from_static(b"small").into(), None).await.unwrap();
+        store.write("dir/large", Bytes::from_static(b"small").into(), PutOptions::default()).await.unwrap();
         assert_eq!(text(store, "dir/large").await, "small");
         assert_eq!(store.head("dir/large").await.unwrap().etag, "eb5c1399a871211c7e7ed732d15e3a8b");
     }
@@ -119,12 +119,26 @@ pub(crate) mod transfers_suite {
     pub(crate) async fn a_stream_of_unknown_length_is_an_object(store: &Store) {
         for size in [0, 5, 20_000_000] {
             let content = content(size);
-            store.write("unknown", source(&content, None), None).await.unwrap();
+            store.write("unknown", source(&content, None), PutOptions::default()).await.unwrap();
             let reading = store.read("unknown", None).await.unwrap();
             assert_eq!(reading.meta.size, u64::from(size));
             assert_eq!(all(reading).await, content, "{size}");
         }
         assert!(store.list_uploads("", None).await.unwrap().items.is_empty());
+    }
+
+    /// S3 takes each of these streams in another way: buffered, in one streamed request, and in parts.
+    pub(crate) async fn a_stream_can_spare_an_existing_object(store: &Store) {
+        for (size, is_known) in [(5, true), (9_000_000, true), (17_000_000, false)] {
+            let (key, content) = (format!("key-{size}"), content(size));
+            let write = || {
+                store.write(&key, source(&content, is_known.then_some(size.into())), PutOptions::if_absent())
+            };
+            write().await.unwrap();
+            put(store, &key, "other").await;
+            assert_eq!(write().await, Err(ObjectError::AlreadyExists { key: key.clone() }));
+            assert_eq!(text(store, &key).await, "other");
+        }
     }
 
     pub(crate) async fn parts_of_streams_are_read(store: &Store) {
@@ -154,13 +168,13 @@ pub(crate) mod transfers_suite {
         {
             let chunk = (0..chunks).map(|_| Ok(content(500_000)));
             let failing = Source::new(futures::stream::iter(chunk.chain([gone()])), length);
-            let error = store.write("key", failing, None).await.unwrap_err();
+            let error = store.write("key", failing, PutOptions::default()).await.unwrap_err();
             assert!(matches!(error, ObjectError::BrokenOff { .. }), "{length:?}: {error}");
             assert!(!error.may_have_happened());
             assert_eq!(error.key(), "key");
         }
         let short = source(&content(1_500_000), Some(1_600_000));
-        let error = store.write("key", short, None).await.unwrap_err();
+        let error = store.write("key", short, PutOptions::default()).await.unwrap_err();
         assert!(matches!(&error, ObjectError::BrokenOff { reason, .. } if reason.contains("1500000 bytes")));
         assert!(store.list("", None, 10).await.unwrap().items.is_empty());
         let upload = start(store, "key").await;

@@ -10,9 +10,9 @@ use bytes::Bytes;
 use futures::TryStreamExt;
 
 use crate::{
-    Abilities, BucketRetention, ByteRange, ByteStream, Leftover, MAX_DELETIONS, ObjectError, ObjectMeta,
-    ObjectStore, Page, PartPage, PartPlace, PresignGetOptions, PresignPutOptions, Presigned, PutOptions,
-    PutResult, Reading, Source, Transfers, Transport, UploadMeta,
+    Abilities, BucketRetention, ByteRange, ByteStream, Leftover, MAX_DELETIONS, MAX_PAGE, ObjectError,
+    ObjectMeta, ObjectStore, Page, PartPage, PartPlace, PresignGetOptions, PresignPutOptions, Presigned,
+    PutOptions, PutResult, Reading, Source, Transfers, Transport, UploadMeta,
 };
 
 /// Counts each call to the wrapped store, whether or not it succeeds.
@@ -197,6 +197,13 @@ impl ObjectStore for Counted {
         self.checked(self.inner.list(prefix, after, limit).await)
     }
 
+    /// The store's pages are not visible here, so they are counted as if they were full.
+    async fn list_all(&self, prefix: &str) -> Result<Vec<ObjectMeta>, ObjectError> {
+        let objects = self.checked(self.inner.list_all(prefix).await);
+        add(&self.counters.lists, objects.as_ref().map_or(0, Vec::len).div_ceil(MAX_PAGE).max(1) as u64);
+        objects
+    }
+
     async fn reach(&self) -> Result<(), ObjectError> {
         add(&self.counters.heads, 1);
         self.checked(self.inner.reach().await)
@@ -245,14 +252,9 @@ impl Transfers for Counted {
         Ok(Reading { body: ByteStream::new(body), ..reading })
     }
 
-    async fn write(
-        &self,
-        key: &str,
-        source: Source,
-        content_type: Option<String>,
-    ) -> Result<PutResult, ObjectError> {
+    async fn write(&self, key: &str, source: Source, options: PutOptions) -> Result<PutResult, ObjectError> {
         add(&self.counters.puts, 1);
-        self.checked(self.inner.write(key, self.counted(source), content_type).await)
+        self.checked(self.inner.write(key, self.counted(source), options).await)
     }
 
     async fn copy(&self, from: &str, key: &str, if_etag: Option<&str>) -> Result<PutResult, ObjectError> {
@@ -355,7 +357,7 @@ mod tests {
     #[tokio::test]
     async fn content_is_counted_as_it_passes() {
         let store = Counted::new(Arc::new(MemoryStore::new(clock())));
-        store.write("key", Bytes::from_static(b"12345").into(), None).await.unwrap();
+        store.write("key", Bytes::from_static(b"12345").into(), PutOptions::default()).await.unwrap();
         let body = store.read("key", Some(ByteRange::From(1))).await.unwrap().body;
         let counts = store.counters().counts();
         assert_eq!((counts.written, counts.read), (5, 0));

@@ -4,14 +4,16 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use braid_boxed::boxed;
+use braid_types::Deletions;
 use bytes::Bytes;
 use futures::TryStreamExt;
 use parking_lot::Mutex;
 
+use crate::port::{ABSENT_KEY, delete_singly};
 use crate::{
-    Abilities, BucketRetention, ByteRange, ByteStream, Leftover, ObjectError, ObjectMeta, ObjectStore, Page,
-    PartPage, PartPlace, PresignGetOptions, PresignPutOptions, Presigned, PutOptions, PutResult, Reading,
-    Source, Transfers, UploadMeta,
+    Abilities, Behaviour, BucketRetention, ByteRange, ByteStream, Leftover, ObjectError, ObjectMeta,
+    ObjectStore, Page, PartPage, PartPlace, PresignGetOptions, PresignPutOptions, Presigned, PutOptions,
+    PutResult, Reading, Source, Transfers, Transport, UploadMeta,
 };
 
 /// The kinds of request that can be made to fail.
@@ -171,6 +173,11 @@ impl ObjectStore for Faulty {
         self.run(Operation::Delete, key, self.inner.delete(key)).await
     }
 
+    /// Each key meets its own fault.
+    async fn delete_many(&self, keys: &[String]) -> Result<Deletions<ObjectError>, ObjectError> {
+        delete_singly(self, keys).await
+    }
+
     async fn erase(&self, keys: &[String]) -> Result<Vec<Leftover>, ObjectError> {
         self.run_batch(Operation::Delete, keys, self.inner.erase(keys)).await
     }
@@ -196,6 +203,18 @@ impl ObjectStore for Faulty {
         self.run(Operation::List, prefix, self.inner.list(prefix, after, limit)).await
     }
 
+    async fn list_all(&self, prefix: &str) -> Result<Vec<ObjectMeta>, ObjectError> {
+        self.run(Operation::List, prefix, self.inner.list_all(prefix)).await
+    }
+
+    async fn reach(&self) -> Result<(), ObjectError> {
+        self.run(Operation::Head, ABSENT_KEY, self.inner.reach()).await
+    }
+
+    async fn probe(&self, prefix: &str) -> Result<Behaviour, ObjectError> {
+        self.inner.probe(prefix).await
+    }
+
     async fn presign_get(
         &self,
         key: &str,
@@ -217,6 +236,11 @@ impl ObjectStore for Faulty {
 
 #[boxed]
 impl Transfers for Faulty {
+    /// It can flip bits, whatever protects the way from its store.
+    fn transport(&self) -> Transport {
+        Transport::Plain
+    }
+
     fn abilities(&self) -> Abilities {
         self.inner.abilities()
     }
@@ -233,13 +257,8 @@ impl Transfers for Faulty {
         })
     }
 
-    async fn write(
-        &self,
-        key: &str,
-        source: Source,
-        content_type: Option<String>,
-    ) -> Result<PutResult, ObjectError> {
-        self.run(Operation::Put, key, self.inner.write(key, source, content_type)).await
+    async fn write(&self, key: &str, source: Source, options: PutOptions) -> Result<PutResult, ObjectError> {
+        self.run(Operation::Put, key, self.inner.write(key, source, options)).await
     }
 
     async fn copy(&self, from: &str, key: &str, if_etag: Option<&str>) -> Result<PutResult, ObjectError> {

@@ -177,13 +177,8 @@ impl Transfers for Prefixed {
         Ok(Reading { meta: self.bare(reading.meta), body, ..reading })
     }
 
-    async fn write(
-        &self,
-        key: &str,
-        source: Source,
-        content_type: Option<String>,
-    ) -> Result<PutResult, ObjectError> {
-        let written = self.inner.write(&self.full(key)?, source, content_type).await;
+    async fn write(&self, key: &str, source: Source, options: PutOptions) -> Result<PutResult, ObjectError> {
+        let written = self.inner.write(&self.full(key)?, source, options).await;
         written.map_err(|error| error.renamed(key))
     }
 
@@ -265,16 +260,16 @@ impl Transfers for Prefixed {
 
 #[cfg(test)]
 mod tests {
-    use super::{Arc, Bytes, ObjectStore, Prefixed, PutOptions};
+    use super::{Arc, Bytes, ObjectStore, PutOptions};
     use crate::MemoryStore;
-    use crate::testing::{Fixture, clock, conformance, conformance_transfers};
+    use crate::testing::{Fixture, clock, conformance, conformance_transfers, open_as_server};
 
     async fn under_a_prefix() -> Fixture {
-        let memory = Arc::new(MemoryStore::new(clock()));
+        let memory: Arc<dyn ObjectStore> = Arc::new(MemoryStore::new(clock()));
         for key in ["p", "p0", "o/x", "q"] {
             memory.put(key, Bytes::new(), PutOptions::default()).await.unwrap();
         }
-        Fixture { store: Arc::new(Prefixed::new(memory, "p/")), _keep: Box::new(()) }
+        Fixture { store: open_as_server(&memory, "p"), _keep: Box::new(()) }
     }
 
     conformance!(under_a_prefix);

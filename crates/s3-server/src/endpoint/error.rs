@@ -6,7 +6,7 @@ use http::StatusCode;
 use s3s::{S3Error, S3ErrorCode};
 
 /// Converts `error` to the equivalent S3 error.
-pub(super) fn s3_error(error: impl Into<LocalError>) -> S3Error {
+pub(crate) fn s3_error(error: impl Into<LocalError>) -> S3Error {
     let error = error.into();
     let mut said = S3Error::with_message(code(&error), error.to_string());
     if let LocalError::Object(ObjectError::NoSpace { .. }) = error {

@@ -49,7 +49,7 @@ fn is_in_local_bucket(path: &str) -> bool {
 }
 
 /// Allows every CORS preflight request: access depends on the signature, and no cookies are involved.
-fn preflight(asked: &HeaderMap) -> Response<Body> {
+pub(crate) fn preflight(asked: &HeaderMap) -> Response<Body> {
     let mut response = Response::new(Body::empty());
     *response.status_mut() = StatusCode::NO_CONTENT;
     let headers = response.headers_mut();
@@ -63,7 +63,7 @@ fn preflight(asked: &HeaderMap) -> Response<Body> {
 }
 
 /// Allows pages of any origin to read the response.
-fn with_cors(mut response: Response<Body>) -> Response<Body> {
+pub(crate) fn with_cors(mut response: Response<Body>) -> Response<Body> {
     const CORS: [(HeaderName, &str); 2] = [
         (header::ACCESS_CONTROL_ALLOW_ORIGIN, "*"),
         (header::ACCESS_CONTROL_EXPOSE_HEADERS, "ETag, Content-Range, Content-Length, Last-Modified"),

@@ -27,6 +27,8 @@ pub use front::S3Endpoint;
 pub use rules::BucketRules;
 pub use write::NeverReplace;
 
+pub(crate) use error::s3_error;
+pub(crate) use front::{preflight, with_cors};
 use rules::LocalRules;
 
 use crate::protocol::{Encryption, Front};

@@ -48,5 +48,6 @@ pub use reads::{forbid_scripts, overridden};
 pub use refusal::refused;
 
 use pages::max_keys;
+pub(crate) use ranges::range_outside;
 
 pub use braid_objects::local::Condition as WriteCondition;

@@ -51,7 +51,7 @@ pub fn no_such_part(number: u16, last: usize) -> S3Error {
 
 /// Returns the error for a range that has no byte of an object of `size` bytes. The response names that size, by which AWS's CRT
 /// client recognizes an empty object.
-fn range_outside(key: &str, size: u64) -> S3Error {
+pub(crate) fn range_outside(key: &str, size: u64) -> S3Error {
     let mut error = refuse!(InvalidRange, "the requested range is outside object \"{key}\"");
     let range = format!("bytes */{size}").try_into().expect("the text is ASCII");
     let xml = http::HeaderValue::from_static("application/xml");

@@ -10,6 +10,7 @@ use super::{Found, Recorded, Verdict};
 /// The CRC that a store keeps of a whole object, and the running CRC of the bytes that have arrived.
 #[derive(Debug, Clone)]
 pub struct Crc {
+    header: (&'static str, String),
     expected: u64,
     running: Box<crc_fast::Digest>,
 }
@@ -18,14 +19,18 @@ impl Crc {
     /// Takes the first usable value of the headers `x-amz-checksum-crc64nvme`, `-crc32c` and `-crc32`. A composite checksum, which
     /// ends in the number of parts, is not usable.
     pub fn from_headers(crc64nvme: Option<&str>, crc32c: Option<&str>, crc32: Option<&str>) -> Option<Self> {
-        let parse = |value: Option<&str>, algorithm, length: usize| {
+        let parse = |name, value: Option<&str>, algorithm, length: usize| {
             let bytes = STANDARD.decode(value?).ok().filter(|bytes| bytes.len() == length)?;
             let expected = bytes.iter().fold(0_u64, |sum, byte| (sum << 8) | u64::from(*byte));
-            Some(Self { expected, running: Box::new(crc_fast::Digest::new(algorithm)) })
+            Some(Self {
+                header: (name, value?.to_owned()),
+                expected,
+                running: Box::new(crc_fast::Digest::new(algorithm)),
+            })
         };
-        parse(crc64nvme, CrcAlgorithm::Crc64Nvme, 8)
-            .or_else(|| parse(crc32c, CrcAlgorithm::Crc32Iscsi, 4))
-            .or_else(|| parse(crc32, CrcAlgorithm::Crc32IsoHdlc, 4))
+        parse("x-amz-checksum-crc64nvme", crc64nvme, CrcAlgorithm::Crc64Nvme, 8)
+            .or_else(|| parse("x-amz-checksum-crc32c", crc32c, CrcAlgorithm::Crc32Iscsi, 4))
+            .or_else(|| parse("x-amz-checksum-crc32", crc32, CrcAlgorithm::Crc32IsoHdlc, 4))
     }
 
     /// Returns the CRC of the whole object that a response names. `header` looks up its headers, by names in lower case.
@@ -36,6 +41,11 @@ impl Crc {
             header("x-amz-checksum-crc32"),
         )
         .filter(|_| header("x-amz-checksum-type") != Some("COMPOSITE"))
+    }
+
+    /// Returns the name and the value of the header that it came from.
+    pub fn to_header(&self) -> (&'static str, &str) {
+        (self.header.0, &self.header.1)
     }
 
     /// Adds the bytes that `next` has got. It must be a clone from before the first update.

@@ -69,6 +69,7 @@ fn is_object_data(request: &Request<Body>, destination: Destination) -> bool {
         Destination::Api => {
             path.starts_with("/webhdfs/") || (method == Method::POST && path.ends_with("/objects"))
         }
+        Destination::Relay => true,
         Destination::Pages | Destination::Meters => false,
     }
 }

@@ -15,6 +15,8 @@ pub(crate) struct FrontDoor {
     public_url: Option<Arc<str>>,
     /// The base of the local store's presigned URLs, unless that is the public URL.
     store_url: Option<Arc<str>>,
+    /// The base of the URLs for data, if the server does not presign.
+    relay_url: Option<Arc<str>>,
     trusted_proxies: Vec<IpNet>,
 }
 
@@ -24,8 +26,14 @@ impl FrontDoor {
         Self {
             public_url: public_url.map(|url| url.trim_end_matches('/').to_ascii_lowercase().into()),
             store_url: own_url.filter(|_| public_url.is_none()).map(Arc::from),
+            relay_url: None,
             trusted_proxies,
         }
+    }
+
+    /// Sets the base of the URLs that the server gives in place of presigned ones.
+    pub(crate) fn with_relay_url(self, url: Option<&str>) -> Self {
+        Self { relay_url: url.map(Arc::from), ..self }
     }
 
     /// Adds to a request what its [origin](braid_gateway::Origin) depends on.
@@ -34,7 +42,8 @@ impl FrontDoor {
         let is_from_trusted_proxy = address
             .is_some_and(|address| self.trusted_proxies.iter().any(|proxies| proxies.contains(&address)));
         let (public_url, store_url) = (self.public_url.clone(), self.store_url.clone());
-        request.extensions_mut().insert(Entrance { public_url, store_url, is_from_trusted_proxy });
+        let relay_url = self.relay_url.clone();
+        request.extensions_mut().insert(Entrance { public_url, store_url, relay_url, is_from_trusted_proxy });
     }
 
     /// Gives a request to the public URL back the `Host` that its signature covers, if a proxy has moved it to another header.

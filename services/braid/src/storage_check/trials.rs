@@ -91,7 +91,7 @@ pub(super) async fn use_urls(
     let content = send_presigned(from, &get, Bytes::new()).await.map_err(|error| {
         let address = get.url.split('?').next().unwrap_or_default();
         let reason =
-            format!("its URL {address} does not work from this machine, see --s3-public-url or --azure-public-url: {error}");
+            format!("its URL {address} does not work from this machine, see --s3-public-url, --azure-public-url or --no-presign: {error}");
         ObjectError::Io { key: from.to_owned(), reason }
     })?;
     expect(content == BODY, from, "its URL gives other content, see --s3-public-url")?;

@@ -155,7 +155,7 @@ fn storage(app: &App) -> Storage {
         pre_sign_support_ui: presigns,
         import_support: true,
         import_validity_regex: addresses,
-        pre_sign_multipart_upload: abilities.takes_bare_parts,
+        pre_sign_multipart_upload: abilities.signs_urls && abilities.takes_bare_parts,
         blockstore_description: format!("Braid {}", settings.version),
         blockstore_id: "",
     }

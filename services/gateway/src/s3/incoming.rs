@@ -206,7 +206,7 @@ mod tests {
         let headers = headers.iter().map(parse).collect();
         let incoming = Incoming::new(body, length, headers, None);
         let (source, outcome) = incoming.into_source(None).unwrap();
-        match objects.write("key", source, None).await {
+        match objects.write("key", source, braid_objects::PutOptions::default()).await {
             Ok(_) => {
                 let size = outcome.received().unwrap().size;
                 assert_eq!(objects.head("key").await.unwrap().size, size);

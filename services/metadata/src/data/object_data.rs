@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use braid_boxed::boxed;
 use braid_cache::{DataError, StoredData};
-use braid_objects::{ByteStream, ObjectError, PartPlace, PutResult, Source, Stores};
+use braid_objects::{ByteStream, ObjectError, PartPlace, PutOptions, PutResult, Source, Stores};
 use braid_types::erasure::Tombstone;
 use braid_types::integrity::{Recorded, StorageHistory};
 use braid_types::{Error, inline};
@@ -148,7 +148,8 @@ impl ObjectData {
         }
         let failure = SourceFailure::default();
         let source = self.source(None, &failure).await?;
-        to.store.write(&to.key, source, content_type).await.map_err(|error| failure.or(error.into()))
+        let options = PutOptions { content_type, ..PutOptions::default() };
+        to.store.write(&to.key, source, options).await.map_err(|error| failure.or(error.into()))
     }
 
     /// Copies the data, or a range of it, into a part of an upload to `to`, server-side if both locations are
@@ -189,7 +190,7 @@ impl ObjectData {
 
 #[cfg(test)]
 mod tests {
-    use braid_objects::{MemoryStore, PutOptions, SingleStore};
+    use braid_objects::{MemoryStore, SingleStore};
     use braid_types::{AddressType, ChecksumSource, Code, Entry, ManualClock, ObjectPath, Time};
     use futures::StreamExt;
 

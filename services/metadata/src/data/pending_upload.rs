@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
 use braid_boxed::boxed;
-use braid_objects::Source;
+use braid_objects::{PutOptions, Source};
 use braid_types::erasure::DataRef;
 use braid_types::{BranchName, Code, Error, ObjectPath, Random, RepositoryName, inline};
 use braid_wire::{Link, LinkUpload};
@@ -71,7 +71,8 @@ impl PendingUpload {
     pub async fn write(&mut self, source: Source) -> Result<(), DataError> {
         let Some((_, location)) = &self.stored else { return self.write_inline(source).await };
         let (source, size) = counted(source);
-        self.etag = location.store.write(&location.key, source, self.stored_type()).await?.etag;
+        let options = PutOptions { content_type: self.stored_type(), ..PutOptions::default() };
+        self.etag = location.store.write(&location.key, source, options).await?.etag;
         self.size = size.load(Ordering::Relaxed);
         Ok(())
     }

@@ -113,7 +113,7 @@ async fn copies_and_completions_are_tried_again() {
     for lost in [Lost::Reply, Lost::End, Lost::Request] {
         let server = serve_behind(clock(), losing_work(1, lost)).await;
         let store = server.over_s3(clock());
-        let put = store.write("large", large(), None).await.unwrap();
+        let put = store.write("large", large(), PutOptions::default()).await.unwrap();
         assert_eq!(put.etag, store.head("large").await.unwrap().etag, "{lost:?}");
 
         let server = serve_behind(clock(), losing_work(1, lost)).await;
