@@ -84,3 +84,26 @@ def test_an_import_of_nothing_must_be_allowed(main):
     main.commit("Add a file")
     assert main.import_objects(f"s3://{BUCKET}/none/", "raw/", allow_empty=True).objects == 0
     assert contents(main) == {}
+
+
+def test_many_folders_become_one_commit(lake, repository, main, put, tmp_path):
+    days = {f"s3://{BUCKET}/days/{day}/": f"day={day}" for day in range(70)}
+    for day in range(70):
+        put(f"days/{day}/part", b"1")
+    main.write("events/kept", "1")
+    main.commit("Add a file")
+    side = repository.create_branch("side")
+    expected = {f"events/{below}/part" for below in days.values()} | {"events/kept"}
+    with pytest.raises(braid.InvalidArgumentError, match="give it a commit message"):
+        main.import_objects(days, "events")
+    with pytest.raises(braid.InvalidArgumentError, match="at least one prefix"):
+        main.import_objects({}, "events", message="Import")
+    with pytest.raises(braid.InvalidArgumentError, match="one prefix"):
+        main.import_objects(days, "events", inventory=f"s3://{BUCKET}/manifest.json")
+    assert main.import_objects(days, "events", message="Import").commit_id == main.head().id
+    assert set(contents(main)) == expected
+
+    listed = tmp_path / "days.jsonl"
+    listed.write_text("".join(json.dumps({"uri": uri, "directory": below}) + "\n" for uri, below in days.items()))
+    lake.run("import", "--list", str(listed), f"braid://{repository.name}/side/events", "-m", "Import")
+    assert set(contents(side)) == expected

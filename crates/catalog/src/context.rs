@@ -155,7 +155,7 @@ pub struct Settings {
     pub pack_prefix_paths: u64,
     /// The sizes of packs.
     pub pack_sizes: Sizes,
-    /// Number of commits that a merge base search reads before it looks for packs.
+    /// Number of commits that a merge base search, or a log with an end, reads before it looks for packs.
     pub short_walk: u32,
     /// Memory for the files of one virtual merge base, in bytes. Further files go to the storage.
     pub virtual_base_bytes: u64,

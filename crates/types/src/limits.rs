@@ -69,8 +69,8 @@ pub const UPLOAD_PARTS: usize = 10_000;
 pub const UPLOAD_ID_BYTES: usize = 1024;
 /// Maximum number of sources of one import.
 pub const IMPORT_SOURCES: usize = 1000;
-/// Maximum number of an import's sources that are prefixes; they are listed concurrently.
-pub const IMPORT_PREFIXES: usize = 64;
+/// Maximum number of directories that an import without a commit replaces. Each becomes a layer.
+pub const UNCOMMITTED_IMPORT_DIRECTORIES: usize = LAYERS;
 /// Longest title of a pull request, in bytes.
 pub const PULL_TITLE_BYTES: usize = 1024;
 /// Longest description of a pull request, in bytes.

@@ -73,3 +73,15 @@ def test_a_folder_without_objects_changes_nothing_unless_that_is_allowed(client,
 
 def test_importing_is_announced(client):
     assert client.storage_config.import_support
+
+
+def test_an_import_of_a_hundred_folders_or_of_none_is_one_commit(main, theirs):
+    folder, _ = theirs
+    job = main.import_data("days")
+    for day in range(100):
+        job.prefix(folder, f"day={day}/")
+    assert job.run().ingested_objects == 300
+    before = main.get_commit().id
+    status = main.import_data("nothing").run()
+    assert (status.ingested_objects, status.commit.message, status.commit.parents) == (0, "nothing", [before])
+    assert len(list(main.objects())) == 300

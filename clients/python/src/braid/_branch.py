@@ -361,7 +361,7 @@ class Branch(Ref):
 
     def import_objects(
         self,
-        uri: str,
+        uri: str | Mapping[str, PathLike],
         directory: PathLike,
         *,
         inventory: str | None = None,
@@ -374,18 +374,32 @@ class Branch(Ref):
         `inventory` is the `manifest.json` of an S3 Inventory to read instead of listing. With `message`, the import is
         committed. It fails if there is no such object, unless `allow_empty` is set, or if it would discard
         an uncommitted upload. The name of a directory needs its slash if it also matches other objects.
+
+        `uri` can also map up to 1,000 prefixes to directories below `directory`. Then only those are replaced, at once.
         """
         self._refuse_in_transaction("an import")
-        uri, inventory = as_str(uri, "uri"), optional(as_str, inventory, "inventory")
+        prefixes = as_metadata(uri, "uri") if isinstance(uri, Mapping) else {as_str(uri, "uri"): ""}
+        inventory = optional(as_str, inventory, "inventory")
+        if not prefixes:
+            raise InvalidArgumentError("uri is empty: give at least one prefix")
+        if inventory is not None and len(prefixes) > 1:
+            raise InvalidArgumentError("an inventory is for one prefix: give one, or leave the inventory out")
         message, metadata = optional(as_str, message, "message"), as_metadata(metadata, "metadata")
         if metadata and message is None:
             raise InvalidArgumentError("metadata belongs to a commit: give the import a message")
         destination = _listing.directory("" if directory is None else as_new_path(directory, "directory"))
-        source = import_pb2.ImportSource(kind=import_pb2.IMPORT_SOURCE_KIND_PREFIX, uri=uri, destination=destination)
+        sources = [
+            import_pb2.ImportSource(
+                kind=import_pb2.IMPORT_SOURCE_KIND_PREFIX,
+                uri=prefix,
+                destination=destination + _listing.directory(as_new_path(below, f"uri[{prefix!r}]")),
+            )
+            for prefix, below in prefixes.items()
+        ]
         request = (
-            import_pb2.StartImportRequest(sources=[source])
+            import_pb2.StartImportRequest(sources=sources)
             if inventory is None
-            else import_pb2.StartInventoryImportRequest(source=source, manifest=inventory)
+            else import_pb2.StartInventoryImportRequest(source=sources[0], manifest=inventory)
         )
         request.repository = self._place.repository
         request.branch = self.name

@@ -4,7 +4,8 @@
 //! content has the same name. But every entry that it writes has an address in its sources, so a file with any other entry is not its
 //! own. That holds whatever the import does next, and the two need no locks. An import that begins during a sweep waits for it.
 
-use std::collections::HashSet;
+use std::collections::{BTreeSet, HashSet};
+use std::ops::Bound;
 use std::sync::Arc;
 
 use braid_boxed::boxed;
@@ -23,7 +24,8 @@ const READS_AT_ONCE: usize = 8;
 /// The addresses that some running imports may take.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct ImportedAddresses {
-    prefixes: HashSet<String>,
+    /// None begins with another, so only the last one before an address can contain it.
+    prefixes: BTreeSet<String>,
     objects: HashSet<String>,
 }
 
@@ -31,9 +33,15 @@ impl ImportedAddresses {
     pub(crate) fn add(&mut self, sources: &[ImportSource]) {
         for source in sources {
             match source {
-                ImportSource::Prefix { uri, .. } => self.prefixes.insert(uri.clone()),
-                ImportSource::Object { uri, .. } => self.objects.insert(uri.clone()),
-            };
+                ImportSource::Prefix { uri, .. } if self.is_under_prefix(uri) => {}
+                ImportSource::Prefix { uri, .. } => {
+                    self.prefixes.retain(|inner| !inner.starts_with(uri));
+                    self.prefixes.insert(uri.clone());
+                }
+                ImportSource::Object { uri, .. } => {
+                    self.objects.insert(uri.clone());
+                }
+            }
         }
     }
 
@@ -42,7 +50,12 @@ impl ImportedAddresses {
     }
 
     pub(crate) fn contains(&self, address: &str) -> bool {
-        self.prefixes.iter().any(|prefix| address.starts_with(prefix)) || self.objects.contains(address)
+        self.is_under_prefix(address) || self.objects.contains(address)
+    }
+
+    fn is_under_prefix(&self, address: &str) -> bool {
+        let mut before = self.prefixes.range::<str, _>((Bound::Unbounded, Bound::Included(address)));
+        before.next_back().is_some_and(|prefix| address.starts_with(prefix))
     }
 }
 
@@ -107,6 +120,27 @@ impl Context {
             // An import may be about to write it.
             Err(TreeError::Missing { .. } | TreeError::Corrupt { .. }) => Ok(false),
             judged => Ok(judged?),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use braid_types::PathPrefix;
+    use proptest::prelude::*;
+
+    use super::{ImportSource, ImportedAddresses};
+
+    proptest! {
+        #[test]
+        fn an_address_is_imported_if_it_begins_with_any_prefix(
+            uris in prop::collection::vec("[ab]{1,3}", 0..6), address in "[ab]{1,4}",
+        ) {
+            let mut addresses = ImportedAddresses::default();
+            for uri in &uris {
+                addresses.add(&[ImportSource::Prefix { uri: uri.clone(), destination: PathPrefix::default() }]);
+            }
+            prop_assert_eq!(addresses.contains(&address), uris.iter().any(|uri| address.starts_with(uri)));
         }
     }
 }

@@ -3,6 +3,7 @@
 mod again;
 mod intervals;
 mod inventory;
+mod many;
 mod replaced;
 mod unordered;
 mod uploads;
@@ -249,7 +250,6 @@ async fn what_cannot_be_imported_is_refused_or_fails_and_changes_nothing() {
     };
     refused(vec![], Code::LimitExceeded).await;
     refused(vec![object("s3://bucket/in/00/000", "a"); 1001], Code::LimitExceeded).await;
-    refused(vec![directory("s3://bucket/in/", "a/"); 65], Code::LimitExceeded).await;
     refused(vec![directory("s3://bucket/in/", "a")], Code::InvalidPath).await;
     refused(vec![directory("s3://other/in/", "a/")], Code::InvalidArgument).await;
     let on =

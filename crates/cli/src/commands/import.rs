@@ -1,17 +1,20 @@
 //! `import`: adding objects that are already in a bucket to a branch.
 
+use std::path::Path;
 use std::time::Duration;
 
 use braid_client::{
     Client, Import as Found, ImportCommit, ImportSource, ImportSourceKind, ImportStatus, StartImport,
     StartInventoryImport,
 };
-use braid_types::{Code, Error, ImportId, RepositoryName};
+use braid_types::{Code, Error, ImportId, PathPrefix, RepositoryName};
 use clap::Args;
+use serde::Deserialize;
 
 use crate::address::{BranchTreeAddress, directory};
 use crate::arguments::{Pair, map, pair};
 use crate::commands::mv::object_destination;
+use crate::commands::source::{parse_objects, read_source};
 use crate::console::Console;
 use crate::exit::Exit;
 use crate::failure::Failure;
@@ -31,12 +34,16 @@ const LAST_PAUSE: Duration = Duration::from_millis(300);
   braid import s3://bucket/raw/a.csv braid://lake/main/raw/ --object
   braid import s3://bucket/raw/ braid://lake/main/raw/ --detach
   braid import s3://bucket/ braid://lake/main/ --inventory s3://…/manifest.json
+  braid import --list days.jsonl braid://lake/main/events/ -m 'Import 2026'
   braid import --follow 5f0c… braid://lake/main/
 
 No data is copied: the new paths refer to the objects in the bucket. All objects whose addresses begin with the URI are imported into
 the destination directory, under what follows the URI's last slash, and replace what was there, all in one step. The name of a directory
 without its slash is refused if it also matches others, as raw matches raw-private/. If no address begins with the URI, the import fails and
 changes nothing, unless --allow-empty is given.
+
+With --list, one import takes up to 1,000 prefixes. The file has a JSON object on each line, such as
+{\"uri\": \"s3://bucket/2026/001/\", \"directory\": \"day=001/\"}. Each replaces only its own directory, which is below the destination.
 
 With -m the import is committed, and the branch must have no uncommitted changes. Without -m it stays uncommitted, and the destination must
 have no uncommitted uploads.
@@ -47,7 +54,7 @@ commit is made.
 The server does the work. An interrupt cancels it, except with --follow. With --detach the command prints the import's id and returns;
 --follow waits for it. Do not change or delete the imported objects in the bucket.")]
 pub struct Import {
-    /// s3://bucket/prefix; with --follow, the id of an import
+    /// s3://bucket/prefix; with --list, a file or - for standard input; with --follow, the id of an import
     source: String,
 
     /// braid://repository/branch/directory/
@@ -56,6 +63,10 @@ pub struct Import {
     /// Import a single object; the destination is its path, or a directory with a slash at the end
     #[arg(long, conflicts_with = "follow")]
     object: bool,
+
+    /// Import all prefixes that a file names
+    #[arg(long, conflicts_with_all = ["follow", "object", "inventory"])]
+    list: bool,
 
     /// Read this manifest.json of an S3 Inventory (CSV or Parquet) instead of listing the bucket
     #[arg(long, value_name = "URI", conflicts_with_all = ["follow", "object"])]
@@ -82,13 +93,24 @@ pub struct Import {
     follow: bool,
 }
 
+/// A line of the file of `--list`.
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+struct ListedPrefix {
+    uri: String,
+    directory: String,
+}
+
 impl Import {
-    pub(crate) async fn run(self, session: Session<'_>) -> Result<Exit, Failure> {
+    pub(crate) async fn run(self, mut session: Session<'_>) -> Result<Exit, Failure> {
         let repository = self.destination.repository.clone();
         let Self { follow, detach, .. } = self;
         let found = match follow {
             true => session.client.get_import(&repository, self.source.parse()?).await?,
-            false => self.start(&session.client).await?,
+            false => {
+                let sources = self.read_sources(&mut session).await?;
+                self.start(&session.client, sources).await?
+            }
         };
         if detach {
             return report(found, session.console).await;
@@ -103,27 +125,41 @@ impl Import {
         report(ended, session.console).await
     }
 
-    async fn start(self, client: &Client) -> Result<Found, Failure> {
-        let (kind, destination) = match self.object {
-            true => {
-                let path = object_destination(&self.source, self.destination.path.as_str());
-                (ImportSourceKind::Object, path)
-            }
-            false => (ImportSourceKind::Prefix, directory(&self.destination.path)?.to_string()),
+    /// Returns at least one source.
+    async fn read_sources(&self, session: &mut Session<'_>) -> Result<Vec<ImportSource>, Failure> {
+        let (uri, path) = (self.source.clone(), &self.destination.path);
+        if self.object {
+            let destination = object_destination(&uri, path.as_str());
+            return Ok(vec![ImportSource { kind: ImportSourceKind::Object, uri, destination }]);
+        }
+        let (kind, destination) = (ImportSourceKind::Prefix, directory(path)?.to_string());
+        if !self.list {
+            return Ok(vec![ImportSource { kind, uri, destination }]);
+        }
+        let read = |listed: ListedPrefix| {
+            let below = PathPrefix::new(listed.directory).and_then(|below| directory(&below));
+            let destination = format!("{destination}{}", below.map_err(|error| error.to_string())?);
+            Ok(ImportSource { kind, uri: listed.uri, destination })
         };
+        let sources = parse_objects(&read_source(Path::new(&uri), session).await?, read)?;
+        if sources.is_empty() {
+            return Err(Failure::Usage(format!("the list '{uri}' has no prefix to import")));
+        }
+        Ok(sources)
+    }
+
+    async fn start(self, client: &Client, mut sources: Vec<ImportSource>) -> Result<Found, Failure> {
         let metadata = map(self.metadata);
         let commit = self.message.map(|message| ImportCommit { message, metadata });
-        let source = ImportSource { kind, uri: self.source, destination };
         let repository = self.destination.repository;
         let branch = self.destination.reference;
         if let Some(manifest) = self.inventory {
-            let mut start = StartInventoryImport::new(repository, branch, manifest, source);
+            let mut start = StartInventoryImport::new(repository, branch, manifest, sources.remove(0));
             start.commit = commit;
             start.allow_empty = self.allow_empty;
             return Ok(client.start_inventory_import(start).await?);
         }
-        let start =
-            StartImport { repository, branch, sources: vec![source], commit, allow_empty: self.allow_empty };
+        let start = StartImport { repository, branch, sources, commit, allow_empty: self.allow_empty };
         Ok(client.start_import(start).await?)
     }
 }

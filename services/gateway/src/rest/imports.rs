@@ -70,6 +70,8 @@ struct Commit {
     /// this, a commit is also made if nothing changes; without it, the status then has the head of the branch.
     #[serde(default)]
     allow_empty: bool,
+    /// It is refused, because the commit has the time at which the import ends.
+    date: Option<i64>,
 }
 
 #[derive(Serialize, ToSchema)]
@@ -91,9 +93,16 @@ async fn start(
     JsonBody(asked): JsonBody<ImportCreation>,
 ) -> Result<(StatusCode, Json<Started>), ApiError> {
     let (repository, branch) = branch_on(segments)?;
+    // lakeFS then makes an empty commit, and there is no destination that could be emptied.
+    let has_no_paths = asked.paths.is_empty();
     let sources = asked.paths.into_iter().map(|place| place.source(&app.settings)).collect();
     let commit = asked.commit.unwrap_or_default();
-    let allow_empty = commit.allow_empty;
+    if commit.date.is_some() {
+        return Err(ApiError::bad_request(
+            "the commit of an import has the time at which the import ends: leave out the field 'date'",
+        ));
+    }
+    let allow_empty = commit.allow_empty || has_no_paths;
     let message = if commit.message.is_empty() { MESSAGE.to_owned() } else { commit.message };
     let commit = Some(ImportCommit { message, metadata: commit.metadata.unwrap_or_default() });
     let import = StartImport { repository, branch, sources, commit, allow_empty };

@@ -69,7 +69,11 @@ fn the_page_of_limits_has_the_limits_of_the_code() {
         ("PAGE_ITEMS", "page of a list", count(limits::PAGE_ITEMS)),
         ("UPLOAD_PARTS", "parts of an upload", count(limits::UPLOAD_PARTS)),
         ("IMPORT_SOURCES", "sources of an import", count(limits::IMPORT_SOURCES)),
-        ("IMPORT_PREFIXES", "sources of an import", count(limits::IMPORT_PREFIXES)),
+        (
+            "UNCOMMITTED_IMPORT_DIRECTORIES",
+            "directories that an import without a commit",
+            count(limits::UNCOMMITTED_IMPORT_DIRECTORIES),
+        ),
         ("ATTRIBUTE_NAME_BYTES", "attributes", size(limits::ATTRIBUTE_NAME_BYTES)),
         ("QUERY_BYTES", "query", size(limits::QUERY_BYTES)),
         ("QUERY_DEPTH", "query", count(limits::QUERY_DEPTH)),

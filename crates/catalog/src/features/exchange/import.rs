@@ -35,6 +35,7 @@ mod memory;
 mod order;
 mod pass;
 mod path_interval;
+mod prefixes;
 pub(crate) mod progress;
 mod publish;
 pub(crate) mod record;
@@ -49,6 +50,7 @@ use braid_boxed::boxed;
 use braid_kv::{Mode, ScanOptions};
 use braid_types::{BranchName, Code, Error, IdentityHasher, ImportId, RepositoryName, Result, limits};
 
+use self::gather::Places;
 use self::record::{ImportRecord, ImportState};
 pub use self::store::{ImportStore, Importable, InventoryFile, InventoryManifest, InventoryStore};
 use crate::catalog::Catalog;
@@ -70,7 +72,7 @@ use crate::transaction::page::{Page, PageRequest, PageStart};
 pub struct ImportRequest {
     /// The branch.
     pub branch: BranchName,
-    /// Sources and their destinations; at least one, at most [`limits::IMPORT_SOURCES`].
+    /// Sources and their destinations; at most [`limits::IMPORT_SOURCES`]. Without any, it can only make an empty commit.
     pub sources: Vec<ImportSource>,
     /// Text of the commit to create, which requires a branch without uncommitted changes. With `None`, the
     /// import stays uncommitted, and must discard no uncommitted upload.
@@ -210,22 +212,27 @@ impl Context {
 impl ImportRequest {
     fn check(&self) -> Result<()> {
         let (count, most) = (self.sources.len(), limits::IMPORT_SOURCES);
-        if count == 0 || count > most {
-            return Err(too_many(format!("an import must have 1 to {most} sources, not {count}")));
+        if count > most {
+            return Err(too_many(format!("an import can have at most {most} sources, not {count}")));
         }
-        let mut prefixes = 0;
+        // Without a commit, it would also need no permission.
+        if count == 0 && !(self.allow_empty && self.commit.is_some()) {
+            return Err(too_many(
+                "an import needs a source, unless it commits and has 'allow_empty'".to_owned(),
+            ));
+        }
         for source in &self.sources {
-            if let ImportSource::Prefix { destination, .. } = source {
-                prefixes += 1;
-                if !destination.is_empty() {
-                    check_directory(destination)?;
-                }
+            if let ImportSource::Prefix { destination, .. } = source
+                && !destination.is_empty()
+            {
+                check_directory(destination)?;
             }
         }
-        if prefixes > limits::IMPORT_PREFIXES {
-            let most = limits::IMPORT_PREFIXES;
+        let (count, most) =
+            (Places::of(&self.sources).replaced.len(), limits::UNCOMMITTED_IMPORT_DIRECTORIES);
+        if self.commit.is_none() && count > most {
             return Err(too_many(format!(
-                "an import can have at most {most} prefix sources, not {prefixes}"
+                "an import without a commit can replace at most {most} directories, not {count}: give it a commit message"
             )));
         }
         self.commit.as_ref().map_or(Ok(()), CommitText::check)

@@ -1,7 +1,9 @@
 //! The objects of an import's sources, as one stream of records ordered by destination path.
+//!
+//! A prefix is listed only when the merge comes near its destination, so the number of open listings does not grow with that of the sources.
 
 use std::cmp::Reverse;
-use std::collections::BinaryHeap;
+use std::collections::{BTreeSet, BinaryHeap};
 use std::pin::Pin;
 use std::sync::Arc;
 
@@ -10,18 +12,22 @@ use braid_types::{
     AddressType, ChecksumSource, Code, Entry, Error, ObjectPath, PathPrefix, Result, content_type,
 };
 use bytes::Bytes;
-use futures::future::BoxFuture;
+use futures::future::{BoxFuture, try_join_all};
 use futures::{Stream, StreamExt, TryStreamExt, stream};
 
 use super::intervals::Page;
-use super::listing::pages;
+use super::listing::Lister;
 use super::path_interval::{Mapping, PathInterval};
+use super::prefixes::{MOST_OVERLAP, Prefix, Prefixes};
 use super::record::ImportRecord;
 use super::{ImportStore, Importable};
 use crate::model::import_source::ImportSource;
 
 /// Number of pages buffered for one source, however many there are.
 const LEAST_PAGES: usize = 16;
+
+/// Number of objects that the pages of all listings have together, if more than [`MOST_OVERLAP`] are merged at once.
+const CROWDED_OBJECTS: usize = MOST_OVERLAP * 1000;
 
 /// Number of concurrent object lookups and listing starts.
 const LOOKS: usize = 16;
@@ -100,44 +106,68 @@ pub(super) async fn gather(
     ahead: usize,
 ) -> Result<Records> {
     let sources = &import.sources;
-    let prefixes = sources.iter().filter(|source| source.directory().is_some()).count();
-    let buffer = (ahead / prefixes.max(1)).max(LEAST_PAGES).min(ahead);
-    let mut streams: Vec<(usize, Records)> = Vec::new();
-    for (number, source) in sources.iter().enumerate() {
-        if let Some(mapping) = source.mapping()
-            && let Some(addresses) = mapping.addresses(interval)
-        {
-            let listed = pages(Arc::clone(store), mapping.uri.clone(), addresses, buffer);
-            let mut encoder = RecordEncoder::default();
-            let records = listed.map_ok(move |page| stream::iter(records_of(page, &mapping, &mut encoder)));
-            streams.push((number, Box::pin(records.try_flatten())));
+    let prefixes = Prefixes::of(sources, interval);
+    let looks = LOOKS.min(ahead);
+    let lister = choose_lister(store, &prefixes, looks, ahead);
+    let singles = single(store, sources, interval).await?.into_iter();
+    let mut heads: Vec<_> =
+        singles.map(|(number, record)| Head { record, number, rest: Box::pin(stream::empty()) }).collect();
+    let Prefixes(mut first) = prefixes;
+    let later = first.split_off(looks.min(first.len()));
+    let begun: Vec<_> = first.into_iter().map(|prefix| begin(lister.clone(), prefix)).collect();
+    heads.extend(try_join_all(begun).await?.into_iter().flatten());
+    if interval.is_whole() && !import.allow_empty {
+        let mut filled = find_filled(&**store, &later).await?;
+        filled.extend(heads.iter().map(|head| head.number));
+        if filled.len() < sources.len() {
+            return Err(without_objects(sources, &filled));
         }
     }
-    for (number, record) in single(store, sources, interval).await? {
-        streams.push((number, Box::pin(stream::iter([Ok(record)]))));
-    }
-    let heads = begun(streams).await?;
-    if heads.len() < sources.len() && interval.is_whole() && !import.allow_empty {
-        return Err(without_objects(sources, &heads));
-    }
-    Ok(Box::pin(merged(heads)))
+    Ok(Box::pin(merged(heads, later, lister, looks)))
 }
 
-/// Reads the first record of each non-empty stream.
-async fn begun(streams: Vec<(usize, Records)>) -> Result<Vec<Head>> {
-    let firsts = streams.into_iter().map(|(number, mut rest)| async move {
-        let first = rest.next().await.transpose()?;
-        Ok::<_, Error>(first.map(|record| Head { record, number, rest }))
-    });
-    let firsts = stream::iter(firsts.collect::<Vec<_>>()).buffered(LOOKS);
-    let heads: Vec<Option<Head>> = firsts.try_collect().await?;
-    Ok(heads.into_iter().flatten().collect())
+/// Shares the pages that may be buffered among the listings that are open at once, of which `looks` are not needed yet.
+fn choose_lister(store: &Arc<dyn ImportStore>, prefixes: &Prefixes, looks: usize, ahead: usize) -> Lister {
+    let overlap = prefixes.overlap();
+    if overlap > MOST_OVERLAP {
+        return Lister::new(Arc::clone(store), 1, CROWDED_OBJECTS / overlap);
+    }
+    let open = prefixes.0.len().clamp(1, overlap + looks);
+    Lister::new(Arc::clone(store), (ahead / open).max(LEAST_PAGES).min(ahead), usize::MAX)
 }
 
-/// Returns the error that names the empty prefixes.
-fn without_objects(sources: &[ImportSource], heads: &[Head]) -> Error {
-    let has_objects = |number: usize| heads.iter().any(|head| head.number == number);
-    let mut without = sources.iter().enumerate().filter(|(number, _)| !has_objects(*number));
+/// Opens the listing of a prefix, and reads its first record.
+async fn begin(lister: Lister, prefix: Prefix) -> Result<Option<Head>> {
+    let Prefix { number, mapping, addresses } = prefix;
+    let (listed, mut encoder) = (lister.pages(mapping.uri.clone(), addresses), RecordEncoder::default());
+    let pages = listed.map_ok(move |page| stream::iter(records_of(page, &mapping, &mut encoder)));
+    let mut rest: Records = Box::pin(pages.try_flatten());
+    Ok(rest.try_next().await?.map(|record| Head { record, number, rest }))
+}
+
+/// Returns the numbers of the prefixes that have an object. It keeps none of their pages.
+async fn find_filled(store: &dyn ImportStore, prefixes: &[Prefix]) -> Result<BTreeSet<usize>> {
+    let looks: Vec<_> = prefixes.iter().map(|prefix| has_objects(store, &prefix.mapping)).collect();
+    let answers: Vec<bool> = stream::iter(looks).buffered(LOOKS).try_collect().await?;
+    Ok(prefixes
+        .iter()
+        .zip(answers)
+        .filter_map(|(prefix, is_filled)| is_filled.then_some(prefix.number))
+        .collect())
+}
+
+async fn has_objects(store: &dyn ImportStore, mapping: &Mapping) -> Result<bool> {
+    match &store.list(&mapping.uri, None).await?[..] {
+        [only] if mapping.is_marker(&only.address) => {
+            Ok(!store.list(&mapping.uri, Some(&only.address)).await?.is_empty())
+        }
+        page => Ok(!page.is_empty()),
+    }
+}
+
+/// Returns the error that names the sources which are not `filled`.
+fn without_objects(sources: &[ImportSource], filled: &BTreeSet<usize>) -> Error {
+    let mut without = sources.iter().enumerate().filter(|(number, _)| !filled.contains(number));
     let uris: Vec<&str> = without.by_ref().take(NAMED).map(|(_, source)| source.uri()).collect();
     let more = match without.count() {
         0 => String::new(),
@@ -249,12 +279,29 @@ impl Ord for Head {
     }
 }
 
-/// Merges ordered streams. For equal paths, the source with the highest index wins.
-fn merged(heads: Vec<Head>) -> impl Stream<Item = Result<Record>> + Send {
+/// Merges ordered streams with the listings of the `later` prefixes, of which `looks` are opened ahead. For equal paths, the source
+/// with the highest index wins.
+fn merged(
+    heads: Vec<Head>,
+    later: Vec<Prefix>,
+    lister: Lister,
+    looks: usize,
+) -> impl Stream<Item = Result<Record>> + Send {
+    let starts: Vec<_> = later.iter().map(|prefix| Bytes::from(prefix.mapping.path_prefix.clone())).collect();
+    let mut starts = starts.into_iter().peekable();
+    let mut later =
+        stream::iter(later).map(move |prefix| begin(lister.clone(), prefix)).buffered(looks).boxed();
+    let mut heads: BinaryHeap<_> = heads.into_iter().map(Reverse).collect();
+    let mut last: Option<Bytes> = None;
     async_stream::try_stream! {
-        let mut heads: BinaryHeap<_> = heads.into_iter().map(Reverse).collect();
-        let mut last: Option<Bytes> = None;
-        while let Some(Reverse(Head { record, number, mut rest })) = heads.pop() {
+        loop {
+            let least = heads.peek().map(|Reverse(head)| &head.record.key);
+            if starts.next_if(|start| least.is_none_or(|least| start <= least)).is_some() {
+                let opened = later.try_next().await?;
+                heads.extend(opened.flatten().map(Reverse));
+                continue;
+            }
+            let Some(Reverse(Head { record, number, mut rest })) = heads.pop() else { break };
             if let Some(next) = rest.next().await {
                 heads.push(Reverse(Head { record: next?, number, rest }));
             }

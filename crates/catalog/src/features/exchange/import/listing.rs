@@ -1,72 +1,87 @@
-//! Parallel listing of one prefix, ahead of its reader.
+//! Parallel listing of prefixes, ahead of their reader.
 
 use std::sync::Arc;
 
 use braid_types::{Code, Error, Result};
 use futures::Stream;
-use tokio::sync::mpsc;
+use tokio::sync::{Semaphore, mpsc};
 use tokio::task::{JoinError, JoinSet};
 
 use super::ImportStore;
-use super::intervals::{Intervals, Page};
+use super::intervals::{Intervals, ListRequest, Page};
 use super::order::check_start;
 use super::path_interval::AddressInterval;
 
-/// Maximum number of concurrent requests.
+/// Maximum number of concurrent requests for one prefix, and for all of a [`Lister`].
 const REQUESTS: usize = 8;
+const ALL_REQUESTS: usize = 64;
 
-/// Lists an interval of the addresses that begin with `uri`, in order. About `buffer` pages are listed ahead of the reader.
-pub(super) fn pages(
+/// Opens the listings that one reader merges.
+#[derive(Clone)]
+pub(super) struct Lister {
     store: Arc<dyn ImportStore>,
-    uri: String,
-    within: AddressInterval,
+    /// About so many pages of each listing are read ahead.
     buffer: usize,
-) -> impl Stream<Item = Result<Page>> + Send {
-    async_stream::try_stream! {
-        let (sender, mut receiver) = mpsc::channel(1);
-        // Dropping the stream aborts the task.
-        let mut task = JoinSet::new();
-        task.spawn(list(store, uri.clone(), within, buffer, sender));
-        while let Some(page) = receiver.recv().await {
-            yield page;
-        }
-        task.join_next().await.map_or(Ok(()), |ended| joined(ended, &uri))?;
-    }
+    /// Number of objects that are kept of a page. The rest is listed again.
+    page_size: usize,
+    requests: Arc<Semaphore>,
 }
 
-async fn list(
-    store: Arc<dyn ImportStore>,
-    uri: String,
-    within: AddressInterval,
-    buffer: usize,
-    reader: mpsc::Sender<Page>,
-) -> Result<()> {
-    if let Some(after) = &within.after {
-        check_start(&*store, &uri, after).await?;
+impl Lister {
+    pub(super) fn new(store: Arc<dyn ImportStore>, buffer: usize, page_size: usize) -> Self {
+        Self { store, buffer, page_size, requests: Arc::new(Semaphore::new(ALL_REQUESTS)) }
     }
-    let mut intervals = Intervals::new(uri.clone(), within, buffer);
-    let mut requests = JoinSet::new();
-    loop {
-        while requests.len() < REQUESTS
-            && let Some(request) = intervals.next_request()
-        {
-            let store = Arc::clone(&store);
-            requests.spawn(async move {
-                let page = store.list(&request.prefix, request.after.as_deref()).await?;
-                Ok((request, page))
-            });
-        }
-        tokio::select! {
-            biased;
-            Ok(room) = reader.reserve(), if intervals.has_page() => {
-                room.send(intervals.take_page().expect("it has a page"));
+
+    /// Lists an interval of the addresses that begin with `uri`, in order. Nothing happens until the stream is polled.
+    pub(super) fn pages(
+        self,
+        uri: String,
+        within: AddressInterval,
+    ) -> impl Stream<Item = Result<Page>> + Send {
+        async_stream::try_stream! {
+            let (sender, mut receiver) = mpsc::channel(1);
+            // Dropping the stream aborts the task.
+            let mut task = JoinSet::new();
+            task.spawn(self.list(uri.clone(), within, sender));
+            while let Some(page) = receiver.recv().await {
+                yield page;
             }
-            Some(ended) = requests.join_next() => {
-                let (request, page) = joined(ended, &uri)?;
-                intervals.receive(&request, page);
-            }
-            else => return Ok(()),
+            task.join_next().await.map_or(Ok(()), |ended| joined(ended, &uri))?;
         }
+    }
+
+    async fn list(self, uri: String, within: AddressInterval, reader: mpsc::Sender<Page>) -> Result<()> {
+        if let Some(after) = &within.after {
+            check_start(&*self.store, &uri, after).await?;
+        }
+        let mut intervals = Intervals::new(uri.clone(), within, self.buffer);
+        let mut requests = JoinSet::new();
+        loop {
+            while requests.len() < REQUESTS
+                && let Some(request) = intervals.next_request()
+            {
+                requests.spawn(self.clone().send(request));
+            }
+            tokio::select! {
+                biased;
+                Ok(room) = reader.reserve(), if intervals.has_page() => {
+                    room.send(intervals.take_page().expect("it has a page"));
+                }
+                Some(ended) = requests.join_next() => {
+                    let (request, page) = joined(ended, &uri)?;
+                    intervals.receive(&request, page);
+                }
+                else => return Ok(()),
+            }
+        }
+    }
+
+    async fn send(self, request: ListRequest) -> Result<(ListRequest, Page)> {
+        let _slot = self.requests.acquire().await.expect("the semaphore is never closed");
+        let mut page = self.store.list(&request.prefix, request.after.as_deref()).await?;
+        page.truncate(self.page_size);
+        page.shrink_to_fit();
+        Ok((request, page))
     }
 }
 
@@ -104,7 +119,8 @@ mod tests {
 
     #[tokio::test]
     async fn a_panic_is_not_the_end_of_the_listing() {
-        let error = pages(Arc::new(Panicking), "s3://b/".to_owned(), AddressInterval::default(), 8)
+        let error = Lister::new(Arc::new(Panicking), 8, usize::MAX)
+            .pages("s3://b/".to_owned(), AddressInterval::default())
             .try_concat()
             .await
             .unwrap_err();

@@ -14,6 +14,7 @@ use super::builder::{Builder, BuiltInterval, Input};
 use super::cuts::Prober;
 use super::fragment::{Fragment, merge_cuts};
 use super::path_interval::PathInterval;
+use super::prefixes::{MOST_OVERLAP, Prefixes};
 use super::progress::Progress;
 use super::task::{IntervalWork, Work};
 
@@ -67,7 +68,9 @@ impl Pass<'_> {
             return context.worker_slots();
         }
         let can_seek = record.sources.iter().all(|source| store.can_seek(source.uri()));
-        if can_seek { context.worker_slots() * LISTINGS_PER_SLOT } else { 0 }
+        // Each task and each probe would have to ask all prefixes that overlap.
+        let is_crowded = Prefixes::of(&record.sources, &PathInterval::default()).overlap() > MOST_OVERLAP;
+        if can_seek && !is_crowded { context.worker_slots() * LISTINGS_PER_SLOT } else { 0 }
     }
 
     fn part_entries(&self) -> u64 {

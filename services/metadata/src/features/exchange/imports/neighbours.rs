@@ -3,8 +3,12 @@
 use braid_boxed::boxed;
 use braid_catalog::{ImportSource, ImportStore};
 use braid_types::{Code, Error, RepositoryName, Result, limits};
+use futures::{StreamExt, TryStreamExt, stream};
 
 use crate::service::Service;
+
+/// Number of names that are checked concurrently. The caller waits for up to three listings of each.
+const CHECKS_AT_ONCE: usize = 32;
 
 impl Service {
     /// Refuses a prefix that is the name of a directory and matches more. A slash at its end changes the paths that objects get, so
@@ -19,20 +23,28 @@ impl Service {
             ImportSource::Prefix { uri, .. } if !uri.ends_with('/') => Some((source, uri)),
             _ => None,
         });
-        let names: Vec<_> = names.take(limits::IMPORT_PREFIXES).collect();
-        for (source, name) in names {
-            let namespace = self.catalog.repository(repository).await?.storage_namespace;
-            ImportStore::check(&*self.namespaces, &namespace, source)?;
-            if let Some(neighbour) = find_neighbour(&*self.namespaces, name).await? {
-                let message = format!(
-                    "'{name}' matches the directory '{name}/' and also '{neighbour}': add a slash to import only what is in \
-                     that directory, and import the others by their own names"
-                );
-                return Err(Error::new(Code::InvalidArgument, name, message));
-            }
+        // An import with more is refused anyway.
+        let names: Vec<_> = names.take(limits::IMPORT_SOURCES).collect();
+        if names.is_empty() {
+            return Ok(());
         }
-        Ok(())
+        let namespace = self.catalog.repository(repository).await?.storage_namespace;
+        let mut checks = Vec::new();
+        for (source, name) in names {
+            ImportStore::check(&*self.namespaces, &namespace, source)?;
+            checks.push(refuse_neighbour(&*self.namespaces, name));
+        }
+        stream::iter(checks).buffered(CHECKS_AT_ONCE).try_collect().await
     }
+}
+
+async fn refuse_neighbour(store: &dyn ImportStore, name: &str) -> Result<()> {
+    let Some(neighbour) = find_neighbour(store, name).await? else { return Ok(()) };
+    let message = format!(
+        "'{name}' matches the directory '{name}/' and also '{neighbour}': add a slash to import only what is in \
+         that directory, and import the others by their own names"
+    );
+    Err(Error::new(Code::InvalidArgument, name, message))
 }
 
 /// Returns an address that begins with the name of a directory, and is neither that name nor in the directory.
