@@ -184,7 +184,8 @@ impl ObjectStore for Container {
     }
 
     async fn list_all(&self, prefix: &str) -> Result<Vec<ObjectMeta>, ObjectError> {
-        let blobs = self.all_blobs(prefix, "metadata").await?;
+        let listed = self.all_blobs(prefix, "metadata").await;
+        let blobs = self.excuse_refusal_below_file(prefix, listed).await?;
         let objects = blobs.iter().filter(|blob| blob.is_object()).map(super::listing::Blob::meta);
         let mut objects = objects.collect::<Result<Vec<_>, _>>()?;
         objects.sort_unstable_by(|one, other| one.key.cmp(&other.key));

@@ -103,6 +103,11 @@ impl Blob {
         !is_directory && !self.name().starts_with(UPLOADS)
     }
 
+    /// Returns whether it is this file of a hierarchical namespace, below which nothing can be.
+    fn is_file_named(&self, name: &str) -> bool {
+        self.name() == name && self.properties.resource_type.as_deref() == Some("file")
+    }
+
     pub(super) fn meta(&self) -> Result<ObjectMeta, ObjectError> {
         let listed = &self.properties;
         let properties = Properties {
@@ -148,7 +153,8 @@ impl Container {
         }
         let mut marker = String::new();
         loop {
-            let blobs = self.next_page(prefix, &request, &mut marker).await?;
+            let listed = self.next_page(prefix, &request, &mut marker).await;
+            let blobs = self.excuse_refusal_below_file(prefix, listed).await?;
             let wanted = blobs
                 .iter()
                 .filter(|blob| blob.is_object() && after.is_none_or(|after| blob.may_follow(after)));
@@ -176,6 +182,29 @@ impl Container {
             }
             request = self.listing(prefix, include, MOST_RESULTS).query("marker", &marker);
         }
+    }
+
+    /// A hierarchical namespace refuses a prefix such as `1.jpg/` if `1.jpg` is a file. The code of that error is not documented, and a
+    /// listing that is wrongly empty could lose data. So it counts as empty only if the file is found.
+    pub(super) async fn excuse_refusal_below_file(
+        &self,
+        prefix: &str,
+        listed: Result<Vec<Blob>, ObjectError>,
+    ) -> Result<Vec<Blob>, ObjectError> {
+        if !listed.as_ref().is_err_and(is_refusal) {
+            return listed;
+        }
+        for (end, _) in prefix.rmatch_indices('/') {
+            let name = &prefix[..end];
+            match self.next_page(name, &self.listing(name, "", 1), &mut String::new()).await {
+                Ok(blobs) if blobs.iter().any(|blob| blob.is_file_named(name)) => return Ok(Vec::new()),
+                Ok(_) => break,
+                // The file may be further up.
+                Err(error) if is_refusal(&error) => {}
+                Err(error) => return Err(error),
+            }
+        }
+        listed
     }
 
     /// Reads a page, and replaces `marker` by that of the next, which is empty after the last.
@@ -209,4 +238,9 @@ impl Container {
             request.query(name, value)
         })
     }
+}
+
+/// Returns whether the service has refused what was asked, as opposed to who asked or when.
+fn is_refusal(error: &ObjectError) -> bool {
+    matches!(error, ObjectError::InvalidRequest { .. } | ObjectError::NotFound { .. })
 }

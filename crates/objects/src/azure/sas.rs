@@ -43,6 +43,10 @@ pub(super) struct DelegationKey {
 }
 
 impl DelegationKey {
+    fn starts(&self) -> Time {
+        Time::parse_rfc3339(&self.signed_start).unwrap_or_default()
+    }
+
     fn expires(&self) -> Time {
         Time::parse_rfc3339(&self.signed_expiry).unwrap_or_default()
     }
@@ -144,13 +148,17 @@ impl Container {
         grant: Grant<'_>,
     ) -> Result<(String, i64), ObjectError> {
         let (ttl, connection) = (Duration::from_secs(check_ttl(blob, ttl)?.into()), &self.account.connection);
-        let mut expires = connection.clock.now().whole_seconds().plus(ttl);
+        let now = connection.clock.now().whole_seconds();
+        // An account with an expiration policy refuses a signature without a start. This one has passed on Azure's clock too.
+        let mut starts = now.minus(SKEW);
+        let mut expires = now.plus(ttl);
         let delegation;
         let (secret, signer) = match (&connection.account_key.0, &connection.config.credentials) {
             (Some(key), _) => (key.clone(), vec![("si", "")]),
             (None, AzureCredentials::Sas(_)) => return Err(cannot_sign(blob)),
             (None, _) => {
                 delegation = self.account.delegation_key(blob, ttl).await?;
+                starts = starts.max(delegation.starts());
                 expires = expires.min(delegation.expires());
                 let secret = STANDARD
                     .decode(&delegation.value)
@@ -158,10 +166,10 @@ impl Container {
                 (secret, delegation.fields().to_vec())
             }
         };
-        let (path, expiry) = (self.path(blob), expires.to_string());
+        let (path, start, expiry) = (self.path(blob), starts.to_string(), expires.to_string());
         let resource = format!("/blob/{}/{path}", self.account.name);
-        // The fields in the order of their signature. Without a start, a URL works at once on any clock.
-        let mut fields = vec![("sp", grant.permission), ("st", ""), ("se", &expiry), ("", &resource)];
+        // The fields in the order of their signature.
+        let mut fields = vec![("sp", grant.permission), ("st", &start), ("se", &expiry), ("", &resource)];
         fields.extend(signer);
         let protocol = if base.starts_with("https:") { "https" } else { "" };
         fields.extend([
