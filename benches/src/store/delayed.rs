@@ -33,6 +33,7 @@ impl Transfers for Delayed {}
 
 impl ObjectStore for Delayed {
     forward_store!(inner through slowly: put, get, head, delete, erase, leftovers, keys_with_versions, retention, list);
+    forward_store!(inner through slowly: delete_many, list_all, reach, probe);
     forward_store!(inner: presign_get, presign_put);
 }
 

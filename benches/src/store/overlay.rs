@@ -9,6 +9,7 @@ use braid_objects::{
     ByteRange, Leftover, ObjectError, ObjectMeta, ObjectStore, PresignGetOptions, Presigned, PutOptions,
     PutResult, Transfers, forward_store,
 };
+use braid_types::Deletions;
 use bytes::Bytes;
 use parking_lot::Mutex;
 
@@ -39,7 +40,7 @@ impl Transfers for Overlay {}
 
 #[boxed]
 impl ObjectStore for Overlay {
-    forward_store!(written: keys_with_versions, retention, list, presign_put);
+    forward_store!(written: keys_with_versions, retention, list, list_all, reach, probe, presign_put);
 
     async fn put(&self, key: &str, body: Bytes, options: PutOptions) -> Result<PutResult, ObjectError> {
         let put = self.written.put(key, body, options).await?;
@@ -59,6 +60,12 @@ impl ObjectStore for Overlay {
     async fn delete(&self, key: &str) -> Result<(), ObjectError> {
         self.keys.lock().remove(key);
         self.written.delete(key).await
+    }
+
+    #[expect(clippy::disallowed_methods, reason = "it passes the call on")]
+    async fn delete_many(&self, keys: &[String]) -> Result<Deletions<ObjectError>, ObjectError> {
+        self.keys.lock().retain(|key| !keys.contains(key));
+        self.written.delete_many(keys).await
     }
 
     #[expect(clippy::disallowed_methods, reason = "it passes the call on")]

@@ -33,7 +33,7 @@ impl Transfers for TreeReads<dyn ObjectStore> {
 #[boxed]
 impl ObjectStore for TreeReads<dyn ObjectStore> {
     forward_store!(inner: put, head, delete, erase, leftovers, keys_with_versions, retention, list);
-    forward_store!(inner: presign_get, presign_put);
+    forward_store!(inner: delete_many, list_all, reach, probe, presign_get, presign_put);
 
     async fn get(&self, key: &str, range: Option<ByteRange>) -> Result<Bytes, ObjectError> {
         let body = self.inner.get(key, range).await?;

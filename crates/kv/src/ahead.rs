@@ -164,6 +164,15 @@ impl Known {
         (values, missing)
     }
 
+    /// Like [`split`](Self::split), for ranges with their limits.
+    fn split_scans(&self, scans: &[(KeyRange, usize)]) -> (Vec<Option<Rows>>, Vec<(KeyRange, usize)>) {
+        let pages: Vec<_> =
+            scans.iter().map(|(range, limit)| self.scan(range, ScanOptions::first(*limit))).collect();
+        let missing = scans.iter().zip(&pages).filter(|(_, page)| page.is_none());
+        let missing = missing.map(|(scan, _)| scan.clone()).collect();
+        (pages, missing)
+    }
+
     fn forget(&mut self, key: &[u8]) {
         self.values.remove(key);
         self.ranges.retain(|covered| !covered.range.contains(key));
@@ -171,9 +180,9 @@ impl Known {
 }
 
 /// Fills the gaps of `known` with `read`, in order.
-fn fill(known: Vec<Option<Option<Bytes>>>, read: Vec<Option<Bytes>>) -> Vec<Option<Bytes>> {
+fn fill<T>(known: Vec<Option<T>>, read: Vec<T>) -> Vec<T> {
     let mut read = read.into_iter();
-    let mut next = || read.next().expect("every missing key was read");
+    let mut next = || read.next().expect("all that was missing was read");
     known.into_iter().map(|value| value.unwrap_or_else(&mut next)).collect()
 }
 
@@ -209,6 +218,20 @@ impl<R: Deref<Target: KvRead> + Send + Sync> KvRead for Ahead<R> {
             Some(rows) => Ok(rows),
             None => self.inner.scan(range, options).await,
         }
+    }
+
+    fn is_remote(&self) -> bool {
+        self.inner.is_remote()
+    }
+
+    async fn fetch(&self, rows: &Prefetch) -> Result<Fetched, KvError> {
+        let (values, keys) = self.known.split(&rows.keys);
+        let (pages, scans) = self.known.split_scans(&rows.scans);
+        let read = match keys.is_empty() && scans.is_empty() {
+            true => Fetched::default(),
+            false => self.inner.fetch(&Prefetch { keys, scans }).await?,
+        };
+        Ok(Fetched { values: fill(values, read.values), pages: fill(pages, read.pages) })
     }
 }
 
@@ -281,6 +304,15 @@ mod tests {
         txn.put(b("b"), b("2"));
         assert!(matches!(txn.commit().await, Outcome::Committed(_)));
         kv
+    }
+
+    #[tokio::test]
+    async fn a_fetch_joins_prefetched_rows_and_others_in_its_order() {
+        let plain = filled().await.snapshot().await.unwrap();
+        let scan = |prefix: &[u8]| (KeyRange::prefix(prefix), 5);
+        let ahead = Prefetch::keys([b("b")]).scans([scan(b"b")]).snapshot(Arc::clone(&plain)).await.unwrap();
+        let rows = Prefetch::keys([b("a"), b("b"), b("c")]).scans([scan(b"c"), scan(b"b"), scan(b"a")]);
+        assert_eq!(ahead.fetch(&rows).await, plain.fetch(&rows).await);
     }
 
     /// A snapshot that records the requested keys.

@@ -19,7 +19,8 @@ use futures::future::try_join_all;
 pub use layout::Layout;
 
 use crate::{
-    Conflict, KeyRange, Kv, KvError, KvRead, Mode, Outcome, ScanOptions, Snapshot, Timestamp, Transaction,
+    Conflict, Fetched, KeyRange, Kv, KvError, KvRead, Mode, Outcome, Prefetch, ScanOptions, Snapshot,
+    Timestamp, Transaction,
 };
 
 type Rows = Vec<(Bytes, Bytes)>;
@@ -106,6 +107,11 @@ impl Kv for Spread<Arc<dyn Kv>> {
         Ok(Arc::new(self.around(self.inner.snapshot().await?)))
     }
 
+    /// The copy to read depends on the state, so the rows cannot be named before it is chosen.
+    async fn snapshot_expecting(&self, _: &Prefetch) -> Result<Arc<dyn Snapshot>, KvError> {
+        self.snapshot().await
+    }
+
     async fn snapshot_at(&self, timestamp: Timestamp) -> Result<Arc<dyn Snapshot>, KvError> {
         Ok(Arc::new(self.around(self.inner.snapshot_at(timestamp).await?)))
     }
@@ -124,6 +130,10 @@ impl Kv for Spread<Arc<dyn Kv>> {
 
     async fn begin(&self, mode: Mode) -> Result<Box<dyn Transaction>, KvError> {
         Ok(Box::new(self.around(self.inner.begin(mode).await?)))
+    }
+
+    async fn begin_expecting(&self, mode: Mode, _: &Prefetch) -> Result<Box<dyn Transaction>, KvError> {
+        self.begin(mode).await
     }
 
     async fn confirm_durable(&self) -> Result<(), KvError> {
@@ -201,6 +211,11 @@ impl<R: Deref<Target: KvRead> + Send + Sync> KvRead for Spread<R> {
 
     async fn scan(&self, range: &KeyRange, options: ScanOptions) -> Result<Rows, KvError> {
         self.merged(range, options, |part| async move { self.inner.scan(&part, options).await }).await
+    }
+
+    /// Each range is merged from its shards.
+    async fn fetch(&self, rows: &Prefetch) -> Result<Fetched, KvError> {
+        rows.fetch_apart(self).await
     }
 }
 

@@ -1,7 +1,8 @@
 //! The part of a transaction that does not depend on the backend: its writes, its locks, and the state it reads.
 
 use crate::{
-    KeyRange, KvError, KvRead, Limits, Mode, Outcome, ScanOptions, Snapshot, Timestamp, Transaction,
+    Fetched, KeyRange, KvError, KvRead, Limits, Mode, Outcome, Prefetch, ScanOptions, Snapshot, Timestamp,
+    Transaction,
     locks::Owner,
     writes::{Change, Writes},
 };
@@ -106,6 +107,11 @@ impl<E: Engine> KvRead for BufferedTransaction<E> {
         let wanted = ScanOptions { limit: self.writes.limit_below(range, options), ..options };
         let below = self.state.scan(range, wanted).await?;
         Ok(self.writes.merge(range, options, below))
+    }
+
+    /// Each read must see the transaction's own writes.
+    async fn fetch(&self, rows: &Prefetch) -> Result<Fetched, KvError> {
+        rows.fetch_apart(self).await
     }
 }
 

@@ -9,14 +9,14 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use braid_boxed::boxed;
-use braid_types::Clock;
+use braid_types::{Clock, Deletions};
 use bytes::Bytes;
 use md5::{Digest, Md5};
 use parking_lot::RwLock;
 
-use crate::port::{check_key, check_ttl};
+use crate::port::{check_key, check_ttl, delete_singly, list_pages};
 use crate::{
-    BucketRetention, ByteRange, Leftover, MAX_PAGE, ObjectError, ObjectMeta, ObjectStore, Page,
+    Behaviour, BucketRetention, ByteRange, Leftover, MAX_PAGE, ObjectError, ObjectMeta, ObjectStore, Page,
     PresignGetOptions, PresignPutOptions, Presigned, PutOptions, PutResult,
 };
 
@@ -114,6 +114,10 @@ impl ObjectStore for MemoryStore {
         Ok(())
     }
 
+    async fn delete_many(&self, keys: &[String]) -> Result<Deletions<ObjectError>, ObjectError> {
+        delete_singly(self, keys).await
+    }
+
     async fn erase(&self, keys: &[String]) -> Result<Vec<Leftover>, ObjectError> {
         keys.iter().map(String::as_str).try_for_each(check_key)?;
         for key in keys {
@@ -156,6 +160,18 @@ impl ObjectStore for MemoryStore {
             .map(|(_, object)| object.meta.clone())
             .take_while(|meta| meta.key.starts_with(prefix));
         Ok(Page::of(found, limit.min(MAX_PAGE), |meta| &meta.key))
+    }
+
+    async fn list_all(&self, prefix: &str) -> Result<Vec<ObjectMeta>, ObjectError> {
+        list_pages(self, prefix).await
+    }
+
+    async fn reach(&self) -> Result<(), ObjectError> {
+        Ok(())
+    }
+
+    async fn probe(&self, _: &str) -> Result<Behaviour, ObjectError> {
+        Ok(Behaviour::default())
     }
 
     async fn presign_get(

@@ -42,6 +42,8 @@ pub(crate) const ABSENT_KEY: &str = "_braid/ready";
 /// 5. A presigned URL allows the signed request and nothing else, until it expires.
 /// 6. Every error names its key and says whether the write may have happened.
 /// 7. Every write returns an entity tag.
+///
+/// No method has a default: a wrapper that inherited one would bypass what its store does in that place.
 #[boxed]
 pub trait ObjectStore: Transfers + Send + Sync + std::fmt::Debug + 'static {
     /// Writes the whole object.
@@ -70,16 +72,7 @@ pub trait ObjectStore: Transfers + Send + Sync + std::fmt::Debug + 'static {
     ///
     /// # Errors
     /// If the whole store fails. Each of the objects may or may not have been deleted, or may still be.
-    async fn delete_many(&self, keys: &[String]) -> Result<Deletions<ObjectError>, ObjectError> {
-        delete_each(keys, |key| async move {
-            let failed = self.delete(key).await.err();
-            Deletions {
-                is_unsettled: failed.as_ref().is_some_and(ObjectError::may_have_happened),
-                failed: Vec::from_iter(failed),
-            }
-        })
-        .await
-    }
+    async fn delete_many(&self, keys: &[String]) -> Result<Deletions<ObjectError>, ObjectError>;
 
     /// Removes all that the store has of exactly these keys: objects, noncurrent versions, delete markers and unfinished
     /// uploads. It bypasses no lock; a version that must stay is hidden by a delete marker. Then it looks again, and returns
@@ -117,34 +110,16 @@ pub trait ObjectStore: Transfers + Send + Sync + std::fmt::Debug + 'static {
 
     /// Lists all objects whose keys start with `prefix`, in memory. Unlike pages of [`list`](Self::list), this is
     /// complete on a foreign store that breaks rule 4.
-    async fn list_all(&self, prefix: &str) -> Result<Vec<ObjectMeta>, ObjectError> {
-        let (mut objects, mut after) = (Vec::new(), None);
-        loop {
-            let mut page = self.list(prefix, after.as_deref(), MAX_PAGE).await?;
-            objects.append(&mut page.items);
-            after = page.next;
-            if after.is_none() {
-                return Ok(objects);
-            }
-        }
-    }
+    async fn list_all(&self, prefix: &str) -> Result<Vec<ObjectMeta>, ObjectError>;
 
     /// Checks that the bucket exists and is accessible.
     ///
     /// # Errors
     /// [`ObjectError::InvalidRequest`] if there is no such bucket.
-    async fn reach(&self) -> Result<(), ObjectError> {
-        match self.head(ABSENT_KEY).await {
-            Ok(_) | Err(ObjectError::NotFound { .. }) => Ok(()),
-            Err(error) => Err(error),
-        }
-    }
+    async fn reach(&self) -> Result<(), ObjectError>;
 
     /// Finds out how the bucket treats writes now. May write and then delete an object whose key starts with `prefix`.
-    async fn probe(&self, prefix: &str) -> Result<Behaviour, ObjectError> {
-        let _ = prefix;
-        Ok(Behaviour::default())
-    }
+    async fn probe(&self, prefix: &str) -> Result<Behaviour, ObjectError>;
 
     /// Returns a URL with which anyone may read the object for `ttl`, counted in whole seconds.
     ///
@@ -169,6 +144,37 @@ pub trait ObjectStore: Transfers + Send + Sync + std::fmt::Debug + 'static {
         ttl: Duration,
         options: PresignPutOptions,
     ) -> Result<Presigned, ObjectError>;
+}
+
+/// Does the work of [`ObjectStore::list_all`] for a store that keeps rule 4.
+pub(crate) async fn list_pages(
+    store: &dyn ObjectStore,
+    prefix: &str,
+) -> Result<Vec<ObjectMeta>, ObjectError> {
+    let (mut objects, mut after) = (Vec::new(), None);
+    loop {
+        let mut page = store.list(prefix, after.as_deref(), MAX_PAGE).await?;
+        objects.append(&mut page.items);
+        after = page.next;
+        if after.is_none() {
+            return Ok(objects);
+        }
+    }
+}
+
+/// Does the work of [`ObjectStore::delete_many`] for a store whose [`delete`](ObjectStore::delete) makes one attempt.
+pub(crate) async fn delete_singly(
+    store: &dyn ObjectStore,
+    keys: &[String],
+) -> Result<Deletions<ObjectError>, ObjectError> {
+    delete_each(keys, |key| async move {
+        let failed = store.delete(key).await.err();
+        Deletions {
+            is_unsettled: failed.as_ref().is_some_and(ObjectError::may_have_happened),
+            failed: Vec::from_iter(failed),
+        }
+    })
+    .await
 }
 
 /// Does the work of [`ObjectStore::delete_many`] with a request for each key. None is left in flight after a failure.

@@ -7,7 +7,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use braid_boxed::boxed;
-use braid_kv::{KeyRange, Kv, KvError, Mode, Snapshot, Timestamp, Transaction};
+use braid_kv::{KeyRange, Kv, KvError, Mode, Prefetch, Snapshot, Timestamp, Transaction};
 use braid_types::Clock;
 use bytes::Bytes;
 
@@ -30,7 +30,13 @@ pub(super) async fn begin_under(
     record: &Bytes,
     mode: Mode,
 ) -> Result<Option<Box<dyn Transaction>>, KvError> {
-    let mut txn = kv.begin(mode).await?;
+    hold_record(kv.begin(mode).await?, record).await
+}
+
+async fn hold_record(
+    mut txn: Box<dyn Transaction>,
+    record: &Bytes,
+) -> Result<Option<Box<dyn Transaction>>, KvError> {
     if txn.get(KEY).await?.as_ref() != Some(record) {
         return Ok(None);
     }
@@ -50,6 +56,12 @@ impl Kv for Pinned {
         txn.ok_or_else(|| KvError::Cluster { cause: TAKEN.to_owned() })
     }
 
+    async fn begin_expecting(&self, mode: Mode, rows: &Prefetch) -> Result<Box<dyn Transaction>, KvError> {
+        let rows = rows.clone().and_keys([Bytes::from_static(KEY)]);
+        let txn = hold_record(self.kv.begin_expecting(mode, &rows).await?, &self.record).await?;
+        txn.ok_or_else(|| KvError::Cluster { cause: TAKEN.to_owned() })
+    }
+
     /// It bypasses transactions, so the record can only be checked beforehand.
     async fn destroy(&self, range: KeyRange) -> Result<(), KvError> {
         drop(self.begin(Mode::Optimistic).await?);
@@ -58,6 +70,10 @@ impl Kv for Pinned {
 
     async fn snapshot(&self) -> Result<Arc<dyn Snapshot>, KvError> {
         self.kv.snapshot().await
+    }
+
+    async fn snapshot_expecting(&self, rows: &Prefetch) -> Result<Arc<dyn Snapshot>, KvError> {
+        self.kv.snapshot_expecting(rows).await
     }
 
     async fn snapshot_at(&self, timestamp: Timestamp) -> Result<Arc<dyn Snapshot>, KvError> {
@@ -145,6 +161,7 @@ mod tests {
         Move::begin(&*store, "home", &*store, "there", &SeededRandom::new(1)).await.unwrap();
         assert!(matches!(paused.commit().await, Outcome::Conflict(_)));
         assert!(kv.begin(Mode::Optimistic).await.is_err() && kv.destroy(KeyRange::all()).await.is_err());
+        assert!(kv.begin_expecting(Mode::Optimistic, &Prefetch::default()).await.is_err());
         assert!(matches!(pin(store, "home").await, Err(InstallationError::Leaving { .. })));
     }
 }

@@ -5,8 +5,8 @@ use std::sync::Arc;
 
 use braid_boxed::boxed;
 use braid_tree::{
-    DataBlock, Fetch, FileId, KeptChanges, Metarange, Passes, RangeDescriptor, RangeStore, Table, TableIndex,
-    TreeError, open_range, range_blocks,
+    DataBlock, Fetch, FileId, KeptChanges, Known, Metarange, Passes, RangeDescriptor, RangeStore, Table,
+    TableIndex, TreeError, open_range, range_blocks,
 };
 use braid_types::{MetarangeId, RangeId};
 use bytes::Bytes;
@@ -120,6 +120,11 @@ impl RangeStore for Overlay {
 
     fn kept_changes(&self, trees: [MetarangeId; 2]) -> Option<Arc<KeptChanges>> {
         self.0.stored().kept_changes(trees)
+    }
+
+    /// The store might ask a worker, which cannot read the files that are held here.
+    async fn known(&self, tree: &MetarangeId, _: &[u8]) -> Result<Known, TreeError> {
+        self.metarange(tree).await.map(Known::Tree)
     }
 
     async fn file(&self, file: FileId) -> Result<Bytes, TreeError> {

@@ -6,7 +6,7 @@
 use std::sync::Arc;
 
 use braid_boxed::boxed;
-use braid_kv::{KeyRange, Kv, KvError, KvRead, ScanOptions, Snapshot, Timestamp};
+use braid_kv::{Fetched, KeyRange, Kv, KvError, KvRead, Prefetch, ScanOptions, Snapshot, Timestamp};
 use braid_types::StagingToken;
 use bytes::Bytes;
 use parking_lot::Mutex;
@@ -98,6 +98,13 @@ impl KvRead for SealedRows {
     async fn scan(&self, range: &KeyRange, options: ScanOptions) -> Result<Vec<(Bytes, Bytes)>, KvError> {
         match self.current().scan(range, options).await {
             Err(error) => self.renew(error).await?.scan(range, options).await,
+            read => read,
+        }
+    }
+
+    async fn fetch(&self, rows: &Prefetch) -> Result<Fetched, KvError> {
+        match self.current().fetch(rows).await {
+            Err(error) => self.renew(error).await?.fetch(rows).await,
             read => read,
         }
     }

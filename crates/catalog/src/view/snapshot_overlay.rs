@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use braid_boxed::boxed;
-use braid_kv::{KeyRange, KvError, KvRead, ScanOptions, Snapshot, Timestamp};
+use braid_kv::{Fetched, KeyRange, KvError, KvRead, Prefetch, ScanOptions, Snapshot, Timestamp};
 use bytes::Bytes;
 
 use crate::view::Reads;
@@ -59,6 +59,11 @@ impl KvRead for Frozen {
 
     async fn scan(&self, range: &KeyRange, options: ScanOptions) -> Result<Vec<(Bytes, Bytes)>, KvError> {
         self.0.scan(range, options).await
+    }
+
+    /// Each read must see the changed rows.
+    async fn fetch(&self, rows: &Prefetch) -> Result<Fetched, KvError> {
+        rows.fetch_apart(self).await
     }
 }
 

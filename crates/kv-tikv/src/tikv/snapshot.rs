@@ -3,7 +3,7 @@
 use super::{convert, hold::Hold, shared::Shared};
 use braid_boxed::boxed;
 use braid_kv::backend::Age;
-use braid_kv::{KeyRange, KvError, KvRead, ScanOptions, Snapshot, Timestamp};
+use braid_kv::{Fetched, KeyRange, KvError, KvRead, Prefetch, ScanOptions, Snapshot, Timestamp};
 use bytes::Bytes;
 use std::sync::Arc;
 
@@ -59,6 +59,15 @@ impl KvRead for TikvSnapshot {
         let read = self.inner.scan(&keys.enter_range(range), convert::options(options)).await;
         let pairs = self.answer(read).await?;
         Ok(pairs.into_iter().map(|(key, value)| (keys.leave(&key), value)).collect())
+    }
+
+    fn is_remote(&self) -> bool {
+        true
+    }
+
+    /// TiKV has no request for both keys and ranges.
+    async fn fetch(&self, rows: &Prefetch) -> Result<Fetched, KvError> {
+        rows.fetch_apart(self).await
     }
 }
 

@@ -3,7 +3,7 @@
 use super::{convert, shared::Shared};
 use braid_boxed::boxed;
 use braid_kv::backend::Age;
-use braid_kv::{KeyRange, KvError, KvRead, Outcome, ScanOptions, Timestamp, Transaction};
+use braid_kv::{Fetched, KeyRange, KvError, KvRead, Outcome, Prefetch, ScanOptions, Timestamp, Transaction};
 use bytes::Bytes;
 use std::{sync::Arc, time::Duration};
 use tokio::sync::OwnedSemaphorePermit;
@@ -70,6 +70,15 @@ impl KvRead for TikvTransaction {
         let read = self.inner.scan(&keys.enter_range(range), convert::options(options)).await;
         let pairs = self.answer(read)?;
         Ok(pairs.into_iter().map(|(key, value)| (keys.leave(&key), value)).collect())
+    }
+
+    fn is_remote(&self) -> bool {
+        true
+    }
+
+    /// TiKV has no request for both keys and ranges.
+    async fn fetch(&self, rows: &Prefetch) -> Result<Fetched, KvError> {
+        rows.fetch_apart(self).await
     }
 }
 

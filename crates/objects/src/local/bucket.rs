@@ -4,6 +4,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use braid_boxed::boxed;
+use braid_types::Deletions;
 use bytes::Bytes;
 
 use super::change::Condition;
@@ -12,11 +13,11 @@ use super::listing::{Listed, ListingQuery};
 use super::record::{Attributes, ListedObject, StoredObject};
 use super::store::LocalStore;
 use super::upload::GATHER_BYTES;
-use crate::port::ABSENT_KEY;
+use crate::port::{ABSENT_KEY, delete_singly, list_pages};
 use crate::presign::Presigner;
 use crate::{
-    BucketRetention, Buckets, ByteRange, InternalKey, Leftover, ObjectError, ObjectMeta, ObjectStore, Page,
-    PresignGetOptions, PresignPutOptions, Presigned, PutOptions, PutResult,
+    Behaviour, BucketRetention, Buckets, ByteRange, InternalKey, Leftover, ObjectError, ObjectMeta,
+    ObjectStore, Page, PresignGetOptions, PresignPutOptions, Presigned, PutOptions, PutResult,
 };
 
 /// The buckets of the local store. They exist implicitly.
@@ -81,6 +82,10 @@ impl ObjectStore for LocalBucket {
         self.store.delete(&self.bucket, key, Condition::None).await.map_err(object_error)
     }
 
+    async fn delete_many(&self, keys: &[String]) -> Result<Deletions<ObjectError>, ObjectError> {
+        delete_singly(self, keys).await
+    }
+
     /// Also checks that the disk has space, with an upload that reaches it and is never finished.
     async fn reach(&self) -> Result<(), ObjectError> {
         match self.store.object(&self.bucket, ABSENT_KEY) {
@@ -124,6 +129,14 @@ impl ObjectStore for LocalBucket {
             Listed::Prefix(_) => unreachable!("nothing is folded without a delimiter"),
         };
         Ok(Page { items: page.items.into_iter().map(object).collect(), next: page.next })
+    }
+
+    async fn list_all(&self, prefix: &str) -> Result<Vec<ObjectMeta>, ObjectError> {
+        list_pages(self, prefix).await
+    }
+
+    async fn probe(&self, _: &str) -> Result<Behaviour, ObjectError> {
+        Ok(Behaviour::default())
     }
 
     async fn presign_get(

@@ -3,12 +3,28 @@
 use std::any::Any;
 use std::sync::Arc;
 
-use crate::ObjectStore;
+use crate::{Buckets, ObjectStore, StoreSet, Stores};
 
 /// A store under test, and the resources that must live as long.
 pub(crate) struct Fixture {
     pub(crate) store: Arc<dyn ObjectStore>,
     pub(crate) _keep: Box<dyn Any + Send>,
+}
+
+/// Opens a namespace in `bucket` as a server does, and so behind the same wrappers.
+pub(crate) fn open_as_server(bucket: &Arc<dyn ObjectStore>, prefix: &str) -> Arc<dyn ObjectStore> {
+    let stores = StoreSet::new(None, Some(Arc::new(OneBucket(Arc::clone(bucket)))));
+    stores.open(&format!("s3://lake/{prefix}").parse().unwrap()).unwrap()
+}
+
+/// The same store for every name.
+#[derive(Debug)]
+pub(crate) struct OneBucket(pub(crate) Arc<dyn ObjectStore>);
+
+impl Buckets for OneBucket {
+    fn bucket(&self, _name: &str) -> Arc<dyn ObjectStore> {
+        Arc::clone(&self.0)
+    }
 }
 
 /// Defines a test for each case of the suite, on the fixture that `$make` returns.
@@ -30,7 +46,7 @@ macro_rules! conformance {
         $(#[$attribute])?
         async fn $name() {
             let fixture = $make().await;
-            $crate::testing::suite::$name(&fixture.store).await;
+            $crate::testing::suite::$name(&$crate::testing::open_as_server(&fixture.store, "")).await;
         }
         $crate::testing::conformance!($(#[$attribute])? $make; $($rest),*);
     };

@@ -17,7 +17,7 @@ use std::sync::Arc;
 use braid_types::{Clock, ManualClock, SystemClock, Time};
 
 #[cfg(test)]
-pub(crate) use conformance::{Fixture, conformance, suite};
+pub(crate) use conformance::{Fixture, OneBucket, conformance, open_as_server, suite};
 #[cfg(test)]
 pub(crate) use conformance_transfers::{conformance_transfers, transfers_suite};
 pub use lossy::{Lossy, Synced};

@@ -3,7 +3,7 @@
 /// Inside of `impl ObjectStore`, defines the listed methods as calls of the store in a field: `forward_store!(inner: put, head);`.
 ///
 /// With `forward_store!(inner through slowly: put, head);`, each call's future is given to the wrapper's method `slowly`.
-/// The calling crate must depend on `braid-boxed` and `bytes`.
+/// The calling crate must depend on `braid-boxed`, `braid-types` and `bytes`.
 #[macro_export]
 macro_rules! forward_store {
     ($field:ident: $($method:ident),+) => { $($crate::forward_store!(@$method [$field]);)+ };
@@ -20,6 +20,9 @@ macro_rules! forward_store {
     (@delete $to:tt) => {
         $crate::forward_store!(@define $to delete(key: &str) -> ());
     };
+    (@delete_many $to:tt) => {
+        $crate::forward_store!(@define $to delete_many(keys: &[String]) -> ::braid_types::Deletions<$crate::ObjectError>);
+    };
     (@erase $to:tt) => {
         $crate::forward_store!(@define $to erase(keys: &[String]) -> Vec<$crate::Leftover>);
     };
@@ -34,6 +37,15 @@ macro_rules! forward_store {
     };
     (@list $to:tt) => {
         $crate::forward_store!(@define $to list(prefix: &str, after: Option<&str>, limit: usize) -> $crate::Page<$crate::ObjectMeta>);
+    };
+    (@list_all $to:tt) => {
+        $crate::forward_store!(@define $to list_all(prefix: &str) -> Vec<$crate::ObjectMeta>);
+    };
+    (@reach $to:tt) => {
+        $crate::forward_store!(@define $to reach() -> ());
+    };
+    (@probe $to:tt) => {
+        $crate::forward_store!(@define $to probe(prefix: &str) -> $crate::Behaviour);
     };
     (@presign_get $to:tt) => {
         $crate::forward_store!(@define $to presign_get(key: &str, ttl: ::std::time::Duration, options: $crate::PresignGetOptions)

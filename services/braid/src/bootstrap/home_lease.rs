@@ -11,7 +11,8 @@ use std::time::Duration;
 use braid_auth::installation::{self, InstallationError};
 use braid_boxed::boxed;
 use braid_kv::{
-    KeyRange, Kv, KvError, KvRead, Mode, Outcome, Prefetch, ScanOptions, Snapshot, Timestamp, Transaction,
+    Fetched, KeyRange, Kv, KvError, KvRead, Mode, Outcome, Prefetch, ScanOptions, Snapshot, Timestamp,
+    Transaction,
 };
 use braid_types::{Clock, Time};
 use bytes::Bytes;
@@ -176,6 +177,10 @@ impl Kv for Guarded {
         self.0.kv.clock()
     }
 
+    fn is_remote(&self) -> bool {
+        self.0.kv.is_remote()
+    }
+
     fn writable(&self) -> Result<(), KvError> {
         self.0.kv.writable()
     }
@@ -218,6 +223,14 @@ impl KvRead for GuardedTransaction {
 
     async fn scan(&self, range: &KeyRange, options: ScanOptions) -> Result<Vec<(Bytes, Bytes)>, KvError> {
         self.inner.scan(range, options).await
+    }
+
+    fn is_remote(&self) -> bool {
+        self.inner.is_remote()
+    }
+
+    async fn fetch(&self, rows: &Prefetch) -> Result<Fetched, KvError> {
+        self.inner.fetch(rows).await
     }
 }
 
@@ -269,6 +282,21 @@ mod tests {
     use braid_types::{ManualClock, SeededRandom};
 
     use super::*;
+
+    mod conformance {
+        use braid_kv::conformance::Subject;
+
+        use super::*;
+
+        async fn subject() -> Subject {
+            let clock = Arc::new(ManualClock::at(Time::default()));
+            let store = Arc::new(Memory::new(MemorySettings::default(), clock.clone()));
+            let kv = HomeLease::take(store, "home").await.unwrap().guarded();
+            Subject::new(kv).with_clock(move |by| clock.advance(by))
+        }
+
+        braid_kv::conformance_tests!(subject);
+    }
 
     #[tokio::test(start_paused = true)]
     async fn nothing_is_acknowledged_once_a_move_has_waited_for_the_leases() {

@@ -77,6 +77,12 @@ impl Transfers for Held {}
 #[boxed]
 impl ObjectStore for Held {
     forward_store!(inner: put, delete, erase, leftovers, keys_with_versions, retention, list, presign_put);
+    forward_store!(inner: delete_many, list_all, probe);
+
+    async fn reach(&self) -> Result<(), ObjectError> {
+        self.heads.pass().await;
+        self.inner.reach().await
+    }
 
     async fn get(&self, key: &str, range: Option<ByteRange>) -> Result<Bytes, ObjectError> {
         self.gets.pass().await;

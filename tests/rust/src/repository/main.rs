@@ -7,6 +7,7 @@ mod architecture;
 mod documentation;
 mod manual;
 mod metrics;
+mod wrappers;
 
 #[path = "../process/binary.rs"]
 #[expect(dead_code, reason = "the other integration tests use the rest")]

@@ -93,7 +93,7 @@ impl Transfers for GeneratingBucket {}
 #[boxed]
 impl ObjectStore for GeneratingBucket {
     forward_store!(stored: put, head, delete, erase, leftovers, keys_with_versions, retention, list);
-    forward_store!(stored: presign_get, presign_put);
+    forward_store!(stored: delete_many, list_all, reach, probe, presign_get, presign_put);
 
     async fn get(&self, key: &str, range: Option<ByteRange>) -> Result<Bytes, ObjectError> {
         let name = key.split_once("/_lakefs/").filter(|_| range.is_none());

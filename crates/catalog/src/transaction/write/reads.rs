@@ -1,7 +1,7 @@
 //! Reading through a write.
 
 use braid_boxed::boxed;
-use braid_kv::{KeyRange, KvError, KvRead, ScanOptions, Snapshot, Timestamp};
+use braid_kv::{Fetched, KeyRange, KvError, KvRead, Prefetch, ScanOptions, Snapshot, Timestamp};
 use bytes::Bytes;
 use futures::future::BoxFuture;
 
@@ -33,6 +33,10 @@ impl KvRead for TransactionState {
 
     async fn scan(&self, range: &KeyRange, options: ScanOptions) -> Result<Vec<(Bytes, Bytes)>, KvError> {
         self.0.scan(range, options).await
+    }
+
+    async fn fetch(&self, rows: &Prefetch) -> Result<Fetched, KvError> {
+        self.0.fetch(rows).await
     }
 }
 

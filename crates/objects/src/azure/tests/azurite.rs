@@ -49,6 +49,24 @@ conformance_transfers!(
 );
 conformance_transfers!(#[ignore = "needs Azurite"] on_azurite; little_of_a_stream_is_held_at_once);
 
+mod under_a_prefix {
+    use crate::testing::{Fixture, conformance, conformance_transfers, open_as_server};
+
+    async fn in_namespace() -> Fixture {
+        let fixture = super::on_azurite().await;
+        Fixture { store: open_as_server(&fixture.store, "repository"), ..fixture }
+    }
+
+    conformance!(
+        #[ignore = "needs Azurite"]
+        in_namespace
+    );
+    conformance_transfers!(
+        #[ignore = "needs Azurite"]
+        in_namespace
+    );
+}
+
 async fn send(method: Method, url: &str, signed: &Presigned, body: &'static str) -> reqwest::Response {
     let request = signed
         .headers

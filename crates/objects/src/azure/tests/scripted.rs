@@ -11,13 +11,15 @@ use bytes::Bytes;
 use parking_lot::Mutex;
 
 use super::{HOST, containers, key};
-use crate::testing::{Served, clock, serve_router};
+use crate::testing::{Served, clock, open_as_server, serve_router};
 use crate::{
     AzureCredentials, Buckets, ByteRange, ObjectError, ObjectStore, PresignGetOptions, PresignPutOptions,
     PutOptions,
 };
 
 const DATE: &str = "Mon, 21 Sep 2026 14:13:20 GMT";
+/// The start of a signature that is made at that time.
+const START: &str = "&st=2026-09-21T13%3A58%3A20Z&";
 const UPLOAD: &str = "0123456789abcdef0123456789abcdef";
 
 /// A status, headers and a body. `WRITER` in a header stands for the writer that the first request named.
@@ -94,7 +96,10 @@ async fn script(replies: impl IntoIterator<Item = Reply>) -> Script {
 
 impl Script {
     fn store_with(&self, credentials: AzureCredentials) -> Arc<dyn ObjectStore> {
-        containers(&self.served.url, credentials, clock()).bucket(&format!("{HOST}/lake"))
+        open_as_server(
+            &containers(&self.served.url, credentials, clock()).bucket(&format!("{HOST}/lake")),
+            "",
+        )
     }
 
     fn store(&self) -> Arc<dyn ObjectStore> {
@@ -188,6 +193,35 @@ async fn the_order_of_a_hierarchical_namespace_hides_no_file() {
 }
 
 #[tokio::test]
+async fn a_refused_listing_is_empty_only_below_a_file_of_a_hierarchical_namespace() {
+    let refused = error(400, "Undocumented");
+    for (name, kind, is_empty) in [
+        ("d/1.jpg", "<ResourceType>file</ResourceType>", true),
+        ("d/1.jpg.json", "<ResourceType>file</ResourceType>", false),
+        ("d/1.jpg", "<ResourceType>directory</ResourceType>", false),
+        ("d/1.jpg", "", false),
+    ] {
+        let replies = [refused.clone(), refused.clone(), listing(&[blob(name, "", kind)], "")];
+        let (paged, whole) = (script(replies.clone()).await, script(replies).await);
+        let page = paged.store().list("d/1.jpg/e/", None, 5).await.map(|page| page.items);
+        assert_eq!(page, whole.store().list_all("d/1.jpg/e/").await);
+        match page {
+            Ok(items) => assert!(is_empty && items.is_empty(), "{name} {kind}"),
+            Err(error) => assert!(!is_empty && error.to_string().contains("Undocumented"), "{error}"),
+        }
+        paged.assert_sent(2, &["maxresults=1&prefix=d%2F1.jpg\n"]);
+    }
+}
+
+#[tokio::test]
+async fn every_url_has_a_start_in_the_past() {
+    let (store, ttl) = (script([]).await.store(), Duration::from_secs(60));
+    let get = store.presign_get("key", ttl, PresignGetOptions::default()).await.unwrap();
+    let put = store.presign_put("key", ttl, PresignPutOptions::default()).await.unwrap();
+    assert!(get.url.contains(START) && put.url.contains(START), "{get:?} {put:?}");
+}
+
+#[tokio::test]
 async fn only_a_block_blob_has_a_checksum_and_only_the_requested_range_is_accepted() {
     let of_kind = |kind| ok("a").with("content-md5", "XUFAKrxLKna5cZ2REBfFkg==").with("x-ms-blob-type", kind);
     let server = script([of_kind("BlockBlob"), of_kind("AppendBlob"), ok("whole")]).await;
@@ -215,6 +249,7 @@ async fn a_completion_has_azure_copy_the_parts_and_replaces_no_other_completion(
         &["PUT /lake/key?comp=block&", "-00001?sp=r&", "source-range: bytes=0-3", "source-if-match: \"0x1\""],
     );
     server.assert_sent(4, &["comp=blocklist", "if-none-match: *", "<Latest>"]);
+    server.assert_sent(3, &[START]);
     assert_eq!(
         server
             .requests()
@@ -332,6 +367,7 @@ async fn an_identity_gets_one_token_from_its_own_endpoint_and_one_key_for_its_ur
                 .await
                 .unwrap();
             assert!(signed.url.contains("skoid=o") && signed.expires_at == 1_790_000_060, "{signed:?}");
+            assert!(signed.url.contains(START), "{signed:?}");
         }
         assert_eq!((issuer.requests().len(), server.requests().len()), (1, 2));
         let asked = if is_managed {

@@ -73,6 +73,10 @@ impl ImportStore for OrderedStore {
         if addresses.is_sorted_by(|left, right| left < right) { Ok(page) } else { Err(unordered(uri)) }
     }
 
+    async fn list_all(&self, uri: &str) -> Result<Vec<Importable>> {
+        self.inner.list_all(uri).await
+    }
+
     async fn first(&self, uri: &str, after: Option<&str>) -> Result<Option<String>> {
         match self.inner.first(uri, after).await.map_err(|error| listing_error(error, uri))? {
             Some(first) if Some(first.as_str()) <= after => Err(unordered(uri)),
