@@ -28,6 +28,17 @@ pub(crate) use links::undone_commits;
 pub(crate) use merge_base::{merge_base, merge_base_while};
 pub(crate) use walk::Walk;
 
+/// Says what is wrong with a commit's generation, given the highest of its parents', which is 0 without parents.
+///
+/// Walks need only that it is higher. It may be higher by any amount: lakeFS counts a squash's from the source too, which is no parent.
+pub(crate) fn find_generation_fault(commit: &Commit, highest: u32) -> Option<String> {
+    let generation = commit.generation;
+    (generation <= highest).then(|| match commit.parents.len() {
+        0 => format!("its generation is {generation}, but must be at least 1"),
+        _ => format!("its generation is {generation}, but must be above {highest}, that of a parent"),
+    })
+}
+
 /// A source of commits.
 #[boxed]
 pub(crate) trait Commits: Send + Sync {

@@ -28,7 +28,7 @@ pub struct Commit {
     pub metadata: BTreeMap<String, String>,
     /// Commit time, in whole seconds.
     pub time: Time,
-    /// One more than the largest generation of the parents; 1 without parents.
+    /// Higher than the generation of each parent, and at least 1. Braid adds one to the highest; lakeFS may have added more.
     pub generation: u32,
     /// Version of the commit's format. Neither it nor the generation is hashed.
     pub version: i32,

@@ -85,7 +85,7 @@ fn valid_branch(name: &str) -> bool {
 }
 
 fn valid_tag(name: &str) -> bool {
-    let forbidden = |c: char| c.is_whitespace() || c.is_control() || "/^:?*[\\".contains(c);
+    let forbidden = |c: char| c.is_control() || " /^:?*[\\".contains(c);
     let whole = name != "@" && !name.ends_with('.') && !name.ends_with(".lock");
     let parts = !name.contains("..") && !name.contains("@{") && !name.chars().any(forbidden);
     (1..=limits::REF_NAME_BYTES).contains(&name.len()) && whole && parts
@@ -135,7 +135,7 @@ mod tests {
 
     #[test]
     fn tag_names() {
-        for good in ["v1.0", "a~1", "é", "a@b", "x$"] {
+        for good in ["v1.0", "a~1", "é", "a@b", "x$", "第\u{3000}1"] {
             assert!(TagName::new(good).is_ok(), "{good}");
         }
         for bad in [

@@ -141,7 +141,7 @@ fn check_text(text: &str) -> Result<(), Error> {
         let reason = format!("it has {} bytes; the limit is {}", text.len(), limits::REF_EXPRESSION_BYTES);
         return Err(invalid(&text.chars().take(60).collect::<String>(), &reason));
     }
-    if text.chars().any(|c| c.is_whitespace() || c.is_control()) {
+    if text.chars().any(|c| c == ' ' || c.is_control()) {
         return Err(invalid(text, "it holds a blank or a control character"));
     }
     Ok(())

@@ -19,12 +19,13 @@ impl Graph {
     pub(crate) fn new(parents: &[&[usize]]) -> Self {
         let mut graph = Self { ids: Vec::new(), commits: BTreeMap::new() };
         for parents in parents {
-            graph.add(parents, 0);
+            graph.add(parents, 0, 0);
         }
         graph
     }
 
-    fn add(&mut self, parents: &[usize], time: i64) {
+    /// Adds a commit that skips some generations, as a squash of lakeFS does.
+    fn add(&mut self, parents: &[usize], time: i64, skipped: u32) {
         let parents: Vec<CommitId> = parents.iter().map(|&number| self.ids[number]).collect();
         let generation = parents.iter().map(|id| self.commits[id].generation).max().unwrap_or(0) + 1;
         let commit = Commit {
@@ -34,7 +35,7 @@ impl Graph {
             message: format!("commit {}", self.ids.len()),
             metadata: BTreeMap::new(),
             time: Time::from_seconds(time),
-            generation,
+            generation: generation + skipped,
             version: 1,
         };
         self.ids.push(commit.id());
@@ -104,7 +105,7 @@ impl Rng {
 }
 
 /// Generates graphs of up to 60 commits with branches, merges (including criss-cross and fast-forward-like
-/// ones), occasional extra roots, and clock skew.
+/// ones), occasional extra roots, and clock skew. Every other one has gaps in its generations.
 pub(crate) fn random_graphs(count: u64) -> impl Iterator<Item = Graph> {
     (0..count).map(|seed| {
         let mut rng = Rng::new(seed);
@@ -113,7 +114,8 @@ pub(crate) fn random_graphs(count: u64) -> impl Iterator<Item = Graph> {
         for number in 0..size {
             let parents = random_parents(&mut rng, number);
             let time = rng.below(100) as i64;
-            graph.add(&parents, time);
+            let skipped = if seed % 2 == 1 && rng.below(4) == 0 { rng.below(20) as u32 } else { 0 };
+            graph.add(&parents, time, skipped);
         }
         graph
     })

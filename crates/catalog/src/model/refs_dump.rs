@@ -127,25 +127,35 @@ fn timestamp(time: Time) -> Timestamp {
     Timestamp { seconds: time.seconds, nanos: i32::try_from(time.nanos).expect("less than a second") }
 }
 
-/// Decodes a commit from a dump record, and verifies that it hashes to its id.
+/// Decodes a commit from a dump record, and verifies that it hashes to its id. The inner error is for a commit that lakeFS may have
+/// stored, but cannot use itself.
 ///
 /// # Errors
-/// [`Code::Corrupt`], [`Code::InvalidDump`]; they name file and record.
-pub(crate) fn read_commit(found: &LabelledRecord) -> Result<(CommitId, Commit)> {
+/// [`Code::Corrupt`], which names file and record.
+pub(crate) fn read_commit(found: &LabelledRecord) -> Result<(CommitId, Result<Commit>)> {
     let data: CommitData = decode(found)?;
     check_key(found, &data.id, &data.id)?;
     let id: CommitId = parse(found, &data.id)?;
+    let commit = convert_commit(found, data);
+    if let Some(hash) = commit.as_ref().ok().map(Commit::id).filter(|hash| *hash != id) {
+        return Err(corrupt(found, &format!("the commit has the hash '{hash}'")));
+    }
+    Ok((id, commit))
+}
+
+fn convert_commit(found: &LabelledRecord, data: CommitData) -> Result<Commit> {
     let generation = u32::try_from(data.generation).ok().filter(|&generation| generation > 0);
     let generation = generation.ok_or_else(|| {
         let what = format!("its generation is {}; dumps of lakeFS before 0.61 have none", data.generation);
         invalid(found, &what)
     })?;
     let parents = data.parents.iter().map(|parent| parse(found, parent));
-    let commit = Commit {
+    Ok(Commit {
         parents: parents.collect::<Result<_>>()?,
         metarange: match &data.meta_range_id[..] {
             "" => None,
-            id => Some(parse(found, id)?),
+            // lakeFS takes any text as the `source_metarange` of a commit.
+            id => Some(id.parse().map_err(|_| invalid(found, &format!("its tree {id:?} is no id")))?),
         },
         time: time(found, data.creation_date.unwrap_or_default())?,
         committer: data.committer,
@@ -153,17 +163,13 @@ pub(crate) fn read_commit(found: &LabelledRecord) -> Result<(CommitId, Commit)> 
         metadata: data.metadata,
         generation,
         version: data.version,
-    };
-    if commit.id() != id {
-        return Err(corrupt(found, &format!("the commit has the hash '{}'", commit.id())));
-    }
-    Ok((id, commit))
+    })
 }
 
 /// Decodes a branch and its head from a dump record.
 ///
 /// # Errors
-/// As [`read_commit`].
+/// [`Code::Corrupt`], [`Code::InvalidDump`]; they name file and record.
 pub(crate) fn read_branch(found: &LabelledRecord) -> Result<(BranchName, CommitId)> {
     let (name, head) = read_ref(found)?;
     Ok((BranchName::new(name).map_err(|error| invalid(found, error.message()))?, head))
@@ -172,13 +178,17 @@ pub(crate) fn read_branch(found: &LabelledRecord) -> Result<(BranchName, CommitI
 /// Decodes a tag and its commit from a dump record.
 ///
 /// # Errors
-/// As [`read_commit`].
+/// As [`read_branch`].
 pub(crate) fn read_tag(found: &LabelledRecord) -> Result<(TagName, CommitId)> {
     let (name, commit) = read_ref(found)?;
     Ok((TagName::new(name).map_err(|error| invalid(found, error.message()))?, commit))
 }
 
-fn read_ref(found: &LabelledRecord) -> Result<(String, CommitId)> {
+/// Decodes a branch or a tag, whose name may be one that only lakeFS allows.
+///
+/// # Errors
+/// [`Code::Corrupt`].
+pub(crate) fn read_ref(found: &LabelledRecord) -> Result<(String, CommitId)> {
     let data: RefData = decode(found)?;
     check_key(found, &data.id, &data.commit_id)?;
     let commit = parse(found, &data.commit_id)?;

@@ -159,22 +159,25 @@ async fn what_is_in_memory_does_not_hide_what_is_stored() {
 }
 
 #[tokio::test]
-async fn generations_that_are_not_one_more_than_the_parents_are_told() {
+async fn only_generations_that_are_not_above_the_parents_are_told() {
     let lake = lake().await;
     let main = id(&lake, "main").await;
     let (_, sound) = lake.catalog.commit_at(&repo(), &expr("main")).await.unwrap();
     let first = id(&lake, "main~3").await;
     let (_, created) = lake.catalog.commit_at(&repo(), &expr("main~3")).await.unwrap();
-    for generation in [sound.generation - 1, sound.generation + 1] {
+    let parent = sound.generation - 1;
+    for generation in [parent - 1, parent] {
         write_commit(&lake, &main, Some(commit::encode(&Commit { generation, ..(*sound).clone() }))).await;
-        let what = format!("its generation is {generation}; that of its parents is {}", sound.generation - 1);
+        let what = format!("its generation is {generation}, but must be above {parent}, that of a parent");
         assert_eq!(faults(&lake).await, [(FaultPlace::Commit(main), what)]);
     }
-    write_commit(&lake, &main, Some(commit::encode(&sound))).await;
+    let squash = Commit { generation: parent + 9, ..(*sound).clone() };
+    write_commit(&lake, &main, Some(commit::encode(&squash))).await;
+    assert_eq!(faults(&lake).await, []);
     write_commit(&lake, &first, Some(commit::encode(&Commit { generation: 0, ..(*created).clone() }))).await;
     let (found, _) = check(&lake, &request(Some("main~3"), false)).await;
-    assert_eq!(found[0].what, "its generation is 0; without parents it must be 1");
-    assert_eq!(check(&lake, &request(Some("main"), true)).await.0.len(), 2, "it and its child");
+    assert_eq!(found[0].what, "its generation is 0, but must be at least 1");
+    assert_eq!(check(&lake, &request(Some("main"), true)).await.0, found);
 }
 
 #[tokio::test]

@@ -2,6 +2,7 @@
 
 mod costs;
 mod dying;
+mod oddities;
 mod of_lakefs;
 mod refusing;
 

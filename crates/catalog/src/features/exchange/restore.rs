@@ -1,7 +1,7 @@
 //! Restores of refs from a dump, into an empty repository or a new one over the dump's namespace.
 //!
 //! All records are written in batches under an unreferenced repository id ([`hidden`]). Then the commits'
-//! parents are checked ([`graph`]), and those without trees are marked ([`expired`]). Finally, one small transaction points the repository's name at that id
+//! parents are checked ([`graph`]), those without trees are marked ([`expired`]), and [`unusable`] ones are left out. Finally, one small transaction points the repository's name at that id
 //! ([`publish`]). A restore is therefore atomic, however many refs it has. An interrupted restore starts
 //! over, and its leftovers are cleaned up.
 
@@ -28,6 +28,7 @@ use self::empty::refuse_content;
 pub use self::from_lakefs::LakeFsRepository;
 use self::hidden::UnpublishedRepository;
 use self::source::Source;
+use self::unusable::Unusable;
 use super::supplement::Supplement;
 use crate::context::Context;
 use crate::model::protection::Protection;
@@ -67,7 +68,7 @@ pub struct CreateOver {
 pub struct Restored {
     /// The restored repository.
     pub repository: RepositoryRecord,
-    /// The numbers of restored records.
+    /// The numbers of restored records. Commits are fewer than their total if unusable ones were left out.
     pub counts: RefsProgress,
     /// Whether the dump has nothing but commits and refs, as those of lakeFS.
     pub lacks_settings: bool,
@@ -95,6 +96,7 @@ pub struct Restore {
     lacks_settings: bool,
     /// The commits that branches and tags point at.
     targets: HashSet<CommitId>,
+    unusable: Unusable,
     /// The empty repository that the restored one replaces; `None` if there is none.
     replaces: Option<RepositoryRecord>,
     stage: Stage,
@@ -219,6 +221,7 @@ impl Restore {
             source,
             supplement,
             targets: HashSet::new(),
+            unusable: Unusable::new(),
             replaces: None,
             stage: Stage::Commits,
         }
@@ -280,7 +283,7 @@ impl Restore {
             },
             Stage::Graph(after) => match self.check_parents(after).await? {
                 Some(last) => Stage::Graph(Some(last)),
-                None => Stage::Publish,
+                None => self.leave_out_unusable().await.map(|()| Stage::Publish)?,
             },
             Stage::Publish => {
                 self.keep_hooks_running().await?;

@@ -10,7 +10,7 @@ use braid_types::{Code, CommitId, Error, MetarangeId, Result};
 
 use super::borrowers::tree_reader;
 use crate::context::Context;
-use crate::model::refs_dump::{BRANCHES, COMMITS, RefsManifest, TAGS, read_branch, read_commit, read_tag};
+use crate::model::refs_dump::{BRANCHES, COMMITS, RefsManifest, TAGS, read_commit, read_ref};
 use crate::record::RepositoryRecord;
 
 /// The files of the commits that only the dump has. They are pinned and not counted, since counted files are deleted
@@ -46,7 +46,8 @@ impl LatestDump {
         let (mut commits, mut unknown) =
             (open(context, repository, manifest.commits, COMMITS).await?, Vec::new());
         while let Some(found) = commits.next().await? {
-            let (id, commit) = read_commit(&found)?;
+            // No restore takes an unusable commit.
+            let (id, Ok(commit)) = read_commit(&found)? else { continue };
             unknown.extend(commit.metarange.filter(|_| !graph.contains_key(&id)).map(|tree| (id, tree)));
         }
         let (refs, reader) =
@@ -75,11 +76,11 @@ async fn refs_of(
     let (mut branches, mut commits) =
         (open(context, repository, manifest.branches, BRANCHES).await?, HashSet::new());
     while let Some(found) = branches.next().await? {
-        commits.insert(read_branch(&found)?.1);
+        commits.insert(read_ref(&found)?.1);
     }
     let mut tags = open(context, repository, manifest.tags, TAGS).await?;
     while let Some(found) = tags.next().await? {
-        commits.insert(read_tag(&found)?.1);
+        commits.insert(read_ref(&found)?.1);
     }
     Ok(commits)
 }

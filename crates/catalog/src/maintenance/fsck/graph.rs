@@ -8,6 +8,7 @@ use braid_types::{Commit, CommitId, Result};
 
 use super::records::Stored;
 use super::{COMMITS_PER_REPORT, FaultPlace, Fsck, FsckEvent};
+use crate::graph::find_generation_fault;
 use crate::guards::gc::is_collected;
 
 /// Commits that are to be checked, each once.
@@ -76,13 +77,7 @@ impl Fsck {
             let found = self.check_parent(snapshot, id, *parent).await?;
             highest = highest.zip(found).map(|(highest, generation)| highest.max(generation));
         }
-        if let Some(highest) = highest
-            && highest.checked_add(1) != Some(commit.generation)
-        {
-            let what = match commit.parents.len() {
-                0 => format!("its generation is {}; without parents it must be 1", commit.generation),
-                _ => format!("its generation is {}; that of its parents is {highest}", commit.generation),
-            };
+        if let Some(what) = highest.and_then(|highest| find_generation_fault(commit, highest)) {
             self.tell_of(FaultPlace::Commit(id), what);
         }
         Ok(())

@@ -92,15 +92,15 @@ async fn records_that_cannot_be_restored_are_refused_by_file_and_name() {
     let old = Commit { generation: 0, ..first.clone() };
     let wrong = refusal(&lake, vec![commit_record(&id, &old).unwrap()], branches(), vec![]).await;
     says(wrong, Code::InvalidDump, &["range '", &id.to_hex(), "generation is 0"]);
-    for generation in [1, 3] {
-        let second = Commit { generation, ..child(&first, "second") };
-        let both = [commits(), vec![commit_record(&second.id(), &second).unwrap()]].concat();
-        let wrong = refusal(&lake, both, branches(), vec![]).await;
-        says(wrong, Code::InvalidDump, &[&second.id().to_hex(), "that of its parents is 1"]);
-    }
+    let second = Commit { generation: 1, ..child(&first, "second") };
+    let both = [commits(), vec![commit_record(&second.id(), &second).unwrap()]].concat();
+    let wrong = refusal(&lake, both, vec![branch_record(&branch("main"), &second.id())], vec![]).await;
+    says(wrong, Code::InvalidDump, &[&second.id().to_hex(), "must be above 1"]);
     let orphan = child(&other, "orphan");
-    let both = [commits(), vec![commit_record(&orphan.id(), &orphan).unwrap()]].concat();
-    let wrong = refusal(&lake, both, branches(), vec![]).await;
+    let heir = child(&orphan, "heir");
+    let all = [&first, &orphan, &heir].map(|commit| commit_record(&commit.id(), commit).unwrap());
+    let tags = vec![tag_record(&TagName::new("v1").unwrap(), &heir.id())];
+    let wrong = refusal(&lake, all.into(), branches(), tags).await;
     says(wrong, Code::InvalidDump, &[&orphan.id().to_hex(), "its parent", &other.id().to_hex()]);
     let wrong = refusal(&lake, vec![renamed(commits().remove(0), "00")], branches(), vec![]).await;
     says(wrong, Code::Corrupt, &["record '00'", &format!("it belongs to '{id}'")]);

@@ -81,9 +81,17 @@ fn left_behind(restored: &Restored) -> impl Iterator<Item = String> {
         "the dump names no default branch, so '{}' was guessed: choose one with --default-branch, or change it with `braid repo set-default-branch`",
         restored.repository.default_branch
     );
-    [restored.lacks_settings.then(|| lacking.to_owned()), restored.has_guessed_default.then_some(guessed)]
-        .into_iter()
-        .flatten()
+    let unusable = restored.counts.commits_total - restored.counts.commits;
+    let left_out = format!(
+        "{unusable} of the dump's commits cannot be restored, and no branch or tag reaches them: the server's log names them"
+    );
+    [
+        restored.lacks_settings.then(|| lacking.to_owned()),
+        restored.has_guessed_default.then_some(guessed),
+        (unusable > 0).then_some(left_out),
+    ]
+    .into_iter()
+    .flatten()
 }
 
 impl Service {

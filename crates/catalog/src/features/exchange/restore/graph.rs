@@ -1,4 +1,4 @@
-//! Consistency check of restored commits: every parent exists, and generations are correct.
+//! Consistency check of restored commits: every parent exists, and has a lower generation than its child.
 //!
 //! A commit's id covers its parents' ids but not its generation, which history walks rely on.
 
@@ -9,6 +9,7 @@ use braid_types::{Code, Commit, CommitId, Error, Result};
 use bytes::Bytes;
 
 use super::Restore;
+use crate::graph::find_generation_fault;
 use crate::record;
 use crate::view::Reads;
 
@@ -16,7 +17,7 @@ use crate::view::Reads;
 const COMMITS_AT_ONCE: usize = 500;
 
 impl Restore {
-    /// Checks a batch of commits after `after`. Returns the last one, or `None` if none are left.
+    /// Checks a batch of commits after `after`, and notes the unusable ones. Returns the last one, or `None` if none are left.
     pub(super) async fn check_parents(&mut self, after: Option<CommitId>) -> Result<Option<CommitId>> {
         let id = self.hidden.repository.id;
         let snapshot = self.hidden.snapshot().await?;
@@ -32,7 +33,7 @@ impl Restore {
         }
         let generations = self.parents_of(&snapshot, &commits).await?;
         for (commit_id, commit) in &commits {
-            check(commit_id, commit, &generations)?;
+            self.unusable.extend(check(commit_id, commit, &generations).err().map(|why| (*commit_id, why)));
         }
         self.mark_expired(&commits).await?;
         self.progress.checked += commits.len() as u64;
@@ -68,10 +69,7 @@ fn check(id: &CommitId, commit: &Commit, generations: &HashMap<CommitId, u32>) -
             .ok_or_else(|| invalid(id, &format!("its parent '{parent}' is not in the dump")))?;
         highest = highest.max(*generation);
     }
-    if highest.checked_add(1) == Some(commit.generation) {
-        return Ok(());
-    }
-    Err(invalid(id, &format!("its generation is {}; that of its parents is {highest}", commit.generation)))
+    find_generation_fault(commit, highest).map_or(Ok(()), |what| Err(invalid(id, &what)))
 }
 
 fn invalid(id: &CommitId, what: &str) -> Error {

@@ -39,12 +39,24 @@ impl UnpublishedRepository {
 
     /// Puts rows. Idempotent.
     pub(super) async fn put(&self, rows: &[(Bytes, Bytes)]) -> Result<()> {
+        self.write(rows, &[]).await
+    }
+
+    /// Deletes rows. Idempotent.
+    pub(super) async fn delete(&self, keys: &[Bytes]) -> Result<()> {
+        self.write(&[], keys).await
+    }
+
+    async fn write(&self, rows: &[(Bytes, Bytes)], deleted: &[Bytes]) -> Result<()> {
         retry(&self.context, || async {
             let mut txn = self.context.begin().await?;
             self.refuse_dead(txn.get(&self.key()).await?.as_ref())?;
             txn.put(self.key(), pending_deletion::encode(self.context.now()));
             for (key, value) in rows {
                 txn.put(key.clone(), value.clone());
+            }
+            for key in deleted {
+                txn.delete(key.clone());
             }
             repeatable(finish(txn, self.repository.name.as_str()).await)
         })

@@ -9,6 +9,7 @@ use futures::{StreamExt, TryStreamExt, stream};
 
 use super::Restore;
 use super::hidden::UnpublishedRepository;
+use super::unusable::Unusable;
 use crate::context::FORMAT_VERSION;
 use crate::guards::paged_trees::is_paged;
 use crate::model::refs_dump::{invalid, read_branch, read_commit, read_tag};
@@ -25,12 +26,19 @@ const BATCH_BYTES: usize = 1 << 20;
 const TREES_AT_ONCE: usize = 2;
 
 impl Restore {
-    /// Writes a batch of commits and returns their number.
+    /// Writes a batch of commits, except for unusable ones, and returns the number of all.
     pub(super) async fn restore_commits(&mut self) -> Result<usize> {
         let id = &self.hidden.repository.id;
         let (mut rows, mut paged) = (Vec::new(), HashSet::new());
-        for found in batch(&mut self.source.commits).await? {
-            let (commit_id, commit) = read_commit(&found)?;
+        let records = batch(&mut self.source.commits).await?;
+        for found in &records {
+            let (commit_id, commit) = match read_commit(found)? {
+                (commit_id, Ok(commit)) => (commit_id, commit),
+                (commit_id, Err(reason)) => {
+                    self.unusable.insert(commit_id, reason);
+                    continue;
+                }
+            };
             paged.extend(commit.metarange.filter(is_paged).map(FileId::from));
             let made_at = self.supplement.made_at.get(&commit_id.to_hex()).copied();
             rows.push((
@@ -39,8 +47,8 @@ impl Restore {
             ));
         }
         self.adopt_paged_trees(paged).await?;
-        self.progress.commits += rows.len() as u64;
-        put(&self.hidden, rows).await
+        self.progress.commits += records.len() as u64;
+        put(&self.hidden, rows).await.map(|_| records.len())
     }
 
     async fn adopt_paged_trees(&mut self, roots: HashSet<FileId>) -> Result<()> {
@@ -61,7 +69,8 @@ impl Restore {
         let found = batch(&mut self.source.branches).await?;
         let refs: Vec<_> = found.iter().map(read_branch).collect::<Result<_>>()?;
         let targets: Vec<CommitId> = refs.iter().map(|(_, head)| *head).collect();
-        let commits = commits_of(&self.hidden.snapshot().await?, id, &found, &targets).await?;
+        let commits =
+            commits_of(&self.hidden.snapshot().await?, id, &found, &targets, &self.unusable).await?;
         let rows = refs.iter().zip(commits).map(|((name, head), commit)| {
             let hidden = self.supplement.hidden_branches.binary_search(&name.to_string()).is_ok();
             let branch = BranchRecord { hidden, ..context.branch_at(*head, commit.metarange) };
@@ -80,7 +89,7 @@ impl Restore {
         let refs: Vec<_> = found.iter().map(read_tag).collect::<Result<_>>()?;
         let snapshot = self.hidden.snapshot().await?;
         let targets: Vec<CommitId> = refs.iter().map(|(_, commit)| *commit).collect();
-        commits_of(&snapshot, id, &found, &targets).await?;
+        commits_of(&snapshot, id, &found, &targets, &self.unusable).await?;
         let named = found.iter().zip(&refs).filter_map(|(found, (name, _))| {
             let branch = BranchName::new(name.as_str()).ok()?;
             Some((found, record::branch::key(id, &branch)))
@@ -88,7 +97,10 @@ impl Restore {
         let (named, keys): (Vec<_>, Vec<_>) = named.unzip();
         let branches = snapshot.get_many(&keys).await?;
         if let Some((taken, _)) = named.iter().zip(branches).find(|(_, branch)| branch.is_some()) {
-            return Err(invalid(taken, "a branch of the dump has the same name"));
+            return Err(invalid(
+                taken,
+                "a branch of the dump has the same name: delete one of them, and dump again",
+            ));
         }
         let rows =
             refs.iter().map(|(name, commit)| (record::tag::key(id, name), record::tag::encode(commit)));
@@ -144,13 +156,18 @@ async fn commits_of(
     repository: &RepositoryId,
     found: &[LabelledRecord],
     targets: &[CommitId],
+    unusable: &Unusable,
 ) -> Result<Vec<Commit>> {
     let keys: Vec<Bytes> = targets.iter().map(|target| record::commit::key(repository, target)).collect();
     let values = reads.get_many(&keys).await?;
     let mut commits = Vec::new();
     for ((found, target), value) in found.iter().zip(targets).zip(values) {
-        let value =
-            value.ok_or_else(|| invalid(found, &format!("its commit '{target}' is not in the dump")))?;
+        let Some(value) = value else {
+            // lakeFS dumps the commits first, and the refs later.
+            let what =
+                format!("its commit '{target}' is not in the dump: stop lakeFS's writes, and dump again");
+            return Err(unusable.get(target).cloned().unwrap_or_else(|| invalid(found, &what)));
+        };
         commits.push(record::commit::decode(target, &value)?);
     }
     Ok(commits)
