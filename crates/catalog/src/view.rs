@@ -54,7 +54,7 @@ pub struct Object {
 impl Object {
     /// Decodes the object in `record`, for a repository with this storage namespace.
     pub(crate) fn from_record(record: &Record, namespace: &Arc<str>) -> Result<Self> {
-        let path = ObjectPath::from_key(&record.key)?;
+        let path = ObjectPath::from_key(&record.key);
         Ok(Self { path, entry: record.entry()?, namespace: Arc::clone(namespace) })
     }
 }

@@ -5,7 +5,7 @@ use braid_types::{AddressType, ChecksumSource, Entry, Time};
 
 use crate::ValueError;
 use crate::stored_entry::{
-    ADDRESS, ADDRESS_TYPE, CONTENT_TYPE, E_TAG, LAST_MODIFIED, METADATA, SIZE, STORE_ETAG,
+    ADDRESS, ADDRESS_TYPE, CONTENT_TYPE, E_TAG, LAST_MODIFIED, METADATA, SIZE, STORE_ETAG, size_of_stored,
 };
 
 /// An entry that borrows its strings from its stored form.
@@ -164,7 +164,7 @@ impl<'a> Parts<'a> {
         Ok(EntryView {
             address,
             address_type: address_type(self.address_type)?,
-            size: u64::try_from(self.size).map_err(|_| format!("size {} is negative", self.size))?,
+            size: size_of_stored(self.size),
             checksum,
             store_etag: self.store_etag,
             content_type,

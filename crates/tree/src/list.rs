@@ -3,7 +3,7 @@
 mod items;
 
 use braid_boxed::boxed;
-use braid_types::limits;
+use braid_types::{ObjectPath, limits};
 use bytes::Bytes;
 
 use crate::{Cursor, TreeError, Wanted, key_after, prefix_end};
@@ -63,6 +63,7 @@ pub async fn list_page(cursor: &mut dyn Cursor, query: &ListQuery) -> Result<Lis
     let Some(start) = start(query).filter(|_| query.limit > 0) else {
         return Ok(page);
     };
+    let start = if ObjectPath::is_shown(&start) { start } else { key_after(&start) };
     let most = (query.limit as u64).saturating_add(1);
     let listing = query.delimiter().map(|_| query.clone());
     let first = if listing.is_none() { most } else { 1 };

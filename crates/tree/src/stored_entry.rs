@@ -78,8 +78,8 @@ pub(crate) fn checksums(data: &[u8]) -> Option<&[u8]> {
     None
 }
 
-/// Returns the size in bytes that a stored entry states, without decoding the rest; `None` if the size is
-/// invalid or the fields cannot be parsed. A valid entry always has a size.
+/// Returns the size in bytes that a stored entry states, without decoding the rest; `None` if
+/// the fields cannot be parsed. A valid entry always has a size.
 #[inline]
 pub(crate) fn size(data: &[u8]) -> Option<u64> {
     let (mut rest, mut size) = (data, 0);
@@ -102,7 +102,14 @@ pub(crate) fn size(data: &[u8]) -> Option<u64> {
         }
         rest = fields.rest();
     }
-    u64::try_from(size).ok()
+    Some(size_of_stored(size))
+}
+
+/// lakeFS stores whatever size a client has linked, such as -1 for an unknown one. That must not make the range unreadable. It counts
+/// as 1, which readers find wrong; with 0 they would return an empty object without looking.
+#[inline]
+pub(crate) fn size_of_stored(size: i64) -> u64 {
+    u64::try_from(size).unwrap_or(1)
 }
 
 fn stored_address_type(address_type: AddressType) -> i32 {
@@ -186,7 +193,7 @@ mod tests {
         Some(Entry {
             address: stored.address,
             address_type: *kinds.get(usize::try_from(stored.address_type).ok()?)?,
-            size: u64::try_from(stored.size).ok()?,
+            size: size_of_stored(stored.size),
             checksum: stored.e_tag,
             checksum_source: ChecksumSource::Unknown,
             content_type: stored.content_type,
@@ -318,12 +325,17 @@ mod tests {
     #[test]
     fn unknown_fields_are_ignored_and_impossible_values_refused() {
         assert_eq!(decode(b"\x0a\x01a\x98\x06\x07").unwrap().address, "a");
-        for wrong in [&b"\x30\x03"[..], b"\x18\xff\xff\xff\xff\xff\xff\xff\xff\xff\x01", b"\x0a\x05a"] {
+        for wrong in [&b"\x30\x03"[..], b"\x0a\x05a"] {
             assert_read_alike(wrong);
             assert_eq!(decode(wrong), None, "{wrong:?}");
         }
-        assert_eq!(size(b"\x18\xff\xff\xff\xff\xff\xff\xff\xff\xff\x01"), None);
         assert_eq!(size(b"data"), None);
+    }
+
+    #[test]
+    fn a_negative_size_is_read_as_one() {
+        let linked = b"\x18\xff\xff\xff\xff\xff\xff\xff\xff\xff\x01";
+        assert_eq!((size(linked), decode(linked).map(|entry| entry.size)), (Some(1), Some(1)));
     }
 
     #[test]

@@ -1,5 +1,6 @@
 //! Object paths and path prefixes.
 
+use std::borrow::Cow;
 use std::fmt;
 
 use crate::{Code, Error, limits};
@@ -27,18 +28,25 @@ impl ObjectPath {
     }
 
     /// Creates a path from the raw bytes of a stored key.
-    pub fn from_key(key: &[u8]) -> Result<Self, Error> {
-        Ok(Self(Self::text_of_key(key)?.to_owned()))
+    ///
+    /// lakeFS stores any bytes as a path. As it does, this shows those that are not UTF-8 as U+FFFD, so that one such object does not
+    /// end every listing and diff. It cannot be read by that name.
+    pub fn from_key(key: &[u8]) -> Self {
+        Self(Self::text_of_key(key).into_owned())
+    }
+
+    /// Returns whether readers are shown a stored key. lakeFS imports the marker of a folder into the root under the empty key, and
+    /// never shows that.
+    #[inline]
+    pub fn is_shown(key: &[u8]) -> bool {
+        !key.is_empty()
     }
 
     /// As [`from_key`](Self::from_key), without a copy.
     #[inline]
-    pub fn text_of_key(key: &[u8]) -> Result<&str, Error> {
-        std::str::from_utf8(key).map_err(|_| {
-            let shown = String::from_utf8_lossy(key).into_owned();
-            let message = format!("stored path '{}' is not UTF-8", shown.escape_debug());
-            Error::new(Code::Corrupt, shown, message)
-        })
+    pub fn text_of_key(key: &[u8]) -> Cow<'_, str> {
+        // The strict check is much faster for ASCII.
+        str::from_utf8(key).map_or_else(|_| String::from_utf8_lossy(key), Cow::Borrowed)
     }
 
     /// Returns the path as text.
@@ -129,7 +137,7 @@ mod tests {
     }
 
     #[test]
-    fn stored_keys_that_are_not_utf8_are_corrupt() {
-        assert_eq!(ObjectPath::from_key(b"\xff").unwrap_err().code(), Code::Corrupt);
+    fn stored_keys_that_are_not_utf8_are_shown_as_by_lakefs() {
+        assert_eq!(ObjectPath::from_key(b"caf\xe9.csv").as_str(), "caf\u{fffd}.csv");
     }
 }

@@ -79,7 +79,7 @@ impl Cluster {
         let records: Vec<_> = data::records(1, staged, Addresses::Batched).collect();
         let batches = stream::iter(records.chunks(BATCH).enumerate()).map(async |(number, records)| {
             let puts = records.iter().map(|record| {
-                let path = ObjectPath::from_key(&record.key)?;
+                let path = ObjectPath::from_key(&record.key);
                 Ok(StagedOperation::Put { path, entry: record.entry()?, condition: Condition::Always })
             });
             let puts = puts.collect::<anyhow::Result<Vec<_>>>()?;

@@ -96,7 +96,8 @@ impl Context {
             .filter(|_| has_more)
             .map(|last| start.token_after(&cursor(total, last)))
             .unwrap_or_default();
-        let paths = hits.iter().map(|hit| ObjectPath::from_key(&hit.path)).collect::<Result<Vec<_>>>()?;
+        let shown = hits.iter().filter(|hit| ObjectPath::is_shown(&hit.path));
+        let paths: Vec<_> = shown.map(|hit| ObjectPath::from_key(&hit.path)).collect();
         let items =
             objects_at(&view, start.snapshot, &repository, &paths).await?.into_iter().flatten().collect();
         Ok((Page { items, next_token }, total))

@@ -55,7 +55,7 @@ impl ListItems for StoredItems {
                     continue;
                 }
             };
-            visit(&ListItemView::Object(viewer.object(path, &entry, namespace, &self.erased)));
+            visit(&ListItemView::Object(viewer.object(&path, &entry, namespace, &self.erased)));
         }
         Ok(())
     }
@@ -89,13 +89,13 @@ fn encode_change(
         StoredChange::Path(found) => found,
         StoredChange::CommonPrefix(changes) => return Ok(EncodedDiffItem::common_prefix(changes)),
     };
-    let (path, mut sides) = (ObjectPath::text_of_key(&found.key)?, [None, None]);
+    let (path, mut sides) = (ObjectPath::text_of_key(&found.key), [None, None]);
     for ((side, viewer), record) in sides.iter_mut().zip(viewers).zip([&found.left, &found.right]) {
         if let Some(record) = record {
-            *side = Some(viewer.object(path, &record.entry_view()?, namespace, erased));
+            *side = Some(viewer.object(&path, &record.entry_view()?, namespace, erased));
         }
     }
-    Ok(encoder.entry(path, convert::diff_kind(found.kind), &sides, found.conflict))
+    Ok(encoder.entry(&path, convert::diff_kind(found.kind), &sides, found.conflict))
 }
 
 /// Shows stored entries as objects, in the order of their paths. It reuses its buffers.

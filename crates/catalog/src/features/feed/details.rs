@@ -72,6 +72,7 @@ impl Details {
         while page.len() < PAGE_EVENTS && self.template.kind != EventKind::FeedIncomplete {
             match self.diff.next().await {
                 Ok(None) => break,
+                Ok(Some(difference)) if !ObjectPath::is_shown(&difference.key) => {}
                 Ok(Some(difference)) => page.push(self.event(&difference)?),
                 Err(TreeError::Missing { .. }) => {
                     self.template.kind = EventKind::FeedIncomplete;
@@ -91,7 +92,7 @@ impl Details {
     fn event(&self, difference: &Difference) -> Result<Event> {
         let entry = |side: &Option<Record>| side.as_ref().map(Record::entry).transpose();
         let (path, old, new) = (
-            String::from(ObjectPath::from_key(&difference.key)?),
+            String::from(ObjectPath::from_key(&difference.key)),
             entry(&difference.left)?,
             entry(&difference.right)?,
         );

@@ -73,7 +73,7 @@ fn listing(
     let event = move |items: &ListedItems, index| -> Result<Event> {
         let entry = items.entry_view(index)?.expect("no delimiter was given");
         Ok(Event {
-            path: ObjectPath::from_key(items.name(index))?.into(),
+            path: ObjectPath::from_key(items.name(index)).into(),
             new: Some(entry.to_entry()),
             ..template.clone()
         })

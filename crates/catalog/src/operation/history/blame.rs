@@ -146,7 +146,13 @@ impl Batch {
             && let Some(record) = cursor.next().await?
             && record.key.starts_with(prefix.as_bytes())
         {
-            objects.push(Origin { version: version_of(&record.entry()?), path: record.key, commit: None });
+            if ObjectPath::is_shown(&record.key) {
+                objects.push(Origin {
+                    version: version_of(&record.entry()?),
+                    path: record.key,
+                    commit: None,
+                });
+            }
         }
         Ok((!objects.is_empty()).then_some(Self { unknown: objects.len(), objects }))
     }
@@ -181,7 +187,7 @@ impl Batch {
 
 impl Origin {
     fn found(&self) -> Result<(ObjectPath, CommitId)> {
-        let path = ObjectPath::from_key(&self.path)?;
+        let path = ObjectPath::from_key(&self.path);
         let Some((_, _, Reverse(id))) = self.commit else {
             let message =
                 format!("no commit wrote '{path}': check the repository with `braid fsck --history`");

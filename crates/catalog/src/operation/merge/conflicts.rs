@@ -64,7 +64,7 @@ impl MergeConflicts {
             record.map(|record| Object::from_record(&record, &self.namespace)).transpose()
         };
         Ok(Some(MergeConflict {
-            path: ObjectPath::from_key(&conflict.key)?,
+            path: ObjectPath::from_key(&conflict.key),
             base: object(conflict.base.filter(|base| !is_disputed(base)))?,
             source: object(conflict.source)?,
             destination: object(conflict.dest)?,

@@ -6,7 +6,7 @@ use braid_kv::Snapshot;
 use braid_policy::{Coverage, PathFilter, PathScan};
 use braid_tree::DirectoryQuery;
 use braid_tree::{Difference, DifferenceKind, DirectoryDiff, Record};
-use braid_types::{Code, Error, ObjectPath, PathPrefix, PrefixChanges, Result};
+use braid_types::{ObjectPath, PathPrefix, PrefixChanges, Result};
 use bytes::Bytes;
 
 use super::staged_diff::StagedDiff;
@@ -179,7 +179,8 @@ impl Differences {
         while let Some(changed) = self.source.next().await? {
             let visible = match &changed {
                 braid_tree::Changed::Path(difference) => {
-                    self.scan.test(&difference.key).is_member.then_some(changed)
+                    let key = &difference.key;
+                    (ObjectPath::is_shown(key) && self.scan.test(key).is_member).then_some(changed)
                 }
                 braid_tree::Changed::CommonPrefix(changes) => {
                     match self.visible.coverage(common_prefix(&changes.prefix)?.as_str()) {
@@ -238,7 +239,7 @@ impl DiffItem for ChangeSummary {
     fn of(changed: braid_tree::Changed, _: &Arc<str>) -> Result<Self> {
         Ok(match changed {
             braid_tree::Changed::Path(Difference { key, kind, conflict, left, right }) => Self::Path {
-                path: ObjectPath::from_key(&key)?,
+                path: ObjectPath::from_key(&key),
                 kind,
                 conflict,
                 size: right.or(left).map(|record| record.entry_view().map(|entry| entry.size)).transpose()?,
@@ -260,7 +261,7 @@ fn side(difference: &Difference, namespace: &Arc<str>) -> Result<Side> {
         record.as_ref().map(|record| Object::from_record(record, namespace)).transpose()
     };
     Ok(Side {
-        path: ObjectPath::from_key(&difference.key)?,
+        path: ObjectPath::from_key(&difference.key),
         kind: difference.kind,
         conflict: difference.conflict,
         left: object(&difference.left)?,
@@ -274,10 +275,5 @@ fn counts(changes: &braid_tree::PrefixChanges) -> Result<PrefixChanges> {
 }
 
 fn common_prefix(key: &[u8]) -> Result<PathPrefix> {
-    let text = str::from_utf8(key).map_err(|_| {
-        let shown = key.escape_ascii().to_string();
-        let message = format!("paths that begin with '{shown}' are not UTF-8");
-        Error::new(Code::Corrupt, shown, message)
-    })?;
-    PathPrefix::new(text)
+    PathPrefix::new(ObjectPath::text_of_key(key))
 }

@@ -262,11 +262,13 @@ impl DirectoryCursor {
                 Listed::Record(record) => (record.key.clone(), Some(record.entry()?)),
                 Listed::CommonPrefix(prefix) => (prefix.slice(..prefix.len() - 1), None),
             };
+            // A name that is not UTF-8 could not be opened, and its text would sort elsewhere.
+            let Ok(path) = str::from_utf8(&key) else { continue };
             // A file comes first, and hides a directory of its name.
-            found.entry(ObjectPath::text_of_key(&key)?.to_owned()).or_insert(entry);
+            found.entry(path.to_owned()).or_insert(entry);
         }
         if let Some(last) = &page.next_after {
-            let last = ObjectPath::text_of_key(last)?;
+            let last = ObjectPath::text_of_key(last);
             for (end, _) in last.match_indices(|letter| letter < '/').filter(|(end, _)| *end > start) {
                 let directory = &last[..end];
                 if first_under(&mut *self.files.cursor(), &[directory, "/"].concat()).await?.is_some() {

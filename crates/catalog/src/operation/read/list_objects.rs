@@ -1,5 +1,6 @@
 //! Object listings of one snapshot, in pages or as a cursor.
 
+use std::borrow::Cow;
 use std::sync::Arc;
 
 use braid_boxed::boxed;
@@ -41,7 +42,7 @@ pub enum ListingView<'a> {
     /// An object.
     Object {
         /// Its path.
-        path: &'a str,
+        path: Cow<'a, str>,
         /// Its entry.
         entry: EntryView<'a>,
         /// As [`Object::namespace`].
@@ -78,15 +79,13 @@ impl StoredListings {
     #[inline]
     pub fn view<'a>(&'a self, index: usize, buffer: &'a mut Vec<u8>) -> Result<ListingView<'a>> {
         if let Some((path, entry)) = self.items.valid_object(index, buffer) {
-            return Ok(ListingView::Object { path, entry, namespace: &self.namespace });
+            return Ok(ListingView::Object { path: path.into(), entry, namespace: &self.namespace });
         }
         let name = self.items.name(index);
         Ok(match self.items.entry_view(index)? {
-            Some(entry) => ListingView::Object {
-                path: ObjectPath::text_of_key(name)?,
-                entry,
-                namespace: &self.namespace,
-            },
+            Some(entry) => {
+                ListingView::Object { path: ObjectPath::text_of_key(name), entry, namespace: &self.namespace }
+            }
             None => ListingView::CommonPrefix(common_prefix(name)),
         })
     }

@@ -144,7 +144,7 @@ impl ObjectLookup {
             && let Some(record) = cursor.next().await?
             && record.key < end
         {
-            entries.push((ObjectPath::text_of_key(&record.key)?.to_owned(), record.entry()?));
+            entries.push((ObjectPath::text_of_key(&record.key).into_owned(), record.entry()?));
         }
         Ok(entries)
     }
