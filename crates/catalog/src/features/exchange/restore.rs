@@ -14,6 +14,7 @@ mod hidden;
 mod publish;
 mod refs;
 mod source;
+mod unusable;
 
 use std::collections::HashSet;
 use std::sync::Arc;
