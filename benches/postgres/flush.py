@@ -1,6 +1,7 @@
 """Uploads of one node and of several, with the same clients, while each flush of the log takes longer.
 
-`commit_delay` stands in for a slow disk or a distant standby. Each client has a branch of its own.
+`commit_delay` stands in for a slow disk or a distant standby. Each client has a branch of its own. Then pgbench
+takes turns without any node, which gives the limit of the database.
 
 Variables:
     FLUSH_MS      2
@@ -9,12 +10,25 @@ Variables:
     ROUNDS        3, of which the median counts
 """
 
+import re
 import statistics
 import time
 
 from harness import Cluster, Key, Server, counts, figure, setting
 from harness.client import Client, at_once
 from harness.connection import S3, Connection
+from harness.postgres import Postgres, postgres_program
+
+# The message of a node for an upload, with a key of the fence that is written again, a new entry and a new row of the log.
+TURN = r"""
+\set number random(0, 1000000000000)
+begin isolation level read committed \; set local synchronous_commit = off \;
+select * from braid.write(
+  array['~f:client_id'::bytea, '~e:client_id-:number', '~l:client_id-:number'], '{null,null,null}',
+  array[repeat('f', 18)::bytea, repeat('e', 170)::bytea, repeat('l', 210)::bytea], '{p,p,p}', '{f,f,f}',
+  array_fill(:future::int8, '{3}'), '{1,1,1}', '{:number}', '{:future}', '{f}', '{}', '{}', null, :history) \;
+commit \; select braid.confirm(true);
+"""
 
 
 def upload_for(seconds: float, key: Key, node: Server, branch: str) -> float:
@@ -31,10 +45,23 @@ def count_turns(nodes: list[Server]) -> float:
     return sum(node.metrics().total("braid_postgres_statements_total", kind="write") for node in nodes)
 
 
+def measure_turn_limit(cluster: Cluster, database: Postgres, writers: int, seconds: float) -> float:
+    """Returns the turns a second that have written rows."""
+    script, count = cluster.folder / "turn.sql", "select count(*) from braid.base where key between '~e' and '~f'"
+    script.write_text(TURN)
+    history, before = database.sql("select history from braid.newest"), int(database.sql(count))
+    options = [f"--client={writers}", f"--time={max(1, round(seconds))}", f"--file={script}", "--no-vacuum"]
+    defined = [f"--define=history={history}", f"--define=future={2**62}"]
+    report = cluster.execute([postgres_program("pgbench"), *options, *defined, database.url])
+    [done] = re.findall(r"actually processed: (\d+)", report)
+    [rate] = re.findall(r"tps = ([\d.]+)", report)
+    return float(rate) * (int(database.sql(count)) - before) / int(done)
+
+
 def measure(cluster: Cluster) -> None:
     size, seconds = counts("FLUSH_NODES", "8", least=2)[0], setting("SECONDS_EACH", 2)
     delay = round(setting("FLUSH_MS", 2) * 1000)
-    cluster.postgres(max_connections=100 + 10 * size, commit_siblings=0, commit_delay=delay)
+    database = cluster.postgres(max_connections=100 + 10 * size, commit_siblings=0, commit_delay=delay)
     cluster.s3()
     key = cluster.create_key()
     nodes = [cluster.server("up", "--data", str(cluster.folder / f"data{number}")) for number in range(size)]
@@ -55,3 +82,4 @@ def measure(cluster: Cluster) -> None:
         figure(f"postgres.flush.nodes_{used}.rate", rate, "1/s")
         figure(f"postgres.flush.nodes_{used}.turns", statistics.median(each[used][1] for each in rounds), "1/s")
     figure(f"postgres.flush.nodes_{size}.to_nodes_1", rates[size] / rates[1], "x")
+    figure(f"postgres.flush.writers_{size}.turns", measure_turn_limit(cluster, database, size, 2 * seconds), "1/s")

@@ -10,7 +10,8 @@ import pytest
 from lakes import contents, fill
 
 import braid
-from braid._request_ids import new_request_id
+from braid._request_ids import RequestIds, new_request_id
+from braid.v1.object_pb2 import DeleteObjectRequest
 
 
 def in_child(work):
@@ -135,3 +136,11 @@ def test_pickles_work_without_the_variables(client, repository, main, monkeypatc
     client, main, found, error = pickle.loads(pickled)
     assert client.repository(repository.name).ref("main").read("a") == main.read("a") == found.read() == b"1"
     assert (type(error), str(error), error.reason) == (braid.BusyError, "later", "queue_full")
+
+
+def test_an_id_begins_as_the_server_has_suggested_for_its_branch():
+    ids = RequestIds()
+    main, other = (DeleteObjectRequest(repository="lake", branch=name) for name in ("main", "other"))
+    ids.note(main, [("braid-id-prefix", "once-07@")])
+    assert ids.make(main).startswith("once-07@") and ids.make(main) != ids.make(main)
+    assert ids.make(other).startswith("once-") and "@" not in ids.make(other)

@@ -28,6 +28,7 @@ pub use braid_search::Query;
 pub use braid_tree::{DifferenceKind, FileId, Side as MergeSide, Strategy, Usage};
 pub use braid_types::{DiffMode, FsckProgress, PrefixChanges, RefKind, RefsProgress, ResetScope};
 pub use catalog::Catalog;
+pub use context::shared_reads::Arrival;
 pub use context::{Components, Context, Settings};
 pub use features::backups::store_usage::StoreUsage;
 pub use features::checks::runs::RunFilter;
@@ -104,7 +105,7 @@ pub use operation::read::table_directories::DirectoryFormat;
 pub use operation::refs::branches::BranchInfo;
 pub use operation::refs::reflog::ReflogFilter;
 pub use operation::refs::repositories::{CreateRepository, DeleteIf};
-pub use operation::refs::uploads::ListUploads;
+pub use operation::refs::uploads::{FoundUpload, ListUploads, UploadName};
 pub use operation::staging::apply::{ApplyOperation, ApplyRequest, Precondition};
 pub use operation::staging::stage::{Applied, Condition, CopySource, StagedChange, StagedOperation};
 pub use operation::structure::move_objects::MoveDirectory;
@@ -129,7 +130,7 @@ pub use record::check::{
 pub use record::erasure::{ErasureRecord, ErasureRules, ErasureState, LegalHold};
 pub use record::job_caller::JobCaller;
 pub use record::reflog::{ReflogAction, ReflogEntry};
-pub use record::setting::{Migration, RetentionRules};
+pub use record::setting::{Migration, Rehearsal, RetentionRules, VerifiedCopy};
 pub use record::{
     BackupRecord, BranchOrigin, BranchRecord, CompletedUpload, Layer, Moves, OpenLayer, RepositoryRecord,
     RepositoryState, SealedLayer, UploadPlace, UploadRecord,

@@ -16,6 +16,7 @@ use tonic::{Request, Status};
 
 use crate::client::Client;
 use crate::encoded::Encoded;
+use crate::id_prefixes::BranchKey;
 
 /// A stream of response items, in the server's order. It ends after the first error.
 ///
@@ -31,6 +32,18 @@ impl Client {
         request: impl Into<M>,
     ) -> impl Future<Output = Result<T, Error>> {
         self.response::<A, T>(self.encode_with_new_id(rpc, request.into()))
+    }
+
+    /// Like `call`, for a change of objects on a branch. Its id begins as the server has last suggested.
+    pub(crate) fn call_on<M: Message + Mutation, A: Message + Default, T: TryFrom<A, Error = Error>>(
+        &self,
+        branch: BranchKey,
+        rpc: Unary<M, A>,
+        request: impl Into<M>,
+    ) -> impl Future<Output = Result<T, Error>> {
+        let mut message = request.into();
+        message.set_request_id(&self.fresh_request_id_on(&branch));
+        self.response::<A, T>(Encoded { branch: Some(branch), ..encode(rpc, &message) })
     }
 
     /// Like `call`, under the caller's request id: repeated calls take effect once.
@@ -157,7 +170,12 @@ pub(crate) async fn within<T>(
 }
 
 fn encode<M: Message, A, const IS_STREAM: bool>(rpc: Rpc<M, A, IS_STREAM>, message: &M) -> Encoded {
-    Encoded { path: rpc.path, message: message.encode_to_vec().into(), properties: rpc.properties }
+    Encoded {
+        path: rpc.path,
+        message: message.encode_to_vec().into(),
+        properties: rpc.properties,
+        branch: None,
+    }
 }
 
 fn decode<A: Message + Default>(message: Bytes, kind: Call) -> Result<A, Error> {

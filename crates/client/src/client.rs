@@ -16,6 +16,7 @@ use tower::Service;
 use crate::config::{ClientConfig, Timeouts};
 use crate::credentials::Credentials;
 use crate::gather::Gather;
+use crate::id_prefixes::{BranchKey, IdPrefixes};
 use crate::nodes::Nodes;
 use crate::transport::{Transport, transport};
 use crate::warnings::Warnings;
@@ -52,6 +53,7 @@ struct Shared {
     clock: Arc<dyn Clock>,
     gather: Gather,
     request_ids: RequestIds,
+    id_prefixes: IdPrefixes,
     /// Whether an object store has required the MD5 of the data in a request header.
     sends_md5: AtomicBool,
     accepted_copies: transfer::AcceptedCopies,
@@ -154,6 +156,7 @@ impl Client {
             clock,
             gather: Gather::default(),
             request_ids: RequestIds::default(),
+            id_prefixes: IdPrefixes::default(),
             sends_md5: AtomicBool::new(false),
             accepted_copies: transfer::AcceptedCopies::default(),
             extra_connections: Semaphore::new(transfer::EXTRA_CONNECTIONS),
@@ -213,6 +216,16 @@ impl Client {
 
     pub(crate) fn fresh_request_id(&self) -> RequestId {
         self.shared.request_ids.next_single_use(&*self.shared.random)
+    }
+
+    /// Returns a new id for a change of objects on a branch.
+    pub(crate) fn fresh_request_id_on(&self, branch: &BranchKey) -> RequestId {
+        let unique = self.shared.request_ids.next(&*self.shared.random);
+        self.shared.id_prefixes.prepend(branch, &unique).unwrap_or_else(|| self.fresh_request_id())
+    }
+
+    pub(crate) fn id_prefixes(&self) -> &IdPrefixes {
+        &self.shared.id_prefixes
     }
 
     pub(crate) fn clock(&self) -> &dyn Clock {

@@ -150,7 +150,7 @@ impl Continuation {
         let after = self.encode_after?(self.last_message.clone())?;
         // In protobuf, a later value of a field replaces an earlier one.
         let message = [&self.call.message[..], &after[..]].concat().into();
-        Some(Encoded { message, ..self.call })
+        Some(Encoded { message, branch: None, ..self.call })
     }
 }
 

@@ -18,6 +18,7 @@ use tonic::{Status, Streaming};
 use crate::call::{Entries, within};
 use crate::client::Client;
 use crate::continuation::Continuation;
+use crate::id_prefixes::BranchKey;
 use crate::transport::Transport;
 
 /// One call of a method.
@@ -25,6 +26,8 @@ pub(crate) struct Encoded {
     pub(crate) path: &'static str,
     pub(crate) message: Bytes,
     pub(crate) properties: Properties,
+    /// The branch whose objects it changes, if its response may suggest a prefix for ids.
+    pub(crate) branch: Option<BranchKey>,
 }
 
 impl Encoded {
@@ -107,7 +110,11 @@ impl Client {
         let response = async {
             self.grpc().await?.unary(request, PathAndQuery::from_static(call.path), Unchanged).await
         };
-        Ok(self.received(within(timeout, call.effect(), response).await?))
+        let response = within(timeout, call.effect(), response).await?;
+        if let Some(branch) = &call.branch {
+            self.id_prefixes().note(branch, response.metadata());
+        }
+        Ok(self.received(response))
     }
 
     /// Opens a stream, at `snapshot` if there is one, and waits for its first message.

@@ -56,6 +56,7 @@ mod encoded;
 mod erasures;
 mod feed;
 mod gather;
+mod id_prefixes;
 mod imports;
 mod jobs;
 mod liveness;

@@ -25,7 +25,7 @@ impl Client {
         if request.path != request.source {
             check_downloadable(request.path.as_str())?;
         }
-        self.call(rpc::COPY_OBJECT, request).await
+        self.call_on((request.repository.clone(), request.branch.clone()), rpc::COPY_OBJECT, request).await
     }
 
     /// Moves one object.
@@ -34,7 +34,7 @@ impl Client {
     /// `object_not_found`, `destination_exists`, `into_itself`.
     pub async fn move_object(&self, request: MoveObject) -> Result<(), Error> {
         check_downloadable(request.destination.as_str())?;
-        self.call(rpc::MOVE_OBJECT, request).await
+        self.call_on((request.repository.clone(), request.branch.clone()), rpc::MOVE_OBJECT, request).await
     }
 
     /// Atomically renames a directory.

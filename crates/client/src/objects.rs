@@ -171,7 +171,8 @@ impl Client {
     ) -> Result<Object, Error> {
         let (repository, branch, path) = (repository.clone(), branch.clone(), path.clone());
         let request = SetObjectMetadata { repository, branch, path, metadata };
-        self.call(rpc::SET_OBJECT_METADATA, request).await
+        self.call_on((request.repository.clone(), request.branch.clone()), rpc::SET_OBJECT_METADATA, request)
+            .await
     }
 
     /// Deletes an object. Returns whether it existed.
@@ -184,7 +185,7 @@ impl Client {
         let (repository, branch) = (repository.clone(), branch.clone());
         let request =
             DeleteObject { repository, branch, path: path.clone(), if_etag: None, if_generation: None };
-        self.call(rpc::DELETE_OBJECT, request).await
+        self.call_on((request.repository.clone(), request.branch.clone()), rpc::DELETE_OBJECT, request).await
     }
 
     /// Deletes an object if it has this checksum.
@@ -201,7 +202,9 @@ impl Client {
         let (repository, branch) = (repository.clone(), branch.clone());
         let (path, if_etag) = (path.clone(), Some(etag.to_owned()));
         let request = DeleteObject { repository, branch, path, if_etag, if_generation: None };
-        self.call(rpc::DELETE_OBJECT, request).await.map(drop::<bool>)
+        self.call_on((request.repository.clone(), request.branch.clone()), rpc::DELETE_OBJECT, request)
+            .await
+            .map(drop::<bool>)
     }
 
     /// Deletes exactly this version of an object.
@@ -219,7 +222,9 @@ impl Client {
         let (repository, branch, path) = (repository.clone(), branch.clone(), path.clone());
         let if_generation = Some(generation);
         let request = DeleteObject { repository, branch, path, if_etag: None, if_generation };
-        self.call(rpc::DELETE_OBJECT, request).await.map(drop::<bool>)
+        self.call_on((request.repository.clone(), request.branch.clone()), rpc::DELETE_OBJECT, request)
+            .await
+            .map(drop::<bool>)
     }
 
     /// Atomically stages uploads, deletes and copies on several branches, if all preconditions hold. Returns
@@ -229,7 +234,12 @@ impl Client {
     /// `precondition_failed`, `invalid_intent`, `upload_mismatch`, `object_not_found`, `limit_exceeded`.
     pub async fn apply(&self, request: Apply) -> Result<Vec<ApplyResult>, Error> {
         let asked = request.operations.len();
-        let results = self.call(rpc::APPLY, request).await?;
+        let results = match request.operations.first() {
+            Some(first) => {
+                self.call_on((first.repository.clone(), first.branch.clone()), rpc::APPLY, request).await?
+            }
+            None => self.call(rpc::APPLY, request).await?,
+        };
         as_many(asked, results).map_err(Error::that_may_have_happened)
     }
 
@@ -245,7 +255,9 @@ impl Client {
     ) -> Result<Vec<bool>, Error> {
         let asked = paths.len();
         let request = DeleteObjects { repository: repository.clone(), branch: branch.clone(), paths };
-        let existed = self.call(rpc::DELETE_OBJECTS, request).await?;
+        let existed = self
+            .call_on((request.repository.clone(), request.branch.clone()), rpc::DELETE_OBJECTS, request)
+            .await?;
         as_many(asked, existed).map_err(Error::that_may_have_happened)
     }
 

@@ -1,6 +1,6 @@
 //! Request ids of one client or server.
 
-use braid_types::{Random, RequestId};
+use braid_types::{Random, RequestId, StagingToken};
 use parking_lot::Mutex;
 
 /// Number of consecutive ids that share a random prefix.
@@ -8,6 +8,9 @@ const ROW: u16 = 4096;
 
 /// An id that begins with this promises that no other request of its user has it.
 const SINGLE_USE: &str = "once-";
+
+/// The header in which a server suggests how the ids of further changes to a branch should begin.
+pub const ID_PREFIX_HEADER: &str = "braid-id-prefix";
 
 /// Generates request ids in runs that share a random prefix. A store's records of one client's requests are
 /// then adjacent, which is cheaper to write, while those of different clients are spread out.
@@ -42,6 +45,16 @@ impl RequestIds {
     pub fn is_single_use(id: &RequestId) -> bool {
         id.as_str().starts_with(SINGLE_USE)
     }
+
+    /// Returns the beginning of single-use ids whose results can be stored in the layer with this token.
+    pub fn suggest_prefix(token: &StagingToken) -> String {
+        format!("{SINGLE_USE}{token}@")
+    }
+
+    /// Returns the token that an id names by such a beginning.
+    pub fn find_token(id: &RequestId) -> Option<StagingToken> {
+        id.as_str().strip_prefix(SINGLE_USE)?.split_once('@')?.0.parse().ok()
+    }
 }
 
 #[cfg(test)]
@@ -51,6 +64,18 @@ mod tests {
     use braid_types::SeededRandom;
 
     use super::*;
+
+    #[test]
+    fn only_an_id_with_a_suggested_beginning_names_a_token() {
+        let (random, token) = (SeededRandom::new(3), StagingToken::from_bytes([7; 16]));
+        let suggested = RequestId::new(RequestIds::suggest_prefix(&token) + "a@b").unwrap();
+        assert!(RequestIds::is_single_use(&suggested));
+        assert_eq!(RequestIds::find_token(&suggested), Some(token));
+        for other in [RequestIds::default().next_single_use(&random), RequestId::new("once-me@host").unwrap()]
+        {
+            assert_eq!(RequestIds::find_token(&other), None);
+        }
+    }
 
     #[test]
     fn ids_follow_one_another_and_none_comes_twice() {

@@ -16,7 +16,7 @@ use braid_auth::{Freshness, Principal};
 use braid_catalog::{IdUse, LocalResult, RequestContext, resolving_for};
 use braid_policy::{OwnedPermission, Permission};
 use braid_shares::{Slot, Tenant};
-use braid_types::{Error, RepositoryName, RequestId};
+use braid_types::{BranchName, Error, RepositoryName, RequestId};
 use braid_wire::rpc::{Kind, Properties, TimeLimit};
 use braid_wire::{Call as Effect, RequestIds, Retries, RetryPolicy};
 use futures::future::BoxFuture;
@@ -403,7 +403,7 @@ impl Service {
     /// Returns the author of a write, with this request id or a new one.
     pub(crate) fn request_context(&self, caller: &Caller, id: Option<RequestId>) -> RequestContext {
         let id_use = match &id {
-            Some(id) => RequestIds::is_single_use(id).then_some(IdUse::OneRequest),
+            Some(id) => RequestIds::is_single_use(id).then(|| IdUse::OneRequest(RequestIds::find_token(id))),
             None => Some(IdUse::ThisProcess(LocalResult::default())),
         };
         let request = id.unwrap_or_else(|| self.request_ids.next(&*self.random));
@@ -412,6 +412,15 @@ impl Service {
             request,
             user_id: user_id(&caller.principal),
             id_use,
+        }
+    }
+
+    /// Tells a gRPC client how to begin the ids of its next changes of objects on a branch, so that they cost the store less.
+    pub(crate) fn suggest_ids(&self, caller: &Caller, repository: &RepositoryName, branch: &BranchName) {
+        if caller.remote.is_some()
+            && let Some(token) = self.catalog.last_open_token(repository, branch)
+        {
+            caller.warnings.suggest_id_prefix(&RequestIds::suggest_prefix(&token));
         }
     }
 

@@ -113,7 +113,9 @@ impl Metadata {
             };
             let clock_namespace = (!settings.has_local_storage()).then(|| default_prefix.to_string());
             let upload_grace = settings.catalog.upload_grace.max(settings.intent_ttl);
-            let fence_delay = settings.catalog.fence_delay.max(settings.intent_ttl);
+            // The notes on uploads and some results of requests go with the fence.
+            let fence_delay =
+                settings.catalog.fence_delay.max(settings.intent_ttl).max(settings.catalog.request_lifetime);
             let catalog = Catalog::new(
                 components,
                 braid_catalog::Settings {

@@ -233,7 +233,7 @@ impl Service {
         let check = |record: &RepositoryRecord| -> Result<Vec<Checked>, Error> {
             links.iter().map(|link| self.check_link(record, branch, link.clone())).collect()
         };
-        let (record, checked) = self.check_in(repository, check).await?;
+        let (record, checked) = self.check_in(repository, Some(by), check).await?;
         let operations = stream::iter(checked).map(move |checked| uploaded(self, checked));
         let operations: Vec<StagedOperation> = operations.buffered(PARALLEL_HEADS).try_collect().await?;
         self.catalog.stage_in(&record, branch, &operations, by).await?;
@@ -247,9 +247,10 @@ impl Service {
     pub(crate) async fn link_operation(
         &self,
         LinkUpload { repository, branch, link }: LinkUpload,
+        by: Option<&RequestContext>,
     ) -> Result<(Arc<RepositoryRecord>, StagedOperation), Error> {
         let check = |record: &RepositoryRecord| self.check_link(record, &branch, link.clone());
-        let (record, checked) = self.check_in(&repository, check).await?;
+        let (record, checked) = self.check_in(&repository, by, check).await?;
         Ok((record, uploaded(self, checked).await?))
     }
 
@@ -280,7 +281,7 @@ impl Service {
     /// Verifies a link and its uploaded data, and returns the change to stage.
     async fn ready(&self, asked: LinkUpload, by: RequestContext) -> Result<StagedChange, Error> {
         let branch = asked.branch.clone();
-        let (repository, operation) = self.link_operation(asked).await?;
+        let (repository, operation) = self.link_operation(asked, Some(&by)).await?;
         Ok(StagedChange { repository, branch, operation, by })
     }
 
@@ -289,6 +290,7 @@ impl Service {
     async fn check_in<T>(
         &self,
         repository: &RepositoryName,
+        by: Option<&RequestContext>,
         check: impl Fn(&RepositoryRecord) -> Result<T, Error>,
     ) -> Result<(Arc<RepositoryRecord>, T), Error> {
         if let Some(known) = self.catalog.known_repository(repository)
@@ -296,9 +298,27 @@ impl Service {
         {
             return Ok((known, checked));
         }
-        let record = self.catalog.repository(repository).await?;
-        let checked = check(&record)?;
-        Ok((Arc::new(record), checked))
+        let mut record = self.catalog.repository(repository).await?;
+        let checked = match (check(&record), by) {
+            (Err(refusal), Some(by)) if refusal.code() == Code::LimitExceeded => {
+                self.lift_inline_limit_for_retry(&mut record, by).await?;
+                check(&record)
+            }
+            (checked, _) => checked,
+        };
+        Ok((Arc::new(record), checked?))
+    }
+
+    /// Lets the retry of a request that has succeeded get to its result, although the limit for inline objects was lowered since.
+    async fn lift_inline_limit_for_retry(
+        &self,
+        repository: &mut RepositoryRecord,
+        by: &RequestContext,
+    ) -> Result<(), Error> {
+        if self.catalog.has_result(by).await? {
+            repository.options.inline_limit = Some(limits::INLINE_BYTES as u64);
+        }
+        Ok(())
     }
 
     /// Checks everything about a link that can be checked without the object store.

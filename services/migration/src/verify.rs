@@ -5,10 +5,12 @@ use std::collections::BTreeMap;
 use braid_boxed::boxed;
 use braid_catalog::{Catalog, ListRequest, Listing, Names, PageRequest};
 use braid_objects::{ByteRange, StorageUri, Stores, join_address, split_address};
-use braid_types::{Entry, ObjectPath, PathPrefix, RefExpression, RepositoryName, Result};
+use braid_types::{
+    BranchName, CommitId, Entry, ObjectPath, PathPrefix, RefExpression, RepositoryName, Result,
+};
 
 use crate::repository::{Changes, Contents, PathSearch, Reader};
-use crate::{all_pages, refusal};
+use crate::{all_pages, links, refusal};
 
 /// The number of committed objects of the default branch whose entries are compared.
 const COMMITTED: usize = 100;
@@ -21,18 +23,33 @@ pub(crate) struct Verification<'a> {
     pub(crate) catalog: &'a Catalog,
     pub(crate) stores: &'a dyn Stores,
     pub(crate) contents: &'a Contents,
+    /// Whether lakeFS may have changed since it was read. Its refs and uncommitted objects may then differ.
+    pub(crate) is_live: bool,
+}
+
+/// The result of a verification.
+pub(crate) struct Compared {
+    /// The number of objects whose contents were compared.
+    pub(crate) samples: usize,
+    /// Whether nothing has differed, which only a live lakeFS excuses.
+    pub(crate) is_exact: bool,
 }
 
 #[boxed]
 impl Verification<'_> {
-    /// Compares every ref, every uncommitted change and a sample of contents. Returns the size of that sample.
-    pub(crate) async fn run(&self) -> Result<usize> {
+    /// Compares every ref, every uncommitted change and a sample of contents.
+    pub(crate) async fn run(&self) -> Result<Compared> {
         let Contents { outline, repository, .. } = self.contents;
-        self.compare_refs().await?;
+        let (branches, has_same_refs) = self.compare_refs().await?;
+        if !has_same_refs && !self.is_live {
+            return Err(differs("a branch or a tag"));
+        }
         let mut uncommitted = Vec::new();
         for (branch, changes) in &repository.changes {
-            self.compare_entries(branch.as_str(), changes).await?;
-            uncommitted.extend(changes.iter().map(|change| (branch.as_str(), change)));
+            if branches.contains_key(branch) {
+                self.compare_entries(branch.as_str(), changes).await?;
+                uncommitted.extend(changes.iter().map(|change| (branch.as_str(), change)));
+            }
         }
         let head = outline
             .branches
@@ -41,7 +58,7 @@ impl Verification<'_> {
             .to_hex();
         let committed = self.reader.first_objects(&head, COMMITTED).await?;
         self.compare_entries(&head, &committed).await?;
-        let mut compared = 0;
+        let mut compared = Compared { samples: 0, is_exact: has_same_refs };
         for objects in [uncommitted, committed.iter().map(|change| (&*head, change)).collect()] {
             let objects: Vec<_> = objects
                 .into_iter()
@@ -50,13 +67,20 @@ impl Verification<'_> {
                 })
                 .collect();
             for (at, path, entry) in objects.iter().step_by(objects.len().div_ceil(SAMPLES).max(1)) {
-                compared += usize::from(self.compare_content(at, path, entry).await?);
+                match self.compare_content(at, path, entry).await? {
+                    Some(false) if self.is_live && *at != head => compared.is_exact = false,
+                    Some(false) => {
+                        return Err(differs(&format!("the content of {:?} in '{at}'", path.as_str())));
+                    }
+                    is_equal => compared.samples += usize::from(is_equal.is_some()),
+                }
             }
         }
         Ok(compared)
     }
 
-    async fn compare_refs(&self) -> Result<()> {
+    /// Returns the branches of the copy, and whether all its refs are those of the outline.
+    async fn compare_refs(&self) -> Result<(BTreeMap<BranchName, CommitId>, bool)> {
         let (name, names) = (self.name(), Names { hidden: true, ..Names::from("") });
         let branches =
             all_pages(|page| Box::pin(async move { self.catalog.list_branches(name, names, &page).await }));
@@ -65,11 +89,8 @@ impl Verification<'_> {
         let tags =
             all_pages(|page| Box::pin(async move { self.catalog.list_tags(name, names, &page).await }));
         let tags: BTreeMap<_, _> = tags.await?.into_iter().map(|tag| (tag.name, tag.commit)).collect();
-        if branches == self.contents.outline.branches && tags == self.contents.outline.tags {
-            Ok(())
-        } else {
-            Err(differs("a branch or a tag"))
-        }
+        let is_same = branches == self.contents.outline.branches && tags == self.contents.outline.tags;
+        Ok((branches, is_same))
     }
 
     async fn compare_entries(&self, reference: &str, expected: &Changes) -> Result<()> {
@@ -77,7 +98,8 @@ impl Verification<'_> {
         let (mut search, mut found, at) =
             (PathSearch::new(&paths), BTreeMap::new(), RefExpression::parse(reference)?);
         while let Some((after, size)) = search.next_page() {
-            let list = ListRequest { prefix: PathPrefix::new("")?, delimiter: String::new(), after };
+            let list =
+                ListRequest { prefix: PathPrefix::new("")?, delimiter: String::new(), after, arrival: None };
             let page = self
                 .catalog
                 .list_objects(
@@ -99,15 +121,13 @@ impl Verification<'_> {
                 objects.into_iter().filter(|object| paths.binary_search(&object.path.as_str()).is_ok());
             found.extend(wanted.map(|object| (object.path, object.entry)));
         }
-        // lakeFS shows a content type for an entry that has none, and times in seconds.
+        // lakeFS shows a content type for an entry that has none, times in seconds, and some addresses decoded.
         let facts = |entry: &Entry| {
-            (
-                self.address(entry),
-                entry.size,
-                entry.checksum.clone(),
-                entry.metadata.clone(),
-                entry.mtime.seconds,
-            )
+            let mut address = self.address(entry);
+            while let Some(decoded) = links::decode_as_lakefs(&address) {
+                address = decoded;
+            }
+            (address, entry.size, entry.checksum.clone(), entry.metadata.clone(), entry.mtime.seconds)
         };
         match expected.iter().find(|(path, entry)| found.get(path).map(facts) != entry.as_ref().map(facts)) {
             Some((path, _)) => Err(differs(&format!("{:?} in '{reference}'", path.as_str()))),
@@ -115,13 +135,18 @@ impl Verification<'_> {
         }
     }
 
-    /// Returns whether lakeFS has the content. It lacks what was deleted from its bucket.
-    async fn compare_content(&self, reference: &str, path: &ObjectPath, entry: &Entry) -> Result<bool> {
+    /// Returns whether the contents are equal; `None` if lakeFS has none, because it was deleted from its bucket.
+    async fn compare_content(
+        &self,
+        reference: &str,
+        path: &ObjectPath,
+        entry: &Entry,
+    ) -> Result<Option<bool>> {
         let bytes = entry.size.min(SAMPLE_BYTES);
         let Some(expected) =
             self.reader.lakefs.object(self.name().as_str(), reference, path.as_str(), bytes).await?
         else {
-            return Ok(false);
+            return Ok(None);
         };
         let address = self.address(entry);
         let unreadable = |cause: String| {
@@ -134,10 +159,7 @@ impl Verification<'_> {
             .ok_or_else(|| unreadable("it is neither in S3 nor in Azure".to_owned()))?;
         let bucket = bucket.parse::<StorageUri>().map_err(|error| unreadable(error.to_string()))?;
         let found = async { self.stores.open(&bucket)?.get(&key, Some(ByteRange::Span(0, bytes))).await };
-        match found.await.map_err(|error| unreadable(error.to_string()))? == expected {
-            true => Ok(true),
-            false => Err(differs(&format!("the content of {:?} in '{reference}'", path.as_str()))),
-        }
+        Ok(Some(found.await.map_err(|error| unreadable(error.to_string()))? == expected))
     }
 }
 
@@ -155,7 +177,5 @@ impl Verification<'_> {
 }
 
 fn differs(what: &str) -> braid_types::Error {
-    refusal(format!(
-        "{what} differs between lakeFS and Braid: stop lakeFS's writes, and run the last pass again"
-    ))
+    refusal(format!("{what} differs between lakeFS and Braid: stop lakeFS's writes, and run this again"))
 }

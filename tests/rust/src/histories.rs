@@ -42,7 +42,7 @@ const STEPS: usize = 100_000;
 /// Runs the scenario for a seed and returns its history.
 async fn run(seed: u64, mix: Mix, flaw: Option<Flaw>) -> Vec<Operation> {
     let mut world = World::new(seed, flaw).await;
-    world.loses_outcomes = mix == Mix::WithoutIds;
+    world.loses_outcomes = matches!(mix, Mix::WithoutIds | Mix::NamedLayers);
     let world = Arc::new(world);
     let recorded = Arc::new(Mutex::new(History::default()));
     let client = |number: usize| Client::new(number, &world, &recorded, seed);
@@ -272,6 +272,11 @@ fn every_history_of_writes_without_ids_is_linearizable() {
     every_history_is_linearizable(Mix::WithoutIds, 16, &["get", "write"]);
 }
 
+#[test]
+fn every_history_of_writes_whose_ids_name_a_layer_is_linearizable() {
+    every_history_is_linearizable(Mix::NamedLayers, 16, &["get", "write", "commit"]);
+}
+
 /// Returns whether some seed's history exposes the flaw.
 fn is_caught(flaw: Flaw, mix: Mix) -> bool {
     let gives_away = |seed| {
@@ -346,6 +351,11 @@ mod long {
     #[test]
     fn a_retry_without_an_id_must_find_the_earlier_attempt() {
         assert!(is_caught(Flaw::LogRows, Mix::WithoutIds));
+    }
+
+    #[test]
+    fn results_that_are_not_stored_under_their_token_are_caught() {
+        assert!(is_caught(Flaw::ResultsUnderTokens, Mix::NamedLayers));
     }
 
     #[test]

@@ -22,7 +22,7 @@ import grpc
 from google.protobuf.message import Message
 
 from braid import _fork
-from braid._request_ids import new_request_id
+from braid._request_ids import RequestIds
 from braid._retries import Retries
 from braid._settings import Settings
 from braid._status import error_of
@@ -65,12 +65,13 @@ class Rpc:
         self._channels: dict[tuple[int, str, int], grpc.Channel] = {}
         self._open_streams: defaultdict[tuple[int, str, int], set[Any]] = defaultdict(set)
         self._failures = 0
+        self._ids = RequestIds()
 
     def call[R: Message](self, request: Any, response: type[R], headers: Headers = ()) -> R:
         """Makes a call. A change gets one request id for all its attempts, so that it is made once."""
         is_write = hasattr(request, "request_id")
         if is_write:
-            request.request_id = new_request_id()
+            request.request_id = self._ids.make(request)
         return self._call_with_retries(request, response, headers, is_write=is_write, is_repeatable=True)
 
     def change_once[R: Message](self, request: Message, response: type[R]) -> R:
@@ -123,7 +124,7 @@ class Rpc:
         """Returns the batches of the first attempt that does not break. A change gets one request id for all."""
         is_write = hasattr(request, "request_id")
         if is_write:
-            request.request_id = new_request_id()
+            request.request_id = self._ids.make(request)
         retries = Retries(self._attempts)
         while True:
             endpoint = self._endpoint()
@@ -163,6 +164,7 @@ class Rpc:
             method: Any = self._channel(endpoint).unary_unary(_method_of(request.DESCRIPTOR))
             answer, call = method.with_call(request.SerializeToString(), timeout=seconds, metadata=metadata)
         _pass_on_warnings(call.initial_metadata())
+        self._ids.note(request, call.initial_metadata() or ())
         return bytes(answer)
 
     def _stream_once(self, endpoint: str, request: Message, headers: Headers) -> Iterator[tuple[bytes, str]]:

@@ -18,7 +18,7 @@ use tokio::time::Instant;
 
 use crate::context::Context;
 use crate::context::opened_refs::OpenedRef;
-use crate::context::shared_reads::SharedReads;
+use crate::context::shared_reads::{Arrival, BegunReads, SharedReads};
 use crate::record::RepositoryRecord;
 
 /// Limits of the cache: the number of refs, and the time since last use.
@@ -60,6 +60,11 @@ impl Context {
     pub(crate) fn moment(&self) -> Moment {
         Moment { monotonic: Instant::now(), wall: self.now() }
     }
+
+    /// Returns the present moment, for [`ListRequest::arrival`](crate::ListRequest::arrival).
+    pub fn note_arrival(&self) -> Arrival {
+        self.read_leases.begun.note_arrival()
+    }
 }
 
 /// What a reader is told about a ref.
@@ -92,12 +97,14 @@ struct Lease {
 pub(crate) struct ReadLeases {
     entries: Cache<String, Arc<Mutex<Entry>>>,
     lifetime: Duration,
+    begun: BegunReads,
 }
 
 impl ReadLeases {
     /// With a `lifetime` of zero, no leases are granted.
     pub(crate) fn new(lifetime: Duration) -> Self {
-        Self { entries: CacheBuilder::new(budget().scale_cache(REFS)).time_to_idle(IDLE).build(), lifetime }
+        let entries = CacheBuilder::new(budget().scale_cache(REFS)).time_to_idle(IDLE).build();
+        Self { entries, lifetime, begun: BegunReads::default() }
     }
 
     /// Returns the key of a ref.
@@ -149,7 +156,7 @@ impl ReadLeases {
             target: target.clone(),
             found_in: at..=at,
             lease: None,
-            reads: Arc::new(SharedReads::new()),
+            reads: Arc::new(SharedReads::new(self.begun.clone())),
             suspension: None,
         };
         let entry = self.entries.get_with(key, || Arc::new(Mutex::new(new())));

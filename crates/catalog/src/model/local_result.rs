@@ -33,8 +33,8 @@ pub(crate) struct LogEvidence {
     pub(crate) lane: u16,
     pub(crate) number: u64,
     pub(crate) nonce: u64,
-    /// When the transaction was sent.
-    pub(crate) sent: Time,
+    /// A time before the transaction began.
+    pub(crate) began: Time,
 }
 
 /// The right to make attempts, until it is dropped.

@@ -1,6 +1,6 @@
 //! The context of a request: the caller and the request id.
 
-use braid_types::RequestId;
+use braid_types::{RequestId, StagingToken};
 
 use crate::model::creator::UserId;
 use crate::model::local_result::LocalResult;
@@ -21,8 +21,8 @@ pub struct RequestContext {
 /// A promise about the id of a request.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum IdUse {
-    /// Its client gives it to no other request.
-    OneRequest,
+    /// Its client gives it to no other request. It may name the token of a layer that the client has last seen open.
+    OneRequest(Option<StagingToken>),
     /// No client knows it, so only this process retries the request, with a clone of the context.
     ThisProcess(LocalResult),
 }
@@ -32,8 +32,13 @@ impl RequestContext {
     pub(crate) fn local_result(&self) -> Option<&LocalResult> {
         match &self.id_use {
             Some(IdUse::ThisProcess(local)) => Some(local),
-            Some(IdUse::OneRequest) | None => None,
+            Some(IdUse::OneRequest(_)) | None => None,
         }
+    }
+
+    /// Returns the token under which the result of staged changes is stored, if that is open when they are made.
+    pub(crate) fn named_token(&self) -> Option<StagingToken> {
+        if let Some(IdUse::OneRequest(token)) = self.id_use { token } else { None }
     }
 
     /// Returns what records store beside the user's name.

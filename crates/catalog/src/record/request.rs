@@ -2,14 +2,20 @@
 //!
 //! The result is written in the transaction that does the work, so a retry finds it if and only if the work
 //! was done.
+//!
+//! An id for one request may name a staging token. Changes of objects that find this token open store their result under it, at
+//! `s | token | ff | 00 | principal | 00 | request id`, so that all their rows are usually in one region. Every attempt looks in both
+//! places. Two attempts that choose differently have the seal of the layer between them, so the later one sees the earlier, or that
+//! fails at the fence.
 
 use braid_kv::KeyRange;
 use braid_tree::Value;
-use braid_types::{CommitId, PullId, RequestId, Result, Time};
+use braid_types::{CommitId, PullId, RequestId, Result, StagingToken, Time};
 use bytes::Bytes;
 use prost::Message;
 
 use super::key::{self, Table};
+use super::staged;
 use super::value::{self, StoredTime};
 
 const WHAT: &str = "request record";
@@ -151,6 +157,11 @@ impl RequestRecord {
 /// prefix of another's.
 pub(crate) fn key(principal: &str, request: &RequestId) -> Bytes {
     key::key(Table::Request, &[principal.as_bytes(), &[0], request.as_str().as_bytes()])
+}
+
+/// Returns the key of that request under a token.
+pub(crate) fn key_under(token: &StagingToken, principal: &str, request: &RequestId) -> Bytes {
+    staged::note_key(token, &format!("\0{principal}\0{request}"))
 }
 
 /// Returns the key range of the request records of [generation](super::generation) 0.

@@ -1,7 +1,7 @@
 //! Staged entries: `s | token | 0 | lane` → fence stripe; `s | token | 1 | path` → entry or tombstone.
 //!
 //! Beside them, `s | token | 2 | …` is the [change log](super::path_change), and `s | token | 3 | …` has the [stagers](super::stager).
-//! The [notes on uploads](super::upload::note) under `s | token | ff` stay as long as the fence.
+//! The [notes on uploads](super::upload::note) and [results of requests](super::request) under `s | token | ff` stay as long as the fence.
 //!
 //! An entry is kept in the form that ranges hold, so that folding copies bytes and decodes nothing.
 
@@ -88,7 +88,7 @@ pub(crate) fn whole_range(token: &StagingToken) -> KeyRange {
     KeyRange::prefix(&key::key(Table::Staging, &[token.as_bytes()]))
 }
 
-/// Returns the key of the note on the upload with this name.
+/// Returns the key of the note with this name. That of an upload has no NUL, and that of a result begins with one.
 pub(super) fn note_key(token: &StagingToken, name: &str) -> Bytes {
     key::key(Table::Staging, &[token.as_bytes(), &[NOTE], name.as_bytes()])
 }

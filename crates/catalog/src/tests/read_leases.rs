@@ -257,6 +257,31 @@ async fn readers_of_a_clean_branch_share_one_request_and_see_every_earlier_write
 }
 
 #[tokio::test(start_paused = true)]
+async fn listings_that_have_waited_share_a_request_that_began_after_they_arrived() {
+    let (lake, _) = committed().await;
+    let (reader, gets) = (leasing(&lake), &lake.world.counters.gets);
+    let count_items = async |arrival| {
+        let list = ListRequest { arrival: Some(arrival), ..ListRequest::default() };
+        reader
+            .catalog
+            .list_objects(&repo(), &expr("main"), &list, &PageRequest::default())
+            .await
+            .unwrap()
+            .items
+            .len()
+    };
+    count_items(reader.catalog.note_arrival()).await;
+    let waiting = [(); 20].map(|()| reader.catalog.note_arrival());
+    gets.store(0, Ordering::Relaxed);
+    for arrival in waiting {
+        assert_eq!(count_items(arrival).await, 2);
+    }
+    assert_eq!(gets.load(Ordering::Relaxed), 1);
+    lake.put("main", "c", "1").await;
+    assert_eq!(count_items(reader.catalog.note_arrival()).await, 3);
+}
+
+#[tokio::test(start_paused = true)]
 async fn a_write_saves_the_check_of_the_next_upload_for_as_long_as_the_repository_must_stay() {
     let (lake, _) = committed().await;
     let check = async || {

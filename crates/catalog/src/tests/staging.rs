@@ -137,6 +137,7 @@ async fn listings_compose_layers_prefixes_and_delimiters() {
             prefix: PathPrefix::new(prefix).unwrap(),
             delimiter: delimiter.into(),
             after: after.into(),
+            arrival: None,
         };
         let mut cursor = lake.catalog.object_cursor(&repo(), &expr("main"), &request).await.unwrap();
         cursor.next_items(100).await.unwrap().iter().map(name).collect::<Vec<_>>()

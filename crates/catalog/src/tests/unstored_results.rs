@@ -125,7 +125,7 @@ async fn issue_upload(lake: &Lake) -> impl Fn(&str) -> [StagedOperation; 1] + us
 }
 
 fn once(lake: &Lake) -> RequestContext {
-    RequestContext { id_use: Some(IdUse::OneRequest), ..lake.by() }
+    RequestContext { id_use: Some(IdUse::OneRequest(None)), ..lake.by() }
 }
 
 #[tokio::test]
@@ -179,4 +179,59 @@ async fn an_id_without_the_promise_is_still_refused_for_another_request() {
     let (link, by) = (issue_upload(&lake).await, lake.by());
     send(&lake, &link(""), &by).await.unwrap();
     assert_eq!(send(&lake, &[delete("a")], &by).await.unwrap_err().code(), Code::RequestIdReused);
+}
+
+async fn naming_open_layer(lake: &Lake) -> RequestContext {
+    let token = lake.record_of("main").await.open.token;
+    RequestContext { id_use: Some(IdUse::OneRequest(Some(token))), ..lake.by() }
+}
+
+#[tokio::test]
+async fn a_result_under_a_token_answers_retries_after_the_layer_is_gone() {
+    let lake = Lake::new().await;
+    lake.put("main", "a", "1").await;
+    let (by, stored) = (naming_open_layer(&lake).await, count_rows(&lake, b"q").await);
+    send(&lake, &[delete("a")], &by).await.unwrap();
+    assert_eq!(count_rows(&lake, b"q").await, stored);
+    lake.put("main", "a", "2").await;
+    lake.commit("main").await;
+    lake.world.clock.advance(Settings::default().destroy_delay);
+    assert_eq!(lake.clean_up().await.tokens, 1);
+    for is_read_only in [false, true] {
+        lake.catalog.set_read_only(&repo(), is_read_only, &lake.by()).await.unwrap();
+        lake.catalog.repository_for_request(&repo(), &by).await.unwrap();
+        assert_eq!(send(&lake.restarted(), &[delete("a")], &by).await.unwrap(), [Applied::Deleted]);
+        assert_eq!(lake.get("main", "a").await.as_deref(), Some("2"));
+    }
+}
+
+#[tokio::test]
+async fn a_result_outlives_a_layer_that_its_id_has_named_too_late() {
+    let lake = Lake::new().await;
+    lake.put("main", "a", "1").await;
+    let by = naming_open_layer(&lake).await;
+    lake.commit("main").await;
+    lake.world.clock.advance(Settings::default().destroy_delay);
+    lake.clean_up().await;
+    lake.world.clock.advance(Settings::default().fence_delay);
+    send(&lake, &[delete("a")], &by).await.unwrap();
+    lake.put("main", "a", "2").await;
+    assert_eq!(lake.clean_up().await.fences, 1);
+    send(&lake, &[delete("a")], &by).await.unwrap();
+    assert_eq!(lake.get("main", "a").await.as_deref(), Some("2"));
+}
+
+#[tokio::test]
+async fn two_attempts_on_either_side_of_a_seal_count_once() {
+    let lake = Lake::new().await;
+    lake.put("main", "b", "1").await;
+    let (by, other) = (naming_open_layer(&lake).await, lake.restarted());
+    let again = by.clone();
+    lake.world.interrupt(move || async move {
+        other.commit("main").await;
+        send(&other, &[put("a", "1")], &again).await.unwrap();
+        other.delete("main", "a").await;
+    });
+    send(&lake, &[put("a", "1")], &by).await.unwrap();
+    assert_eq!(lake.get("main", "a").await, None);
 }

@@ -83,7 +83,8 @@ Then tag the commits or change the rules: otherwise the next GC run expires them
 struct Run {
     /// braid://repository, or just its name
     repository: RepositoryAddress,
-    /// Time that garbage stays before it is deleted, such as 12h or 7d; 0 deletes at once [default: 1d]
+    /// Time that garbage stays before it is deleted, such as 12h or 7d; 0 deletes at once. An upload becomes garbage 25 hours after it
+    /// was made at the earliest [default: 1d]
     #[arg(long, value_name = "TIME", value_parser = seconds)]
     quarantine: Option<u64>,
     /// Maximum number of deletions per second

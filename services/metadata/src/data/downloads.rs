@@ -103,6 +103,7 @@ impl Service {
             prefix: asked.prefix,
             delimiter: String::new(),
             after: asked.after.map(|after| after.to_string()).unwrap_or_default(),
+            arrival: None,
         };
         let listed = self.listed(&asked.repository, &asked.reference, &list, sight.visible).await?;
         let made = listed.try_filter_map(async |listing| Ok(object(listing))).map_ok(move |object| {

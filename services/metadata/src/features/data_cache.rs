@@ -53,7 +53,7 @@ impl Service {
         let open = move |request: WarmData| async move {
             let urls = self.cached_urls(self.storage_history(&request.repository).await?);
             let urls = urls.filter(|urls| !urls.workers.names().is_empty()).ok_or_else(no_data_cache)?;
-            let list = list_request(request.prefix, None, None);
+            let list = list_request(request.prefix, None, None, None);
             let listed = self.listed(&request.repository, &request.reference, &list, PathFilter::ALL).await?;
             Ok(warm(urls, Arc::clone(&self.namespaces), listed.boxed()))
         };

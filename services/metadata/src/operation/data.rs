@@ -67,6 +67,7 @@ impl Service {
         request: ListDownloads,
     ) -> Reply<'a, wire::Page<ListedDownload>> {
         let call = call!(LIST_OBJECTS, request.0.repository).scan();
+        let arrival = Some(self.catalog.note_arrival());
         let handle = move |ListDownloads(request)| async move {
             let sight = caller.sight(&request.repository, &request.reference, &request.prefix);
             let downloads = &self.downloads(caller, &request.repository, false).await?.checking(
@@ -75,7 +76,7 @@ impl Service {
                 &request.reference,
                 &sight,
             );
-            let list = list_request(request.prefix, request.delimiter, request.after);
+            let list = list_request(request.prefix, request.delimiter, request.after, arrival);
             let page = ListOptions::of(caller).page_request(request.page_size, request.page_token);
             let page = self
                 .catalog
@@ -104,9 +105,10 @@ impl Service {
                 return Err(Error::new(Code::DataNotFound, &id, format!("'{id}' is not the id of a file")));
             }
             self.catalog.write_flat_copy(&repository, id.parse()?).await?;
-            let address = format!("{}/_lakefs/{id}", repository.storage_namespace.trim_end_matches('/'));
+            let key = format!("_lakefs/{id}");
+            let address = format!("{}/{key}", repository.storage_namespace.trim_end_matches('/'));
             let location = BucketLocation::at(&*self.stores, &address)?;
-            Ok(TreeFile { id, address, location, url_lifetime: self.settings.presign_ttl })
+            Ok(TreeFile { id, key, location, url_lifetime: self.settings.presign_ttl })
         };
         self.read(caller, call, request, handle)
     }
@@ -190,12 +192,8 @@ impl Service {
         request: WithChecksums<UploadedPart>,
     ) -> Reply<'a, ()> {
         let call = call!("grpc.multipart.put_part_checksums", request.0.upload.repository);
-        let handle = move |WithChecksums(UploadedPart { upload, part, source }, checksums)| async move {
-            if let Some(source) = source {
-                self.note_part_source(upload.clone(), &part, &source).await?;
-            }
-            self.note_part(upload, &part, &checksums).await
-        };
+        let handle =
+            move |WithChecksums(part, checksums)| async move { self.note_part(part, &checksums).await };
         self.read(caller, call, request, handle)
     }
 
@@ -219,10 +217,7 @@ impl Service {
     ) -> Reply<'a, wire::Object> {
         let call = call!(COMPLETE_MULTIPART_UPLOAD, request.0.upload.repository);
         let handle = move |WithChecksums(request, checksums), by: RequestContext| async move {
-            match self.complete_copy(&request, &checksums, &by).await? {
-                Some(copy) => Ok(copy),
-                None => self.complete_multipart(request, checksums, &by).await,
-            }
+            self.complete_multipart(request, checksums, &by).await
         };
         self.write_self_confirming(caller, call, request, handle)
     }

@@ -126,7 +126,7 @@ impl Service {
 
     /// Verifies an upload, and returns the object that it would be, with the condition of its link.
     async fn unstaged(&self, upload: wire::LinkUpload) -> Result<(Object, Condition), Error> {
-        let (record, operation) = Box::pin(self.link_operation(upload)).await?;
+        let (record, operation) = Box::pin(self.link_operation(upload, None)).await?;
         let StagedOperation::Link { path, entry, condition, .. } = operation else {
             unreachable!("an upload is linked")
         };

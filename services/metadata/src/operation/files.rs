@@ -136,7 +136,7 @@ impl Service {
             }
             let create = FileOperation::Create { path, overwrite: !link.if_absent, parents };
             let asked = wire::LinkUpload { repository, branch: branch.clone(), link };
-            let (record, link) = self.link_operation(asked).await?;
+            let (record, link) = self.link_operation(asked, Some(&by)).await?;
             self.change_files_in(caller, &record, &branch, create, Some(link.clone()), &by).await?;
             Ok(self.staged(link, &record.storage_namespace).expect("a link is a put"))
         };

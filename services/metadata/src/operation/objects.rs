@@ -3,7 +3,8 @@
 use std::sync::Arc;
 
 use braid_catalog::{
-    Applied, Condition, ListRequest, MoveDirectory, Page, PageRequest, RequestContext, StagedOperation,
+    Applied, Arrival, Condition, ListRequest, MoveDirectory, Page, PageRequest, RequestContext,
+    StagedOperation,
 };
 use braid_policy::{Action, Resource};
 use braid_types::ObjectPath;
@@ -66,10 +67,11 @@ impl Service {
         request: wire::ListObjects,
     ) -> Reply<'a, wire::Page<wire::EncodedListItem>> {
         let call = call!(LIST_OBJECTS, request.repository).scan();
+        let arrival = Some(self.catalog.note_arrival());
         let options = ListOptions::of(caller);
         self.read(caller, call, request, move |request: wire::ListObjects| {
             let sight = caller.sight(&request.repository, &request.reference, &request.prefix);
-            self.page_of_objects(request, options, sight)
+            self.page_of_objects(request, options, sight, arrival)
         })
     }
 
@@ -80,10 +82,11 @@ impl Service {
         request: wire::ListObjects,
     ) -> Reply<'a, wire::ListPage> {
         let call = call!(LIST_OBJECTS, request.repository).scan();
+        let arrival = Some(self.catalog.note_arrival());
         let options = ListOptions::of(caller);
         let handle = move |request: wire::ListObjects| async move {
             let sight = caller.sight(&request.repository, &request.reference, &request.prefix);
-            let list = list_request(request.prefix, request.delimiter, request.after);
+            let list = list_request(request.prefix, request.delimiter, request.after, arrival);
             let page = PageRequest {
                 unpinned: true,
                 ..convert::page_request(request.page_size, request.page_token)
@@ -108,10 +111,11 @@ impl Service {
         request: wire::StreamObjects,
     ) -> Reply<'a, Messages<wire::ListBatch>> {
         let call = call!(STREAM_OBJECTS, request.repository).scan();
+        let arrival = Some(self.catalog.note_arrival());
         let options = ListOptions::of(caller);
         let open = move |request: wire::StreamObjects| async move {
             let sight = caller.sight(&request.repository, &request.reference, &request.prefix);
-            let list = list_request(request.prefix, request.delimiter, request.after);
+            let list = list_request(request.prefix, request.delimiter, request.after, arrival);
             let cursor = self
                 .catalog
                 .showing(sight.visible)
@@ -284,7 +288,7 @@ impl Service {
             let condition =
                 write_condition(&request.path, false, request.if_etag.as_deref(), request.if_generation)?;
             let delete = vec![StagedOperation::Delete { path: request.path, condition }];
-            let existed = self.delete(&request.repository, &request.branch, delete, &by).await?;
+            let existed = self.delete(caller, &request.repository, &request.branch, delete, &by).await?;
             Ok(only(existed))
         };
         self.write_self_confirming(caller, call, request, handle)
@@ -297,8 +301,10 @@ impl Service {
         request: wire::CopyObject,
     ) -> Reply<'a, wire::Object> {
         let call = call!(COPY_OBJECT, request.repository);
-        let handle =
-            move |request: wire::CopyObject, by: RequestContext| async move { self.copy(request, &by).await };
+        let handle = move |request: wire::CopyObject, by: RequestContext| async move {
+            let (repository, branch) = (request.repository.clone(), request.branch.clone());
+            self.copy(request, &by).await.inspect(|_| self.suggest_ids(caller, &repository, &branch))
+        };
         self.write_self_confirming(caller, call, request, handle)
     }
 
@@ -311,7 +317,9 @@ impl Service {
         let call = call!(SET_OBJECT_METADATA, request.repository);
         let handle = move |request: wire::SetObjectMetadata, by: RequestContext| async move {
             let (repository, branch) = (request.repository.clone(), request.branch.clone());
-            Ok(caller.shown(&repository, &branch, self.set_metadata(request, &by).await?))
+            let object = self.set_metadata(request, &by).await?;
+            self.suggest_ids(caller, &repository, &branch);
+            Ok(caller.shown(&repository, &branch, object))
         };
         self.write_self_confirming(caller, call, request, handle)
     }
@@ -326,7 +334,7 @@ impl Service {
         let handle = move |request: wire::DeleteObjects, by: RequestContext| async move {
             let delete = |path| StagedOperation::Delete { path, condition: Condition::Always };
             let deletes = request.paths.into_iter().map(delete).collect();
-            self.delete(&request.repository, &request.branch, deletes, &by).await
+            self.delete(caller, &request.repository, &request.branch, deletes, &by).await
         };
         self.write_self_confirming(caller, call, request, handle)
     }
@@ -365,6 +373,7 @@ impl Service {
             self.catalog
                 .move_object(&request.repository, &request.branch, paths, request.overwrite, &by)
                 .await?;
+            self.suggest_ids(caller, &request.repository, &request.branch);
             Ok(())
         };
         self.write_self_confirming(caller, call, request, handle)
@@ -403,8 +412,9 @@ impl Service {
         asked: wire::ListObjects,
         options: ListOptions,
         sight: Sight,
+        arrival: Option<Arrival>,
     ) -> Result<wire::Page<wire::EncodedListItem>, Error> {
-        let list = list_request(asked.prefix, asked.delimiter, asked.after);
+        let list = list_request(asked.prefix, asked.delimiter, asked.after, arrival);
         let request = options.page_request(asked.page_size, asked.page_token);
         let (catalog, readable) = (&self.catalog.showing(sight.visible), &sight.readable);
         let (repository, reference, list) = (&asked.repository, &asked.reference, &list);
@@ -425,12 +435,14 @@ impl Service {
     /// Deletes in one transaction. Returns for each path whether it existed.
     async fn delete(
         &self,
+        caller: &Caller,
         repository: &RepositoryName,
         branch: &BranchName,
         deletes: Vec<StagedOperation>,
         by: &RequestContext,
     ) -> Result<Vec<bool>, Error> {
         let applied = self.catalog.stage(repository, branch, &deletes, by).await?;
+        self.suggest_ids(caller, repository, branch);
         Ok(applied.into_iter().map(|applied| applied != Applied::Missing).collect())
     }
 }
@@ -439,11 +451,13 @@ pub(crate) fn list_request(
     prefix: PathPrefix,
     delimiter: Option<String>,
     after: Option<PathPrefix>,
+    arrival: Option<Arrival>,
 ) -> ListRequest {
     ListRequest {
         prefix,
         delimiter: delimiter.unwrap_or_default(),
         after: after.map(|after| after.to_string()).unwrap_or_default(),
+        arrival,
     }
 }
 

@@ -6,7 +6,7 @@ use braid_auth::Principal;
 use braid_catalog::{Expected, HOOK_FILES_WARNING, noting_hook_files};
 use braid_types::RequestId;
 use braid_wire::proto::MAX_MESSAGE_BYTES;
-use braid_wire::{PREFER_CACHE_HEADER, WARNING_HEADER, ZONE_HEADER};
+use braid_wire::{ID_PREFIX_HEADER, PREFER_CACHE_HEADER, WARNING_HEADER, ZONE_HEADER};
 use futures::FutureExt;
 use http::{HeaderMap, HeaderName, HeaderValue};
 use parking_lot::Mutex;
@@ -74,10 +74,16 @@ pub(crate) enum MessageSize {
     InProcess,
 }
 
-/// The warnings for a caller. Clones share them.
+/// The warnings for a caller, and the advice on its request ids. Clones share them.
 #[derive(Debug, Clone, Default)]
 pub struct Warnings {
-    pending: Arc<Mutex<Vec<HeaderValue>>>,
+    pending: Arc<Mutex<Pending>>,
+}
+
+#[derive(Debug, Default)]
+struct Pending {
+    warnings: Vec<HeaderValue>,
+    id_prefix: Option<HeaderValue>,
 }
 
 impl Caller {
@@ -124,9 +130,17 @@ impl MessageSize {
 impl Warnings {
     /// Moves the warnings to the headers of a response, as `braid-warning`.
     pub fn pass_on(&self, headers: &mut HeaderMap) {
-        for warning in self.pending.lock().drain(..) {
+        let Pending { warnings, id_prefix } = std::mem::take(&mut *self.pending.lock());
+        for warning in warnings {
             headers.append(WARNING_HEADER, warning);
         }
+        if let Some(prefix) = id_prefix {
+            headers.insert(ID_PREFIX_HEADER, prefix);
+        }
+    }
+
+    pub(crate) fn suggest_id_prefix(&self, prefix: &str) {
+        self.pending.lock().id_prefix = HeaderValue::from_str(prefix).ok();
     }
 
     /// Adds a warning. What a header cannot hold is escaped, and all warnings together stay within the clients' limit on headers.
@@ -143,7 +157,7 @@ impl Warnings {
             text.replace_range(WARNING_BYTES - CUT.len().., CUT);
         }
         let warning = HeaderValue::from_str(&text).expect("the text is printable");
-        let mut pending = self.pending.lock();
+        let pending = &mut self.pending.lock().warnings;
         if pending.len() < WARNINGS && !pending.contains(&warning) {
             pending.push(warning);
         }

@@ -6,7 +6,7 @@ use braid_catalog::{
     Applied, ApplyOperation, ApplyRequest, BranchAddress, Condition, Precondition, RepositoryRecord,
     RequestContext, StagedOperation,
 };
-use braid_types::{Entry, Error, RepositoryId, RepositoryName, limits};
+use braid_types::{Code, Entry, Error, RepositoryId, RepositoryName, inline, limits};
 use braid_wire as wire;
 use braid_wire::{ApplyResult, ApplyStep, Operation, Rule};
 use futures::{StreamExt, TryStreamExt, stream};
@@ -34,9 +34,49 @@ impl Service {
         asked: wire::ApplyWithAttributes,
         by: &RequestContext,
     ) -> Result<Vec<ApplyResult>, Error> {
-        let (request, opened) = self.check_steps(asked, by).await?;
+        if let Some(known) = self.find_known_repositories(&asked.steps) {
+            match self.apply_in(caller, asked.clone(), known, by).await {
+                // Another repository may have taken a name.
+                Err(gone) if gone.code() == Code::RepositoryNotFound => {}
+                applied => return applied,
+            }
+        }
+        let opened = self.open_repositories(&asked.steps, by).await?;
+        self.apply_in(caller, asked, opened, by).await
+    }
+
+    async fn apply_in(
+        &self,
+        caller: &Caller,
+        asked: wire::ApplyWithAttributes,
+        opened: Repositories,
+        by: &RequestContext,
+    ) -> Result<Vec<ApplyResult>, Error> {
+        let request = self.check_steps(asked, &opened).await?;
         let applied = self.catalog.apply(&request, by).await?;
+        if let Some(ApplyOperation { at, .. }) = request.operations.first() {
+            self.suggest_ids(caller, &at.repository, &at.branch);
+        }
         Ok(results(self, caller, request, &applied, &opened))
+    }
+
+    /// Returns the cached records of the repositories, if the steps are copies. Staging checks all that those depend on.
+    fn find_known_repositories(&self, steps: &[ApplyStep]) -> Option<Repositories> {
+        let mut known = BTreeMap::new();
+        for step in steps {
+            let ApplyStep::Object(wire::ApplyOperation { repository, operation: Operation::Copy(_), .. }) =
+                step
+            else {
+                return None;
+            };
+            if !known.contains_key(repository) {
+                known.insert(
+                    repository.clone(),
+                    RepositoryRecord::clone(&*self.catalog.known_repository(repository)?),
+                );
+            }
+        }
+        Some(known)
     }
 
     /// The same under the file system's rule for names.
@@ -46,8 +86,9 @@ impl Service {
         wire::ApplyFiles { preconditions, operations, .. }: wire::ApplyFiles,
         by: &RequestContext,
     ) -> Result<Vec<ApplyResult>, Error> {
-        let (request, opened) =
-            self.check_steps(wire::Apply { preconditions, operations }.into(), by).await?;
+        let asked = wire::ApplyWithAttributes::from(wire::Apply { preconditions, operations });
+        let opened = self.open_repositories(&asked.steps, by).await?;
+        let request = self.check_steps(asked, &opened).await?;
         let applied = self.catalog.apply_files(&request, by).await?;
         Ok(results(self, caller, request, &applied, &opened))
     }
@@ -55,16 +96,15 @@ impl Service {
     async fn check_steps(
         &self,
         asked: wire::ApplyWithAttributes,
-        by: &RequestContext,
-    ) -> Result<(ApplyRequest, Repositories), Error> {
+        opened: &Repositories,
+    ) -> Result<ApplyRequest, Error> {
         check_count("operations", asked.steps.len(), limits::TRANSACTION_OPERATIONS)?;
-        let opened = self.open_repositories(&asked.steps, by).await?;
         let mut known = Vec::with_capacity(asked.steps.len());
         let mut markers = BTreeMap::new();
         for step in asked.steps {
             known.push(match step {
-                ApplyStep::Object(operation) => self.check_operation(operation, &opened)?,
-                ApplyStep::Attributes(edit) => self.check_edit(edit, &opened, &mut markers).await?,
+                ApplyStep::Object(operation) => self.check_operation(operation, opened)?,
+                ApplyStep::Attributes(edit) => self.check_edit(edit, opened, &mut markers).await?,
             });
         }
         let operations: Vec<ApplyOperation> = stream::iter(known)
@@ -80,7 +120,7 @@ impl Service {
             .map(Ok)
             .chain(asked.conditions.into_iter().map(query_condition))
             .collect::<Result<_, _>>()?;
-        Ok((ApplyRequest { preconditions, operations }, opened))
+        Ok(ApplyRequest { preconditions, operations })
     }
 
     /// Looks up each repository that objects are put in, once.
@@ -98,6 +138,15 @@ impl Service {
             };
             if !opened.contains_key(name) {
                 opened.insert(name.clone(), self.catalog.repository_for_request(name, by).await?);
+            }
+        }
+        for (name, record) in &mut opened {
+            let is_too_large = |step: &ApplyStep| {
+                matches!(step, ApplyStep::Object(wire::ApplyOperation { repository, operation: Operation::Put(link), .. })
+                    if repository == name && link.intent.starts_with(inline::PREFIX) && !record.options.is_inline(link.size))
+            };
+            if steps.iter().any(is_too_large) {
+                self.lift_inline_limit_for_retry(record, by).await?;
             }
         }
         Ok(opened)

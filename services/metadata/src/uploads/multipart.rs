@@ -6,8 +6,8 @@ mod copies;
 use std::collections::BTreeMap;
 
 use braid_catalog::{
-    CompletedUpload, Condition, FileUsage, ListUploads, RepositoryRecord, RequestContext, StagedOperation,
-    UploadPlace, UploadRecord,
+    CompletedUpload, Condition, FileUsage, FoundUpload, ListUploads, RepositoryRecord, RequestContext,
+    StagedOperation, UploadName, UploadPlace, UploadRecord,
 };
 use braid_objects::{MAX_PAGE, ObjectError, PartMeta, PartPlace};
 use braid_policy::PathFilter;
@@ -18,10 +18,12 @@ use braid_wire::{
     PresignParts, UploadAddress, page_items,
 };
 use bytes::Bytes;
+use prost::Message;
 
 use crate::convert;
 use crate::service::Service;
 use crate::service::intent::{Intent, Place};
+use crate::service::requests::UploadedPart;
 use crate::storage::deletion::{abort_abandoned, abort_upload};
 use crate::storage::namespaces::{Location, upload_address_type, whole_address};
 use crate::storage::store_error::store_error;
@@ -33,6 +35,7 @@ struct Found {
     location: Location,
     place: UploadPlace,
     record: UploadRecord,
+    has_branch: bool,
 }
 
 impl Service {
@@ -86,15 +89,13 @@ impl Service {
         Ok((shown(found.place, found.record), checksums))
     }
 
-    pub(crate) async fn note_part(
-        &self,
-        upload: UploadAddress,
-        part: &CompletedPart,
-        checksums: &[u8],
-    ) -> Result<(), Error> {
-        let Found { place, record, .. } = self.under_way(upload).await?;
-        let (expires, part) = (self.expiry(&record), (part.number, part.etag.as_str()));
-        self.catalog.note_part(&place.repository, &record.address, expires, part, checksums).await
+    /// Keeps the checksums of a part, and its source if it is a copy.
+    pub(crate) async fn note_part(&self, noted: UploadedPart, checksums: &[u8]) -> Result<(), Error> {
+        let UploadedPart { upload, part, source } = noted;
+        let source = source.map(|source| (copies::source_key(&part), source.encode_to_vec()));
+        let mut notes = vec![((part.number, part.etag.as_str()), checksums)];
+        notes.extend(source.iter().map(|(key, note)| ((key.number, key.etag.as_str()), &note[..])));
+        self.catalog.note_parts(name_upload(&upload)?, self.settings.multipart_ttl, &notes).await
     }
 
     /// Returns the checksums that an upload is to have, and those of these parts.
@@ -118,13 +119,10 @@ impl Service {
     }
 
     async fn find(&self, upload: UploadAddress) -> Result<Found, Error> {
-        check_id(&upload.upload_id)?;
-        let (repository, place, record) = self
-            .catalog
-            .find_upload(&upload.repository, &upload.branch, &upload.path, &upload.upload_id)
-            .await?;
+        let FoundUpload { repository, place, record, has_branch } =
+            self.catalog.find_upload(name_upload(&upload)?).await?;
         let location = self.location(&record)?;
-        Ok(Found { repository, location, place, record })
+        Ok(Found { repository, location, place, record, has_branch })
     }
 
     fn location(&self, record: &UploadRecord) -> Result<Location, Error> {
@@ -197,6 +195,8 @@ impl Service {
 
     /// Assembles the parts and stages the object. A retry resumes after any step, because each is recorded:
     /// the object in the object store, its completion in the catalog, and the link by staging.
+    ///
+    /// If the parts are [copies] of a whole object, the upload shares that object's data instead.
     pub(crate) async fn complete_multipart(
         &self,
         asked: CompleteMultipartUpload,
@@ -205,7 +205,10 @@ impl Service {
     ) -> Result<Object, Error> {
         check_count("parts", asked.parts.len(), limits::UPLOAD_PARTS)?;
         let mut found = self.find(asked.upload.clone()).await?;
-        self.catalog.repository_for_request(&asked.upload.repository, by).await?;
+        if let Some(copy) = self.complete_copy(&mut found, &asked, &checksums, by).await? {
+            return Ok(copy);
+        }
+        self.catalog.check_request(&found.repository, by).await?;
         let (if_etag, if_generation) = (asked.if_etag.as_deref(), asked.if_generation);
         let condition = write_condition(&found.place.path, asked.if_absent, if_etag, if_generation)?;
         let completed = self.completed(&mut found, &asked, &condition).await?;
@@ -338,7 +341,7 @@ impl Service {
         condition: &Condition,
     ) -> Result<CompletedUpload, Error> {
         found.entry(asked.clone(), &not_yet()).check(found.place.path.as_str())?;
-        self.check_condition(asked, condition).await?;
+        self.check_condition(found, asked, condition).await?;
         let parts = asked.parts.iter().map(|part| Ok((part_number(part.number)?, part.etag.clone())));
         let parts = parts.collect::<Result<Vec<_>, Error>>()?;
         let Location { store, key } = &found.location;
@@ -369,11 +372,14 @@ impl Service {
     /// checks again.
     async fn check_condition(
         &self,
+        found: &Found,
         asked: &CompleteMultipartUpload,
         condition: &Condition,
     ) -> Result<(), Error> {
         if *condition == Condition::Always {
-            self.catalog.branch(&asked.upload.repository, &asked.upload.branch).await?;
+            if !found.has_branch {
+                self.catalog.branch(&asked.upload.repository, &asked.upload.branch).await?;
+            }
             return Ok(());
         }
         let (path, there) = (&asked.upload.path, self.current(&asked.upload).await?);
@@ -520,9 +526,10 @@ fn part_number(number: u32) -> Result<u16, Error> {
 }
 
 /// Rejects a malformed upload id.
-fn check_id(id: &str) -> Result<(), Error> {
+fn name_upload(upload: &UploadAddress) -> Result<UploadName<'_>, Error> {
+    let UploadAddress { repository, branch, path, upload_id: id } = upload;
     if !id.is_empty() && id.len() <= limits::UPLOAD_ID_BYTES && !id.contains('\0') {
-        return Ok(());
+        return Ok(UploadName { repository, branch, path, id });
     }
     let message = format!("there is no upload '{}'", id.escape_debug());
     Err(Error::new(Code::UploadNotFound, id, message))

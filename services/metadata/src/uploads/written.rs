@@ -80,7 +80,7 @@ impl Service {
         let check = |record: &RepositoryRecord| {
             self.check_link_with(record, &request.branch, request.link.clone(), intent.as_ref())
         };
-        let (record, checked) = self.check_in(&request.repository, check).await?;
+        let (record, checked) = self.check_in(&request.repository, None, check).await?;
         // This process links the intent under one request id, so its use need not be recorded.
         let checked = Checked { expires: None, checksums: checksums.clone(), ..checked };
         Ok((record, checked.into_put(mtime)?))

@@ -1,12 +1,13 @@
 //! Validation of inline objects, and their copies in the object store.
 
 use braid_catalog::Folder;
-use braid_client::{Link, UpdateOptions, UploadTarget};
+use braid_client::{Apply, ApplyOperation, Link, Operation, UpdateOptions, UploadTarget};
 use braid_objects::MAX_PRESIGN_TTL;
-use braid_types::{Code, RepositoryOptions, inline};
+use braid_types::{Code, RepositoryOptions, RequestId, inline};
+use braid_wire::LinkUpload;
 
-use super::support::{Node, code, lake, link, main_branch, metadata, path, reference, target};
-use braid_metadata::Settings;
+use super::support::{Node, ada, code, lake, link, main_branch, metadata, path, reference, target};
+use braid_metadata::{Caller, Settings};
 
 const MD5_OF_A: &str = "0cc175b9c0f1b6a831c399e269772661";
 
@@ -54,5 +55,40 @@ async fn inline_data_is_checked_and_its_copies_outlive_their_urls() {
                 .len(),
             left
         );
+    }
+}
+
+#[tokio::test]
+async fn the_retry_of_an_inline_link_succeeds_after_the_limit_was_lowered() {
+    let (node, client) = Node::with_lake().await;
+    let set_limit = |bytes| {
+        let options = RepositoryOptions { inline_limit: Some(bytes), event_retention_days: None };
+        client.update_options(UpdateOptions { repository: lake(), options })
+    };
+    set_limit(1).await.unwrap();
+    let upload = client.create_upload(&lake(), &main_branch(), target("a")).await.unwrap();
+    let link = Link { intent: inline::address(b"a"), ..link(upload, MD5_OF_A, "a") };
+    let send = async |id: &str, is_apply: bool| {
+        // A new process has not cached the former limit.
+        let process = metadata(&node.installation, Settings::default()).await;
+        let service = process.service();
+        let mut caller = Caller::new(ada());
+        caller.request_id = Some(RequestId::new(id).unwrap());
+        let (repository, branch, link) = (lake(), main_branch(), link.clone());
+        if is_apply {
+            let operations = vec![ApplyOperation { repository, branch, operation: Operation::Put(link) }];
+            service.apply(&caller, Apply { preconditions: Vec::new(), operations }).await.map(drop)
+        } else {
+            service.link_upload(&caller, LinkUpload { repository, branch, link }).await.map(drop)
+        }
+    };
+    let requests = [("link", false), ("apply", true)];
+    for (id, is_apply) in requests {
+        send(id, is_apply).await.unwrap();
+    }
+    set_limit(0).await.unwrap();
+    for (id, is_apply) in requests {
+        send(id, is_apply).await.unwrap();
+        assert_eq!(code(send("another", is_apply).await), Code::LimitExceeded);
     }
 }

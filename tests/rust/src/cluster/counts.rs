@@ -94,6 +94,21 @@ async fn a_batch_of_puts_over_several_regions_takes_three_calls_in_sequence() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_client_learns_the_ids_with_which_a_deletion_stays_in_one_region() {
+    let options = Options { split_at: vec!["Bs".into(), "Bt".into()], ..Options::default() };
+    let (measured, mut prewrites) = (Measured::new(options).await, Vec::new());
+    for at in ["a", "b", "c", "d", "e"] {
+        write(&measured.client, "main", at, "2").await;
+        let (existed, counts) =
+            measured.of(measured.client.delete_object(&lake(), &branch("main"), &path(at))).await;
+        assert!(existed.unwrap());
+        prewrites.push(counts.of(Call::KvPrewrite));
+    }
+    // A change also writes to the feed's queue if its lane is not watched at that moment.
+    assert!(prewrites[0] > 1 && prewrites.contains(&1), "{prewrites:?}");
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_staged_object_is_found_with_two_calls() {
     let measured = Measured::new(Options::default()).await;
     let (found, counts) =

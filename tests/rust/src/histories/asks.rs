@@ -39,6 +39,8 @@ pub(super) enum Mix {
     Structural,
     /// Like `Puts`, without ids, so that only the node that has a request retries it.
     WithoutIds,
+    /// Like `Puts`, with commits, and with ids that name the layer which the client has last found open.
+    NamedLayers,
 }
 
 impl Mix {
@@ -94,7 +96,8 @@ impl Mix {
                 _ => Ask::Get { path: path(rng, TRUNK), branch: TRUNK.to_owned(), of: Of::Working },
             },
             Self::Structural => structural(rng, name),
-            Self::Puts | Self::WithoutIds => match rng.random_range(0..10) {
+            Self::NamedLayers if rng.random_bool(0.15) => Ask::Commit { branch: TRUNK.to_owned() },
+            Self::Puts | Self::WithoutIds | Self::NamedLayers => match rng.random_range(0..10) {
                 0..5 => one(Write { if_absent: true, ..write(rng, name, TRUNK) }),
                 5..8 => delete(rng, TRUNK),
                 _ => Ask::Get { path: path(rng, TRUNK), branch: TRUNK.to_owned(), of: Of::Working },

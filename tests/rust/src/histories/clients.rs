@@ -59,18 +59,19 @@ pub(super) struct Client {
     place: usize,
     pub(super) rng: StdRng,
     has_ids: bool,
+    names_layers: bool,
 }
 
 impl Client {
     pub(super) fn new(number: usize, world: &Arc<World>, history: &Arc<Mutex<History>>, seed: u64) -> Self {
         let rng = StdRng::seed_from_u64(seed * 1_000 + number as u64);
         let (world, history) = (Arc::clone(world), Arc::clone(history));
-        Self { number, world, history, place: number % NODES, rng, has_ids: true }
+        Self { number, world, history, place: number % NODES, rng, has_ids: true, names_layers: false }
     }
 
     /// Runs `operations` operations sequentially.
     pub(super) async fn work(mut self, operations: usize, mix: Mix) {
-        self.has_ids = mix != Mix::WithoutIds;
+        (self.has_ids, self.names_layers) = (mix != Mix::WithoutIds, mix == Mix::NamedLayers);
         for n in 0..operations {
             let ask = mix.ask(&mut self.rng, &format!("{}-{n}", self.number));
             if self.rng.random_bool(mix.deadly()) {
@@ -127,7 +128,7 @@ impl Client {
             principal: format!("client {}", self.number),
             request: RequestId::new(format!("{:032x}", self.rng.random::<u128>())).expect("it is short"),
             user_id: None,
-            id_use: (!self.has_ids).then(|| IdUse::ThisProcess(LocalResult::default())),
+            id_use: self.choose_id_use().await,
         };
         let mut lost = false;
         for _ in 0..ATTEMPTS {
@@ -160,6 +161,16 @@ impl Client {
             self.elsewhere().await;
         }
         Answer::Unknown
+    }
+
+    async fn choose_id_use(&self) -> Option<IdUse> {
+        if self.names_layers {
+            let (at, node) = (branch_at(TRUNK), self.node().await);
+            return Some(IdUse::OneRequest(
+                node.and_then(|node| node.catalog.last_open_token(&at.repository, &at.branch)),
+            ));
+        }
+        (!self.has_ids).then(|| IdUse::ThisProcess(LocalResult::default()))
     }
 
     /// Returns the tags requested so far.

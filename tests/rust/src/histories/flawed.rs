@@ -29,6 +29,8 @@ pub(super) enum Flaw {
     PageStates,
     /// A retry does not find the row that an earlier attempt has added to the change log.
     LogRows,
+    /// Results that belong under a staging token are not stored.
+    ResultsUnderTokens,
 }
 
 /// A store with a flaw.
@@ -54,6 +56,7 @@ impl FlawedTransaction {
             Flaw::SharedFence => self.mode == Mode::Optimistic && is_stripe(key),
             Flaw::ExclusiveFence => self.mode == Mode::Pessimistic && is_stripe(key),
             Flaw::RequestRecords => key.starts_with(b"q"),
+            Flaw::ResultsUnderTokens => key.starts_with(b"s") && key.get(17..19) == Some(&[0xff, 0]),
             Flaw::WholeSets => self.commits && self.moved && key.starts_with(b"b"),
             Flaw::StagedRows => self.mode == Mode::Pessimistic && is_staged(key),
             Flaw::ImportRecords => self.mode == Mode::Pessimistic && key.starts_with(b"j"),

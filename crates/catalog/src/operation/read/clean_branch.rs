@@ -1,7 +1,7 @@
 //! Reads of a branch without staged entries, which all waiting readers open together.
 //!
 //! They share one read of the branch's row and of the first entry of its open layer. If there is none, that layer answers no lookup
-//! and no scan, so it is left out of their view. Nothing is remembered from one read to the next, and writers need not know of this.
+//! and no scan, so it is left out of their view. No reader gets a state from before its arrival, so writers need not know of this.
 
 use std::sync::Arc;
 
@@ -12,6 +12,7 @@ use futures::FutureExt;
 use crate::context::Context;
 use crate::context::opened_refs::OpenedRef;
 use crate::context::read_lease::KnownRef;
+use crate::context::shared_reads::Arrival;
 use crate::record::{self, BranchRecord, RepositoryRecord, staged};
 use crate::transaction::branch_state::is_empty;
 use crate::view::View;
@@ -24,6 +25,7 @@ impl Context {
         &self,
         known: &KnownRef,
         reference: &RefExpression,
+        arrival: Option<Arrival>,
     ) -> Result<Opened> {
         let repository = &known.target.repository;
         let shows_staged = known.target.kind == RefKind::Branch && known.target.commit.is_none();
@@ -44,7 +46,10 @@ impl Context {
                 .boxed()
             }
         };
-        let opened = known.reads.join(start).await.transpose()?.flatten();
+        let opened = match arrival.and_then(|arrival| known.reads.find_since(arrival)) {
+            Some(Ok(opened)) => opened,
+            _ => known.reads.join(start).await.transpose()?.flatten(),
+        };
         // The record in the shared result may be older than this reader's lease.
         Ok(opened
             .map(|(snapshot, opened)| (snapshot, OpenedRef { repository: Arc::clone(repository), ..opened })))

@@ -50,7 +50,7 @@ impl Context {
         reference: &RefExpression,
         prefix: &PathPrefix,
     ) -> Result<Usage> {
-        let read = RefRead { repository, reference, paths: &[], listed: None, after: &[] };
+        let read = RefRead::of(repository, reference, &[]);
         let OpenRef { snapshot, view, .. } = self.open_ref(read, None).await?;
         view.visible_usage(&snapshot, prefix, &self.visible).await
     }
@@ -65,11 +65,13 @@ impl Context {
         prefix: &PathPrefix,
         delimiter: &str,
     ) -> Result<DirectoryUsages> {
-        let open = self
-            .open_streamed_ref(RefRead { repository, reference, paths: &[], listed: None, after: &[] })
-            .await?;
-        let list =
-            ListRequest { prefix: prefix.clone(), delimiter: delimiter.to_owned(), after: String::new() };
+        let open = self.open_streamed_ref(RefRead::of(repository, reference, &[])).await?;
+        let list = ListRequest {
+            prefix: prefix.clone(),
+            delimiter: delimiter.to_owned(),
+            after: String::new(),
+            arrival: None,
+        };
         let listing = self.cursor_of(&open, &list);
         let OpenRef { snapshot, view, .. } = open;
         let prefix = prefix.clone();

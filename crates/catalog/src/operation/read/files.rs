@@ -79,7 +79,8 @@ impl Context {
         reference: &RefExpression,
         path: &FilePath,
     ) -> Result<Files> {
-        let read = RefRead { repository, reference, paths: &[path.as_str()], listed: None, after: &[] };
+        let paths = [path.as_str()];
+        let read = RefRead::of(repository, reference, &paths);
         let OpenRef { snapshot, view, repository, head, reset_at, .. } = self.open_streamed_ref(read).await?;
         Ok(Files { snapshot, view, visible: self.visible.clone(), repository, head, reset_at })
     }

@@ -12,6 +12,7 @@ use bytes::Bytes;
 use super::open::{OpenRef, RefRead};
 use super::stat::ObjectLookup;
 use crate::context::Context;
+use crate::context::shared_reads::Arrival;
 use crate::model::restriction::visible_only;
 use crate::transaction::page::{Page, PagePosition, PageRequest};
 use crate::view::Object;
@@ -25,6 +26,8 @@ pub struct ListRequest {
     pub delimiter: String,
     /// Only paths after it; empty for all.
     pub after: String,
+    /// When the request [arrived](Context::note_arrival), if it has waited since. Any state that was read after that can answer it.
+    pub arrival: Option<Arrival>,
 }
 
 /// One item of a listing.
@@ -158,7 +161,10 @@ impl Context {
         let (listed, after) =
             (Some(list.prefix.as_bytes()), position.after.as_deref().unwrap_or(list.after.as_bytes()));
         let open = self
-            .open_ref(RefRead { repository, reference, paths: &[], listed, after }, position.pinned.take())
+            .open_ref(
+                RefRead { repository, reference, paths: &[], listed, after, arrival: list.arrival },
+                position.pinned.take(),
+            )
             .await?;
         let mut cursor = self.cursor_of(&open, list);
         let start = position.start_in(open.snapshot);
@@ -182,8 +188,16 @@ impl Context {
         list: &ListRequest,
     ) -> Result<ObjectCursor> {
         let (listed, after) = (Some(list.prefix.as_bytes()), list.after.as_bytes());
-        let open =
-            self.open_streamed_ref(RefRead { repository, reference, paths: &[], listed, after }).await?;
+        let open = self
+            .open_streamed_ref(RefRead {
+                repository,
+                reference,
+                paths: &[],
+                listed,
+                after,
+                arrival: list.arrival,
+            })
+            .await?;
         Ok(self.cursor_of(&open, list))
     }
 

@@ -15,6 +15,7 @@ use braid_types::{BranchName, CommitId, RefExpression, RefKind, RepositoryName, 
 use crate::context::Context;
 use crate::context::opened_refs::{OpenedRef, RecordingReads};
 use crate::context::read_lease::{KnownRef, ReadLeases, Target};
+use crate::context::shared_reads::Arrival;
 use crate::guards::resolution::resolve;
 use crate::record::gc::GcKey;
 use crate::record::{self, RepositoryRecord, RepositoryState};
@@ -34,6 +35,19 @@ pub(super) struct RefRead<'a> {
     pub(super) listed: Option<&'a [u8]>,
     /// The path after which that begins; empty for its start.
     pub(super) after: &'a [u8],
+    /// When the reader arrived, if it has waited since.
+    pub(super) arrival: Option<Arrival>,
+}
+
+impl<'a> RefRead<'a> {
+    /// Returns a read that looks up these paths.
+    pub(super) fn of(
+        repository: &'a RepositoryName,
+        reference: &'a RefExpression,
+        paths: &'a [&'a str],
+    ) -> Self {
+        Self { repository, reference, paths, listed: None, after: &[], arrival: None }
+    }
 }
 
 /// One state of a ref.
@@ -109,7 +123,9 @@ impl Context {
         }
         let last = known.as_ref().map(|known| &known.target);
         if let Some(known) = known.as_ref().filter(|known| can_skip_repository(known, read.reference)) {
-            if let Some((snapshot, opened)) = self.share_clean_branch(known, read.reference).await? {
+            if let Some((snapshot, opened)) =
+                self.share_clean_branch(known, read.reference, read.arrival).await?
+            {
                 return Ok(OpenRef::new(snapshot, opened));
             }
             match self.open_in(self.read_ahead(None, read, last, true).await?, read, last, true).await {

@@ -74,7 +74,8 @@ impl Context {
         reference: &RefExpression,
         path: &ObjectPath,
     ) -> Result<(Record, Arc<str>)> {
-        let read = RefRead { repository, reference, paths: &[path.as_str()], listed: None, after: &[] };
+        let paths = [path.as_str()];
+        let read = RefRead::of(repository, reference, &paths);
         let open = self.open_streamed_ref(read).await?;
         Ok((find_record(&open, reference, path).await?, Arc::clone(&open.repository.storage_namespace)))
     }
@@ -87,8 +88,7 @@ impl Context {
         reference: &RefExpression,
         paths: &[&str],
     ) -> Result<ObjectLookup> {
-        let mut open =
-            self.open_ref(RefRead { repository, reference, paths, listed: None, after: &[] }, None).await?;
+        let mut open = self.open_ref(RefRead::of(repository, reference, paths), None).await?;
         if open.snapshot.is_remote() && !open.view.stack.is_plain_tree() {
             // This is a request only if the branch's layers were not the predicted ones.
             let staged = Prefetch::keys(paths.iter().flat_map(|path| open.view.staged_keys(path.as_bytes())));
@@ -108,9 +108,7 @@ impl Context {
         paths: &[ObjectPath],
     ) -> Result<Vec<Option<Object>>> {
         let names: Vec<_> = paths.iter().map(ObjectPath::as_str).collect();
-        let open = self
-            .open_ref(RefRead { repository, reference, paths: &names, listed: None, after: &[] }, None)
-            .await?;
+        let open = self.open_ref(RefRead::of(repository, reference, &names), None).await?;
         objects_at(&open.view, open.snapshot, &open.repository, paths).await
     }
 

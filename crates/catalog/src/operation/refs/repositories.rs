@@ -204,9 +204,7 @@ impl Context {
             Err(refusal) if refusal.code() == Code::ReadOnly => {
                 let snapshot = self.snapshot().await?;
                 let was_tried = by.local_result().is_some_and(|local| local.last_attempt().is_some());
-                match was_tried
-                    || snapshot.get(&record::request::key(&by.principal, &by.request)).await?.is_some()
-                {
+                match was_tried || by.read_result(&snapshot).await?.is_some() {
                     true => load_repository(&snapshot, name).await,
                     false => Err(refusal),
                 }
@@ -237,6 +235,26 @@ impl Context {
         self.hints().note(&repository, branch, &record);
         repository.protection.check(name, branch, DirectChange::Write)?;
         Ok((repository, record.open.token))
+    }
+
+    /// Refuses what [`repository_for_request`](Self::repository_for_request) would, given the record that the caller has just read.
+    #[boxed]
+    pub async fn check_request(&self, repository: &RepositoryRecord, by: &RequestContext) -> Result<()> {
+        if self.role_lease.check().await.is_ok() && check_active(self, repository).await.is_ok() {
+            return Ok(());
+        }
+        self.repository_for_request(&repository.name, by).await.map(drop)
+    }
+
+    /// Returns whether an earlier attempt of a request has stored its result.
+    #[boxed]
+    pub async fn has_result(&self, by: &RequestContext) -> Result<bool> {
+        Ok(by.read_result(&self.snapshot().await?).await?.is_some())
+    }
+
+    /// Returns the token of a branch's open layer as this process has last seen it, if the store is a cluster.
+    pub fn last_open_token(&self, name: &RepositoryName, branch: &BranchName) -> Option<StagingToken> {
+        self.parts.kv.is_remote().then(|| self.hints().of(name, branch)).flatten().map(|hint| hint.open.token)
     }
 
     /// Like [`check_upload`](Self::check_upload), for data that the caller writes and stages in one request. It reads nothing if this process

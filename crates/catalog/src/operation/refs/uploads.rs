@@ -1,15 +1,18 @@
 //! Records of multipart uploads, and notes on uploads. The parts are in the object store, which this module does not access.
 
+use std::time::Duration;
+
 use braid_boxed::boxed;
 use braid_kv::{KeyRange, Mode, Prefetch, ScanOptions};
 use braid_types::{BranchName, Code, Error, ObjectPath, RepositoryId, RepositoryName, Result, Time};
 use bytes::Bytes;
 
 use crate::context::Context;
-use crate::record::RepositoryRecord;
 use crate::record::upload::{self, UploadPlace, UploadRecord, note};
+use crate::record::{self, RepositoryRecord};
 use crate::transaction::attempt::{finish, repeatable, retry};
 use crate::transaction::load::load_repository;
+use crate::view::Reads;
 
 /// Number of rows read at once.
 const BATCH: usize = 1000;
@@ -46,6 +49,44 @@ impl ListUploads {
     }
 }
 
+/// What a client knows of a multipart upload.
+#[derive(Debug, Clone, Copy)]
+pub struct UploadName<'a> {
+    /// The repository.
+    pub repository: &'a RepositoryName,
+    /// The destination branch.
+    pub branch: &'a BranchName,
+    /// The destination path.
+    pub path: &'a ObjectPath,
+    /// The object store's id of the upload.
+    pub id: &'a str,
+}
+
+impl UploadName<'_> {
+    fn place_in(self, repository: &RepositoryRecord) -> UploadPlace {
+        let (branch, path) = (self.branch.clone(), self.path.clone());
+        UploadPlace { repository: repository.id, branch, path, upload: self.id.to_owned() }
+    }
+
+    /// Returns the keys of the upload and of its branch.
+    fn keys_in(self, repository: &RepositoryRecord) -> [Bytes; 2] {
+        [self.place_in(repository).key(), record::branch::key(&repository.id, self.branch)]
+    }
+}
+
+/// A multipart upload, in progress or completed.
+#[derive(Debug)]
+pub struct FoundUpload {
+    /// Its repository.
+    pub repository: RepositoryRecord,
+    /// Its destination and its id.
+    pub place: UploadPlace,
+    /// Its record.
+    pub record: UploadRecord,
+    /// Whether its branch still exists.
+    pub has_branch: bool,
+}
+
 impl Context {
     /// Creates or updates the record of an upload.
     #[boxed]
@@ -68,31 +109,53 @@ impl Context {
         UploadRecord::decode(&row.ok_or_else(|| no_upload(place))?)
     }
 
-    /// Returns the upload with an id to a path, and its repository, from one read.
+    /// Returns an upload with its repository, from one read.
     ///
     /// # Errors
     /// [`Code::UploadNotFound`].
     #[boxed]
-    pub async fn find_upload(
-        &self,
-        name: &RepositoryName,
-        branch: &BranchName,
-        path: &ObjectPath,
-        id: &str,
-    ) -> Result<(RepositoryRecord, UploadPlace, UploadRecord)> {
-        let place_in = |repository: &RepositoryRecord| UploadPlace {
-            repository: repository.id,
-            branch: branch.clone(),
-            path: path.clone(),
-            upload: id.to_owned(),
-        };
-        let snapshot =
-            self.repository_snapshot(name, |known| Prefetch::keys([place_in(known).key()])).await?;
-        let repository = load_repository(&snapshot, name).await?;
+    pub async fn find_upload(&self, name: UploadName<'_>) -> Result<FoundUpload> {
+        let predict = |known: &RepositoryRecord| Prefetch::keys(name.keys_in(known));
+        self.read_upload(&self.repository_snapshot(name.repository, predict).await?, name).await
+    }
+
+    async fn read_upload(&self, reads: &dyn Reads, name: UploadName<'_>) -> Result<FoundUpload> {
+        let repository = load_repository(reads, name.repository).await?;
         self.hints().note_repository(&repository);
-        let place = place_in(&repository);
-        let row = snapshot.get(&place.key()).await?.ok_or_else(|| no_upload(&place))?;
-        Ok((repository, place, UploadRecord::decode(&row)?))
+        let (place, rows) = (name.place_in(&repository), reads.get_many(&name.keys_in(&repository)).await?);
+        let record = UploadRecord::decode(rows[0].as_ref().ok_or_else(|| no_upload(&place))?)?;
+        Ok(FoundUpload { repository, place, record, has_branch: rows[1].is_some() })
+    }
+
+    /// Keeps notes on the parts of an upload in progress, each given by the part's number and entity tag, until `lifetime` after its start.
+    ///
+    /// # Errors
+    /// [`Code::UploadNotFound`].
+    #[boxed]
+    pub async fn note_parts(
+        &self,
+        name: UploadName<'_>,
+        lifetime: Duration,
+        notes: &[((u32, &str), &[u8])],
+    ) -> Result<()> {
+        retry(self, || async {
+            let predicted =
+                self.known_repository(name.repository).into_iter().flat_map(|known| name.keys_in(&known));
+            let rows = Prefetch::keys(predicted.chain([record::repository::key(name.repository)]));
+            let mut txn = self.begin_write_with(Mode::Optimistic, rows).await?;
+            let FoundUpload { place, record, .. } = self.read_upload(&txn, name).await?;
+            if record.completed.is_some() {
+                let message = format!("the upload '{}' to '{}' was completed", place.upload, place.path);
+                return Err(Error::new(Code::UploadNotFound, place.upload, message));
+            }
+            for (part, content) in notes {
+                let key =
+                    note::part_key(record.started.plus(lifetime), &place.repository, &record.address, *part);
+                txn.put(key, note::encode(content));
+            }
+            repeatable(txn.finish(&record.address).await)
+        })
+        .await
     }
 
     /// Lists the in-progress uploads to a branch, ordered by path and then by id.

@@ -33,6 +33,21 @@ impl RequestContext {
         self.with_fingerprint(hasher.finish())
     }
 
+    /// Returns the key of the result under the token that the id names.
+    pub(crate) fn key_under_token(&self) -> Option<Bytes> {
+        self.named_token().map(|token| request::key_under(&token, &self.principal, &self.request))
+    }
+
+    /// Returns the keys under which the result may be stored.
+    pub(crate) fn result_keys(&self) -> Vec<Bytes> {
+        [request::key(&self.principal, &self.request)].into_iter().chain(self.key_under_token()).collect()
+    }
+
+    /// Reads the stored result, which may have expired.
+    pub(crate) async fn read_result(&self, reads: &dyn Reads) -> Result<Option<Bytes>> {
+        Ok(reads.get_many(&self.result_keys()).await?.into_iter().flatten().next())
+    }
+
     /// Creates the request whose content has this hash.
     pub(crate) fn with_fingerprint(&self, fingerprint: [u8; 32]) -> Request<'_> {
         Request { by: self, fingerprint }
@@ -55,14 +70,14 @@ impl Request<'_> {
     /// # Errors
     /// [`Code::RequestIdReused`] if its id was used for another request.
     pub(crate) async fn replay(&self, context: &Context, reads: &dyn Reads) -> Result<Option<Answer>> {
-        let answer = self.replayed(context, reads.get(&self.key()).await?.as_ref())?;
+        let answer = self.replayed(context, self.by.read_result(reads).await?.as_ref())?;
         if answer.is_some() {
             context.confirm_outcome().await?;
         }
         Ok(answer)
     }
 
-    /// Like `replay`, given the value stored under [`Request::key`]. Before the caller returns a result, it must commit or call
+    /// Like `replay`, given the stored row. Before the caller returns a result, it must commit or call
     /// [`Context::confirm_outcome`].
     pub(crate) fn replayed(&self, context: &Context, stored: Option<&Bytes>) -> Result<Option<Answer>> {
         let Some(bytes) = stored else {

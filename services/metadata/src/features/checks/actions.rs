@@ -130,6 +130,7 @@ impl Run<'_> {
             prefix: PathPrefix::new(ACTIONS_DIRECTORY)?,
             delimiter: "/".to_owned(),
             after: String::new(),
+            arrival: None,
         };
         let listed = async {
             let mut cursor = self

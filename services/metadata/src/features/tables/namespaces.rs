@@ -182,6 +182,7 @@ impl Service {
             prefix: PathPrefix::new(namespace.path().as_str())?,
             delimiter: if request.is_recursive { "" } else { "/" }.to_owned(),
             after: request.after.clone(),
+            arrival: None,
         };
         let catalog = self.catalog.showing(visible(caller, &request.at)?);
         let mut cursor = catalog.object_cursor(&warehouse.repository, &warehouse.reference, &list).await?;

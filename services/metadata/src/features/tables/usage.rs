@@ -42,7 +42,7 @@ impl Service {
             inner if inner.starts_with(ENTRIES) => prefix.clone(),
             _ => return Ok(TableBytes::default()),
         };
-        let list = ListRequest { prefix, delimiter: String::new(), after: String::new() };
+        let list = ListRequest { prefix, delimiter: String::new(), after: String::new(), arrival: None };
         let mut cursor =
             self.catalog.showing(visible.clone()).object_cursor(repository, reference, &list).await?;
         let mut tables = Vec::new();

@@ -17,7 +17,7 @@ const MEMORY: Duration = Duration::from_secs(300);
 const CALIBRATION: u32 = 16;
 
 /// After the calibration, a probe waits for this many scans, or for this time. It costs the store as much as the read of several.
-const SCANS_PER_PROBE: u32 = 16;
+const SCANS_PER_PROBE: u32 = 64;
 const LONGEST_REST: Duration = Duration::from_millis(20);
 
 /// Makes the trivial read.

@@ -5,7 +5,7 @@
 
 use braid_catalog::{CompletedUpload, RequestContext};
 use braid_types::{Error, ObjectPath, RefExpression};
-use braid_wire::{CompleteMultipartUpload, CompletedPart, CopyObject, Object, ObjectMetadata, UploadAddress};
+use braid_wire::{CompleteMultipartUpload, CompletedPart, CopyObject, Object, ObjectMetadata};
 use bytes::Bytes;
 use prost::Message;
 
@@ -17,7 +17,7 @@ use crate::service::requests::{CopyData, PartSource};
 const LEAST_PART_BYTES: u64 = 5 << 20;
 
 /// Returns the part under whose key the source of a part is noted. No entity tag has a NUL.
-fn source_key(part: &CompletedPart) -> CompletedPart {
+pub(super) fn source_key(part: &CompletedPart) -> CompletedPart {
     CompletedPart { number: part.number, etag: format!("{}\0source", part.etag) }
 }
 
@@ -37,24 +37,15 @@ fn whole_source(notes: &[Bytes]) -> Option<PartSource> {
 }
 
 impl Service {
-    pub(crate) async fn note_part_source(
-        &self,
-        upload: UploadAddress,
-        part: &CompletedPart,
-        source: &PartSource,
-    ) -> Result<(), Error> {
-        self.note_part(upload, &source_key(part), &source.encode_to_vec()).await
-    }
-
     /// Completes an upload as a plain copy. Returns `None` if it is none, or if its source has changed or gone since.
-    pub(crate) async fn complete_copy(
+    pub(super) async fn complete_copy(
         &self,
+        found: &mut Found,
         asked: &CompleteMultipartUpload,
         checksums: &Bytes,
         by: &RequestContext,
     ) -> Result<Option<Object>, Error> {
-        let mut found = self.find(asked.upload.clone()).await?;
-        let Found { place, record, .. } = &found;
+        let Found { place, record, .. } = &*found;
         let expires = self.expiry(record);
         if record.completed.is_some() || expires < self.clock.now() {
             return Ok(None);

@@ -119,8 +119,8 @@ impl Job {
         let is_link = |operation| {
             matches!(operation, &StagedOperation::Link { expires: Some(_), issued_under: Some(_), .. })
         };
-        let note_digest =
-            (by.id_use == Some(IdUse::OneRequest) && operations.iter().all(is_link)).then(|| {
+        let note_digest = (matches!(by.id_use, Some(IdUse::OneRequest(_))) && operations.iter().all(is_link))
+            .then(|| {
                 let digest = IdentityHasher::new()
                     .strings(&[&by.principal, by.request.as_str()])
                     .bytes(&fingerprint)
@@ -209,9 +209,13 @@ impl Job {
         })
     }
 
-    /// Returns the key of its stored result, if it can have one. A change of files may have ended as one of a directory, which stores it.
-    pub(super) fn result_key(&self) -> Option<Bytes> {
-        (self.by.local_result().is_none() || self.file.is_some()).then(|| self.request().key())
+    /// Returns the keys under which its result may be stored. A change of files may have ended as one of a directory, which stores it.
+    pub(super) fn result_keys(&self) -> Vec<Bytes> {
+        if self.by.local_result().is_none() || self.file.is_some() {
+            self.by.result_keys()
+        } else {
+            Vec::new()
+        }
     }
 
     /// Returns the request's context.

@@ -63,13 +63,13 @@ impl Context {
 
     /// Returns whether a transaction has committed, and otherwise makes sure that it never does.
     async fn has_committed(&self, job: &Job, evidence: LogEvidence) -> Result<bool> {
-        let LogEvidence { token, lane, number, nonce, sent } = evidence;
+        let LogEvidence { token, lane, number, nonce, began } = evidence;
         retry(self, || async {
             let mut txn = self.begin().await?;
             if let Some(row) = txn.get(&path_change::key(&token, lane, number)).await? {
                 return Ok(Attempt::Done(LogRow::decode(&row)?.nonce == nonce));
             }
-            if self.now().since(sent) > self.settings.destroy_delay / 2 {
+            if self.now().since(began) > self.settings.destroy_delay / 2 {
                 return Err(in_doubt(job, "its change log may be gone by now"));
             }
             txn.lock(widest_fence(token).key(lane));

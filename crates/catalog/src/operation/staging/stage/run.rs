@@ -20,6 +20,7 @@ use crate::model::branch_address::BranchAddress;
 use crate::model::file_rules::Effect;
 use crate::model::protection::DirectChange;
 use crate::record::path_change::PathState;
+use crate::record::request::Answer;
 use crate::transaction::attempt::{Attempt, Attempts};
 use crate::transaction::load::no_repository;
 use crate::view::add_directories;
@@ -94,7 +95,7 @@ impl Context {
     async fn try_jobs(&self, branches: &[BranchAddress], jobs: &[&Job]) -> Result<Attempt<Vec<JobResult>>> {
         let asked = asked(branches.len(), jobs);
         let notes = asked.iter().flat_map(|of| &of.links).map(|(note, _)| note.clone());
-        let keys: Vec<Bytes> = jobs.iter().filter_map(|job| job.result_key()).chain(notes).collect();
+        let keys: Vec<Bytes> = jobs.iter().flat_map(|job| job.result_keys()).chain(notes).collect();
         let paths =
             asked.iter().enumerate().flat_map(|(on, of)| of.all.iter().map(move |path| (on, path.clone())));
         let ahead = Ahead { requests: keys.clone(), paths: paths.collect() };
@@ -140,7 +141,7 @@ impl Running<'_> {
     fn job(&mut self, job: &Job, committed: &Committed) -> JobResult {
         let request = job.request();
         if let Some(answer) =
-            request.replayed(self.context, job.result_key().and_then(|key| self.rows.get(&key)))?
+            request.replayed(self.context, job.result_keys().iter().find_map(|key| self.rows.get(key)))?
         {
             return job.replayed(&answer);
         }
@@ -210,13 +211,26 @@ impl Running<'_> {
             // A job without changes can simply run again.
             Some(_) => {}
             None if decision.is_noted => {}
-            None => {
-                let result = request.record(self.context, &mut self.staging.txn, answer);
-                self.rows.insert(request.key(), result);
-            }
+            None => self.store_result(job, answer),
         }
         self.writes = true;
         Ok(decision.applied)
+    }
+
+    /// Stores a result [under the token](crate::record::request) that the job's id names, or else among all others. Only an open token
+    /// is sure to outlive it. A change of files may go on as one of a directory, which does not look there.
+    fn store_result(&mut self, job: &Job, answer: Answer) {
+        let (request, named) = (job.request(), job.by().named_token());
+        let is_open = self.staging.branches.iter().any(|branch| Some(branch.record.open.token) == named);
+        let (key, row) = match job.by().key_under_token().filter(|_| is_open && job.file.is_none()) {
+            Some(key) => {
+                let row = request.encode_result(self.context, answer);
+                self.staging.txn.put(key.clone(), row.clone());
+                (key, row)
+            }
+            None => (request.key(), request.record(self.context, &mut self.staging.txn, answer)),
+        };
+        self.rows.insert(key, row);
     }
 
     /// Checks the protection of written branches only: a precondition may read a protected branch.

@@ -264,7 +264,7 @@ impl Staging {
             lane: lane.lane(),
             number: numbers.start,
             nonce: self.nonce,
-            sent: self.began.wall,
+            began: self.began.wall,
         })
     }
 
