@@ -1,8 +1,9 @@
 """The time and the memory of `braid migrate`, from a lakeFS on PostgreSQL into a data folder.
 
 The commits and the uncommitted changes are spread evenly over the repositories; fill.py says how they are made. After
-the first pass, the last pass runs twice, each time on its own copy of Braid's data folder: after an upload to 3 of the
-repositories, and after an upload to all. Its time is the pause. The memory is the command's peak resident size.
+the first pass, the last pass runs three times, each time on its own copy of Braid's data folder: after an upload to 3 of
+the repositories, with --lakefs-database and without it, and after an upload to all. Its time is the pause, and its
+share is that time divided by the first pass's. The memory is the command's peak resident size.
 
 Variables, besides those of tests/harness/cluster.py:
     BRAID, LAKEFS  the programs
@@ -27,11 +28,11 @@ from harness.lakefs import SECRET_KEY
 FEW = 3
 
 
-def measure(cluster: Cluster, lakefs: LakeFs, data: Path, option: str, name: str) -> Any:
-    """Runs one pass, prints its figures, and returns its last JSON document."""
+def measure(cluster: Cluster, lakefs: LakeFs, data: Path, options: list[str], name: str) -> tuple[float, Any]:
+    """Runs one pass, prints its figures, and returns its seconds and its last JSON document."""
     command = [cluster.braid, "migrate", "--from", lakefs.url, "--kv-dump", "kv.json", "--data", str(data)]
     began = time.monotonic()
-    process = cluster.start(name, [*command, option, "--yes", "-o", "json"])
+    process = cluster.start(name, [*command, *options, "--yes", "-o", "json"])
     _, status, usage = os.wait4(process.pid, 0)
     seconds = time.monotonic() - began
     if status != 0:
@@ -39,7 +40,7 @@ def measure(cluster: Cluster, lakefs: LakeFs, data: Path, option: str, name: str
     figure(f"{name}.time", seconds, "s")
     figure(f"{name}.cpu", usage.ru_utime + usage.ru_stime, "s")
     figure(f"{name}.memory", usage.ru_maxrss * 1024 / MIB, "MiB")
-    return json.loads([line for line in process.printed().splitlines() if line.startswith("{")][-1])
+    return seconds, json.loads([line for line in process.printed().splitlines() if line.startswith("{")][-1])
 
 
 def migrate(repositories: int, commits: int, changes: int) -> None:
@@ -61,15 +62,22 @@ def migrate(repositories: int, commits: int, changes: int) -> None:
         figure(f"{prefix}.fill.time", time.monotonic() - began, "s")
         cluster.set_s3(latency_ms=counts("LATENCY_MS", "0", least=0)[0])
 
-        first = cluster.folder / "first"
-        measure(cluster, lakefs, first, "--first-pass", f"{prefix}.first-pass")
-        for case, changed in [("few-changed", names[:FEW]), ("all-changed", names)]:
+        first, database = cluster.folder / "first", ["--lakefs-database", f"{postgres.url}?sslmode=disable"]
+        first_seconds, _ = measure(cluster, lakefs, first, ["--first-pass", *database], f"{prefix}.first-pass")
+        for case, changed, options in [
+            ("few-changed", names[:FEW], database),
+            ("few-changed-without-database", names[:FEW], []),
+            ("all-changed", names, database),
+        ]:
             for name in changed:
                 call(lakefs, f"/{name}/branches/main/objects?path=late", case.encode())
-            data = shutil.copytree(first, cluster.folder / case)
-            result = measure(cluster, lakefs, data, "--last-pass", f"{prefix}.pause.{case}")
+            data, pause = shutil.copytree(first, cluster.folder / case), f"{prefix}.pause.{case}"
+            seconds, result = measure(cluster, lakefs, data, ["--last-pass", *options], pause)
+            figure(f"{pause}.share", 100 * seconds / first_seconds, "%")
             if result["uncommitted_changes"] != changes_each * repositories + len(changed):
                 raise Failure(f"the last pass has not verified all changes: {result}")
+            if result["read"] != (len(changed) if options else repositories):
+                raise Failure(f"the last pass has read other repositories than expected: {result}")
 
 
 def main() -> None:

@@ -17,6 +17,7 @@
 //! | `a v <user>` | the user's id, the epoch of its tokens, and the latest end of a revoked one |
 //! | `a h <repository> 00 <repository id> <name>` | a secret of that repository, sealed, with who set it and when |
 //! | `a w` | the server's variables and hosts that are bound, each with its repositories |
+//! | `a q` | the users, groups, policies and keys that the next pass of a migration takes back |
 //! | `a z` | nothing: backups are full unless the operator chooses otherwise |
 //! | `a r` | the number of changes of rights, the latest of them, and the name of an administrator |
 //! | `a o <user> 00 <access key id>` | when that key of the user's was made |
@@ -69,6 +70,9 @@ pub(crate) const INSTALLATION: &[u8] = b"an";
 
 /// The key of the marker which records that the first administrator's key was issued.
 pub(crate) const FIRST_ADMIN: &[u8] = b"af";
+
+/// The key of the list of provisional accounts.
+pub(crate) const PROVISIONAL: &[u8] = b"aq";
 
 /// The key of the first issuer's record.
 pub(crate) const FIRST_ISSUER: &[u8] = b"as";

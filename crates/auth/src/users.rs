@@ -319,9 +319,9 @@ impl Change for CreateKey<'_> {
     }
 }
 
-struct DeleteKey<'a> {
-    user: &'a str,
-    id: &'a str,
+pub(crate) struct DeleteKey<'a> {
+    pub(crate) user: &'a str,
+    pub(crate) id: &'a str,
 }
 
 #[boxed]

@@ -9,6 +9,7 @@ mod batch;
 mod connection;
 mod database;
 mod failure;
+mod foreign;
 mod history;
 mod keys;
 mod large;
@@ -26,6 +27,7 @@ mod upkeep;
 mod uri;
 mod writer;
 
+pub use foreign::read_foreign_rows;
 pub use settings::PostgresSettings;
 pub use store::Postgres;
 pub use uri::{InvalidPostgresUri, PostgresUri};

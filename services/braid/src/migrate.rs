@@ -11,8 +11,12 @@ use braid_audit::Target;
 use braid_auth::{NewKey, Secret};
 use braid_boxed::boxed;
 use braid_cli::{GlobalOptions, OutputFormat, Plain};
+use braid_kv::Kv;
+use braid_kv_postgres::PostgresUri;
 use braid_metadata::{Metadata, Settings};
-use braid_migration::{Accounts, Destination, LakeFs, Migration, Options, Plan, Progress};
+use braid_migration::{
+    Accounts, Destination, LakeFs, LakeFsSettings, Migration, Options, Plan, Progress, Step, Trial,
+};
 use braid_objects::StorageUri;
 use braid_types::RepositoryName;
 use braid_types::text_file::to_utf8;
@@ -21,29 +25,40 @@ use clap::Args;
 use crate::bootstrap::Bootstrap;
 use crate::config::{KvConfig, ServerConfig};
 use crate::data_folder::{DataFolder, DataFolderError};
-use crate::kv_uri::KvUri;
+use crate::kv_uri::{Discreet, KvUri};
 use crate::options::{MasterKeyOptions, S3Options};
+use crate::storage::StorageConfig;
 use crate::{logging, server};
 
 const SECRET_KEY: &str = "LAKEFS_AUTH_ENCRYPT_SECRET_KEY";
 const KEY_ID: &str = "LAKECTL_CREDENTIALS_ACCESS_KEY_ID";
 const KEY_SECRET: &str = "LAKECTL_CREDENTIALS_SECRET_ACCESS_KEY";
 
-/// Unlike a read-only database or role, the trigger leaves Braid alone if it shares them, and lets lakeFS start and dump.
+/// Unlike a read-only database or role, the triggers leave Braid alone if it shares them, and let lakeFS start. They let it write the rows
+/// of its tasks for dumps, and its heartbeat. Only a partition with uncommitted objects has a colon in its name.
 const HOW_TO_STOP: &str = "Stop lakeFS's writes now, but keep its server running:
   1. Stop its garbage collection job.
   2. On PostgreSQL, run this in lakeFS's database; `drop function frozen cascade` undoes it. On another database, stop all writers.
        create function frozen() returns trigger language plpgsql as 'begin raise read_only_sql_transaction; end';
-       create trigger frozen before insert or update or delete on kv execute function frozen();
-  3. If users, keys or policies may have changed, run `lakefs kv dump` again.";
+       create trigger no_deletes before delete on kv execute function frozen();
+       create trigger no_writes after insert or update on kv for each row when (new.partition_key <> 'catalog' and (new.key not like 'tasks/DR%' or new.partition_key like '%:%')) execute function frozen();
+  3. Run `lakefs kv dump` again.";
+
+const HOW_TO_REHEARSE: &str = "The rehearsal can begin. Start Braid's servers with the same store and --storage, at another address than \
+    lakeFS's, and try your jobs there with their old keys. Hooks are off.
+
+To end it, run this command with --first-pass. That names the rehearsal's writes and discards them, so that the last pass need not.";
+
+const REFUSED: &str =
+    "the plan has refusals: resolve them first; --skip leaves a repository behind that cannot move";
 
 #[derive(Debug, Args)]
 #[command(after_help = "Examples:\n  \
     lakefs kv dump --output lakefs.json\n  \
     braid migrate --from http://lakefs:8000 --kv-dump lakefs.json --secret-key-file secret --data lake --storage s3://bucket/braid\n\n\
     It shows a plan, copies while lakeFS serves, asks you to stop lakeFS's writes, and then copies what has changed and verifies. No data \
-    is copied, and nothing in lakeFS's database changes. In scripts, run it with --first-pass and later with --last-pass. If it is \
-    interrupted, run it again.\n\n\
+    is copied, and no repository or user of lakeFS changes. In scripts, run it with --first-pass and later with --last-pass. In between, \
+    --rehearse lets you try your jobs. If it is interrupted, run it again.\n\n\
     It signs in with LAKECTL_CREDENTIALS_ACCESS_KEY_ID and LAKECTL_CREDENTIALS_SECRET_ACCESS_KEY, or else with an administrator's key \
     from the file.")]
 pub struct Migrate {
@@ -67,6 +82,14 @@ pub struct Migrate {
     #[arg(long, conflicts_with = "kv_dump")]
     no_users: bool,
 
+    /// lakeFS's configuration file; the plan then names each setting that Braid's servers need
+    #[arg(long, value_name = "FILE")]
+    lakefs_config: Option<PathBuf>,
+
+    /// lakeFS's PostgreSQL, which is only read. If the first pass has had it too, the last one skips repositories that have not changed
+    #[arg(long, value_name = "URI", value_parser = Discreet(parse_database))]
+    lakefs_database: Option<PostgresUri>,
+
     /// Move only this repository (repeatable)
     #[arg(long, value_name = "NAME", conflicts_with = "skip")]
     repository: Vec<RepositoryName>,
@@ -75,13 +98,17 @@ pub struct Migrate {
     #[arg(long, value_name = "NAME")]
     skip: Vec<RepositoryName>,
 
-    /// Show the plan, and copy nothing
-    #[arg(long, conflicts_with_all = ["first_pass", "last_pass"])]
+    /// Try the copies in a temporary folder, and show the plan
+    #[arg(long, conflicts_with_all = ["first_pass", "rehearse", "last_pass"])]
     dry_run: bool,
 
     /// Only make or update read-only copies, while lakeFS serves
-    #[arg(long, conflicts_with = "last_pass")]
+    #[arg(long, conflicts_with_all = ["rehearse", "last_pass"])]
     first_pass: bool,
+
+    /// Make a first pass, and let lakeFS's keys write to the copies; the next pass discards those writes
+    #[arg(long, conflicts_with = "last_pass")]
+    rehearse: bool,
 
     /// lakeFS takes no more writes: copy what has changed, verify, and open the repositories
     #[arg(long)]
@@ -91,7 +118,7 @@ pub struct Migrate {
     #[arg(long, short)]
     yes: bool,
 
-    /// Take storage namespaces that another installation of Braid holds, for example after a rehearsal
+    /// Take storage namespaces that another installation of Braid holds
     #[arg(long)]
     take_over: bool,
 
@@ -123,13 +150,16 @@ impl Migrate {
     pub(crate) async fn run(self, options: &GlobalOptions) -> anyhow::Result<()> {
         logging::start("braid", "warn");
         let can_ask = std::io::stdin().is_terminal();
-        let has_step = self.dry_run || self.first_pass || self.last_pass;
-        ensure!(can_ask || has_step, "without a terminal, give --dry-run, --first-pass or --last-pass");
+        let has_step = self.dry_run || self.first_pass || self.rehearse || self.last_pass;
+        ensure!(
+            can_ask || has_step,
+            "without a terminal, give --dry-run, --first-pass, --rehearse or --last-pass"
+        );
         ensure!(
             can_ask || self.yes || self.dry_run,
             "without a terminal, accept the plan with --yes, after reading it with --dry-run"
         );
-        let accounts = self.accounts()?;
+        let (accounts, chosen) = (self.accounts()?, self.chosen()?);
         let lakefs =
             LakeFs::connect(&self.from, given_key()?, accounts.as_ref(), self.allow_version.as_deref())
                 .await?;
@@ -137,25 +167,12 @@ impl Migrate {
         let ((bootstrap, is_new_folder), has_begun) = (self.bootstrap()?, AtomicBool::new(false));
         let kv = bootstrap.open_kv().await?.kv;
         let done = async {
-            let keys = Arc::new(bootstrap.keys(&kv).await?);
-            let stores = storage.stores(None, Arc::clone(&bootstrap.clock), Arc::clone(&bootstrap.random));
-            let parts = server::parts(&bootstrap, &kv, stores, &keys).await?;
-            let (stores, random) = (Arc::clone(&parts.stores), Arc::clone(&parts.random));
-            let settings = server::settings(&ServerConfig { storage, ..ServerConfig::in_folder("") });
-            let metadata = Metadata::new(parts, Settings { hooks: None, ..settings })?;
-            let chosen = Options {
-                only: self.repository.clone(),
-                skip: self.skip.clone(),
-                takes_over: self.take_over,
-            };
-            let migration = Migration::new(lakefs, Destination { metadata, keys, stores, random }, chosen);
-            let is_finished = self.migrate(&migration, accounts, options, &has_begun).await?;
-            if !self.dry_run {
-                let other = format!(
-                    "{} pass from {}",
-                    if is_finished { "last" } else { "first" },
-                    migration.source()
-                );
+            let migration =
+                Migration::new(lakefs, open_destination(&bootstrap, &kv, &storage).await?, chosen);
+            let plan = self.make_plan(&migration, accounts.as_ref(), &bootstrap, &storage).await?;
+            let step = self.migrate(&migration, plan, options, &has_begun).await?;
+            if let Some(step) = step {
+                let other = format!("{step} from {}", migration.source());
                 bootstrap.audit(&kv, "migrate", Target { other, ..Target::default() }).await;
             }
             anyhow::Ok(())
@@ -169,24 +186,50 @@ impl Migrate {
         done
     }
 
-    /// Returns whether the last pass was made. `has_begun` is set before anything is copied.
+    /// Makes the first plan. Unless lakeFS's writers are waiting, it is tried in a scratch installation.
+    async fn make_plan(
+        &self,
+        migration: &Migration,
+        accounts: Option<&Accounts>,
+        bootstrap: &Bootstrap,
+        storage: &StorageConfig,
+    ) -> anyhow::Result<Plan> {
+        if self.last_pass {
+            return Ok(migration.plan(Step::LastPass, accounts, None).await?);
+        }
+        let folder =
+            tempfile::tempdir().context("cannot create a temporary folder for the trial of the plan")?;
+        let master = Some(bootstrap.master.clone());
+        let temporary = Bootstrap::open(Some(DataFolder::open(folder.path())?), &KvConfig::Embedded, master)?;
+        let kv = temporary.open_kv().await?.kv;
+        // The open file stays usable, and not even a kill leaves it behind with lakeFS's keys.
+        drop(folder);
+        let scratch = open_destination(&temporary, &kv, storage).await?;
+        let trial = Trial { scratch: &scratch, has_repositories: self.dry_run || !self.yes };
+        let step = if self.rehearse { Step::Rehearsal } else { Step::FirstPass };
+        let plan = migration.plan(step, accounts, Some(trial)).await;
+        kv.close().await;
+        Ok(plan?)
+    }
+
+    /// Returns the name of the last step that was made. `has_begun` is set before anything is copied.
     async fn migrate(
         &self,
         migration: &Migration,
-        mut accounts: Option<Accounts>,
+        mut plan: Plan,
         options: &GlobalOptions,
         has_begun: &AtomicBool,
-    ) -> anyhow::Result<bool> {
+    ) -> anyhow::Result<Option<&'static str>> {
         let output = options.output;
         let show_progress = |Progress { done, total, repository, step }: Progress<'_>| {
             if !options.quiet {
                 eprintln!("[{done}/{total}] {repository}: {step}");
             }
         };
-        let mut plan = migration.plan(accounts.as_ref(), !self.last_pass).await?;
         show(&plan, output)?;
+        ensure!(plan.can_begin() && !(self.dry_run && plan.has_refusals()), REFUSED);
         if self.dry_run {
-            return Ok(false);
+            return Ok(None);
         }
         if !self.yes {
             confirm("Migrate as planned?").await?;
@@ -194,37 +237,58 @@ impl Migrate {
         has_begun.store(true, Ordering::Relaxed);
         if !self.last_pass {
             let copied = migration.first_pass(&plan, &show_progress).await?;
-            eprintln!(
-                "The first pass is done, and Braid has a read-only copy of each repository.\n\n{HOW_TO_STOP}\n"
-            );
             if matches!(output, OutputFormat::Json) {
                 println!("{}", serde_json::json!({ "copied": copied }));
             }
+            if self.rehearse {
+                eprintln!("{HOW_TO_REHEARSE}");
+                return Ok(Some("rehearsal"));
+            }
+            eprintln!(
+                "The first pass is done, and Braid has a read-only copy of each repository. To try your jobs on them first, run this \
+                 command with --rehearse.\n\n{HOW_TO_STOP}\n"
+            );
             if self.first_pass {
                 eprintln!("Then run this command again, with --last-pass in place of --first-pass.");
-                return Ok(false);
+                return Ok(Some("first pass"));
             }
             confirm("Have lakeFS's writes stopped?").await?;
-            accounts = self.accounts()?;
-            let earlier = std::mem::replace(&mut plan, migration.plan(accounts.as_ref(), false).await?);
-            if !plan.refusals.is_empty() || plan.notes.iter().any(|note| !earlier.notes.contains(note)) {
+            let accounts = self.accounts()?;
+            let earlier =
+                std::mem::replace(&mut plan, migration.plan(Step::LastPass, accounts.as_ref(), None).await?);
+            if plan.has_news_since(&earlier) {
                 show(&plan, output)?;
+                ensure!(plan.can_begin(), REFUSED);
                 if !self.yes {
                     confirm("The plan has changed. Migrate as it says now?").await?;
                 }
             }
         }
         let begun = Instant::now();
-        let summary = migration.last_pass(&plan, accounts.as_ref(), &show_progress).await?;
+        let summary = migration.last_pass(&plan, &show_progress).await?;
         match output {
             OutputFormat::Json => println!("{}", serde_json::to_string(&summary)?),
             _ => println!("{summary}\nThe last pass took {:.1} s.", begun.elapsed().as_secs_f64()),
         }
         eprintln!(
-            "\nStart Braid's servers with the same store and --storage, and point lakeFS's address at them. Keep lakeFS read-only.\n\
+            "\nStart Braid's servers with the same store and --storage and with the plan's settings, and point lakeFS's address at them. Keep lakeFS read-only.\n\
              GC waits, so that you can go back. To give that up, run `braid erase hold release REPOSITORY` for each repository."
         );
-        Ok(true)
+        Ok(Some("last pass"))
+    }
+
+    fn chosen(&self) -> anyhow::Result<Options> {
+        let read_settings = |path: &PathBuf| {
+            let settings = LakeFsSettings::read(&String::from_utf8_lossy(&read(path)?));
+            settings.with_context(|| format!("cannot use '{}'", path.display()))
+        };
+        Ok(Options {
+            only: self.repository.clone(),
+            skip: self.skip.clone(),
+            takes_over: self.take_over,
+            settings: self.lakefs_config.as_ref().map(read_settings).transpose()?,
+            database: self.lakefs_database.clone(),
+        })
     }
 
     fn accounts(&self) -> anyhow::Result<Option<Accounts>> {
@@ -262,6 +326,26 @@ impl Migrate {
     }
 }
 
+#[boxed]
+async fn open_destination(
+    bootstrap: &Bootstrap,
+    kv: &Arc<dyn Kv>,
+    storage: &StorageConfig,
+) -> anyhow::Result<Destination> {
+    let keys = Arc::new(bootstrap.keys(kv).await?);
+    let stores = storage.stores(None, Arc::clone(&bootstrap.clock), Arc::clone(&bootstrap.random));
+    let parts = server::parts(bootstrap, kv, stores, &keys).await?;
+    let (stores, random) = (Arc::clone(&parts.stores), Arc::clone(&parts.random));
+    let settings =
+        server::settings(&ServerConfig { storage: storage.clone(), ..ServerConfig::in_folder("") });
+    let metadata = Metadata::new(parts, Settings { hooks: None, ..settings })?;
+    Ok(Destination { metadata, keys, stores, random })
+}
+
+fn parse_database(text: &str) -> Result<PostgresUri, String> {
+    text.parse::<PostgresUri>().map_err(|error| error.to_string())
+}
+
 fn given_key() -> anyhow::Result<Option<NewKey>> {
     let variable = |name| std::env::var(name).ok().filter(|value| !value.is_empty());
     match (variable(KEY_ID), variable(KEY_SECRET)) {
@@ -275,17 +359,12 @@ fn read(path: &Path) -> anyhow::Result<Vec<u8>> {
     std::fs::read(path).map(to_utf8).with_context(|| format!("cannot read '{}'", path.display()))
 }
 
-/// Prints a plan, and fails if it has refusals.
 fn show(plan: &Plan, output: OutputFormat) -> anyhow::Result<()> {
     match output {
         OutputFormat::Json => println!("{}", serde_json::to_string(plan)?),
         // Names and messages come from lakeFS.
         _ => plan.lines().iter().for_each(|line| println!("{}", Plain(line))),
     }
-    ensure!(
-        plan.refusals.is_empty(),
-        "the plan has refusals: resolve them first; --skip leaves a repository behind that cannot move"
-    );
     Ok(())
 }
 

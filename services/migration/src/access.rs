@@ -1,22 +1,27 @@
 //! Moving users, groups, policies and keys.
 //!
-//! A user begins without any permission and gets its keys last, so at no time can it do more than in lakeFS. What an interrupted
-//! run has made is recognised, and anything else under the same name is refused.
+//! A user begins without any permission and gets its keys last, so at no time can it do more than in lakeFS. What a rehearsal or an
+//! interrupted run has made is *provisional*: the next pass deletes it, and begins anew from the present file. Anything else under
+//! the same name is refused.
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use braid_auth::{Access, AccessChange, Keys, NewKey, Span, Subject};
+use braid_auth::{Access, AccessChange, Keys, NewKey, ProvisionalAccounts, Span, Subject};
 use braid_boxed::boxed;
 use braid_policy::{BUILT_IN_GROUPS, Document, built_in_policy};
 use braid_types::{Code, Error, Result, Time};
+use futures::{StreamExt, TryStreamExt, stream};
 
 use crate::accounts::ADMINS;
 use crate::plan::Findings;
-use crate::{Accounts, LakeFs, policies, refusal};
+use crate::{Accounts, LakeFs, policies, refusal, served_accounts};
 
 /// Goes before the name of a group or policy that differs from Braid's built-in one.
 const RENAMED: &str = "lakeFS-";
 const NAME_BYTES: usize = 255;
+
+/// The number of keys that are tried at once. One that lakeFS refuses takes seconds.
+const KEYS_AT_ONCE: usize = 16;
 
 /// What Braid must have, under its own names. Built-in groups and policies are only referred to.
 #[derive(Default)]
@@ -24,6 +29,8 @@ pub(crate) struct Wanted {
     pub(crate) policies: BTreeMap<String, Document>,
     pub(crate) groups: BTreeMap<String, (String, BTreeSet<String>)>,
     pub(crate) users: BTreeMap<String, WantedUser>,
+    /// The ids of the keys that lakeFS no longer accepts.
+    pub(crate) left_out_keys: Vec<String>,
 }
 
 pub(crate) struct WantedUser {
@@ -39,14 +46,18 @@ pub(crate) struct WantedUser {
 #[boxed]
 impl Wanted {
     /// Decides what to create; `None` if an earlier migration has done that. `has_moved_users` says whether one from any lakeFS has.
+    /// The creation is tried in `scratch`.
     pub(crate) async fn plan(
         accounts: &Accounts,
         lakefs: &LakeFs,
         keys: &Keys,
+        scratch: Option<&Keys>,
         has_moved_users: bool,
         findings: &mut Findings,
     ) -> Result<Option<Self>> {
-        for (name, user) in accounts.users.iter().filter(|_| has_moved_users) {
+        let provisional = keys.provisional_accounts().await?;
+        let is_settled = |name: &String| has_moved_users && !provisional.users.contains(name);
+        for (name, user) in accounts.users.iter().filter(|(name, _)| is_settled(name)) {
             if found(keys.user(name).await)?.is_some_and(|present| present.created == user.created) {
                 findings.notes.push(
                     "users, keys, groups and policies were moved before, and stay as they are in Braid"
@@ -57,20 +68,45 @@ impl Wanted {
         }
         findings.notes.extend(accounts.notes.iter().cloned());
         let mut wanted = Self::of(accounts, findings);
-        for (name, user) in &mut wanted.users {
-            for key in std::mem::take(&mut user.keys) {
-                match lakefs.accepts(&key).await? {
-                    true => user.keys.push(key),
-                    false => findings.notes.push(format!(
-                        "the key '{}' of user '{name}' stays behind, because lakeFS no longer accepts it",
-                        key.id
-                    )),
-                }
-            }
+        wanted.leave_out_refused_keys(lakefs, findings).await?;
+        // This comes after the keys, so that it fails if lakeFS has refused them because it still cannot read its database.
+        findings.refusals.extend(served_accounts::find_differences(accounts, lakefs).await?);
+        if let Some(scratch) = scratch.filter(|_| findings.refusals.is_empty()) {
+            let failure = wanted.create(scratch).await.err();
+            findings
+                .refusals
+                .extend(failure.map(|error| format!("the users cannot move: {}", error.message())));
         }
-        wanted.check_groups_and_policies(keys, findings).await?;
-        wanted.check_users(keys, findings).await?;
+        wanted.check_groups_and_policies(keys, &provisional, findings).await?;
+        wanted.check_users(keys, &provisional, findings).await?;
         Ok(Some(wanted))
+    }
+
+    async fn leave_out_refused_keys(&mut self, lakefs: &LakeFs, findings: &mut Findings) -> Result<()> {
+        let mut trials = Vec::new();
+        for (name, key) in self
+            .users
+            .iter()
+            .flat_map(|(name, user)| user.keys.iter().map(move |key| (name, key)))
+            .collect::<Vec<_>>()
+        {
+            trials.push(async move {
+                Ok::<_, Error>((!lakefs.accepts(key).await?).then(|| (name.clone(), key.id.clone())))
+            });
+        }
+        let refused: Vec<_> = stream::iter(trials).buffered(KEYS_AT_ONCE).try_collect().await?;
+        for (name, id) in refused.into_iter().flatten() {
+            findings.notes.push(format!(
+                "the key '{id}' of user '{name}' stays behind, because lakeFS no longer accepts it"
+            ));
+            self.users.entry(name).and_modify(|user| user.keys.retain(|key| key.id != id));
+            self.left_out_keys.push(id);
+        }
+        Ok(())
+    }
+
+    pub(crate) fn count_keys(&self) -> usize {
+        self.users.values().map(|user| user.keys.len()).sum()
     }
 
     fn of(accounts: &Accounts, findings: &mut Findings) -> Self {
@@ -200,20 +236,29 @@ impl Wanted {
         own
     }
 
-    async fn check_groups_and_policies(&self, keys: &Keys, findings: &mut Findings) -> Result<()> {
+    async fn check_groups_and_policies(
+        &self,
+        keys: &Keys,
+        provisional: &ProvisionalAccounts,
+        findings: &mut Findings,
+    ) -> Result<()> {
         for (name, document) in &self.policies {
+            if provisional.policies.contains(name) {
+                continue;
+            }
             if found(keys.policy(name).await)?.is_some_and(|present| present.json != document.to_json()) {
                 findings.refusals.push(taken("policy", name));
             }
         }
         for (name, (_, policies)) in &self.groups {
-            let Some(present) = found(keys.access(&Subject::Group(name.clone()), false).await)? else {
-                continue;
-            };
-            let members =
-                keys.members(name, Span { limit: self.users.len() + 1, ..Span::default() }).await?.items;
+            let present = found(keys.access(&Subject::Group(name.clone()), false).await)?;
+            let Some(mut present) = present.filter(|_| !provisional.groups.contains(name)) else { continue };
+            present.policies.retain(|policy| !provisional.policies.contains(&policy.name));
+            let limit = self.users.len() + provisional.users.len() + 1;
+            let members = keys.members(name, Span { limit, ..Span::default() }).await?.items;
             let has_strangers = members
                 .iter()
+                .filter(|member| !provisional.users.contains(&member.name))
                 .any(|member| self.users.get(&member.name).is_none_or(|user| !user.groups.contains(name)));
             if has_strangers
                 || !is_within(&present, &BTreeSet::new(), policies)
@@ -225,9 +270,15 @@ impl Wanted {
         Ok(())
     }
 
-    async fn check_users(&mut self, keys: &Keys, findings: &mut Findings) -> Result<()> {
-        let owners: BTreeMap<_, _> =
+    async fn check_users(
+        &mut self,
+        keys: &Keys,
+        provisional: &ProvisionalAccounts,
+        findings: &mut Findings,
+    ) -> Result<()> {
+        let mut owners: BTreeMap<_, _> =
             keys.all_keys().await?.into_iter().map(|(_, id, user)| (id, user)).collect();
+        owners.retain(|id, user| !provisional.users.contains(user) && !provisional.keys.contains_key(id));
         let strangers: BTreeSet<_> =
             owners.values().filter(|owner| !self.users.contains_key(*owner)).collect();
         findings.notes.extend(strangers.iter().map(|name| {
@@ -237,7 +288,8 @@ impl Wanted {
             let foreign =
                 user.keys.iter().filter(|key| owners.get(&key.id).is_some_and(|owner| owner != name));
             findings.refusals.extend(foreign.map(|key| taken("access key", &key.id)));
-            let Some(present) = found(keys.user(name).await)? else { continue };
+            let present = found(keys.user(name).await)?.filter(|_| !provisional.users.contains(name));
+            let Some(present) = present else { continue };
             let access = keys.access(&Subject::User(name.clone()), false).await?;
             if present.created == user.created && is_within(&access, &user.groups, &user.policies) {
                 let surplus = owners
@@ -257,8 +309,9 @@ impl Wanted {
         Ok(())
     }
 
-    /// Creates what is missing, and tries each key.
+    /// Creates what is missing as provisional, and tries each key. Nothing may be provisional before.
     pub(crate) async fn create(&self, keys: &Keys) -> Result<()> {
+        keys.set_provisional_accounts(&self.find_missing(keys).await?).await?;
         let change = async |change| keys.change_access(&change).await;
         for (name, document) in &self.policies {
             if found(keys.policy(name).await)?.is_none() {
@@ -285,6 +338,28 @@ impl Wanted {
             }
         }
         self.create_keys(keys).await
+    }
+
+    async fn find_missing(&self, keys: &Keys) -> Result<ProvisionalAccounts> {
+        let mut missing = ProvisionalAccounts::default();
+        for name in self.policies.keys() {
+            missing.policies.extend(found(keys.policy(name).await)?.is_none().then(|| name.clone()));
+        }
+        for name in self.groups.keys() {
+            missing.groups.extend(found(keys.group(name).await)?.is_none().then(|| name.clone()));
+        }
+        for (name, user) in &self.users {
+            if found(keys.user(name).await)?.is_none() {
+                missing.users.push(name.clone());
+                continue;
+            }
+            for key in &user.keys {
+                if found(keys.key_of(name, &key.id).await)?.is_none() {
+                    missing.keys.insert(key.id.clone(), name.clone());
+                }
+            }
+        }
+        Ok(missing)
     }
 
     async fn create_keys(&self, keys: &Keys) -> Result<()> {

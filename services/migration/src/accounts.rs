@@ -27,6 +27,8 @@ pub struct Accounts {
     pub(crate) policies: BTreeMap<String, Vec<Statement>>,
     /// What the file has that does not carry over.
     pub(crate) notes: Vec<String>,
+    /// When the file was written.
+    pub(crate) dumped_at: Option<String>,
 }
 
 #[derive(Debug, Default)]
@@ -45,6 +47,7 @@ pub(crate) struct Group {
 
 #[derive(Deserialize)]
 struct File {
+    timestamp: Option<String>,
     entries: Vec<Row>,
 }
 
@@ -101,7 +104,7 @@ impl Accounts {
     /// # Errors
     /// If the file is no such dump, has another version, or a key cannot be decrypted.
     pub fn read(content: &[u8], secret_key: &str, partition: Option<&str>) -> Result<Self> {
-        let File { entries } = serde_json::from_slice(content).map_err(|error| {
+        let File { timestamp, entries } = serde_json::from_slice(content).map_err(|error| {
             refusal(format!(
                 "it is not what `lakefs kv dump --output FILE` writes (line {}, column {})",
                 error.line(),
@@ -124,7 +127,7 @@ impl Accounts {
         }
         let partition = choose_partition(&entries, partition)?;
         let rows: Vec<_> = entries.iter().filter(|row| row.partition == partition).collect();
-        let mut accounts = Self::default();
+        let mut accounts = Self { dumped_at: timestamp, ..Self::default() };
         // The only user of a basic lakeFS is stored under a fixed name.
         let mut names = BTreeMap::new();
         for row in &rows {
@@ -229,7 +232,7 @@ fn choose_partition(rows: &[Row], chosen: Option<&str>) -> Result<&'static str> 
     match found[..] {
         [only] => Ok(only),
         [] => Err(refusal(format!(
-            "it has no users{}: dump the database of the server that keeps them, or give --no-users",
+            "it has no users{}: if lakeFS has an ACL server, dump the database of that, or else give --no-users",
             chosen.map(|chosen| format!(" in '{chosen}'")).unwrap_or_default()
         ))),
         _ => Err(refusal(format!(

@@ -1,4 +1,4 @@
-//! A client of lakeFS's REST API. It only reads, apart from asking for dumps, which lakeFS writes to its bucket.
+//! A client of lakeFS's REST API. It only reads, apart from asking for dumps.
 
 use std::error::Error as _;
 use std::ops::RangeInclusive;
@@ -15,15 +15,15 @@ use url::Url;
 
 use crate::{Accounts, refusal};
 
-/// The minor versions of lakeFS 1 that have the Apache licence, and whose formats are known.
-const KNOWN: RangeInclusive<u32> = 0..=86;
+/// The minor versions of lakeFS 1 whose formats are known.
+const KNOWN: RangeInclusive<u32> = 0..=89;
 
 /// The most that lakeFS puts on a page.
 pub(crate) const PAGE: usize = 1000;
 const ATTEMPTS: u32 = 5;
 
 /// A dump of millions of commits takes minutes.
-const TIMEOUT: Duration = Duration::from_secs(1800);
+pub(crate) const TIMEOUT: Duration = Duration::from_secs(1800);
 
 /// A lakeFS server.
 pub struct LakeFs {
@@ -32,6 +32,8 @@ pub struct LakeFs {
     url: Url,
     key: NewKey,
     pub(crate) version: String,
+    /// Its answer to `/config`.
+    pub(crate) config: serde_json::Value,
 }
 
 /// A page of a listing.
@@ -86,10 +88,11 @@ impl LakeFs {
             )));
         }
         for key in key.as_ref().map_or(administrators, |key| vec![key]) {
-            let lakefs =
-                Self { client: client.clone(), url: url.clone(), key: key.clone(), version: String::new() };
+            let (version, config) = Default::default();
+            let lakefs = Self { client: client.clone(), url: url.clone(), key: key.clone(), version, config };
             if lakefs.accepts(key).await? {
-                return Ok(Self { version: lakefs.checked_version(allowed_version).await?, ..lakefs });
+                let config = lakefs.get(Call::to(&["config"])).await?;
+                return Ok(Self { version: check_version(&config, allowed_version)?, config, ..lakefs });
             }
         }
         Err(refusal(format!(
@@ -98,24 +101,7 @@ impl LakeFs {
         )))
     }
 
-    async fn checked_version(&self, allowed: Option<&str>) -> Result<String> {
-        let config: serde_json::Value = self.get(Call::to(&["config"])).await?;
-        let version = config["version_config"]["version"].as_str().unwrap_or("unknown");
-        let minor = version
-            .trim_start_matches('v')
-            .strip_prefix("1.")
-            .and_then(|rest| rest.split('.').next()?.parse().ok());
-        if minor.is_some_and(|minor| KNOWN.contains(&minor)) || allowed == Some(version) {
-            return Ok(version.to_owned());
-        }
-        Err(refusal(format!(
-            "lakeFS has the version {version:?}, and Braid knows 1.{} to 1.{}: to try it all the same, add --allow-version {version:?}",
-            KNOWN.start(),
-            KNOWN.end()
-        )))
-    }
-
-    /// Returns whether a key works.
+    /// Returns whether a key works. A refusal is believed only after it was repeated for seconds.
     pub(crate) async fn accepts(&self, key: &NewKey) -> Result<bool> {
         match self.send(Method::GET, Call::to(&["user"]), key, None).await {
             Err(error) if error.code() == Code::Unauthenticated => Ok(false),
@@ -162,10 +148,14 @@ impl LakeFs {
             let (code, cause) = match answer.await {
                 Ok((status, body)) if status.is_success() => return Ok(body),
                 Ok((StatusCode::RANGE_NOT_SATISFIABLE, _)) => return Ok(Bytes::new()),
+                Ok((StatusCode::INTERNAL_SERVER_ERROR, _)) if method == Method::POST => {
+                    (Code::PreconditionFailed, "it cannot record a task".to_owned())
+                }
                 Ok((status, body)) => refused(status, &body),
                 Err(error) => (Code::Unavailable, with_causes(error)),
             };
-            if code != Code::Unavailable || attempt == ATTEMPTS {
+            // lakeFS also answers 401 when it cannot read its database.
+            if !matches!(code, Code::Unavailable | Code::Unauthenticated) || attempt == ATTEMPTS {
                 return Err(Error::new(
                     code,
                     "lakeFS",
@@ -189,6 +179,14 @@ impl LakeFs {
 
     pub(crate) async fn put<T: DeserializeOwned>(&self, call: Call<'_>) -> Result<T> {
         self.parsed(&self.send(Method::PUT, call, &self.key, None).await?)
+    }
+
+    /// Returns `None` if lakeFS refuses the request, or does not know it.
+    pub(crate) async fn try_post<T: DeserializeOwned>(&self, call: Call<'_>) -> Result<Option<T>> {
+        match self.send(Method::POST, call, &self.key, None).await {
+            Err(error) if matches!(error.code(), Code::PreconditionFailed | Code::DataNotFound) => Ok(None),
+            answer => self.parsed(&answer?).map(Some),
+        }
     }
 
     /// Returns the items of all pages.
@@ -219,6 +217,22 @@ pub(crate) fn absent<T>(result: Result<T>) -> Result<Option<T>> {
         Err(error) if error.code() == Code::DataNotFound => Ok(None),
         result => result.map(Some),
     }
+}
+
+fn check_version(config: &serde_json::Value, allowed: Option<&str>) -> Result<String> {
+    let version = config["version_config"]["version"].as_str().unwrap_or("unknown");
+    let minor = version
+        .trim_start_matches('v')
+        .strip_prefix("1.")
+        .and_then(|rest| rest.split('.').next()?.parse().ok());
+    if minor.is_some_and(|minor| KNOWN.contains(&minor)) || allowed == Some(version) {
+        return Ok(version.to_owned());
+    }
+    Err(refusal(format!(
+        "lakeFS has the version {version:?}, and Braid knows 1.{} to 1.{}: to try it all the same, add --allow-version {version:?}",
+        KNOWN.start(),
+        KNOWN.end()
+    )))
 }
 
 fn refused(status: StatusCode, body: &[u8]) -> (Code, String) {

@@ -6,8 +6,8 @@ use braid_boxed::boxed;
 use braid_catalog::{LakeFsRepository, Protection, PullRecord, PullState, RefsManifest, RetentionRules};
 use braid_checks::ACTIONS_DIRECTORY;
 use braid_types::{
-    AddressType, BranchName, ChecksumSource, Code, CommitId, Entry, Error, IdentityHasher, ObjectPath,
-    RepositoryName, Result, TagName, Time,
+    AddressType, BranchName, ChecksumSource, Code, CommitId, Entry, Error, IdentityHasher, MetarangeId,
+    ObjectPath, RepositoryName, Result, TagName, Time,
 };
 use futures::{StreamExt, TryStreamExt, stream, try_join};
 use serde::Deserialize;
@@ -15,7 +15,7 @@ use serde::Deserialize;
 use crate::hooks::{self, Hooks, KnownHooks, Variables};
 use crate::lakefs::{Call, PAGE, Page, absent};
 use crate::plan::Findings;
-use crate::{LakeFs, patterns, refusal};
+use crate::{LakeFs, dump, patterns, refusal};
 
 /// The number of branches or pull requests of a repository that are read at once.
 const AT_ONCE: usize = 4;
@@ -26,7 +26,7 @@ const NAMED_PATTERNS: usize = 8;
 pub(crate) type Changes = Vec<(ObjectPath, Option<Entry>)>;
 
 /// A repository in lakeFS's listing.
-#[derive(Clone, PartialEq, Eq, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Deserialize)]
 pub(crate) struct Repository {
     #[serde(rename = "id")]
     pub(crate) name: String,
@@ -45,7 +45,8 @@ pub(crate) struct Listed {
     change: String,
     physical_address: String,
     checksum: String,
-    size_bytes: u64,
+    /// lakeFS takes any number as the size of a link.
+    size_bytes: i64,
     mtime: i64,
     content_type: String,
     metadata: BTreeMap<String, String>,
@@ -89,20 +90,13 @@ struct Pull {
     merged_commit_id: Option<String>,
 }
 
-#[derive(Deserialize)]
-struct Dump {
-    commits_meta_range_id: String,
-    branches_meta_range_id: String,
-    tags_meta_range_id: String,
-}
-
 /// The refs and rules of a repository.
 pub(crate) struct Outline {
     pub(crate) branches: BTreeMap<BranchName, CommitId>,
     pub(crate) tags: BTreeMap<TagName, CommitId>,
     pub(crate) pulls: Vec<String>,
     protection: Protection,
-    retention: Option<RetentionRules>,
+    pub(crate) retention: Option<RetentionRules>,
     has_hooks: bool,
     /// What the committed hooks of its branches name.
     pub(crate) variables: Variables,
@@ -115,6 +109,14 @@ pub(crate) struct Contents {
     pub(crate) outline: Outline,
     pub(crate) repository: LakeFsRepository,
     pub(crate) digest: Vec<u8>,
+    /// It is false if the reading has noticed that lakeFS changed meanwhile.
+    pub(crate) is_exact: bool,
+}
+
+impl Contents {
+    pub(crate) fn count_changes(&self) -> usize {
+        self.repository.changes.values().map(Vec::len).sum()
+    }
 }
 
 /// The purpose for which a repository is read.
@@ -133,6 +135,8 @@ pub(crate) struct Reader<'a> {
     pub(crate) lakefs: &'a LakeFs,
     pub(crate) hooks: &'a KnownHooks,
     pub(crate) listed: &'a Repository,
+    /// Whether lakeFS's configuration turns all hooks off.
+    pub(crate) are_hooks_off: bool,
 }
 
 impl<'a> Reader<'a> {
@@ -154,6 +158,25 @@ impl<'a> Reader<'a> {
     ) -> Result<Vec<T>> {
         self.lakefs.list(Call { path: &self.path(rest), query }).await
     }
+
+    /// Returns a hash of the repository's line in the listing, and of an outline.
+    pub(crate) fn digest_outline(&self, outline: &Outline) -> Vec<u8> {
+        let Outline { branches, tags, pulls, protection, retention, .. } = outline;
+        let settings = format!("{:?}", (self.listed, self.are_hooks_off, pulls, protection, retention));
+        let branches = branches.iter().map(|(name, commit)| (name.as_str(), commit));
+        let refs = branches.chain(tags.iter().map(|(name, commit)| (name.as_str(), commit)));
+        let hasher = IdentityHasher::new().string(&settings).int64(tags.len() as i64);
+        refs.fold(hasher, |hasher, (name, commit)| hasher.string(name).bytes(commit.as_bytes()))
+            .finish()
+            .to_vec()
+    }
+
+    /// Gives contents the commits of a later dump.
+    pub(crate) fn replace_commits(&self, contents: &mut Contents, commits: MetarangeId) {
+        contents.repository.manifest.commits = commits;
+        contents.digest = digest(&contents.repository, &contents.outline, self.listed.read_only);
+        contents.is_exact = false;
+    }
 }
 
 #[boxed]
@@ -169,6 +192,7 @@ impl Reader<'_> {
         let mut findings = Findings::default();
         let (branches, tags) =
             (refs(branches, BranchName::new, &mut findings)?, refs(tags, TagName::new, &mut findings)?);
+        findings.refusals.extend(find_missing_default(self.listed, &branches));
         let heads: BTreeSet<CommitId> = branches.values().copied().collect();
         let looks: Vec<_> =
             heads.into_iter().map(|head| self.hooks.at(self.lakefs, &self.listed.name, head)).collect();
@@ -185,6 +209,20 @@ impl Reader<'_> {
             has_hooks: hooks.iter().any(|hooks| hooks.exist),
             findings,
         })
+    }
+
+    pub(crate) async fn read_retention(&self) -> Result<Option<RetentionRules>> {
+        let rules = absent(self.get::<GcRules>(&["settings", "gc_rules"]).await)?;
+        Ok(rules.and_then(|rules| retention(rules, &mut Findings::default())))
+    }
+
+    /// Returns whether the cause of an error is that lakeFS has deleted the repository.
+    pub(crate) async fn is_deleted(&self, error: &Error) -> bool {
+        error.code() == Code::DataNotFound && self.is_absent(&[]).await
+    }
+
+    async fn is_absent(&self, rest: &[&str]) -> bool {
+        matches!(absent(self.get::<serde_json::Value>(rest).await), Ok(None))
     }
 
     /// Returns the number of uncommitted changes, and adds the notes on the action files among them.
@@ -230,16 +268,13 @@ impl Reader<'_> {
             .branches
             .keys()
             .map(async |branch| {
-                let found = self.changes(branch).await;
-                let found = if matches!(reading, Reading::FirstPass) {
-                    absent(found).map(Option::unwrap_or_default)
-                } else {
-                    found
-                };
-                found.map(|found| (branch.clone(), found))
+                self.changes_unless_vanished(branch, reading).await.map(|found| (branch.clone(), found))
             })
             .collect();
-        let mut changes: BTreeMap<_, _> = stream::iter(changes).buffered(AT_ONCE).try_collect().await?;
+        let changes: Vec<_> = stream::iter(changes).buffered(AT_ONCE).try_collect().await?;
+        let is_exact = changes.iter().all(|(_, found)| found.is_some());
+        let mut changes: BTreeMap<_, _> =
+            changes.into_iter().map(|(branch, found)| (branch, found.unwrap_or_default())).collect();
         changes.retain(|_, changes| !changes.is_empty());
         let pulls: Vec<_> =
             outline.pulls.iter().map(async |id| self.get::<Pull>(&["pulls", id]).await?.record()).collect();
@@ -257,22 +292,38 @@ impl Reader<'_> {
                 .collect(),
             has_hooks: outline.has_hooks
                 || changes.values().flatten().any(|(path, _)| path.as_str().starts_with(ACTIONS_DIRECTORY)),
+            are_hooks_off: self.are_hooks_off,
             changes,
             protection: outline.protection.clone(),
             retention: outline.retention.clone(),
             metadata: absent(self.get::<Option<_>>(&["metadata"]).await)?.flatten().unwrap_or_default(),
             pulls,
         };
-        Ok(Contents { digest: digest(&repository, &outline, self.listed.read_only), outline, repository })
+        Ok(Contents {
+            digest: digest(&repository, &outline, self.listed.read_only),
+            outline,
+            repository,
+            is_exact,
+        })
     }
 
-    async fn dump(&self) -> Result<RefsManifest> {
-        let dump: Dump = self.lakefs.put(Call::to(&self.path(&["refs", "dump"]))).await?;
-        Ok(RefsManifest {
-            commits: dump.commits_meta_range_id.parse()?,
-            branches: dump.branches_meta_range_id.parse()?,
-            tags: dump.tags_meta_range_id.parse()?,
-        })
+    pub(crate) async fn dump(&self) -> Result<RefsManifest> {
+        dump::write(self.lakefs, &self.listed.name).await
+    }
+
+    /// Returns `None` if a first pass has met the deletion of the branch, or of one of its changes.
+    async fn changes_unless_vanished(
+        &self,
+        branch: &BranchName,
+        reading: Reading,
+    ) -> Result<Option<Changes>> {
+        let found = self.changes(branch).await;
+        let has_vanished = match found.as_ref().map_err(Error::code) {
+            Err(Code::Conflict) => true,
+            Err(Code::DataNotFound) => self.is_absent(&["branches", branch.as_str()]).await,
+            _ => false,
+        };
+        if has_vanished && matches!(reading, Reading::FirstPass) { Ok(None) } else { found.map(Some) }
     }
 
     async fn differences(&self, branch: &BranchName) -> Result<Vec<Listed>> {
@@ -292,15 +343,21 @@ impl Reader<'_> {
             search.passed(page.results.last().filter(|_| page.pagination.has_more).map(|last| &*last.path));
             let wanted =
                 page.results.into_iter().filter(|found| written.binary_search(&&*found.path).is_ok());
-            entries.extend(
-                wanted.map(|found| (found.path.clone(), found.entry(&self.listed.storage_namespace))),
-            );
+            for found in wanted {
+                if found.size_bytes < 0 {
+                    let path = &found.path;
+                    return Err(refusal(format!(
+                        "{path:?} in '{branch}' has a negative size: link it again in lakeFS"
+                    )));
+                }
+                entries.insert(found.path.clone(), found.entry(&self.listed.storage_namespace));
+            }
         }
         if let Some(lost) = written.iter().find(|path| !entries.contains_key(**path)) {
             let message = format!(
                 "lakeFS has {lost:?} among the changes of '{branch}', but does not list it: stop its writes, and run this again"
             );
-            return Err(Error::new(Code::DataNotFound, *lost, message));
+            return Err(Error::new(Code::Conflict, *lost, message));
         }
         differences
             .iter()
@@ -316,7 +373,11 @@ impl Reader<'_> {
         let object = |found: Listed| {
             Ok((ObjectPath::existing(&found.path)?, Some(found.entry(&self.listed.storage_namespace))))
         };
-        page.results.into_iter().map(object).collect()
+        // Neither server can read these by the name and the size that it shows.
+        let is_sound = |found: &Listed| {
+            found.size_bytes >= 0 && !found.path.is_empty() && !found.path.contains('\u{fffd}')
+        };
+        page.results.into_iter().filter(is_sound).map(object).collect()
     }
 }
 
@@ -369,11 +430,11 @@ impl Listed {
             // lakeFS's API decodes the key of an address in Azure.
             None => (braid_types::blob_url::in_entry(self.physical_address), AddressType::Full),
         };
-        let Self { size_bytes: size, checksum, content_type, metadata, .. } = self;
+        let Self { size_bytes, checksum, content_type, metadata, .. } = self;
         Entry {
             address,
             address_type,
-            size,
+            size: size_bytes.unsigned_abs(),
             checksum,
             checksum_source: ChecksumSource::Unknown,
             content_type,
@@ -425,6 +486,18 @@ fn gather_variables(hooks: &[Hooks], findings: &mut Findings) -> Variables {
     }
     findings.notes.extend(notes);
     variables
+}
+
+fn find_missing_default(listed: &Repository, branches: &BTreeMap<BranchName, CommitId>) -> Option<String> {
+    let name = &listed.default_branch;
+    if branches.is_empty() {
+        return Some(
+            "it is a bare repository, which has no branch: restore or delete it in lakeFS".to_owned(),
+        );
+    }
+    branches.keys().all(|branch| branch.as_str() != name).then(|| {
+        format!("Braid cannot have it without its default branch {name:?}, which is missing or has an invalid name")
+    })
 }
 
 fn refs<N: Ord>(
@@ -498,6 +571,7 @@ fn digest(repository: &LakeFsRepository, outline: &Outline, is_read_only: bool) 
         retention,
         metadata,
         has_hooks,
+        are_hooks_off,
         pulls,
     } = repository;
     let settings = (
@@ -514,6 +588,9 @@ fn digest(repository: &LakeFsRepository, outline: &Outline, is_read_only: bool) 
     );
     let trees = [manifest.commits, manifest.branches, manifest.tags].map(|tree| tree.to_hex());
     let mut hasher = IdentityHasher::new().strings(&trees).string(&format!("{settings:?}"));
+    if *are_hooks_off {
+        hasher = hasher.string("hooks are off");
+    }
     let branches = outline.branches.iter().map(|(name, commit)| (name.as_str(), commit));
     for (name, commit) in branches.chain(outline.tags.iter().map(|(name, commit)| (name.as_str(), commit))) {
         hasher = hasher.string(name).bytes(commit.as_bytes());

@@ -10,7 +10,8 @@ from harness import LOOPBACK
 class Proxy(http.server.ThreadingHTTPServer):
     """Forwards to HOST:PORT during a `with` block.
 
-    `watch` gets the method, the target and the body of the response, before the client does. It may return a new body.
+    `watch` gets the method, the target and the body of the response, before the client does. It may return a new body,
+    or a new status with one.
     """
 
     request_queue_size = 512
@@ -50,7 +51,8 @@ class Forwarder(http.server.BaseHTTPRequestHandler):
             upstream.close()
         with self.server.lock:
             answer = self.server.watch(self.command, self.path, answer) or answer
-        self.send_response_only(response.status)
+        status, answer = answer if isinstance(answer, tuple) else (response.status, answer)
+        self.send_response_only(status)
         for name, value in response.headers.items():
             if name.lower() not in ("transfer-encoding", "content-length"):
                 self.send_header(name, value)

@@ -83,7 +83,7 @@ class Switch:
 
     def run(self, command, **variables):
         own = self.variables() | variables
-        pipes = {"stdin": subprocess.DEVNULL, "capture_output": True, "text": True}
+        pipes = {"stdin": subprocess.DEVNULL, "capture_output": True, "text": True, "errors": "replace"}
         ended = subprocess.run(command, env=own, cwd=self.cluster.folder, timeout=300, **pipes)
         print(f"$ {' '.join(command)}\n{ended.stdout[-8000:]}{ended.stderr[-8000:]}")
         assert "panicked" not in ended.stderr
@@ -105,7 +105,17 @@ class Switch:
     def last_pass(self, *options):
         return self.migrate("--last-pass", "--yes", *options)
 
+    def rehearse(self, *options):
+        return self.migrate("--rehearse", "--yes", *options)
+
+    def reading_database(self):
+        """Returns the options by which the command reads lakeFS's database."""
+        return ["--lakefs-database", f"{self.postgres.url}?sslmode=disable"]
+
     def start_braid(self, **variables):
+        if not self.data.exists():
+            # The tests of a module share one bucket.
+            variables["BRAID_NEW_INSTALLATION"] = "true"
         self.node = self.cluster.up(like=self.node, variables={"BRAID_DATA": str(self.data), **variables})
         self.new = Api(self.node.url, self.key)
 
@@ -131,8 +141,9 @@ class Switch:
         return {found["Key"]: found["ETag"] for page in pages for found in page.get("Contents", [])}
 
     def rows(self):
-        """Returns a digest of lakeFS's database."""
-        return hashlib.sha256(self.postgres.sql("select * from kv order by 1, 2").encode()).hexdigest()
+        """Returns a digest of lakeFS's database, without its heartbeat and its tasks for dumps."""
+        rows = "select * from kv where partition_key <> 'catalog' and key not like 'tasks/DR%' order by 1, 2"
+        return hashlib.sha256(self.postgres.sql(rows).encode()).hexdigest()
 
     def freeze(self, said):
         """Stops lakeFS's writes with the statements that a first pass has printed, as lakeFS's own role."""

@@ -4,6 +4,7 @@ import csv
 import io
 import itertools
 import random
+import re
 import time
 
 from answers import assert_same, by_rest, contents, history, refs_of
@@ -116,6 +117,9 @@ def test_later_commits_return_by_a_dump(switch):
     for branch in new.ids("branches", show_hidden="true"):
         if new.all(f"branches/{branch}/diff"):
             new.commit(branch)
+    new.branch("release-1.2", "main", hidden=True)
+    assert re.search("lakeFS would .* refuse .*: release-1.2$", switch.try_braid("dump", "lake").said, re.MULTILINE)
+    new.call("DELETE", "branches/release-1.2")
     manifest = switch.cluster.folder / "manifest.json"
     manifest.write_text(switch.braid("dump", "lake", "--all-commits", "-o", "json"))
     switch.thaw()

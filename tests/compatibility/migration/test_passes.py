@@ -1,5 +1,6 @@
 """The passes under kills and concurrent changes, on a terminal, and into a running cluster."""
 
+import json
 import os
 import pty
 import select
@@ -116,6 +117,60 @@ def test_a_change_during_the_last_pass_fails_it_and_opens_nothing(unfrozen, chan
     switch.stop_braid()
 
 
+def test_a_key_moves_although_lakefs_refuses_it_once(unfrozen):
+    switch, trials = unfrozen.with_new_folder(), []
+
+    def refuse_every_other_trial(method, target, answer):
+        if target.split("?")[0] == "/api/v1/user":
+            trials.append(target)
+            return (401, b"{}") if len(trials) % 2 else None
+        return None
+
+    with Proxy(switch.lakefs.http, refuse_every_other_trial) as proxy:
+        switch.source = proxy.url
+        assert "keys:                1, all tried" in switch.last_pass()
+    assert len(trials) == 4
+
+
+def test_a_ref_that_moves_during_the_dump_gets_its_commit_from_the_next(unfrozen):
+    """lakeFS dumps the commits first. So its answer can have the commits from before a commit, and the refs from after."""
+    switch = unfrozen.with_new_folder()
+    repository = switch.old.create("busy")
+    earlier = [repository.call("PUT", "refs/dump").json()["commits_meta_range_id"]]
+    repository.put("main", "new")
+    repository.commit("main")
+
+    def answer_with_earlier_commits(method, target, answer):
+        if "task_id" in target and (status := json.loads(answer))["done"] and earlier:
+            status["refs"]["commits_meta_range_id"] = earlier.pop()
+            return json.dumps(status).encode()
+        return None
+
+    with Proxy(switch.lakefs.http, answer_with_earlier_commits) as proxy:
+        switch.source = proxy.url
+        assert "busy: copied with its commits (2)" in switch.first_pass("--repository", "busy")
+    assert not earlier
+
+
+def test_no_pass_needs_a_long_request_unless_lakefs_cannot_record_a_task(switch):
+    switch.fill("one")
+
+    def end_long_requests(method, target, answer):
+        return (504, b"") if "/refs/dump" in target else None
+
+    with Proxy(switch.lakefs.http, end_long_requests) as proxy:
+        switch.source = proxy.url
+        switch.freeze(switch.first_pass())
+        assert not switch.old.repository("one").try_put("main", "tasks/DR-like-a-task").ok
+        assert not switch.old.repository("one").send("DELETE", "tags/v1").ok
+        switch.last_pass()
+
+    switch.postgres.sql("create trigger nothing before insert or update on kv execute function frozen()")
+    other = switch.with_new_folder()
+    other.source = switch.lakefs.url
+    assert "every repository is read again" in other.last_pass("--take-over", *switch.reading_database())
+
+
 class Terminal:
     def __init__(self, switch):
         self.keyboard, device = pty.openpty()
@@ -152,7 +207,8 @@ def test_the_command_asks_its_way_through_on_a_terminal(switch):
         assert "Plan for lakeFS" in terminal.read_until("[y/N]")
         terminal.type("n")
         terminal.process.wait(START_SECONDS)
-    assert switch.objects() == objects
+    assert objects.items() <= switch.objects().items()
+    assert not switch.data.exists()
 
     with Terminal(switch) as terminal:
         terminal.read_until("[y/N]")

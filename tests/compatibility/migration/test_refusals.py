@@ -2,6 +2,7 @@
 
 import contextlib
 import json
+import re
 
 import pytest
 from api import Api
@@ -9,6 +10,22 @@ from harness import BUCKET, Key, LakeFs
 from harness.fixtures import new_cluster
 from proxy import Proxy
 from switch import Switch, credentials
+
+CONFIGURATION = """
+actions: {enabled: false}
+auth: {encrypt: {secret_key: hush}}
+database: {type: postgres, postgres: {connection_string: "postgres://lakefs:hush@db"}}
+blockstore:
+  s3:
+    credentials: {access_key_id: hush, secret_access_key: hush}
+    disable_pre_signed: true
+    force_path_style: false
+    pre_signed_endpoint: https://s3.example
+    server_side_encryption: AES256
+gateways.s3:
+  domain_name: [s3.lakefs.example]
+  fallback_url: https://hush.example
+"""
 
 
 @pytest.fixture(scope="module")
@@ -33,9 +50,12 @@ def source(shared):
 
 @contextlib.contextmanager
 def nothing_is_written(switch):
-    before = switch.rows(), switch.objects(), switch.data.exists()
+    """Only lakeFS may add files, which are those of its dumps."""
+    before, objects = (switch.rows(), switch.data.exists()), switch.objects()
     yield
-    assert (switch.rows(), switch.objects(), switch.data.exists()) == before
+    assert (switch.rows(), switch.data.exists()) == before
+    assert objects.items() <= switch.objects().items()
+    assert all("/_lakefs/" in key for key in switch.objects().keys() - objects.keys())
 
 
 def test_a_dry_run_counts_and_changes_nothing(source):
@@ -78,6 +98,12 @@ def test_an_unknown_version_is_refused_unless_it_is_allowed(source, version):
         source.migrate("--dry-run", "--allow-version", version)
 
 
+def test_lakefs_1_87_needs_no_option(source):
+    with Proxy(source.lakefs.http, lambda method, target, answer: answer.replace(b'"1.84.0"', b'"1.87.0"')) as proxy:
+        source.source = proxy.url
+        assert "Plan for lakeFS 1.87.0" in source.migrate("--dry-run")
+
+
 def test_a_taken_name_is_refused_and_can_be_skipped(source):
     source.start_braid()
     own = source.node.first_key().variables() | {"BRAID_ENDPOINT": source.node.endpoint}
@@ -85,7 +111,7 @@ def test_a_taken_name_is_refused_and_can_be_skipped(source):
     source.refused("--first-pass", "--yes")
     source.stop_braid()
     with nothing_is_written(source):
-        said = source.refused("--first-pass", "--yes")
+        said = source.refused("--last-pass", "--yes")
     assert "two" in said and "--skip" in said
     source.start_braid()
     listed = source.run([source.cluster.braid, "repo", "list", "-o", "json"], **own).output
@@ -116,6 +142,93 @@ def test_a_tag_that_braid_cannot_name_is_refused(other):
     other.old.create("tags").call("POST", "tags", {"id": "x" * 300, "ref": "main"})
     with nothing_is_written(other):
         assert "is not a tag name" in other.refused("--dry-run", "--repository", "tags")
+
+
+def link(repository, branch, path, key, size=4):
+    body = {"physical_address": f"s3://{BUCKET}/{key}", "checksum": "0" * 32, "size_bytes": size}
+    repository.call("PUT", f"branches/{branch}/objects", body, path=path)
+
+
+def test_the_plan_refuses_all_that_a_pass_does_and_the_other_repositories_are_copied(switch):
+    old = switch.old
+    switch.fill("broken", "good", "negative", "treeless")
+    old.call("POST", "repositories", {"name": "bare", "storage_namespace": f"s3://{BUCKET}/lakefs/bare"}, bare="true")
+    first = old.repository("broken").all("refs/main/commits")[-1]["id"]
+    switch.postgres.sql(f"delete from kv where partition_key like 'broken-%' and key = 'commits/{first}'")
+    link(old.repository("negative"), "main", "link", "raw/file", size=-1)
+    tree = old.repository("treeless").get("commits/main")["meta_range_id"]
+    switch.bucket.delete_object(Bucket=BUCKET, Key=f"lakefs/treeless/_lakefs/{tree}")
+    causes = {"bare": "bare repository", "broken": "not in the dump", "negative": "size", "treeless": tree}
+
+    def assert_all_are_named(said):
+        named = dict(re.findall(r"^  (\w+): (.*)", said, re.MULTILINE))
+        assert {name: cause in named.get(name, "") for name, cause in causes.items()} == dict.fromkeys(causes, True)
+        assert "good" not in named
+
+    with nothing_is_written(switch):
+        assert_all_are_named(switch.refused("--dry-run").split("What is refused:")[1])
+    said = switch.refused("--first-pass", "--yes")
+    assert_all_are_named(said.split("error:")[1])
+    assert "good: copied" in said and "Stop lakeFS's writes" not in said
+
+    del causes["bare"]
+    assert_all_are_named(switch.refused("--last-pass", "--yes", "--skip", "bare").split("error:")[1])
+    assert "the last pass read 1 and copied 0" in switch.last_pass("--repository", "good")
+
+
+def test_a_committed_link_that_only_lakefs_decodes_is_refused_until_the_object_is_copied(other):
+    switch, repository = other.with_new_folder(), other.old.create("links")
+    repository.branch("side", "main")
+    for branch in ("main", "side"):
+        switch.bucket.put_object(Bucket=BUCKET, Key=f"raw/{branch} file", Body=b"data")
+        link(repository, branch, branch, f"raw/{branch}%20file")
+        repository.commit(branch)
+    said = switch.refused("--dry-run", "--repository", "links")
+    assert "raw/main%20file" in said and "raw/side%20file" in said
+
+    for branch in ("main", "side"):
+        switch.bucket.put_object(Bucket=BUCKET, Key=f"raw/{branch}%20file", Body=b"data")
+    switch.last_pass("--repository", "links")
+    switch.start_braid()
+    assert [switch.new.repository("links").read(branch, branch) for branch in ("main", "side")] == [b"data"] * 2
+    switch.stop_braid()
+
+
+def test_a_namespace_that_braid_cannot_write_to_is_refused_before_the_pause(source):
+    def deny_writes(method, target, answer):
+        return (403, b"<Error><Code>AccessDenied</Code></Error>") if method == "PUT" and "/two/" in target else None
+
+    with Proxy(source.cluster.s3_address, deny_writes) as bucket:
+        source.endpoint = bucket.url
+        assert "two: Braid cannot write" in source.refused("--dry-run")
+
+
+def test_the_plan_names_the_settings_and_hooks_stay_off(cluster, tmp_path):
+    settings = {"blockstore.s3.disable_pre_signed": True, "actions.enabled": False}
+    switch = Switch(cluster, lambda switch: settings)
+    repository = switch.old.create("hooked")
+    repository.add_action("main", "pre-commit", "lua", script='error("refused")')
+    repository.commit("main")
+    said = switch.migrate("--dry-run")
+    assert "--no-presign" in said and "--lakefs-config" in said
+
+    file = tmp_path / "lakefs.yaml"
+    file.write_text(CONFIGURATION)
+    said = switch.last_pass("--lakefs-config", str(file))
+    section = said.split("Settings for Braid's servers:\n")[1].split("\n\n")[0]
+    assert [line.split(":")[0].strip() for line in section.splitlines()] == [
+        "disable_pre_signed",
+        "actions.enabled",
+        "blockstore.s3.credentials",
+        "blockstore.s3.pre_signed_endpoint",
+        "blockstore.s3.server_side_encryption",
+        "gateways.s3.domain_name",
+        "gateways.s3.fallback_url",
+    ]
+    assert "--s3-public-url https://s3.example" in section and "hush" not in said
+    switch.start_braid()
+    switch.new.repository("hooked").put("main", "new")
+    switch.new.repository("hooked").commit("main")
 
 
 def test_local_storage_is_refused(source):

@@ -3,13 +3,14 @@
 use std::time::Duration;
 
 use braid_boxed::boxed;
-use braid_types::{Code, Error, RepositoryName, Result};
+use braid_types::{Code, Error, RepositoryId, RepositoryName, Result};
 
 use crate::context::Context;
 use crate::ports::owner_file::{Owner, OwnerFile};
 use crate::primary::own_tokens::Occasion;
 use crate::primary::role_lease::InstallationRole;
 use crate::record::ownership::{self, Ownership, SharedRepository};
+use crate::record::setting::{self, Migration, Setting};
 use crate::record::{self, RepositoryRecord, RepositoryState, Row};
 use crate::transaction::attempt::{Attempt, finish, repeatable, retry};
 use crate::transaction::load::{load_any_repository, load_row, reload_repository};
@@ -79,6 +80,13 @@ impl Context {
             return Ok(Some(refusal));
         }
         let Some(store) = self.parts.storage.owners() else { return Ok(None) };
+        // The marker does not tell this: lakeFS writes none for some repositories, and leaves ours if it has got one back.
+        if has_unfinished_copy(&snapshot, namespace).await? {
+            let message = format!(
+                "storage namespace '{namespace}' is lakeFS's until `braid migrate --last-pass`, so Braid deletes and replaces nothing there"
+            );
+            return Ok(Some(Error::new(Code::PreconditionFailed, namespace, message)));
+        }
         if let Some(held) = store.foreign_holder(namespace).await? {
             return Ok(Some(held));
         }
@@ -164,6 +172,14 @@ impl Context {
     pub(crate) fn as_owner(&self, own: &Ownership) -> Owner {
         Owner { id: own.id, storage: self.settings.owner_location.clone().unwrap_or_default() }
     }
+}
+
+/// Returns whether the repository in a namespace is a copy from a lakeFS that still serves it.
+async fn has_unfinished_copy(reads: &dyn Reads, namespace: &str) -> Result<bool> {
+    let holder = reads.get(&record::repository::namespace_key(namespace)).await?;
+    let Some(id) = holder.and_then(|id| RepositoryId::from_slice(&id)) else { return Ok(false) };
+    let migration = load_row::<Migration>(reads, &setting::key(&id, Setting::Migration)).await?;
+    Ok(migration.is_some_and(|migration| !migration.is_finished))
 }
 
 /// Returns whether a take-over covered the repository in a namespace. Deleting a repository's data also removes the

@@ -55,6 +55,40 @@ pub struct Migration {
     /// Whether all users and keys of that lakeFS were moved too.
     #[prost(bool, tag = "4")]
     pub has_moved_users: bool,
+    /// Set once the copy was compared with lakeFS.
+    #[prost(message, optional, tag = "5")]
+    pub verified: Option<VerifiedCopy>,
+    /// Set once the copy was opened for a rehearsal. It has no digest then.
+    #[prost(message, optional, tag = "6")]
+    pub rehearsal: Option<Rehearsal>,
+    /// The number of the dump's commits that could not be restored.
+    #[prost(uint64, tag = "7")]
+    pub left_out_commits: u64,
+}
+
+/// What a comparison of a copy with lakeFS has covered.
+#[derive(Clone, PartialEq, Eq, Message)]
+pub struct VerifiedCopy {
+    /// A hash of the rows in lakeFS's database that the copy equals; empty if they are not known.
+    #[prost(bytes = "vec", tag = "1")]
+    pub stamp: Vec<u8>,
+    /// The number of uncommitted changes.
+    #[prost(uint64, tag = "2")]
+    pub changes: u64,
+    /// The number of objects whose contents were compared.
+    #[prost(uint64, tag = "3")]
+    pub samples: u64,
+}
+
+/// How a copy was when a rehearsal began.
+#[derive(Clone, PartialEq, Eq, Message)]
+pub struct Rehearsal {
+    /// In Unix seconds.
+    #[prost(int64, tag = "1")]
+    pub time: i64,
+    /// A hash of the uncommitted changes of each branch that had any.
+    #[prost(btree_map = "string, bytes", tag = "2")]
+    pub changes: BTreeMap<String, Vec<u8>>,
 }
 
 impl super::Row for Migration {

@@ -1,6 +1,7 @@
 //! `dump`: writing references to files next to the trees.
 
-use braid_client::{DumpEvent, DumpRefs};
+use braid_client::{DumpEvent, DumpRefs, ListBranches};
+use braid_types::RepositoryName;
 use clap::Args;
 use futures::StreamExt;
 
@@ -11,6 +12,9 @@ use crate::session::Session;
 use crate::spinner::Spinner;
 use crate::text::{Count, Few};
 use crate::view::{DumpView, RefsProgressView};
+
+/// The most branches that a warning names.
+const NAMED: usize = 10;
 
 /// Arguments of `dump`.
 #[derive(Debug, Args)]
@@ -50,11 +54,47 @@ impl Dump {
                             Few(&dumped.uncommitted_branches, dumped.uncommitted),
                         ));
                     }
+                    // The dump is written, so a failure of this listing must not keep its manifest back.
+                    let unfit = find_unfit_branches(&session, &self.repository.0).await.unwrap_or_default();
+                    if !unfit.is_empty() {
+                        session.console.warn(&format!(
+                            "lakeFS would restore these branches and then refuse their names, so recreate them under others before a \
+                             move there: {}",
+                            Few(&unfit[..unfit.len().min(NAMED)], unfit.len() as u64)
+                        ));
+                    }
                     session.console.report(&DumpView::from(dumped)).await?;
                     return Ok(Exit::Done);
                 }
             }
         }
         Err(Failure::cut_off("dump"))
+    }
+}
+
+/// Returns the branches whose names have more than the letters, digits, `_` and `-` that lakeFS allows.
+async fn find_unfit_branches(
+    session: &Session<'_>,
+    repository: &RepositoryName,
+) -> Result<Vec<String>, Failure> {
+    let is_allowed = |byte: u8| byte.is_ascii_alphanumeric() || b"_-".contains(&byte);
+    let (mut unfit, mut page_token) = (Vec::new(), None);
+    loop {
+        let (repository, prefix) = (repository.clone(), String::new());
+        let request = ListBranches {
+            repository,
+            prefix,
+            page_size: None,
+            page_token,
+            after: None,
+            include_hidden: true,
+        };
+        let page = session.client.list_branches(request).await?;
+        let names = page.items.iter().map(|branch| branch.name.to_string());
+        unfit.extend(names.filter(|name| !name.bytes().all(is_allowed)));
+        page_token = page.next_page_token;
+        if page_token.is_none() {
+            return Ok(unfit);
+        }
     }
 }

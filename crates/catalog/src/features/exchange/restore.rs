@@ -14,6 +14,7 @@ mod hidden;
 mod publish;
 mod refs;
 mod source;
+mod unfinished_copies;
 mod unusable;
 
 use std::collections::HashSet;

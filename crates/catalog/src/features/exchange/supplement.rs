@@ -96,6 +96,11 @@ impl Supplement {
         (self.checks_revision, self.hooks) = (revision.max(1), HookMode::On.into());
     }
 
+    /// Keeps hooks from running, even after a commit of an action file.
+    pub(super) fn turn_hooks_off(&mut self) {
+        self.hooks = HookMode::Off.into();
+    }
+
     /// Returns a supplement without any setting, for a repository that has never had hooks.
     pub(super) fn without_hooks() -> Self {
         Self { hooks: HookMode::Auto.into(), ..Self::default() }

@@ -32,7 +32,7 @@ impl Context {
     ) -> Result<RepositoryRecord> {
         if !read_only && self.migration(name).await?.is_some_and(|migration| !migration.is_finished) {
             let message = format!(
-                "repository '{name}' is a copy from lakeFS that the next pass replaces: finish with `braid migrate --last-pass`"
+                "repository '{name}' is a copy from lakeFS that the next pass replaces: try it with `braid migrate --rehearse`, or finish with --last-pass"
             );
             return Err(Error::new(Code::PreconditionFailed, name.as_str(), message));
         }

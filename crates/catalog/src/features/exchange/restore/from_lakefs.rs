@@ -58,6 +58,8 @@ pub struct LakeFsRepository {
     pub metadata: BTreeMap<String, String>,
     /// Whether a branch has action files.
     pub has_hooks: bool,
+    /// Whether lakeFS ran no hooks at all.
+    pub are_hooks_off: bool,
     /// Its pull requests.
     pub pulls: Vec<PullRecord>,
 }
@@ -160,7 +162,9 @@ impl Context {
         supplement.protected = original.protection.patterns().to_vec();
         supplement.hidden_branches = original.hidden_branches.iter().map(ToString::to_string).collect();
         supplement.hidden_branches.sort_unstable();
-        if original.has_hooks {
+        if original.are_hooks_off {
+            supplement.turn_hooks_off();
+        } else if original.has_hooks {
             supplement.turn_hooks_on(u64::from_be_bytes(self.random().bytes()));
         }
         supplement
@@ -185,8 +189,9 @@ impl Restore {
         }
         let UnpublishedRepository { context, repository } = &self.hidden;
         let key = |setting| setting::key(&repository.id, setting);
+        let left_out_commits = self.progress.commits_total.saturating_sub(self.progress.commits);
         let mut rows = vec![
-            (key(Setting::Migration), migration.to_row()),
+            (key(Setting::Migration), Migration { left_out_commits, ..migration.clone() }.to_row()),
             (key(Setting::Metadata), setting::encode_metadata(&original.metadata)),
             (rules_key(repository), context.with_hold(ErasureRules::default()).to_row()),
         ];
@@ -236,7 +241,7 @@ impl Restore {
     }
 }
 
-fn not_a_copy(name: &RepositoryName) -> Error {
+pub(super) fn not_a_copy(name: &RepositoryName) -> Error {
     let message =
         format!("repository '{name}' is not the copy that this migration has made: is another one running?");
     Error::new(Code::Conflict, name.as_str(), message)
