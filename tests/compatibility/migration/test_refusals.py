@@ -1,6 +1,7 @@
 """What the plan names, and what is refused before anything is written."""
 
 import contextlib
+import hashlib
 import json
 import re
 
@@ -11,6 +12,7 @@ from harness.fixtures import new_cluster
 from proxy import Proxy
 from switch import Switch, credentials
 
+DATA_ETAG = hashlib.md5(b"data").hexdigest()
 CONFIGURATION = """
 actions: {enabled: false}
 auth: {encrypt: {secret_key: hush}}
@@ -145,7 +147,7 @@ def test_a_tag_that_braid_cannot_name_is_refused(other):
 
 
 def link(repository, branch, path, key, size=4):
-    body = {"physical_address": f"s3://{BUCKET}/{key}", "checksum": "0" * 32, "size_bytes": size}
+    body = {"physical_address": f"s3://{BUCKET}/{key}", "checksum": DATA_ETAG, "size_bytes": size}
     repository.call("PUT", f"branches/{branch}/objects", body, path=path)
 
 
