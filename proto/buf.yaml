@@ -4,7 +4,7 @@ breaking:
   use: [FILE, FIELD_NO_DELETE_UNLESS_NAME_RESERVED, FIELD_NO_DELETE_UNLESS_NUMBER_RESERVED]
   # A field may go if its number and its name stay reserved.
   except: [FIELD_NO_DELETE]
-  # The last release has calls about users with full access by default, which no longer exist.
+  # The last release has calls about users with full access by default, and one for lakeFS's GC job, which no longer exist.
   ignore_only:
-    RPC_NO_DELETE: [braid/v1/auth.proto]
-    MESSAGE_NO_DELETE: [braid/v1/auth.proto]
+    RPC_NO_DELETE: [braid/v1/auth.proto, braid/v1/gc.proto]
+    MESSAGE_NO_DELETE: [braid/v1/auth.proto, braid/v1/gc.proto]

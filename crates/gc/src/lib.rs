@@ -13,7 +13,6 @@
 
 mod address;
 mod counts;
-mod export;
 mod file_table;
 mod holdings;
 mod ledger;
@@ -33,7 +32,6 @@ mod tree_reader;
 mod update;
 
 pub use address::{Address, Partition};
-pub use export::{commits_csv, uncommitted_parquet};
 pub use holdings::{Holder, Holding, Holdings};
 pub use ledger::{Condemned, DuePosition, Ledger};
 pub use manifest::Manifest;

@@ -110,7 +110,7 @@ actions! {
     SetGarbageCollectionRules in retention: Administration,
     /// Find the expired commits.
     PrepareGarbageCollectionCommits in retention: Administration,
-    /// Export the addresses of uncommitted objects.
+    /// Export the addresses of uncommitted objects. Only lakeFS asks for it.
     PrepareGarbageCollectionUncommitted in retention: Administration,
     /// Write a metarange. Only lakeFS asks for it.
     CreateMetaRange in fs: Administration,

@@ -49,24 +49,6 @@ record! {
         /// The commits that can be used again.
         commits: u64,
     };
-
-    /// Exports a list of roots.
-    ExportGcRoots = ExportGcRootsRequest {
-        /// The repository.
-        repository: RepositoryName,
-        /// List uncommitted objects instead of retained commits.
-        uncommitted: bool,
-    };
-
-    /// A list of roots.
-    GcExport = GcExport {
-        /// The id of the list.
-        run_id: String,
-        /// Its address.
-        location: String,
-        /// A presigned URL of it.
-        url: String,
-    };
 }
 
 record! {

@@ -268,8 +268,6 @@ macro_rules! with_requests { ($with:ident) => { $with! {
     PAUSE_GC: Write, Short, pause_gc(PauseGc) -> GcStatus;
     /// Restores the expired commits that are still in quarantine. May be repeated.
     UNDO_GC: WriteOnce, Short, undo_gc(UndoGc) -> RestoredCommits;
-    /// Writes a list of roots into the storage namespace, in the format of lakeFS's Spark job.
-    EXPORT_GC_ROOTS: Read, Long, export_gc_roots(ExportGcRoots) -> GcExport;
     /// Returns the rules by which idle branches expire.
     GET_BRANCH_EXPIRY: Read, Short, get_branch_expiry(GetBranchExpiry) -> BranchExpiry;
     /// Replaces the rules by which idle branches expire. The default branch, protected branches, and those with uncommitted

@@ -95,7 +95,7 @@ async fn health() -> StatusCode {
 /// Returns the routes that need authentication.
 fn closed() -> Endpoints {
     let described = CLOSED.iter().fold(Endpoints::new(), |all, routes| all.merge(routes()));
-    described.merge(not_implemented::routes())
+    described.merge(not_implemented::routes()).merge(gc::routes())
 }
 
 /// The authenticated routes of each module.
@@ -106,7 +106,6 @@ const CLOSED: &[fn() -> Endpoints] = &[
     policies::routes,
     settings::routes,
     dumps::routes,
-    gc::routes,
     trees::routes,
     statistics::routes,
     repositories::routes,

@@ -46,9 +46,9 @@ pub use service::caller::{Caller, Warnings};
 pub use service::cluster::Cluster;
 pub use service::file_requests::{EditFile, FileAddress, ReadVersion, ReopenFile, Rewrite, WriteFile};
 pub use service::requests::{
-    BeginUpload, CopyData, FindIntent, FinishBrowserLogin, GetOwnUser, GetServerInfo, ListCoordinators,
-    ListDownloads, ListGrants, ListWorkers, LogIn, PartSource, ReadTreeFile, ResetPaths, StartBackup,
-    StartBrowserLogin, TakeOver, UploadedPart, UploadedParts, WhoAmI, WithChecksums,
+    BeginUpload, CopyData, FindIntent, FinishBrowserLogin, GetOwnUser, GetServerInfo, LinkDatedUpload,
+    ListCoordinators, ListDownloads, ListGrants, ListWorkers, LogIn, PartSource, ReadTreeFile, ResetPaths,
+    StartBackup, StartBrowserLogin, TakeOver, UploadedPart, UploadedParts, WhoAmI, WithChecksums,
 };
 pub use service::{Metadata, Service};
 pub use settings::{AuditSettings, LoadSettings, PeerSettings, Schedule, Settings};

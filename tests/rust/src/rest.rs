@@ -254,13 +254,42 @@ async fn references_are_dumped_and_what_came_of_it_can_be_asked_of_any_gateway()
     assert_eq!((&dumped["done"], &dumped["error"]), (&true.into(), &Value::Null));
     let id = dumped["refs"]["branches_meta_range_id"].as_str().unwrap();
     let (_, place) = json(served.get(&format!("/repositories/lake/metadata/meta_range/{id}"))).await;
-    assert!(place["location"].as_str().unwrap().ends_with(&format!("/_lakefs/{id}")), "{place}");
+    assert_eq!(place["location"], format!("_lakefs/{id}"));
     let file =
         served.get(&format!("/repositories/lake/metadata/object/meta_range/{id}")).send().await.unwrap();
     assert!(file.bytes().await.unwrap().len() > 100);
     for other in ["..%2Fdata", &"0".repeat(64)] {
         let (status, _) = json(served.get(&format!("/repositories/lake/metadata/range/{other}"))).await;
         assert_eq!(status, StatusCode::NOT_FOUND);
+    }
+    served.server.stop().await.unwrap();
+}
+
+#[tokio::test]
+async fn no_run_of_the_gc_job_of_lakefs_gets_an_answer() {
+    let folder = tempfile::tempdir().unwrap();
+    let served = serve(folder.path()).await;
+    let prepare = |method, call| served.request(method, &format!("/repositories/lake/gc/prepare_{call}"));
+    let ask_as = |source| {
+        served
+            .get("/repositories/lake")
+            .header("X-Lakefs-Client", format!("lakefs-metaclient/0.22.0{source}"))
+    };
+    for request in [
+        prepare(Method::POST, "commits"),
+        prepare(Method::POST, "commits/async"),
+        prepare(Method::GET, "commits/status?id=1"),
+        prepare(Method::POST, "uncommited"),
+        ask_as("/unified_gc"),
+        ask_as("/experimental-unified-gc"),
+        ask_as("/gc"),
+    ] {
+        let (status, body) = json(request).await;
+        assert_eq!(status, StatusCode::NOT_IMPLEMENTED, "{body}");
+        assert!(body["message"].as_str().unwrap().contains("`braid gc`"), "{body}");
+    }
+    for source in ["", "/exporter"] {
+        assert_eq!(json(ask_as(source)).await.0, StatusCode::OK, "{source}");
     }
     served.server.stop().await.unwrap();
 }

@@ -8,7 +8,6 @@
 mod barrier;
 mod borrowers;
 mod control;
-mod export;
 mod idle_branches;
 mod imports;
 mod job;

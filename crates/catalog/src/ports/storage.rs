@@ -20,8 +20,6 @@ pub enum Folder {
     Packs,
     /// The ledger of the garbage collection.
     Gc,
-    /// Lists of roots for lakeFS's Spark job.
-    GcExports,
     /// Sealed segments of the change feed.
     Events,
     /// Search indexes of ranges.
@@ -57,7 +55,6 @@ impl Folder {
             Self::Erasures => "_braid/erasures/",
             Self::Filters => "_braid/filters/",
             Self::Audit => "segments/",
-            Self::GcExports => "_lakefs/retention/gc/",
         }
     }
 }

@@ -83,16 +83,6 @@ async fn a_backup_with_a_date_in_the_future_keeps_all_garbage() {
 }
 
 #[tokio::test]
-async fn the_spark_job_gets_no_list_while_a_backup_exists() {
-    let lake = Lake::new().await;
-    let repository = lake.catalog.repository(&repo()).await.unwrap();
-    lake.catalog.export_gc_roots(&repository, false).await.unwrap();
-    let backup = back_up(&lake).await;
-    let refused = lake.catalog.export_gc_roots(&repository, false).await.unwrap_err();
-    assert!(refused.message().contains(&backup.name), "{refused}");
-}
-
-#[tokio::test]
 async fn a_standby_does_not_replace_the_latest_dump() {
     let lake = Lake::new().await;
     lake.catalog.enter_standby().await.unwrap();

@@ -76,7 +76,13 @@ pub(crate) async fn check_active(context: &Context, repository: &RepositoryRecor
     let name = &repository.name;
     match repository.state {
         RepositoryState::Active => context.namespace_leases.check(repository).await,
-        RepositoryState::ReadOnly | RepositoryState::Deleting => {
+        RepositoryState::ReadOnly => {
+            let message = format!(
+                "repository '{name}' is read-only: to allow writes, run `braid repo read-only {name} --off`"
+            );
+            Err(Error::new(Code::ReadOnly, name.as_str(), message))
+        }
+        RepositoryState::Deleting => {
             Err(Error::new(Code::ReadOnly, name.as_str(), format!("repository '{name}' is read-only")))
         }
     }

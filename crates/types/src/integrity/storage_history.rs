@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use super::Recorded;
-use super::address::was_made_before;
+use super::address::{upload_name, was_made_before};
 use crate::{CLOCK_SKEW, Code, Entry, Error, Time};
 
 /// The key in a repository's metadata for the time by which its objects were copied, in RFC 3339.
@@ -61,7 +61,11 @@ impl StorageHistory {
     ) -> Recorded {
         let recorded = Recorded::of(entry, namespace);
         // An entry that is older than its repository came from a dump. A copy of it is newer, but has its address.
-        let is_of_dump = recorded.modified < self.created || was_made_before(&recorded.address, self.created);
+        // Of Braid's own uploads only the address counts, because a client can choose the entry's time.
+        let is_of_dump = match upload_name(&recorded.address) {
+            Some(_) => was_made_before(&recorded.address, self.created),
+            None => recorded.modified < self.created,
+        };
         let by_dump = is_of_dump.then_some(self.created + ARRIVAL_SECONDS);
         let copied_until = match restored_at(&recorded.address) {
             Some(restored) => self.copied_at.max(Some(restored.seconds)),

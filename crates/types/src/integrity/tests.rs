@@ -220,7 +220,8 @@ fn an_upload_that_is_replaced_in_its_own_second_is_not_taken_for_one_of_lakefs()
 
 #[test]
 fn a_copy_of_an_entry_from_a_dump_is_known_by_its_address() {
-    for (uploaded, expected) in [(9, Unproven), (10, NeedsMd5)] {
+    // The last is an upload that a client has given an old time.
+    for (uploaded, mtime, expected) in [(9, 20, Unproven), (10, 20, NeedsMd5), (10, 1, NeedsMd5)] {
         let entry = Entry {
             address: upload_address(uploaded),
             address_type: AddressType::Relative,
@@ -229,7 +230,7 @@ fn a_copy_of_an_entry_from_a_dump_is_known_by_its_address() {
             checksum_source: ChecksumSource::Unknown,
             content_type: String::new(),
             metadata: BTreeMap::new(),
-            mtime: Time::from_seconds(20),
+            mtime: Time::from_seconds(mtime),
         };
         let history = StorageHistory::new(Time::from_seconds(10), &BTreeMap::new());
         assert_eq!(history.recorded(&entry, "s3://lake", |_| None).judge(&found(PARTS, 15)), expected);

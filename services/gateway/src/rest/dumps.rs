@@ -3,7 +3,7 @@
 use axum::Json;
 use axum::extract::{Extension, State};
 use braid_metadata::Service;
-use braid_types::{Error, MetarangeId, RepositoryName, Time};
+use braid_types::{Code, Error, MetarangeId, RepositoryName, Time};
 use braid_wire::{DumpEvent, DumpRefs, GetRepository, RefsManifest, RestoreEvent, RestoreRefs};
 use futures::TryStreamExt;
 use http::StatusCode;
@@ -14,7 +14,7 @@ use utoipa_axum::routes;
 use super::App;
 use super::body::JsonBody;
 use super::endpoints::Endpoints;
-use super::error::{ApiError, Message};
+use super::error::ApiError;
 use super::openapi::{Reading, Writing, again};
 use super::query::Query;
 use super::route::Segments;
@@ -83,7 +83,7 @@ struct TaskStatus {
     update_time: String,
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
-    error: Option<Message>,
+    error: Option<String>,
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     refs: Option<Refs>,
@@ -173,8 +173,13 @@ async fn restored(
         default_branch: None,
         take_over: false,
     };
-    let mut events = service.stream(Service::restore_refs, request).await?;
-    while let Some(event) = events.try_next().await? {
+    // The caller has named the trees, so one that is missing is no fault of the server.
+    let blame = |error: Error| match error.code() {
+        Code::Corrupt => ApiError::bad_request(format!("the dump cannot be read: {}", error.message())),
+        _ => error.into(),
+    };
+    let mut events = service.stream(Service::restore_refs, request).await.map_err(blame)?;
+    while let Some(event) = events.try_next().await.map_err(blame)? {
         if let RestoreEvent::Done(_) = event {
             return Ok(());
         }
@@ -212,7 +217,7 @@ async fn status(
         id: id.to_owned(),
         done: true,
         update_time: Time::from_seconds(done.at).to_string(),
-        error: done.error.map(|message| Message { message }),
+        error: done.error,
         refs: done.refs,
     }))
 }

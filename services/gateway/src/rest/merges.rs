@@ -39,6 +39,9 @@ struct Merging {
     strategy: Option<String>,
     #[serde(default)]
     allow_empty: bool,
+    /// The same as `allow_empty`.
+    #[serde(default)]
+    force: bool,
     #[serde(default)]
     squash_merge: bool,
 }
@@ -68,7 +71,7 @@ async fn merge(
         message: asked.message.filter(|message| !message.is_empty()),
         metadata: asked.metadata.unwrap_or_default(),
         squash: asked.squash_merge,
-        allow_empty: asked.allow_empty,
+        allow_empty: asked.allow_empty || asked.force,
         choices: Vec::new(),
     };
     let change = HeadChange::Merge(request);
@@ -225,7 +228,8 @@ async fn cherry_pick(
         metadata: overrides.metadata.unwrap_or_default(),
         strategy: MergeStrategy::Refuse,
         choices: Vec::new(),
-        allow_empty: false,
+        // In lakeFS, a job may pick a commit whose changes the branch already has.
+        allow_empty: true,
     };
     let change = HeadChange::CherryPick(request);
     let picked = service

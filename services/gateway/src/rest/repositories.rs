@@ -7,7 +7,7 @@ use braid_types::{BranchName, RepositoryName};
 use braid_wire::{
     CreateRepository, DeleteRepository, GetRepository, ListRepositories, Repository, SetReadOnly,
 };
-use http::StatusCode;
+use http::{HeaderMap, StatusCode};
 use serde::Deserialize;
 use utoipa::ToSchema;
 use utoipa_axum::routes;
@@ -136,7 +136,9 @@ impl crate::shared::Settings {
 async fn one(
     Extension(service): Extension<BoundService>,
     Segments(repository): Segments<String>,
+    headers: HeaderMap,
 ) -> Result<Json<RepositoryView>, ApiError> {
+    super::gc::refuse_job(&headers)?;
     let repository = RepositoryName::new(repository)?;
     Ok(Json(service.call(Service::get_repository, GetRepository { repository }).await?.into()))
 }

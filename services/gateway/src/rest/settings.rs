@@ -244,11 +244,11 @@ async fn set_protection(
     set(&service, request).await
 }
 
-/// Add a rule.
+/// Add a rule, unless it exists.
 #[utoipa::path(
     post, path = "/repositories/{repository}/branch_protection",
     operation_id = "internalCreateBranchProtectionRule",
-    request_body = Pattern, responses((status = 204), Writing, (status = 409), (status = 412)),
+    request_body = Pattern, responses((status = 204), Writing, (status = 412)),
 )]
 async fn add_protection(
     Extension(service): Extension<BoundService>,
@@ -256,10 +256,9 @@ async fn add_protection(
     JsonBody(asked): JsonBody<Pattern>,
 ) -> Result<StatusCode, ApiError> {
     let add = |patterns: &mut Vec<String>| {
-        if patterns.contains(&asked.pattern) {
-            return Err(ApiError::new(StatusCode::CONFLICT, "rule already exists"));
+        if !patterns.contains(&asked.pattern) {
+            patterns.push(asked.pattern);
         }
-        patterns.push(asked.pattern);
         Ok(())
     };
     change_protection(&service, repository, add).await

@@ -34,7 +34,7 @@ struct StorageUri {
     location: String,
 }
 
-/// Get the location of a tree's file.
+/// Get the location of a tree's file, relative to the storage namespace.
 #[utoipa::path(
     get, path = "/repositories/{repository}/metadata/meta_range/{id}", operation_id = "getMetaRange",
     responses((status = 200, body = StorageUri), Reading),
@@ -45,7 +45,7 @@ async fn location(
 ) -> Result<([(HeaderName, String); 1], Json<StorageUri>), ApiError> {
     let file = tree_file(&service, repository, &id).await?;
     file.check().await.map_err(|error| missing(&id, &error))?;
-    let location = file.address;
+    let location = file.key;
     Ok(([(LOCATION, location.clone())], Json(StorageUri { location })))
 }
 

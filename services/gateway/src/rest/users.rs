@@ -79,17 +79,25 @@ async fn list(Extension(service): Extension<BoundService>, query: Query) -> Resu
 #[derive(Deserialize, ToSchema)]
 struct UserCreation {
     id: String,
+    /// It is refused, because the server sends no email.
+    invite_user: Option<bool>,
 }
 
 /// Create a user.
 #[utoipa::path(
     post, path = "/auth/users", operation_id = "createUser",
-    request_body = UserCreation, responses((status = 201, body = UserView), (status = 400), (status = 409)),
+    request_body = UserCreation,
+    responses((status = 201, body = UserView), (status = 400), (status = 409), (status = 501)),
 )]
 async fn create(
     Extension(service): Extension<BoundService>,
     JsonBody(asked): JsonBody<UserCreation>,
 ) -> Result<(StatusCode, Json<UserView>), ApiError> {
+    if asked.invite_user == Some(true) {
+        let message =
+            "this server sends no invitations: leave out 'invite_user', and create a key for the user";
+        return Err(ApiError::new(StatusCode::NOT_IMPLEMENTED, message));
+    }
     Ok((
         StatusCode::CREATED,
         Json(service.call(Service::create_user, CreateUser { name: asked.id }).await?.into()),

@@ -11,8 +11,8 @@ use super::BucketLocation;
 /// A file of a committed tree. It need not exist: its methods then fail with `data_not_found`.
 #[derive(Debug)]
 pub struct TreeFile {
-    /// The file's full URI.
-    pub address: String,
+    /// The file's key in the storage namespace.
+    pub key: String,
     pub(crate) id: String,
     pub(crate) location: BucketLocation,
     pub(crate) url_lifetime: Duration,

@@ -67,15 +67,4 @@ impl Service {
         };
         self.change(caller, call, request, handle)
     }
-
-    /// Writes what must be kept, for lakeFS's Spark job.
-    pub fn export_gc_roots<'a>(
-        &'a self,
-        caller: &'a Caller,
-        request: wire::ExportGcRoots,
-    ) -> Reply<'a, wire::GcExport> {
-        let call = call!(EXPORT_GC_ROOTS, request.repository);
-        let handle = move |request: wire::ExportGcRoots| async move { self.export_roots(request).await };
-        self.read(caller, call, request, handle)
-    }
 }

@@ -253,15 +253,6 @@ impl Permissions for wire::RestoreRefs {
     }
 }
 
-impl Permissions for wire::ExportGcRoots {
-    fn permissions(&self) -> Vec<Permission<'_>> {
-        match self.uncommitted {
-            true => needs!(self; PrepareGarbageCollectionUncommitted: Repository(repository)),
-            false => needs!(self; PrepareGarbageCollectionCommits: Repository(repository)),
-        }
-    }
-}
-
 impl Permissions for wire::ResetBranch {
     fn permissions(&self) -> Vec<Permission<'_>> {
         let (repository, branch) = (self.repository.name(), self.branch.name());

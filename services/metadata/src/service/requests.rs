@@ -1,6 +1,6 @@
 //! Requests that the gRPC contract has no type for.
 
-use braid_types::{BranchName, Error, ObjectPath, RepositoryName, RequestId};
+use braid_types::{BranchName, Error, ObjectPath, RepositoryName, RequestId, Time};
 use braid_wire::{
     CompletedPart, CopyObject, Grant, LinkUpload, ListObjects, Secret, Subject, UploadAddress, UploadTarget,
 };
@@ -84,6 +84,15 @@ pub struct ListCoordinators;
 /// Independent links, each with its request id, or with the reason why it could not be parsed.
 #[derive(Debug, Clone)]
 pub(crate) struct LinkEach(pub(crate) Vec<Result<(LinkUpload, Option<RequestId>), Error>>);
+
+/// Stages an upload with a modification time of the caller's choice.
+#[derive(Debug, Clone)]
+pub struct LinkDatedUpload {
+    /// The upload.
+    pub upload: LinkUpload,
+    /// The object's modification time.
+    pub mtime: Time,
+}
 
 /// Asks for a page of a listing with a presigned URL for each object.
 #[derive(Debug, Clone)]

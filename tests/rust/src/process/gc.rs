@@ -1,6 +1,4 @@
-//! Garbage collection from the command line, and its preparation by REST.
-
-use serde_json::Value;
+//! Garbage collection from the command line.
 
 use super::server::Server;
 use crate::lake::{commit, create_lake, read, write};
@@ -42,24 +40,5 @@ mod long {
         run("fsck braid://lake --history --data").ok();
         run("pack lake --rebuild").ok();
         run("gc pause lake").refused(1, &["no garbage collection is running"]);
-
-        let (http, url) =
-            (crate::http::client(), format!("http://{}/api/v1/repositories/lake/gc", server.http));
-        let ask = async |request: reqwest::RequestBuilder| -> Value {
-            let answer = request.basic_auth(&key.id, Some(&key.secret)).send().await.unwrap();
-            serde_json::from_str(&answer.error_for_status().unwrap().text().await.unwrap()).unwrap()
-        };
-        let task = ask(http.post(format!("{url}/prepare_commits/async"))).await;
-        let status =
-            ask(http.get(format!("{url}/prepare_commits/status?id={}", task["id"].as_str().unwrap()))).await;
-        let list =
-            http.get(status["result"]["gc_commits_presigned_url"].as_str().unwrap()).send().await.unwrap();
-        assert_eq!(
-            list.text().await.unwrap().matches(",false,").count(),
-            2,
-            "the head and the empty first commit"
-        );
-        let uncommitted = ask(http.post(format!("{url}/prepare_uncommited"))).await;
-        assert!(uncommitted["gc_uncommitted_location"].as_str().unwrap().ends_with("/uncommitted/"));
     }
 }

@@ -44,7 +44,7 @@ pub struct GcPlanReport {
 
 /// Counts the files that are read.
 #[derive(Default)]
-pub(super) struct FilesRead(AtomicU64);
+struct FilesRead(AtomicU64);
 
 #[boxed]
 impl Progress for FilesRead {

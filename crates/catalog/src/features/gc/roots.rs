@@ -217,7 +217,7 @@ impl Roots {
     }
 
     /// Returns the trees of layers and of recent imports.
-    pub(super) fn uncommitted_trees(&self) -> Vec<MetarangeId> {
+    fn uncommitted_trees(&self) -> Vec<MetarangeId> {
         let imported = self.imports.iter().filter_map(|import| match import.state {
             ImportState::Finished { tree, .. } => tree,
             _ => None,

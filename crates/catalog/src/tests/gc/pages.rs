@@ -191,14 +191,6 @@ async fn a_dump_has_flat_copies_which_restore_the_pages_and_go_with_their_trees(
 }
 
 #[tokio::test]
-async fn the_list_for_the_gc_of_lakefs_comes_with_flat_copies() {
-    let bucket = Bucket::paged().await;
-    let catalog = &bucket.lake.catalog;
-    catalog.export_gc_roots(&catalog.repository(&repo()).await.unwrap(), false).await.unwrap();
-    assert!(bucket.copies().contains(&bucket.tree("main").await));
-}
-
-#[tokio::test]
 async fn an_old_repository_is_paged_only_after_its_upgrade() {
     let bucket = Bucket::with_tiny_trees().await;
     bucket.set_first_version().await;

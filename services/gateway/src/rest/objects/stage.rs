@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 
 use axum::Json;
 use axum::extract::{Extension, State};
-use braid_metadata::{FindIntent, Service, UploadAddress};
+use braid_metadata::{FindIntent, LinkDatedUpload, Service, UploadAddress};
 use braid_types::{Code, Time};
 use braid_wire::{CreateUpload, Link, LinkObject, LinkUpload, Object, Upload};
 use http::{HeaderMap, StatusCode};
@@ -193,8 +193,8 @@ impl Linking {
         }
         let (content_type, metadata) = (content_type.unwrap_or_default(), self.metadata);
         let (size, if_absent, if_etag) = (size_bytes, self.if_absent, None);
+        let mtime = mtime.map(Time::from_seconds);
         let Some(intent) = intent else {
-            let mtime = mtime.map(Time::from_seconds);
             let physical_address = app.settings.address(address);
             let request = LinkObject {
                 repository,
@@ -222,7 +222,11 @@ impl Linking {
         let (if_etag, if_generation) = (None, None);
         let link =
             Link { path, intent, checksum, size, content_type, metadata, if_absent, if_etag, if_generation };
-        let linked = service.call(Service::link_upload, LinkUpload { repository, branch, link }).await;
+        let upload = LinkUpload { repository, branch, link };
+        let linked = match mtime {
+            Some(mtime) => service.call(Service::link_dated_upload, LinkDatedUpload { upload, mtime }).await,
+            None => service.call(Service::link_upload, upload).await,
+        };
         linked.map_err(|error| ApiError::of_write(error, if_absent))
     }
 }

@@ -3,16 +3,12 @@
 use std::sync::Arc;
 
 use braid_catalog::{Abandoned, IdleBranch, RequestContext};
-use braid_objects::PresignGetOptions;
 use braid_types::{Code, Error, GcState, RepositoryName};
-use braid_wire::{ExportGcRoots, GcExport};
 
 use super::idle_branches::audit_expiry;
 use crate::service::Service;
 use crate::service::blocking::may_block;
 use crate::service::periodic::count;
-use crate::storage::namespaces::whole_address;
-use crate::storage::store_error::store_error;
 
 impl Service {
     /// Runs a collection until it ends or the process stops, in which case another process resumes it.
@@ -66,15 +62,5 @@ impl Service {
             }
         };
         tokio::spawn(self.shutdown.draining.clone().run_until_cancelled_owned(run));
-    }
-
-    pub(crate) async fn export_roots(&self, asked: ExportGcRoots) -> Result<GcExport, Error> {
-        let repository = self.catalog.writable_repository(&asked.repository).await?;
-        let (run_id, key) = self.catalog.export_gc_roots(&repository, asked.uncommitted).await?;
-        let namespace = self.namespaces.open(&repository.storage_namespace)?;
-        let signed =
-            namespace.store.presign_get(&key, self.settings.presign_ttl, PresignGetOptions::default()).await;
-        let url = signed.map_err(|error| store_error(&error, &key))?.url;
-        Ok(GcExport { run_id, location: whole_address(&repository.storage_namespace, &key), url })
     }
 }
