@@ -79,8 +79,8 @@ async fn a_word_of_a_dump_costs_the_same_however_long_the_history_is() {
         assert_eq!(words.len() as u64, 2 * (size as u64 / WORD) + 3, "{words:?}");
         let (publishing, batched) = words.split_last().unwrap();
         assert_within(batched, [1, 2, WORD, 0, 0]);
-        // The owner is checked before the previous dump is replaced.
-        assert_within(std::slice::from_ref(publishing), [2, 1, 0, 0, 0]);
+        // The owner, and whether a migration is unfinished, are checked before the previous dump is replaced.
+        assert_within(std::slice::from_ref(publishing), [4, 1, 0, 0, 0]);
         assert_nothing_is_kept(&lake);
     }
 }
