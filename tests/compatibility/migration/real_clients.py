@@ -79,6 +79,9 @@ class RealClients:
         folder, has_permissions = self.folder / "copies" / branch, self.random.random() < 0.3
         variables = {"LAKECTL_EXPERIMENTAL_LOCAL_POSIX_PERMISSIONS_ENABLED": str(has_permissions)}
         variables["LAKECTL_LOCAL_SYMLINK_SUPPORT"] = "true"
+        # With nothing to download, lakectl can stop its progress bar before that has started, and then never ends.
+        self.sdk.branch(branch).object("work/shared.csv").upload(self.make_data(), "wb")
+        self.sdk.branch(branch).commit("A colleague's change")
         if folder.exists():
             self.lakectl("local", "pull", "--force", folder, **variables)
         else:
