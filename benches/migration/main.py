@@ -1,7 +1,7 @@
 """The time and the memory of `braid migrate`, from a lakeFS on PostgreSQL into a data folder.
 
 The commits and the uncommitted changes are spread evenly over the repositories; fill.py says how they are made. After
-the first pass, the last pass runs three times, each time on its own copy of Braid's data folder: after an upload to 3 of
+the first pass, the last pass runs three times, each on its own copy of Braid's data folder: after an upload to 3 of
 the repositories, with --lakefs-database and without it, and after an upload to all. Its time is the pause, and its
 share is that time divided by the first pass's. The memory is the command's peak resident size.
 

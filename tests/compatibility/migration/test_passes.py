@@ -133,7 +133,7 @@ def test_a_key_moves_although_lakefs_refuses_it_once(unfrozen):
 
 
 def test_a_ref_that_moves_during_the_dump_gets_its_commit_from_the_next(unfrozen):
-    """lakeFS dumps the commits first. So its answer can have the commits from before a commit, and the refs from after."""
+    """lakeFS dumps the commits first. So its answer can have refs that are newer than its commits."""
     switch = unfrozen.with_new_folder()
     repository = switch.old.create("busy")
     earlier = [repository.call("PUT", "refs/dump").json()["commits_meta_range_id"]]
