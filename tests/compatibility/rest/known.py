@@ -374,3 +374,12 @@ def keeps_twin_of_next_path(c):
         return False
     pairs = (pair for listing in c.scene.listings for pair in pairwise(listing))
     return any(one["checksum"] and one["checksum"] == following["checksum"] for one, following in pairs)
+
+
+@known("merges", "key by key", diverges=True)
+def merges_metadata(c):
+    merging = (*MERGES, "revertBranch", "cherryPick")
+    is_conflict = c.statuses[0] == 409 or c.deviation.lakefs == "conflict"
+    is_chosen = c.of("listObjects") and ".metadata" in c.deviation.place and c.scene.writes[-1].get("strategy")
+    has_same_data = any(one.operation in ("updateObjectUserMetadata", "stageObject") for one in c.scene.writes)
+    return (is_chosen or (c.of(*merging, "diffRefs") and is_conflict)) and has_same_data

@@ -135,6 +135,15 @@ def merge_copy_of_next_path(s):
     s.send(ask("mergeIntoBranch", "dev", "main"))
 
 
+@shows(known.merges_metadata)
+def merge_other_keys(s):
+    fork(s)
+    for branch in ("main", "dev"):
+        s.call("updateObjectUserMetadata", branch, path="a", set={"k": "v", branch: "1"})
+        s.commit(branch)
+    s.call("mergeIntoBranch", "dev", "main")
+
+
 @shows(known.combines_bases)
 def merge_crosswise(s):
     fork(s)
