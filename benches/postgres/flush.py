@@ -19,7 +19,7 @@ from harness.client import Client, at_once
 from harness.connection import S3, Connection
 from harness.postgres import Postgres, postgres_program
 
-# The message of a node for an upload, with a key of the fence that is written again, a new entry and a new row of the log.
+# A node's message for an upload. It writes a row of the fence again, and adds an entry and a row of the log.
 TURN = r"""
 \set number random(0, 1000000000000)
 begin isolation level read committed \; set local synchronous_commit = off \;
