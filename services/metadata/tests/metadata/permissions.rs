@@ -16,6 +16,7 @@ fn sample(contract: &Contract, method: &Method) -> Vec<u8> {
         let tag = field.number().unsigned_abs();
         match field.r#type() {
             Type::Enum => uint64::encode(tag, &1, encoded),
+            Type::Bool if field.name() == "allow_zero_days" => uint64::encode(tag, &1, encoded),
             Type::String => string::encode(tag, &text(message, field.name()), encoded),
             _ => {}
         }
