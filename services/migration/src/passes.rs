@@ -142,6 +142,9 @@ impl Migration {
                 )));
             }
         }
+        for name in &plan.abandoned {
+            self.catalog().discard_copy(name, &self.destination.new_request()).await?;
+        }
         Ok(())
     }
 

@@ -36,6 +36,9 @@ pub struct Plan {
     pub(crate) discarded: Vec<RepositoryName>,
     /// The copies that a rehearsal has opened, each with what was written to it.
     pub(crate) rehearsed: BTreeMap<String, Vec<String>>,
+    /// Those of them that this pass does not replace. They would go on serving what a trial has written, without their hooks.
+    #[serde(skip)]
+    pub(crate) abandoned: Vec<RepositoryName>,
     /// The users to create; `None` if they stay behind, or were moved before.
     #[serde(skip)]
     pub(crate) access: Option<Wanted>,

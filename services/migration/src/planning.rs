@@ -219,7 +219,11 @@ impl Migration {
                 plan.discarded.push(name.clone());
             }
             let is_planned = plan.repositories.iter().any(|planned| planned.name == name.as_str());
-            if let Some(began) = record.rehearsal.as_ref().filter(|_| is_deleted || is_planned) {
+            if let Some(began) = record.rehearsal.as_ref().filter(|_| record.source == self.source()) {
+                if !is_deleted && !is_planned {
+                    plan.notes.push(format!("{name}: the rehearsal ends for it too, so its copy is deleted"));
+                    plan.abandoned.push(name.clone());
+                }
                 plan.rehearsed
                     .insert(name.to_string(), rehearsal::name_writes(self.catalog(), name, began).await?);
             }

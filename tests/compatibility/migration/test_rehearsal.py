@@ -132,3 +132,17 @@ def test_a_write_after_the_plan_stops_the_pass_that_would_discard_it(switch):
     own = Api(node.url, own_key)
     assert [key["access_key_id"] for key in own.all("auth/users/admin/credentials")] == [own_key.id]
     assert not own.repository("one").try_put("main", "closed").ok
+
+
+def test_a_rehearsed_repository_that_stays_behind_is_not_served(switch):
+    switch.fill("moved", "left")
+    switch.rehearse()
+    switch.start_braid()
+    switch.new.repository("left").put("main", "tried")
+    switch.stop_braid()
+    objects = switch.objects()
+    said = switch.last_pass("--skip", "left")
+    assert "left: the rehearsal ends for it too" in said and "left: 'main' has uncommitted writes" in said
+    switch.start_braid()
+    assert [each["id"] for each in switch.new.all("repositories")] == ["moved"]
+    assert {key: tag for key, tag in objects.items() if "lakefs/left/" in key}.items() <= switch.objects().items()

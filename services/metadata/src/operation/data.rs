@@ -178,7 +178,7 @@ impl Service {
         let call = call!(GET_MULTIPART_UPLOAD, request.repository);
         let handle = move |address: wire::UploadAddress| async move {
             let repository = address.repository.clone();
-            let (upload, checksums) = self.multipart(address).await?;
+            let (upload, checksums) = self.open_multipart(address).await?;
             let location = BucketLocation::at(&*self.stores, &upload.physical_address)?;
             Ok(OpenMultipartUpload { id: upload.upload_id, checksums, repository, location })
         };

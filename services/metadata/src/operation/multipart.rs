@@ -27,9 +27,8 @@ impl Service {
         request: wire::GetMultipartUpload,
     ) -> Reply<'a, wire::MultipartUpload> {
         let call = call!(GET_MULTIPART_UPLOAD, request.upload.repository);
-        let handle = move |request: wire::GetMultipartUpload| async move {
-            Ok(self.multipart(request.upload).await?.0)
-        };
+        let handle =
+            move |request: wire::GetMultipartUpload| async move { self.multipart(request.upload).await };
         self.read(caller, call, request, handle)
     }
 

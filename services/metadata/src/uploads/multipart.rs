@@ -82,9 +82,18 @@ impl Service {
         Ok((location, place))
     }
 
-    /// Returns an upload in progress, and the checksums that it is to have.
-    pub(crate) async fn multipart(&self, upload: UploadAddress) -> Result<(MultipartUpload, Bytes), Error> {
+    /// Returns an upload in progress.
+    pub(crate) async fn multipart(&self, upload: UploadAddress) -> Result<MultipartUpload, Error> {
+        self.under_way(upload).await.map(|found| shown(found.place, found.record))
+    }
+
+    /// Returns an upload that can take a part, and the checksums that it is to have.
+    pub(crate) async fn open_multipart(
+        &self,
+        upload: UploadAddress,
+    ) -> Result<(MultipartUpload, Bytes), Error> {
         let found = self.under_way(upload).await?;
+        self.check_destination(&found).await?;
         let checksums = found.record.checksums.clone();
         Ok((shown(found.place, found.record), checksums))
     }
@@ -129,6 +138,11 @@ impl Service {
         self.namespaces.locate_upload(&*self.namespaces.open(&record.namespace)?, &record.address)
     }
 
+    /// Refuses an upload whose branch takes no writes now. It can still be listed and aborted.
+    async fn check_destination(&self, found: &Found) -> Result<(), Error> {
+        self.catalog.check_destination(&found.repository, &found.place.branch, found.has_branch).await
+    }
+
     /// Returns an upload that still accepts parts.
     async fn under_way(&self, upload: UploadAddress) -> Result<Found, Error> {
         let found = self.find(upload).await?;
@@ -163,6 +177,7 @@ impl Service {
     pub(crate) async fn part_urls(&self, asked: PresignParts) -> Result<Vec<PartUpload>, Error> {
         check_count("parts", asked.parts.len(), limits::PAGE_ITEMS)?;
         let found = self.under_way(asked.upload).await?;
+        self.check_destination(&found).await?;
         let mut uploads = Vec::with_capacity(asked.parts.len());
         for part in asked.parts {
             let path = found.place.path.as_str();
@@ -376,10 +391,8 @@ impl Service {
         asked: &CompleteMultipartUpload,
         condition: &Condition,
     ) -> Result<(), Error> {
+        self.check_destination(found).await?;
         if *condition == Condition::Always {
-            if !found.has_branch {
-                self.catalog.branch(&asked.upload.repository, &asked.upload.branch).await?;
-            }
             return Ok(());
         }
         let (path, there) = (&asked.upload.path, self.current(&asked.upload).await?);

@@ -1,10 +1,11 @@
 //! Validation of inline objects, and their copies in the object store.
 
 use braid_catalog::Folder;
-use braid_client::{Apply, ApplyOperation, Link, Operation, UpdateOptions, UploadTarget};
+use braid_client::{Apply, ApplyOperation, DumpRefs, Link, Operation, UpdateOptions, UploadTarget, Warnings};
 use braid_objects::MAX_PRESIGN_TTL;
 use braid_types::{Code, RepositoryOptions, RequestId, inline};
 use braid_wire::LinkUpload;
+use futures::TryStreamExt;
 
 use super::support::{Node, ada, code, lake, link, main_branch, metadata, path, reference, target};
 use braid_metadata::{Caller, Settings};
@@ -90,5 +91,18 @@ async fn the_retry_of_an_inline_link_succeeds_after_the_limit_was_lowered() {
     for (id, is_apply) in requests {
         send(id, is_apply).await.unwrap();
         assert_eq!(code(send("another", is_apply).await), Code::LimitExceeded);
+    }
+}
+
+#[tokio::test]
+async fn a_dump_warns_if_lakefs_may_meet_inline_objects() {
+    let (_node, client) = Node::with_lake().await;
+    let warnings = Warnings::default();
+    let client = client.collecting_warnings(&warnings);
+    for expected in [0, 1] {
+        client.dump_refs(DumpRefs::new(lake())).try_collect::<Vec<_>>().await.unwrap();
+        assert_eq!(warnings.take().len(), expected);
+        let options = RepositoryOptions { inline_limit: Some(1), event_retention_days: None };
+        client.update_options(UpdateOptions { repository: lake(), options }).await.unwrap();
     }
 }

@@ -281,3 +281,23 @@ async fn an_assembled_upload_is_staged_by_its_link_and_only_once() {
     node.write(&client, &main_branch(), "big", "later").await;
     assert_eq!(code(client.complete_multipart_upload(complete(address, parts)).await), Code::UploadNotFound);
 }
+
+#[tokio::test]
+async fn an_upload_to_a_branch_that_takes_no_writes_gets_no_parts_and_stays_in_progress() {
+    let (node, client) = Node::with_lake().await;
+    let (upload, address) = begin(&client, "a").await;
+    let parts = vec![put_part(&node, &upload, 1, "abc").await];
+    let try_to_go_on = async || {
+        let part = client.presign_parts(address.clone(), vec![PartTarget { number: 2, size: None }]).await;
+        [code(part), code(client.complete_multipart_upload(complete(address.clone(), parts.clone())).await)]
+    };
+    client.set_read_only(&lake(), true).await.unwrap();
+    assert_eq!(try_to_go_on().await, [Code::ReadOnly; 2]);
+    client.set_read_only(&lake(), false).await.unwrap();
+    let protect =
+        SetBranchProtection { repository: lake(), patterns: vec!["main".into()], if_revision: None };
+    client.set_branch_protection(protect).await.unwrap();
+    assert_eq!(try_to_go_on().await, [Code::ProtectedBranch; 2]);
+    client.abort_multipart_upload(address).await.unwrap();
+    assert_eq!(kept(&node).await, (0, 0));
+}

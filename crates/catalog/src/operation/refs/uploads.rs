@@ -8,10 +8,11 @@ use braid_types::{BranchName, Code, Error, ObjectPath, RepositoryId, RepositoryN
 use bytes::Bytes;
 
 use crate::context::Context;
+use crate::model::protection::DirectChange;
 use crate::record::upload::{self, UploadPlace, UploadRecord, note};
 use crate::record::{self, RepositoryRecord};
 use crate::transaction::attempt::{finish, repeatable, retry};
-use crate::transaction::load::load_repository;
+use crate::transaction::load::{check_active, load_repository};
 use crate::view::Reads;
 
 /// Number of rows read at once.
@@ -125,6 +126,23 @@ impl Context {
         let (place, rows) = (name.place_in(&repository), reads.get_many(&name.keys_in(&repository)).await?);
         let record = UploadRecord::decode(rows[0].as_ref().ok_or_else(|| no_upload(&place))?)?;
         Ok(FoundUpload { repository, place, record, has_branch: rows[1].is_some() })
+    }
+
+    /// Refuses what [`check_upload`](Self::check_upload) would have when the upload was found. It reads only to word a refusal.
+    #[boxed]
+    pub async fn check_destination(
+        &self,
+        repository: &RepositoryRecord,
+        branch: &BranchName,
+        exists: bool,
+    ) -> Result<()> {
+        if exists
+            && repository.protection.check(&repository.name, branch, DirectChange::Write).is_ok()
+            && check_active(self, repository).await.is_ok()
+        {
+            return self.role_lease.check().await;
+        }
+        self.check_upload(&repository.name, branch).await.map(drop)
     }
 
     /// Keeps notes on the parts of an upload in progress, each given by the part's number and entity tag, until `lifetime` after its start.

@@ -115,6 +115,11 @@ impl Service {
         let call = call!(DUMP_REFS, request.repository);
         let open = move |request: wire::DumpRefs| async move {
             let dump = self.catalog.dump(&request.repository).await?.of_all_commits(request.all_commits);
+            if self.catalog.repository(&request.repository).await?.options.inline_limit.is_some() {
+                caller.warnings.add(
+                    "this repository may have inline objects: lakeFS fails to read those, and to list their directories",
+                );
+            }
             Ok(items_of(dump, async |mut dump| {
                 let event = dump.next().await?;
                 Ok(event.map(|event| (dump_event(event, dump.storage_namespace()), dump)))
