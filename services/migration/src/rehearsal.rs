@@ -6,8 +6,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use braid_boxed::boxed;
-use braid_catalog::{Catalog, Changed, DiffQuery, Migration as Record, Names, ReflogFilter, Rehearsal};
-use braid_types::{BranchName, IdentityHasher, RepositoryName, Result};
+use braid_catalog::{
+    Catalog, Changed, DiffQuery, Migration as Record, Names, PullFilter, ReflogFilter, Rehearsal,
+};
+use braid_types::{BranchName, Code, IdentityHasher, RepositoryName, Result};
 
 use crate::all_pages;
 
@@ -36,10 +38,10 @@ pub(crate) async fn open(catalog: &Catalog, name: &RepositoryName, record: &Reco
         changes.insert(branch.to_string(), read_uncommitted(catalog, name, &branch, i64::MAX).await?.digest);
     }
     changes.retain(|_, digest| !digest.is_empty());
-    catalog.begin_rehearsal(name, &record.digest, &changes).await
+    catalog.begin_rehearsal(name, &record.digest, &changes, &digest_settings(catalog, name).await?).await
 }
 
-/// Returns a line for each ref that has moved, and for each branch whose uncommitted changes are no longer those of lakeFS.
+/// Returns a line for each ref that has moved, and for the uncommitted changes and the settings that are no longer those of lakeFS.
 #[boxed]
 pub(crate) async fn name_writes(
     catalog: &Catalog,
@@ -60,7 +62,36 @@ pub(crate) async fn name_writes(
             _ => format!("'{branch}' has uncommitted writes ({written}): {}{more}", first_written.join(", ")),
         });
     }
+    for (kind, digest) in digest_settings(catalog, name).await? {
+        writes.extend((began.settings.get(&kind) != Some(&digest)).then(|| format!("changes of its {kind}")));
+    }
     Ok(writes)
+}
+
+/// Returns a hash of each thing beside refs and objects that was copied from lakeFS, by its name.
+#[boxed]
+async fn digest_settings(catalog: &Catalog, name: &RepositoryName) -> Result<BTreeMap<String, Vec<u8>>> {
+    let repository = catalog.repository(name).await?;
+    let retention = match catalog.retention(name).await {
+        Err(error) if error.code() == Code::SettingNotFound => None,
+        rules => Some(rules?),
+    };
+    let pulls =
+        all_pages(|page| Box::pin(async move { catalog.list_pulls(name, PullFilter::All, "", &page).await }));
+    // Their numbers are given in the background.
+    let pulls = Vec::from_iter(
+        pulls.await?.into_iter().map(|pull| (pull.id, pull.title, pull.description, pull.state)),
+    );
+    let texts = [
+        ("default branch", repository.default_branch.to_string()),
+        ("protection rules", format!("{:?}", repository.protection)),
+        ("GC rules", format!("{retention:?}")),
+        ("metadata", format!("{:?}", catalog.repository_metadata(name).await?)),
+        ("pull requests", format!("{pulls:?}")),
+    ];
+    Ok(texts
+        .map(|(kind, text)| (kind.to_owned(), IdentityHasher::new().string(&text).finish().to_vec()))
+        .into())
 }
 
 /// The reflog of a copy begins empty.

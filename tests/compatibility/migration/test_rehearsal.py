@@ -47,6 +47,7 @@ def test_a_rehearsal_changes_nothing_of_lakefs_and_the_last_pass_names_its_write
     plan = switch.last_pass().split("the next pass discards:\n")[1].split("[1/3]")[0].split("Braid has taken")[0]
     assert "one: 'main': commit (1) by admin" in plan and "one: 'trial': create (1) by admin" in plan
     assert "one: 'side' has uncommitted writes (1): \"by-s3\"" in plan
+    assert "one: changes of its protection rules" in plan and plan.count("changes of its") == 1
     assert "unmarked: 'main' has uncommitted" in plan and "untouched" not in plan
     switch.start_braid()
     assert_same(answers, by_rest(switch.new))
@@ -138,11 +139,15 @@ def test_a_rehearsed_repository_that_stays_behind_is_not_served(switch):
     switch.fill("moved", "left")
     switch.rehearse()
     switch.start_braid()
-    switch.new.repository("left").put("main", "tried")
+    left = switch.new.repository("left")
+    left.put("main", "tried")
+    left.call("POST", "pulls", {"title": "Try", "source_branch": "side", "destination_branch": "main"})
+    left.call("PUT", "settings/gc_rules", {"default_retention_days": 3, "branches": []})
     switch.stop_braid()
     objects = switch.objects()
     said = switch.last_pass("--skip", "left")
     assert "left: the rehearsal ends for it too" in said and "left: 'main' has uncommitted writes" in said
+    assert "left: changes of its pull requests" in said and "left: changes of its GC rules" in said
     switch.start_braid()
     assert [each["id"] for each in switch.new.all("repositories")] == ["moved"]
     assert {key: tag for key, tag in objects.items() if "lakefs/left/" in key}.items() <= switch.objects().items()

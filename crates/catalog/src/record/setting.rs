@@ -89,6 +89,9 @@ pub struct Rehearsal {
     /// A hash of the uncommitted changes of each branch that had any.
     #[prost(btree_map = "string, bytes", tag = "2")]
     pub changes: BTreeMap<String, Vec<u8>>,
+    /// A hash of each kind of setting, and of the pull requests.
+    #[prost(btree_map = "string, bytes", tag = "3")]
+    pub settings: BTreeMap<String, Vec<u8>>,
 }
 
 impl super::Row for Migration {

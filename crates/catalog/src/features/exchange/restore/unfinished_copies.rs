@@ -49,6 +49,7 @@ impl Context {
         name: &RepositoryName,
         digest: &[u8],
         changes: &BTreeMap<String, Vec<u8>>,
+        settings: &BTreeMap<String, Vec<u8>>,
     ) -> Result<()> {
         retry(self, || async {
             let mut txn = self.begin_write(Mode::Optimistic).await?;
@@ -61,7 +62,11 @@ impl Context {
             };
             migration.digest.clear();
             migration.verified.iter_mut().for_each(|verified| verified.stamp.clear());
-            migration.rehearsal = Some(Rehearsal { time: self.now().seconds, changes: changes.clone() });
+            migration.rehearsal = Some(Rehearsal {
+                time: self.now().seconds,
+                changes: changes.clone(),
+                settings: settings.clone(),
+            });
             txn.put(key, migration.to_row());
             let revision = if repository.checks.revision == 0 {
                 0
