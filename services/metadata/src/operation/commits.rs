@@ -8,7 +8,7 @@ use braid_catalog::{
 };
 use braid_policy::{Action, Resource};
 use braid_types::ObjectPath;
-use braid_types::{CommitId, Error, RefExpression, RepositoryName};
+use braid_types::{CommitId, DiffMode, Error, PathPrefix, RefExpression, RepositoryName};
 use braid_wire as wire;
 use futures::{Stream, StreamExt, TryStreamExt};
 
@@ -134,12 +134,8 @@ impl Service {
     ) -> Reply<'a, Batches<wire::EncodedDiffItem>> {
         let call = call!(DIFF, request.repository).scan();
         let open = move |request: wire::Diff| async move {
-            let sight = Sight::new(
-                &caller.principal.rights,
-                &request.repository,
-                &[request.left.base(), request.right.base()],
-                request.prefix.as_str(),
-            );
+            let refs = [&request.left, &request.right];
+            let sight = sight_of_refs(caller, &request.repository, refs, request.mode, &request.prefix);
             let heads = match request.after {
                 None => {
                     TakenHead::of_diff(&request.repository, [&request.left, &request.right], &request.prefix)
@@ -449,8 +445,19 @@ fn heads_of_page(request: &wire::ListDiff) -> Vec<TakenHead> {
 }
 
 fn sight_of_diff(caller: &Caller, request: &wire::ListDiff) -> Sight {
-    let refs = [request.left.base(), request.right.base()];
-    Sight::new(&caller.principal.rights, &request.repository, &refs, request.prefix.as_str())
+    sight_of_refs(caller, &request.repository, [&request.left, &request.right], request.mode, &request.prefix)
+}
+
+/// A sight is valid only below its prefix. A three-dot diff warns of what its merge would do anywhere, so it needs that of all paths.
+fn sight_of_refs(
+    caller: &Caller,
+    repository: &RepositoryName,
+    refs: [&RefExpression; 2],
+    mode: DiffMode,
+    prefix: &PathPrefix,
+) -> Sight {
+    let prefix = if mode == DiffMode::TwoDot { prefix.as_str() } else { "" };
+    Sight::new(&caller.principal.rights, repository, &refs.map(RefExpression::base), prefix)
 }
 
 /// Returns what the caller may see at all refs that a request names.

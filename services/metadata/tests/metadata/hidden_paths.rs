@@ -262,6 +262,7 @@ pub(super) async fn call_all(
         });
         let (response, error) = send(&metadata.in_process(), method, Some(caller.clone()), &request).await;
         if texts.iter().any(|text| reveals(&response, text)) {
+            println!("{}: {} -> {}", method.name, request.escape_ascii(), response.escape_ascii());
             found.insert(method.name.clone());
         }
         succeeded.extend(error.is_none().then_some(&method.name));
@@ -300,6 +301,45 @@ async fn a_role_on_a_prefix_reveals_nothing_outside_of_it() {
         &[NAME, CONTENT],
     )
     .await;
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_diff_of_an_open_prefix_does_not_warn_of_hidden_paths_by_name() {
+    let (_metadata, client) = connect(&Installation::new()).await;
+    create_lake(&client).await;
+    let options = braid_types::RepositoryOptions { inline_limit: Some(1000), event_retention_days: None };
+    client.update_options(braid_client::UpdateOptions { repository: lake(), options }).await.unwrap();
+    let (old, body, options) = (path("HIDDENNAME/a"), Body::Bytes("data".into()), UploadOptions::default());
+    client.upload(&lake(), &main_branch(), &old, &body, &options).await.unwrap();
+    commit(&client, &main_branch(), "first").await.unwrap();
+    branch_from(&client, "side", "main").await;
+    client.delete_object(&lake(), &branch("side"), &old).await.unwrap();
+    let (source, destination) = (prefix("HIDDENNAME/"), prefix("z/HIDDENNAME/"));
+    let moved =
+        MoveDirectory { repository: lake(), branch: main_branch(), source, destination, overwrite: false };
+    client.move_directory(moved).await.unwrap();
+    for on in ["main", "side"] {
+        commit(&client, &branch(on), "second").await.unwrap();
+    }
+    let rules = Grant::new("reader", "lake", "", "open/").unwrap().rules("ada");
+    for (caller, may_see) in
+        [(ada(), true), (Principal::in_process("ada", Rights::new([Arc::new(rules)])), false)]
+    {
+        let warnings = braid_client::Warnings::default();
+        let diff = braid_client::ListDiff {
+            repository: lake(),
+            left: reference("main"),
+            right: reference("side"),
+            mode: braid_types::DiffMode::ThreeDot,
+            prefix: prefix("open/"),
+            delimiter: None,
+            after: None,
+            page_size: None,
+            page_token: None,
+        };
+        client.with_extension(caller).collecting_warnings(&warnings).list_diff(diff).await.unwrap();
+        assert_eq!(warnings.take().concat().contains(NAME), may_see);
+    }
 }
 
 #[tokio::test(start_paused = true)]
