@@ -1,18 +1,20 @@
-// Which of the dropped or chosen files are uploaded. The server applies their ignore files, and upload.js sends the rest.
+// Which of the dropped or chosen files are uploaded. The server applies their ignore files and says which objects they
+// would replace, and upload.js sends the rest.
+
+import { describe, element, step } from './steps.js';
+import { createItem, enqueue, fillList, listFailed, reject } from './upload.js';
 
 const BATCH = 250;
-const MOST_NAMED = 100;
 const IGNORE_FILE = /(^|\/)\.(braidignore|gitignore|braid-held-back)$/;
 /** Ignore files, and the marks of a working copy and of a data folder. */
 const DECIDING_FILE = /(^|\/)(\.braidignore|\.gitignore|\.braid-held-back|\.lakefs_ref\.yaml|FORMAT)$/;
 const IGNORE_FILE_BYTES = 256 << 10;
 
-/** @typedef {{ name: string, file: File }} Chosen */
+/** @typedef {{ name: string, file: File, fault?: string }} Chosen */
 /** @typedef {{ ignored?: string, asked?: string }} Verdict */
+/** @typedef {import('./upload.js').Job} Job */
 
-/** @param {string} selector */
-const element = (selector) => /** @type {HTMLElement} */ (document.querySelector(selector));
-const { folder = '', steps = '' } = element('#upload').dataset;
+const { folder = '' } = element('#upload').dataset;
 const subfolder = /** @type {HTMLInputElement} */ (element('#subfolder'));
 
 /**
@@ -37,15 +39,15 @@ async function filesOf(entry) {
 }
 
 /**
- * Names an entry that cannot be read. Without its ignore file, a folder is not uploaded.
+ * Returns an entry that cannot be read as a file that fails. Without its ignore file, a folder is not uploaded.
  * @param {FileSystemEntry} entry
  * @param {unknown} error
  * @returns {Chosen[]}
  */
 function unreadable(entry, error) {
   const name = entry.fullPath.slice(1);
-  note(`${name}: ${error instanceof Error ? error.message : error}`);
-  return IGNORE_FILE.test(name) ? [{ name, file: new File(['\0'], name) }] : [];
+  if (IGNORE_FILE.test(name)) note(`${name}: ${describe(error)}`);
+  return [{ name, file: new File(['\0'], name), fault: `It cannot be read: choose it again. ${describe(error)}` }];
 }
 
 /**
@@ -77,13 +79,7 @@ async function judge(chosen, destination) {
     const names = chosen.slice(start, start + BATCH).map(({ name }) => name);
     const above = texts.filter(({ name }) => names.some((each) => each.startsWith(name.replace(DECIDING_FILE, '$1'))));
     const ignores = JSON.stringify(Object.fromEntries(above.map(({ name, text }) => [name, text])));
-    const body = new URLSearchParams({ step: 'plan', folder: destination, names: JSON.stringify(names), ignores });
-    const response = await fetch(steps, { method: 'POST', body });
-    if (!response.ok) {
-      const page = new DOMParser().parseFromString(await response.text(), 'text/html');
-      throw new Error(page.getElementById('problem')?.textContent ?? `The server has answered ${response.status}.`);
-    }
-    const plan = await response.json();
+    const plan = await step({ step: 'plan', folder: destination, names: JSON.stringify(names), ignores });
     verdicts.push(...plan.verdicts);
     for (const fault of plan.faults) faults.add(fault);
   }
@@ -91,45 +87,80 @@ async function judge(chosen, destination) {
   return verdicts;
 }
 
-/** @param {string} text */
-function item(text) {
-  return Object.assign(document.createElement('li'), { textContent: text });
+/**
+ * Returns the jobs with the checksums of the objects that their paths have now.
+ * @param {Job[]} jobs
+ */
+async function findObjects(jobs) {
+  /** @type {(string | null)[]} */
+  const checksums = [];
+  for (let start = 0; start < jobs.length; start += BATCH) {
+    const names = JSON.stringify(jobs.slice(start, start + BATCH).map(({ path }) => path));
+    checksums.push(...(await step({ step: 'find', names })).checksums);
+  }
+  return jobs.map((job, index) => ({ ...job, state: checksums[index] ?? '*' }));
 }
 
 /** @param {string} text */
 function note(text) {
-  element('#faults').append(item(text));
+  element('#faults').append(createItem(text));
   element('#faults').hidden = false;
 }
 
 /**
- * Shows in a part of the page how many files a rule has matched, and the first of the matched files and folders.
+ * Shows in a part of the page how many files or objects it is about, and the first of their names.
  * @param {string} part
  * @param {string[]} matches
+ * @param {string} noun
  */
-function list(part, matches) {
-  const names = [...new Set(matches)].sort();
-  const more = names.length > MOST_NAMED ? [`and ${names.length - MOST_NAMED} more`] : [];
-  element(`${part} strong`).textContent = `${matches.length} ${matches.length === 1 ? 'file' : 'files'}`;
-  element(`${part} ul`).replaceChildren(...[...names.slice(0, MOST_NAMED), ...more].map(item));
+function list(part, matches, noun) {
+  element(`${part} strong`).textContent = `${matches.length} ${noun}${matches.length === 1 ? '' : 's'}`;
+  fillList(element(`${part} ul`), [...new Set(matches)].sort());
   element(part).hidden = !matches.length;
 }
 
 /**
- * Returns the value of the button by which the user answers the question about these matches.
+ * Returns the value of the button by which the user answers the question in a part of the page; `all` if there is nothing to ask.
+ * @param {string} part
  * @param {string[]} matches
+ * @param {string} noun
  * @returns {Promise<string>}
  */
-function ask(matches) {
-  list('#ask', matches);
-  element('#ask').focus();
+async function ask(part, matches, noun) {
+  if (!matches.length) return 'all';
+  list(part, matches, noun);
+  element(part).focus();
   return new Promise((resolve) => {
-    element('#ask').onclick = ({ target }) => {
+    element(part).onclick = ({ target }) => {
       if (!(target instanceof HTMLButtonElement)) return;
-      element('#ask').hidden = true;
+      element(part).hidden = true;
       resolve(target.value);
     };
   });
+}
+
+/**
+ * Says that the page is busy until a promise is settled.
+ * @template T
+ * @param {Promise<T>} looking
+ */
+function showBusy(looking) {
+  element('#reading').hidden = false;
+  return looking.finally(() => (element('#reading').hidden = true));
+}
+
+/**
+ * Uploads files, after a question about the objects that they would replace. A job's `state` names one that is agreed on already.
+ * @param {Job[]} jobs
+ */
+async function offer(jobs) {
+  const found = await showBusy(findObjects(jobs)).catch((error) => reject(jobs, error));
+  if (!found) return;
+  const replacing = new Set(found.filter(({ state }, index) => !['', '*', jobs[index].state].includes(state)));
+  const paths = [...replacing].map(({ path }) => path);
+  const answer = await ask('#replace', paths, 'object');
+  if (answer === 'all') enqueue(found, []);
+  if (answer === 'some') enqueue(found.filter((job) => !replacing.has(job)), paths);
 }
 
 /**
@@ -137,34 +168,31 @@ function ask(matches) {
  * @param {string} destination
  */
 async function choose(reading, destination) {
-  element('#reading').hidden = false;
-  let chosen, verdicts;
-  try {
-    chosen = await reading;
-    verdicts = await judge(chosen, destination);
-  } catch (error) {
-    return note(`Nothing was uploaded. ${error instanceof Error ? error.message : error}`);
-  } finally {
-    element('#reading').hidden = true;
-  }
-  list('#ignored', verdicts.flatMap(({ ignored }) => ignored ?? []));
-  const doubtful = verdicts.flatMap(({ asked }) => asked ?? []);
-  const answer = doubtful.length ? await ask(doubtful) : 'all';
+  const chosen = await showBusy(reading);
+  const verdicts = await showBusy(judge(chosen, destination));
+  list('#ignored', verdicts.flatMap(({ ignored }) => ignored ?? []), 'file');
+  const answer = await ask('#ask', verdicts.flatMap(({ asked }) => asked ?? []), 'file');
   if (answer === 'cancel') return;
   const wanted = chosen.filter((_, index) => !verdicts[index].ignored && (answer === 'all' || !verdicts[index].asked));
-  const detail = wanted.map(({ name, file }) => ({ path: destination + name, file }));
-  document.dispatchEvent(new CustomEvent('chosen', { detail }));
+  await offer(wanted.map(({ name, file, fault }) => ({ path: destination + name, file, fault })));
 }
 
 // The page has one question at a time.
 let turn = Promise.resolve();
 
+/** @param {() => Promise<void>} action */
+function takeTurn(action) {
+  turn = turn.then(action).catch((error) => note(`None of these files was uploaded. ${describe(error)}`));
+}
+
 /** @param {Promise<Chosen[]>} reading */
 function take(reading) {
-  const below = subfolder.value.split('/').map((part) => part.trim()).filter(Boolean);
-  const destination = decodeURIComponent(folder) + below.map((part) => `${part}/`).join('');
-  turn = turn.then(() => choose(reading, destination));
+  const below = subfolder.value.split('/').map((part) => part.trim()).join('/');
+  const destination = decodeURIComponent(folder) + below + (below === '' || below.endsWith('/') ? '' : '/');
+  takeTurn(() => choose(reading, destination));
 }
+
+element('#again').addEventListener('click', () => takeTurn(() => offer(listFailed())));
 
 for (const input of /** @type {NodeListOf<HTMLInputElement>} */ (document.querySelectorAll('[type="file"]'))) {
   input.addEventListener('change', () => {

@@ -27,9 +27,24 @@ macro_rules! asset {
 
 pub(crate) static STYLE: LazyLock<Asset> = asset!("pages.css", "text/css; charset=utf-8");
 pub(crate) static SCRIPT: LazyLock<Asset> = asset!("pages.js", "text/javascript; charset=utf-8");
-pub(crate) static UPLOAD: LazyLock<Asset> = asset!("upload.js", "text/javascript; charset=utf-8");
-pub(crate) static CHOOSE: LazyLock<Asset> = asset!("choose.js", "text/javascript; charset=utf-8");
+pub(crate) static DRAFTS: LazyLock<Asset> = asset!("drafts.js", "text/javascript; charset=utf-8");
 pub(crate) static ICON: LazyLock<Asset> = asset!("icon.svg", "image/svg+xml");
+
+/// The modules of the upload page, each after those that it imports. The policy lets no import fetch anything, so the page
+/// loads each by a tag. They have one version, so that a relative import names what a tag has loaded.
+pub(crate) static UPLOAD: LazyLock<[Asset; 4]> = LazyLock::new(|| {
+    let modules = [
+        ("steps.js", include_str!("../assets/steps.js")),
+        ("transfer.js", include_str!("../assets/transfer.js")),
+        ("upload.js", include_str!("../assets/upload.js")),
+        ("choose.js", include_str!("../assets/choose.js")),
+    ];
+    let version = slot(&modules.map(|(_, content)| content).concat());
+    modules.map(|(name, content)| Asset {
+        link: Link::top(&format!("assets/{version}/{name}")).to_string(),
+        ..Asset::new(name, "text/javascript; charset=utf-8", content)
+    })
+});
 
 impl Asset {
     fn new(name: &str, content_type: &'static str, content: &'static str) -> Self {
@@ -46,8 +61,9 @@ impl Asset {
 /// Returns the asset at a path. During an upgrade, a page of another version gets that of this one, but does not keep it.
 pub(crate) fn at(path: &str) -> Option<Response> {
     let (_, name) = path.strip_prefix("/ui/assets/")?.split_once('/')?;
-    let asset = [&STYLE, &SCRIPT, &UPLOAD, &CHOOSE, &ICON]
+    let asset = [&*STYLE, &*SCRIPT, &*DRAFTS, &*ICON]
         .into_iter()
+        .chain(UPLOAD.iter())
         .find(|asset| asset.link.rsplit('/').next() == Some(name))?;
     let kept = if asset.link == path { "public, max-age=31536000, immutable" } else { "no-store" };
     Some(([(CONTENT_TYPE, asset.content_type), (CACHE_CONTROL, kept)], asset.content).into_response())
@@ -56,9 +72,10 @@ pub(crate) fn at(path: &str) -> Option<Response> {
 /// Returns the content security policy of a page that may also send requests to `store`. Scripts are named by hash, because
 /// users' objects have this origin too.
 pub(crate) fn policy(store: &str) -> String {
+    let uploads = UPLOAD.each_ref().map(|module| module.integrity.as_str()).join("' '");
     format!(
-        "default-src 'none'; script-src '{}' '{}' '{}'; style-src 'self'; img-src 'self' data:; frame-src 'self'; \
+        "default-src 'none'; script-src '{}' '{}' '{uploads}'; style-src 'self'; img-src 'self' data:; frame-src 'self'; \
          connect-src 'self' {store}; form-action 'self'; base-uri 'none'; frame-ancestors 'none'",
-        SCRIPT.integrity, UPLOAD.integrity, CHOOSE.integrity
+        SCRIPT.integrity, DRAFTS.integrity
     )
 }

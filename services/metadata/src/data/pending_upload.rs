@@ -66,6 +66,11 @@ impl PendingUpload {
         }
     }
 
+    /// Returns the checksum of the data, once it is written.
+    pub fn checksum(&self) -> &str {
+        &self.etag
+    }
+
     /// Writes the data.
     #[boxed]
     pub async fn write(&mut self, source: Source) -> Result<(), DataError> {

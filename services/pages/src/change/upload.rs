@@ -1,4 +1,7 @@
 //! Uploads. The script sends the data straight to the object store, and asks here for URLs and for the staging.
+//!
+//! The script repeats a step whose answer is lost, so each is safe to repeat. Those that stage carry a request id, and the
+//! checksum of the object that the user has agreed to replace.
 
 mod ignores;
 mod plan;
@@ -8,9 +11,12 @@ use std::collections::BTreeMap;
 use askama::Template;
 use axum::Json;
 use axum::response::IntoResponse;
+use braid_gateway::BoundService;
 use braid_metadata::Service;
 use braid_policy::Action;
-use braid_types::{BranchName, Code, ObjectPath, Result, check_downloadable, content_type};
+use braid_types::{
+    BranchName, Code, ObjectPath, RefExpression, RequestId, Result, check_downloadable, content_type,
+};
 use braid_wire::{
     self as wire, AbortMultipartUpload, CompleteMultipartUpload, CompletedPart, CreateMultipartUpload,
     CreateUpload, LinkUpload, PartTarget, PresignParts, UploadAddress, UploadTarget,
@@ -19,12 +25,13 @@ use http::header::CONTENT_SECURITY_POLICY;
 use http::{HeaderValue, Uri};
 use serde_json::{Value, json};
 
+use super::new_paths::check_new_paths;
 use crate::assets::{self, Asset};
 use crate::fields::invalid;
 use crate::link::{Link, encoded};
 use crate::place::Bar;
 use crate::typed_path::is_only_folder;
-use crate::visit::{Answer, Visit, unless, when_allowed};
+use crate::visit::{Answer, Visit, done, unless, when_allowed};
 
 #[derive(Template)]
 #[template(path = "upload.html")]
@@ -40,7 +47,26 @@ struct Page<'a> {
     back: Link,
     changes: Link,
     origin: String,
-    scripts: [&'a Asset; 2],
+    /// Whether the user may read, and so is asked about, every object that an upload could replace.
+    sees_all: bool,
+    scripts: &'a [Asset],
+}
+
+/// How a step stages its object: once, and only in the place of what the page has shown.
+struct Staging {
+    service: BoundService,
+    if_absent: bool,
+    if_etag: Option<String>,
+}
+
+impl Staging {
+    /// The state is a checksum, empty for no object, and `*` if the user may not read the path.
+    fn parse(visit: &Visit) -> Result<Self> {
+        let (mut service, state) = (visit.service.clone(), visit.shown_state()?);
+        service.caller.request_id = Some(RequestId::new(visit.form.get("request"))?);
+        let if_etag = (!matches!(state, "" | "*")).then(|| state.to_owned());
+        Ok(Self { service, if_absent: state.is_empty(), if_etag })
+    }
 }
 
 pub(crate) async fn form(visit: &Visit) -> Answer {
@@ -62,9 +88,10 @@ pub(crate) async fn form(visit: &Visit) -> Answer {
         gateway,
         store: &store,
         back: place.path_link(folder),
-        changes: place.link("changes", "").with("done", "uploaded"),
+        changes: place.link("changes", ""),
         origin: visit.origin.to_string(),
-        scripts: [&assets::UPLOAD, &assets::CHOOSE],
+        sees_all: place.may_on(Action::ReadObject, folder),
+        scripts: assets::UPLOAD.as_slice(),
     };
     let mut response = visit.page("Upload", &page)?;
     response.headers_mut().extend(
@@ -89,19 +116,21 @@ async fn store_origin(visit: &Visit, branch: BranchName, path: String) -> Result
     Ok(url.scheme_str().zip(host).map(|(scheme, host)| format!("{scheme}://{host}")).unwrap_or_default())
 }
 
-/// Does one step of an upload, and answers in JSON.
+/// Does one step of an upload, and answers in JSON. The step after the last file leads to the changes.
 pub(crate) async fn step(visit: &Visit) -> Answer {
     let form = &visit.form;
-    if form.get("step") == "plan" {
-        return Ok(Json(plan::of(visit).await?).into_response());
+    match form.get("step") {
+        "plan" => return Ok(Json(plan::judge_files(visit).await?).into_response()),
+        "find" => return Ok(Json(plan::find_objects(visit).await?).into_response()),
+        "finish" => return done(&visit.link("changes").with("ref", visit.query.get("ref")), "uploaded"),
+        _ => {}
     }
     let (repository, branch, path) =
         (visit.repository().clone(), visit.query.parsed("ref")?, ObjectPath::new(form.get("path"))?);
     let content_type = content_type::by_path(path.as_str()).unwrap_or(form.get("type")).to_owned();
     let (size, metadata) = (form.number("size")?, BTreeMap::new());
     if matches!(form.get("step"), "check" | "put" | "begin") {
-        check_downloadable(path.as_str())?;
-        refuse_hiding(visit, &path).await?;
+        check_path(visit, &path).await?;
     }
     let answer = match form.get("step") {
         // The data then goes through the gateway.
@@ -119,6 +148,7 @@ pub(crate) async fn step(visit: &Visit) -> Answer {
         }
         "link" => {
             let (intent, checksum, size) = (form.text("intent"), form.text("etag"), size.unwrap_or_default());
+            let Staging { service, if_absent, if_etag } = Staging::parse(visit)?;
             let link = wire::Link {
                 path,
                 intent,
@@ -126,11 +156,11 @@ pub(crate) async fn step(visit: &Visit) -> Answer {
                 size,
                 content_type,
                 metadata,
-                if_absent: false,
-                if_etag: None,
+                if_absent,
+                if_etag,
                 if_generation: None,
             };
-            visit.call(Service::link_upload, LinkUpload { repository, branch, link }).await?;
+            service.call(Service::link_upload, LinkUpload { repository, branch, link }).await?;
             json!({})
         }
         "begin" => {
@@ -145,8 +175,11 @@ pub(crate) async fn step(visit: &Visit) -> Answer {
     Ok(Json(answer).into_response())
 }
 
-async fn refuse_hiding(visit: &Visit, path: &ObjectPath) -> Result<()> {
-    if is_only_folder(visit, &visit.query.parsed("ref")?, path.as_str()).await? {
+/// Refuses a path from which a client could not download, and one that hides a folder.
+async fn check_path(visit: &Visit, path: &ObjectPath) -> Result<()> {
+    let reference: RefExpression = visit.query.parsed("ref")?;
+    check_new_paths(visit, &reference, &[path.to_string()]).await?;
+    if is_only_folder(visit, &reference, path.as_str()).await? {
         return Err(invalid(format!(
             "'{path}' is a folder, which an object of that name would hide: rename the file, or upload it into the folder"
         )));
@@ -172,16 +205,17 @@ async fn multipart_step(visit: &Visit, upload: UploadAddress) -> Result<Value> {
                 .zip(1..)
                 .map(|(etag, number)| CompletedPart { number, etag: etag.to_owned() });
             let (parts, metadata) = (parts.collect(), BTreeMap::new());
+            let Staging { service, if_absent, if_etag } = Staging::parse(visit)?;
             let asked = CompleteMultipartUpload {
                 upload,
                 parts,
                 content_type: None,
                 metadata,
-                if_absent: false,
-                if_etag: None,
+                if_absent,
+                if_etag,
                 if_generation: None,
             };
-            visit.call(Service::complete_multipart_upload, asked).await?;
+            service.call(Service::complete_multipart_upload, asked).await?;
         }
         "abort" => visit.call(Service::abort_multipart_upload, AbortMultipartUpload { upload }).await?,
         other => return Err(invalid(format!("an upload has no step '{other}'"))),

@@ -34,6 +34,31 @@ async fn a_link_or_completion_that_must_not_replace_an_object_is_refused_in_the_
 }
 
 #[tokio::test]
+async fn an_upload_replaces_only_the_object_that_it_names_and_can_be_repeated() {
+    let folder = tempfile::tempdir().unwrap();
+    let served = serve(folder.path()).await;
+    let upload = |replaces: &str, data: &'static str| {
+        let request = served.request(Method::POST, "/repositories/lake/branches/main/objects?path=a");
+        json(request.header("braid-replaces", replaces).body(data))
+    };
+    let (status, first) = upload("none", "first").await;
+    assert_eq!(status, StatusCode::CREATED);
+    let checksum = first["checksum"].as_str().unwrap();
+    for (replaces, data, status) in [
+        ("none", "first", StatusCode::CREATED),
+        ("none", "other", StatusCode::PRECONDITION_FAILED),
+        ("", "other", StatusCode::BAD_REQUEST),
+        (checksum, "second", StatusCode::CREATED),
+        (checksum, "second", StatusCode::CREATED),
+        (checksum, "other", StatusCode::PRECONDITION_FAILED),
+    ] {
+        assert_eq!(upload(replaces, data).await.0, status, "{replaces} {data}");
+    }
+    assert_eq!(crate::lake::read(&served.client, "main", "a").await, "second");
+    served.server.stop().await.unwrap();
+}
+
+#[tokio::test]
 async fn a_repeated_link_or_completion_leaves_a_newer_object_alone() {
     let folder = tempfile::tempdir().unwrap();
     let served = serve(folder.path()).await;

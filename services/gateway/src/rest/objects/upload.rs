@@ -4,10 +4,10 @@ use std::collections::BTreeMap;
 
 use axum::extract::{Extension, Request};
 use axum::response::Response;
-use braid_metadata::{BeginUpload, Service, Staging};
+use braid_metadata::{BeginUpload, PendingUpload, Service, Staging};
 use braid_objects::Source;
-use braid_types::ObjectPath;
-use braid_wire::UploadTarget;
+use braid_types::{Code, Error, ObjectPath, RefExpression};
+use braid_wire::{Object, StatObject, UploadTarget};
 use http::header::{IF_MATCH, IF_NONE_MATCH};
 use http::{HeaderMap, StatusCode};
 
@@ -27,6 +27,9 @@ const METADATA_HEADER: &str = "x-lakefs-meta-";
 const INTERNAL_HEADER: &str = "x-lakefs-internal-";
 const INTERNAL_KEY: &str = "::lakefs::";
 
+/// Braid's own header, with the checksum of the only object that an upload may replace, or `none`.
+const REPLACES_HEADER: &str = "braid-replaces";
+
 /// Store an object: its data is the body, or the field `content` of a form.
 #[utoipa::path(
     post, path = "/repositories/{repository}/branches/{branch}/objects", operation_id = "uploadObject",
@@ -42,17 +45,57 @@ pub(crate) async fn upload(
 ) -> Result<(StatusCode, Response), ApiError> {
     let on = ObjectOn::new(segments, &query)?;
     let if_absent = if_absent(request.headers())?;
+    let replaces = parse_replaces(request.headers())?;
     refuse_storage_class(query.text("storageClass")?)?;
     let metadata = user_metadata(request.headers())?;
     let Incoming { content_type, length, body, .. } = Incoming::of(request).await?.measured().await;
     let target = UploadTarget { path: on.path.clone(), content_type, size: length };
+    let place = StatObject {
+        repository: on.repository.clone(),
+        reference: RefExpression::parse(on.branch.as_str())?,
+        path: on.path.clone(),
+    };
     let mut upload = service
         .call(Service::begin_upload, BeginUpload { repository: on.repository, branch: on.branch, target })
         .await?;
     upload.write(Source::new(body, length)).await.map_err(|error| error.about(on.path.as_str()))?;
-    let finished = service.finish_upload(upload, Staging { metadata, if_absent, ..Staging::default() }).await;
+    let staging = Staging { metadata, if_absent, ..Staging::default() };
+    let finished = match replaces {
+        Some(replaces) => finish_in_place_of(&service, upload, staging, replaces, place).await,
+        None => service.finish_upload(upload, staging).await,
+    };
     let object = finished.map_err(|error| ApiError::of_write(error, if_absent))?;
     Ok((StatusCode::CREATED, object_stats(&object, Shown { metadata: true })))
+}
+
+fn parse_replaces(headers: &HeaderMap) -> Result<Option<String>, ApiError> {
+    let Some(value) = headers.get(REPLACES_HEADER) else { return Ok(None) };
+    match value.to_str() {
+        Ok(checksum) if !checksum.is_empty() && !headers.contains_key(IF_NONE_MATCH) => {
+            Ok(Some(checksum.to_owned()))
+        }
+        _ => Err(ApiError::bad_request("Braid-Replaces takes a checksum or 'none', and no If-None-Match")),
+    }
+}
+
+/// Stages an upload on the condition of [`REPLACES_HEADER`]. If the path already has the same data, that object is the result, so
+/// a client can repeat an upload whose answer it has lost.
+async fn finish_in_place_of(
+    service: &BoundService,
+    upload: PendingUpload,
+    staging: Staging,
+    replaces: String,
+    place: StatObject,
+) -> Result<Object, Error> {
+    let (checksum, if_absent) = (upload.checksum().to_owned(), replaces == "none");
+    let staging = Staging { if_absent, if_etag: (!if_absent).then_some(replaces), ..staging };
+    match service.finish_upload(upload, staging).await {
+        Err(error) if error.code() == Code::PreconditionFailed => {
+            let found = service.call(Service::stat_object, place).await.ok();
+            found.filter(|found| found.entry.checksum == checksum).ok_or(error)
+        }
+        finished => finished,
+    }
 }
 
 /// Rejects any storage class but `STANDARD`: every object has its bucket's default.

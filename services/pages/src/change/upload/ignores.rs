@@ -99,7 +99,7 @@ fn read_held<'a>(texts: &'a Texts, faults: &mut Vec<String>) -> HashMap<&'a str,
 }
 
 /// Returns the folders above a path, from the top and each with its slash.
-pub(super) fn folders(path: &str) -> impl DoubleEndedIterator<Item = &str> {
+fn folders(path: &str) -> impl DoubleEndedIterator<Item = &str> {
     path.match_indices('/').map(|(slash, _)| &path[..=slash])
 }
 

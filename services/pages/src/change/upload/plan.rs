@@ -1,14 +1,14 @@
 //! What is found out about the chosen files before any is uploaded.
 
-use std::collections::BTreeSet;
+use std::collections::BTreeMap;
 
 use braid_metadata::Service;
 use braid_policy::{Action, Resource};
-use braid_types::{ObjectPath, RefExpression, Result, limits};
+use braid_types::{Error, ObjectPath, RefExpression, Result, check_downloadable, limits};
 use braid_wire::StatObjects;
 use serde_json::{Value, json};
 
-use super::ignores::{Texts, Verdict, folders, judge};
+use super::ignores::{Texts, Verdict, judge};
 use crate::browse::preview::compute;
 use crate::fields::invalid;
 use crate::visit::Visit;
@@ -17,32 +17,49 @@ use crate::visit::Visit;
 const LONGEST: usize = 4096;
 
 /// Returns `verdicts`, one for each of the form's `names`, and sentences on `faults`. The names are below its `folder`.
-pub(super) async fn of(visit: &Visit) -> Result<Value> {
-    let (form, malformed) = (&visit.form, |_| invalid("the list of files is not valid"));
-    let names: Vec<String> = serde_json::from_str(form.get("names")).map_err(malformed)?;
-    let texts: Texts = serde_json::from_str(form.get("ignores")).map_err(malformed)?;
-    let folder = form.get("folder").to_owned();
-    let paths = names.iter().map(|name| folder.len() + name.len());
-    if names.len() > limits::PAGE_ITEMS || paths.max().is_some_and(|longest| longest > LONGEST) {
-        return Err(invalid("the list of files is too long, or a path in it"));
+pub(super) async fn judge_files(visit: &Visit) -> Result<Value> {
+    let folder = visit.form.get("folder");
+    check_downloadable(folder)?;
+    let names = parse_names(visit)?;
+    let texts: Texts = serde_json::from_str(visit.form.get("ignores")).map_err(malformed)?;
+    if names.iter().any(|name| folder.len() + name.len() > LONGEST) {
+        return Err(invalid("a path in the list of files is too long"));
     }
-    let (verdicts, mut faults, new_folders) = compute(move || {
+    compute(move || {
         let (verdicts, faults) = judge(&names, &texts);
-        let wanted =
-            names.iter().zip(&verdicts).filter(|(_, verdict)| !matches!(verdict, Verdict::Ignore(_)));
-        let mut new_folders = BTreeSet::new();
-        for path in wanted.map(|(name, _)| format!("{folder}{name}")) {
-            new_folders.extend(folders(&path).map(|folder| folder[..folder.len() - 1].to_owned()));
-        }
-        (verdicts.iter().map(to_json).collect::<Vec<_>>(), faults, new_folders)
+        json!({"verdicts": verdicts.iter().map(to_json).collect::<Vec<_>>(), "faults": faults})
     })
-    .await?;
-    for name in objects_among(visit, new_folders).await? {
-        faults.push(format!(
-            "The object “{name}” hides the folder of that name from downloads and working copies: move or delete it."
-        ));
+    .await
+}
+
+/// Returns `checksums`, one for each path in the form's `names`: that of its object, an empty one if it has none, and null if
+/// the user may not know.
+pub(super) async fn find_objects(visit: &Visit) -> Result<Value> {
+    let (repository, reference) = (visit.repository().clone(), visit.query.parsed::<RefExpression>("ref")?);
+    let names = parse_names(visit)?;
+    let may_read = |name: &&String| {
+        visit.may(Action::ReadObject, Resource::Object(repository.as_str(), reference.base(), name))
+    };
+    let paths: Vec<_> =
+        names.iter().filter(may_read).filter_map(|name| ObjectPath::new(name.as_str()).ok()).collect();
+    let mut found = Vec::new();
+    if !paths.is_empty() {
+        let asked = StatObjects { repository, reference, paths: paths.clone() };
+        found = visit.call(Service::stat_objects, asked).await?;
     }
-    Ok(json!({"verdicts": verdicts, "faults": faults}))
+    let checksums: BTreeMap<_, _> =
+        paths.iter().zip(&found).map(|(path, found)| (path.as_str(), found.checksum.as_str())).collect();
+    let checksums: Vec<_> = names.iter().map(|name| checksums.get(name.as_str())).collect();
+    Ok(json!({"checksums": checksums}))
+}
+
+fn parse_names(visit: &Visit) -> Result<Vec<String>> {
+    let names: Vec<String> = serde_json::from_str(visit.form.get("names")).map_err(malformed)?;
+    if names.len() > limits::PAGE_ITEMS { Err(invalid("the list of files is too long")) } else { Ok(names) }
+}
+
+fn malformed(_: serde_json::Error) -> Error {
+    invalid("the list of files is not valid")
 }
 
 fn to_json(verdict: &Verdict<'_>) -> Value {
@@ -51,26 +68,4 @@ fn to_json(verdict: &Verdict<'_>) -> Value {
         Verdict::Ignore(path) => json!({"ignored": path}),
         Verdict::Ask(path) => json!({"asked": path}),
     }
-}
-
-/// Returns those of the first names that are objects which the user may read.
-async fn objects_among(visit: &Visit, names: BTreeSet<String>) -> Result<Vec<ObjectPath>> {
-    let (repository, reference) = (visit.repository().clone(), visit.query.parsed::<RefExpression>("ref")?);
-    let may_read = |name: &String| {
-        visit.may(Action::ReadObject, Resource::Object(repository.as_str(), reference.base(), name))
-    };
-    let paths = names.into_iter().filter(may_read).filter_map(|name| ObjectPath::new(name).ok());
-    let paths: Vec<_> = paths.take(limits::PAGE_ITEMS).collect();
-    if paths.is_empty() {
-        return Ok(paths);
-    }
-    let found = visit
-        .call(Service::stat_objects, StatObjects { repository, reference, paths: paths.clone() })
-        .await?;
-    Ok(paths
-        .into_iter()
-        .zip(found)
-        .filter(|(_, found)| found.generation != 0)
-        .map(|(path, _)| path)
-        .collect())
 }
