@@ -1,15 +1,17 @@
 //! Objects and folders as one ZIP file, which is written while it is sent. It holds the data that was listed at its start, or
-//! it breaks off.
+//! it breaks off. Erased objects are left out, which a page says before and a file in the archive afterwards.
 
 use std::io::{self, Write};
 use std::sync::Arc;
 
+use askama::Template;
 use axum::body::Body;
 use axum::response::IntoResponse;
 use braid_gateway::BoundService;
 use braid_ignores::Own;
 use braid_metadata::{ObjectData, Service};
 use braid_policy::Action;
+use braid_preview::one_line;
 use braid_types::{Code, Error, ObjectPath, RefExpression, RepositoryName, Result, Time};
 use braid_wire::{StatObject, StatObjects};
 use bytes::Bytes;
@@ -20,14 +22,38 @@ use zip::write::SimpleFileOptions;
 use zip::{CompressionMethod, DateTime, ZipWriter};
 
 use crate::fields::invalid;
-use crate::format::number;
-use crate::link::encoded;
+use crate::format::{counted, number};
+use crate::link::{Link, encoded};
 use crate::listing::{Listed, objects_below};
 use crate::place::{by_id, parent};
-use crate::visit::{Answer, Visit, unless};
+use crate::shown_state::digest_of;
+use crate::visit::{Answer, ROWS, Visit, unless};
 
 /// Maximum number of objects. Their names stay in memory until the archive ends.
 const OBJECTS: usize = 50_000;
+
+/// Number of bytes that are compressed before other tasks get a turn.
+const PIECE_BYTES: usize = 64 << 10;
+
+/// The file that names the erased objects.
+struct Note {
+    name: String,
+    text: String,
+}
+
+#[derive(Template)]
+#[template(path = "archive.html")]
+struct ErasedPage<'a> {
+    count: String,
+    paths: Vec<String>,
+    /// Number of erased objects beyond `paths`.
+    more: usize,
+    note: &'a str,
+    /// The selection, encoded; empty for a whole folder.
+    items: Vec<&'a str>,
+    action: Link,
+    back: Link,
+}
 
 struct Archive {
     service: BoundService,
@@ -78,14 +104,27 @@ async fn send(visit: &Visit, selection: Vec<String>) -> Answer {
         return Err(Error::new(Code::PreconditionFailed, "", message));
     }
     objects.retain(|object| object.path != folder);
-    // Before the response begins, the browser can still show why it fails.
-    if let Some(erased) = objects.iter().find_map(|object| Some(object.tombstone?.error(&object.path))) {
-        return Err(erased);
+    let (erased, objects): (Vec<_>, Vec<_>) =
+        objects.into_iter().partition(|object| object.tombstone.is_some());
+    let note = (!erased.is_empty()).then(|| Note::write(&erased, &objects, &folder));
+    if let Some(note) = &note
+        && visit.query.get("without") != digest_of(&note.text)
+    {
+        let page = ErasedPage {
+            count: counted(erased.len() as u64, "erased object"),
+            paths: erased.iter().take(ROWS).map(|object| one_line(&object.path)).collect(),
+            more: erased.len().saturating_sub(ROWS),
+            note: &note.name,
+            items: visit.form.all("item").collect(),
+            action: visit.here_without(&["without"]).with("without", digest_of(&note.text)),
+            back: place.path_link(&folder),
+        };
+        return visit.page("Download as ZIP", &page);
     }
     let archive = Archive { service: visit.service.clone(), repository, references, folder };
     Ok((
         [(CONTENT_TYPE, "application/zip".to_owned()), (CONTENT_DISPOSITION, disposition)],
-        Body::from_stream(archive.write(objects)),
+        Body::from_stream(archive.write(objects, note)),
     )
         .into_response())
 }
@@ -128,6 +167,27 @@ async fn list(visit: &Visit, reference: &RefExpression, selection: &[String]) ->
     Ok(objects)
 }
 
+impl Note {
+    /// Its name is that of none of the `objects` in the `folder`, also where case is ignored.
+    fn write(erased: &[Listed], objects: &[Listed], folder: &str) -> Self {
+        let is_taken = |name: &str| {
+            let mut tops =
+                objects.iter().filter_map(|object| object.path.strip_prefix(folder)?.split('/').next());
+            tops.any(|top| top.eq_ignore_ascii_case(name))
+        };
+        let mut name = "ERASED.txt".to_owned();
+        while is_taken(&name) {
+            name.insert(0, '_');
+        }
+        let mut text = "This archive leaves out these objects:\n\n".to_owned();
+        for error in erased.iter().filter_map(|object| Some(object.tombstone?.error(&object.path))) {
+            text.push_str(&one_line(error.message()));
+            text.push('\n');
+        }
+        Self { name, text }
+    }
+}
+
 impl Archive {
     /// Opens the data that was listed. If the branch has other data by now, its earlier head may still have it.
     async fn open(&self, listed: &Listed) -> Result<ObjectData> {
@@ -144,18 +204,24 @@ impl Archive {
     }
 
     /// A failure breaks the response off, so that no browser keeps a part as the whole.
-    fn write(self, objects: Vec<Listed>) -> impl Stream<Item = Result<Bytes>> {
+    fn write(self, objects: Vec<Listed>, note: Option<Note>) -> impl Stream<Item = Result<Bytes>> {
         let broken = |error: &dyn std::error::Error| {
             Error::new(Code::Internal, "", format!("the archive cannot be written: {error}"))
         };
         async_stream::try_stream! {
             let written = Written::default();
-            let mut zip = ZipWriter::new_stream(written.clone());
+            let mut zip = ZipWriter::new_stream(written.clone()).set_auto_large_file();
+            if let Some(Note { name, text }) = note {
+                zip.start_file(name, entry_options()).map_err(|error| broken(&error))?;
+                zip.write_all(text.as_bytes()).map_err(|error| broken(&error))?;
+            }
             for object in &objects {
                 let path = &object.path;
                 let mut name = entry_name(path.strip_prefix(&self.folder).unwrap_or(path));
                 if path.ends_with('/') {
-                    zip.add_directory(name, SimpleFileOptions::default()).map_err(|error| broken(&error))?;
+                    // `add_directory` would store it.
+                    let options = entry_options().unix_permissions(0o755);
+                    zip.start_file(format!("{name}/"), options).map_err(|error| broken(&error))?;
                     continue;
                 }
                 let folder = format!("{path}/");
@@ -164,21 +230,28 @@ impl Archive {
                     name.push_str(" (object)");
                 }
                 let data = self.open(object).await?;
-                let options = SimpleFileOptions::default()
-                    .compression_method(CompressionMethod::Stored)
+                let options = entry_options()
                     .last_modified_time(date(data.object.entry.mtime).unwrap_or_default())
                     .large_file(data.object.entry.size >= u32::MAX.into());
                 zip.start_file(name, options).map_err(|error| broken(&error))?;
                 let mut chunks = data.read(None).await.map_err(|error| error.about(path))?;
                 while let Some(chunk) = chunks.try_next().await.map_err(|error| error.about(path))? {
-                    zip.write_all(&chunk).map_err(|error| broken(&error))?;
-                    yield written.take();
+                    for piece in chunk.chunks(PIECE_BYTES) {
+                        zip.write_all(piece).map_err(|error| broken(&error))?;
+                        yield written.take();
+                        tokio::task::yield_now().await;
+                    }
                 }
             }
             zip.finish().map_err(|error| broken(&error))?;
             yield written.take();
         }
     }
+}
+
+/// An entry's size follows its data, so a reader of a stream, such as Java's, finds the end only of one that is deflated.
+fn entry_options() -> SimpleFileOptions {
+    SimpleFileOptions::default().compression_method(CompressionMethod::Deflated).compression_level(Some(1))
 }
 
 fn date(time: Time) -> Option<DateTime> {
@@ -229,6 +302,14 @@ mod tests {
     #[test]
     fn no_name_leaves_the_folder() {
         assert_eq!(entry_name("/a/../..\\b/./c.d"), "%2F/a/%2E%2E/..%5Cb/%2E/c.d");
+    }
+
+    #[test]
+    fn the_note_takes_the_name_of_no_object() {
+        let listed =
+            |path: &str| Listed { path: path.to_owned(), size: 0, checksum: String::new(), tombstone: None };
+        let objects = ["in/erased.txt", "in/_ERASED.txt/a", "in/a/__ERASED.txt"].map(listed);
+        assert_eq!(Note::write(&[], &objects, "in/").name, "__ERASED.txt");
     }
 
     #[test]

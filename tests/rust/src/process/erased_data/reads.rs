@@ -118,10 +118,10 @@ async fn pages_and_diffs_of_rows_show_nothing_that_they_have_cached() {
     {
         assert_names(&body(page(name), 200).await, &receipt);
     }
-    let selection = lake.request("POST PAGE/archive?ref=main").body("item=kept.csv&item=small.csv");
-    for request in [rows(), page("picture?ref=main&path=a.png"), page("archive?ref=main"), selection] {
+    for request in [rows(), page("picture?ref=main&path=a.png")] {
         assert_names(&body(request, 410).await, &receipt);
     }
+    assert!(body(page("archive?ref=main"), 200).await.contains("leaves out 3 erased objects"));
     assert_eq!(body(page("?ref=main"), 200).await.matches("erased · ").count(), 3);
     lake.run("diff --rows @main~2/small.csv main").refused(1, &[&receipt]);
 }
