@@ -48,6 +48,7 @@ pub use features::feed::watch::WatchRequest;
 pub use features::feed::webhooks::{WebhookAuthor, WebhookHandle};
 pub use features::gc::{Abandoned, GcPlanOptions, GcPlanReport, GcStore, IdleBranch, RefShare};
 pub use features::preview::Preview;
+pub use features::pulls::branches::PullObstacle;
 pub use features::pulls::record::{PullRecord, PullState};
 pub use features::pulls::reviews::Review;
 pub use features::pulls::{CreatePull, MergePull, PullFilter, UpdatePull};

@@ -45,6 +45,7 @@ mod shell_word;
 mod size;
 mod subscription;
 mod switch;
+pub mod system_users;
 pub mod text_file;
 mod time;
 pub mod upload_branch;
@@ -54,7 +55,7 @@ pub mod xid;
 
 pub use attribute::{Attribute, AttributeEdit, AttributeType, S3_METADATA_PREFIX, merge_attributes};
 pub use clock::{Clock, ManualClock, SystemClock};
-pub use commit::{COMBINED_KEY, COMMIT_VERSION, Commit, TABLES_KEY};
+pub use commit::{COMBINED_KEY, COMMIT_VERSION, Commit, MOVES_KEY, TABLES_KEY};
 pub use data_format::DataFormat;
 pub use deletions::Deletions;
 pub use diff::{DiffMode, PrefixChanges};

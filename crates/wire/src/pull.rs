@@ -20,6 +20,17 @@ pub enum PullRequestStatus {
     Merged,
 }
 
+/// Why an open pull request cannot be merged. It lasts only while the branches stay as they are.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
+pub enum PullRequestObstacle {
+    /// The destination has all commits of the source, for example because the branch was merged without the pull request.
+    NothingToMerge,
+    /// The source branch was deleted.
+    SourceDeleted,
+    /// The destination branch was deleted.
+    DestinationDeleted,
+}
+
 /// A filter for listing pull requests.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Hash)]
 pub enum PullRequestFilter {
@@ -57,6 +68,8 @@ record! {
         merged_commit_id: Option<CommitId>,
         /// Its number, which counts from 1 in each repository. `None` if it was stored without one and the server cannot write.
         number: Option<u32>,
+        /// Why it cannot be merged although it is open. `None` also if the caller may not read both branches.
+        obstacle: Option<PullRequestObstacle> as optional,
     };
 
     /// Creates a pull request.
@@ -131,5 +144,10 @@ record! {
 }
 
 enumeration!(PullRequestStatus = PullRequestStatus { Open => Open, Closed => Closed, Merged => Merged });
+enumeration!(PullRequestObstacle = PullRequestObstacle {
+    NothingToMerge => NothingToMerge,
+    SourceDeleted => SourceDeleted,
+    DestinationDeleted => DestinationDeleted,
+});
 enumeration!(PullRequestFilter = PullRequestFilter { Unspecified => All, Open => Open, Closed => Closed });
 page!(PullRequest = ListPullRequestsResponse.pull_requests);

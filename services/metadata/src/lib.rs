@@ -20,6 +20,8 @@ mod uploads;
 mod installation;
 
 pub use access::login::{BrowserLogin, BrowserRedirect};
+pub use access::own_loss::{OwnLoss, RightsChange};
+pub use braid_auth::{AnswerTicket, MAX_KEPT_ANSWER_BYTES};
 pub use braid_cache::{CacheHost, EXTENT_BYTES};
 pub use braid_catalog::{
     InstallationRole, PageRequest, Settings as CatalogSettings, StoreUsage, UnitPatterns, UploadAddress,
@@ -33,6 +35,7 @@ pub use call::stream::{Batches, Messages};
 pub use data::{DataError, ObjectData, OpenMultipartUpload, PendingUpload, Staging, TreeFile, UrlForm};
 pub use features::backups::restore_check::{BackupFault, CheckScope, CheckTotals};
 pub use features::checks::RestApi;
+pub use features::pulls::branches::ListOpenPulls;
 pub use features::pulls::of_runs::ListPullsOfRuns;
 pub use features::rows::ReadRows;
 pub use features::tables::requests::{
@@ -46,9 +49,10 @@ pub use service::caller::{Caller, Warnings};
 pub use service::cluster::Cluster;
 pub use service::file_requests::{EditFile, FileAddress, ReadVersion, ReopenFile, Rewrite, WriteFile};
 pub use service::requests::{
-    BeginUpload, CopyData, FindIntent, FinishBrowserLogin, GetOwnUser, GetServerInfo, LinkDatedUpload,
-    ListCoordinators, ListDownloads, ListGrants, ListWorkers, LogIn, PartSource, ReadTreeFile, ResetPaths,
-    StartBackup, StartBrowserLogin, TakeOver, UploadedPart, UploadedParts, WhoAmI, WithChecksums,
+    BeginUpload, CopyData, FindIntent, FinishBrowserLogin, GetOwnUser, GetPolicyHolders, GetServerInfo,
+    LinkDatedUpload, ListCoordinators, ListDownloads, ListGrants, ListWorkers, LogIn, PartSource,
+    PolicyHolders, ReadTreeFile, ResetPaths, StartBackup, StartBrowserLogin, TakeOver, UploadedPart,
+    UploadedParts, WhoAmI, WithChecksums,
 };
 pub use service::{Metadata, Service};
 pub use settings::{AuditSettings, LoadSettings, PeerSettings, Schedule, Settings};

@@ -18,12 +18,19 @@ from braid._records import Commit, time_of
 from braid.v1 import check_pb2, pull_pb2
 
 Status = Literal["open", "closed", "merged"]
+Obstacle = Literal["nothing_to_merge", "source_deleted", "destination_deleted"]
 Selection = Literal["open", "closed", "all"]
 
 _STATUSES: dict[int, Status] = {
     pull_pb2.PULL_REQUEST_STATUS_OPEN: "open",
     pull_pb2.PULL_REQUEST_STATUS_CLOSED: "closed",
     pull_pb2.PULL_REQUEST_STATUS_MERGED: "merged",
+}
+
+_OBSTACLES: dict[int, Obstacle] = {
+    pull_pb2.PULL_REQUEST_OBSTACLE_NOTHING_TO_MERGE: "nothing_to_merge",
+    pull_pb2.PULL_REQUEST_OBSTACLE_SOURCE_DELETED: "source_deleted",
+    pull_pb2.PULL_REQUEST_OBSTACLE_DESTINATION_DELETED: "destination_deleted",
 }
 
 _FILTERS = {
@@ -59,6 +66,8 @@ class PullRequest:
     created_at: datetime = field(repr=False)
     closed_at: datetime | None = field(repr=False)
     merged_commit: str | None = field(repr=False)
+    # Why it cannot be merged although it is open.
+    obstacle: Obstacle | None = field(repr=False)
     _place: Place = field(repr=False, compare=False)
 
     def merge(
@@ -137,5 +146,6 @@ def pull_request_of(destination: Place, pull: pull_pb2.PullRequest) -> PullReque
         created_at=time_of(pull.created_at),
         closed_at=time_of(pull.closed_at) if pull.HasField("closed_at") else None,
         merged_commit=pull.merged_commit_id or None,
+        obstacle=_OBSTACLES.get(pull.obstacle),
         _place=destination,
     )

@@ -6,6 +6,7 @@
 //!
 //! Every [`PullId`] that comes in may be a [number](numbers). [`load_pull`] resolves it, and keys are built from the record's id.
 
+pub(crate) mod branches;
 mod comments;
 mod merge;
 mod numbers;
@@ -39,7 +40,7 @@ const BATCH: usize = 100;
 /// A request to create a pull request.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct CreatePull {
-    /// The title; at most [`limits::PULL_TITLE_BYTES`].
+    /// The title; not blank, and at most [`limits::PULL_TITLE_BYTES`].
     pub title: String,
     /// The description; at most [`limits::PULL_DESCRIPTION_BYTES`].
     pub description: String,
@@ -179,10 +180,7 @@ impl Context {
         update: &UpdatePull,
         by: &RequestContext,
     ) -> Result<PullRecord> {
-        check_texts(
-            update.title.as_deref().unwrap_or_default(),
-            update.description.as_deref().unwrap_or_default(),
-        )?;
+        check_texts(update.title.as_deref(), update.description.as_deref().unwrap_or_default())?;
         let request = by.with(update.identity(repository, id));
         let rows = |known: &RepositoryRecord| numbers::rows_of(&known.id, id);
         retry(self, || async {
@@ -222,7 +220,7 @@ impl Context {
 
 impl CreatePull {
     fn check(&self) -> Result<()> {
-        check_texts(&self.title, &self.description)?;
+        check_texts(Some(&self.title), &self.description)?;
         refuse_same_branch(&RefExpression::parse(self.source.as_str())?, &self.destination)
     }
 
@@ -314,15 +312,19 @@ async fn head_of(
     }
 }
 
-fn check_texts(title: &str, description: &str) -> Result<()> {
+fn check_texts(title: Option<&str>, description: &str) -> Result<()> {
     for (what, bytes, most) in [
-        ("title", title.len(), limits::PULL_TITLE_BYTES),
+        ("title", title.map_or(0, str::len), limits::PULL_TITLE_BYTES),
         ("description", description.len(), limits::PULL_DESCRIPTION_BYTES),
     ] {
         if bytes > most {
             let message = format!("the {what} of a pull request has {bytes} bytes; the limit is {most}");
             return Err(Error::new(Code::LimitExceeded, what, message));
         }
+    }
+    if title.is_some_and(|title| title.trim().is_empty()) {
+        let message = "the title of a pull request is blank: say in a few words what it changes";
+        return Err(Error::new(Code::InvalidArgument, "title", message));
     }
     Ok(())
 }

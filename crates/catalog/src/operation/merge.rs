@@ -9,6 +9,7 @@
 //! | decide about tables | [`tables`] |
 //! | dispute the paths that must conflict although the trees do not show it | [`disputes`] |
 //! | decide about units | [`units`] |
+//! | follow moves, if asked | [`followed_moves`] |
 //! | merge by path, and put the tables on top | [`apply`] |
 //! | report | [`conflicts`], [`warnings`], [`preview`] |
 
@@ -17,6 +18,7 @@ mod base;
 pub(crate) mod conflicts;
 pub(crate) mod disputes;
 mod doubts;
+pub(crate) mod followed_moves;
 mod preview;
 pub(crate) mod scan;
 pub(crate) mod sides;
@@ -36,6 +38,7 @@ use bytes::Bytes;
 use self::disputes::erased_data::ErasedRecords;
 use self::disputes::taken_back::Carrier;
 use self::doubts::Doubts;
+use self::followed_moves::FollowedMoves;
 use self::scan::Findings;
 use self::sides::{Landing, MergeSite, Rules, Sides};
 use self::tables::TableDecisions;
@@ -64,6 +67,7 @@ struct Decisions {
     tables: TableDecisions,
     /// The paths that one side changed back after a cherry-pick or a squash, with that commit.
     taken_back: BTreeMap<Bytes, Carrier>,
+    followed: FollowedMoves,
 }
 
 #[boxed]
@@ -87,6 +91,7 @@ impl Merger<'_> {
                 return Err(summary.error(&decisions, base, landing));
             }
         };
+        decisions.followed.check_rights(landing)?;
         if rules.chooses() {
             self.check_choices(&decisions, trees, landing).await?;
         }
@@ -116,12 +121,27 @@ impl Merger<'_> {
         // A table keeps the files that it needs, and VACUUM deletes the others.
         found.reuploads.disputed.retain(|path| !tables.covers(&String::from_utf8_lossy(path)));
         let taken_back = self.find_taken_back(site, sides.trees, base, &tables).await?;
-        let overruled = found.doubts.extract_if(.., |path, _| rules.overrules_doubt(path)).collect();
-        let mut decisions = Decisions { found, overruled, tables, taken_back };
+        let moves = match rules.follows_moves {
+            true => FollowedMoves::find(site, sides.trees, &found.doubts).await?,
+            false => FollowedMoves::default(),
+        };
+        let overruled = found
+            .doubts
+            .extract_if(.., |path, _| rules.overrules_doubt(path) && !moves.lead_to(path))
+            .collect();
+        let mut decisions =
+            Decisions { found, overruled, tables, taken_back, followed: FollowedMoves::default() };
         decisions.disputed().for_each(|path| units.add_disputed(path));
         sides.trees.base = self.bases.fold(base_tree, self.bases.disputes(decisions.disputed())).await?;
         let ranges = &self.ranges();
         decisions.tables.decide_units(self.site(ranges, base, is_base), sides, rules, &units).await?;
+        // A move is in doubt until here, so that a unit around it conflicts.
+        if !moves.is_empty() {
+            decisions.follow(moves);
+            let mut changes = decisions.followed.settle_old_paths();
+            changes.extend(self.bases.disputes(decisions.disputed()));
+            sides.trees.base = self.bases.fold(base_tree, changes).await?;
+        }
         Ok((decisions, sides.trees))
     }
 }

@@ -127,7 +127,7 @@ async fn pull_requests_that_cannot_be_are_refused() {
     let long = |bytes: usize| "x".repeat(bytes + 1);
     let texts = [
         ("title", long(limits::PULL_TITLE_BYTES), String::new()),
-        ("description", String::new(), long(limits::PULL_DESCRIPTION_BYTES)),
+        ("description", "b".to_owned(), long(limits::PULL_DESCRIPTION_BYTES)),
     ];
     for (what, title, description) in texts {
         let create =

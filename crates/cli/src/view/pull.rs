@@ -2,7 +2,9 @@
 
 use std::fmt;
 
-use braid_client::{Approval, Comment, PullRequest, PullRequestCheck, PullRequestStatus};
+use braid_client::{
+    Approval, Comment, PullRequest, PullRequestCheck, PullRequestObstacle, PullRequestStatus,
+};
 use braid_types::CommitId;
 use serde::Serialize;
 
@@ -21,6 +23,8 @@ pub(crate) struct PullView {
     source: String,
     destination: String,
     status: &'static str,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    obstacle: Option<&'static str>,
     created_at: String,
     #[serde(skip_serializing_if = "Option::is_none")]
     closed_at: Option<String>,
@@ -49,6 +53,10 @@ impl PullView {
         self.number.map_or_else(|| self.id.clone(), |number| format!("#{number}"))
     }
 
+    fn write_obstacle(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.obstacle.map_or(Ok(()), |obstacle| write!(f, " ({})", obstacle.replace('_', " ")))
+    }
+
     pub(crate) fn with_approvals(self, approvals: Vec<Approval>) -> Self {
         Self { approvals: approvals.into_iter().map(ApprovalLine::from).collect(), ..self }
     }
@@ -69,6 +77,11 @@ impl From<PullRequest> for PullView {
                 PullRequestStatus::Closed => "closed",
                 PullRequestStatus::Merged => "merged",
             },
+            obstacle: pull.obstacle.map(|obstacle| match obstacle {
+                PullRequestObstacle::NothingToMerge => "nothing_to_merge",
+                PullRequestObstacle::SourceDeleted => "source_deleted",
+                PullRequestObstacle::DestinationDeleted => "destination_deleted",
+            }),
             created_at: pull.created_at.to_string(),
             closed_at: pull.closed_at.map(|time| time.to_string()),
             merged_commit_id: pull.merged_commit_id.map(|id| id.to_hex()),
@@ -90,6 +103,7 @@ impl fmt::Display for PullView {
         writeln!(f, "author:  {}", Plain(&self.author))?;
         writeln!(f, "created: {}", self.created_at)?;
         write!(f, "status:  {}", self.status)?;
+        self.write_obstacle(f)?;
         if let Some(at) = &self.closed_at {
             write!(f, " {at}")?;
         }
@@ -136,7 +150,8 @@ impl fmt::Display for PullLine {
             pull.label(),
             pull.status,
             Plain(&pull.title)
-        )
+        )?;
+        pull.write_obstacle(f)
     }
 }
 

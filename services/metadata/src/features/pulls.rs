@@ -1,5 +1,6 @@
 //! Pull requests.
 
+pub(crate) mod branches;
 mod checks;
 mod comments;
 mod commits;
@@ -7,7 +8,9 @@ pub(crate) mod of_runs;
 mod reviews;
 
 use braid_boxed::boxed;
-use braid_catalog::{CreatePull, MergePull, PullFilter, PullRecord, PullState, RequestContext, UpdatePull};
+use braid_catalog::{
+    CreatePull, MergePull, Page, PullFilter, PullRecord, PullState, RequestContext, UpdatePull,
+};
 use braid_policy::{Action, Resource};
 use braid_types::{Code, CommitId, Error, PullId, Reason, RepositoryName};
 use braid_wire::{self as wire, PullRequestFilter, PullRequestStatus};
@@ -40,7 +43,9 @@ impl Service {
             };
             let head = TakenHead::branch(&request.repository, create.source.clone(), "pull request");
             let creating = self.catalog.create_pull(&request.repository, &create, &by);
-            Ok(shown(self.taking_heads(caller, [head], creating).await?))
+            let made = self.taking_heads(caller, [head], creating).await?;
+            self.warn_of_twin(caller, &request.repository, &made).await;
+            Ok(self.show_pull(caller, &request.repository, made).await)
         };
         self.write(caller, call, request, handle)
     }
@@ -54,7 +59,7 @@ impl Service {
         let call = call!(GET_PULL_REQUEST, request.repository);
         let handle = move |request: wire::GetPullRequest| async move {
             let pull = self.catalog.pull(&request.repository, request.id).await?;
-            Ok(self.numbered(&request.repository, pull).await)
+            Ok(self.show_pull(caller, &request.repository, pull).await)
         };
         self.read(caller, call, request, handle)
     }
@@ -72,7 +77,8 @@ impl Service {
             let read = |page| async move {
                 let mut page = self.catalog.list_pulls(repository, filter, names, &page).await?;
                 self.catalog.complete_pull_numbers(repository, &mut page.items).await;
-                convert::page(page, |record| Ok(shown(record)))
+                let items = self.show_with_obstacles(caller, repository, page.items).await;
+                convert::page(Page { items, next_token: page.next_token }, Ok)
             };
             size_limited_page(
                 caller.message_size(),
@@ -100,7 +106,7 @@ impl Service {
                 open: request.status.map(is_open).transpose()?,
             };
             let pull = self.catalog.update_pull(&request.repository, request.id, &update, &by).await?;
-            Ok(self.numbered(&request.repository, pull).await)
+            Ok(self.show_pull(caller, &request.repository, pull).await)
         };
         self.write(caller, call, request, handle)
     }
@@ -133,7 +139,7 @@ impl Service {
             let made = self.made(&repository, made).await?;
             let pull = self.catalog.pull(&repository, merge.id).await?;
             self.warn_of_merge(caller, &repository, &pull.destination, &made).await;
-            Ok((self.numbered(&repository, pull).await, made))
+            Ok((self.show_pull(caller, &repository, pull).await, made))
         };
         self.write(caller, call, request, handle)
     }
@@ -177,9 +183,14 @@ impl Service {
     }
 
     /// Returns a pull request as it is shown. One of an earlier release gets its number now.
-    async fn numbered(&self, repository: &RepositoryName, mut pull: PullRecord) -> wire::PullRequest {
+    async fn show_pull(
+        &self,
+        caller: &Caller,
+        repository: &RepositoryName,
+        mut pull: PullRecord,
+    ) -> wire::PullRequest {
         self.catalog.complete_pull_numbers(repository, std::slice::from_mut(&mut pull)).await;
-        shown(pull)
+        self.show_with_obstacles(caller, repository, vec![pull]).await.remove(0)
     }
 
     /// Refuses to change the pull request of another user unless the caller can see all that it proposes.
@@ -278,5 +289,6 @@ fn shown(record: PullRecord) -> wire::PullRequest {
         closed_at,
         merged_commit_id,
         number: record.number,
+        obstacle: None,
     }
 }

@@ -2,7 +2,7 @@ use std::collections::BTreeMap;
 
 use braid_client::{
     Client, CreatePullRequest, ListPullRequests, MergePullRequest, MergeStrategy, PullRequest,
-    PullRequestFilter, PullRequestStatus, UpdatePullRequest,
+    PullRequestFilter, PullRequestObstacle, PullRequestStatus, UpdatePullRequest,
 };
 use braid_types::{BranchName, Code, PullId};
 use futures::TryStreamExt;
@@ -79,6 +79,41 @@ async fn a_pull_request_lives_until_it_is_merged() {
     assert_eq!(code(client.update_pull_request(open).await), Code::PullRequestNotOpen);
     assert_eq!(listed(&client, PullRequestFilter::Open).await, []);
     assert_eq!(listed(&client, PullRequestFilter::Closed).await.len(), 1);
+}
+
+#[tokio::test]
+async fn an_open_pull_request_says_what_has_become_of_its_branch() {
+    let (node, client, create) = proposed().await;
+    let side = create.source.clone();
+    let first = client.create_pull_request(create.clone()).await.unwrap();
+    let second = client.create_pull_request(create).await.unwrap();
+    let obstacle = async || {
+        let found = client.get_pull_request(&lake(), second.id).await.unwrap();
+        assert_eq!(found.status, PullRequestStatus::Open);
+        assert_eq!(listed(&client, PullRequestFilter::Open).await[0].obstacle, found.obstacle);
+        found.obstacle
+    };
+    assert_eq!(obstacle().await, None);
+    assert_eq!(client.merge_pull_request(merging(first.id)).await.unwrap().obstacle, None);
+    assert_eq!(obstacle().await, Some(PullRequestObstacle::NothingToMerge));
+    node.write(&client, &side, "b", "1").await;
+    commit(&client, &side, "more").await.unwrap();
+    assert_eq!(obstacle().await, None);
+    client.delete_branch(&lake(), &side).await.unwrap();
+    assert_eq!(obstacle().await, Some(PullRequestObstacle::SourceDeleted));
+}
+
+#[tokio::test]
+async fn a_blank_title_is_refused() {
+    let (_node, client, create) = proposed().await;
+    let id = client.create_pull_request(create.clone()).await.unwrap().id;
+    for title in ["", " \t\u{a0}"] {
+        let blank = CreatePullRequest { title: title.into(), ..create.clone() };
+        assert_eq!(code(client.create_pull_request(blank).await), Code::InvalidArgument);
+        let title = Some(title.into());
+        let edit = UpdatePullRequest { repository: lake(), id, title, description: None, status: None };
+        assert_eq!(code(client.update_pull_request(edit).await), Code::InvalidArgument);
+    }
 }
 
 #[tokio::test]

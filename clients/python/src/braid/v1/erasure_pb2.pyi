@@ -32,18 +32,20 @@ class PlanErasureRequest(_message.Message):
     def __init__(self, repository: _Optional[str] = ..., selection: _Optional[_Union[ErasureSelection, _Mapping]] = ...) -> None: ...
 
 class StartErasureRequest(_message.Message):
-    __slots__ = ("repository", "selection", "plan_digest", "reason", "request_id")
+    __slots__ = ("repository", "selection", "plan_digest", "reason", "request_id", "expects_approval")
     REPOSITORY_FIELD_NUMBER: _ClassVar[int]
     SELECTION_FIELD_NUMBER: _ClassVar[int]
     PLAN_DIGEST_FIELD_NUMBER: _ClassVar[int]
     REASON_FIELD_NUMBER: _ClassVar[int]
     REQUEST_ID_FIELD_NUMBER: _ClassVar[int]
+    EXPECTS_APPROVAL_FIELD_NUMBER: _ClassVar[int]
     repository: str
     selection: ErasureSelection
     plan_digest: str
     reason: str
     request_id: str
-    def __init__(self, repository: _Optional[str] = ..., selection: _Optional[_Union[ErasureSelection, _Mapping]] = ..., plan_digest: _Optional[str] = ..., reason: _Optional[str] = ..., request_id: _Optional[str] = ...) -> None: ...
+    expects_approval: bool
+    def __init__(self, repository: _Optional[str] = ..., selection: _Optional[_Union[ErasureSelection, _Mapping]] = ..., plan_digest: _Optional[str] = ..., reason: _Optional[str] = ..., request_id: _Optional[str] = ..., expects_approval: _Optional[bool] = ...) -> None: ...
 
 class ApproveErasureRequest(_message.Message):
     __slots__ = ("repository", "id", "request_id")
@@ -150,7 +152,7 @@ class ErasureRemnant(_message.Message):
     def __init__(self, kind: _Optional[str] = ..., subject: _Optional[str] = ..., what: _Optional[str] = ..., has_content: _Optional[bool] = ..., is_unknown: _Optional[bool] = ...) -> None: ...
 
 class ErasureSummary(_message.Message):
-    __slots__ = ("plan_digest", "objects", "files", "bytes", "repositories", "needs_approval", "content_remains", "verdict")
+    __slots__ = ("plan_digest", "objects", "files", "bytes", "repositories", "needs_approval", "content_remains", "verdict", "legal_hold")
     PLAN_DIGEST_FIELD_NUMBER: _ClassVar[int]
     OBJECTS_FIELD_NUMBER: _ClassVar[int]
     FILES_FIELD_NUMBER: _ClassVar[int]
@@ -159,6 +161,7 @@ class ErasureSummary(_message.Message):
     NEEDS_APPROVAL_FIELD_NUMBER: _ClassVar[int]
     CONTENT_REMAINS_FIELD_NUMBER: _ClassVar[int]
     VERDICT_FIELD_NUMBER: _ClassVar[int]
+    LEGAL_HOLD_FIELD_NUMBER: _ClassVar[int]
     plan_digest: str
     objects: int
     files: int
@@ -167,7 +170,8 @@ class ErasureSummary(_message.Message):
     needs_approval: bool
     content_remains: bool
     verdict: str
-    def __init__(self, plan_digest: _Optional[str] = ..., objects: _Optional[int] = ..., files: _Optional[int] = ..., bytes: _Optional[int] = ..., repositories: _Optional[_Iterable[str]] = ..., needs_approval: _Optional[bool] = ..., content_remains: _Optional[bool] = ..., verdict: _Optional[str] = ...) -> None: ...
+    legal_hold: str
+    def __init__(self, plan_digest: _Optional[str] = ..., objects: _Optional[int] = ..., files: _Optional[int] = ..., bytes: _Optional[int] = ..., repositories: _Optional[_Iterable[str]] = ..., needs_approval: _Optional[bool] = ..., content_remains: _Optional[bool] = ..., verdict: _Optional[str] = ..., legal_hold: _Optional[str] = ...) -> None: ...
 
 class Erasure(_message.Message):
     __slots__ = ("id", "repository", "state", "reason", "requested_by", "requested_at", "approved_by", "erased_at", "files", "files_done", "content_remains", "error", "verdict")

@@ -18,6 +18,13 @@ class PullRequestStatus(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
     PULL_REQUEST_STATUS_CLOSED: _ClassVar[PullRequestStatus]
     PULL_REQUEST_STATUS_MERGED: _ClassVar[PullRequestStatus]
 
+class PullRequestObstacle(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
+    __slots__ = ()
+    PULL_REQUEST_OBSTACLE_UNSPECIFIED: _ClassVar[PullRequestObstacle]
+    PULL_REQUEST_OBSTACLE_NOTHING_TO_MERGE: _ClassVar[PullRequestObstacle]
+    PULL_REQUEST_OBSTACLE_SOURCE_DELETED: _ClassVar[PullRequestObstacle]
+    PULL_REQUEST_OBSTACLE_DESTINATION_DELETED: _ClassVar[PullRequestObstacle]
+
 class PullRequestFilter(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
     __slots__ = ()
     PULL_REQUEST_FILTER_UNSPECIFIED: _ClassVar[PullRequestFilter]
@@ -27,12 +34,16 @@ PULL_REQUEST_STATUS_UNSPECIFIED: PullRequestStatus
 PULL_REQUEST_STATUS_OPEN: PullRequestStatus
 PULL_REQUEST_STATUS_CLOSED: PullRequestStatus
 PULL_REQUEST_STATUS_MERGED: PullRequestStatus
+PULL_REQUEST_OBSTACLE_UNSPECIFIED: PullRequestObstacle
+PULL_REQUEST_OBSTACLE_NOTHING_TO_MERGE: PullRequestObstacle
+PULL_REQUEST_OBSTACLE_SOURCE_DELETED: PullRequestObstacle
+PULL_REQUEST_OBSTACLE_DESTINATION_DELETED: PullRequestObstacle
 PULL_REQUEST_FILTER_UNSPECIFIED: PullRequestFilter
 PULL_REQUEST_FILTER_OPEN: PullRequestFilter
 PULL_REQUEST_FILTER_CLOSED: PullRequestFilter
 
 class PullRequest(_message.Message):
-    __slots__ = ("id", "title", "description", "author", "source", "destination", "status", "created_at", "closed_at", "merged_commit_id", "number")
+    __slots__ = ("id", "title", "description", "author", "source", "destination", "status", "created_at", "closed_at", "merged_commit_id", "number", "obstacle")
     ID_FIELD_NUMBER: _ClassVar[int]
     TITLE_FIELD_NUMBER: _ClassVar[int]
     DESCRIPTION_FIELD_NUMBER: _ClassVar[int]
@@ -44,6 +55,7 @@ class PullRequest(_message.Message):
     CLOSED_AT_FIELD_NUMBER: _ClassVar[int]
     MERGED_COMMIT_ID_FIELD_NUMBER: _ClassVar[int]
     NUMBER_FIELD_NUMBER: _ClassVar[int]
+    OBSTACLE_FIELD_NUMBER: _ClassVar[int]
     id: str
     title: str
     description: str
@@ -55,7 +67,8 @@ class PullRequest(_message.Message):
     closed_at: _timestamp_pb2.Timestamp
     merged_commit_id: str
     number: int
-    def __init__(self, id: _Optional[str] = ..., title: _Optional[str] = ..., description: _Optional[str] = ..., author: _Optional[str] = ..., source: _Optional[str] = ..., destination: _Optional[str] = ..., status: _Optional[_Union[PullRequestStatus, str]] = ..., created_at: _Optional[_Union[datetime.datetime, _timestamp_pb2.Timestamp, _Mapping]] = ..., closed_at: _Optional[_Union[datetime.datetime, _timestamp_pb2.Timestamp, _Mapping]] = ..., merged_commit_id: _Optional[str] = ..., number: _Optional[int] = ...) -> None: ...
+    obstacle: PullRequestObstacle
+    def __init__(self, id: _Optional[str] = ..., title: _Optional[str] = ..., description: _Optional[str] = ..., author: _Optional[str] = ..., source: _Optional[str] = ..., destination: _Optional[str] = ..., status: _Optional[_Union[PullRequestStatus, str]] = ..., created_at: _Optional[_Union[datetime.datetime, _timestamp_pb2.Timestamp, _Mapping]] = ..., closed_at: _Optional[_Union[datetime.datetime, _timestamp_pb2.Timestamp, _Mapping]] = ..., merged_commit_id: _Optional[str] = ..., number: _Optional[int] = ..., obstacle: _Optional[_Union[PullRequestObstacle, str]] = ...) -> None: ...
 
 class CreatePullRequestRequest(_message.Message):
     __slots__ = ("repository", "title", "description", "source", "destination", "request_id")

@@ -25,7 +25,7 @@ _sym_db = _symbol_database.Default()
 from google.protobuf import timestamp_pb2 as google_dot_protobuf_dot_timestamp__pb2
 
 
-DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n\x12\x62raid/v1/ref.proto\x12\x08\x62raid.v1\x1a\x1fgoogle/protobuf/timestamp.proto\"\x88\x01\n\x06\x42ranch\x12\x0c\n\x04name\x18\x01 \x01(\t\x12\x11\n\tcommit_id\x18\x02 \x01(\t\x12\x31\n\rlast_activity\x18\x03 \x01(\x0b\x32\x1a.google.protobuf.Timestamp\x12\x19\n\x0cis_protected\x18\x04 \x01(\x08H\x00\x88\x01\x01\x42\x0f\n\r_is_protected\"&\n\x03Tag\x12\x0c\n\x04name\x18\x01 \x01(\t\x12\x11\n\tcommit_id\x18\x02 \x01(\t\"k\n\x13\x43reateBranchRequest\x12\x12\n\nrepository\x18\x01 \x01(\t\x12\x0c\n\x04name\x18\x02 \x01(\t\x12\x0e\n\x06source\x18\x03 \x01(\t\x12\x12\n\nrequest_id\x18\x04 \x01(\t\x12\x0e\n\x06hidden\x18\x05 \x01(\x08\"6\n\x10GetBranchRequest\x12\x12\n\nrepository\x18\x01 \x01(\t\x12\x0e\n\x06\x62ranch\x18\x02 \x01(\t\"\x87\x01\n\x13ListBranchesRequest\x12\x12\n\nrepository\x18\x01 \x01(\t\x12\x0e\n\x06prefix\x18\x02 \x01(\t\x12\x11\n\tpage_size\x18\x03 \x01(\r\x12\x12\n\npage_token\x18\x04 \x01(\t\x12\r\n\x05\x61\x66ter\x18\x05 \x01(\t\x12\x16\n\x0einclude_hidden\x18\x06 \x01(\x08\"S\n\x14ListBranchesResponse\x12\"\n\x08\x62ranches\x18\x01 \x03(\x0b\x32\x10.braid.v1.Branch\x12\x17\n\x0fnext_page_token\x18\x02 \x01(\t\"M\n\x13\x44\x65leteBranchRequest\x12\x12\n\nrepository\x18\x01 \x01(\t\x12\x0e\n\x06\x62ranch\x18\x02 \x01(\t\x12\x12\n\nrequest_id\x18\x03 \x01(\t\")\n\x14\x44\x65leteBranchResponse\x12\x11\n\tcommit_id\x18\x01 \x01(\t\"\x9a\x01\n\x12ResetBranchRequest\x12\x12\n\nrepository\x18\x01 \x01(\t\x12\x0e\n\x06\x62ranch\x18\x02 \x01(\t\x12!\n\x03\x61ll\x18\x03 \x01(\x0b\x32\x12.braid.v1.ResetAllH\x00\x12\x0e\n\x04path\x18\x04 \x01(\tH\x00\x12\x10\n\x06prefix\x18\x05 \x01(\tH\x00\x12\x12\n\nrequest_id\x18\x06 \x01(\tB\x07\n\x05scope\"\n\n\x08ResetAll\"c\n\x16HardResetBranchRequest\x12\x12\n\nrepository\x18\x01 \x01(\t\x12\x0e\n\x06\x62ranch\x18\x02 \x01(\t\x12\x11\n\treference\x18\x03 \x01(\t\x12\x12\n\nrequest_id\x18\x04 \x01(\t\"[\n\x10\x43reateTagRequest\x12\x12\n\nrepository\x18\x01 \x01(\t\x12\x0c\n\x04name\x18\x02 \x01(\t\x12\x11\n\treference\x18\x03 \x01(\t\x12\x12\n\nrequest_id\x18\x04 \x01(\t\"0\n\rGetTagRequest\x12\x12\n\nrepository\x18\x01 \x01(\t\x12\x0b\n\x03tag\x18\x02 \x01(\t\"k\n\x0fListTagsRequest\x12\x12\n\nrepository\x18\x01 \x01(\t\x12\x0e\n\x06prefix\x18\x02 \x01(\t\x12\x11\n\tpage_size\x18\x03 \x01(\r\x12\x12\n\npage_token\x18\x04 \x01(\t\x12\r\n\x05\x61\x66ter\x18\x05 \x01(\t\"H\n\x10ListTagsResponse\x12\x1b\n\x04tags\x18\x01 \x03(\x0b\x32\r.braid.v1.Tag\x12\x17\n\x0fnext_page_token\x18\x02 \x01(\t\"G\n\x10\x44\x65leteTagRequest\x12\x12\n\nrepository\x18\x01 \x01(\t\x12\x0b\n\x03tag\x18\x02 \x01(\t\x12\x12\n\nrequest_id\x18\x03 \x01(\t\"&\n\x11\x44\x65leteTagResponse\x12\x11\n\tcommit_id\x18\x01 \x01(\t\"b\n\x11ResolveRefRequest\x12\x12\n\nrepository\x18\x01 \x01(\t\x12\x11\n\treference\x18\x02 \x01(\t\x12\x17\n\npin_prefix\x18\x03 \x01(\tH\x00\x88\x01\x01\x42\r\n\x0b_pin_prefix\"R\n\x0bResolvedRef\x12\x11\n\tcommit_id\x18\x01 \x01(\t\x12\x1f\n\x04kind\x18\x02 \x01(\x0e\x32\x11.braid.v1.RefKind\x12\x0f\n\x07\x63\x61n_pin\x18\x03 \x01(\x08\"G\n\x14\x46indMergeBaseRequest\x12\x12\n\nrepository\x18\x01 \x01(\t\x12\x0c\n\x04left\x18\x02 \x01(\t\x12\r\n\x05right\x18\x03 \x01(\t\"T\n\tMergeBase\x12\x16\n\x0eleft_commit_id\x18\x01 \x01(\t\x12\x17\n\x0fright_commit_id\x18\x02 \x01(\t\x12\x16\n\x0e\x62\x61se_commit_id\x18\x03 \x01(\t*_\n\x07RefKind\x12\x18\n\x14REF_KIND_UNSPECIFIED\x10\x00\x12\x13\n\x0fREF_KIND_BRANCH\x10\x01\x12\x10\n\x0cREF_KIND_TAG\x10\x02\x12\x13\n\x0fREF_KIND_COMMIT\x10\x03\x32\xa7\x06\n\nRefService\x12?\n\x0c\x43reateBranch\x12\x1d.braid.v1.CreateBranchRequest\x1a\x10.braid.v1.Branch\x12\x39\n\tGetBranch\x12\x1a.braid.v1.GetBranchRequest\x1a\x10.braid.v1.Branch\x12M\n\x0cListBranches\x12\x1d.braid.v1.ListBranchesRequest\x1a\x1e.braid.v1.ListBranchesResponse\x12M\n\x0c\x44\x65leteBranch\x12\x1d.braid.v1.DeleteBranchRequest\x1a\x1e.braid.v1.DeleteBranchResponse\x12=\n\x0bResetBranch\x12\x1c.braid.v1.ResetBranchRequest\x1a\x10.braid.v1.Branch\x12\x45\n\x0fHardResetBranch\x12 .braid.v1.HardResetBranchRequest\x1a\x10.braid.v1.Branch\x12\x36\n\tCreateTag\x12\x1a.braid.v1.CreateTagRequest\x1a\r.braid.v1.Tag\x12\x30\n\x06GetTag\x12\x17.braid.v1.GetTagRequest\x1a\r.braid.v1.Tag\x12\x41\n\x08ListTags\x12\x19.braid.v1.ListTagsRequest\x1a\x1a.braid.v1.ListTagsResponse\x12\x44\n\tDeleteTag\x12\x1a.braid.v1.DeleteTagRequest\x1a\x1b.braid.v1.DeleteTagResponse\x12@\n\nResolveRef\x12\x1b.braid.v1.ResolveRefRequest\x1a\x15.braid.v1.ResolvedRef\x12\x44\n\rFindMergeBase\x12\x1e.braid.v1.FindMergeBaseRequest\x1a\x13.braid.v1.MergeBaseB(\n\x08\x62raid.v1B\x08RefProtoP\x01Z\x10\x62raid/v1;braidv1b\x06proto3')
+DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n\x12\x62raid/v1/ref.proto\x12\x08\x62raid.v1\x1a\x1fgoogle/protobuf/timestamp.proto\"\x88\x01\n\x06\x42ranch\x12\x0c\n\x04name\x18\x01 \x01(\t\x12\x11\n\tcommit_id\x18\x02 \x01(\t\x12\x31\n\rlast_activity\x18\x03 \x01(\x0b\x32\x1a.google.protobuf.Timestamp\x12\x19\n\x0cis_protected\x18\x04 \x01(\x08H\x00\x88\x01\x01\x42\x0f\n\r_is_protected\"&\n\x03Tag\x12\x0c\n\x04name\x18\x01 \x01(\t\x12\x11\n\tcommit_id\x18\x02 \x01(\t\"k\n\x13\x43reateBranchRequest\x12\x12\n\nrepository\x18\x01 \x01(\t\x12\x0c\n\x04name\x18\x02 \x01(\t\x12\x0e\n\x06source\x18\x03 \x01(\t\x12\x12\n\nrequest_id\x18\x04 \x01(\t\x12\x0e\n\x06hidden\x18\x05 \x01(\x08\"6\n\x10GetBranchRequest\x12\x12\n\nrepository\x18\x01 \x01(\t\x12\x0e\n\x06\x62ranch\x18\x02 \x01(\t\"\x87\x01\n\x13ListBranchesRequest\x12\x12\n\nrepository\x18\x01 \x01(\t\x12\x0e\n\x06prefix\x18\x02 \x01(\t\x12\x11\n\tpage_size\x18\x03 \x01(\r\x12\x12\n\npage_token\x18\x04 \x01(\t\x12\r\n\x05\x61\x66ter\x18\x05 \x01(\t\x12\x16\n\x0einclude_hidden\x18\x06 \x01(\x08\"S\n\x14ListBranchesResponse\x12\"\n\x08\x62ranches\x18\x01 \x03(\x0b\x32\x10.braid.v1.Branch\x12\x17\n\x0fnext_page_token\x18\x02 \x01(\t\"~\n\x13\x44\x65leteBranchRequest\x12\x12\n\nrepository\x18\x01 \x01(\t\x12\x0e\n\x06\x62ranch\x18\x02 \x01(\t\x12\x12\n\nrequest_id\x18\x03 \x01(\t\x12\x14\n\x0cif_commit_id\x18\x04 \x01(\t\x12\x19\n\x11if_changes_digest\x18\x05 \x01(\t\")\n\x14\x44\x65leteBranchResponse\x12\x11\n\tcommit_id\x18\x01 \x01(\t\"\xb5\x01\n\x12ResetBranchRequest\x12\x12\n\nrepository\x18\x01 \x01(\t\x12\x0e\n\x06\x62ranch\x18\x02 \x01(\t\x12!\n\x03\x61ll\x18\x03 \x01(\x0b\x32\x12.braid.v1.ResetAllH\x00\x12\x0e\n\x04path\x18\x04 \x01(\tH\x00\x12\x10\n\x06prefix\x18\x05 \x01(\tH\x00\x12\x12\n\nrequest_id\x18\x06 \x01(\t\x12\x19\n\x11if_changes_digest\x18\x07 \x01(\tB\x07\n\x05scope\"\n\n\x08ResetAll\"c\n\x16HardResetBranchRequest\x12\x12\n\nrepository\x18\x01 \x01(\t\x12\x0e\n\x06\x62ranch\x18\x02 \x01(\t\x12\x11\n\treference\x18\x03 \x01(\t\x12\x12\n\nrequest_id\x18\x04 \x01(\t\"[\n\x10\x43reateTagRequest\x12\x12\n\nrepository\x18\x01 \x01(\t\x12\x0c\n\x04name\x18\x02 \x01(\t\x12\x11\n\treference\x18\x03 \x01(\t\x12\x12\n\nrequest_id\x18\x04 \x01(\t\"0\n\rGetTagRequest\x12\x12\n\nrepository\x18\x01 \x01(\t\x12\x0b\n\x03tag\x18\x02 \x01(\t\"k\n\x0fListTagsRequest\x12\x12\n\nrepository\x18\x01 \x01(\t\x12\x0e\n\x06prefix\x18\x02 \x01(\t\x12\x11\n\tpage_size\x18\x03 \x01(\r\x12\x12\n\npage_token\x18\x04 \x01(\t\x12\r\n\x05\x61\x66ter\x18\x05 \x01(\t\"H\n\x10ListTagsResponse\x12\x1b\n\x04tags\x18\x01 \x03(\x0b\x32\r.braid.v1.Tag\x12\x17\n\x0fnext_page_token\x18\x02 \x01(\t\"]\n\x10\x44\x65leteTagRequest\x12\x12\n\nrepository\x18\x01 \x01(\t\x12\x0b\n\x03tag\x18\x02 \x01(\t\x12\x12\n\nrequest_id\x18\x03 \x01(\t\x12\x14\n\x0cif_commit_id\x18\x04 \x01(\t\"&\n\x11\x44\x65leteTagResponse\x12\x11\n\tcommit_id\x18\x01 \x01(\t\"b\n\x11ResolveRefRequest\x12\x12\n\nrepository\x18\x01 \x01(\t\x12\x11\n\treference\x18\x02 \x01(\t\x12\x17\n\npin_prefix\x18\x03 \x01(\tH\x00\x88\x01\x01\x42\r\n\x0b_pin_prefix\"R\n\x0bResolvedRef\x12\x11\n\tcommit_id\x18\x01 \x01(\t\x12\x1f\n\x04kind\x18\x02 \x01(\x0e\x32\x11.braid.v1.RefKind\x12\x0f\n\x07\x63\x61n_pin\x18\x03 \x01(\x08\"G\n\x14\x46indMergeBaseRequest\x12\x12\n\nrepository\x18\x01 \x01(\t\x12\x0c\n\x04left\x18\x02 \x01(\t\x12\r\n\x05right\x18\x03 \x01(\t\"T\n\tMergeBase\x12\x16\n\x0eleft_commit_id\x18\x01 \x01(\t\x12\x17\n\x0fright_commit_id\x18\x02 \x01(\t\x12\x16\n\x0e\x62\x61se_commit_id\x18\x03 \x01(\t*_\n\x07RefKind\x12\x18\n\x14REF_KIND_UNSPECIFIED\x10\x00\x12\x13\n\x0fREF_KIND_BRANCH\x10\x01\x12\x10\n\x0cREF_KIND_TAG\x10\x02\x12\x13\n\x0fREF_KIND_COMMIT\x10\x03\x32\xa7\x06\n\nRefService\x12?\n\x0c\x43reateBranch\x12\x1d.braid.v1.CreateBranchRequest\x1a\x10.braid.v1.Branch\x12\x39\n\tGetBranch\x12\x1a.braid.v1.GetBranchRequest\x1a\x10.braid.v1.Branch\x12M\n\x0cListBranches\x12\x1d.braid.v1.ListBranchesRequest\x1a\x1e.braid.v1.ListBranchesResponse\x12M\n\x0c\x44\x65leteBranch\x12\x1d.braid.v1.DeleteBranchRequest\x1a\x1e.braid.v1.DeleteBranchResponse\x12=\n\x0bResetBranch\x12\x1c.braid.v1.ResetBranchRequest\x1a\x10.braid.v1.Branch\x12\x45\n\x0fHardResetBranch\x12 .braid.v1.HardResetBranchRequest\x1a\x10.braid.v1.Branch\x12\x36\n\tCreateTag\x12\x1a.braid.v1.CreateTagRequest\x1a\r.braid.v1.Tag\x12\x30\n\x06GetTag\x12\x17.braid.v1.GetTagRequest\x1a\r.braid.v1.Tag\x12\x41\n\x08ListTags\x12\x19.braid.v1.ListTagsRequest\x1a\x1a.braid.v1.ListTagsResponse\x12\x44\n\tDeleteTag\x12\x1a.braid.v1.DeleteTagRequest\x1a\x1b.braid.v1.DeleteTagResponse\x12@\n\nResolveRef\x12\x1b.braid.v1.ResolveRefRequest\x1a\x15.braid.v1.ResolvedRef\x12\x44\n\rFindMergeBase\x12\x1e.braid.v1.FindMergeBaseRequest\x1a\x13.braid.v1.MergeBaseB(\n\x08\x62raid.v1B\x08RefProtoP\x01Z\x10\x62raid/v1;braidv1b\x06proto3')
 
 _globals = globals()
 _builder.BuildMessageAndEnumDescriptors(DESCRIPTOR, _globals)
@@ -33,8 +33,8 @@ _builder.BuildTopDescriptorsAndMessages(DESCRIPTOR, 'braid.v1.ref_pb2', _globals
 if not _descriptor._USE_C_DESCRIPTORS:
   _globals['DESCRIPTOR']._loaded_options = None
   _globals['DESCRIPTOR']._serialized_options = b'\n\010braid.v1B\010RefProtoP\001Z\020braid/v1;braidv1'
-  _globals['_REFKIND']._serialized_start=1806
-  _globals['_REFKIND']._serialized_end=1901
+  _globals['_REFKIND']._serialized_start=1904
+  _globals['_REFKIND']._serialized_end=1999
   _globals['_BRANCH']._serialized_start=66
   _globals['_BRANCH']._serialized_end=202
   _globals['_TAG']._serialized_start=204
@@ -48,35 +48,35 @@ if not _descriptor._USE_C_DESCRIPTORS:
   _globals['_LISTBRANCHESRESPONSE']._serialized_start=547
   _globals['_LISTBRANCHESRESPONSE']._serialized_end=630
   _globals['_DELETEBRANCHREQUEST']._serialized_start=632
-  _globals['_DELETEBRANCHREQUEST']._serialized_end=709
-  _globals['_DELETEBRANCHRESPONSE']._serialized_start=711
-  _globals['_DELETEBRANCHRESPONSE']._serialized_end=752
-  _globals['_RESETBRANCHREQUEST']._serialized_start=755
-  _globals['_RESETBRANCHREQUEST']._serialized_end=909
-  _globals['_RESETALL']._serialized_start=911
-  _globals['_RESETALL']._serialized_end=921
-  _globals['_HARDRESETBRANCHREQUEST']._serialized_start=923
-  _globals['_HARDRESETBRANCHREQUEST']._serialized_end=1022
-  _globals['_CREATETAGREQUEST']._serialized_start=1024
-  _globals['_CREATETAGREQUEST']._serialized_end=1115
-  _globals['_GETTAGREQUEST']._serialized_start=1117
-  _globals['_GETTAGREQUEST']._serialized_end=1165
-  _globals['_LISTTAGSREQUEST']._serialized_start=1167
-  _globals['_LISTTAGSREQUEST']._serialized_end=1274
-  _globals['_LISTTAGSRESPONSE']._serialized_start=1276
-  _globals['_LISTTAGSRESPONSE']._serialized_end=1348
-  _globals['_DELETETAGREQUEST']._serialized_start=1350
-  _globals['_DELETETAGREQUEST']._serialized_end=1421
-  _globals['_DELETETAGRESPONSE']._serialized_start=1423
-  _globals['_DELETETAGRESPONSE']._serialized_end=1461
-  _globals['_RESOLVEREFREQUEST']._serialized_start=1463
-  _globals['_RESOLVEREFREQUEST']._serialized_end=1561
-  _globals['_RESOLVEDREF']._serialized_start=1563
-  _globals['_RESOLVEDREF']._serialized_end=1645
-  _globals['_FINDMERGEBASEREQUEST']._serialized_start=1647
-  _globals['_FINDMERGEBASEREQUEST']._serialized_end=1718
-  _globals['_MERGEBASE']._serialized_start=1720
-  _globals['_MERGEBASE']._serialized_end=1804
-  _globals['_REFSERVICE']._serialized_start=1904
-  _globals['_REFSERVICE']._serialized_end=2711
+  _globals['_DELETEBRANCHREQUEST']._serialized_end=758
+  _globals['_DELETEBRANCHRESPONSE']._serialized_start=760
+  _globals['_DELETEBRANCHRESPONSE']._serialized_end=801
+  _globals['_RESETBRANCHREQUEST']._serialized_start=804
+  _globals['_RESETBRANCHREQUEST']._serialized_end=985
+  _globals['_RESETALL']._serialized_start=987
+  _globals['_RESETALL']._serialized_end=997
+  _globals['_HARDRESETBRANCHREQUEST']._serialized_start=999
+  _globals['_HARDRESETBRANCHREQUEST']._serialized_end=1098
+  _globals['_CREATETAGREQUEST']._serialized_start=1100
+  _globals['_CREATETAGREQUEST']._serialized_end=1191
+  _globals['_GETTAGREQUEST']._serialized_start=1193
+  _globals['_GETTAGREQUEST']._serialized_end=1241
+  _globals['_LISTTAGSREQUEST']._serialized_start=1243
+  _globals['_LISTTAGSREQUEST']._serialized_end=1350
+  _globals['_LISTTAGSRESPONSE']._serialized_start=1352
+  _globals['_LISTTAGSRESPONSE']._serialized_end=1424
+  _globals['_DELETETAGREQUEST']._serialized_start=1426
+  _globals['_DELETETAGREQUEST']._serialized_end=1519
+  _globals['_DELETETAGRESPONSE']._serialized_start=1521
+  _globals['_DELETETAGRESPONSE']._serialized_end=1559
+  _globals['_RESOLVEREFREQUEST']._serialized_start=1561
+  _globals['_RESOLVEREFREQUEST']._serialized_end=1659
+  _globals['_RESOLVEDREF']._serialized_start=1661
+  _globals['_RESOLVEDREF']._serialized_end=1743
+  _globals['_FINDMERGEBASEREQUEST']._serialized_start=1745
+  _globals['_FINDMERGEBASEREQUEST']._serialized_end=1816
+  _globals['_MERGEBASE']._serialized_start=1818
+  _globals['_MERGEBASE']._serialized_end=1902
+  _globals['_REFSERVICE']._serialized_start=2002
+  _globals['_REFSERVICE']._serialized_end=2809
 # @@protoc_insertion_point(module_scope)

@@ -88,14 +88,18 @@ class ListBranchesResponse(_message.Message):
     def __init__(self, branches: _Optional[_Iterable[_Union[Branch, _Mapping]]] = ..., next_page_token: _Optional[str] = ...) -> None: ...
 
 class DeleteBranchRequest(_message.Message):
-    __slots__ = ("repository", "branch", "request_id")
+    __slots__ = ("repository", "branch", "request_id", "if_commit_id", "if_changes_digest")
     REPOSITORY_FIELD_NUMBER: _ClassVar[int]
     BRANCH_FIELD_NUMBER: _ClassVar[int]
     REQUEST_ID_FIELD_NUMBER: _ClassVar[int]
+    IF_COMMIT_ID_FIELD_NUMBER: _ClassVar[int]
+    IF_CHANGES_DIGEST_FIELD_NUMBER: _ClassVar[int]
     repository: str
     branch: str
     request_id: str
-    def __init__(self, repository: _Optional[str] = ..., branch: _Optional[str] = ..., request_id: _Optional[str] = ...) -> None: ...
+    if_commit_id: str
+    if_changes_digest: str
+    def __init__(self, repository: _Optional[str] = ..., branch: _Optional[str] = ..., request_id: _Optional[str] = ..., if_commit_id: _Optional[str] = ..., if_changes_digest: _Optional[str] = ...) -> None: ...
 
 class DeleteBranchResponse(_message.Message):
     __slots__ = ("commit_id",)
@@ -104,20 +108,22 @@ class DeleteBranchResponse(_message.Message):
     def __init__(self, commit_id: _Optional[str] = ...) -> None: ...
 
 class ResetBranchRequest(_message.Message):
-    __slots__ = ("repository", "branch", "all", "path", "prefix", "request_id")
+    __slots__ = ("repository", "branch", "all", "path", "prefix", "request_id", "if_changes_digest")
     REPOSITORY_FIELD_NUMBER: _ClassVar[int]
     BRANCH_FIELD_NUMBER: _ClassVar[int]
     ALL_FIELD_NUMBER: _ClassVar[int]
     PATH_FIELD_NUMBER: _ClassVar[int]
     PREFIX_FIELD_NUMBER: _ClassVar[int]
     REQUEST_ID_FIELD_NUMBER: _ClassVar[int]
+    IF_CHANGES_DIGEST_FIELD_NUMBER: _ClassVar[int]
     repository: str
     branch: str
     all: ResetAll
     path: str
     prefix: str
     request_id: str
-    def __init__(self, repository: _Optional[str] = ..., branch: _Optional[str] = ..., all: _Optional[_Union[ResetAll, _Mapping]] = ..., path: _Optional[str] = ..., prefix: _Optional[str] = ..., request_id: _Optional[str] = ...) -> None: ...
+    if_changes_digest: str
+    def __init__(self, repository: _Optional[str] = ..., branch: _Optional[str] = ..., all: _Optional[_Union[ResetAll, _Mapping]] = ..., path: _Optional[str] = ..., prefix: _Optional[str] = ..., request_id: _Optional[str] = ..., if_changes_digest: _Optional[str] = ...) -> None: ...
 
 class ResetAll(_message.Message):
     __slots__ = ()
@@ -178,14 +184,16 @@ class ListTagsResponse(_message.Message):
     def __init__(self, tags: _Optional[_Iterable[_Union[Tag, _Mapping]]] = ..., next_page_token: _Optional[str] = ...) -> None: ...
 
 class DeleteTagRequest(_message.Message):
-    __slots__ = ("repository", "tag", "request_id")
+    __slots__ = ("repository", "tag", "request_id", "if_commit_id")
     REPOSITORY_FIELD_NUMBER: _ClassVar[int]
     TAG_FIELD_NUMBER: _ClassVar[int]
     REQUEST_ID_FIELD_NUMBER: _ClassVar[int]
+    IF_COMMIT_ID_FIELD_NUMBER: _ClassVar[int]
     repository: str
     tag: str
     request_id: str
-    def __init__(self, repository: _Optional[str] = ..., tag: _Optional[str] = ..., request_id: _Optional[str] = ...) -> None: ...
+    if_commit_id: str
+    def __init__(self, repository: _Optional[str] = ..., tag: _Optional[str] = ..., request_id: _Optional[str] = ..., if_commit_id: _Optional[str] = ...) -> None: ...
 
 class DeleteTagResponse(_message.Message):
     __slots__ = ("commit_id",)

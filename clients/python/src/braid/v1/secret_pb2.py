@@ -25,7 +25,7 @@ _sym_db = _symbol_database.Default()
 from google.protobuf import timestamp_pb2 as google_dot_protobuf_dot_timestamp__pb2
 
 
-DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n\x15\x62raid/v1/secret.proto\x12\x08\x62raid.v1\x1a\x1fgoogle/protobuf/timestamp.proto\"d\n\nSecretInfo\x12\x0c\n\x04name\x18\x01 \x01(\t\x12\x0e\n\x06source\x18\x02 \x01(\t\x12\x0c\n\x04user\x18\x03 \x01(\t\x12*\n\x06set_at\x18\x04 \x01(\x0b\x32\x1a.google.protobuf.Timestamp\"U\n\x07Secrets\x12%\n\x07secrets\x18\x01 \x03(\x0b\x32\x14.braid.v1.SecretInfo\x12#\n\x05hosts\x18\x02 \x03(\x0b\x32\x14.braid.v1.SecretInfo\"(\n\x12ListSecretsRequest\x12\x12\n\nrepository\x18\x01 \x01(\t\"C\n\x10SetSecretRequest\x12\x12\n\nrepository\x18\x01 \x01(\t\x12\x0c\n\x04name\x18\x02 \x01(\t\x12\r\n\x05value\x18\x03 \x01(\t\"7\n\x13\x44\x65leteSecretRequest\x12\x12\n\nrepository\x18\x01 \x01(\t\x12\x0c\n\x04name\x18\x02 \x01(\t\"m\n\rServerBinding\x12\x0c\n\x04name\x18\x01 \x01(\t\x12\x13\n\x0bserver_wide\x18\x02 \x01(\x08\x12\x14\n\x0crepositories\x18\x03 \x03(\t\x12\x12\n\nconfigured\x18\x04 \x01(\x08\x12\x0f\n\x07unbound\x18\x05 \x01(\x08\"d\n\x0eServerBindings\x12*\n\tvariables\x18\x01 \x03(\x0b\x32\x17.braid.v1.ServerBinding\x12&\n\x05hosts\x18\x02 \x03(\x0b\x32\x17.braid.v1.ServerBinding\"\x1b\n\x19ListServerBindingsRequest\"\\\n\x1a\x43hangeServerBindingRequest\x12\x0c\n\x04kind\x18\x01 \x01(\t\x12\x0c\n\x04name\x18\x02 \x01(\t\x12\x0e\n\x06\x61\x63tion\x18\x03 \x01(\t\x12\x12\n\nrepository\x18\x04 \x01(\t2\xf9\x02\n\rSecretService\x12>\n\x0bListSecrets\x12\x1c.braid.v1.ListSecretsRequest\x1a\x11.braid.v1.Secrets\x12:\n\tSetSecret\x12\x1a.braid.v1.SetSecretRequest\x1a\x11.braid.v1.Secrets\x12@\n\x0c\x44\x65leteSecret\x12\x1d.braid.v1.DeleteSecretRequest\x1a\x11.braid.v1.Secrets\x12S\n\x12ListServerBindings\x12#.braid.v1.ListServerBindingsRequest\x1a\x18.braid.v1.ServerBindings\x12U\n\x13\x43hangeServerBinding\x12$.braid.v1.ChangeServerBindingRequest\x1a\x18.braid.v1.ServerBindingsB+\n\x08\x62raid.v1B\x0bSecretProtoP\x01Z\x10\x62raid/v1;braidv1b\x06proto3')
+DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n\x15\x62raid/v1/secret.proto\x12\x08\x62raid.v1\x1a\x1fgoogle/protobuf/timestamp.proto\"v\n\nSecretInfo\x12\x0c\n\x04name\x18\x01 \x01(\t\x12\x0e\n\x06source\x18\x02 \x01(\t\x12\x0c\n\x04user\x18\x03 \x01(\t\x12*\n\x06set_at\x18\x04 \x01(\x0b\x32\x1a.google.protobuf.Timestamp\x12\x10\n\x08revision\x18\x05 \x01(\t\"U\n\x07Secrets\x12%\n\x07secrets\x18\x01 \x03(\x0b\x32\x14.braid.v1.SecretInfo\x12#\n\x05hosts\x18\x02 \x03(\x0b\x32\x14.braid.v1.SecretInfo\"(\n\x12ListSecretsRequest\x12\x12\n\nrepository\x18\x01 \x01(\t\"C\n\x10SetSecretRequest\x12\x12\n\nrepository\x18\x01 \x01(\t\x12\x0c\n\x04name\x18\x02 \x01(\t\x12\r\n\x05value\x18\x03 \x01(\t\"7\n\x13\x44\x65leteSecretRequest\x12\x12\n\nrepository\x18\x01 \x01(\t\x12\x0c\n\x04name\x18\x02 \x01(\t\"m\n\rServerBinding\x12\x0c\n\x04name\x18\x01 \x01(\t\x12\x13\n\x0bserver_wide\x18\x02 \x01(\x08\x12\x14\n\x0crepositories\x18\x03 \x03(\t\x12\x12\n\nconfigured\x18\x04 \x01(\x08\x12\x0f\n\x07unbound\x18\x05 \x01(\x08\"d\n\x0eServerBindings\x12*\n\tvariables\x18\x01 \x03(\x0b\x32\x17.braid.v1.ServerBinding\x12&\n\x05hosts\x18\x02 \x03(\x0b\x32\x17.braid.v1.ServerBinding\"\x1b\n\x19ListServerBindingsRequest\"\\\n\x1a\x43hangeServerBindingRequest\x12\x0c\n\x04kind\x18\x01 \x01(\t\x12\x0c\n\x04name\x18\x02 \x01(\t\x12\x0e\n\x06\x61\x63tion\x18\x03 \x01(\t\x12\x12\n\nrepository\x18\x04 \x01(\t2\xf9\x02\n\rSecretService\x12>\n\x0bListSecrets\x12\x1c.braid.v1.ListSecretsRequest\x1a\x11.braid.v1.Secrets\x12:\n\tSetSecret\x12\x1a.braid.v1.SetSecretRequest\x1a\x11.braid.v1.Secrets\x12@\n\x0c\x44\x65leteSecret\x12\x1d.braid.v1.DeleteSecretRequest\x1a\x11.braid.v1.Secrets\x12S\n\x12ListServerBindings\x12#.braid.v1.ListServerBindingsRequest\x1a\x18.braid.v1.ServerBindings\x12U\n\x13\x43hangeServerBinding\x12$.braid.v1.ChangeServerBindingRequest\x1a\x18.braid.v1.ServerBindingsB+\n\x08\x62raid.v1B\x0bSecretProtoP\x01Z\x10\x62raid/v1;braidv1b\x06proto3')
 
 _globals = globals()
 _builder.BuildMessageAndEnumDescriptors(DESCRIPTOR, _globals)
@@ -34,23 +34,23 @@ if not _descriptor._USE_C_DESCRIPTORS:
   _globals['DESCRIPTOR']._loaded_options = None
   _globals['DESCRIPTOR']._serialized_options = b'\n\010braid.v1B\013SecretProtoP\001Z\020braid/v1;braidv1'
   _globals['_SECRETINFO']._serialized_start=68
-  _globals['_SECRETINFO']._serialized_end=168
-  _globals['_SECRETS']._serialized_start=170
-  _globals['_SECRETS']._serialized_end=255
-  _globals['_LISTSECRETSREQUEST']._serialized_start=257
-  _globals['_LISTSECRETSREQUEST']._serialized_end=297
-  _globals['_SETSECRETREQUEST']._serialized_start=299
-  _globals['_SETSECRETREQUEST']._serialized_end=366
-  _globals['_DELETESECRETREQUEST']._serialized_start=368
-  _globals['_DELETESECRETREQUEST']._serialized_end=423
-  _globals['_SERVERBINDING']._serialized_start=425
-  _globals['_SERVERBINDING']._serialized_end=534
-  _globals['_SERVERBINDINGS']._serialized_start=536
-  _globals['_SERVERBINDINGS']._serialized_end=636
-  _globals['_LISTSERVERBINDINGSREQUEST']._serialized_start=638
-  _globals['_LISTSERVERBINDINGSREQUEST']._serialized_end=665
-  _globals['_CHANGESERVERBINDINGREQUEST']._serialized_start=667
-  _globals['_CHANGESERVERBINDINGREQUEST']._serialized_end=759
-  _globals['_SECRETSERVICE']._serialized_start=762
-  _globals['_SECRETSERVICE']._serialized_end=1139
+  _globals['_SECRETINFO']._serialized_end=186
+  _globals['_SECRETS']._serialized_start=188
+  _globals['_SECRETS']._serialized_end=273
+  _globals['_LISTSECRETSREQUEST']._serialized_start=275
+  _globals['_LISTSECRETSREQUEST']._serialized_end=315
+  _globals['_SETSECRETREQUEST']._serialized_start=317
+  _globals['_SETSECRETREQUEST']._serialized_end=384
+  _globals['_DELETESECRETREQUEST']._serialized_start=386
+  _globals['_DELETESECRETREQUEST']._serialized_end=441
+  _globals['_SERVERBINDING']._serialized_start=443
+  _globals['_SERVERBINDING']._serialized_end=552
+  _globals['_SERVERBINDINGS']._serialized_start=554
+  _globals['_SERVERBINDINGS']._serialized_end=654
+  _globals['_LISTSERVERBINDINGSREQUEST']._serialized_start=656
+  _globals['_LISTSERVERBINDINGSREQUEST']._serialized_end=683
+  _globals['_CHANGESERVERBINDINGREQUEST']._serialized_start=685
+  _globals['_CHANGESERVERBINDINGREQUEST']._serialized_end=777
+  _globals['_SECRETSERVICE']._serialized_start=780
+  _globals['_SECRETSERVICE']._serialized_end=1157
 # @@protoc_insertion_point(module_scope)

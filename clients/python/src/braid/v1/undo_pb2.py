@@ -27,7 +27,7 @@ from braid.v1 import ref_pb2 as braid_dot_v1_dot_ref__pb2
 from google.protobuf import timestamp_pb2 as google_dot_protobuf_dot_timestamp__pb2
 
 
-DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n\x13\x62raid/v1/undo.proto\x12\x08\x62raid.v1\x1a\x15\x62raid/v1/commit.proto\x1a\x12\x62raid/v1/ref.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xae\x01\n\x0bReflogEntry\x12\x0c\n\x04name\x18\x01 \x01(\t\x12\x1f\n\x04kind\x18\x02 \x01(\x0e\x32\x11.braid.v1.RefKind\x12\x0e\n\x06\x61\x63tion\x18\x03 \x01(\t\x12(\n\x04time\x18\x04 \x01(\x0b\x32\x1a.google.protobuf.Timestamp\x12\x0c\n\x04user\x18\x05 \x01(\t\x12\x15\n\rold_commit_id\x18\x06 \x01(\t\x12\x11\n\tcommit_id\x18\x07 \x01(\t\"\x8e\x01\n\x11ListReflogRequest\x12\x12\n\nrepository\x18\x01 \x01(\t\x12\x0c\n\x04name\x18\x02 \x01(\t\x12\x18\n\x10\x64\x65leted_branches\x18\x03 \x01(\x08\x12\x16\n\x0einclude_hidden\x18\x04 \x01(\x08\x12\x11\n\tpage_size\x18\x05 \x01(\r\x12\x12\n\npage_token\x18\x06 \x01(\t\"U\n\x12ListReflogResponse\x12&\n\x07\x65ntries\x18\x01 \x03(\x0b\x32\x15.braid.v1.ReflogEntry\x12\x17\n\x0fnext_page_token\x18\x02 \x01(\t\"N\n\x14RestoreBranchRequest\x12\x12\n\nrepository\x18\x01 \x01(\t\x12\x0e\n\x06\x62ranch\x18\x02 \x01(\t\x12\x12\n\nrequest_id\x18\x03 \x01(\t\"\x84\x02\n\x0fRollbackRequest\x12\x12\n\nrepository\x18\x01 \x01(\t\x12\x0e\n\x06\x62ranch\x18\x02 \x01(\t\x12\x11\n\treference\x18\x03 \x01(\t\x12\x0f\n\x07message\x18\x04 \x01(\t\x12\x39\n\x08metadata\x18\x05 \x03(\x0b\x32\'.braid.v1.RollbackRequest.MetadataEntry\x12)\n\x08strategy\x18\x06 \x01(\x0e\x32\x17.braid.v1.MergeStrategy\x12\x12\n\nrequest_id\x18\x07 \x01(\t\x1a/\n\rMetadataEntry\x12\x0b\n\x03key\x18\x01 \x01(\t\x12\r\n\x05value\x18\x02 \x01(\t:\x02\x38\x01\x32\xd2\x01\n\x0bUndoService\x12G\n\nListReflog\x12\x1b.braid.v1.ListReflogRequest\x1a\x1c.braid.v1.ListReflogResponse\x12\x41\n\rRestoreBranch\x12\x1e.braid.v1.RestoreBranchRequest\x1a\x10.braid.v1.Branch\x12\x37\n\x08Rollback\x12\x19.braid.v1.RollbackRequest\x1a\x10.braid.v1.CommitB)\n\x08\x62raid.v1B\tUndoProtoP\x01Z\x10\x62raid/v1;braidv1b\x06proto3')
+DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n\x13\x62raid/v1/undo.proto\x12\x08\x62raid.v1\x1a\x15\x62raid/v1/commit.proto\x1a\x12\x62raid/v1/ref.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xae\x01\n\x0bReflogEntry\x12\x0c\n\x04name\x18\x01 \x01(\t\x12\x1f\n\x04kind\x18\x02 \x01(\x0e\x32\x11.braid.v1.RefKind\x12\x0e\n\x06\x61\x63tion\x18\x03 \x01(\t\x12(\n\x04time\x18\x04 \x01(\x0b\x32\x1a.google.protobuf.Timestamp\x12\x0c\n\x04user\x18\x05 \x01(\t\x12\x15\n\rold_commit_id\x18\x06 \x01(\t\x12\x11\n\tcommit_id\x18\x07 \x01(\t\"\x8e\x01\n\x11ListReflogRequest\x12\x12\n\nrepository\x18\x01 \x01(\t\x12\x0c\n\x04name\x18\x02 \x01(\t\x12\x18\n\x10\x64\x65leted_branches\x18\x03 \x01(\x08\x12\x16\n\x0einclude_hidden\x18\x04 \x01(\x08\x12\x11\n\tpage_size\x18\x05 \x01(\r\x12\x12\n\npage_token\x18\x06 \x01(\t\"U\n\x12ListReflogResponse\x12&\n\x07\x65ntries\x18\x01 \x03(\x0b\x32\x15.braid.v1.ReflogEntry\x12\x17\n\x0fnext_page_token\x18\x02 \x01(\t\"d\n\x14RestoreBranchRequest\x12\x12\n\nrepository\x18\x01 \x01(\t\x12\x0e\n\x06\x62ranch\x18\x02 \x01(\t\x12\x12\n\nrequest_id\x18\x03 \x01(\t\x12\x14\n\x0cif_commit_id\x18\x04 \x01(\t\"\x84\x02\n\x0fRollbackRequest\x12\x12\n\nrepository\x18\x01 \x01(\t\x12\x0e\n\x06\x62ranch\x18\x02 \x01(\t\x12\x11\n\treference\x18\x03 \x01(\t\x12\x0f\n\x07message\x18\x04 \x01(\t\x12\x39\n\x08metadata\x18\x05 \x03(\x0b\x32\'.braid.v1.RollbackRequest.MetadataEntry\x12)\n\x08strategy\x18\x06 \x01(\x0e\x32\x17.braid.v1.MergeStrategy\x12\x12\n\nrequest_id\x18\x07 \x01(\t\x1a/\n\rMetadataEntry\x12\x0b\n\x03key\x18\x01 \x01(\t\x12\r\n\x05value\x18\x02 \x01(\t:\x02\x38\x01\x32\xd2\x01\n\x0bUndoService\x12G\n\nListReflog\x12\x1b.braid.v1.ListReflogRequest\x1a\x1c.braid.v1.ListReflogResponse\x12\x41\n\rRestoreBranch\x12\x1e.braid.v1.RestoreBranchRequest\x1a\x10.braid.v1.Branch\x12\x37\n\x08Rollback\x12\x19.braid.v1.RollbackRequest\x1a\x10.braid.v1.CommitB)\n\x08\x62raid.v1B\tUndoProtoP\x01Z\x10\x62raid/v1;braidv1b\x06proto3')
 
 _globals = globals()
 _builder.BuildMessageAndEnumDescriptors(DESCRIPTOR, _globals)
@@ -44,11 +44,11 @@ if not _descriptor._USE_C_DESCRIPTORS:
   _globals['_LISTREFLOGRESPONSE']._serialized_start=431
   _globals['_LISTREFLOGRESPONSE']._serialized_end=516
   _globals['_RESTOREBRANCHREQUEST']._serialized_start=518
-  _globals['_RESTOREBRANCHREQUEST']._serialized_end=596
-  _globals['_ROLLBACKREQUEST']._serialized_start=599
-  _globals['_ROLLBACKREQUEST']._serialized_end=859
-  _globals['_ROLLBACKREQUEST_METADATAENTRY']._serialized_start=812
-  _globals['_ROLLBACKREQUEST_METADATAENTRY']._serialized_end=859
-  _globals['_UNDOSERVICE']._serialized_start=862
-  _globals['_UNDOSERVICE']._serialized_end=1072
+  _globals['_RESTOREBRANCHREQUEST']._serialized_end=618
+  _globals['_ROLLBACKREQUEST']._serialized_start=621
+  _globals['_ROLLBACKREQUEST']._serialized_end=881
+  _globals['_ROLLBACKREQUEST_METADATAENTRY']._serialized_start=834
+  _globals['_ROLLBACKREQUEST_METADATAENTRY']._serialized_end=881
+  _globals['_UNDOSERVICE']._serialized_start=884
+  _globals['_UNDOSERVICE']._serialized_end=1094
 # @@protoc_insertion_point(module_scope)

@@ -54,14 +54,16 @@ class ListReflogResponse(_message.Message):
     def __init__(self, entries: _Optional[_Iterable[_Union[ReflogEntry, _Mapping]]] = ..., next_page_token: _Optional[str] = ...) -> None: ...
 
 class RestoreBranchRequest(_message.Message):
-    __slots__ = ("repository", "branch", "request_id")
+    __slots__ = ("repository", "branch", "request_id", "if_commit_id")
     REPOSITORY_FIELD_NUMBER: _ClassVar[int]
     BRANCH_FIELD_NUMBER: _ClassVar[int]
     REQUEST_ID_FIELD_NUMBER: _ClassVar[int]
+    IF_COMMIT_ID_FIELD_NUMBER: _ClassVar[int]
     repository: str
     branch: str
     request_id: str
-    def __init__(self, repository: _Optional[str] = ..., branch: _Optional[str] = ..., request_id: _Optional[str] = ...) -> None: ...
+    if_commit_id: str
+    def __init__(self, repository: _Optional[str] = ..., branch: _Optional[str] = ..., request_id: _Optional[str] = ..., if_commit_id: _Optional[str] = ...) -> None: ...
 
 class RollbackRequest(_message.Message):
     __slots__ = ("repository", "branch", "reference", "message", "metadata", "strategy", "request_id")

@@ -27,7 +27,12 @@ impl Context {
         source: &RefExpression,
         destination: &RefExpression,
     ) -> Result<MergeConflicts> {
-        let rules = Rules { strategy: Strategy::Refuse, choices: &Choices::default(), combines: None };
+        let rules = Rules {
+            strategy: Strategy::Refuse,
+            choices: &Choices::default(),
+            combines: None,
+            follows_moves: false,
+        };
         self.conflicts_of_refs(repository, [destination, source], rules, None).await
     }
 

@@ -20,6 +20,7 @@ use crate::model::commit_text::{CommitText, LINKS_KEY, STRATEGY_KEY};
 use crate::model::table::{asks_to_combine, check_table_options};
 use crate::operation::history::merge_base::{BaseBuilder, MergeBase, no_base};
 use crate::operation::merge::Merger;
+use crate::operation::merge::followed_moves::asks_to_follow_moves;
 use crate::operation::merge::sides::{Rules, Sides};
 use crate::operation::merge::warnings::Warnings;
 use crate::ports::checker::ChangeKind;
@@ -211,6 +212,7 @@ impl MergeRequest {
             strategy: self.strategy,
             choices: &self.choices,
             combines: asks_to_combine(&self.text.metadata)?,
+            follows_moves: asks_to_follow_moves(&self.text.metadata)?,
         })
     }
 

@@ -19,6 +19,7 @@ use crate::guards::resolution::resolve_source;
 use crate::model::choices::Choices;
 use crate::model::commit_text::{CommitText, ORIGIN_KEY};
 use crate::model::table::{asks_to_combine, check_table_options};
+use crate::operation::merge::followed_moves::asks_to_follow_moves;
 use crate::operation::merge::sides::{Direction, Rules, Sides};
 use crate::ports::checker::ChangeKind;
 use crate::ports::table_merge::Trees;
@@ -208,6 +209,7 @@ impl PickRequest {
             strategy: self.strategy,
             choices: &self.choices,
             combines: asks_to_combine(&self.text.metadata)?,
+            follows_moves: asks_to_follow_moves(&self.text.metadata)?,
         })
     }
 

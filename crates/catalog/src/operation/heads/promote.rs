@@ -93,7 +93,12 @@ impl HeadUpdate for PromoteRequest {
             commits: [branch.head, branch.head, source].map(Some),
             pick: Some(Direction::Revert),
         };
-        let rules = Rules { strategy: Strategy::Refuse, choices: &Choices::default(), combines: None };
+        let rules = Rules {
+            strategy: Strategy::Refuse,
+            choices: &Choices::default(),
+            combines: None,
+            follows_moves: false,
+        };
         let mut text = self.commit_text(source);
         let tree = plan.merge_trees(step, &self.destination, sides, rules, &mut text).await?;
         if !self.allow_empty && !plan.differs(repository, branch.base, tree).await? {

@@ -22,6 +22,7 @@ use crate::operation::merge::sides::{Rules, Sides};
 use crate::ports::checker::ChangeKind;
 use crate::ports::table_merge::Trees;
 use crate::record::BranchRecord;
+use crate::record::reflog::ReflogAction;
 
 /// A request to give a branch the content of another ref.
 #[derive(Debug, Clone)]
@@ -76,7 +77,12 @@ impl Rollback {
         };
         let sides = Box::pin(plan.without_relocations(step.repository, sides)).await?;
         let choices = Choices::default();
-        let rules = Rules { strategy: self.request.strategy, choices: &choices, combines: None };
+        let rules = Rules {
+            strategy: self.request.strategy,
+            choices: &choices,
+            combines: None,
+            follows_moves: false,
+        };
         plan.merge_trees(step, &self.request.branch, sides, rules, text).await
     }
 }
@@ -112,7 +118,9 @@ impl HeadUpdate for Rollback {
         let writers = plan.writers_beyond(step.repository, branch.head, target).await?;
         let mut made = text.commit(plan.context.now(), &[(branch.head, head.generation)], tree, writers);
         Link { kind: LinkKind::Rollback, target }.add_to(&mut made);
-        plan.advance(step, &request.branch, made, ReaderView::Changed).await
+        let id = plan.advance(step, &request.branch, made, ReaderView::Changed).await?;
+        plan.log.last_mut().expect("the commit was planned").action = ReflogAction::Rollback;
+        Ok(id)
     }
 
     fn kind(&self) -> ChangeKind {

@@ -60,7 +60,8 @@ impl Merger<'_> {
         Ok(())
     }
 
-    /// Gives a merged tree the tables that are taken whole, the files of combined tables, and readable addresses.
+    /// Gives a merged tree the tables that are taken whole, the files of combined tables, readable addresses, and the changes
+    /// that follow a move.
     pub(super) async fn apply(
         &self,
         decisions: &Decisions,
@@ -76,6 +77,7 @@ impl Merger<'_> {
         let changes = decisions.tables.outcomes.changes();
         tree = self.bases.fold_into(&ranges, tree, changes).await?;
         let readable = address_changes(&ranges, tree, &decisions.found.reuploads.readable).await?;
-        self.bases.fold_into(&ranges, tree, readable).await
+        tree = self.bases.fold_into(&ranges, tree, readable).await?;
+        self.bases.fold_into(&ranges, tree, decisions.followed.fill_new_paths()).await
     }
 }

@@ -55,7 +55,12 @@ impl BaseRules for Merger<'_> {
         trees: [TreeId; 2],
         commits: [CommitId; 2],
     ) -> Result<Settlement> {
-        let rules = Rules { strategy: Strategy::Refuse, choices: &Choices::default(), combines: Some(true) };
+        let rules = Rules {
+            strategy: Strategy::Refuse,
+            choices: &Choices::default(),
+            combines: Some(true),
+            follows_moves: false,
+        };
         let (decisions, _) = self.decide(Sides::over(base, commits, trees), base, rules, true).await?;
         let choices = decisions.tables.outcomes.choices(rules.choices)?;
         let changes = decisions.tables.outcomes.changes();

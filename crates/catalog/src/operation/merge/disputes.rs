@@ -13,11 +13,14 @@ use bytes::Bytes;
 
 use self::taken_back::Carrier;
 use super::Decisions;
-use super::doubts::describe;
+use super::doubts::{Doubt, describe};
 use crate::model::table::literal_pattern;
 
 /// Maximum number of reasons in an error or a preview.
 const EXPLAINED: usize = 3;
+
+const FOLLOWING: &str =
+    ", or, if the file was only moved, put the change at the new path with `--follow-moves`";
 
 impl Decisions {
     pub(super) fn disputed(&self) -> impl Iterator<Item = &Bytes> {
@@ -38,7 +41,11 @@ impl Decisions {
                 let option = |pattern| format!("--take {}", ShellWord(&format!("{side}:{pattern}")));
                 chosen.iter().map(option).collect::<Vec<_>>().join(" ")
             });
-            let reason = format!("{reason}: choose with `{ours}` or `{theirs}`");
+            let following = match self.found.doubts.get(path.as_ref().as_bytes()) {
+                Some(Doubt::Move { is_removed: false, .. }) => FOLLOWING,
+                _ => "",
+            };
+            let reason = format!("{reason}: choose with `{ours}` or `{theirs}`{following}");
             reasons.extend((!reasons.contains(&reason)).then_some(reason));
             if reasons.len() == EXPLAINED {
                 break;

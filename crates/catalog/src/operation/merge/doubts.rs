@@ -48,6 +48,9 @@ pub(super) fn describe(doubts: &Doubts, path: &str, visible: &PathFilter) -> Opt
         doubts.iter().filter(|(_, doubt)| is_same_file(doubt)).map(|(path, _)| String::from_utf8_lossy(path));
     let paths: Vec<_> = paths.filter(|path| visible.contains(path)).collect();
     let from = String::from_utf8_lossy(from);
+    // The changed file conflicts at its old path too.
+    let old_path = (!*is_removed && visible.contains(&from)).then_some(&from);
+    let patterns = paths.iter().chain(old_path).map(|path| literal_pattern(path)).collect();
     let from = if visible.contains(&from) { format!("'{from}'") } else { "a file".to_owned() };
     let [mover, other] =
         if *mover == Side::Source { ["source", "destination"] } else { ["destination", "source"] };
@@ -56,7 +59,7 @@ pub(super) fn describe(doubts: &Doubts, path: &str, visible: &PathFilter) -> Opt
         [one, second] => format!("it looks as if both sides moved {from}, to '{one}' and to '{second}'"),
         _ => format!("it looks as if the {mover} moved {from} to '{path}', and the {other} {change} it"),
     };
-    Some((text, paths.iter().map(|path| literal_pattern(path)).collect()))
+    Some((text, patterns))
 }
 
 fn describe_rewrite(path: &str) -> (String, Vec<String>) {

@@ -55,7 +55,12 @@ impl Merger<'_> {
         base: &MergeBase,
         warnings: &mut Warnings<'_>,
     ) -> Result<BaseChanges> {
-        let rules = Rules { strategy: Strategy::Refuse, choices: &Choices::default(), combines: None };
+        let rules = Rules {
+            strategy: Strategy::Refuse,
+            choices: &Choices::default(),
+            combines: None,
+            follows_moves: false,
+        };
         let (decisions, trees) = self.decide(sides, base, rules, false).await?;
         let mut changes = self.bases.disputes(decisions.disputed());
         let combined = decisions.tables.outcomes.choices(rules.choices)?;

@@ -37,6 +37,8 @@ pub(crate) struct Rules<'a> {
     pub(crate) choices: &'a Choices,
     /// Whether changes that both sides made to a table are combined; `None` leaves that to the repository.
     pub(crate) combines: Option<bool>,
+    /// Whether the change of a file goes to the path to which the other side has moved it.
+    pub(crate) follows_moves: bool,
 }
 
 /// Whether a commit's change is reverted or applied.

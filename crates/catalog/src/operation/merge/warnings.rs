@@ -7,10 +7,11 @@ use braid_boxed::boxed;
 use braid_packs::{Link, LinkKind};
 use braid_policy::PathFilter;
 use braid_tree::{Strategy, hides_directory, lookup};
-use braid_types::{BranchName, Commit, CommitId, RepositoryName, Result, ShellWord};
+use braid_types::{BranchName, Commit, CommitId, MOVES_KEY, RepositoryName, Result, ShellWord};
 
 use super::doubts::moves::LeftBehind;
 use super::doubts::{Doubt, Doubts, describe};
+use super::followed_moves::FollowedMoves;
 use super::scan::{Findings, scan};
 use super::sides::{Rules, Sides};
 use super::{Decisions, Merger};
@@ -196,9 +197,19 @@ impl Context {
             }
         };
         // With this strategy, the scan finds the most names of both a file and a directory.
-        let rules = Rules { strategy: Strategy::SourceWins, choices: &Choices::default(), combines: None };
+        let rules = Rules {
+            strategy: Strategy::SourceWins,
+            choices: &Choices::default(),
+            combines: None,
+            follows_moves: false,
+        };
         let ranges = &merger.ranges();
         let (mut found, ..) = scan(merger.site(ranges, &base, false), sides, rules).await?;
+        if commit.metadata.contains_key(MOVES_KEY) {
+            let site = merger.site(ranges, &base, false);
+            let followed = FollowedMoves::find(site, sides.trees, &found.doubts).await?;
+            found.doubts.retain(|path, _| !followed.lead_to(path));
+        }
         let mut kept = Doubts::new();
         for (path, doubt) in std::mem::take(&mut found.doubts) {
             if !matches!(doubt, Doubt::HiddenDirectory { .. }) {

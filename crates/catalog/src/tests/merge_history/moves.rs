@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use braid_policy::{Action, Rights};
-use braid_types::{CommitId, Entry, SeededRandom, Time, inline};
+use braid_types::{Code, CommitId, Entry, MOVES_KEY, SeededRandom, Time, inline};
 
 use super::Dice;
 use crate::tests::choosing::choices;
@@ -33,6 +33,54 @@ async fn a_file_that_was_deleted_and_moved_conflicts_at_its_new_path() {
     let merged = lake.catalog.merge(&repo(), &request, &lake.by()).await.unwrap();
     assert_eq!(lake.file_paths("main").await, ["bronze/2", "bronze/3"]);
     assert!(lake.warnings("main", merged).await.is_empty());
+}
+
+#[tokio::test]
+async fn the_advice_for_a_changed_and_moved_file_leaves_no_conflict() {
+    let lake = tidied().await;
+    lake.edit("main", &["raw/1=1"]).await;
+    let error = lake.assert_conflicts("main", "tidy", &["bronze/1", "raw/1"]).await;
+    for advice in ["`--take theirs:bronze/1 --take theirs:raw/1`", "`--follow-moves`"] {
+        assert!(error.message().contains(advice), "{error}");
+    }
+    let chosen = choices(&[("bronze/1", MergeSide::Source), ("raw/1", MergeSide::Source)]);
+    let request = MergeRequest { choices: chosen, ..lake.merge_request("main", "tidy", Strategy::Refuse) };
+    lake.catalog.merge(&repo(), &request, &lake.by()).await.unwrap();
+    assert_eq!(lake.file_paths("tidy").await, ["bronze/2", "bronze/3", "raw/1"]);
+}
+
+fn asking_for_moves(mut request: MergeRequest, value: &str) -> MergeRequest {
+    request.text.metadata.insert(MOVES_KEY.to_owned(), value.to_owned());
+    request
+}
+
+#[tokio::test]
+async fn a_change_follows_a_move_on_request() {
+    for strategy in [Strategy::Refuse, Strategy::SourceWins, Strategy::DestWins] {
+        for (source, destination) in [("main", "tidy"), ("tidy", "main")] {
+            let lake = tidied().await;
+            lake.edit("main", &["raw/1=1"]).await;
+            let changed = lake.content("main").await;
+            let request = asking_for_moves(lake.merge_request(source, destination, strategy), "follow");
+            let merged = lake.catalog.merge(&repo(), &request, &lake.by()).await.unwrap();
+            let moved = changed.into_iter().map(|(path, data)| (path.replace("raw/", "bronze/"), data));
+            assert_eq!(lake.content(destination).await, moved.collect::<Content>());
+            assert!(lake.warnings(destination, merged).await.is_empty());
+        }
+    }
+}
+
+#[tokio::test]
+async fn a_move_is_not_followed_over_another_change_or_a_deletion() {
+    for (of_mover, of_other) in [("bronze/1=2", "raw/1=1"), ("other=0", "raw/1")] {
+        let lake = tidied().await;
+        lake.edit("tidy", &[of_mover]).await;
+        lake.edit("main", &[of_other]).await;
+        for (value, code) in [("follow", Code::MergeConflict), ("yes", Code::InvalidArgument)] {
+            let request = asking_for_moves(lake.merge_request("tidy", "main", Strategy::Refuse), value);
+            assert_eq!(lake.catalog.merge(&repo(), &request, &lake.by()).await.unwrap_err().code(), code);
+        }
+    }
 }
 
 #[tokio::test]

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use braid_client::{ConflictChoice, MergeStrategy};
+use braid_types::MOVES_KEY;
 use clap::Args;
 
 use super::landing::Landing;
@@ -26,6 +27,10 @@ pub(crate) struct MergeOptions {
     #[arg(long, value_enum)]
     tables: Option<Tables>,
 
+    /// If one side changed a file and the other only moved it, put the changed file at the new path
+    #[arg(long)]
+    follow_moves: bool,
+
     #[command(flatten)]
     landing: Landing,
 
@@ -43,17 +48,19 @@ pub(crate) struct MergeFields {
     pub(crate) strategy: MergeStrategy,
     pub(crate) choices: Vec<ConflictChoice>,
     pub(crate) message: Option<String>,
-    /// It also carries `--tables`.
+    /// It also carries `--tables` and `--follow-moves`.
     pub(crate) metadata: BTreeMap<String, String>,
 }
 
 impl MergeOptions {
     pub(crate) fn split(self) -> (MergeFields, Landing) {
+        let mut metadata = with_tables(map(self.metadata), self.tables);
+        metadata.extend(self.follow_moves.then(|| (MOVES_KEY.to_owned(), "follow".to_owned())));
         let fields = MergeFields {
             strategy: self.strategy.map(Into::into).unwrap_or_default(),
             choices: self.take,
             message: self.message,
-            metadata: with_tables(map(self.metadata), self.tables),
+            metadata,
         };
         (fields, self.landing)
     }
