@@ -6,14 +6,19 @@ use braid_types::{Code, Error};
 use http::header::LOCATION;
 use http::{HeaderMap, StatusCode};
 
+use crate::advice::{WayOut, replace_command};
 use crate::assets::{self, Asset};
+use crate::fields::Fields;
 use crate::format::with_short_ids;
 use crate::link::Link;
+use crate::notice;
+use crate::review::warnings;
 use crate::tabs::Tabs;
 use crate::visit::Visit;
 
-/// An address names a notice by its key, so that no link can put other words on a page.
-pub(crate) const NOTICES: [(&str, &str); 17] = [
+/// What a page says after a form, by the key that its [notice](crate::notice) has.
+pub(crate) const NOTICES: &[(&str, &str)] = &[
+    ("expired", "That page was the answer to a form, and is no longer kept. Nothing was sent again."),
     ("created", "Created."),
     ("saved", "Saved."),
     ("removed", "Deleted."),
@@ -23,6 +28,7 @@ pub(crate) const NOTICES: [(&str, &str); 17] = [
     ("deleted", "Deleted. The change is not committed yet."),
     ("committed", "Committed."),
     ("discarded", "The changes were discarded."),
+    ("other-branch", "Nothing was done yet. This is what would change on that branch."),
     ("reverted", "Reverted by this new commit."),
     ("rolled-back", "Rolled back by this new commit."),
     ("restored", "The branch is back at its last commit."),
@@ -44,8 +50,7 @@ pub(crate) struct Frame {
 
 struct Warning {
     text: String,
-    /// The page with the uncommitted changes that it is about.
-    changes: Option<Link>,
+    way: Option<WayOut>,
 }
 
 impl Warning {
@@ -53,11 +58,19 @@ impl Warning {
     fn new(visit: &Visit, text: &str) -> Self {
         let uncommitted = || {
             let (branch, _) = text.strip_prefix("branch '")?.split_once("' has uncommitted changes")?;
-            let (fact, _) = text.rsplit_once(" leaves out: ")?;
+            let fact = text.rsplit_once(" leaves out: ").map(|(fact, _)| format!("{fact} leaves out."));
             let changes = Link::of(visit.repository.as_ref()?, "changes").with("ref", branch);
-            Some(Self { text: format!("{fact} leaves out."), changes: Some(changes) })
+            Some(Self {
+                text: fact.unwrap_or_else(|| format!("{text}.")),
+                way: Some(("Review them", changes)),
+            })
         };
-        uncommitted().unwrap_or_else(|| Self { text: with_short_ids(text), changes: None })
+        let of_merge = || warnings::reword(visit, text).map(|(text, way)| Self { text, way });
+        uncommitted().or_else(of_merge).unwrap_or_else(|| {
+            let (fact, way) = replace_command(text, visit.repository.as_ref());
+            let end = if way.is_some() { "." } else { "" };
+            Self { text: with_short_ids(fact) + end, way }
+        })
     }
 }
 
@@ -68,7 +81,7 @@ struct Framed<'a> {
     title: &'a str,
     content: String,
     style: &'a Asset,
-    script: &'a Asset,
+    scripts: [&'a Asset; 2],
     icon: &'a Asset,
 }
 
@@ -82,8 +95,12 @@ struct Warned {
 pub(crate) fn with_warnings(visit: &Visit, response: Response) -> Response {
     let next = response.headers().get(LOCATION).and_then(|next| Link::given(next.to_str().ok()?));
     let Some(next) = next else { return response };
-    let frame = Frame::of(visit);
+    let frame = Frame { notice: words_of(&notice::attached(&response)), ..Frame::of(visit) };
     if frame.warnings.is_empty() { response } else { frame.around(StatusCode::OK, "Done", &Warned { next }) }
+}
+
+fn words_of(notice: &Fields) -> Option<&'static str> {
+    NOTICES.iter().find(|(key, _)| *key == notice.get("done")).map(|(_, words)| *words)
 }
 
 fn take_warnings(visit: &Visit) -> Vec<Warning> {
@@ -91,7 +108,9 @@ fn take_warnings(visit: &Visit) -> Vec<Warning> {
     visit.service.caller.warnings.pass_on(&mut headers);
     headers
         .values()
-        .map(|warning| Warning::new(visit, &braid_wire::warning_text(warning.as_bytes())))
+        .map(|warning| braid_wire::warning_text(warning.as_bytes()))
+        .filter(|text| !warnings::is_about_empty_diff(text))
+        .map(|text| Warning::new(visit, &text))
         .collect()
 }
 
@@ -102,8 +121,7 @@ impl Frame {
     }
 
     pub(crate) fn of(visit: &Visit) -> Self {
-        let notice =
-            NOTICES.iter().find(|(key, _)| *key == visit.query.get("done")).map(|(_, notice)| *notice);
+        let notice = words_of(&visit.notice);
         if visit.user().is_empty() {
             return Self { notice, ..Self::bare() };
         }
@@ -121,7 +139,7 @@ impl Frame {
     }
 
     pub(crate) fn for_error(visit: &Visit, error: &Error) -> Self {
-        let frame = Self { notice: None, ..Self::of(visit) };
+        let frame = Self::of(visit);
         if error.code() == Code::RepositoryNotFound {
             Self { repository: None, tabs: Tabs::of_installation(visit), ..frame }
         } else {
@@ -130,8 +148,8 @@ impl Frame {
     }
 
     pub(crate) fn around(self, status: StatusCode, title: &str, content: &impl Template) -> Response {
-        let (style, script, icon) = (&*assets::STYLE, &*assets::SCRIPT, &*assets::ICON);
-        let page = Framed { frame: self, title, content: content.to_string(), style, script, icon };
+        let (style, scripts, icon) = (&*assets::STYLE, [&*assets::DRAFTS, &*assets::SCRIPT], &*assets::ICON);
+        let page = Framed { frame: self, title, content: content.to_string(), style, scripts, icon };
         (status, Html(page.to_string())).into_response()
     }
 }

@@ -17,3 +17,4 @@ pub(crate) mod pull;
 pub(crate) mod pulls;
 mod ref_labels;
 mod row_change;
+pub(crate) mod warnings;

@@ -40,6 +40,7 @@ class Page(HTMLParser):
         # The checkboxes of a selection.
         self.items: list[tuple[str, str]] = []
         self._form, self._button = Form(""), None
+        self._forms: dict[str | None, Form] = {}
         self.feed(response.text[max(response.text.find("<main"), 0) :])
         self.text = " ".join(self.text.split())
         if not response.ok:
@@ -48,7 +49,7 @@ class Page(HTMLParser):
     def handle_starttag(self, tag: str, pairs: list[tuple[str, str | None]]) -> None:
         attributes = dict(pairs)
         if tag == "form":
-            self._form = Form(attributes.get("action", ""))
+            self._form = self._forms[attributes.get("id")] = Form(attributes.get("action", ""))
         elif tag == "input" and attributes.get("type") == "hidden":
             self._form.hidden.append((attributes["name"], attributes.get("value", "")))
         elif tag == "input" and attributes.get("form") == "selection":
@@ -58,7 +59,7 @@ class Page(HTMLParser):
         elif tag == "select":
             self._form.selects.append(attributes["name"])
         elif tag == "button" and "disabled" not in attributes:
-            self._button = Button(self._form, attributes)
+            self._button = Button(self._forms.get(attributes.get("form", ""), self._form), attributes)
             self.buttons.append(self._button)
 
     def handle_data(self, data: str) -> None:
@@ -149,7 +150,7 @@ class WebUi(StockClient):
         self.submit("changes", {"ref": branch}, "Commit selected", message="change")
 
     def revert(self, branch: str, commit: str) -> None:
-        self.submit("commit", {"branch": branch, "id": commit}, "Revert", "Revert")
+        self.submit("revert", {"branch": branch, "id": commit}, "Revert")
 
     def create_branch(self, name: str, source: str) -> None:
         self.submit("branches", {"q": name}, "Create branch", name=name, source=source)
@@ -160,6 +161,7 @@ class WebUi(StockClient):
     def merge_keeping_destination(self, source: str, branch: str) -> None:
         merge = self.administrator.open("compare", base=branch, ref=source).button("Merge into")
         proposal = dict(parse_qsl(urlsplit(merge.form.action).query))
+        proposal["head"] = proposal.pop("state")
         self.submit("conflicts", proposal, "See the result", "Merge into", side="destination")
 
     def delete_branch(self, branch: str) -> None:

@@ -1,5 +1,6 @@
 // What lands is what a page has shown, also when others change the branch meanwhile, and for users with limited roles.
 import assert from 'node:assert/strict';
+import { randomBytes } from 'node:crypto';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
@@ -39,7 +40,7 @@ test('a review stays at its commit, and nothing newer is approved, tried or merg
   const trial = await reviewer.context.request.post(await reviewer.control('button', 'Dry-run the checks').getAttribute('formaction'));
   assert.equal(trial.status(), 412);
   const merge = await page.locator('form[action*="/merge?"]').getAttribute('action');
-  const elsewhere = await reviewer.context.request.post(`${merge.replace('merge?base=main', 'merge-result?base=other')}&onto=${'0'.repeat(64)}`);
+  const elsewhere = await reviewer.context.request.post(`${merge.replace('merge?base=main', 'merge-result?base=other')}-${'0'.repeat(64)}`);
   assert.match(await elsewhere.text(), /does not merge into/);
 
   await reviewer.fill({ 'Your comment': 'Fine.' });
@@ -119,7 +120,7 @@ test('a commit takes only changes that were listed, and a revert the head that w
   await admin.sees('not the expected ones');
   await admin.select('in/');
   await admin.control('button', 'Commit selected').click();
-  await admin.sees('not the listed ones');
+  await admin.sees("changed 'in/' since");
   await admin.control('checkbox', 'Select in/').uncheck();
   await admin.select('mine');
   await admin.press('Commit selected');
@@ -130,7 +131,7 @@ test('a commit takes only changes that were listed, and a revert the head that w
 
   server.run('commit braid://listed/main -m Rest');
   await admin.page.goto('/ui/r/listed/commit?id=main');
-  await admin.press('Revert');
+  await admin.follow('Revert');
   await server.put('listed/main', { newest: 'x' }, 'Newest');
   assert.match(await admin.refused('Revert'), /new commits/);
 });
@@ -150,28 +151,39 @@ test('a selection is moved, deleted or discarded whole or not at all', async (t)
   const paths = ['a/1', 'a/d/2', 'a/z', 'b/z'];
   await lake('whole', Object.fromEntries(paths.map((path) => [path, path])));
   await server.put('whole/work', { other: 'x' }, 'Other');
-  const send = async ({ context }, address, items, more = {}) => {
-    const data = String(new URLSearchParams([...items.map((item) => ['item', item]), ...Object.entries({ confirmed: '1', ...more })]));
-    return (await context.request.post(`/ui/r/whole/${address}?ref=main`, { data })).status();
-  };
   const admin = await Session.open(t, server, server.admin);
-  const limited = await Session.open(t, server, server.createUser('team', 'writer --repo whole --path a/'));
-  assert.equal(await send(admin, 'move', ['a/1', 'a/d/', 'a/z'], { answer: 'b' }), 412);
-  assert.equal(await send(limited, 'delete', ['a/1', 'b/z']), 403);
+  const limited = await Session.open(t, server, server.createUser('team', 'writer --repo whole --path a/', 'reader --repo whole'));
+  const ask = async (user, page, items, button) => {
+    await user.page.goto(`/ui/r/whole/${page}`);
+    await user.select(...items);
+    await user.press(button);
+  };
+  await ask(admin, '?path=a/', ['1', 'd/', 'z'], 'Move');
+  await admin.fill({ 'To the folder': 'b' });
+  assert.match(await admin.refused('Move'), /b\/z/);
+  await ask(limited, '', ['a/', 'b/'], 'Delete');
+  assert.match(await limited.refused('Delete'), /lacks the permission/);
   assert.deepEqual(await server.paths('whole/main'), paths);
 
-  assert.equal(await send(admin, 'move', ['a/1', 'a/d/'], { answer: 'b' }), 200);
+  await admin.follow('Cancel');
+  await admin.select('1', 'd/');
+  await admin.control('checkbox', 'Select z').uncheck();
+  await admin.press('Move');
+  await admin.fill({ 'To the folder': 'b' });
+  await admin.press('Move');
   const moved = ['a/z', 'b/1', 'b/d/2', 'b/z'];
   assert.deepEqual(await server.paths('whole/main'), moved);
-  assert.equal(await send(limited, 'discard', ['a/1', 'b/1']), 403);
+  await ask(limited, 'changes', ['a/1', 'b/1'], 'Discard selected');
+  assert.match(await limited.refused('Discard'), /lacks the permission/);
   assert.deepEqual(await server.paths('whole/main'), moved);
-  assert.equal(await send(admin, 'discard', ['a/', 'b/1', 'b/d/']), 200);
+  await ask(admin, 'changes', ['a/', 'b/'], 'Discard selected');
+  await admin.press('Discard');
   assert.deepEqual(await server.paths('whole/main'), paths);
   server.run('merge braid://whole/work main');
 });
 
 test('an archive has the state of its start, or breaks off', async () => {
-  await lake('zips', { 'a.bin': Buffer.alloc(48 << 20), 'z.txt': 'committed' });
+  await lake('zips', { 'a.bin': randomBytes(24 << 20), 'z.txt': 'committed' });
   const headers = { authorization: `Basic ${btoa(`${server.admin.id}:${server.admin.secret}`)}` };
   // The first object is larger than all buffers, so the server has not reached the second when that is replaced.
   const lastFile = async (replacement) => {

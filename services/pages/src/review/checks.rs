@@ -3,7 +3,7 @@
 use askama::Template;
 use braid_metadata::{ListPullsOfRuns, Service};
 use braid_policy::Action;
-use braid_types::{Code, Error, PullId, RefExpression, Result};
+use braid_types::{PullId, RefExpression, Result};
 use braid_wire::{CheckRun, CommitStatus, GetCheckRun, ListCheckRuns, ListStatuses, TryChecks};
 
 use super::merge::Proposal;
@@ -126,7 +126,7 @@ pub(crate) async fn show(visit: &Visit) -> Answer {
 
 /// Runs the checks of a merge without making it.
 pub(crate) async fn trial(visit: &Visit) -> Answer {
-    let proposal = Proposal::asked(&visit.query)?;
+    let proposal = Proposal::shown(visit)?;
     let mut asked = TryChecks::new(visit.repository().clone(), proposal.destination.clone());
     (asked.pull_request_id, asked.message) = (proposal.pull, visit.form.text("message"));
     asked.metadata = visit.form.metadata()?;
@@ -139,11 +139,6 @@ pub(crate) async fn trial(visit: &Visit) -> Answer {
     visit.page("Dry run of checks", &Page { run: Run::new(visit, run), back, tried })
 }
 
-async fn check_unmoved(visit: &Visit, Proposal { source, head, .. }: &Proposal) -> Result<()> {
-    if visit.head(source).await? == *head {
-        return Ok(());
-    }
-    let message =
-        format!("'{source}' has new commits since this page was loaded: open it again and review them");
-    Err(Error::new(Code::PreconditionFailed, source.text(), message))
+async fn check_unmoved(visit: &Visit, Proposal { source, .. }: &Proposal) -> Result<()> {
+    visit.check_state(&visit.head(source).await?.to_hex(), &format!("'{source}'"))
 }

@@ -16,6 +16,7 @@ use http::StatusCode;
 use super::changes::Sides;
 use super::merge::{Proposal, field};
 use super::pinned::{Pinned, warn_of_uncommitted};
+use super::warnings::without_options;
 use crate::browse::catalog;
 use crate::fields::Fields;
 use crate::format::counted;
@@ -51,7 +52,9 @@ struct Page {
     metadata: String,
     squashes: bool,
     combines: bool,
+    follows: bool,
     has_tables: bool,
+    has_moves: bool,
     rows: Vec<Row>,
 }
 
@@ -91,14 +94,14 @@ impl Choice {
 }
 
 pub(crate) async fn show(visit: &Visit) -> Answer {
-    page(visit, None).await
+    page(visit, Proposal::asked(&visit.query)?, None).await
 }
 
 /// Returns the page, with the choices of the request's form if it has one.
-pub(super) async fn page(visit: &Visit, failure: Option<&Error>) -> Answer {
-    let proposal = Proposal::asked(&visit.query)?;
+pub(super) async fn page(visit: &Visit, mut proposal: Proposal, failure: Option<&Error>) -> Answer {
     let destination: RefExpression = proposal.destination.as_str().parse()?;
     let (onto, newest) = (visit.head(&destination).await?, visit.head(&proposal.source).await?);
+    proposal.onto = Some(onto);
     let pinned = Pinned::new(visit, &proposal.source, newest, Some(proposal.head), &proposal.review(visit));
     warn_of_uncommitted(visit, &proposal.source, newest).await?;
     let found = within(60, "the search for conflicts", find(visit, &proposal)).await?;
@@ -113,7 +116,7 @@ pub(super) async fn page(visit: &Visit, failure: Option<&Error>) -> Answer {
     let typed = if visit.form.0.is_empty() { &visit.query } else { &visit.form };
     let page = Page {
         here: proposal.link(visit, "conflicts"),
-        action: proposal.link(visit, "merge-result").with("onto", onto),
+        action: proposal.action(visit, "merge-result"),
         source: proposal.source.to_string(),
         destination: destination.to_string(),
         count: if is_cut { format!("At least {count}") } else { count },
@@ -124,6 +127,8 @@ pub(super) async fn page(visit: &Visit, failure: Option<&Error>) -> Answer {
         metadata: typed.text("metadata"),
         squashes: typed.has("squash"),
         combines: typed.has("combine"),
+        follows: typed.has("follow"),
+        has_moves: found.iter().any(seems_one_sided) && found.iter().any(is_changed_and_removed),
         has_tables: is_cut || rows.iter().any(|row| row.is_table),
         pinned,
         is_cut,
@@ -135,7 +140,7 @@ pub(super) async fn page(visit: &Visit, failure: Option<&Error>) -> Answer {
 
 fn explained(error: &Error) -> String {
     if error.code() == Code::MergeConflict {
-        format!("Choose a version for each conflict, or one for all. {}", sentence(error))
+        format!("Choose a version for each conflict, or one for all. {}", without_options(&sentence(error)))
     } else {
         sentence(error)
     }
@@ -146,6 +151,11 @@ fn seems_one_sided(conflict: &MergeConflict) -> bool {
     conflict.base == conflict.source || conflict.base == conflict.destination
 }
 
+/// Returns whether one side has changed a file that the other has removed, as it is at the old path of a move.
+fn is_changed_and_removed(conflict: &MergeConflict) -> bool {
+    conflict.base.is_some() && conflict.source.is_some() != conflict.destination.is_some()
+}
+
 /// Returns the error of a preview, which names such causes; `None` if the user may not merge.
 async fn causes(visit: &Visit, proposal: &Proposal) -> Option<String> {
     if !visit.may_on_ref(Action::MergeBranch, proposal.destination.as_str()) {
@@ -153,7 +163,7 @@ async fn causes(visit: &Visit, proposal: &Proposal) -> Option<String> {
     }
     let merge = plain_merge(visit, proposal);
     let error = visit.call(Service::preview, Preview::new(HeadChange::Merge(merge))).await.err()?;
-    (error.code() == Code::MergeConflict).then(|| sentence(&error))
+    (error.code() == Code::MergeConflict).then(|| without_options(&sentence(&error)))
 }
 
 fn plain_merge(visit: &Visit, proposal: &Proposal) -> Merge {

@@ -1,16 +1,17 @@
 //! How one object or table has changed: in its rows, its lines or its picture.
 
+mod baseline;
+
 use std::collections::BTreeSet;
 
 use askama::Template;
-use braid_metadata::{ObjectData, Service};
+use braid_metadata::ObjectData;
 use braid_policy::Action;
 use braid_preview::{Kind, one_line};
 use braid_tables::TableSummary;
-use braid_types::{Code, CommitId, DiffMode, Error, RefExpression, Result, View};
-use braid_wire::FindMergeBase;
+use braid_types::{Code, CommitId, Error, RefExpression, Result, View};
 
-use super::changes::Sides;
+use self::baseline::{Baseline, ConflictNote};
 use super::line_change::{LineChange, TEXT_BYTES};
 use super::pinned::Pinned;
 use super::row_change::RowChange;
@@ -30,6 +31,7 @@ struct Page {
     slot: String,
     /// `None` for an uncommitted change.
     pinned: Option<Pinned>,
+    conflict: Option<ConflictNote>,
     /// The versions that exist: the words for each, and its page.
     versions: Vec<(String, Link)>,
     /// What the catalog counts of a whole table.
@@ -40,6 +42,8 @@ struct Page {
 
 #[derive(Default)]
 struct Shown {
+    /// Whether it compares the two sides of a conflict.
+    is_direct: bool,
     /// Why something was not compared.
     warnings: Vec<String>,
     pictures: Vec<(&'static str, Link)>,
@@ -80,23 +84,14 @@ fn link(visit: &Visit, page: &str, side: &RefExpression) -> Link {
     visit.link(page).with("ref", side.text().trim_end_matches('$')).with("path", visit.query.get("path"))
 }
 
-/// Returns what the list of changes has compared: commits, unless a side has a `$`, and for a merge its base. That is the
-/// destination for a path without a conflict. Otherwise it is a common ancestor, if the user may look for one.
-async fn sides(visit: &Visit) -> Result<[RefExpression; 2]> {
+/// Returns what the list of changes has compared: commits, unless a side has a `$`. For a merge, see [`Baseline`].
+async fn sides(visit: &Visit) -> Result<([RefExpression; 2], Option<ConflictNote>)> {
     let (old, new) = (side(visit, "old").await?, side(visit, "new").await?);
-    let may_find_base = [&old, &new].iter().all(|side| visit.may_on_ref(Action::ListCommits, side.base()));
-    if !visit.query.has("merge") || !may_find_base {
-        return Ok([old, new]);
+    if !visit.query.has("merge") {
+        return Ok(([old, new], None));
     }
-    let merge =
-        Sides { left: old.clone(), right: new.clone(), mode: DiffMode::ThreeDot, source: String::new() };
-    let changes = merge.paths(visit, &visit.query.prefix("path")?, None, 1).await?;
-    if changes.iter().any(|change| change.path.as_str() == visit.query.get("path") && !change.conflict) {
-        return Ok([old, new]);
-    }
-    let asked =
-        FindMergeBase { repository: visit.repository().clone(), left: old, right: new.base().parse()? };
-    Ok([by_id(visit.call(Service::find_merge_base, asked).await?.base_commit_id), new])
+    let Baseline { reference, note } = Baseline::of(visit, old, &new).await?;
+    Ok(([reference, new], note))
 }
 
 pub(super) async fn side(visit: &Visit, key: &str) -> Result<RefExpression> {
@@ -123,7 +118,7 @@ async fn pinned(visit: &Visit, new: &RefExpression) -> Result<Option<Pinned>> {
 
 pub(crate) async fn show(visit: &Visit) -> Answer {
     let path = visit.query.get("path");
-    let sides = sides(visit).await?;
+    let (sides, conflict) = sides(visit).await?;
     let mut page = Page {
         name: one_line(path),
         slot: slot(path),
@@ -131,7 +126,8 @@ pub(crate) async fn show(visit: &Visit) -> Answer {
         versions: Vec::new(),
         totals: Vec::new(),
         attributes: Vec::new(),
-        shown: Shown::default(),
+        shown: Shown { is_direct: conflict.as_ref().is_some_and(|note| note.is_direct), ..Shown::default() },
+        conflict,
     };
     if visit.query.get("view") == "table" {
         page.add_folder(visit, &sides).await?;
@@ -143,7 +139,7 @@ pub(crate) async fn show(visit: &Visit) -> Answer {
 
 impl Page {
     async fn add_folder(&mut self, visit: &Visit, sides: &[RefExpression; 2]) -> Result<()> {
-        match RowChange::of(visit, sides, None).await {
+        match RowChange::of(visit, sides, None, self.shown.is_direct).await {
             Err(error) if error.code() == Code::PermissionDenied => return Err(error),
             compared => self.shown.add_rows(compared),
         }
@@ -157,6 +153,10 @@ impl Page {
         let versions =
             [Version::open(visit, old, "Before").await?, Version::open(visit, new, "After").await?];
         let Some(newest) = versions[1].as_ref().or(versions[0].as_ref()) else {
+            if self.conflict.is_some() {
+                self.shown.note = Some("The source has not changed this path.");
+                return Ok(());
+            }
             return Err(Error::new(Code::ObjectNotFound, path, format!("neither version has '{path}'")));
         };
         if let Err(error) = self.shown.compare(visit, sides, &versions, &newest.data).await {
@@ -243,7 +243,7 @@ impl Shown {
         if as_lines {
             self.other_view = has_rows.then_some(("Compare the rows", plain));
         } else if has_rows {
-            self.add_rows(RowChange::of(visit, sides, (!is_table).then_some(largest)).await);
+            self.add_rows(RowChange::of(visit, sides, (!is_table).then_some(largest), self.is_direct).await);
             if largest > TEXT_BYTES || !preview::has_lines(newest, kind) {
                 return Ok(());
             }

@@ -4,7 +4,9 @@ use std::collections::BTreeMap;
 
 use askama::Template;
 use braid_metadata::Service;
-use braid_types::{BranchName, Code, CommitId, PathPattern, PullId, RefExpression, Result, TABLES_KEY};
+use braid_types::{
+    BranchName, Code, CommitId, MOVES_KEY, PathPattern, PullId, RefExpression, Result, TABLES_KEY,
+};
 use braid_wire::{
     ConflictChoice, ExpectedState, HeadChange, Merge, MergePullRequest, MergeSide, MergeStrategy, Publish,
 };
@@ -20,6 +22,9 @@ pub(super) struct Proposal {
     pub(super) destination: BranchName,
     /// The commit of the source.
     pub(super) head: CommitId,
+    /// The commit of the destination, if the page has shown its conflicts or the result. Other merges do what their page has
+    /// shown wherever the destination is, or conflict.
+    pub(super) onto: Option<CommitId>,
     pub(super) pull: Option<PullId>,
 }
 
@@ -36,30 +41,43 @@ pub(super) struct MergeForm {
 }
 
 impl Proposal {
+    /// Reads the address of a page.
     pub(super) fn asked(query: &Fields) -> Result<Self> {
-        Ok(Self {
-            source: query.parsed("ref")?,
-            destination: query.parsed("base")?,
-            head: query.parsed("head")?,
-            pull: query.optional("pull")?,
-        })
+        Self::at(query, query.parsed("head")?, None)
     }
 
+    /// Reads the [action](Self::action) of a form.
+    pub(super) fn shown(visit: &Visit) -> Result<Self> {
+        let mut commits = visit.shown_state()?.splitn(2, '-');
+        let head = commits.next().unwrap_or_default().parse()?;
+        Self::at(&visit.query, head, commits.next().map(str::parse::<CommitId>).transpose()?)
+    }
+
+    fn at(query: &Fields, head: CommitId, onto: Option<CommitId>) -> Result<Self> {
+        let (source, destination) = (query.parsed("ref")?, query.parsed("base")?);
+        Ok(Self { source, destination, head, onto, pull: query.optional("pull")? })
+    }
+
+    /// Returns the address of a page about it.
     pub(super) fn link(&self, visit: &Visit, page: &str) -> Link {
+        self.unpinned_link(visit, page).with("head", self.head)
+    }
+
+    /// Returns the address for a form, whose state is the commits that the user has seen.
+    pub(super) fn action(&self, visit: &Visit, page: &str) -> Link {
+        let onto = self.onto.map(|onto| format!("-{onto}")).unwrap_or_default();
+        self.unpinned_link(visit, page).with("state", format!("{}{onto}", self.head))
+    }
+
+    fn unpinned_link(&self, visit: &Visit, page: &str) -> Link {
         let pull = self.pull.map(|id| id.to_string()).unwrap_or_default();
-        visit
-            .link(page)
-            .with("base", &self.destination)
-            .with("ref", &self.source)
-            .with("head", self.head)
-            .with("pull", pull)
+        visit.link(page).with("base", &self.destination).with("ref", &self.source).with("pull", pull)
     }
 
     pub(super) fn form(&self, visit: &Visit, is_held: bool) -> MergeForm {
-        let [action, conflicts, trial] =
-            ["merge", "conflicts", "try-checks"].map(|page| self.link(visit, page));
+        let [action, trial] = ["merge", "try-checks"].map(|page| self.action(visit, page));
         let (destination, commit) = (self.destination.to_string(), short(&self.head));
-        MergeForm { action, conflicts, trial, destination, commit, is_held }
+        MergeForm { action, conflicts: self.link(visit, "conflicts"), trial, destination, commit, is_held }
     }
 
     /// Returns the page on which it is reviewed, without a commit.
@@ -75,6 +93,7 @@ impl Proposal {
         let (form, repository, strategy) = (&visit.form, visit.repository().clone(), MergeStrategy::Refuse);
         let mut metadata = form.metadata()?;
         metadata.extend(form.has("combine").then(|| (TABLES_KEY.to_owned(), "combine".to_owned())));
+        metadata.extend(form.has("follow").then(|| (MOVES_KEY.to_owned(), "follow".to_owned())));
         let (message, squash, choices) = (form.optional_text("message"), form.has("squash"), choices(form)?);
         if let Some(id) = self.pull {
             let merge = MergePullRequest { repository, id, strategy, choices, message, metadata, squash };
@@ -95,9 +114,8 @@ impl Proposal {
         Ok(HeadChange::Merge(merge))
     }
 
-    /// Returns the state that the user has seen. A page of conflicts has also shown the destination, and names it as `onto`.
-    pub(super) fn expected(&self, visit: &Visit) -> Result<ExpectedState> {
-        Ok(ExpectedState::new(visit.query.optional::<CommitId>("onto")?, Some(self.head), None::<String>))
+    pub(super) fn expected(&self) -> ExpectedState {
+        ExpectedState::new(self.onto, Some(self.head), None::<String>)
     }
 }
 
@@ -128,8 +146,8 @@ fn choices(form: &Fields) -> Result<Vec<ConflictChoice>> {
 }
 
 pub(crate) async fn merge(visit: &Visit) -> Answer {
-    let (proposal, form) = (Proposal::asked(&visit.query)?, &visit.form);
-    let asked = Publish::new(proposal.change(visit)?, proposal.expected(visit)?);
+    let (proposal, form) = (Proposal::shown(visit)?, &visit.form);
+    let asked = Publish::new(proposal.change(visit)?, proposal.expected());
     match visit.call(Service::publish, asked).await {
         Ok(_) if proposal.pull.is_some() => done(&proposal.review(visit), "merged"),
         Ok(_) => done(&visit.link("commits").with("ref", &proposal.destination), "merged"),
@@ -137,7 +155,7 @@ pub(crate) async fn merge(visit: &Visit) -> Answer {
         Err(error)
             if error.code() == Code::MergeConflict
                 && !error.subject().is_empty()
-                && !visit.query.has("onto") =>
+                && proposal.onto.is_none() =>
         {
             let page = proposal.link(visit, "conflicts").with("squash", form.get("squash"));
             done(

@@ -2,7 +2,7 @@
 
 use askama::Template;
 use braid_metadata::Service;
-use braid_types::{Code, CommitId, Reason, Result};
+use braid_types::{Code, Reason, Result};
 use braid_wire::{CommitInfo, GetPullRequest, Preview};
 
 use super::changes::ChangeList;
@@ -36,15 +36,17 @@ struct Form<'a> {
 
 /// Makes the commit of the merge without moving the destination.
 pub(crate) async fn prepare(visit: &Visit) -> Answer {
-    let (proposal, onto) = (Proposal::asked(&visit.query)?, visit.query.parsed::<CommitId>("onto")?);
+    let proposal = Proposal::shown(visit)?;
+    let onto =
+        proposal.onto.ok_or_else(|| invalid("the form does not name the commit of the destination"))?;
     check_destination(visit, &proposal).await?;
     let mut asked = Preview::new(proposal.change(visit)?);
-    asked.expected = Some(proposal.expected(visit)?);
+    asked.expected = Some(proposal.expected());
     let prepared = visit.call(Service::preview, asked).await;
     if let Err(error) = &prepared
         && (error.code() == Code::MergeConflict || error.reason() == Some(Reason::UnexpectedState))
     {
-        return conflicts::page(visit, Some(error)).await;
+        return conflicts::page(visit, proposal, Some(error)).await;
     }
     let prepared = prepared?;
     // The service has found the destination at `onto`, and prepares nothing that would show the user more there.
@@ -53,7 +55,7 @@ pub(crate) async fn prepare(visit: &Visit) -> Answer {
     }
     let changes = changes(visit, &prepared).await?;
     let form = Form {
-        merge: proposal.link(visit, "merge").with("onto", onto),
+        merge: proposal.action(visit, "merge"),
         conflicts: proposal.link(visit, "conflicts"),
         fields: &visit.form.0,
         source: proposal.source.to_string(),

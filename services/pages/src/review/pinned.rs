@@ -1,14 +1,16 @@
 //! The commit that a review shows. Its links and forms name it, so the review stays there when its source moves on.
 
 use askama::Template;
+use axum::response::Response;
 use braid_policy::{Action, Resource};
 use braid_types::{CommitId, DiffMode, PathPrefix, RefExpression, Result};
+use http::HeaderMap;
 
 use super::changes::Sides;
 use crate::format::short;
 use crate::link::Link;
 use crate::place::by_id;
-use crate::visit::Visit;
+use crate::visit::{Visit, redirect};
 
 #[derive(Template)]
 #[template(path = "pinned.html")]
@@ -25,6 +27,13 @@ struct Newer {
     short: String,
     review: Link,
     since: Link,
+}
+
+/// Leads to this page with a commit in its address, so that a reload or a shared address shows the same one.
+pub(super) fn redirect_to_commit(visit: &Visit, commit: CommitId) -> Response {
+    // That page causes the same warnings again.
+    visit.service.caller.warnings.pass_on(&mut HeaderMap::new());
+    redirect(&visit.here_without(&["head"]).with("head", commit))
 }
 
 /// Has the service warn of the uncommitted changes that a review of `source`, which is at `newest`, leaves out. It does that

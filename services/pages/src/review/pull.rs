@@ -1,5 +1,6 @@
 //! The page of a pull request: its commits, changes, comments, approvals and checks.
 
+mod buttons;
 mod commits;
 mod conversation;
 mod required;
@@ -8,30 +9,36 @@ mod scope;
 use askama::Template;
 use braid_metadata::Service;
 use braid_policy::Action;
-use braid_types::{CommitId, Result};
+use braid_types::{CommitId, RefExpression, Result};
 use braid_wire::{
-    AddComment, Approval, ApprovePullRequest, DeleteComment, GetPullRequest, GetRepository, ListApprovals,
-    PullRequest, PullRequestStatus, UpdatePullRequest,
+    Approval, GetPullRequest, GetRepository, ListApprovals, PullRequest, PullRequestObstacle,
+    PullRequestStatus,
 };
 
+pub(crate) use self::buttons::change;
+use self::buttons::state_of;
 use self::conversation::{Post, posts};
 use self::required::RequiredChecks;
 use self::scope::Scope;
 use super::changes::ChangeList;
 use super::checks::Verdicts;
 use super::merge::{MergeForm, Proposal};
+use super::pinned::redirect_to_commit;
 use super::pulls;
-use crate::fields::invalid;
 use crate::link::Link;
 use crate::problem::in_words;
-use crate::visit::{Answer, Visit, redirect};
+use crate::visit::{Answer, Visit, when_allowed};
 
 #[derive(Template)]
 #[template(path = "pull.html")]
 struct Page<'a> {
     pull: &'a PullRequest,
+    title: &'a str,
     number: Option<u32>,
     status: &'static str,
+    obstacle: Option<Obstacle>,
+    /// That of the forms which edit, close and reopen it.
+    state: String,
     action: Link,
     source: Option<Link>,
     destination: Link,
@@ -53,6 +60,14 @@ struct Page<'a> {
     merge: Option<MergeForm>,
 }
 
+/// Why it cannot be merged although it is open, and where to go from here.
+struct Obstacle {
+    badge: &'static str,
+    text: String,
+    label: &'static str,
+    link: Link,
+}
+
 struct Review {
     scope: Scope,
     changes: ChangeList,
@@ -65,6 +80,10 @@ pub(crate) async fn show(visit: &Visit) -> Answer {
     let repository = visit.repository();
     let asked = GetPullRequest { repository: repository.clone(), id: visit.query.parsed("id")? };
     let pull = &visit.call(Service::get_pull_request, asked).await?;
+    let source: RefExpression = pull.source.as_str().parse()?;
+    if let Some(head) = head_to_pin(visit, pull, &source).await? {
+        return Ok(redirect_to_commit(visit, head));
+    }
     let id = pull.id;
     let here = pulls::link(visit, pull);
     let is_read_only = visit
@@ -78,14 +97,17 @@ pub(crate) async fn show(visit: &Visit) -> Answer {
     let may_review = !is_read_only && visit.may_in_repository(Action::ReviewPullRequest);
     let pinned = review.as_ref().ok().and_then(|review| review.scope.pinned.as_ref());
     let shown = pinned.map(|pinned| pinned.commit.to_hex()).unwrap_or_default();
-    let head = pinned.filter(|pinned| pinned.is_newest()).map(|pinned| pinned.commit);
+    let head =
+        pinned.filter(|pinned| pinned.is_newest() && pull.obstacle.is_none()).map(|pinned| pinned.commit);
     let proposal =
         head.filter(|_| may_write && visit.may_on_ref(Action::MergeBranch, pull.destination.as_str()));
-    let source = pull.source.as_str().parse()?;
     let required = review.as_ref().ok().and_then(|review| review.required.as_ref());
     let is_held = required.is_some_and(RequiredChecks::hold_merge);
     let page = Page {
+        title: pulls::title(pull),
         status: pulls::status(pull),
+        obstacle: Obstacle::of(visit, pull),
+        state: state_of(pull),
         number: pull.number,
         action: here.with("head", shown),
         source: (review.is_ok() && pull.status == PullRequestStatus::Open)
@@ -97,7 +119,7 @@ pub(crate) async fn show(visit: &Visit) -> Answer {
         is_counted: approvals.iter().any(|approval| approval.current && approval.user == visit.user()),
         has_approved: approved.is_some() && approved == head,
         merge: proposal.map(|head| {
-            Proposal { source, destination: pull.destination.clone(), head, pull: Some(id) }
+            Proposal { source, destination: pull.destination.clone(), head, onto: None, pull: Some(id) }
                 .form(visit, is_held)
         }),
         pull,
@@ -107,8 +129,7 @@ pub(crate) async fn show(visit: &Visit) -> Answer {
         may_write,
         may_review,
     };
-    let number = pull.number.map(|number| format!("#{number} ")).unwrap_or_default();
-    visit.page(&(number + &pull.title), &page)
+    visit.page(&pulls::name(pull), &page)
 }
 
 /// `approved` is the commit that the user has approved.
@@ -126,33 +147,34 @@ async fn review(visit: &Visit, pull: &PullRequest, approved: Option<CommitId>, h
     Ok(Review { scope, changes, required, verdicts })
 }
 
-pub(crate) async fn change(visit: &Visit) -> Answer {
-    let (repository, id, form) = (visit.repository().clone(), visit.query.parsed("id")?, &visit.form);
-    match form.get("do") {
-        "comment" => {
-            visit.call(Service::add_comment, AddComment::new(repository, id, form.text("text"))).await?;
-        }
-        "delete-comment" => {
-            visit
-                .call(Service::delete_comment, DeleteComment::new(repository, id, form.text("comment")))
-                .await?;
-        }
-        action @ ("approve" | "withdraw") => {
-            let mut approve = ApprovePullRequest::new(repository, id);
-            (approve.commit_id, approve.withdraw) = (Some(form.parsed("head")?), action == "withdraw");
-            visit.call(Service::approve_pull_request, approve).await?;
-        }
-        action @ ("close" | "reopen") => {
-            let status =
-                Some(if action == "close" { PullRequestStatus::Closed } else { PullRequestStatus::Open });
-            visit
-                .call(
-                    Service::update_pull_request,
-                    UpdatePullRequest { repository, id, title: None, description: None, status },
-                )
-                .await?;
-        }
-        other => return Err(invalid(format!("a pull request has no action '{other}'"))),
+/// Returns the head of an open pull request's source, if the address names no commit yet and the user may know that one.
+async fn head_to_pin(visit: &Visit, pull: &PullRequest, source: &RefExpression) -> Result<Option<CommitId>> {
+    let needs_one = pull.status == PullRequestStatus::Open
+        && pull.obstacle != Some(PullRequestObstacle::SourceDeleted)
+        && !visit.query.has("head")
+        && visit.may_on_ref(Action::ReadCommit, source.base());
+    Ok(in_words(when_allowed(needs_one, || visit.head(source)).await)?.ok().flatten())
+}
+
+impl Obstacle {
+    fn of(visit: &Visit, pull: &PullRequest) -> Option<Self> {
+        let PullRequest { source, destination, .. } = pull;
+        let (text, way) = match pull.obstacle? {
+            PullRequestObstacle::NothingToMerge => (
+                format!(
+                    "{destination} already has all commits of {source}, so there is nothing to merge. If the branch was merged \
+                     in another way, close this pull request. A new commit on {source} makes it mergeable."
+                ),
+                ("Compare the branches", visit.link("compare").with("base", destination).with("ref", source)),
+            ),
+            deleted => (
+                format!(
+                    "The branch {} was deleted. Restore it to merge this pull request, or close it.",
+                    if deleted == PullRequestObstacle::SourceDeleted { source } else { destination }
+                ),
+                ("See the deleted branches", visit.link("deleted-branches")),
+            ),
+        };
+        Some(Self { badge: pulls::obstacle(pull)?, text, label: way.0, link: way.1 })
     }
-    Ok(redirect(&visit.link("pull").with("id", id).with("head", visit.query.get("head"))))
 }

@@ -1,22 +1,74 @@
 //! The list of pull requests, and opening one.
 
 use askama::Template;
-use braid_metadata::Service;
+use braid_metadata::{ListOpenPulls, Service};
 use braid_policy::Action;
-use braid_wire::{CreatePullRequest, ListPullRequests, PullRequest, PullRequestFilter, PullRequestStatus};
+use braid_types::{BranchName, PullId, Result};
+use braid_wire::{
+    CreatePullRequest, ListPullRequests, PullRequest, PullRequestFilter, PullRequestObstacle,
+    PullRequestStatus,
+};
 
+use crate::confirm::Question;
 use crate::format::When;
 use crate::link::Link;
 use crate::tabs::Tab;
-use crate::visit::{Answer, Pager, ROWS, Visit, done};
+use crate::visit::{Answer, Pager, ROWS, Visit, done, when_allowed};
 
 #[derive(Template)]
 #[template(path = "pulls.html")]
 struct Page {
     filters: [Tab; 2],
-    rows: Vec<(PullRequest, &'static str, Link, When)>,
+    rows: Vec<Row>,
     new: Option<Link>,
     pager: Pager,
+}
+
+struct Row {
+    pull: PullRequest,
+    title: String,
+    status: &'static str,
+    obstacle: Option<&'static str>,
+    link: Link,
+    opened: When,
+}
+
+/// A pull request, as another page names it.
+pub(super) struct OpenPull {
+    pub(super) id: PullId,
+    pub(super) name: String,
+    pub(super) link: Link,
+}
+
+/// Returns the open pull requests of one branch for another, newest first, if the user may list them.
+pub(super) async fn find_open(
+    visit: &Visit,
+    source: &BranchName,
+    destination: &BranchName,
+) -> Result<Vec<OpenPull>> {
+    let asked = ListOpenPulls { repository: visit.repository().clone(), branch: source.clone() };
+    let may_list = visit.may_in_repository(Action::ListPullRequests);
+    let found = when_allowed(may_list, || visit.call(Service::list_open_pulls, asked)).await?;
+    let same =
+        found.iter().flatten().filter(|pull| pull.source == *source && pull.destination == *destination);
+    Ok(same.map(|pull| OpenPull { id: pull.id, name: name(pull), link: link(visit, pull) }).collect())
+}
+
+/// A pull request of lakeFS or of an earlier release can have a blank title.
+pub(super) fn title(pull: &PullRequest) -> &str {
+    if pull.title.trim().is_empty() { "(no title)" } else { &pull.title }
+}
+
+/// Returns the number and the title.
+pub(super) fn name(pull: &PullRequest) -> String {
+    pull.number.map(|number| format!("#{number} ")).unwrap_or_default() + title(pull)
+}
+
+pub(super) fn obstacle(pull: &PullRequest) -> Option<&'static str> {
+    pull.obstacle.map(|obstacle| match obstacle {
+        PullRequestObstacle::NothingToMerge => "nothing to merge",
+        PullRequestObstacle::SourceDeleted | PullRequestObstacle::DestinationDeleted => "branch deleted",
+    })
 }
 
 pub(super) fn status(pull: &PullRequest) -> &'static str {
@@ -45,11 +97,13 @@ pub(crate) async fn list(visit: &Visit) -> Answer {
     };
     let mut pulls = visit.call(Service::list_pull_requests, asked).await?.items;
     let pager = visit.cut(&mut pulls, |pull| pull.id.to_string());
-    let row = |pull: PullRequest| {
-        let status = status(&pull);
-        let link = link(visit, &pull);
-        let opened = visit.when(pull.created_at);
-        (pull, status, link, opened)
+    let row = |pull: PullRequest| Row {
+        title: title(&pull).to_owned(),
+        status: status(&pull),
+        obstacle: obstacle(&pull),
+        link: link(visit, &pull),
+        opened: visit.when(pull.created_at),
+        pull,
     };
     let filters = [
         Tab { label: "Open", link: visit.link("pulls"), is_current: !is_closed },
@@ -62,11 +116,20 @@ pub(crate) async fn list(visit: &Visit) -> Answer {
 pub(crate) async fn create(visit: &Visit) -> Answer {
     let asked = CreatePullRequest {
         repository: visit.repository().clone(),
-        title: visit.form.text("title"),
+        title: visit.form.required("title", "a title")?,
         description: visit.form.text("description"),
         source: visit.query.parsed("ref")?,
         destination: visit.query.parsed("base")?,
     };
+    let open = find_open(visit, &asked.source, &asked.destination).await?;
+    if let Some(first) = open.first() {
+        let text = format!("Pull request {} is already open for these branches.", first.name);
+        let question =
+            Question::new("Open another pull request?".to_owned(), text, "Open another", &first.link);
+        if let Some(page) = (Question { is_dangerous: false, ..question }).ask_unless_confirmed(visit) {
+            return Ok(page);
+        }
+    }
     let created = visit.call(Service::create_pull_request, asked).await?;
     done(&link(visit, &created).with("head", visit.query.get("head")), "created")
 }

@@ -40,15 +40,17 @@ pub(super) struct RowChange {
 }
 
 impl RowChange {
-    /// `size` is that of the larger version of a file; `None` for a folder or a table.
+    /// `size` is that of the larger version of a file; `None` for a folder or a table. `is_direct` compares the two versions
+    /// although the address is that of a merge.
     pub(super) async fn of(
         visit: &Visit,
         [old, new]: &[RefExpression; 2],
         size: Option<u64>,
+        is_direct: bool,
     ) -> Result<Self> {
         let query = &visit.query;
         // No commit need have the base of a merge.
-        let (old, mode) = match query.has("merge") {
+        let (old, mode) = match query.has("merge") && !is_direct {
             true => (side(visit, "old").await?, DiffMode::ThreeDot),
             false => (old.clone(), DiffMode::TwoDot),
         };
