@@ -53,7 +53,7 @@ impl Catalog {
     }
 
     /// Returns a catalog whose commits, merges and other changes of heads land only on the expected state. A commit set takes
-    /// one for each member.
+    /// one for each member. Resets, and deleting or restoring a ref, obey it too.
     #[must_use]
     pub fn expecting(mut self, expected: Vec<Expected>) -> Self {
         self.context.expected = expected;

@@ -317,7 +317,7 @@ pub struct Context {
     pub(crate) visible: PathFilter,
     /// Limits this context's changes of refs.
     pub(crate) guard: Option<Arc<dyn ChangeGuard>>,
-    /// What each step of this context's changes of heads expects.
+    /// What each step of this context's changes of refs expects.
     pub(crate) expected: Vec<Expected>,
     /// Runs the checks of this context's changes.
     pub(crate) checker: Option<Arc<dyn Checker>>,

@@ -57,7 +57,24 @@ impl Client {
         repository: &RepositoryName,
         branch: &BranchName,
     ) -> Result<Option<CommitId>, Error> {
-        let request = DeleteBranch { repository: repository.clone(), branch: branch.clone() };
+        let (repository, branch) = (repository.clone(), branch.clone());
+        let request = DeleteBranch { repository, branch, if_commit_id: None, if_changes_digest: None };
+        self.call(rpc::DELETE_BRANCH, request).await
+    }
+
+    /// Like [`delete_branch`](Self::delete_branch), if the uncommitted changes have the [digest](Self::get_changes_digest).
+    ///
+    /// # Errors
+    /// `precondition_failed`, `default_branch`.
+    pub async fn delete_branch_if_changes(
+        &self,
+        repository: &RepositoryName,
+        branch: &BranchName,
+        digest: &str,
+    ) -> Result<Option<CommitId>, Error> {
+        let (repository, branch, if_changes_digest) =
+            (repository.clone(), branch.clone(), Some(digest.to_owned()));
+        let request = DeleteBranch { repository, branch, if_commit_id: None, if_changes_digest };
         self.call(rpc::DELETE_BRANCH, request).await
     }
 
@@ -77,8 +94,24 @@ impl Client {
         branch: &BranchName,
         scope: ResetScope,
     ) -> Result<Branch, Error> {
-        let request = ResetBranch { repository: repository.clone(), branch: branch.clone(), scope };
-        self.call(rpc::RESET_BRANCH, request).await
+        let (repository, branch) = (repository.clone(), branch.clone());
+        self.call(rpc::RESET_BRANCH, ResetBranch { repository, branch, scope, if_changes_digest: None }).await
+    }
+
+    /// Like [`reset_branch`](Self::reset_branch), if the changes in the scope have the [digest](Self::get_changes_digest).
+    ///
+    /// # Errors
+    /// `precondition_failed`.
+    pub async fn reset_branch_if_changes(
+        &self,
+        repository: &RepositoryName,
+        branch: &BranchName,
+        scope: ResetScope,
+        digest: &str,
+    ) -> Result<Branch, Error> {
+        let (repository, branch, if_changes_digest) =
+            (repository.clone(), branch.clone(), Some(digest.to_owned()));
+        self.call(rpc::RESET_BRANCH, ResetBranch { repository, branch, scope, if_changes_digest }).await
     }
 
     /// Moves a branch's head to another commit.
@@ -127,7 +160,7 @@ impl Client {
         repository: &RepositoryName,
         tag: &TagName,
     ) -> Result<Option<CommitId>, Error> {
-        let request = DeleteTag { repository: repository.clone(), tag: tag.clone() };
+        let request = DeleteTag { repository: repository.clone(), tag: tag.clone(), if_commit_id: None };
         self.call(rpc::DELETE_TAG, request).await
     }
 

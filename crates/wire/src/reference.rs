@@ -94,6 +94,10 @@ record! {
         repository: RepositoryName,
         /// Its name.
         branch: BranchName,
+        /// Fail unless it has this head.
+        if_commit_id: Option<CommitId>,
+        /// Fail unless its uncommitted changes have this [digest](crate::ChangesDigest).
+        if_changes_digest: Option<String>,
     } mutation;
 }
 
@@ -106,6 +110,8 @@ pub struct ResetBranch {
     pub branch: BranchName,
     /// The changes to drop.
     pub scope: ResetScope,
+    /// Fail unless they have this [digest](crate::ChangesDigest).
+    pub if_changes_digest: Option<String>,
 }
 
 record! {
@@ -157,6 +163,8 @@ record! {
         repository: RepositoryName,
         /// Its name.
         tag: TagName,
+        /// Fail unless it names this commit.
+        if_commit_id: Option<CommitId>,
     } mutation;
 
     /// Resolves a ref expression.
@@ -196,6 +204,7 @@ impl Field for ResetBranch {
             repository: in_field("repository", Field::read(wire.repository))?,
             branch: in_field("branch", Field::read(wire.branch))?,
             scope: read_scope(wire.scope)?,
+            if_changes_digest: in_field("if_changes_digest", Field::read(wire.if_changes_digest))?,
         })
     }
 
@@ -205,6 +214,7 @@ impl Field for ResetBranch {
             branch: self.branch.write(),
             scope: Some(write_scope(self.scope)),
             request_id: String::new(),
+            if_changes_digest: self.if_changes_digest.write(),
         }
     }
 }

@@ -53,7 +53,9 @@ record! {
         repository: RepositoryName,
         /// The branch's name.
         branch: BranchName,
-    } mutation, new(repository: RepositoryName, branch: BranchName) without
+        /// Fail unless it had this head when it was last deleted.
+        if_commit_id: Option<CommitId>,
+    } mutation, new(repository: RepositoryName, branch: BranchName) without if_commit_id
 }
 
 record! {

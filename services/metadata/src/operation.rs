@@ -14,6 +14,7 @@ pub(crate) mod lookups;
 mod merge_warnings;
 mod multipart;
 pub(crate) mod objects;
+mod protected_changes;
 mod references;
 mod repositories;
 mod server;

@@ -1,10 +1,15 @@
 //! Changing objects and refs.
 
+mod chosen_changes;
+pub(crate) mod delete;
+pub(crate) mod discard;
 pub(crate) mod import;
+pub(crate) mod moving;
+pub(crate) mod new_paths;
+pub(crate) mod ref_deletion;
 pub(crate) mod reflog;
 pub(crate) mod refs;
-pub(crate) mod rollback;
 pub(crate) mod selection;
-pub(crate) mod suggested_branch;
 pub(crate) mod uncommitted;
+pub(crate) mod undo;
 pub(crate) mod upload;

@@ -20,10 +20,12 @@ pub(crate) struct Place<'a> {
     pub(crate) commit: CommitId,
     /// Set if the ref is a branch with its uncommitted changes.
     pub(crate) branch: Option<BranchName>,
+    /// The branch that the user came from: that of the ref, or else the one in the parameter `branch`. Links keep it.
+    pub(crate) origin: Option<BranchName>,
     is_tag: bool,
     /// Whether the ref is a branch, or an earlier commit of one.
     is_of_branch: bool,
-    is_protected: bool,
+    pub(crate) is_protected: bool,
 }
 
 /// The button that opens the list of refs.
@@ -84,8 +86,13 @@ impl Visit {
             None => false,
         };
         let is_tag = resolved.kind == RefKind::Tag && is_whole;
+        let origin = match resolved.kind {
+            RefKind::Branch => Some(BranchName::new(reference.base())?),
+            _ => self.query.optional("branch")?,
+        };
         Ok(Place {
             visit: self,
+            origin,
             repository,
             reference,
             commit: resolved.commit_id,
@@ -156,6 +163,13 @@ impl Visit {
         }
     }
 
+    /// Adds this request's view, filter, order and position in a folder to an address.
+    pub(crate) fn add_folder_view(&self, link: Link) -> Link {
+        ["view", "filter", "order", "after"]
+            .into_iter()
+            .fold(link, |link, key| link.with(key, self.query.get(key)))
+    }
+
     /// Returns the page of a commit. A user whose permissions name refs can open those in their history.
     pub(crate) fn commit_link(&self, id: &CommitId) -> Option<Link> {
         let may = self.may(Action::ReadCommit, Resource::SomeRef(self.repository().as_str()));
@@ -176,7 +190,26 @@ impl Visit {
 impl Place<'_> {
     /// Returns the address of a page at this ref.
     pub(crate) fn link(&self, page: &str, path: &str) -> Link {
-        self.visit.link(page).with("ref", &self.reference).with("path", path)
+        let link = self.visit.link(page).with("ref", &self.reference).with("path", path);
+        if self.is_of_branch { link } else { self.add_origin(&link) }
+    }
+
+    /// Adds the branch that the user came from to the address of a page that does not name it otherwise.
+    pub(crate) fn add_origin(&self, link: &Link) -> Link {
+        link.with("branch", self.origin.as_ref().map_or("", BranchName::as_str))
+    }
+
+    pub(crate) fn commit_link(&self, id: &CommitId) -> Option<Link> {
+        self.visit.commit_link(id).map(|link| self.add_origin(&link))
+    }
+
+    pub(crate) fn commit_line(&self, commit: &CommitInfo) -> CommitLine {
+        CommitLine { link: self.commit_link(&commit.id), ..self.visit.commit_line(commit) }
+    }
+
+    /// Returns the address of a form that changes a folder's selection, and then leads back to the folder as it is shown now.
+    pub(crate) fn selection_link(&self, page: &str, folder: &str) -> Link {
+        self.visit.add_folder_view(self.link(page, folder))
     }
 
     /// Returns the page of an object or a folder.
@@ -222,9 +255,8 @@ impl Place<'_> {
     /// Returns the page that returns a branch to this version; `None` for a branch as it is now.
     pub(crate) fn rollback_link(&self) -> Option<Link> {
         let may = self.visit.may(Action::RevertBranch, Resource::SomeRef(self.repository.name.as_str()));
-        let branch = if self.is_of_branch { self.reference.base() } else { "" };
         (may && self.branch.is_none() && !self.repository.read_only)
-            .then(|| self.link("rollback", "").with("branch", branch))
+            .then(|| self.add_origin(&self.visit.link("rollback").with("ref", &self.reference)))
     }
 
     pub(crate) fn picker(&self, key: &'static str) -> Picker {
@@ -233,7 +265,7 @@ impl Place<'_> {
             (None, true) => "tag",
             (None, false) => "commit",
         };
-        let back = self.visit.here_without(&[key, "after", "details", "head", "state"]);
+        let back = self.visit.here_without(&[key, "after", "branch", "details", "head", "state"]);
         Picker {
             icon,
             label: self.label(),
@@ -250,7 +282,11 @@ impl Place<'_> {
         Bar {
             picker: self.picker("ref"),
             crumbs: Crumbs::new(self.repository.name.as_str(), path, &self.link(page, "")),
-            pinned: can_pin.then(|| self.visit.here_without(&["ref", "details", "token"]).with("ref", id)),
+            pinned: can_pin.then(|| {
+                self.add_origin(
+                    &self.visit.here_without(&["ref", "branch", "details", "token"]).with("ref", id),
+                )
+            }),
             lock: lock.into_iter().find_map(|(is_set, name)| is_set.then_some(name)),
         }
     }

@@ -2,25 +2,40 @@
 
 use askama::Template;
 use axum::response::Response;
-use braid_types::{Code, Error, Reason, RepositoryName};
+use braid_types::{Code, Error, Reason};
 use http::StatusCode;
 
+use crate::advice::{WayOut, replace_command};
+use crate::answers::page_of_form;
 use crate::format::with_short_ids;
 use crate::frame::Frame;
 use crate::link::Link;
+use crate::visit::Visit;
+
+/// The fields that can hold more than a name. None holds a secret.
+const TYPED_FIELDS: &[&str] =
+    &["title", "description", "message", "metadata", "text", "document", "patterns", "branches", "answer"];
 
 #[derive(Template)]
 #[template(path = "problem.html")]
-struct Problem {
+struct Problem<'a> {
     title: &'static str,
     message: String,
     /// Where to go from here.
-    way: Option<(&'static str, Link)>,
+    way: Option<WayOut>,
+    /// The page of the form that was refused.
+    form: Option<Link>,
+    /// Its texts, because only the script keeps them in their fields.
+    typed: Vec<&'a str>,
 }
 
 /// Returns the message of an error as a sentence.
 pub(crate) fn sentence(error: &Error) -> String {
-    let mut text = capitalized(&in_page_terms(error.message()));
+    sentence_of(error, &in_page_terms(error.message()))
+}
+
+pub(crate) fn sentence_of(error: &Error, message: &str) -> String {
+    let mut text = capitalized(message);
     // No prefix finds a commit that is missing or damaged.
     if status(error) != StatusCode::NOT_FOUND && !status(error).is_server_error() {
         text = with_short_ids(&text);
@@ -70,7 +85,12 @@ pub(crate) fn status(error: &Error) -> StatusCode {
     StatusCode::from_u16(error.code().http()).unwrap_or(StatusCode::INTERNAL_SERVER_ERROR)
 }
 
-pub(crate) fn page(frame: Frame, error: &Error, repository: Option<&RepositoryName>) -> Response {
+pub(crate) fn page(frame: Frame, error: &Error, visit: Option<&Visit>) -> Response {
+    let repository = visit.and_then(|visit| visit.repository.as_ref());
+    let sent = visit.filter(|visit| visit.route.method == "POST");
+    let form = sent.and_then(|visit| page_of_form(&visit.headers));
+    let message = in_page_terms(error.message());
+    let (message, control) = replace_command(&message, repository);
     let status = status(error);
     let title = match status.as_u16() {
         401 => "You are not signed in",
@@ -85,15 +105,22 @@ pub(crate) fn page(frame: Frame, error: &Error, repository: Option<&RepositoryNa
         (_, Some(Reason::CheckFailed), Some(name)) => {
             Some(("See the checks and their logs", Link::of(name, "check").with("id", error.subject())))
         }
-        (Code::DirtyBranch, _, Some(name)) => {
+        (Code::ReadOnly, None, Some(name)) => Some(("Open the settings", Link::of(name, "settings"))),
+        (Code::DirtyBranch, _, Some(name)) if control.is_none() => {
             Some(("See the uncommitted changes", Link::of(name, "changes").with("ref", error.subject())))
         }
         (Code::RefNotFound | Code::BranchNotFound, _, Some(name)) => {
             Some(("See the branches", Link::of(name, "branches")))
         }
+        (_, Some(Reason::UnexpectedState | Reason::RevisionChanged), _) => {
+            form.as_ref().map(|form| ("Load the page again", form.without(&["head", "state"])))
+        }
         _ => None,
     };
-    frame.around(status, title, &Problem { title, message: sentence(error), way })
+    let typed =
+        TYPED_FIELDS.iter().filter_map(|key| Some(sent?.form.get(key))).filter(|text| !text.is_empty());
+    let (message, way) = (sentence_of(error, message), way.or(control));
+    frame.around(status, title, &Problem { title, message, way, form, typed: typed.collect() })
 }
 
 #[cfg(test)]

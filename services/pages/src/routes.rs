@@ -8,8 +8,9 @@ use crate::admin::{
     access, audit, collection, deletion, erasures, feed, grants, groups, jobs, policies, secrets, settings,
     users, workers,
 };
+use crate::answers;
 use crate::browse::{archive, as_of, blame, embedded, folder, object, picker, repositories, rows, search};
-use crate::change::{import, reflog, refs, rollback, selection, uncommitted, upload};
+use crate::change::{delete, discard, import, moving, ref_deletion, reflog, refs, uncommitted, undo, upload};
 use crate::read_options;
 use crate::review::{checks, commit, compare, conflicts, file_change, log, merge, merge_result, pull, pulls};
 use crate::sign_in;
@@ -52,6 +53,7 @@ pub(crate) static ALL: &[Route] = routes! {
     Open GET "sign-in" in "" => sign_in::form;
     Open POST "sign-in" in "" => sign_in::by_key;
     Open POST "sign-out" in "" => sign_in::sign_out;
+    Top GET "answer" in "" => answers::show;
     Top GET "" in "" => repositories::list;
     Top GET "new" in "" => repositories::form;
     Top POST "new" in "" => repositories::create;
@@ -74,26 +76,27 @@ pub(crate) static ALL: &[Route] = routes! {
     Repository GET "import" in "" => import::show;
     Repository POST "import" in "" => import::start;
     Repository POST "cancel-import" in "" => import::cancel;
-    Repository POST "move" in "" => selection::move_paths;
-    Repository POST "delete" in "" => selection::delete;
+    Repository POST "move" in "" => moving::move_paths;
+    Repository POST "delete" in "" => delete::delete;
     Repository GET "changes" in "changes" => uncommitted::show;
     Repository POST "commit" in "changes" => uncommitted::commit;
-    Repository POST "discard" in "changes" => uncommitted::discard;
+    Repository POST "discard" in "changes" => discard::discard;
     Repository GET "branches" in "branches" => refs::branches;
     Repository POST "branches" in "branches" => refs::create_branch;
-    Repository POST "delete-branch" in "branches" => refs::delete_branch;
+    Repository POST "delete-branch" in "branches" => ref_deletion::delete_branch;
     Repository GET "reflog" in "branches" => reflog::show;
     Repository GET "deleted-branches" in "branches" => reflog::deleted_branches;
     Repository POST "restore-branch" in "branches" => reflog::restore_branch;
     Repository GET "tags" in "tags" => refs::tags;
     Repository POST "tags" in "tags" => refs::create_tag;
-    Repository POST "delete-tag" in "tags" => refs::delete_tag;
+    Repository POST "delete-tag" in "tags" => ref_deletion::delete_tag;
 
     Repository GET "commits" in "commits" => log::show;
     Repository GET "commit" in "commits" => commit::show;
-    Repository POST "revert" in "commits" => commit::revert;
-    Repository GET "rollback" in "commits" => rollback::ask;
-    Repository POST "rollback" in "commits" => rollback::roll_back;
+    Repository GET "revert" in "commits" => undo::preview_revert;
+    Repository POST "revert" in "commits" => undo::revert;
+    Repository GET "rollback" in "commits" => undo::preview_rollback;
+    Repository POST "rollback" in "commits" => undo::roll_back;
     Repository GET "compare" in "compare" => compare::show;
     Repository GET "change" in "compare" => file_change::show;
     Repository GET "conflicts" in "compare" => conflicts::show;
@@ -115,6 +118,7 @@ pub(crate) static ALL: &[Route] = routes! {
     Repository POST "retention" in "settings" => settings::set_retention;
     Repository POST "required-checks" in "settings" => settings::set_checks;
     Repository POST "secrets" in "settings" => secrets::change;
+    Repository POST "allow-changes" in "settings" => settings::allow_changes;
     Repository GET "collection" in "settings" => collection::show;
     Repository POST "collection" in "settings" => collection::change;
     Repository GET "delete-repository" in "settings" => deletion::ask;

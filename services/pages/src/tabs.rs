@@ -59,7 +59,12 @@ impl Tabs {
         };
         let at_ref = |label, page: &str, is_offered: bool| {
             let found = tab(label, page, is_offered)?;
-            Some(Tab { link: found.link.with("ref", visit.query.get("ref")), ..found })
+            let link = found.link.with("ref", visit.query.get("ref"));
+            let is_of_commit = visit.query.parsed::<braid_types::CommitId>("ref").is_ok();
+            Some(Tab {
+                link: link.with("branch", if is_of_commit { visit.query.get("branch") } else { "" }),
+                ..found
+            })
         };
         let settings =
             [Action::GetBranchProtectionRules, Action::GetGarbageCollectionRules, Action::DeleteRepository];

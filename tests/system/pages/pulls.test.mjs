@@ -184,7 +184,7 @@ test('a commit, a merge with conflicts, a revert and an import take metadata', a
   assert.equal(ticket('meta'), 'merge');
 
   await admin.leave(() => page.locator('.log strong a').first().click());
-  await admin.press('Revert');
+  await admin.follow('Revert');
   await admin.fill({ Metadata: 'ticket=revert' });
   await admin.inspect('revert');
   await admin.press('Revert');

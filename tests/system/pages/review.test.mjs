@@ -195,7 +195,7 @@ test('an administrator creates a repository, changes a branch and resolves confl
   await admin.fill({ Name: 'v1' });
   await admin.press('Create tag');
   await admin.leave(() => page.locator('.commit a').click());
-  await admin.press('Revert');
+  await admin.follow('Revert');
   await admin.press('Revert');
   await admin.sees('Reverted');
   assert.equal(await contents(), 'main,main');
@@ -296,7 +296,7 @@ test('a review shows what would be merged, and a commit takes only what is selec
 
   await admin.page.goto('/ui/r/exact/commits?ref=side');
   await admin.leave(() => admin.page.locator('.log strong a').first().click());
-  await admin.press('Revert');
+  await admin.follow('Revert');
   assert.equal(await admin.page.getByLabel('On the branch').inputValue(), 'side');
 });
 

@@ -1,15 +1,15 @@
 //! The state that a request expects. The plan that is published is compared with it, so nothing else can land.
 
-use braid_types::{Code, CommitId, Error, IdentityHasher, Reason, Result};
+use braid_types::{BranchName, Code, CommitId, Error, IdentityHasher, Reason, Result};
 
 /// What the caller has seen. A part that is `None` may be anything.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Expected {
-    /// The head of the branch that changes.
+    /// The head of the branch that changes, or the commit of the tag.
     pub head: Option<CommitId>,
     /// The commit that the source names.
     pub source: Option<CommitId>,
-    /// The [digest](crate::Context::digest_changes) of the changes that a commit takes.
+    /// The [digest](crate::Context::digest_changes) of the changes that a commit takes, or that are discarded.
     pub changes: Option<String>,
 }
 
@@ -55,6 +55,14 @@ pub(crate) fn check_unmoved(name: &str, found: CommitId, expected: CommitId) -> 
         "'{name}' is at commit {found}, not at the expected {expected}: review its new commits, and try again"
     );
     Err(Error::new(Code::PreconditionFailed, name, message).with_reason(Reason::UnexpectedState))
+}
+
+/// Returns the refusal of uncommitted changes that have another digest than the expected one.
+pub(crate) fn unexpected_changes(branch: &BranchName) -> Error {
+    let message = format!(
+        "the uncommitted changes of branch '{branch}' are not the expected ones, so nothing was discarded: review them again"
+    );
+    Error::new(Code::PreconditionFailed, branch.as_str(), message).with_reason(Reason::UnexpectedState)
 }
 
 /// Returns two different commits as a message names them: short, unless they would then look the same.

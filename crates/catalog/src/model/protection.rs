@@ -65,13 +65,38 @@ impl Protection {
         if !self.covers(branch) {
             return Ok(());
         }
-        let what = match touch {
-            DirectChange::Write => "cannot write to protected branch",
-            DirectChange::Commit => "cannot commit to protected branch",
+        let place = format!("protected branch '{branch}' of repository '{repository}'");
+        let message = match touch {
+            DirectChange::Write => format!("cannot write to {place}: merge into it instead"),
+            DirectChange::Commit => format!(
+                "cannot commit to {place}: merge into it instead. To commit what is uncommitted there, {LIFT}"
+            ),
         };
-        let message = format!("{what} '{branch}' of repository '{repository}': merge into it instead");
         Err(Error::new(Code::ProtectedBranch, branch.as_str(), message))
     }
+}
+
+/// How to get rid of the changes that a branch had when it was protected.
+const LIFT: &str = "lift its protection first; `braid repo protect --remove` does that";
+
+/// Returns the error for a protected branch that must have no uncommitted changes.
+pub(crate) fn dirty_and_protected(branch: &BranchName) -> Error {
+    let message = format!(
+        "branch '{branch}' has uncommitted changes, and is protected. To commit or discard them, {LIFT}"
+    );
+    Error::new(Code::DirtyBranch, branch.as_str(), message)
+}
+
+/// Gives the refusal of a write the advice that fits a reset. Other errors stay as they are.
+pub(crate) fn advise_for_reset(error: Error, repository: &RepositoryName) -> Error {
+    if error.code() != Code::ProtectedBranch {
+        return error;
+    }
+    let branch = error.subject();
+    let message = format!(
+        "cannot write to protected branch '{branch}' of repository '{repository}'. To discard what is uncommitted there, {LIFT}"
+    );
+    Error::new(Code::ProtectedBranch, branch, message)
 }
 
 pub(crate) fn check_pattern(pattern: &str) -> Result<()> {

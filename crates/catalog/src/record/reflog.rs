@@ -55,6 +55,8 @@ pub enum ReflogAction {
     Delete = 9,
     /// The branch was deleted because it was idle.
     Expire = 10,
+    /// A rollback. Before data format 6, it was recorded as a revert.
+    Rollback = 11,
 }
 
 impl ReflogAction {
@@ -71,6 +73,7 @@ impl ReflogAction {
             Self::Reset => "reset",
             Self::Delete => "delete",
             Self::Expire => "expire",
+            Self::Rollback => "rollback",
         }
     }
 }

@@ -200,6 +200,36 @@ async fn operations_on_refs_leave_a_row_each() {
 }
 
 #[tokio::test]
+async fn a_reset_of_directories_and_objects_leaves_the_others() {
+    let lake = Lake::new().await;
+    lake.stage("main", &[put("a/1", "1"), put("b", "1")]).await.unwrap();
+    lake.commit("main").await;
+    let changes = [delete("a/1"), put("b", "2"), put("c/d/1", "2"), put("c/2", "2"), put("e", "2")];
+    lake.stage("main", &changes).await.unwrap();
+    let directories = ["c/d/", "a/", "c/"].map(|name| PathPrefix::new(name).unwrap());
+    let objects = ["c/2", "b"].map(path);
+    lake.catalog
+        .reset_directories(&repo(), &branch("main"), &directories, &objects, &lake.by())
+        .await
+        .unwrap();
+    assert_eq!(lake.uncommitted("main").await, ["+e"]);
+}
+
+#[tokio::test]
+async fn a_tag_or_a_branch_is_deleted_only_at_the_expected_commit() {
+    let lake = Lake::new().await;
+    lake.branch("side", "main").await;
+    let (tag, main) = (TagName::new("v1").unwrap(), "main".parse().unwrap());
+    let tagged = lake.catalog.create_tag(&repo(), &tag, &main, &lake.by()).await.unwrap().commit;
+    for (head, is_deleted) in [(braid_types::CommitId::from_bytes([1; 32]), false), (tagged, true)] {
+        let catalog =
+            lake.catalog.clone().expecting(vec![Expected { head: Some(head), ..Expected::default() }]);
+        assert_eq!(catalog.delete_tag(&repo(), &tag, &lake.by()).await.is_ok(), is_deleted);
+        assert_eq!(catalog.delete_branch(&repo(), &branch("side"), &lake.by()).await.is_ok(), is_deleted);
+    }
+}
+
+#[tokio::test]
 async fn a_reset_of_several_paths_leaves_the_others_and_can_leave_the_branch_clean() {
     let lake = Lake::new().await;
     lake.stage("main", &[put("a", "1"), put("b", "1")]).await.unwrap();

@@ -5,16 +5,17 @@ mod reset;
 mod rollback;
 
 use braid_client::{CreateBranch, RestoreBranch};
-use braid_types::{BranchName, RefExpression};
+use braid_types::{BranchName, PathPrefix, RefExpression};
 use clap::{Args, Subcommand};
 
 use super::commit::job;
+use super::uncommitted::count_for_prompt;
 use crate::address::{BranchAddress, NamedRef, new_ref};
 use crate::confirm::confirm;
 use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::session::Session;
-use crate::text::Few;
+use crate::text::{Count, Few};
 use crate::view::{DeletedRefView, RefView};
 
 /// Number of branches that a confirmation prompt names.
@@ -149,9 +150,25 @@ async fn show(branch: &BranchAddress, session: Session<'_>) -> Result<Exit, Fail
 async fn delete(branches: &[BranchAddress], yes: bool, mut session: Session<'_>) -> Result<Exit, Failure> {
     let names = Few(&branches[..branches.len().min(NAMED)], branches.len() as u64);
     let their = if branches.len() == 1 { "its" } else { "their" };
-    confirm(&mut session, yes, format_args!("delete {names} with {their} uncommitted changes")).await?;
+    let mut counts = Vec::with_capacity(branches.len());
     for branch in branches {
-        let head = session.client.delete_branch(&branch.repository, &branch.reference).await?;
+        let at = (&branch.repository, &branch.reference);
+        counts.push(count_for_prompt(&session, yes, at, &PathPrefix::default()).await?);
+    }
+    let total: Option<u64> = counts.iter().map(|counted| counted.as_ref().map(|counted| counted.count)).sum();
+    let changes = total.map_or_else(
+        || format!("{their} uncommitted changes"),
+        |total| Count(total, "uncommitted change").to_string(),
+    );
+    confirm(&mut session, yes, format_args!("delete {names} with {changes}")).await?;
+    for (branch, counted) in branches.iter().zip(counts) {
+        let (repository, name) = (&branch.repository, &branch.reference);
+        let head = match counted {
+            Some(counted) => {
+                session.client.delete_branch_if_changes(repository, name, &counted.digest).await?
+            }
+            None => session.client.delete_branch(repository, name).await?,
+        };
         session.console.report(&DeletedRefView::new(branch, head)).await?;
         session.console.note_undo(&format!("braid branch restore {branch}")).await?;
     }

@@ -17,6 +17,7 @@ use clap::builder::NonEmptyStringValueParser;
 use futures::TryStreamExt;
 
 use self::expected::{CommitName, Digest, Expectation};
+use super::uncommitted::warn_of_split_moves;
 use crate::address::{AddressError, BranchAddress};
 use crate::arguments::{Pair, map, pair, time};
 use crate::exit::Exit;
@@ -131,8 +132,13 @@ impl Commit {
         }
     }
 
-    async fn commit_branch(self, address: BranchAddress, session: Session<'_>) -> Result<Exit, Failure> {
+    async fn commit_branch(self, address: BranchAddress, mut session: Session<'_>) -> Result<Exit, Failure> {
         let paths = self.prefixes()?;
+        if !paths.is_empty() {
+            let is_taken = |path: &str| paths.iter().any(|named| names(named.as_str(), path));
+            Box::pin(warn_of_split_moves(&mut session, (&address.repository, &address.reference), is_taken))
+                .await;
+        }
         let Self { message, allow_empty, date, tree, expect_head, expect_changes, .. } = self;
         let expectation = Expectation { head: expect_head, source: None, changes: expect_changes };
         let (repository, branch, metadata) =

@@ -71,6 +71,7 @@ pub(crate) mod status;
 pub(crate) mod table;
 pub(crate) mod tag;
 pub(crate) mod token;
+mod uncommitted;
 mod unmatched;
 pub(crate) mod user;
 pub(crate) mod warm;

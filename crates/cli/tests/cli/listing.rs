@@ -86,12 +86,16 @@ async fn nothing_is_lost_without_a_yes() {
         assert_eq!(unasked.exit, Exit::Usage);
         assert!(unasked.stderr.contains("use --yes"), "{}", unasked.stderr);
         for answer in ["n\n", "\n", ""] {
+            if words[0] == "branch" {
+                lake.on("PublishService/GetChangesDigest", Reply::ok(&proto::ChangesDigest::default()));
+            }
             let declined = Box::pin(braid(&lake, words).answering(answer).run()).await;
             assert_eq!(declined.exit, Exit::Refused);
             assert!(declined.stderr.contains("? [y/N] error: nothing was changed"), "{}", declined.stderr);
         }
     }
-    assert_eq!(lake.calls(), 0);
+    // Six counts of changes, and four searches for moves.
+    assert_eq!(lake.calls(), 10);
     let agreed = Box::pin(braid(&lake, &["rm", "-r", "braid://lake/main/d/"]).answering("yes\n").run()).await;
     assert_eq!(agreed.exit, Exit::Done);
     assert!(agreed.stderr.starts_with("Delete everything under braid://lake/main/d/? [y/N] "));

@@ -6,7 +6,7 @@ use braid_wire::proto;
 use prost_types::Timestamp;
 
 use super::lake::{Lake, Reply};
-use super::running::ran;
+use super::running::{braid, ran};
 
 const REFLOG: &str = "UndoService/ListReflog";
 
@@ -69,6 +69,56 @@ async fn deleting_several_branches_names_each_head_and_stops_at_a_refusal() {
     );
     assert!(ended.stderr.starts_with("to undo this, run: braid branch restore braid://lake/a\n"));
     assert_eq!(lake.asked::<proto::DeleteBranchRequest>("RefService/DeleteBranch").len(), 2);
+}
+
+#[tokio::test]
+async fn a_prompt_counts_the_changes_that_go_and_the_request_expects_them() {
+    let lake = Lake::start().await;
+    lake.on("RefService/ResetBranch", Reply::ok(&branch("side", 'a', None)));
+    lake.on("RefService/DeleteBranch", Reply::ok(&proto::DeleteBranchResponse { commit_id: id('a') }));
+    for command in ["reset", "delete"] {
+        lake.on(
+            "PublishService/GetChangesDigest",
+            Reply::ok(&proto::ChangesDigest { digest: id('e'), count: 2 }),
+        );
+        let words = ["branch", command, "braid://lake/side"];
+        let agreed = Box::pin(braid(&lake, &words).answering("y\n").run()).await;
+        assert!(
+            agreed.exit == Exit::Done && agreed.stderr.contains("2 uncommitted changes"),
+            "{}",
+            agreed.stderr
+        );
+    }
+    assert_eq!(
+        lake.asked::<proto::ResetBranchRequest>("RefService/ResetBranch")[0].if_changes_digest,
+        id('e')
+    );
+    assert_eq!(
+        lake.asked::<proto::DeleteBranchRequest>("RefService/DeleteBranch")[0].if_changes_digest,
+        id('e')
+    );
+}
+
+#[tokio::test]
+async fn discarding_one_path_of_a_move_warns_of_the_other() {
+    let lake = Lake::start().await;
+    let item = |path: &str, kind: proto::DiffKind| {
+        let object = proto::Object {
+            path: path.into(),
+            size: 1,
+            mtime: Some(Timestamp::default()),
+            ..Default::default()
+        };
+        let (left, right) =
+            if kind == proto::DiffKind::Added { (None, Some(object)) } else { (Some(object), None) };
+        let entry = proto::DiffEntry { path: path.into(), kind: kind.into(), left, right, conflict: false };
+        proto::DiffItem { item: Some(proto::diff_item::Item::Entry(entry)) }
+    };
+    let items = vec![item("new/a", proto::DiffKind::Added), item("old/a", proto::DiffKind::Removed)];
+    lake.on("CommitService/DiffBranch", Reply::ok(&proto::DiffResponse { items }));
+    lake.on("RefService/ResetBranch", Reply::ok(&branch("main", 'a', None)));
+    let said = ran(&lake, &["branch", "reset", "-y", "braid://lake/main/new/"]).await.stderr;
+    assert_eq!(said, "warning: 'old/a' was moved to 'new/a', and the change of 'old/a' stays uncommitted\n");
 }
 
 #[tokio::test]

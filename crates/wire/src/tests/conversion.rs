@@ -224,7 +224,9 @@ proptest! {
         );
         for scope in [ResetScope::All, ResetScope::Path(path), ResetScope::Prefix(prefix)] {
             round_trips!(
-                ResetBranch { repository: repository.clone(), branch: branch.clone(), scope },
+                ResetBranch {
+                    repository: repository.clone(), branch: branch.clone(), scope, if_changes_digest: Some("d".into())
+                },
                 proto::ResetBranchRequest, ResetBranch
             );
         }

@@ -102,7 +102,8 @@ async fn delete(
     Extension(service): Extension<BoundService>,
     Names((repository, branch)): Names<(RepositoryName, BranchName)>,
 ) -> Result<StatusCode, ApiError> {
-    service.call(Service::delete_branch, DeleteBranch { repository, branch }).await?;
+    let request = DeleteBranch { repository, branch, if_commit_id: None, if_changes_digest: None };
+    service.call(Service::delete_branch, request).await?;
     Ok(StatusCode::NO_CONTENT)
 }
 
@@ -138,7 +139,8 @@ async fn reset(
         ResetKind::Object => ResetScope::Path(ObjectPath::existing(asked.path)?),
         ResetKind::CommonPrefix => ResetScope::Prefix(PathPrefix::new(asked.path)?),
     };
-    service.call(Service::reset_branch, ResetBranch { repository, branch, scope }).await?;
+    let request = ResetBranch { repository, branch, scope, if_changes_digest: None };
+    service.call(Service::reset_branch, request).await?;
     Ok(StatusCode::NO_CONTENT)
 }
 

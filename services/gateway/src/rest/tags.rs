@@ -89,6 +89,6 @@ async fn delete(
     Segments((repository, tag)): Segments<(String, String)>,
 ) -> Result<StatusCode, ApiError> {
     let (repository, tag) = (RepositoryName::new(repository)?, TagName::new(tag)?);
-    service.call(Service::delete_tag, DeleteTag { repository, tag }).await?;
+    service.call(Service::delete_tag, DeleteTag { repository, tag, if_commit_id: None }).await?;
     Ok(StatusCode::NO_CONTENT)
 }

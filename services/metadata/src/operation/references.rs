@@ -1,8 +1,8 @@
 //! Branches, tags and the resolution of ref expressions.
 
-use braid_catalog::{Names, RequestContext};
+use braid_catalog::{Catalog, Expected, Names, RequestContext};
 use braid_policy::{Action, Resource};
-use braid_types::{BranchName, CommitId, Error, ResetScope, limits};
+use braid_types::{BranchName, Code, CommitId, Error, ResetScope, limits};
 use braid_wire as wire;
 use futures::FutureExt;
 
@@ -17,6 +17,16 @@ use crate::service::requests::ResetPaths;
 use crate::uploads::check_count;
 
 impl Service {
+    /// Returns the caller's catalog, in which a ref is reset, deleted or restored only at this commit and with these changes.
+    pub(super) fn guarded_expecting(
+        &self,
+        caller: &Caller,
+        head: Option<CommitId>,
+        changes: Option<String>,
+    ) -> Catalog {
+        self.guarded(caller).expecting(vec![Expected { head, source: None, changes }])
+    }
+
     /// Creates a branch.
     pub fn create_branch<'a>(
         &'a self,
@@ -87,7 +97,8 @@ impl Service {
     ) -> Reply<'a, Option<CommitId>> {
         let call = call!(DELETE_BRANCH, request.repository).revocable();
         let handle = move |request: wire::DeleteBranch, by: RequestContext| async move {
-            self.guarded(caller).delete_branch(&request.repository, &request.branch, &by).await
+            let catalog = self.guarded_expecting(caller, request.if_commit_id, request.if_changes_digest);
+            catalog.delete_branch(&request.repository, &request.branch, &by).await
         };
         self.write_self_confirming(caller, call, request, handle)
     }
@@ -101,8 +112,11 @@ impl Service {
         let call = call!(RESET_BRANCH, request.repository);
         let handle = move |request: wire::ResetBranch, by: RequestContext| async move {
             let scope = request.scope;
+            if request.if_changes_digest.is_some() {
+                check_digestible(&scope)?;
+            }
             let (has_changed, head) = self
-                .guarded(caller)
+                .guarded_expecting(caller, None, request.if_changes_digest)
                 .reset_with_head(&request.repository, &request.branch, &scope, &by)
                 .await?;
             if !has_changed {
@@ -122,12 +136,17 @@ impl Service {
         self.write_self_confirming(caller, call, request, handle)
     }
 
-    /// Drops the uncommitted changes of several objects in one transaction.
+    /// Drops the uncommitted changes of several objects and directories in one transaction.
     pub fn reset_paths<'a>(&'a self, caller: &'a Caller, request: ResetPaths) -> Reply<'a, ()> {
         let call = call!(RESET_BRANCH, request.repository);
         let handle = move |request: ResetPaths, by: RequestContext| async move {
-            check_count("paths", request.paths.len(), limits::PAGE_ITEMS)?;
-            self.catalog.reset_paths(&request.repository, &request.branch, &request.paths, &by).await
+            let ResetPaths { repository, branch, paths, directories, if_changes_digest } = request;
+            check_count("paths", paths.len() + directories.len(), limits::PAGE_ITEMS)?;
+            let catalog = self.guarded_expecting(caller, None, if_changes_digest);
+            match directories.is_empty() {
+                true => catalog.reset_paths(&repository, &branch, &paths, &by).await,
+                false => catalog.reset_directories(&repository, &branch, &directories, &paths, &by).await,
+            }
         };
         self.write_self_confirming(caller, call, request, handle)
     }
@@ -207,7 +226,8 @@ impl Service {
     ) -> Reply<'a, Option<CommitId>> {
         let call = call!(DELETE_TAG, request.repository).revocable();
         let handle = move |request: wire::DeleteTag, by: RequestContext| async move {
-            self.guarded(caller).delete_tag(&request.repository, &request.tag, &by).await
+            let catalog = self.guarded_expecting(caller, request.if_commit_id, None);
+            catalog.delete_tag(&request.repository, &request.tag, &by).await
         };
         self.write_self_confirming(caller, call, request, handle)
     }
@@ -248,6 +268,17 @@ impl Service {
             Ok(wire::MergeBase { left_commit_id, right_commit_id, base_commit_id })
         };
         self.read(caller, call, request, handle)
+    }
+}
+
+/// Refuses a prefix that is a part of a name. A digest would not cover all that its reset discards.
+fn check_digestible(scope: &ResetScope) -> Result<(), Error> {
+    match scope {
+        ResetScope::Prefix(prefix) if !prefix.is_empty() && !prefix.as_str().ends_with('/') => {
+            let message = format!("a reset with a digest needs a directory: end '{prefix}' with a slash");
+            Err(Error::new(Code::InvalidArgument, "prefix", message))
+        }
+        _ => Ok(()),
     }
 }
 

@@ -136,6 +136,7 @@ impl Service {
             self.catalog.set_branch_protection(&request.repository, &protection, expected, &by).await?;
             let patterns = protection.patterns().iter().map(String::as_str).collect();
             self.warn_of_branches(caller, &request.repository, patterns).await;
+            self.warn_of_protected_changes(caller, &request.repository, &protection).await;
             Ok(shown(&protection))
         };
         self.write(caller, call, request, handle)

@@ -51,8 +51,8 @@ impl Service {
     ) -> Reply<'a, wire::Branch> {
         let call = call!(RESTORE_BRANCH, request.repository).revocable();
         let handle = move |request: wire::RestoreBranch, by: RequestContext| async move {
-            let restored =
-                self.guarded(caller).restore_branch(&request.repository, &request.branch, &by).await?;
+            let catalog = self.guarded_expecting(caller, request.if_commit_id, None);
+            let restored = catalog.restore_branch(&request.repository, &request.branch, &by).await?;
             if self.catalog.may_have_erased_data(&request.repository) {
                 self.warn_of_erased_needs(caller, &request.repository, &request.branch).await;
             }

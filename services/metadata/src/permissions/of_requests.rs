@@ -295,6 +295,13 @@ impl Permissions for local::ResetPaths {
         let mut needed = needs!(self; RevertBranch: Ref(repository, branch));
         for action in [Action::WriteObject, Action::DeleteObject] {
             needed.extend(on_each(action, &self.repository, &self.branch, &self.paths));
+            for directory in &self.directories {
+                needed.push(action.on(Resource::Prefix(
+                    self.repository.name(),
+                    self.branch.name(),
+                    directory.name(),
+                )));
+            }
         }
         needed
     }

@@ -1,6 +1,6 @@
 //! Requests that the gRPC contract has no type for.
 
-use braid_types::{BranchName, Error, ObjectPath, RepositoryName, RequestId, Time};
+use braid_types::{BranchName, Error, ObjectPath, PathPrefix, RepositoryName, RequestId, Time};
 use braid_wire::{
     CompletedPart, CopyObject, Grant, LinkUpload, ListObjects, Secret, Subject, UploadAddress, UploadTarget,
 };
@@ -21,6 +21,24 @@ pub struct GetOwnUser;
 /// Asks for the grants of all groups and users.
 #[derive(Debug, Clone, Copy, Default)]
 pub struct ListGrants;
+
+/// Asks whom a policy is attached to.
+#[derive(Debug, Clone)]
+pub struct GetPolicyHolders {
+    /// The policy.
+    pub name: String,
+}
+
+/// Those whom a policy is attached to.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct PolicyHolders {
+    /// The number of users who have it directly.
+    pub users: u64,
+    /// The number of groups.
+    pub groups: u64,
+    /// The groups, then the users, as far as the caller may list them.
+    pub named: Vec<Subject>,
+}
 
 /// Gives a role, or takes it away.
 #[derive(Debug, Clone)]
@@ -194,13 +212,17 @@ pub struct ReadTreeFile {
     pub id: String,
 }
 
-/// Drops the uncommitted changes of several objects, all or none.
+/// Drops the uncommitted changes of several objects and directories, all or none.
 #[derive(Debug, Clone)]
 pub struct ResetPaths {
     /// The repository.
     pub repository: RepositoryName,
     /// The branch.
     pub branch: BranchName,
-    /// From 1 to 1,000 paths.
+    /// The objects. Together with the directories, they are from 1 to 1,000.
     pub paths: Vec<ObjectPath>,
+    /// The directories, which end in `/`.
+    pub directories: Vec<PathPrefix>,
+    /// Fail unless the changes of both have this digest.
+    pub if_changes_digest: Option<String>,
 }

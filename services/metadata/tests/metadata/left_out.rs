@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use braid_client::{
     Client, CreateBranch, CreatePullRequest, CreateTag, Diff, DiffMode, ExpectedState, HeadChange, ListDiff,
-    MergePullRequest, MergeStrategy, Preview, Promote, Publish, Rollback, Warnings,
+    MergePullRequest, MergeStrategy, Preview, Promote, Publish, Rollback, SetBranchProtection, Warnings,
 };
 use braid_types::{Code, ResetScope};
 use futures::TryStreamExt;
@@ -180,6 +180,25 @@ async fn a_reset_that_finds_no_change_says_so() {
     ] {
         client.reset_branch(&lake(), &work, scope.clone()).await.unwrap();
         assert_eq!(warnings.take().concat().starts_with("nothing was discarded"), is_missed, "{scope:?}");
+    }
+}
+
+#[tokio::test]
+async fn protecting_uncommitted_changes_warns_and_each_refusal_names_the_way_out() {
+    let ((node, client, warnings), main) = (lake_with_work().await, main_branch());
+    node.write(&client, &main, "waiting", "1").await;
+    let patterns = vec!["m*".to_owned(), "work".to_owned()];
+    let protection = SetBranchProtection { repository: lake(), patterns, if_revision: None };
+    client.set_branch_protection(protection).await.unwrap();
+    let said = warnings.take();
+    assert!(matches!(&said[..], [only] if only.starts_with("branch 'main' has uncommitted")), "{said:?}");
+    let refusals = [
+        (client.merge(merge("work", "main")).await.unwrap_err(), Code::DirtyBranch),
+        (commit(&client, &main, "late").await.unwrap_err(), Code::ProtectedBranch),
+        (client.reset_branch(&lake(), &main, ResetScope::All).await.unwrap_err(), Code::ProtectedBranch),
+    ];
+    for (refusal, code) in refusals {
+        assert!(refusal.code() == code && refusal.message().contains("lift its protection"), "{refusal}");
     }
 }
 

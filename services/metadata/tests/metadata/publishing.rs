@@ -2,9 +2,9 @@
 
 use braid_client::{
     Client, CommitBranch, CommitPaths, CompareRefs, ExpectedState, GetChangesDigest, Grant, HeadChange,
-    Merge, MergeStrategy, Preview, Publish, PublishSet, SetMember,
+    Merge, MergeStrategy, Preview, Publish, PublishSet, RestoreBranch, SetMember,
 };
-use braid_types::{Code, CommitId, Error, Reason};
+use braid_types::{Code, CommitId, Error, Reason, ResetScope};
 
 use super::rights::{bo, merge};
 use super::support::*;
@@ -82,6 +82,52 @@ async fn a_commit_takes_only_the_expected_changes() {
     client.publish(Publish::new(some, of_a)).await.unwrap();
     publish(digest(&client, &[]).await).await.unwrap();
     assert_eq!(paths(&client, "main@").await, ["a"]);
+}
+
+#[tokio::test]
+async fn a_reset_discards_only_the_expected_changes() {
+    let (node, client) = Node::with_lake().await;
+    let (repository, main) = (lake(), main_branch());
+    for (scope, named) in [
+        (ResetScope::Path(path("d/a")), &["d/a"][..]),
+        (ResetScope::Prefix(prefix("d/")), &["d/"][..]),
+        (ResetScope::All, &[][..]),
+    ] {
+        node.write(&client, &main, "d/a", "seen").await;
+        let seen = digest(&client, named).await.changes_digest.unwrap();
+        node.write(&client, &main, "d/a", "theirs").await;
+        assert_unexpected(client.reset_branch_if_changes(&repository, &main, scope.clone(), &seen).await);
+        assert!(paths(&client, "main").await.contains(&"d/a".to_owned()));
+
+        let seen = digest(&client, named).await.changes_digest.unwrap();
+        if !named.is_empty() {
+            node.write(&client, &main, "elsewhere", &format!("{scope:?}")).await;
+        }
+        client.reset_branch_if_changes(&repository, &main, scope, &seen).await.unwrap();
+        assert_eq!(paths(&client, "main").await.len(), named.len());
+    }
+    let part =
+        client.reset_branch_if_changes(&repository, &main, ResetScope::Prefix(prefix("d")), "any").await;
+    assert_eq!(code(part), Code::InvalidArgument);
+}
+
+#[tokio::test]
+async fn a_branch_is_deleted_and_restored_only_in_the_expected_state() {
+    let (node, client) = Node::with_lake().await;
+    let side = branch_from(&client, "side", "main").await;
+    let heads = [change(&node, &client, "side", "a").await, change(&node, &client, "side", "b").await];
+    let read_digest = async || {
+        client.get_changes_digest(GetChangesDigest::new(lake(), side.clone())).await.unwrap().digest.unwrap()
+    };
+    let seen = read_digest().await;
+    node.write(&client, &side, "theirs", "1").await;
+    assert_unexpected(client.delete_branch_if_changes(&lake(), &side, &seen).await);
+    client.delete_branch_if_changes(&lake(), &side, &read_digest().await).await.unwrap();
+
+    let restore =
+        |head| RestoreBranch { if_commit_id: Some(head), ..RestoreBranch::new(lake(), side.clone()) };
+    assert_unexpected(client.restore_branch(restore(heads[0])).await);
+    client.restore_branch(restore(heads[1])).await.unwrap();
 }
 
 #[tokio::test]

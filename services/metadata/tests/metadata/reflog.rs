@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use braid_client::{Client, CreateBranch, CreateTag, ListReflog, RestoreBranch};
+use braid_client::{Client, CreateBranch, CreateTag, ListReflog, RestoreBranch, Rollback};
 use braid_types::{Code, TagName};
 use futures::TryStreamExt;
 
@@ -69,6 +69,15 @@ async fn deletions_name_the_commit_that_the_reflog_has() {
         request.name = Some(name.into());
         assert_eq!(code(client.list_reflog(request).await), expected);
     }
+}
+
+#[tokio::test]
+async fn a_rollback_has_its_own_name() {
+    let (node, client) = Node::with_lake().await;
+    change(&node, &client, "main", "a").await;
+    client.rollback(Rollback::new(lake(), main_branch(), reference("main~1"))).await.unwrap();
+    let of_main = entries(&client, |request| request.name = Some("main".into())).await;
+    assert_eq!(of_main, ["main rollback", "main commit", "main create"]);
 }
 
 #[tokio::test]

@@ -95,8 +95,7 @@ async fn malformed_requests_name_the_field() {
     let no_scope = proto::ResetBranchRequest {
         repository: repository.clone(),
         branch: "main".to_owned(),
-        scope: None,
-        request_id: String::new(),
+        ..Default::default()
     };
     let refused = told(&node.ref_service().reset_branch(node.request(no_scope)).await.unwrap_err());
     assert_eq!(refused.code(), Code::InvalidArgument);

@@ -19,6 +19,7 @@ struct Page {
     bar: Bar,
     rows: Vec<(String, Link, CommitLine)>,
     is_cut: bool,
+    folder: Link,
 }
 
 pub(crate) async fn show(visit: &Visit) -> Answer {
@@ -31,7 +32,7 @@ pub(crate) async fn show(visit: &Visit) -> Answer {
     let lines = within(30, "blame of this folder", visit.first(OBJECTS + 1, Service::blame, asked)).await?;
     let is_cut = lines.len() > OBJECTS;
     let row = |BlameLine { path, commit_id, committer, created_at, summary: message }| {
-        let (link, when) = (visit.commit_link(&commit_id), visit.when(created_at));
+        let (link, when) = (place.commit_link(&commit_id), visit.when(created_at));
         let commit =
             CommitLine { short: short(&commit_id), link, summary: summary(&message), committer, when };
         (one_line(&path.as_str()[prefix.as_str().len()..]), place.link("commits", path.as_str()), commit)
@@ -42,6 +43,7 @@ pub(crate) async fn show(visit: &Visit) -> Answer {
             bar: place.bar("blame", prefix.as_str()),
             rows: lines.into_iter().take(OBJECTS).map(row).collect(),
             is_cut,
+            folder: place.link("", prefix.as_str()).with("view", "list"),
         },
     )
 }

@@ -2,6 +2,7 @@
 
 mod controls;
 mod entries;
+mod names;
 mod order;
 
 use std::time::Duration;
@@ -16,7 +17,7 @@ use futures::{StreamExt, stream};
 use tokio::time::{Instant, timeout_at};
 
 use self::controls::{Controls, Heading, headings};
-use self::entries::{Choice, Entry, Shown};
+use self::entries::{Choice, Entry, README, Shown};
 use self::order::Order;
 use super::preview::{self, Preview};
 use super::rows::suggests_table;
@@ -34,6 +35,8 @@ const AT_ONCE: usize = 4;
 /// Maximum size of a picture in the grid, and of a README below the list.
 const THUMBNAIL_BYTES: u64 = 8 << 20;
 const README_BYTES: u64 = 64 << 10;
+/// The names that are tried in a folder that is too large to look through.
+const README_SPELLINGS: [&str; 5] = [README, "readme.md", "Readme.md", "ReadMe.md", "README.MD"];
 /// Number of pictures from which a folder opens as a grid, if they are three quarters of its first page.
 const GRID_PICTURES: usize = 4;
 
@@ -70,6 +73,8 @@ struct Row {
     path: String,
     name: String,
     value: String,
+    /// What a move or a deletion expects of an object.
+    state: Option<String>,
     slot: String,
     icon: &'static str,
     link: Option<Link>,
@@ -90,7 +95,8 @@ pub(crate) async fn show(visit: &Visit) -> Answer {
     let (query, order) = (&visit.query, Order::asked(&visit.query)?);
     let choice =
         Choice { folder: path, filter: query.get("filter").trim(), order, after: query.get("after") };
-    let Shown { page: listed, read_up_to } = choice.read(place).await?;
+    let mut shown = choice.read(place).await?;
+    let listed = std::mem::take(&mut shown.page);
     let mut rows: Vec<Row> = listed.entries.into_iter().map(|entry| row(place, path, entry)).collect();
     let details = visit.details();
     if details.is_none() {
@@ -106,10 +112,9 @@ pub(crate) async fn show(visit: &Visit) -> Answer {
     let is_uncommitted = has_changes && (path.is_empty() || uncommitted::has_any(place, path).await?);
     let page = Page {
         bar: place.bar("", path).unpinned_if(is_uncommitted),
-        head: visit.commit_line(&visit.call(Service::get_commit, head).await?),
+        head: place.commit_line(&visit.call(Service::get_commit, head).await?),
         attributes: listed.attributes,
-        controls: (!rows.is_empty() || !is_start)
-            .then(|| Controls::new(place, choice, view, read_up_to.as_deref())),
+        controls: (!rows.is_empty() || !is_start).then(|| Controls::new(place, choice, view, &shown)),
         filter: choice.filter,
         headings: headings(
             order,
@@ -119,7 +124,7 @@ pub(crate) async fn show(visit: &Visit) -> Answer {
             true => Some(plain.with("view", "list")),
             false => rows.iter().any(|row| row.picture.is_some()).then(|| plain.with("view", "grid")),
         },
-        readme: if is_start { readme(place, path, &rows, listed.next.is_some()).await? } else { None },
+        readme: if is_start { readme(place, path, &shown).await? } else { None },
         is_table: !path.is_empty()
             && place.may_on(Action::ReadObject, path)
             && rows.iter().any(|row| suggests_table(&row.name)),
@@ -163,6 +168,7 @@ fn row(place: &Place<'_>, folder: &str, Entry { path, object }: Entry) -> Row {
     Row {
         name: one_line(&path[folder.len()..]),
         value: encoded(&path),
+        state: object.as_ref().map(|object| object.state.clone()),
         slot: slot(&path),
         icon: match &object {
             Some(object) if object.is_table => "table",
@@ -207,27 +213,23 @@ async fn add_commit(place: &Place<'_>, row: &mut Row) -> Result<()> {
     Ok(())
 }
 
-async fn readme(
-    place: &Place<'_>,
-    folder: &str,
-    rows: &[Row],
-    has_more: bool,
-) -> Result<Option<(String, Link, Preview)>> {
-    let listed =
-        rows.iter().find(|row| row.name.eq_ignore_ascii_case("README.md")).map(|row| row.path.clone());
-    let path = listed.or_else(|| has_more.then(|| format!("{folder}README.md")));
-    let Some(path) =
-        path.filter(|path| place.may_on(Action::ReadObject, path) && ObjectPath::existing(path).is_ok())
-    else {
-        return Ok(None);
+async fn readme(place: &Place<'_>, folder: &str, listed: &Shown) -> Result<Option<(String, Link, Preview)>> {
+    let paths: Vec<_> = match &listed.readme {
+        Some(path) => vec![path.clone()],
+        None if listed.is_large => README_SPELLINGS.map(|name| format!("{folder}{name}")).into(),
+        None => Vec::new(),
     };
-    let Some(data) = unless(Code::ObjectNotFound, preview::open(place.visit, &place.reference, &path).await)?
-    else {
-        return Ok(None);
-    };
-    let shown = match data.object.entry.size {
-        ..=README_BYTES => preview::of(place, &data, Kind::Markdown, false).await,
-        _ => Preview::message("It is long: open it to read it."),
-    };
-    Ok(Some((path[folder.len()..].to_owned(), place.path_link(&path), shown)))
+    for path in paths {
+        if !place.may_on(Action::ReadObject, &path) || ObjectPath::existing(&path).is_err() {
+            continue;
+        }
+        let found = unless(Code::ObjectNotFound, preview::open(place.visit, &place.reference, &path).await)?;
+        let Some(data) = found else { continue };
+        let shown = match data.object.entry.size {
+            ..=README_BYTES => preview::of(place, &data, Kind::Markdown, false).await,
+            _ => Preview::message("It is long: open it to read it."),
+        };
+        return Ok(Some((path[folder.len()..].to_owned(), place.path_link(&path), shown)));
+    }
+    Ok(None)
 }

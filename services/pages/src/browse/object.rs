@@ -11,6 +11,7 @@ use super::catalog;
 use super::preview::{self, Preview};
 use super::snippets::Source;
 use crate::admin::erasures;
+use crate::change::selection::state_of_object;
 use crate::format::{self, When, counted};
 use crate::link::{Link, encoded};
 use crate::place::{Bar, CommitLine, Place, by_id, parent};
@@ -25,6 +26,7 @@ struct Page<'a> {
     path: &'a str,
     folder: &'a str,
     value: String,
+    state: String,
     bar: Bar,
     entry: &'a Entry,
     size: String,
@@ -75,6 +77,7 @@ pub(crate) async fn show(visit: &Visit) -> Answer {
     let page = Page {
         folder: parent(path),
         value: encoded(path),
+        state: state_of_object(path, &entry.checksum),
         bar: place.bar("", path).unpinned_if(is_uncommitted),
         size: format::size(entry.size),
         exact_size: counted(entry.size, "byte"),
@@ -91,6 +94,7 @@ pub(crate) async fn show(visit: &Visit) -> Answer {
             _ if table.is_some() => Some(("Metadata file", plain.with("view", "source"))),
             Kind::Markdown
             | Kind::Notebook
+            | Kind::Json
             | Kind::Csv
             | Kind::JsonLines
             | Kind::Picture("image/svg+xml")

@@ -8,7 +8,8 @@ use braid_wire::{
     StartImport,
 };
 
-use crate::confirm::{Question, is_confirmed};
+use super::new_paths::check_new_paths;
+use crate::confirm::Question;
 use crate::format::{When, counted};
 use crate::link::Link;
 use crate::place::{Bar, typed_folder};
@@ -60,7 +61,11 @@ pub(crate) async fn show(visit: &Visit) -> Answer {
         losing_attributes: (import.objects_losing_attributes > 0)
             .then(|| counted(import.objects_losing_attributes, "changed object")),
         started: visit.when(import.started_at),
-        commit: import.commit_id.filter(|_| !import.is_skipped).and_then(|id| visit.commit_link(&id)),
+        commit: import
+            .commit_id
+            .filter(|_| !import.is_skipped)
+            .and_then(|id| visit.commit_link(&id))
+            .map(|link| link.with("branch", &import.branch)),
         cancel: (is_running(&import) && visit.may_on_ref(Action::ImportCancel, import.branch.as_str()))
             .then(|| place.link("cancel-import", path).with("id", import.id)),
         import,
@@ -79,18 +84,22 @@ pub(crate) async fn start(visit: &Visit) -> Answer {
     let metadata = visit.form.metadata()?;
     let place = visit.place().await?;
     let prefix = typed_folder(&visit.form.required("folder", "a folder, or / for the whole branch")?)?;
+    check_new_paths(visit, &place.reference, &[prefix.to_string()]).await?;
     let usage = GetUsage {
         repository: visit.repository().clone(),
         reference: place.reference.clone(),
         prefix: prefix.clone(),
     };
     let replaced = visit.call(Service::get_usage, usage).await?.objects;
-    if replaced > 0 && !is_confirmed(visit) {
+    if replaced > 0 {
         let title = format!("Replace {} in {}/{prefix}?", counted(replaced, "object"), place.reference);
         let text = format!(
             "Afterwards it has only what {uri} has. Unchanged objects keep their attributes, and what was committed stays in the history."
         );
-        return Question::new(title, text, "Replace and import", &visit.here_without(&[])).ask(visit);
+        let question = Question::new(title, text, "Replace and import", &visit.here_without(&[]));
+        if let Some(page) = question.standing_for(&place.commit).ask_unless_confirmed(visit) {
+            return Ok(page);
+        }
     }
     let source = ImportSource { kind: ImportSourceKind::Prefix, uri, destination: prefix.to_string() };
     let commit = Some(ImportCommit { message, metadata });

@@ -31,6 +31,8 @@ struct Row {
     /// The short id of the commit before the change, and its page.
     before: Option<(String, Option<Link>)>,
     after: Option<(String, Option<Link>)>,
+    /// The head that the ref had before the change.
+    former_head: Option<CommitId>,
     restore: Option<Link>,
 }
 
@@ -52,13 +54,17 @@ pub(crate) async fn deleted_branches(visit: &Visit) -> Answer {
         visit.call(Service::get_repository, GetRepository { repository: visit.repository().clone() }).await?;
     for row in &mut page.rows {
         let may_restore = !repository.read_only && visit.may_on_ref(Action::CreateBranch, &row.name);
-        row.restore = may_restore.then(|| visit.link("restore-branch").with("name", &row.name));
+        row.restore = row
+            .former_head
+            .filter(|_| may_restore)
+            .map(|head| visit.link("restore-branch").with("name", &row.name).with("state", head));
     }
     visit.page(&page.title, &page)
 }
 
 pub(crate) async fn restore_branch(visit: &Visit) -> Answer {
-    let asked = RestoreBranch::new(visit.repository().clone(), visit.query.parsed("name")?);
+    let mut asked = RestoreBranch::new(visit.repository().clone(), visit.query.parsed("name")?);
+    asked.if_commit_id = Some(visit.shown_state()?.parse()?);
     let branch = visit.call(Service::restore_branch, asked).await?;
     done(&visit.link("").with("ref", branch.name), "restored")
 }
@@ -81,6 +87,7 @@ fn row(visit: &Visit, entry: ReflogEntry) -> Row {
         when: visit.when(entry.time),
         before: entry.old_commit_id.map(commit),
         after: entry.commit_id.map(commit),
+        former_head: entry.old_commit_id,
         restore: None,
         name: entry.name,
         action: entry.action,

@@ -1,15 +1,12 @@
-//! Branches and tags: listing, creating and deleting them.
+//! Branches and tags: listing and creating them.
 
 use askama::Template;
 use braid_metadata::Service;
 use braid_policy::{Action, RefFact, Relation, Resource};
-use braid_types::{BranchName, CommitId, Result, TagName, Time};
-use braid_wire::{
-    CreateBranch, CreateTag, DeleteBranch, DeleteTag, GetCommit, GetRepository, ListTags, Repository,
-};
+use braid_types::{CommitId, Result, Time};
+use braid_wire::{CreateBranch, CreateTag, GetCommit, GetRepository, ListTags, Repository};
 use futures::future::try_join_all;
 
-use crate::confirm::{Question, is_confirmed};
 use crate::format::When;
 use crate::link::Link;
 use crate::place::{CommitLine, by_id};
@@ -126,16 +123,21 @@ async fn row(
     visit.read_like(commit, &name);
     let asked = GetCommit { repository: repository.name.clone(), reference: by_id(commit) };
     let may_read = visit.may_on_ref(Action::ReadCommit, &commit.to_hex());
+    let (state, from_branch) = (commit, if kind.has_activity { name.as_str() } else { "" });
     let commit = when_allowed(may_read, || visit.call(Service::get_commit, asked)).await?;
     let is_default = name == repository.default_branch.as_str();
     let may_delete = !is_default && !repository.read_only && may_delete_if_own(visit, kind.delete, &name);
     Ok(Row {
         link: visit.link("").with("ref", &name),
-        commit: commit.map(|commit| visit.commit_line(&commit)),
+        commit: commit.map(|commit| {
+            let link = visit.commit_link(&commit.id).map(|link| link.with("branch", from_branch));
+            CommitLine { link, ..visit.commit_line(&commit) }
+        }),
         last_activity: last_activity.map(|time| visit.when(time)),
         reflog: visit.may_on_ref(Action::ReadBranch, &name).then(|| visit.link("reflog").with("name", &name)),
         compare: (!is_default).then(|| visit.link("compare").with("ref", &name)),
-        delete: may_delete.then(|| visit.link(&format!("delete-{}", kind.noun)).with("name", &name)),
+        delete: may_delete
+            .then(|| visit.link(&format!("delete-{}", kind.noun)).with("name", &name).with("state", state)),
         is_default,
         name,
     })
@@ -165,31 +167,4 @@ pub(crate) async fn create_tag(visit: &Visit) -> Answer {
         .call(Service::create_tag, CreateTag { repository: visit.repository().clone(), name, reference })
         .await?;
     done(&visit.link("tags"), "created")
-}
-
-pub(crate) async fn delete_branch(visit: &Visit) -> Answer {
-    let (branch, back) = (visit.query.parsed::<BranchName>("name")?, visit.link("branches"));
-    if !is_confirmed(visit) {
-        let mut text =
-            "Its uncommitted changes are lost. You can restore it from the deleted branches until GC expires its last commit.".to_owned();
-        if !visit.may_on_ref(Action::DeleteBranch, branch.as_str()) {
-            text.push_str(" You may delete only a branch that you have created.");
-        }
-        return Question::new(format!("Delete the branch {branch}?"), text, "Delete branch", &back)
-            .ask(visit);
-    }
-    visit
-        .call(Service::delete_branch, DeleteBranch { repository: visit.repository().clone(), branch })
-        .await?;
-    done(&back, "removed")
-}
-
-pub(crate) async fn delete_tag(visit: &Visit) -> Answer {
-    let (tag, back) = (visit.query.parsed::<TagName>("name")?, visit.link("tags"));
-    if !is_confirmed(visit) {
-        let text = "Clients that read by this name will fail. The reflog shows its commit, which a later GC run can remove.";
-        return Question::new(format!("Delete the tag {tag}?"), text, "Delete tag", &back).ask(visit);
-    }
-    visit.call(Service::delete_tag, DeleteTag { repository: visit.repository().clone(), tag }).await?;
-    done(&back, "removed")
 }

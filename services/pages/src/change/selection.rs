@@ -1,32 +1,85 @@
-//! Moving and deleting the objects and folders that a user has selected, each time in one transaction.
+//! The objects and folders that a user has selected in a folder, as they are now.
 
 use braid_metadata::Service;
 use braid_policy::{Action, Resource};
-use braid_types::{
-    BranchName, Code, Error, ObjectPath, PathPrefix, RefExpression, Result, check_downloadable, limits,
-};
-use braid_wire::{
-    self as wire, Apply, ApplyOperation, DeleteObjects, DeletePrefix, MoveDirectory, MoveObject, Operation,
-    Removal,
-};
+use braid_types::{BranchName, Code, Error, ObjectPath, PathPrefix, RefExpression, Result, limits};
+use braid_wire::{GetUsage, Removal, StatObject, Usage};
 
-use crate::confirm::{Question, is_confirmed};
 use crate::fields::invalid;
-use crate::format::{counted, number};
+use crate::format::number;
 use crate::link::Link;
-use crate::listing::objects_below;
-use crate::place::{parent, typed_folder};
-use crate::typed_path::is_only_folder;
-use crate::visit::{Answer, Visit, done};
+use crate::listing::{Listed, objects_below};
+use crate::shown_state::{digest_of, outdated};
+use crate::visit::{Visit, unless};
 
 /// Maximum number of objects in a selection of several items. A move takes two operations for each.
 const OBJECTS: usize = limits::TRANSACTION_OPERATIONS / 2;
 
-fn folder(visit: &Visit, path: &str) -> Link {
-    visit.link("").with("ref", visit.query.get("ref")).with("path", path)
+#[derive(Debug)]
+pub(super) struct Selection {
+    pub(super) branch: BranchName,
+    /// The paths of the items. Those of folders end in `/`.
+    pub(super) paths: Vec<String>,
+    pub(super) contents: Contents,
 }
 
-/// Refuses a folder among several items unless the user sees all of it, because its objects are changed by name.
+#[derive(Debug)]
+pub(super) enum Contents {
+    /// The objects of each item, with the conditions that they are still the same.
+    Listed(Vec<Vec<Removal>>),
+    /// The only item is a folder with too many objects for that.
+    Counted(Usage),
+}
+
+/// Returns the state that a page carries for each object that it offers to move or to delete.
+pub(crate) fn state_of_object(path: &str, checksum: &str) -> String {
+    digest_of(&(path, checksum))
+}
+
+impl Selection {
+    /// Reads the form's items. It is refused if one is gone, or if an object is not the one that the page has shown.
+    pub(super) async fn read(visit: &Visit) -> Result<Self> {
+        let (paths, branch) = (visit.form.selection()?, visit.query.parsed::<BranchName>("ref")?);
+        check_listable(visit, &branch, &paths)?;
+        let reference: RefExpression = branch.as_str().parse()?;
+        let (mut all, mut room) = (Vec::new(), OBJECTS);
+        for path in &paths {
+            let objects = match path.ends_with('/') {
+                true => list_folder(visit, &reference, path, room).await?,
+                false => Some(vec![find_shown_object(visit, &reference, path).await?]),
+            };
+            match objects.filter(|objects| objects.len() <= room) {
+                Some(objects) => {
+                    room -= objects.len();
+                    all.push(objects);
+                }
+                None if paths.len() == 1 => {
+                    let (repository, prefix) = (visit.repository().clone(), PathPrefix::new(path)?);
+                    let usage =
+                        visit.call(Service::get_usage, GetUsage { repository, reference, prefix }).await?;
+                    return Ok(Self { branch, paths: paths.clone(), contents: Contents::Counted(usage) });
+                }
+                None => return Err(too_many()),
+            }
+        }
+        Ok(Self { branch, paths, contents: Contents::Listed(all) })
+    }
+
+    pub(super) fn count_objects(&self) -> u64 {
+        match &self.contents {
+            Contents::Listed(items) => items.iter().map(|objects| objects.len() as u64).sum(),
+            Contents::Counted(usage) => usage.objects,
+        }
+    }
+}
+
+/// Returns the page of the form's folder, as the user had filtered and sorted it.
+pub(super) fn folder_link(visit: &Visit) -> Link {
+    let folder = visit.link("").with("ref", visit.query.get("ref")).with("path", visit.query.get("path"));
+    visit.add_folder_view(folder)
+}
+
+/// Refuses a folder unless the user sees all of it, because its objects are changed by name.
 pub(super) fn check_listable(visit: &Visit, branch: &BranchName, selection: &[String]) -> Result<()> {
     for folder in selection.iter().filter(|path| path.ends_with('/')) {
         let all = Resource::Prefix(visit.repository().as_str(), branch.as_str(), folder);
@@ -38,205 +91,50 @@ pub(super) fn check_listable(visit: &Visit, branch: &BranchName, selection: &[St
     Ok(())
 }
 
-/// Returns the error for several items that have more than `most` objects or changes.
-pub(super) fn too_many(most: usize, what: &str) -> Error {
-    let most = number(most as u64);
+fn too_many() -> Error {
+    let most = number(OBJECTS as u64);
     invalid(format!(
-        "the selection has more than {most} {what}, so nothing was changed: select a large folder alone, which works at any size"
+        "the selection has more than {most} objects, so nothing was changed: select a large folder alone, which works at any size"
     ))
 }
 
-/// Returns the paths of the objects of each item.
-async fn objects_of(visit: &Visit, branch: &BranchName, selection: &[String]) -> Result<Vec<Vec<String>>> {
-    check_listable(visit, branch, selection)?;
-    let reference: RefExpression = branch.as_str().parse()?;
-    let (mut all, mut room) = (Vec::new(), OBJECTS);
-    for item in selection {
-        let paths: Vec<String> = if item.ends_with('/') {
-            let found = objects_below(visit, &reference, item, room).await?;
-            found.ok_or_else(|| too_many(OBJECTS, "objects"))?.into_iter().map(|object| object.path).collect()
-        } else {
-            vec![item.clone()]
-        };
-        room = room.checked_sub(paths.len()).ok_or_else(|| too_many(OBJECTS, "objects"))?;
-        all.push(paths);
-    }
-    Ok(all)
-}
-
-pub(crate) async fn delete(visit: &Visit) -> Answer {
-    let (paths, branch) = (visit.form.selection()?, visit.query.parsed::<BranchName>("ref")?);
-    let back = folder(visit, visit.query.get("path"));
-    if !is_confirmed(visit) {
-        let title = format!("Delete {} from {branch}?", counted(paths.len() as u64, "item"));
-        let text = "Folders are deleted with all that is in them. What was committed stays in the history; what was not is lost.";
-        return Question::new(title, text, "Delete", &back).about(&paths).ask(visit);
-    }
-    let repository = visit.repository().clone();
-    if paths.len() == 1 && paths[0].ends_with('/') {
-        let prefix = PathPrefix::new(&paths[0])?;
-        visit.call(Service::delete_prefix, DeletePrefix { repository, branch, prefix }).await?;
-    } else {
-        let objects = objects_of(visit, &branch, &paths).await?;
-        let paths = objects.into_iter().flatten().map(ObjectPath::existing).collect::<Result<Vec<_>>>()?;
-        if !paths.is_empty() {
-            visit.call(Service::delete_objects, DeleteObjects { repository, branch, paths }).await?;
-        }
-    }
-    done(&back, "deleted")
-}
-
-pub(crate) async fn move_paths(visit: &Visit) -> Answer {
-    let (paths, branch) = (visit.form.selection()?, visit.query.parsed::<BranchName>("ref")?);
-    if !is_confirmed(visit) {
-        let here = visit.query.get("path");
-        let (title, field) = match &paths[..] {
-            [only] => ("Move or rename".to_owned(), ("New path", only.clone())),
-            _ => {
-                (format!("Move {}", counted(paths.len() as u64, "item")), ("To the folder", here.to_owned()))
-            }
-        };
-        let text = "No data is copied, and nothing that exists is replaced. Folders come into being as they are needed.";
-        let question = Question::new(title, text, "Move", &folder(visit, here)).about(&paths);
-        return Question { field: Some(field), is_dangerous: false, ..question }.ask(visit);
-    }
-    let mut destinations = destinations(&paths, visit.form.get("answer"))?;
-    // An object of a folder's name would hide it.
-    if let ([from], [to]) = (&paths[..], &mut destinations[..])
-        && !from.ends_with('/')
-        && is_only_folder(visit, &visit.query.parsed("ref")?, to).await?
-    {
-        *to = format!("{to}/{}", &from[parent(from).len()..]);
-    }
-    if paths.len() == 1 {
-        move_one(visit, branch, &paths[0], &destinations[0]).await?;
-    } else {
-        move_several(visit, &branch, &paths, &destinations).await?;
-    }
-    done(&folder(visit, parent(&destinations[0])), "moved")
-}
-
-async fn move_one(visit: &Visit, branch: BranchName, from: &str, to: &str) -> Result<()> {
-    let (repository, overwrite) = (visit.repository().clone(), false);
-    let moved = if from.ends_with('/') {
-        let (source, destination) = (PathPrefix::new(from)?, PathPrefix::new(to)?);
-        visit.call(
-            Service::move_directory,
-            MoveDirectory { repository, branch, source, destination, overwrite },
-        )
-    } else {
-        let (source, destination) = (ObjectPath::existing(from)?, ObjectPath::new(to)?);
-        visit.call(Service::move_object, MoveObject { repository, branch, source, destination, overwrite })
-    };
-    moved.await
-}
-
-async fn move_several(
+/// Returns the objects of a folder; `None` if there are more than `most`.
+async fn list_folder(
     visit: &Visit,
-    branch: &BranchName,
-    items: &[String],
-    destinations: &[String],
-) -> Result<()> {
-    let objects = objects_of(visit, branch, items).await?;
-    let mut operations = Vec::new();
-    for ((from, to), paths) in items.iter().zip(destinations).zip(objects) {
-        for operation in move_operations(from, to, &paths)? {
-            operations.push(ApplyOperation {
-                repository: visit.repository().clone(),
-                branch: branch.clone(),
-                operation,
-            });
-        }
+    reference: &RefExpression,
+    folder: &str,
+    most: usize,
+) -> Result<Option<Vec<Removal>>> {
+    let Some(objects) = objects_below(visit, reference, folder, most).await? else { return Ok(None) };
+    if objects.is_empty() {
+        return Err(outdated(&format!("the folder '{folder}'")));
     }
-    visit.call(Service::apply, Apply { preconditions: Vec::new(), operations }).await.map(drop)
+    objects.into_iter().map(expect_listed).collect::<Result<Vec<_>>>().map(Some)
 }
 
-/// Returns the operations that move the objects of one item. They replace nothing.
-fn move_operations(from: &str, to: &str, paths: &[String]) -> Result<Vec<Operation>> {
-    if from.ends_with('/') && to.starts_with(from) {
-        return Err(Error::new(
-            Code::IntoItself,
-            from,
-            format!("'{from}' cannot be moved into itself, to '{to}'"),
-        ));
-    }
-    if paths.is_empty() {
-        return Err(Error::new(
-            Code::ObjectNotFound,
-            from,
-            format!("there is nothing under '{from}' any more"),
-        ));
-    }
-    let mut operations = Vec::new();
-    for path in paths {
-        let source = ObjectPath::existing(path)?;
-        operations.push(Operation::Copy(wire::Copy {
-            reference: None,
-            source: source.clone(),
-            path: ObjectPath::new([to, &path[from.len()..]].concat())?,
-            metadata: None,
-            if_absent: true,
-            if_etag: None,
-            if_generation: None,
-        }));
-        operations.push(Operation::Delete(Removal { path: source, if_etag: None, if_generation: None }));
-    }
-    Ok(operations)
+fn expect_listed(Listed { path, checksum, tombstone, .. }: Listed) -> Result<Removal> {
+    let if_etag = (tombstone.is_none() && !checksum.is_empty()).then_some(checksum);
+    Ok(Removal { path: ObjectPath::existing(path)?, if_etag, if_generation: None })
 }
 
-/// Returns where paths go. One is renamed, unless it is an object and the answer is a folder.
-fn destinations(paths: &[String], answer: &str) -> Result<Vec<String>> {
-    let answer = &with_line_ends(paths.first().map_or("", |path| parent(path)), answer);
-    let (typed, folder) = (answer.trim().trim_start_matches('/'), typed_folder(answer)?);
-    let destinations: Vec<String> = match paths {
-        [only] if only.ends_with('/') && !folder.is_empty() => vec![folder.to_string()],
-        [_] if !typed.is_empty() && !typed.ends_with('/') => vec![typed.to_owned()],
-        _ => paths.iter().map(|path| format!("{folder}{}", &path[parent(path).len()..])).collect(),
-    };
-    if destinations == paths {
-        return Err(invalid("that is where it is now: enter another path"));
-    }
-    destinations.iter().try_for_each(|destination| check_downloadable(destination))?;
-    Ok(destinations)
-}
-
-/// Browsers drop the line ends from a field. This gives them back to the folder that it began with.
-fn with_line_ends(folder: &str, answer: &str) -> String {
-    let rest = answer.strip_prefix(&folder.replace(['\r', '\n'], ""));
-    rest.map_or_else(|| answer.to_owned(), |rest| format!("{folder}{rest}"))
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn one_path_is_renamed_and_several_keep_their_names() {
-        let to = |paths: &[&str], answer| {
-            destinations(&paths.iter().map(|path| (*path).to_owned()).collect::<Vec<_>>(), answer)
+async fn find_shown_object(visit: &Visit, reference: &RefExpression, path: &str) -> Result<Removal> {
+    let is_shown =
+        |checksum: &str| visit.form.all("state").any(|shown| shown == state_of_object(path, checksum));
+    let repository = visit.repository();
+    let found =
+        if visit.may(Action::ReadObject, Resource::Object(repository.as_str(), reference.base(), path)) {
+            let path = ObjectPath::existing(path)?;
+            let asked = StatObject { repository: repository.clone(), reference: reference.clone(), path };
+            let object = unless(Code::ObjectNotFound, visit.call(Service::stat_object, asked).await)?;
+            object.filter(|object| is_shown(&object.entry.checksum)).map(|object| Removal {
+                path: object.path,
+                if_etag: None,
+                if_generation: Some(object.generation),
+            })
+        } else {
+            let alike = objects_below(visit, reference, path, OBJECTS).await?.ok_or_else(too_many)?;
+            let object = alike.into_iter().find(|object| object.path == path && is_shown(&object.checksum));
+            object.map(expect_listed).transpose()?
         };
-        assert_eq!(to(&["a/x"], " /b/y ").unwrap(), ["b/y"]);
-        assert_eq!(to(&["a/x"], "b/").unwrap(), ["b/x"]);
-        assert_eq!(to(&["a\nb/x"], "ab/y").unwrap(), ["a\nb/y"]);
-        assert_eq!(to(&["a/d/"], "b").unwrap(), ["b/"]);
-        assert_eq!(to(&["a/x", "a/d/"], "b").unwrap(), ["b/x", "b/d/"]);
-        assert_eq!(to(&["a/x", "a/d/"], "/").unwrap(), ["x", "d/"]);
-        assert!(to(&["a/x", "a/d/"], "a").is_err());
-        for (from, answer) in [("a/x", "./y"), ("a/x", "b//y"), ("a/d/", "b/.."), ("a/..", "b/")] {
-            assert_eq!(to(&[from], answer).unwrap_err().code(), Code::InvalidPath, "{answer}");
-        }
-        assert_eq!(to(&["a//x"], "a/x").unwrap(), ["a/x"]);
-    }
-
-    #[test]
-    fn a_moved_folder_replaces_nothing_and_stays_out_of_itself() {
-        let paths = ["a/d/e/x".to_owned()];
-        let operations = move_operations("a/d/", "b/d/", &paths).unwrap();
-        let [Operation::Copy(copy), Operation::Delete(removal)] = &operations[..] else {
-            panic!("{operations:?}")
-        };
-        assert_eq!((copy.path.as_str(), copy.if_absent), ("b/d/e/x", true));
-        assert_eq!([copy.source.as_str(), removal.path.as_str()], ["a/d/e/x"; 2]);
-        assert_eq!(move_operations("a/d/", "a/d/d/", &paths).unwrap_err().code(), Code::IntoItself);
-    }
+    found.ok_or_else(|| outdated(&format!("or removed '{path}'")))
 }

@@ -1,28 +1,26 @@
-//! The uncommitted changes of a branch: committing and discarding all or some. The page names what it lists by a digest,
-//! its `state`, and a commit takes nothing else.
+//! The uncommitted changes of a branch, and committing all or some. The page names what it lists by a digest, its `state`, and
+//! its forms take nothing else.
 
 use askama::Template;
-use braid_metadata::{ResetPaths, Service};
+use braid_metadata::Service;
 use braid_policy::Action;
-use braid_types::{
-    BranchName, Code, CommitId, DiffMode, Error, ObjectPath, PathPrefix, ResetScope, Result, limits,
-};
+use braid_types::{BranchName, CommitId, DiffMode, PathPrefix, Result};
 use braid_wire::{
-    ChangesDigest, CommitBranch, CommitPaths, DiffEntry, ExpectedState, GetChangesDigest, HeadChange,
-    Publish, ResetBranch,
+    ChangesDigest, CommitBranch, CommitPaths, DiffEntry, ExpectedState, GetChangesDigest, HeadChange, Publish,
 };
+use http::HeaderMap;
 
-use super::selection::{check_listable, too_many};
-use crate::confirm::{Question, is_confirmed};
+use super::chosen_changes::ChosenChanges;
+use crate::confirm::Question;
 use crate::fields::invalid;
 use crate::format::{counted, number};
 use crate::link::Link;
 use crate::place::{Picker, Place};
-use crate::review::changes::{ChangeList, Sides, fingerprint};
-use crate::visit::{Answer, ROWS, Visit, done};
+use crate::review::changes::{ChangeList, Sides};
+use crate::visit::{Answer, Visit, done};
 
 /// Maximum number of changes that a page reads for its digest, unless the user has asked for all with `whole`.
-const DIGESTED: u32 = 10_000;
+pub(crate) const DIGESTED: u32 = 10_000;
 
 #[derive(Template)]
 #[template(path = "uncommitted.html")]
@@ -37,6 +35,11 @@ struct Page<'a> {
     has_all_paths: bool,
     upload: Option<Link>,
     commit: Link,
+    discard: Link,
+    /// The digest of all changes; empty if there are too many.
+    state: &'a str,
+    /// The control of the branch's protection, if the user may use it.
+    protection: Option<Link>,
     /// The number of all changes in words; `None` if there are too many for a digest.
     count: Option<String>,
     digested: String,
@@ -46,7 +49,7 @@ struct Page<'a> {
     has_changed: bool,
 }
 
-fn sides(branch: &BranchName) -> Result<Sides> {
+pub(crate) fn sides(branch: &BranchName) -> Result<Sides> {
     Ok(Sides {
         left: format!("{branch}@").parse()?,
         right: format!("{branch}$").parse()?,
@@ -65,24 +68,45 @@ pub(crate) async fn has_any(place: &Place<'_>, folder: &str) -> Result<bool> {
     }
 }
 
-async fn digest(
+async fn ask_for_digest(
     visit: &Visit,
     branch: &BranchName,
-    paths: &[PathPrefix],
+    paths: &[String],
     limit: Option<u32>,
 ) -> Result<ChangesDigest> {
     let mut asked = GetChangesDigest::new(visit.repository().clone(), branch.clone());
-    (asked.paths, asked.limit) = (paths.to_vec(), limit);
+    asked.paths = paths.iter().map(PathPrefix::new).collect::<Result<Vec<_>>>()?;
+    asked.limit = limit;
     visit.call(Service::get_changes_digest, asked).await
 }
 
-/// Returns the digest of all changes, as far as the page reads them.
-async fn state_of(visit: &Visit, branch: &BranchName) -> Result<ChangesDigest> {
-    digest(visit, branch, &[], (!visit.query.has("whole")).then_some(DIGESTED)).await
+/// A digest comes with warnings about what a commit would leave. Only the list shows them: they are not true of other forms.
+fn drop_warnings(visit: &Visit) {
+    visit.service.caller.warnings.pass_on(&mut HeaderMap::new());
+}
+
+/// Returns the digest of the changes of some objects and folders, or without any of all.
+pub(super) async fn read_digest(
+    visit: &Visit,
+    branch: &BranchName,
+    paths: &[String],
+) -> Result<ChangesDigest> {
+    ask_for_digest(visit, branch, paths, None).await.inspect(|_| drop_warnings(visit))
+}
+
+/// Returns the state that the page would have now.
+pub(super) async fn read_state(visit: &Visit, branch: &BranchName) -> Result<String> {
+    let found = ask_for_digest(visit, branch, &[], limit_of(visit)).await?;
+    drop_warnings(visit);
+    Ok(found.digest.unwrap_or_default())
+}
+
+fn limit_of(visit: &Visit) -> Option<u32> {
+    (!visit.query.has("whole")).then_some(DIGESTED)
 }
 
 /// Returns the changes of the selected objects and folders; `None` if there are more than `most`.
-async fn changes_of(
+pub(super) async fn changes_of(
     visit: &Visit,
     branch: &BranchName,
     selection: &[String],
@@ -107,7 +131,9 @@ pub(crate) async fn show(visit: &Visit) -> Answer {
         .map(|action| place.is_open() && place.may_move_head(action));
     // It is taken before the list, so a change in between makes the commit fail and is not taken unseen.
     let shown = match &place.branch {
-        Some(branch) if may_commit => state_of(visit, branch).await?,
+        Some(branch) if may_commit || may_discard => {
+            ask_for_digest(visit, branch, &[], limit_of(visit)).await?
+        }
         _ => ChangesDigest::default(),
     };
     let (state, whole) = (shown.digest.as_deref().unwrap_or_default(), visit.query.get("whole"));
@@ -124,11 +150,16 @@ pub(crate) async fn show(visit: &Visit) -> Answer {
     let page = Page {
         picker: place.picker("ref"),
         upload: (place.is_open() && has_all_paths).then(|| place.link("upload", "")),
-        commit: place.link("commit", "").with("state", state).with("whole", whole),
+        commit: place.link("commit", "").with("whole", whole),
+        discard: place.link("discard", "").with("whole", whole),
+        state,
+        protection: visit
+            .may_in_repository(Action::SetBranchProtectionRules)
+            .then(|| visit.link("settings#protection")),
         whole: visit.here_without(&["state"]).with("whole", 1),
         count: shown.digest.is_some().then(|| counted(shown.count, "uncommitted change")),
         digested: number(DIGESTED.into()),
-        has_changed: may_commit && first_state != state,
+        has_changed: (may_commit || may_discard) && first_state != state,
         place,
         changes,
         may_commit,
@@ -143,46 +174,36 @@ pub(crate) async fn commit(visit: &Visit) -> Answer {
     if message.is_empty() {
         return Err(invalid("a commit needs a message: say what has changed, and why"));
     }
-    if visit.query.optional_text("state").is_none() {
-        return Err(invalid(
-            "the form does not say which changes it has listed: open the uncommitted changes again",
-        ));
+    let state = visit.shown_state()?;
+    if state.is_empty() {
+        return Err(invalid("the page has not read all changes: press “Prepare a commit” there first"));
     }
     let mut commit = CommitBranch::new(visit.repository().clone(), branch.clone(), message);
     commit.metadata = visit.form.metadata()?;
     let (change, changes_digest) = if visit.form.has("all") {
-        (HeadChange::Commit(commit), visit.query.optional_text("state"))
+        (HeadChange::Commit(commit), Some(state.to_owned()))
     } else {
-        let selection = visit.form.selection()?;
-        let paths = selection.iter().map(PathPrefix::new).collect::<Result<Vec<_>>>()?;
-        // The checks judge what this digest stands for, or else the commit fails.
-        let selected = digest(visit, &branch, &paths, None).await?.digest;
-        check_alone(visit, &branch, &selection).await?;
-        check_listed(visit, &branch, &selection).await?;
-        (HeadChange::CommitPaths(CommitPaths::new(commit, paths)), selected)
+        let chosen = ChosenChanges::read(visit, &branch).await?;
+        check_alone(visit, &branch, &chosen.paths).await?;
+        if chosen.has_unseen_moves
+            && let Some(page) = ask_about_moves(visit, &branch, &chosen).ask_unless_confirmed(visit)
+        {
+            return Ok(page);
+        }
+        let paths = chosen.paths.iter().map(PathPrefix::new).collect::<Result<Vec<_>>>()?;
+        (HeadChange::CommitPaths(CommitPaths::new(commit, paths)), chosen.digest.digest)
     };
     let expected = ExpectedState::new(None::<CommitId>, None::<CommitId>, changes_digest);
     visit.call(Service::publish, Publish::new(change, expected)).await?;
     done(&visit.link(if visit.form.has("all") { "" } else { "changes" }).with("ref", branch), "committed")
 }
 
-/// Refuses a selection unless the branch's changes are as on the page, or the page had a row for each selected one.
-async fn check_listed(visit: &Visit, branch: &BranchName, selection: &[String]) -> Result<()> {
-    let now = state_of(visit, branch).await?.digest;
-    if now == visit.query.optional_text("state") {
-        return Ok(());
-    }
-    let changes = changes_of(visit, branch, selection, ROWS).await?;
-    let listed: Vec<&str> = visit.form.all("listed").collect();
-    if changes
-        .is_some_and(|changes| changes.iter().all(|entry| listed.contains(&fingerprint(entry).as_str())))
-    {
-        return Ok(());
-    }
-    let message = format!(
-        "the uncommitted changes of branch '{branch}' are not the listed ones any more: review them again, and then commit"
-    );
-    Err(Error::new(Code::PreconditionFailed, branch.as_str(), message))
+/// Returns the question before a commit that takes paths which its page has not shown as moved.
+fn ask_about_moves(visit: &Visit, branch: &BranchName, chosen: &ChosenChanges) -> Question {
+    let title = format!("Commit {} of {branch}?", counted(chosen.digest.count, "change"));
+    let text = "Some of what you selected was moved. A move is one change, so the commit takes both its old and its new path.";
+    let question = Question::new(title, text, "Commit", &visit.link("changes").with("ref", branch));
+    Question { is_dangerous: false, ..question.about(&chosen.paths).standing_for(&chosen.digest) }
 }
 
 /// The commit of an object takes a folder of the same name along, so that must be selected too.
@@ -198,45 +219,4 @@ async fn check_alone(visit: &Visit, branch: &BranchName, selection: &[String]) -
         }
     }
     Ok(())
-}
-
-pub(crate) async fn discard(visit: &Visit) -> Answer {
-    let (branch, is_all) = (visit.query.parsed::<BranchName>("ref")?, visit.form.has("all"));
-    let (paths, back) = (
-        if is_all { Vec::new() } else { visit.form.selection()? },
-        visit.link("changes").with("ref", &branch),
-    );
-    if !is_confirmed(visit) {
-        let title =
-            format!("Discard {} uncommitted changes of {branch}?", if is_all { "all" } else { "these" });
-        return Question::new(title, "They are lost, also those that others have made.", "Discard", &back)
-            .about(&paths)
-            .ask(visit);
-    }
-    if paths.len() > 1 {
-        discard_several(visit, branch, &paths).await?;
-        return done(&back, "discarded");
-    }
-    let scope = match paths.first() {
-        None => ResetScope::All,
-        Some(folder) if folder.ends_with('/') => ResetScope::Prefix(PathPrefix::new(folder)?),
-        Some(path) => ResetScope::Path(ObjectPath::existing(path)?),
-    };
-    let reset = ResetBranch { repository: visit.repository().clone(), branch, scope };
-    visit.call(Service::reset_branch, reset).await?;
-    done(&back, "discarded")
-}
-
-/// Discards the changes of several items in one transaction.
-async fn discard_several(visit: &Visit, branch: BranchName, selection: &[String]) -> Result<()> {
-    check_listable(visit, &branch, selection)?;
-    let changes = changes_of(visit, &branch, selection, limits::PAGE_ITEMS).await?;
-    let changes = changes.ok_or_else(|| too_many(limits::PAGE_ITEMS, "changes"))?;
-    let paths: Vec<ObjectPath> = changes.into_iter().map(|entry| entry.path).collect();
-    if paths.is_empty() {
-        return Ok(());
-    }
-    visit
-        .call(Service::reset_paths, ResetPaths { repository: visit.repository().clone(), branch, paths })
-        .await
 }

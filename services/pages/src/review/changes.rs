@@ -440,6 +440,15 @@ impl ChangeList {
         self.rows.iter().filter_map(|row| row.fingerprint.as_deref()).collect()
     }
 
+    /// Returns the [`fingerprint`] of each object whose row says that it was moved.
+    pub(crate) fn fingerprints_of_moves(&self) -> Vec<&str> {
+        self.rows
+            .iter()
+            .filter(|row| row.moved.is_some())
+            .filter_map(|row| row.fingerprint.as_deref())
+            .collect()
+    }
+
     /// Returns whether the refs do not differ in any path that the user may list.
     pub(crate) fn is_empty(&self) -> bool {
         self.rows.is_empty() && self.is_of_root() && self.pager.first.is_none()

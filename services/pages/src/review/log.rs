@@ -1,5 +1,7 @@
 //! The history of a ref or of a path.
 
+mod earlier_path;
+
 use askama::Template;
 use braid_metadata::Service;
 use braid_policy::Action;
@@ -21,6 +23,8 @@ struct Page<'a> {
     width: usize,
     /// With the path as each commit has it.
     rows: Vec<(Drawing, CommitLine, Labels, Option<Link>)>,
+    /// The path that it was moved from, and the history of that.
+    earlier: Option<(String, Link)>,
     /// The number of refs of each kind that have labels, if there are more.
     labelled: Option<String>,
     pager: Pager,
@@ -53,7 +57,7 @@ pub(crate) async fn last_commit(place: &Place<'_>, path: &str) -> Result<Option<
     let may = visit.may_on_ref(Action::ReadBranch, place.reference.base())
         && place.may_on(Action::ListObjects, path);
     let found = when_allowed(may, || visit.first(1, Service::log, asked)).await?.unwrap_or_default();
-    Ok(found.first().map(|commit| visit.commit_line(commit)))
+    Ok(found.first().map(|commit| place.commit_line(commit)))
 }
 
 pub(crate) async fn show(visit: &Visit) -> Answer {
@@ -73,17 +77,26 @@ pub(crate) async fn show(visit: &Visit) -> Answer {
     });
     let (drawings, width) = graph::draw(parents);
     let page = if path.is_empty() || path.ends_with('/') { "" } else { "object" };
-    let branch = place.branch.as_ref().map_or("", |branch| branch.as_str());
+    let is_whole = !path.is_empty() && pager.next.is_none();
+    let earlier = if is_whole { earlier_path::find(&place, path, commits.last()).await } else { None };
     let mut labels = RefLabels::load(visit).await?;
     let labelled = labels.is_cut.then(|| number(REFS as u64));
     let rows = drawings.into_iter().zip(&commits).map(|(drawing, commit)| {
-        let mut line = visit.commit_line(commit);
-        line.link = line.link.map(|link| link.with("branch", branch));
-        let browse = line.link.is_some().then(|| visit.link(page).with("ref", commit.id).with("path", path));
+        let line = place.commit_line(commit);
+        let browse = place.add_origin(&visit.link(page).with("ref", commit.id).with("path", path));
+        let browse = line.link.is_some().then_some(browse);
         (drawing, line, labels.take(commit.id, place.reference.base()), browse)
     });
     visit.page(
         "Commits",
-        &Page { bar: place.bar("commits", path), path, width, rows: rows.collect(), labelled, pager },
+        &Page {
+            bar: place.bar("commits", path),
+            path,
+            width,
+            rows: rows.collect(),
+            earlier,
+            labelled,
+            pager,
+        },
     )
 }

@@ -4,7 +4,7 @@ use std::collections::{HashMap, HashSet};
 
 use askama::Template;
 use braid_preview::one_line;
-use braid_wire::{DiffEntry, Object};
+use braid_wire::{DiffEntry, Moved, find_moves};
 
 use super::changes::Sides;
 use crate::browse::rows::table_of;
@@ -40,21 +40,10 @@ impl Previews {
 
 /// Pairs removed objects with added ones of the same content, and returns the words for each of their paths.
 pub(super) fn moves(entries: &[DiffEntry]) -> HashMap<&str, String> {
-    let only = |side: &Option<Object>, other: &Option<Object>| {
-        side.as_ref()
-            .filter(|object| other.is_none() && object.entry.size > 0)
-            .map(|object| object.entry.identity())
-    };
-    let mut removed: HashMap<_, _> = entries
-        .iter()
-        .filter_map(|entry| Some((only(&entry.left, &entry.right)?, entry.path.as_str())))
-        .collect();
     let mut words = HashMap::new();
-    for entry in entries {
-        if let Some(from) = only(&entry.right, &entry.left).and_then(|identity| removed.remove(&identity)) {
-            words.insert(from, format!("moved to {}", one_line(entry.path.as_str())));
-            words.insert(entry.path.as_str(), format!("moved from {}", one_line(from)));
-        }
+    for Moved { from, to } in find_moves(entries) {
+        words.insert(from, format!("moved to {}", one_line(to)));
+        words.insert(to, format!("moved from {}", one_line(from)));
     }
     words
 }

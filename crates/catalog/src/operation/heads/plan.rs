@@ -22,6 +22,7 @@ use super::tree_files::Uploads;
 use crate::context::Context;
 use crate::graph::{Commits, Fork, KnownAncestors};
 use crate::model::expected::Expected;
+use crate::model::protection::dirty_and_protected;
 use crate::model::request_context::RequestContext;
 use crate::model::restriction::ChangeGuard;
 use crate::operation::layers::deferred_seal::DeferredSeal;
@@ -29,6 +30,7 @@ use crate::operation::layers::seal_all::Cut;
 use crate::ports::checker::{ChangeKind, Reviews, Rows};
 use crate::record::pending_copy::PendingCopy;
 use crate::record::ref_change::{RefEvent, RefMove};
+use crate::record::reflog::ReflogAction;
 use crate::record::{self, BranchRecord, RepositoryRecord, SealedLayer};
 use crate::transaction::branch_state::dirty;
 use crate::transaction::branch_state::is_clean;
@@ -121,7 +123,7 @@ impl PlannedRow {
 pub(crate) struct PlannedMove {
     pub(crate) repository: RepositoryId,
     pub(crate) by: RequestContext,
-    pub(crate) kind: ChangeKind,
+    pub(crate) action: ReflogAction,
     pub(crate) what: RefMove,
     /// The commit that was merged.
     pub(crate) merged: Option<CommitId>,
@@ -240,7 +242,8 @@ impl<'a> Plan<'a> {
         let update = self.updates.get_mut(&key).expect("its course was begun");
         if !update.clean {
             if !is_clean(&self.draft, &branch).await? {
-                return Err(dirty(name));
+                let is_protected = repository.protection.covers(name);
+                return Err(if is_protected { dirty_and_protected(name) } else { dirty(name) });
             }
             update.clean = true;
         }
@@ -362,7 +365,7 @@ impl<'a> Plan<'a> {
         self.log.push(PlannedMove {
             repository: step.repository.id,
             by: step.by.clone(),
-            kind: step.kind,
+            action: step.kind.into(),
             what,
             merged: None,
         });
@@ -376,7 +379,7 @@ impl<'a> Plan<'a> {
         self.log.push(PlannedMove {
             repository: repository.id,
             by: step.by.clone(),
-            kind: step.kind,
+            action: step.kind.into(),
             what,
             merged: None,
         });

@@ -278,8 +278,8 @@ impl Plan<'_> {
         tag_dates: &TagDates<'_>,
     ) {
         let mut branches: BTreeMap<_, _> = self.updates.keys().zip(records).collect();
-        for (place, PlannedMove { repository, by, kind, what, .. }) in (0..).zip(&self.log) {
-            let action = (*kind).into();
+        for (place, PlannedMove { repository, by, action, what, .. }) in (0..).zip(&self.log) {
+            let action = *action;
             if let Some((branch, _)) = branches.get_mut(&record::branch::key_of(repository, &what.name)) {
                 let moved = LoggedMove::of_branch(what.clone(), action, branch);
                 branch.moved = Some(log_move(self.context, txn, repository, place, by, moved));

@@ -157,6 +157,7 @@ impl Context {
             let found = txn.get(&key).await?.ok_or_else(|| no_tag(&repository, name))?;
             let previous = load_newest_date(&txn, &repository.id, name.as_str()).await?;
             let commit = record::tag::decode(&found)?;
+            self.check_expected_head(name.as_str(), commit)?;
             if let Attempt::LostRace(unchecked) =
                 gate.admit(&mut txn, &repository, [Some(commit), None]).await?
             {

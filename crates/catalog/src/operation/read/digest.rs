@@ -1,11 +1,12 @@
-//! The digest of a branch's uncommitted changes, which a commit can [expect](crate::Expected).
+//! The digest of a branch's uncommitted changes, which a commit or a reset can [expect](crate::Expected).
 
 use braid_boxed::boxed;
-use braid_types::{BranchName, PathPrefix, RepositoryName, Result};
+use braid_policy::PathFilter;
+use braid_types::{BranchName, CommitId, PathPrefix, RepositoryName, Result};
 
 use super::differences::{Changed, DiffQuery};
 use crate::context::Context;
-use crate::model::expected::ChangeDigest;
+use crate::model::expected::{ChangeDigest, check_unmoved, unexpected_changes};
 use crate::model::path_set::PathSet;
 
 impl Context {
@@ -20,7 +21,13 @@ impl Context {
         limit: u64,
     ) -> Result<Option<ChangeDigest>> {
         let named = (!paths.is_empty()).then(|| PathSet::new(paths.iter().map(PathPrefix::as_str)));
-        let mut differences = self.diff_branch(repository, branch, &DiffQuery::default()).await?;
+        // A limit counts the changes at all paths.
+        let prefix = match paths {
+            [only] if limit == u64::MAX => only.clone(),
+            _ => PathPrefix::default(),
+        };
+        let query = DiffQuery { prefix, ..DiffQuery::default() };
+        let mut differences = self.diff_branch(repository, branch, &query).await?;
         let (mut digest, mut seen) = (ChangeDigest::default(), 0);
         while let Some(Changed::Path(side)) = differences.next().await? {
             seen += 1;
@@ -33,5 +40,31 @@ impl Context {
             }
         }
         Ok(Some(digest))
+    }
+
+    /// Refuses to discard the changes at `paths`, or all if there are none, unless those that the caller sees have the expected
+    /// digest. Call it in a transaction that excludes, or conflicts with, later writes of those paths.
+    #[boxed]
+    pub(crate) async fn check_expected_changes(
+        &self,
+        repository: &RepositoryName,
+        branch: &BranchName,
+        paths: &[PathPrefix],
+    ) -> Result<()> {
+        let Some(expected) = self.expected.first().and_then(|expected| expected.changes.as_deref()) else {
+            return Ok(());
+        };
+        let limits = self.guard.as_deref().map(|guard| guard.limits(repository, branch));
+        let shown = self.showing(limits.map_or(PathFilter::ALL, |limits| limits.visible));
+        match shown.digest_changes(repository, branch, paths, u64::MAX).await? {
+            Some(found) if found.to_hex() == expected => Ok(()),
+            _ => Err(unexpected_changes(branch)),
+        }
+    }
+
+    /// Refuses to delete or restore a ref whose commit is not the expected one.
+    pub(crate) fn check_expected_head(&self, name: &str, found: CommitId) -> Result<()> {
+        let expected = self.expected.first().and_then(|expected| expected.head);
+        expected.map_or(Ok(()), |expected| check_unmoved(name, found, expected))
     }
 }

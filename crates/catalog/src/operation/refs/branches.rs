@@ -149,6 +149,8 @@ impl Context {
             Box::pin(guard.check_deletion(name, &branch)).await?;
             Box::pin(self.check_discarded(&current, name, &branch)).await?;
         }
+        self.check_expected_head(name.as_str(), branch.head)?;
+        self.check_expected_changes(&current.name, name, &[]).await?;
         if let Some(condition) = expiry {
             refuse_lasting(&txn, &current, name, &branch).await?;
             condition.check(&mut txn, &current, name, &branch).await?;

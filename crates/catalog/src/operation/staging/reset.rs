@@ -1,13 +1,13 @@
 //! Resets of single paths.
 
 use braid_boxed::boxed;
-use braid_types::{BranchName, ObjectPath, RepositoryName, Result};
+use braid_types::{BranchName, ObjectPath, PathPrefix, RepositoryName, Result};
 use bytes::Bytes;
 
 use super::stage::{Ahead, StagingBranch, Step, staged_states};
 use crate::context::Context;
 use crate::model::branch_address::BranchAddress;
-use crate::model::protection::DirectChange;
+use crate::model::protection::{DirectChange, advise_for_reset};
 use crate::model::request_context::RequestContext;
 use crate::record::path_change::PathState;
 use crate::record::request::Answer;
@@ -31,7 +31,8 @@ impl Context {
         let mut arguments = vec![repository.as_str(), branch.as_str()];
         arguments.extend(distinct.iter().map(ObjectPath::as_str));
         let request = by.of("reset paths", &arguments);
-        retry(self, || self.try_reset_paths(repository, branch, &distinct, &request)).await.map(drop)
+        let reset = retry(self, || self.try_reset_paths(repository, branch, &distinct, &request)).await;
+        reset.map(drop).map_err(|error| advise_for_reset(error, repository))
     }
 
     /// Resets distinct paths to their values in the branch's head. A path that only the open layer mentions is removed
@@ -45,6 +46,7 @@ impl Context {
         request: &Request<'_>,
     ) -> Result<Attempt<bool>> {
         let at = BranchAddress::new(repository, branch);
+        let names = paths.iter().map(|path| PathPrefix::new(path.as_str())).collect::<Result<Vec<_>>>()?;
         let paths: Vec<Bytes> = paths.iter().map(|path| Bytes::copy_from_slice(path.as_bytes())).collect();
         let ahead = Ahead {
             requests: vec![request.key()],
@@ -70,6 +72,7 @@ impl Context {
         repository.protection.check(&repository.name, branch, DirectChange::Write)?;
         let committed = PathState::Committed { tree: record.base, at: None };
         let states = staged_states(&staging.txn, record, &paths).await?;
+        self.check_expected_changes(&repository.name, branch, &names).await?;
         let mut steps = Vec::new();
         for (path, old) in paths.into_iter().zip(states) {
             if old == committed {

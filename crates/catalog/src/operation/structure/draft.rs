@@ -226,7 +226,7 @@ impl<'a> Draft<'a> {
 }
 
 /// Returns the entries that a decision rewrites, and the layers that it pushes above them.
-fn effects(decision: Decision) -> (Entries, Vec<Layer>) {
+pub(super) fn effects(decision: Decision) -> (Entries, Vec<Layer>) {
     match decision {
         Decision::Nothing => (Vec::new(), Vec::new()),
         Decision::Rewrite(entries) => (entries, Vec::new()),

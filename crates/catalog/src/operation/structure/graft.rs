@@ -4,10 +4,11 @@ use std::collections::BTreeMap;
 
 use braid_boxed::boxed;
 use braid_tree::{TreeId, Value};
-use braid_types::{BranchName, MetarangeId, PathPrefix, RepositoryName, Result};
+use braid_types::{BranchName, MetarangeId, ObjectPath, PathPrefix, RepositoryName, Result};
 use bytes::Bytes;
 
 use super::change::{BranchSnapshot, Decision, StructuralChange};
+use super::draft::effects;
 use super::move_objects::check_directory;
 use super::small_directory::Contents;
 use crate::context::Context;
@@ -20,8 +21,14 @@ use crate::view::View;
 /// Replaces a prefix with a tree's content under it.
 struct Graft<'a> {
     prefix: &'a PathPrefix,
-    /// `None` is the branch's base.
-    tree: Option<MetarangeId>,
+    tree: TreeId,
+}
+
+/// Gives directories and objects the content of the branch's head. None of them is in another.
+struct Restoration<'a> {
+    branch: &'a BranchName,
+    prefixes: &'a [PathPrefix],
+    objects: &'a [ObjectPath],
 }
 
 impl Context {
@@ -49,29 +56,57 @@ impl Context {
         self.restructure(repository, branch, &request, &graft).await.map(|_| ())
     }
 
-    /// Drops the uncommitted changes under a prefix, which restores the head's content there.
-    pub(crate) async fn reset_prefix(
+    /// Drops the uncommitted changes under prefixes and of objects, which restores the head's content there. None of them may be
+    /// in another.
+    pub(crate) async fn reset_prefixes(
         &self,
         repository: &RepositoryName,
         branch: &BranchName,
-        prefix: &PathPrefix,
+        prefixes: &[PathPrefix],
+        objects: &[ObjectPath],
         request: &Request<'_>,
     ) -> Result<bool> {
-        let graft = Graft { prefix, tree: None };
-        self.restructure(repository, branch, request, &graft).await
+        self.restructure(repository, branch, request, &Restoration { branch, prefixes, objects }).await
+    }
+}
+
+#[boxed]
+impl StructuralChange for Restoration<'_> {
+    async fn decide(&self, scene: &BranchSnapshot<'_>) -> Result<Decision> {
+        let mut names = self.prefixes.to_vec();
+        for path in self.objects {
+            names.push(PathPrefix::new(path.as_str())?);
+        }
+        scene.context.check_expected_changes(&scene.repository.name, self.branch, &names).await?;
+        // A clean branch stays clean.
+        if is_clean(&scene.snapshot, &scene.branch).await? {
+            return Ok(Decision::Nothing);
+        }
+        let (tree, mut entries, mut layers) = (scene.branch.base, Vec::new(), Vec::new());
+        for prefix in self.prefixes {
+            let graft = Graft { prefix, tree };
+            let (rewritten, pushed) = effects(graft.decide(scene).await?);
+            entries.extend(rewritten);
+            layers.extend(pushed);
+        }
+        let committed = View::committed(tree, scene.view.ranges.clone());
+        for path in self.objects {
+            let key = Bytes::copy_from_slice(path.as_bytes());
+            let value = committed.get(&scene.snapshot, &key).await?.map(|record| record.value);
+            entries.push((key, value));
+        }
+        Ok(if entries.is_empty() && layers.is_empty() {
+            Decision::Nothing
+        } else {
+            Decision::Stack(entries, layers)
+        })
     }
 }
 
 #[boxed]
 impl StructuralChange for Graft<'_> {
     async fn decide(&self, scene: &BranchSnapshot<'_>) -> Result<Decision> {
-        let tree = match self.tree {
-            Some(tree) => Some(tree),
-            // A clean branch stays clean.
-            None if is_clean(&scene.snapshot, &scene.branch).await? => return Ok(Decision::Nothing),
-            None => scene.branch.base,
-        };
-        let given = View::committed(tree, scene.view.ranges.clone());
+        let given = View::committed(self.tree, scene.view.ranges.clone());
         let seen = scene.contents(self.prefix.as_bytes()).await?;
         let given = scene.contents_of(&given, self.prefix.as_bytes()).await?;
         Ok(match (seen, given) {
@@ -87,7 +122,7 @@ impl StructuralChange for Graft<'_> {
                     false => Decision::Rewrite(entries.into_iter().collect()),
                 }
             }
-            _ => Decision::Push(layer(self.prefix, tree)),
+            _ => Decision::Push(layer(self.prefix, self.tree)),
         })
     }
 }

@@ -1,11 +1,12 @@
 //! Resets, which drop all uncommitted changes, or those of a prefix or a path.
 
 use braid_boxed::boxed;
-use braid_types::{BranchName, CommitId, RepositoryName, ResetScope, Result};
+use braid_types::{BranchName, CommitId, ObjectPath, PathPrefix, RepositoryName, ResetScope, Result};
 
+use super::move_objects::check_directory;
 use crate::context::Context;
 use crate::model::branch_address::BranchAddress;
-use crate::model::protection::DirectChange;
+use crate::model::protection::{DirectChange, advise_for_reset};
 use crate::model::request_context::RequestContext;
 use crate::model::restriction::ChangeCheck;
 use crate::operation::read::differences::{Changed, DiffQuery};
@@ -45,19 +46,48 @@ impl Context {
             ResetScope::Prefix(prefix) => ("prefix", prefix.as_str()),
         };
         let request = by.of("reset", &[repository.as_str(), branch.as_str(), kind, what]);
-        Ok(match scope {
+        let reset = match scope {
             ResetScope::Prefix(prefix) if !prefix.is_empty() => {
-                (self.reset_prefix(repository, branch, prefix, &request).await?, None)
+                let prefixes = std::slice::from_ref(prefix);
+                let reset = self.reset_prefixes(repository, branch, prefixes, &[], &request).await;
+                reset.map(|has_changed| (has_changed, None))
             }
             ResetScope::All | ResetScope::Prefix(_) => {
                 let write = ExclusiveWrite::new(self, repository, branch);
-                (true, retry(self, || self.try_reset_all(&write, &request)).await?)
+                retry(self, || self.try_reset_all(&write, &request)).await.map(|head| (true, head))
             }
             ResetScope::Path(path) => {
                 let paths = std::slice::from_ref(path);
-                (retry(self, || self.try_reset_paths(repository, branch, paths, &request)).await?, None)
+                let reset = retry(self, || self.try_reset_paths(repository, branch, paths, &request)).await;
+                reset.map(|has_changed| (has_changed, None))
             }
-        })
+        };
+        reset.map_err(|error| advise_for_reset(error, repository))
+    }
+
+    /// Drops the uncommitted changes of directories of any size, and of objects, in one transaction.
+    #[boxed]
+    pub async fn reset_directories(
+        &self,
+        repository: &RepositoryName,
+        branch: &BranchName,
+        directories: &[PathPrefix],
+        objects: &[ObjectPath],
+        by: &RequestContext,
+    ) -> Result<()> {
+        directories.iter().try_for_each(check_directory)?;
+        let (mut directories, mut objects) = (directories.to_vec(), objects.to_vec());
+        directories.sort_by(|one, other| one.as_str().cmp(other.as_str()));
+        directories.dedup_by(|inner, outer| inner.as_str().starts_with(outer.as_str()));
+        objects.sort();
+        objects.dedup();
+        objects.retain(|path| !directories.iter().any(|outer| path.as_str().starts_with(outer.as_str())));
+        let mut arguments = vec![repository.as_str(), branch.as_str()];
+        arguments.extend(directories.iter().map(PathPrefix::as_str));
+        arguments.extend(objects.iter().map(ObjectPath::as_str));
+        let request = by.of("reset directories", &arguments);
+        let reset = self.reset_prefixes(repository, branch, &directories, &objects, &request).await;
+        reset.map(drop).map_err(|error| advise_for_reset(error, repository))
     }
 
     async fn try_reset_all(
@@ -74,6 +104,7 @@ impl Context {
         let (current, held) = write.hold(&mut txn, &repository).await?;
         held.seal(&mut *txn);
         Box::pin(self.check_discarded(&repository, branch, &current)).await?;
+        self.check_expected_changes(&repository.name, branch, &[]).await?;
         let key = record::branch::key(&repository.id, branch);
         self.drop_tokens(&mut *txn, &key, current.tokens());
         let record =

@@ -6,10 +6,12 @@ use clap::Args;
 
 use crate::address::typed::meant_path;
 use crate::address::{BranchTreeAddress, NamedRef, TreeAddress};
+use crate::commands::uncommitted::{count_for_prompt, warn_of_split_moves};
 use crate::confirm::confirm;
 use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::session::Session;
+use crate::text::Count;
 use crate::view::{MovedView, RefView};
 
 /// Number of a branch's newest reflog entries among which a reset looks for its own.
@@ -57,8 +59,23 @@ async fn reset(address: &BranchTreeAddress, yes: bool, mut session: Session<'_>)
     };
     let path = meant_path(&session.client, &[address.read()?, committed]).await?;
     let (scope, address) = (scope(&path)?, BranchTreeAddress { path, ..address.clone() });
-    confirm(&mut session, yes, format_args!("drop the uncommitted changes of {address}")).await?;
-    let branch = session.client.reset_branch(&address.repository, &address.reference, scope).await?;
+    let (repository, name, path) = (&address.repository, &address.reference, address.path.as_str());
+    let counted = count_for_prompt(&session, yes, (repository, name), &address.path).await?;
+    if !path.is_empty() {
+        let is_taken = |changed: &str| changed == path || (path.ends_with('/') && changed.starts_with(path));
+        Box::pin(warn_of_split_moves(&mut session, (repository, name), is_taken)).await;
+    }
+    let changes = counted.as_ref().map_or_else(
+        || "the uncommitted changes".to_owned(),
+        |counted| Count(counted.count, "uncommitted change").to_string(),
+    );
+    confirm(&mut session, yes, format_args!("drop {changes} of {address}")).await?;
+    let branch = match counted {
+        Some(counted) => {
+            session.client.reset_branch_if_changes(repository, name, scope, &counted.digest).await?
+        }
+        None => session.client.reset_branch(repository, name, scope).await?,
+    };
     session.console.report(&RefView::from(branch)).await?;
     Ok(Exit::Done)
 }

@@ -1,7 +1,7 @@
 //! Which entries of a folder a page shows. It reads a bounded number of them, however large the folder is.
 //!
-//! A folder is stored in the order of its names. In that order a filter goes on from page to page. Any other order covers the
-//! first [`WINDOW`] entries.
+//! A folder is stored in the order of the bytes of its names. A small one is put into the order of a dictionary. A large one stays
+//! as it is, and a filter goes on from page to page. Any other order covers the first [`WINDOW`] entries.
 
 use std::cmp::Reverse;
 
@@ -10,14 +10,18 @@ use braid_preview::Kind;
 use braid_types::{PathPrefix, Result, Time, erasure, limits};
 use braid_wire::{ListItemView, ListObjects, Object};
 
+use super::names::{fold, make_sort_key};
 use super::order::Order;
 use crate::browse::catalog;
+use crate::change::selection::state_of_object;
 use crate::fields::number;
 use crate::place::Place;
 use crate::visit::ROWS;
 
 /// Maximum number of entries that are read for a page that is filtered or sorted.
 pub(super) const WINDOW: usize = 10_000;
+
+pub(super) const README: &str = "README.md";
 
 /// What a page asks for.
 #[derive(Clone, Copy)]
@@ -45,6 +49,7 @@ pub(super) struct Facts {
     pub(super) written: Time,
     pub(super) is_table: bool,
     pub(super) is_erased: bool,
+    pub(super) state: String,
 }
 
 /// Entries in a row.
@@ -61,6 +66,12 @@ pub(super) struct Shown {
     pub(super) page: Batch,
     /// The last path that was read, if the page might be another one had the rest been read too.
     pub(super) read_up_to: Option<String>,
+    /// Whether the folder has more entries than one request lists.
+    pub(super) is_large: bool,
+    /// Whether it has folders among those that match.
+    pub(super) has_folders: bool,
+    /// The path of a README among the entries of the first request.
+    pub(super) readme: Option<String>,
 }
 
 impl Facts {
@@ -72,6 +83,7 @@ impl Facts {
             written: object.entry.mtime,
             is_table: catalog::summary(object).is_some(),
             is_erased: object.entry.address.starts_with(erasure::SCHEME),
+            state: state_of_object(object.path.as_str(), &object.entry.checksum),
         }
     }
 }
@@ -86,42 +98,77 @@ impl Choice<'_> {
         self,
         mut list: impl FnMut(Option<String>, usize) -> F,
     ) -> Result<Shown> {
-        let (is_sorted, filter) = (self.order != Order::Name, self.filter.to_lowercase());
-        let after = (!is_sorted && !self.after.is_empty()).then(|| self.after.to_owned());
-        if !is_sorted && filter.is_empty() {
-            return Ok(Shown { page: list(after, ROWS).await?, read_up_to: None });
-        }
-        let mut page = Batch { next: after, ..Batch::default() };
-        let is_full = |page: &Batch| !is_sorted && page.entries.len() > ROWS;
-        for _ in 0..WINDOW / limits::PAGE_ITEMS {
-            let batch = list(page.next.take(), limits::PAGE_ITEMS).await?;
-            let matches = |entry: &Entry| entry.path[self.folder.len()..].to_lowercase().contains(&filter);
-            page.entries.extend(batch.entries.into_iter().filter(matches));
-            page.attributes.extend(batch.attributes);
-            page.next = batch.next;
-            if page.next.is_none() || is_full(&page) {
-                break;
-            }
-        }
-        let read_up_to = page.next.clone().filter(|_| !is_full(&page));
+        let first = list(None, limits::PAGE_ITEMS).await?;
+        let is_readme = |path: &&String| path[self.folder.len()..].eq_ignore_ascii_case(README);
+        let readme = first.entries.iter().map(|entry| &entry.path).find(is_readme).cloned();
+        let is_large = first.next.is_some();
+        let is_sorted = !is_large || self.order != Order::Name;
+        let mut page = self.gather(first, is_sorted, list).await?;
+        let has_folders = page.entries.iter().any(|entry| entry.object.is_none());
+        let read_up_to =
+            page.next.clone().filter(|_| is_sorted || (page.entries.len() < ROWS && !self.filter.is_empty()));
+        let mut skipped = 0;
         if is_sorted {
-            let skipped = if self.after.is_empty() { 0 } else { number::<usize>(self.after)? };
             sort(&mut page.entries, self.order);
-            page.entries.drain(..skipped.min(page.entries.len()));
-            page.next = (page.entries.len() > ROWS).then(|| (skipped + ROWS).to_string());
-        } else if is_full(&page) {
-            page.next = Some(page.entries[ROWS - 1].path.clone());
+            skipped = self.count_earlier(&page.entries)?;
+            page.entries.drain(..skipped);
+            page.next = None;
+        }
+        if page.entries.len() > ROWS {
+            page.next = Some(match self.order {
+                Order::Name => page.entries[ROWS - 1].path.clone(),
+                _ => (skipped + ROWS).to_string(),
+            });
         }
         page.entries.truncate(ROWS);
-        Ok(Shown { page, read_up_to })
+        Ok(Shown { page, read_up_to, is_large, has_folders, readme })
+    }
+
+    /// Returns the entries that match: those of a window if they will be sorted, and else enough for the page.
+    async fn gather<F: Future<Output = Result<Batch>>>(
+        self,
+        first: Batch,
+        is_sorted: bool,
+        mut list: impl FnMut(Option<String>, usize) -> F,
+    ) -> Result<Batch> {
+        let filter = fold(self.filter);
+        let matches = |entry: &Entry| fold(&entry.path[self.folder.len()..]).contains(&filter);
+        let mut page = first;
+        if !is_sorted && !self.after.is_empty() {
+            let count = if filter.is_empty() { ROWS } else { limits::PAGE_ITEMS };
+            page = list(Some(self.after.to_owned()), count).await?;
+        }
+        page.entries.retain(matches);
+        for _ in 1..WINDOW / limits::PAGE_ITEMS {
+            if page.next.is_none() || (!is_sorted && page.entries.len() >= ROWS) {
+                break;
+            }
+            let batch = list(page.next.take(), limits::PAGE_ITEMS).await?;
+            page.entries.extend(batch.entries.into_iter().filter(matches));
+            page.next = batch.next;
+        }
+        Ok(page)
+    }
+
+    /// Returns how many of the sorted entries belong to earlier pages.
+    fn count_earlier(self, entries: &[Entry]) -> Result<usize> {
+        Ok(match self.order {
+            _ if self.after.is_empty() => 0,
+            Order::Name => {
+                let last = make_sort_key(self.after);
+                entries.partition_point(|entry| make_sort_key(&entry.path) <= last)
+            }
+            _ => number::<usize>(self.after)?.min(entries.len()),
+        })
     }
 }
 
-/// Sorts entries that are in the order of their names. Folders have no time and no size, and come last in those orders.
+/// Folders have no time and no size, and come last in those orders.
 fn sort(entries: &mut [Entry], order: Order) {
     fn by<K: Ord>(entries: &mut [Entry], key: fn(&Facts) -> K) {
         entries.sort_by_key(|entry| (entry.object.is_none(), entry.object.as_ref().map(key)));
     }
+    entries.sort_by_cached_key(|entry| make_sort_key(&entry.path));
     match order {
         Order::Name => {}
         Order::Reversed => entries.reverse(),
@@ -178,6 +225,7 @@ mod tests {
             written: Time::from_seconds(index as i64),
             is_table: false,
             is_erased: false,
+            state: String::new(),
         });
         Entry { path: format!("dir/N{index:06}"), object }
     }
@@ -215,7 +263,7 @@ mod tests {
 
     #[test]
     fn a_folder_of_100_000_opens_with_the_reads_of_one_of_1_000() {
-        assert_eq!([1_000, 100_000].map(|total| read(PLAIN, total).1), [[1, ROWS]; 2]);
+        assert_eq!([1_000, 100_000].map(|total| read(PLAIN, total).1), [[1, 1_000]; 2]);
         let common = Choice { filter: "n0", ..PLAIN };
         assert_eq!([1_000, 100_000].map(|total| read(common, total).1), [[1, 1_000]; 2]);
     }
@@ -240,9 +288,37 @@ mod tests {
         }
     }
 
+    fn read_names(choice: Choice<'_>, names: &[&str]) -> Shown {
+        let list = |_, _| {
+            let entries = names.iter().map(|name| Entry { path: format!("dir/{name}"), ..entry(1) });
+            ready(Ok(Batch { entries: entries.collect(), ..Batch::default() }))
+        };
+        choice.read_by(list).now_or_never().unwrap().unwrap()
+    }
+
+    #[test]
+    fn names_are_compared_in_any_case_and_any_encoding_of_accents() {
+        let stored = ["Zebra", "apple", "cafe\u{301}s", "cafz", "caf\u{e9}", "readme.md"];
+        for (choice, expected) in [
+            (PLAIN, &[1, 4, 2, 3, 5, 0][..]),
+            (Choice { order: Order::Reversed, ..PLAIN }, &[0, 5, 3, 2, 4, 1]),
+            (Choice { after: "dir/cafz", ..PLAIN }, &[5, 0]),
+            (Choice { filter: "CAF\u{c9}", ..PLAIN }, &[4, 2]),
+            (Choice { filter: "cafe\u{301}", ..PLAIN }, &[4, 2]),
+        ] {
+            let shown = read_names(choice, &stored);
+            let names: Vec<_> = shown.page.entries.iter().map(|entry| &entry.path["dir/".len()..]).collect();
+            assert_eq!(names, expected.iter().map(|index: &usize| stored[*index]).collect::<Vec<_>>());
+            assert_eq!(shown.readme.as_deref(), Some("dir/readme.md"));
+        }
+    }
+
     #[test]
     fn the_pages_of_an_order_have_each_entry_once() {
         let sorted = |order, total| all(Choice { order, ..PLAIN }, total);
+        for total in [150, 1_150] {
+            assert_eq!(sorted(Order::Name, total), (0..total).collect::<Vec<_>>());
+        }
         assert_eq!(sorted(Order::Reversed, 150), (0..150).rev().collect::<Vec<_>>());
         assert_eq!(sorted(Order::Oldest, 151), (1..151).chain([0]).collect::<Vec<_>>());
         assert_eq!(sorted(Order::Newest, 4), [3, 2, 1, 0]);

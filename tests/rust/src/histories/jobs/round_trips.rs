@@ -156,13 +156,26 @@ impl Server {
                 service.merge(caller, merge).await.unwrap();
             }
             Request::Reset => {
-                let reset = wire::ResetBranch { repository, branch: branch(source), scope: ResetScope::All };
+                let reset = wire::ResetBranch {
+                    repository,
+                    branch: branch(source),
+                    scope: ResetScope::All,
+                    if_changes_digest: None,
+                };
                 let reset = service.reset_branch(caller, reset).await.unwrap();
                 assert_eq!(reset.name, branch(source));
             }
             Request::Delete => {
                 service
-                    .delete_branch(caller, wire::DeleteBranch { repository, branch: branch(source) })
+                    .delete_branch(
+                        caller,
+                        wire::DeleteBranch {
+                            repository,
+                            branch: branch(source),
+                            if_commit_id: None,
+                            if_changes_digest: None,
+                        },
+                    )
                     .await
                     .unwrap();
             }

@@ -137,6 +137,7 @@ impl Context {
                     let id = RefExpression::parse(&deleted.head.to_hex())?;
                     Box::pin(guard.check_source(&id, deleted.head, name.as_str())).await?;
                 }
+                self.check_expected_head(name.as_str(), deleted.head)?;
                 deleted
             }
         };
