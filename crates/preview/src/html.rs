@@ -29,6 +29,11 @@ pub fn escape(text: &str, out: &mut dyn Write) -> fmt::Result {
     })
 }
 
+/// Adds text to HTML, as [`escape`] writes it.
+pub(crate) fn push_escaped(html: &mut String, text: &str) {
+    escape(text, html).expect("a string takes any text");
+}
+
 /// Returns a name in which line ends and tabs appear as their code, too.
 pub fn one_line(name: &str) -> String {
     coded(name, |character| character.is_control() || is_hidden(character)).into_owned()

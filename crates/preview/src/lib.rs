@@ -44,7 +44,7 @@ pub use self::job::{
 };
 pub use self::json::indent;
 pub use self::kind::{Compression, Kind};
-pub use self::markdown::markdown;
+pub use self::markdown::{Prose, markdown};
 pub use self::notebook::{Cell, Notebook, Part, notebook};
 pub use self::parquet::{Element, FOOTER_END_BYTES, Repetition, footer_bytes, schema_elements};
 pub use self::pdf::PDF_BYTES;

@@ -1,6 +1,7 @@
 //! Jupyter notebooks, with the outputs that were saved in them. Nothing of them runs.
 
 mod file;
+mod non_finite;
 mod terminal;
 #[cfg(test)]
 mod tests;
@@ -10,6 +11,7 @@ use base64::engine::general_purpose::STANDARD;
 use braid_types::text_file::text_of;
 
 use self::file::{Bundle, CellType, File, Output, OutputType, StoredCell};
+use crate::json::indent;
 use crate::markdown::render;
 use crate::safe_html::{Cleaner, Resolve, picture_url};
 
@@ -21,6 +23,7 @@ const SPARE_BYTES: usize = 8 << 20;
 const REFUSAL_BYTES: usize = 512 << 10;
 
 const SVG: &str = "image/svg+xml";
+const JSON: &str = "application/json";
 const NEEDS_SCRIPT: &str = "This output needs a script or a plug-in, so it is not shown.";
 
 /// What is shown of a notebook.
@@ -32,6 +35,8 @@ pub struct Notebook {
     pub cell_count: usize,
     /// The programming language; empty if it is not named.
     pub language: String,
+    /// A sentence that names what the shown cells have and their parts lack.
+    pub left_out: Option<String>,
 }
 
 /// A cell with its outputs.
@@ -68,7 +73,7 @@ pub enum Part {
 /// A clause that says why the file is no such notebook.
 pub fn notebook(bytes: &[u8], resolve: Resolve<'_>) -> Result<Notebook, String> {
     let text = text_of(bytes).map_err(|reason| format!("it {reason}"))?;
-    let file: File = serde_json::from_str(&text)
+    let file: File = serde_json::from_str(&non_finite::quote(&text))
         .map_err(|error| format!("it is not valid at line {}, column {}", error.line(), error.column()))?;
     let stored =
         file.cells.ok_or("it has no cells in format 4, which `jupyter nbconvert --to notebook` writes")?;
@@ -78,17 +83,23 @@ pub fn notebook(bytes: &[u8], resolve: Resolve<'_>) -> Result<Notebook, String> 
         parts += 1 + stored.outputs.len();
         if parts > PARTS { None } else { cell(stored, &mut cleaner) }
     });
-    Ok(Notebook { cells: cells.collect(), cell_count, language: file.metadata.language_info.name })
+    let (cells, language) = (cells.collect(), file.metadata.language_info.name);
+    Ok(Notebook { cells, cell_count, language, left_out: cleaner.omissions.describe() })
 }
 
 /// Returns `None` if the page cannot take the cell.
 fn cell(stored: StoredCell, cleaner: &mut Cleaner<'_>) -> Option<Cell> {
-    let attached = stored.attachments.into_iter().flatten();
-    cleaner.attachments = attached.filter_map(|(name, bundle)| Some((name, picture(&bundle)?))).collect();
+    let attached = stored.attachments.unwrap_or_default();
+    cleaner.attachments =
+        attached.iter().filter_map(|(name, bundle)| Some((name.clone(), picture(bundle)?))).collect();
+    cleaner.shown_attachments.clear();
     let mut parts = vec![match stored.cell_type {
         CellType::Markdown => Part::Prose(render(&stored.source.0, cleaner)?),
         CellType::Other => Part::Code(stored.source.0),
     }];
+    if cleaner.shown_attachments.len() < attached.len() {
+        cleaner.omissions.add("attachments that no text shows");
+    }
     for output in &stored.outputs {
         parts.push(part(output, cleaner)?);
     }
@@ -97,35 +108,63 @@ fn cell(stored: StoredCell, cleaner: &mut Cleaner<'_>) -> Option<Cell> {
 
 fn part(output: &Output, cleaner: &mut Cleaner<'_>) -> Option<Part> {
     match output.output_type {
-        OutputType::Stream => Some(Part::Text(terminal::shown(&output.text.0))),
+        OutputType::Stream => Some(Part::Text(print(&output.text.0, cleaner))),
         OutputType::Error if output.traceback.0.is_empty() => {
-            Some(Part::Error(terminal::shown(&format!("{}: {}", output.ename, output.evalue))))
+            Some(Part::Error(print(&format!("{}: {}", output.ename, output.evalue), cleaner)))
         }
-        OutputType::Error => Some(Part::Error(terminal::shown(&output.traceback.0))),
+        OutputType::Error => Some(Part::Error(print(&output.traceback.0, cleaner))),
         OutputType::Other => richest(&output.data, cleaner),
     }
 }
 
+fn print(output: &str, cleaner: &mut Cleaner<'_>) -> String {
+    if terminal::overwrites(output) {
+        cleaner.omissions.add("output that was overwritten");
+    }
+    terminal::shown(output)
+}
+
 /// Returns the best of an output's forms that needs no script.
 fn richest(bundle: &Bundle, cleaner: &mut Cleaner<'_>) -> Option<Part> {
+    if bundle.has_other_forms {
+        cleaner.omissions.add("forms of outputs that need a script or a plug-in");
+    }
     if let Some(url) = picture(bundle) {
         return cleaner.spend(url.len()).map(|()| Part::Picture(url));
+    }
+    if bundle.forms.iter().any(|(content_type, _)| content_type.starts_with("image/")) {
+        cleaner.omissions.add("damaged pictures");
     }
     if let Some(html) = bundle.get("text/html") {
         match cleaner.clean(html) {
             Some(cleaned) if !cleaned.is_blank => return Some(Part::Html(cleaned.html)),
             Some(_) => {}
-            None => cleaner.spend(REFUSAL_BYTES)?,
+            None => {
+                cleaner.spend(REFUSAL_BYTES)?;
+                cleaner.omissions.add("HTML that is too complex");
+            }
         }
     }
     if let Some(text) = bundle.get("text/markdown") {
         return render(text, cleaner).map(Part::Html);
     }
-    Some(bundle.get("text/plain").map_or(Part::Note(NEEDS_SCRIPT), |text| Part::Text(terminal::shown(text))))
+    if let Some(json) = bundle.get(JSON) {
+        let text = terminal::shown(&lay_out(json));
+        return cleaner.spend(text.len()).map(|()| Part::Text(text));
+    }
+    let text = bundle.get("text/latex").or_else(|| bundle.get("text/plain"));
+    Some(text.map_or(Part::Note(NEEDS_SCRIPT), |text| Part::Text(print(text, cleaner))))
+}
+
+/// Indents a JSON output by its own depth, in place of that in the file. Its numbers stay as they are written.
+fn lay_out(json: &str) -> String {
+    let line = non_finite::unquote(&json.lines().map(str::trim).collect::<String>());
+    let indented = if line.len() <= terminal::BYTES { indent(&line) } else { None };
+    indented.unwrap_or(line)
 }
 
 fn picture(bundle: &Bundle) -> Option<String> {
-    bundle.0.iter().find_map(|(content_type, data)| match *content_type {
+    bundle.forms.iter().find_map(|(content_type, data)| match *content_type {
         SVG => picture_url(SVG, &STANDARD.encode(data)),
         other => picture_url(other, data),
     })

@@ -61,12 +61,13 @@ fn describe(rows: &Rows, blobs: &Blobs) -> Result<Table> {
     };
     let survey = &rows.survey;
     let mut notes = [survey.gaps.to_vec(), survey.warnings.to_vec()].concat();
+    let listed = if count == rows.fields.len() { "columns" } else { "fields" };
     notes.extend(
-        (count > LISTED_COLUMNS).then(|| format!("Only {LISTED_COLUMNS} of {count} columns are listed.")),
+        (count > LISTED_COLUMNS).then(|| format!("Only {LISTED_COLUMNS} of {count} {listed} are listed.")),
     );
     Ok(Table {
         columns,
-        unlisted_columns: count.saturating_sub(LISTED_COLUMNS),
+        column_count: rows.fields.len() as u64,
         row_count: (!survey.is_cut).then_some(rows.count),
         options: survey.options.clone().unwrap_or_default(),
         facts: facts(survey, rows.set.files.len()),

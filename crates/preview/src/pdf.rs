@@ -2,6 +2,9 @@
 //!
 //! A browser's viewer runs the scripts of a PDF and submits its forms, whatever the content security policy says. Those hang on the
 //! catalog, on annotations and on the pages' dictionaries. The copy has a new catalog and new pages, which get only what is drawn.
+//! A file whose copy would say something else than the original gets none.
+
+mod fidelity;
 
 use std::sync::Arc;
 
@@ -38,6 +41,7 @@ fn pages_of(file: Vec<u8>) -> Result<Vec<u8>, &'static str> {
         LoadPdfError::Decryption(_) => "its encryption is unknown",
         LoadPdfError::Invalid => DAMAGED,
     })?;
+    fidelity::check(&original)?;
     let queries: Vec<_> = (0..original.pages().len()).map(ExtractionQuery::new_page).collect();
     let mut next = Ref::new(1);
     let catalog = next.bump();
@@ -80,6 +84,27 @@ trailer <</Root 1 0 R>>
         let copy = Pdf::new(copy).unwrap();
         assert_eq!(copy.pages().len(), 1);
         assert_eq!(copy.pages()[0].page_stream().unwrap().trim_ascii(), b"0 0 9 9 re f");
+    }
+
+    #[test]
+    fn a_file_whose_copy_would_differ_is_refused() {
+        for (old, new, cause) in [
+            ("/OpenAction", "/OCProperties<</OCGs[5 0 R]/D<</OFF[5 0 R]>>>>/OpenAction", "layers"),
+            ("/FT/Btn", "/FT/Tx/V(Ada)", "form"),
+            ("/FT/Btn", "/Parent<</FT/Btn/V/Yes>>", "form"),
+            ("/Fields", "/XFA[]/Fields", "form"),
+            ("/Widget", "/FreeText", "annotations"),
+            ("/Widget", "/Redact", "annotations"),
+            ("/Length 12", "/Length 12/Filter/ASCIIHexDecode", "damaged"),
+        ] {
+            let refusal = pages_of(ACTIVE.replace(old, new).into()).err().unwrap_or_default();
+            assert!(refusal.contains(cause), "{new}: {refusal}");
+        }
+        for (old, new) in
+            [("/FT/Btn", "/FT/Tx/V()"), ("/FT/Btn", "/V/Off/Parent 6 0 R"), ("/Widget", "/Link")]
+        {
+            assert!(pages_of(ACTIVE.replace(old, new).into()).is_ok(), "{new}");
+        }
     }
 
     #[test]

@@ -5,19 +5,21 @@
 
 mod addresses;
 mod elements;
+mod omissions;
 #[cfg(test)]
 mod tests;
 mod tokens;
 
-use std::collections::{BTreeMap, HashMap};
+use std::collections::{BTreeMap, BTreeSet, HashMap};
 
 use html5ever::tokenizer::{Tag, TagKind, Token};
 
-pub(crate) use self::addresses::picture_url;
 pub use self::addresses::{Resolve, Target};
+pub(crate) use self::addresses::{is_web_address, picture_url};
 pub(crate) use self::elements::is_dropped;
 use self::elements::{GIVEN_ATTRIBUTES, SANITIZER, Treatment};
-use crate::html::{escape, visible};
+use self::omissions::Omissions;
+use crate::html::{push_escaped, visible};
 
 /// Deepest nesting of elements.
 const DEPTH: usize = 128;
@@ -36,6 +38,9 @@ pub(crate) struct Cleaner<'a> {
     resolve: Resolve<'a>,
     /// The URLs of the pictures that the next text can name as `attachment:NAME`.
     pub(crate) attachments: BTreeMap<String, String>,
+    /// The addresses by which texts have shown an attachment.
+    pub(crate) shown_attachments: BTreeSet<String>,
+    pub(crate) omissions: Omissions,
     /// How often each heading has occurred.
     headings: HashMap<String, usize>,
     /// The bytes that the page can still take.
@@ -74,7 +79,14 @@ struct Open {
 
 impl<'a> Cleaner<'a> {
     pub(crate) fn new(resolve: Resolve<'a>, room: usize) -> Self {
-        Self { resolve, attachments: BTreeMap::new(), headings: HashMap::new(), room }
+        Self {
+            resolve,
+            attachments: BTreeMap::new(),
+            shown_attachments: BTreeSet::new(),
+            omissions: Omissions::default(),
+            headings: HashMap::new(),
+            room,
+        }
     }
 
     /// Counts bytes of the page; `None` if it has no room for them.
@@ -90,7 +102,12 @@ impl<'a> Cleaner<'a> {
             match token {
                 Token::TagToken(tag) if tag.kind == TagKind::StartTag => self.start(&mut out, &tag, source),
                 Token::TagToken(tag) => self.end(&mut out, &tag.name, source),
-                Token::CharacterTokens(text) if out.dropping.is_none() => out.text(&text),
+                _ if out.dropping.is_some() => {}
+                Token::CharacterTokens(text) => out.text(&text),
+                Token::NullCharacterToken => out.text("\0"),
+                Token::CommentToken(_) => self.omissions.add("comments"),
+                // Its source is a tag that never ends, if there is one.
+                Token::EOFToken => out.text(source),
                 _ => {}
             }
             let fits = out.elements <= ELEMENTS && out.html.len() + out.copied_bytes <= self.room;
@@ -112,7 +129,9 @@ impl<'a> Cleaner<'a> {
         let attribute = |key: &str| {
             tag.attrs.iter().find(|given| &*given.name.local == key).map(|given| given.value.to_string())
         };
-        match elements::treatment(&name) {
+        let treatment = elements::treatment(&name);
+        self.omissions.add_of_tag(tag, treatment);
+        match treatment {
             Treatment::Kept("img") => self.picture(out, &attribute),
             Treatment::Kept(written) => self.open(out, name, written, &attribute),
             Treatment::Dropped if tag.self_closing && matches!(name.as_str(), "svg" | "math") => {}
@@ -137,6 +156,9 @@ impl<'a> Cleaner<'a> {
         let (mut attributes, mut written) = (given_attributes(&name, attribute), written);
         if name == "a" {
             let href = attribute("href").and_then(|address| addresses::link(&address, self.resolve));
+            if href.is_none() && attribute("href").is_some_and(|address| !address.is_empty()) {
+                self.omissions.add("the addresses of some links");
+            }
             let id = attribute("name").or_else(|| attribute("id"));
             written = if href.is_some() { "a" } else { "span" };
             attributes.extend(href.map(|href| ("href", href)));
@@ -158,14 +180,16 @@ impl<'a> Cleaner<'a> {
     }
 
     /// Writes a picture, or its description if it would come from another host.
-    fn picture(&self, out: &mut Writer, attribute: &dyn Fn(&str) -> Option<String>) {
+    fn picture(&mut self, out: &mut Writer, attribute: &dyn Fn(&str) -> Option<String>) {
         let address = attribute("src").unwrap_or_default();
         let description = attribute("alt").unwrap_or_default();
         if let Some(url) = addresses::picture(&address, self.resolve, &self.attachments) {
             let own = vec![("src", url), ("alt", description), ("loading", "lazy".to_owned())];
             out.tag("img", &[own, given_attributes("img", attribute)].concat());
             out.has_content = true;
+            self.shown_attachments.extend(address.starts_with("attachment:").then_some(address));
         } else {
+            self.omissions.add("pictures that are not in the repository");
             let reason = "Only pictures from the repository are shown".to_owned();
             out.tag("span", &[("class", "absent".to_owned()), ("title", reason)]);
             out.escaped(if description.trim().is_empty() { "picture" } else { &description });
@@ -213,7 +237,7 @@ fn given_attributes(name: &str, given: &dyn Fn(&str) -> Option<String>) -> Vec<(
 impl Writer {
     fn escaped(&mut self, text: &str) {
         self.has_content |= !text.trim().is_empty();
-        escape(text, &mut self.html).expect("a string takes any text");
+        push_escaped(&mut self.html, text);
     }
 
     fn text(&mut self, text: &str) {
@@ -231,7 +255,7 @@ impl Writer {
         self.html.extend(["<", name]);
         for (key, value) in attributes {
             self.html.extend([" ", key, "=\""]);
-            escape(value, &mut self.html).expect("a string takes any text");
+            push_escaped(&mut self.html, value);
             self.html.push('"');
         }
         self.html.push('>');

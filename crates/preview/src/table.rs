@@ -13,10 +13,10 @@ pub(crate) const CELLS_BYTES: usize = 3 << 20;
 /// The columns and some consecutive rows of a table.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Table {
-    /// The columns. In a single Parquet file, each field of a nested one is a column.
+    /// The first columns. In a single Parquet file, each field of a nested one is listed in its place.
     pub columns: Vec<Column>,
-    /// The number of further columns.
-    pub unlisted_columns: usize,
+    /// The number of all columns. A nested one counts once.
+    pub column_count: u64,
     /// The names above the rows.
     pub header: Vec<String>,
     /// The rows, each as long as the header. `None` is null.
@@ -46,13 +46,6 @@ pub struct Column {
     pub min: String,
     /// The greatest value.
     pub max: String,
-}
-
-impl Table {
-    /// Returns the number of all columns.
-    pub fn column_count(&self) -> u64 {
-        (self.columns.len() + self.unlisted_columns) as u64
-    }
 }
 
 /// Cuts a value to the size of a cell.

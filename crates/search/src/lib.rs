@@ -5,6 +5,7 @@
 
 mod builder;
 mod condition;
+mod fragment;
 mod index;
 mod parser;
 mod query;
@@ -14,6 +15,7 @@ mod sections;
 mod terms;
 #[cfg(test)]
 mod tests;
+mod typed_name;
 
 pub use builder::IndexBuilder;
 pub use index::Index;

@@ -3,7 +3,7 @@
 //! ```text
 //! any  = all { "OR" all }
 //! all  = one { ["AND"] one }
-//! one  = ("-" | "NOT") one | "(" any ")" | text [operator text]
+//! one  = ("-" | "NOT") one | "(" any ")" | "*" text | text [operator text]
 //! ```
 
 use std::str::FromStr;
@@ -12,7 +12,10 @@ use std::sync::Arc;
 use braid_types::{Code, Error, Time, limits, parse_size};
 
 use crate::condition::{Parsed, TIME_EXAMPLES, Text, condition, path_words};
+use crate::fragment::{Edge, Fragment};
 use crate::query::{Node, Query, is_date};
+use crate::terms::ATTRIBUTE;
+use crate::typed_name::match_name;
 
 /// Longer operators come first.
 const OPERATORS: [&str; 7] = [">=", "<=", "!=", ">", "<", "=", ":"];
@@ -20,33 +23,44 @@ const OPERATORS: [&str; 7] = [">=", "<=", "!=", ">", "<", "=", ":"];
 /// Quotes other than `"`, each with its closing one.
 const OTHER_QUOTES: [(char, char); 4] = [('\'', '\''), ('‘', '’'), ('“', '”'), ('„', '“')];
 
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Purpose {
+    Condition,
+    /// `year=2026` also matches the paths that have this text.
+    Search,
+}
+
 struct Parser<'a> {
     rest: &'a str,
+    purpose: Purpose,
 }
 
 impl FromStr for Query {
     type Err = Error;
 
-    /// Parses a query. The empty one matches everything.
+    /// Parses a query as a condition. The empty one matches everything.
     fn from_str(text: &str) -> Result<Self, Error> {
-        if text.len() > limits::QUERY_BYTES {
-            return Err(Error::new(
-                Code::LimitExceeded,
-                "query",
-                format!("the query has {} bytes; the limit is {}", text.len(), limits::QUERY_BYTES),
-            ));
-        }
-        let mut parser = Parser { rest: text };
-        let root = parser.query().map_err(|reason| {
-            let column = text[..text.len() - parser.rest.len()].chars().count();
-            Error::new(
-                Code::InvalidArgument,
-                "query",
-                format!("invalid query after character {column}: {reason}"),
-            )
-        })?;
-        Ok(Self { text: text.into(), root: Arc::new(root) })
+        Ok(Self { text: text.into(), root: Arc::new(parse(text, Purpose::Condition)?) })
     }
+}
+
+pub(crate) fn parse(text: &str, purpose: Purpose) -> Result<Node, Error> {
+    if text.len() > limits::QUERY_BYTES {
+        return Err(Error::new(
+            Code::LimitExceeded,
+            "query",
+            format!("the query has {} bytes; the limit is {}", text.len(), limits::QUERY_BYTES),
+        ));
+    }
+    let mut parser = Parser { rest: text, purpose };
+    parser.query().map_err(|reason| {
+        let column = text[..text.len() - parser.rest.len()].chars().count();
+        Error::new(
+            Code::InvalidArgument,
+            "query",
+            format!("invalid query after character {column}: {reason}"),
+        )
+    })
 }
 
 impl<'a> Parser<'a> {
@@ -93,6 +107,17 @@ impl<'a> Parser<'a> {
             let inner = self.any(depth + 1)?;
             return if self.symbol(")") { Ok(inner) } else { Err("')' is missing".into()) };
         }
+        if self.next_word().len() > 1 && self.symbol("*") {
+            let Text { text, is_prefix, .. } = self.text("a part of a path", "()")?;
+            let after = if is_prefix { Edge::Anything } else { Edge::Nothing };
+            return Ok(Node::Fragment(Fragment::in_any_case(&text, [Edge::Anything, after])));
+        }
+        self.term()
+    }
+
+    /// Parses a word or a condition.
+    fn term(&mut self) -> Parsed<Node> {
+        let start = self.rest.trim_start();
         let name = self.text("a word or a condition", "()<>=!:")?;
         let Some(operator) = self.operator() else { return path_words(&name) };
         if name.is_prefix {
@@ -108,7 +133,18 @@ impl<'a> Parser<'a> {
         if is_ordered {
             self.join_unit(&mut value);
         }
-        condition(&name, operator, value)
+        let typed = format!("{}={}", name.text, value.text);
+        let is_partition = self.purpose == Purpose::Search
+            && !value.text.is_empty()
+            && start.starts_with(&typed)
+            && name.text != "path"
+            && !name.text.starts_with(ATTRIBUTE);
+        let partition = is_partition.then(|| match_name(&typed, value.is_prefix));
+        let meant = condition(&name, operator, value)?;
+        Ok(match partition {
+            Some(partition) => Node::Any(vec![meant, partition]),
+            None => meant,
+        })
     }
 
     fn value(&mut self, is_ordered: bool) -> Parsed<Text> {
@@ -192,7 +228,7 @@ impl<'a> Parser<'a> {
             return Err(format!("{what} is missing"));
         }
         if text.contains('*') {
-            return Err("'*' is allowed only at the end; in double quotes it is an ordinary character".into());
+            return Err("'*' is allowed only at the end, or at the start of a word; in double quotes it is an ordinary character".into());
         }
         Ok(Text { text: text.to_owned(), is_prefix: text != word, is_quoted: false })
     }

@@ -7,6 +7,7 @@ use std::sync::Arc;
 use braid_tree::EntryView;
 use braid_types::{Time, parse_size};
 
+use crate::fragment::Fragment;
 use crate::terms::{NUMBER, TEXT, TIME, WORD, composed, visit_entry, visit_words};
 
 pub(crate) const DAY_SECONDS: i64 = 24 * 3600;
@@ -30,6 +31,7 @@ pub(crate) enum Node {
     Term(String, Test),
     /// Some word of the path in its composed form passes the test. An index has the words as they are stored.
     ComposedWord(Test),
+    Fragment(Fragment),
 }
 
 /// A number that every entry has.
@@ -93,7 +95,7 @@ impl PartialEq for Query {
 impl Eq for Query {}
 
 impl Node {
-    fn prefix(&self) -> &str {
+    pub(crate) fn prefix(&self) -> &str {
         match self {
             Self::PathPrefix(prefix) => prefix,
             Self::All(nodes) => {
@@ -111,6 +113,7 @@ impl Node {
             Self::PathPrefix(prefix) => path.starts_with(prefix.as_bytes()),
             Self::Between(column, interval) => interval.contains(&column.of(entry).into()),
             Self::ComposedWord(test) => has_composed_word(path, test),
+            Self::Fragment(fragment) => fragment.is_in(path),
             Self::Term(wanted, test) if wanted == WORD => has_word(path, test),
             Self::Term(wanted, test) => {
                 let mut is_found = false;

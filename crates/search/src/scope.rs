@@ -133,6 +133,9 @@ impl Matches {
             Node::ComposedWord(test) => {
                 self.zip_paths(&mut marks, |path, mark| *mark = has_composed_word(path, test))?;
             }
+            Node::Fragment(fragment) => {
+                self.zip_paths(&mut marks, |path, mark| *mark = fragment.is_in(path))?;
+            }
             // The index has the words of the stored paths.
             Node::Term(field, test) if field == WORD && self.scope.is_moved() => {
                 self.zip_paths(&mut marks, |path, mark| *mark = has_word(path, test))?;

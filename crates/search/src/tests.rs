@@ -167,6 +167,66 @@ fn queries_are_understood_as_people_type_them() {
     }
 }
 
+/// Returns whether a search finds an object without attributes at a path, with an index and without.
+fn finds(text: &str, path: &str) -> bool {
+    let (query, _) = Query::parse_search(text).unwrap();
+    let record = &records()[2];
+    let (entry, mut builder) = (record.entry_view().unwrap(), IndexBuilder::default());
+    builder.add(path.as_bytes(), &entry);
+    let marks = Arc::new(builder.finish()).search(&query, crate::Scope::default()).unwrap().marks;
+    assert_eq!(marks, [query.matches(path.as_bytes(), &entry)], "{text}");
+    marks[0]
+}
+
+#[test]
+fn a_search_finds_a_name_as_it_was_typed() {
+    for name in [
+        "year=2026",
+        "type=click",
+        "Q1 - final.txt",
+        "log 12:30.txt",
+        "-draft.txt",
+        "DO NOT DELETE",
+        "Terms and Conditions.pdf",
+        "R & D (old",
+        "hello!.txt",
+        "a=1/b=2/",
+    ] {
+        assert!(finds(name, &format!("dir/{name}")), "{name}");
+    }
+    for (text, path) in [
+        ("year=2026 csv", "t/year=2026/a.csv"),
+        ("year=20*", "t/year=2026/a.csv"),
+        ("q1 - FINAL", "Q1 - final.txt"),
+        ("café - 1.txt", "cafe\u{301} - 1.txt"),
+        ("*10050*", "img0100507.png"),
+        (r#"*"É 1"*"#, "cafe\u{301} 12"),
+        ("*.png", "a.png.PNG"),
+    ] {
+        assert!(finds(text, path), "{text}");
+    }
+}
+
+#[test]
+fn names_change_neither_negations_nor_conditions() {
+    for (text, path) in [
+        ("year=202", "year=2026/a"),
+        ("-year=2026", "year=2026/a"),
+        ("attr.year=2026", "year=2026/a"),
+        (r#"year="2026""#, "year=2026/a"),
+        ("-1", "a_-1"),
+        ("NOT used", "not used/a"),
+        ("Q1 -final", "Q1 - final.txt"),
+        ("*.png", "a.png.txt"),
+    ] {
+        assert!(!finds(text, path), "{text}");
+    }
+    let condition: Query = "owner=ada".parse().unwrap();
+    assert!(!condition.matches(b"owner=ada/a", &records()[0].entry_view().unwrap()));
+    assert!(Query::parse_search("a or b").unwrap().1.unwrap().message().contains("write OR"));
+    assert!(Query::parse_search("Size>1MB").is_err());
+}
+
 #[test]
 fn malformed_queries_are_refused_with_the_reason() {
     for (query, reason) in [
@@ -178,7 +238,7 @@ fn malformed_queries_are_refused_with_the_reason() {
         ("a:\"b", "closing quote"),
         ("size>big", "not a size"),
         ("time>now", "2026-01-31"),
-        ("*.png", "only at the end"),
+        ("a*.png", "only at the end"),
         ("label:cat or label:dog", "write OR"),
         ("cat And (dog)", "write AND"),
         ("not(label:dog)", "write NOT"),
@@ -231,6 +291,9 @@ proptest! {
         text in r#"(label:|size>|score<|path:|Label:|cat|png|1|a|MB|é| | | OR | or |[-()*"\\ö]){0,7}"#
     ) {
         if let Ok(query) = text.parse() {
+            found(&query);
+        }
+        if let Ok((query, _)) = Query::parse_search(&text) {
             found(&query);
         }
     }

@@ -20,14 +20,18 @@ export function png(width, height, seed = 0) {
 /** Returns a PDF with a title and a red box. It runs a script when it is opened, and a click anywhere sends its form to `url`. */
 export function activePdf(url) {
   const drawing = 'BT /F1 32 Tf 50 730 Td (Survey of the lakes) Tj ET 1 0 0 rg 50 300 512 400 re f';
-  const objects = [
+  return pdf([
     '<</Type/Catalog/Pages 2 0 R/AcroForm<</Fields[6 0 R]>>/OpenAction<</S/JavaScript/JS(app.alert\\("ran"\\))>>>>',
     '<</Type/Pages/Kids[3 0 R]/Count 1>>',
     '<</Type/Page/Parent 2 0 R/MediaBox[0 0 612 792]/Contents 4 0 R/Resources<</Font<</F1 5 0 R>>>>/Annots[6 0 R]>>',
     `<</Length ${drawing.length}>>\nstream\n${drawing}\nendstream`,
     '<</Type/Font/Subtype/Type1/BaseFont/Helvetica>>',
     `<</Type/Annot/Subtype/Widget/FT/Btn/Ff 65536/T(b)/F 4/Rect[0 0 612 792]/A<</S/SubmitForm/Flags 4/F(${url})>>>>`,
-  ];
+  ]);
+}
+
+/** Returns a PDF of these objects, which are numbered from 1. The first is the catalog. */
+export function pdf(objects) {
   let [file, table] = ['%PDF-1.7\n', `xref\n0 ${objects.length + 1}\n0000000000 65535 f \n`];
   for (const [index, object] of objects.entries()) {
     table += `${String(file.length).padStart(10, '0')} 00000 n \n`;

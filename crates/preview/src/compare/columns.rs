@@ -110,7 +110,9 @@ pub(super) fn uncompared(columns: &[Pairing], sides: &[Rows; 2]) -> Option<Strin
     });
     let (removed, added) = removed.zip(added)?;
     let way_out = match sides.iter().all(has_guessed_header) {
-        true => " If the first row is data, turn the header off (`--header false`).",
+        true => {
+            " If the first row is data, turn the header off: with --header false, or under 'How the file is read' in the web UI."
+        }
         false => "",
     };
     Some(format!(

@@ -5,9 +5,10 @@ use std::fmt;
 
 use serde::de::{IgnoredAny, MapAccess, SeqAccess, Visitor};
 use serde::{Deserialize, Deserializer};
+use serde_json::value::RawValue;
 
-/// The forms of outputs that can be shown.
-const CONTENT_TYPES: [&str; 8] = [
+/// The forms of outputs that can be shown, and are stored as text.
+const CONTENT_TYPES: [&str; 9] = [
     "image/png",
     "image/jpeg",
     "image/gif",
@@ -15,6 +16,7 @@ const CONTENT_TYPES: [&str; 8] = [
     super::SVG,
     "text/html",
     "text/markdown",
+    "text/latex",
     "text/plain",
 ];
 
@@ -86,11 +88,15 @@ pub(super) struct Text(pub(super) String);
 
 /// The forms of one output, by their content types.
 #[derive(Default)]
-pub(super) struct Bundle(pub(super) Vec<(&'static str, String)>);
+pub(super) struct Bundle {
+    pub(super) forms: Vec<(&'static str, String)>,
+    /// Whether it also has a form that cannot be shown.
+    pub(super) has_other_forms: bool,
+}
 
 impl Bundle {
     pub(super) fn get(&self, content_type: &str) -> Option<&str> {
-        self.0.iter().find(|(known, _)| *known == content_type).map(|(_, data)| data.as_str())
+        self.forms.iter().find(|(known, _)| *known == content_type).map(|(_, data)| data.as_str())
     }
 }
 
@@ -140,8 +146,11 @@ impl<'de> Visitor<'de> for Forms {
         let mut bundle = Bundle::default();
         while let Some(key) = forms.next_key::<String>()? {
             if let Some(content_type) = CONTENT_TYPES.into_iter().find(|known| *known == key) {
-                bundle.0.push((content_type, forms.next_value::<Text>()?.0));
+                bundle.forms.push((content_type, forms.next_value::<Text>()?.0));
+            } else if key == super::JSON {
+                bundle.forms.push((super::JSON, forms.next_value::<&RawValue>()?.get().to_owned()));
             } else {
+                bundle.has_other_forms = true;
                 forms.next_value::<IgnoredAny>()?;
             }
         }

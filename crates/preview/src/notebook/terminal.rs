@@ -1,7 +1,12 @@
 //! What a terminal would show of a program's output.
 
 /// Maximum size of one output.
-const BYTES: usize = 64 << 10;
+pub(super) const BYTES: usize = 64 << 10;
+
+/// Returns whether a part of a text is written over, as a progress bar does.
+pub(super) fn overwrites(output: &str) -> bool {
+    output.contains('\u{8}') || output.lines().any(|line| line.trim_matches('\r').contains('\r'))
+}
 
 /// Returns a text without its colours, and with only the last state of each progress bar. A long one loses its middle.
 pub(super) fn shown(output: &str) -> String {

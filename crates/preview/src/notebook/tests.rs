@@ -36,7 +36,7 @@ fn cells_keep_their_source_and_outputs() {
         Cell { number: Some(7), parts: code },
         Cell { number: None, parts: vec![Part::Code("<b>".into())] },
     ];
-    assert_eq!(found, Notebook { cells, cell_count: 3, language: "python".into() });
+    assert_eq!(found, Notebook { cells, cell_count: 3, language: "python".into(), left_out: None });
 }
 
 #[test]
@@ -58,7 +58,8 @@ fn an_output_is_shown_in_the_best_form_that_needs_no_script() {
         ),
         (json!({"text/markdown": "*a*", "text/plain": "b"}), Part::Html("<p><em>a</em></p>\n".into())),
         (json!({"text/html": script, "text/plain": "a"}), Part::Text("a".into())),
-        (json!({"text/html": script, "application/json": {"a": [1]}}), Part::Note(NEEDS_SCRIPT)),
+        (json!({"text/html": script, "application/vnd.chart+json": {"a": [1]}}), Part::Note(NEEDS_SCRIPT)),
+        (json!({"text/latex": "$a_1 \\\\ b$", "text/plain": "<Math>"}), Part::Text("$a_1 \\\\ b$".into())),
     ] {
         assert_eq!(shown(&data), expected);
     }
@@ -90,4 +91,36 @@ fn html_beyond_the_limits_gives_way_to_the_plain_form_but_not_for_ever() {
     assert_eq!(shown(&data), Part::Text("a".into()));
     let cell = json!({"cell_type": "code", "outputs": [{"output_type": "display_data", "data": data}]});
     assert_eq!(read(&Value::from(vec![cell; 20])).cells.len(), SPARE_BYTES / REFUSAL_BYTES);
+}
+
+#[test]
+fn a_json_output_keeps_its_numbers_and_the_words_that_python_writes() {
+    let file = r#"{"metadata": {"loss": NaN}, "cells": [{"cell_type": "code", "source": "\"NaN\\", "outputs": [
+        {"output_type": "display_data", "data": {"text/plain": "<JSON>", "application/json": {
+            "z": [NaN, -Infinity,
+                  1.10, 12345678901234567890123],
+            "a": "NaN"
+        }}}]}]}"#;
+    let json = "{\n  \"z\": [\n    NaN,\n    -Infinity,\n    1.10,\n    12345678901234567890123\n  ],\n  \"a\": \"NaN\"\n}";
+    assert_eq!(
+        notebook(file.as_bytes(), &|_, _| None).unwrap().cells[0].parts,
+        [Part::Code("\"NaN\\".into()), Part::Text(json.into())]
+    );
+}
+
+#[test]
+fn what_is_left_out_is_named() {
+    let display =
+        |data| json!({"cell_type": "code", "outputs": [{"output_type": "display_data", "data": data}]});
+    for (cell, named) in [
+        (json!({"cell_type": "markdown", "attachments": {"a": {"text/plain": "b"}}}), "attachments"),
+        (display(json!({"application/pdf": "AA==", "text/plain": "a"})), "need a script or a plug-in"),
+        (display(json!({"image/png": "?", "text/plain": "a"})), "damaged pictures"),
+        (display(json!({"text/html": "<script>a</script>", "text/plain": "a"})), "scripts"),
+        (display(json!({"text/html": "<b>".repeat(200), "text/plain": "a"})), "too complex"),
+        (display(json!({"text/plain": "a\rb"})), "overwritten"),
+    ] {
+        let sentence = read(&json!([cell])).left_out.unwrap_or_default();
+        assert!(sentence.contains(named), "{sentence:?} lacks {named:?}");
+    }
 }

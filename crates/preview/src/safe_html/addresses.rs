@@ -28,11 +28,16 @@ fn absolute(address: &str) -> Option<(String, &str)> {
     Some((scheme.to_ascii_lowercase(), rest))
 }
 
+/// Returns whether an address has a scheme to which a link may lead.
+pub(crate) fn is_web_address(address: &str) -> bool {
+    absolute(address).is_some_and(|(scheme, _)| matches!(scheme.as_str(), "http" | "https" | "mailto"))
+}
+
 /// Returns the URL of a link that is relative, `http`, `https` or `mailto`. It can name a heading of this text or of another.
 pub(super) fn link(address: &str, resolve: Resolve<'_>) -> Option<String> {
     let address = address.trim();
-    if let Some((scheme, _)) = absolute(address) {
-        return matches!(scheme.as_str(), "http" | "https" | "mailto").then(|| address.to_owned());
+    if absolute(address).is_some() {
+        return is_web_address(address).then(|| address.to_owned());
     }
     let Some((path, heading)) = address.split_once('#') else { return resolve(Target::Link, address) };
     let page = if path.is_empty() { String::new() } else { resolve(Target::Link, path)? };

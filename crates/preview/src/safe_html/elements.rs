@@ -11,8 +11,9 @@ const INLINE: &str = "a abbr b br cite code del em i img ins kbd mark q s samp s
 const BLOCKS: &str = "blockquote details dl figcaption figure hr ol p pre summary table ul";
 const PARTS: &str = "caption dd dt li tbody td tfoot th thead tr";
 const CONTAINERS: &str = "article aside center div footer header main nav section";
-const UNWRAPPED: &str = "audio big body col colgroup font form head html input label link meta picture source span \
-                         strike tt video wbr";
+/// Of these, only the content is kept. The first have no meaning beyond it.
+const WRAPPERS: &str = "big body col colgroup font head html picture span tt wbr";
+const UNWRAPPED: &str = "audio form input label link meta source video";
 const DROPPED: &str = "button math object select svg template";
 /// A parser opens these again in each block that follows, if something else has closed them.
 const FORMATTING: &str = "a b code em i s small strong u";
@@ -48,7 +49,9 @@ pub(super) fn treatment(name: &str) -> Treatment {
         Treatment::Kept(HEADINGS[(level + 1).min(HEADINGS.len() - 1)])
     } else if has(CONTAINERS, name) {
         Treatment::Kept("div")
-    } else if has(UNWRAPPED, name) {
+    } else if name == "strike" {
+        Treatment::Kept("s")
+    } else if is_wrapper(name) || has(UNWRAPPED, name) {
         Treatment::Unwrapped
     } else if is_dropped(name) {
         Treatment::Dropped
@@ -60,6 +63,10 @@ pub(super) fn treatment(name: &str) -> Treatment {
 /// Returns whether an element is left out with its content. That includes all whose content is not HTML, such as scripts.
 pub(crate) fn is_dropped(name: &str) -> bool {
     has(DROPPED, name) || raw_state(name).is_some()
+}
+
+pub(super) fn is_wrapper(name: &str) -> bool {
+    has(WRAPPERS, name)
 }
 
 pub(super) fn is_heading(name: &str) -> bool {
@@ -75,8 +82,8 @@ pub(super) fn is_open_ended(name: &str) -> bool {
 }
 
 /// The attributes that users may give, on the elements for which [`SANITIZER`] allows them.
-pub(super) const GIVEN_ATTRIBUTES: [&str; 7] =
-    ["width", "height", "colspan", "rowspan", "start", "title", "open"];
+pub(super) const GIVEN_ATTRIBUTES: [&str; 8] =
+    ["width", "height", "colspan", "rowspan", "start", "title", "open", "value"];
 
 /// What reaches a page. It has the last word on elements, attributes and schemes.
 pub(super) static SANITIZER: LazyLock<Builder<'static>> = LazyLock::new(|| {
@@ -87,6 +94,7 @@ pub(super) static SANITIZER: LazyLock<Builder<'static>> = LazyLock::new(|| {
         ("td", "colspan rowspan"),
         ("th", "colspan rowspan"),
         ("ol", "start"),
+        ("li", "value"),
         ("details", "open"),
         ("div", "class tabindex"),
         ("span", "class"),
@@ -100,6 +108,21 @@ pub(super) static SANITIZER: LazyLock<Builder<'static>> = LazyLock::new(|| {
         .link_rel(None);
     sanitizer
 });
+
+/// Returns whether an attribute of a kept element reaches the page, in some form.
+pub(super) fn keeps_attribute(element: &str, key: &str, value: &str) -> bool {
+    match key {
+        "align" | "title" => true,
+        "href" | "id" | "name" => element == "a",
+        "alt" | "height" | "src" | "width" => element == "img",
+        "colspan" | "rowspan" => has("td th", element),
+        "open" => element == "details",
+        "start" => element == "ol",
+        "value" => element == "li",
+        "style" => alignment(element, &|asked| (asked == key).then(|| value.to_owned())).is_some(),
+        _ => false,
+    }
+}
 
 /// Pages allow no inline styles, by which the tables of Markdown align their columns.
 pub(super) fn alignment(name: &str, given: &dyn Fn(&str) -> Option<String>) -> Option<String> {

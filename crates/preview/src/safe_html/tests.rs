@@ -42,6 +42,7 @@ fn comments_and_code_are_dropped_and_unknown_tags_are_text() {
         ("a<svg><svg/><svg></svg><a href=x>c</a></svg><svg/>b", "ab"),
         ("<meta http-equiv=refresh content=0><link rel=stylesheet href=x><form><input>a</form>", "a"),
         ("data/<Split n=1>/</split>", "data/&lt;Split n=1&gt;/&lt;/split&gt;"),
+        ("a <b and c", "a &lt;b and c"),
         ("&lt;b&gt;&#x202e;", "&lt;b&gt;⟨U+202E⟩"),
     ] {
         assert_eq!(clean(html), expected);

@@ -52,6 +52,14 @@ fn values_and_statistics_are_read_with_each_codec() {
 }
 
 #[test]
+fn a_nested_column_counts_once() {
+    let schema = "required int64 id; required group point { required int64 x; required int64 y; }";
+    let file = parquet_with(schema, [vec![flat([1]), flat([2]), flat([3])]], WriterProperties::default());
+    let table = page("a", file, 0).unwrap();
+    assert_eq!((table.column_count, table.header.len(), table.columns.len()), (2, 2, 3));
+}
+
+#[test]
 fn values_are_shown_by_their_logical_type() {
     for (field, stored, shown) in [
         ("int96 a;", "123456789 0 2440589", "1970-01-02 00:00:00.123456789"),

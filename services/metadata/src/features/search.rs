@@ -2,7 +2,7 @@
 
 use std::sync::atomic::{AtomicU64, Ordering};
 
-use braid_catalog::SearchRequest;
+use braid_catalog::{Query, SearchRequest};
 use braid_types::Error;
 use braid_types::erasure::ErasedData;
 use braid_wire as wire;
@@ -35,13 +35,10 @@ impl Service {
             None
         };
         let (catalog, downloads) = (&self.catalog.showing(sight.visible.clone()), downloads.as_ref());
+        let (query, refusal) = Query::parse_search(&asked.query)?;
+        let refusal = refusal.filter(|_| asked.page_token.is_none());
         let (request, total) = (
-            &SearchRequest {
-                prefix: asked.prefix,
-                query: asked.query.parse()?,
-                order: asked.order,
-                with_total: !asked.omit_total,
-            },
+            &SearchRequest { prefix: asked.prefix, query, order: asked.order, with_total: !asked.omit_total },
             &AtomicU64::new(0),
         );
         let (repository, reference) = (&asked.repository, &asked.reference);
@@ -62,6 +59,9 @@ impl Service {
             read,
         )
         .await?;
+        if let Some(refusal) = refusal.filter(|_| page.items.is_empty() && page.next_page_token.is_none()) {
+            return Err(refusal);
+        }
         Ok(wire::SearchResults {
             hits: page.items,
             total: total.load(Ordering::Relaxed),

@@ -3,7 +3,9 @@
 use askama::Template;
 use braid_memory_budget::{Reservation, budget};
 use braid_metadata::{ObjectData, Service};
-use braid_preview::{Column, Compression, CsvOptions, Kind, Notebook, PDF_BYTES, Part, Table, Target};
+use braid_preview::{
+    Column, Compression, CsvOptions, Kind, Notebook, PDF_BYTES, Part, Prose, Resolve, Table, Target,
+};
 use braid_tables::TableSummary;
 use braid_types::{Code, Error, ObjectPath, RefExpression, Result};
 use braid_wire::StatObject;
@@ -36,7 +38,9 @@ pub(crate) struct Preview {
     content: Content,
     /// Short facts about the data.
     pub(crate) facts: Vec<String>,
-    /// What is left out.
+    /// Which part of the data is shown, unless it is all.
+    part: Option<String>,
+    /// What else is left out, or added.
     notes: Vec<String>,
     /// Why the data may be misread, or is not shown as rows.
     warnings: Vec<String>,
@@ -60,7 +64,7 @@ enum Content {
 
 impl Preview {
     fn new(content: Content) -> Self {
-        Self { content, facts: Vec::new(), notes: Vec::new(), warnings: Vec::new() }
+        Self { content, facts: Vec::new(), part: None, notes: Vec::new(), warnings: Vec::new() }
     }
 
     pub(crate) fn message(text: &str) -> Self {
@@ -70,7 +74,7 @@ impl Preview {
     pub(super) fn rows(mut rows: Rows) -> Self {
         let table = &mut rows.table;
         let mut facts: Vec<_> = table.row_count.map(|rows| counted(rows, "row")).into_iter().collect();
-        facts.push(counted(table.column_count(), "column"));
+        facts.push(counted(table.column_count, "column"));
         facts.append(&mut table.facts);
         let warnings = std::mem::take(&mut table.notes);
         Self { facts, warnings, ..Self::new(Content::Rows(Box::new(rows))) }
@@ -83,6 +87,10 @@ impl Preview {
     /// Returns the table if it has a schema, which text lacks.
     pub(super) fn typed_table(&self) -> Option<&Table> {
         self.table().filter(|table| table.options == CsvOptions::default())
+    }
+
+    pub(super) fn lists_nested_fields(&self) -> bool {
+        self.table().is_some_and(|table| table.columns.len() as u64 > table.column_count)
     }
 
     pub(super) fn has_statistics(&self) -> bool {
@@ -119,12 +127,34 @@ impl Preview {
             .take(LINES + 1)
             .map(str::to_owned)
             .collect();
-        let notes =
+        let part =
             (lines.len() > LINES).then(|| format!("These are the first {}.", counted(LINES as u64, "line")));
+        Self { part, ..Self::new(Content::Lines(lines.into_iter().take(LINES).collect())) }
+    }
+
+    fn json(text: &str) -> Self {
+        let Some(indented) = braid_preview::indent(text) else { return Self::lines(text) };
         Self {
-            notes: notes.into_iter().collect(),
-            ..Self::new(Content::Lines(lines.into_iter().take(LINES).collect()))
+            notes: vec!["The preview adds line breaks and indentation.".to_owned()],
+            ..Self::lines(&indented)
         }
+    }
+
+    fn markdown(text: &str, resolve: Resolve<'_>) -> Self {
+        match braid_preview::markdown(text, resolve) {
+            Some(Prose { html, left_out }) => {
+                Self { notes: left_out.into_iter().collect(), ..Self::new(Content::Markdown(html)) }
+            }
+            None => Self {
+                notes: vec!["It is too complex to render, so this is its source.".to_owned()],
+                ..Self::lines(text)
+            },
+        }
+    }
+
+    /// Returns the sentences above the content.
+    fn remarks(&self) -> Vec<&String> {
+        self.part.iter().chain(&self.notes).collect()
     }
 }
 
@@ -235,20 +265,14 @@ async fn make(place: &Place<'_>, data: &ObjectData, kind: Kind) -> Result<Previe
     let (encoding, text, warnings) = (found.unusual_encoding(), found.text, found.warnings);
     let resolve = resolver(place, path);
     let mut preview = compute(move || match kind {
-        Kind::Json | Kind::Notebook => Preview::lines(&braid_preview::indent(&text).unwrap_or(text)),
-        Kind::Markdown => match braid_preview::markdown(&text, &resolve) {
-            Some(html) => Preview::new(Content::Markdown(html)),
-            None => Preview::lines(&text),
-        },
+        Kind::Json | Kind::Notebook => Preview::json(&text),
+        Kind::Markdown => Preview::markdown(&text, &resolve),
         _ => Preview::lines(&text),
     })
     .await?;
-    if is_cut && preview.notes.is_empty() {
-        preview.notes.push(format!(
-            "This is the first {} of {}.",
-            format::size(TEXT_BYTES),
-            format::size(size)
-        ));
+    if is_cut {
+        let part = format!("This is the first {} of {}.", format::size(TEXT_BYTES), format::size(size));
+        preview.part.get_or_insert(part);
     }
     preview.facts.extend(encoding.map(str::to_owned));
     Ok(Preview { warnings, ..preview })
@@ -282,6 +306,7 @@ async fn notebook(place: &Place<'_>, data: &ObjectData) -> Result<Preview> {
     Ok(Preview {
         facts,
         warnings: cut.into_iter().collect(),
+        notes: notebook.left_out.iter().cloned().collect(),
         ..Preview::new(Content::Notebook { notebook, _memory: memory })
     })
 }

@@ -30,6 +30,8 @@ struct Page<'a> {
     can_count: bool,
     rows: Vec<Row>,
     failure: Option<String>,
+    /// The search for paths that contain the query's text.
+    wider: Option<Link>,
     pager: Pager,
 }
 
@@ -47,6 +49,8 @@ pub(crate) async fn show(visit: &Visit) -> Answer {
     let is_uncommitted = uncommitted::has_any(place, path).await?;
     let (bar, total, pager) =
         (place.bar("", path).unpinned_if(is_uncommitted), String::new(), Pager::default());
+    let wider = (!query.contains(['*', '"', '<', '>']))
+        .then(|| visit.here_without(&["q", "after", "count"]).with("q", query_for_part(query.trim())));
     let mut page = Page {
         place,
         path,
@@ -57,6 +61,7 @@ pub(crate) async fn show(visit: &Visit) -> Answer {
         can_count: false,
         rows: Vec::new(),
         failure: None,
+        wider,
         pager,
     };
     if !page.query.is_empty() {
@@ -79,6 +84,15 @@ pub(crate) async fn show(visit: &Visit) -> Answer {
     // A token belongs to its ref.
     page.bar.pinned = page.bar.pinned.filter(|_| !visit.query.has("after"));
     visit.page("Search", &page)
+}
+
+/// Returns the query for the paths that contain a text.
+pub(super) fn query_for_part(text: &str) -> String {
+    match text {
+        "" => "size>=0".to_owned(),
+        _ if text.chars().all(char::is_alphanumeric) => format!("*{text}*"),
+        _ => format!("*\"{}\"*", text.replace('\\', "\\\\").replace('"', "\\\"")),
+    }
 }
 
 async fn find(place: &Place<'_>, query: &str, with_total: bool) -> Result<SearchResults> {

@@ -3,8 +3,9 @@
 use askama::Template;
 use braid_preview::one_line;
 
-use super::entries::{Choice, WINDOW};
+use super::entries::{Choice, Shown, WINDOW};
 use super::order::Order;
+use crate::browse::search::query_for_part;
 use crate::format::number;
 use crate::link::Link;
 use crate::place::Place;
@@ -18,6 +19,8 @@ pub(super) struct Controls<'a> {
     view: &'a str,
     /// Says which part was read, with a search that covers all.
     part: Option<(String, Link)>,
+    /// Says where the order is not what its name suggests.
+    caveat: Option<&'static str>,
 }
 
 /// The heading of a column, which sorts by it.
@@ -30,17 +33,24 @@ pub(super) struct Heading {
 }
 
 impl<'a> Controls<'a> {
-    pub(super) fn new(
-        place: &'a Place<'a>,
-        choice: Choice<'a>,
-        view: &'a str,
-        read_up_to: Option<&str>,
-    ) -> Self {
-        let part = read_up_to.map(|last| {
-            let search = place.link("search", choice.folder).with("q", query_for(choice.filter));
+    pub(super) fn new(place: &'a Place<'a>, choice: Choice<'a>, view: &'a str, shown: &Shown) -> Self {
+        let part = shown.read_up_to.as_deref().map(|last| {
+            let search = place.link("search", choice.folder).with("q", query_for_part(choice.filter));
             (part_in_words(choice, last), search.with("order", choice.order.search_key()))
         });
-        Self { place, choice, view, part }
+        let caveat = match choice.order {
+            Order::Name => {
+                shown.is_large.then_some("This folder is large, so capitals come before small letters.")
+            }
+            Order::Reversed => None,
+            Order::Newest | Order::Oldest => {
+                shown.has_folders.then_some("Only files are sorted by time. Folders come last, by name.")
+            }
+            Order::Largest | Order::Smallest => {
+                shown.has_folders.then_some("Only files are sorted by size. Folders come last, by name.")
+            }
+        };
+        Self { place, choice, view, part, caveat }
     }
 
     /// Returns the key and the label of each order, and whether it is the chosen one.
@@ -73,11 +83,4 @@ fn part_in_words(choice: Choice<'_>, last: &str) -> String {
     }
     let done = if choice.filter.is_empty() { "sorted" } else { "filtered and sorted" };
     format!("Only the first {count} entries by name are {done}, up to “{last}”. The folder has more.")
-}
-
-/// Returns the closest query of a search, which finds the beginnings of words.
-fn query_for(filter: &str) -> String {
-    let words = filter.split(|character: char| !character.is_alphanumeric()).filter(|word| !word.is_empty());
-    let query = words.map(|word| format!("{word}*")).collect::<Vec<_>>().join(" ");
-    if query.is_empty() { "size>=0".to_owned() } else { query }
 }
