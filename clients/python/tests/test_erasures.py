@@ -71,7 +71,8 @@ def test_a_hold_refuses_an_erasure_until_it_is_released(repository):
 def test_a_hold_that_covers_nothing_must_be_allowed(repository):
     with pytest.raises(braid.NotFoundError, match="allow_unmatched"):
         repository.add_legal_hold("kyes/", reason="Case 114")
-    assert len(repository.add_legal_hold("kyes/", reason="Case 114", allow_unmatched=True).holds) == 1
+    with pytest.warns(RuntimeWarning, match="may protect nothing"):
+        assert len(repository.add_legal_hold("kyes/", reason="Case 114", allow_unmatched=True).holds) == 1
 
 
 def test_a_requested_erasure_waits_until_it_is_cancelled_or_approved(lake, client, repository):

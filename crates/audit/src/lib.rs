@@ -21,7 +21,7 @@ mod verification;
 mod tests;
 
 pub use log::{AuditLog, Priority};
-pub use record::{Record, STARTED, Target};
+pub use record::{Record, STARTED, Target, is_read};
 pub use report::{Checkpoint, Expected, Finding, Kind, Summary};
 pub use seal::sealed_before;
 pub use search::Filter;

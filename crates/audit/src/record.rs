@@ -14,6 +14,18 @@ pub(crate) const BATCH_MICROS: u64 = 10_000_000;
 /// The result of a request that was recorded before it ran, and whose end is not recorded.
 pub const STARTED: &str = "started";
 
+/// The verbs of the operations that only read. An operation with another verb counts as a change, so a new one is never hidden by mistake.
+const READING_VERBS: [&str; 22] = [
+    "blame", "check", "compare", "count", "diff", "find", "fsck", "get", "list", "load", "measure", "open",
+    "plan", "presign", "preview", "read", "resolve", "search", "stat", "stream", "verify", "watch",
+];
+
+/// Returns whether an operation, such as `erasure.list_erasures`, only reads. Its permissions do not tell: listing erasures takes that to erase.
+pub fn is_read(operation: &str) -> bool {
+    let method = operation.rsplit('.').next().unwrap_or_default();
+    method == "log" || method.split('_').next().is_some_and(|verb| READING_VERBS.contains(&verb))
+}
+
 /// One request.
 #[derive(Clone, PartialEq, Message)]
 pub struct Record {
@@ -79,6 +91,14 @@ pub struct Target {
     /// A resource outside of repositories, such as `user 'ada'`.
     #[prost(string, tag = "6")]
     pub other: String,
+}
+
+impl Target {
+    /// Returns its repository, ref, path and other resource, as far as it has them, with slashes between them.
+    pub(crate) fn join_names(&self) -> String {
+        let names = [&*self.repository, &self.reference, &self.path, &self.other];
+        names.into_iter().filter(|name| !name.is_empty()).collect::<Vec<_>>().join("/")
+    }
 }
 
 impl Record {

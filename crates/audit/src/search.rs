@@ -18,18 +18,28 @@ use crate::segment::SegmentStore;
 pub struct Filter {
     /// The user.
     pub user: String,
+    /// The operation.
+    pub operation: String,
     /// Any of these actions.
     pub actions: Vec<String>,
     /// The repository.
     pub repository: String,
+    /// The ref.
+    pub reference: String,
     /// A prefix of paths. A change of a directory around it counts, too.
     pub path: String,
+    /// The result.
+    pub result: String,
+    /// Text in a target's names, the detail, the address or an id, in upper or lower case.
+    pub text: String,
     /// The earliest time.
     pub since: Option<Time>,
     /// The time before which they ended.
     pub until: Option<Time>,
     /// Whether only [refused](Record::is_refused) requests are wanted.
     pub only_refused: bool,
+    /// Whether [reads](crate::is_read) are left out, unless they were refused.
+    pub without_reads: bool,
     /// Whether the reader may know only of `repository`. It then gets no detail that can be about another.
     pub is_confined: bool,
 }
@@ -43,20 +53,43 @@ impl Filter {
             record.detail.clear();
         }
         record.targets.retain(|target| self.has_target(target));
+        // After the detail is cleared, so that a search cannot probe one that the reader does not get.
+        self.keep_targets_with_text(&mut record);
         let is_selected = !record.targets.is_empty()
-            && (self.user.is_empty() || self.user == record.user)
+            && is_wanted(&self.user, &record.user)
+            && is_wanted(&self.operation, &record.operation)
+            && is_wanted(&self.result, &record.result)
+            && !(self.without_reads && record::is_read(&record.operation) && !record.is_refused())
             && self.since.is_none_or(|since| since <= time)
             && self.until.is_none_or(|until| time < until)
             && (!self.only_refused || record.is_refused());
         is_selected.then_some(record)
     }
 
+    /// Keeps all targets if the rest of the record has the text, and else those that have it.
+    fn keep_targets_with_text(&self, record: &mut Record) {
+        if self.text.is_empty() {
+            return;
+        }
+        let wanted = self.text.to_lowercase();
+        let has_text = |text: &str| text.to_lowercase().contains(&wanted);
+        let shared = [&*record.detail, &record.address, &record.key_id, &record.token_id, &record.request_id];
+        if !shared.into_iter().any(has_text) {
+            record.targets.retain(|target| has_text(&target.join_names()));
+        }
+    }
+
     fn has_target(&self, target: &Target) -> bool {
         (self.actions.is_empty() || self.actions.contains(&target.action))
-            && (self.repository.is_empty() || self.repository == target.repository)
+            && is_wanted(&self.repository, &target.repository)
+            && is_wanted(&self.reference, &target.reference)
             && (target.path.starts_with(&self.path)
                 || (target.is_prefix && self.path.starts_with(&target.path)))
     }
+}
+
+fn is_wanted(wanted: &str, found: &str) -> bool {
+    wanted.is_empty() || wanted == found
 }
 
 struct Search {

@@ -92,6 +92,21 @@ async fn unknown_callers_cannot_crowd_out_changes() {
 }
 
 #[tokio::test]
+async fn a_search_for_text_does_not_probe_a_detail_that_is_withheld() {
+    let (_, [log, _]) = nodes();
+    let target =
+        |name: &str| Target { repository: name.to_owned(), path: name.to_owned(), ..Target::default() };
+    let targets = vec![target("lake"), target("other")];
+    log.add(Record { detail: "Secret".to_owned(), targets, ..Record::default() }, Priority::High);
+    log.flush().await.unwrap();
+    for (is_confined, expected) in [(false, 1), (true, 0)] {
+        let filter =
+            Filter { repository: "lake".into(), text: "secret".into(), is_confined, ..Filter::default() };
+        assert_eq!(paths(&log, filter).await.len(), expected);
+    }
+}
+
+#[tokio::test]
 async fn the_reader_of_one_repository_gets_no_detail_about_another() {
     let (_, [log, _]) = nodes();
     let target = |name: &&str| Target { repository: (*name).to_owned(), ..Target::default() };

@@ -14,6 +14,7 @@ use futures::{StreamExt, TryStreamExt, stream};
 use prost::Message;
 
 use crate::address::Address;
+use crate::erased::ErasedUploads;
 use crate::ledger::Ledger;
 use crate::tree_reader::{Progress, READ_AHEAD, TreeReader};
 
@@ -52,12 +53,19 @@ struct HeldObjects {
     rows: Vec<HeldObject>,
 }
 
+/// The uploads that count: those in the repository's places that are not erased.
+#[derive(Clone)]
+struct CountedUploads {
+    places: Arc<[String]>,
+    erased: ErasedUploads,
+}
+
 /// A count in progress. The default branch comes first, then the other refs.
 pub struct Holdings<'a> {
     ledger: &'a Ledger,
     reader: &'a TreeReader,
     progress: &'a dyn Progress,
-    places: Arc<[String]>,
+    uploads: CountedUploads,
     nodes: Vec<Node>,
     /// The node of each file. All files of the default branch have that of [`Self::DEFAULT_BRANCH`].
     files: HashMap<FileId, u32>,
@@ -71,16 +79,28 @@ impl<'a> Holdings<'a> {
     /// The holder of the default branch.
     pub const DEFAULT_BRANCH: Holder = Holder(0);
 
-    /// Begins a count of the uploads in `places`. What exceeds the ledger's buffer is spilled to new files of it.
+    /// Begins a count of the uploads in `places` that are not erased. What exceeds the ledger's buffer is spilled to new files of it.
     pub fn new(
         ledger: &'a Ledger,
         reader: &'a TreeReader,
         progress: &'a dyn Progress,
         places: Arc<[String]>,
+        erased: ErasedUploads,
     ) -> Self {
         let (files, unread_ranges, buffer, buffered_rows, spilled) = Default::default();
-        let nodes = vec![Node::default()];
-        Self { ledger, reader, progress, places, nodes, files, unread_ranges, buffer, buffered_rows, spilled }
+        let (uploads, nodes) = (CountedUploads { places, erased }, vec![Node::default()]);
+        Self {
+            ledger,
+            reader,
+            progress,
+            uploads,
+            nodes,
+            files,
+            unread_ranges,
+            buffer,
+            buffered_rows,
+            spilled,
+        }
     }
 
     /// Adds a ref other than the default branch.
@@ -132,7 +152,7 @@ impl<'a> Holdings<'a> {
 
     /// Adds a staged entry of a branch.
     pub async fn add_staged(&mut self, holder: Holder, address: &str, bytes: u64) -> Result<()> {
-        self.add_objects(held(&self.places, address, bytes, holder.0)).await
+        self.add_objects(held(&self.uploads, address, bytes, holder.0)).await
     }
 
     async fn add_objects(&mut self, objects: impl IntoIterator<Item = HeldObject>) -> Result<()> {
@@ -182,11 +202,11 @@ impl<'a> Holdings<'a> {
         wanted: Option<&HashSet<u64>>,
     ) -> Result<()> {
         let reader = self.reader;
-        let places = Arc::clone(&self.places);
+        let uploads = self.uploads.clone();
         let read = move |(id, node): (RangeId, u32)| {
-            let places = Arc::clone(&places);
+            let uploads = uploads.clone();
             reader.entries(id, move |_: &[u8], entry: &EntryView<'_>| {
-                held(&places, entry.address, entry.size, node)
+                held(&uploads, entry.address, entry.size, node)
             })
         };
         let mut reads = stream::iter(ranges).map(read).buffered(READ_AHEAD);
@@ -232,9 +252,13 @@ impl<'a> Holdings<'a> {
     }
 }
 
-/// Returns the row of an object, if its data is an upload in one of the places.
-fn held(places: &[String], address: &str, bytes: u64, node: u32) -> Option<HeldObject> {
+/// Returns the row of an object, if its data is an upload that counts.
+fn held(uploads: &CountedUploads, address: &str, bytes: u64, node: u32) -> Option<HeldObject> {
     let (place, address) = Address::parse(address)?;
-    let is_own = place.is_empty() || places.iter().any(|own| own == place);
-    is_own.then(|| HeldObject { digest: address.digest(), bytes, node })
+    let is_own = place.is_empty() || uploads.places.iter().any(|own| own == place);
+    (is_own && !uploads.erased.contains(address)).then(|| HeldObject {
+        digest: address.digest(),
+        bytes,
+        node,
+    })
 }

@@ -13,6 +13,7 @@
 
 mod address;
 mod counts;
+mod erased;
 mod file_table;
 mod holdings;
 mod ledger;
@@ -32,6 +33,7 @@ mod tree_reader;
 mod update;
 
 pub use address::{Address, Partition};
+pub use erased::ErasedUploads;
 pub use holdings::{Holder, Holding, Holdings};
 pub use ledger::{Condemned, DuePosition, Ledger};
 pub use manifest::Manifest;

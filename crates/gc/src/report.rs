@@ -5,6 +5,7 @@ use std::collections::HashMap;
 use braid_boxed::boxed;
 use braid_types::{Garbage, GcPlan, GcShare, Result};
 
+use crate::erased::ErasedUploads;
 use crate::ledger::Ledger;
 use crate::object_rows::ObjectRow;
 use crate::run::Cursor;
@@ -32,9 +33,10 @@ impl Shares {
 }
 
 impl Ledger {
-    /// Summarizes everything that is condemned.
+    /// Summarizes everything that is condemned and not erased.
     #[boxed]
-    pub async fn report(&self) -> Result<GcPlan> {
+    pub async fn report(&self, erased: &ErasedUploads) -> Result<GcPlan> {
+        let mut total = self.manifest.condemned();
         let (mut by_commit, mut by_prefix, mut uncommitted) =
             (Shares::default(), Shares::default(), Garbage::default());
         let mut rows = Cursor::<ObjectRow>::for_neighbours(&self.files.store);
@@ -44,7 +46,10 @@ impl Ledger {
                 if row.condemned.is_none() {
                     continue;
                 }
-                if let Some((commit, prefix)) = row.origin() {
+                if erased.contains(row.address()) {
+                    total.objects = total.objects.saturating_sub(1);
+                    total.bytes = total.bytes.saturating_sub(row.bytes);
+                } else if let Some((commit, prefix)) = row.origin() {
                     by_commit.add(commit.to_hex(), row.bytes);
                     by_prefix.add(String::from_utf8_lossy(prefix).into_owned(), row.bytes);
                 } else {
@@ -55,7 +60,7 @@ impl Ledger {
         }
         Ok(GcPlan {
             files_read: 0,
-            total: self.manifest.condemned(),
+            total,
             uncommitted,
             by_commit: by_commit.largest(),
             by_prefix: by_prefix.largest(),

@@ -58,6 +58,8 @@ pub struct GcStatus {
     pub deleted: Garbage,
     /// Garbage left for a later collection.
     pub quarantined: Garbage,
+    /// Whether the repository has a legal hold, so that no collection can run.
+    pub is_held: bool,
 }
 
 /// The garbage attributed to one commit or one prefix.

@@ -48,7 +48,7 @@ record! {
     ReadAudit = ReadAuditRequest {
         /// The user.
         user: String,
-        /// An action, such as `fs:WriteObject` or `WriteObject`, with those that are part of it.
+        /// An action, such as `fs:WriteObject` or `WriteObject`, with those that are part of it. Or an operation, such as `commit.merge`.
         action: String,
         /// The repository. With it, the permission on that repository is enough.
         repository: String,
@@ -62,6 +62,14 @@ record! {
         only_refused: bool,
         /// Maximum number of records; without it, all.
         limit: Option<u32>,
+        /// The ref.
+        reference: String,
+        /// The result, such as `ok` or `permission_denied`.
+        result: String,
+        /// Text in the place, the resource, the detail, the address or an id, in upper or lower case.
+        text: String,
+        /// Leave out the requests that only read, unless they were refused.
+        without_reads: bool,
     }
 }
 

@@ -44,7 +44,9 @@ record! {
         plan_digest: String,
         /// Why the data is erased, for the receipt and the audit log. It is kept for good.
         reason: String,
-    } mutation, new(repository: RepositoryName, selection: ErasureSelection, plan_digest: String, reason: String) without
+        /// Whether the plan has said that a second user must approve. If that is no longer so, fail with the reason `plan_changed`.
+        expects_approval: bool,
+    } mutation, new(repository: RepositoryName, selection: ErasureSelection, plan_digest: String, reason: String) without expects_approval
 }
 
 record! {
@@ -193,6 +195,8 @@ record! {
         /// `complete`, `incomplete` if content is known to remain, or `unknown`. Empty for a receipt of release 0.5 that lists no content.
         /// A plan has the one that is expected.
         verdict: String,
+        /// Of an erasure that awaits approval: the legal hold that now forbids it, in words for people.
+        legal_hold: Option<String>,
     }
 }
 
@@ -328,7 +332,7 @@ record! {
         /// Why it is held.
         reason: String,
     } with new and {
-        /// Whether to set it even if nothing is found at the path. Otherwise that fails with `object_not_found`.
+        /// Whether to set it, with a warning, even if nothing is found at the path. Otherwise that fails with `object_not_found`.
         allow_unmatched: bool,
     }
 }

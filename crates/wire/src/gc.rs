@@ -71,6 +71,8 @@ record! {
         idle_branches: Vec<IdleBranch>,
         /// The number of all branches that it would delete.
         idle_branch_count: u64,
+        /// Whether the repository has a legal hold. Then no collection can run, and the plan is empty.
+        is_held: bool,
     }
 }
 
@@ -150,7 +152,14 @@ enumeration!(GcState = GcState {
 });
 message!(Garbage = Garbage { commits, objects, files, bytes });
 message!(
-    GcStatus =
-        GcStatus { state, note, started_at: optional, files_read, deleted: required, quarantined: required }
+    GcStatus = GcStatus {
+        state,
+        note,
+        started_at: optional,
+        files_read,
+        deleted: required,
+        quarantined: required,
+        is_held
+    }
 );
 message!(GcShare = GcShare { name, objects, bytes });

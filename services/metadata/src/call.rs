@@ -114,6 +114,8 @@ pub(crate) struct Call {
     detail: String,
     /// The repository in whose log it belongs, although its permissions name none.
     concerned: Option<RepositoryName>,
+    /// The path that it is about, although its permissions name none; otherwise empty.
+    path: String,
     /// Takes the audit entry of a stream that was opened.
     stream_entry: Option<Arc<Mutex<Option<Entry>>>>,
 }
@@ -135,7 +137,7 @@ enum Clearance {
 
 impl Call {
     pub(crate) fn new(name: &'static str, span: Span) -> Self {
-        let (request_id, detail, concerned, stream_entry) = Default::default();
+        let (request_id, detail, concerned, path, stream_entry) = Default::default();
         Self {
             name,
             span,
@@ -150,6 +152,7 @@ impl Call {
             request_id,
             detail,
             concerned,
+            path,
             stream_entry,
         }
     }
@@ -173,6 +176,11 @@ impl Call {
     /// Puts the request into the audit log of a repository.
     pub(crate) fn concerning(self, concerned: Option<RepositoryName>) -> Self {
         Self { concerned, ..self }
+    }
+
+    /// Names a path in the audit log, for a request whose permissions are on the whole repository.
+    pub(crate) fn at_path(self, path: String) -> Self {
+        Self { path, ..self }
     }
 
     /// Marks a read of many entries.
@@ -449,6 +457,12 @@ impl Service {
             record.detail.clone_from(&call.detail);
             if let Some(repository) = &call.concerned {
                 record.targets.iter_mut().for_each(|target| target.repository = repository.to_string());
+            }
+            if !call.path.is_empty() {
+                record
+                    .targets
+                    .iter_mut()
+                    .for_each(|target| *target = audit::narrow_to_path(target, &call.path));
             }
         }))
     }

@@ -78,7 +78,8 @@ class ErasureMethods:
     def start_erasure(self, plan: ErasurePlan, *, reason: str) -> Erasure:
         """Starts the erasure of a plan, or asks for its approval. It cannot be undone.
 
-        Raises `PreconditionFailedError` with the reason `plan_changed` if it would now affect other objects.
+        Raises `PreconditionFailedError` with the reason `plan_changed` if it would now affect other objects,
+        or no longer wait for the approval that the plan has announced.
         """
         if not isinstance(plan, ErasurePlan):
             raise wrong_type(plan, "plan", "a result of plan_erasure()")
@@ -86,7 +87,11 @@ class ErasureMethods:
         if planned is None or planned.repository != self.name:
             raise InvalidArgumentError(f"the plan must come from `plan_erasure` of repository '{self.name}'")
         request = erasure_pb2.StartErasureRequest(
-            repository=self.name, selection=planned.selection, plan_digest=plan.digest, reason=as_str(reason, "reason")
+            repository=self.name,
+            selection=planned.selection,
+            plan_digest=plan.digest,
+            reason=as_str(reason, "reason"),
+            expects_approval=plan.needs_approval,
         )
         return erasure_of(self._reports(request, erasure_pb2.StartErasureResponse)[-1].erasure)
 
@@ -181,7 +186,7 @@ class ErasureMethods:
     def add_legal_hold(self, path: PathLike, *, reason: str, allow_unmatched: bool = False) -> ErasureRules:
         """Forbids the erasure of a path, of a directory with a `/` at its end, or with `""` of anything.
 
-        A path at which nothing is found raises `NotFoundError`, unless `allow_unmatched` is set.
+        A path at which nothing is found raises `NotFoundError`, or gives a warning if `allow_unmatched` is set.
         While a repository has any hold, GC does not run in it, and it cannot be deleted.
         """
         path, reason = as_path(path, "path"), as_str(reason, "reason")

@@ -14,29 +14,41 @@ use crate::view::AuditLine;
 
 /// Arguments of `audit`.
 #[derive(Debug, Args)]
-#[command(after_help = "The newest record comes first. Reads are recorded if the servers have --audit-reads.
+#[command(
+    after_help = "The newest record comes first. Reads of data are recorded if the servers have --audit-reads.
 The admin of a repository reads its records with --repo.
 
 Examples:
   braid audit --user ada --since 2h
   braid audit --repo lake --path images/ --action DeleteObject
   braid audit --refused --limit 20
-  braid audit verify")]
+  braid audit --no-reads --text 'Case 114'
+  braid audit verify"
+)]
 pub struct Audit {
     #[command(subcommand)]
     command: Option<AuditCommand>,
     /// Only requests of this user
     #[arg(long, value_name = "NAME")]
     user: Option<String>,
-    /// Only this action, such as WriteObject or auth:AttachPolicy, and those that are part of it
+    /// Only this action, such as WriteObject or auth:AttachPolicy, and those that are part of it; or only this operation, such as login.log_in
     #[arg(long)]
     action: Option<String>,
     /// Only this repository
     #[arg(long, value_name = "NAME")]
     repo: Option<String>,
+    /// Only this branch, tag or commit
+    #[arg(long = "ref", value_name = "NAME")]
+    reference: Option<String>,
     /// Only paths that begin with this, and directories around them
     #[arg(long, value_name = "PREFIX", allow_hyphen_values = true)]
     path: Option<String>,
+    /// Only this result, such as ok or permission_denied
+    #[arg(long)]
+    result: Option<String>,
+    /// Only records with this text in their place, resource, detail, address or ids
+    #[arg(long, allow_hyphen_values = true)]
+    text: Option<String>,
     /// Only from this date or time on, or from so long ago, such as 2h
     #[arg(long, value_name = "TIME")]
     since: Option<Moment>,
@@ -46,6 +58,9 @@ pub struct Audit {
     /// Only requests that lacked credentials or permissions, or that protection, a read-only repository or a check refused
     #[arg(long)]
     refused: bool,
+    /// Leave out the requests that only read, unless they were refused
+    #[arg(long)]
+    no_reads: bool,
     /// Show at most this many records
     #[arg(long, short = 'n', value_name = "N", value_parser = clap::value_parser!(u32).range(1..))]
     limit: Option<u32>,
@@ -59,10 +74,13 @@ enum AuditCommand {
 
 impl Audit {
     fn has_filter(&self) -> bool {
-        [&self.user, &self.action, &self.repo, &self.path].iter().any(|text| text.is_some())
+        let texts =
+            [&self.user, &self.action, &self.repo, &self.reference, &self.path, &self.result, &self.text];
+        texts.iter().any(|text| text.is_some())
             || self.since.is_some()
             || self.until.is_some()
             || self.refused
+            || self.no_reads
             || self.limit.is_some()
     }
 
@@ -78,9 +96,12 @@ impl Audit {
         let (mut request, now) = (ReadAudit::default(), session.clock.now());
         [request.user, request.action, request.repository, request.path] =
             [self.user, self.action, self.repo, self.path].map(Option::unwrap_or_default);
+        [request.reference, request.result, request.text] =
+            [self.reference, self.result, self.text].map(Option::unwrap_or_default);
         [request.since, request.until] =
             [self.since, self.until].map(|moment| moment.map(|moment| moment.before(now)));
-        (request.only_refused, request.limit) = (self.refused, self.limit);
+        (request.only_refused, request.without_reads, request.limit) =
+            (self.refused, self.no_reads, self.limit);
         let mut records = session.client.read_audit(request);
         while let Some(record) = records.try_next().await? {
             session.console.show(&AuditLine::from(record)).await?;

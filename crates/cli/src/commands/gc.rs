@@ -6,8 +6,8 @@ mod rules;
 use std::num::NonZeroU32;
 use std::time::Duration;
 
-use braid_client::{GcPlan, GetGcStatus, PauseGc, PlanGc, StartGc, UndoGc};
-use braid_types::{Code, Error, GcOptions, GcState, GcStatus, RepositoryName, parse_duration};
+use braid_client::{Client, GcPlan, GetGcStatus, PauseGc, PlanGc, StartGc, UndoGc};
+use braid_types::{Code, Error, GcOptions, GcState, GcStatus, Reason, RepositoryName, parse_duration};
 use clap::{Args, Subcommand};
 use futures::TryStreamExt;
 
@@ -133,7 +133,8 @@ impl Gc {
 impl Run {
     async fn run(self, mut session: Session<'_>) -> Result<(), Failure> {
         let repository = self.repository.0;
-        if self.quarantine == Some(0) {
+        if self.quarantine == Some(0) && !self.yes {
+            refuse_held(&repository, &session.client).await?;
             confirm(
                 &mut session,
                 self.yes,
@@ -152,6 +153,18 @@ impl Run {
         }
         follow(repository, status, session).await
     }
+}
+
+/// Spares the user a question whose answer would be refused. One who may not read the status learns of a hold from the start.
+async fn refuse_held(repository: &RepositoryName, client: &Client) -> Result<(), Error> {
+    let status = client.get_gc_status(GetGcStatus { repository: repository.clone() }).await;
+    if !status.is_ok_and(|status| status.is_held) {
+        return Ok(());
+    }
+    let message = format!(
+        "repository '{repository}' has a legal hold, so GC cannot run: see `braid erase hold list {repository}`"
+    );
+    Err(Error::new(Code::PreconditionFailed, repository.as_str(), message).with_reason(Reason::LegalHold))
 }
 
 async fn plan(request: PlanGc, session: Session<'_>) -> Result<(), Failure> {

@@ -12,6 +12,8 @@ use crate::text::{Count, Plain, Size};
 /// Number of a plan's shares shown in text output.
 const SHOWN_SHARES: usize = 10;
 
+const HELD: &str = "the repository has a legal hold, so GC cannot run";
+
 #[derive(Serialize)]
 struct Amount {
     commits: u64,
@@ -41,6 +43,7 @@ pub(crate) struct GcStatusView {
     files_read: u64,
     deleted: Amount,
     quarantined: Amount,
+    is_held: bool,
 }
 
 impl From<GcStatus> for GcStatusView {
@@ -60,6 +63,7 @@ impl From<GcStatus> for GcStatusView {
             files_read: status.files_read,
             deleted: status.deleted.into(),
             quarantined: status.quarantined.into(),
+            is_held: status.is_held,
         }
     }
 }
@@ -73,6 +77,9 @@ impl GcStatusView {
 
 impl fmt::Display for GcStatusView {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        if self.is_held {
+            writeln!(f, "{HELD}")?;
+        }
         write!(f, "state:         {}", self.state)?;
         let Some(started) = &self.started_at else { return Ok(()) };
         write!(f, "\nstarted:       {started}\nread:          {}", Count(self.files_read, "tree file"))?;
@@ -97,6 +104,7 @@ pub(crate) struct GcPlanView {
     by_ref: Vec<RefShareView>,
     idle_branches: Vec<IdleBranchView>,
     idle_branch_count: u64,
+    is_held: bool,
 }
 
 #[derive(Serialize)]
@@ -143,12 +151,16 @@ impl From<GcPlan> for GcPlanView {
             by_ref: plan.by_ref.into_iter().map(Into::into).collect(),
             idle_branches: plan.idle_branches.into_iter().map(Into::into).collect(),
             idle_branch_count: plan.idle_branch_count,
+            is_held: plan.is_held,
         }
     }
 }
 
 impl fmt::Display for GcPlanView {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        if self.is_held {
+            return write!(f, "{HELD} and would free nothing");
+        }
         writeln!(f, "would free:      {}", self.total)?;
         write!(
             f,

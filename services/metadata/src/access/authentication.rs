@@ -90,6 +90,10 @@ impl Service {
         if key_id.len() == 20 && (key_id.starts_with("AKIA") || key_id.starts_with("ASIA")) {
             key_id.clone_into(&mut caller.key_id);
         }
+        // Only credentials that are the user's own get this refusal.
+        if error.reason() == Some(Reason::UserSuspended) {
+            error.subject().clone_into(&mut caller.user);
+        }
         self.audit_refusal(&caller, OPERATION, &[], error);
     }
 

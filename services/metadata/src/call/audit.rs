@@ -9,7 +9,7 @@ use std::time::Duration;
 use braid_audit::{AuditLog, Priority, Record, STARTED, Target};
 use braid_auth::Principal;
 use braid_boxed::boxed;
-use braid_policy::{Impact, Permission, Resource};
+use braid_policy::{EVERY_REF, Impact, Permission, Resource};
 use braid_types::{Code, Error, Reason};
 use braid_wire::Call as Effect;
 use tokio_util::sync::CancellationToken;
@@ -45,6 +45,16 @@ fn target(&Permission { action, resource, .. }: &Permission<'_>) -> Target {
         path: path.to_owned(),
         is_prefix,
         other: if is_other { cut(&resource.to_string()) } else { String::new() },
+    }
+}
+
+/// Narrows the target of a whole repository to a path on all refs. One that ends with a slash stands for its directory.
+pub(crate) fn narrow_to_path(target: &Target, path: &str) -> Target {
+    Target {
+        reference: EVERY_REF.to_owned(),
+        path: cut(path),
+        is_prefix: path.ends_with('/'),
+        ..target.clone()
     }
 }
 
@@ -114,7 +124,8 @@ impl Service {
         missing: &[Permission<'_>],
         error: &Error,
     ) {
-        let priority = if principal.user.is_empty() { Priority::Anonymous } else { Priority::Low };
+        let is_anonymous = principal.user.is_empty() || error.code() == Code::Unauthenticated;
+        let priority = if is_anonymous { Priority::Anonymous } else { Priority::Low };
         self.audit.add(ended(record(principal, operation, missing), Some(error)), priority);
     }
 

@@ -37,8 +37,10 @@ impl Service {
     }
 
     async fn audit_filter(&self, caller: &Caller, request: wire::ReadAudit) -> Result<Filter, Error> {
-        let wire::ReadAudit { user, action: name, repository, path, mut since, until, only_refused, .. } =
-            request;
+        let wire::ReadAudit { action: name, repository, mut since, .. } = request;
+        // No action has a dot in its name, and every operation has one.
+        let (operation, name) =
+            if name.contains('.') { (name, String::new()) } else { (String::new(), name) };
         let named = (!name.is_empty()).then(|| action(&name)).transpose()?;
         let actions = Action::ALL
             .iter()
@@ -51,7 +53,21 @@ impl Service {
             let created = self.catalog.repository(&RepositoryName::new(&repository)?).await?.created;
             since = since.max(Some(created));
         }
-        Ok(Filter { user, actions, repository, path, since, until, only_refused, is_confined })
+        Ok(Filter {
+            user: request.user,
+            operation,
+            actions,
+            repository,
+            reference: request.reference,
+            path: request.path,
+            result: request.result,
+            text: request.text,
+            since,
+            until: request.until,
+            only_refused: request.only_refused,
+            without_reads: request.without_reads,
+            is_confined,
+        })
     }
 }
 
@@ -66,4 +82,31 @@ fn rows(record: Record) -> impl Iterator<Item = wire::AuditRecord> {
         (row.path, row.is_prefix, row.resource) = (target.path, target.is_prefix, target.other);
         row
     })
+}
+
+#[cfg(test)]
+mod tests {
+    use braid_audit::is_read;
+    use braid_wire::rpc::{self, Kind};
+
+    macro_rules! operations {
+        ($(
+            $(#[$doc:meta])* $rpc:ident: $kind:ident, $limit:ident,
+            $method:ident($request:ty) -> $response:ty $(, custom($($custom:ident),+))?;
+        )*) => {
+            const OPERATIONS: &[(&str, Kind)] = &[$((rpc::$rpc.name, Kind::$kind),)*];
+        };
+    }
+    braid_wire::with_requests!(operations);
+
+    #[test]
+    fn nothing_that_changes_or_grants_something_is_hidden_as_a_read() {
+        for (name, kind) in OPERATIONS {
+            assert!(*kind == Kind::Read || !is_read(name), "{name}");
+        }
+        for name in [rpc::CREATE_TOKEN.name, rpc::DUMP_REFS.name, rpc::PACK.name, "login.log_in"] {
+            assert!(!is_read(name), "{name}");
+        }
+        assert!([rpc::LIST_ERASURES.name, rpc::PLAN_GC.name, rpc::LOG.name].into_iter().all(is_read));
+    }
 }

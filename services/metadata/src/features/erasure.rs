@@ -10,6 +10,7 @@ mod checksums;
 mod documents;
 mod former_paths;
 mod held_paths;
+mod meant_paths;
 mod places;
 mod planning;
 mod remnants;

@@ -2,7 +2,10 @@
 
 use std::time::Duration;
 
-use braid_client::{AddGrant, Client, DeleteRepository, Grant, ReadAudit, Subject, VerifyAudit};
+use braid_client::{
+    AddGrant, AddLegalHold, Client, DeleteRepository, Grant, ListErasures, ReadAudit, ReleaseLegalHold,
+    Subject, SuspendUser, VerifyAudit,
+};
 use braid_types::Code;
 use futures::TryStreamExt;
 
@@ -112,4 +115,62 @@ async fn only_a_reader_of_the_whole_log_verifies_it_and_what_it_expects_must_be_
     assert!(report.summary.unwrap().unsealed_since.is_some());
     request.checkpoint = Some("1:ab".into());
     assert_eq!(code(client.verify_audit(request).try_next().await), Code::InvalidArgument);
+}
+
+/// Returns the operations of the records, oldest first.
+async fn operations(client: &Client, select: impl FnOnce(&mut ReadAudit)) -> Vec<String> {
+    let mut request = ReadAudit::default();
+    select(&mut request);
+    let all: Vec<_> = client.read_audit(request).try_collect().await.unwrap();
+    let mut operations: Vec<_> = all.into_iter().rev().map(|record| record.operation).collect();
+    operations.dedup();
+    operations
+}
+
+#[tokio::test]
+async fn reads_that_need_the_permission_of_a_change_can_be_left_out_unless_they_were_refused() {
+    let (node, client) = Node::with_lake().await;
+    let bo = bo(&node, Grant::new("reader", "lake", "", "")).await;
+    client.list_erasures(ListErasures::new(lake())).await.unwrap();
+    bo.list_erasures(ListErasures::new(lake())).await.unwrap_err();
+    for (without_reads, expected) in [(false, vec!["ada", "bo"]), (true, vec!["bo"])] {
+        let found = records(&client, |request| {
+            (request.action, request.without_reads) = ("erasure.list_erasures".into(), without_reads);
+        });
+        let found = found.await;
+        let mut users: Vec<_> = found.iter().filter_map(|record| record.split(' ').next()).collect();
+        users.sort_unstable();
+        users.dedup();
+        assert_eq!(users, expected);
+    }
+}
+
+#[tokio::test]
+async fn records_are_found_by_their_path_ref_result_and_text() {
+    let (node, client) = Node::with_lake().await;
+    let dev = branch_from(&client, "dev", "main").await;
+    node.write(&client, &dev, "hr/a", "data").await;
+    node.installation.clock.advance(Duration::from_secs(1));
+    client.add_legal_hold(AddLegalHold::new(lake(), "hr/", "Case")).await.unwrap();
+    node.installation.clock.advance(Duration::from_secs(1));
+    client.release_legal_hold(ReleaseLegalHold::new(lake(), "hr/")).await.unwrap();
+    client.release_legal_hold(ReleaseLegalHold::new(lake(), "other")).await.unwrap_err();
+
+    let by_path = operations(&client, |request| request.path = "hr/a".into()).await;
+    assert_eq!(by_path[1..], ["erasure.add_legal_hold", "erasure.release_legal_hold"]);
+    let by_ref =
+        operations(&client, |request| (request.reference, request.path) = ("dev".into(), "hr".into())).await;
+    assert_eq!(by_ref, by_path[..1]);
+    assert_eq!(operations(&client, |request| request.text = "DEV/hr".into()).await, by_ref);
+    let failed = records(&client, |request| request.result = "setting_not_found".into()).await;
+    assert_eq!(failed, ["ada braid:ManageErasureRules other setting_not_found"]);
+}
+
+#[tokio::test]
+async fn the_refusal_of_a_suspended_user_names_the_user() {
+    let (node, client) = Node::with_lake().await;
+    let bo = bo(&node, Grant::new("reader", "lake", "", "")).await;
+    client.suspend_user(SuspendUser::new("bo")).await.unwrap();
+    bo.who_am_i().await.unwrap_err();
+    assert_eq!(records(&client, |request| request.only_refused = true).await, ["bo   unauthenticated"]);
 }

@@ -3,6 +3,7 @@
 #![expect(clippy::unwrap_used, reason = "a test fails by panicking")]
 
 mod access;
+mod accounts;
 mod applying;
 mod audit;
 mod background;
@@ -24,6 +25,7 @@ mod installation;
 mod inventories;
 mod jobs;
 mod left_out;
+mod legal_holds;
 mod lifecycle;
 mod link_each;
 mod list_options;

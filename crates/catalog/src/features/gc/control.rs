@@ -11,7 +11,7 @@ use super::job::BATCH_ROWS;
 use super::mark::load_gc;
 use super::roots::{find_returned, load_expired};
 use crate::context::Context;
-use crate::guards::legal_holds::refuse_held;
+use crate::guards::legal_holds::{is_held, refuse_held};
 use crate::jobs::lease::JobRow;
 use crate::model::request_context::RequestContext;
 use crate::record::gc::{Expiry, GcKey};
@@ -102,6 +102,7 @@ impl Context {
         let snapshot = self.snapshot().await?;
         let repository = load_repository(&snapshot, name).await?;
         let record = load_gc(&snapshot, &repository).await?;
+        let is_held = is_held(&snapshot, &repository).await?;
         let run = load_row(&snapshot, &gc_run::key(&repository.id)).await?.or(record.last_run);
         let state = match run.as_ref().map(GcRun::phase) {
             None => GcState::NeverRun,
@@ -131,6 +132,7 @@ impl Context {
             files_read: run.files_read,
             deleted,
             quarantined,
+            is_held,
         })
     }
 

@@ -5,7 +5,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 
 use braid_boxed::boxed;
 use braid_files::is_damage;
-use braid_gc::{Ledger, Manifest, Progress};
+use braid_gc::{ErasedUploads, Ledger, Manifest, Progress};
 use braid_types::{GcPlan, RepositoryName, Result};
 use futures::Stream;
 
@@ -17,6 +17,7 @@ use super::roots::Roots;
 use super::sweep::BATCH;
 use crate::context::Context;
 use crate::guards::deletion::FileUsage;
+use crate::guards::legal_holds::is_held;
 use crate::model::progress::with_ticks;
 use crate::ports::storage::Folder;
 use crate::record::RepositoryRecord;
@@ -40,6 +41,8 @@ pub struct GcPlanReport {
     pub by_ref: Vec<RefShare>,
     /// The branches that would expire, ordered by name.
     pub idle_branches: Vec<IdleBranch>,
+    /// Whether a legal hold keeps collections from running. Then all else is empty.
+    pub is_held: bool,
 }
 
 /// Counts the files that are read.
@@ -81,6 +84,9 @@ impl Context {
         read: &FilesRead,
     ) -> Result<GcPlanReport> {
         let repository = load_writable(self, &self.snapshot().await?, name).await?;
+        if is_held(&self.snapshot().await?, &repository).await? {
+            return Ok(GcPlanReport { is_held: true, ..GcPlanReport::default() });
+        }
         let (mut marker, ledger) = Marker::open(self, &repository, store, read).await?;
         let mut ledger = ledger.for_plan(marker.now);
         let mut plan = self.mark_for_plan(&repository, &mut marker, &mut ledger, options.full, read).await;
@@ -101,7 +107,16 @@ impl Context {
             plan: plan?,
             by_ref: by_ref?,
             idle_branches: self.idle_branches(&repository).await?,
+            is_held: false,
         })
+    }
+
+    pub(super) fn erased_uploads(
+        &self,
+        repository: &RepositoryRecord,
+        places: &Arc<[String]>,
+    ) -> ErasedUploads {
+        ErasedUploads::new(self.parts.storage.erased_data(), &repository.storage_namespace, places)
     }
 
     async fn mark_for_plan(
@@ -115,7 +130,8 @@ impl Context {
         let mut roots = Roots::read(self, repository).await?;
         roots.apply_rules(self, repository, marker.now).await?;
         marker.mark(ledger, &mut roots, full).await?;
-        let mut plan = ledger.report().await?;
+        let erased = self.erased_uploads(repository, &marker.places);
+        let mut plan = ledger.report(&erased).await?;
         plan.total.commits = roots.quarantined(i64::MAX).len() as u64;
         let (objects, bytes) = Box::pin(self.table_garbage(repository, (marker, &mut roots), read)).await?;
         plan.total.objects += objects;

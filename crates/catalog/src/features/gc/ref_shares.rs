@@ -48,7 +48,8 @@ impl Context {
     ) -> Result<Vec<RefShare>> {
         let _memory = self.wait_for_gc_memory(progress).await?;
         let reader = tree_reader(self, repository).await?;
-        let mut holdings = Holdings::new(ledger, &reader, progress, places);
+        let erased = self.erased_uploads(repository, &places);
+        let mut holdings = Holdings::new(ledger, &reader, progress, places, erased);
         let mut refs = self.read_refs(repository, &mut holdings).await?;
         if refs.len() < 2 {
             return Ok(Vec::new());

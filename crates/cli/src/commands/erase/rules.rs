@@ -119,10 +119,13 @@ async fn add_hold(
     session: &mut Session<'_>,
 ) -> Result<ErasureRules, Failure> {
     if !yes {
-        match session.client.add_legal_hold(request.clone()).await {
-            Err(error) if error.code() == Code::ObjectNotFound => {}
+        let refusal = match session.client.add_legal_hold(request.clone()).await {
+            Err(error) if error.code() == Code::ObjectNotFound => error,
             added => return Ok(added?),
-        }
+        };
+        // The advice that follows is for programs.
+        let (finding, _) = refusal.message().rsplit_once(": ").unwrap_or((refusal.message(), ""));
+        session.console.warn(finding);
     }
     confirm(session, yes, format_args!("hold '{}' (nothing was found there)", request.path)).await?;
     request.allow_unmatched = true;

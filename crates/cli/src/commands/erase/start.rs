@@ -79,7 +79,8 @@ impl Start {
             return Ok(Exit::Done);
         };
         review(None, &plan, self.yes, session).await?;
-        let request = StartErasure::new(repository.clone(), selection, plan.digest.clone(), reason);
+        let mut request = StartErasure::new(repository.clone(), selection, plan.digest.clone(), reason);
+        request.expects_approval = plan.needs_approval;
         let erasure = begin(session.client.start_erasure(request), &repository, session).await?;
         self.follow.run(erasure, plan, session).await
     }
@@ -90,6 +91,10 @@ impl Approve {
         self.follow.check().await?;
         let requested = self.erasure.get(&session.client).await?;
         let plan = reports::stored_plan(&requested, session).await?;
+        if let Some(hold) = &plan.legal_hold {
+            let refusal = Error::new(Code::PreconditionFailed, requested.id.to_hex(), hold);
+            return Err(refusal.with_reason(Reason::LegalHold).into());
+        }
         review(Some(&requested), &plan, self.yes, session).await?;
         let request = ApproveErasure::new(requested.repository.clone(), requested.id);
         let erasure = begin(session.client.approve_erasure(request), &requested.repository, session).await?;

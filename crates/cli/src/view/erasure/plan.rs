@@ -18,6 +18,8 @@ pub(crate) struct ErasurePlan {
     bytes: u64,
     repositories: Vec<String>,
     pub(crate) needs_approval: bool,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) legal_hold: Option<String>,
     content_remains: bool,
     pub(super) verdict: Option<String>,
     objects: Vec<ObjectLine>,
@@ -36,6 +38,7 @@ impl ErasurePlan {
             self.bytes = summary.bytes;
             self.repositories = summary.repositories;
             self.needs_approval = summary.needs_approval;
+            self.legal_hold = summary.legal_hold;
             self.content_remains = summary.content_remains;
             self.verdict = Some(summary.verdict).filter(|verdict| !verdict.is_empty());
         }

@@ -4,35 +4,65 @@ use std::time::Duration;
 
 use braid_boxed::boxed;
 use braid_catalog::{Catalog, ListRequest, Listing, LogRequest, PageRequest, TABLE_ENTRIES};
+use braid_policy::Action;
 use braid_types::{BranchName, Code, Error, ObjectPath, PathPrefix, RefExpression, RepositoryName, Result};
 
+use super::meant_paths::find_meant_path;
 use super::selection::likely_mistake;
+use crate::permissions::everywhere;
+use crate::service::caller::Caller;
 
 /// How long the search may take. After that, the user is asked as if nothing had been found.
 const PATIENCE: Duration = Duration::from_secs(10);
 
-/// Refuses a hold on a path at which nothing is found. `allow_unmatched` accepts one, unless it looks like a mistake.
+/// How long the search for a similar path may take.
+const PATIENCE_FOR_HINT: Duration = Duration::from_secs(3);
+
+/// Refuses a hold on a path at which nothing is found. `allow_unmatched` accepts one with a warning, unless it looks like a mistake.
 #[boxed]
 pub(super) async fn check_held_path(
     catalog: &Catalog,
+    caller: &Caller,
     repository: &RepositoryName,
     path: &str,
     allow_unmatched: bool,
 ) -> Result<()> {
     PathPrefix::new(path)?;
-    let mistake = likely_mistake(path);
-    if path.is_empty() || (allow_unmatched && mistake.is_none()) {
+    if path.is_empty() {
         return Ok(());
     }
     let covered = Covered::new(catalog, repository, path);
     if tokio::time::timeout(PATIENCE, covered.find()).await.unwrap_or(Ok(false))? {
         return Ok(());
     }
-    let (code, hint) = match mistake {
+    let finding = describe_absence(catalog, caller, repository, path).await;
+    let (code, hint) = match likely_mistake(path) {
         Some(mistake) => (Code::InvalidArgument, mistake),
+        None if allow_unmatched => {
+            caller
+                .warnings
+                .add(&format!("{finding}, so its hold may protect nothing until data is written there"));
+            return Ok(());
+        }
         None => (Code::ObjectNotFound, "check the path, or confirm the hold with `allow_unmatched`"),
     };
-    Err(Error::new(code, path, format!("'{path}' was not found, and is not held: {hint}")))
+    Err(Error::new(code, path, format!("{finding}, and is not held: {hint}")))
+}
+
+/// Says that a path was not found. A caller who may list all paths also learns which one it may have meant.
+async fn describe_absence(
+    catalog: &Catalog,
+    caller: &Caller,
+    repository: &RepositoryName,
+    path: &str,
+) -> String {
+    if caller.principal.rights.allows(&everywhere(Action::ListObjects, repository))
+        && let Ok(Ok(Some(meant))) =
+            tokio::time::timeout(PATIENCE_FOR_HINT, find_meant_path(catalog, repository, path)).await
+    {
+        return format!("'{path}' was not found (did you mean '{meant}'?)");
+    }
+    format!("'{path}' was not found")
 }
 
 /// What a hold stands for: an object, a directory even without its slash, and a table or a namespace by its name.

@@ -114,8 +114,11 @@ pub(super) fn only(fill: impl FnOnce(&mut ErasureReport)) -> Reports {
     Box::new(std::iter::once(report(fill)))
 }
 
-pub(super) fn of_plan(plan: Plan, needs_approval: bool) -> Reports {
-    let summary = of_summary(&plan, needs_approval);
+pub(super) fn of_plan(plan: Plan, needs_approval: bool, legal_hold: Option<String>) -> Reports {
+    let mut summary = of_summary(&plan, needs_approval);
+    if let Some(totals) = &mut summary.summary {
+        totals.legal_hold = legal_hold;
+    }
     let objects = plan.objects.into_iter().map(of_object);
     let refs = plan.refs.into_iter().map(of_ref);
     Box::new(objects.chain(refs).chain(plan.remnants.into_iter().map(of_remnant)).chain([summary]))

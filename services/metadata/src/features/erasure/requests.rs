@@ -3,7 +3,7 @@
 use braid_auth::{Freshness, Principal};
 use braid_boxed::boxed;
 use braid_catalog::{ErasureRecord, ErasureState, RepositoryRecord, RequestContext};
-use braid_types::{Code, ErasureId, Error, Result, limits};
+use braid_types::{Code, ErasureId, Error, Reason, Result, limits};
 use braid_wire as wire;
 use futures::stream;
 
@@ -209,7 +209,7 @@ impl Work {
         let planner = self.planner();
         let plan = planner.plan(&self.principal, selection.try_into()?).await?;
         let needs_approval = self.service.catalog.check_erasure(&planner.erased_paths(&plan).await?).await?;
-        Ok(of_plan(plan, needs_approval))
+        Ok(of_plan(plan, needs_approval, None))
     }
 
     async fn start(&self, asked: (wire::StartErasure, RequestContext)) -> Result<Reports> {
@@ -228,7 +228,10 @@ impl Work {
             return Err(plan_changed("the selected objects, or those that share their data, have changed"));
         }
         let erased = planner.erased_paths(&plan).await?;
-        self.service.catalog.check_erasure(&erased).await?;
+        let needs_approval = self.service.catalog.check_erasure(&erased).await?;
+        if request.expects_approval && !needs_approval {
+            return Err(plan_changed("the erasure no longer waits for an approval"));
+        }
         self.check_before_start(&plan).await?;
         let plan_hash = self.store_plan(id, &plan).await?;
         let draft = ErasureRecord {
@@ -288,6 +291,22 @@ impl Work {
         };
         plan.authorize(&self.principal, &self.home)?;
         plan.count_notes_on_tables();
-        Ok(of_plan(plan, record.state() == ErasureState::AwaitingApproval))
+        let awaits_approval = record.state() == ErasureState::AwaitingApproval;
+        let legal_hold = if awaits_approval { self.find_hold(&plan).await? } else { None };
+        Ok(of_plan(plan, awaits_approval, legal_hold))
+    }
+
+    /// Describes the legal hold that forbids a plan now. A plan that cannot run for another reason must still be shown.
+    async fn find_hold(&self, plan: &Plan) -> Result<Option<String>> {
+        let planner = self.planner();
+        let checked = match planner.erased_paths(plan).await {
+            Ok(erased) => self.service.catalog.check_erasure(&erased).await,
+            Err(error) => Err(error),
+        };
+        match checked {
+            Err(error) if error.reason() == Some(Reason::LegalHold) => Ok(Some(error.message().to_owned())),
+            Err(error) if error.is_retryable() => Err(error),
+            _ => Ok(None),
+        }
     }
 }

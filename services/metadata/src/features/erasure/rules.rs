@@ -53,11 +53,11 @@ impl Service {
         caller: &'a Caller,
         request: wire::AddLegalHold,
     ) -> Reply<'a, wire::ErasureRules> {
-        let call = call!(ADD_LEGAL_HOLD, request.repository).about(format!("path '{}'", request.path));
+        let call = call!(ADD_LEGAL_HOLD, request.repository).at_path(request.path.clone());
         let handle = move |wire::AddLegalHold { repository, path, reason, allow_unmatched }| async move {
             check_reason(&reason)?;
             if !self.catalog.erasure_rules(&repository).await?.holds.contains_key(&path) {
-                check_held_path(&self.catalog, &repository, &path, allow_unmatched).await?;
+                check_held_path(&self.catalog, caller, &repository, &path, allow_unmatched).await?;
             }
             let hold =
                 LegalHold { reason, user: caller.principal.user.clone(), created: self.clock.now().seconds };
@@ -81,7 +81,7 @@ impl Service {
         caller: &'a Caller,
         request: wire::ReleaseLegalHold,
     ) -> Reply<'a, wire::ErasureRules> {
-        let call = call!(RELEASE_LEGAL_HOLD, request.repository).about(format!("path '{}'", request.path));
+        let call = call!(RELEASE_LEGAL_HOLD, request.repository).at_path(request.path.clone());
         let handle = move |wire::ReleaseLegalHold { repository, path, .. }| async move {
             let message = format!("'{path}' has no legal hold: see `braid erase hold list {repository}`");
             let missing = Error::new(Code::SettingNotFound, &path, message);

@@ -22,10 +22,13 @@ use super::documents::{
 use super::planning::{PlanMemory, Planner};
 use super::remnants::Remnant;
 use super::survey::Survey;
-use crate::call::audit::{ended, record};
+use crate::call::audit::{ended, narrow_to_path, record};
 use crate::permissions::to_erase;
 use crate::service::Service;
 use crate::service::blocking::may_block;
+
+/// Maximum number of paths that the audit log names of an erasure in one repository. They fit into one record.
+const RECORDED_PATHS: usize = 100;
 
 impl Service {
     /// Follows the tombstones and the workers, and starts a run of each erasure that has none.
@@ -157,13 +160,30 @@ impl Eraser<'_> {
         }
         self.service.publish_tombstones(vec![(self.tombstone(), ids.into_iter().collect())]).await?;
         for name in plan.namespaces.keys() {
-            let requester = Principal::in_process(&self.run.record.requester.user, Rights::new([]));
-            let mut entry = record(&requester, "erasure.erase", &to_erase(&name.parse()?)[..1]);
-            entry.detail = format!("erasure {} of repository '{}'", self.run.id, self.home.name);
-            self.service.audit.add(ended(entry, None), Priority::High);
+            self.add_audit_record(plan, name)?;
         }
         self.service.audit.flush().await?;
         tokio::time::sleep(self.service.keys.revision_delay()).await;
+        Ok(())
+    }
+
+    /// Records the erasure in the log of one repository, with its paths there. These stay in its trees and in the receipt anyway.
+    fn add_audit_record(&self, plan: &Plan, repository: &str) -> Result<()> {
+        let requester = Principal::in_process(&self.run.record.requester.user, Rights::new([]));
+        let mut entry = record(&requester, "erasure.erase", &to_erase(&repository.parse()?)[..1]);
+        entry.detail = format!("erasure {} of repository '{}'", self.run.id, self.home.name);
+        let named =
+            plan.objects.iter().filter(|object| object.repository == repository && !object.path.is_empty());
+        let paths: BTreeSet<_> = named.map(|object| object.path.as_str()).collect();
+        if paths.len() > RECORDED_PATHS {
+            entry.detail = format!("{}, with {} paths in all", entry.detail, paths.len());
+        }
+        if !paths.is_empty() {
+            let whole = entry.targets.remove(0);
+            entry.targets =
+                paths.iter().take(RECORDED_PATHS).map(|path| narrow_to_path(&whole, path)).collect();
+        }
+        self.service.audit.add(ended(entry, None), Priority::High);
         Ok(())
     }
 

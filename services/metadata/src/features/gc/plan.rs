@@ -59,5 +59,6 @@ fn shown(report: GcPlanReport, repository: &RepositoryName, rights: &Rights) -> 
         by_ref,
         idle_branches,
         idle_branch_count,
+        is_held: report.is_held,
     }
 }
