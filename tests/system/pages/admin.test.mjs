@@ -5,6 +5,7 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { Session } from './browser.mjs';
+import { skipInFirefox } from './engines.mjs';
 import { start } from './servers.mjs';
 
 async function session(t, servers = ['up']) {
@@ -64,7 +65,7 @@ test('rights are given and taken, and the audit log shows it', async (t) => {
   await analyst.sees('Sign in to Braid');
 
   await admin.follow('Audit log');
-  await admin.sees('auth:DeleteCredentials');
+  await admin.sees('auth.delete_access_key');
   await admin.inspect('audit');
   await page.getByLabel('Only refused').check();
   await admin.press('Filter');
@@ -192,7 +193,7 @@ test('settings take effect, the feed is live, and a plan says what a collection 
   assert.equal(await admin.control('link', 'Upload').count(), 0);
 });
 
-test('dropped files and folders go straight to the store, large ones in parts', async (t) => {
+test('dropped files and folders go straight to the store, large ones in parts', skipInFirefox('it drops no files'), async (t) => {
   const [server, admin] = await session(t);
   const [folder, large, requests] = [join(server.folder, 'folder'), randomBytes(33 << 20), []];
   mkdirSync(folder);

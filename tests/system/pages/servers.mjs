@@ -32,6 +32,11 @@ function lake(variables, stop) {
     endpoint: variables.BRAID_ENDPOINT,
     admin,
     run,
+    /** Runs a command with another user's key. */
+    runAs(key, line) {
+      const own = { ...env, BRAID_ACCESS_KEY_ID: key.id, BRAID_SECRET_ACCESS_KEY: key.secret };
+      return execFileSync(process.env.BRAID, line.split(' '), { env: own, encoding: 'utf8', stdio: 'pipe' });
+    },
     /** Writes objects to `REPOSITORY/BRANCH`, and commits them if there is a message. */
     async put(place, objects, message) {
       for (const [path, data] of Object.entries(objects)) {

@@ -1,15 +1,20 @@
 //! Garbage collection: its state, what it would free, and starting or pausing it.
 
+mod rules;
+
 use askama::Template;
 use braid_metadata::Service;
 use braid_policy::Action;
-use braid_types::{Garbage, GcOptions, GcShare, GcState, Result};
+use braid_types::{Code, Error, Garbage, GcOptions, GcShare, GcState, GcStatus, Reason, Result};
 use braid_wire::{GcPlan, GetGcStatus, GetRepository, PauseGc, PlanGc, RefShare, StartGc};
 use futures::TryStreamExt;
 
-use crate::confirm::{Question, is_confirmed};
+use self::rules::Rules;
+use crate::confirm::Question;
+use crate::fields::invalid;
 use crate::format::{When, counted, size};
 use crate::link::Link;
+use crate::shown_state::digest_of;
 use crate::visit::{Answer, Visit, redirect, when_allowed, within};
 
 /// Number of folders, and of refs, that a plan names.
@@ -20,8 +25,13 @@ const SHARES: usize = 20;
 struct Page {
     here: Link,
     settings: Link,
+    /// The page of the legal holds, if the user has one.
+    holds: Option<Link>,
     state: &'static str,
+    shown_state: String,
     is_running: bool,
+    is_held: bool,
+    rules: Vec<String>,
     started: Option<When>,
     note: Option<String>,
     deleted: String,
@@ -51,14 +61,30 @@ fn amount(garbage: &Garbage) -> String {
     )
 }
 
+fn is_running(status: &GcStatus) -> bool {
+    matches!(status.state, GcState::Marking | GcState::Deleting)
+}
+
+async fn read_status(visit: &Visit) -> Result<GcStatus> {
+    visit.call(Service::get_gc_status, GetGcStatus { repository: visit.repository().clone() }).await
+}
+
+/// Names what the button acts on: the run that it pauses, or the last run and the rules of the next.
+fn name_state(status: &GcStatus, rules: &Rules) -> String {
+    digest_of(&(status.started_at, (!is_running(status)).then_some((&status.quarantined, rules))))
+}
+
 pub(crate) async fn show(visit: &Visit) -> Answer {
-    let status =
-        visit.call(Service::get_gc_status, GetGcStatus { repository: visit.repository().clone() }).await?;
+    let (status, rules) = (read_status(visit).await?, Rules::read(visit).await?);
+    let wants_plan = visit.query.has("plan") && !status.is_held;
+    let may_see_holds =
+        visit.may_in_repository(Action::EraseData) || visit.may_in_repository(Action::ManageErasureRules);
     let repository =
         visit.call(Service::get_repository, GetRepository { repository: visit.repository().clone() }).await?;
     let page = Page {
         here: visit.link("collection"),
         settings: visit.link("settings"),
+        holds: may_see_holds.then(|| visit.link("erasures")),
         state: match status.state {
             GcState::NeverRun => "never run",
             GcState::Marking | GcState::Deleting => "running",
@@ -66,14 +92,17 @@ pub(crate) async fn show(visit: &Visit) -> Answer {
             GcState::Finished => "finished",
             GcState::Failed => "failed",
         },
-        is_running: matches!(status.state, GcState::Marking | GcState::Deleting),
+        shown_state: name_state(&status, &rules),
+        is_running: is_running(&status),
+        is_held: status.is_held,
+        rules: rules.describe(),
         started: status.started_at.map(|time| visit.when(time)),
         deleted: amount(&status.deleted),
         quarantined: amount(&status.quarantined),
         note: status.note,
         may_plan: visit.may_in_repository(Action::PrepareGarbageCollectionCommits),
         may_start: !repository.read_only && visit.may_in_repository(Action::DeleteData),
-        plan: when_allowed(visit.query.has("plan"), || within(600, "the plan", plan(visit))).await?.flatten(),
+        plan: when_allowed(wants_plan, || within(600, "the plan", plan(visit))).await?.flatten(),
     };
     visit.page("Garbage collection", &page)
 }
@@ -87,7 +116,7 @@ async fn plan(visit: &Visit) -> Result<Option<Plan>> {
         [braid_preview::one_line(&share.name), counted(share.objects, "object"), size(share.bytes)]
     };
     let held = |share: RefShare| [share.name, counted(share.objects, "object"), size(share.bytes)];
-    Ok(last.map(|plan: GcPlan| Plan {
+    Ok(last.filter(|plan: &GcPlan| !plan.is_held).map(|plan| Plan {
         bytes: size(plan.total.bytes),
         total: amount(&plan.total),
         uncommitted: size(plan.uncommitted.bytes),
@@ -103,13 +132,36 @@ async fn plan(visit: &Visit) -> Result<Option<Plan>> {
 
 pub(crate) async fn change(visit: &Visit) -> Answer {
     let (repository, back) = (visit.repository().clone(), visit.link("collection"));
-    if visit.form.get("do") == "pause" {
-        visit.call(Service::pause_gc, PauseGc { repository }).await?;
-    } else if is_confirmed(visit) {
-        visit.call(Service::start_gc, StartGc { repository, options: GcOptions::default() }).await?;
-    } else {
-        let text = "Garbage that has been in quarantine for a day is deleted for good. New garbage goes into quarantine. Idle branches are deleted if a rule says so.";
-        return Question::new("Start a GC run?".to_owned(), text, "Start GC run", &back).ask(visit);
+    let (status, rules) = (read_status(visit).await?, Rules::read(visit).await?);
+    visit.check_state(&name_state(&status, &rules), "the GC run or its rules")?;
+    match visit.form.get("do") {
+        "pause" => drop(visit.call(Service::pause_gc, PauseGc { repository }).await?),
+        "start" if status.is_held => return Err(refuse_held()),
+        "start" => {
+            if let Some(page) = compose_question(&status, &rules, &back).ask_unless_confirmed(visit) {
+                return Ok(page);
+            }
+            visit.call(Service::start_gc, StartGc { repository, options: GcOptions::default() }).await?;
+        }
+        other => return Err(invalid(format!("garbage collection has no action '{other}'"))),
     }
     Ok(redirect(&back))
+}
+
+fn refuse_held() -> Error {
+    let message = "the repository has a legal hold now, so GC cannot run";
+    Error::new(Code::PreconditionFailed, "", message).with_reason(Reason::LegalHold)
+}
+
+fn compose_question(status: &GcStatus, rules: &Rules, back: &Link) -> Question {
+    let due = if status.quarantined == Garbage::default() {
+        "Nothing is in quarantine yet.".to_owned()
+    } else {
+        format!(
+            "The quarantine has {}. What has been there for a day is deleted for good.",
+            amount(&status.quarantined)
+        )
+    };
+    let text = format!("{due} New garbage goes into quarantine. {}", rules.describe().join(" "));
+    Question::new("Start a GC run?".to_owned(), text, "Start GC run", back)
 }

@@ -51,7 +51,7 @@ pub(crate) async fn list(visit: &Visit) -> Answer {
     let row = |erasure: Erasure| Row {
         link: link(&erasure),
         reason: summary(&erasure.reason),
-        state: label(&erasure.state),
+        state: describe_state(&erasure),
         files: number(erasure.files),
         requested: erasure.requested_at.map(|time| visit.when(time)),
         erasure,
@@ -79,6 +79,15 @@ fn may_erase(visit: &Visit) -> bool {
 
 fn link(erasure: &Erasure) -> Link {
     Link::of(&erasure.repository, "erasure").with("id", erasure.id)
+}
+
+/// Returns the state in words. One that has left content behind is not called finished, which reads as success.
+fn describe_state(erasure: &Erasure) -> String {
+    match (erasure.state.as_str(), erasure.verdict.as_str()) {
+        ("finished", "unknown") => "content may remain".to_owned(),
+        ("finished", _) if erasure.content_remains => "content remains".to_owned(),
+        (state, _) => label(state),
+    }
 }
 
 /// Returns a state or a kind of the API in words.

@@ -12,8 +12,9 @@ use futures::{StreamExt, TryStreamExt, stream};
 use http::header::{CONTENT_DISPOSITION, CONTENT_TYPE};
 
 use super::report::{Report, started};
-use super::{CANCELLATION, check_confirmation, label, link};
-use crate::confirm::{Question, is_confirmed};
+use super::{CANCELLATION, check_confirmation, describe_state, link};
+use crate::advice::replace_command;
+use crate::confirm::Question;
 use crate::fields::invalid;
 use crate::format::{When, counted, number};
 use crate::link::Link;
@@ -31,6 +32,8 @@ struct Page {
     is_own: bool,
     /// The plan or the receipt, or why it cannot be shown.
     report: Option<Result<Report, String>>,
+    /// The legal hold that forbids its approval, and the page of that hold.
+    hold: Option<(String, Link)>,
     erasure: Erasure,
 }
 
@@ -62,9 +65,9 @@ impl Page {
         self.awaits_approval() || (self.is_running() && self.erasure.error.is_some())
     }
 
-    /// Nobody is asked to approve a plan that they cannot see.
+    /// Nobody is asked to approve a plan that they cannot see, or that a hold forbids.
     fn can_approve(&self) -> bool {
-        self.awaits_approval() && !self.is_own && matches!(self.report, Some(Ok(_)))
+        self.awaits_approval() && !self.is_own && matches!(self.report, Some(Ok(_))) && self.hold.is_none()
     }
 }
 
@@ -74,18 +77,33 @@ pub(crate) async fn show(visit: &Visit) -> Answer {
     let mut page = Page {
         here: link(&erasure),
         receipt: visit.link("receipt").with("id", id),
-        state: label(&erasure.state),
+        state: describe_state(&erasure),
         requested: erasure.requested_at.map(|time| visit.when(time)),
         erased: erasure.erased_at.map(|time| visit.when(time)),
         is_own: erasure.requested_by == visit.user(),
         report: None,
+        hold: None,
         erasure,
     };
     // The page of a running erasure is loaded every few seconds, and a plan can be large.
     if !page.is_running() {
         page.report = Some(read(visit, id, page.is_finished()).await.map_err(|error| sentence(&error)));
     }
+    if let Some(Ok(report)) = &page.report {
+        page.hold = report.summary.legal_hold.as_deref().map(|hold| describe_hold(visit, hold));
+    }
     visit.page("Erasure", &page)
+}
+
+fn describe_hold(visit: &Visit, message: &str) -> (String, Link) {
+    let (fact, _) = replace_command(message, Some(visit.repository()));
+    (fact.to_owned(), visit.link("erasures"))
+}
+
+/// Refuses a form whose page has shown the erasure in another state.
+async fn check_erasure_state(visit: &Visit, id: ErasureId) -> Result<()> {
+    let erasure = visit.call(Service::get_erasure, GetErasure::new(visit.repository().clone(), id)).await?;
+    visit.check_state(&erasure.state, "this erasure")
 }
 
 async fn read(visit: &Visit, id: ErasureId, is_finished: bool) -> Result<Report> {
@@ -102,16 +120,20 @@ pub(crate) async fn act(visit: &Visit) -> Answer {
     match visit.form.get("do") {
         "approve" => {
             check_confirmation(visit)?;
+            check_erasure_state(visit, id).await?;
             started(visit.call(Service::approve_erasure, ApproveErasure::new(repository, id)).await?).await?;
             Ok(redirect(&back))
         }
-        "cancel" if is_confirmed(visit) => {
+        "cancel" => {
+            check_erasure_state(visit, id).await?;
+            let question =
+                Question::new("Cancel this erasure?".to_owned(), CANCELLATION, "Cancel erasure", &back);
+            if let Some(page) = question.ask_unless_confirmed(visit) {
+                return Ok(page);
+            }
             let asked = CancelJob::new(format!("erase:{repository}:{id}"));
             visit.call(Service::cancel_job, asked).await?;
             Ok(redirect(&back))
-        }
-        "cancel" => {
-            Question::new("Cancel this erasure?".to_owned(), CANCELLATION, "Cancel erasure", &back).ask(visit)
         }
         "verify" => {
             let asked = VerifyErasure::new(repository, id);
@@ -149,11 +171,12 @@ mod tests {
         Page {
             here: link(&erasure),
             receipt: link(&erasure),
-            state: label(state),
+            state: describe_state(&erasure),
             requested: None,
             erased: None,
             is_own: false,
             report: Some(Ok(Report::default())),
+            hold: None,
             erasure,
         }
     }
@@ -166,6 +189,7 @@ mod tests {
             (page("awaiting_approval"), "approve cancel"),
             (Page { is_own: true, ..page("awaiting_approval") }, "cancel"),
             (Page { report: Some(Err("Denied.".into())), ..page("awaiting_approval") }, "cancel"),
+            (Page { hold: Some(("held".into(), Link::top(""))), ..page("awaiting_approval") }, "cancel"),
             (page("running"), ""),
             (retrying, "cancel"),
             (page("finished"), "verify"),

@@ -8,11 +8,12 @@ use braid_wire::{PlanErasure, StartErasure};
 use super::draft::Draft;
 use super::report::{Report, started};
 use super::{check_confirmation, link};
+use crate::advice::{WayOut, replace_command};
 use crate::fields::invalid;
 use crate::format::fingerprint;
 use crate::frame::Frame;
 use crate::link::Link;
-use crate::problem::{sentence, status};
+use crate::problem::{sentence_of, status};
 use crate::visit::{Answer, Visit, redirect};
 
 const TITLE: &str = "Erase data";
@@ -25,6 +26,7 @@ struct Form<'a> {
     draft: &'a Draft,
     /// Why the form was refused.
     problem: Option<String>,
+    way: Option<WayOut>,
 }
 
 #[derive(Template)]
@@ -40,7 +42,7 @@ struct Plan<'a> {
 
 impl<'a> Form<'a> {
     fn new(visit: &Visit, draft: &'a Draft) -> Self {
-        Self { action: visit.link("erase"), back: visit.link("erasures"), draft, problem: None }
+        Self { action: visit.link("erase"), back: visit.link("erasures"), draft, problem: None, way: None }
     }
 }
 
@@ -58,7 +60,8 @@ pub(crate) async fn step(visit: &Visit) -> Answer {
         other => Err(invalid(format!("the form has no action '{other}'"))),
     };
     answer.or_else(|error| {
-        let form = Form { problem: Some(sentence(&error)), ..Form::new(visit, &draft) };
+        let (message, way) = replace_command(error.message(), Some(visit.repository()));
+        let form = Form { problem: Some(sentence_of(&error, message)), way, ..Form::new(visit, &draft) };
         Ok(Frame::for_error(visit, &error).around(status(&error), TITLE, &form))
     })
 }
@@ -81,9 +84,10 @@ async fn plan(visit: &Visit, draft: &Draft) -> Answer {
 
 async fn start(visit: &Visit, draft: &Draft) -> Answer {
     check_confirmation(visit)?;
-    let digest = visit.form.text("digest");
-    let asked =
+    let digest = visit.shown_state()?.to_owned();
+    let mut asked =
         StartErasure::new(visit.repository().clone(), draft.selection()?, digest, draft.reason.clone());
+    asked.expects_approval = visit.form.has("expects_approval");
     let mut service = visit.service.clone();
     service.caller.request_id = Some(RequestId::new(visit.form.get("request"))?);
     let erasure = started(service.call(Service::start_erasure, asked).await?).await?;
