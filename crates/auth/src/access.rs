@@ -2,6 +2,7 @@
 
 mod change;
 mod ending;
+mod rehearsal;
 mod revision;
 #[cfg(test)]
 mod tests;
@@ -16,7 +17,9 @@ pub(crate) use self::change::{MOST_LINKS, NAME_BYTES, save_user};
 pub(crate) use self::revision::Edit;
 use crate::cache::Grants;
 use crate::loader::{Known, Loader, Named, find, load_user};
-use crate::record::{self, Link, StoredGrant, StoredGroup, StoredPolicy, StoredRevision, StoredUser};
+use crate::record::{
+    self, Link, StoredGrant, StoredGroup, StoredPolicy, StoredRevision, StoredRights, StoredUser,
+};
 use crate::users::{MOST_LISTED, Part, Span, User};
 use crate::{AuthError, Keys};
 
@@ -49,11 +52,15 @@ pub struct Policy {
     pub json: String,
     /// Creation time; the epoch if it is built in.
     pub created: Time,
+    /// It changes with the statements, and differs from that of a deleted policy of the same name.
+    pub revision: String,
 }
 
 /// What a user or a group was given. Each list is ordered by name.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Access {
+    /// Tells the user or the group from deleted ones of its name.
+    pub id: u64,
     /// Whether it is a suspended user.
     pub is_suspended: bool,
     /// The identity of a user from OIDC or a certificate; otherwise empty.
@@ -76,6 +83,7 @@ fn policy(name: &str, stored: &StoredPolicy) -> Policy {
         name: name.to_owned(),
         json: stored.json.clone(),
         created: Time::from_seconds(stored.created_seconds),
+        revision: hex::encode(&record::digest(&[&stored.id.to_string(), &stored.json])[..8]),
     }
 }
 
@@ -125,13 +133,17 @@ impl Keys {
     pub async fn access(&self, subject: &Subject, is_effective: bool) -> Result<Access, AuthError> {
         let (txn, mut access) = (self.reads().await?, Access::default());
         let rights = match subject {
-            Subject::Group(name) => load::<StoredGroup>(&*txn, name).await?.rights,
+            Subject::Group(name) => {
+                let group = load::<StoredGroup>(&*txn, name).await?;
+                access.id = group.id;
+                group.rights
+            }
             Subject::User(name) => {
                 let user = load_user(&*txn, name).await?;
                 let mut groups = Known::default();
                 let groups = groups.follow(&*txn, &user.groups).await?;
                 access.groups = groups.into_iter().map(|(link, stored)| group(&link.name, stored)).collect();
-                access.is_suspended = user.is_suspended;
+                (access.id, access.is_suspended) = (user.id, user.is_suspended);
                 user.identity().unwrap_or(&user.origin).clone_into(&mut access.origin);
                 if is_effective {
                     Loader::default().given(&*txn, &user).await?
@@ -147,6 +159,16 @@ impl Keys {
         access.groups.sort_by(|one, other| one.name.cmp(&other.name));
         access.policies.sort_by(|one, other| one.name.cmp(&other.name));
         Ok(access)
+    }
+
+    /// Returns the groups, then the users, that a policy is attached to.
+    #[boxed]
+    pub async fn policy_holders(&self, name: &str) -> Result<Vec<Subject>, AuthError> {
+        let txn = self.reads().await?;
+        let id = load::<StoredPolicy>(&*txn, name).await?.id;
+        let holds =
+            |rights: &StoredRights| rights.policies.iter().any(|link| link.name == name && link.id == id);
+        Ok(find_subjects(&*txn, &holds).await?.into_iter().map(|(subject, _)| subject).collect())
     }
 
     /// Returns the grants of all groups, then of all users.
@@ -196,6 +218,20 @@ impl Keys {
 
 async fn all_grants(txn: &dyn Transaction) -> Result<Vec<(Subject, Grant)>, AuthError> {
     let mut all = Vec::new();
+    for (subject, rights) in find_subjects(txn, &|rights: &StoredRights| !rights.grants.is_empty()).await? {
+        for grant in &rights.grants {
+            all.push((subject.clone(), grant.grant()?));
+        }
+    }
+    Ok(all)
+}
+
+/// Reads all groups, then all users. Returns those whose own rights are wanted.
+async fn find_subjects(
+    txn: &dyn Transaction,
+    is_wanted: &(dyn Fn(&StoredRights) -> bool + Sync),
+) -> Result<Vec<(Subject, StoredRights)>, AuthError> {
+    let mut all = Vec::new();
     for (empty, is_group) in [(record::group(""), true), (record::user(""), false)] {
         let mut rest = KeyRange::prefix(&empty);
         loop {
@@ -211,8 +247,8 @@ async fn all_grants(txn: &dyn Transaction) -> Result<Vec<(Subject, Grant)>, Auth
                         Subject::User(name),
                     ),
                 };
-                for grant in &rights.grants {
-                    all.push((subject.clone(), grant.grant()?));
+                if is_wanted(&rights) {
+                    all.push((subject, rights));
                 }
             }
         }

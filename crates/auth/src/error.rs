@@ -17,6 +17,12 @@ pub enum AuthError {
         /// Maximum length, in bytes.
         limit: usize,
     },
+    /// Braid itself acts under this name.
+    #[error("no user can be named '{name}', because Braid itself acts under that name")]
+    ReservedUser {
+        /// The name.
+        name: String,
+    },
     /// There is no such user.
     #[error("there is no user '{name}'")]
     UserNotFound {
@@ -109,7 +115,9 @@ impl From<AuthError> for Error {
         let message = error.to_string();
         match error {
             AuthError::Unauthenticated => Error::new(Code::Unauthenticated, "access key", message),
-            AuthError::InvalidUser { name, .. } => Error::new(Code::InvalidName, name, message),
+            AuthError::InvalidUser { name, .. } | AuthError::ReservedUser { name } => {
+                Error::new(Code::InvalidName, name, message)
+            }
             AuthError::UserNotFound { name } => Error::new(Code::UserNotFound, name, message),
             AuthError::Suspended { name } => Error::new(Code::Unauthenticated, name, message)
                 .with_reason(braid_types::Reason::UserSuspended),

@@ -13,7 +13,7 @@ use crate::access::{Edit, MOST_LINKS, save_user};
 use crate::bindings::claimed_groups;
 use crate::cache::Account;
 use crate::identities::{IndexUsers, users_of};
-use crate::keys::check_user;
+use crate::keys::{check_new_user, check_user};
 use crate::loader::find_user;
 use crate::record::{self, Link, StoredNames, StoredRevision, StoredRights, StoredUser};
 use crate::users::keys_of;
@@ -248,6 +248,7 @@ impl ExternalUser {
     async fn free_user(&self, keys: &Keys, txn: &dyn Transaction) -> Result<StoredUser, AuthError> {
         let name = &self.name;
         let Some(user) = find_user(txn, name).await? else {
+            check_new_user(name).map_err(|error| self.refused(error.to_string()))?;
             return Ok(keys.new_user(StoredRights::default()));
         };
         // An administrator may create the user beforehand, to give it rights.

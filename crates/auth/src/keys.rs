@@ -255,7 +255,10 @@ impl Change for PutNew<'_> {
                 return Err(AuthError::Suspended { name: self.user.to_owned() });
             }
             Some(_) => txn.lock(record::user(self.user)),
-            None => txn.insert(record::user(self.user), self.created.encode_value()),
+            None => {
+                check_new_user(self.user)?;
+                txn.insert(record::user(self.user), self.created.encode_value());
+            }
         }
         self.keys.put(txn, self.user, self.key, None).await?;
         Ok(true)
@@ -267,6 +270,14 @@ pub(crate) fn check_user(name: &str) -> Result<(), AuthError> {
         return Err(AuthError::InvalidUser { name: name.to_owned(), limit: USER_BYTES });
     }
     Ok(())
+}
+
+/// Checks the name of a user that does not exist yet. Existing users are not held to this, so that they keep working.
+pub(crate) fn check_new_user(name: &str) -> Result<(), AuthError> {
+    if braid_types::system_users::is_reserved(name) {
+        return Err(AuthError::ReservedUser { name: name.to_owned() });
+    }
+    check_user(name)
 }
 
 impl NewKey {

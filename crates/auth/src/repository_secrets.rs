@@ -46,6 +46,8 @@ pub struct SecretInfo {
     pub user: String,
     /// When that was.
     pub time: Time,
+    /// A digest of the sealed value, which is sealed differently each time.
+    pub revision: String,
 }
 
 /// Refuses a name that `{{ ENV.NAME }}` cannot have.
@@ -97,9 +99,10 @@ impl Keys {
     pub async fn secrets(&self, owner: SecretOwner<'_>) -> Result<Vec<SecretInfo>, AuthError> {
         let rows = scan_all(&*self.reads().await?, owner.range()).await?;
         let info = |(key, row): (&Bytes, &Bytes)| {
-            let StoredSecret { user, seconds, .. } = record::decode("secret", row)?;
+            let StoredSecret { user, seconds, sealed } = record::decode("secret", row)?;
             let (_, name) = secrets::parse_key(owner.name, key)?;
-            Ok(SecretInfo { name, user, time: Time::from_seconds(seconds) })
+            let revision = hex::encode(&record::digest(&[&hex::encode(sealed)])[..8]);
+            Ok(SecretInfo { name, user, time: Time::from_seconds(seconds), revision })
         };
         rows.iter().map(info).collect()
     }

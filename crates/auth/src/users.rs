@@ -12,7 +12,7 @@ use bytes::Bytes;
 use crate::access::{Edit, MOST_LINKS};
 use crate::change::{Change, carry_out};
 use crate::identities::unindex;
-use crate::keys::{Keys, check_user};
+use crate::keys::{Keys, check_new_user};
 use crate::record::{self, StoredGrant, StoredKey, StoredRights, StoredUser};
 use crate::{AuthError, NewKey, last_use, loader};
 
@@ -81,7 +81,7 @@ impl Keys {
     /// [`AuthError::UserExists`].
     #[boxed]
     pub async fn create_user(&self, name: &str, grants: &[Grant]) -> Result<User, AuthError> {
-        check_user(name)?;
+        check_new_user(name)?;
         if grants.len() > MOST_LINKS {
             return Err(Error::new(
                 Code::LimitExceeded,
@@ -109,7 +109,7 @@ impl Keys {
     /// [`AuthError::UserExists`].
     #[boxed]
     pub async fn import_user(&self, name: &str, created: Time) -> Result<(), AuthError> {
-        check_user(name)?;
+        check_new_user(name)?;
         let mut user = StoredUser::new(created);
         (user.id, user.rights) = (self.new_id(), Some(StoredRights::default()));
         carry_out(&self.kv, name, &CreateUser(name, &user)).await

@@ -98,7 +98,10 @@ record! {
         document: String,
         /// The creation time; the epoch if it is built in.
         created_at: Time as required,
-    } with new
+    } with new and {
+        /// It changes with the statements, and differs from that of a deleted policy of the same name.
+        revision: String,
+    }
 }
 
 record! {
@@ -124,6 +127,8 @@ record! {
         grants: Vec<Grant>,
         /// Whether it is a suspended user.
         suspended: bool,
+        /// Tells the user or the group from deleted ones of the same name.
+        subject_id: String,
     }
 }
 
@@ -141,6 +146,7 @@ impl Access {
             policies: policies.into(),
             grants: grants.into(),
             suspended: false,
+            subject_id: String::new(),
         }
     }
 }
@@ -272,7 +278,10 @@ record! {
         name: String,
         /// Its statements, in lakeFS's JSON: `{"statement": […]}`.
         document: String,
-    } with new
+    } with new and {
+        /// Fail with the reason `revision_changed` unless the policy has this revision.
+        if_revision: Option<String>,
+    }
 }
 
 record! {
@@ -301,7 +310,10 @@ record! {
     DeletePolicy = DeletePolicyRequest {
         /// The name.
         name: String,
-    } with new
+    } with new and {
+        /// Fail with the reason `revision_changed` unless the policy has this revision.
+        if_revision: Option<String>,
+    }
 }
 
 record! {

@@ -17,6 +17,8 @@ record! {
         user: Option<String>,
         /// When that was.
         set_at: Option<Time> as optional,
+        /// It changes whenever a stored secret is set, and tells nothing about the value.
+        revision: String,
     }
 }
 

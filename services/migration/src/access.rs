@@ -9,7 +9,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use braid_auth::{Access, AccessChange, Keys, NewKey, ProvisionalAccounts, Span, Subject};
 use braid_boxed::boxed;
 use braid_policy::{BUILT_IN_GROUPS, Document, built_in_policy};
-use braid_types::{Code, Error, Result, Time};
+use braid_types::{Code, Error, Result, Time, system_users};
 use futures::{StreamExt, TryStreamExt, stream};
 
 use crate::accounts::ADMINS;
@@ -289,7 +289,15 @@ impl Wanted {
                 user.keys.iter().filter(|key| owners.get(&key.id).is_some_and(|owner| owner != name));
             findings.refusals.extend(foreign.map(|key| taken("access key", &key.id)));
             let present = found(keys.user(name).await)?.filter(|_| !provisional.users.contains(name));
-            let Some(present) = present else { continue };
+            let Some(present) = present else {
+                if system_users::is_reserved(name) {
+                    let refusal = format!(
+                        "Braid itself acts as '{name}': delete that user in lakeFS, or give --no-users"
+                    );
+                    findings.refusals.push(refusal);
+                }
+                continue;
+            };
             let access = keys.access(&Subject::User(name.clone()), false).await?;
             if present.created == user.created && is_within(&access, &user.groups, &user.policies) {
                 let surplus = owners

@@ -105,7 +105,7 @@ impl Destination {
 
     pub(crate) fn new_request(&self) -> RequestContext {
         RequestContext {
-            principal: "(migration)".to_owned(),
+            principal: braid_types::system_users::MIGRATION.to_owned(),
             request: RequestId::random(&*self.random),
             user_id: None,
             id_use: None,

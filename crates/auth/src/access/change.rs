@@ -6,7 +6,7 @@ use braid_policy::{Document, Grant};
 use braid_types::{Code, Error, Reason};
 use bytes::Bytes;
 
-use super::{Edit, Subject, load};
+use super::{Edit, Subject, load, policy};
 use crate::bindings::delete_bindings;
 use crate::loader::{Named, find, live, load_user};
 use crate::record::{self, Link, StoredGrant, StoredGroup, StoredPolicy, StoredRights, StoredUser};
@@ -58,6 +58,41 @@ impl Keys {
     #[boxed]
     pub async fn change_access(&self, change: &AccessChange) -> Result<(), AuthError> {
         self.revise("rights", change).await
+    }
+
+    /// Does the same if the policy `name` has this revision.
+    ///
+    /// # Errors
+    /// [`Reason::RevisionChanged`] if it has another.
+    #[boxed]
+    pub async fn change_access_if_policy_is(
+        &self,
+        name: &str,
+        revision: &str,
+        change: &AccessChange,
+    ) -> Result<(), AuthError> {
+        self.revise("rights", &IfPolicyIs { name, revision, change }).await
+    }
+}
+
+struct IfPolicyIs<'a> {
+    name: &'a str,
+    revision: &'a str,
+    change: &'a AccessChange,
+}
+
+#[boxed]
+impl Edit for IfPolicyIs<'_> {
+    type Outcome = ();
+
+    async fn write(&self, keys: &Keys, txn: &mut dyn Transaction) -> Result<(), AuthError> {
+        let name = self.name;
+        if policy(name, &load::<StoredPolicy>(txn, name).await?).revision != self.revision {
+            let message = format!("the policy '{name}' has changed since it was read");
+            let error = Error::new(Code::PreconditionFailed, name, message);
+            return Err(error.with_reason(Reason::RevisionChanged).into());
+        }
+        self.change.write(keys, txn).await
     }
 }
 

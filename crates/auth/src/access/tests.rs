@@ -91,14 +91,14 @@ async fn what_is_created_under_a_former_name_inherits_nothing() {
         ],
     )
     .await;
-    assert_eq!(keys.access(&user("ada"), true).await.unwrap(), Access::default());
+    assert_eq!(Access { id: 0, ..keys.access(&user("ada"), true).await.unwrap() }, Access::default());
 
     apply(&keys, [AddMember("g".into(), "ada".into())]).await;
     let ada = owner(&keys, &key).await.unwrap();
     let session = keys.begin_session(&ada);
     keys.delete_user("ada").await.unwrap();
     keys.create_user("ada", &[]).await.unwrap();
-    assert_eq!(keys.access(&user("ada"), true).await.unwrap(), Access::default());
+    assert_eq!(Access { id: 0, ..keys.access(&user("ada"), true).await.unwrap() }, Access::default());
     assert!(keys.members("g", Span { limit: 9, ..Span::default() }).await.unwrap().items.is_empty());
     assert!(owner(&keys, &key).await.is_err() && keys.bearer(&session.token).await.is_err());
     keys.author(&ada.author().unwrap()).await.unwrap_err();

@@ -97,3 +97,22 @@ async fn whoever_made_a_key_set_the_installation_up() {
     keys.create("ada").await.unwrap();
     assert!(!keys.set_up(&keys.new_key()).await.unwrap());
 }
+
+#[tokio::test]
+async fn no_new_user_has_a_name_of_the_system_and_an_old_one_keeps_working() {
+    use crate::tests::{sign_in, token};
+
+    let (installation, keys, _) = Installation::with_users().await;
+    for name in ["(gc)", "(migration)", "hooks:lake"] {
+        let reserved = AuthError::ReservedUser { name: name.to_owned() };
+        assert_eq!(keys.create_user(name, &[]).await.unwrap_err(), reserved);
+        assert_eq!(keys.import_user(name, Time::default()).await.unwrap_err(), reserved);
+        assert_eq!(keys.create(name).await.err(), Some(reserved));
+        let refusal = sign_in(&keys, token(name, "https://issuer", name, &[])).await.unwrap_err();
+        assert!(refusal.to_string().contains("Braid itself acts"), "{refusal}");
+    }
+    installation.put(record::user("(gc)"), keys.new_user(StoredRights::default()).encode_value()).await;
+    sign_in(&keys, token("(gc)", "https://issuer", "old", &[])).await.unwrap();
+    keys.create("(gc)").await.unwrap();
+    keys.create_user("(guest)", &[]).await.unwrap();
+}

@@ -128,15 +128,22 @@ async fn a_command_with_two_sets_changes_neither_unless_both_are_confirmed() {
 #[tokio::test]
 async fn a_statement_that_came_while_the_user_was_asked_stays() {
     let lake = Lake::start().await;
-    for document in [r#"{"statement": [1]}"#, r#"{"statement": [1, 2]}"#, r#"{"statement": [1, 2]}"#] {
+    for (revision, document) in [("1", r#"{"statement": [1]}"#), ("2", r#"{"statement": [1, 2]}"#)] {
         let created_at = Some(prost_types::Timestamp::default());
-        let policy = proto::Policy { name: "p".into(), document: document.into(), created_at };
+        let policy = proto::Policy {
+            name: "p".into(),
+            document: document.into(),
+            created_at,
+            revision: revision.into(),
+        };
         lake.on("AccessService/GetPolicy", Reply::ok(&policy));
     }
+    lake.on("AccessService/UpdatePolicy", changed());
     let file = tempfile::NamedTempFile::new().unwrap();
     std::fs::write(&file, r#"{"statement": [3]}"#).unwrap();
     let words = ["policy", "update", "p", file.path().to_str().unwrap()];
     let refused = braid(&lake, &words).answering("y\n").run().await;
-    assert!(refused.stderr.contains("have changed since they were read"), "{refused:?}");
-    assert!(lake.asked::<proto::UpdatePolicyRequest>("AccessService/UpdatePolicy").is_empty());
+    assert_eq!(refused.exit, Exit::Refused, "{refused:?}");
+    let writes = lake.asked::<proto::UpdatePolicyRequest>("AccessService/UpdatePolicy");
+    assert_eq!(writes.iter().map(|write| write.if_revision.as_str()).collect::<Vec<_>>(), ["1"]);
 }

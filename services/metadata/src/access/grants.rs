@@ -21,7 +21,7 @@ use crate::service::caller::Caller;
 use crate::service::requests::{ChangeGrant, ListGrants};
 
 /// With the name of a repository, it names the group whose permissions its scripts have elsewhere.
-pub(crate) const HOOKS_GROUP_PREFIX: &str = "hooks:";
+pub(crate) const HOOKS_GROUP_PREFIX: &str = braid_types::system_users::HOOKS_PREFIX;
 
 /// Maximum number of a new user's grants whose repositories are looked up.
 const LOOKUPS: usize = 200;
@@ -42,6 +42,7 @@ impl Service {
             let grants = request.grants.iter().map(new_grant).collect::<Result<Vec<_>, _>>()?;
             let made = self.keys.create_user(&request.name, &grants).await?;
             for grant in grants.iter().take(LOOKUPS) {
+                warn_of_blanks(caller, grant);
                 self.warn_of_absent_repository(caller, grant).await;
             }
             Ok(user(made))
@@ -106,7 +107,9 @@ impl Service {
             let handle = move |change: ChangeGrant| async move {
                 self.change_access(access_change(&current.principal, &change)?).await?;
                 if change.is_given {
-                    self.warn_of_absent_repository(caller, &grant(&change.grant)?).await;
+                    let given = grant(&change.grant)?;
+                    warn_of_blanks(caller, &given);
+                    self.warn_of_absent_repository(caller, &given).await;
                 }
                 Ok(())
             };
@@ -208,6 +211,16 @@ pub(super) fn new_grant(given: &wire::Grant) -> Result<Grant, Error> {
     let grant = grant(given)?;
     grant.check_limits()?;
     Ok(grant)
+}
+
+/// A path can begin or end with a blank, but that is rarely meant.
+pub(super) fn warn_of_blanks(caller: &Caller, grant: &Grant) {
+    let (path, trimmed) = (&grant.path, grant.path.trim());
+    if path != trimmed {
+        caller.warnings.add(&format!(
+            "the path '{path}' begins or ends with a blank, which counts: the role does not cover '{trimmed}'"
+        ));
+    }
 }
 
 fn role(given: &wire::Grant) -> String {

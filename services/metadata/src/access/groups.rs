@@ -1,7 +1,7 @@
 //! Groups and policies, and what a user or a group was given.
 
 use braid_auth::{AccessChange, Group, Policy, Principal, Subject};
-use braid_policy::{Action, Coverage, Document};
+use braid_policy::{Action, Coverage, Document, Resource};
 use braid_types::{Code, Error};
 use braid_wire as wire;
 
@@ -11,6 +11,7 @@ use crate::call::stream::fitting;
 use crate::call::{Reply, call};
 use crate::service::Service;
 use crate::service::caller::Caller;
+use crate::service::requests::{GetPolicyHolders, PolicyHolders};
 
 impl Service {
     /// Creates a group.
@@ -130,7 +131,8 @@ impl Service {
         let handle = move |request: wire::UpdatePolicy, _| async move {
             let document = Document::parse(&request.document)?;
             let warnings = document.warnings();
-            self.change_access(AccessChange::UpdatePolicy(request.name.clone(), document)).await?;
+            let change = AccessChange::UpdatePolicy(request.name.clone(), document);
+            self.change_policy(&request.name, request.if_revision.as_deref(), change).await?;
             warnings.iter().for_each(|warning| caller.warnings.add(warning));
             self.keys.policy(&request.name).await.map(policy).map_err(after_change)
         };
@@ -144,6 +146,31 @@ impl Service {
             Ok(policy(self.keys.policy(&request.name).await?))
         };
         self.manage(caller, call, request, handle)
+    }
+
+    /// Returns whom a policy is attached to.
+    pub fn get_policy_holders<'a>(
+        &'a self,
+        caller: &'a Caller,
+        request: GetPolicyHolders,
+    ) -> Reply<'a, PolicyHolders> {
+        let handle = move |request: GetPolicyHolders, by: Principal| async move {
+            let mut holders = PolicyHolders::default();
+            for holder in self.keys.policy_holders(&request.name).await? {
+                let (count, listing, shown) = match holder {
+                    Subject::User(name) => (&mut holders.users, Action::ListUsers, wire::Subject::User(name)),
+                    Subject::Group(name) => {
+                        (&mut holders.groups, Action::ListGroups, wire::Subject::Group(name))
+                    }
+                };
+                *count += 1;
+                if by.rights.allows(&listing.on(Resource::Installation)) {
+                    holders.named.push(shown);
+                }
+            }
+            Ok(holders)
+        };
+        self.manage(caller, call!(GET_POLICY), request, handle)
     }
 
     /// Lists a page of policies.
@@ -166,7 +193,8 @@ impl Service {
     pub fn delete_policy<'a>(&'a self, caller: &'a Caller, request: wire::DeletePolicy) -> Reply<'a, ()> {
         let call = call!(DELETE_POLICY);
         let handle = move |request: wire::DeletePolicy, _| async move {
-            self.change_access(AccessChange::DeletePolicy(request.name)).await
+            let change = AccessChange::DeletePolicy(request.name.clone());
+            self.change_policy(&request.name, request.if_revision.as_deref(), change).await
         };
         self.manage(caller, call, request, handle)
     }
@@ -199,6 +227,7 @@ impl Service {
             let grants: Vec<_> = access.grants.into_iter().map(shown_grant).collect();
             let mut shown = wire::Access::new(access.origin, groups, policies, grants);
             shown.suspended = access.is_suspended;
+            shown.subject_id = format!("{:016x}", access.id);
             Ok(shown)
         };
         self.manage(caller, call, request, handle)
@@ -239,6 +268,18 @@ impl Service {
     pub(super) fn change_access(&self, change: AccessChange) -> Reply<'_, ()> {
         Box::pin(async move { Ok(self.keys.change_access(&change).await?) })
     }
+
+    async fn change_policy(
+        &self,
+        name: &str,
+        if_revision: Option<&str>,
+        change: AccessChange,
+    ) -> Result<(), Error> {
+        match if_revision {
+            Some(revision) => Ok(self.keys.change_access_if_policy_is(name, revision, &change).await?),
+            None => self.change_access(change).await,
+        }
+    }
 }
 
 pub(crate) fn action(name: &str) -> Result<Action, Error> {
@@ -266,7 +307,7 @@ fn group(group: Group) -> wire::Group {
 }
 
 fn policy(policy: Policy) -> wire::Policy {
-    wire::Policy::new(policy.name, policy.json, policy.created)
+    wire::Policy { revision: policy.revision, ..wire::Policy::new(policy.name, policy.json, policy.created) }
 }
 
 pub(super) fn after_change(error: braid_auth::AuthError) -> Error {

@@ -6,7 +6,7 @@ use braid_auth::{Principal, TokenInfo};
 use braid_types::Error;
 use braid_wire as wire;
 
-use super::grants::{grant, new_grant, shown_grant};
+use super::grants::{grant, new_grant, shown_grant, warn_of_blanks};
 use super::users::span;
 use crate::call::stream::fitting;
 use crate::call::weight::Weigh;
@@ -30,7 +30,9 @@ impl Service {
             let id = id.clone();
             async move {
                 let lifetime = request.lifetime_seconds.map(|seconds| Duration::from_secs(seconds.into()));
-                let made = self.keys.issue_token(&maker, &id, new_grant(&request.scope)?, lifetime).await?;
+                let scope = new_grant(&request.scope)?;
+                warn_of_blanks(caller, &scope);
+                let made = self.keys.issue_token(&maker, &id, scope, lifetime).await?;
                 let (bearer, secret) = (made.bearer, made.key.secret.expose());
                 let mut shown = wire::TemporaryCredentials::new(
                     bearer.token,
@@ -88,8 +90,9 @@ impl Service {
         self.manage(caller, call!(REVOKE_ALL_TOKENS), request, handle)
     }
 
-    /// Deletes the rows of expired sessions and tokens.
+    /// Deletes the rows of expired sessions, tokens and answers to forms.
     pub(crate) async fn expire_tokens(&self) -> Result<(), Error> {
+        self.keys.forget_expired_answers().await?;
         if self.keys.has_expired_tokens().await? {
             let now = self.catalog.checked_now().await?;
             self.keys.forget_expired_tokens(now).await?;

@@ -213,7 +213,7 @@ impl Weigh for MultipartUpload {
 
 impl Weigh for Policy {
     fn weight(&self) -> usize {
-        32 + self.name.len() + self.document.len()
+        32 + self.name.len() + self.document.len() + self.revision.len()
     }
 }
 

@@ -40,7 +40,7 @@ impl Service {
     ) -> Reply<'a, wire::Secrets> {
         let call = call!(SET_SECRET, request.repository).about(about_secret(&request.name));
         let handle = move |request: wire::SetSecret, by: Principal| async move {
-            let repository = self.catalog.repository(&request.repository).await?;
+            let repository = self.catalog.writable_repository(&request.repository).await?;
             let value = Secret::new(request.value.expose().to_owned());
             self.keys.set_secret(owner(&repository), &request.name, &value, &by.user).await?;
             self.shown_secrets(&repository).await.map_err(Error::that_may_have_happened)
@@ -56,7 +56,7 @@ impl Service {
     ) -> Reply<'a, wire::Secrets> {
         let call = call!(DELETE_SECRET, request.repository).about(about_secret(&request.name));
         let handle = move |request: wire::DeleteSecret, _| async move {
-            let repository = self.catalog.repository(&request.repository).await?;
+            let repository = self.catalog.writable_repository(&request.repository).await?;
             self.keys.delete_secret(owner(&repository), &request.name).await?;
             self.shown_secrets(&repository).await.map_err(Error::that_may_have_happened)
         };
@@ -132,6 +132,7 @@ impl Service {
             let mut secret = wire::SecretInfo::new(&stored.name, "stored");
             secret.user = Some(stored.user);
             secret.set_at = Some(stored.time);
+            secret.revision = stored.revision;
             secrets.insert(stored.name, secret);
         }
         let hosts = self.of_server(&bindings, Bindable::Host, repository.id);

@@ -42,6 +42,7 @@ fixed! {
     wire::ListPolicies => [ListPolicies: Installation];
     wire::CreatePolicy => [CreatePolicy: Policy(name)];
     wire::GetPolicy => [ReadPolicy: Policy(name)];
+    local::GetPolicyHolders => [ReadPolicy: Policy(name)];
     wire::UpdatePolicy => [UpdatePolicy: Policy(name)];
     wire::DeletePolicy => [DeletePolicy: Policy(name)];
 

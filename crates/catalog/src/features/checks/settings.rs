@@ -3,12 +3,13 @@
 use std::sync::Arc;
 
 use braid_boxed::boxed;
-use braid_types::{Code, Error, IdentityHasher, Reason, RepositoryName, Result};
+use braid_types::{Error, IdentityHasher, RepositoryName, Result};
 use bytes::Bytes;
 use futures::future::try_join_all;
 
 use crate::context::Context;
 use crate::model::request_context::RequestContext;
+use crate::operation::refs::settings::changed_meanwhile;
 use crate::ports::checker::CheckSettings;
 use crate::record;
 use crate::record::check::RequiredChecks;
@@ -44,7 +45,7 @@ impl Context {
     /// Sets what is given. No commit that was planned under the former checks lands after this returns.
     ///
     /// # Errors
-    /// [`Code::PreconditionFailed`] if the present [revision](CheckSettings::revision) is not `expected`.
+    /// [`braid_types::Code::PreconditionFailed`] if the present [revision](CheckSettings::revision) is not `expected`.
     #[boxed]
     pub async fn set_checks(
         &self,
@@ -56,13 +57,8 @@ impl Context {
         let given = format!("{hooks:?} {expected:?} {:?}", required.map(|required| &required.document));
         let request = by.of("set checks", &[name.as_str(), &given]);
         let edit = |settings: &mut CheckSettings| {
-            if let Some(expected) = expected.filter(|expected| *expected != settings.revision()) {
-                let message = format!(
-                    "the checks of '{name}' have revision '{}', not '{expected}'",
-                    settings.revision()
-                );
-                return Err(Error::new(Code::PreconditionFailed, name.as_str(), message)
-                    .with_reason(Reason::RevisionChanged));
+            if expected.is_some_and(|expected| expected != settings.revision()) {
+                return Err(changed_meanwhile(name, "checks"));
             }
             settings.hooks = hooks.unwrap_or(settings.hooks);
             required.into_iter().for_each(|required| settings.required = required.clone());

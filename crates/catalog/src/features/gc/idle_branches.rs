@@ -8,6 +8,7 @@ use std::sync::Arc;
 
 use braid_boxed::boxed;
 use braid_gc::Progress;
+use braid_types::system_users::COLLECTOR;
 use braid_types::{BranchName, Code, CommitId, Error, RepositoryName, RequestId, Result, Time, limits};
 use bytes::Bytes;
 use futures::TryStreamExt;
@@ -33,9 +34,6 @@ use crate::transaction::load::{load_all_branches, load_repository, load_writable
 use crate::transaction::reflog::load_reflog_start;
 use crate::transaction::write::Write;
 use crate::view::{Reads, scan_rows};
-
-/// The user of an expiry in the reflog, the change feed and the audit log.
-const COLLECTOR: &str = "(gc)";
 
 /// Number of expired branches that the status of a collection names.
 const NAMED: usize = 5;

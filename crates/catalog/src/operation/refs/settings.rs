@@ -321,14 +321,9 @@ fn check_retention(rules: &RetentionRules) -> Result<()> {
 }
 
 fn refuse_other_revision(record: &RepositoryRecord, expected: Option<&str>) -> Result<()> {
-    let found = record.protection.revision();
     match expected {
-        Some(expected) if expected != found => {
-            let name = record.name.as_str();
-            let message = format!(
-                "the branch protection of repository '{name}' has revision '{found}', not '{expected}'"
-            );
-            Err(Error::new(Code::PreconditionFailed, name, message).with_reason(Reason::RevisionChanged))
+        Some(expected) if expected != record.protection.revision() => {
+            Err(changed_meanwhile(&record.name, "protected branches"))
         }
         _ => Ok(()),
     }

@@ -3,7 +3,7 @@
 use std::path::Path;
 
 use braid_client::{Client, GetPolicy, Policy, UpdatePolicy};
-use braid_types::{Code, Error, Reason};
+use braid_types::Error;
 use serde_json::Value;
 
 use crate::failure::Failure;
@@ -56,15 +56,10 @@ impl RuleSet for Statements {
         client.get_policy(GetPolicy::new(&self.name)).await
     }
 
-    /// A policy has no conditional write. Reading it again catches a change that was made while the user was asked.
     async fn write(&self, client: &Client, _: Vec<String>, seen: Option<&Policy>) -> Result<Policy, Error> {
-        if let Some(seen) = seen
-            && self.read(client).await? != *seen
-        {
-            let message = format!("{} have changed since they were read", self.title());
-            return Err(Error::new(Code::PreconditionFailed, &self.name, message)
-                .with_reason(Reason::RevisionChanged));
-        }
-        client.update_policy(UpdatePolicy::new(&self.name, &self.document)).await
+        let if_revision = seen.map(|seen| seen.revision.clone());
+        client
+            .update_policy(UpdatePolicy { if_revision, ..UpdatePolicy::new(&self.name, &self.document) })
+            .await
     }
 }

@@ -9,6 +9,7 @@ use std::collections::BTreeMap;
 use braid_boxed::boxed;
 use braid_kv::Mode;
 use braid_tree::Value;
+use braid_types::system_users::MIGRATION;
 use braid_types::{
     BranchName, Code, Entry, Error, ObjectPath, RefsProgress, RepositoryName, Result, StagingToken,
 };
@@ -31,8 +32,6 @@ use crate::record::{self, BranchRecord, Layer, RepositoryRecord, RepositoryState
 use crate::transaction::attempt::{Attempt, finish, repeatable, retry};
 use crate::transaction::load::{load_repository, load_row};
 
-/// The user of the legal hold. No real one has brackets.
-const HOLDER: &str = "(migration)";
 const REASON: &str = "the repository can still go back to lakeFS; release this hold to give that up";
 
 /// All that lakeFS keeps of a repository.
@@ -111,7 +110,7 @@ impl Context {
                 load_row::<Migration>(&txn, &setting::key(&repository.id, Setting::Migration)).await?;
             migration.filter(|found| !found.is_finished).ok_or_else(|| not_a_copy(name))?;
             let mut rules = load_rules(&txn, &repository).await?;
-            rules.holds.retain(|_, hold| hold.user != HOLDER);
+            rules.holds.retain(|_, hold| hold.user != MIGRATION);
             txn.put(rules_key(&repository), rules.to_row());
             repeatable(txn.finish(name.as_str()).await)
         })
@@ -172,7 +171,7 @@ impl Context {
 
     fn with_hold(&self, mut rules: ErasureRules) -> ErasureRules {
         let hold =
-            LegalHold { reason: REASON.to_owned(), user: HOLDER.to_owned(), created: self.now().seconds };
+            LegalHold { reason: REASON.to_owned(), user: MIGRATION.to_owned(), created: self.now().seconds };
         rules.holds.entry(String::new()).or_insert(hold);
         rules
     }
