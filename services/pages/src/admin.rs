@@ -12,6 +12,7 @@ pub(crate) mod grants;
 pub(crate) mod groups;
 pub(crate) mod jobs;
 pub(crate) mod policies;
+mod rights_change;
 pub(crate) mod secrets;
 pub(crate) mod settings;
 mod tokens;

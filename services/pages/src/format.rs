@@ -46,6 +46,13 @@ pub(crate) fn counted(value: u64, noun: &str) -> String {
     format!("{} {noun}{}", number(value), if value == 1 { "" } else { "s" })
 }
 
+/// Returns the first of some names for a question, and a line that counts the rest.
+pub(crate) fn list_first(names: &[String]) -> Vec<String> {
+    const NAMED: usize = 20;
+    let rest = (names.len() > NAMED).then(|| format!("and {} more", number((names.len() - NAMED) as u64)));
+    names.iter().take(NAMED).cloned().chain(rest).collect()
+}
+
 /// Returns a number before and after, or one number if it is the same.
 pub(crate) fn count_change(old: u64, new: u64) -> String {
     if old == new {

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use axum::body::{Body, to_bytes};
-use axum::response::Response;
+use axum::response::{IntoResponse, Response};
 use braid_gateway::{BoundService, Origin, session};
 use braid_metadata::{Caller, Service};
 use braid_meters::Operations;
@@ -13,14 +13,14 @@ use futures::future::BoxFuture;
 use http::header::{
     ACCEPT, AUTHORIZATION, CACHE_CONTROL, CONTENT_SECURITY_POLICY, REFERRER_POLICY, X_CONTENT_TYPE_OPTIONS,
 };
-use http::{HeaderMap, HeaderValue, Method, Request, Uri};
+use http::{HeaderMap, HeaderValue, Method, Request, StatusCode, Uri};
 
 use crate::fields::{Fields, invalid};
 use crate::frame::{Frame, with_warnings};
 use crate::link::{Link, ROOT};
 use crate::routes::{self, Route, Scope};
 use crate::visit::{Visit, redirect};
-use crate::{assets, problem, typed_path};
+use crate::{answers, assets, lakefs_address, notice, problem, typed_path};
 
 /// Maximum size of a form, and of one that is sent before the sign-in.
 const FORM_BYTES: usize = 4 << 20;
@@ -41,18 +41,16 @@ pub struct Pages(Arc<App>);
 pub(crate) struct App {
     pub(crate) service: Arc<Service>,
     pub(crate) clock: Arc<dyn Clock>,
-    /// Held from comparing a policy until it is replaced, because the service replaces one without a condition.
-    pub(crate) policy_edits: tokio::sync::Mutex<()>,
     operations: Operations,
 }
 
-/// Returns whether a request without an S3 signature is for the pages. The root is theirs only for browsers.
+/// Returns whether a request without an S3 signature is for the pages. The root and lakeFS's addresses are theirs only
+/// for browsers.
 pub fn serves(uri: &Uri, headers: &HeaderMap) -> bool {
     let is_browser = || headers.get(ACCEPT).is_some_and(|types| types.as_bytes().starts_with(b"text/html"));
     uri.path().starts_with(ROOT)
         || uri.path() == "/ui"
-        || (uri.path() == "/" && is_browser())
-        || Link::of_lakefs(uri.path()).is_some()
+        || (is_browser() && (uri.path() == "/" || lakefs_address::translate(uri).is_some()))
 }
 
 /// Returns the page for a request that cannot be served now.
@@ -64,7 +62,7 @@ impl Pages {
     /// Creates the pages.
     pub fn new(Parts { service, clock }: Parts) -> Self {
         let operations = Operations::new("pages", routes::ALL.iter().map(|route| (route.key(), route.key())));
-        Self(Arc::new(App { service, clock, policy_edits: tokio::sync::Mutex::default(), operations }))
+        Self(Arc::new(App { service, clock, operations }))
     }
 
     /// Answers a request that the pages [serve](serves).
@@ -75,7 +73,7 @@ impl Pages {
                 return secured(asset);
             }
             let Some(path) = path.strip_prefix(ROOT) else {
-                return redirect(&Link::of_lakefs(path).unwrap_or_else(|| Link::top("")));
+                return redirect(&lakefs_address::translate(request.uri()).unwrap_or_else(|| Link::top("")));
             };
             let (route, repository) = routes::find(request.method(), path);
             let (waiting, repository) =
@@ -94,18 +92,33 @@ impl Pages {
     ) -> Response {
         let (head, body) = request.into_parts();
         let request = Request::from_parts(head, ());
+        let (headers, is_form) = (request.headers(), request.method() == Method::POST);
+        // The script only needs to know where a form has led. The browser then loads that page.
+        if !is_form && answers::is_sent_by_script(headers) {
+            return StatusCode::NO_CONTENT.into_response();
+        }
         let visit = match self.admit(route, repository, &request, body).await {
             Ok(visit) => visit,
-            Err(error) if error.code() == Code::Unauthenticated && request.method() != Method::POST => {
+            Err(error) if error.code() == Code::Unauthenticated && !is_form => {
                 let here = request.uri().path_and_query().map_or(ROOT, |here| here.as_str());
                 return redirect(&Link::top("sign-in").with("next", if here == ROOT { "" } else { here }));
             }
+            Err(error) if error.code() == Code::Unauthenticated && answers::is_navigation(headers) => {
+                let next = answers::page_of_form(headers).unwrap_or_else(|| Link::top(""));
+                return redirect(&Link::top("sign-in").with("next", next).with("unsent", 1));
+            }
             Err(error) => return problem::page(Frame::bare(), &error, None),
         };
-        match typed_path::answer(&visit).await {
-            Ok(response) => with_warnings(&visit, response),
-            Err(error) => problem::page(Frame::for_error(&visit, &error), &error, visit.repository.as_ref()),
-        }
+        let (response, enters_history) = match typed_path::answer(&visit).await {
+            Ok(response) => (with_warnings(&visit, response), true),
+            Err(error) => {
+                let page = problem::page(Frame::for_error(&visit, &error), &error, Some(&visit));
+                (page, answers::is_navigation(headers))
+            }
+        };
+        let is_kept = is_form && enters_history && route.scope != Scope::Open;
+        let response = if is_kept { answers::redirect_to_page(&visit, response).await } else { response };
+        notice::pass_on(&visit, response)
     }
 
     async fn admit(
@@ -142,6 +155,11 @@ impl Pages {
             repository: repository.map(|name| name.parse()).transpose()?,
             query: Fields::parse(request.uri().query().unwrap_or_default().as_bytes()),
             form: Fields::parse(&form),
+            notice: if request.method() == Method::GET {
+                notice::received(headers)
+            } else {
+                Fields::default()
+            },
             headers: headers.clone(),
             origin: Origin::of(request),
             session: token.map(str::to_owned),

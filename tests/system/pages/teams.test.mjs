@@ -79,7 +79,9 @@ test('a blank field never means everything', async (t) => {
     ['/ui/user?name=slip', { do: 'create-key', days: '' }],
     ['/ui/r/blank/import?ref=main', { source: 's3://bucket/prefix/', folder: '' }],
   ]) {
-    const answer = await admin.context.request.post(address, { form });
+    await admin.page.goto(address.replace('/ui/access?user=', '/ui/user?name='));
+    const [state = ''] = await admin.page.locator('[name="state"]').evaluateAll((fields) => fields.map((field) => field.value));
+    const answer = await admin.context.request.post(address, { form: { ...form, state } });
     assert.deepEqual([answer.status(), /A field is blank/.test(await answer.text())], [400, true], JSON.stringify(form));
   }
   await admin.page.goto('/ui/user?name=slip');
@@ -116,8 +118,8 @@ test('a policy is written, attached, edited and deleted, and no text is lost', a
   await admin.press('Save policy');
   assert.match(stored(), /WriteObject/);
 
-  const revision = await admin.page.locator('[name="revision"]').inputValue();
-  const save = (action) => admin.context.request.post('/ui/policy?name=mine', { form: { do: 'save', revision, document: policy('allow', action) } });
+  const state = await admin.page.locator('[name="state"]').first().inputValue();
+  const save = (action) => admin.context.request.post('/ui/policy?name=mine', { form: { do: 'save', state, document: policy('allow', action) } });
   const answers = await Promise.all(['fs:ReadTag', 'fs:ReadBranch', 'fs:ReadCommit', 'fs:ListTags'].map(save));
   assert.deepEqual(answers.map((answer) => answer.status()).sort(), [200, 412, 412, 412]);
 
@@ -174,7 +176,7 @@ test('a form names the rules that it would drop, and asks', async (t) => {
     assert.notDeepEqual(stored(), before);
   }
   server.run('gc rules rules --days 21 --yes');
-  assert.match(await admin.refused('Save retention'), /nothing was saved/);
+  assert.match(await admin.refused('Save retention'), /has changed the retention/);
   await admin.follow('Audit log');
   await admin.sees('default days', '- {name: second');
   assert.doesNotMatch(await admin.page.locator('main').innerText(), /\\n|\{"/);
@@ -195,7 +197,7 @@ test('a repository is deleted only by its name, and one that is being deleted is
   for (const line of ['repo delete doomed --yes', 'repo create doomed']) server.run(line);
   await admin.fill({ 'Type its name': 'doomed' });
   await admin.control('button', 'Delete repository').click();
-  await admin.sees('another repository');
+  await admin.sees('has changed the repository doomed');
   await admin.page.reload();
   await admin.fill({ 'Type its name': 'doomed' });
   await deleteOnlyData('emptied');
@@ -221,9 +223,9 @@ test('a secret is set and deleted, and no page has its value', async (t) => {
   const maintainer = await Session.open(t, server, server.createUser('warden', 'maintainer --repo vault'));
   await maintainer.page.goto('/ui/r/vault/settings');
   await maintainer.fill({ 'Secret’s name': 'no good', Value: 'hunter2' });
-  assert.doesNotMatch(await maintainer.refused('Add or replace secret'), /hunter2/);
+  assert.doesNotMatch(await maintainer.refused('Save secret'), /hunter2/);
   await maintainer.fill({ 'Secret’s name': 'EXPORT_KEY' });
-  await maintainer.press('Add or replace secret');
+  await maintainer.press('Save secret');
   await maintainer.sees('EXPORT_KEY', 'set by warden');
   assert.doesNotMatch(await maintainer.page.content(), /hunter2/);
   await maintainer.inspect('secrets');

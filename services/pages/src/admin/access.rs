@@ -1,7 +1,7 @@
 //! The roles and policies of a user or a group.
 
 use askama::Template;
-use braid_metadata::Service;
+use braid_metadata::{RightsChange, Service};
 use braid_policy::{Action, Resource, Role};
 use braid_types::Result;
 use braid_wire::{
@@ -9,15 +9,19 @@ use braid_wire::{
 };
 
 use super::policies::ShownPolicy;
-use crate::confirm::{Question, is_confirmed};
+use super::rights_change::change_rights;
+use crate::confirm::Question;
 use crate::fields::{Fields, invalid};
 use crate::link::Link;
+use crate::shown_state::digest_of;
 use crate::visit::{Answer, Visit, done, when_allowed};
 
 #[derive(Template)]
 #[template(path = "access.html")]
 pub(super) struct Rights {
     pub(super) access: Access,
+    /// What all forms about the user or the group carry, for [`check_subject`].
+    pub(super) state: String,
     action: Link,
     attached: Vec<ShownPolicy>,
     is_of_user: bool,
@@ -29,6 +33,25 @@ pub(super) struct Rights {
 
 pub(super) fn kind(subject: &Subject) -> &'static str {
     if matches!(subject, Subject::Group(_)) { "group" } else { "user" }
+}
+
+pub(super) fn describe_subject(subject: &Subject) -> String {
+    format!("the {} {}", kind(subject), subject.name())
+}
+
+/// Refuses a form unless the user or the group is the one that its page showed, with the same rights. Returns these; `None` if
+/// the visitor may not read them, and so was shown none.
+pub(super) async fn check_subject(visit: &Visit, subject: &Subject) -> Result<Option<Access>> {
+    let may_read = match subject {
+        Subject::User(name) => visit.may(Action::ReadUser, Resource::User(name)),
+        Subject::Group(name) => visit.may(Action::ReadGroup, Resource::Group(name)),
+    };
+    if !may_read {
+        return Ok(None);
+    }
+    let access = visit.call(Service::get_access, GetAccess::new(subject.clone(), false)).await?;
+    visit.check_state(&digest_of(&access), &describe_subject(subject))?;
+    Ok(Some(access))
 }
 
 impl Rights {
@@ -50,6 +73,7 @@ impl Rights {
         Ok(Self {
             attached: access.policies.iter().map(|policy| ShownPolicy::new(visit, policy)).collect(),
             is_of_user: matches!(subject, Subject::User(_)),
+            state: digest_of(&access),
             access,
             action: Link::top("access").with(kind(subject), subject.name()),
             may_give,
@@ -88,21 +112,23 @@ pub(super) fn typed_grant(form: &Fields, repository: String) -> Result<Grant> {
         form.required("ref", "a branch or tag, or * for all")?;
         form.required("path", "a directory or an object, or * for all")?;
     }
-    let limit =
-        |typed: &str| if ["*", ""].contains(&typed.trim()) { String::new() } else { typed.to_owned() };
-    Ok(Grant::new(role, repository, limit(&form.text("ref")), limit(form.get("path"))))
+    let limit = |key| Some(form.text(key)).filter(|typed| typed != "*").unwrap_or_default();
+    Ok(Grant::new(role, repository, limit("ref"), limit("path")))
 }
 
 fn installation_admin() -> Grant {
     Grant::new(Role::Admin.name(), "", "", "")
 }
 
-fn ask_to_make_admin(visit: &Visit, subject: &Subject, back: &Link) -> Answer {
-    let title =
-        format!("Make the {} {} an administrator of the installation?", kind(subject), subject.name());
+async fn make_admin(visit: &Visit, subject: Subject, back: &Link) -> Answer {
+    let title = format!("Make {} an administrator of the installation?", describe_subject(&subject));
     let text = "An administrator may read and delete all repositories, import from any bucket that the server can read, \
                 and manage all users, their permissions and the cluster.";
-    Question::new(title, text, "Make administrator", back).ask(visit)
+    if let Some(page) = Question::new(title, text, "Make administrator", back).ask_unless_confirmed(visit) {
+        return Ok(page);
+    }
+    visit.call(Service::add_grant, AddGrant::new(subject, installation_admin())).await?;
+    done(back, "saved")
 }
 
 pub(crate) async fn change(visit: &Visit) -> Answer {
@@ -113,18 +139,18 @@ pub(crate) async fn change(visit: &Visit) -> Answer {
         Subject::User(query.get("user").to_owned())
     };
     let back = Link::top(kind(&subject)).with("name", subject.name());
-    let changed = match form.get("do") {
+    check_subject(visit, &subject).await?;
+    let change = match form.get("do") {
         "grant" => {
             let repository = form.required("repository", "the name of a repository, or * for all")?;
-            visit.call(Service::add_grant, AddGrant::new(subject, typed_grant(form, repository)?))
+            visit.call(Service::add_grant, AddGrant::new(subject, typed_grant(form, repository)?)).await?;
+            return done(&back, "saved");
         }
-        "make-admin" if !is_confirmed(visit) => return ask_to_make_admin(visit, &subject, &back),
-        "make-admin" => visit.call(Service::add_grant, AddGrant::new(subject, installation_admin())),
-        "revoke" => visit.call(Service::remove_grant, RemoveGrant::new(subject, named_grant(query))),
-        "attach" => visit.call(Service::attach_policy, AttachPolicy::new(subject, form.get("policy"))),
-        "detach" => visit.call(Service::detach_policy, DetachPolicy::new(subject, form.get("policy"))),
+        "make-admin" => return make_admin(visit, subject, &back).await,
+        "revoke" => RightsChange::RemoveGrant(RemoveGrant::new(subject, named_grant(query))),
+        "attach" => RightsChange::AttachPolicy(AttachPolicy::new(subject, form.get("policy"))),
+        "detach" => RightsChange::DetachPolicy(DetachPolicy::new(subject, form.get("policy"))),
         other => return Err(invalid(format!("permissions have no action '{other}'"))),
     };
-    changed.await?;
-    done(&back, "saved")
+    change_rights(visit, change, &back).await
 }

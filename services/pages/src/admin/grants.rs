@@ -1,11 +1,13 @@
 //! The roles that users and groups have on one repository, for its admins.
 
 use askama::Template;
-use braid_metadata::Service;
+use braid_metadata::{RightsChange, Service};
 use braid_policy::Action;
 use braid_wire::{AddGrant, Grant, ListRepositoryGrants, RemoveGrant, Subject, SubjectGrant};
 
 use super::access::{kind, named_grant, removal, typed_grant};
+use super::rights_change::change_rights;
+use super::settings::read_repository_id;
 use crate::fields::{Fields, invalid};
 use crate::link::Link;
 use crate::visit::{Answer, Visit, done};
@@ -17,6 +19,7 @@ const GRANTS: usize = 1000;
 #[template(path = "grants.html")]
 struct Page {
     action: Link,
+    state: String,
     rows: Vec<Row>,
     is_cut: bool,
     may_give: bool,
@@ -30,6 +33,7 @@ struct Row {
 }
 
 pub(crate) async fn list(visit: &Visit) -> Answer {
+    let state = read_repository_id(visit).await?;
     let asked = ListRepositoryGrants::new(visit.repository().clone());
     let found = visit.first(GRANTS + 1, Service::list_repository_grants, asked).await?;
     let (action, may_take) = (visit.link("access"), visit.may_in_repository(Action::RevokeRole));
@@ -42,7 +46,10 @@ pub(crate) async fn list(visit: &Visit) -> Answer {
     };
     let is_cut = found.len() > GRANTS;
     let rows = found.into_iter().take(GRANTS).map(row).collect();
-    visit.page("Access", &Page { action, rows, is_cut, may_give: visit.may_in_repository(Action::GrantRole) })
+    visit.page(
+        "Access",
+        &Page { action, state, rows, is_cut, may_give: visit.may_in_repository(Action::GrantRole) },
+    )
 }
 
 fn subject(fields: &Fields, name: String) -> Subject {
@@ -51,17 +58,23 @@ fn subject(fields: &Fields, name: String) -> Subject {
 
 pub(crate) async fn change(visit: &Visit) -> Answer {
     let (query, form) = (&visit.query, &visit.form);
-    let changed = match form.get("do") {
+    let back = visit.link("access");
+    visit.check_state(&read_repository_id(visit).await?, "which repository has this name")?;
+    match form.get("do") {
         "grant" => {
             let given = typed_grant(form, visit.repository().to_string())?;
-            visit.call(Service::add_grant, AddGrant::new(subject(form, form.text("name")), given))
+            visit.call(Service::add_grant, AddGrant::new(subject(form, form.text("name")), given)).await?;
+            done(&back, "saved")
         }
         "revoke" => {
             let holder = subject(query, query.get("name").to_owned());
-            visit.call(Service::remove_grant, RemoveGrant::new(holder, named_grant(query)))
+            change_rights(
+                visit,
+                RightsChange::RemoveGrant(RemoveGrant::new(holder, named_grant(query))),
+                &back,
+            )
+            .await
         }
-        other => return Err(invalid(format!("permissions have no action '{other}'"))),
-    };
-    changed.await?;
-    done(&visit.link("access"), "saved")
+        other => Err(invalid(format!("permissions have no action '{other}'"))),
+    }
 }

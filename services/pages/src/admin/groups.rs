@@ -1,7 +1,7 @@
 //! Groups, their members, and the claims that lead into them.
 
 use askama::Template;
-use braid_metadata::Service;
+use braid_metadata::{RightsChange, Service};
 use braid_policy::{Action, Resource};
 use braid_types::Time;
 use braid_wire::{
@@ -9,10 +9,12 @@ use braid_wire::{
     ListGroupMembers, ListGroups, RemoveGroupMember, Subject,
 };
 
-use super::access::Rights;
+use super::access::{Rights, check_subject};
+use super::rights_change::{PlannedChange, change_rights};
 use super::users::{self, List, Row};
-use crate::confirm::{Question, is_confirmed};
+use crate::confirm::Question;
 use crate::fields::invalid;
+use crate::format::{counted, list_first};
 use crate::link::Link;
 use crate::visit::{Answer, Pager, ROWS, Visit, done};
 
@@ -90,21 +92,33 @@ pub(crate) async fn show(visit: &Visit) -> Answer {
 
 pub(crate) async fn change(visit: &Visit) -> Answer {
     let (name, form) = (visit.query.get("name"), &visit.form);
-    match form.get("do") {
-        "add" => visit.call(Service::add_group_member, AddGroupMember::new(name, form.text("user"))).await?,
-        "remove" => {
-            visit.call(Service::remove_group_member, RemoveGroupMember::new(name, form.get("user"))).await?;
-        }
-        "delete" if is_confirmed(visit) => {
-            visit.call(Service::delete_group, DeleteGroup::new(name)).await?;
-            return done(&Link::top("groups"), "removed");
-        }
-        "delete" => {
-            let text = "Its members lose the permissions that it gives them.";
-            return Question::new(format!("Delete the group {name}?"), text, "Delete group", &link(name))
-                .ask(visit);
-        }
+    check_subject(visit, &Subject::Group(name.to_owned())).await?;
+    let change = match form.get("do") {
+        "add" => RightsChange::AddGroupMember(AddGroupMember::new(name, form.text("user"))),
+        "remove" => RightsChange::RemoveGroupMember(RemoveGroupMember::new(name, form.get("user"))),
+        "delete" => return delete(visit, name).await,
         other => return Err(invalid(format!("a group has no action '{other}'"))),
+    };
+    change_rights(visit, change, &link(name)).await
+}
+
+async fn delete(visit: &Visit, name: &str) -> Answer {
+    let asked = ListGroupMembers { group: name.to_owned(), ..ListGroupMembers::default() };
+    let found = visit.call(Service::list_group_members, asked).await?;
+    let members: Vec<_> = found.users.into_iter().map(|user| user.name).collect();
+    let bindings = visit.call(Service::list_group_bindings, ListGroupBindings::new(name)).await?.bindings;
+    let text = format!(
+        "It has {}{} and {}. Members lose what the group allows, and what it denies is no longer denied.",
+        if found.more { "more than " } else { "" },
+        counted(members.len() as u64, "member"),
+        counted(bindings.len() as u64, "binding"),
+    );
+    let planned = PlannedChange::foresee(visit, RightsChange::DeleteGroup(DeleteGroup::new(name))).await?;
+    let question =
+        Question::new(planned.ask_in_words(), planned.add_warning(&text), "Delete group", &link(name));
+    let question = question.about(&list_first(&members)).standing_for(&(&members, &bindings));
+    if let Some(page) = question.ask_unless_confirmed(visit) {
+        return Ok(page);
     }
-    done(&link(name), "saved")
+    planned.apply(visit, &Link::top("groups"), "removed").await
 }

@@ -2,11 +2,13 @@
 
 use askama::Template;
 use braid_metadata::Service;
+use braid_types::{Code, Error, Reason, Result};
 use braid_wire::{CancelJob, Job, ListJobs};
 
-use crate::confirm::{Question, is_confirmed};
+use crate::confirm::Question;
 use crate::format::When;
 use crate::link::Link;
+use crate::shown_state::digest_of;
 use crate::visit::{Answer, Pager, ROWS, Visit, done};
 
 #[derive(Template)]
@@ -18,6 +20,11 @@ struct Page {
     include_ended: bool,
     here: Link,
     pager: Pager,
+}
+
+/// Returns what tells a job from an earlier one with its id.
+fn digest_job(job: &Job) -> String {
+    digest_of(&(&job.id, &job.user, job.started_at))
 }
 
 pub(crate) async fn list(visit: &Visit) -> Answer {
@@ -47,11 +54,31 @@ pub(crate) async fn list(visit: &Visit) -> Answer {
 pub(crate) async fn cancel(visit: &Visit) -> Answer {
     let id = visit.form.text("id");
     let back = visit.here_without(&[]);
-    if !is_confirmed(visit) {
-        return Question::new(format!("Cancel {id}?"), consequence(&id), "Cancel job", &back).ask(visit);
+    let job = find_running(visit, &id).await?.ok_or_else(|| {
+        let message = format!("the job {id} has ended since this page was loaded, so nothing was done");
+        Error::new(Code::PreconditionFailed, &id, message).with_reason(Reason::UnexpectedState)
+    })?;
+    visit.check_state(&digest_job(&job), &format!("the job {id}"))?;
+    let question = Question::new(format!("Cancel {id}?"), consequence(&id), "Cancel job", &back);
+    if let Some(page) = question.ask_unless_confirmed(visit) {
+        return Ok(page);
     }
     visit.call(Service::cancel_job, CancelJob::new(id)).await?;
     done(&back, "cancelled")
+}
+
+/// Returns the job unless it has ended.
+async fn find_running(visit: &Visit, id: &str) -> Result<Option<Job>> {
+    let kind = id.split(':').next().map(str::to_owned);
+    let mut asked = ListJobs { repository: visit.form.optional("of")?, kind, ..ListJobs::default() };
+    loop {
+        let page = visit.call(Service::list_jobs, asked.clone()).await?;
+        let found = page.items.into_iter().find(|job| job.id == id);
+        if found.is_some() || page.next_page_token.is_none() {
+            return Ok(found);
+        }
+        asked.page_token = page.next_page_token;
+    }
 }
 
 fn consequence(id: &str) -> &'static str {

@@ -1,15 +1,17 @@
 //! Policies: listing, creating, editing and deleting them.
 
 use askama::Template;
-use braid_metadata::Service;
+use braid_metadata::{GetPolicyHolders, RightsChange, Service};
 use braid_policy::{Action, Document, Resource};
 use braid_types::{Code, Error, Reason, Result, Time};
 use braid_wire::{CreatePolicy, DeletePolicy, GetPolicy, ListPolicies, Policy, UpdatePolicy};
 use serde_json::Value;
 
-use crate::confirm::{Question, is_confirmed};
+use super::access::kind;
+use super::rights_change::{PlannedChange, change_rights};
+use crate::confirm::Question;
 use crate::fields::invalid;
-use crate::format::fingerprint;
+use crate::format::{counted, list_first};
 use crate::frame::Frame;
 use crate::link::Link;
 use crate::problem::{sentence, status};
@@ -46,7 +48,7 @@ struct Editor {
     action: Link,
     name: String,
     document: String,
-    /// The fingerprint of the stored document; `None` for a new policy.
+    /// That of the stored policy, which is the state of the forms; `None` for a new policy.
     revision: Option<String>,
     /// Why the form was refused.
     problem: Option<String>,
@@ -109,7 +111,7 @@ impl Editor {
             action: link(&policy.name),
             name: policy.name.clone(),
             document: indented(&policy.document),
-            revision: Some(fingerprint(&policy.document)),
+            revision: Some(policy.revision.clone()),
             is_built_in: is_built_in(policy),
             may_save: may(Action::UpdatePolicy),
             may_delete: may(Action::DeletePolicy),
@@ -173,45 +175,68 @@ pub(crate) async fn change(visit: &Visit) -> Answer {
     let name = visit.query.get("name");
     match visit.form.get("do") {
         "save" => save(visit, name).await,
-        "delete" if is_confirmed(visit) => {
-            visit.call(Service::delete_policy, DeletePolicy::new(name)).await?;
-            done(&Link::top("policies"), "removed")
-        }
-        "delete" => {
-            let text = "It is detached from all users and groups. They lose what it allows, and what it denies is no longer denied.";
-            Question::new(format!("Delete the policy {name}?"), text, "Delete policy", &link(name)).ask(visit)
-        }
+        "delete" => delete(visit, name).await,
         other => Err(invalid(format!("a policy has no action '{other}'"))),
     }
 }
 
+async fn delete(visit: &Visit, name: &str) -> Answer {
+    let revision = load(visit).await?.revision;
+    visit.check_state(&revision, &format!("the policy {name}"))?;
+    let holders = visit.call(Service::get_policy_holders, GetPolicyHolders { name: name.to_owned() }).await?;
+    let named: Vec<_> =
+        holders.named.iter().map(|holder| format!("{} {}", kind(holder), holder.name())).collect();
+    let text = format!(
+        "It is attached to {} and {}. They lose what it allows, and what it denies is no longer denied.",
+        counted(holders.groups, "group"),
+        counted(holders.users, "user")
+    );
+    let asked = DeletePolicy { if_revision: Some(revision), ..DeletePolicy::new(name) };
+    let planned = PlannedChange::foresee(visit, RightsChange::DeletePolicy(asked)).await?;
+    let question =
+        Question::new(planned.ask_in_words(), planned.add_warning(&text), "Delete policy", &link(name));
+    if let Some(page) = question.about(&list_first(&named)).standing_for(&named).ask_unless_confirmed(visit) {
+        return Ok(page);
+    }
+    planned.apply(visit, &Link::top("policies"), "removed").await
+}
+
 /// Replaces the statements, unless they are no longer those that the form began with.
 async fn save(visit: &Visit, name: &str) -> Answer {
-    let may_save = visit.may(Action::UpdatePolicy, Resource::Policy(name));
-    let _turn = if may_save { Some(visit.app.policy_edits.lock().await) } else { None };
-    let stored = match load(visit).await {
-        Ok(stored) => stored,
-        Err(error) if error.reason() == Some(Reason::PolicyNotFound) => {
+    let shown = visit.shown_state()?;
+    let asked = UpdatePolicy {
+        if_revision: Some(shown.to_owned()),
+        ..UpdatePolicy::new(name, visit.form.get("document"))
+    };
+    match change_rights(visit, RightsChange::UpdatePolicy(asked), &link(name)).await {
+        Err(error) => show_refusal(visit, name, shown, &error).await,
+        saved => saved,
+    }
+}
+
+/// Shows what was typed, beside what someone else has stored since the revision `shown`.
+async fn show_refusal(visit: &Visit, name: &str, shown: &str, error: &Error) -> Answer {
+    match load(visit).await {
+        Ok(stored) if stored.revision != shown && !error.may_have_happened() => {
+            let message = "someone has changed the policy since you opened it, so nothing was saved. \
+                           Take their changes into your text, and save again";
+            let editor = Editor::of(visit, &stored);
+            let editor = Editor { newer: Some(editor.document.clone()), ..editor };
+            editor.refused(visit, &Error::new(Code::PreconditionFailed, name, message))
+        }
+        Ok(stored) => {
+            Editor { revision: Some(shown.to_owned()), ..Editor::of(visit, &stored) }.refused(visit, error)
+        }
+        Err(missing) if missing.reason() == Some(Reason::PolicyNotFound) => {
             let message =
                 "the policy was deleted since you opened it. You can create it again, attached to nobody";
             let editor = Editor { name: name.to_owned(), ..Editor::blank() };
-            return editor.refused(visit, &Error::new(error.code(), name, message));
+            editor.refused(visit, &Error::new(missing.code(), name, message))
         }
-        Err(error) => {
-            let revision = Some(visit.form.text("revision"));
-            let editor = Editor { action: link(name), name: name.to_owned(), revision, ..Editor::blank() };
-            return editor.refused(visit, &error);
+        Err(_) => {
+            let revision = Some(shown.to_owned());
+            Editor { action: link(name), name: name.to_owned(), revision, ..Editor::blank() }
+                .refused(visit, error)
         }
-    };
-    let editor = Editor::of(visit, &stored);
-    if editor.revision != visit.form.optional_text("revision") {
-        let message = "someone has changed the policy since you opened it, so nothing was saved. \
-                       Take their changes into your text, and save again";
-        let editor = Editor { newer: Some(editor.document.clone()), ..editor };
-        return editor.refused(visit, &Error::new(Code::PreconditionFailed, name, message));
-    }
-    match visit.call(Service::update_policy, UpdatePolicy::new(name, visit.form.get("document"))).await {
-        Ok(_) => done(&link(name), "saved"),
-        Err(error) => editor.refused(visit, &error),
     }
 }

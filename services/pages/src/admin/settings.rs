@@ -1,21 +1,25 @@
 //! The settings of a repository: protection, required checks and retention.
 
+use std::fmt::Debug;
+
 use askama::Template;
+use axum::response::Response;
 use braid_metadata::Service;
 use braid_policy::Action;
-use braid_types::{Code, Error, Result};
+use braid_types::{Code, Result};
 use braid_wire::{
-    BranchExpiry, BranchProtection, BranchRetention, Checks, DeleteRetention, GetBranchExpiry,
-    GetBranchProtection, GetChecks, GetRepository, GetRetention, Repository, Retention, SetBranchProtection,
-    SetChecks, SetRetention,
+    BranchExpiry, BranchProtection, BranchRetention, Checks, GetBranchExpiry, GetBranchProtection, GetChecks,
+    GetRepository, GetRetention, Repository, Retention, SetBranchProtection, SetChecks, SetReadOnly,
+    SwapRetention,
 };
 
 use super::dropped_rules;
 use super::secrets::SecretList;
-use crate::confirm::{Question, is_confirmed};
+use crate::confirm::Question;
 use crate::fields::{Fields, invalid, number};
-use crate::format::{counted, fingerprint};
+use crate::format::counted;
 use crate::link::Link;
+use crate::shown_state::digest_of;
 use crate::visit::{Answer, Visit, done, unless, when_allowed};
 
 #[derive(Template)]
@@ -30,6 +34,7 @@ struct Page<'a> {
     secrets: Option<SecretList>,
     may_protect: bool,
     may_retain: bool,
+    may_allow_changes: bool,
     collection: Link,
     deletion: Option<Link>,
 }
@@ -39,7 +44,35 @@ struct RetentionForm {
     days: String,
     /// The lines of the branches with days of their own.
     branches: String,
-    revision: String,
+    stored: Option<Retention>,
+}
+
+impl Page<'_> {
+    /// Returns the state of the form for a setting.
+    fn digest_setting(&self, setting: &impl Debug) -> String {
+        digest_of(&(self.repository.id.to_string(), setting))
+    }
+
+    fn digest_read_only(&self) -> String {
+        self.digest_setting(&())
+    }
+}
+
+/// Returns what tells the repository from deleted ones of its name; empty if there is none that the visitor may read.
+pub(super) async fn read_repository_id(visit: &Visit) -> Result<String> {
+    let get =
+        || visit.call(Service::get_repository, GetRepository { repository: visit.repository().clone() });
+    let found = when_allowed(visit.may_in_repository(Action::ReadRepository), get).await;
+    Ok(unless(Code::RepositoryNotFound, found)?
+        .flatten()
+        .map(|found| found.id.to_string())
+        .unwrap_or_default())
+}
+
+/// Refuses a form unless its page has shown this setting of this repository.
+async fn check_setting(visit: &Visit, setting: &(impl Debug + Sync), what: &str) -> Result<()> {
+    let id = read_repository_id(visit).await?;
+    visit.check_state(&digest_of(&(id, setting)), what)
 }
 
 pub(crate) async fn show(visit: &Visit) -> Answer {
@@ -54,11 +87,12 @@ pub(crate) async fn show(visit: &Visit) -> Answer {
         checks: when_allowed(may(Action::GetBranchProtectionRules), get_checks).await?,
         retention: when_allowed(may(Action::GetGarbageCollectionRules), || retention(visit))
             .await?
-            .map(|rules| RetentionForm::new(rules.as_ref())),
+            .map(RetentionForm::new),
         branch_expiry: when_allowed(may(Action::GetGarbageCollectionRules), get_expiry).await?,
-        secrets: when_allowed(may(Action::ReadAction), || SecretList::of(visit)).await?,
+        secrets: when_allowed(may(Action::ReadAction), || SecretList::of(visit, &repository)).await?,
         may_protect: !repository.read_only && may(Action::SetBranchProtectionRules),
         may_retain: !repository.read_only && may(Action::SetGarbageCollectionRules),
+        may_allow_changes: may(Action::UpdateRepository),
         collection: visit.link("collection"),
         deletion: may(Action::DeleteRepository).then(|| visit.link("delete-repository")),
         visit,
@@ -73,57 +107,70 @@ async fn retention(visit: &Visit) -> Result<Option<Retention>> {
 }
 
 impl RetentionForm {
-    fn new(rules: Option<&Retention>) -> Self {
-        let days = rules.map(|rules| rules.default_days.to_string()).unwrap_or_default();
-        let lines = rules.into_iter().flat_map(|rules| &rules.branches);
+    fn new(stored: Option<Retention>) -> Self {
+        let days = stored.as_ref().map(|rules| rules.default_days.to_string()).unwrap_or_default();
+        let lines = stored.iter().flat_map(|rules| &rules.branches);
         let branches: String = lines.map(|rule| format!("{} {}\n", rule.branch, rule.days)).collect();
-        Self { revision: fingerprint(&format!("{days}\n{branches}")), days, branches }
+        Self { days, branches, stored }
     }
 }
 
-/// Asks whether the rules that a form leaves out are to go.
-fn ask_to_drop(visit: &Visit, noun: &str, dropped: &[String], text: &str) -> Answer {
+/// Asks whether the rules that a form leaves out are to go, if there are any.
+fn ask_to_drop(visit: &Visit, noun: &str, dropped: &[String], text: &str) -> Option<Response> {
+    if dropped.is_empty() {
+        return None;
+    }
     let title = format!("Remove {}?", counted(dropped.len() as u64, noun));
-    Question::new(title, text, "Remove and save", &visit.link("settings")).about(dropped).ask(visit)
+    Question::new(title, text, "Remove and save", &visit.link("settings"))
+        .about(dropped)
+        .ask_unless_confirmed(visit)
+}
+
+pub(crate) async fn allow_changes(visit: &Visit) -> Answer {
+    check_setting(visit, &(), "which repository has this name").await?;
+    visit
+        .call(
+            Service::set_read_only,
+            SetReadOnly { repository: visit.repository().clone(), read_only: false },
+        )
+        .await?;
+    done(&visit.link("settings"), "saved")
 }
 
 pub(crate) async fn set_protection(visit: &Visit) -> Answer {
     let repository = visit.repository().clone();
-    let revision = visit.form.text("revision");
     let patterns: Vec<_> =
         visit.form.get("patterns").replace(',', " ").split_whitespace().map(str::to_owned).collect();
-    if !is_confirmed(visit) && visit.may_in_repository(Action::SetBranchProtectionRules) {
-        let asked = GetBranchProtection { repository: repository.clone() };
-        let stored = visit.call(Service::get_branch_protection, asked).await?;
-        let dropped = dropped_rules::patterns(&stored.patterns, &patterns);
-        // The service refuses another revision.
-        if stored.revision == revision && !dropped.is_empty() {
-            let text =
-                "Writers can then upload and commit to these branches, unless another pattern protects them.";
-            return ask_to_drop(visit, "protection rule", &dropped, text);
-        }
+    let stored = visit
+        .call(Service::get_branch_protection, GetBranchProtection { repository: repository.clone() })
+        .await?;
+    check_setting(visit, &stored.revision, "the protected branches").await?;
+    let text = "Writers can then upload and commit to these branches, unless another pattern protects them.";
+    if let Some(page) =
+        ask_to_drop(visit, "protection rule", &dropped_rules::patterns(&stored.patterns, &patterns), text)
+    {
+        return Ok(page);
     }
-    let asked = SetBranchProtection { repository, patterns, if_revision: Some(revision) };
+    let asked = SetBranchProtection { repository, patterns, if_revision: Some(stored.revision) };
     visit.call(Service::set_branch_protection, asked).await?;
     done(&visit.link("settings"), "saved")
 }
 
 pub(crate) async fn set_checks(visit: &Visit) -> Answer {
-    let revision = visit.form.text("revision");
     let mut asked = SetChecks::new(visit.repository().clone());
     asked.replace_document = true;
     if !visit.form.text("document").is_empty() {
         asked.document = visit.form.get("document").replace("\r\n", "\n");
     }
-    if !is_confirmed(visit) && visit.may_in_repository(Action::SetBranchProtectionRules) {
-        let stored = visit.call(Service::get_checks, GetChecks::new(visit.repository().clone())).await?;
-        let dropped = dropped_rules::checks(&stored.document, &asked.document);
-        if stored.revision == revision && !dropped.is_empty() {
-            let text = "Commits and merges on these branches can then land without passing them.";
-            return ask_to_drop(visit, "required check", &dropped, text);
-        }
+    let stored = visit.call(Service::get_checks, GetChecks::new(visit.repository().clone())).await?;
+    check_setting(visit, &stored.revision, "the required checks").await?;
+    let text = "Commits and merges on these branches can then land without passing them.";
+    if let Some(page) =
+        ask_to_drop(visit, "required check", &dropped_rules::checks(&stored.document, &asked.document), text)
+    {
+        return Ok(page);
     }
-    asked.expected_revision = Some(revision);
+    asked.expected_revision = Some(stored.revision);
     visit.call(Service::set_checks, asked).await?;
     done(&visit.link("settings"), "saved")
 }
@@ -146,27 +193,21 @@ fn typed_retention(form: &Fields) -> Result<Option<Retention>> {
 pub(crate) async fn set_retention(visit: &Visit) -> Answer {
     let typed = typed_retention(&visit.form)?;
     let stored = retention(visit).await?;
-    if RetentionForm::new(stored.as_ref()).revision != visit.form.get("revision") {
-        let message = "someone has changed the retention since this page was loaded, so nothing was saved: load it again";
-        return Err(Error::new(Code::PreconditionFailed, "retention", message));
+    check_setting(visit, &stored, "the retention").await?;
+    let dropped =
+        stored.as_ref().map(|stored| dropped_rules::retention(stored, typed.as_ref())).unwrap_or_default();
+    let text = match &typed {
+        Some(rules) => format!(
+            "These branches then keep their commits for {}, like all others. A GC run deletes the data of older ones.",
+            counted(rules.default_days.into(), "day")
+        ),
+        None => "All commits are then kept for ever.".to_owned(),
+    };
+    if let Some(page) = ask_to_drop(visit, "retention rule", &dropped, &text) {
+        return Ok(page);
     }
-    let dropped = stored.map(|stored| dropped_rules::retention(&stored, typed.as_ref())).unwrap_or_default();
-    if !dropped.is_empty() && !is_confirmed(visit) {
-        let text = match &typed {
-            Some(rules) => format!(
-                "These branches then keep their commits for {}, like all others. A GC run deletes the data of older ones.",
-                counted(rules.default_days.into(), "day")
-            ),
-            None => "All commits are then kept for ever.".to_owned(),
-        };
-        return ask_to_drop(visit, "retention rule", &dropped, &text);
-    }
-    let repository = visit.repository().clone();
-    match typed {
-        Some(retention) => {
-            visit.call(Service::set_retention, SetRetention { repository, retention }).await?;
-        }
-        None => visit.call(Service::delete_retention, DeleteRetention { repository }).await?,
-    }
+    visit
+        .call(Service::swap_retention, SwapRetention::new(visit.repository().clone(), stored, typed))
+        .await?;
     done(&visit.link("settings"), "saved")
 }

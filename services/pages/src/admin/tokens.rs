@@ -14,6 +14,7 @@ use crate::visit::{Pager, ROWS, Visit};
 #[template(path = "tokens.html")]
 pub(super) struct Tokens {
     action: Link,
+    state: String,
     rows: Vec<Row>,
     may_revoke: bool,
     pager: Pager,
@@ -27,7 +28,7 @@ struct Row {
 }
 
 impl Tokens {
-    pub(super) async fn of(visit: &Visit, user: &str) -> Result<Self> {
+    pub(super) async fn of(visit: &Visit, user: &str, state: &str) -> Result<Self> {
         let mut asked = ListTokens::default();
         (asked.user, asked.after, asked.page_size) =
             (user.to_owned(), visit.query.get("after").to_owned(), Some(ROWS as u32));
@@ -41,6 +42,7 @@ impl Tokens {
         };
         Ok(Self {
             action: super::users::link(user),
+            state: state.to_owned(),
             rows: page.tokens.into_iter().map(row).collect(),
             may_revoke: visit.may(Action::RevokeToken, Resource::User(user)),
             pager,

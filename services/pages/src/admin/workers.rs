@@ -5,6 +5,7 @@ use braid_metadata::{ListWorkers, Service};
 use braid_policy::{Action, Resource};
 use braid_wire::{ClusterWorker, SetWorkerDraining, WorkerState};
 
+use crate::fields::invalid;
 use crate::format::size;
 use crate::link::Link;
 use crate::problem::sentence;
@@ -58,10 +59,12 @@ fn row(worker: ClusterWorker) -> Row {
 }
 
 pub(crate) async fn drain(visit: &Visit) -> Answer {
-    let asked = SetWorkerDraining {
-        address: visit.form.text("address"),
-        is_draining: visit.form.get("do") == "drain",
+    let is_draining = match visit.form.get("do") {
+        "drain" => true,
+        "resume" => false,
+        other => return Err(invalid(format!("a worker has no action '{other}'"))),
     };
+    let asked = SetWorkerDraining { address: visit.form.text("address"), is_draining };
     visit.call(Service::set_worker_draining, asked).await?;
     done(&Link::top("workers"), "saved")
 }
