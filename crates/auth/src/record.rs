@@ -14,6 +14,7 @@
 //! | `a s` | the URL of the first issuer |
 //! | `a t <user> 00 <token id>` | a session or a token: what it was made from, its end, and whether it is revoked |
 //! | `a e <end> <user> 00 <token id>` | nothing: finds the expired ones |
+//! | `a j <user> 00 <end> <digest of a ticket>` | the page that answered a form, sealed under its ticket |
 //! | `a v <user>` | the user's id, the epoch of its tokens, and the latest end of a revoked one |
 //! | `a h <repository> 00 <repository id> <name>` | a secret of that repository, sealed, with who set it and when |
 //! | `a w` | the server's variables and hosts that are bound, each with its repositories |
@@ -58,6 +59,9 @@ pub(crate) const REVISION: &[u8] = b"ar";
 
 /// The prefix of the rows that assign access keys to users.
 pub(crate) const OWNED: &[u8] = b"ao";
+
+/// The prefix of the answers to forms.
+pub(crate) const KEPT_ANSWERS: &[u8] = b"aj";
 
 /// The key of the check record.
 pub(crate) const CHECK: &[u8] = b"ac";

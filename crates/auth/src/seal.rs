@@ -21,7 +21,10 @@ pub(crate) struct Unsealable;
 
 impl Sealer {
     pub(crate) fn new(master: &MasterKey) -> Self {
-        let key = Zeroizing::new(master.derive("sealed secrets"));
+        Self::with_key(&Zeroizing::new(master.derive("sealed secrets")))
+    }
+
+    pub(crate) fn with_key(key: &[u8; 32]) -> Self {
         Self(ChaCha20Poly1305::new(&Key::from(*key)))
     }
 

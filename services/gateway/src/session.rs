@@ -42,12 +42,14 @@ pub fn end(is_secure: bool) -> String {
     set_cookie(SESSION_COOKIE, "", 0, is_secure)
 }
 
-pub(crate) fn set_cookie(name: &str, value: &str, seconds: u64, is_secure: bool) -> String {
+/// Returns the `Set-Cookie` header for a cookie that scripts cannot read.
+pub fn set_cookie(name: &str, value: &str, seconds: u64, is_secure: bool) -> String {
     let secure = if is_secure { "; Secure" } else { "" };
     format!("{name}={value}; Path=/; Max-Age={seconds}; HttpOnly; SameSite=Lax{secure}")
 }
 
-pub(crate) fn cookie<'a>(headers: &'a HeaderMap, wanted: &str) -> Option<&'a str> {
+/// Returns the value of a cookie.
+pub fn cookie<'a>(headers: &'a HeaderMap, wanted: &str) -> Option<&'a str> {
     let values = headers.get_all(COOKIE).into_iter().filter_map(|value| value.to_str().ok());
     let mut pairs = values.flat_map(|value| value.split(';')).filter_map(|pair| pair.trim().split_once('='));
     pairs.find(|(name, _)| *name == wanted).map(|(_, value)| value)

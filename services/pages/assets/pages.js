@@ -1,6 +1,7 @@
 // What the pages do beyond links and forms. All of them work without it.
 
 const REPEAT_MILLISECONDS = 2000;
+const ANSWER_MILLISECONDS = 5000;
 const TYPING_MILLISECONDS = 250;
 const CHANGES_AT_ONCE = 2;
 const UNREACHABLE = 'The server does not answer.';
@@ -44,6 +45,14 @@ function fill(page, only) {
 }
 
 /**
+ * Lets a page that repeats say whether it is up to date.
+ * @param {boolean} isOffline
+ */
+function showOffline(isOffline) {
+  return document.documentElement.toggleAttribute('data-offline', isOffline);
+}
+
+/**
  * Fills the slots from the page that a link leads to.
  * @param {Element} link
  */
@@ -54,9 +63,11 @@ async function load(link) {
   do {
     if (repeats) await new Promise((resolve) => setTimeout(resolve, REPEAT_MILLISECONDS));
     if (repeats && document.hidden) continue;
+    const silence = repeats ? setTimeout(showOffline, ANSWER_MILLISECONDS, true) : 0;
     const response = await fetch(link.getAttribute('href') ?? '').catch(() => null);
     const page = response && (await parse(response).catch(() => null));
-    if (repeats && (!page || response.status >= 500)) continue;
+    clearTimeout(silence);
+    if (repeats && showOffline(!page || response.status >= 500)) continue;
     if (response?.redirected || (repeats && response?.ok && !page?.querySelector('[data-repeat]'))) return location.reload();
     if (!link.isConnected) return;
     if (!page || !response.ok) return link.replaceWith(problem(page, UNREACHABLE));
@@ -83,6 +94,7 @@ function addCopyButton(block) {
 
 /** @param {ParentNode} part */
 function enhance(part) {
+  part.dispatchEvent(new Event('filled', { bubbles: true }));
   for (const link of part.querySelectorAll('[data-load]')) if (!link.closest('.picker, .change')) load(link);
   // Comparisons take turns, so that they use up neither the browser's connections nor their time in the server's queue.
   const changes = part.querySelectorAll('.change [data-load]').values();
@@ -97,33 +109,45 @@ function enhance(part) {
 }
 
 /**
- * Sends a form, and shows a refusal in it, so that what was typed stays. Warnings and questions take the place of the page.
+ * Sends a form, and shows a refusal in it, so that what was typed stays.
  * @param {HTMLFormElement} form
  * @param {HTMLElement | null} button
  */
 async function send(form, button) {
   const body = new URLSearchParams([...new FormData(form, button)].map(([key, value]) => [key, String(value)]));
-  const buttons = [...form.querySelectorAll('button')];
+  const buttons = [...form.querySelectorAll('button:enabled')];
   form.querySelector('[role="alert"]')?.remove();
-  for (const each of buttons) each.disabled = true;
+  for (const each of buttons) for (const name of ['disabled', 'data-waiting']) each.toggleAttribute(name, true);
   const address = button?.getAttribute('formaction') ?? form.getAttribute('action') ?? '';
-  const response = await fetch(address, { method: 'POST', body }).catch(() => null);
-  if (response?.redirected) return location.assign(response.url);
+  const response = await fetch(address, { method: 'POST', body, headers: { 'Braid-Form': '1' } }).catch(() => null);
+  if (response?.redirected) {
+    form.dispatchEvent(new CustomEvent('sent', { bubbles: true, detail: { button, next: new URL(response.url) } }));
+    return location.assign(response.url);
+  }
   const page = response && (await parse(response).catch(() => null));
-  const next = page?.querySelector('main:has(> #warned, > #question)');
-  if (next) {
+  // The server could not keep the page that answers the form.
+  const next = page?.querySelector('main:not(:has(#problem))');
+  if (next instanceof HTMLElement) {
     document.querySelector('main')?.replaceWith(next);
-    next.setAttribute('tabindex', '-1');
-    if (next instanceof HTMLElement) next.focus();
+    next.tabIndex = -1;
+    next.focus();
+    enhance(next);
     return scrollTo(0, 0);
   }
   const unknown = `${UNREACHABLE} The change may have been made: look before you try again.`;
   const alert = problem(page, response?.status === 413 ? TOO_LARGE : unknown);
   if (page) await refresh();
   form.append(alert);
-  for (const each of buttons) each.disabled = false;
+  enableButtons();
   button?.focus();
   alert.scrollIntoView({ block: 'nearest' });
+}
+
+/** Ends the wait for a form's answer. */
+function enableButtons() {
+  for (const button of document.querySelectorAll('[data-waiting]')) {
+    for (const name of ['disabled', 'data-waiting']) button.removeAttribute(name);
+  }
 }
 
 /** Loads the slots again that a refusal can change. */
@@ -164,7 +188,7 @@ async function relist(form) {
   for (const old of [...main.children]) if (old !== form) old.remove();
   form.before(...parts.slice(0, parts.indexOf(fresh)));
   form.after(...parts.slice(parts.indexOf(fresh) + 1));
-  history.replaceState(null, '', asked);
+  history.replaceState(history.state, '', asked);
   enhance(main);
 }
 
@@ -198,11 +222,7 @@ document.getElementById('controls')?.addEventListener('input', ({ currentTarget:
 });
 
 document.addEventListener('input', ({ target }) => {
-  if (!(target instanceof HTMLInputElement) || !target.form) return;
-  if (target.form.dataset.filter) filter(target.form);
-  const boxes = [...target.form.querySelectorAll('input')].filter((input) => input.name === 'item');
-  if (target.hasAttribute('data-all')) for (const box of boxes) box.checked = target.checked;
-  target.form.querySelector('[data-count]')?.replaceChildren(`${boxes.filter((box) => box.checked).length} selected`);
+  if (target instanceof HTMLInputElement && target.form?.dataset.filter) filter(target.form);
 });
 
 document.addEventListener('click', (event) => {
@@ -233,9 +253,7 @@ async function openPicker({ target: picker }) {
 document.addEventListener('toggle', openPicker, { capture: true });
 
 // The browser may show this page again as it was left.
-addEventListener('pageshow', () => {
-  for (const button of document.querySelectorAll('button')) button.disabled = false;
-});
+addEventListener('pageshow', enableButtons);
 
 const tab = document.querySelector('.tabs [aria-current]');
 if (tab instanceof HTMLElement) tab.parentElement?.scrollTo(tab.offsetLeft - innerWidth / 3, 0);

@@ -1,9 +1,18 @@
 //! The question before a change that is hard to undo.
+//!
+//! The answer carries a digest of the question. A handler builds the question again for the answer, from what is true by then, and
+//! goes on only if that is the same question.
+
+use std::fmt::Debug;
 
 use askama::Template;
+use axum::response::Response;
+use http::StatusCode;
 
+use crate::frame::Frame;
 use crate::link::Link;
-use crate::visit::{Answer, Visit};
+use crate::shown_state::digest_of;
+use crate::visit::Visit;
 
 /// The field that the form has the second time.
 const CONFIRMED: &str = "confirmed";
@@ -21,6 +30,8 @@ pub(crate) struct Question {
     pub(crate) button: &'static str,
     pub(crate) is_dangerous: bool,
     pub(crate) back: Link,
+    /// A digest of what the words stand for.
+    pub(crate) facts: String,
 }
 
 #[derive(Template)]
@@ -28,8 +39,13 @@ pub(crate) struct Question {
 struct Page<'a> {
     question: &'a Question,
     action: Link,
-    fields: &'a [(String, String)],
-    confirmed: &'static str,
+    fields: Vec<&'a (String, String)>,
+    /// The first value of the field `answer`.
+    answer: &'a str,
+    metadata: &'a str,
+    digest: String,
+    /// Whether the user has answered a question that is no longer true.
+    is_repeated: bool,
 }
 
 impl Question {
@@ -44,6 +60,7 @@ impl Question {
             button,
             is_dangerous: true,
             back: back.clone(),
+            facts: String::new(),
         }
     }
 
@@ -51,17 +68,35 @@ impl Question {
         Self { paths: paths.iter().map(|path| braid_preview::one_line(path)).collect(), ..self }
     }
 
-    /// Returns a page that sends the same form again.
-    pub(crate) fn ask(&self, visit: &Visit) -> Answer {
-        self.ask_for(visit, visit.here_without(&[]))
+    /// Names what the words only count or sum up, such as the digest of the changes that go.
+    pub(crate) fn standing_for(self, facts: &impl Debug) -> Self {
+        Self { facts: digest_of(facts), ..self }
     }
 
-    /// Returns a page that sends the same form to `action`.
-    pub(crate) fn ask_for(&self, visit: &Visit, action: Link) -> Answer {
-        visit.page(&self.title, &Page { question: self, action, fields: &visit.form.0, confirmed: CONFIRMED })
+    /// Returns the page with the question, unless the form is the answer to this very question.
+    pub(crate) fn ask_unless_confirmed(&self, visit: &Visit) -> Option<Response> {
+        (visit.form.get(CONFIRMED) != self.digest()).then(|| self.render(visit))
     }
-}
 
-pub(crate) fn is_confirmed(visit: &Visit) -> bool {
-    visit.form.has(CONFIRMED)
+    fn digest(&self) -> String {
+        digest_of(&(&self.title, &self.text, &self.paths, &self.facts))
+    }
+
+    fn render(&self, visit: &Visit) -> Response {
+        let (form, is_repeated) = (&visit.form, visit.form.has(CONFIRMED));
+        let is_own =
+            |key: &str| key == CONFIRMED || key == "answer" || (self.takes_metadata && key == "metadata");
+        let suggested = self.field.as_ref().map_or("", |(_, value)| value);
+        let page = Page {
+            question: self,
+            action: visit.here_without(&[]),
+            fields: form.0.iter().filter(|(key, _)| !is_own(key)).collect(),
+            answer: if is_repeated { form.get("answer") } else { suggested },
+            metadata: form.get("metadata"),
+            digest: self.digest(),
+            is_repeated,
+        };
+        let status = if is_repeated { StatusCode::PRECONDITION_FAILED } else { StatusCode::OK };
+        Frame::of(visit).around(status, &self.title, &page)
+    }
 }

@@ -4,6 +4,8 @@
 //! rights; pages look at them only to leave out what a user may not do.
 
 mod admin;
+mod advice;
+mod answers;
 mod assets;
 mod browse;
 mod change;
@@ -12,13 +14,16 @@ mod fields;
 mod format;
 mod frame;
 mod front;
+mod lakefs_address;
 mod link;
 mod listing;
+mod notice;
 mod place;
 mod problem;
 mod read_options;
 mod review;
 mod routes;
+mod shown_state;
 mod sign_in;
 mod tabs;
 mod typed_path;

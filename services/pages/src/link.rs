@@ -26,17 +26,6 @@ impl Link {
         Self(format!("{ROOT}r/{repository}/{page}"))
     }
 
-    /// Translates the path of a repository or a commit in lakeFS's web UI, to which tools such as its Airflow provider link.
-    pub(crate) fn of_lakefs(path: &str) -> Option<Self> {
-        let mut parts = path.strip_prefix("/repositories/")?.trim_end_matches('/').split('/');
-        let repository = RepositoryName::new(parts.next()?).ok()?;
-        match parts.collect::<Vec<_>>()[..] {
-            [] => Some(Self::of(&repository, "")),
-            ["commits", id] => Some(Self::of(&repository, "commit").with("id", id)),
-            _ => None,
-        }
-    }
-
     /// Returns an address of the REST API.
     pub(crate) fn rest(path: &str) -> Self {
         Self(format!("/api/v1/{path}"))
@@ -48,6 +37,13 @@ impl Link {
         let is_plain = path.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"/-".contains(&byte));
         (is_plain && text.starts_with(ROOT) && text.bytes().all(|byte| byte.is_ascii_graphic()))
             .then(|| Self(text.to_owned()))
+    }
+
+    /// Returns it without these parameters.
+    pub(crate) fn without(&self, keys: &[&str]) -> Self {
+        let (path, query) = self.0.split_once('?').unwrap_or((&self.0, ""));
+        let kept = form_urlencoded::parse(query.as_bytes()).filter(|(key, _)| !keys.contains(&&**key));
+        kept.fold(Self(path.to_owned()), |link, (key, value)| link.with(&encoded(&key), value))
     }
 
     /// Returns it with one more parameter, unless that is empty.
@@ -71,14 +67,6 @@ pub(crate) fn encoded(text: &str) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    #[test]
-    fn links_to_lakefs_pages_lead_to_ours() {
-        let translated = |path| Link::of_lakefs(path).map(|link| link.0);
-        assert_eq!(translated("/repositories/lake/commits/c0ffee").unwrap(), "/ui/r/lake/commit?id=c0ffee");
-        assert_eq!(translated("/repositories/lake/").unwrap(), "/ui/r/lake/");
-        assert_eq!([translated("/repositories/main/a.csv"), translated("/repositories/")], [None, None]);
-    }
 
     #[test]
     fn values_stay_values() {

@@ -4,18 +4,20 @@ use askama::Template;
 use axum::response::IntoResponse;
 use braid_gateway::session;
 use braid_metadata::{LogIn, Service};
-use braid_types::Error;
 use braid_wire::SignOut;
-use http::StatusCode;
 use http::header::SET_COOKIE;
 
-use crate::frame::Frame;
+use crate::answers::is_navigation;
 use crate::link::Link;
+use crate::notice;
 use crate::problem::sentence;
 use crate::visit::{Answer, Visit, done, redirect};
 
 /// The longest address that is kept on the way through an issuer.
 const NEXT_BYTES: usize = 1024;
+/// The longest text that goes into a cookie.
+const NOTICE_BYTES: usize = 400;
+const UNSENT: &str = "Your session had ended, so the form changed nothing. Sign in, and send it again.";
 
 #[derive(Template)]
 #[template(path = "sign_in.html")]
@@ -30,25 +32,20 @@ fn next(visit: &Visit) -> Link {
     Link::given(visit.query.get("next")).unwrap_or_else(|| Link::top(""))
 }
 
-fn page(visit: &Visit, failure: Option<&Error>) -> Answer {
+pub(crate) async fn form(visit: &Visit) -> Answer {
     let next = Some(next(visit))
         .filter(|next| next.to_string().len() <= NEXT_BYTES)
         .unwrap_or_else(|| Link::top(""));
     let issuer =
         |name: &str| (name.to_owned(), Link::rest("oidc/login").with("issuer", name).with("next", &next));
+    let unsent = || visit.query.has("unsent").then(|| UNSENT.to_owned());
     let page = Page {
-        action: visit.here_without(&[]),
-        id: visit.form.text("id"),
+        action: visit.here_without(&["unsent"]),
+        id: visit.notice.text("id"),
         issuers: visit.app.service.issuers_for_people().into_iter().map(issuer).collect(),
-        failure: failure.map(sentence),
+        failure: visit.notice.optional_text("failure").or_else(unsent),
     };
-    let status =
-        failure.and_then(|error| StatusCode::from_u16(error.code().http()).ok()).unwrap_or(StatusCode::OK);
-    Ok(Frame::of(visit).around(status, "Sign in", &page))
-}
-
-pub(crate) async fn form(visit: &Visit) -> Answer {
-    page(visit, None)
+    visit.page("Sign in", &page)
 }
 
 pub(crate) async fn by_key(visit: &Visit) -> Answer {
@@ -58,7 +55,14 @@ pub(crate) async fn by_key(visit: &Visit) -> Answer {
             let cookie = session::begin(&login, visit.app.clock.now(), visit.origin.is_secure());
             Ok(([(SET_COOKIE, cookie)], redirect(&next(visit))).into_response())
         }
-        Err(error) => page(visit, Some(&error)),
+        Err(error) if is_navigation(&visit.headers) => {
+            let [id, failure] = [visit.form.text("id"), sentence(&error)].map(|mut text| {
+                text.truncate(text.floor_char_boundary(NOTICE_BYTES));
+                text
+            });
+            Ok(notice::attach(redirect(&visit.here_without(&[])), &[("id", &id), ("failure", &failure)]))
+        }
+        Err(error) => Err(error),
     }
 }
 

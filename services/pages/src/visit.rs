@@ -35,6 +35,8 @@ pub(crate) struct Visit {
     pub(crate) repository: Option<RepositoryName>,
     pub(crate) query: Fields,
     pub(crate) form: Fields,
+    /// What the form that has led here tells this page.
+    pub(crate) notice: Fields,
     pub(crate) headers: HeaderMap,
     /// The scheme and the host by which the browser has reached this server.
     pub(crate) origin: Origin,
@@ -104,9 +106,7 @@ impl Visit {
             .as_ref()
             .map_or_else(|| Link::top(self.route.name), |name| Link::of(name, self.route.name));
         let kept = self.query.0.iter().filter(|(key, _)| {
-            key.bytes().all(|byte| byte.is_ascii_lowercase())
-                && key != "done"
-                && !keys.contains(&key.as_str())
+            key.bytes().all(|byte| byte.is_ascii_lowercase()) && !keys.contains(&key.as_str())
         });
         kept.fold(page, |link, (key, value)| link.with(key, value))
     }
@@ -147,7 +147,7 @@ pub(crate) fn redirect(link: &Link) -> Response {
 
 /// Goes on to a page, which says what was done. `notice` is a key of [`NOTICES`](crate::frame::NOTICES).
 pub(crate) fn done(link: &Link, notice: &str) -> Answer {
-    Ok(redirect(&link.with("done", notice)))
+    Ok(crate::notice::attach(redirect(link), &[("done", notice)]))
 }
 
 /// Gives up a read after some time.

@@ -44,6 +44,11 @@ fn render(text: &str) -> String {
     let page = |target, address: &str| {
         Link::given(address).filter(|_| target == braid_preview::Target::Link).map(|link| link.to_string())
     };
-    braid_preview::markdown(text, &page)
-        .unwrap_or_else(|| "<p>This text is too complex to be shown.</p>".to_owned())
+    let Some(braid_preview::Prose { html, left_out }) = braid_preview::markdown(text, &page) else {
+        return "<p>This text is too complex to be shown.</p>".to_owned();
+    };
+    let Some(left_out) = left_out else { return html };
+    let mut remark = String::new();
+    braid_preview::escape(&left_out, &mut remark).expect("a string takes any text");
+    format!("<p class=\"muted\" role=\"note\">{remark}</p>{html}")
 }
