@@ -1,4 +1,6 @@
 // The forms that change objects and refs, for forms.test.mjs.
+import { once } from 'node:events';
+import { createServer } from 'node:http';
 
 /** Creates a repository with two committed objects, and the branch `work`. */
 async function prepare({ server, id }) {
@@ -37,22 +39,20 @@ async function fillBucket({ server, id }) {
   await server.put(`${id}-bucket/main`, { stored: Buffer.alloc(100_000) });
 }
 
-async function fillImport(context, fields) {
+async function fillImport(context, branch, folder) {
   const bucket = JSON.parse(context.server.run(`repo show ${context.id}-bucket -o json`)).storage_namespace;
-  await go(context, 'import?ref=main');
-  await context.user.fill({ Source: `${bucket}/data/`, ...fields });
+  await go(context, `import?ref=${branch}`);
+  await context.user.fill({ Source: `${bucket}/data/`, 'Into the folder': folder });
   await context.user.press('Start import');
 }
 
+// A hook that gets no answer keeps an import into the branch `held` running.
+const silent = createServer((request) => request.socket.unref()).listen(0, '127.0.0.1').unref();
+await once(silent, 'listening');
+const host = `127.0.0.1:${silent.address().port}`;
 const HOLD = `name: hold
-on: {pre-commit: }
-hooks:
-  - id: hold
-    type: lua
-    properties:
-      script: |
-        if action.commit_message == "Held" then require("time").sleep(50e9) end
-`;
+on: {pre-commit: {branches: [held]}}
+hooks: [{id: hold, type: webhook, properties: {url: "http://${host}/", timeout: 10m}}]`;
 
 const message = { 'Commit message': 'Mine' };
 const CREATES = 'It only creates, and a name that exists is refused.';
@@ -73,7 +73,7 @@ export default [
     name: 'Replace and import',
     prepare: preparing(fillBucket),
     async open(context) {
-      await fillImport(context, { 'Into the folder': 'd' });
+      await fillImport(context, 'main', 'd');
       return 'Replace and import';
     },
     interfere: put({ 'd/b': 'theirs' }, 'Theirs'),
@@ -85,12 +85,14 @@ export default [
   {
     route: 'r/cancel-import',
     name: 'Cancel',
+    servers: ['up', '--webhook-hosts', host],
     prepare: preparing(async (context) => {
       await fillBucket(context);
       await put({ '_lakefs_actions/hold.yaml': HOLD }, 'Hook')(context);
+      run('branch create LAKE/held')(context);
     }),
     async open(context) {
-      await fillImport(context, { 'Into the folder': 'new', 'Commit message': 'Held' });
+      await fillImport(context, 'held', 'new');
       return 'Cancel';
     },
     stateless: 'It names one import by its id, and one that has ended is refused.',
