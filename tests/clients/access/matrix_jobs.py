@@ -318,7 +318,7 @@ def grant(at: Setting) -> Scene:
 
 @job(ADMINISTER)
 def read_audit(at: Setting) -> Scene:
-    return Scene(("SetBranchProtectionRules",), shows="branches:SetBranchProtectionRules")
+    return Scene(("CreateRepository",), shows="repository.create_repository")
 
 
 @job(MANAGE_INSTALLATION)

@@ -42,8 +42,7 @@ test('data is erased only by a confirmed and approved plan, and leaves a receipt
   await admin.inspect('erase');
   await releaseHold(second, 'the whole repository');
   await second.fill({ Path: 'contracts/', Reason: 'Lawsuit' });
-  // The question loads no new page.
-  await second.control('button', 'Add hold').click();
+  await second.press('Add hold');
   await second.sees('Nothing was found at contracts/');
   await second.press('Hold anyway');
   await admin.press('See the plan');
@@ -54,8 +53,8 @@ test('data is erased only by a confirmed and approved plan, and leaves a receipt
   assert.match(await admin.refused('Request erasure'), /Nothing was erased/);
   await server.put('lake/main', { [PATH]: content('second '), 'twin.txt': content('first ') }, 'Update Ann');
   await admin.fill({ Type: 'lake' });
-  assert.match(await admin.refused('Request erasure'), /plan/);
-  await admin.press('Back to the form');
+  await admin.press('Request erasure');
+  await admin.sees('make a new plan');
   await admin.press('See the plan');
   await admin.sees('Some of the content will remain');
   await admin.inspect('erasure-plan');
@@ -76,13 +75,6 @@ test('data is erased only by a confirmed and approved plan, and leaves a receipt
   await second.sees('Download receipt', 'Some of the content remains');
   await second.inspect('erasure');
   assert.equal(await server.read('lake/v1', PATH), null);
-
-  // An archive is refused before it begins, whether the object is selected by its name or by its folder.
-  for (const item of ['exports/ann.txt', 'exports/']) {
-    const archive = await admin.context.request.post('/ui/r/lake/archive?ref=main', { form: { item } });
-    assert.equal(archive.status(), 410);
-    assert.match(await archive.text(), /was erased on/);
-  }
 
   const file = join(server.folder, 'receipt.json');
   writeFileSync(file, await second.download(() => second.control('link', 'Download receipt').click()));

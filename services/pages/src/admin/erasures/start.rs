@@ -56,7 +56,11 @@ pub(crate) async fn step(visit: &Visit) -> Answer {
     let answer = match visit.form.get("do") {
         "edit" => visit.page(TITLE, &Form::new(visit, &draft)),
         "plan" => plan(visit, &draft).await,
-        "start" => start(visit, &draft).await,
+        "start" => {
+            // The plan is still good after a mistyped name, so this refusal does not lead back to the form.
+            check_confirmation(visit)?;
+            start(visit, &draft).await
+        }
         other => Err(invalid(format!("the form has no action '{other}'"))),
     };
     answer.or_else(|error| {
@@ -83,7 +87,6 @@ async fn plan(visit: &Visit, draft: &Draft) -> Answer {
 }
 
 async fn start(visit: &Visit, draft: &Draft) -> Answer {
-    check_confirmation(visit)?;
     let digest = visit.shown_state()?.to_owned();
     let mut asked =
         StartErasure::new(visit.repository().clone(), draft.selection()?, digest, draft.reason.clone());
