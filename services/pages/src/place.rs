@@ -191,7 +191,12 @@ impl Place<'_> {
     /// Returns the address of a page at this ref.
     pub(crate) fn link(&self, page: &str, path: &str) -> Link {
         let link = self.visit.link(page).with("ref", &self.reference).with("path", path);
-        if self.is_of_branch { link } else { self.add_origin(&link) }
+        link.with("branch", self.unnamed_origin().map_or("", BranchName::as_str))
+    }
+
+    /// Returns the branch that the user came from, unless the ref names it.
+    pub(crate) fn unnamed_origin(&self) -> Option<&BranchName> {
+        self.origin.as_ref().filter(|_| !self.is_of_branch)
     }
 
     /// Adds the branch that the user came from to the address of a page that does not name it otherwise.

@@ -104,7 +104,10 @@ test('a rollback and a revert show their changes, and act on the branch that the
   await page.goto('/ui/r/back/commits?ref=dev');
   await user.follow('First');
   await user.leave(() => page.locator('.facts a').first().click());
-  await user.follow('Roll back to here');
+  await user.follow('Browse');
+  await user.fill({ 'Filter by name': 'bas' });
+  await page.waitForURL(/filter=bas/);
+  await user.more('Roll back to this version');
   assert.equal(await suggested(user), 'dev');
   assert.deepEqual(await server.paths('back/main'), ['base']);
 

@@ -219,6 +219,7 @@ impl Sides {
             visit.may(Action::ReadObject, resource(visit.repository().as_str(), side.base(), path))
         };
         let page = visit.link("change").with("old", &self.left).with("new", &self.right).with("path", path);
+        let page = page.with("branch", visit.query.get("branch"));
         let merge = if self.mode == DiffMode::ThreeDot { "1" } else { "" };
         (may(&self.left) && may(&self.right)).then(|| page.with("merge", merge).with("ref", &self.source))
     }

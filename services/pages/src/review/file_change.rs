@@ -81,7 +81,8 @@ impl Version {
 }
 
 fn link(visit: &Visit, page: &str, side: &RefExpression) -> Link {
-    visit.link(page).with("ref", side.text().trim_end_matches('$')).with("path", visit.query.get("path"))
+    let version = visit.link(page).with("ref", side.text().trim_end_matches('$'));
+    version.with("path", visit.query.get("path")).with("branch", visit.query.get("branch"))
 }
 
 /// Returns what the list of changes has compared: commits, unless a side has a `$`. For a merge, see [`Baseline`].
