@@ -37,6 +37,17 @@ def test_a_merge_lands_only_the_commit_that_was_reviewed(repository, main, side)
     assert pull.merge(expect_source=late).parents[1] == late.id
 
 
+def test_a_pull_request_says_what_has_become_of_its_branch(repository, main, side):
+    pull = repository.create_pull_request(side, title="Add a")
+    assert pull.obstacle is None
+    with pytest.warns(RuntimeWarning, match="#1 also proposes 'side' for 'main'"):
+        repository.create_pull_request(side, title="Again")
+    main.merge(side)
+    assert repository.pull_request(pull.id).obstacle == "nothing_to_merge"
+    repository.delete_branch("side")
+    assert repository.pull_request(pull.id).obstacle == "source_deleted"
+
+
 def test_lists_select_by_status(repository, side):
     def titles(*status):
         return sorted(pull.title for pull in repository.pull_requests(*status))

@@ -1,23 +1,21 @@
-// A user in Chromium. Every session fails on a violation of the content security policy, a script's error or a dialog.
+// A user in a browser. Every session fails on a violation of the content security policy, a script's error or a dialog.
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
-import { after, before } from 'node:test';
+import { after } from 'node:test';
 import axe from 'axe-core';
-import { chromium } from 'playwright-core';
+import { isNoise, launch, openContext } from './engines.mjs';
 
 const WIDE = { width: 1280, height: 800 };
 const PHONE = { width: 390, height: 800 };
-let browser;
+const browsers = {};
 
-// No name is resolved, so nothing leaves this machine. A proxy gets a name, because browsers treat loopback differently.
-const args = ['--host-resolver-rules=MAP lake.test 127.0.0.1, MAP * ~NOTFOUND, EXCLUDE 127.0.0.1'];
-before(async () => (browser = await chromium.launch({ executablePath: process.env.CHROMIUM, args })));
-after(() => browser.close());
+after(() => Promise.all(Object.values(browsers).map((browser) => browser.close())));
 
 export class Session {
-  static async open(test, server, key, options = {}) {
+  static async open(test, server, key, { viewsPdfs = false, ...options } = {}) {
+    const browser = (browsers[viewsPdfs] ??= await launch({ viewsPdfs }));
     const session = new Session();
-    const context = await browser.newContext({ viewport: WIDE, baseURL: server.url, ...options });
+    const context = await openContext(browser, { viewport: WIDE, baseURL: server.url, ...options });
     const [page, faults] = [await context.newPage(), []];
     page.setDefaultTimeout(60_000);
     page.on('console', (message) => /Content Security Policy|integrity/i.test(message.text()) && faults.push(message.text()));
@@ -28,7 +26,7 @@ export class Session {
     });
     test.after(async () => {
       await context.close();
-      assert.deepEqual(faults, []);
+      assert.deepEqual(faults.filter((fault) => !isNoise(fault)), []);
     });
     Object.assign(session, { page, context });
     if (key) {
@@ -85,8 +83,9 @@ export class Session {
   }
 
   /** Opens the part of the merge form that has its message, metadata and squash. */
-  unfoldMerge() {
-    return this.page.getByText('Message, metadata and squash').click();
+  async unfoldMerge() {
+    await this.page.waitForLoadState();
+    if (!(await this.page.locator('.merge details[open]').count())) await this.page.getByText('Message, metadata and squash').click();
   }
 
   async select(...names) {

@@ -49,6 +49,18 @@ test('a conflicting file shows what taking the source does to the destination', 
   assert.doesNotMatch(await text(user), /two-dot/);
 });
 
+test('a conflicting Delta table and a folder of parts say what their rows are compared with', async (t) => {
+  const files = (price) => ({ 'parts/part-0.csv': `id,price\n1,${price}\n`, [`delta/_delta_log/${'0'.repeat(20)}.json`]: `{"price":${price}}` });
+  await branch('folders', files(100), files(111));
+  await server.put('folders/main', files(222), 'Main');
+  const table = (path) => `/ui/r/folders/change?old=main&new=work&merge=1&view=table&path=${path}`;
+  const user = await open(t, table('parts/'));
+  await user.sees('Files of this folder conflict', '100', '111');
+  assert.doesNotMatch(await text(user), /two-dot/);
+  await user.page.goto(table('delta/'));
+  await user.sees("what taking the source's version does");
+});
+
 test('Compare says that a merge was undone, and leads to the commit that brings it back', async (t) => {
   await branch('undone');
   server.run('merge braid://undone/work main');

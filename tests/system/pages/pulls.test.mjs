@@ -81,7 +81,8 @@ test('review comes first until the checks pass, and a run leads to its pull requ
   const reviewer = await Session.open(t, server, server.createUser('dee', 'writer --repo order'));
   const { page } = reviewer;
   const primary = () => texts(reviewer, 'main .primary');
-  await page.goto('/ui/r/order/compare?ref=work');
+  server.run('branch create braid://order/unproposed --from work');
+  await page.goto('/ui/r/order/compare?ref=unproposed');
   assert.deepEqual(await primary(), ['Open pull request']);
   await page.goto(pull);
   assert.deepEqual(await primary(), ['Approve']);
@@ -96,7 +97,7 @@ test('review comes first until the checks pass, and a run leads to its pull requ
   assert.equal(await reviewer.control('link', 'pull request #1').count(), 1);
   await reviewer.follow('pre-merge on main');
   await reviewer.follow('pull request #1');
-  assert.deepEqual([new URL(page.url()).search, await texts(reviewer, 'h1')], ['?id=1', ['New prices #1']]);
+  assert.deepEqual([new URL(page.url()).searchParams.get('id'), await texts(reviewer, 'h1')], ['1', ['New prices #1']]);
   await reviewer.press('Approve');
   assert.deepEqual(await primary(), ['Merge into main']);
   await reviewer.follow('Pull requests');
@@ -183,7 +184,7 @@ test('a commit, a merge with conflicts, a revert and an import take metadata', a
   for (const button of ['See the result', 'Change the choices', 'See the result', 'Merge into main']) await admin.press(button);
   assert.equal(ticket('meta'), 'merge');
 
-  await admin.leave(() => page.locator('.log strong a').first().click());
+  await admin.follow('the merge commit');
   await admin.follow('Revert');
   await admin.fill({ Metadata: 'ticket=revert' });
   await admin.inspect('revert');

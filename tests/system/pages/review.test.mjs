@@ -70,7 +70,7 @@ test('a reader sees everything, and is offered no change of data', async (t) => 
   await reader.follow('Pull requests');
   await reader.follow('Rank eight lakes, with their continents');
   await reader.sees('5 → 8 (+3)', 'continent');
-  assert.deepEqual(await page.locator('main form[method="post"] button').allTextContents(), ['Comment', 'Approve']);
+  assert.deepEqual(await page.locator('main :is(form[method="post"] button, button[form])').allTextContents(), ['Comment', 'Approve']);
 
   const forced = await reader.context.request.post('/ui/r/lakes/branches', { form: { name: 'mine', source: 'main' } });
   assert.equal(forced.status(), 403);
@@ -177,6 +177,7 @@ test('an administrator creates a repository, changes a branch and resolves confl
   await server.put('survey/work', { unseen: 'x' }, 'Unseen');
   assert.match(await admin.refused('Merge into main'), /new commits/);
   await page.reload();
+  await admin.follow('Review the newest commit');
   await admin.press('Merge into main');
   await admin.inspect('conflicts');
   await page.getByLabel('Version to keep for b.txt').selectOption('Keep main');
@@ -280,7 +281,7 @@ test('a review shows what would be merged, and a commit takes only what is selec
   const admin = await Session.open(t, server, server.admin);
   await admin.page.goto('/ui/r/exact/compare?ref=side');
   await admin.settle();
-  assert.deepEqual(await admin.page.locator('.diff :is(.added, .removed) td:last-child').allTextContents(), ['committed']);
+  assert.deepEqual(await admin.page.locator('.diff :is(.added, .removed) td:last-child').allTextContents(), ['first', 'committed']);
   await admin.unfoldMerge();
   await admin.page.getByLabel('Squash').check();
   await admin.press('Merge into main');
