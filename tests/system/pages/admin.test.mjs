@@ -144,8 +144,9 @@ test("the server's warnings are shown, with and without scripts", async (t) => {
     await admin.fill({ 'Checks in YAML': `checks:\n  - {name: frozen, branches: [mian-${javaScriptEnabled}], type: frozen}` });
     // The second document drops the branch of the first.
     if (!javaScriptEnabled) await admin.press('Save checks');
-    await admin.warned(javaScriptEnabled ? 'Save checks' : 'Remove and save', `matches 'mian-${javaScriptEnabled}'`);
-    await admin.sees('Saved.');
+    await admin.press(javaScriptEnabled ? 'Save checks' : 'Remove and save');
+    await admin.sees('Saved.', `matches 'mian-${javaScriptEnabled}'`);
+    await admin.follow('Continue');
   }
 });
 
