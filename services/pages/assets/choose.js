@@ -88,17 +88,17 @@ async function judge(chosen, destination) {
 }
 
 /**
- * Returns the jobs with the checksums of the objects that their paths have now.
+ * Returns the state of each job's path, or null where the user may not know it.
  * @param {Job[]} jobs
  */
 async function findObjects(jobs) {
   /** @type {(string | null)[]} */
-  const checksums = [];
+  const states = [];
   for (let start = 0; start < jobs.length; start += BATCH) {
     const names = JSON.stringify(jobs.slice(start, start + BATCH).map(({ path }) => path));
-    checksums.push(...(await step({ step: 'find', names })).checksums);
+    states.push(...(await step({ step: 'find', names })).states);
   }
-  return jobs.map((job, index) => ({ ...job, state: checksums[index] ?? '*' }));
+  return states;
 }
 
 /** @param {string} text */
@@ -154,13 +154,13 @@ function showBusy(looking) {
  * @param {Job[]} jobs
  */
 async function offer(jobs) {
-  const found = await showBusy(findObjects(jobs)).catch((error) => reject(jobs, error));
-  if (!found) return;
-  const replacing = new Set(found.filter(({ state }, index) => !['', '*', jobs[index].state].includes(state)));
-  const paths = [...replacing].map(({ path }) => path);
-  const answer = await ask('#replace', paths, 'object');
-  if (answer === 'all') enqueue(found, []);
-  if (answer === 'some') enqueue(found.filter((job) => !replacing.has(job)), paths);
+  const states = await showBusy(findObjects(jobs)).catch((error) => reject(jobs, error));
+  if (!states) return;
+  const found = jobs.map((job, index) => ({ ...job, state: states[index] ?? '*' }));
+  const replaced = new Set(jobs.filter(({ state }, index) => states[index] && states[index] !== state).map(({ path }) => path));
+  const answer = await ask('#replace', [...replaced], 'object');
+  if (answer === 'all') enqueue(found, new Set());
+  if (answer === 'some') enqueue(found.filter(({ path }) => !replaced.has(path)), replaced);
 }
 
 /**

@@ -56,11 +56,12 @@ function show() {
   element('#again').hidden = running > 0 || failures.size === 0;
   element('#review').hidden = running > 0 || uploaded.size === 0;
   element('#review').classList.toggle('primary', failures.size === 0);
+  if (!running || failures.size <= MOST_NAMED) showFailures();
   if (hadFocus && !running) element(failures.size ? '#again' : '#review').focus();
 }
 
 function showFailures() {
-  fillList(element('.failures'), [...failures].map(([{ path }, why]) => `${path}: ${why}`));
+  fillList(element('.failures'), [...failures].map(([{ path }, why]) => `${path}: ${why}`).sort());
 }
 
 /**
@@ -72,7 +73,6 @@ function fail(failed, error) {
     waiting.delete(job);
     if (jobs.get(job.path) === job) failures.set(job, describe(error));
   }
-  showFailures();
 }
 
 /** @param {Job} job */
@@ -130,14 +130,13 @@ export function listFailed() {
 /**
  * Uploads files. Earlier failures at the `kept` paths are settled, because the user wants the object that is there.
  * @param {Job[]} wanted
- * @param {string[]} kept
+ * @param {Set<string>} kept
  */
 export function enqueue(wanted, kept) {
   if (stopper.signal.aborted) stopper = new AbortController();
   if (!running) Object.assign(progress, { whole: 0, done: 0 });
-  for (const { path } of listFailed().filter((job) => kept.includes(job.path))) forget(path);
+  for (const { path } of listFailed().filter((job) => kept.has(job.path))) forget(path);
   add(wanted);
-  showFailures();
   for (const job of wanted) {
     waiting.add(job);
     progress.whole += job.file.size + 1;

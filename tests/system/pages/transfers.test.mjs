@@ -82,7 +82,7 @@ test('after a long outage, the page names what is missing, and a second try coun
   network.decide = (_, path) => (path > '1001.txt' ? 'cut' : undefined);
   await choose(user, files);
   await user.sees('2 of 8 files uploaded. 6 failed');
-  assert.deepEqual((await listFailures(user)).sort(), Object.keys(files).slice(2).map((path) => `${path}: The server does not answer.`));
+  assert.deepEqual(await listFailures(user), Object.keys(files).slice(2).map((path) => `${path}: The server does not answer.`));
   await user.inspect('upload-failed');
 
   network.decide = (name, path) => (name === 'link' && path === '1007.txt' ? 403 : undefined);
@@ -143,6 +143,22 @@ test('a file in parts does not replace what another client has put there meanwhi
   await user.control('button', 'Keep what is there').click();
   await user.page.locator('#progress').waitFor({ state: 'hidden' });
   assert.equal(await read('parts', 'parts.bin'), 'theirs');
+});
+
+test('a user who may not read an object learns nothing of it, and is told that it is replaced without a question', async (t) => {
+  server.run('repo create blind');
+  await server.put('blind/main', { 'secret.txt': 'old' });
+  const statement = [{ effect: 'deny', action: ['fs:ReadObject'], resource: 'arn:lakefs:fs:::repository/blind/object/secret*' }];
+  writeFileSync(join(server.folder, 'blind.json'), JSON.stringify({ statement }));
+  const key = server.createUser('blind', 'writer --repo blind');
+  server.run('policy create blind', join(server.folder, 'blind.json'));
+  server.run('policy attach blind --user blind');
+  const user = await Session.open(t, server, key);
+  await user.page.goto('/ui/r/blind/upload?ref=main');
+  await user.sees('without a question if you may not read it');
+  await choose(user, { 'secret.txt': 'new' });
+  await user.sees('1 of 1 file uploaded');
+  assert.equal(await read('blind', 'secret.txt'), 'new');
 });
 
 test('an upload refuses paths that no client could download', async (t) => {

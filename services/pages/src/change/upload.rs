@@ -60,7 +60,7 @@ struct Staging {
 }
 
 impl Staging {
-    /// The state is a checksum, empty for no object, and `*` if the user may not read the path.
+    /// The state is a checksum, empty for no object, and `*` for whatever is there.
     fn parse(visit: &Visit) -> Result<Self> {
         let (mut service, state) = (visit.service.clone(), visit.shown_state()?);
         service.caller.request_id = Some(RequestId::new(visit.form.get("request"))?);

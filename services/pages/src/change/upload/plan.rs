@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use braid_metadata::Service;
 use braid_policy::{Action, Resource};
 use braid_types::{Error, ObjectPath, RefExpression, Result, check_downloadable, limits};
-use braid_wire::StatObjects;
+use braid_wire::{ObjectSummary, StatObjects};
 use serde_json::{Value, json};
 
 use super::ignores::{Texts, Verdict, judge};
@@ -32,8 +32,7 @@ pub(super) async fn judge_files(visit: &Visit) -> Result<Value> {
     .await
 }
 
-/// Returns `checksums`, one for each path in the form's `names`: that of its object, an empty one if it has none, and null if
-/// the user may not know.
+/// Returns `states`, one for each path in the form's `names`, or null if the user may not read it.
 pub(super) async fn find_objects(visit: &Visit) -> Result<Value> {
     let (repository, reference) = (visit.repository().clone(), visit.query.parsed::<RefExpression>("ref")?);
     let names = parse_names(visit)?;
@@ -47,10 +46,20 @@ pub(super) async fn find_objects(visit: &Visit) -> Result<Value> {
         let asked = StatObjects { repository, reference, paths: paths.clone() };
         found = visit.call(Service::stat_objects, asked).await?;
     }
-    let checksums: BTreeMap<_, _> =
-        paths.iter().zip(&found).map(|(path, found)| (path.as_str(), found.checksum.as_str())).collect();
-    let checksums: Vec<_> = names.iter().map(|name| checksums.get(name.as_str())).collect();
-    Ok(json!({"checksums": checksums}))
+    let states: BTreeMap<_, _> =
+        paths.iter().map(ObjectPath::as_str).zip(found.iter().map(name_state)).collect();
+    let states: Vec<_> = names.iter().map(|name| states.get(name.as_str())).collect();
+    Ok(json!({"states": states}))
+}
+
+/// Returns the [state](super::Staging::parse) of a path. A client that has linked an object can have given it any checksum, or none.
+fn name_state(found: &ObjectSummary) -> &str {
+    match found.checksum.as_str() {
+        _ if found.generation == 0 => "",
+        "" | "none" => "*",
+        checksum if checksum.bytes().all(|byte| byte.is_ascii_graphic()) => checksum,
+        _ => "*",
+    }
 }
 
 fn parse_names(visit: &Visit) -> Result<Vec<String>> {
