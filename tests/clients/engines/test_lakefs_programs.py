@@ -49,6 +49,6 @@ def test_the_link_of_the_airflow_provider_opens_the_commit(lake):
     key = {"access_key_id": lake.key.id, "secret_access_key": lake.key.secret}
     browser.post(f"{lake.url}/api/v1/auth/login", json=key).raise_for_status()
 
-    page = browser.get(f"{lake.url}/repositories/{lake.name}/commits/{commit}")
+    page = browser.get(f"{lake.url}/repositories/{lake.name}/commits/{commit}", headers={"Accept": "text/html"})
     assert page.url == f"{lake.url}/ui/r/{lake.name}/commit?id={commit}"
     assert page.status_code == 200 and "Load of Tuesday" in page.text
