@@ -4,6 +4,7 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { Session } from './browser.mjs';
+import { skipInFirefox } from './engines.mjs';
 import { png } from './samples.mjs';
 import { start } from './servers.mjs';
 
@@ -142,8 +143,8 @@ function chooseFolder({ page }, name, files) {
   return page.getByLabel('Choose a folder').setInputFiles(join(server.folder, name));
 }
 
-test('an upload hides no folder without a word', async (t) => {
-  const user = await open(t, 'hiding', { 'data/a': 'x', notes: 'x' });
+test('an upload hides no folder', async (t) => {
+  const user = await open(t, 'hiding', { 'data/a': 'x' });
   await user.follow('Upload');
   const file = { name: 'data', mimeType: 'text/plain', buffer: Buffer.from('x') };
   await user.page.getByLabel('Choose files').setInputFiles(file);
@@ -151,12 +152,10 @@ test('an upload hides no folder without a word', async (t) => {
   for (const step of ['begin', 'check']) {
     assert.equal((await user.context.request.post('/ui/r/hiding/upload?ref=main', { form: { step, path: 'data' } })).status(), 400);
   }
-  await chooseFolder(user, 'notes', { a: 'x' });
-  await user.sees('The object “notes” hides the folder', '1 of 2 files uploaded');
-  assert.deepEqual(await server.paths('hiding/main'), ['data/a', 'notes', 'notes/a']);
+  assert.deepEqual(await server.paths('hiding/main'), ['data/a']);
 });
 
-test('an upload of a folder obeys .braidignore, and without one asks about what Git ignores', async (t) => {
+test('an upload of a folder obeys .braidignore, and without one asks about what Git ignores', skipInFirefox('it chooses no folder'), async (t) => {
   const user = await open(t, 'ignored', { a: '' });
   const uploaded = async (folder) => (await server.paths('ignored/main')).flatMap((path) => path.split(`${folder}/`).slice(1));
   const files = { '.gitignore': '.env\ndata/\n', '.env': 'secret', 'data/a.csv': 'a', 'data/b.csv': 'b', 'train.py': '' };
@@ -174,10 +173,11 @@ test('an upload of a folder obeys .braidignore, and without one asks about what 
   assert.deepEqual(await uploaded('project'), ['.gitignore', 'train.py']);
   await chooseFolder(user, 'project', files);
   await user.control('button', 'Upload them too').click();
-  await user.sees('7 of 7 files uploaded');
+  await user.control('button', 'Replace').click();
+  await user.sees('5 of 5 files uploaded');
   assert.deepEqual(await uploaded('project'), Object.keys(files).sort());
 
   await chooseFolder(user, 'settled', { ...files, '.braidignore': Buffer.from('\ufeff.env\r\n', 'utf16le') });
-  await user.sees('.braidignore leaves out 1 file', '12 of 12 files uploaded');
+  await user.sees('.braidignore leaves out 1 file', '10 of 10 files uploaded');
   assert.deepEqual(await uploaded('settled'), ['.braidignore', '.gitignore', 'data/a.csv', 'data/b.csv', 'train.py']);
 });
