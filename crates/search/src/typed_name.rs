@@ -8,7 +8,7 @@ use braid_types::{Code, Error, Result};
 
 use crate::fragment::{Edge, Fragment};
 use crate::parser::{Purpose, parse};
-use crate::query::{Node, Query};
+use crate::query::{Node, Operand, Query, Test};
 use crate::terms::WORD;
 
 impl Query {
@@ -36,10 +36,19 @@ pub(crate) fn match_name(text: &str, is_prefix: bool) -> Node {
     // `-1` must not find `a_-1`, nor `NOT used` find `not used`: each would be the opposite of what the query asks for.
     let before = if text.starts_with('-') { Edge::Name } else { Edge::Word };
     let after = if is_prefix || text.ends_with('/') { Edge::Anything } else { Edge::Word };
-    Node::Fragment(match text.contains("NOT") {
+    let fragment = Node::Fragment(match text.contains("NOT") {
         true => Fragment::in_this_case(text, [before, after]),
         false => Fragment::in_any_case(text, [before, after]),
-    })
+    });
+    Node::All(match_first_word(text).into_iter().chain([fragment]).collect())
+}
+
+/// Matches the word with which a name begins. The index answers that, so `label:cat` reads the paths only of ranges in which
+/// one has the word `label`.
+fn match_first_word(text: &str) -> Option<Node> {
+    let (word, rest) = text.split_at(text.find(|c: char| !c.is_ascii_alphanumeric())?);
+    let is_whole = !word.is_empty() && rest.starts_with(|c: char| c.is_ascii());
+    is_whole.then(|| Node::Term(WORD.into(), Test::Equal(Operand::new(word.to_ascii_lowercase()))))
 }
 
 /// Returns whether a query finds a name that is written like it anyway.

@@ -192,3 +192,17 @@ test('no user gets the name under which GC acts', async (t) => {
   await admin.fill({ Name: '(gc)' });
   assert.match(await admin.refused('Create user'), /Braid itself acts under that name/);
 });
+
+test('a retention of 0 days asks first', async (t) => {
+  server.run('repo create no-days');
+  const user = await Session.open(t, server, server.admin);
+  await user.page.goto('/ui/r/no-days/settings');
+  await user.fill({ Days: '30', 'Branches with days': 'main 0' });
+  await user.press('Save retention');
+  await user.sees('Keep no history?', /^main$/);
+  await user.follow('Cancel');
+  assert.equal(await user.page.locator('[name=days]').getAttribute('value'), '');
+  await user.press('Save retention');
+  await user.press('Keep no history');
+  assert.equal(await user.page.locator('[name=days]').getAttribute('value'), '30');
+});

@@ -10,8 +10,8 @@ before(async () => (server = await start('up')));
 after(() => server.stop());
 
 /** Creates a repository with the objects that `objects` returns for the URL of another host. */
-async function open(t, name, objects) {
-  const user = await Session.open(t, server, server.admin);
+async function open(t, name, objects, options) {
+  const user = await Session.open(t, server, server.admin, options);
   server.run(`repo create ${name}`);
   await server.put(`${name}/main`, objects(await otherHost(t, user)), 'Add files');
   return user;
@@ -159,7 +159,7 @@ test('a PDF is drawn, without its script and its form', async (t) => {
     'a.pdf': activePdf(`${other}/form`),
     'page.pdf': '<script>alert(1)</script>',
     'huge.pdf': Buffer.alloc(33 << 20),
-  }));
+  }), { viewsPdfs: true });
   const { page, context } = user;
   await page.goto('/ui/r/pdf/object?path=a.pdf');
   await waitForRed(page, page.locator('iframe'));

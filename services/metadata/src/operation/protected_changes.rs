@@ -26,7 +26,7 @@ impl Service {
         match self.find_protected_changes(caller, repository, protection).await {
             Ok(warnings) => pass_on(&caller.warnings, &warnings),
             Err(error) => {
-                tracing::warn!(%repository, %error, "cannot tell whether protected branches have changes")
+                tracing::warn!(%repository, %error, "cannot tell whether protected branches have changes");
             }
         }
     }

@@ -30,6 +30,16 @@ pub(super) fn retention(old: &Retention, new: Option<&Retention>) -> Vec<String>
     default.into_iter().chain(lost.map(|rule| format!("{}: {}", rule.branch, days(rule.days)))).collect()
 }
 
+/// Returns the branches whose rule becomes one of 0 days.
+pub(super) fn find_new_rules_of_no_days(old: Option<&Retention>, new: Option<&Retention>) -> Vec<String> {
+    let list = |rules: Option<&Retention>| -> Vec<String> {
+        let Some(rules) = rules else { return Vec::new() };
+        let named = rules.branches.iter().filter(|rule| rule.days == 0).map(|rule| rule.branch.to_string());
+        (rules.default_days == 0).then(|| "all branches".to_owned()).into_iter().chain(named).collect()
+    };
+    patterns(&list(new), &list(old))
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

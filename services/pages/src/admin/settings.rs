@@ -203,7 +203,22 @@ pub(crate) async fn set_retention(visit: &Visit) -> Answer {
         ),
         None => "All commits are then kept for ever.".to_owned(),
     };
-    if let Some(page) = ask_to_drop(visit, "retention rule", &dropped, &text) {
+    let without_history = dropped_rules::find_new_rules_of_no_days(stored.as_ref(), typed.as_ref());
+    let question = if without_history.is_empty() {
+        ask_to_drop(visit, "retention rule", &dropped, &text)
+    } else {
+        let removed = match dropped.is_empty() {
+            true => String::new(),
+            false => format!(" These rules are removed: {}.", dropped.join(", ")),
+        };
+        let text = format!(
+            "With 0 days, these keep only their newest commit. A GC run deletes the data of all older ones.{removed}"
+        );
+        Question::new("Keep no history?".to_owned(), text, "Keep no history", &visit.link("settings"))
+            .about(&without_history)
+            .ask_unless_confirmed(visit)
+    };
+    if let Some(page) = question {
         return Ok(page);
     }
     visit

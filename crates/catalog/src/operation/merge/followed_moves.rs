@@ -114,5 +114,8 @@ impl Decisions {
 }
 
 fn are_same(one: Option<Record>, other: Option<Record>) -> bool {
-    one.as_ref().map(|record| record.identity()) == other.as_ref().map(|record| record.identity())
+    match (one, other) {
+        (Some(one), Some(other)) => one.identity() == other.identity(),
+        (one, other) => one.is_none() && other.is_none(),
+    }
 }
