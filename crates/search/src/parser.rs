@@ -136,12 +136,13 @@ impl<'a> Parser<'a> {
         let typed = format!("{}={}", name.text, value.text);
         let is_partition = self.purpose == Purpose::Search
             && !value.text.is_empty()
-            && start.starts_with(&typed)
+            && (start.starts_with(&typed) || start.starts_with(&typed.replacen('=', "!=", 1)))
             && name.text != "path"
             && !name.text.starts_with(ATTRIBUTE);
         let partition = is_partition.then(|| match_name(&typed, value.is_prefix));
         let meant = condition(&name, operator, value)?;
         Ok(match partition {
+            Some(partition) if operator == "!=" => Node::All(vec![meant, Node::Not(Box::new(partition))]),
             Some(partition) => Node::Any(vec![meant, partition]),
             None => meant,
         })

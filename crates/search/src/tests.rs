@@ -212,6 +212,7 @@ fn names_change_neither_negations_nor_conditions() {
     for (text, path) in [
         ("year=202", "year=2026/a"),
         ("-year=2026", "year=2026/a"),
+        ("year!=2026", "year=2026/a"),
         ("attr.year=2026", "year=2026/a"),
         (r#"year="2026""#, "year=2026/a"),
         ("-1", "a_-1"),

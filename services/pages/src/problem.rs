@@ -40,7 +40,7 @@ pub(crate) fn sentence_of(error: &Error, message: &str) -> String {
     if status(error) != StatusCode::NOT_FOUND && !status(error).is_server_error() {
         text = with_short_ids(&text);
     }
-    if !text.ends_with('.') {
+    if !text.ends_with(['.', '?']) {
         text.push('.');
     }
     if error.may_have_happened() {

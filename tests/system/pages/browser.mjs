@@ -71,9 +71,9 @@ export class Session {
     return this.page.getByRole('alert').textContent();
   }
 
-  /** Presses a button whose form succeeds with a warning, and goes on. With scripts, the warning loads no new page. */
+  /** Presses a button whose form succeeds with a warning, and goes on. */
   async warned(name, warning) {
-    await this.control('button', name).click();
+    await this.press(name);
     await this.sees(warning);
     await this.follow('Continue');
   }

@@ -233,3 +233,21 @@ test('the history of a moved file or folder goes on at its old path', async (t) 
   await user.follow('See its earlier history');
   assert.deepEqual(await user.page.locator('.log strong').allTextContents(), ['Base']);
 });
+
+test('files with equal content are paired only where something tells them apart', async (t) => {
+  server.run('repo create labels');
+  await server.put('labels/main', { 'l/a.txt': 'cat', 'l/b.txt': 'cat', 'l/c.txt': 'dog' }, 'Labels');
+  server.run('rm braid://labels/main/l/a.txt');
+  server.run('mv braid://labels/main/l/b.txt braid://labels/main/l/y.txt');
+  server.run('mv braid://labels/main/l/c.txt braid://labels/main/l/z.txt');
+  server.run('attr set braid://labels/main/l/z.txt seen=yes');
+  const user = await Session.open(t, server, server.admin);
+  await user.page.goto('/ui/r/labels/changes?ref=main&path=l/');
+  await user.sees('moved from l/c.txt, with other attributes');
+  assert.doesNotMatch(await user.page.locator('main').innerText(), /moved from l\/a\.txt/);
+  await user.select('l/y.txt', 'l/z.txt');
+  await user.press('Discard selected');
+  await user.press('Discard');
+  const paths = await server.paths('labels/main');
+  assert.ok(paths.includes('l/c.txt') && !paths.includes('l/a.txt'), String(paths));
+});

@@ -232,7 +232,7 @@ test('a commit of more than 10,000 changes takes no later one either', async (t)
   await admin.page.goto('/ui/r/large/changes');
   assert.deepEqual([await offers(admin, 'Commit all'), await offers(admin, 'Commit selected')], [false, false]);
   const unpinned = await admin.context.request.post('/ui/r/large/commit?ref=main', { form: { message: 'Unseen', all: '1' } });
-  assert.match(await unpinned.text(), /which changes it has listed/);
+  assert.match(await unpinned.text(), /does not say what its page has shown/);
 
   await admin.follow('Prepare a commit');
   await admin.sees('10,002 uncommitted changes');

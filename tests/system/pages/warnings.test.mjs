@@ -32,8 +32,9 @@ for (const javaScriptEnabled of [true, false]) {
     }
     await user.page.goto(`/ui/r/${name}/compare?ref=side`);
     await user.sees(leftOutBy('diff'));
-    await user.warned('Merge into main', leftOutBy('merge'));
-    await user.sees('Merged.');
+    await user.press('Merge into main');
+    await user.sees('Merged.', leftOutBy('merge'));
+    await user.follow('Continue');
   });
 }
 

@@ -68,6 +68,8 @@ struct Decisions {
     /// The paths that one side changed back after a cherry-pick or a squash, with that commit.
     taken_back: BTreeMap<Bytes, Carrier>,
     followed: FollowedMoves,
+    /// Whether the request has asked for that.
+    follows_moves: bool,
 }
 
 #[boxed]
@@ -129,8 +131,14 @@ impl Merger<'_> {
             .doubts
             .extract_if(.., |path, _| rules.overrules_doubt(path) && !moves.lead_to(path))
             .collect();
-        let mut decisions =
-            Decisions { found, overruled, tables, taken_back, followed: FollowedMoves::default() };
+        let mut decisions = Decisions {
+            found,
+            overruled,
+            tables,
+            taken_back,
+            followed: FollowedMoves::default(),
+            follows_moves: rules.follows_moves,
+        };
         decisions.disputed().for_each(|path| units.add_disputed(path));
         sides.trees.base = self.bases.fold(base_tree, self.bases.disputes(decisions.disputed())).await?;
         let ranges = &self.ranges();

@@ -78,13 +78,12 @@ impl Formulas {
     }
 }
 
-/// Returns the parts of a text that could hold a formula. None crosses an empty line, a backtick or a block of code.
+/// Returns the parts of a text that could hold a formula. None crosses a backtick, a block of code or the border of a table's
+/// cell. Only a block between `$$` crosses an empty line.
 fn find_passages(text: &str) -> Vec<Range<usize>> {
-    let events = Parser::new_ext(text, OPTIONS).into_offset_iter().take(EVENTS);
-    let mut blocks = events
-        .filter_map(|(event, range)| matches!(event, Event::Start(Tag::CodeBlock(_))).then_some(range))
-        .peekable();
-    let (mut passages, mut start, mut end) = (Vec::new(), 0, 0);
+    let (blocks, borders) = find_code_and_borders(text);
+    let (mut blocks, mut borders) = (blocks.into_iter().peekable(), borders.into_iter().peekable());
+    let (mut passages, mut start, mut end, mut is_in_display) = (Vec::new(), 0, 0, false);
     let mut keep = |passage: Range<usize>| {
         if text[passage.clone()].contains(['$', '\\']) {
             passages.push(passage);
@@ -93,15 +92,49 @@ fn find_passages(text: &str) -> Vec<Range<usize>> {
     for piece in text.split_inclusive(['\n', '`']) {
         let before = end;
         end += piece.len();
+        while let Some(border) = borders.next_if(|border| *border < end) {
+            keep(start..border);
+            start = border + 1;
+        }
         while blocks.next_if(|block| block.end <= before).is_some() {}
         let is_code = blocks.peek().is_some_and(|block| block.start < end);
-        if is_code || piece.ends_with('`') || piece.trim_matches([' ', '\t', '>', '\r', '\n']).is_empty() {
-            keep(start..if is_code { before } else { end });
-            start = end;
+        let line = piece.trim_matches([' ', '\t', '>', '\r', '\n']);
+        if line.matches("$$").count() % 2 == 1 {
+            is_in_display = !is_in_display && line.starts_with("$$");
+        }
+        if is_code || piece.ends_with('`') || (line.is_empty() && !is_in_display) {
+            keep(start..if is_code { before.max(start) } else { end });
+            (start, is_in_display) = (end, false);
         }
     }
     keep(start..end);
     passages
+}
+
+/// Returns the blocks of code, and the places of the `|` between cells. A row with more cells than its table has none, because
+/// some of its `|` are probably in a formula.
+fn find_code_and_borders(text: &str) -> (Vec<Range<usize>>, Vec<usize>) {
+    let (mut blocks, mut borders, mut columns) = (Vec::new(), Vec::new(), 0);
+    for (event, range) in Parser::new_ext(text, OPTIONS).into_offset_iter().take(EVENTS) {
+        match event {
+            Event::Start(Tag::CodeBlock(_)) => blocks.push(range),
+            Event::Start(Tag::Table(alignments)) => columns = alignments.len(),
+            Event::Start(Tag::TableHead | Tag::TableRow) => {
+                let row = text[range.clone()].trim_end();
+                let first = row.len() - row.trim_start().len();
+                let inner: Vec<_> = row
+                    .match_indices('|')
+                    .map(|(at, _)| at)
+                    .filter(|at| *at > first && at + 1 < row.len() && !row[..*at].ends_with('\\'))
+                    .collect();
+                if inner.len() < columns {
+                    borders.extend(inner.into_iter().map(|at| range.start + at));
+                }
+            }
+            _ => {}
+        }
+    }
+    (blocks, borders)
 }
 
 /// Removes the `>` with which each further line of a formula begins in a block quote.

@@ -104,6 +104,22 @@ fn formulas_keep_every_character() {
 }
 
 #[test]
+fn a_block_between_double_dollars_can_have_empty_lines() {
+    let formula = "$$\na*b*c\n\nx_{1} \\\\ y_{2}*z*w\n$$";
+    assert_shows(formula, formula);
+    assert!(render(&format!("{formula}\n\n*after*")).contains("<em>after</em>"));
+}
+
+#[test]
+fn dollars_in_two_cells_leave_the_table_as_it_is() {
+    let html =
+        render("| Item | Price ($) | Tax ($) |\n|---|---|---|\n| pen | $5 | 6$ |\n| $a*b*c$ | 1 | 2 |");
+    for cell in [">Price ($)<", ">Tax ($)<", "<td>$5</td>", "<td>6$</td>", "$a*b*c$"] {
+        assert!(html.contains(cell), "{html} lacks {cell}");
+    }
+}
+
+#[test]
 fn prices_variables_and_brackets_are_no_formulas() {
     for (text, html) in [
         ("$5 or *more* than $6", "<p>$5 or <em>more</em> than $6</p>\n"),

@@ -83,7 +83,10 @@ async fn send(visit: &Visit, selection: Vec<String>) -> Answer {
         return Err(Error::new(
             Code::PermissionDenied,
             path,
-            format!("you may not read all of '{path}': select less"),
+            match path.is_empty() {
+                true => "you may not read all of this version: select a folder".to_owned(),
+                false => format!("you may not read all of '{path}': select less"),
+            },
         ));
     }
     let name = Some(folder[parent(&folder).len()..].trim_end_matches('/')).filter(|name| !name.is_empty());

@@ -41,9 +41,10 @@ impl Previews {
 /// Pairs removed objects with added ones of the same content, and returns the words for each of their paths.
 pub(super) fn moves(entries: &[DiffEntry]) -> HashMap<&str, String> {
     let mut words = HashMap::new();
-    for Moved { from, to } in find_moves(entries) {
+    for Moved { from, to, has_other_attributes } in find_moves(entries) {
         words.insert(from, format!("moved to {}", one_line(to)));
-        words.insert(to, format!("moved from {}", one_line(from)));
+        let also = if has_other_attributes { ", with other attributes" } else { "" };
+        words.insert(to, format!("moved from {}{also}", one_line(from)));
     }
     words
 }

@@ -21,6 +21,8 @@ const EXPLAINED: usize = 3;
 
 const FOLLOWING: &str =
     ", or, if the file was only moved, put the change at the new path with `--follow-moves`";
+const NOT_FOLLOWED: &str =
+    " (the move is not followed, because its new path is in doubt or has other changes)";
 
 impl Decisions {
     pub(super) fn disputed(&self) -> impl Iterator<Item = &Bytes> {
@@ -42,6 +44,7 @@ impl Decisions {
                 chosen.iter().map(option).collect::<Vec<_>>().join(" ")
             });
             let following = match self.found.doubts.get(path.as_ref().as_bytes()) {
+                Some(Doubt::Move { is_removed: false, .. }) if self.follows_moves => NOT_FOLLOWED,
                 Some(Doubt::Move { is_removed: false, .. }) => FOLLOWING,
                 _ => "",
             };

@@ -3,11 +3,11 @@
 //! A move is a guess, so this happens only on request. The base gets the changed file at its old path, which the mover's deletion
 //! then removes without a conflict. The changed file is put at the new path on top of the merged tree.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, HashMap};
 
 use braid_boxed::boxed;
 use braid_policy::{Action, Resource};
-use braid_tree::{Change, Record, Value, lookup};
+use braid_tree::{Change, Record, Side, TreeId, Value, lookup};
 use braid_types::{Code, Error, MOVES_KEY, Reason, Result};
 use bytes::Bytes;
 
@@ -52,6 +52,14 @@ impl FollowedMoves {
             {
                 site.memory.keep(1, from.len() + to.len() + changed.value.data().len())?;
                 moves.insert(to.clone(), (from.clone(), changed.value));
+            }
+        }
+        for mover in [Side::Source, Side::Dest] {
+            let is_own = |doubt: &Doubt| matches!(doubt, Doubt::Move { mover: side, .. } if *side == mover);
+            let own = moves.iter().filter(|(to, _)| doubts.get(*to).is_some_and(is_own));
+            let pairs = own.map(|(to, (from, _))| [from.clone(), to.clone()]).collect();
+            for to in find_ambiguous(site, [trees.base, trees.of(mover)], pairs).await? {
+                moves.remove(&to);
             }
         }
         Ok(Self(moves))
@@ -111,6 +119,45 @@ impl Decisions {
         self.found.doubts.retain(|path, _| !moves.contains_key(path));
         self.followed = FollowedMoves(moves);
     }
+}
+
+/// Returns the new paths of those moves that could as well be others, because the mover has removed or added more files with that
+/// content. Equal files that are all moved and keep their different names are told apart by those.
+#[boxed]
+async fn find_ambiguous(
+    site: MergeSite<'_>,
+    trees: [TreeId; 2],
+    pairs: Vec<[Bytes; 2]>,
+) -> Result<Vec<Bytes>> {
+    let [base, moved] = trees;
+    let keys = |record: &Record| {
+        let name = record.key.rsplit(|byte| *byte == b'/').next().unwrap_or_default();
+        [None, Some(name.to_vec())].map(|name| (record.identity().to_vec(), name))
+    };
+    // How many files were removed and added, by content, and by content and name.
+    let (mut counts, mut sought) = (HashMap::new(), Vec::new());
+    for [from, to] in pairs {
+        let Some(file) = lookup(&**site.ranges, base, &from).await? else { continue };
+        let [of_content, of_name] = keys(&file);
+        counts.extend([of_content.clone(), of_name.clone()].map(|key| (key, [0_u64; 2])));
+        sought.push((to, of_content, of_name));
+    }
+    let mut diff = site.diff(base, moved);
+    while !sought.is_empty()
+        && let Some(change) = diff.next().await?
+    {
+        for (side, record) in [&change.left, &change.right].into_iter().enumerate() {
+            for key in record.iter().flat_map(keys) {
+                counts.entry(key).and_modify(|count| count[side] += 1);
+            }
+        }
+    }
+    sought.retain(|(to, of_content, of_name)| {
+        let [removed, added] = counts[of_content];
+        let keeps_name = to.rsplit(|byte| *byte == b'/').next() == of_name.1.as_deref();
+        removed != added || (added > 1 && !(keeps_name && counts[of_name] == [1, 1]))
+    });
+    Ok(sought.into_iter().map(|(to, ..)| to).collect())
 }
 
 fn are_same(one: Option<Record>, other: Option<Record>) -> bool {

@@ -84,6 +84,37 @@ async fn a_move_is_not_followed_over_another_change_or_a_deletion() {
 }
 
 #[tokio::test]
+async fn a_move_is_followed_only_if_no_file_with_equal_content_puts_it_in_doubt() {
+    let cases: [(&[&str], &[&str], bool); 4] = [
+        (&["x/a"], &["backup/a", "y/a"], false),
+        (&["x/a", "x/b"], &["y/c"], false),
+        (&["x/a", "x/b"], &["y/c", "y/d"], false),
+        (&["x/a", "x/b"], &["y/a", "y/b"], true),
+    ];
+    for (old, new, is_followed) in cases {
+        let lake = Lake::new().await;
+        let put = |at: &&str| StagedOperation::Put {
+            path: path(at),
+            entry: entry("same"),
+            condition: Condition::Always,
+        };
+        lake.stage("main", &old.iter().map(put).collect::<Vec<_>>()).await.unwrap();
+        lake.commit("main").await;
+        lake.branch("tidy", "main").await;
+        lake.stage("tidy", &new.iter().map(put).collect::<Vec<_>>()).await.unwrap();
+        lake.edit("tidy", old).await;
+        lake.edit("main", &["x/a=1"]).await;
+        let request = asking_for_moves(lake.merge_request("tidy", "main", Strategy::Refuse), "follow");
+        match lake.catalog.merge(&repo(), &request, &lake.by()).await {
+            Ok(_) => assert!(is_followed && lake.file_paths("main").await == new, "{new:?}"),
+            Err(error) => {
+                assert!(!is_followed && error.message().contains("not followed"), "{new:?}: {error}")
+            }
+        }
+    }
+}
+
+#[tokio::test]
 async fn a_strategy_keeps_a_file_that_may_have_moved_and_the_commit_records_a_warning() {
     for (strategy, [source, destination]) in [Strategy::SourceWins, Strategy::DestWins]
         .into_iter()
