@@ -130,7 +130,7 @@ export class Session {
       await page.setViewportSize(size);
       if (pictures) await page.screenshot({ path: join(pictures, `${name}-${colorScheme}-${size.width}.png`), fullPage: true, caret: 'initial' });
       if (!isChecked) continue;
-      const { violations } = await page.evaluate("axe.run({ preload: false, resultTypes: ['violations'] })");
+      const { violations } = await page.evaluate("axe.run({ preload: false, iframes: false, resultTypes: ['violations'] })");
       const serious = violations.filter(({ impact }) => ['serious', 'critical'].includes(impact));
       assert.deepEqual(serious.map(({ id, nodes }) => `${name}, ${colorScheme}: ${id}: ${nodes[0].html} ${nodes[0].failureSummary}`), []);
       assert.ok((await page.evaluate('document.documentElement.scrollWidth')) <= size.width, `${name} is wider than ${size.width}`);

@@ -248,9 +248,7 @@ test('a commit warns of the changes that it leaves behind', async (t) => {
   await finance.select('finance/', 'ml/');
   await finance.fill({ 'Commit message': 'Report' });
   assert.match(await finance.refused('Commit selected'), /lacks the permission fs:WriteObject/);
-  await finance.page.goto('/ui/r/shared/changes');
-  await finance.select('finance/');
-  await finance.fill({ 'Commit message': 'Report' });
+  await finance.control('checkbox', 'Select ml/').uncheck();
   await finance.warned('Commit selected', "at 'ml/planted' stay uncommitted");
   assert.deepEqual(await server.paths('shared/main@'), ['finance/a']);
 });
