@@ -11,13 +11,22 @@ const ANSWER = '/ui/answer';
 
 const user = document.querySelector('[data-user]')?.getAttribute('data-user');
 
+/** @typedef {HTMLInputElement | HTMLTextAreaElement} Field */
+
+/**
+ * @param {EventTarget | null} element
+ * @returns {element is Field}
+ */
+function isField(element) {
+  return element instanceof HTMLInputElement || element instanceof HTMLTextAreaElement;
+}
+
 /**
  * Returns the name under which a field's text is kept, or null if it is not kept.
- * @param {EventTarget | null} field
+ * @param {Field} field
  */
 function nameOf(field) {
-  const isText = field instanceof HTMLTextAreaElement || (field instanceof HTMLInputElement && ['text', 'number'].includes(field.type));
-  const form = isText && field.name ? field.form : null;
+  const form = ['text', 'number', 'textarea'].includes(field.type) && field.name ? field.form : null;
   if (!user || form?.getAttribute('method') !== 'post' || field.closest('[autocomplete="off"], #question')) return null;
   const subject = SUBJECT.map((key) => new URLSearchParams(location.search).get(key));
   return JSON.stringify([user, location.pathname, subject, form.getAttribute('action')?.split('?')[0], field.name]);
@@ -25,12 +34,12 @@ function nameOf(field) {
 
 /**
  * Puts a kept text back. If the field has another stored value by now, the text goes beside it, so that both are seen.
- * @param {HTMLInputElement | HTMLTextAreaElement} field
+ * @param {Field} field
  */
 function restoreText(field) {
   const name = nameOf(field);
   const draft = name && JSON.parse(sessionStorage.getItem(name) ?? 'null');
-  if (!draft || draft.text === field.defaultValue) return;
+  if (!name || !draft || draft.text === field.defaultValue) return;
   field.closest('details')?.setAttribute('open', '');
   if (draft.stored === field.defaultValue) {
     field.value = draft.text;
@@ -46,9 +55,8 @@ function restoreText(field) {
   sessionStorage.removeItem(name);
 }
 
-/** @returns {HTMLInputElement[]} */
 function findBoxes() {
-  return [...document.querySelectorAll('input[type="checkbox"][name="item"]')];
+  return [...document.querySelectorAll('input')].filter((input) => input.type === 'checkbox' && input.name === 'item');
 }
 
 /** @param {string[]} ticked */
@@ -71,17 +79,19 @@ function forget(names) {
 }
 
 document.addEventListener('filled', ({ target: part }) => {
-  part.querySelectorAll('input, textarea').forEach(restoreText);
+  if (!(part instanceof Element || part instanceof Document)) return;
+  [...part.querySelectorAll('input, textarea')].filter(isField).forEach(restoreText);
   const ticked = new Set(history.state?.ticked);
   for (const box of findBoxes()) box.checked ||= ticked.has(box.value);
   if (ticked.size) countTicks();
 });
 
 document.addEventListener('input', ({ target: field }) => {
+  if (!isField(field)) return;
   const name = nameOf(field);
   if (name && field.value === field.defaultValue) sessionStorage.removeItem(name);
   else if (name) sessionStorage.setItem(name, JSON.stringify({ stored: field.defaultValue, text: field.value }));
-  if (!field.matches('[name="item"], [data-all]')) return;
+  if (!(field instanceof HTMLInputElement) || !field.matches('[name="item"], [data-all]')) return;
   // Ticks on rows that a filter hides are not sent, and come back with their rows.
   const ticked = new Set(history.state?.ticked);
   for (const box of findBoxes()) {
@@ -92,14 +102,21 @@ document.addEventListener('input', ({ target: field }) => {
   countTicks();
 });
 
-document.addEventListener('sent', ({ target: form, detail: { button, next } }) => {
+document.addEventListener('sent', (event) => {
+  if (!(event instanceof CustomEvent && event.target instanceof HTMLFormElement)) return;
+  const [{ button, next }, fields] = [event.detail, [...event.target.elements].filter(isField)];
   // A button with an address of its own, such as Discard beside Commit, has no use for the texts of its form.
-  const own = button?.hasAttribute('formaction') ? [] : [...form.elements].map(nameOf).filter(Boolean);
+  const own = button?.hasAttribute('formaction') ? [] : fields.flatMap((field) => nameOf(field) ?? []);
   const used = [...own, ...(location.pathname === ANSWER ? listWaiting() : [])];
   if (next.pathname === ANSWER) return sessionStorage.setItem(WAITING, JSON.stringify(used));
   forget(used);
   saveTicks([]);
 });
 
+// A session can end without signing out, and the next one can be another user's.
+if (user && sessionStorage.getItem('user') !== user) {
+  sessionStorage.clear();
+  sessionStorage.setItem('user', user);
+}
 if (document.getElementById('warned')) forget(listWaiting());
 document.querySelector('form[action="/ui/sign-out"]')?.addEventListener('submit', () => sessionStorage.clear());

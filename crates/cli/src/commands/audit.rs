@@ -44,7 +44,7 @@ pub struct Audit {
     #[arg(long, value_name = "PREFIX", allow_hyphen_values = true)]
     path: Option<String>,
     /// Only this result, such as ok or permission_denied
-    #[arg(long)]
+    #[arg(long, allow_hyphen_values = true)]
     result: Option<String>,
     /// Only records with this text in their place, resource, detail, address or ids
     #[arg(long, allow_hyphen_values = true)]
