@@ -10,7 +10,7 @@ use crate::answers::{is_navigation, is_page};
 use crate::fields::Fields;
 use crate::visit::Visit;
 
-const COOKIE: &str = "braid_notice";
+const COOKIE: &str = "braid-notice";
 const SECONDS: u64 = 60;
 
 /// The fields of a notice, as an extension of a redirect.

@@ -149,7 +149,7 @@ async function waitForRed(page, element) {
     return pixels.filter((pixel) => pixel === 0xff0000ff).length / pixels.length;
   };
   const deadline = Date.now() + 60_000;
-  while ((await page.evaluate(shareOfRed, (await element.screenshot()).toString('base64'))) < 0.1) {
+  while ((await page.evaluate(shareOfRed, (await element.screenshot({ caret: 'initial' })).toString('base64'))) < 0.1) {
     assert.ok(Date.now() < deadline, 'the PDF is not drawn');
   }
 }
@@ -193,7 +193,7 @@ test('permissions and erasures hold in each preview', async (t) => {
   }
   assert.equal((await admin.context.request.get(addresses[0], { headers: tags[0] })).status(), 304);
   await guest.page.goto('/ui/r/guarded/?path=open');
-  await assert.rejects(widths(guest, '.prose'), /cannot be decoded/);
+  await assert.rejects(widths(guest, '.prose'), /EncodingError/);
 
   server.run('erase guarded closed/ --reason Leak --yes');
   for (const [index, address] of addresses.entries()) {

@@ -43,7 +43,7 @@ export function pdf(objects) {
 /** Starts a server, and returns its URL. The test fails if anything connects to it, or if the user's page only tries to. */
 export async function otherHost(test, { page }) {
   const contacts = [];
-  const server = createServer((_, response) => response.end()).listen(0, '127.0.0.1');
+  const server = createServer((_, response) => response.end()).listen(0, '127.0.0.1').unref();
   await once(server, 'listening');
   const url = `http://127.0.0.1:${server.address().port}`;
   server.on('connection', () => contacts.push('a connection'));

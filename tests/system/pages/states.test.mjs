@@ -120,7 +120,7 @@ test('a commit takes only changes that were listed, and a revert the head that w
   await admin.sees('not the expected ones');
   await admin.select('in/');
   await admin.control('button', 'Commit selected').click();
-  await admin.sees("changed 'in/' since");
+  await admin.sees('changed what is uncommitted since');
   await admin.control('checkbox', 'Select in/').uncheck();
   await admin.select('mine');
   await admin.press('Commit selected');

@@ -98,7 +98,7 @@ async fn check_listed(visit: &Visit, branch: &BranchName, selection: &[String]) 
     for item in selection.iter().filter(|item| !(is_same && item.ends_with('/'))).collect::<Vec<_>>() {
         let changes = changes_of(visit, branch, std::slice::from_ref(item), ROWS).await?.unwrap_or_default();
         if changes.is_empty() || changes.iter().any(|entry| !listed.contains(&fingerprint(entry).as_str())) {
-            return Err(outdated(&format!("the uncommitted changes, which may include '{item}',")));
+            return Err(outdated("what is uncommitted"));
         }
     }
     Ok(())

@@ -56,7 +56,7 @@ async fn each_set_names_what_a_replacement_removes_and_keeps_it_in_an_edit() {
     run(&format!("check set lake {}", check("one"))).ok();
     run(&format!("check set lake --add {}", check("two"))).ok();
     run(&format!("check set lake --add {}", file("checks: ["))).refused(1, &["not valid YAML"]);
-    run("check set lake --remove one --if-revision 00").refused(1, &["not '00'"]);
+    run("check set lake --remove one --if-revision 00").refused(1, &["have changed since"]);
     let left = run("check set lake --remove one").ok();
     assert!(left.contains("# About two.") && !left.contains("About one"), "{left}");
     run(&format!("check set lake {}", check("three"))).refused(2, &["use --yes"]);

@@ -32,6 +32,7 @@ async fn commands_take_dates_and_days_and_note_what_matches_nothing() {
 
     run("webhook create lake hook http://127.0.0.1:1/ --ref release-*").refused(2, &["not a pattern"]);
     run("webhook create braid://lake/main/team1 hook http://127.0.0.1:1/").refused(2, &["write 'team1/'"]);
+    run("commit braid://lake/main -m Attributes").ok();
     run("repo protect lake .main").refused(1, &["can match no branch"]);
     assert_eq!(
         run("repo protect lake main m?i* relase-*").stderr,

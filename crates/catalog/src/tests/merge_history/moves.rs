@@ -87,8 +87,8 @@ async fn a_move_is_not_followed_over_another_change_or_a_deletion() {
 async fn a_move_is_followed_only_if_no_file_with_equal_content_puts_it_in_doubt() {
     let cases: [(&[&str], &[&str], bool); 4] = [
         (&["x/a"], &["backup/a", "y/a"], false),
-        (&["x/a", "x/b"], &["y/c"], false),
-        (&["x/a", "x/b"], &["y/c", "y/d"], false),
+        (&["x/a", "x/b"], &["y/ca"], false),
+        (&["x/a", "x/b"], &["y/ca", "y/db"], false),
         (&["x/a", "x/b"], &["y/a", "y/b"], true),
     ];
     for (old, new, is_followed) in cases {
