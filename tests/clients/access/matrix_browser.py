@@ -109,8 +109,10 @@ class WebUi(StockClient):
     def is_refusal(self, error: Exception) -> bool:
         return isinstance(error, PageError) and error.status == 403
 
-    def submit(self, name: str, query: dict[str, str], /, *labels: str, side: str = "", **typed: str) -> None:
-        """Opens a page and presses buttons, each on the page that the last one led to.
+    def submit(
+        self, name: str, query: dict[str, str], /, *labels: str, side: str = "", confirm: str = "", **typed: str
+    ) -> None:
+        """Opens a page and presses buttons, each on the page that the last one led to, and then `confirm` if it is there.
 
         If the page does not offer the job, the user sends the form that the administrator gets. That must be refused.
         """
@@ -129,6 +131,8 @@ class WebUi(StockClient):
             assert button, f"{page.url} has no button '{label}': {page.text[:300]}"
             chosen = dict.fromkeys(button.form.selects if side else (), side)
             page = self.browser.press(page, button, **chosen, **typed)
+        if confirm and (button := page.button(confirm)):
+            self.browser.press(page, button)
         assert is_offered, "the page does not offer a form that the server accepts"
 
     def read(self, ref: str, path: str) -> object:
@@ -189,7 +193,7 @@ class WebUi(StockClient):
         self.submit("pull", {"id": pull}, "Merge into")
 
     def protect(self, patterns: Any) -> None:
-        self.submit("settings", {}, "Save protection", patterns=" ".join(patterns), confirmed="1")
+        self.submit("settings", {}, "Save protection", confirm="Remove and save", patterns=" ".join(patterns))
 
     def grant(self, user: str, path: str) -> None:
         self.submit("access", {}, "Grant", kind="user", name=user, role="reader", path=path or "*")

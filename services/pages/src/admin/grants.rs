@@ -59,7 +59,10 @@ fn subject(fields: &Fields, name: String) -> Subject {
 pub(crate) async fn change(visit: &Visit) -> Answer {
     let (query, form) = (&visit.query, &visit.form);
     let back = visit.link("access");
-    visit.check_state(&read_repository_id(visit).await?, "which repository has this name")?;
+    // No page shows a repository to someone who may not read it, and the service has the reason to refuse them.
+    if visit.may_in_repository(Action::ReadRepository) {
+        visit.check_state(&read_repository_id(visit).await?, "which repository has this name")?;
+    }
     match form.get("do") {
         "grant" => {
             let given = typed_grant(form, visit.repository().to_string())?;

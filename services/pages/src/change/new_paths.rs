@@ -16,7 +16,7 @@ pub(crate) async fn check_new_paths(
     paths: &[String],
 ) -> Result<()> {
     paths.iter().try_for_each(|path| check_downloadable(path))?;
-    let objects = objects_above(visit, reference, paths).await?;
+    let objects = find_objects_above(visit, reference, paths).await?;
     let Some(object) = objects.first() else { return Ok(()) };
     let message = format!(
         "'{object}' is a file, so nothing can be put below it: choose another folder, or move that file first"
@@ -25,7 +25,7 @@ pub(crate) async fn check_new_paths(
 }
 
 /// Returns the objects that have the name of a folder on the way to one of the paths, as far as the user may read them.
-pub(crate) async fn objects_above(
+async fn find_objects_above(
     visit: &Visit,
     reference: &RefExpression,
     paths: &[String],
