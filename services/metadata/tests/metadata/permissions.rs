@@ -30,7 +30,7 @@ fn text(message: &str, field: &str) -> String {
         "request_id" => String::new(),
         "id" if message.contains("Import") => "a".repeat(2 * size_of::<braid_types::ImportId>()),
         "id" if message.contains("Erasure") => "a".repeat(2 * size_of::<braid_types::ErasureId>()),
-        "commit_id" | "head_commit_id" | "source_commit_id" => "a".repeat(64),
+        "commit_id" | "head_commit_id" | "source_commit_id" | "if_commit_id" => "a".repeat(64),
         "id" | "pull_request_id" => "9m4e2mr0ui3e8a215n4g".to_owned(),
         "from" => "earliest".to_owned(),
         "position" => "3ce9a815-1".to_owned(),
