@@ -18,8 +18,9 @@ export class Session {
     const context = await openContext(browser, { viewport: WIDE, baseURL: server.url, ...options });
     const [page, faults] = [await context.newPage(), []];
     page.setDefaultTimeout(60_000);
-    // Firefox asks for an icon also for a sandboxed object, which is rightly blocked.
-    page.on('console', (message) => /Content Security Policy|integrity/i.test(message.text()) && !message.text().includes('/favicon.ico') && faults.push(message.text()));
+    // Firefox asks for an icon also for a sandboxed object. The frame of its PDF viewer has a style that its own policy blocks too.
+    const harmless = isFirefox && viewsPdfs ? /\/favicon\.ico|style-src-elem/ : /\/favicon\.ico/;
+    page.on('console', (message) => /Content Security Policy|integrity/i.test(message.text()) && !harmless.test(message.text()) && faults.push(message.text()));
     page.on('pageerror', (error) => faults.push(String(error)));
     page.on('dialog', (dialog) => dialog.dismiss(faults.push(`a dialog: ${dialog.message()}`)));
     page.on('request', (request) => {
