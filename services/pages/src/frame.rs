@@ -16,7 +16,7 @@ use crate::review::warnings;
 use crate::tabs::Tabs;
 use crate::visit::Visit;
 
-/// What a page says after a form, by the key that its [notice](crate::notice) has.
+/// What a page says after a form, by the key that its [notice] has.
 pub(crate) const NOTICES: &[(&str, &str)] = &[
     ("expired", "That page was the answer to a form, and is no longer kept. Nothing was sent again."),
     ("created", "Created."),

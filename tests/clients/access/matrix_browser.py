@@ -112,7 +112,7 @@ class WebUi(StockClient):
     def submit(
         self, name: str, query: dict[str, str], /, *labels: str, side: str = "", confirm: str = "", **typed: str
     ) -> None:
-        """Opens a page and presses buttons, each on the page that the last one led to, and then `confirm` if it is there.
+        """Opens a page and presses buttons, each on the page that the last one led to, and any button `confirm`.
 
         If the page does not offer the job, the user sends the form that the administrator gets. That must be refused.
         """

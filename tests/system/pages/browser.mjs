@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { after } from 'node:test';
 import axe from 'axe-core';
-import { isNoise, launch, openContext } from './engines.mjs';
+import { isFirefox, isNoise, launch, openContext } from './engines.mjs';
 
 const WIDE = { width: 1280, height: 800 };
 const PHONE = { width: 390, height: 800 };

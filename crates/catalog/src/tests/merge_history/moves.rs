@@ -108,7 +108,7 @@ async fn a_move_is_followed_only_if_no_file_with_equal_content_puts_it_in_doubt(
         match lake.catalog.merge(&repo(), &request, &lake.by()).await {
             Ok(_) => assert!(is_followed && lake.file_paths("main").await == new, "{new:?}"),
             Err(error) => {
-                assert!(!is_followed && error.message().contains("not followed"), "{new:?}: {error}")
+                assert!(!is_followed && error.message().contains("not followed"), "{new:?}: {error}");
             }
         }
     }
