@@ -19,7 +19,7 @@ export class Session {
     const [page, faults] = [await context.newPage(), []];
     page.setDefaultTimeout(60_000);
     // Firefox asks for an icon also for a sandboxed object. The frame of its PDF viewer has a style that its own policy blocks too.
-    const harmless = isFirefox && viewsPdfs ? /\/favicon\.ico|style-src-elem/ : /\/favicon\.ico/;
+    const harmless = viewsPdfs ? /\/favicon\.ico|style-src-elem/ : /\/favicon\.ico/;
     page.on('console', (message) => /Content Security Policy|integrity/i.test(message.text()) && faults.push(message.text()));
     page.on('pageerror', (error) => faults.push(String(error)));
     page.on('dialog', (dialog) => dialog.dismiss(faults.push(`a dialog: ${dialog.message()}`)));
@@ -28,7 +28,7 @@ export class Session {
     });
     test.after(async () => {
       await context.close();
-      assert.deepEqual(faults.filter((fault) => !isNoise(fault) && !harmless.test(fault)), []);
+      assert.deepEqual(faults.filter((fault) => !isNoise(fault) && !(isFirefox && harmless.test(fault))), []);
     });
     Object.assign(session, { page, context });
     if (key) {
