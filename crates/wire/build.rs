@@ -1,15 +1,24 @@
-//! Compiles the contracts under `proto/` without an installed protobuf compiler.
+//! Generates code from the contracts under `proto/`, without an installed protobuf compiler.
 
-use std::collections::{BTreeMap, BTreeSet};
+mod build {
+    pub(crate) mod comments;
+    pub(crate) mod constructors;
+    pub(crate) mod field_types;
+    pub(crate) mod fields;
+    pub(crate) mod message_types;
+    pub(crate) mod messages;
+    pub(crate) mod rpcs;
+}
+
 use std::error::Error;
-use std::fmt::Write;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::{env, fs};
 
-use heck::{ToShoutySnakeCase, ToSnakeCase};
 use prost::Message;
+use prost_types::FileDescriptorSet;
 use prost_types::field_descriptor_proto::Type;
-use prost_types::{FileDescriptorSet, MethodDescriptorProto};
+
+use build::{messages, rpcs};
 
 const CONTRACTS: [&str; 33] = [
     "braid/v1/access.proto",
@@ -64,10 +73,11 @@ fn main() -> Result<(), Box<dyn Error>> {
     let root = Path::new(&env::var("CARGO_MANIFEST_DIR")?).join("../../proto");
     println!("cargo:rerun-if-changed={}", root.display());
     let mut descriptors = protox::compile(CONTRACTS, [&root])?;
-    let set = Path::new(&env::var("OUT_DIR")?).join("braid.v1.bin");
-    fs::write(set, descriptors.encode_to_vec())?;
+    let out = PathBuf::from(env::var("OUT_DIR")?);
+    fs::write(out.join("braid.v1.bin"), descriptors.encode_to_vec())?;
+    fs::write(out.join("messages.rs"), messages::generate(&descriptors)?)?;
     use_own_responses(&mut descriptors)?;
-    fs::write(Path::new(&env::var("OUT_DIR")?).join("rpc.rs"), methods(&descriptors)?)?;
+    fs::write(out.join("rpc.rs"), rpcs::generate(&descriptors)?)?;
     let mut generated = tonic_prost_build::configure().btree_map(".");
     for (response, _) in OWN_RESPONSES {
         generated = generated.extern_path(format!(".braid.own.{response}"), format!("crate::{response}"));
@@ -111,48 +121,4 @@ fn use_own_responses(descriptors: &mut FileDescriptorSet) -> Result<(), Box<dyn 
         }
     }
     Ok(())
-}
-
-/// Returns the code of `rpc.rs`: a constant for each public RPC, and the conversions between `()` and responses without fields.
-fn methods(descriptors: &FileDescriptorSet) -> Result<String, Box<dyn Error>> {
-    let messages = descriptors.file.iter().flat_map(|file| &file.message_type);
-    let fields: BTreeMap<_, _> =
-        messages.map(|message| (format!(".braid.v1.{}", message.name()), &message.field)).collect();
-    let mut code = String::new();
-    let mut empty_responses = BTreeSet::new();
-    let public = descriptors.file.iter().filter(|file| !INTERNAL_CONTRACTS.contains(&file.name()));
-    for service in public.flat_map(|file| &file.service) {
-        for method in &service.method {
-            let has_request_id = fields[method.input_type()].iter().any(|field| field.name() == "request_id");
-            code += &constant(service.name(), method, has_request_id);
-            if fields.get(method.output_type()).is_some_and(|fields| fields.is_empty()) {
-                empty_responses.insert(rust_type(method.output_type()));
-            }
-        }
-    }
-    for response in empty_responses {
-        writeln!(code, "crate::response::empty!({response});")?;
-    }
-    writeln!(code, "pub(crate) const INTERNAL_CONTRACTS: &[&str] = &{INTERNAL_CONTRACTS:?};")?;
-    Ok(code)
-}
-
-fn constant(service: &str, method: &MethodDescriptorProto, has_request_id: bool) -> String {
-    let constant = method.name().to_shouty_snake_case();
-    let shape = if method.server_streaming() { "Streaming" } else { "Unary" };
-    let [request, response] = [method.input_type(), method.output_type()].map(rust_type);
-    let path = format!("/braid.v1.{service}/{}", method.name());
-    let subject = service.trim_end_matches("Service").replace("PullRequest", "Pull").to_snake_case();
-    let name = format!("grpc.{subject}.{}", method.name().to_snake_case());
-    let setter = if has_request_id { "Some(crate::Mutation::set_request_id)" } else { "None" };
-    format!(
-        "/// `{path}`
-        pub const {constant}: {shape}<{request}, {response}> = Rpc {{
-            path: {path:?}, name: {name:?}, properties: table::{constant}, set_request_id: {setter}, response: PhantomData,
-        }};\n"
-    )
-}
-
-fn rust_type(message: &str) -> String {
-    message.replace(".braid.own.", "crate::").replace(".braid.v1.", "crate::proto::")
 }

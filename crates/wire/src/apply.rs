@@ -1,20 +1,10 @@
-//! Operations and preconditions on several branches, in one transaction.
+//! The steps, preconditions and results of a transaction on several branches.
 
-use braid_types::{BranchName, Code, Error, ObjectPath, RefExpression, RepositoryName};
+use braid_types::{BranchName, Code, Error, ObjectPath, RepositoryName};
 
-use crate::field::{Field, in_field, record};
-use crate::page::batch;
-use crate::{Link, Object, ObjectMetadata, proto};
-
-record! {
-    /// Applies all changes atomically.
-    Apply = ApplyRequest {
-        /// Conditions that must hold before any operation runs.
-        preconditions: Vec<Precondition>,
-        /// The operations, in order.
-        operations: Vec<ApplyOperation>,
-    } mutation;
-}
+use crate::field::{Field, in_field};
+use crate::proto::apply_step::Step;
+use crate::{Apply, ApplyWithAttributes, Copy, EditAttributes, Link, Object, Removal, proto};
 
 /// A condition on a path.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -62,37 +52,6 @@ pub enum Operation {
     Copy(Copy),
 }
 
-record! {
-    /// An object to delete.
-    Removal = Removal {
-        /// Its path.
-        path: ObjectPath,
-        /// Fail unless the object has this checksum.
-        if_etag: Option<String>,
-        /// Fail unless the object has this generation. 0 requires that no object exists.
-        if_generation: Option<u64>,
-    };
-
-    /// A copy of an object within the repository.
-    Copy = Copy {
-        /// The ref to read the source from. A bare branch name includes the branch's uncommitted changes, and
-        /// those of earlier operations. `None` means the destination branch.
-        reference: Option<RefExpression>,
-        /// The source's path.
-        source: ObjectPath,
-        /// The path of the copy, of at most 1,024 bytes.
-        path: ObjectPath as new_path,
-        /// User metadata that replaces the source's in the copy.
-        metadata: Option<ObjectMetadata> as optional,
-        /// Fail if an object exists at the path.
-        if_absent: bool,
-        /// Fail unless the object at the path has this checksum.
-        if_etag: Option<String>,
-        /// Fail unless the object at the path has this generation. 0 requires that no object exists.
-        if_generation: Option<u64>,
-    };
-}
-
 /// The result of one operation.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum ApplyResult {
@@ -102,8 +61,6 @@ pub enum ApplyResult {
     Deleted(bool),
 }
 
-batch!(ApplyResult = ApplyResponse.results);
-
 impl Field for Precondition {
     type Wire = proto::Precondition;
 
@@ -112,16 +69,16 @@ impl Field for Precondition {
         let rule = match wire.rule {
             Some(Wire::Absent(true)) => Rule::Absent,
             Some(Wire::Absent(false)) => {
-                return Err(invalid("absent", "absent: it must be true where it is given"));
+                return Err(refuse_field("absent", "absent: it must be true where it is given"));
             }
             Some(Wire::Etag(etag)) if etag.is_empty() => {
-                return Err(invalid("etag", "etag: it must not be empty"));
+                return Err(refuse_field("etag", "etag: it must not be empty"));
             }
             Some(Wire::Etag(etag)) => Rule::Etag(etag),
             Some(Wire::Generation(generation)) => Rule::Generation(generation),
             None => {
                 let message = "rule: one of 'absent', 'etag' and 'generation' must be given";
-                return Err(invalid("rule", message));
+                return Err(refuse_field("rule", message));
             }
         };
         Ok(Self {
@@ -159,7 +116,7 @@ impl Field for ApplyOperation {
             Some(Wire::Copy(copy)) => in_field("copy", Field::read(copy)).map(Operation::Copy)?,
             None => {
                 let message = "operation: one of 'put', 'delete' and 'copy' must be given";
-                return Err(invalid("operation", message));
+                return Err(refuse_field("operation", message));
             }
         };
         Ok(Self {
@@ -192,7 +149,7 @@ impl Field for ApplyResult {
         match wire.result {
             Some(Wire::Object(object)) => in_field("object", Field::read(object)).map(Self::Put),
             Some(Wire::Existed(existed)) => Ok(Self::Deleted(existed)),
-            None => Err(invalid("result", "result: one of 'object' and 'existed' must be given")),
+            None => Err(refuse_field("result", "result: one of 'object' and 'existed' must be given")),
         }
     }
 
@@ -206,6 +163,49 @@ impl Field for ApplyResult {
     }
 }
 
-fn invalid(field: &str, message: &str) -> Error {
+/// One step of a transaction.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum ApplyStep {
+    /// A put, a delete or a copy.
+    Object(ApplyOperation),
+    /// A change of attributes. Its result is that of a put.
+    Attributes(EditAttributes),
+}
+
+impl Field for ApplyStep {
+    type Wire = proto::ApplyStep;
+
+    fn read(wire: Self::Wire) -> Result<Self, Error> {
+        match wire.step {
+            Some(Step::Object(operation)) => in_field("object", Field::read(operation)).map(Self::Object),
+            Some(Step::Attributes(edit)) => in_field("attributes", Field::read(edit)).map(Self::Attributes),
+            None => Err(Error::new(
+                Code::InvalidArgument,
+                "step",
+                "one of 'object' and 'attributes' must be given",
+            )),
+        }
+    }
+
+    fn write(self) -> Self::Wire {
+        let step = match self {
+            Self::Object(operation) => Step::Object(operation.write()),
+            Self::Attributes(edit) => Step::Attributes(edit.write()),
+        };
+        proto::ApplyStep { step: Some(step) }
+    }
+}
+
+impl From<Apply> for ApplyWithAttributes {
+    fn from(Apply { preconditions, operations }: Apply) -> Self {
+        Self {
+            preconditions,
+            conditions: Vec::new(),
+            steps: operations.into_iter().map(ApplyStep::Object).collect(),
+        }
+    }
+}
+
+fn refuse_field(field: &str, message: &str) -> Error {
     Error::new(Code::InvalidArgument, field, message)
 }

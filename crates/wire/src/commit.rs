@@ -1,17 +1,13 @@
-//! Commits and history.
+//! A commit with its id, and the request that commits some paths.
 
 use std::collections::BTreeMap;
 
-use braid_types::{
-    BranchName, Commit, CommitId, Error, MetarangeId, ObjectPath, PathPrefix, RefExpression, RepositoryName,
-    Time,
-};
+use braid_types::{BranchName, Commit, CommitId, Error, PathPrefix, RepositoryName};
 
-use crate::field::{Field, conversions, in_field, record, required};
+use crate::field::{Field, conversions, in_field, required};
 use crate::mutation::mutation;
-use crate::page::batch;
-use crate::proto;
 use crate::response::single;
+use crate::{CommitBranch, proto};
 
 /// A commit with its id.
 ///
@@ -22,24 +18,6 @@ pub struct CommitInfo {
     pub id: CommitId,
     /// The commit.
     pub commit: Commit,
-}
-
-record! {
-    /// Commits a branch's uncommitted changes.
-    CommitBranch = CommitRequest {
-        /// The repository.
-        repository: RepositoryName,
-        /// The branch.
-        branch: BranchName,
-        /// The commit message.
-        message: String,
-        /// The commit's metadata.
-        metadata: BTreeMap<String, String>,
-        /// Whether to commit even if nothing changed.
-        allow_empty: bool,
-        /// The commit's time, instead of the current time.
-        date: Option<Time> as optional,
-    } mutation;
 }
 
 impl CommitBranch {
@@ -67,58 +45,9 @@ impl CommitPaths {
     }
 }
 
-record! {
-    /// Commits a tree as it is.
-    CommitTree = CommitTreeRequest {
-        /// The repository.
-        repository: RepositoryName,
-        /// The branch.
-        branch: BranchName,
-        /// The tree.
-        metarange_id: MetarangeId,
-        /// The commit message.
-        message: String,
-        /// The commit's metadata.
-        metadata: BTreeMap<String, String>,
-        /// The commit's time, instead of the current time.
-        date: Option<Time> as optional,
-    } mutation;
-
-    /// Returns one commit.
-    GetCommit = GetCommitRequest {
-        /// The repository.
-        repository: RepositoryName,
-        /// The commit.
-        reference: RefExpression,
-    };
-
-    /// Returns the commit history.
-    Log = LogRequest {
-        /// The repository.
-        repository: RepositoryName,
-        /// The newest commit.
-        reference: RefExpression,
-        /// Maximum number of commits to return.
-        limit: Option<u32>,
-        /// Whether to follow first parents only.
-        first_parent: bool,
-        /// Only commits at or after this time.
-        since: Option<Time> as optional,
-        /// The last commit to show.
-        stop_at: Option<RefExpression>,
-        /// Start after this commit, which must be part of this history.
-        after: Option<CommitId>,
-        /// With `prefixes`: only commits that changed one of these paths. Both empty: all commits.
-        paths: Vec<ObjectPath>,
-        /// With `paths`: only commits that changed something under one of these.
-        prefixes: Vec<PathPrefix>,
-    };
-}
-
 conversions!(CommitPaths = CommitPathsRequest);
 mutation!(CommitPathsRequest);
 conversions!(CommitInfo = Commit);
-batch!(CommitInfo = LogResponse.commits);
 
 impl Field for CommitPaths {
     type Wire = proto::CommitPathsRequest;

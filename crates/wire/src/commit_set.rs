@@ -1,18 +1,9 @@
-//! Commit sets: atomic changes to several branches.
+//! The members of commit sets, which change several branches atomically.
 
 use braid_types::{Code, Error};
 
-use crate::field::{Field, in_field, record};
-use crate::page::batch;
-use crate::{CommitBranch, CommitInfo, CreateTag, HardResetBranch, Merge, Mutation, proto};
-
-record! {
-    /// Applies all changes atomically.
-    CommitSet = CommitSetRequest {
-        /// The members, in order. Each sees the results of the earlier ones.
-        members: Vec<SetMember>,
-    } mutation;
-}
+use crate::field::{Field, in_field};
+use crate::{CommitBranch, CreateTag, HardResetBranch, Merge, Mutation, proto};
 
 /// A member of a commit set.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -27,18 +18,16 @@ pub enum SetMember {
     Tag(CreateTag),
 }
 
-batch!(CommitInfo = CommitSetResponse.commits);
-
 impl Field for SetMember {
     type Wire = proto::CommitSetMember;
 
     fn read(wire: proto::CommitSetMember) -> Result<Self, Error> {
         use proto::commit_set_member::Member as Wire;
         match wire.member {
-            Some(Wire::Commit(commit)) => in_field("commit", alone(commit)).map(Self::Commit),
-            Some(Wire::Merge(merge)) => in_field("merge", alone(merge)).map(Self::Merge),
-            Some(Wire::HardReset(reset)) => in_field("hard_reset", alone(reset)).map(Self::HardReset),
-            Some(Wire::Tag(tag)) => in_field("tag", alone(tag)).map(Self::Tag),
+            Some(Wire::Commit(commit)) => in_field("commit", read_nested(commit)).map(Self::Commit),
+            Some(Wire::Merge(merge)) => in_field("merge", read_nested(merge)).map(Self::Merge),
+            Some(Wire::HardReset(reset)) => in_field("hard_reset", read_nested(reset)).map(Self::HardReset),
+            Some(Wire::Tag(tag)) => in_field("tag", read_nested(tag)).map(Self::Tag),
             None => {
                 let message = "member: one of 'commit', 'merge', 'hard_reset' and 'tag' must be given";
                 Err(Error::new(Code::InvalidArgument, "member", message))
@@ -59,7 +48,7 @@ impl Field for SetMember {
 }
 
 /// Reads a request within another. It has no request id of its own.
-pub(crate) fn alone<T: Field>(wire: T::Wire) -> Result<T, Error>
+pub(crate) fn read_nested<T: Field>(wire: T::Wire) -> Result<T, Error>
 where
     T::Wire: Mutation,
 {

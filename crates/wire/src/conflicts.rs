@@ -1,28 +1,9 @@
-//! Listing of conflicts, and their resolution path by path.
+//! The request that lists conflicts.
 
-use braid_types::{Code, Error, PathPattern};
+use braid_types::{Code, Error};
 
-use crate::field::{Field, conversions, enumeration, in_field, record};
+use crate::field::{Field, conversions, in_field};
 use crate::{CherryPick, Merge, Revert, proto};
-
-/// A side of a merge.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
-pub enum MergeSide {
-    /// The branch that is changed: "ours".
-    Destination,
-    /// The incoming side: "theirs".
-    Source,
-}
-
-record! {
-    /// Resolves the conflicts of paths that match a pattern. If several match a path, the last one wins.
-    ConflictChoice = ConflictChoice {
-        /// The pattern of paths.
-        pattern: PathPattern,
-        /// The side whose content wins.
-        side: MergeSide,
-    };
-}
 
 /// Returns the paths on which a request would conflict. Fields that affect only its commit are ignored.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -35,7 +16,6 @@ pub enum ListConflicts {
     Revert(Revert),
 }
 
-enumeration!(MergeSide = MergeSide { Destination => Destination, Source => Source });
 conversions!(ListConflicts = ListConflictsRequest);
 
 impl Field for ListConflicts {

@@ -190,13 +190,14 @@ impl Field for Time {
     }
 }
 
-/// Implements both conversions between a typed struct and the generated one with the same field names.
+/// Implements both conversions between a checked struct and the message with the same field names. The build script writes most calls.
 ///
-/// A field that holds another message is marked `required` or `optional`. A field with a path that is about
-/// to be written is marked `new_path`, since new paths have a lower length limit than existing ones. One that is marked
-/// `etag` may come in quotes, as HTTP gives it.
-/// `mutation` after the fields marks requests with a `request_id`, which is not a field of the typed struct.
-/// Fields after a semicolon are read and written by other types. A name in brackets is the flag of a [`Sweeping`](crate::sweeping::Sweeping) request.
+/// * A field that holds another message is marked `required` or `optional`.
+/// * A path that is about to be written is marked `new_path`, since new paths have a lower length limit than existing ones.
+/// * A field that is marked `etag` may come in quotes, as HTTP gives it.
+/// * Fields after a semicolon are read and written by other types.
+/// * `mutation` after the fields marks a request with a `request_id`, which is not a field of the checked struct.
+/// * A name in brackets is the flag of a [`Sweeping`](crate::sweeping::Sweeping) request.
 macro_rules! message {
     (
         $name:ident = $proto:ident { $($field:ident $(: $kind:ident)?),* $(,)? $(; $($other:ident),*)? }
@@ -214,7 +215,7 @@ macro_rules! message {
                         crate::field::message!(@read $($kind)? wire.$field),
                     )?,)*
                 })
-                $(.and_then(|read| crate::sweeping::check_meant(read, stringify!($flag), wire.$flag)))?
+                $(.and_then(|read| crate::sweeping::check_confirmed(read, stringify!($flag), wire.$flag)))?
             }
 
             fn write(self) -> Self::Wire {
@@ -244,55 +245,6 @@ macro_rules! message {
     (@mutation $proto:ident) => { crate::mutation::mutation!($proto); };
 }
 pub(crate) use message;
-
-/// Defines the structs of messages, with their conversions. Several are separated by semicolons.
-///
-/// A single one can have a constructor. The fields after `without`, or after `with new and`, are not its arguments.
-macro_rules! record {
-    ($($(#[$meta:meta])* $name:ident = $proto:ident {
-        $($(#[$doc:meta])* $field:ident: $type:ty $(as $kind:ident)?,)*
-    } $($mutation:ident)? $([$flag:ident])?);+ $(;)?) => {$(
-        $(#[$meta])*
-        #[derive(Debug, Clone, PartialEq, Eq)]
-        pub struct $name {
-            $($(#[$doc])* pub $field: $type,)*
-        }
-
-        crate::field::message!($name = $proto { $($field $(: $kind)?),* } $($mutation)? $([$flag])?);
-    )+};
-    ($(#[$meta:meta])* $name:ident = $proto:ident {
-        $($(#[$doc:meta])* $field:ident: $type:ty $(as $kind:ident)?,)*
-    } $($mutation:ident)? $([$flag:ident])?, new($($given:ident: $given_type:ty),*) without $($empty:ident),*) => {
-        crate::field::record! { $(#[$meta])* $name = $proto {
-            $($(#[$doc])* $field: $type $(as $kind)?,)*
-        } $($mutation)? $([$flag])? }
-
-        impl $name {
-            /// Creates it with nothing but these fields set.
-            pub fn new($($given: $given_type),*) -> Self {
-                Self { $($given,)* $($empty: Default::default(),)* }
-            }
-        }
-    };
-    ($(#[$meta:meta])* $name:ident = $proto:ident {
-        $($(#[$doc:meta])* $field:ident: $type:ty $(as $kind:ident)?,)*
-    } with new $(and {
-        $($(#[$unset_doc:meta])* $unset:ident: $unset_type:ty $(as $unset_kind:ident)?,)*
-    })?) => {
-        crate::field::record! { $(#[$meta])* $name = $proto {
-            $($(#[$doc])* $field: $type $(as $kind)?,)*
-            $($($(#[$unset_doc])* $unset: $unset_type $(as $unset_kind)?,)*)?
-        } }
-
-        impl $name {
-            /// Creates it from its fields.
-            pub fn new($($field: impl Into<$type>),*) -> Self {
-                Self { $($field: $field.into(),)* $($($unset: Default::default(),)*)? }
-            }
-        }
-    };
-}
-pub(crate) use record;
 
 /// Exposes a message's [`Field`] to other crates as `TryFrom` and `From`.
 macro_rules! conversions {

@@ -1,51 +1,10 @@
-//! Integrity checks of stored data: requests, faults and progress.
+//! The events of an integrity check.
 
-use braid_types::{Code, Error, FsckProgress, RefExpression, RepositoryName};
+use braid_types::{Code, Error, FsckProgress};
 
-use crate::field::{Field, enumeration, in_field, message, record};
-use crate::page::batch;
+use crate::FsckFault;
+use crate::field::{Field, in_field, message};
 use crate::proto::fsck_event::Event;
-
-record! {
-    /// Checks a repository.
-    Fsck = FsckRequest {
-        /// The repository.
-        repository: RepositoryName,
-        /// The commit to check; the heads of all branches and all tags if it is not given.
-        reference: Option<RefExpression>,
-        /// Whether to also check everything reachable from there.
-        history: bool,
-        /// Whether to also check that the data of each object exists and has its recorded size.
-        data: bool,
-    };
-}
-
-/// The kind of item that has a fault.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
-pub enum FaultSubject {
-    /// A stored file.
-    File,
-    /// A commit's record.
-    Commit,
-    /// A branch.
-    Branch,
-    /// A tag.
-    Tag,
-}
-
-record! {
-    /// A fault found in stored data.
-    FsckFault = FsckFault {
-        /// The kind of item that has the fault.
-        kind: FaultSubject,
-        /// The file's full URI, the commit's id, or the name of the branch or tag.
-        subject: String,
-        /// The byte offset of the damage in a file; `None` if the fault concerns the whole file.
-        offset: Option<u64>,
-        /// A human-readable description of the fault.
-        what: String,
-    };
-}
 
 /// An event reported by a check.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -56,24 +15,16 @@ pub enum FsckEvent {
     Progress(FsckProgress),
 }
 
-record! {
-    /// An event of a check, and how far the check of data has got.
-    FsckReport = FsckEvent {
-        /// The event.
-        event: FsckEvent,
-        /// Number of objects whose data was checked so far; `None` if data is not being checked.
-        checked_objects: Option<u64>,
-    }
+/// An event of a check, and how far the check of data has got.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct FsckReport {
+    /// The event.
+    pub event: FsckEvent,
+    /// Number of objects whose data was checked so far; `None` if data is not being checked.
+    pub checked_objects: Option<u64>,
 }
 
-message!(FsckProgress = FsckProgress { commits, trees, files, files_total, bytes, entries, faults });
-batch!(FsckReport = FsckResponse.events);
-enumeration!(FaultSubject = FaultSubject {
-    File => File,
-    Commit => Commit,
-    Branch => Branch,
-    Tag => Tag,
-});
+message!(FsckReport = FsckEvent { event, checked_objects });
 
 impl Field for FsckEvent {
     type Wire = Option<Event>;

@@ -4,10 +4,8 @@ use braid_types::{Code, Error};
 use prost::Message;
 
 use crate::field::{Field, in_field};
-use crate::object::Object;
-use crate::page::batch;
-use crate::proto;
 use crate::status::{detail_of, error_from_detail};
+use crate::{Object, proto};
 
 /// The result of one link: the staged object, or an error.
 #[derive(Debug, Clone, PartialEq)]
@@ -44,5 +42,3 @@ impl Field for LinkAnswer {
 pub fn encoded_link_bytes(call: &proto::LinkUploadRequest) -> usize {
     call.encoded_len()
 }
-
-batch!(LinkAnswer = LinkEachResponse.answers);

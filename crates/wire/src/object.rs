@@ -1,16 +1,9 @@
-//! Objects, and the requests that read, list and delete them.
+//! An entry at its path.
 
-use std::collections::BTreeMap;
+use braid_types::{AddressType, ChecksumSource, Entry, Error, ObjectPath};
 
-use braid_types::{
-    AddressType, BranchName, ChecksumSource, Entry, Error, ObjectPath, PathPrefix, RefExpression,
-    RepositoryName,
-};
-
-use crate::field::{Field, conversions, in_field, message, record, required};
-use crate::page::batch;
+use crate::field::{Field, conversions, in_field, required};
 use crate::proto;
-use crate::response::single;
 
 /// An entry at its path. On the wire its address is always a full URI.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -37,140 +30,6 @@ impl Object {
     }
 }
 
-record! {
-    /// Returns one object's entry.
-    StatObject = StatObjectRequest {
-        /// The repository.
-        repository: RepositoryName,
-        /// The ref to read.
-        reference: RefExpression,
-        /// Its path.
-        path: ObjectPath,
-    };
-}
-
-/// Returns a page of objects.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct ListObjects {
-    /// The repository.
-    pub repository: RepositoryName,
-    /// The ref to read.
-    pub reference: RefExpression,
-    /// Only paths with this prefix.
-    pub prefix: PathPrefix,
-    /// The delimiter at which paths are rolled up into common prefixes.
-    pub delimiter: Option<String>,
-    /// Only paths after this one.
-    pub after: Option<PathPrefix>,
-    /// Maximum number of items on the page.
-    pub page_size: Option<u32>,
-    /// The token from the previous page; `None` for the first page.
-    pub page_token: Option<String>,
-}
-
-record! {
-    /// Streams all objects from one snapshot.
-    StreamObjects = StreamObjectsRequest {
-        /// The repository.
-        repository: RepositoryName,
-        /// The ref to read.
-        reference: RefExpression,
-        /// Only paths with this prefix.
-        prefix: PathPrefix,
-        /// The delimiter at which paths are rolled up into common prefixes.
-        delimiter: Option<String>,
-        /// Only paths after this one.
-        after: Option<PathPrefix>,
-    };
-}
-
-/// Copies an object without copying its data.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct CopyObject {
-    /// The repository.
-    pub repository: RepositoryName,
-    /// The ref to read the source from.
-    pub reference: RefExpression,
-    /// The source's path.
-    pub source: ObjectPath,
-    /// The destination branch.
-    pub branch: BranchName,
-    /// The destination path, at most 1,024 bytes.
-    pub path: ObjectPath,
-    /// User metadata that replaces the source's in the copy.
-    pub metadata: Option<ObjectMetadata>,
-    /// Fail if an object exists at the path.
-    pub if_absent: bool,
-    /// Fail unless the object at the path has this checksum.
-    pub if_etag: Option<String>,
-    /// Fail unless the object at the path has this generation. 0 requires that no object exists.
-    pub if_generation: Option<u64>,
-}
-
-record! {
-    /// The user metadata of an object.
-    #[derive(Default)]
-    ObjectMetadata = ObjectMetadata {
-        /// The values by their keys.
-        entries: BTreeMap<String, String>,
-    };
-
-    /// Replaces the user metadata of an object.
-    SetObjectMetadata = SetObjectMetadataRequest {
-        /// The repository.
-        repository: RepositoryName,
-        /// The branch.
-        branch: BranchName,
-        /// Its path.
-        path: ObjectPath,
-        /// The new metadata.
-        metadata: BTreeMap<String, String>,
-    } mutation;
-
-    /// Deletes one object.
-    DeleteObject = DeleteObjectRequest {
-        /// The repository.
-        repository: RepositoryName,
-        /// The branch.
-        branch: BranchName,
-        /// Its path.
-        path: ObjectPath,
-        /// Fail unless the object has this checksum.
-        if_etag: Option<String>,
-        /// Fail unless the object has this generation. 0 requires that no object exists.
-        if_generation: Option<u64>,
-    } mutation;
-
-    /// Deletes several objects in one transaction.
-    DeleteObjects = DeleteObjectsRequest {
-        /// The repository.
-        repository: RepositoryName,
-        /// The branch.
-        branch: BranchName,
-        /// Their paths.
-        paths: Vec<ObjectPath>,
-    } mutation;
-}
-
-message!(
-    ListObjects =
-        ListObjectsRequest { repository, reference, prefix, delimiter, after, page_size, page_token }
-);
-message!(
-    CopyObject =
-        CopyObjectRequest {
-            repository,
-            reference,
-            source,
-            branch,
-            path: new_path,
-            metadata: optional,
-            if_absent,
-            if_etag,
-            if_generation,
-        } mutation
-);
-batch!(bool = DeleteObjectsResponse.existed);
 conversions!(Object = Object);
 
 impl Field for Object {
@@ -204,5 +63,3 @@ impl Field for Object {
         }
     }
 }
-
-single!(bool = DeleteObjectResponse.existed);

@@ -3,9 +3,9 @@
 use braid_types::erasure::Tombstone;
 use braid_types::{ObjectPath, RefExpression, RepositoryName};
 
-use crate::Object;
-use crate::field::{message, record};
+use crate::field::message;
 use crate::page::batch;
+use crate::{Object, ObjectSummary};
 
 /// Returns the size and checksum of up to 1,000 objects.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -20,21 +20,6 @@ pub struct StatObjects {
 
 // With `lookups`, the message is a batch of other requests.
 message!(StatObjects = StatObjectsRequest { repository, reference, paths; lookups });
-
-record! {
-    /// The fields needed to detect whether an object has changed.
-    #[derive(Default)]
-    ObjectSummary = ObjectSummary {
-        /// The object's generation; 0 if there is no object at the path.
-        generation: u64,
-        /// Size in bytes.
-        size: u64,
-        /// Checksum, as in [`Entry::checksum`](braid_types::Entry::checksum).
-        checksum: String,
-        /// If the data was erased, the [address](Tombstone::address) that is shown in its place.
-        erased_address: Option<String>,
-    }
-}
 
 impl ObjectSummary {
     /// Returns when and by which erasure the data was erased.

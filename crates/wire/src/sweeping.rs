@@ -1,7 +1,7 @@
 //! Requests that would destroy the most if a caller forgot a field.
 //!
-//! Protobuf cannot tell an unset field from an empty or zero one, so such a value needs a flag beside it. The typed requests have
-//! no such flag: Rust leaves no field unset.
+//! Protobuf cannot tell an unset field from an empty or zero one, so the caller must confirm such a value with a flag. The checked
+//! requests have no such flag, because a field cannot be forgotten in Rust.
 
 use braid_types::{Code, Error};
 
@@ -20,7 +20,7 @@ pub(crate) trait Sweeping {
 }
 
 /// Refuses a sweeping request unless its `flag` is set.
-pub(crate) fn check_meant<T: Sweeping>(request: T, flag: &str, is_set: bool) -> Result<T, Error> {
+pub(crate) fn check_confirmed<T: Sweeping>(request: T, flag: &str, is_set: bool) -> Result<T, Error> {
     if is_set || !request.is_sweeping() {
         return Ok(request);
     }
