@@ -228,6 +228,13 @@ macro_rules! message {
             }
         }
 
+        #[cfg(test)]
+        impl crate::tests::filler::Filler for $name {
+            fn make() -> Self {
+                Self { $($field: crate::tests::filler::fill(),)* }
+            }
+        }
+
         crate::field::conversions!($name = $proto);
         $(crate::field::message!(@$mutation $proto);)?
     };
@@ -282,6 +289,13 @@ macro_rules! enumeration {
                 match self {
                     $(Self::$value => crate::proto::$proto::$wire.into(),)*
                 }
+            }
+        }
+
+        #[cfg(test)]
+        impl crate::tests::filler::Filler for $name {
+            fn make() -> Self {
+                [$(Self::$value),*][0]
             }
         }
     };

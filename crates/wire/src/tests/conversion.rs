@@ -1,3 +1,5 @@
+#![expect(clippy::needless_update, reason = "a field that is added to the contract should change no test")]
+
 use braid_types::{
     AddressType, ChecksumSource, Code, MetarangeId, ObjectPath, PathPattern, PathPrefix, RefExpression,
     RepositoryId, RequestId, TagName, Time, limits,
@@ -5,6 +7,7 @@ use braid_types::{
 use proptest::option;
 use proptest::prelude::*;
 
+use super::filler::fill;
 use super::samples;
 use crate::{
     Apply, ApplyOperation, ApplyResult, CherryPick, CommitBranch, CommitInfo, CommitSet, ConflictChoice,
@@ -41,11 +44,11 @@ proptest! {
     ) {
         let prefix = source.clone();
         round_trips!(
-            DeletePrefix { repository: repository.clone(), branch: branch.clone(), prefix },
+            DeletePrefix { repository: repository.clone(), branch: branch.clone(), prefix, ..fill() },
             proto::DeletePrefixRequest, DeletePrefix
         );
         round_trips!(
-            MoveDirectory { repository, branch, source, destination, overwrite },
+            MoveDirectory { repository, branch, source, destination, overwrite, ..fill() },
             proto::MoveDirectoryRequest, MoveDirectory
         );
     }
@@ -71,7 +74,7 @@ proptest! {
     ) {
         round_trips!(commit.clone(), proto::Commit, CommitInfo);
         round_trips!(vec![commit], proto::LogResponse, Vec<CommitInfo>);
-        let entry = DiffEntry { path, kind, left: sides.0, right: sides.1, conflict };
+        let entry = DiffEntry { path, kind, left: sides.0, right: sides.1, conflict, ..fill() };
         let [added, removed, changed, conflicts] = counts;
         let rolled = PrefixChanges { prefix, added, removed, changed, conflicts };
         let items = vec![DiffItem::Entry(entry), DiffItem::CommonPrefix(rolled)];
@@ -94,11 +97,11 @@ proptest! {
         history in any::<bool>(),
     ) {
         let [objects, bytes, commits, trees, files, files_total, faults] = numbers;
-        let usage = Usage { objects, bytes };
+        let usage = Usage { objects, bytes, ..fill() };
         round_trips!(usage, proto::Usage, Usage);
-        let of_prefix = vec![PrefixUsage { prefix: prefix.clone(), usage }];
+        let of_prefix = vec![PrefixUsage { prefix: prefix.clone(), usage, ..fill() }];
         round_trips!(of_prefix, proto::StreamUsageResponse, Vec<PrefixUsage>);
-        let fault = FsckFault { kind, subject: texts.0, offset, what: texts.1 };
+        let fault = FsckFault { kind, subject: texts.0, offset, what: texts.1, ..fill() };
         let progress =
             FsckProgress { commits, trees, files, files_total, bytes, entries: objects, faults };
         let report = |event| FsckReport { event, checked_objects: offset };
@@ -106,14 +109,14 @@ proptest! {
         round_trips!(reports, proto::FsckResponse, Vec<FsckReport>);
         let at = RefExpression::parse("main~1").unwrap();
         round_trips!(
-            GetUsage { repository: repository.clone(), reference: at.clone(), prefix: prefix.clone() },
+            GetUsage { repository: repository.clone(), reference: at.clone(), prefix: prefix.clone(), ..fill() },
             proto::GetUsageRequest, GetUsage
         );
         round_trips!(
-            StreamUsage { repository: repository.clone(), reference: at, prefix, delimiter },
+            StreamUsage { repository: repository.clone(), reference: at, prefix, delimiter, ..fill() },
             proto::StreamUsageRequest, StreamUsage
         );
-        round_trips!(Fsck { repository, reference, history, data: !history }, proto::FsckRequest, Fsck);
+        round_trips!(Fsck { repository, reference, history, data: !history, ..fill() }, proto::FsckRequest, Fsck);
     }
 
     #[test]
@@ -128,7 +131,7 @@ proptest! {
         let [commits, branches, tags, commits_total, checked] = numbers;
         let [commits_meta_range_id, branches_meta_range_id, tags_meta_range_id] =
             ids.map(MetarangeId::from_bytes);
-        let manifest = RefsManifest { commits_meta_range_id, branches_meta_range_id, tags_meta_range_id };
+        let manifest = RefsManifest { commits_meta_range_id, branches_meta_range_id, tags_meta_range_id, ..fill() };
         let progress = RefsProgress { commits, commits_total, branches, tags, checked };
         let dumped = DumpedRefs {
             manifest,
@@ -138,6 +141,7 @@ proptest! {
             tags,
             uncommitted: checked,
             uncommitted_branches: vec![branch.clone()],
+            ..fill()
         };
         let events = vec![DumpEvent::Progress(progress), DumpEvent::Done(dumped)];
         round_trips!(events, proto::DumpRefsResponse, Vec<DumpEvent>);
@@ -149,8 +153,9 @@ proptest! {
             default_branch: branch.clone(),
             created_at: Time::from_seconds(1),
             read_only: false,
+            ..fill()
         };
-        let restored = RestoredRefs { repository: made, commits, branches, tags };
+        let restored = RestoredRefs { repository: made, commits, branches, tags, ..fill() };
         let events = vec![RestoreEvent::Progress(progress), RestoreEvent::Done(restored)];
         round_trips!(events, proto::RestoreRefsResponse, Vec<RestoreEvent>);
         let request = RestoreRefs {
@@ -159,6 +164,7 @@ proptest! {
             default_branch: place.as_ref().map(|_| branch),
             storage_namespace: place,
             take_over: flags[1],
+            ..fill()
         };
         round_trips!(request, proto::RestoreRefsRequest, RestoreRefs);
     }
@@ -180,19 +186,19 @@ proptest! {
         round_trips!(
             Diff {
                 repository: repository.clone(), left: left.clone(), right: right.clone(), mode,
-                prefix: prefix.clone(), delimiter: delimiter.clone(), after: after.clone(),
+                prefix: prefix.clone(), delimiter: delimiter.clone(), after: after.clone(), ..fill()
             },
             proto::DiffRequest, Diff
         );
         round_trips!(
             ListDiff {
                 repository: repository.clone(), left, right, mode, prefix: prefix.clone(),
-                delimiter: delimiter.clone(), after: after.clone(), page_size, page_token,
+                delimiter: delimiter.clone(), after: after.clone(), page_size, page_token, ..fill()
             },
             proto::ListDiffRequest, ListDiff
         );
         round_trips!(
-            DiffBranch { repository, branch, prefix, delimiter, after }, proto::DiffBranchRequest, DiffBranch
+            DiffBranch { repository, branch, prefix, delimiter, after, ..fill() }, proto::DiffBranchRequest, DiffBranch
         );
     }
 
@@ -210,17 +216,19 @@ proptest! {
         round_trips!(
             CreateRepository {
                 name: repository.clone(), storage_namespace: namespace, default_branch: Some(branch.clone()),
+                ..fill()
             },
             proto::CreateRepositoryRequest, CreateRepository
         );
         round_trips!(
             CreateBranch {
                 repository: repository.clone(), name: branch.clone(), source: reference.clone(), hidden,
+                ..fill()
             },
             proto::CreateBranchRequest, CreateBranch
         );
         round_trips!(
-            CreateTag { repository: repository.clone(), name: tag, reference }, proto::CreateTagRequest, CreateTag
+            CreateTag { repository: repository.clone(), name: tag, reference, ..fill() }, proto::CreateTagRequest, CreateTag
         );
         for scope in [ResetScope::All, ResetScope::Path(path), ResetScope::Prefix(prefix)] {
             round_trips!(
@@ -243,13 +251,13 @@ proptest! {
         delimiter in option::of("[/|]{1,2}"),
         page_size in option::of(1..5000_u32),
     ) {
-        let target = UploadTarget { path, content_type: "text/plain".into(), size };
+        let target = UploadTarget { path, content_type: "text/plain".into(), size, ..fill() };
         round_trips!(
-            CreateUploads { repository: repository.clone(), branch, targets: vec![target] },
+            CreateUploads { repository: repository.clone(), branch, targets: vec![target], ..fill() },
             proto::CreateUploadsRequest, CreateUploads
         );
         round_trips!(
-            ListObjects { repository, reference, prefix, delimiter, after: None, page_size, page_token: None },
+            ListObjects { repository, reference, prefix, delimiter, after: None, page_size, page_token: None, ..fill() },
             proto::ListObjectsRequest, ListObjects
         );
     }
@@ -262,12 +270,12 @@ proptest! {
         object in samples::object(),
         etag in "[a-f0-9]{1,40}",
         reference in option::of(samples::reference()),
-        metadata in option::of(samples::map().prop_map(|entries| ObjectMetadata { entries })),
+        metadata in option::of(samples::map().prop_map(|entries| ObjectMetadata { entries, ..fill() })),
         if_generation in option::of(any::<u64>()),
         existed: bool,
     ) {
         let link = Link { if_etag: Some(etag.clone()), if_generation, ..Link::try_from(link()).unwrap() };
-        let removal = Removal { path: path.clone(), if_etag: Some(etag.clone()), if_generation };
+        let removal = Removal { path: path.clone(), if_etag: Some(etag.clone()), if_generation, ..fill() };
         let copy = Copy {
             reference,
             source: path.clone(),
@@ -276,6 +284,7 @@ proptest! {
             if_absent: existed,
             if_etag: Some(etag.clone()),
             if_generation,
+            ..fill()
         };
         round_trips!(
             CopyObject {
@@ -288,6 +297,7 @@ proptest! {
                 if_absent: existed,
                 if_etag: Some(etag.clone()),
                 if_generation,
+                ..fill()
             },
             proto::CopyObjectRequest, CopyObject
         );
@@ -310,6 +320,7 @@ proptest! {
                     operation(Operation::Delete(removal)),
                     operation(Operation::Copy(copy)),
                 ],
+                ..fill()
             },
             proto::ApplyRequest, Apply
         );
@@ -332,28 +343,29 @@ proptest! {
         use MergeStrategy::{DestinationWins, Refuse, SourceWins};
         let commit = CommitBranch {
             repository: repository.clone(), branch: branch.clone(), message: "m".into(),
-            metadata: metadata.clone(), allow_empty: flags.0, date,
+            metadata: metadata.clone(), allow_empty: flags.0, date, ..fill()
         };
         let merge = Merge {
             repository: repository.clone(), source: reference.clone(), destination: branch.clone(),
             strategy: SourceWins, message: message.clone(), metadata: metadata.clone(),
-            squash: flags.0, allow_empty: flags.1, choices: Vec::new() };
+            squash: flags.0, allow_empty: flags.1, choices: Vec::new(), ..fill() };
         let reset = HardResetBranch {
-            repository: repository.clone(), branch: branch.clone(), reference: reference.clone(),
+            repository: repository.clone(), branch: branch.clone(), reference: reference.clone(), ..fill()
         };
         let tag = CreateTag {
             repository: repository.clone(), name: TagName::new("v1").unwrap(), reference: reference.clone(),
+            ..fill()
         };
         let members = vec![
             SetMember::Commit(commit), SetMember::Merge(merge.clone()), SetMember::HardReset(reset.clone()),
             SetMember::Tag(tag),
         ];
-        round_trips!(CommitSet { members }, proto::CommitSetRequest, CommitSet);
+        round_trips!(CommitSet { members, ..fill() }, proto::CommitSetRequest, CommitSet);
         round_trips!(reset, proto::HardResetBranchRequest, HardResetBranch);
         round_trips!(
             CommitBranch {
                 repository: repository.clone(), branch: branch.clone(), message: "m".into(),
-                metadata: metadata.clone(), allow_empty: flags.0, date,
+                metadata: metadata.clone(), allow_empty: flags.0, date, ..fill()
             },
             proto::CommitRequest, CommitBranch
         );
@@ -361,6 +373,7 @@ proptest! {
             Log {
                 repository: repository.clone(), reference: reference.clone(), limit: number,
                 first_parent: flags.0, since: date, stop_at: None, after: None, paths: vec![path], prefixes: vec![],
+                ..fill()
             },
             proto::LogRequest, Log
         );
@@ -370,25 +383,30 @@ proptest! {
                     repository: repository.clone(), source: reference.clone(), destination: branch.clone(), strategy,
                     message: message.clone(), metadata: metadata.clone(), squash: flags.0, allow_empty: flags.1,
                     choices: Vec::new(),
+                    ..fill()
                 },
                 proto::MergeRequest, Merge
             );
         }
         let pattern = PathPattern::new("a/**").unwrap();
-        let choices = vec![ConflictChoice { pattern, side: MergeSide::Source }];
+        let choices = vec![ConflictChoice { pattern, side: MergeSide::Source, ..fill() }];
         let merge = Merge { choices: choices.clone(), ..merge };
         round_trips!(merge.clone(), proto::MergeRequest, Merge);
         let members = vec![SetMember::Merge(merge.clone())];
-        round_trips!(CommitSet { members }, proto::CommitSetRequest, CommitSet);
+        round_trips!(CommitSet { members, ..fill() }, proto::CommitSetRequest, CommitSet);
         round_trips!(ListConflicts::Merge(merge), proto::ListConflictsRequest, ListConflicts);
         let pick = CherryPick {
             repository, branch, reference, parent_number: number, message, metadata, allow_empty: flags.0,
-            strategy: SourceWins, choices,
+            strategy: SourceWins, choices, ..fill()
         };
         round_trips!(pick.clone(), proto::CherryPickRequest, CherryPick);
         round_trips!(ListConflicts::CherryPick(pick.clone()), proto::ListConflictsRequest, ListConflicts);
-        let CherryPick { repository, branch, reference, parent_number, message, metadata, allow_empty, strategy, choices } = pick;
-        let revert = Revert { repository, branch, reference, parent_number, allow_empty, message, metadata, strategy, choices };
+        let CherryPick {
+            repository, branch, reference, parent_number, message, metadata, allow_empty, strategy, choices, ..
+        } = pick;
+        let revert = Revert {
+            repository, branch, reference, parent_number, allow_empty, message, metadata, strategy, choices, ..fill()
+        };
         round_trips!(revert.clone(), proto::RevertRequest, Revert);
         round_trips!(ListConflicts::Revert(revert), proto::ListConflictsRequest, ListConflicts);
     }
@@ -404,6 +422,7 @@ fn link_request(link: Option<proto::Link>) -> proto::LinkUploadRequest {
         branch: "main".into(),
         link,
         request_id: String::new(),
+        ..Default::default()
     }
 }
 
@@ -413,7 +432,8 @@ fn message_of<T: std::fmt::Debug>(result: Result<T, braid_types::Error>) -> Stri
 
 #[test]
 fn refusals_name_the_field() {
-    let request = proto::GetBranchRequest { repository: "repo".into(), branch: "a/b".into() };
+    let request =
+        proto::GetBranchRequest { repository: "repo".into(), branch: "a/b".into(), ..Default::default() };
     let error = crate::GetBranch::try_from(request).unwrap_err();
     assert_eq!((error.code(), error.subject()), (Code::InvalidName, "a/b"));
     assert!(error.message().starts_with("branch: 'a/b' is not a branch name"), "{error}");
@@ -486,8 +506,12 @@ fn a_member_of_a_set_says_one_thing_and_has_no_id_of_its_own() {
 #[test]
 fn long_paths_can_be_read_but_not_written() {
     let long = "x".repeat(limits::PATH_BYTES + 1);
-    let read =
-        proto::StatObjectRequest { repository: "repo".into(), reference: "r".into(), path: long.clone() };
+    let read = proto::StatObjectRequest {
+        repository: "repo".into(),
+        reference: "r".into(),
+        path: long.clone(),
+        ..Default::default()
+    };
     assert_eq!(crate::StatObject::try_from(read).unwrap().path, ObjectPath::existing(long.clone()).unwrap());
     let written = link_request(Some(proto::Link { path: long, ..link() }));
     assert!(message_of(LinkUpload::try_from(written)).starts_with("link: path: "));
@@ -506,7 +530,14 @@ fn numbers_outside_an_enum_or_a_second_are_refused() {
     assert_eq!(Diff::try_from(diff(1)).unwrap().mode, DiffMode::TwoDot);
     assert_eq!(message_of(Diff::try_from(diff(7))), "mode: '7' is not one of the known values");
 
-    let kind = proto::DiffEntry { path: "p".into(), kind: 0, left: None, right: None, conflict: false };
+    let kind = proto::DiffEntry {
+        path: "p".into(),
+        kind: 0,
+        left: None,
+        right: None,
+        conflict: false,
+        ..Default::default()
+    };
     assert!(message_of(DiffEntry::try_from(kind)).starts_with("kind: "), "an answer must say its kind");
     let fault = proto::FsckFault { subject: "s".into(), ..Default::default() };
     assert!(message_of(FsckFault::try_from(fault)).starts_with("kind: "));
