@@ -9,20 +9,15 @@ mod peers;
 use std::ops::Deref;
 use std::sync::Arc;
 
-use bytes::Bytes;
-
 use crate::context::{Components, Context, Settings};
-use crate::model::expected::Expected;
-use crate::model::restriction::ChangeGuard;
 use crate::operation::heads::queue::BranchQueues;
 use crate::operation::staging::stage::GroupCommits;
 use crate::operation::structure::queue::StructureQueues;
-use crate::ports::checker::Checker;
 
-/// All operations on repositories, refs and objects. Cheap to clone.
+/// The queues of branches, and the operations that pass them. Cheap to clone.
 ///
 /// Requests that write to the same branch are queued and batched into one transaction. Operations that need
-/// no queue are methods of [`Context`], which a catalog dereferences to.
+/// no queue are functions that take a [`Context`], which a catalog dereferences to.
 #[derive(Clone)]
 pub struct Catalog {
     pub(crate) context: Context,
@@ -42,37 +37,6 @@ impl Catalog {
         let staging = GroupCommits::new(context.clone());
         let structure = Arc::new(StructureQueues::new(context.clone()));
         Self { context, heads, staging, structure }
-    }
-
-    /// Returns a catalog whose changes of refs are held to the limits of `guard`.
-    #[must_use]
-    pub fn guarded(&self, guard: Arc<dyn ChangeGuard>) -> Self {
-        let mut guarded = self.clone();
-        guarded.context.guard = Some(guard);
-        guarded
-    }
-
-    /// Returns a catalog whose commits, merges and other changes of heads land only on the expected state. A commit set takes
-    /// one for each member. Resets, and deleting or restoring a ref, obey it too.
-    #[must_use]
-    pub fn expecting(mut self, expected: Vec<Expected>) -> Self {
-        self.context.expected = expected;
-        self
-    }
-
-    /// Returns a catalog whose new jobs store these credentials, by which [`Callers`](crate::Callers) confirms them later.
-    #[must_use]
-    pub fn starting_jobs_with(&self, credentials: Bytes) -> Self {
-        let mut catalog = self.clone();
-        catalog.context.credentials = credentials;
-        catalog
-    }
-
-    /// Returns a catalog whose changes are checked by `checker`. Without one, a change that has checks fails.
-    #[must_use]
-    pub fn checked_by(mut self, checker: Arc<dyn Checker>) -> Self {
-        self.context.checker = Some(checker);
-        self
     }
 }
 

@@ -13,7 +13,6 @@ pub(crate) mod reservations;
 pub(crate) mod shared_reads;
 pub(crate) mod tails;
 
-use std::borrow::Cow;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
@@ -25,7 +24,6 @@ use braid_kv::{Kv, LanePool, Mode, Prefetch, Snapshot, Timestamp, Transaction};
 use braid_memory_budget::{Budget, CacheKind, budget};
 use braid_memory_cache::{AsyncCache, Cache, CacheBuilder};
 use braid_packs::{PackCache, Sizes};
-use braid_policy::PathFilter;
 use braid_search::Index;
 use braid_tree::{Pool, RangeStore, TreeFormat, Value};
 use braid_types::{
@@ -44,8 +42,6 @@ use crate::context::request_results::RequestResults;
 use crate::context::reservations::Reservations;
 use crate::context::tails::Tails;
 use crate::model::branch_address::BranchAddress;
-use crate::model::expected::Expected;
-use crate::model::restriction::ChangeGuard;
 use crate::ports::callers::Callers;
 use crate::ports::checker::{CheckSettings, Checker};
 use crate::ports::observer::Observer;
@@ -59,6 +55,7 @@ use crate::primary::role_lease::RoleLease;
 use crate::record::lease::Holder;
 use crate::record::pending_deletion::SearchStart;
 use crate::record::{OpenLayer, RepositoryRecord};
+use crate::scope::{Checkers, Scope};
 
 /// Number of lanes with which a branch's fence begins. A seal or structural change must lock every lane, so there are
 /// [more](crate::transaction::branch_lanes) only while many processes write.
@@ -92,6 +89,8 @@ pub struct Components {
     pub callers: Option<Arc<dyn Callers>>,
     /// Reaches the owners of busy branches. Without it, this process competes with them.
     pub peers: Option<Arc<dyn Peers>>,
+    /// Runs the checks of changes. Without it, a change that has checks fails.
+    pub checkers: Option<Arc<dyn Checkers>>,
 }
 
 /// Settings of a catalog.
@@ -272,7 +271,7 @@ impl Default for Settings {
 /// The fence and the end of each lease, and since when this process has seen them while the store's clock stands still.
 type SeenLeases = std::collections::HashMap<Bytes, (u64, Time, tokio::time::Instant)>;
 
-/// Shared state of all operations, and the operations that need no queue. Cheap to clone.
+/// The stores, settings and caches that all operations share. It knows nothing of any caller. Cheap to clone.
 #[derive(Clone)]
 pub struct Context {
     pub(crate) parts: Components,
@@ -313,16 +312,7 @@ pub struct Context {
     pool: Pool,
     /// The same threads, as far as one merge has memory for them.
     pub(crate) merge_pool: Pool,
-    /// The paths that listings, diffs, searches and totals show.
-    pub(crate) visible: PathFilter,
-    /// Limits this context's changes of refs.
-    pub(crate) guard: Option<Arc<dyn ChangeGuard>>,
-    /// What each step of this context's changes of refs expects.
-    pub(crate) expected: Vec<Expected>,
-    /// Runs the checks of this context's changes.
-    pub(crate) checker: Option<Arc<dyn Checker>>,
-    /// What the jobs that this context starts remember of their caller.
-    pub(crate) credentials: Bytes,
+
     /// The checks of repositories, by revision.
     pub(crate) check_settings: Cache<(RepositoryId, u64), Arc<CheckSettings>>,
 }
@@ -386,20 +376,16 @@ impl Context {
             hints: Hints::new(settings.fold_layers),
             merge_pool: merge_memory::merge_pool(&pool, settings.merge_budget),
             pool,
-            visible: PathFilter::ALL,
-            guard: None,
-            expected: Vec::new(),
-            checker: None,
-            credentials: Bytes::new(),
+
             check_settings: Cache::new(1_000),
             parts,
             settings: Arc::new(settings),
         }
     }
 
-    /// Returns a context whose listings, diffs, searches and totals show only the paths in `visible`.
-    pub fn showing(&self, visible: PathFilter) -> Cow<'_, Self> {
-        if visible.is_all() { Cow::Borrowed(self) } else { Cow::Owned(Self { visible, ..self.clone() }) }
+    /// Returns what runs the checks of the changes that are made in a scope.
+    pub fn choose_checker(&self, scope: &dyn Scope) -> Option<Arc<dyn Checker>> {
+        scope.choose_checker(self.parts.checkers.as_deref())
     }
 
     /// Returns the workers that help to build large trees.
@@ -444,12 +430,12 @@ impl Context {
     }
 
     /// Begins an optimistic transaction for the catalog's own upkeep. A user's change needs
-    /// [`begin_write`](Self::begin_write).
+    /// [`begin_write`](Context::begin_write).
     pub(crate) async fn begin(&self) -> Result<Box<dyn Transaction>> {
         Ok(self.results.transaction(self.parts.kv.begin(Mode::Optimistic).await?))
     }
 
-    /// Like [`begin`](Self::begin), for a transaction that can hold fences.
+    /// Like [`begin`](Context::begin), for a transaction that can hold fences.
     pub(crate) async fn begin_exclusive(&self) -> Result<Box<dyn Transaction>> {
         Ok(self.results.transaction(self.parts.kv.begin(Mode::Pessimistic).await?))
     }

@@ -9,4 +9,4 @@ pub(crate) mod gc;
 pub(crate) mod preview;
 pub(crate) mod pulls;
 pub(crate) mod search;
-mod tables;
+pub(crate) mod tables;

@@ -1,8 +1,8 @@
 //! Jobs: work that outlives a request, and that one process at a time runs under a lease.
 
-mod callers;
+pub(crate) mod callers;
 pub(crate) mod deleting;
-mod deletion_notice;
+pub(crate) mod deletion_notice;
 pub(crate) mod failures;
 pub(crate) mod lease;
 pub(crate) mod retries;

@@ -3,9 +3,9 @@
 pub(crate) mod clean_up;
 pub(crate) mod copies;
 pub(crate) mod data;
-mod durability;
+pub(crate) mod durability;
 pub(crate) mod fsck;
 pub(crate) mod garbage;
 pub(crate) mod jobs;
-mod upgrade;
-mod worker_tasks;
+pub(crate) mod upgrade;
+pub(crate) mod worker_tasks;

@@ -61,6 +61,7 @@ mod request_generations;
 mod requests;
 mod rolled;
 mod round_trips;
+mod scopes;
 mod search;
 mod settings;
 mod shared_paths;

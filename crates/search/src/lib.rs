@@ -10,7 +10,7 @@ mod index;
 mod parser;
 mod query;
 mod results;
-mod scope;
+mod searched_rows;
 mod sections;
 mod terms;
 #[cfg(test)]
@@ -21,4 +21,4 @@ pub use builder::IndexBuilder;
 pub use index::Index;
 pub use query::Query;
 pub use results::{Hit, Results};
-pub use scope::{Matches, Scope};
+pub use searched_rows::{Matches, SearchedRows};

@@ -6,7 +6,7 @@ use braid_tree::EntryView;
 use braid_types::{Result, SearchOrder};
 
 use crate::query::Column;
-use crate::scope::Matches;
+use crate::searched_rows::Matches;
 
 /// A match. Hits are sorted in result order.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]

@@ -77,7 +77,7 @@ fn index() -> Index {
 /// Returns the first letters of the matching paths.
 fn found(query: &Query) -> String {
     let mut results = Results::new(SearchOrder::Path, None, 10);
-    results.add_range(&Arc::new(index()).search(query, crate::Scope::default()).unwrap()).unwrap();
+    results.add_range(&Arc::new(index()).search(query, crate::SearchedRows::default()).unwrap()).unwrap();
     let indexed: String = results.finish().0.iter().map(|hit| char::from(hit.path[0])).collect();
     let scanned =
         records().into_iter().filter(|record| query.matches(&record.key, &record.entry_view().unwrap()));
@@ -173,7 +173,7 @@ fn finds(text: &str, path: &str) -> bool {
     let record = &records()[2];
     let (entry, mut builder) = (record.entry_view().unwrap(), IndexBuilder::default());
     builder.add(path.as_bytes(), &entry);
-    let marks = Arc::new(builder.finish()).search(&query, crate::Scope::default()).unwrap().marks;
+    let marks = Arc::new(builder.finish()).search(&query, crate::SearchedRows::default()).unwrap().marks;
     assert_eq!(marks, [query.matches(path.as_bytes(), &entry)], "{text}");
     marks[0]
 }

@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use braid_audit::Target;
 use braid_auth::NewKey;
+use braid_catalog::load_backup_records;
 use braid_kv::Kv;
 use clap::{Args, Subcommand};
 
@@ -127,7 +128,7 @@ async fn create_key(create: &Create) -> anyhow::Result<NewKey> {
 /// Reseals all secrets, and names the backups that keep theirs under an older key.
 async fn reseal(bootstrap: &Bootstrap, kv: &Arc<dyn Kv>) -> anyhow::Result<()> {
     let keys = bootstrap.keys(kv).await?;
-    let mut backups = bootstrap.open_without_storage(kv).await?.catalog().backup_records().await?;
+    let mut backups = load_backup_records(bootstrap.open_without_storage(kv).await?.catalog()).await?;
     backups.retain(|backup| {
         backup.failure.is_none() && bootstrap.master.position_of(&backup.key_check) != Some(0)
     });

@@ -9,6 +9,7 @@ use braid_audit::Target;
 use braid_auth::MasterKey;
 use braid_auth::installation::{self, InstallationError, Move, Occupant, Restore, StoreContents};
 use braid_boxed::boxed;
+use braid_catalog::adopt_move;
 use braid_kv::{KeyRange, Kv, ScanOptions};
 use bytes::Bytes;
 use clap::Args;
@@ -232,13 +233,12 @@ async fn fill(source: &Side, target: &Side, restore: &Restore, kv: &Arc<dyn Kv>)
     let from = &*source.store.kv;
     let records = copy(from, &**kv, restore).await?;
     compare(from, &**kv).await?;
-    target
-        .bootstrap
-        .open_without_storage(kv)
-        .await?
-        .catalog()
-        .adopt_move(from.lineage(), &source.store.birthmarks)
-        .await?;
+    adopt_move(
+        target.bootstrap.open_without_storage(kv).await?.catalog(),
+        from.lineage(),
+        &source.store.birthmarks,
+    )
+    .await?;
     let other = format!("from {} to {}", source.name, target.name);
     target.bootstrap.audit(kv, "kv.move", Target { other, ..Target::default() }).await;
     Ok(records)

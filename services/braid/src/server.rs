@@ -11,7 +11,7 @@ use braid_boxed::boxed;
 use braid_cache::{CacheOptions, RangeMemory};
 use braid_gateway::{BoundService, Gateway};
 use braid_kv::Kv;
-use braid_metadata::{Cluster, Metadata, Parts, RestApi, Service, Settings};
+use braid_metadata::{Cluster, Metadata, Parts, RestApi, Service, Settings, prepare_issuers};
 use braid_objects::{MappedStores, Relay, Stores};
 use braid_s3_server::RelayEndpoint;
 use tokio::net::TcpListener;
@@ -23,16 +23,13 @@ use crate::config::{AccessConfig, KvConfig, ServerConfig};
 use crate::data_folder::DataFolder;
 use crate::dispatch::{Dispatch, FrontDoor, GatewaySlot};
 use crate::first_start::{self, Start};
-use crate::folder_claim;
-use crate::forwarding;
 use crate::http::{self, Addresses, Ports};
 use crate::kv_uri::KvUri;
 use crate::local_cluster::LocalCluster;
-use crate::metrics;
 use crate::readiness::Readiness;
-use crate::ring;
 use crate::storage::LocalEndpoint;
 use crate::upgrade::{StoreUpgrade, find_repository};
+use crate::{folder_claim, forwarding, metrics, ring};
 
 /// Grace period for transfers after shutdown begins.
 const HTTP_DRAIN: Duration = Duration::from_secs(30);
@@ -197,7 +194,7 @@ impl Server {
             }
             service.find_role().await;
             let first_key = Box::pin(config.access.setup.apply(&keys, config.first_key)).await?;
-            if let Err(error) = service.prepare_issuers().await {
+            if let Err(error) = prepare_issuers(&service).await {
                 tracing::warn!(%error, "cannot prepare the store for OIDC; the next sign-in tries again");
             }
             if let Some(port) = peer_port {

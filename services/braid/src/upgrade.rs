@@ -8,7 +8,8 @@ use anyhow::Context;
 use braid_audit::Target;
 use braid_auth::installation::Upgrade;
 use braid_boxed::boxed;
-use braid_metadata::{Metadata, NAMESPACE_MARKER, PageRequest};
+use braid_catalog::{begin_reflog, check_upgrade, convert_repositories, convert_role, list_repositories};
+use braid_metadata::{Metadata, NAMESPACE_MARKER, PageRequest, convert_access};
 use braid_objects::Stores;
 use braid_types::{Code, DataFormat, Result};
 use tokio::time::{Instant, sleep};
@@ -43,7 +44,7 @@ impl StoreUpgrade<'_> {
     /// Returns once the store has the newest format, whichever process has raised it.
     pub(crate) async fn run(&self) -> anyhow::Result<()> {
         let place = self.bootstrap.kv_place();
-        self.metadata.catalog().check_upgrade().await.with_context(|| format!("{place} is not upgraded"))?;
+        check_upgrade(self.metadata.catalog()).await.with_context(|| format!("{place} is not upgraded"))?;
         loop {
             match self.attempt().await {
                 Ok(()) => break,
@@ -118,7 +119,7 @@ impl StoreUpgrade<'_> {
 pub(crate) async fn find_repository(metadata: &Metadata, stores: &dyn Stores) -> anyhow::Result<()> {
     let page = PageRequest { size: TRIED_REPOSITORIES, unpinned: true, ..PageRequest::default() };
     let mut first_failure = None;
-    for repository in metadata.catalog().list_repositories("", &page).await?.items {
+    for repository in list_repositories(metadata.catalog(), "", &page).await?.items {
         let (name, namespace) = (&repository.name, &repository.storage_namespace);
         let found = async { anyhow::Ok(stores.open(&namespace.parse()?)?.head(NAMESPACE_MARKER).await?) };
         let Err(error) = found.await else { return Ok(()) };
@@ -132,11 +133,11 @@ pub(crate) async fn find_repository(metadata: &Metadata, stores: &dyn Stores) ->
 /// Converts the catalog's rows and the permissions, in a store whose format was just raised or that is being filled from an older backup.
 #[boxed]
 pub(crate) async fn convert_rows(metadata: &Metadata, report: Report<'_>) -> Result<()> {
-    metadata.catalog().convert_role().await?;
+    convert_role(metadata.catalog()).await?;
     report("converted the record of the installation's role".to_owned());
-    let repositories = metadata.catalog().convert_repositories().await?;
+    let repositories = convert_repositories(metadata.catalog()).await?;
     report(format!("converted the records of all repositories ({repositories})"));
-    metadata.catalog().begin_reflog().await?;
+    begin_reflog(metadata.catalog()).await?;
     report("the reflog records every move of a ref".to_owned());
-    metadata.service().convert_access(report).await
+    convert_access(&metadata.service(), report).await
 }

@@ -5,6 +5,7 @@ pub(crate) mod audit;
 pub(crate) mod detached;
 mod revocation;
 pub(crate) mod stream;
+pub(crate) mod table;
 pub(crate) mod visible_page;
 pub(crate) mod weight;
 
@@ -13,7 +14,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use braid_auth::{Freshness, Principal};
-use braid_catalog::{IdUse, LocalResult, RequestContext, resolving_for};
+use braid_catalog::{IdUse, LocalResult, RequestContext, check_writable, recall_open_token};
 use braid_policy::{OwnedPermission, Permission};
 use braid_shares::{Slot, Tenant};
 use braid_types::{BranchName, Error, RepositoryName, RequestId};
@@ -266,7 +267,7 @@ impl Service {
         self.read(caller, call.acknowledging(), request, move |request| handle(request, by.clone()))
     }
 
-    /// Like [`write`](Self::write), for the frequent changes of objects and refs. Their operations in the catalog either commit, or
+    /// Like [`write`](Service::write), for the frequent changes of objects and refs. Their operations in the catalog either commit, or
     /// confirm what they have read. A second confirmation would cost a busy cluster another round trip.
     pub(crate) fn write_self_confirming<'a, R, T, F>(
         &'a self,
@@ -356,7 +357,7 @@ impl Service {
         self.stream_messages(caller, call, request, move |request| open(request).map_ok(batches))
     }
 
-    /// Like [`stream`](Self::stream), for items that each fill a message.
+    /// Like [`stream`](Service::stream), for items that each fill a message.
     pub(crate) fn stream_messages<'a, R, M, S, F>(
         &'a self,
         caller: &'a Caller,
@@ -426,7 +427,7 @@ impl Service {
     /// Tells a gRPC client how to begin the ids of its next changes of objects on a branch, so that they cost the store less.
     pub(crate) fn suggest_ids(&self, caller: &Caller, repository: &RepositoryName, branch: &BranchName) {
         if caller.remote.is_some()
-            && let Some(token) = self.catalog.last_open_token(repository, branch)
+            && let Some(token) = recall_open_token(&self.catalog, repository, branch)
         {
             caller.warnings.suggest_id_prefix(&RequestIds::suggest_prefix(&token));
         }
@@ -534,7 +535,7 @@ impl Service {
                 }
             };
             let flushes_audit = entry.as_ref().is_some_and(Entry::start);
-            let result = caller.warnings.collect(self.attempts(caller, &call, attempts, flushes_audit)).await;
+            let result = self.attempts(caller, &call, attempts, flushes_audit).await;
             match (entry, &call.stream_entry) {
                 (entry, Some(slot)) if result.is_ok() => *slot.lock() = entry,
                 (Some(entry), _) => entry.end(result.as_ref().err()),
@@ -547,7 +548,7 @@ impl Service {
             }
             result
         };
-        tenant.scope(resolving_for(Some(&caller.principal.rights), work.instrument(span))).boxed()
+        tenant.scope(work.instrument(span)).boxed()
     }
 
     /// Waits until a request may begin.
@@ -637,7 +638,7 @@ impl Service {
             span: call.span.clone(),
             entry: Arc::default(),
             recheck: None,
-            rights: Some(caller.principal.rights.clone()),
+
             scan: None,
             memory: None,
         };
@@ -646,7 +647,7 @@ impl Service {
 
     /// Refuses on a standby, if another installation has taken over, or if that cannot be ruled out.
     pub fn check_writable(&self) -> Reply<'_, ()> {
-        self.catalog.check_writable()
+        check_writable(&self.catalog)
     }
 }
 

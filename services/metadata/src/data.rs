@@ -1,6 +1,6 @@
 //! Access to data that the service has granted. The data streams through this process in bounded memory.
 
-mod cached_urls;
+pub(crate) mod cached_urls;
 mod composition;
 pub(crate) mod downloads;
 mod location;

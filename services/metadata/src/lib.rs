@@ -9,6 +9,7 @@ mod features;
 mod grpc;
 mod operation;
 mod permissions;
+mod requests;
 mod service;
 mod settings;
 mod startup;
@@ -19,8 +20,10 @@ mod uploads;
 #[path = "../tests/metadata/installation.rs"]
 mod installation;
 
-pub use access::login::{BrowserLogin, BrowserRedirect};
+pub use access::bindings::prepare_issuers;
+pub use access::login::{BrowserLogin, BrowserRedirect, issuers_for_people};
 pub use access::own_loss::{OwnLoss, RightsChange};
+pub use access::upgrade::convert_access;
 pub use braid_auth::{AnswerTicket, MAX_KEPT_ANSWER_BYTES};
 pub use braid_cache::{CacheHost, EXTENT_BYTES};
 pub use braid_catalog::{
@@ -33,11 +36,16 @@ pub use braid_checks::{
 pub use call::Reply;
 pub use call::stream::{Batches, Messages};
 pub use data::{DataError, ObjectData, OpenMultipartUpload, PendingUpload, Staging, TreeFile, UrlForm};
-pub use features::backups::restore_check::{BackupFault, CheckScope, CheckTotals};
+pub use features::backups::restore_check::{
+    BackupFault, CheckScope, CheckTotals, check_restored, check_restored_audit_log, find_holder_of_namespaces,
+};
 pub use features::checks::RestApi;
+pub use features::erasure::adoption::{adopt_all_erasures, adopt_erasures, honour_erasures};
+pub use features::exchange::dumps::inspect_namespace;
 pub use features::pulls::branches::ListOpenPulls;
 pub use features::pulls::of_runs::ListPullsOfRuns;
 pub use features::rows::ReadRows;
+pub use features::tables::access::{table_key_secret, table_signer};
 pub use features::tables::requests::{
     CommitTables, CreateTable, DropNamespace, DropTable, FileAccess, GetNamespace, GetTable, ListTables,
     LoadedTable, NAMESPACE_LOCATION, OpenTableFile, RenameTable, TableSource, Warehouse, WriteNamespace,
@@ -45,7 +53,7 @@ pub use features::tables::requests::{
 pub use features::tables::{TABLE_KEY_PREFIX, TableGrant, TableKeys, TableObject};
 pub use grpc::{InProcess, ServeError};
 pub use operation::data::ListedDownload;
-pub use service::caller::{Caller, Warnings};
+pub use service::caller::{Caller, HookChain, Warnings};
 pub use service::cluster::Cluster;
 pub use service::file_requests::{EditFile, FileAddress, ReadVersion, ReopenFile, Rewrite, WriteFile};
 pub use service::requests::{

@@ -1,8 +1,7 @@
 //! The state of the service behind every protocol.
 //!
-//! [`Service`] has one method for each request, in [`operation`](crate::operation), [`access`](crate::access) and
-//! [`features`](crate::features). Each takes the [`Caller`](crate::Caller), and passes its request through [`call`](crate::call),
-//! which checks the permissions that the request states.
+//! The [table of requests](crate::requests) gives [`Service`] one method for each request. Each takes the [`Caller`](crate::Caller), and passes
+//! its request through [`call`](mod@crate::call) to its handler.
 
 pub(crate) mod admission;
 pub(crate) mod blocking;
@@ -35,7 +34,7 @@ use tokio_util::sync::CancellationToken;
 
 use self::admission::Admission;
 use self::cluster::Cluster;
-use self::features::{Checkers, FeatureStates};
+use self::features::FeatureStates;
 use self::intent::Intents;
 use self::storage_histories::StorageHistories;
 use self::tombstones::LoadedTombstones;
@@ -68,7 +67,7 @@ pub struct State {
     pub(crate) audit: Arc<AuditLog>,
     pub(crate) admission: Arc<Admission>,
     pub(crate) features: FeatureStates,
-    pub(crate) checkers: Arc<dyn Checkers>,
+
     pub(crate) issuers: Issuers,
     /// Set once the store is known to be prepared for them.
     pub(crate) issuers_prepared: OnceCell<()>,

@@ -23,7 +23,7 @@ use tokio::sync::OnceCell;
 
 use crate::features::audit::segments::SealedHour;
 use crate::features::backups::runner::backup_place;
-use crate::features::checks::{Checks, RestApi};
+use crate::features::checks::{Checks, RestApi, get_shared_checks};
 use crate::features::erasure::Erasures;
 use crate::features::exchange::imports::runner::Imports;
 use crate::features::feed::webhooks::WebhookSender;
@@ -96,7 +96,9 @@ impl Metadata {
             Arc::new(TableFiles::new(namespaces.clone(), Arc::clone(&clock), Arc::clone(&parts.random)));
         let issuers = Issuers::new(&settings.issuers, &clock)?;
         let service = Arc::new_cyclic(|service| {
+            let checks = Arc::new(Checks::new(service.clone(), settings.hooks.clone()));
             let components = Components {
+                checkers: Some(checks.clone()),
                 kv: parts.kv,
                 storage: namespaces.clone(),
                 random: Arc::clone(&parts.random),
@@ -129,10 +131,10 @@ impl Metadata {
                     ..settings.catalog.clone()
                 },
             );
-            let checks = Arc::new(Checks::new(service.clone(), settings.hooks.clone()));
+
             let decoders = Decoders::new(namespaces.decoders.clone());
             let features = FeatureStates::default()
-                .with(Arc::clone(&checks))
+                .with(checks)
                 .with(Arc::new(decoders))
                 .with(Arc::new(Imports::new(namespaces.clone())))
                 .with(Arc::<SealedHour>::default())
@@ -141,7 +143,7 @@ impl Metadata {
                 .with(webhooks);
             Service::new(State {
                 features,
-                checkers: checks,
+
                 keys: parts.keys,
                 admission: Arc::new(admission),
                 audit: Arc::new(audit),
@@ -171,7 +173,7 @@ impl Metadata {
 
     /// Gives scripts the REST API to call, for as long as the caller keeps it.
     pub fn set_rest_api(&self, api: &Arc<dyn RestApi>) {
-        self.service.checks().api.get_or_init(|| Arc::downgrade(api));
+        get_shared_checks(&self.service).api.get_or_init(|| Arc::downgrade(api));
     }
 }
 

@@ -1,13 +1,13 @@
 //! Uploads: an address for the data, proof that it was issued, and the link that stages the uploaded data.
 
-mod apply;
-mod copies;
-mod dated;
-mod direct;
+pub(crate) mod apply;
+pub(crate) mod copies;
+pub(crate) mod dated;
+pub(crate) mod direct;
 mod erased;
-mod foreign_links;
+pub(crate) mod foreign_links;
 pub(crate) mod markers;
-mod multipart;
+pub(crate) mod multipart;
 pub(crate) mod write_once;
 pub(crate) mod written;
 
@@ -16,6 +16,7 @@ use std::sync::Arc;
 
 use braid_catalog::{
     Condition, RepositoryRecord, RequestContext, StagedChange, StagedOperation, UploadPlace,
+    check_upload_to_layer, get_repository, has_result, register_upload,
 };
 use braid_objects::{ObjectError, ObjectMeta, PresignPutOptions, Presigned};
 use braid_types::integrity::is_etag_of;
@@ -31,9 +32,12 @@ use md5::{Digest, Md5};
 
 use crate::convert;
 use crate::service::Service;
+use crate::service::caller::Caller;
 use crate::service::intent::{Intent, Place};
 use crate::storage::namespaces::{Location, Namespace, upload_address_type, whole_address};
 use crate::storage::store_error::store_error;
+use crate::uploads::erased::refuse_erased_upload;
+use crate::uploads::write_once::{complete_write_once, etags_are_md5, presign_write_once, wants_write_once};
 
 /// Maximum number of concurrent HEAD requests to the object store for one call.
 pub(crate) const PARALLEL_HEADS: usize = 64;
@@ -67,340 +71,352 @@ enum Data {
     Inline(Time),
 }
 
-impl Service {
-    /// Returns upload addresses, in the order of `targets`. Stages nothing.
-    pub(crate) async fn new_uploads(
-        &self,
-        repository: &RepositoryName,
-        branch: &BranchName,
-        targets: Vec<UploadTarget>,
-        route: Route,
-        accepts_inline: bool,
-    ) -> Result<Vec<Upload>, Error> {
-        check_count("uploads", targets.len(), limits::PAGE_ITEMS)?;
-        for target in &targets {
-            self.check_target(target)?;
-        }
-        let is_bare = route == Route::BareUrl;
-        let setting = async { Ok::<_, Error>(is_bare && self.wants_write_once(repository).await?) };
-        let (record, setting) = join(self.catalog.check_upload_to_layer(repository, branch), setting).await;
-        let (record, token) = record?;
-        let namespace = self.namespaces.open(&record.storage_namespace)?;
-        let (setting, can_replace) = (setting?, is_bare && !namespace.store.abilities().urls_only_create);
-        let write_once = can_replace && (setting || !self.etags_are_md5(&record, &namespace).await?);
-        let mut uploads = Vec::with_capacity(targets.len());
-        for target in targets {
-            uploads.push(match accepts_inline && is_inline(&record, &target) {
-                true => self.inline_upload(target.path),
-                false => {
-                    self.new_upload(&record, (branch, token), &namespace, target, route, write_once).await?
-                }
-            });
-        }
-        Ok(uploads)
+/// Returns upload addresses, in the order of `targets`. Stages nothing.
+pub(crate) async fn issue_uploads(
+    service: &Service,
+    repository: &RepositoryName,
+    branch: &BranchName,
+    targets: Vec<UploadTarget>,
+    route: Route,
+    accepts_inline: bool,
+) -> Result<Vec<Upload>, Error> {
+    check_count("uploads", targets.len(), limits::PAGE_ITEMS)?;
+    for target in &targets {
+        check_target(service, target)?;
     }
-
-    async fn new_upload(
-        &self,
-        repository: &RepositoryRecord,
-        (branch, token): (&BranchName, StagingToken),
-        namespace: &Namespace,
-        target: UploadTarget,
-        route: Route,
-        write_once: bool,
-    ) -> Result<Upload, Error> {
-        let address = self.fresh_address(repository, namespace).await?;
-        let (signed, upload) = if write_once {
-            let (signed, upload) =
-                Box::pin(self.presign_write_once(repository, branch, &address, &target)).await?;
-            (signed, Some(upload))
-        } else {
-            (self.presign(namespace, &address, &target, route).await?, None)
-        };
-        let physical_address = whole_address(&repository.storage_namespace, &address);
-        let intent = self.intents.sign(&Intent {
-            upload,
-            token: Some(token),
-            ..self.new_intent(repository, branch, &target, address)
+    let is_bare = route == Route::BareUrl;
+    let setting = async { Ok::<_, Error>(is_bare && wants_write_once(service, repository).await?) };
+    let (record, setting) = join(check_upload_to_layer(&service.catalog, repository, branch), setting).await;
+    let (record, token) = record?;
+    let namespace = service.namespaces.open(&record.storage_namespace)?;
+    let (setting, can_replace) = (setting?, is_bare && !namespace.store.abilities().urls_only_create);
+    let write_once = can_replace && (setting || !etags_are_md5(service, &record, &namespace).await?);
+    let mut uploads = Vec::with_capacity(targets.len());
+    for target in targets {
+        uploads.push(match accepts_inline && is_inline(&record, &target) {
+            true => issue_inline_upload(service, target.path),
+            false => {
+                issue_upload(service, &record, (branch, token), &namespace, target, route, write_once).await?
+            }
         });
-        Ok(Upload {
-            path: target.path,
-            physical_address,
-            url: signed.url,
-            headers: signed.headers.into_iter().collect(),
-            expires_at: Time::from_seconds(signed.expires_at),
-            intent,
-        })
     }
+    Ok(uploads)
+}
 
-    fn new_intent(
-        &self,
-        repository: &RepositoryRecord,
-        branch: &BranchName,
-        target: &UploadTarget,
-        address: String,
-    ) -> Intent {
-        Intent {
-            place: Place { repository: repository.id, branch: branch.clone(), path: target.path.clone() },
-            address,
-            content_type: target.content_type.clone(),
-            expires: self.clock.now().plus(self.settings.intent_ttl).whole_seconds(),
-            upload: None,
-            token: None,
+async fn issue_upload(
+    service: &Service,
+    repository: &RepositoryRecord,
+    (branch, token): (&BranchName, StagingToken),
+    namespace: &Namespace,
+    target: UploadTarget,
+    route: Route,
+    write_once: bool,
+) -> Result<Upload, Error> {
+    let address = choose_address(service, repository, namespace).await?;
+    let (signed, upload) = if write_once {
+        let (signed, upload) =
+            Box::pin(presign_write_once(service, repository, branch, &address, &target)).await?;
+        (signed, Some(upload))
+    } else {
+        (presign_upload(service, namespace, &address, &target, route).await?, None)
+    };
+    let physical_address = whole_address(&repository.storage_namespace, &address);
+    let intent = service.intents.sign(&Intent {
+        upload,
+        token: Some(token),
+        ..build_intent(service, repository, branch, &target, address)
+    });
+    Ok(Upload {
+        path: target.path,
+        physical_address,
+        url: signed.url,
+        headers: signed.headers.into_iter().collect(),
+        expires_at: Time::from_seconds(signed.expires_at),
+        intent,
+    })
+}
+
+fn build_intent(
+    service: &Service,
+    repository: &RepositoryRecord,
+    branch: &BranchName,
+    target: &UploadTarget,
+    address: String,
+) -> Intent {
+    Intent {
+        place: Place { repository: repository.id, branch: branch.clone(), path: target.path.clone() },
+        address,
+        content_type: target.content_type.clone(),
+        expires: service.clock.now().plus(service.settings.intent_ttl).whole_seconds(),
+        upload: None,
+        token: None,
+    }
+}
+
+/// Returns an upload without a location. The caller links it with the address of its data as the intent.
+fn issue_inline_upload(service: &Service, path: ObjectPath) -> Upload {
+    Upload {
+        path,
+        physical_address: inline::PREFIX.to_owned(),
+        url: String::new(),
+        headers: BTreeMap::new(),
+        expires_at: service.clock.now().plus(service.settings.intent_ttl),
+        intent: String::new(),
+    }
+}
+
+/// Returns the address of a new upload.
+pub(crate) async fn choose_address(
+    service: &Service,
+    repository: &RepositoryRecord,
+    namespace: &Namespace,
+) -> Result<String, Error> {
+    let key = service.addresses.fresh(service.clock.now());
+    register_upload(&service.catalog, repository, &key).await?;
+    Ok(namespace.upload_address(key))
+}
+
+async fn presign_upload(
+    service: &Service,
+    namespace: &Namespace,
+    address: &str,
+    target: &UploadTarget,
+    route: Route,
+) -> Result<Presigned, Error> {
+    let options = match route {
+        Route::Direct => return Ok(Presigned::default()),
+        Route::Url => {
+            namespace.require_conditions_for_uploads().await?;
+            PresignPutOptions {
+                content_type: Some(target.content_type.clone()).filter(|kind| !kind.is_empty()),
+                content_length: target.size,
+                // Linked data must not change while its URL is still valid.
+                if_absent: true,
+            }
         }
-    }
-
-    /// Returns an upload without a location. The caller links it with the address of its data as the intent.
-    fn inline_upload(&self, path: ObjectPath) -> Upload {
-        Upload {
-            path,
-            physical_address: inline::PREFIX.to_owned(),
-            url: String::new(),
-            headers: BTreeMap::new(),
-            expires_at: self.clock.now().plus(self.settings.intent_ttl),
-            intent: String::new(),
-        }
-    }
-
-    /// Returns the address of a new upload.
-    pub(crate) async fn fresh_address(
-        &self,
-        repository: &RepositoryRecord,
-        namespace: &Namespace,
-    ) -> Result<String, Error> {
-        let key = self.addresses.fresh(self.clock.now());
-        self.catalog.register_upload(repository, &key).await?;
-        Ok(namespace.upload_address(key))
-    }
-
-    async fn presign(
-        &self,
-        namespace: &Namespace,
-        address: &str,
-        target: &UploadTarget,
-        route: Route,
-    ) -> Result<Presigned, Error> {
-        let options = match route {
-            Route::Direct => return Ok(Presigned::default()),
-            Route::Url => {
+        Route::BareUrl => {
+            // Such a URL is not that of a part, so only the bucket's conditions keep it from replacing linked data.
+            if namespace.store.abilities().urls_only_create {
                 namespace.require_conditions_for_uploads().await?;
-                PresignPutOptions {
-                    content_type: Some(target.content_type.clone()).filter(|kind| !kind.is_empty()),
-                    content_length: target.size,
-                    // Linked data must not change while its URL is still valid.
-                    if_absent: true,
-                }
             }
-            Route::BareUrl => {
-                // Such a URL is not that of a part, so only the bucket's conditions keep it from replacing linked data.
-                if namespace.store.abilities().urls_only_create {
-                    namespace.require_conditions_for_uploads().await?;
-                }
-                PresignPutOptions { content_length: target.size, ..PresignPutOptions::default() }
-            }
-        };
-        let location = self.namespaces.locate_upload(namespace, address)?;
-        let signed = location.store.presign_put(&location.key, self.settings.presign_ttl, options).await;
-        signed.map_err(|error| store_error(&error, target.path.as_str()))
-    }
-
-    fn check_target(&self, target: &UploadTarget) -> Result<(), Error> {
-        check_new_path(&target.path)?;
-        let path = target.path.as_str();
-        let over = |what: &str, is: u64, most: u64| {
-            let message = format!("{what} of '{path}' is {is} bytes; the limit is {most}");
-            Err(Error::new(Code::LimitExceeded, path, message))
-        };
-        let content_type = target.content_type.len();
-        if content_type > limits::CONTENT_TYPE_BYTES {
-            return over("content type", content_type as u64, limits::CONTENT_TYPE_BYTES as u64);
+            PresignPutOptions { content_length: target.size, ..PresignPutOptions::default() }
         }
-        match target.size {
-            Some(size) if size > self.settings.upload_bytes => over("size", size, self.settings.upload_bytes),
-            _ => Ok(()),
-        }
-    }
+    };
+    let location = service.namespaces.locate_upload(namespace, address)?;
+    let signed = location.store.presign_put(&location.key, service.settings.presign_ttl, options).await;
+    signed.map_err(|error| store_error(&error, target.path.as_str()))
+}
 
-    /// Stages uploads in one transaction: all or none. Results are in the order of `links`.
-    pub(crate) async fn link_all(
-        &self,
-        repository: &RepositoryName,
-        branch: &BranchName,
-        links: Vec<Link>,
-        by: &RequestContext,
-    ) -> Result<Vec<Object>, Error> {
-        check_count("links", links.len(), limits::TRANSACTION_OPERATIONS)?;
-        let check = |record: &RepositoryRecord| -> Result<Vec<Checked>, Error> {
-            links.iter().map(|link| self.check_link(record, branch, link.clone())).collect()
-        };
-        let (record, checked) = self.check_in(repository, Some(by), check).await?;
-        let operations = stream::iter(checked).map(move |checked| uploaded(self, checked));
-        let operations: Vec<StagedOperation> = operations.buffered(PARALLEL_HEADS).try_collect().await?;
-        self.catalog.stage_in(&record, branch, &operations, by).await?;
-        Ok(operations
-            .into_iter()
-            .filter_map(|operation| self.staged(operation, &record.storage_namespace))
-            .collect())
+fn check_target(service: &Service, target: &UploadTarget) -> Result<(), Error> {
+    check_new_path(&target.path)?;
+    let path = target.path.as_str();
+    let over = |what: &str, is: u64, most: u64| {
+        let message = format!("{what} of '{path}' is {is} bytes; the limit is {most}");
+        Err(Error::new(Code::LimitExceeded, path, message))
+    };
+    let content_type = target.content_type.len();
+    if content_type > limits::CONTENT_TYPE_BYTES {
+        return over("content type", content_type as u64, limits::CONTENT_TYPE_BYTES as u64);
     }
-
-    /// Verifies a link, and returns its repository and the operation that stages it.
-    pub(crate) async fn link_operation(
-        &self,
-        LinkUpload { repository, branch, link }: LinkUpload,
-        by: Option<&RequestContext>,
-    ) -> Result<(Arc<RepositoryRecord>, StagedOperation), Error> {
-        let check = |record: &RepositoryRecord| self.check_link(record, &branch, link.clone());
-        let (record, checked) = self.check_in(&repository, by, check).await?;
-        Ok((record, uploaded(self, checked).await?))
+    match target.size {
+        Some(size) if size > service.settings.upload_bytes => {
+            over("size", size, service.settings.upload_bytes)
+        }
+        _ => Ok(()),
     }
+}
 
-    /// Stages uploads independently. Results are in the same order.
-    pub(crate) async fn link_apart(
-        &self,
-        asked: Vec<Result<(LinkUpload, RequestContext), Error>>,
-    ) -> Vec<Result<Object, Error>> {
-        let ready = asked.into_iter().map(async |asked| {
-            let (asked, by) = asked?;
-            self.ready(asked, by).await
-        });
-        let mut ended = Vec::with_capacity(ready.len());
-        let mut changes = Vec::with_capacity(ready.len());
-        for ready in stream::iter(ready).buffered(PARALLEL_HEADS).collect::<Vec<_>>().await {
-            ended.push(ready.as_ref().map(|change| self.linked(change)).map_err(Error::clone));
-            changes.extend(ready);
-        }
-        let mut staged = self.catalog.stage_each(changes).await.into_iter();
-        for ended in ended.iter_mut().filter(|ended| ended.is_ok()) {
-            if let Some(Err(error)) = staged.next() {
-                *ended = Err(error);
-            }
-        }
+/// Stages uploads in one transaction: all or none. Results are in the order of `links`.
+pub(crate) async fn link_all(
+    service: &Service,
+    caller: &Caller,
+    repository: &RepositoryName,
+    branch: &BranchName,
+    links: Vec<Link>,
+    by: &RequestContext,
+) -> Result<Vec<Object>, Error> {
+    check_count("links", links.len(), limits::TRANSACTION_OPERATIONS)?;
+    let check = |record: &RepositoryRecord| -> Result<Vec<Checked>, Error> {
+        links.iter().map(|link| check_link(service, record, branch, link.clone())).collect()
+    };
+    let (record, checked) = check_in(service, repository, Some(by), check).await?;
+    let operations = stream::iter(checked).map(move |checked| uploaded(service, checked));
+    let operations: Vec<StagedOperation> = operations.buffered(PARALLEL_HEADS).try_collect().await?;
+    service.catalog.stage_in(caller, &record, branch, &operations, by).await?;
+    Ok(operations
+        .into_iter()
+        .filter_map(|operation| describe_staged_object(service, operation, &record.storage_namespace))
+        .collect())
+}
+
+/// Verifies a link, and returns its repository and the operation that stages it.
+pub(crate) async fn link_operation(
+    service: &Service,
+    LinkUpload { repository, branch, link }: LinkUpload,
+    by: Option<&RequestContext>,
+) -> Result<(Arc<RepositoryRecord>, StagedOperation), Error> {
+    let check = |record: &RepositoryRecord| check_link(service, record, &branch, link.clone());
+    let (record, checked) = check_in(service, &repository, by, check).await?;
+    Ok((record, uploaded(service, checked).await?))
+}
+
+/// Stages uploads independently. Results are in the same order.
+pub(crate) async fn link_apart(
+    service: &Service,
+    caller: &Caller,
+    asked: Vec<Result<(LinkUpload, RequestContext), Error>>,
+) -> Vec<Result<Object, Error>> {
+    let ready = asked.into_iter().map(async |asked| {
+        let (asked, by) = asked?;
+        verify_link(service, asked, by).await
+    });
+    let mut ended = Vec::with_capacity(ready.len());
+    let mut changes = Vec::with_capacity(ready.len());
+    for ready in stream::iter(ready).buffered(PARALLEL_HEADS).collect::<Vec<_>>().await {
         ended
+            .push(ready.as_ref().map(|change| describe_linked_object(service, change)).map_err(Error::clone));
+        changes.extend(ready);
     }
-
-    /// Verifies a link and its uploaded data, and returns the change to stage.
-    async fn ready(&self, asked: LinkUpload, by: RequestContext) -> Result<StagedChange, Error> {
-        let branch = asked.branch.clone();
-        let (repository, operation) = self.link_operation(asked, Some(&by)).await?;
-        Ok(StagedChange { repository, branch, operation, by })
-    }
-
-    /// Finds a repository, and checks links in it. A cached repository need not be read again: the intents
-    /// name it by id, and staging fails if it is gone or read-only.
-    async fn check_in<T>(
-        &self,
-        repository: &RepositoryName,
-        by: Option<&RequestContext>,
-        check: impl Fn(&RepositoryRecord) -> Result<T, Error>,
-    ) -> Result<(Arc<RepositoryRecord>, T), Error> {
-        if let Some(known) = self.catalog.known_repository(repository)
-            && let Ok(checked) = check(&known)
-        {
-            return Ok((known, checked));
+    let mut staged = service.catalog.stage_each(caller, changes).await.into_iter();
+    for ended in ended.iter_mut().filter(|ended| ended.is_ok()) {
+        if let Some(Err(error)) = staged.next() {
+            *ended = Err(error);
         }
-        let mut record = self.catalog.repository(repository).await?;
-        let checked = match (check(&record), by) {
-            (Err(refusal), Some(by)) if refusal.code() == Code::LimitExceeded => {
-                self.lift_inline_limit_for_retry(&mut record, by).await?;
-                check(&record)
-            }
-            (checked, _) => checked,
-        };
-        Ok((Arc::new(record), checked?))
     }
+    ended
+}
 
-    /// Lets the retry of a request that has succeeded get to its result, although the limit for inline objects was lowered since.
-    async fn lift_inline_limit_for_retry(
-        &self,
-        repository: &mut RepositoryRecord,
-        by: &RequestContext,
-    ) -> Result<(), Error> {
-        if self.catalog.has_result(by).await? {
-            repository.options.inline_limit = Some(limits::INLINE_BYTES as u64);
+/// Verifies a link and its uploaded data, and returns the change to stage.
+async fn verify_link(
+    service: &Service,
+    asked: LinkUpload,
+    by: RequestContext,
+) -> Result<StagedChange, Error> {
+    let branch = asked.branch.clone();
+    let (repository, operation) = link_operation(service, asked, Some(&by)).await?;
+    Ok(StagedChange { repository, branch, operation, by })
+}
+
+/// Finds a repository, and checks links in it. A cached repository need not be read again: the intents
+/// name it by id, and staging fails if it is gone or read-only.
+async fn check_in<T>(
+    service: &Service,
+    repository: &RepositoryName,
+    by: Option<&RequestContext>,
+    check: impl Fn(&RepositoryRecord) -> Result<T, Error>,
+) -> Result<(Arc<RepositoryRecord>, T), Error> {
+    if let Some(known) = service.catalog.known_repository(repository)
+        && let Ok(checked) = check(&known)
+    {
+        return Ok((known, checked));
+    }
+    let mut record = get_repository(&service.catalog, repository).await?;
+    let checked = match (check(&record), by) {
+        (Err(refusal), Some(by)) if refusal.code() == Code::LimitExceeded => {
+            lift_inline_limit_for_retry(service, &mut record, by).await?;
+            check(&record)
         }
-        Ok(())
-    }
+        (checked, _) => checked,
+    };
+    Ok((Arc::new(record), checked?))
+}
 
-    /// Checks everything about a link that can be checked without the object store.
-    pub(crate) fn check_link(
-        &self,
-        repository: &RepositoryRecord,
-        branch: &BranchName,
-        link: Link,
-    ) -> Result<Checked, Error> {
-        self.check_link_with(repository, branch, link, None)
+/// Lets the retry of a request that has succeeded get to its result, although the limit for inline objects was lowered since.
+async fn lift_inline_limit_for_retry(
+    service: &Service,
+    repository: &mut RepositoryRecord,
+    by: &RequestContext,
+) -> Result<(), Error> {
+    if has_result(&service.catalog, by).await? {
+        repository.options.inline_limit = Some(limits::INLINE_BYTES as u64);
     }
+    Ok(())
+}
 
-    /// The same, with the `unsigned` intent of data that this process has written in place of the link's.
-    fn check_link_with(
-        &self,
-        repository: &RepositoryRecord,
-        branch: &BranchName,
-        link: Link,
-        unsigned: Option<&Intent>,
-    ) -> Result<Checked, Error> {
-        check_new_path(&link.path)?;
-        let (address, data, expires, issued_under) = match inline::data(&link.intent) {
-            Some(data) => {
-                check_inline(repository, &link, &data)?;
-                (link.intent.clone(), Data::Inline(self.clock.now().whole_seconds()), None, None)
-            }
-            None => self.check_intent(repository, branch, &link, unsigned)?,
-        };
-        condition(&link)?;
-        let checked = Checked { link, address, data, expires, issued_under, checksums: Bytes::new() };
-        let mut entry = checked.entry(Time::default());
-        if entry.checksum.is_empty() {
-            // The store tells it later, and no check of an upload's entry depends on it.
-            "none".clone_into(&mut entry.checksum);
+/// Checks everything about a link that can be checked without the object store.
+pub(crate) fn check_link(
+    service: &Service,
+    repository: &RepositoryRecord,
+    branch: &BranchName,
+    link: Link,
+) -> Result<Checked, Error> {
+    check_link_with(service, repository, branch, link, None)
+}
+
+/// The same, with the `unsigned` intent of data that this process has written in place of the link's.
+fn check_link_with(
+    service: &Service,
+    repository: &RepositoryRecord,
+    branch: &BranchName,
+    link: Link,
+    unsigned: Option<&Intent>,
+) -> Result<Checked, Error> {
+    check_new_path(&link.path)?;
+    let (address, data, expires, issued_under) = match inline::data(&link.intent) {
+        Some(data) => {
+            check_inline(repository, &link, &data)?;
+            (link.intent.clone(), Data::Inline(service.clock.now().whole_seconds()), None, None)
         }
-        entry.check(checked.link.path.as_str())?;
-        self.refuse_erased_upload(repository, &checked.link.path, &entry)?;
-        Ok(checked)
+        None => check_intent(service, repository, branch, &link, unsigned)?,
+    };
+    condition(&link)?;
+    let checked = Checked { link, address, data, expires, issued_under, checksums: Bytes::new() };
+    let mut entry = checked.entry(Time::default());
+    if entry.checksum.is_empty() {
+        // The store tells it later, and no check of an upload's entry depends on it.
+        "none".clone_into(&mut entry.checksum);
     }
+    entry.check(checked.link.path.as_str())?;
+    refuse_erased_upload(service, repository, &checked.link.path, &entry)?;
+    Ok(checked)
+}
 
-    fn check_intent(
-        &self,
-        repository: &RepositoryRecord,
-        branch: &BranchName,
-        link: &Link,
-        unsigned: Option<&Intent>,
-    ) -> Result<(String, Data, Option<Time>, Option<StagingToken>), Error> {
-        let place = Place { repository: repository.id, branch: branch.clone(), path: link.path.clone() };
-        let intent = match unsigned {
-            Some(intent) => intent.check(&place, self.clock.now()).map(|()| intent.clone())?,
-            None => self.intents.check(&link.intent, &place, self.clock.now())?,
-        };
-        if !intent.content_type.is_empty() && link.content_type != intent.content_type {
-            let message = format!(
-                "'{}' was to be uploaded with content type '{}', not '{}'",
-                link.path, intent.content_type, link.content_type
-            );
-            return Err(Error::new(Code::UploadMismatch, link.path.as_str(), message));
+fn check_intent(
+    service: &Service,
+    repository: &RepositoryRecord,
+    branch: &BranchName,
+    link: &Link,
+    unsigned: Option<&Intent>,
+) -> Result<(String, Data, Option<Time>, Option<StagingToken>), Error> {
+    let place = Place { repository: repository.id, branch: branch.clone(), path: link.path.clone() };
+    let intent = match unsigned {
+        Some(intent) => intent.check(&place, service.clock.now()).map(|()| intent.clone())?,
+        None => service.intents.check(&link.intent, &place, service.clock.now())?,
+    };
+    if !intent.content_type.is_empty() && link.content_type != intent.content_type {
+        let message = format!(
+            "'{}' was to be uploaded with content type '{}', not '{}'",
+            link.path, intent.content_type, link.content_type
+        );
+        return Err(Error::new(Code::UploadMismatch, link.path.as_str(), message));
+    }
+    let namespace = service.namespaces.open(&repository.storage_namespace)?;
+    let location = service.namespaces.locate_upload(&namespace, &intent.address)?;
+    let Place { repository, branch, path } = place;
+    let upload = intent.upload.map(|upload| Box::new(UploadPlace { repository, branch, path, upload }));
+    Ok((intent.address, Data::Stored(location, upload), Some(intent.expires), intent.token))
+}
+
+/// Returns the object that a link stages.
+fn describe_linked_object(service: &Service, change: &StagedChange) -> Object {
+    describe_staged_object(service, change.operation.clone(), &change.repository.storage_namespace)
+        .expect("a link is a put")
+}
+
+pub(crate) fn describe_staged_object(
+    service: &Service,
+    operation: StagedOperation,
+    namespace: &str,
+) -> Option<Object> {
+    match operation {
+        StagedOperation::Put { path, entry, .. } | StagedOperation::Link { path, entry, .. } => {
+            Some(convert::entry(path, entry, namespace, &service.namespaces.erased()))
         }
-        let namespace = self.namespaces.open(&repository.storage_namespace)?;
-        let location = self.namespaces.locate_upload(&namespace, &intent.address)?;
-        let Place { repository, branch, path } = place;
-        let upload = intent.upload.map(|upload| Box::new(UploadPlace { repository, branch, path, upload }));
-        Ok((intent.address, Data::Stored(location, upload), Some(intent.expires), intent.token))
-    }
-
-    /// Returns the object that a link stages.
-    fn linked(&self, change: &StagedChange) -> Object {
-        self.staged(change.operation.clone(), &change.repository.storage_namespace).expect("a link is a put")
-    }
-
-    pub(crate) fn staged(&self, operation: StagedOperation, namespace: &str) -> Option<Object> {
-        match operation {
-            StagedOperation::Put { path, entry, .. } | StagedOperation::Link { path, entry, .. } => {
-                Some(convert::entry(path, entry, namespace, &self.namespaces.erased()))
-            }
-            StagedOperation::Delete { .. }
-            | StagedOperation::Move { .. }
-            | StagedOperation::Copy { .. }
-            | StagedOperation::CopyData { .. }
-            | StagedOperation::Edit { .. } => None,
-        }
+        StagedOperation::Delete { .. }
+        | StagedOperation::Move { .. }
+        | StagedOperation::Copy { .. }
+        | StagedOperation::CopyData { .. }
+        | StagedOperation::Edit { .. } => None,
     }
 }
 
@@ -441,7 +457,7 @@ pub(crate) async fn uploaded(service: &Service, mut checked: Checked) -> Result<
         &Data::Inline(mtime) => return checked.into_put(mtime),
     };
     if let Some(upload) = upload {
-        Box::pin(service.complete_write_once(location, upload, &checked.link)).await?;
+        Box::pin(complete_write_once(service, location, upload, &checked.link)).await?;
     }
     let meta = match location.store.head(&location.key).await {
         Ok(meta) => meta,

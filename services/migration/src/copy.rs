@@ -1,7 +1,11 @@
 //! Bringing the copy of one repository up to date, and verifying it. Both passes do this, and so does the trial of a plan.
 
 use braid_boxed::boxed;
-use braid_catalog::{Migration as Record, RefsManifest, VerifiedCopy};
+use braid_catalog::{
+    Migration as Record, RefsManifest, VerifiedCopy, copy_from_lakefs, discard_copy, probe_namespace,
+    record_verification,
+};
+use braid_metadata::{adopt_erasures, honour_erasures};
 use braid_types::{Code, RepositoryName, Result};
 
 use crate::database::Database;
@@ -106,14 +110,14 @@ impl Copier<'_> {
                     "it was migrated before, and has changed in lakeFS since: leave it with --skip, or release its hold and delete it in Braid, without --data",
                 ));
             }
-            Some(_) => catalog.discard_copy(&original.name, &into.new_request()).await?,
+            Some(_) => discard_copy(catalog, &original.name, &into.new_request()).await?,
             None => {}
         }
-        service.honour_erasures(&original.storage_namespace).await?;
+        honour_erasures(&service, &original.storage_namespace).await?;
         let source = self.reader.lakefs.url().to_owned();
         let record = Record { source, digest: contents.digest.clone(), ..Record::default() };
-        let counts = catalog.copy_from_lakefs(original, &record, &into.new_request()).await?;
-        service.adopt_erasures(&original.storage_namespace).await?;
+        let counts = copy_from_lakefs(catalog, original, &record, &into.new_request()).await?;
+        adopt_erasures(&service, &original.storage_namespace).await?;
         let (commits, changes) = (counts.commits, contents.count_changes());
         let mut step = format!("copied with its commits ({commits}) and uncommitted changes ({changes})");
         if let left_out @ 1.. = counts.commits_total.saturating_sub(commits) {
@@ -125,7 +129,7 @@ impl Copier<'_> {
     /// Compares the copy with lakeFS's answers, and records that. Returns the result in words.
     async fn verify(&self, contents: &Contents) -> Result<&'static str> {
         let (catalog, original) = (self.into.catalog(), &contents.repository);
-        catalog.probe_namespace(&original.storage_namespace).await.map_err(|error| {
+        probe_namespace(catalog, &original.storage_namespace).await.map_err(|error| {
             refusal(format!("Braid cannot write to '{}': {}", original.storage_namespace, error.message()))
         })?;
         let (reader, stores, is_live) = (self.reader, &*self.into.stores, self.is_live);
@@ -143,7 +147,7 @@ impl Copier<'_> {
             changes: contents.count_changes() as u64,
             samples: compared.samples as u64,
         };
-        catalog.record_verification(&original.name, &contents.digest, &verified).await?;
+        record_verification(catalog, &original.name, &contents.digest, &verified).await?;
         Ok(if is_exact { ", and verified" } else { ", while lakeFS changed it" })
     }
 }

@@ -6,8 +6,11 @@
 use std::collections::BTreeSet;
 
 use braid_boxed::boxed;
-use braid_catalog::{Changed, DiffQuery, DiffRequest, ListRequest, Listing, Object};
+use braid_catalog::{
+    Changed, DiffQuery, DiffRequest, ListRequest, Listing, Object, SystemScope, diff_refs, open_object_cursor,
+};
 use braid_objects::{ObjectError, StorageUri, split_address};
+use braid_policy::PathFilter;
 use braid_types::{CommitId, DiffMode, PathPrefix, RefExpression, Result, blob_url};
 use percent_encoding::percent_decode_str;
 
@@ -46,7 +49,7 @@ pub(crate) async fn refuse_unreadable(
         after: String::new(),
         arrival: None,
     };
-    let mut cursor = catalog.object_cursor(name, &left, &all).await?;
+    let mut cursor = open_object_cursor(catalog, &SystemScope, &PathFilter::ALL, name, &left, &all).await?;
     while search.found.len() < NAMED
         && let items = cursor.next_items(BATCH).await?
         && !items.is_empty()
@@ -63,7 +66,7 @@ pub(crate) async fn refuse_unreadable(
     for head in heads.into_iter().filter(|head| *head != base) {
         let (left, right) = (left.clone(), RefExpression::parse(&head.to_hex())?);
         let request = DiffRequest { left, right, mode: DiffMode::TwoDot, query: DiffQuery::default() };
-        let mut differences = catalog.diff(name, &request).await?;
+        let mut differences = diff_refs(catalog, &SystemScope, &PathFilter::ALL, name, &request).await?;
         while let Some(Changed::Path(side)) = differences.next().await? {
             if let Some(object) =
                 side.right.filter(|object| decode_as_lakefs(&object.entry.address).is_some())

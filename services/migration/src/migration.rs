@@ -5,7 +5,10 @@ use std::sync::Arc;
 
 use braid_auth::{Bindable, BindingChange, Keys, SecretOwner};
 use braid_boxed::boxed;
-use braid_catalog::{Catalog, Migration as Record, RepositoryState, RequestContext};
+use braid_catalog::{
+    Catalog, Migration as Record, RepositoryState, RequestContext, get_migration, get_repository,
+    list_repositories,
+};
 use braid_kv_postgres::PostgresUri;
 use braid_metadata::Metadata;
 use braid_objects::Stores;
@@ -116,7 +119,7 @@ impl Destination {
 #[boxed]
 impl Destination {
     pub(crate) async fn load_record(&self, name: &RepositoryName) -> Result<Option<Record>> {
-        match self.catalog().migration(name).await {
+        match get_migration(self.catalog(), name).await {
             Err(error) if error.code() == Code::RepositoryNotFound => Ok(None),
             found => found,
         }
@@ -125,7 +128,7 @@ impl Destination {
     /// Returns the repositories that come from a lakeFS.
     pub(crate) async fn load_records(&self) -> Result<BTreeMap<RepositoryName, Record>> {
         let all =
-            all_pages(|page| Box::pin(async move { self.catalog().list_repositories("", &page).await }))
+            all_pages(|page| Box::pin(async move { list_repositories(self.catalog(), "", &page).await }))
                 .await?;
         let kept = all.into_iter().filter(|repository| repository.state != RepositoryState::Deleting);
         let reads: Vec<_> = kept
@@ -142,7 +145,7 @@ impl Destination {
     /// Gives the server's variables to the hooks of a repository that name them.
     pub(crate) async fn bind_variables(&self, name: &RepositoryName, variables: &Variables) -> Result<()> {
         for (variable, files) in variables {
-            let owner = SecretOwner { name, id: self.catalog().repository(name).await?.id };
+            let owner = SecretOwner { name, id: get_repository(self.catalog(), name).await?.id };
             let change = BindingChange::Vouch(owner, files);
             self.keys.change_server_binding(Bindable::Variable, variable, change).await?;
         }

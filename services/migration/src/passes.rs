@@ -6,7 +6,7 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 
 use braid_auth::ProvisionalAccounts;
 use braid_boxed::boxed;
-use braid_catalog::{Migration as Record, RepositoryState};
+use braid_catalog::{Migration as Record, RepositoryState, discard_copy, finish_copy, set_read_only};
 use braid_types::{Error, RepositoryName, Result};
 use futures::future::BoxFuture;
 use futures::{FutureExt, StreamExt, TryStreamExt, stream};
@@ -129,7 +129,7 @@ impl Migration {
     async fn close_rehearsal(&self, plan: &Plan) -> Result<()> {
         // All are closed first, so that one more run is enough however many were written to.
         for name in plan.rehearsed.keys() {
-            self.catalog().set_read_only(&name.parse()?, true, &self.destination.new_request()).await?;
+            set_read_only(self.catalog(), &name.parse()?, true, &self.destination.new_request()).await?;
         }
         for (name, named) in &plan.rehearsed {
             let name: RepositoryName = name.parse()?;
@@ -143,7 +143,7 @@ impl Migration {
             }
         }
         for name in &plan.abandoned {
-            self.catalog().discard_copy(name, &self.destination.new_request()).await?;
+            discard_copy(self.catalog(), name, &self.destination.new_request()).await?;
         }
         Ok(())
     }
@@ -203,7 +203,7 @@ impl Migration {
     /// Opens the verified copies, and deletes those of repositories that lakeFS has deleted since.
     async fn open_all(&self, plan: &Plan, copies: &[Copied]) -> Result<()> {
         for name in &plan.discarded {
-            self.catalog().discard_copy(name, &self.destination.new_request()).await?;
+            discard_copy(self.catalog(), name, &self.destination.new_request()).await?;
         }
         let mut openings = Vec::new();
         for (planned, Copied { name, record, .. }) in plan.repositories.iter().zip(copies) {
@@ -211,7 +211,7 @@ impl Migration {
                 if planned.listed.read_only { RepositoryState::ReadOnly } else { RepositoryState::Active };
             let finished = Record { is_finished: true, has_moved_users: plan.moves_users, ..record.clone() };
             openings.push(async move {
-                self.catalog().finish_copy(name, &finished, state, planned.is_held_by_braid).await
+                finish_copy(self.catalog(), name, &finished, state, planned.is_held_by_braid).await
             });
         }
         // A take-over waits for seconds, and does little else.

@@ -5,7 +5,8 @@
 use std::collections::BTreeMap;
 
 use braid_boxed::boxed;
-use braid_catalog::Migration as Record;
+use braid_catalog::{Migration as Record, check_vacancy, check_writable, get_repository};
+use braid_metadata::inspect_namespace;
 use braid_types::{RepositoryName, Result};
 use futures::{StreamExt, stream};
 
@@ -50,7 +51,7 @@ impl Migration {
             ..Plan::default()
         };
         plan.refusals
-            .extend(self.catalog().check_writable().await.err().map(|error| error.message().to_owned()));
+            .extend(check_writable(self.catalog()).await.err().map(|error| error.message().to_owned()));
         let (all, records) = (self.list_repositories().await?, self.destination.load_records().await?);
         self.plan_repositories(&all, Survey { step, trial, records: &records }, &mut plan).await?;
         self.plan_discards(&all, &records, &mut plan).await?;
@@ -167,7 +168,7 @@ impl Migration {
             )));
         }
         (planned.storage_namespace, planned.is_held_by_braid) =
-            self.destination.metadata.service().inspect_namespace(namespace).await?;
+            inspect_namespace(&self.destination.metadata.service(), namespace).await?;
         if planned.is_held_by_braid && !self.options.takes_over {
             return Err(refusal(
                 "another installation of Braid holds its storage namespace: add --take-over to make that one read-only there",
@@ -176,11 +177,12 @@ impl Migration {
         match record {
             Some(record) if !record.is_finished && record.source == self.source() => Ok(()),
             Some(_)
-                if *self.catalog().repository(name).await?.storage_namespace == planned.storage_namespace =>
+                if *get_repository(self.catalog(), name).await?.storage_namespace
+                    == planned.storage_namespace =>
             {
                 Ok(())
             }
-            _ => self.catalog().check_vacancy(name, &planned.storage_namespace).await,
+            _ => check_vacancy(self.catalog(), name, &planned.storage_namespace).await,
         }
     }
 

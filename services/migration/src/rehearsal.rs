@@ -8,7 +8,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use braid_boxed::boxed;
 use braid_catalog::{
     Catalog, Changed, DiffQuery, Migration as Record, Names, PullFilter, ReflogFilter, Rehearsal,
+    SystemScope, begin_rehearsal, diff_branch, get_repository, get_repository_metadata, get_retention,
+    list_pulls, list_reflog,
 };
+use braid_policy::PathFilter;
 use braid_types::{BranchName, Code, IdentityHasher, RepositoryName, Result};
 
 use crate::all_pages;
@@ -38,7 +41,7 @@ pub(crate) async fn open(catalog: &Catalog, name: &RepositoryName, record: &Reco
         changes.insert(branch.to_string(), read_uncommitted(catalog, name, &branch, i64::MAX).await?.digest);
     }
     changes.retain(|_, digest| !digest.is_empty());
-    catalog.begin_rehearsal(name, &record.digest, &changes, &digest_settings(catalog, name).await?).await
+    begin_rehearsal(catalog, name, &record.digest, &changes, &digest_settings(catalog, name).await?).await
 }
 
 /// Returns a line for each ref that has moved, and for the uncommitted changes and the settings that are no longer those of lakeFS.
@@ -71,13 +74,14 @@ pub(crate) async fn name_writes(
 /// Returns a hash of each thing beside refs and objects that was copied from lakeFS, by its name.
 #[boxed]
 async fn digest_settings(catalog: &Catalog, name: &RepositoryName) -> Result<BTreeMap<String, Vec<u8>>> {
-    let repository = catalog.repository(name).await?;
-    let retention = match catalog.retention(name).await {
+    let repository = get_repository(catalog, name).await?;
+    let retention = match get_retention(catalog, name).await {
         Err(error) if error.code() == Code::SettingNotFound => None,
         rules => Some(rules?),
     };
-    let pulls =
-        all_pages(|page| Box::pin(async move { catalog.list_pulls(name, PullFilter::All, "", &page).await }));
+    let pulls = all_pages(|page| {
+        Box::pin(async move { list_pulls(catalog, name, PullFilter::All, "", &page).await })
+    });
     // Their numbers are given in the background.
     let pulls = Vec::from_iter(
         pulls.await?.into_iter().map(|pull| (pull.id, pull.title, pull.description, pull.state)),
@@ -86,7 +90,7 @@ async fn digest_settings(catalog: &Catalog, name: &RepositoryName) -> Result<BTr
         ("default branch", repository.default_branch.to_string()),
         ("protection rules", format!("{:?}", repository.protection)),
         ("GC rules", format!("{retention:?}")),
-        ("metadata", format!("{:?}", catalog.repository_metadata(name).await?)),
+        ("metadata", format!("{:?}", get_repository_metadata(catalog, name).await?)),
         ("pull requests", format!("{pulls:?}")),
     ];
     Ok(texts
@@ -98,9 +102,9 @@ async fn digest_settings(catalog: &Catalog, name: &RepositoryName) -> Result<BTr
 #[boxed]
 async fn name_moves(catalog: &Catalog, name: &RepositoryName) -> Result<Vec<String>> {
     let entries = all_pages(|page| {
-        Box::pin(
-            async move { catalog.reflog(name, ReflogFilter { name: None, accepts: &|_| true }, &page).await },
-        )
+        Box::pin(async move {
+            list_reflog(catalog, name, ReflogFilter { name: None, accepts: &|_| true }, &page).await
+        })
     });
     let mut refs = BTreeMap::<String, (BTreeMap<&str, usize>, BTreeSet<String>)>::new();
     for entry in entries.await? {
@@ -119,7 +123,9 @@ async fn name_moves(catalog: &Catalog, name: &RepositoryName) -> Result<Vec<Stri
 #[boxed]
 async fn list_branches(catalog: &Catalog, name: &RepositoryName) -> Result<Vec<BranchName>> {
     let names = Names { hidden: true, ..Names::from("") };
-    let branches = all_pages(|page| Box::pin(async move { catalog.list_branches(name, names, &page).await }));
+    let branches = all_pages(|page| {
+        Box::pin(async move { braid_catalog::list_branches(catalog, name, names, &page).await })
+    });
     Ok(branches.await?.into_iter().map(|branch| branch.name).collect())
 }
 
@@ -131,7 +137,8 @@ async fn read_uncommitted(
     branch: &BranchName,
     since: i64,
 ) -> Result<Uncommitted> {
-    let mut differences = catalog.diff_branch(name, branch, &DiffQuery::default()).await?;
+    let mut differences =
+        diff_branch(catalog, &SystemScope, &PathFilter::ALL, name, branch, &DiffQuery::default()).await?;
     let mut found = Uncommitted::default();
     while let Some(Changed::Path(side)) = differences.next().await? {
         let entry = side.right.map(|object| object.entry);

@@ -3,8 +3,11 @@
 use std::collections::BTreeMap;
 
 use braid_boxed::boxed;
-use braid_catalog::{Catalog, ListRequest, Listing, Names, PageRequest};
+use braid_catalog::{
+    Catalog, ListRequest, Listing, Names, PageRequest, SystemScope, list_branches, list_objects, list_tags,
+};
 use braid_objects::{ByteRange, StorageUri, Stores, join_address, split_address};
+use braid_policy::PathFilter;
 use braid_types::{
     BranchName, CommitId, Entry, ObjectPath, PathPrefix, RefExpression, RepositoryName, Result,
 };
@@ -83,11 +86,11 @@ impl Verification<'_> {
     async fn compare_refs(&self) -> Result<(BTreeMap<BranchName, CommitId>, bool)> {
         let (name, names) = (self.name(), Names { hidden: true, ..Names::from("") });
         let branches =
-            all_pages(|page| Box::pin(async move { self.catalog.list_branches(name, names, &page).await }));
+            all_pages(|page| Box::pin(async move { list_branches(&self.catalog, name, names, &page).await }));
         let branches: BTreeMap<_, _> =
             branches.await?.into_iter().map(|branch| (branch.name, branch.head)).collect();
         let tags =
-            all_pages(|page| Box::pin(async move { self.catalog.list_tags(name, names, &page).await }));
+            all_pages(|page| Box::pin(async move { list_tags(&self.catalog, name, names, &page).await }));
         let tags: BTreeMap<_, _> = tags.await?.into_iter().map(|tag| (tag.name, tag.commit)).collect();
         let is_same = branches == self.contents.outline.branches && tags == self.contents.outline.tags;
         Ok((branches, is_same))
@@ -100,15 +103,16 @@ impl Verification<'_> {
         while let Some((after, size)) = search.next_page() {
             let list =
                 ListRequest { prefix: PathPrefix::new("")?, delimiter: String::new(), after, arrival: None };
-            let page = self
-                .catalog
-                .list_objects(
-                    self.name(),
-                    &at,
-                    &list,
-                    &PageRequest { size, unpinned: true, ..PageRequest::default() },
-                )
-                .await?;
+            let page = list_objects(
+                &self.catalog,
+                &SystemScope,
+                &PathFilter::ALL,
+                self.name(),
+                &at,
+                &list,
+                &PageRequest { size, unpinned: true, ..PageRequest::default() },
+            )
+            .await?;
             let objects: Vec<_> = page
                 .items
                 .into_iter()

@@ -3,7 +3,7 @@
 use askama::Template;
 use axum::response::IntoResponse;
 use braid_gateway::session;
-use braid_metadata::{LogIn, Service};
+use braid_metadata::{LogIn, Service, issuers_for_people};
 use braid_wire::SignOut;
 use http::header::SET_COOKIE;
 
@@ -42,7 +42,7 @@ pub(crate) async fn form(visit: &Visit) -> Answer {
     let page = Page {
         action: visit.here_without(&["unsent"]),
         id: visit.notice.text("id"),
-        issuers: visit.app.service.issuers_for_people().into_iter().map(issuer).collect(),
+        issuers: issuers_for_people(&visit.app.service).into_iter().map(issuer).collect(),
         failure: visit.notice.optional_text("failure").or_else(unsent),
     };
     visit.page("Sign in", &page)

@@ -22,7 +22,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
-use braid_catalog::{CreateRepository, RequestContext};
+use braid_catalog::{CreateRepository, RequestContext, create_repository};
 use braid_history_checker::{Answer, Ask, Member, Of, Operation, State, Verdict, linearize};
 use braid_types::RequestId;
 use parking_lot::Mutex;
@@ -85,7 +85,7 @@ async fn create_repositories(world: &World) {
         let request = RequestId::new(name).expect("it is an id");
         let node = world.node(0).await.expect("nothing fails yet");
         let by = RequestContext { principal: "first".into(), request, user_id: None, id_use: None };
-        node.catalog.create_repository(create, &by).await.expect("nothing fails yet");
+        create_repository(&node.catalog, create, &by).await.expect("nothing fails yet");
     }
 }
 

@@ -4,7 +4,9 @@ use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 
 use anyhow::Context;
-use braid_catalog::{Condition, CreateRepository, RequestContext, StagedOperation};
+use braid_catalog::{
+    Condition, CreateRepository, RequestContext, StagedOperation, SystemScope, create_repository,
+};
 use braid_client::CommitBranch;
 use braid_types::{BranchName, ObjectPath, RepositoryName, RequestId};
 use futures::{StreamExt, TryStreamExt, stream};
@@ -75,7 +77,7 @@ impl Cluster {
             default_branch: main.clone(),
         };
         let catalog = self.metadata.catalog();
-        catalog.create_repository(create, &by("create".to_owned())?).await?;
+        create_repository(catalog, create, &by("create".to_owned())?).await?;
         let records: Vec<_> = data::records(1, staged, Addresses::Batched).collect();
         let batches = stream::iter(records.chunks(BATCH).enumerate()).map(async |(number, records)| {
             let puts = records.iter().map(|record| {
@@ -83,7 +85,7 @@ impl Cluster {
                 Ok(StagedOperation::Put { path, entry: record.entry()?, condition: Condition::Always })
             });
             let puts = puts.collect::<anyhow::Result<Vec<_>>>()?;
-            catalog.stage(&repository, &main, &puts, &by(format!("stage-{number}"))?).await?;
+            catalog.stage(&SystemScope, &repository, &main, &puts, &by(format!("stage-{number}"))?).await?;
             anyhow::Ok(())
         });
         batches.buffer_unordered(AT_ONCE).try_collect::<Vec<()>>().await?;

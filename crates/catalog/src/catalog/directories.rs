@@ -6,11 +6,12 @@ use braid_boxed::boxed;
 use braid_types::{BranchName, PathPrefix, RepositoryName, Result};
 
 use super::Catalog;
-use crate::guards::hook_files::is_hook_path;
+use crate::guards::hook_files::{is_hook_path, note_written_hook_files};
 use crate::model::branch_address::BranchAddress;
 use crate::model::request_context::RequestContext;
 use crate::operation::structure::erase::Erase;
 use crate::operation::structure::move_objects::{MoveDirectory, check_apart, check_directory};
+use crate::scope::Scope;
 
 impl Catalog {
     /// Renames a directory in one transaction whose cost does not depend on its size.
@@ -24,6 +25,7 @@ impl Catalog {
     #[boxed]
     pub async fn move_directory(
         &self,
+        scope: &dyn Scope,
         repository: &RepositoryName,
         what: &MoveDirectory,
         by: &RequestContext,
@@ -39,7 +41,7 @@ impl Catalog {
             .run(&BranchAddress::new(repository, &what.branch), &request, Arc::new(what.clone()))
             .await?;
         if is_hook_path(destination) {
-            self.note_hook_files(repository);
+            note_written_hook_files(self, scope, repository);
         }
         Ok(())
     }

@@ -6,14 +6,16 @@ use braid_boxed::boxed;
 use braid_types::{BranchName, RepositoryName, Result};
 
 use super::Catalog;
-use crate::guards::hook_files::is_hook_path;
+use crate::guards::hook_files::{is_hook_path, note_written_hook_files};
 use crate::model::branch_address::BranchAddress;
 use crate::model::file_rules::FileChange;
 use crate::model::protection::DirectChange;
 use crate::model::request_context::RequestContext;
 use crate::operation::staging::stage::{Applied, Job, StagedOperation};
 use crate::operation::structure::files::ChangeFiles;
+use crate::operation::structure::restructure::read_newest_branch;
 use crate::record::RepositoryRecord;
+use crate::scope::Scope;
 
 impl Catalog {
     /// Applies a change of files in one transaction, with the `link` of the file that it creates. Returns `false` if there was
@@ -21,6 +23,7 @@ impl Catalog {
     #[boxed]
     pub async fn change_files(
         &self,
+        scope: &dyn Scope,
         repository: &RepositoryRecord,
         branch: &BranchName,
         change: &FileChange,
@@ -30,7 +33,7 @@ impl Catalog {
         let at = BranchAddress::new(&repository.name, branch);
         let job = Job::on_files(at.clone(), repository.id, change.clone(), link, by)?;
         let request = by.with_fingerprint(job.fingerprint());
-        let existed = match self.staging.run_job(job).await?.first() {
+        let existed = match self.staging.run_job(scope, job).await?.first() {
             Some(applied) => *applied != Applied::Missing,
             None => {
                 let change = ChangeFiles::new(repository.id, branch.clone(), change.clone());
@@ -38,7 +41,7 @@ impl Catalog {
             }
         };
         if change.operation.names().iter().any(|name| is_hook_path(&name.prefix())) {
-            self.note_hook_files(&repository.name);
+            note_written_hook_files(self, scope, &repository.name);
         }
         Ok(existed)
     }
@@ -51,7 +54,7 @@ impl Catalog {
         branch: &BranchName,
         change: &FileChange,
     ) -> Result<()> {
-        let scene = self.newest_scene(repository, branch).await?;
+        let scene = read_newest_branch(self, repository, branch).await?;
         scene.repository.protection.check(repository, branch, DirectChange::Write)?;
         scene.effect_of(change).await.map(drop)
     }

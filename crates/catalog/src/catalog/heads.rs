@@ -17,6 +17,7 @@ use crate::operation::heads::pick::{Pick, PickRequest};
 use crate::operation::heads::promote::PromoteRequest;
 use crate::operation::heads::rollback::{Rollback, RollbackRequest};
 use crate::ports::checker::{Change, CheckSettings};
+use crate::scope::Scope;
 
 impl Catalog {
     /// Commits what is staged on a branch.
@@ -26,11 +27,12 @@ impl Catalog {
     #[boxed]
     pub async fn commit(
         &self,
+        scope: &dyn Scope,
         repository: &RepositoryName,
         commit: &CommitRequest,
         by: &RequestContext,
     ) -> Result<CommitId> {
-        self.heads.update(self, repository, Box::new(commit.clone()), by).await
+        self.heads.update(scope, repository, Box::new(commit.clone()), by).await
     }
 
     /// Commits what is staged at some paths of a branch. All other changes stay uncommitted.
@@ -41,11 +43,12 @@ impl Catalog {
     #[boxed]
     pub async fn commit_paths(
         &self,
+        scope: &dyn Scope,
         repository: &RepositoryName,
         commit: &CommitPaths,
         by: &RequestContext,
     ) -> Result<CommitId> {
-        self.heads.update(self, repository, Box::new(commit.clone()), by).await
+        self.heads.update(scope, repository, Box::new(commit.clone()), by).await
     }
 
     /// Commits an existing tree, even if the branch already has it. Its ranges are not checked: a missing one
@@ -58,29 +61,31 @@ impl Catalog {
     #[boxed]
     pub async fn commit_tree(
         &self,
+        scope: &dyn Scope,
         repository: &RepositoryName,
         commit: &CommitTree,
         by: &RequestContext,
     ) -> Result<CommitId> {
         let update = TreeUpdate::prepare(self, repository, commit).await;
-        self.heads.update(self, repository, Box::new(update), by).await
+        self.heads.update(scope, repository, Box::new(update), by).await
     }
 
     /// Merges a commit into a branch and returns the merge commit.
     ///
     /// # Errors
     /// [`Code::MergeConflict`](braid_types::Code::MergeConflict) names the first of the conflicting paths;
-    /// [`merge_conflicts`](crate::Context::merge_conflicts) lists all of them.
+    /// [`list_merge_conflicts`](crate::operation::heads::conflicts::list_merge_conflicts) lists all of them.
     /// [`Code::NothingToMerge`](braid_types::Code::NothingToMerge), [`Code::DirtyBranch`](braid_types::Code::DirtyBranch),
     /// [`Code::SameBranch`](braid_types::Code::SameBranch).
     #[boxed]
     pub async fn merge(
         &self,
+        scope: &dyn Scope,
         repository: &RepositoryName,
         merge: &MergeRequest,
         by: &RequestContext,
     ) -> Result<CommitId> {
-        self.heads.merge(self, repository, merge, by).await
+        self.heads.merge(scope, repository, merge, by).await
     }
 
     /// Gives a branch the source's version of a directory, by one commit.
@@ -91,22 +96,24 @@ impl Catalog {
     #[boxed]
     pub async fn promote(
         &self,
+        scope: &dyn Scope,
         repository: &RepositoryName,
         promote: &PromoteRequest,
         by: &RequestContext,
     ) -> Result<CommitId> {
-        self.heads.update(self, repository, Box::new(promote.clone()), by).await
+        self.heads.update(scope, repository, Box::new(promote.clone()), by).await
     }
 
     /// Reverts a commit's changes on a branch.
     #[boxed]
     pub async fn revert(
         &self,
+        scope: &dyn Scope,
         repository: &RepositoryName,
         pick: &PickRequest,
         by: &RequestContext,
     ) -> Result<CommitId> {
-        self.heads.update(self, repository, Box::new(Pick::revert(pick.clone())), by).await
+        self.heads.update(scope, repository, Box::new(Pick::revert(pick.clone())), by).await
     }
 
     /// Gives a branch the content of another ref, by a new commit.
@@ -118,22 +125,24 @@ impl Catalog {
     #[boxed]
     pub async fn rollback(
         &self,
+        scope: &dyn Scope,
         repository: &RepositoryName,
         rollback: &RollbackRequest,
         by: &RequestContext,
     ) -> Result<CommitId> {
-        self.heads.update(self, repository, Box::new(Rollback::new(rollback.clone())), by).await
+        self.heads.update(scope, repository, Box::new(Rollback::new(rollback.clone())), by).await
     }
 
     /// Applies a commit's changes to a branch.
     #[boxed]
     pub async fn cherry_pick(
         &self,
+        scope: &dyn Scope,
         repository: &RepositoryName,
         pick: &PickRequest,
         by: &RequestContext,
     ) -> Result<CommitId> {
-        self.heads.update(self, repository, Box::new(Pick::cherry_pick(pick.clone())), by).await
+        self.heads.update(scope, repository, Box::new(Pick::cherry_pick(pick.clone())), by).await
     }
 
     /// Moves the head of a branch to the commit that `to` names, and returns that commit. No commits are
@@ -144,13 +153,14 @@ impl Catalog {
     #[boxed]
     pub async fn hard_reset(
         &self,
+        scope: &dyn Scope,
         repository: &RepositoryName,
         branch: &BranchName,
         to: &RefExpression,
         by: &RequestContext,
     ) -> Result<CommitId> {
         let reset = HardReset { branch: branch.clone(), to: to.clone() };
-        self.heads.update(self, repository, Box::new(reset), by).await
+        self.heads.update(scope, repository, Box::new(reset), by).await
     }
 
     /// Applies a commit set atomically. Returns the commit that each member created or named.
@@ -159,31 +169,38 @@ impl Catalog {
     /// Those of the members, with the number and kind of the one that failed;
     /// [`Code::LimitExceeded`](braid_types::Code::LimitExceeded) for too many members.
     #[boxed]
-    pub async fn commit_set(&self, members: &[SetMember], by: &RequestContext) -> Result<Vec<CommitId>> {
-        self.heads.commit_set(self, members, by).await
+    pub async fn commit_set(
+        &self,
+        scope: &dyn Scope,
+        members: &[SetMember],
+        by: &RequestContext,
+    ) -> Result<Vec<CommitId>> {
+        self.heads.commit_set(scope, members, by).await
     }
 
     /// Prepares a commit for a trial of checks, and changes no ref. Returns `None` if the branch has no checks.
     #[boxed]
     pub async fn try_commit(
         &self,
+        scope: &dyn Scope,
         repository: &RepositoryName,
         commit: &CommitRequest,
         settings: &Arc<CheckSettings>,
         by: &RequestContext,
     ) -> Result<Option<Change>> {
-        Box::pin(self.heads.prepare_trial(self, repository, Box::new(commit.clone()), settings, by)).await
+        Box::pin(self.heads.prepare_trial(scope, repository, Box::new(commit.clone()), settings, by)).await
     }
 
     /// The same for a merge.
     #[boxed]
     pub async fn try_merge(
         &self,
+        scope: &dyn Scope,
         repository: &RepositoryName,
         merge: &MergeRequest,
         settings: &Arc<CheckSettings>,
         by: &RequestContext,
     ) -> Result<Option<Change>> {
-        Box::pin(self.heads.prepare_trial(self, repository, Box::new(merge.clone()), settings, by)).await
+        Box::pin(self.heads.prepare_trial(scope, repository, Box::new(merge.clone()), settings, by)).await
     }
 }

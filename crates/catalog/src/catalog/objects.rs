@@ -4,11 +4,12 @@ use braid_boxed::boxed;
 use braid_types::{BranchName, ObjectPath, RepositoryName, Result};
 
 use super::Catalog;
-use crate::guards::hook_files::is_hook_path;
+use crate::guards::hook_files::{is_hook_path, note_written_hook_files};
 use crate::model::request_context::RequestContext;
 use crate::operation::staging::apply::ApplyRequest;
 use crate::operation::staging::stage::{Applied, Job, StagedChange, StagedOperation};
 use crate::record::RepositoryRecord;
+use crate::scope::Scope;
 
 impl Catalog {
     /// Applies up to 10,000 operations to a branch, in order and atomically.
@@ -19,14 +20,15 @@ impl Catalog {
     #[boxed]
     pub async fn stage(
         &self,
+        scope: &dyn Scope,
         repository: &RepositoryName,
         branch: &BranchName,
         operations: &[StagedOperation],
         by: &RequestContext,
     ) -> Result<Vec<Applied>> {
-        let applied = self.staging.stage(repository, None, branch, operations, by).await?;
+        let applied = self.staging.stage(scope, repository, None, branch, operations, by).await?;
         if operations.iter().any(writes_hook_file) {
-            self.note_hook_files(repository);
+            note_written_hook_files(self, scope, repository);
         }
         Ok(applied)
     }
@@ -40,15 +42,16 @@ impl Catalog {
     #[boxed]
     pub async fn stage_in(
         &self,
+        scope: &dyn Scope,
         repository: &RepositoryRecord,
         branch: &BranchName,
         operations: &[StagedOperation],
         by: &RequestContext,
     ) -> Result<Vec<Applied>> {
         let applied =
-            self.staging.stage(&repository.name, Some(repository.id), branch, operations, by).await?;
+            self.staging.stage(scope, &repository.name, Some(repository.id), branch, operations, by).await?;
         if operations.iter().any(writes_hook_file) {
-            self.note_hook_files(&repository.name);
+            note_written_hook_files(self, scope, &repository.name);
         }
         Ok(applied)
     }
@@ -57,13 +60,17 @@ impl Catalog {
     /// the results in order. Takes at most [`limits::LINK_EACH_CALLS`](braid_types::limits::LINK_EACH_CALLS)
     /// changes.
     #[boxed]
-    pub async fn stage_each(&self, changes: Vec<StagedChange>) -> Vec<Result<Vec<Applied>>> {
+    pub async fn stage_each(
+        &self,
+        scope: &dyn Scope,
+        changes: Vec<StagedChange>,
+    ) -> Vec<Result<Vec<Applied>>> {
         let of_hooks = changes.iter().enumerate().filter(|(_, change)| writes_hook_file(&change.operation));
         let of_hooks: Vec<_> =
             of_hooks.map(|(index, change)| (index, change.repository.name.clone())).collect();
-        let ended = self.staging.stage_each(changes).await;
+        let ended = self.staging.stage_each(scope, changes).await;
         for (_, repository) in of_hooks.iter().filter(|(index, _)| ended[*index].is_ok()) {
-            self.note_hook_files(repository);
+            note_written_hook_files(self, scope, repository);
         }
         ended
     }
@@ -75,20 +82,30 @@ impl Catalog {
     /// [`Code::PreconditionFailed`](braid_types::Code::PreconditionFailed) names the first precondition or operation whose condition
     /// does not hold.
     #[boxed]
-    pub async fn apply(&self, request: &ApplyRequest, by: &RequestContext) -> Result<Vec<Applied>> {
-        self.run_apply(request, request.job(by)?).await
+    pub async fn apply(
+        &self,
+        scope: &dyn Scope,
+        request: &ApplyRequest,
+        by: &RequestContext,
+    ) -> Result<Vec<Applied>> {
+        self.run_apply(scope, request, request.job(by)?).await
     }
 
     /// Like [`apply`](Self::apply), but refuses a result in which a written path hides a directory or is below a file.
     #[boxed]
-    pub async fn apply_files(&self, request: &ApplyRequest, by: &RequestContext) -> Result<Vec<Applied>> {
-        self.run_apply(request, request.job(by)?.with_file_names()?).await
+    pub async fn apply_files(
+        &self,
+        scope: &dyn Scope,
+        request: &ApplyRequest,
+        by: &RequestContext,
+    ) -> Result<Vec<Applied>> {
+        self.run_apply(scope, request, request.job(by)?.with_file_names()?).await
     }
 
-    async fn run_apply(&self, request: &ApplyRequest, job: Job) -> Result<Vec<Applied>> {
-        let applied = self.staging.run_job(job).await?;
+    async fn run_apply(&self, scope: &dyn Scope, request: &ApplyRequest, job: Job) -> Result<Vec<Applied>> {
+        let applied = self.staging.run_job(scope, job).await?;
         if let Some(write) = request.operations.iter().find(|write| writes_hook_file(&write.operation)) {
-            self.note_hook_files(&write.at.repository);
+            note_written_hook_files(self, scope, &write.at.repository);
         }
         Ok(applied)
     }
@@ -102,6 +119,7 @@ impl Catalog {
     #[boxed]
     pub async fn move_object(
         &self,
+        scope: &dyn Scope,
         repository: &RepositoryName,
         branch: &BranchName,
         [source, destination]: [ObjectPath; 2],
@@ -109,7 +127,7 @@ impl Catalog {
         by: &RequestContext,
     ) -> Result<()> {
         let operation = StagedOperation::Move { source, destination, overwrite };
-        self.stage(repository, branch, &[operation], by).await.map(drop)
+        self.stage(scope, repository, branch, &[operation], by).await.map(drop)
     }
 }
 

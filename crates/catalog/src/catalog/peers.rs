@@ -6,6 +6,7 @@ use bytes::Bytes;
 
 use super::Catalog;
 use crate::operation::forwarding::message::{Call, Outcome, Reply, SentCommit, Work};
+use crate::operation::forwarding::sent_commits::pick_commits_to_send;
 use crate::operation::forwarding::{declined, elsewhere};
 use crate::record::branch_owner::{self, Term};
 
@@ -37,7 +38,7 @@ impl Catalog {
         let result = match call.work.take().ok_or_else(declined)? {
             Work::Merge(merge) => {
                 self.heads.merge_forwarded(&at, *merge, &call.by()?, term).await.map(|made| {
-                    commits = self.context.commits_to_send(&at.repository, made);
+                    commits = pick_commits_to_send(&self.context, &at.repository, made);
                     made.write()
                 })
             }

@@ -3,19 +3,19 @@
 //! Trees never change. An erasure publishes a *tombstone* for each piece of data, which readers obey, and then deletes the files.
 //! The service writes its plan and its receipt, and does the deleting.
 
-mod check_logs;
-mod copies;
+pub(crate) mod check_logs;
+pub(crate) mod copies;
 mod filters;
 mod finder;
-mod holders;
-mod job;
-mod rules;
+pub(crate) mod holders;
+pub(crate) mod job;
+pub(crate) mod rules;
 mod search;
-mod sharing;
+pub(crate) mod sharing;
 mod sources;
-mod tombstones;
+pub(crate) mod tombstones;
 mod wanted;
-mod workers;
+pub(crate) mod workers;
 
 pub use self::check_logs::CheckLogs;
 pub use self::holders::{HoldingRef, RefEntry};

@@ -3,20 +3,20 @@
 //! Writers queue each change in its own transaction, and never wait for each other to get a number. Any node *sequences*: one transaction takes
 //! changes out of the queues and appends them to the feed. The holder of a lease *seals* older events into segments in the object store.
 
-mod consumers;
+pub(crate) mod consumers;
 mod details;
-mod dropped_tokens;
+pub(crate) mod dropped_tokens;
 mod epochs;
 mod events;
 mod layer_ends;
 mod queues;
 pub(crate) mod read;
-mod renames;
-mod replacements;
-mod restores;
-mod seal;
+pub(crate) mod renames;
+pub(crate) mod replacements;
+pub(crate) mod restores;
+pub(crate) mod seal;
 pub(crate) mod segment_intent;
-mod sequence;
+pub(crate) mod sequence;
 mod snapshot;
 pub(crate) mod watch;
 mod watched_lanes;

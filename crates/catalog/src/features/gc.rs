@@ -7,8 +7,8 @@
 
 mod barrier;
 mod borrowers;
-mod control;
-mod idle_branches;
+pub(crate) mod control;
+pub(crate) mod idle_branches;
 mod imports;
 mod job;
 mod kept_files;
@@ -16,17 +16,17 @@ mod latest_dump;
 mod mark;
 mod memory;
 mod packing;
-mod plan;
+pub(crate) mod plan;
 mod ref_shares;
-mod release;
+pub(crate) mod release;
 mod retention;
 mod roots;
-mod run;
-mod schedule;
+pub(crate) mod run;
+pub(crate) mod schedule;
 mod staged;
 mod sweep;
 mod table_files;
-mod tasks;
+pub(crate) mod tasks;
 
 pub use self::control::Abandoned;
 pub use self::idle_branches::IdleBranch;

@@ -5,12 +5,14 @@ use braid_types::{CommitId, RepositoryName, Result};
 
 use crate::catalog::Catalog;
 use crate::features::pulls::MergePull;
+use crate::features::pulls::merge::build_pull_step;
 use crate::model::request_context::RequestContext;
 use crate::operation::heads::head_update::HeadUpdate;
 use crate::operation::heads::merge::MergeRequest;
 use crate::operation::heads::pick::{Pick, PickRequest};
 use crate::operation::heads::promote::PromoteRequest;
 use crate::operation::heads::rollback::{Rollback, RollbackRequest};
+use crate::scope::Scope;
 
 /// A change whose result is to be shown.
 #[derive(Debug, Clone)]
@@ -29,26 +31,25 @@ pub enum Preview {
     Promote(PromoteRequest),
 }
 
-impl Catalog {
-    /// Prepares the commit that a change would make, and changes no ref. It can be read by its id for two hours.
-    ///
-    /// # Errors
-    /// Those of the change, except that its checks do not run.
-    #[boxed]
-    pub async fn preview(
-        &self,
-        repository: &RepositoryName,
-        change: Preview,
-        by: &RequestContext,
-    ) -> Result<CommitId> {
-        let update: Box<dyn HeadUpdate> = match change {
-            Preview::Merge(merge) => Box::new(merge),
-            Preview::MergePull(merge) => Box::new(self.pull_step(repository, &merge).await?),
-            Preview::Revert(pick) => Box::new(Pick::revert(pick)),
-            Preview::CherryPick(pick) => Box::new(Pick::cherry_pick(pick)),
-            Preview::Rollback(rollback) => Box::new(Rollback::new(rollback)),
-            Preview::Promote(promote) => Box::new(promote),
-        };
-        Box::pin(self.heads.preview(self, repository, update, by)).await
-    }
+/// Prepares the commit that a change would make, and changes no ref. It can be read by its id for two hours.
+///
+/// # Errors
+/// Those of the change, except that its checks do not run.
+#[boxed]
+pub async fn prepare_preview(
+    catalog: &Catalog,
+    scope: &dyn Scope,
+    repository: &RepositoryName,
+    change: Preview,
+    by: &RequestContext,
+) -> Result<CommitId> {
+    let update: Box<dyn HeadUpdate> = match change {
+        Preview::Merge(merge) => Box::new(merge),
+        Preview::MergePull(merge) => Box::new(build_pull_step(catalog, repository, &merge).await?),
+        Preview::Revert(pick) => Box::new(Pick::revert(pick)),
+        Preview::CherryPick(pick) => Box::new(Pick::cherry_pick(pick)),
+        Preview::Rollback(rollback) => Box::new(Rollback::new(rollback)),
+        Preview::Promote(promote) => Box::new(promote),
+    };
+    Box::pin(catalog.heads.preview(scope, repository, update, by)).await
 }

@@ -7,9 +7,9 @@
 //! Every [`PullId`] that comes in may be a [number](numbers). [`load_pull`] resolves it, and keys are built from the record's id.
 
 pub(crate) mod branches;
-mod comments;
-mod merge;
-mod numbers;
+pub(crate) mod comments;
+pub(crate) mod merge;
+pub(crate) mod numbers;
 pub(crate) mod record;
 pub(crate) mod reviews;
 
@@ -19,10 +19,9 @@ use braid_types::{
     BranchName, Code, CommitId, Error, IdentityHasher, PullId, RefExpression, RepositoryName, Result, limits,
 };
 
-pub use merge::MergePull;
-
 use self::record::{PullRecord, PullState};
 use crate::context::Context;
+use crate::features::pulls::numbers::number_by_age;
 use crate::guards::used_branches::note_use_of_branches;
 use crate::model::request_context::RequestContext;
 use crate::operation::heads::merge::refuse_same_branch;
@@ -33,6 +32,8 @@ use crate::transaction::load::{load_branch, load_repository};
 use crate::transaction::page::{Names, Page, PageRequest, PageStart};
 use crate::transaction::write::{Opened, Request, Write};
 use crate::view::Reads;
+
+pub use merge::MergePull;
 
 /// Number of pull requests read in one scan; each may have a long description.
 const BATCH: usize = 100;
@@ -75,147 +76,144 @@ pub enum PullFilter {
     Closed,
 }
 
-impl Context {
-    /// Creates a pull request.
-    ///
-    /// # Errors
-    /// [`Code::BranchNotFound`], [`Code::SameBranch`], [`Code::LimitExceeded`].
-    #[boxed]
-    pub async fn create_pull(
-        &self,
-        repository: &RepositoryName,
-        create: &CreatePull,
-        by: &RequestContext,
-    ) -> Result<PullRecord> {
-        create.check()?;
-        let request = by.with(create.identity(repository));
-        let made = create.record(self, by);
-        let rows = |known: &RepositoryRecord| {
-            Prefetch::keys([&create.source, &create.destination].map(|name| branch::key(&known.id, name)))
-                .scans([(record::range(&known.id, ""), 1)])
-        };
-        retry(self, || async {
-            let mut txn = self.begin_request(Mode::Optimistic, &request, repository, rows).await?;
-            let repository = match request.open(self, &txn, repository).await? {
-                Opened::Completed(answer) => {
-                    let repository = load_repository(&txn, repository).await?;
-                    return load_pull(&txn, &repository, answer.pull()?).await.map(Attempt::Done);
-                }
-                Opened::Writable(repository) => repository,
-            };
-            load_branch(&txn, &repository, &create.source).await?;
-            load_branch(&txn, &repository, &create.destination).await?;
-            let number = numbers::assign(&mut txn, &repository.id, made.id).await?;
-            if number.is_none() {
-                drop(txn);
-                self.number_by_age(&repository).await?;
-                return Ok(Attempt::LostRace(lost_race(repository.name.as_str())));
+/// Creates a pull request.
+///
+/// # Errors
+/// [`Code::BranchNotFound`], [`Code::SameBranch`], [`Code::LimitExceeded`].
+#[boxed]
+pub async fn create_pull(
+    context: &Context,
+    repository: &RepositoryName,
+    create: &CreatePull,
+    by: &RequestContext,
+) -> Result<PullRecord> {
+    create.check()?;
+    let request = by.with(create.identity(repository));
+    let made = create.record(context, by);
+    let rows = |known: &RepositoryRecord| {
+        Prefetch::keys([&create.source, &create.destination].map(|name| branch::key(&known.id, name)))
+            .scans([(record::range(&known.id, ""), 1)])
+    };
+    retry(context, || async {
+        let mut txn = context.begin_request(Mode::Optimistic, &request, repository, rows).await?;
+        let repository = match request.open(context, &txn, repository).await? {
+            Opened::Completed(answer) => {
+                let repository = load_repository(&txn, repository).await?;
+                return load_pull(&txn, &repository, answer.pull()?).await.map(Attempt::Done);
             }
-            txn.insert(record::key(&repository.id, made.id), made.encode());
-            Ok(self
-                .finish_pull(txn, &repository, &request, Answer::Pull(made.id))
-                .await?
-                .map(|()| PullRecord { number, ..made.clone() }))
-        })
-        .await
-    }
+            Opened::Writable(repository) => repository,
+        };
+        load_branch(&txn, &repository, &create.source).await?;
+        load_branch(&txn, &repository, &create.destination).await?;
+        let number = numbers::assign(&mut txn, &repository.id, made.id).await?;
+        if number.is_none() {
+            drop(txn);
+            number_by_age(context, &repository).await?;
+            return Ok(Attempt::LostRace(lost_race(repository.name.as_str())));
+        }
+        txn.insert(record::key(&repository.id, made.id), made.encode());
+        Ok(finish_pull(context, txn, &repository, &request, Answer::Pull(made.id))
+            .await?
+            .map(|()| PullRecord { number, ..made.clone() }))
+    })
+    .await
+}
 
-    /// Returns a pull request.
-    ///
-    /// # Errors
-    /// [`Code::PullRequestNotFound`].
-    #[boxed]
-    pub async fn pull(&self, repository: &RepositoryName, id: PullId) -> Result<PullRecord> {
-        let snapshot = self.snapshot().await?;
-        let repository = load_repository(&snapshot, repository).await?;
-        load_pull(&snapshot, &repository, id).await
-    }
+/// Returns a pull request.
+///
+/// # Errors
+/// [`Code::PullRequestNotFound`].
+#[boxed]
+pub async fn get_pull(context: &Context, repository: &RepositoryName, id: PullId) -> Result<PullRecord> {
+    let snapshot = context.snapshot().await?;
+    let repository = load_repository(&snapshot, repository).await?;
+    load_pull(&snapshot, &repository, id).await
+}
 
-    /// Lists the pull requests whose ids begin with a prefix, newest first, without their descriptions.
-    pub async fn list_pulls(
-        &self,
-        repository: &RepositoryName,
-        filter: PullFilter,
-        names: impl Into<Names<'_>> + Send,
-        page: &PageRequest,
-    ) -> Result<Page<PullRecord>> {
-        let (names, limit) = (names.into(), page.limit());
-        let scope = ["pull requests", repository.as_str(), names.prefix, filter.name()];
-        let start = PageStart::open(self, page, &scope).await?;
-        let repository = load_repository(&start.snapshot, repository).await?;
-        let all = record::range(&repository.id, names.prefix);
-        let mut range = start.range(all, names.after, |id| record::key_of(&repository.id, id));
-        let mut items = Vec::new();
-        // One extra item shows that there is another page.
-        while items.len() <= limit {
-            let rows = start.snapshot.scan(&range, ScanOptions::first(BATCH)).await?;
-            let Some((last, _)) = rows.last() else { break };
-            range = range.after(last);
-            for (key, row) in &rows {
-                let record = PullRecord::decode(record::parse_key(&repository.id, key)?, row)?;
-                if filter.takes(record.state) {
-                    items.push(PullRecord { description: String::new(), ..record });
-                }
+/// Lists the pull requests whose ids begin with a prefix, newest first, without their descriptions.
+pub async fn list_pulls(
+    context: &Context,
+    repository: &RepositoryName,
+    filter: PullFilter,
+    names: impl Into<Names<'_>> + Send,
+    page: &PageRequest,
+) -> Result<Page<PullRecord>> {
+    let (names, limit) = (names.into(), page.limit());
+    let scope = ["pull requests", repository.as_str(), names.prefix, filter.name()];
+    let start = PageStart::open(context, page, &scope).await?;
+    let repository = load_repository(&start.snapshot, repository).await?;
+    let all = record::range(&repository.id, names.prefix);
+    let mut range = start.range(all, names.after, |id| record::key_of(&repository.id, id));
+    let mut items = Vec::new();
+    // One extra item shows that there is another page.
+    while items.len() <= limit {
+        let rows = start.snapshot.scan(&range, ScanOptions::first(BATCH)).await?;
+        let Some((last, _)) = rows.last() else { break };
+        range = range.after(last);
+        for (key, row) in &rows {
+            let record = PullRecord::decode(record::parse_key(&repository.id, key)?, row)?;
+            if filter.takes(record.state) {
+                items.push(PullRecord { description: String::new(), ..record });
             }
         }
-        let more = items.len() > limit;
-        items.truncate(limit);
-        numbers::load_numbers(&start.snapshot, &repository.id, &mut items).await?;
-        let next_token = match items.last() {
-            Some(last) if more => start.token_after(&record::key(&repository.id, last.id)),
-            _ => String::new(),
+    }
+    let more = items.len() > limit;
+    items.truncate(limit);
+    numbers::load_numbers(&start.snapshot, &repository.id, &mut items).await?;
+    let next_token = match items.last() {
+        Some(last) if more => start.token_after(&record::key(&repository.id, last.id)),
+        _ => String::new(),
+    };
+    Ok(Page { items, next_token })
+}
+
+/// Edits, closes or reopens a pull request, and returns its new state.
+///
+/// # Errors
+/// [`Code::PullRequestNotOpen`] if it was merged, [`Code::PullRequestNotFound`], [`Code::LimitExceeded`].
+#[boxed]
+pub async fn update_pull(
+    context: &Context,
+    repository: &RepositoryName,
+    id: PullId,
+    update: &UpdatePull,
+    by: &RequestContext,
+) -> Result<PullRecord> {
+    check_texts(update.title.as_deref(), update.description.as_deref().unwrap_or_default())?;
+    let request = by.with(update.identity(repository, id));
+    let rows = |known: &RepositoryRecord| numbers::rows_of(&known.id, id);
+    retry(context, || async {
+        let mut txn = context.begin_request(Mode::Optimistic, &request, repository, rows).await?;
+        let Opened::Writable(repository) = request.open(context, &txn, repository).await? else {
+            let repository = load_repository(&txn, repository).await?;
+            return load_pull(&txn, &repository, id).await.map(Attempt::Done);
         };
-        Ok(Page { items, next_token })
-    }
+        let found = load_pull(&txn, &repository, id).await?;
+        let was_open = found.state == PullState::Open;
+        let mut changed = update.apply(found, context)?;
+        if changed.state == PullState::Open {
+            (changed.source_head, changed.destination_head) = (None, None);
+        } else if was_open {
+            changed.source_head = head_of(&txn, &repository, &changed.source).await?;
+            changed.destination_head = head_of(&txn, &repository, &changed.destination).await?;
+        }
+        txn.put(record::key(&repository.id, changed.id), changed.encode());
+        Ok(finish_pull(context, txn, &repository, &request, Answer::Done).await?.map(|()| changed))
+    })
+    .await
+}
 
-    /// Edits, closes or reopens a pull request, and returns its new state.
-    ///
-    /// # Errors
-    /// [`Code::PullRequestNotOpen`] if it was merged, [`Code::PullRequestNotFound`], [`Code::LimitExceeded`].
-    #[boxed]
-    pub async fn update_pull(
-        &self,
-        repository: &RepositoryName,
-        id: PullId,
-        update: &UpdatePull,
-        by: &RequestContext,
-    ) -> Result<PullRecord> {
-        check_texts(update.title.as_deref(), update.description.as_deref().unwrap_or_default())?;
-        let request = by.with(update.identity(repository, id));
-        let rows = |known: &RepositoryRecord| numbers::rows_of(&known.id, id);
-        retry(self, || async {
-            let mut txn = self.begin_request(Mode::Optimistic, &request, repository, rows).await?;
-            let Opened::Writable(repository) = request.open(self, &txn, repository).await? else {
-                let repository = load_repository(&txn, repository).await?;
-                return load_pull(&txn, &repository, id).await.map(Attempt::Done);
-            };
-            let found = load_pull(&txn, &repository, id).await?;
-            let was_open = found.state == PullState::Open;
-            let mut changed = update.apply(found, self)?;
-            if changed.state == PullState::Open {
-                (changed.source_head, changed.destination_head) = (None, None);
-            } else if was_open {
-                changed.source_head = head_of(&txn, &repository, &changed.source).await?;
-                changed.destination_head = head_of(&txn, &repository, &changed.destination).await?;
-            }
-            txn.put(record::key(&repository.id, changed.id), changed.encode());
-            Ok(self.finish_pull(txn, &repository, &request, Answer::Done).await?.map(|()| changed))
-        })
-        .await
-    }
-
-    /// Commits a transaction that wrote a pull request. Locks the repository, so that the row cannot outlive
-    /// it, and so that none of its branches expires meanwhile.
-    async fn finish_pull(
-        &self,
-        mut txn: Write,
-        repository: &RepositoryRecord,
-        request: &Request<'_>,
-        answer: Answer,
-    ) -> Result<Attempt<()>> {
-        note_use_of_branches(&mut *txn, repository);
-        request.finish(self, txn, answer, repository.name.as_str()).await
-    }
+/// Commits a transaction that wrote a pull request. Locks the repository, so that the row cannot outlive
+/// it, and so that none of its branches expires meanwhile.
+async fn finish_pull(
+    context: &Context,
+    mut txn: Write,
+    repository: &RepositoryRecord,
+    request: &Request<'_>,
+    answer: Answer,
+) -> Result<Attempt<()>> {
+    note_use_of_branches(&mut *txn, repository);
+    request.finish(context, txn, answer, repository.name.as_str()).await
 }
 
 impl CreatePull {

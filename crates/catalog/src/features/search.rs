@@ -5,8 +5,8 @@ use std::sync::Arc;
 
 use braid_boxed::boxed;
 use braid_kv::Snapshot;
-use braid_policy::PathScan;
-use braid_search::{Hit, Index, IndexBuilder, Matches, Query, Results, Scope};
+use braid_policy::{PathFilter, PathScan};
+use braid_search::{Hit, Index, IndexBuilder, Matches, Query, Results, SearchedRows};
 use braid_tree::{Bounds, RangeDescriptor, Ranges, Record, visit_entries};
 use braid_types::{ObjectPath, PathPrefix, RefExpression, RepositoryName, Result, SearchOrder};
 use bytes::Bytes;
@@ -14,9 +14,11 @@ use futures::TryStreamExt;
 use futures::stream::FuturesUnordered;
 
 use crate::context::Context;
+use crate::operation::read::open::open_view;
 use crate::operation::read::stat::objects_at;
 use crate::ports::storage::Folder;
 use crate::record::{RepositoryRecord, RepositoryState};
+use crate::scope::Scope;
 use crate::transaction::load::load_repository;
 use crate::transaction::page::{Page, PageRequest, PageStart, invalid_token};
 use crate::view::{LayerInterval, Layers, Object, Staged, View};
@@ -40,111 +42,116 @@ pub struct SearchRequest {
     pub with_total: bool,
 }
 
-impl Context {
-    /// Returns one page of the matching objects, and their total number if it was counted. All pages read the same snapshot.
-    #[boxed]
-    pub async fn search(
-        &self,
-        repository: &RepositoryName,
-        reference: &RefExpression,
-        request: &SearchRequest,
-        page: &PageRequest,
-    ) -> Result<(Page<Object>, Option<u64>)> {
-        let SearchRequest { prefix, query, order, with_total } = request;
-        let start = PageStart::open(
-            self,
-            page,
-            &[
-                "search",
-                repository.as_str(),
-                reference.text(),
-                prefix.as_str(),
-                query.text(),
-                &format!("{order:?}"),
-            ],
-        )
+/// Returns one page of the matching objects, and their total number if it was counted. All pages read the same snapshot.
+#[boxed]
+pub async fn search_objects(
+    context: &Context,
+    scope: &dyn Scope,
+    visible: &PathFilter,
+    repository: &RepositoryName,
+    reference: &RefExpression,
+    request: &SearchRequest,
+    page: &PageRequest,
+) -> Result<(Page<Object>, Option<u64>)> {
+    let SearchRequest { prefix, query, order, with_total } = request;
+    let start = PageStart::open(
+        context,
+        page,
+        &[
+            "search",
+            repository.as_str(),
+            reference.text(),
+            prefix.as_str(),
+            query.text(),
+            &format!("{order:?}"),
+        ],
+    )
+    .await?;
+    let (total, after) = start
+        .after
+        .as_deref()
+        .map(|key| parse_cursor(key).ok_or_else(|| invalid_token(&page.token)))
+        .transpose()?
+        .unzip();
+    let repository = load_repository(&start.snapshot, repository).await?;
+    let (view, query) = (
+        open_view(context, scope, &start.snapshot, &repository, reference).await?,
+        query.under(prefix.as_str()),
+    );
+    // Tokens carry the total, so it is counted for one page at most.
+    let total = total.flatten();
+    let stops_early = *order == SearchOrder::Path && (total.is_some() || !with_total);
+    let resumed = after.clone().filter(|_| stops_early).map(|after| after.path);
+    let from = resumed.as_deref().unwrap_or(query.prefix().as_bytes());
+    let mut search = Search {
+        query: &query,
+        view: &view,
+        snapshot: &start.snapshot,
+        results: Results::new(*order, after, page.limit() + 1),
+        visible: visible.scan(),
+        stops_early,
+    };
+    search.run(visible, context, &repository, from).await?;
+
+    let (mut hits, counted) = search.results.finish();
+    let (total, has_more) = (total.or((!stops_early).then_some(counted)), hits.len() > page.limit());
+    hits.truncate(page.limit());
+    let next_token = hits
+        .last()
+        .filter(|_| has_more)
+        .map(|last| start.token_after(&cursor(total, last)))
+        .unwrap_or_default();
+    let shown = hits.iter().filter(|hit| ObjectPath::is_shown(&hit.path));
+    let paths: Vec<_> = shown.map(|hit| ObjectPath::from_key(&hit.path)).collect();
+    let items = objects_at(&view, start.snapshot, &repository, &paths).await?.into_iter().flatten().collect();
+    Ok((Page { items, next_token }, total))
+}
+
+async fn search_range(
+    context: &Context,
+    visible: &PathFilter,
+    repository: &RepositoryRecord,
+    range: RangeDescriptor,
+    query: Query,
+    scope: SearchedRows,
+) -> Result<Matches> {
+    let index =
+        context.indexes.try_get_with(&range.id, Box::pin(load_index(context, repository, &range))).await?;
+    let visible = visible.clone();
+    let search = move || {
+        let (mut matches, mut scan) = (index.search(&query, scope)?, visible.scan());
+        if !visible.is_all() {
+            matches.retain(|path| scan.test(path).is_member)?;
+        }
+        Ok(matches)
+    };
+    context.pool().run(search).await
+}
+
+/// Reads the index of a range. One that is missing or damaged is built, and stored for all nodes.
+async fn load_index(
+    context: &Context,
+    repository: &RepositoryRecord,
+    range: &RangeDescriptor,
+) -> Result<Arc<Index>> {
+    let (id, store, name) =
+        (range.id, context.files(repository, Folder::Search)?, Index::file_name(&range.id));
+    if let Some(index) = Index::decode(range, &store.read(&name, 0..u32::MAX.into()).await?) {
+        return Ok(Arc::new(index));
+    }
+    let (table, mut builder) = (context.ranges(repository).await?.range(&id).await?, IndexBuilder::default());
+    let index = context
+        .pool()
+        .run(move || {
+            visit_entries(&id, &table, |path, entry| builder.add(path, entry)).map(|()| builder.finish())
+        })
         .await?;
-        let (total, after) = start
-            .after
-            .as_deref()
-            .map(|key| parse_cursor(key).ok_or_else(|| invalid_token(&page.token)))
-            .transpose()?
-            .unzip();
-        let repository = load_repository(&start.snapshot, repository).await?;
-        let (view, query) =
-            (self.view(&start.snapshot, &repository, reference).await?, query.under(prefix.as_str()));
-        // Tokens carry the total, so it is counted for one page at most.
-        let total = total.flatten();
-        let stops_early = *order == SearchOrder::Path && (total.is_some() || !with_total);
-        let resumed = after.clone().filter(|_| stops_early).map(|after| after.path);
-        let from = resumed.as_deref().unwrap_or(query.prefix().as_bytes());
-        let mut search = Search {
-            query: &query,
-            view: &view,
-            snapshot: &start.snapshot,
-            results: Results::new(*order, after, page.limit() + 1),
-            visible: self.visible.scan(),
-            stops_early,
-        };
-        search.run(self, &repository, from).await?;
-
-        let (mut hits, counted) = search.results.finish();
-        let (total, has_more) = (total.or((!stops_early).then_some(counted)), hits.len() > page.limit());
-        hits.truncate(page.limit());
-        let next_token = hits
-            .last()
-            .filter(|_| has_more)
-            .map(|last| start.token_after(&cursor(total, last)))
-            .unwrap_or_default();
-        let shown = hits.iter().filter(|hit| ObjectPath::is_shown(&hit.path));
-        let paths: Vec<_> = shown.map(|hit| ObjectPath::from_key(&hit.path)).collect();
-        let items =
-            objects_at(&view, start.snapshot, &repository, &paths).await?.into_iter().flatten().collect();
-        Ok((Page { items, next_token }, total))
+    if repository.state == RepositoryState::Active
+        && let Err(error) = store.write(&name, index.encode(&id)).await
+    {
+        tracing::warn!(repository = %repository.name, %error, "a search index was not stored");
     }
-
-    async fn search_range(
-        &self,
-        repository: &RepositoryRecord,
-        range: RangeDescriptor,
-        query: Query,
-        scope: Scope,
-    ) -> Result<Matches> {
-        let index =
-            self.indexes.try_get_with(&range.id, Box::pin(self.load_index(repository, &range))).await?;
-        let visible = self.visible.clone();
-        let search = move || {
-            let (mut matches, mut scan) = (index.search(&query, scope)?, visible.scan());
-            if !visible.is_all() {
-                matches.retain(|path| scan.test(path).is_member)?;
-            }
-            Ok(matches)
-        };
-        self.pool().run(search).await
-    }
-
-    /// Reads the index of a range. One that is missing or damaged is built, and stored for all nodes.
-    async fn load_index(&self, repository: &RepositoryRecord, range: &RangeDescriptor) -> Result<Arc<Index>> {
-        let (id, store, name) =
-            (range.id, self.files(repository, Folder::Search)?, Index::file_name(&range.id));
-        if let Some(index) = Index::decode(range, &store.read(&name, 0..u32::MAX.into()).await?) {
-            return Ok(Arc::new(index));
-        }
-        let (table, mut builder) =
-            (self.ranges(repository).await?.range(&id).await?, IndexBuilder::default());
-        let index = self
-            .pool()
-            .run(move || {
-                visit_entries(&id, &table, |path, entry| builder.add(path, entry)).map(|()| builder.finish())
-            })
-            .await?;
-        if repository.state == RepositoryState::Active
-            && let Err(error) = store.write(&name, index.encode(&id)).await
-        {
-            tracing::warn!(repository = %repository.name, %error, "a search index was not stored");
-        }
-        Ok(Arc::new(index))
-    }
+    Ok(Arc::new(index))
 }
 
 struct Search<'a> {
@@ -158,7 +165,13 @@ struct Search<'a> {
 }
 
 impl Search<'_> {
-    async fn run(&mut self, context: &Context, repository: &RepositoryRecord, from: &[u8]) -> Result<()> {
+    async fn run(
+        &mut self,
+        visible: &PathFilter,
+        context: &Context,
+        repository: &RepositoryRecord,
+        from: &[u8],
+    ) -> Result<()> {
         let (mut running, mut started) = (FuturesUnordered::new(), 0);
         for piece in self.view.stack.pieces() {
             if piece.end().is_some_and(|end| end <= from) {
@@ -180,7 +193,14 @@ impl Search<'_> {
                     }
                     let scope =
                         interval.scope(self.add_staged(&mut staged, Some((&range, &interval))).await?);
-                    running.push(context.search_range(repository, range, self.query.clone(), scope));
+                    running.push(search_range(
+                        context,
+                        visible,
+                        repository,
+                        range,
+                        self.query.clone(),
+                        scope,
+                    ));
                     let at_once = if self.stops_early { AT_ONCE.min(started / 2) } else { AT_ONCE };
                     started += 1;
                     if running.len() >= at_once

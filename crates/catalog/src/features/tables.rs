@@ -22,56 +22,59 @@ const BATCH: usize = 1000;
 /// Minimum time for which a file counts as its writer's.
 const SHORTEST_WRITE: Duration = Duration::from_secs(3600);
 
-impl Context {
-    /// Claims a key of the storage namespace for a writer, unless it is claimed already.
-    #[boxed]
-    pub async fn claim_table_file(&self, repository: &RepositoryId, key: &str, writer: &[u8]) -> Result<()> {
-        let row_key = GcKey::TableClaim.key(repository, key.as_bytes());
-        retry(self, || async {
-            let mut txn = self.begin_write(Mode::Optimistic).await?;
-            if txn.get(&row_key).await?.is_none() {
-                txn.put(
-                    row_key.clone(),
-                    TableClaim { time: self.now().seconds, writer: writer.to_vec() }.to_row(),
-                );
-            }
-            repeatable(txn.finish(key).await)
-        })
-        .await
-    }
+/// Claims a key of the storage namespace for a writer, unless it is claimed already.
+#[boxed]
+pub async fn claim_table_file(
+    context: &Context,
+    repository: &RepositoryId,
+    key: &str,
+    writer: &[u8],
+) -> Result<()> {
+    let row_key = GcKey::TableClaim.key(repository, key.as_bytes());
+    retry(context, || async {
+        let mut txn = context.begin_write(Mode::Optimistic).await?;
+        if txn.get(&row_key).await?.is_none() {
+            txn.put(
+                row_key.clone(),
+                TableClaim { time: context.now().seconds, writer: writer.to_vec() }.to_row(),
+            );
+        }
+        repeatable(txn.finish(key).await)
+    })
+    .await
+}
 
-    /// Returns whether anyone has claimed a key.
-    #[boxed]
-    pub async fn is_table_file_claimed(&self, repository: &RepositoryId, key: &str) -> Result<bool> {
-        let key = GcKey::TableClaim.key(repository, key.as_bytes());
-        Ok(load_row::<TableClaim>(&self.snapshot().await?, &key).await?.is_some())
-    }
+/// Returns whether anyone has claimed a key.
+#[boxed]
+pub async fn is_table_file_claimed(context: &Context, repository: &RepositoryId, key: &str) -> Result<bool> {
+    let key = GcKey::TableClaim.key(repository, key.as_bytes());
+    Ok(load_row::<TableClaim>(&context.snapshot().await?, &key).await?.is_some())
+}
 
-    /// Returns those of the keys that a writer has claimed and may still commit.
-    #[boxed]
-    pub async fn table_files_of_writer(
-        &self,
-        repository: &RepositoryId,
-        mut keys: Vec<String>,
-        writer: &[u8],
-    ) -> Result<Vec<String>> {
-        keys.retain(|key| key.len() <= KEY_BYTES);
-        let (now, mut own) = (self.now(), Vec::new());
-        for keys in keys.chunks(BATCH) {
-            let row_keys: Vec<_> =
-                keys.iter().map(|key| GcKey::TableClaim.key(repository, key.as_bytes())).collect();
-            let rows = self.snapshot().await?.get_many(&row_keys).await?;
-            for (key, row) in keys.iter().zip(rows) {
-                let claim = row.map(|row| TableClaim::from_row(&row)).transpose()?;
-                if claim.is_some_and(|claim| claim.writer == writer && self.is_recent_claim(&claim, now)) {
-                    own.push(key.clone());
-                }
+/// Returns those of the keys that a writer has claimed and may still commit.
+#[boxed]
+pub async fn find_claimed_table_files(
+    context: &Context,
+    repository: &RepositoryId,
+    mut keys: Vec<String>,
+    writer: &[u8],
+) -> Result<Vec<String>> {
+    keys.retain(|key| key.len() <= KEY_BYTES);
+    let (now, mut own) = (context.now(), Vec::new());
+    for keys in keys.chunks(BATCH) {
+        let row_keys: Vec<_> =
+            keys.iter().map(|key| GcKey::TableClaim.key(repository, key.as_bytes())).collect();
+        let rows = context.snapshot().await?.get_many(&row_keys).await?;
+        for (key, row) in keys.iter().zip(rows) {
+            let claim = row.map(|row| TableClaim::from_row(&row)).transpose()?;
+            if claim.is_some_and(|claim| claim.writer == writer && is_recent_claim(context, &claim, now)) {
+                own.push(key.clone());
             }
         }
-        Ok(own)
     }
+    Ok(own)
+}
 
-    pub(crate) fn is_recent_claim(&self, claim: &TableClaim, now: Time) -> bool {
-        now < Time::from_seconds(claim.time).plus(self.settings.table_grace.max(SHORTEST_WRITE))
-    }
+pub(crate) fn is_recent_claim(context: &Context, claim: &TableClaim, now: Time) -> bool {
+    now < Time::from_seconds(claim.time).plus(context.settings.table_grace.max(SHORTEST_WRITE))
 }

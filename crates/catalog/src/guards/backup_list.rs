@@ -26,64 +26,62 @@ struct Search {
     unlisted: BTreeMap<String, Option<Error>>,
 }
 
-impl Context {
-    /// Returns the records of backups, the oldest first, without asking the bucket.
-    #[boxed]
-    pub async fn backup_records(&self) -> Result<Vec<BackupRecord>> {
-        load_backups(&self.snapshot().await?).await
-    }
+/// Returns the records of backups, the oldest first, without asking the bucket.
+#[boxed]
+pub async fn load_backup_records(context: &Context) -> Result<Vec<BackupRecord>> {
+    load_backups(&context.snapshot().await?).await
+}
 
-    /// Returns all backups, the oldest first. A finished one has a failure if it is damaged or unreachable.
-    #[boxed]
-    pub async fn backups(&self) -> Result<Vec<BackupRecord>> {
-        Ok(self.find_backups(&self.backup_records().await?, &[]).await.0)
-    }
+/// Returns all backups, the oldest first. A finished one has a failure if it is damaged or unreachable.
+#[boxed]
+pub async fn list_backups(context: &Context) -> Result<Vec<BackupRecord>> {
+    Ok(find_backups(context, &load_backup_records(context).await?, &[]).await.0)
+}
 
-    /// Returns the backups whose data must be kept, the oldest first: those that are running, and all that were finished.
-    ///
-    /// # Errors
-    /// If a folder of backups cannot be listed, since it may hold unknown ones.
-    pub(crate) async fn kept_backups(&self) -> Result<Vec<BackupRecord>> {
-        let now = self.now();
-        let (mut backups, failure) = self.find_backups(&self.backup_records().await?, &[]).await;
-        backups.retain(|backup| backup.is_finished || backup.is_running(now));
-        failure.map_or(Ok(backups), Err)
-    }
+/// Returns the backups whose data must be kept, the oldest first: those that are running, and all that were finished.
+///
+/// # Errors
+/// If a folder of backups cannot be listed, since it may hold unknown ones.
+pub(crate) async fn list_kept_backups(context: &Context) -> Result<Vec<BackupRecord>> {
+    let now = context.now();
+    let (mut backups, failure) = find_backups(context, &load_backup_records(context).await?, &[]).await;
+    backups.retain(|backup| backup.is_finished || backup.is_running(now));
+    failure.map_or(Ok(backups), Err)
+}
 
-    /// Compares `records` with their folders, the configured one, and `more_places`. Also returns the error of a folder that
-    /// could not be listed.
-    #[boxed]
-    pub(crate) async fn find_backups(
-        &self,
-        records: &[BackupRecord],
-        more_places: &[String],
-    ) -> (Vec<BackupRecord>, Option<Error>) {
-        let mut places: BTreeSet<String> = records.iter().map(|record| record.place().to_owned()).collect();
-        places.extend(self.settings.backup_place.iter().chain(more_places).cloned());
-        let mut search = Search::default();
-        for place in places {
-            match self.parts.storage.backups(&place).await {
-                Ok(Some(stored)) => search.stored.extend(stored),
-                unlisted => {
-                    search.unlisted.insert(place, unlisted.err());
-                }
+/// Compares `records` with their folders, the configured one, and `more_places`. Also returns the error of a folder that
+/// could not be listed.
+#[boxed]
+pub(crate) async fn find_backups(
+    context: &Context,
+    records: &[BackupRecord],
+    more_places: &[String],
+) -> (Vec<BackupRecord>, Option<Error>) {
+    let mut places: BTreeSet<String> = records.iter().map(|record| record.place().to_owned()).collect();
+    places.extend(context.settings.backup_place.iter().chain(more_places).cloned());
+    let mut search = Search::default();
+    for place in places {
+        match context.parts.storage.backups(&place).await {
+            Ok(Some(stored)) => search.stored.extend(stored),
+            unlisted => {
+                search.unlisted.insert(place, unlisted.err());
             }
         }
-        let now = self.now();
-        let mut backups: Vec<_> = records
-            .iter()
-            .filter_map(
-                |record| if record.is_running(now) { Some(record.clone()) } else { search.compare(record) },
-            )
-            .collect();
-        for stored in search.stored.iter().filter(|stored| stored.is_finished) {
-            if backups.iter().all(|known| known.name != stored.name) {
-                backups.push(stored.clone());
-            }
-        }
-        backups.sort_by_key(|backup| backup.started);
-        (backups, search.failure())
     }
+    let now = context.now();
+    let mut backups: Vec<_> = records
+        .iter()
+        .filter_map(
+            |record| if record.is_running(now) { Some(record.clone()) } else { search.compare(record) },
+        )
+        .collect();
+    for stored in search.stored.iter().filter(|stored| stored.is_finished) {
+        if backups.iter().all(|known| known.name != stored.name) {
+            backups.push(stored.clone());
+        }
+    }
+    backups.sort_by_key(|backup| backup.started);
+    (backups, search.failure())
 }
 
 impl Search {

@@ -26,7 +26,7 @@ use braid_types::{Code, Error, Result};
 use tokio::time::{Instant, sleep_until, timeout};
 
 use crate::context::Context;
-use crate::guards::ownership::load_ownership;
+use crate::guards::ownership::{edit_ownership, get_time_to_outlast_leases, load_ownership, read_role};
 use crate::ports::owner_file::OwnerStore;
 use crate::ports::token_files::TokenFiles;
 use crate::primary::own_tokens::{Drawn, Occasion, OwnTokens};
@@ -56,223 +56,224 @@ enum Standing {
     Waiting,
 }
 
-impl Context {
-    /// Looks for copies, and publishes a token if one is due. A server calls this when it starts, and several times in each lease.
-    #[boxed]
-    pub async fn watch_copies(&self) -> Result<()> {
-        self.look(Occasion::Watch).await.map(drop)
-    }
+/// Looks for copies, and publishes a token if one is due. A server calls this when it starts, and several times in each lease.
+#[boxed]
+pub async fn watch_copies(context: &Context) -> Result<()> {
+    look_for_copies(context, Occasion::Watch).await.map(drop)
+}
 
-    /// Leaves behind all copies that lack a change by this process. A server calls this when it stops.
-    #[boxed]
-    pub async fn outdate_copies(&self) -> Result<()> {
-        if self.own_tokens.lock().await.covers(self.role_lease.changes()) {
-            return Ok(());
-        }
-        self.look(Occasion::Stop).await.map(drop)
+/// Leaves behind all copies that lack a change by this process. A server calls this when it stops.
+#[boxed]
+pub async fn outdate_copies(context: &Context) -> Result<()> {
+    if context.own_tokens.lock().await.covers(context.role_lease.changes()) {
+        return Ok(());
     }
+    look_for_copies(context, Occasion::Stop).await.map(drop)
+}
 
-    /// Returns whether no other side exists, as far as that can be known. A process's first call may take a little more than a lease.
-    #[boxed]
-    pub(super) async fn is_alone(&self, occasion: Occasion) -> Result<bool> {
-        let mut standing = self.look(occasion).await?;
-        if let Standing::Alone { look_again_at: Some(time) } = standing {
-            sleep_until(time).await;
-            standing = self.look(Occasion::Watch).await?;
-        }
-        if occasion == Occasion::Deletion {
-            self.role_lease.count_change();
-        }
-        Ok(matches!(standing, Standing::Alone { .. }))
+/// Returns whether no other side exists, as far as that can be known. A process's first call may take a little more than a lease.
+#[boxed]
+pub(super) async fn is_alone(context: &Context, occasion: Occasion) -> Result<bool> {
+    let mut standing = look_for_copies(context, occasion).await?;
+    if let Standing::Alone { look_again_at: Some(time) } = standing {
+        sleep_until(time).await;
+        standing = look_for_copies(context, Occasion::Watch).await?;
     }
-
-    async fn look(&self, occasion: Occasion) -> Result<Standing> {
-        let Some((store, location)) = self.token_store() else {
-            return Ok(Standing::Alone { look_again_at: None });
-        };
-        let late = || Err(Error::new(Code::Unavailable, SUBJECT, "a store did not answer in time"));
-        let looked = timeout(LOOK_TIMEOUT, self.look_in(store, location, occasion)).await;
-        looked.unwrap_or_else(|_| late()).map_err(|error| {
-            let message = format!("cannot rule out that a copy of this installation exists: {error}");
-            Error::new(error.code(), SUBJECT, message)
-        })
+    if occasion == Occasion::Deletion {
+        context.role_lease.count_change();
     }
+    Ok(matches!(standing, Standing::Alone { .. }))
+}
 
-    /// Returns the object store and this server's default storage, unless no other store can name its files.
-    fn token_store(&self) -> Option<(&dyn OwnerStore, &str)> {
-        self.parts.storage.owners().zip(self.settings.owner_location.as_deref())
+async fn look_for_copies(context: &Context, occasion: Occasion) -> Result<Standing> {
+    let Some((store, location)) = open_token_store(context) else {
+        return Ok(Standing::Alone { look_again_at: None });
+    };
+    let late = || Err(Error::new(Code::Unavailable, SUBJECT, "a store did not answer in time"));
+    let looked = timeout(LOOK_TIMEOUT, look_in(context, store, location, occasion)).await;
+    looked.unwrap_or_else(|_| late()).map_err(|error| {
+        let message = format!("cannot rule out that a copy of this installation exists: {error}");
+        Error::new(error.code(), SUBJECT, message)
+    })
+}
+
+/// Returns the object store and this server's default storage, unless no other store can name its files.
+fn open_token_store(context: &Context) -> Option<(&dyn OwnerStore, &str)> {
+    context.parts.storage.owners().zip(context.settings.owner_location.as_deref())
+}
+
+#[boxed]
+async fn look_in(
+    context: &Context,
+    store: &dyn OwnerStore,
+    location: &str,
+    occasion: Occasion,
+) -> Result<Standing> {
+    let (own, series) = load_series(context, location).await?;
+    if own.is_standby {
+        return Ok(Standing::Waiting);
     }
+    if let Some(copied) = &own.copied {
+        // The process that noticed it may have died before it wrote the mark.
+        return mark(store, copied).await.map(|()| Standing::Waiting);
+    }
+    let (began, newest) = (Instant::now(), get_newest_seen_token(context, series.owner).await);
+    let files = TokenFiles::new(store, &series.location, series.owner);
+    let published = match examine_tokens(context, &files, &series).await? {
+        Finding::Alone(published) => published,
+        Finding::Copied(mut copied) => {
+            // A mark that answers this process's first token comes from a side that was running before.
+            copied.is_behind |= context.own_tokens.lock().await.awaits_answer();
+            let (marked, noted) = tokio::join!(mark(store, &copied), note_copy(context, &copied));
+            // From now on, writes look for a take-over.
+            return marked.and(noted).and(read_role(context).await).map(|_| Standing::Waiting);
+        }
+    };
+    let mut own_tokens = context.own_tokens.lock().await;
+    if own_tokens.owner != series.owner {
+        return Err(changed_owner());
+    }
+    own_tokens.note_alone(published, began);
+    // A file that was lost or set back would let an old copy pass.
+    let is_due = published < newest
+        || own_tokens.is_due(occasion, context.role_lease.changes(), began, context.settings.owner_lease);
+    if is_due {
+        publish_token(context, &mut own_tokens, &files, &series, published).await?;
+    }
+    Ok(Standing::Alone { look_again_at: own_tokens.answered_at.filter(|time| is_due || *time > began) })
+}
 
-    #[boxed]
-    async fn look_in(&self, store: &dyn OwnerStore, location: &str, occasion: Occasion) -> Result<Standing> {
-        let (own, series) = self.load_series(location).await?;
-        if own.is_standby {
-            return Ok(Standing::Waiting);
-        }
-        if let Some(copied) = &own.copied {
-            // The process that noticed it may have died before it wrote the mark.
-            return mark(store, copied).await.map(|()| Standing::Waiting);
-        }
-        let (began, newest) = (Instant::now(), self.newest_seen(series.owner).await);
-        let files = TokenFiles::new(store, &series.location, series.owner);
-        let published = match self.examine(&files, &series).await? {
-            Finding::Alone(published) => published,
-            Finding::Copied(mut copied) => {
-                // A mark that answers this process's first token comes from a side that was running before.
-                copied.is_behind |= self.own_tokens.lock().await.awaits_answer();
-                let (marked, noted) = tokio::join!(mark(store, &copied), self.note_copy(&copied));
-                // From now on, writes look for a take-over.
-                return marked.and(noted).and(self.role().await).map(|_| Standing::Waiting);
-            }
-        };
-        let mut own_tokens = self.own_tokens.lock().await;
-        if own_tokens.owner != series.owner {
+async fn load_series(context: &Context, location: &str) -> Result<(Ownership, Tokens)> {
+    let snapshot = context.snapshot().await?;
+    let own = load_ownership(&snapshot).await?;
+    let series = load_tokens(&snapshot, own.id, location).await?;
+    Ok((own, series))
+}
+
+/// Returns the highest number of this owner id that the process has seen published.
+async fn get_newest_seen_token(context: &Context, owner: u64) -> u64 {
+    let mut own_tokens = context.own_tokens.lock().await;
+    if own_tokens.owner != owner {
+        *own_tokens = OwnTokens::new(owner);
+    }
+    own_tokens.newest()
+}
+
+async fn examine_tokens(context: &Context, files: &TokenFiles<'_>, series: &Tokens) -> Result<Finding> {
+    let (token, is_marked) = tokio::try_join!(files.read_token(), files.is_marked())?;
+    let is_foreign = match token.filter(|token| !series.knows(*token)) {
+        Some(unknown) => !has_drawn_since(context, series, unknown).await?,
+        None => false,
+    };
+    let is_behind = is_foreign || series.are_from_elsewhere(&context.settings.birthmarks);
+    Ok(match is_behind || is_marked {
+        true => Finding::Copied(Copied { id: series.owner, location: series.location.clone(), is_behind }),
+        false => Finding::Alone(token.map_or(0, |token| token.number)),
+    })
+}
+
+/// Returns whether another process of this store drew a token after `series` was read.
+async fn has_drawn_since(context: &Context, series: &Tokens, token: Token) -> Result<bool> {
+    let (_, now) = load_series(context, &series.location).await?;
+    if now.owner == series.owner { Ok(now.knows(token)) } else { Err(changed_owner()) }
+}
+
+async fn publish_token(
+    context: &Context,
+    own_tokens: &mut OwnTokens,
+    files: &TokenFiles<'_>,
+    series: &Tokens,
+    published: u64,
+) -> Result<()> {
+    let drawn = match own_tokens.unpublished.filter(|drawn| drawn.token.number > own_tokens.newest()) {
+        Some(drawn) => drawn,
+        None => draw_token(context, series, published).await?,
+    };
+    own_tokens.unpublished = Some(drawn);
+    files.write_token(drawn.token).await?;
+    own_tokens.note_published(drawn, Instant::now(), get_time_to_outlast_leases(context));
+    Ok(())
+}
+
+/// After an unknown outcome it draws another token: one that can be read may still be lost in a fail-over.
+async fn draw_token(context: &Context, series: &Tokens, published: u64) -> Result<Drawn> {
+    let changes = context.role_lease.changes();
+    retry(context, || async {
+        let mut txn = context.begin().await?;
+        let mut stored = load_tokens(&txn, load_ownership(&txn).await?.id, &series.location).await?;
+        if (stored.owner, &stored.location) != (series.owner, &series.location) {
             return Err(changed_owner());
         }
-        own_tokens.note_alone(published, began);
-        // A file that was lost or set back would let an old copy pass.
-        let is_due = published < newest
-            || own_tokens.is_due(occasion, self.role_lease.changes(), began, self.settings.owner_lease);
-        if is_due {
-            self.publish_token(&mut own_tokens, &files, &series, published).await?;
+        let token = stored.add(u64::from_be_bytes(context.random().bytes()), published);
+        if !context.settings.birthmarks.is_empty() {
+            stored.birthmarks.clone_from(&context.settings.birthmarks);
         }
-        Ok(Standing::Alone { look_again_at: own_tokens.answered_at.filter(|time| is_due || *time > began) })
-    }
+        txn.put(tokens::key(), stored.to_row());
+        Ok(repeatable(finish(txn, SUBJECT).await)?.map(|()| Drawn { token, changes }))
+    })
+    .await
+}
 
-    async fn load_series(&self, location: &str) -> Result<(Ownership, Tokens)> {
-        let snapshot = self.snapshot().await?;
-        let own = load_ownership(&snapshot).await?;
-        let series = load_tokens(&snapshot, own.id, location).await?;
-        Ok((own, series))
+/// Lets rows that were moved here pass, since their former store refuses servers. If that one, which has these `birthmarks`,
+/// was a copy already, this notes it and returns `true`.
+pub(crate) async fn forget_birthmarks(context: &Context, birthmarks: &[String]) -> Result<bool> {
+    let Some(mut series) = load_row::<Tokens>(&context.snapshot().await?, &tokens::key()).await? else {
+        return Ok(false);
+    };
+    let is_copy = series.are_from_elsewhere(birthmarks);
+    if is_copy {
+        note_copy(context, &Copied { id: series.owner, location: series.location.clone(), is_behind: true })
+            .await?;
     }
+    series.birthmarks.clear();
+    context.write_rows(vec![(tokens::key(), Some(series.to_row()))]).await.map(|()| is_copy)
+}
 
-    /// Returns the highest number of this owner id that the process has seen published.
-    async fn newest_seen(&self, owner: u64) -> u64 {
-        let mut own_tokens = self.own_tokens.lock().await;
-        if own_tokens.owner != owner {
-            *own_tokens = OwnTokens::new(owner);
+/// Stops all deletions until a take-over, unless one has ended the matter meanwhile.
+async fn note_copy(context: &Context, copied: &Copied) -> Result<()> {
+    edit_ownership(context, &|own| {
+        if own.id == copied.id {
+            let is_behind = copied.is_behind || own.copied.as_ref().is_some_and(|known| known.is_behind);
+            own.copied = Some(Copied { is_behind, ..copied.clone() });
         }
-        own_tokens.newest()
-    }
+    })
+    .await
+}
 
-    async fn examine(&self, files: &TokenFiles<'_>, series: &Tokens) -> Result<Finding> {
-        let (token, is_marked) = tokio::try_join!(files.read_token(), files.is_marked())?;
-        let is_foreign = match token.filter(|token| !series.knows(*token)) {
-            Some(unknown) => !self.has_drawn_since(series, unknown).await?,
-            None => false,
-        };
-        let is_behind = is_foreign || series.are_from_elsewhere(&self.settings.birthmarks);
-        Ok(match is_behind || is_marked {
-            true => {
-                Finding::Copied(Copied { id: series.owner, location: series.location.clone(), is_behind })
-            }
-            false => Finding::Alone(token.map_or(0, |token| token.number)),
-        })
+/// Gives this installation an owner id of its own if a copy may have the same. It is the first step of a take-over, and
+/// changes the id only once.
+#[boxed]
+pub(crate) async fn part_from_copies(context: &Context) -> Result<()> {
+    if let Some((store, location)) = open_token_store(context) {
+        mark_copies(context, store, location).await?;
     }
-
-    /// Returns whether another process of this store drew a token after `series` was read.
-    async fn has_drawn_since(&self, series: &Tokens, token: Token) -> Result<bool> {
-        let (_, now) = self.load_series(&series.location).await?;
-        if now.owner == series.owner { Ok(now.knows(token)) } else { Err(changed_owner()) }
-    }
-
-    async fn publish_token(
-        &self,
-        own_tokens: &mut OwnTokens,
-        files: &TokenFiles<'_>,
-        series: &Tokens,
-        published: u64,
-    ) -> Result<()> {
-        let drawn = match own_tokens.unpublished.filter(|drawn| drawn.token.number > own_tokens.newest()) {
-            Some(drawn) => drawn,
-            None => self.draw_token(series, published).await?,
-        };
-        own_tokens.unpublished = Some(drawn);
-        files.write_token(drawn.token).await?;
-        own_tokens.note_published(drawn, Instant::now(), self.time_to_outlast_leases());
-        Ok(())
-    }
-
-    /// After an unknown outcome it draws another token: one that can be read may still be lost in a fail-over.
-    async fn draw_token(&self, series: &Tokens, published: u64) -> Result<Drawn> {
-        let changes = self.role_lease.changes();
-        retry(self, || async {
-            let mut txn = self.begin().await?;
-            let mut stored = load_tokens(&txn, load_ownership(&txn).await?.id, &series.location).await?;
-            if (stored.owner, &stored.location) != (series.owner, &series.location) {
-                return Err(changed_owner());
-            }
-            let token = stored.add(u64::from_be_bytes(self.random().bytes()), published);
-            if !self.settings.birthmarks.is_empty() {
-                stored.birthmarks.clone_from(&self.settings.birthmarks);
-            }
-            txn.put(tokens::key(), stored.to_row());
-            Ok(repeatable(finish(txn, SUBJECT).await)?.map(|()| Drawn { token, changes }))
-        })
-        .await
-    }
-
-    /// Lets rows that were moved here pass, since their former store refuses servers. If that one, which has these `birthmarks`,
-    /// was a copy already, this notes it and returns `true`.
-    pub(crate) async fn forget_birthmarks(&self, birthmarks: &[String]) -> Result<bool> {
-        let Some(mut series) = load_row::<Tokens>(&self.snapshot().await?, &tokens::key()).await? else {
-            return Ok(false);
-        };
-        let is_copy = series.are_from_elsewhere(birthmarks);
-        if is_copy {
-            self.note_copy(&Copied { id: series.owner, location: series.location.clone(), is_behind: true })
-                .await?;
+    let id = u64::from_be_bytes(context.random().bytes()).max(1);
+    edit_ownership(context, &|own| {
+        if let Some(copied) = own.copied.clone().filter(|copied| copied.id == own.id) {
+            own.add_storage(&copied.location);
+            own.id = id;
         }
-        series.birthmarks.clear();
-        self.write_rows(vec![(tokens::key(), Some(series.to_row()))]).await.map(|()| is_copy)
-    }
+    })
+    .await
+}
 
-    /// Stops all deletions until a take-over, unless one has ended the matter meanwhile.
-    async fn note_copy(&self, copied: &Copied) -> Result<()> {
-        self.edit_ownership(&|own| {
-            if own.id == copied.id {
-                let is_behind = copied.is_behind || own.copied.as_ref().is_some_and(|known| known.is_behind);
-                own.copied = Some(Copied { is_behind, ..copied.clone() });
-            }
-        })
-        .await
-    }
-
-    /// Gives this installation an owner id of its own if a copy may have the same. It is the first step of a take-over, and
-    /// changes the id only once.
-    #[boxed]
-    pub(crate) async fn part_from_copies(&self) -> Result<()> {
-        if let Some((store, location)) = self.token_store() {
-            self.tell_copies(store, location).await?;
+/// Notes and marks a copy, also on a standby. A damaged token, and a former storage that is gone, may hide one.
+async fn mark_copies(context: &Context, store: &dyn OwnerStore, location: &str) -> Result<()> {
+    let (own, series) = load_series(context, location).await?;
+    let files = TokenFiles::new(store, &series.location, series.owner);
+    let has_moved = series.location != location;
+    let copied = match examine_tokens(context, &files, &series).await {
+        Ok(Finding::Alone(_)) => own.copied.filter(|copied| copied.id == own.id),
+        Ok(Finding::Copied(copied)) => Some(copied),
+        Err(error) if has_moved || error.code() == Code::PreconditionFailed => {
+            Some(Copied { id: own.id, location: series.location.clone(), is_behind: true })
         }
-        let id = u64::from_be_bytes(self.random().bytes()).max(1);
-        self.edit_ownership(&|own| {
-            if let Some(copied) = own.copied.clone().filter(|copied| copied.id == own.id) {
-                own.add_storage(&copied.location);
-                own.id = id;
-            }
-        })
-        .await
-    }
-
-    /// Notes and marks a copy, also on a standby. A damaged token, and a former storage that is gone, may hide one.
-    async fn tell_copies(&self, store: &dyn OwnerStore, location: &str) -> Result<()> {
-        let (own, series) = self.load_series(location).await?;
-        let files = TokenFiles::new(store, &series.location, series.owner);
-        let has_moved = series.location != location;
-        let copied = match self.examine(&files, &series).await {
-            Ok(Finding::Alone(_)) => own.copied.filter(|copied| copied.id == own.id),
-            Ok(Finding::Copied(copied)) => Some(copied),
-            Err(error) if has_moved || error.code() == Code::PreconditionFailed => {
-                Some(Copied { id: own.id, location: series.location.clone(), is_behind: true })
-            }
-            Err(error) => return Err(error),
-        };
-        let Some(copied) = copied else { return Ok(()) };
-        self.note_copy(&copied).await?;
-        // The take-over warns of a former storage that it cannot reach.
-        files.mark().await.or_else(|error| if has_moved { Ok(()) } else { Err(error) })
-    }
+        Err(error) => return Err(error),
+    };
+    let Some(copied) = copied else { return Ok(()) };
+    note_copy(context, &copied).await?;
+    // The take-over warns of a former storage that it cannot reach.
+    files.mark().await.or_else(|error| if has_moved { Ok(()) } else { Err(error) })
 }
 
 /// Returns the series of an owner id. One that has not begun will be in `location`.

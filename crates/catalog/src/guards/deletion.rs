@@ -5,19 +5,21 @@
 //! read, the files stay. Only a [`Permit`] deletes: `clippy.toml` forbids the deleting methods of the stores elsewhere.
 
 mod permit;
-mod retired;
+pub(crate) mod retired;
 
 use braid_boxed::boxed;
 use braid_types::{CLOCK_SKEW, Code, Error, Result, Time};
 use tokio::sync::OnceCell;
 
-pub use self::permit::Permit;
-pub(crate) use self::retired::retirement;
 use crate::context::Context;
+use crate::guards::backup_list::list_kept_backups;
 use crate::guards::legal_holds::refuse_held;
-use crate::guards::ownership::load_ownership;
+use crate::guards::ownership::{find_objection, load_ownership};
 use crate::primary::own_tokens::Occasion;
 use crate::record::{BackupRecord, RepositoryRecord};
+
+pub use self::permit::Permit;
+pub(crate) use self::retired::retirement;
 
 /// A backup that began this many seconds before a file was published may still name it. Both clocks may be off, and the
 /// backup takes its snapshot a little after it begins.
@@ -89,16 +91,14 @@ impl Hold {
     }
 }
 
-impl Context {
-    /// Returns a guard for the files below the URI `namespace`.
-    pub fn deletion_guard<'a>(&'a self, namespace: &'a str) -> DeletionGuard<'a> {
-        DeletionGuard { context: self, namespace, repository: None, holds: OnceCell::new() }
-    }
+/// Returns a guard for the files below the URI `namespace`.
+pub fn guard_namespace<'a>(context: &'a Context, namespace: &'a str) -> DeletionGuard<'a> {
+    DeletionGuard { context, namespace, repository: None, holds: OnceCell::new() }
+}
 
-    /// Returns a guard for the data and the trees of a repository, which its legal holds protect too.
-    pub(crate) fn data_guard<'a>(&'a self, repository: &'a RepositoryRecord) -> DeletionGuard<'a> {
-        DeletionGuard { repository: Some(repository), ..self.deletion_guard(&repository.storage_namespace) }
-    }
+/// Returns a guard for the data and the trees of a repository, which its legal holds protect too.
+pub(crate) fn guard_data<'a>(context: &'a Context, repository: &'a RepositoryRecord) -> DeletionGuard<'a> {
+    DeletionGuard { repository: Some(repository), ..guard_namespace(context, &repository.storage_namespace) }
 }
 
 impl<'a> DeletionGuard<'a> {
@@ -111,7 +111,7 @@ impl<'a> DeletionGuard<'a> {
     pub async fn permit(&self, usage: FileUsage) -> Result<Permit<'a>> {
         let (context, namespace) = (self.context, self.namespace);
         if usage != FileUsage::Scratch {
-            context.find_objection(namespace, Occasion::Deletion).await?.map_or(Ok(()), Err)?;
+            find_objection(context, namespace, Occasion::Deletion).await?.map_or(Ok(()), Err)?;
         }
         if matches!(usage, FileUsage::Expired | FileUsage::Referenced { .. }) {
             context.checked_now().await?;
@@ -153,6 +153,6 @@ async fn load_holds(context: &Context) -> Result<Vec<Hold>> {
     // By a clock that is ahead, a running backup would count as failed.
     let now = context.checked_now().await?;
     let owner_since = load_ownership(&context.snapshot().await?).await?.since;
-    let backups = context.kept_backups().await?;
+    let backups = list_kept_backups(context).await?;
     Ok(backups.into_iter().map(|backup| Hold::new(backup, owner_since, now)).collect())
 }

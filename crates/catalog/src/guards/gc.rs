@@ -16,10 +16,13 @@ use futures::{StreamExt, TryStreamExt, future, stream};
 
 use crate::context::Context;
 use crate::graph::Commits;
+use crate::guards::paged_trees::note_pages;
 use crate::guards::reuse::note_uncommitted_trees;
+use crate::jobs::deletion_notice::{get_remaining_notice, refuse_announced_deletions};
+use crate::jobs::lease::is_deleting_here;
 use crate::primary::role_lease::InstallationRole;
 use crate::record::gc::{Condemnation, Deadline, Expiry, GcKey};
-use crate::record::gc_run::{self, GcRun, Phase};
+use crate::record::gc_run::{self, GcPhase, GcRun};
 use crate::record::{self, RepositoryRecord, RepositoryState, Row};
 use crate::transaction::attempt::{finish, repeatable, retry};
 use crate::transaction::commits::RepositoryCommits;
@@ -112,252 +115,255 @@ pub(crate) fn deleting(repository: &str) -> Error {
 /// Whether trees that were written can be published.
 pub(crate) enum Admission {
     Granted,
-    /// The trees must be rebuilt and rewritten, after calling [`Context::release_deleted`] on these rows.
+    /// The trees must be rebuilt and rewritten, after calling [`release_deleted`] on these rows.
     Outdated(Vec<Bytes>),
 }
 
-impl Context {
-    /// Returns the tree of a commit that has not expired.
-    pub(crate) async fn live_tree(
-        &self,
-        reads: &dyn Reads,
-        repository: &RepositoryRecord,
-        id: &CommitId,
-    ) -> Result<TreeId> {
-        refuse_expired(reads, repository, id).await?;
-        Ok(RepositoryCommits::new(self, reads, repository).commit(id).await?.metarange)
-    }
+/// Returns the tree of a commit that has not expired.
+pub(crate) async fn load_live_tree(
+    context: &Context,
+    reads: &dyn Reads,
+    repository: &RepositoryRecord,
+    id: &CommitId,
+) -> Result<TreeId> {
+    refuse_expired(reads, repository, id).await?;
+    Ok(RepositoryCommits::new(context, reads, repository).commit(id).await?.metarange)
+}
 
-    /// Returns those of the files that are not in a repository's storage.
-    pub(crate) async fn missing_files(
-        &self,
-        repository: &RepositoryRecord,
-        files: HashSet<FileId>,
-    ) -> Result<HashSet<FileId>> {
-        let look = |file| async move {
-            let is_stored = self.parts.storage.has_file(&repository.storage_namespace, file).await?;
-            Ok((!is_stored).then_some(file))
-        };
-        let found = stream::iter(files).map(look).buffer_unordered(LOOKS_AT_ONCE);
-        found.try_filter_map(future::ok).try_collect().await
-    }
+/// Returns those of the files that are not in a repository's storage.
+pub(crate) async fn find_missing_files(
+    context: &Context,
+    repository: &RepositoryRecord,
+    files: HashSet<FileId>,
+) -> Result<HashSet<FileId>> {
+    let look = |file| async move {
+        let is_stored = context.parts.storage.has_file(&repository.storage_namespace, file).await?;
+        Ok((!is_stored).then_some(file))
+    };
+    let found = stream::iter(files).map(look).buffer_unordered(LOOKS_AT_ONCE);
+    found.try_filter_map(future::ok).try_collect().await
+}
 
-    /// Returns whether all files of a tree that `base` lacks are in a repository's storage.
-    #[boxed]
-    pub(crate) async fn is_stored(
-        &self,
-        repository: &RepositoryRecord,
-        base: TreeId,
-        tree: TreeId,
-    ) -> Result<bool> {
-        if !self.missing_files(repository, tree.into_iter().map(FileId::from).collect()).await?.is_empty() {
-            return Ok(false);
+/// Returns whether all files of a tree that `base` lacks are in a repository's storage.
+#[boxed]
+pub(crate) async fn is_stored(
+    context: &Context,
+    repository: &RepositoryRecord,
+    base: TreeId,
+    tree: TreeId,
+) -> Result<bool> {
+    if !find_missing_files(context, repository, tree.into_iter().map(FileId::from).collect())
+        .await?
+        .is_empty()
+    {
+        return Ok(false);
+    }
+    let store = context.ranges(repository).await?;
+    let mut unshared = Unshared::open(&*store, tree, base).await?;
+    while find_missing_files(context, repository, unshared.left_files().collect()).await?.is_empty() {
+        if !unshared.descend(&*store).await? {
+            return Ok(true);
         }
-        let store = self.ranges(repository).await?;
-        let mut unshared = Unshared::open(&*store, tree, base).await?;
-        while self.missing_files(repository, unshared.left_files().collect()).await?.is_empty() {
-            if !unshared.descend(&*store).await? {
-                return Ok(true);
+    }
+    Ok(false)
+}
+
+/// Returns the tree of a commit and those of its parents, for a history search. `None` if the commit was collected.
+///
+/// A collected parent is replaced by its nearest ancestor by first parents that has a tree. The changes in between then
+/// count as this commit's, and no other path does.
+pub(crate) async fn load_compared_trees(
+    context: &Context,
+    reads: &dyn Reads,
+    repository: &RepositoryRecord,
+    id: &CommitId,
+    commit: &Commit,
+) -> Result<Option<(TreeId, Vec<TreeId>)>> {
+    if is_collected(reads, repository, id).await? {
+        return Ok(None);
+    }
+    let (commits, mut parents) = (RepositoryCommits::new(context, reads, repository), Vec::new());
+    for parent in &commit.parents {
+        let (mut next, mut tree) = (Some(*parent), None);
+        while let Some(id) = next.take() {
+            let ancestor = commits.commit(&id).await?;
+            match is_collected(reads, repository, &id).await? {
+                true => next = ancestor.parents.first().copied(),
+                false => tree = ancestor.metarange,
             }
         }
-        Ok(false)
+        parents.push(tree);
     }
+    Ok(Some((commit.metarange, parents)))
+}
 
-    /// Returns the tree of a commit and those of its parents, for a history search. `None` if the commit was collected.
-    ///
-    /// A collected parent is replaced by its nearest ancestor by first parents that has a tree. The changes in between then
-    /// count as this commit's, and no other path does.
-    pub(crate) async fn compared_trees(
-        &self,
-        reads: &dyn Reads,
-        repository: &RepositoryRecord,
-        id: &CommitId,
-        commit: &Commit,
-    ) -> Result<Option<(TreeId, Vec<TreeId>)>> {
-        if is_collected(reads, repository, id).await? {
-            return Ok(None);
-        }
-        let (commits, mut parents) = (RepositoryCommits::new(self, reads, repository), Vec::new());
-        for parent in &commit.parents {
-            let (mut next, mut tree) = (Some(*parent), None);
-            while let Some(id) = next.take() {
-                let ancestor = commits.commit(&id).await?;
-                match is_collected(reads, repository, &id).await? {
-                    true => next = ancestor.parents.first().copied(),
-                    false => tree = ancestor.metarange,
-                }
-            }
-            parents.push(tree);
-        }
-        Ok(Some((commit.metarange, parents)))
+/// Takes back the condemned files of trees in the transaction that publishes them. `planned` is the repository as it was before they were
+/// written, `current` its row in the transaction.
+pub(crate) async fn admit_trees(
+    context: &Context,
+    txn: &mut dyn Transaction,
+    planned: &RepositoryRecord,
+    current: Option<&Bytes>,
+    base: TreeId,
+    trees: &[MetarangeId],
+) -> Result<Admission> {
+    note_uncommitted_trees(txn, &planned.id, trees);
+    admit_trees_of_commits(context, txn, planned, current, base, trees).await
+}
+
+/// Like [`admit_trees`](admit_trees), for trees that stay roots until a collection expires their commits.
+pub(crate) async fn admit_trees_of_commits(
+    context: &Context,
+    txn: &mut dyn Transaction,
+    planned: &RepositoryRecord,
+    current: Option<&Bytes>,
+    base: TreeId,
+    trees: &[MetarangeId],
+) -> Result<Admission> {
+    let current = current.map(|row| RepositoryRecord::decode(planned.name.clone(), row)).transpose()?;
+    if current.is_some_and(|current| current.gc_epoch != planned.gc_epoch) {
+        return Ok(Admission::Outdated(Vec::new()));
     }
-
-    /// Takes back the condemned files of trees in the transaction that publishes them. `planned` is the repository as it was before they were
-    /// written, `current` its row in the transaction.
-    pub(crate) async fn admit_trees(
-        &self,
-        txn: &mut dyn Transaction,
-        planned: &RepositoryRecord,
-        current: Option<&Bytes>,
-        base: TreeId,
-        trees: &[MetarangeId],
-    ) -> Result<Admission> {
-        note_uncommitted_trees(txn, &planned.id, trees);
-        self.admit_trees_of_commits(txn, planned, current, base, trees).await
+    if context.role_lease.current().await? != InstallationRole::Primary {
+        refuse_announced_deletions(context, planned).await?;
     }
-
-    /// Like [`admit_trees`](Self::admit_trees), for trees that stay roots until a collection expires their commits.
-    pub(crate) async fn admit_trees_of_commits(
-        &self,
-        txn: &mut dyn Transaction,
-        planned: &RepositoryRecord,
-        current: Option<&Bytes>,
-        base: TreeId,
-        trees: &[MetarangeId],
-    ) -> Result<Admission> {
-        let current = current.map(|row| RepositoryRecord::decode(planned.name.clone(), row)).transpose()?;
-        if current.is_some_and(|current| current.gc_epoch != planned.gc_epoch) {
-            return Ok(Admission::Outdated(Vec::new()));
-        }
-        if self.role_lease.current().await? != InstallationRole::Primary {
-            self.refuse_announced_deletions(planned).await?;
-        }
-        self.note_pages(planned, trees).await?;
-        if !planned.is_deleting_files {
-            return Ok(Admission::Granted);
-        }
-        // From the top down: a file that is being deleted cannot be opened.
-        let deleted = take_back(txn, planned, trees.iter().map(|tree| (*tree).into()).collect()).await?;
-        if !deleted.is_empty() {
-            return Ok(Admission::Outdated(deleted));
-        }
-        let store = self.ranges(planned).await?;
-        for tree in trees {
-            match take_back_below(txn, planned, &*store, *tree, base).await {
-                Ok(deleted) if deleted.is_empty() => {}
-                Err(TreeError::Missing { .. }) => return Ok(Admission::Outdated(Vec::new())),
-                deleted => return Ok(Admission::Outdated(deleted?)),
-            }
-        }
-        Ok(Admission::Granted)
+    note_pages(context, planned, trees).await?;
+    if !planned.is_deleting_files {
+        return Ok(Admission::Granted);
     }
+    // From the top down: a file that is being deleted cannot be opened.
+    let deleted = take_back(txn, planned, trees.iter().map(|tree| (*tree).into()).collect()).await?;
+    if !deleted.is_empty() {
+        return Ok(Admission::Outdated(deleted));
+    }
+    let store = context.ranges(planned).await?;
+    for tree in trees {
+        match take_back_below(txn, planned, &*store, *tree, base).await {
+            Ok(deleted) if deleted.is_empty() => {}
+            Err(TreeError::Missing { .. }) => return Ok(Admission::Outdated(Vec::new())),
+            deleted => return Ok(Admission::Outdated(deleted?)),
+        }
+    }
+    Ok(Admission::Granted)
+}
 
-    /// Allows files whose deletion has finished to be written again. The new epoch stops writers that wrote
-    /// them earlier.
-    pub(crate) async fn release_deleted(
-        &self,
-        repository: &RepositoryRecord,
-        condemnations: Vec<Bytes>,
-    ) -> Result<()> {
-        if condemnations.is_empty() || self.is_deleting_here(repository.id) {
+/// Allows files whose deletion has finished to be written again. The new epoch stops writers that wrote
+/// them earlier.
+pub(crate) async fn release_deleted(
+    context: &Context,
+    repository: &RepositoryRecord,
+    condemnations: Vec<Bytes>,
+) -> Result<()> {
+    if condemnations.is_empty() || is_deleting_here(context, repository.id) {
+        return Ok(());
+    }
+    let (mut txn, mut is_settled) = (context.begin().await?, true);
+    for (row, key) in txn.get_many(&condemnations).await?.into_iter().zip(condemnations) {
+        let deleted_by =
+            row.map(|row| Condemnation::from_row(&row)).transpose()?.and_then(|row| row.deleted_by);
+        if deleted_by.is_none_or(|time| time > context.now().seconds) {
             return Ok(());
         }
-        let (mut txn, mut is_settled) = (self.begin().await?, true);
-        for (row, key) in txn.get_many(&condemnations).await?.into_iter().zip(condemnations) {
-            let deleted_by =
-                row.map(|row| Condemnation::from_row(&row)).transpose()?.and_then(|row| row.deleted_by);
-            if deleted_by.is_none_or(|time| time > self.now().seconds) {
-                return Ok(());
-            }
-            is_settled &= deleted_by == Some(Condemnation::ENDED);
-            txn.delete(key);
-        }
-        if !is_settled {
-            // The deadline may have passed only because the clock has jumped.
-            self.checked_now().await?;
-            if !self.rest_of_notice(repository, self.settings.lease_lifetime).await?.is_zero() {
-                return Ok(());
-            }
-        }
-        let mut current = reload_repository(&txn, repository).await?;
-        current.gc_epoch += 1;
-        txn.put(record::repository::key(&current.name), current.encode());
-        repeatable(finish(txn, current.name.as_str()).await).map(drop)
+        is_settled &= deleted_by == Some(Condemnation::ENDED);
+        txn.delete(key);
     }
-
-    /// Registers the partition of a new upload, so that a collection finds the upload if it is never
-    /// committed. Writes once per partition.
-    #[boxed]
-    pub async fn register_upload(&self, repository: &RepositoryRecord, address: &str) -> Result<()> {
-        let Some((_, address)) = Address::parse(address) else { return Ok(()) };
-        let (id, partition) = (repository.id, address.partition());
-        if !self.partitions.contains_key(&(id, partition)) {
-            let time = self.now().plus(self.settings.upload_grace).seconds;
-            self.extend_deadlines(&[GcKey::Partition.key(&id, &partition)], time).await?;
-            self.partitions.insert((id, partition), ());
-        }
-        Ok(())
-    }
-
-    /// Protects an object that is about to be linked from collection. Call it before checking the object.
-    ///
-    /// # Errors
-    /// [`Code::Busy`] while data is being deleted in the object's location.
-    #[boxed]
-    pub async fn announce_link(&self, repository: &RepositoryRecord, address: &str) -> Result<()> {
-        if Address::parse(address).is_none() {
+    if !is_settled {
+        // The deadline may have passed only because the clock has jumped.
+        context.checked_now().await?;
+        if !get_remaining_notice(context, repository, context.settings.lease_lifetime).await?.is_zero() {
             return Ok(());
         }
-        self.refuse_alias(address).await?;
-        let key = GcKey::Borrowed.key(&repository.id, address.as_bytes());
-        self.extend_deadlines(&[key], self.now().seconds + LINK_SECONDS).await?;
-        match deletion_in(&self.snapshot().await?, &[address]).await? {
-            Some(run) => Err(refusal(&run, Code::Busy)),
-            None => Ok(()),
+    }
+    let mut current = reload_repository(&txn, repository).await?;
+    current.gc_epoch += 1;
+    txn.put(record::repository::key(&current.name), current.encode());
+    repeatable(finish(txn, current.name.as_str()).await).map(drop)
+}
+
+/// Registers the partition of a new upload, so that a collection finds the upload if it is never
+/// committed. Writes once per partition.
+#[boxed]
+pub async fn register_upload(context: &Context, repository: &RepositoryRecord, address: &str) -> Result<()> {
+    let Some((_, address)) = Address::parse(address) else { return Ok(()) };
+    let (id, partition) = (repository.id, address.partition());
+    if !context.partitions.contains_key(&(id, partition)) {
+        let time = context.now().plus(context.settings.upload_grace).seconds;
+        extend_deadlines(context, &[GcKey::Partition.key(&id, &partition)], time).await?;
+        context.partitions.insert((id, partition), ());
+    }
+    Ok(())
+}
+
+/// Protects an object that is about to be linked from collection. Call it before checking the object.
+///
+/// # Errors
+/// [`Code::Busy`] while data is being deleted in the object's location.
+#[boxed]
+pub async fn announce_link(context: &Context, repository: &RepositoryRecord, address: &str) -> Result<()> {
+    if Address::parse(address).is_none() {
+        return Ok(());
+    }
+    refuse_alias(context, address).await?;
+    let key = GcKey::Borrowed.key(&repository.id, address.as_bytes());
+    extend_deadlines(context, &[key], context.now().seconds + LINK_SECONDS).await?;
+    match deletion_in(&context.snapshot().await?, &[address]).await? {
+        Some(run) => Err(refusal(&run, Code::Busy)),
+        None => Ok(()),
+    }
+}
+
+/// Restarts the quarantine in a table's folder, whose garbage is about to be registered. Call it before checking the files.
+///
+/// # Errors
+/// [`Code::Busy`] while a collection is deleting in the repository.
+#[boxed]
+pub async fn revive_table(context: &Context, repository: &RepositoryRecord, folder: &str) -> Result<()> {
+    let key = GcKey::RevivedTable.key(&repository.id, folder.as_bytes());
+    extend_deadlines(context, &[key], context.now().seconds + LINK_SECONDS).await?;
+    let run = load_row::<GcRun>(&context.snapshot().await?, &gc_run::key(&repository.id)).await?;
+    match run.is_some_and(|run| run.phase() == GcPhase::Deleting) {
+        true => Err(deleting(repository.name.as_str())),
+        false => Ok(()),
+    }
+}
+
+/// Refuses to import or link a repository's data under another name of its bucket, because its GC would not see that use.
+#[boxed]
+pub(crate) async fn refuse_alias(context: &Context, prefix: &str) -> Result<()> {
+    for alias in context.parts.storage.aliases(prefix) {
+        let repositories = load_repositories(&context.snapshot().await?).await?;
+        if repositories.iter().any(|owner| overlap(&format!("{}/", owner.storage_namespace), &alias)) {
+            let message =
+                format!("'{prefix}' has data of a repository that knows it as '{alias}': use that address");
+            return Err(Error::new(Code::InvalidArgument, prefix, message));
         }
     }
+    Ok(())
+}
 
-    /// Restarts the quarantine in a table's folder, whose garbage is about to be registered. Call it before checking the files.
-    ///
-    /// # Errors
-    /// [`Code::Busy`] while a collection is deleting in the repository.
-    #[boxed]
-    pub async fn revive_table(&self, repository: &RepositoryRecord, folder: &str) -> Result<()> {
-        let key = GcKey::RevivedTable.key(&repository.id, folder.as_bytes());
-        self.extend_deadlines(&[key], self.now().seconds + LINK_SECONDS).await?;
-        let run = load_row::<GcRun>(&self.snapshot().await?, &gc_run::key(&repository.id)).await?;
-        match run.is_some_and(|run| run.phase() == Phase::Deleting) {
-            true => Err(deleting(repository.name.as_str())),
-            false => Ok(()),
-        }
-    }
+/// Records that a repository may refer to addresses with these prefixes.
+pub(crate) async fn note_borrowed(
+    context: &Context,
+    repository: &RepositoryRecord,
+    prefixes: &[&str],
+) -> Result<()> {
+    let keys: Vec<_> =
+        prefixes.iter().map(|prefix| GcKey::Borrowed.key(&repository.id, prefix.as_bytes())).collect();
+    extend_deadlines(context, &keys, 0).await
+}
 
-    /// Refuses to import or link a repository's data under another name of its bucket, because its GC would not see that use.
-    #[boxed]
-    pub(crate) async fn refuse_alias(&self, prefix: &str) -> Result<()> {
-        for alias in self.parts.storage.aliases(prefix) {
-            let repositories = load_repositories(&self.snapshot().await?).await?;
-            if repositories.iter().any(|owner| overlap(&format!("{}/", owner.storage_namespace), &alias)) {
-                let message = format!(
-                    "'{prefix}' has data of a repository that knows it as '{alias}': use that address"
-                );
-                return Err(Error::new(Code::InvalidArgument, prefix, message));
+/// Ensures that these rows exist, with a deadline of `time` or later.
+pub(crate) async fn extend_deadlines(context: &Context, keys: &[Bytes], time: i64) -> Result<()> {
+    retry(context, || async {
+        let mut txn = context.begin().await?;
+        for (key, row) in keys.iter().zip(txn.get_many(keys).await?) {
+            if row.map(|row| Deadline::from_row(&row)).transpose()?.is_none_or(|found| found.time < time) {
+                txn.put(key.clone(), Deadline { time }.to_row());
             }
         }
-        Ok(())
-    }
-
-    /// Records that a repository may refer to addresses with these prefixes.
-    pub(crate) async fn note_borrowed(&self, repository: &RepositoryRecord, prefixes: &[&str]) -> Result<()> {
-        let keys: Vec<_> =
-            prefixes.iter().map(|prefix| GcKey::Borrowed.key(&repository.id, prefix.as_bytes())).collect();
-        self.extend_deadlines(&keys, 0).await
-    }
-
-    /// Ensures that these rows exist, with a deadline of `time` or later.
-    pub(crate) async fn extend_deadlines(&self, keys: &[Bytes], time: i64) -> Result<()> {
-        retry(self, || async {
-            let mut txn = self.begin().await?;
-            for (key, row) in keys.iter().zip(txn.get_many(keys).await?) {
-                if row.map(|row| Deadline::from_row(&row)).transpose()?.is_none_or(|found| found.time < time)
-                {
-                    txn.put(key.clone(), Deadline { time }.to_row());
-                }
-            }
-            repeatable(finish(txn, Deadline::WHAT).await)
-        })
-        .await
-    }
+        repeatable(finish(txn, Deadline::WHAT).await)
+    })
+    .await
 }
 
 /// Rejects addresses in locations where data is being deleted: with [`Code::Busy`] for a collection, which ends by
@@ -371,7 +377,7 @@ pub(crate) async fn refuse_deleted_places(reads: &dyn Reads, prefixes: &[&str]) 
 async fn deletion_in(reads: &dyn Reads, prefixes: &[&str]) -> Result<Option<GcRun>> {
     let runs = scan_all(reads, gc_run::range(), |_, row| GcRun::from_row(row)).await?;
     let is_met = |place: &String| prefixes.iter().any(|prefix| overlap(place, prefix));
-    Ok(runs.into_iter().find(|run| run.phase() == Phase::Deleting && run.places.iter().any(is_met)))
+    Ok(runs.into_iter().find(|run| run.phase() == GcPhase::Deleting && run.places.iter().any(is_met)))
 }
 
 /// `code` is that for the deletion of a repository.

@@ -1,20 +1,20 @@
 //! Files of lakeFS's hooks, in a repository whose hooks are off.
 //!
-//! Whoever writes, commits or restores such files there is warned. An operation *notes* them in the log and in its
-//! task, where [`noting_hook_files`] finds the note.
+//! Whoever writes, commits or restores such files there is warned. An operation *notes* them in the log, and warns
+//! through its [`Scope`].
 
-use std::cell::Cell;
 use std::collections::HashSet;
 use std::sync::Arc;
 
 use braid_boxed::boxed;
 use braid_tree::{Bounds, Cursor, RangeStore, Ranges, TreeCursor, TreeId, Wanted, prefix_end};
 use braid_types::{RepositoryName, Result};
-use futures::future::{FutureExt, ready};
+use futures::future::ready;
 use futures::{StreamExt, stream};
 
 use crate::context::Context;
 use crate::record::{HookMode, RepositoryRecord};
+use crate::scope::Scope;
 use crate::transaction::load::{load_all_branches, load_repository};
 
 /// The directory from which lakeFS reads hooks.
@@ -29,83 +29,75 @@ const RESTORED_BRANCHES: usize = 1000;
 /// Number of trees that are searched concurrently.
 const LOOKS: usize = 32;
 
-tokio::task_local! {
-    static IS_NOTED: Cell<bool>;
-}
-
-/// Runs `work`, and also returns whether its calls of the catalog noted hook files.
-pub fn noting_hook_files<F: Future>(work: F) -> impl Future<Output = (F::Output, bool)> {
-    IS_NOTED.scope(Cell::new(false), work.map(|output| (output, IS_NOTED.with(Cell::get))))
-}
-
 /// Returns whether an object or a directory is among the hook files.
 pub(crate) fn is_hook_path(path: &str) -> bool {
     path.starts_with(DIRECTORY)
 }
 
-fn note_hook_files(repository: &RepositoryName) {
-    if IS_NOTED.try_with(|is_noted| is_noted.replace(true)) != Ok(true) {
+fn note_hook_files(scope: &dyn Scope, repository: &RepositoryName) {
+    if scope.warn(HOOK_FILES_WARNING) {
         tracing::warn!(%repository, "{HOOK_FILES_WARNING}");
     }
 }
 
-impl Context {
-    /// Notes that hook files were written.
-    pub(crate) fn note_hook_files(&self, repository: &RepositoryName) {
-        if self.known_repository(repository).is_none_or(|known| known.checks.hooks == HookMode::Off) {
-            note_hook_files(repository);
-        }
-    }
-
-    /// Notes the hook files of a tree that was just committed or imported. It never fails, since the change is made.
-    #[boxed]
-    pub async fn note_hook_files_in(&self, repository: &RepositoryName, tree: TreeId) {
-        let found = async {
-            let known = match self.known_repository(repository) {
-                Some(known) => known,
-                None => Arc::new(load_repository(&self.snapshot().await?, repository).await?),
-            };
-            Ok(known.checks.hooks == HookMode::Off
-                && has_hook_files(self.ranges(&known).await?, tree).await?)
-        };
-        note_search(repository, Box::pin(found).await);
-    }
-
-    /// Notes the hook files of a repository's branches after a restore. It never fails, since the change is made.
-    #[boxed]
-    pub async fn note_restored_hook_files(&self, repository: &RepositoryRecord) {
-        if repository.checks.hooks != HookMode::Off {
-            return;
-        }
-        let found = async {
-            let mut branches = load_all_branches(&self.snapshot().await?, &repository.id).await?;
-            branches.sort_by_key(|(name, _)| *name != repository.default_branch);
-            let trees = branches.iter().take(RESTORED_BRANCHES).map(|(_, branch)| branch.base).collect();
-            self.find_hook_files(repository, trees).await
-        };
-        note_search(&repository.name, Box::pin(found).await);
-    }
-
-    /// Returns whether one of a repository's trees has hook files.
-    #[boxed]
-    pub(crate) async fn find_hook_files(
-        &self,
-        repository: &RepositoryRecord,
-        mut trees: Vec<TreeId>,
-    ) -> Result<bool> {
-        let ranges = self.ranges(repository).await?;
-        let mut seen = HashSet::new();
-        trees.retain(|tree| seen.insert(*tree));
-        let looks: Vec<_> = trees.into_iter().map(|tree| has_hook_files(ranges.clone(), tree)).collect();
-        let mut found =
-            stream::iter(looks).buffered(LOOKS).filter(|found| ready(!matches!(found, Ok(false))));
-        found.next().await.unwrap_or(Ok(false))
+/// Notes that hook files were written.
+pub(crate) fn note_written_hook_files(context: &Context, scope: &dyn Scope, repository: &RepositoryName) {
+    if context.known_repository(repository).is_none_or(|known| known.checks.hooks == HookMode::Off) {
+        note_hook_files(scope, repository);
     }
 }
 
-fn note_search(repository: &RepositoryName, found: Result<bool>) {
+/// Notes the hook files of a tree that was just committed or imported. It never fails, since the change is made.
+#[boxed]
+pub async fn note_hook_files_in(
+    context: &Context,
+    scope: &dyn Scope,
+    repository: &RepositoryName,
+    tree: TreeId,
+) {
+    let found = async {
+        let known = match context.known_repository(repository) {
+            Some(known) => known,
+            None => Arc::new(load_repository(&context.snapshot().await?, repository).await?),
+        };
+        Ok(known.checks.hooks == HookMode::Off && has_hook_files(context.ranges(&known).await?, tree).await?)
+    };
+    note_search(scope, repository, Box::pin(found).await);
+}
+
+/// Notes the hook files of a repository's branches after a restore. It never fails, since the change is made.
+#[boxed]
+pub async fn note_restored_hook_files(context: &Context, scope: &dyn Scope, repository: &RepositoryRecord) {
+    if repository.checks.hooks != HookMode::Off {
+        return;
+    }
+    let found = async {
+        let mut branches = load_all_branches(&context.snapshot().await?, &repository.id).await?;
+        branches.sort_by_key(|(name, _)| *name != repository.default_branch);
+        let trees = branches.iter().take(RESTORED_BRANCHES).map(|(_, branch)| branch.base).collect();
+        find_hook_files(context, repository, trees).await
+    };
+    note_search(scope, &repository.name, Box::pin(found).await);
+}
+
+/// Returns whether one of a repository's trees has hook files.
+#[boxed]
+pub(crate) async fn find_hook_files(
+    context: &Context,
+    repository: &RepositoryRecord,
+    mut trees: Vec<TreeId>,
+) -> Result<bool> {
+    let ranges = context.ranges(repository).await?;
+    let mut seen = HashSet::new();
+    trees.retain(|tree| seen.insert(*tree));
+    let looks: Vec<_> = trees.into_iter().map(|tree| has_hook_files(ranges.clone(), tree)).collect();
+    let mut found = stream::iter(looks).buffered(LOOKS).filter(|found| ready(!matches!(found, Ok(false))));
+    found.next().await.unwrap_or(Ok(false))
+}
+
+fn note_search(scope: &dyn Scope, repository: &RepositoryName, found: Result<bool>) {
     match found {
-        Ok(true) => note_hook_files(repository),
+        Ok(true) => note_hook_files(scope, repository),
         Ok(false) => {}
         Err(error) => tracing::warn!(%repository, %error, "cannot look for hooks in {DIRECTORY}"),
     }

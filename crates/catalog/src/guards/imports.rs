@@ -59,68 +59,66 @@ impl ImportedAddresses {
     }
 }
 
+/// Returns those of the files that are `due` for deletion which the repository's own imports may need. Nothing below them is left
+/// to be deleted, so any tree that can be opened stays complete.
 #[boxed]
-impl Context {
-    /// Returns those of the files that are `due` for deletion which the repository's own imports may need. Nothing below them is left
-    /// to be deleted, so any tree that can be opened stays complete.
-    pub(crate) async fn files_of_imports(
-        &self,
-        repository: &RepositoryRecord,
-        addresses: ImportedAddresses,
-        mut due: Vec<FileId>,
-        progress: &dyn Progress,
-    ) -> Result<HashSet<FileId>> {
-        let ranges = self.ranges(repository).await?;
-        let addresses = Arc::new(addresses);
-        let mut foreign = HashSet::new();
-        due.sort_by_key(FileId::kind);
-        let levels = due.chunk_by(|left, right| left.kind() == right.kind());
-        for files in levels.flat_map(|level| level.chunks(READS_AT_ONCE)).collect::<Vec<_>>() {
-            let reads: Vec<_> = files
-                .iter()
-                .map(|file| self.has_foreign_entry(&*ranges, *file, &addresses, &foreign))
-                .collect();
-            let verdicts = try_join_all(reads).await?;
-            foreign.extend(
-                files.iter().zip(verdicts).filter_map(|(file, is_foreign)| is_foreign.then_some(*file)),
-            );
-            progress.step(files.len() as u64).await?;
-        }
-        Ok(due.into_iter().filter(|file| !foreign.contains(file)).collect())
+pub(crate) async fn find_files_of_imports(
+    context: &Context,
+    repository: &RepositoryRecord,
+    addresses: ImportedAddresses,
+    mut due: Vec<FileId>,
+    progress: &dyn Progress,
+) -> Result<HashSet<FileId>> {
+    let ranges = context.ranges(repository).await?;
+    let addresses = Arc::new(addresses);
+    let mut foreign = HashSet::new();
+    due.sort_by_key(FileId::kind);
+    let levels = due.chunk_by(|left, right| left.kind() == right.kind());
+    for files in levels.flat_map(|level| level.chunks(READS_AT_ONCE)).collect::<Vec<_>>() {
+        let reads: Vec<_> = files
+            .iter()
+            .map(|file| has_foreign_entry(context, &*ranges, *file, &addresses, &foreign))
+            .collect();
+        let verdicts = try_join_all(reads).await?;
+        foreign
+            .extend(files.iter().zip(verdicts).filter_map(|(file, is_foreign)| is_foreign.then_some(*file)));
+        progress.step(files.len() as u64).await?;
     }
+    Ok(due.into_iter().filter(|file| !foreign.contains(file)).collect())
+}
 
-    /// Returns whether a file is known to have an entry with another address. `foreign` are such files of the levels below.
-    async fn has_foreign_entry(
-        &self,
-        ranges: &dyn RangeStore,
-        file: FileId,
-        addresses: &Arc<ImportedAddresses>,
-        foreign: &HashSet<FileId>,
-    ) -> Result<bool> {
-        let judged = async {
-            match file {
-                FileId::Metarange(id) => {
-                    Ok(ranges.metarange(&id).await?.files().any(|(child, _)| foreign.contains(&child)))
-                }
-                FileId::Range(id) => {
-                    let table = ranges.range(&id).await?;
-                    let addresses = Arc::clone(addresses);
-                    let scan = move || {
-                        let mut is_foreign = false;
-                        visit_entries(&id, &table, |_, entry| {
-                            is_foreign |= !addresses.contains(entry.address);
-                        })
-                        .map(|()| is_foreign)
-                    };
-                    self.pool().run(scan).await
-                }
+/// Returns whether a file is known to have an entry with another address. `foreign` are such files of the levels below.
+#[boxed]
+async fn has_foreign_entry(
+    context: &Context,
+    ranges: &dyn RangeStore,
+    file: FileId,
+    addresses: &Arc<ImportedAddresses>,
+    foreign: &HashSet<FileId>,
+) -> Result<bool> {
+    let judged = async {
+        match file {
+            FileId::Metarange(id) => {
+                Ok(ranges.metarange(&id).await?.files().any(|(child, _)| foreign.contains(&child)))
             }
-        };
-        match judged.await {
-            // An import may be about to write it.
-            Err(TreeError::Missing { .. } | TreeError::Corrupt { .. }) => Ok(false),
-            judged => Ok(judged?),
+            FileId::Range(id) => {
+                let table = ranges.range(&id).await?;
+                let addresses = Arc::clone(addresses);
+                let scan = move || {
+                    let mut is_foreign = false;
+                    visit_entries(&id, &table, |_, entry| {
+                        is_foreign |= !addresses.contains(entry.address);
+                    })
+                    .map(|()| is_foreign)
+                };
+                context.pool().run(scan).await
+            }
         }
+    };
+    match judged.await {
+        // An import may be about to write it.
+        Err(TreeError::Missing { .. } | TreeError::Corrupt { .. }) => Ok(false),
+        judged => Ok(judged?),
     }
 }
 

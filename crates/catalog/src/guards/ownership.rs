@@ -6,7 +6,7 @@ use braid_boxed::boxed;
 use braid_types::{Code, Error, RepositoryId, RepositoryName, Result};
 
 use crate::context::Context;
-use crate::ports::owner_file::{Owner, OwnerFile};
+use crate::ports::owner_file::{NamespaceOwner, OwnerFile};
 use crate::primary::own_tokens::Occasion;
 use crate::primary::role_lease::InstallationRole;
 use crate::record::ownership::{self, Ownership, SharedRepository};
@@ -20,158 +20,160 @@ pub(crate) async fn load_ownership(reads: &dyn Reads) -> Result<Ownership> {
     Ok(load_row(reads, &ownership::key()).await?.unwrap_or_default())
 }
 
-impl Context {
-    /// Reads the role of this installation, which also renews this process's lease for writes.
-    #[boxed]
-    pub async fn role(&self) -> Result<InstallationRole> {
-        self.role_lease.renew().await
-    }
+/// Reads the role of this installation, which also renews this process's lease for writes.
+#[boxed]
+pub async fn read_role(context: &Context) -> Result<InstallationRole> {
+    context.role_lease.renew().await
+}
 
-    /// Returns the role that this process last read. Sends no request.
-    pub fn last_known_role(&self) -> Option<InstallationRole> {
-        self.role_lease.last_known()
-    }
+/// Returns the role that this process last read. Sends no request.
+pub fn get_last_known_role(context: &Context) -> Option<InstallationRole> {
+    context.role_lease.last_known()
+}
 
-    /// Refuses if this installation accepts no writes.
-    ///
-    /// # Errors
-    /// [`Code::ReadOnly`] if it is on standby or was replaced; [`Code::Unavailable`] if that cannot be ruled out.
-    #[boxed]
-    pub async fn check_writable(&self) -> Result<()> {
-        self.role_lease.check().await
-    }
+/// Refuses if this installation accepts no writes.
+///
+/// # Errors
+/// [`Code::ReadOnly`] if it is on standby or was replaced; [`Code::Unavailable`] if that cannot be ruled out.
+#[boxed]
+pub async fn check_writable(context: &Context) -> Result<()> {
+    context.role_lease.check().await
+}
 
-    /// Returns whether this installation was restored or replaced, and has not taken over since.
-    #[boxed]
-    pub async fn is_standby(&self) -> Result<bool> {
-        Ok(load_ownership(&self.snapshot().await?).await?.is_standby)
-    }
+/// Returns whether this installation was restored or replaced, and has not taken over since.
+#[boxed]
+pub async fn is_standby(context: &Context) -> Result<bool> {
+    Ok(load_ownership(&context.snapshot().await?).await?.is_standby)
+}
 
-    /// Returns whether this installation is known to delete nothing until a take-over.
-    #[boxed]
-    pub async fn awaits_take_over(&self) -> Result<bool> {
-        Ok(InstallationRole::stored_in(&load_ownership(&self.snapshot().await?).await?)
-            != InstallationRole::Primary)
-    }
+/// Returns whether this installation is known to delete nothing until a take-over.
+#[boxed]
+pub async fn awaits_take_over(context: &Context) -> Result<bool> {
+    Ok(InstallationRole::stored_in(&load_ownership(&context.snapshot().await?).await?)
+        != InstallationRole::Primary)
+}
 
-    /// Returns why this installation may not delete or replace files in a storage namespace; `None` if it may.
-    ///
-    /// # Errors
-    /// [`Code::PreconditionFailed`] if the owner file is damaged, or is missing after a take-over.
-    #[boxed]
-    pub(crate) async fn foreign_owner(&self, namespace: &str) -> Result<Option<Error>> {
-        self.find_objection(namespace, Occasion::Watch).await
-    }
+/// Returns why this installation may not delete or replace files in a storage namespace; `None` if it may.
+///
+/// # Errors
+/// [`Code::PreconditionFailed`] if the owner file is damaged, or is missing after a take-over.
+#[boxed]
+pub(crate) async fn find_foreign_owner(context: &Context, namespace: &str) -> Result<Option<Error>> {
+    find_objection(context, namespace, Occasion::Watch).await
+}
 
-    /// Like [`foreign_owner`](Self::foreign_owner), for an occasion that may need a new token.
-    #[boxed]
-    pub(super) async fn find_objection(&self, namespace: &str, occasion: Occasion) -> Result<Option<Error>> {
-        let is_alone = self.is_alone(occasion).await?;
-        let snapshot = self.snapshot().await?;
-        let own = load_ownership(&snapshot).await?;
-        let role = match InstallationRole::stored_in(&own) {
-            InstallationRole::Primary if !is_alone => InstallationRole::Copied,
-            InstallationRole::Primary if self.role_lease.current().await? == InstallationRole::Replaced => {
-                InstallationRole::Replaced
-            }
-            stored => stored,
-        };
-        if let Some(refusal) = role.refusal(Code::PreconditionFailed, namespace) {
-            return Ok(Some(refusal));
+/// Like [`find_foreign_owner`](find_foreign_owner), for an occasion that may need a new token.
+#[boxed]
+pub(super) async fn find_objection(
+    context: &Context,
+    namespace: &str,
+    occasion: Occasion,
+) -> Result<Option<Error>> {
+    let is_alone = crate::guards::copies::is_alone(context, occasion).await?;
+    let snapshot = context.snapshot().await?;
+    let own = load_ownership(&snapshot).await?;
+    let role = match InstallationRole::stored_in(&own) {
+        InstallationRole::Primary if !is_alone => InstallationRole::Copied,
+        InstallationRole::Primary if context.role_lease.current().await? == InstallationRole::Replaced => {
+            InstallationRole::Replaced
         }
-        let Some(store) = self.parts.storage.owners() else { return Ok(None) };
-        // The marker does not tell this: lakeFS writes none for some repositories, and leaves ours if it has got one back.
-        if has_unfinished_copy(&snapshot, namespace).await? {
-            let message = format!(
-                "storage namespace '{namespace}' is lakeFS's until `braid migrate --last-pass`, so Braid deletes and replaces nothing there"
-            );
-            return Ok(Some(Error::new(Code::PreconditionFailed, namespace, message)));
+        stored => stored,
+    };
+    if let Some(refusal) = role.refusal(Code::PreconditionFailed, namespace) {
+        return Ok(Some(refusal));
+    }
+    let Some(store) = context.parts.storage.owners() else { return Ok(None) };
+    // The marker does not tell this: lakeFS writes none for some repositories, and leaves ours if it has got one back.
+    if has_unfinished_copy(&snapshot, namespace).await? {
+        let message = format!(
+            "storage namespace '{namespace}' is lakeFS's until `braid migrate --last-pass`, so Braid deletes and replaces nothing there"
+        );
+        return Ok(Some(Error::new(Code::PreconditionFailed, namespace, message)));
+    }
+    if let Some(held) = store.foreign_holder(namespace).await? {
+        return Ok(Some(held));
+    }
+    let file = OwnerFile::of_namespace(store, namespace);
+    match file.read().await? {
+        Some(owner) if owner.id != own.id => {
+            Ok(Some(file.unusable("says that another installation has taken over")))
         }
-        if let Some(held) = store.foreign_holder(namespace).await? {
-            return Ok(Some(held));
+        None if needs_owner_file(&snapshot, namespace).await? => Err(file.unusable("is missing")),
+        _ => Ok(None),
+    }
+}
+
+/// Refuses if this installation may not delete files in a storage namespace.
+#[boxed]
+pub async fn check_owner(context: &Context, namespace: &str) -> Result<()> {
+    find_foreign_owner(context, namespace).await?.map_or(Ok(()), Err)
+}
+
+/// Returns whether another installation can reach this one's storage.
+pub fn shares_storage(context: &Context) -> bool {
+    context.settings.owner_location.is_some()
+}
+
+/// Makes writes to a repository [look for a take-over](crate::primary::namespace_lease). Call it before a dump can be found.
+#[boxed]
+pub(crate) async fn record_dump(context: &Context, repository: &RepositoryRecord) -> Result<()> {
+    if repository.has_dump || !shares_storage(context) {
+        return Ok(());
+    }
+    retry(context, || async {
+        let mut txn = context.begin().await?;
+        let current = reload_repository(&txn, repository).await?;
+        txn.put(
+            record::repository::key(&repository.name),
+            RepositoryRecord { has_dump: true, ..current }.encode(),
+        );
+        repeatable(finish(txn, repository.name.as_str()).await)
+    })
+    .await
+}
+
+/// Claims one storage namespace, even if another installation holds it, and waits until that one refuses writes.
+#[boxed]
+pub(crate) async fn take_over_namespace(context: &Context, namespace: &str) -> Result<()> {
+    check_writable(context).await?;
+    context.parts.storage.take_over(namespace).await?;
+    if shares_storage(context) {
+        outlast_leases(context).await;
+    }
+    let own = load_ownership(&context.snapshot().await?).await?;
+    let Some(store) = context.parts.storage.owners().filter(|_| !own.is_standby) else { return Ok(()) };
+    let file = OwnerFile::of_namespace(store, namespace);
+    if file.read().await == Ok(None) { Ok(()) } else { file.write(&describe_owner(context, &own)).await }
+}
+
+/// Waits until all leases that began before this call have expired. The margin covers clocks that run at different rates.
+pub(crate) async fn outlast_leases(context: &Context) {
+    tokio::time::sleep(get_time_to_outlast_leases(context)).await;
+}
+
+pub(super) fn get_time_to_outlast_leases(context: &Context) -> Duration {
+    context.settings.owner_lease * 6 / 5
+}
+
+/// Applies an idempotent change to the record of this installation's role.
+pub(crate) async fn edit_ownership(context: &Context, edit: &(dyn Fn(&mut Ownership) + Sync)) -> Result<()> {
+    retry(context, || async {
+        let mut txn = context.begin().await?;
+        let stored = load_ownership(&txn).await?;
+        let mut edited = stored.clone();
+        edit(&mut edited);
+        if edited == stored {
+            return Ok(Attempt::Done(()));
         }
-        let file = OwnerFile::of_namespace(store, namespace);
-        match file.read().await? {
-            Some(owner) if owner.id != own.id => {
-                Ok(Some(file.unusable("says that another installation has taken over")))
-            }
-            None if needs_owner_file(&snapshot, namespace).await? => Err(file.unusable("is missing")),
-            _ => Ok(None),
-        }
-    }
+        txn.put(ownership::key(), edited.to_row());
+        repeatable(finish(txn, "installation").await)
+    })
+    .await
+}
 
-    /// Refuses if this installation may not delete files in a storage namespace.
-    #[boxed]
-    pub async fn check_owner(&self, namespace: &str) -> Result<()> {
-        self.foreign_owner(namespace).await?.map_or(Ok(()), Err)
-    }
-
-    /// Returns whether another installation can reach this one's storage.
-    pub fn shares_storage(&self) -> bool {
-        self.settings.owner_location.is_some()
-    }
-
-    /// Makes writes to a repository [look for a take-over](crate::primary::namespace_lease). Call it before a dump can be found.
-    #[boxed]
-    pub(crate) async fn record_dump(&self, repository: &RepositoryRecord) -> Result<()> {
-        if repository.has_dump || !self.shares_storage() {
-            return Ok(());
-        }
-        retry(self, || async {
-            let mut txn = self.begin().await?;
-            let current = reload_repository(&txn, repository).await?;
-            txn.put(
-                record::repository::key(&repository.name),
-                RepositoryRecord { has_dump: true, ..current }.encode(),
-            );
-            repeatable(finish(txn, repository.name.as_str()).await)
-        })
-        .await
-    }
-
-    /// Claims one storage namespace, even if another installation holds it, and waits until that one refuses writes.
-    #[boxed]
-    pub(crate) async fn take_over_namespace(&self, namespace: &str) -> Result<()> {
-        self.check_writable().await?;
-        self.parts.storage.take_over(namespace).await?;
-        if self.shares_storage() {
-            self.outlast_leases().await;
-        }
-        let own = load_ownership(&self.snapshot().await?).await?;
-        let Some(store) = self.parts.storage.owners().filter(|_| !own.is_standby) else { return Ok(()) };
-        let file = OwnerFile::of_namespace(store, namespace);
-        if file.read().await == Ok(None) { Ok(()) } else { file.write(&self.as_owner(&own)).await }
-    }
-
-    /// Waits until all leases that began before this call have expired. The margin covers clocks that run at different rates.
-    pub(crate) async fn outlast_leases(&self) {
-        tokio::time::sleep(self.time_to_outlast_leases()).await;
-    }
-
-    pub(super) fn time_to_outlast_leases(&self) -> Duration {
-        self.settings.owner_lease * 6 / 5
-    }
-
-    /// Applies an idempotent change to the record of this installation's role.
-    pub(crate) async fn edit_ownership(&self, edit: &(dyn Fn(&mut Ownership) + Sync)) -> Result<()> {
-        retry(self, || async {
-            let mut txn = self.begin().await?;
-            let stored = load_ownership(&txn).await?;
-            let mut edited = stored.clone();
-            edit(&mut edited);
-            if edited == stored {
-                return Ok(Attempt::Done(()));
-            }
-            txn.put(ownership::key(), edited.to_row());
-            repeatable(finish(txn, "installation").await)
-        })
-        .await
-    }
-
-    /// Returns what this installation writes into owner files.
-    pub(crate) fn as_owner(&self, own: &Ownership) -> Owner {
-        Owner { id: own.id, storage: self.settings.owner_location.clone().unwrap_or_default() }
-    }
+/// Returns what this installation writes into owner files.
+pub(crate) fn describe_owner(context: &Context, own: &Ownership) -> NamespaceOwner {
+    NamespaceOwner { id: own.id, storage: context.settings.owner_location.clone().unwrap_or_default() }
 }
 
 /// Returns whether the repository in a namespace is a copy from a lakeFS that still serves it.

@@ -17,73 +17,83 @@ pub(crate) fn is_paged(tree: &MetarangeId) -> bool {
     MetarangeKind::of(tree).is_root()
 }
 
-impl Context {
-    /// Notes that a repository has pages, before one of its rows names a paged tree.
-    ///
-    /// # Errors
-    /// [`Code::PreconditionFailed`] if the repository's format has no pages.
-    #[boxed]
-    pub(crate) async fn note_pages(
-        &self,
-        repository: &RepositoryRecord,
-        trees: &[MetarangeId],
-    ) -> Result<()> {
-        let Some(tree) = trees.iter().find(|tree| !repository.has_pages && is_paged(tree)) else {
-            return Ok(());
-        };
-        let RepositoryRecord { name, format_version, .. } = repository;
-        if self.tree_format(repository)?.pages.is_none() {
-            let message = format!(
-                "metarange '{tree}' has pages, which repository '{name}' can use only after `braid repo upgrade {name}`"
-            );
-            return Err(Error::new(Code::PreconditionFailed, name.as_str(), message));
-        }
-        retry(self, || async {
-            let mut txn = self.begin().await?;
-            let current = reload_repository(&txn, repository).await?;
-            if !current.has_pages {
-                let paged = RepositoryRecord { has_pages: true, format_version: *format_version, ..current };
-                txn.put(record::repository::key(name), paged.encode());
-            }
-            repeatable(finish(txn, name.as_str()).await)
-        })
-        .await
+/// Notes that a repository has pages, before one of its rows names a paged tree.
+///
+/// # Errors
+/// [`Code::PreconditionFailed`] if the repository's format has no pages.
+#[boxed]
+pub(crate) async fn note_pages(
+    context: &Context,
+    repository: &RepositoryRecord,
+    trees: &[MetarangeId],
+) -> Result<()> {
+    let Some(tree) = trees.iter().find(|tree| !repository.has_pages && is_paged(tree)) else {
+        return Ok(());
+    };
+    let RepositoryRecord { name, format_version, .. } = repository;
+    if context.tree_format(repository)?.pages.is_none() {
+        let message = format!(
+            "metarange '{tree}' has pages, which repository '{name}' can use only after `braid repo upgrade {name}`"
+        );
+        return Err(Error::new(Code::PreconditionFailed, name.as_str(), message));
     }
+    retry(context, || async {
+        let mut txn = context.begin().await?;
+        let current = reload_repository(&txn, repository).await?;
+        if !current.has_pages {
+            let paged = RepositoryRecord { has_pages: true, format_version: *format_version, ..current };
+            txn.put(record::repository::key(name), paged.encode());
+        }
+        repeatable(finish(txn, name.as_str()).await)
+    })
+    .await
+}
 
-    /// Makes sure that lakeFS finds a paged tree where it looks for a metarange. Does nothing for other files, or if the
-    /// tree does not exist. GC deletes the copy with the tree.
-    #[boxed]
-    pub async fn write_flat_copy(&self, repository: &RepositoryRecord, tree: MetarangeId) -> Result<()> {
-        if !is_paged(&tree) {
-            return Ok(());
-        }
-        let (copies, name) = (self.files(repository, Folder::FlatCopies)?, tree.to_hex());
-        if !copies.read(&name, 0..1).await?.is_empty() {
-            return Ok(());
-        }
-        match flatten(&*self.ranges(repository).await?, self.pool(), &self.tree_format(repository)?, tree)
-            .await
-        {
-            Err(TreeError::Missing { file }) if file == FileId::from(tree) => Ok(()),
-            copy => copies.write(&name, copy?).await,
-        }
+/// Makes sure that lakeFS finds a paged tree where it looks for a metarange. Does nothing for other files, or if the
+/// tree does not exist. GC deletes the copy with the tree.
+#[boxed]
+pub async fn write_flat_copy(
+    context: &Context,
+    repository: &RepositoryRecord,
+    tree: MetarangeId,
+) -> Result<()> {
+    if !is_paged(&tree) {
+        return Ok(());
     }
+    let (copies, name) = (context.files(repository, Folder::FlatCopies)?, tree.to_hex());
+    if !copies.read(&name, 0..1).await?.is_empty() {
+        return Ok(());
+    }
+    match flatten(
+        &*context.ranges(repository).await?,
+        context.pool(),
+        &context.tree_format(repository)?,
+        tree,
+    )
+    .await
+    {
+        Err(TreeError::Missing { file }) if file == FileId::from(tree) => Ok(()),
+        copy => copies.write(&name, copy?).await,
+    }
+}
 
-    /// Writes the pages of a tree of which only the flat copy is stored, as after a move that took only lakeFS's files along.
-    #[boxed]
-    pub(crate) async fn restore_pages(&self, repository: &RepositoryRecord, tree: MetarangeId) -> Result<()> {
-        let copy =
-            self.files(repository, Folder::FlatCopies)?.read(&tree.to_hex(), 0..MAX_COPY_BYTES).await?;
-        if !copy.is_empty() {
-            unflatten(
-                &self.ranges(repository).await?,
-                self.pool(),
-                &self.tree_format(repository)?,
-                tree,
-                copy,
-            )
-            .await?;
-        }
-        Ok(())
+/// Writes the pages of a tree of which only the flat copy is stored, as after a move that took only lakeFS's files along.
+#[boxed]
+pub(crate) async fn restore_pages(
+    context: &Context,
+    repository: &RepositoryRecord,
+    tree: MetarangeId,
+) -> Result<()> {
+    let copy = context.files(repository, Folder::FlatCopies)?.read(&tree.to_hex(), 0..MAX_COPY_BYTES).await?;
+    if !copy.is_empty() {
+        unflatten(
+            &context.ranges(repository).await?,
+            context.pool(),
+            &context.tree_format(repository)?,
+            tree,
+            copy,
+        )
+        .await?;
     }
+    Ok(())
 }

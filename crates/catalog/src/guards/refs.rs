@@ -10,9 +10,13 @@ use braid_tree::{Diff, RangeStore, TreeId};
 use braid_types::{BranchName, CommitId, RefExpression, RepositoryName, Result, upload_branch};
 
 use crate::context::Context;
+use crate::guards::checks::load_checks;
+use crate::guards::gc::load_live_tree;
+use crate::guards::packed::find_merge_base;
 use crate::model::branch_address::is_transaction;
 use crate::model::restriction::{ChangeCheck, ChangeGuard};
 use crate::record::{self, BranchOrigin, BranchRecord, RepositoryRecord};
+use crate::scope::Scope;
 use crate::transaction::load::load_repository;
 use crate::transaction::resolve::{Resolved, may_be_shortened_id};
 use crate::view::Reads;
@@ -45,73 +49,69 @@ pub struct RefSelection<'a> {
     pub accepts: &'a (dyn Fn(&str) -> bool + Sync),
 }
 
-impl Context {
-    /// Returns one of the selected refs that has a commit in its history.
-    #[boxed]
-    pub async fn ref_with_commit(
-        &self,
-        repository: &RepositoryName,
-        commit: CommitId,
-        selection: RefSelection<'_>,
-    ) -> Result<Option<String>> {
-        let snapshot = self.snapshot().await?;
-        let repository = load_repository(&snapshot, repository).await?;
-        if snapshot.get(&record::commit::key(&repository.id, &commit)).await?.is_none() {
-            return Ok(None);
-        }
-        self.find_ref_with(&snapshot, &repository, commit, selection).await
+/// Returns one of the selected refs that has a commit in its history.
+#[boxed]
+pub async fn find_ref_with_commit(
+    context: &Context,
+    repository: &RepositoryName,
+    commit: CommitId,
+    selection: RefSelection<'_>,
+) -> Result<Option<String>> {
+    let snapshot = context.snapshot().await?;
+    let repository = load_repository(&snapshot, repository).await?;
+    if snapshot.get(&record::commit::key(&repository.id, &commit)).await?.is_none() {
+        return Ok(None);
     }
+    find_ref_with(context, &snapshot, &repository, commit, selection).await
+}
 
-    pub(super) async fn find_ref_with(
-        &self,
-        reads: &dyn Reads,
-        repository: &RepositoryRecord,
-        commit: CommitId,
-        RefSelection { prefixes, accepts }: RefSelection<'_>,
-    ) -> Result<Option<String>> {
-        let (id, first, mut refs) = (&repository.id, ScanOptions::first(COMPARED_REFS), Vec::new());
-        for prefix in prefixes {
-            for (key, row) in reads.scan(&record::branch::range(id, prefix), first).await? {
-                refs.push((
-                    record::branch::parse_key(id, &key)?.to_string(),
-                    BranchRecord::decode(&row)?.head,
-                ));
-            }
-            for (key, row) in reads.scan(&record::tag::range(id, prefix), first).await? {
-                refs.push((record::tag::parse_key(id, &key)?.to_string(), record::tag::decode(&row)?));
-            }
+pub(super) async fn find_ref_with(
+    context: &Context,
+    reads: &dyn Reads,
+    repository: &RepositoryRecord,
+    commit: CommitId,
+    RefSelection { prefixes, accepts }: RefSelection<'_>,
+) -> Result<Option<String>> {
+    let (id, first, mut refs) = (&repository.id, ScanOptions::first(COMPARED_REFS), Vec::new());
+    for prefix in prefixes {
+        for (key, row) in reads.scan(&record::branch::range(id, prefix), first).await? {
+            refs.push((record::branch::parse_key(id, &key)?.to_string(), BranchRecord::decode(&row)?.head));
         }
-        refs.retain(|(name, _)| accepts(name));
-        refs.sort_by_key(|(_, head)| *head != commit);
-        for (name, head) in refs.into_iter().take(SEARCHED_REFS) {
-            if head == commit || self.find_merge_base(reads, repository, head, commit).await? == Some(commit)
-            {
-                return Ok(Some(name));
-            }
+        for (key, row) in reads.scan(&record::tag::range(id, prefix), first).await? {
+            refs.push((record::tag::parse_key(id, &key)?.to_string(), record::tag::decode(&row)?));
         }
-        Ok(None)
     }
+    refs.retain(|(name, _)| accepts(name));
+    refs.sort_by_key(|(_, head)| *head != commit);
+    for (name, head) in refs.into_iter().take(SEARCHED_REFS) {
+        if head == commit || find_merge_base(context, reads, repository, head, commit).await? == Some(commit)
+        {
+            return Ok(Some(name));
+        }
+    }
+    Ok(None)
+}
 
-    /// Returns the guard of this context's changes; `None` if they have no limits.
-    pub(crate) fn ref_guard<'a>(
-        &'a self,
-        reads: &'a dyn Reads,
-        repository: &'a RepositoryRecord,
-    ) -> Option<RefGuard<'a>> {
-        Some(RefGuard { context: self, reads, repository, guard: self.guard.as_deref()? })
-    }
+/// Returns the guard of a scope's changes; `None` if they have no limits.
+pub(crate) fn guard_refs<'a>(
+    context: &'a Context,
+    scope: &'a dyn Scope,
+    reads: &'a dyn Reads,
+    repository: &'a RepositoryRecord,
+) -> Option<RefGuard<'a>> {
+    Some(RefGuard { context, reads, repository, guard: scope.guard()? })
+}
 
-    /// Returns who has created a branch and from which, if that is recorded.
-    #[boxed]
-    pub async fn branch_origin(
-        &self,
-        repository: &RepositoryName,
-        name: &BranchName,
-    ) -> Result<Option<BranchOrigin>> {
-        let snapshot = self.snapshot().await?;
-        let repository = load_repository(&snapshot, repository).await?;
-        load_origin(&snapshot, &repository, name.as_str()).await
-    }
+/// Returns who has created a branch and from which, if that is recorded.
+#[boxed]
+pub async fn get_branch_origin(
+    context: &Context,
+    repository: &RepositoryName,
+    name: &BranchName,
+) -> Result<Option<BranchOrigin>> {
+    let snapshot = context.snapshot().await?;
+    let repository = load_repository(&snapshot, repository).await?;
+    load_origin(&snapshot, &repository, name.as_str()).await
 }
 
 async fn find_branch(
@@ -164,7 +164,7 @@ impl<'a> RefGuard<'a> {
         let accepts = |other: &str| check(other).is_ok();
         let selection = RefSelection { prefixes: &guard.ref_prefixes(), accepts: &accepts };
         let found =
-            Box::pin(self.context.find_ref_with(self.reads, self.repository, commit, selection)).await?;
+            Box::pin(find_ref_with(self.context, self.reads, self.repository, commit, selection)).await?;
         found.map(drop).ok_or(refusal)
     }
 
@@ -192,11 +192,11 @@ impl<'a> RefGuard<'a> {
             let ranges = self.context.ranges(self.repository).await?;
             for upstream in self.upstream_heads(branch).await? {
                 let base =
-                    self.context.find_merge_base(self.reads, self.repository, upstream, branch.head).await?;
+                    find_merge_base(self.context, self.reads, self.repository, upstream, branch.head).await?;
                 checked = match base {
                     Some(base) if base == branch.head => Ok(()),
                     Some(base) => {
-                        let base = self.context.live_tree(self.reads, self.repository, &base).await?;
+                        let base = load_live_tree(self.context, self.reads, self.repository, &base).await?;
                         self.check_own(name, &ranges, [base, branch.base]).await?
                     }
                     None => self.check_own(name, &ranges, [None, branch.base]).await?,
@@ -225,15 +225,14 @@ impl<'a> RefGuard<'a> {
             && !repository.protection.covers(name);
         if !is_working_branch
             || self.changes(name).is_none()
-            || context
-                .checks_of(reads, repository)
+            || load_checks(context, reads, repository)
                 .await?
                 .is_some_and(|checks| checks.are_required_on(name.as_str()))
         {
             return Ok(false);
         }
         for upstream in self.upstream_heads(branch).await? {
-            if context.find_merge_base(reads, repository, upstream, source).await? == Some(source) {
+            if find_merge_base(context, reads, repository, upstream, source).await? == Some(source) {
                 return Ok(self.check_own(name, &ranges, [base, branch.base]).await?.is_ok());
             }
         }

@@ -7,7 +7,10 @@ use braid_types::{BranchName, Code, CommitId, Error, Reason, RefExpression, RefK
 
 use super::refs::RefSelection;
 use crate::context::Context;
+use crate::guards::refs::find_ref_with;
+use crate::model::restriction::ChangeGuard;
 use crate::record::{self, RepositoryRecord};
+use crate::scope::Scope;
 use crate::transaction::resolve::{Resolved, look_up, resolve_name};
 use crate::view::Reads;
 
@@ -15,30 +18,19 @@ use crate::view::Reads;
 /// begin some commit's id by chance.
 const SUSPECT_DIGITS: usize = 7;
 
-tokio::task_local! {
-    /// The permissions of the running request's caller; `None` if it has all.
-    static CALLER: Option<Rights>;
-}
-
-/// Runs `work` for a caller with these permissions. Whatever resolves a name that a user gave must run in this, or in a
-/// [guarded](crate::Catalog::guarded) catalog. Work for another task must name the resolved commit.
-pub fn resolving_for<F: Future>(
-    rights: Option<&Rights>,
-    work: F,
-) -> impl Future<Output = F::Output> + use<F> {
-    CALLER.scope(rights.filter(|rights| !rights.is_full()).cloned(), work)
-}
-
 /// Resolves an expression that is only read.
 pub(crate) async fn resolve(
     context: &Context,
+    scope: &dyn Scope,
     reads: &dyn Reads,
     repository: &RepositoryRecord,
     expression: &RefExpression,
 ) -> Result<Resolved> {
     let found = look_up(context, reads, repository, expression).await?;
     if let Some(name) = &found.direct_name {
-        Resolution { context, reads, repository, expression }.check_caller(found.commit, name, None).await?;
+        Resolution { context, scope, reads, repository, expression }
+            .check_caller(found.commit, name, None)
+            .await?;
     }
     Ok(found)
 }
@@ -47,12 +39,15 @@ pub(crate) async fn resolve(
 #[boxed]
 pub(crate) async fn resolve_source(
     context: &Context,
+    scope: &dyn Scope,
     reads: &dyn Reads,
     repository: &RepositoryRecord,
     expression: &RefExpression,
 ) -> Result<Resolved> {
-    let found = resolve(context, reads, repository, expression).await?;
-    Resolution { context, reads, repository, expression }.refuse_ambiguous(&found, SUSPECT_DIGITS).await?;
+    let found = resolve(context, scope, reads, repository, expression).await?;
+    Resolution { context, scope, reads, repository, expression }
+        .refuse_ambiguous(&found, SUSPECT_DIGITS)
+        .await?;
     Ok(found)
 }
 
@@ -68,13 +63,14 @@ pub(crate) enum Annotation {
 #[boxed]
 pub(crate) async fn resolve_annotated(
     context: &Context,
+    scope: &dyn Scope,
     reads: &dyn Reads,
     repository: &RepositoryRecord,
     expression: &RefExpression,
     annotation: Annotation,
 ) -> Result<Resolved> {
     let found = look_up(context, reads, repository, expression).await?;
-    let resolution = Resolution { context, reads, repository, expression };
+    let resolution = Resolution { context, scope, reads, repository, expression };
     if let Some(name) = &found.direct_name {
         resolution.check_caller(found.commit, name, Some(Action::WriteRefAttributes)).await?;
     }
@@ -85,25 +81,25 @@ pub(crate) async fn resolve_annotated(
     resolution.refuse_ambiguous(&found, digits).await.map(|()| found)
 }
 
-impl Context {
-    /// Refuses a commit that a record names as a former head of a branch, unless the caller could read it by a time too.
-    #[boxed]
-    pub async fn check_former_head(
-        &self,
-        repository: &RepositoryRecord,
-        branch: &BranchName,
-        commit: CommitId,
-    ) -> Result<()> {
-        let (reads, expression) = (&self.snapshot().await?, &RefExpression::parse(branch.as_str())?);
-        Resolution { context: self, reads, repository, expression }
-            .check_caller(commit, &commit.to_hex(), None)
-            .await
-    }
+/// Refuses a commit that a record names as a former head of a branch, unless the caller could read it by a time too.
+#[boxed]
+pub async fn check_former_head(
+    context: &Context,
+    scope: &dyn Scope,
+    repository: &RepositoryRecord,
+    branch: &BranchName,
+    commit: CommitId,
+) -> Result<()> {
+    let (reads, expression) = (&context.snapshot().await?, &RefExpression::parse(branch.as_str())?);
+    Resolution { context, scope, reads, repository, expression }
+        .check_caller(commit, &commit.to_hex(), None)
+        .await
 }
 
 #[derive(Clone, Copy)]
 struct Resolution<'a> {
     context: &'a Context,
+    scope: &'a dyn Scope,
     reads: &'a dyn Reads,
     repository: &'a RepositoryRecord,
     expression: &'a RefExpression,
@@ -114,16 +110,15 @@ impl Resolution<'_> {
     /// Refuses a commit that the caller reaches only through the spelling of the name, and neither by its `direct_name` nor in the
     /// present history of a ref. `also` is what the caller does to it besides reading.
     async fn check_caller(&self, commit: CommitId, direct_name: &str, also: Option<Action>) -> Result<()> {
-        let Self { context, reads, repository, expression } = *self;
-        let of_guard = |_| context.guard.as_deref().map(|guard| guard.rights().clone());
-        let Some(rights) = CALLER.try_with(Option::clone).unwrap_or_else(of_guard) else { return Ok(()) };
+        let Self { context, scope, reads, repository, expression } = *self;
+        let Some(rights) = scope.guard().map(ChangeGuard::rights) else { return Ok(()) };
         let (name, base) = (repository.name.as_str(), expression.base());
-        let gives_as_much = |other: &str| withheld(&rights, name, [base, other], also).is_none();
-        let Some(action) = withheld(&rights, name, [base, direct_name], also) else { return Ok(()) };
+        let gives_as_much = |other: &str| withheld(rights, name, [base, other], also).is_none();
+        let Some(action) = withheld(rights, name, [base, direct_name], also) else { return Ok(()) };
         let mut prefixes = vec![base.to_owned()];
         prefixes.extend(rights.ref_prefixes(action).into_iter().filter(|prefix| prefix != base));
         let selection = RefSelection { prefixes: &prefixes, accepts: &gives_as_much };
-        if context.find_ref_with(reads, repository, commit, selection).await?.is_some() {
+        if find_ref_with(context, reads, repository, commit, selection).await?.is_some() {
             return Ok(());
         }
         let action = action.name();

@@ -8,11 +8,11 @@
 //! |---|---|
 //! | a commit, also after an undo | the commit itself, which stays a root until it expires anew |
 //! | a tree without a commit: a layer, a branch's base, a prepared commit, an import | [`note_uncommitted_trees`] |
-//! | a link | the deadline of its announcement, from [`Context::announce_link`] |
+//! | a link | the deadline of its announcement, from [`announce_link`](crate::guards::gc::announce_link) |
 //! | an import | its record, and then [`note_end_of_use`] |
 //! | the links that a restored repository brings | [`note_restore`] |
 //! | any of these in a repository that was deleted | [`note_deletion`] |
-//! | a table that is registered again | the row of [`Context::revive_table`] |
+//! | a table that is registered again | the row of [`revive_table`](crate::guards::gc::revive_table) |
 //!
 //! Copies, moves and merges need no trace: their source is in use at that moment, so it is a root or has left a trace itself.
 
@@ -20,8 +20,6 @@ use braid_gc::Address;
 use braid_kv::{KeyRange, ScanOptions, Transaction};
 use braid_types::{CLOCK_SKEW, MetarangeId, RepositoryId, Result, Time};
 
-#[cfg(doc)]
-use crate::context::Context;
 use crate::record::gc::{self, Deadline, FormerBorrower, GcKey, NO_REPOSITORY};
 use crate::record::{RepositoryRecord, Row};
 

@@ -10,6 +10,7 @@ use bytes::Bytes;
 use futures::Stream;
 
 use crate::context::Context;
+use crate::guards::checks::store_rows;
 use crate::guards::hook_files::is_hook_path;
 use crate::model::request_context::RequestContext;
 use crate::record::check::{CheckKey, ScriptAuthor};
@@ -66,42 +67,40 @@ fn row(
     (CheckKey::ScriptAuthor.key(repository, &fields), author.to_row())
 }
 
-impl Context {
-    /// Passes on the records of an import. Before the stream ends, the importer is recorded for each script among them.
-    pub(crate) fn recording_importer<'a>(
-        &'a self,
-        repository: &'a RepositoryRecord,
-        by: &'a RequestContext,
-        records: impl Stream<Item = Result<Record>> + Send + 'a,
-    ) -> impl Stream<Item = Result<Record>> + Send + 'a {
-        async_stream::try_stream! {
-            let mut rows = Vec::new();
-            for await record in records {
-                let record = record?;
-                if str::from_utf8(&record.key).is_ok_and(is_script_path) {
-                    let (key, row) = row(&repository.id, &record.entry()?, by, true, self.now());
-                    rows.push((key, Some(row)));
-                }
-                if rows.len() == BATCH {
-                    self.store_rows(repository, &std::mem::take(&mut rows)).await?;
-                }
-                yield record;
+/// Passes on the records of an import. Before the stream ends, the importer is recorded for each script among them.
+pub(crate) fn record_importer<'a>(
+    context: &'a Context,
+    repository: &'a RepositoryRecord,
+    by: &'a RequestContext,
+    records: impl Stream<Item = Result<Record>> + Send + 'a,
+) -> impl Stream<Item = Result<Record>> + Send + 'a {
+    async_stream::try_stream! {
+        let mut rows = Vec::new();
+        for await record in records {
+            let record = record?;
+            if str::from_utf8(&record.key).is_ok_and(is_script_path) {
+                let (key, row) = row(&repository.id, &record.entry()?, by, true, context.now());
+                rows.push((key, Some(row)));
             }
-            if !rows.is_empty() {
-                self.store_rows(repository, &rows).await?;
+            if rows.len() == BATCH {
+                store_rows(context, repository, &std::mem::take(&mut rows)).await?;
             }
+            yield record;
+        }
+        if !rows.is_empty() {
+            store_rows(context, repository, &rows).await?;
         }
     }
+}
 
-    /// Returns the first user who has put the data with this [id](script_data_id) under the path of a script.
-    #[boxed]
-    pub async fn script_author(
-        &self,
-        repository: &RepositoryId,
-        data_id: &str,
-    ) -> Result<Option<ScriptAuthor>> {
-        let range = CheckKey::ScriptAuthor.range(repository, &[&digest(data_id)]);
-        let first = self.snapshot().await?.scan(&range, ScanOptions::first(1)).await?;
-        first.first().map(|(_, row)| ScriptAuthor::from_row(row)).transpose()
-    }
+/// Returns the first user who has put the data with this [id](script_data_id) under the path of a script.
+#[boxed]
+pub async fn find_script_author(
+    context: &Context,
+    repository: &RepositoryId,
+    data_id: &str,
+) -> Result<Option<ScriptAuthor>> {
+    let range = CheckKey::ScriptAuthor.range(repository, &[&digest(data_id)]);
+    let first = context.snapshot().await?.scan(&range, ScanOptions::first(1)).await?;
+    first.first().map(|(_, row)| ScriptAuthor::from_row(row)).transpose()
 }

@@ -7,6 +7,7 @@ use braid_types::{Code, Error, RepositoryName, Result, Time};
 
 use super::lease::{JobRow, taken_over};
 use crate::context::{Context, Settings};
+use crate::jobs::lease::is_deleting_here;
 use crate::record::RepositoryRecord;
 use crate::record::erasure::ErasedKey;
 use crate::record::gc_run::{self, GcRun};
@@ -53,21 +54,19 @@ impl JobRow for GcRun {
     }
 }
 
-impl Context {
-    /// Keeps a repository, and so its storage namespace, while a run may delete its data. That run would otherwise delete what
-    /// the next repository writes there.
-    pub(crate) async fn refuse_running_deletion(
-        &self,
-        reads: &dyn Reads,
-        repository: &RepositoryRecord,
-    ) -> Result<()> {
-        let key = gc_run::deletion_key(&repository.id);
-        match load_row::<GcRun>(reads, &key).await? {
-            Some(run) if !run.is_free(&key, self) || self.is_deleting_here(repository.id) => {
-                Err(being_deleted(&repository.name))
-            }
-            _ => Ok(()),
+/// Keeps a repository, and so its storage namespace, while a run may delete its data. That run would otherwise delete what
+/// the next repository writes there.
+pub(crate) async fn refuse_running_deletion(
+    context: &Context,
+    reads: &dyn Reads,
+    repository: &RepositoryRecord,
+) -> Result<()> {
+    let key = gc_run::deletion_key(&repository.id);
+    match load_row::<GcRun>(reads, &key).await? {
+        Some(run) if !run.is_free(&key, context) || is_deleting_here(context, repository.id) => {
+            Err(being_deleted(&repository.name))
         }
+        _ => Ok(()),
     }
 }
 

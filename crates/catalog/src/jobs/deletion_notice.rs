@@ -56,37 +56,39 @@ impl<R: JobRow> Lease<R> {
         context: &Context,
         repository: &RepositoryRecord,
     ) -> Result<()> {
-        let rest = context.rest_of_notice(repository, self.lifetime(context)).await?;
+        let rest = get_remaining_notice(context, repository, self.lifetime(context)).await?;
         let mut term = self.term.lock();
         term.unsettled_until = term.unsettled_until.max(Some(Instant::now() + rest));
         Ok(())
     }
 }
 
+/// Returns for how long the announced deletions of a run with this `lifetime` may still arrive.
 #[boxed]
-impl Context {
-    /// Returns for how long the announced deletions of a run with this `lifetime` may still arrive.
-    pub(crate) async fn rest_of_notice(
-        &self,
-        repository: &RepositoryRecord,
-        lifetime: Duration,
-    ) -> Result<Duration> {
-        let age =
-            self.parts.storage.age_of_deletion_notice(&repository.storage_namespace, self.random()).await?;
-        Ok(age.map_or(Duration::ZERO, |age| lifetime.saturating_sub(age)))
-    }
+pub(crate) async fn get_remaining_notice(
+    context: &Context,
+    repository: &RepositoryRecord,
+    lifetime: Duration,
+) -> Result<Duration> {
+    let age =
+        context.parts.storage.age_of_deletion_notice(&repository.storage_namespace, context.random()).await?;
+    Ok(age.map_or(Duration::ZERO, |age| lifetime.saturating_sub(age)))
+}
 
-    /// Fails while a deletion by another installation may still arrive.
-    pub(crate) async fn refuse_announced_deletions(&self, repository: &RepositoryRecord) -> Result<()> {
-        let rest = self.rest_of_notice(repository, self.settings.lease_lifetime).await?;
-        if rest.is_zero() {
-            return Ok(());
-        }
-        let name = repository.name.as_str();
-        let message = format!(
-            "deletions by the previous primary in repository '{name}' may still reach the bucket: try again in {} seconds",
-            rest.as_secs() + 1
-        );
-        Err(Error::new(Code::Busy, name, message).with_reason(Reason::CollectionRunning))
+/// Fails while a deletion by another installation may still arrive.
+#[boxed]
+pub(crate) async fn refuse_announced_deletions(
+    context: &Context,
+    repository: &RepositoryRecord,
+) -> Result<()> {
+    let rest = get_remaining_notice(context, repository, context.settings.lease_lifetime).await?;
+    if rest.is_zero() {
+        return Ok(());
     }
+    let name = repository.name.as_str();
+    let message = format!(
+        "deletions by the previous primary in repository '{name}' may still reach the bucket: try again in {} seconds",
+        rest.as_secs() + 1
+    );
+    Err(Error::new(Code::Busy, name, message).with_reason(Reason::CollectionRunning))
 }

@@ -20,6 +20,7 @@ use tokio::time::{Instant, sleep, timeout};
 use crate::context::abandoned_runs::AbandonedRun;
 use crate::context::reservations::Resource;
 use crate::context::{Context, Settings};
+use crate::jobs::standing_clock::{end_of_lease, has_outwaited};
 use crate::record::lease::{Holder, LeaseRecord};
 use crate::record::{RepositoryRecord, Row};
 use crate::transaction::attempt::{Attempt, finish, repeatable, retry};
@@ -64,7 +65,7 @@ pub(crate) trait JobRow: JobBytes + Clone + Send + Sync + 'static {
         let (until, now) = (self.leased_until(), context.now());
         // Deletions may be in flight until the lease has ended by the store's clock, which writers go by too.
         let is_outwaited =
-            || !Self::DELETES && context.has_outwaited(key, self.fence(), until, until.since(now));
+            || !Self::DELETES && has_outwaited(context, key, self.fence(), until, until.since(now));
         let has_ended = !is_before(until, now, Self::lifetime(key, &context.settings));
         self.is_open() && (has_ended || self.is_abandoned(key, context) || is_outwaited())
     }
@@ -398,21 +399,19 @@ fn store<R: JobRow>(
     former: Time,
     time: Duration,
 ) {
-    row.set_leased_until(context.end_of_lease(former, time), context.now());
+    row.set_leased_until(end_of_lease(context, former, time), context.now());
     txn.put(key.clone(), row.write());
 }
 
-impl Context {
-    /// Returns the rows of the jobs in a range, with their keys.
-    pub(crate) async fn job_rows<R: JobRow>(&self, range: KeyRange) -> Result<Vec<(Bytes, R)>> {
-        scan_all(&self.snapshot().await?, range, |key, row| Ok((key.clone(), R::read(key, row)?))).await
-    }
+/// Returns the rows of the jobs in a range, with their keys.
+pub(crate) async fn load_job_rows<R: JobRow>(context: &Context, range: KeyRange) -> Result<Vec<(Bytes, R)>> {
+    scan_all(&context.snapshot().await?, range, |key, row| Ok((key.clone(), R::read(key, row)?))).await
+}
 
-    /// Returns whether this process is deleting in a repository's bucket. The clock of an embedded store is the machine's, so a
-    /// jump can make that deletion's deadline pass early.
-    pub(crate) fn is_deleting_here(&self, repository: RepositoryId) -> bool {
-        self.reservations.is_reserved(DELETING, Resource::Repository(repository))
-    }
+/// Returns whether this process is deleting in a repository's bucket. The clock of an embedded store is the machine's, so a
+/// jump can make that deletion's deadline pass early.
+pub(crate) fn is_deleting_here(context: &Context, repository: RepositoryId) -> bool {
+    context.reservations.is_reserved(DELETING, Resource::Repository(repository))
 }
 
 /// Returns the error of a run that has lost its job, for the kinds that have none of their own.

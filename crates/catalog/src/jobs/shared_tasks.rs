@@ -13,7 +13,7 @@ use parking_lot::Mutex;
 use crate::context::Context;
 use crate::context::reservations::{Reservation, Resource};
 use crate::jobs::lease::Lease;
-use crate::jobs::tasks::Task;
+use crate::jobs::tasks::{Task, take_lease_for};
 
 /// Bounds of the number of jobs that a process does at once for one task. Its memory decides within them.
 const FEWEST_SLOTS: u64 = 2;
@@ -31,21 +31,19 @@ pub(crate) trait Job: Send + Sync {
     async fn run(&self, context: &Context, lease: &Lease) -> Result<()>;
 }
 
-impl Context {
-    /// Does the jobs of one run. Returns `false` if it left some to other runs.
-    ///
-    /// # Errors
-    /// The failure of one job. The others are still done.
-    pub(crate) async fn share_jobs<J: Job>(&self, task: Task, jobs: &[J]) -> Result<bool> {
-        let (queue, mut slots) = (Mutex::new(jobs.iter()), Vec::new());
-        for slot in 0..budget().scale_cache(MOST_SLOTS).max(FEWEST_SLOTS) {
-            if let Some(reserved) = self.reservations.reserve(task.name(), Resource::Slot(slot)) {
-                slots.push(drain(self, task, &queue, reserved));
-            }
+/// Does the jobs of one run. Returns `false` if it left some to other runs.
+///
+/// # Errors
+/// The failure of one job. The others are still done.
+pub(crate) async fn share_jobs<J: Job>(context: &Context, task: Task, jobs: &[J]) -> Result<bool> {
+    let (queue, mut slots) = (Mutex::new(jobs.iter()), Vec::new());
+    for slot in 0..budget().scale_cache(MOST_SLOTS).max(FEWEST_SLOTS) {
+        if let Some(reserved) = context.reservations.reserve(task.name(), Resource::Slot(slot)) {
+            slots.push(drain(context, task, &queue, reserved));
         }
-        let results: Result<Vec<_>> = join_all(slots).await.into_iter().flatten().collect();
-        Ok(results?.into_iter().filter(|is_done| *is_done).count() == jobs.len())
     }
+    let results: Result<Vec<_>> = join_all(slots).await.into_iter().flatten().collect();
+    Ok(results?.into_iter().filter(|is_done| *is_done).count() == jobs.len())
 }
 
 async fn drain<J: Job>(
@@ -71,7 +69,7 @@ async fn try_job(context: &Context, task: Task, job: &dyn Job) -> Result<bool> {
     if !job.prepare(context).await? {
         return Ok(true);
     }
-    let Some(lease) = context.take_lease_for(task, Some(id)).await? else { return Ok(false) };
+    let Some(lease) = take_lease_for(context, task, Some(id)).await? else { return Ok(false) };
     let done = job.run(context, &lease).await;
     done.and(lease.end(context).await).map(|()| true)
 }

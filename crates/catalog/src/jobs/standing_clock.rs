@@ -14,33 +14,31 @@ use crate::context::Context;
 /// The number of seconds through which the end of a lease cycles. It is a prime, so that regular looks rarely find the same end.
 const CYCLE: u64 = 17;
 
-impl Context {
-    /// Returns the end of a lease that is renewed for `time`, and that had the `former` one.
-    pub(super) fn end_of_lease(&self, former: Time, time: Duration) -> Time {
-        let end = self.now().plus(time);
-        if time.is_zero() || !self.is_clock_standing() {
-            return end;
-        }
-        // The clock runs on for a moment between two timestamps, so the step is kept in the end's remainder.
-        let remainder = |time: Time| time.seconds.unsigned_abs() % CYCLE;
-        end.plus(Duration::from_secs((remainder(former) + 1 + CYCLE - remainder(end)) % CYCLE))
+/// Returns the end of a lease that is renewed for `time`, and that had the `former` one.
+pub(super) fn end_of_lease(context: &Context, former: Time, time: Duration) -> Time {
+    let end = context.now().plus(time);
+    if time.is_zero() || !context.is_clock_standing() {
+        return end;
     }
+    // The clock runs on for a moment between two timestamps, so the step is kept in the end's remainder.
+    let remainder = |time: Time| time.seconds.unsigned_abs() % CYCLE;
+    end.plus(Duration::from_secs((remainder(former) + 1 + CYCLE - remainder(end)) % CYCLE))
+}
 
-    /// Returns whether the clock stands still, and this process has seen a lease unchanged for so long.
-    pub(crate) fn has_outwaited(&self, key: &[u8], fence: u64, until: Time, time: Duration) -> bool {
-        let mut seen = self.seen_leases.lock();
-        if !self.is_clock_standing() {
-            seen.clear();
-            return false;
+/// Returns whether the clock stands still, and this process has seen a lease unchanged for so long.
+pub(crate) fn has_outwaited(context: &Context, key: &[u8], fence: u64, until: Time, time: Duration) -> bool {
+    let mut seen = context.seen_leases.lock();
+    if !context.is_clock_standing() {
+        seen.clear();
+        return false;
+    }
+    match seen.get(key) {
+        Some(&(seen_fence, seen_until, since)) if (seen_fence, seen_until) == (fence, until) => {
+            since.elapsed() > time
         }
-        match seen.get(key) {
-            Some(&(seen_fence, seen_until, since)) if (seen_fence, seen_until) == (fence, until) => {
-                since.elapsed() > time
-            }
-            _ => {
-                seen.insert(Bytes::copy_from_slice(key), (fence, until, Instant::now()));
-                false
-            }
+        _ => {
+            seen.insert(Bytes::copy_from_slice(key), (fence, until, Instant::now()));
+            false
         }
     }
 }

@@ -11,6 +11,7 @@ use bytes::Bytes;
 
 use super::lease::{JobBytes, JobRow, Lease, taken_over};
 use crate::context::{Context, Settings};
+use crate::jobs::standing_clock::has_outwaited;
 use crate::record::lease::{self, Holder, LeaseRecord};
 use crate::transaction::attempt::finish;
 use crate::transaction::clock::is_before;
@@ -89,60 +90,58 @@ impl JobRow for LeaseRecord {
     }
 }
 
-impl Context {
-    /// Takes the lease of a task; `None` while another node has it.
-    pub(crate) async fn take_lease(&self, task: Task) -> Result<Option<Lease>> {
-        self.take_lease_for(task, None).await
-    }
+/// Takes the lease of a task; `None` while another node has it.
+pub(crate) async fn take_lease(context: &Context, task: Task) -> Result<Option<Lease>> {
+    take_lease_for(context, task, None).await
+}
 
-    /// Takes the lease of a task for one repository, or for all.
-    pub(crate) async fn take_lease_for(
-        &self,
-        task: Task,
-        repository: Option<RepositoryId>,
-    ) -> Result<Option<Lease>> {
-        let (key, name) = match repository {
-            Some(id) => (lease::repository_key(task.name(), &id), format!("{}/{id}", task.name())),
-            None => (lease::key(task.name()), task.name().to_owned()),
-        };
-        let lifetime = LeaseRecord::lifetime(&key, &self.settings);
-        let mut txn = self.begin().await?;
-        let found = txn.get(&key).await?.map(|row| LeaseRecord::decode(&row)).transpose()?;
-        let stands_by = self.part_workers().is_some_and(|workers| workers.have_task(&name));
-        let now = self.now();
-        let mut record = found.unwrap_or(LeaseRecord { holder: self.holder(), fence: 0, expires: now });
-        let wait = record.expires.since(now) + if stands_by { lifetime } else { Duration::ZERO };
-        let is_outwaited = self.has_outwaited(&key, record.fence, record.expires, wait);
-        let turn = match next_turn(found, self.holder(), now, lifetime, stands_by) {
-            Turn::Wait if is_outwaited => Turn::Take,
-            turn => turn,
-        };
-        let lease = match turn {
-            Turn::Wait => return Ok(None),
-            Turn::GiveBack => {
-                txn.put(key, LeaseRecord { expires: now, ..record }.encode());
-                None
-            }
-            Turn::Take => Some(Lease::grant(self, &mut *txn, key, &mut record)),
-        };
-        // After a lost race, the winner holds the lease.
-        let is_done = finish(txn, task.name()).await?.is_done();
-        Ok(lease.filter(|_| is_done))
-    }
-
-    /// Releases the lease of every task that this process holds, so that other nodes need not wait for it to expire.
-    #[boxed]
-    pub async fn release_leases(&self) -> Result<()> {
-        let own = |key: &Bytes, row: &Bytes| {
-            // The table also has the floor of the queue of copies.
-            let found = LeaseRecord::decode(row).ok().filter(|found| found.holder == self.holder());
-            Ok(found.map(|found| Lease::of(key.clone(), &found)))
-        };
-        for lease in scan_all(&self.snapshot().await?, lease::range(), own).await?.into_iter().flatten() {
-            lease.release(self, Duration::ZERO, &|_| {}).await?;
+/// Takes the lease of a task for one repository, or for all.
+pub(crate) async fn take_lease_for(
+    context: &Context,
+    task: Task,
+    repository: Option<RepositoryId>,
+) -> Result<Option<Lease>> {
+    let (key, name) = match repository {
+        Some(id) => (lease::repository_key(task.name(), &id), format!("{}/{id}", task.name())),
+        None => (lease::key(task.name()), task.name().to_owned()),
+    };
+    let lifetime = LeaseRecord::lifetime(&key, &context.settings);
+    let mut txn = context.begin().await?;
+    let found = txn.get(&key).await?.map(|row| LeaseRecord::decode(&row)).transpose()?;
+    let stands_by = context.part_workers().is_some_and(|workers| workers.have_task(&name));
+    let now = context.now();
+    let mut record = found.unwrap_or(LeaseRecord { holder: context.holder(), fence: 0, expires: now });
+    let wait = record.expires.since(now) + if stands_by { lifetime } else { Duration::ZERO };
+    let is_outwaited = has_outwaited(context, &key, record.fence, record.expires, wait);
+    let turn = match next_turn(found, context.holder(), now, lifetime, stands_by) {
+        Turn::Wait if is_outwaited => Turn::Take,
+        turn => turn,
+    };
+    let lease = match turn {
+        Turn::Wait => return Ok(None),
+        Turn::GiveBack => {
+            txn.put(key, LeaseRecord { expires: now, ..record }.encode());
+            None
         }
-        Ok(())
+        Turn::Take => Some(Lease::grant(context, &mut *txn, key, &mut record)),
+    };
+    // After a lost race, the winner holds the lease.
+    let is_done = finish(txn, task.name()).await?.is_done();
+    Ok(lease.filter(|_| is_done))
+}
+
+/// Releases the lease of every task that this process holds, so that other nodes need not wait for it to expire.
+#[boxed]
+pub async fn release_leases(context: &Context) -> Result<()> {
+    let own = |key: &Bytes, row: &Bytes| {
+        // The table also has the floor of the queue of copies.
+        let found = LeaseRecord::decode(row).ok().filter(|found| found.holder == context.holder());
+        Ok(found.map(|found| Lease::of(key.clone(), &found)))
+    };
+    for lease in scan_all(&context.snapshot().await?, lease::range(), own).await?.into_iter().flatten() {
+        lease.release(context, Duration::ZERO, &|_| {}).await?;
     }
+    Ok(())
 }
 
 impl Lease {

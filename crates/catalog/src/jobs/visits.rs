@@ -34,99 +34,104 @@ pub(crate) struct Visit {
     mark: Option<Bytes>,
 }
 
-impl Context {
-    /// Marks the repositories that this process has changed.
-    pub(crate) async fn mark_changed(&self) -> Result<()> {
-        let mut changed: Vec<_> = self.tails.changed.lock().drain().collect();
-        changed.sort_unstable();
-        for (index, some) in changed.chunks(MARKED).enumerate() {
-            let write = || async {
-                let (mut txn, mark) = (self.begin().await?, self.mark(self.now()));
-                for task in [Task::Events, Task::Packs] {
-                    some.iter().for_each(|id| txn.put(visit::key(task.name(), id), mark.clone()));
-                }
-                repeatable(finish(txn, "visits").await)
-            };
-            retry(self, write)
-                .await
-                .inspect_err(|_| self.tails.changed.lock().extend(&changed[index * MARKED..]))?;
-        }
-        Ok(())
-    }
-
-    /// Returns the active repositories that a run of `task` is to visit, and advances its round.
-    pub(crate) async fn visits(&self, task: Task) -> Result<Vec<Visit>> {
-        let (mut txn, now, task) = (self.begin().await?, self.now().seconds, task.name());
-        let marks = scan_all(&txn, visit::range(task), |key, row| {
-            Ok((key.clone(), row.clone(), VisitRecord::from_row(row)?.due))
-        })
-        .await?;
-        let mut due: HashMap<_, _> = marks
-            .iter()
-            .filter(|(.., due)| !is_waiting(*due, now, self.settings.segment_age))
-            .map(|(key, row, _)| (key, row))
-            .collect();
-        let marked: HashMap<_, _> = marks.iter().map(|(key, row, _)| (key, row)).collect();
-
-        let next = advance_round(&mut txn, task, record::repository::range(""), ROUND).await?;
-        let mut repositories: Vec<_> = next.iter().filter_map(|(key, row)| active(key, row)).collect();
-        repositories.retain(|repository| !due.contains_key(&visit::key(task, &repository.id)));
-        let of_round = repositories.len();
-
-        if !due.is_empty() {
-            let all = scan_all(&txn, record::repository::range(""), |key, row| Ok(active(key, row))).await?;
-            let is_due =
-                |repository: &RepositoryRecord| due.remove(&visit::key(task, &repository.id)).is_some();
-            repositories.extend(all.into_iter().flatten().filter(is_due));
-            due.into_keys().for_each(|of_no_active_repository| txn.delete(of_no_active_repository.clone()));
-        }
-        // After a lost race, the next run repeats this part of the round.
-        let _ = finish(txn, task).await?;
-        let visit = |(index, repository): (usize, RepositoryRecord)| Visit {
-            is_due: index >= of_round,
-            mark: marked.get(&visit::key(task, &repository.id)).map(|row| (*row).clone()),
-            repository,
-        };
-        Ok(repositories.into_iter().enumerate().map(visit).collect())
-    }
-
-    /// Returns the next repositories in a task's round of those that have checks.
-    pub(crate) async fn next_checked(&self, task: &str) -> Result<Vec<(Bytes, CheckedRepository)>> {
-        let mut txn = self.begin().await?;
-        let next = advance_round(&mut txn, task, check::checked_range(), CHECKED_ROUND).await?;
-        let _ = finish(txn, task).await?;
-        next.into_iter().map(|(key, row)| Ok((key, CheckedRepository::from_row(&row)?))).collect()
-    }
-
-    /// Returns the next repositories in a task's round of all whose rows can be read.
-    pub(crate) async fn next_repositories(&self, task: &str) -> Result<Vec<RepositoryRecord>> {
-        let mut txn = self.begin().await?;
-        let next = advance_round(&mut txn, task, record::repository::range(""), ROUND).await?;
-        let _ = finish(txn, task).await?;
-        Ok(next.iter().filter_map(|(key, row)| readable(key, row)).collect())
-    }
-
-    /// Ends a visit. The repository is visited next at the time `again`, or when it has changed.
-    pub(crate) async fn visited(&self, task: Task, visit: &Visit, again: Option<Time>) -> Result<()> {
-        let due = visit.mark.as_deref().map(VisitRecord::from_row).transpose()?.map(|mark| mark.due);
-        if due == again.map(|time| time.seconds) {
-            return Ok(());
-        }
-        let (mut txn, key) = (self.begin().await?, visit::key(task.name(), &visit.repository.id));
-        if txn.get(&key).await? == visit.mark {
-            match again {
-                Some(time) => txn.put(key, self.mark(time)),
-                None => txn.delete(key),
+/// Marks the repositories that this process has changed.
+pub(crate) async fn mark_changed(context: &Context) -> Result<()> {
+    let mut changed: Vec<_> = context.tails.changed.lock().drain().collect();
+    changed.sort_unstable();
+    for (index, some) in changed.chunks(MARKED).enumerate() {
+        let write = || async {
+            let (mut txn, mark) = (context.begin().await?, build_visit_mark(context, context.now()));
+            for task in [Task::Events, Task::Packs] {
+                some.iter().for_each(|id| txn.put(visit::key(task.name(), id), mark.clone()));
             }
-        }
-        // A lost race means a new mark.
-        finish(txn, task.name()).await.map(drop)
+            repeatable(finish(txn, "visits").await)
+        };
+        retry(context, write)
+            .await
+            .inspect_err(|_| context.tails.changed.lock().extend(&changed[index * MARKED..]))?;
     }
+    Ok(())
+}
 
-    fn mark(&self, due: Time) -> Bytes {
-        VisitRecord { due: due.seconds, nonce: u64::from_be_bytes(self.random().bytes()), last: Bytes::new() }
-            .to_row()
+/// Returns the active repositories that a run of `task` is to visit, and advances its round.
+pub(crate) async fn find_visits(context: &Context, task: Task) -> Result<Vec<Visit>> {
+    let (mut txn, now, task) = (context.begin().await?, context.now().seconds, task.name());
+    let marks = scan_all(&txn, visit::range(task), |key, row| {
+        Ok((key.clone(), row.clone(), VisitRecord::from_row(row)?.due))
+    })
+    .await?;
+    let mut due: HashMap<_, _> = marks
+        .iter()
+        .filter(|(.., due)| !is_waiting(*due, now, context.settings.segment_age))
+        .map(|(key, row, _)| (key, row))
+        .collect();
+    let marked: HashMap<_, _> = marks.iter().map(|(key, row, _)| (key, row)).collect();
+
+    let next = advance_round(&mut txn, task, record::repository::range(""), ROUND).await?;
+    let mut repositories: Vec<_> = next.iter().filter_map(|(key, row)| active(key, row)).collect();
+    repositories.retain(|repository| !due.contains_key(&visit::key(task, &repository.id)));
+    let of_round = repositories.len();
+
+    if !due.is_empty() {
+        let all = scan_all(&txn, record::repository::range(""), |key, row| Ok(active(key, row))).await?;
+        let is_due = |repository: &RepositoryRecord| due.remove(&visit::key(task, &repository.id)).is_some();
+        repositories.extend(all.into_iter().flatten().filter(is_due));
+        due.into_keys().for_each(|of_no_active_repository| txn.delete(of_no_active_repository.clone()));
     }
+    // After a lost race, the next run repeats this part of the round.
+    let _ = finish(txn, task).await?;
+    let visit = |(index, repository): (usize, RepositoryRecord)| Visit {
+        is_due: index >= of_round,
+        mark: marked.get(&visit::key(task, &repository.id)).map(|row| (*row).clone()),
+        repository,
+    };
+    Ok(repositories.into_iter().enumerate().map(visit).collect())
+}
+
+/// Returns the next repositories in a task's round of those that have checks.
+pub(crate) async fn take_next_checked(
+    context: &Context,
+    task: &str,
+) -> Result<Vec<(Bytes, CheckedRepository)>> {
+    let mut txn = context.begin().await?;
+    let next = advance_round(&mut txn, task, check::checked_range(), CHECKED_ROUND).await?;
+    let _ = finish(txn, task).await?;
+    next.into_iter().map(|(key, row)| Ok((key, CheckedRepository::from_row(&row)?))).collect()
+}
+
+/// Returns the next repositories in a task's round of all whose rows can be read.
+pub(crate) async fn take_next_repositories(context: &Context, task: &str) -> Result<Vec<RepositoryRecord>> {
+    let mut txn = context.begin().await?;
+    let next = advance_round(&mut txn, task, record::repository::range(""), ROUND).await?;
+    let _ = finish(txn, task).await?;
+    Ok(next.iter().filter_map(|(key, row)| readable(key, row)).collect())
+}
+
+/// Ends a visit. The repository is visited next at the time `again`, or when it has changed.
+pub(crate) async fn end_visit(
+    context: &Context,
+    task: Task,
+    visit: &Visit,
+    again: Option<Time>,
+) -> Result<()> {
+    let due = visit.mark.as_deref().map(VisitRecord::from_row).transpose()?.map(|mark| mark.due);
+    if due == again.map(|time| time.seconds) {
+        return Ok(());
+    }
+    let (mut txn, key) = (context.begin().await?, visit::key(task.name(), &visit.repository.id));
+    if txn.get(&key).await? == visit.mark {
+        match again {
+            Some(time) => txn.put(key, build_visit_mark(context, time)),
+            None => txn.delete(key),
+        }
+    }
+    // A lost race means a new mark.
+    finish(txn, task.name()).await.map(drop)
+}
+
+fn build_visit_mark(context: &Context, due: Time) -> Bytes {
+    VisitRecord { due: due.seconds, nonce: u64::from_be_bytes(context.random().bytes()), last: Bytes::new() }
+        .to_row()
 }
 
 /// Returns the repository in a row, if it is active.

@@ -19,11 +19,17 @@ use parking_lot::Mutex;
 use self::due::Due;
 use crate::context::Context;
 use crate::features::exchange::import;
+use crate::features::exchange::restore::hidden::clean_up_restore;
 use crate::features::feed::webhooks;
 use crate::features::pulls;
+use crate::guards::backup_list::load_backup_records;
 use crate::jobs::lease::Lease;
-use crate::jobs::shared_tasks::Job;
+use crate::jobs::shared_tasks::{Job, share_jobs};
 use crate::jobs::tasks::Task;
+use crate::maintenance::clean_up::checks::expire_checks;
+use crate::maintenance::clean_up::due::find_due_deletions;
+use crate::maintenance::clean_up::generations::advance_generation;
+use crate::maintenance::clean_up::reflog::expire_reflogs;
 use crate::record::pending_deletion::{DroppedToken, PendingDeletion};
 use crate::record::{self, BranchRecord};
 use crate::transaction::attempt::finish;
@@ -47,38 +53,36 @@ pub struct CleanUpReport {
     pub generations: usize,
 }
 
-impl Context {
-    /// Cleans up everything that is due. Returns `None` if other runs have all the work.
-    ///
-    /// # Errors
-    /// One failure; the other repositories were cleaned up. It is [`Conflict`](braid_types::Code::Conflict) if another node took over, and
-    /// [`Unavailable`](braid_types::Code::Unavailable) if the store could not destroy a range.
-    #[boxed]
-    pub async fn clean_up(&self) -> Result<Option<CleanUpReport>> {
-        let report = &Mutex::default();
-        let (jobs, read) = self.find_clean_up_jobs(report).await?;
-        let worked = self.share_jobs(Task::CleanUp, &jobs).await;
-        let mut report: CleanUpReport = *report.lock();
-        let expired = self.advance_generation().await.map(|destroyed| report.generations = destroyed);
-        let expired = expired.and(self.expire_checks().await);
-        let expired = expired.and(self.expire_reflogs().await);
-        let is_all = worked?;
-        read.and(expired).map(|()| (is_all || report != CleanUpReport::default()).then_some(report))
-    }
+/// Cleans up everything that is due. Returns `None` if other runs have all the work.
+///
+/// # Errors
+/// One failure; the other repositories were cleaned up. It is [`Conflict`](braid_types::Code::Conflict) if another node took over, and
+/// [`Unavailable`](braid_types::Code::Unavailable) if the store could not destroy a range.
+#[boxed]
+pub async fn clean_up(context: &Context) -> Result<Option<CleanUpReport>> {
+    let report = &Mutex::default();
+    let (jobs, read) = find_clean_up_jobs(context, report).await?;
+    let worked = share_jobs(context, Task::CleanUp, &jobs).await;
+    let mut report: CleanUpReport = *report.lock();
+    let expired = advance_generation(context).await.map(|destroyed| report.generations = destroyed);
+    let expired = expired.and(expire_checks(context).await);
+    let expired = expired.and(expire_reflogs(context).await);
+    let is_all = worked?;
+    read.and(expired).map(|()| (is_all || report != CleanUpReport::default()).then_some(report))
+}
 
-    /// Returns a job for each repository in which deletions are due, and the error of a row that could not be read.
-    pub(crate) async fn find_clean_up_jobs<'a>(
-        &self,
-        report: &'a Mutex<CleanUpReport>,
-    ) -> Result<(Vec<CleanUpJob<'a>>, Result<()>)> {
-        let (due, read) = self.due_deletions().await?;
-        Ok((due.into_iter().map(|(repository, due)| CleanUpJob { repository, due, report }).collect(), read))
-    }
+/// Returns a job for each repository in which deletions are due, and the error of a row that could not be read.
+pub(crate) async fn find_clean_up_jobs<'a>(
+    context: &Context,
+    report: &'a Mutex<CleanUpReport>,
+) -> Result<(Vec<CleanUpJob<'a>>, Result<()>)> {
+    let (due, read) = find_due_deletions(context).await?;
+    Ok((due.into_iter().map(|(repository, due)| CleanUpJob { repository, due, report }).collect(), read))
+}
 
-    /// Returns whether a backup is reading a snapshot, which may be older than any other.
-    async fn has_running_backup(&self, now: Time) -> Result<bool> {
-        Ok(self.backup_records().await?.iter().any(|backup| backup.is_running(now)))
-    }
+/// Returns whether a backup is reading a snapshot, which may be older than any other.
+async fn has_running_backup(context: &Context, now: Time) -> Result<bool> {
+    Ok(load_backup_records(context).await?.iter().any(|backup| backup.is_running(now)))
 }
 
 /// The deletions that are due in one repository.
@@ -104,7 +108,7 @@ impl Job for CleanUpJob<'_> {
         for due in &self.due {
             match due.what {
                 PendingDeletion::Token(_) | PendingDeletion::Fence(_) => tokens.push(due.clone()),
-                PendingDeletion::Restore(id) => context.clean_up_restore(id, lease).await?,
+                PendingDeletion::Restore(id) => clean_up_restore(context, id, lease).await?,
                 PendingDeletion::Repository(id) => {
                     if context.snapshot().await?.get(&due.key).await?.is_some() {
                         cleaner.remove_repository(&id).await?;

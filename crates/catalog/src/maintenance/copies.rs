@@ -11,7 +11,7 @@ use futures::{StreamExt, stream};
 
 use crate::context::Context;
 use crate::jobs::lease::Lease;
-use crate::jobs::tasks::Task;
+use crate::jobs::tasks::{Task, take_lease};
 use crate::record::Row;
 use crate::record::pending_copy::{self, PendingCopy, QueueFloor};
 use crate::transaction::attempt::finish;
@@ -44,119 +44,117 @@ pub struct CopyReport {
     pub lost: Vec<Error>,
 }
 
-impl Context {
-    /// Returns what waits to be made durable, whichever process copies it.
-    #[boxed]
-    pub async fn copy_backlog(&self) -> Result<CopyBacklog> {
-        let (mut txn, kv) = (self.begin().await?, &self.parts.kv);
-        let floor: QueueFloor = load_row(&txn, &pending_copy::floor_key()).await?.unwrap_or_default();
-        let rows = txn.scan(&pending_copy::queue(floor.stamp.into()), ScanOptions::first(PAGE)).await?;
-        let (first, settled) =
-            (rows.first().map(|(key, _)| pending_copy::stamp(key)).transpose()?, kv.settled(txn.timestamp()));
-        let reached = first.map_or(settled, |first| first.min(settled));
-        // It is written only once it is far behind.
-        if floor.stamp < kv.settled(reached).into() {
-            txn.put(pending_copy::floor_key(), QueueFloor { stamp: reached.into() }.to_row());
-            // After a lost race, another process has raised it.
-            let _ = finish(txn, Task::Copies.name()).await?;
-        }
-        let pending = rows.iter().map(|(_, row)| PendingCopy::decode(row)).collect::<Result<Vec<_>>>()?;
-        Ok(CopyBacklog {
-            files: pending.iter().map(|one| one.files.len()).sum(),
-            oldest: pending.iter().map(|one| one.published).min(),
-        })
+/// Returns what waits to be made durable, whichever process copies it.
+#[boxed]
+pub async fn measure_copy_backlog(context: &Context) -> Result<CopyBacklog> {
+    let (mut txn, kv) = (context.begin().await?, &context.parts.kv);
+    let floor: QueueFloor = load_row(&txn, &pending_copy::floor_key()).await?.unwrap_or_default();
+    let rows = txn.scan(&pending_copy::queue(floor.stamp.into()), ScanOptions::first(PAGE)).await?;
+    let (first, settled) =
+        (rows.first().map(|(key, _)| pending_copy::stamp(key)).transpose()?, kv.settled(txn.timestamp()));
+    let reached = first.map_or(settled, |first| first.min(settled));
+    // It is written only once it is far behind.
+    if floor.stamp < kv.settled(reached).into() {
+        txn.put(pending_copy::floor_key(), QueueFloor { stamp: reached.into() }.to_row());
+        // After a lost race, another process has raised it.
+        let _ = finish(txn, Task::Copies.name()).await?;
     }
+    let pending = rows.iter().map(|(_, row)| PendingCopy::decode(row)).collect::<Result<Vec<_>>>()?;
+    Ok(CopyBacklog {
+        files: pending.iter().map(|one| one.files.len()).sum(),
+        oldest: pending.iter().map(|one| one.published).min(),
+    })
+}
 
-    /// Makes the files that commits wrote to the [fast ranges](crate::Storage::fast_ranges) durable. Returns
-    /// `None` if another node has this task.
-    ///
-    /// # Errors
-    /// [`Code::Conflict`] when another node took over meanwhile.
-    #[boxed]
-    pub async fn copy_committed(&self) -> Result<Option<CopyReport>> {
-        let Some(lease) = self.take_lease(Task::Copies).await? else { return Ok(None) };
-        let (mut range, mut report) = (copy_queue(&self.snapshot().await?).await?, CopyReport::default());
-        loop {
-            let rows = self.snapshot().await?.scan(&range, ScanOptions::first(PAGE)).await?;
-            let next = rows.get(PAGE - 1).map(|(last, _)| range.after(last));
-            self.copy_page(rows, &lease, &mut report).await?;
-            let Some(next) = next else { return Ok(Some(report)) };
-            range = next;
-        }
+/// Makes the files that commits wrote to the [fast ranges](crate::Storage::fast_ranges) durable. Returns
+/// `None` if another node has this task.
+///
+/// # Errors
+/// [`Code::Conflict`] when another node took over meanwhile.
+#[boxed]
+pub async fn copy_committed(context: &Context) -> Result<Option<CopyReport>> {
+    let Some(lease) = take_lease(context, Task::Copies).await? else { return Ok(None) };
+    let (mut range, mut report) = (copy_queue(&context.snapshot().await?).await?, CopyReport::default());
+    loop {
+        let rows = context.snapshot().await?.scan(&range, ScanOptions::first(PAGE)).await?;
+        let next = rows.get(PAGE - 1).map(|(last, _)| range.after(last));
+        copy_page(context, rows, &lease, &mut report).await?;
+        let Some(next) = next else { return Ok(Some(report)) };
+        range = next;
     }
+}
 
-    async fn copy_page(
-        &self,
-        rows: Vec<(Bytes, Bytes)>,
-        lease: &Lease,
-        report: &mut CopyReport,
-    ) -> Result<()> {
-        let rows = rows
-            .into_iter()
-            .map(|(key, row)| Ok((key, PendingCopy::decode(&row)?)))
-            .collect::<Result<Vec<_>>>()?;
-        let copy = |(key, pending): (Bytes, PendingCopy)| async move {
-            let copied = self.parts.storage.make_durable(&pending.namespace, &pending.files).await;
-            (key, pending, copied)
-        };
-        let mut left = rows.len();
-        let mut copies = pin!(stream::iter(rows).map(copy).buffer_unordered(AT_ONCE));
-        while left > 0 {
-            let ended: Vec<_> = copies.as_mut().take_until(tokio::time::sleep(TICK)).collect().await;
-            left -= ended.len();
-            lease.keep(self).await?;
-            let mut txn = self.begin().await?;
-            for (key, pending, copied) in ended {
-                match copied {
-                    Ok(()) => report.copied += pending.files.len(),
-                    // It leaves the queue, so that later commits count as durable.
-                    Err(error) if error.code() == Code::Corrupt => {
-                        let repositories = load_repositories(&txn).await?;
-                        if let Some(repository) =
-                            repositories.iter().find(|one| Some(one.id) == pending.repository)
-                        {
-                            txn.put(
-                                pending.key(&repository.id, self.random().bytes()),
-                                PendingCopy { is_lost: true, ..pending }.encode(),
-                            );
-                            report.lost.push(Error::new(
-                                Code::Corrupt,
-                                repository.name.as_str(),
-                                error.to_string(),
-                            ));
-                        }
-                    }
-                    Err(error) => {
-                        report.failure.get_or_insert(error);
-                        continue;
-                    }
-                }
-                txn.delete(key);
-            }
-            lease.check(&mut *txn).await?;
-            finish(txn, Task::Copies.name()).await?.into_result()?;
-        }
-        Ok(())
-    }
-
-    /// Tries to copy what is outside the queue: files that were not found, and those of older versions.
-    #[boxed]
-    pub async fn copy_leftovers(&self) -> Result<()> {
-        let decode = |key: &Bytes, row: &Bytes| Ok((key.clone(), PendingCopy::decode(row)?));
-        for (key, pending) in scan_all(&self.snapshot().await?, pending_copy::range(None), decode).await? {
-            let copied = self.parts.storage.make_durable(&pending.namespace, &pending.files).await;
-            let mut txn = self.begin().await?;
+async fn copy_page(
+    context: &Context,
+    rows: Vec<(Bytes, Bytes)>,
+    lease: &Lease,
+    report: &mut CopyReport,
+) -> Result<()> {
+    let rows = rows
+        .into_iter()
+        .map(|(key, row)| Ok((key, PendingCopy::decode(&row)?)))
+        .collect::<Result<Vec<_>>>()?;
+    let copy = |(key, pending): (Bytes, PendingCopy)| async move {
+        let copied = context.parts.storage.make_durable(&pending.namespace, &pending.files).await;
+        (key, pending, copied)
+    };
+    let mut left = rows.len();
+    let mut copies = pin!(stream::iter(rows).map(copy).buffer_unordered(AT_ONCE));
+    while left > 0 {
+        let ended: Vec<_> = copies.as_mut().take_until(tokio::time::sleep(TICK)).collect().await;
+        left -= ended.len();
+        lease.keep(context).await?;
+        let mut txn = context.begin().await?;
+        for (key, pending, copied) in ended {
             match copied {
-                Ok(()) => txn.delete(key),
-                Err(error) if error.code() != Code::Corrupt => return Err(error),
-                Err(_) if !pending.is_lost && txn.get(&key).await?.is_some() => {
-                    txn.put(key, PendingCopy { is_lost: true, ..pending }.encode());
+                Ok(()) => report.copied += pending.files.len(),
+                // It leaves the queue, so that later commits count as durable.
+                Err(error) if error.code() == Code::Corrupt => {
+                    let repositories = load_repositories(&txn).await?;
+                    if let Some(repository) =
+                        repositories.iter().find(|one| Some(one.id) == pending.repository)
+                    {
+                        txn.put(
+                            pending.key(&repository.id, context.random().bytes()),
+                            PendingCopy { is_lost: true, ..pending }.encode(),
+                        );
+                        report.lost.push(Error::new(
+                            Code::Corrupt,
+                            repository.name.as_str(),
+                            error.to_string(),
+                        ));
+                    }
                 }
-                Err(_) => {}
+                Err(error) => {
+                    report.failure.get_or_insert(error);
+                    continue;
+                }
             }
-            // The next run repeats it after a lost race.
-            let _ = finish(txn, Task::Copies.name()).await?;
+            txn.delete(key);
         }
-        Ok(())
+        lease.check(&mut *txn).await?;
+        finish(txn, Task::Copies.name()).await?.into_result()?;
     }
+    Ok(())
+}
+
+/// Tries to copy what is outside the queue: files that were not found, and those of older versions.
+#[boxed]
+pub async fn copy_leftovers(context: &Context) -> Result<()> {
+    let decode = |key: &Bytes, row: &Bytes| Ok((key.clone(), PendingCopy::decode(row)?));
+    for (key, pending) in scan_all(&context.snapshot().await?, pending_copy::range(None), decode).await? {
+        let copied = context.parts.storage.make_durable(&pending.namespace, &pending.files).await;
+        let mut txn = context.begin().await?;
+        match copied {
+            Ok(()) => txn.delete(key),
+            Err(error) if error.code() != Code::Corrupt => return Err(error),
+            Err(_) if !pending.is_lost && txn.get(&key).await?.is_some() => {
+                txn.put(key, PendingCopy { is_lost: true, ..pending }.encode());
+            }
+            Err(_) => {}
+        }
+        // The next run repeats it after a lost race.
+        let _ = finish(txn, Task::Copies.name()).await?;
+    }
+    Ok(())
 }

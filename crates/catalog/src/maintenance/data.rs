@@ -2,13 +2,13 @@
 //!
 //! A deletion is a job. It first marks the repository, which then rejects calls, so that no reader sees partly deleted
 //! data. Another node goes on if its own is lost, but it stops if its caller goes away. The repository itself is deleted
-//! afterwards, by [`delete_repository`](Context::delete_repository).
+//! afterwards, by [`delete_repository`](crate::operation::refs::repositories::delete_repository).
 //!
 //! Other repositories may use the data, since imports and links keep an object's original address. They are
 //! [searched](references) for such addresses before the repository is marked, and again afterwards for new
 //! ones. The mark keeps later links and imports out.
 
-mod deletion;
+pub(crate) mod deletion;
 mod mark;
 mod references;
 
@@ -19,7 +19,7 @@ use braid_types::{CLOCK_SKEW, RepositoryName, Result};
 use futures::Stream;
 
 use crate::context::Context;
-use crate::guards::deletion::FileUsage;
+use crate::guards::deletion::{FileUsage, guard_data};
 use crate::ports::data_store::{DataStore, StoredObject};
 use crate::record::RepositoryRecord;
 use crate::transaction::load::load_any_repository;
@@ -42,46 +42,48 @@ impl DataProgress {
     }
 }
 
-impl Context {
-    /// Counts the objects that a repository keeps in its storage namespace: data, whether committed or not, and trees.
-    pub fn measure_data(
-        &self,
-        name: RepositoryName,
-        store: Arc<dyn DataStore>,
-    ) -> impl Stream<Item = Result<DataProgress>> + Send + use<> {
-        let context = self.clone();
-        async_stream::try_stream! {
-            let RepositoryRecord { storage_namespace: namespace, .. } =
-                load_any_repository(&context.snapshot().await?, &name).await?;
-            let mut progress = DataProgress::default();
-            let mut after: Option<String> = None;
-            loop {
-                let page = store.own_objects(&namespace, after.as_deref()).await?;
-                progress.add(&page);
-                yield progress;
-                let Some(last) = page.into_iter().next_back() else { return };
-                after = Some(last.key);
-            }
-        }
-    }
-
-    /// Fails if the repository has a legal hold, or a backup needs anything in its namespace, including what an earlier repository left there.
-    async fn refuse_backed_up(&self, repository: &RepositoryRecord, store: &dyn DataStore) -> Result<()> {
-        let (namespace, created) = (&repository.storage_namespace, repository.created.seconds);
-        let guard = self.data_guard(repository);
-        guard.permit(FileUsage::Referenced { from: created, until: i64::MAX }).await?;
-        if guard.oldest_hold().await?.is_none() {
-            return Ok(());
-        }
+/// Counts the objects that a repository keeps in its storage namespace: data, whether committed or not, and trees.
+pub fn measure_data(
+    context: &Context,
+    name: RepositoryName,
+    store: Arc<dyn DataStore>,
+) -> impl Stream<Item = Result<DataProgress>> + Send + use<> {
+    let context = context.clone();
+    async_stream::try_stream! {
+        let RepositoryRecord { storage_namespace: namespace, .. } =
+            load_any_repository(&context.snapshot().await?, &name).await?;
+        let mut progress = DataProgress::default();
         let mut after: Option<String> = None;
         loop {
-            let page = store.own_objects(namespace, after.as_deref()).await?;
-            let Some(oldest) = page.iter().map(first_written).min() else { return Ok(()) };
-            if oldest < created {
-                guard.permit(FileUsage::Referenced { from: oldest - CLOCK_SKEW, until: i64::MAX }).await?;
-            }
-            after = page.last().map(|last| last.key.clone());
+            let page = store.own_objects(&namespace, after.as_deref()).await?;
+            progress.add(&page);
+            yield progress;
+            let Some(last) = page.into_iter().next_back() else { return };
+            after = Some(last.key);
         }
+    }
+}
+
+/// Fails if the repository has a legal hold, or a backup needs anything in its namespace, including what an earlier repository left there.
+async fn refuse_backed_up(
+    context: &Context,
+    repository: &RepositoryRecord,
+    store: &dyn DataStore,
+) -> Result<()> {
+    let (namespace, created) = (&repository.storage_namespace, repository.created.seconds);
+    let guard = guard_data(context, repository);
+    guard.permit(FileUsage::Referenced { from: created, until: i64::MAX }).await?;
+    if guard.oldest_hold().await?.is_none() {
+        return Ok(());
+    }
+    let mut after: Option<String> = None;
+    loop {
+        let page = store.own_objects(namespace, after.as_deref()).await?;
+        let Some(oldest) = page.iter().map(first_written).min() else { return Ok(()) };
+        if oldest < created {
+            guard.permit(FileUsage::Referenced { from: oldest - CLOCK_SKEW, until: i64::MAX }).await?;
+        }
+        after = page.last().map(|last| last.key.clone());
     }
 }
 

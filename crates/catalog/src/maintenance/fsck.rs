@@ -5,7 +5,7 @@
 //! immutable, so no single snapshot is needed. Data created during the check may or may not be checked.
 
 mod entries;
-mod files;
+pub(crate) mod files;
 mod graph;
 mod records;
 mod refs;
@@ -20,18 +20,21 @@ use braid_tree::{CheckEvent, CheckProgress, FileId};
 use braid_types::{BranchName, CommitId, FsckProgress, RefExpression, RepositoryName, Result, TagName};
 
 use self::entries::Uncommitted;
-pub use self::entries::{EntryBatch, EntryScan};
 use self::graph::Graph;
 use self::records::Records;
 use self::refs::Refs;
-pub use self::tables::CommitTables;
 use self::tables::TablesMet;
 use self::trees::Trees;
 use crate::context::Context;
 use crate::guards::resolution::resolve;
+use crate::maintenance::fsck::files::check_packs;
 use crate::ports::storage::Folder;
+use crate::scope::Scope;
 use crate::transaction::load::load_repository;
 use crate::view::commit_files::CommitFiles;
+
+pub use self::entries::{EntryBatch, EntryScan};
+pub use self::tables::CommitTables;
 
 /// Number of commits checked between two progress reports.
 const COMMITS_PER_REPORT: u64 = 256;
@@ -100,45 +103,48 @@ pub struct Fsck {
     previous: Option<CommitFiles>,
 }
 
-impl Context {
-    /// Starts a read-only check of a repository.
-    #[boxed]
-    pub async fn fsck(&self, repository: &RepositoryName, request: &FsckRequest) -> Result<Fsck> {
-        let snapshot = self.snapshot().await?;
-        let repository = load_repository(&snapshot, repository).await?;
-        let mut graph = Graph::new(request.history);
-        let mut trees = Trees::new(self.ranges(&repository).await?, self.pool().clone());
-        let mut uncommitted = Uncommitted::OfAllBranches;
-        let refs = match &request.reference {
-            None => Some(Refs::default()),
-            Some(reference) => {
-                let resolved =
-                    resolve(self, &snapshot, &repository, reference).await?.committed(reference)?;
-                let staged = resolved.staged_branch().and(resolved.branch.as_ref());
-                uncommitted = staged.map_or(Uncommitted::None, |(name, _)| Uncommitted::Of(name.clone()));
-                graph.add_named(resolved.commit, reference.text());
-                trees.add(resolved.branch.and_then(|(_, branch)| branch.base), reference.text());
-                None
-            }
-        };
-        let (found, progress) = (VecDeque::new(), FsckProgress::default());
-        let records = Records { context: self.clone(), repository };
-        let includes_packs = request.reference.is_none() || request.history;
-        Ok(Fsck {
-            records,
-            refs,
-            graph,
-            trees,
-            found,
-            progress,
-            includes_packs,
-            uncommitted,
-            ended: false,
-            tables: TablesMet::default(),
-            commits: Vec::new(),
-            previous: None,
-        })
-    }
+/// Starts a read-only check of a repository.
+#[boxed]
+pub async fn start_fsck(
+    context: &Context,
+    scope: &dyn Scope,
+    repository: &RepositoryName,
+    request: &FsckRequest,
+) -> Result<Fsck> {
+    let snapshot = context.snapshot().await?;
+    let repository = load_repository(&snapshot, repository).await?;
+    let mut graph = Graph::new(request.history);
+    let mut trees = Trees::new(context.ranges(&repository).await?, context.pool().clone());
+    let mut uncommitted = Uncommitted::OfAllBranches;
+    let refs = match &request.reference {
+        None => Some(Refs::default()),
+        Some(reference) => {
+            let resolved =
+                resolve(context, scope, &snapshot, &repository, reference).await?.committed(reference)?;
+            let staged = resolved.staged_branch().and(resolved.branch.as_ref());
+            uncommitted = staged.map_or(Uncommitted::None, |(name, _)| Uncommitted::Of(name.clone()));
+            graph.add_named(resolved.commit, reference.text());
+            trees.add(resolved.branch.and_then(|(_, branch)| branch.base), reference.text());
+            None
+        }
+    };
+    let (found, progress) = (VecDeque::new(), FsckProgress::default());
+    let records = Records { context: context.clone(), repository };
+    let includes_packs = request.reference.is_none() || request.history;
+    Ok(Fsck {
+        records,
+        refs,
+        graph,
+        trees,
+        found,
+        progress,
+        includes_packs,
+        uncommitted,
+        ended: false,
+        tables: TablesMet::default(),
+        commits: Vec::new(),
+        previous: None,
+    })
 }
 
 impl Fsck {
@@ -175,7 +181,7 @@ impl Fsck {
             return self.read_refs(refs).await;
         }
         if self.includes_packs {
-            let faults = self.records.context.check_packs(&self.records.repository).await?;
+            let faults = check_packs(&self.records.context, &self.records.repository).await?;
             for fault in faults {
                 self.tell(fault);
             }

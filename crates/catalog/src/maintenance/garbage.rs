@@ -4,22 +4,20 @@ use braid_boxed::boxed;
 use braid_types::Result;
 
 use crate::context::Context;
-use crate::jobs::tasks::Task;
+use crate::jobs::tasks::{Task, take_lease};
 use crate::transaction::attempt::finish;
 
-impl Context {
-    /// Discards the versions that are past the key-value store's retention, unless another node has this
-    /// task. Returns whether it ran here. A clustered store does not do this by itself.
-    #[boxed]
-    pub async fn collect_garbage(&self) -> Result<bool> {
-        let Some(lease) = self.take_lease(Task::OldVersions).await? else {
-            return Ok(false);
-        };
-        let mut txn = self.begin().await?;
-        lease.check(&mut *txn).await?;
-        finish(txn, "garbage").await?.into_result()?;
-        // Concurrent runs are harmless: the store's cutoff only advances.
-        self.parts.kv.collect_garbage().await?;
-        Ok(true)
-    }
+/// Discards the versions that are past the key-value store's retention, unless another node has this
+/// task. Returns whether it ran here. A clustered store does not do this by itself.
+#[boxed]
+pub async fn collect_garbage(context: &Context) -> Result<bool> {
+    let Some(lease) = take_lease(context, Task::OldVersions).await? else {
+        return Ok(false);
+    };
+    let mut txn = context.begin().await?;
+    lease.check(&mut *txn).await?;
+    finish(txn, "garbage").await?.into_result()?;
+    // Concurrent runs are harmless: the store's cutoff only advances.
+    context.parts.kv.collect_garbage().await?;
+    Ok(true)
 }

@@ -3,7 +3,7 @@
 //! An id names a repository, whose id is looked up for each request. So the rows that a deleted repository has left are never
 //! shown under a new one of its name.
 
-mod cancel;
+pub(crate) mod cancel;
 mod describe;
 mod id;
 
@@ -14,15 +14,17 @@ use braid_kv::KeyRange;
 use braid_types::{BranchName, Code, ErasureId, Error, RepositoryId, RepositoryName, Result, Time};
 use bytes::Bytes;
 
-pub use self::id::JobId;
 use crate::context::Context;
 use crate::features::exchange::import::record as import;
 use crate::features::feed::webhooks::record as webhook;
+use crate::maintenance::jobs::describe::describe_job;
 use crate::model::creator::Creator;
 use crate::record::gc::{GcKey, GcRecord};
 use crate::record::{RepositoryRecord, Row, backup, check, commit_job, erasure, gc_run, lease};
 use crate::transaction::load::{load_any_repository, load_repositories, load_row};
 use crate::view::{Reads, scan_all};
+
+pub use self::id::JobId;
 
 /// The state of a job, as far as its row tells.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -102,57 +104,55 @@ pub struct JobFilter<'a> {
     pub include_ended: bool,
 }
 
+/// Returns a job, also in a repository whose data is being deleted.
+///
+/// # Errors
+/// [`JobId::not_found`].
 #[boxed]
-impl Context {
-    /// Returns a job, also in a repository whose data is being deleted.
-    ///
-    /// # Errors
-    /// [`JobId::not_found`].
-    pub async fn job(&self, id: &JobId) -> Result<Job> {
-        let snapshot = self.snapshot().await?;
-        let (key, repository) = locate(&snapshot, id).await?;
-        let job = match (snapshot.get(&key).await?, id, repository) {
-            (Some(row), ..) => self.describe(&snapshot, id.clone(), &key, &row).await?,
-            (None, JobId::Gc(_), Some(repository)) => {
-                let record = load_row::<GcRecord>(&snapshot, &GcKey::State.key(&repository, &[])).await?;
-                record.and_then(|record| describe::last_collection(id.clone(), record))
-            }
-            (None, ..) => None,
-        };
-        job.ok_or_else(|| id.not_found())
-    }
+pub async fn get_job(context: &Context, id: &JobId) -> Result<Job> {
+    let snapshot = context.snapshot().await?;
+    let (key, repository) = locate(&snapshot, id).await?;
+    let job = match (snapshot.get(&key).await?, id, repository) {
+        (Some(row), ..) => describe_job(context, &snapshot, id.clone(), &key, &row).await?,
+        (None, JobId::Gc(_), Some(repository)) => {
+            let record = load_row::<GcRecord>(&snapshot, &GcKey::State.key(&repository, &[])).await?;
+            record.and_then(|record| describe::last_collection(id.clone(), record))
+        }
+        (None, ..) => None,
+    };
+    job.ok_or_else(|| id.not_found())
+}
 
-    /// Returns jobs, ordered by the text of their ids.
-    pub async fn jobs(&self, filter: JobFilter<'_>) -> Result<Vec<Job>> {
-        filter.kind.map(id::check_kind).transpose()?;
-        let is_selected = |kind: &str| filter.kind.is_none_or(|only| only == kind);
-        let snapshot = self.snapshot().await?;
-        let repositories = match filter.repository {
-            Some(name) => vec![load_any_repository(&snapshot, name).await?],
-            None => load_repositories(&snapshot).await?,
-        };
-        let only = filter.repository.map(|_| &repositories[0].id);
-        let names: HashMap<_, _> =
-            repositories.iter().map(|one| (&one.id.as_bytes()[..], &one.name)).collect();
-        let mut jobs = Vec::new();
-        for kind in id::KINDS.into_iter().filter(|kind| is_selected(kind)) {
-            for (key, row) in
-                scan_all(&snapshot, range(kind, only), |key, row| Ok((key.clone(), row.clone()))).await?
-            {
-                let id = id_of(kind, &key, &names).filter(|id| only.is_none() || id.repository().is_some());
-                let Some(id) = id else { continue };
-                jobs.extend(self.describe(&snapshot, id, &key, &row).await?);
-            }
+/// Returns jobs, ordered by the text of their ids.
+#[boxed]
+pub async fn list_jobs(context: &Context, filter: JobFilter<'_>) -> Result<Vec<Job>> {
+    filter.kind.map(id::check_kind).transpose()?;
+    let is_selected = |kind: &str| filter.kind.is_none_or(|only| only == kind);
+    let snapshot = context.snapshot().await?;
+    let repositories = match filter.repository {
+        Some(name) => vec![load_any_repository(&snapshot, name).await?],
+        None => load_repositories(&snapshot).await?,
+    };
+    let only = filter.repository.map(|_| &repositories[0].id);
+    let names: HashMap<_, _> = repositories.iter().map(|one| (&one.id.as_bytes()[..], &one.name)).collect();
+    let mut jobs = Vec::new();
+    for kind in id::KINDS.into_iter().filter(|kind| is_selected(kind)) {
+        for (key, row) in
+            scan_all(&snapshot, range(kind, only), |key, row| Ok((key.clone(), row.clone()))).await?
+        {
+            let id = id_of(kind, &key, &names).filter(|id| only.is_none() || id.repository().is_some());
+            let Some(id) = id else { continue };
+            jobs.extend(describe_job(context, &snapshot, id, &key, &row).await?);
         }
-        if filter.include_ended && is_selected("gc") {
-            jobs.extend(last_collections(&snapshot, &repositories).await?);
-        }
-        jobs.retain(|job| filter.include_ended || !job.state.has_ended());
-        // The sort is stable, so a collection that has not ended hides the last one.
-        jobs.sort_by_cached_key(|job| job.id.to_string());
-        jobs.dedup_by(|later, earlier| later.id == earlier.id);
-        Ok(jobs)
     }
+    if filter.include_ended && is_selected("gc") {
+        jobs.extend(last_collections(&snapshot, &repositories).await?);
+    }
+    jobs.retain(|job| filter.include_ended || !job.state.has_ended());
+    // The sort is stable, so a collection that has not ended hides the last one.
+    jobs.sort_by_cached_key(|job| job.id.to_string());
+    jobs.dedup_by(|later, earlier| later.id == earlier.id);
+    Ok(jobs)
 }
 
 async fn last_collections(reads: &dyn Reads, repositories: &[RepositoryRecord]) -> Result<Vec<Job>> {

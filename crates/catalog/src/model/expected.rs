@@ -9,7 +9,7 @@ pub struct Expected {
     pub head: Option<CommitId>,
     /// The commit that the source names.
     pub source: Option<CommitId>,
-    /// The [digest](crate::Context::digest_changes) of the changes that a commit takes, or that are discarded.
+    /// The [digest](crate::operation::read::digest::digest_changes) of the changes that a commit takes, or that are discarded.
     pub changes: Option<String>,
 }
 

@@ -13,9 +13,9 @@
 //! The transaction of a forwarded request depends on its term. An origin that gets no answer ends that term. From then on the owner
 //! cannot make the request, however late it is, so the origin's own answer is certain.
 
-mod election;
+pub(crate) mod election;
 pub(crate) mod message;
-mod sent_commits;
+pub(crate) mod sent_commits;
 pub(crate) mod turn;
 
 use std::time::Duration;
@@ -28,6 +28,8 @@ use self::message::{Call, Outcome, Reply, Work};
 use crate::context::Context;
 use crate::model::branch_address::BranchAddress;
 use crate::model::request_context::RequestContext;
+use crate::operation::forwarding::election::elect_owner;
+use crate::operation::forwarding::sent_commits::cache_sent_commits;
 use crate::record::branch_owner::{OwnerRecord, Term};
 use crate::record::request;
 
@@ -91,85 +93,88 @@ enum Forwarded<T> {
     Lost,
 }
 
-impl Context {
-    /// Returns whether branches can have owners.
-    pub(crate) fn has_peers(&self) -> bool {
-        self.parts.peers.is_some() && self.parts.kv.is_remote()
-    }
+/// Returns whether branches can have owners.
+pub(crate) fn has_peers(context: &Context) -> bool {
+    context.parts.peers.is_some() && context.parts.kv.is_remote()
+}
 
-    /// Runs a request at the owner of its branch, or else `here`. `work` describes it to an owner, unless it must stay here.
-    pub(crate) async fn at_owner<T: Outcome, F: Future<Output = Result<T>>>(
-        &self,
-        at: &BranchAddress,
-        by: &RequestContext,
-        work: impl Fn() -> Option<Work>,
-        here: impl Fn(Route) -> F,
-    ) -> Result<T> {
-        let mut hops = if self.has_peers() { HOPS } else { 0 };
-        let mut was_made = false;
-        let result = loop {
-            let route = if hops == 0 { Route::Here } else { Route::Anywhere };
-            hops = hops.saturating_sub(1);
-            let Some(owner) = route.may_leave().then(|| self.owners.other(at)).flatten() else {
-                match here(route).await {
-                    Err(error) if is_elsewhere(&error) => continue,
-                    result => break result,
-                }
-            };
-            let forwarded = match work() {
-                Some(work) => Box::pin(self.forward(at, &owner, Some(by), work)).await,
-                None => Forwarded::Declined,
-            };
-            match forwarded {
-                Forwarded::Answered(result) => break result,
-                Forwarded::Declined => hops = 0,
-                Forwarded::Lost => {
-                    let taken_back = Box::pin(self.take_back(at, &owner, by)).await;
-                    was_made |= taken_back.map_err(Error::that_may_have_happened)?;
-                }
+/// Runs a request at the owner of its branch, or else `here`. `work` describes it to an owner, unless it must stay here.
+pub(crate) async fn run_at_owner<T: Outcome, F: Future<Output = Result<T>>>(
+    context: &Context,
+    at: &BranchAddress,
+    by: &RequestContext,
+    work: impl Fn() -> Option<Work>,
+    here: impl Fn(Route) -> F,
+) -> Result<T> {
+    let mut hops = if has_peers(context) { HOPS } else { 0 };
+    let mut was_made = false;
+    let result = loop {
+        let route = if hops == 0 { Route::Here } else { Route::Anywhere };
+        hops = hops.saturating_sub(1);
+        let Some(owner) = route.may_leave().then(|| context.owners.other(at)).flatten() else {
+            match here(route).await {
+                Err(error) if is_elsewhere(&error) => continue,
+                result => break result,
             }
         };
-        result.map_err(|error| if was_made { error.that_may_have_happened() } else { error })
-    }
-
-    async fn forward<T: Outcome>(
-        &self,
-        at: &BranchAddress,
-        owner: &OwnerRecord,
-        by: Option<&RequestContext>,
-        work: Work,
-    ) -> Forwarded<T> {
-        let Some(peers) = &self.parts.peers else { return Forwarded::Declined };
-        let call = Call::new(at, owner.term, by, work).encode_to_vec();
-        let forwarded = match timeout(PATIENCE, peers.call(&owner.address, call.into())).await {
-            Ok(Ok(reply)) => {
-                let (forwarded, commits) = Reply::read(reply);
-                self.cache_sent_commits(&commits);
-                forwarded
-            }
-            Ok(Err(error)) => {
-                if !self.owners.is_unreachable(&owner.address) {
-                    let address = &owner.address;
-                    tracing::warn!(branch = %at.branch, address, %error, "the owner of a busy branch cannot be reached");
-                }
-                self.owners.note_failure(&owner.address);
-                Forwarded::Lost
-            }
-            Err(_) => Forwarded::Lost,
+        let forwarded = match work() {
+            Some(work) => Box::pin(forward_to_owner(context, at, &owner, Some(by), work)).await,
+            None => Forwarded::Declined,
         };
-        self.owners.of(at).note_use();
-        let result = match forwarded {
-            Forwarded::Answered(_) => "answered",
-            Forwarded::Declined => "declined",
-            Forwarded::Lost => "lost",
-        };
-        metrics::counter!("braid_forwarded_calls_total", "result" => result).increment(1);
-        forwarded
-    }
+        match forwarded {
+            Forwarded::Answered(result) => break result,
+            Forwarded::Declined => hops = 0,
+            Forwarded::Lost => {
+                let taken_back = Box::pin(take_back(context, at, &owner, by)).await;
+                was_made |= taken_back.map_err(Error::that_may_have_happened)?;
+            }
+        }
+    };
+    result.map_err(|error| if was_made { error.that_may_have_happened() } else { error })
+}
 
-    /// Keeps an owner from making a request. Returns whether the request has a stored result by then.
-    async fn take_back(&self, at: &BranchAddress, owner: &OwnerRecord, by: &RequestContext) -> Result<bool> {
-        self.elect(at, Some(owner.term)).await?;
-        Ok(self.snapshot().await?.get(&request::key(&by.principal, &by.request)).await?.is_some())
-    }
+async fn forward_to_owner<T: Outcome>(
+    context: &Context,
+    at: &BranchAddress,
+    owner: &OwnerRecord,
+    by: Option<&RequestContext>,
+    work: Work,
+) -> Forwarded<T> {
+    let Some(peers) = &context.parts.peers else { return Forwarded::Declined };
+    let call = Call::new(at, owner.term, by, work).encode_to_vec();
+    let forwarded = match timeout(PATIENCE, peers.call(&owner.address, call.into())).await {
+        Ok(Ok(reply)) => {
+            let (forwarded, commits) = Reply::read(reply);
+            cache_sent_commits(context, &commits);
+            forwarded
+        }
+        Ok(Err(error)) => {
+            if !context.owners.is_unreachable(&owner.address) {
+                let address = &owner.address;
+                tracing::warn!(branch = %at.branch, address, %error, "the owner of a busy branch cannot be reached");
+            }
+            context.owners.note_failure(&owner.address);
+            Forwarded::Lost
+        }
+        Err(_) => Forwarded::Lost,
+    };
+    context.owners.of(at).note_use();
+    let result = match forwarded {
+        Forwarded::Answered(_) => "answered",
+        Forwarded::Declined => "declined",
+        Forwarded::Lost => "lost",
+    };
+    metrics::counter!("braid_forwarded_calls_total", "result" => result).increment(1);
+    forwarded
+}
+
+/// Keeps an owner from making a request. Returns whether the request has a stored result by then.
+async fn take_back(
+    context: &Context,
+    at: &BranchAddress,
+    owner: &OwnerRecord,
+    by: &RequestContext,
+) -> Result<bool> {
+    elect_owner(context, at, Some(owner.term)).await?;
+    Ok(context.snapshot().await?.get(&request::key(&by.principal, &by.request)).await?.is_some())
 }

@@ -5,7 +5,7 @@ pub(crate) mod commit_job;
 pub(crate) mod commit_paths;
 pub(crate) mod commit_set;
 pub(crate) mod commit_tree;
-mod conflicts;
+pub(crate) mod conflicts;
 pub(crate) mod hard_reset;
 pub(crate) mod head_update;
 mod limits;

@@ -4,8 +4,8 @@
 pub(crate) mod arrival;
 pub(crate) mod blame;
 mod changes;
-mod containing;
+pub(crate) mod containing;
 pub(crate) mod log;
 pub(crate) mod merge_base;
-mod pack;
+pub(crate) mod pack;
 pub(crate) mod witness_trees;

@@ -23,155 +23,156 @@ use tokio::sync::Mutex;
 
 use crate::context::Context;
 use crate::model::choices::Choices;
+use crate::operation::parts::cuts::fold_cuts;
 use crate::ports::part_workers::PartWorkers;
 use crate::record::{BranchRecord, RepositoryRecord};
 use crate::view::sealed_rows::Renewal;
 use crate::view::{Changes, FoldPlan, View};
-pub(crate) use diff::DiffTrees;
 use task::{PartTask, TreeWork, Work};
 
-impl Context {
-    /// Computes a part of a tree or of a diff for another process.
-    ///
-    /// # Errors
-    /// [`Code::UnsupportedFormat`] if that process runs another version of Braid; store errors.
-    #[boxed]
-    pub async fn compute_part(&self, task: Bytes) -> Result<Bytes> {
-        let task = PartTask::decode(task)?;
-        let ranges = self.parts.storage.ranges(&task.namespace).await?;
-        let format = self.format_of_version(task.format_version, &task.namespace)?;
-        match task.work {
-            Work::Tree(work) => {
-                let memory = self.merge_memory();
-                if matches!(work, TreeWork::Merge { .. }) {
-                    memory.admit(0, u64::MAX).await?;
-                }
-                Ok(self.compute(&ranges, &format, work, task.bounds).await?.encode()?)
+pub(crate) use diff::DiffTrees;
+
+/// Computes a part of a tree or of a diff for another process.
+///
+/// # Errors
+/// [`Code::UnsupportedFormat`] if that process runs another version of Braid; store errors.
+#[boxed]
+pub async fn compute_part(context: &Context, task: Bytes) -> Result<Bytes> {
+    let task = PartTask::decode(task)?;
+    let ranges = context.parts.storage.ranges(&task.namespace).await?;
+    let format = context.format_of_version(task.format_version, &task.namespace)?;
+    match task.work {
+        Work::Tree(work) => {
+            let memory = context.merge_memory();
+            if matches!(work, TreeWork::Merge { .. }) {
+                memory.admit(0, u64::MAX).await?;
             }
-            Work::Diff { base, left, right, query } => {
-                let trees = [base, left, right];
-                Ok(encode_items(diff_part(ranges, self.pool(), trees, &query, task.bounds).await?))
-            }
+            Ok(compute_part_here(context, &ranges, &format, work, task.bounds).await?.encode()?)
+        }
+        Work::Diff { base, left, right, query } => {
+            let trees = [base, left, right];
+            Ok(encode_items(diff_part(ranges, context.pool(), trees, &query, task.bounds).await?))
         }
     }
+}
 
-    /// Folds a branch's sealed layers on workers; `None` if the fold is too small for that.
-    pub(crate) async fn fold_in_parts(
-        &self,
-        repository: &RepositoryRecord,
-        key: Bytes,
-        branch: &BranchRecord,
-        fold: &LayerFold,
-    ) -> Result<Option<Folded>> {
-        let Some(workers) = self.able_workers() else { return Ok(None) };
-        let (view, rows, base) = (&fold.plan.view, &fold.rows, fold.base);
-        let Some(cuts) = self.fold_cuts(branch, view, rows, workers.parts()).await? else { return Ok(None) };
-        // Workers read at this snapshot too.
-        rows.pin();
-        let work = TreeWork::Fold { key, branch: branch.encode(), timestamp: rows.timestamp(), base };
-        match self.in_parts(workers, &view.ranges, repository, (base, work), cuts).await? {
-            MergeResult::Merged(folded) => Ok(Some(folded)),
-            MergeResult::Conflicts(_) => unreachable!("changes of one tree do not conflict"),
+/// Folds a branch's sealed layers on workers; `None` if the fold is too small for that.
+pub(crate) async fn fold_in_parts(
+    context: &Context,
+    repository: &RepositoryRecord,
+    key: Bytes,
+    branch: &BranchRecord,
+    fold: &LayerFold,
+) -> Result<Option<Folded>> {
+    let Some(workers) = find_able_workers(context) else { return Ok(None) };
+    let (view, rows, base) = (&fold.plan.view, &fold.rows, fold.base);
+    let Some(cuts) = fold_cuts(context, branch, view, rows, workers.parts()).await? else { return Ok(None) };
+    // Workers read at this snapshot too.
+    rows.pin();
+    let work = TreeWork::Fold { key, branch: branch.encode(), timestamp: rows.timestamp(), base };
+    match compute_in_parts(context, workers, &view.ranges, repository, (base, work), cuts).await? {
+        MergeResult::Merged(folded) => Ok(Some(folded)),
+        MergeResult::Conflicts(_) => unreachable!("changes of one tree do not conflict"),
+    }
+}
+
+/// Merges on workers; `None` if the merge is too small for that. `choices` are those of the merge.
+pub(crate) async fn merge_in_parts(
+    context: &Context,
+    ranges: &Arc<dyn RangeStore>,
+    repository: &RepositoryRecord,
+    merge: &Merge,
+    choices: &Choices,
+) -> Result<Option<MergeResult>> {
+    let Some(workers) = find_able_workers(context) else { return Ok(None) };
+    let (parts, least_bytes) = (workers.parts(), context.settings.part_bytes);
+    let cuts = braid_tree::merge_cuts(ranges, context.pool(), merge, parts, least_bytes).await?;
+    if cuts.is_empty() {
+        return Ok(None);
+    }
+    let Merge { base, dest, source, strategy, .. } = *merge;
+    let work = TreeWork::Merge { base, dest, source, strategy, choices: choices.clone() };
+    compute_in_parts(context, workers, ranges, repository, (dest, work), cuts).await.map(Some)
+}
+
+/// Returns the workers, if there are enough to split the work.
+fn find_able_workers(context: &Context) -> Option<&Arc<dyn PartWorkers>> {
+    context.part_workers().filter(|workers| workers.parts() > 1)
+}
+
+async fn compute_in_parts(
+    context: &Context,
+    workers: &Arc<dyn PartWorkers>,
+    ranges: &Arc<dyn RangeStore>,
+    repository: &RepositoryRecord,
+    (base, work): (TreeId, TreeWork),
+    cuts: Vec<Bytes>,
+) -> Result<MergeResult> {
+    let format = context.tree_format(repository)?;
+    let turns = Arc::default();
+    let parts = between(cuts).map(|bounds| {
+        let task = PartTask::new(repository, Work::Tree(work.clone()), bounds.clone()).encode();
+        compute_part_anywhere(
+            context,
+            (Arc::clone(workers), task),
+            Arc::clone(ranges),
+            format,
+            (work.clone(), bounds),
+            Arc::clone(&turns),
+        )
+    });
+    Ok(braid_tree::assemble(ranges, context.pool(), &format, base, parts.collect()).await?)
+}
+
+/// Computes a part, on a worker if possible.
+fn compute_part_anywhere(
+    context: &Context,
+    (workers, task): (Arc<dyn PartWorkers>, Bytes),
+    ranges: Arc<dyn RangeStore>,
+    format: TreeFormat,
+    (work, bounds): (TreeWork, Bounds),
+    turns: Arc<Mutex<()>>,
+) -> PartJob {
+    let context = context.clone();
+    async move {
+        if let Ok(part) = workers.compute(task).await
+            && let Ok(part) = Part::decode(part, &format)
+        {
+            return Ok(part);
         }
+        // A merge has reserved memory for one part at a time.
+        let _turn = if matches!(work, TreeWork::Merge { .. }) { Some(turns.lock().await) } else { None };
+        compute_part_here(&context, &ranges, &format, work, bounds).await
     }
+    .boxed()
+}
 
-    /// Merges on workers; `None` if the merge is too small for that. `choices` are those of the merge.
-    pub(crate) async fn merge_in_parts(
-        &self,
-        ranges: &Arc<dyn RangeStore>,
-        repository: &RepositoryRecord,
-        merge: &Merge,
-        choices: &Choices,
-    ) -> Result<Option<MergeResult>> {
-        let Some(workers) = self.able_workers() else { return Ok(None) };
-        let (parts, least_bytes) = (workers.parts(), self.settings.part_bytes);
-        let cuts = braid_tree::merge_cuts(ranges, self.pool(), merge, parts, least_bytes).await?;
-        if cuts.is_empty() {
-            return Ok(None);
+async fn compute_part_here(
+    context: &Context,
+    ranges: &Arc<dyn RangeStore>,
+    format: &TreeFormat,
+    work: TreeWork,
+    bounds: Bounds,
+) -> Result<Part, TreeError> {
+    match work {
+        TreeWork::Fold { key, branch, timestamp, base } => {
+            let branch = BranchRecord::decode(&branch)?;
+            let rows = Renewal::new(&context.parts.kv, key, &branch)
+                .rows_at(timestamp)
+                .await
+                .map_err(Error::from)?;
+            let plan = FoldPlan::new(View::sealed(&branch, Arc::clone(ranges))).await?;
+            // The splice is repeated, because its files may still be on their way from the node to the store.
+            if plan.splice(context.pool(), format).await? != base {
+                let message = "a part's task was planned by another version of Braid";
+                return Err(Error::new(Code::UnsupportedFormat, "task", message).into());
+            }
+            let changes = LayerFold { plan, base, rows }.changes(context.pool(), &bounds);
+            Box::pin(braid_tree::fold_part(ranges, context.pool(), format, (base, bounds), changes)).await
         }
-        let Merge { base, dest, source, strategy, .. } = *merge;
-        let work = TreeWork::Merge { base, dest, source, strategy, choices: choices.clone() };
-        self.in_parts(workers, ranges, repository, (dest, work), cuts).await.map(Some)
-    }
-
-    /// Returns the workers, if there are enough to split the work.
-    fn able_workers(&self) -> Option<&Arc<dyn PartWorkers>> {
-        self.part_workers().filter(|workers| workers.parts() > 1)
-    }
-
-    async fn in_parts(
-        &self,
-        workers: &Arc<dyn PartWorkers>,
-        ranges: &Arc<dyn RangeStore>,
-        repository: &RepositoryRecord,
-        (base, work): (TreeId, TreeWork),
-        cuts: Vec<Bytes>,
-    ) -> Result<MergeResult> {
-        let format = self.tree_format(repository)?;
-        let turns = Arc::default();
-        let parts = between(cuts).map(|bounds| {
-            let task = PartTask::new(repository, Work::Tree(work.clone()), bounds.clone()).encode();
-            self.part(
-                (Arc::clone(workers), task),
-                Arc::clone(ranges),
-                format,
-                (work.clone(), bounds),
-                Arc::clone(&turns),
-            )
-        });
-        Ok(braid_tree::assemble(ranges, self.pool(), &format, base, parts.collect()).await?)
-    }
-
-    /// Computes a part, on a worker if possible.
-    fn part(
-        &self,
-        (workers, task): (Arc<dyn PartWorkers>, Bytes),
-        ranges: Arc<dyn RangeStore>,
-        format: TreeFormat,
-        (work, bounds): (TreeWork, Bounds),
-        turns: Arc<Mutex<()>>,
-    ) -> PartJob {
-        let context = self.clone();
-        async move {
-            if let Ok(part) = workers.compute(task).await
-                && let Ok(part) = Part::decode(part, &format)
-            {
-                return Ok(part);
-            }
-            // A merge has reserved memory for one part at a time.
-            let _turn = if matches!(work, TreeWork::Merge { .. }) { Some(turns.lock().await) } else { None };
-            context.compute(&ranges, &format, work, bounds).await
-        }
-        .boxed()
-    }
-
-    async fn compute(
-        &self,
-        ranges: &Arc<dyn RangeStore>,
-        format: &TreeFormat,
-        work: TreeWork,
-        bounds: Bounds,
-    ) -> Result<Part, TreeError> {
-        match work {
-            TreeWork::Fold { key, branch, timestamp, base } => {
-                let branch = BranchRecord::decode(&branch)?;
-                let rows = Renewal::new(&self.parts.kv, key, &branch)
-                    .rows_at(timestamp)
-                    .await
-                    .map_err(Error::from)?;
-                let plan = FoldPlan::new(View::sealed(&branch, Arc::clone(ranges))).await?;
-                // The splice is repeated, because its files may still be on their way from the node to the store.
-                if plan.splice(self.pool(), format).await? != base {
-                    let message = "a part's task was planned by another version of Braid";
-                    return Err(Error::new(Code::UnsupportedFormat, "task", message).into());
-                }
-                let changes = LayerFold { plan, base, rows }.changes(self.pool(), &bounds);
-                Box::pin(braid_tree::fold_part(ranges, self.pool(), format, (base, bounds), changes)).await
-            }
-            TreeWork::Merge { base, dest, source, strategy, choices } => {
-                let merge = Merge { base, dest, source, strategy, choices: choices.of_keys() };
-                braid_tree::merge_part(ranges, &self.merge_pool, format, &merge, bounds).await
-            }
+        TreeWork::Merge { base, dest, source, strategy, choices } => {
+            let merge = Merge { base, dest, source, strategy, choices: choices.of_keys() };
+            braid_tree::merge_part(ranges, &context.merge_pool, format, &merge, bounds).await
         }
     }
 }

@@ -3,12 +3,12 @@
 mod clean_branch;
 pub(crate) mod diff;
 pub(crate) mod differences;
-mod digest;
+pub(crate) mod digest;
 pub(crate) mod du;
 pub(crate) mod erased_needs;
 pub(crate) mod files;
 pub(crate) mod list_objects;
-mod open;
+pub(crate) mod open;
 pub(crate) mod staged_diff;
 pub(crate) mod stat;
 pub(crate) mod table_directories;

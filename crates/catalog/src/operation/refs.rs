@@ -1,6 +1,6 @@
 //! Repositories, branches, settings and uploads.
 
-mod attributes;
+pub(crate) mod attributes;
 pub(crate) mod branches;
 pub(crate) mod default_branch;
 pub(crate) mod reflog;

@@ -8,6 +8,6 @@ mod forwarded;
 pub(crate) mod graft;
 pub(crate) mod move_objects;
 pub(crate) mod queue;
-mod reset;
+pub(crate) mod reset;
 pub(crate) mod restructure;
 pub(crate) mod small_directory;

@@ -227,7 +227,7 @@ pub trait Checker: Debug + Send + Sync {
         Ok(Standing::Final)
     }
 
-    /// Says that [hooks are due](crate::Context::run_due_hooks) in a repository.
+    /// Says that [hooks are due](crate::features::checks::due_hooks::run_due_hooks) in a repository.
     fn wake(&self, repository: &RepositoryName);
 }
 

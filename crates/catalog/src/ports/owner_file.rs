@@ -30,13 +30,13 @@ pub trait OwnerStore: Send + Sync {
 
 /// The installation that a file names.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) struct Owner {
+pub(crate) struct NamespaceOwner {
     pub(crate) id: u64,
     /// The location in which its servers look for the next take-over; empty if that is unknown.
     pub(crate) storage: String,
 }
 
-impl Owner {
+impl NamespaceOwner {
     fn encode(&self) -> Bytes {
         with_checksum(&[&self.id.to_be_bytes()[..], self.storage.as_bytes()].concat())
     }
@@ -80,8 +80,8 @@ impl<'a> OwnerFile<'a> {
     ///
     /// # Errors
     /// [`Code::PreconditionFailed`] if the file is empty or damaged.
-    pub(crate) async fn read(&self) -> Result<Option<Owner>> {
-        self.read_as(Owner::decode).await
+    pub(crate) async fn read(&self) -> Result<Option<NamespaceOwner>> {
+        self.read_as(NamespaceOwner::decode).await
     }
 
     pub(super) async fn read_as<T>(&self, decode: fn(&[u8]) -> Option<T>) -> Result<Option<T>> {
@@ -94,7 +94,7 @@ impl<'a> OwnerFile<'a> {
         Err(self.unusable("is empty or damaged"))
     }
 
-    pub(crate) async fn write(&self, owner: &Owner) -> Result<()> {
+    pub(crate) async fn write(&self, owner: &NamespaceOwner) -> Result<()> {
         self.write_bytes(owner.encode()).await
     }
 
@@ -123,15 +123,18 @@ mod tests {
 
     #[test]
     fn both_formats_are_read_and_a_changed_byte_is_noticed() {
-        let owner = Owner { id: 7, storage: "s3://lake".to_owned() };
+        let owner = NamespaceOwner { id: 7, storage: "s3://lake".to_owned() };
         let file = owner.encode();
-        assert_eq!(Owner::decode(&file), Some(owner));
-        assert_eq!(Owner::decode(&file[..8]), Some(Owner { id: 7, storage: String::new() }));
-        assert_eq!((Owner::decode(&[]), Owner::decode(&[0; 8])), (None, None));
+        assert_eq!(NamespaceOwner::decode(&file), Some(owner));
+        assert_eq!(
+            NamespaceOwner::decode(&file[..8]),
+            Some(NamespaceOwner { id: 7, storage: String::new() })
+        );
+        assert_eq!((NamespaceOwner::decode(&[]), NamespaceOwner::decode(&[0; 8])), (None, None));
         for index in 0..file.len() {
             let mut damaged = file.to_vec();
             damaged[index] ^= 1;
-            assert_eq!(Owner::decode(&damaged), None, "{index}");
+            assert_eq!(NamespaceOwner::decode(&damaged), None, "{index}");
         }
     }
 }

@@ -14,7 +14,7 @@ use super::value::Row;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, prost::Enumeration)]
 #[repr(i32)]
-pub(crate) enum Phase {
+pub(crate) enum GcPhase {
     Marking = 0,
     Deleting = 1,
     Paused = 2,
@@ -52,7 +52,7 @@ pub(crate) struct GcRun {
     pub(crate) leased_until: i64,
     #[prost(bool, tag = "8")]
     pub(crate) is_pause_requested: bool,
-    #[prost(enumeration = "Phase", tag = "9")]
+    #[prost(enumeration = "GcPhase", tag = "9")]
     pub(crate) phase: i32,
     #[prost(string, optional, tag = "10")]
     pub(crate) note: Option<String>,

@@ -6,6 +6,10 @@ use braid_tree::Strategy;
 use braid_types::{AttributeEdit, Code, DiffMode, limits};
 
 use super::lake::{Lake, branch, delete, expr, path, put, repo};
+use crate::operation::read::stat::stat_object;
+use crate::operation::refs::attributes::{edit_ref_attributes, get_ref_attributes};
+use crate::operation::refs::branches::delete_branch;
+use crate::scope::SystemScope;
 use crate::{Condition, Query, StagedOperation};
 
 pub(super) fn pairs(text: &str) -> BTreeMap<String, String> {
@@ -28,7 +32,7 @@ pub(super) fn edit(at: &str, text: &str) -> StagedOperation {
 }
 
 async fn attributes(lake: &Lake, at: &str) -> BTreeMap<String, String> {
-    lake.catalog.stat(&repo(), &expr(at), &path("a")).await.unwrap().entry.metadata
+    stat_object(&lake.catalog, &SystemScope, &repo(), &expr(at), &path("a")).await.unwrap().entry.metadata
 }
 
 #[tokio::test]
@@ -90,16 +94,16 @@ async fn attributes_go_with_their_branch_and_stay_with_their_commit() {
     let lake = Lake::new().await;
     let head = lake.branch("side", "main").await.to_hex();
     let set = async |at, text| {
-        lake.catalog.edit_ref_attributes(&repo(), &expr(at), &change(text), &lake.by()).await
+        edit_ref_attributes(&lake.catalog, &SystemScope, &repo(), &expr(at), &change(text), &lake.by()).await
     };
-    let get = async |at| lake.catalog.ref_attributes(&repo(), &expr(at)).await.unwrap();
+    let get = async |at| get_ref_attributes(&lake.catalog, &SystemScope, &repo(), &expr(at)).await.unwrap();
     set("side", "a=1").await.unwrap();
     set("side@", "b=1").await.unwrap();
     assert_eq!((get("side").await, get("main").await), (pairs("a=1"), pairs("")));
 
     let other = lake.restarted();
     lake.world.interrupt(move || async move {
-        other.catalog.delete_branch(&repo(), &branch("side"), &other.by()).await.unwrap();
+        delete_branch(&other.catalog, &SystemScope, &repo(), &branch("side"), &other.by()).await.unwrap();
     });
     assert_eq!(set("side", "late=1").await.unwrap_err().code(), Code::RefNotFound);
     lake.branch("side", "main").await;

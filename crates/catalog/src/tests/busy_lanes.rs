@@ -8,6 +8,7 @@ use tokio::sync::Notify;
 
 use super::conditions::operation;
 use super::lake::*;
+use crate::scope::SystemScope;
 use crate::*;
 
 const WRITERS: usize = 64;
@@ -44,7 +45,7 @@ impl Writers {
             let at = format!("{writer}/{}", written.load(Ordering::SeqCst));
             let operations = ["main", "side"].map(|on| operation(on, put(&at, "1"))).to_vec();
             let request = ApplyRequest { preconditions: vec![], operations };
-            node.apply(&request, &lake.by()).await.unwrap();
+            node.apply(&SystemScope, &request, &lake.by()).await.unwrap();
             written.fetch_add(1, Ordering::SeqCst);
             self.wrote.notify_waiters();
         }

@@ -26,6 +26,6 @@ impl Lake {
     pub(super) fn suspended_after(&self, confirmations: usize) -> Self {
         let catalog =
             self.catalog_with(|parts| parts.callers = Some(Arc::new(Suspending(confirmations.into()))));
-        Self { catalog: catalog.starting_jobs_with("a key".into()), world: self.world.clone() }
+        Self { catalog, world: self.world.clone() }
     }
 }

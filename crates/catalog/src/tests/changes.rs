@@ -6,16 +6,22 @@ use braid_kv::ScanOptions;
 use braid_types::{ObjectPath, PathPrefix, StagingToken, TagName};
 
 use super::lake::*;
+use crate::operation::heads::tags::{create_tag, delete_tag};
+use crate::operation::refs::branches::delete_branch;
+use crate::operation::refs::repositories::get_repository;
+use crate::operation::staging::reset::reset_paths;
+use crate::operation::structure::reset::{reset_changes, reset_directories};
 use crate::record::path_change::{self, PathChange, PathState};
 use crate::record::ref_change::{self, RefChange, RefEvent};
 use crate::record::{BranchRecord, OpenLayer};
+use crate::scope::{OwnedScope, SystemScope};
 use crate::transaction::load::load_branch;
 use crate::*;
 
 impl Lake {
     pub(super) async fn record_of(&self, on: &str) -> BranchRecord {
         let snapshot = self.catalog.snapshot().await.unwrap();
-        let repository = self.catalog.repository(&repo()).await.unwrap();
+        let repository = get_repository(&self.catalog, &repo()).await.unwrap();
         load_branch(&snapshot, &repository, &branch(on)).await.unwrap()
     }
 
@@ -45,7 +51,7 @@ impl Lake {
     /// Returns the ref changes in order: event, name, and whether there was a commit before and after.
     pub(super) async fn ref_changes(&self) -> Vec<RefChange> {
         let snapshot = self.catalog.snapshot().await.unwrap();
-        let repository = self.catalog.repository(&repo()).await.unwrap();
+        let repository = get_repository(&self.catalog, &repo()).await.unwrap();
         let range = ref_change::range(&repository.id);
         let rows = snapshot.scan(&range, ScanOptions::first(1000)).await.unwrap();
         rows.iter().map(|(_, value)| RefChange::decode(value).unwrap()).collect()
@@ -77,7 +83,7 @@ async fn every_put_and_delete_leaves_a_row_that_says_what_was_there() {
     lake.put("main", "a", "2").await;
     let by = lake.by();
     let operations = [delete("a"), put("a", "3"), delete("absent")];
-    lake.catalog.stage(&repo(), &branch("main"), &operations, &by).await.unwrap();
+    lake.catalog.stage(&SystemScope, &repo(), &branch("main"), &operations, &by).await.unwrap();
     let expected = ["a: nothing -> 1", "a: 1 -> 2", "a: 2 -> deleted", "a: deleted -> 3"];
     assert_eq!(all_told(&lake, "main").await, expected, "and nothing for what was not there");
     let changes = lake.open_changes("main").await;
@@ -85,7 +91,7 @@ async fn every_put_and_delete_leaves_a_row_that_says_what_was_there() {
 
     // A rejected or repeated request logs nothing.
     lake.stage("main", &[put("b", "1"), put_if_absent("a", "4")]).await.unwrap_err();
-    lake.catalog.stage(&repo(), &branch("main"), &operations, &by).await.unwrap();
+    lake.catalog.stage(&SystemScope, &repo(), &branch("main"), &operations, &by).await.unwrap();
     assert_eq!(lake.open_changes("main").await.len(), 4);
 }
 
@@ -116,7 +122,9 @@ async fn a_reset_of_paths_is_told_path_by_path() {
     lake.put("main", "a", "2").await;
     lake.put("main", "b", "2").await;
     let reset = async |scope: ResetScope| {
-        lake.catalog.reset(&repo(), &branch("main"), &scope, &lake.by()).await.unwrap();
+        reset_changes(&lake.catalog, &SystemScope, &repo(), &branch("main"), &scope, &lake.by())
+            .await
+            .unwrap();
     };
     reset(ResetScope::Path(ObjectPath::new("a").unwrap())).await;
     lake.seal("main").await;
@@ -173,13 +181,15 @@ async fn operations_on_refs_leave_a_row_each() {
     let second = lake.commit("main").await;
     lake.branch("side", "main~1").await;
     let tag = TagName::new("v1").unwrap();
-    lake.catalog.create_tag(&repo(), &tag, &expr("main"), &lake.by()).await.unwrap();
+    create_tag(&lake.catalog, &SystemScope, &repo(), &tag, &expr("main"), &lake.by()).await.unwrap();
     let merged = lake.merge("main", "side").await;
-    lake.catalog.reset(&repo(), &branch("side"), &ResetScope::All, &lake.by()).await.unwrap();
+    reset_changes(&lake.catalog, &SystemScope, &repo(), &branch("side"), &ResetScope::All, &lake.by())
+        .await
+        .unwrap();
     let by = lake.by();
-    lake.catalog.delete_tag(&repo(), &tag, &by).await.unwrap();
-    lake.catalog.delete_tag(&repo(), &tag, &by).await.unwrap();
-    lake.catalog.delete_branch(&repo(), &branch("side"), &lake.by()).await.unwrap();
+    delete_tag(&lake.catalog, &SystemScope, &repo(), &tag, &by).await.unwrap();
+    delete_tag(&lake.catalog, &SystemScope, &repo(), &tag, &by).await.unwrap();
+    delete_branch(&lake.catalog, &SystemScope, &repo(), &branch("side"), &lake.by()).await.unwrap();
     let changes = lake.ref_changes().await;
     let told: Vec<_> = changes
         .iter()
@@ -208,10 +218,17 @@ async fn a_reset_of_directories_and_objects_leaves_the_others() {
     lake.stage("main", &changes).await.unwrap();
     let directories = ["c/d/", "a/", "c/"].map(|name| PathPrefix::new(name).unwrap());
     let objects = ["c/2", "b"].map(path);
-    lake.catalog
-        .reset_directories(&repo(), &branch("main"), &directories, &objects, &lake.by())
-        .await
-        .unwrap();
+    reset_directories(
+        &lake.catalog,
+        &SystemScope,
+        &repo(),
+        &branch("main"),
+        &directories,
+        &objects,
+        &lake.by(),
+    )
+    .await
+    .unwrap();
     assert_eq!(lake.uncommitted("main").await, ["+e"]);
 }
 
@@ -220,12 +237,16 @@ async fn a_tag_or_a_branch_is_deleted_only_at_the_expected_commit() {
     let lake = Lake::new().await;
     lake.branch("side", "main").await;
     let (tag, main) = (TagName::new("v1").unwrap(), "main".parse().unwrap());
-    let tagged = lake.catalog.create_tag(&repo(), &tag, &main, &lake.by()).await.unwrap().commit;
+    let tagged =
+        create_tag(&lake.catalog, &SystemScope, &repo(), &tag, &main, &lake.by()).await.unwrap().commit;
     for (head, is_deleted) in [(braid_types::CommitId::from_bytes([1; 32]), false), (tagged, true)] {
-        let catalog =
-            lake.catalog.clone().expecting(vec![Expected { head: Some(head), ..Expected::default() }]);
-        assert_eq!(catalog.delete_tag(&repo(), &tag, &lake.by()).await.is_ok(), is_deleted);
-        assert_eq!(catalog.delete_branch(&repo(), &branch("side"), &lake.by()).await.is_ok(), is_deleted);
+        let expected = vec![Expected { head: Some(head), ..Expected::default() }];
+        let (catalog, scope) = (&lake.catalog, OwnedScope { expected, ..OwnedScope::system() });
+        assert_eq!(delete_tag(catalog, &scope, &repo(), &tag, &lake.by()).await.is_ok(), is_deleted);
+        assert_eq!(
+            delete_branch(catalog, &scope, &repo(), &branch("side"), &lake.by()).await.is_ok(),
+            is_deleted
+        );
     }
 }
 
@@ -239,8 +260,10 @@ async fn a_reset_of_several_paths_leaves_the_others_and_can_leave_the_branch_cle
     lake.commit("side").await;
     lake.stage("main", &[put("a", "2"), delete("b"), put("c", "2"), put("d", "2")]).await.unwrap();
     let paths = ["b", "a", "c", "a", "missing"].map(path);
-    lake.catalog.reset_paths(&repo(), &branch("main"), &paths, &lake.by()).await.unwrap();
+    reset_paths(&lake.catalog, &SystemScope, &repo(), &branch("main"), &paths, &lake.by()).await.unwrap();
     assert_eq!(lake.uncommitted("main").await, ["+d"]);
-    lake.catalog.reset_paths(&repo(), &branch("main"), &[path("d")], &lake.by()).await.unwrap();
+    reset_paths(&lake.catalog, &SystemScope, &repo(), &branch("main"), &[path("d")], &lake.by())
+        .await
+        .unwrap();
     lake.merge("side", "main").await;
 }

@@ -14,6 +14,14 @@ use futures::future::join;
 
 use self::judge::Judge;
 use super::lake::*;
+use crate::features::checks::runs::get_check_run;
+use crate::features::checks::trees::open_commit_files;
+use crate::operation::heads::tags::create_tag;
+use crate::operation::refs::branches::creation::create_branch;
+use crate::operation::refs::branches::delete_branch;
+use crate::operation::refs::repositories::get_repository;
+use crate::operation::refs::settings::{set_branch_protection, set_read_only};
+use crate::scope::SystemScope;
 use crate::*;
 
 #[tokio::test]
@@ -25,15 +33,20 @@ async fn a_refused_change_moves_nothing_and_leaves_its_run() {
     assert_eq!((refusal.code(), refusal.reason()), (Code::PreconditionFailed, Some(Reason::CheckFailed)));
     assert!(refusal.message().contains("check 'judge' failed: bad"), "{refusal}");
     assert_eq!(lake.branch_head("main").await, head);
-    let run = lake.catalog.check_run(&repo(), refusal.subject()).await.unwrap();
+    let run = get_check_run(&lake.catalog, &repo(), refusal.subject()).await.unwrap();
     assert_eq!((run.has_landed, run.results[0].log.as_str()), (false, "bad"));
 
     // What was refused can be read, but no ref can get it.
     assert_eq!(lake.content(&run.commit).await, content([("bad", "1")]));
-    lake.catalog.create_branch(&repo(), &branch("way"), &expr(&run.commit), &lake.by()).await.unwrap_err();
+    create_branch(&lake.catalog, &SystemScope, &repo(), &branch("way"), &expr(&run.commit), &lake.by())
+        .await
+        .unwrap_err();
     let tag = TagName::new("way").unwrap();
-    lake.catalog.create_tag(&repo(), &tag, &expr(&run.commit), &lake.by()).await.unwrap_err();
-    lake.catalog.hard_reset(&repo(), &branch("side"), &expr(&run.commit), &lake.by()).await.unwrap_err();
+    create_tag(&lake.catalog, &SystemScope, &repo(), &tag, &expr(&run.commit), &lake.by()).await.unwrap_err();
+    lake.catalog
+        .hard_reset(&SystemScope, &repo(), &branch("side"), &expr(&run.commit), &lake.by())
+        .await
+        .unwrap_err();
     lake.try_merge(&run.commit, "side", Strategy::Refuse).await.unwrap_err();
 
     lake.world.clock.advance(Duration::from_secs(3 * 3600));
@@ -41,7 +54,7 @@ async fn a_refused_change_moves_nothing_and_leaves_its_run() {
     lake.restarted().try_content(&run.commit).await.unwrap_err();
     lake.world.clock.advance(Duration::from_secs(91 * 24 * 3600));
     lake.clean_up().await;
-    lake.catalog.check_run(&repo(), &run.id).await.unwrap_err();
+    get_check_run(&lake.catalog, &repo(), &run.id).await.unwrap_err();
 }
 
 #[tokio::test]
@@ -75,21 +88,26 @@ async fn every_way_to_move_a_guarded_branch_is_checked() {
     let (repo, main, catalog) = (repo(), branch("main"), &lake.catalog);
     let merge = SetAction::Merge(lake.merge_request("side", "main", Strategy::Refuse));
     let refusals = [
-        catalog.cherry_pick(&repo, &lake.pick_request("main", "side"), &lake.by()).await.unwrap_err(),
-        lake.promote("side", "bad").await.unwrap_err(),
-        catalog.hard_reset(&repo, &main, &expr("side"), &lake.by()).await.unwrap_err(),
         catalog
-            .commit_set(&[SetMember { repository: repo.clone(), action: merge }], &lake.by())
+            .cherry_pick(&SystemScope, &repo, &lake.pick_request("main", "side"), &lake.by())
             .await
             .unwrap_err(),
-        catalog.create_branch(&repo, &branch("main-2"), &expr("side"), &lake.by()).await.unwrap_err(),
+        lake.promote("side", "bad").await.unwrap_err(),
+        catalog.hard_reset(&SystemScope, &repo, &main, &expr("side"), &lake.by()).await.unwrap_err(),
+        catalog
+            .commit_set(&SystemScope, &[SetMember { repository: repo.clone(), action: merge }], &lake.by())
+            .await
+            .unwrap_err(),
+        create_branch(catalog, &SystemScope, &repo, &branch("main-2"), &expr("side"), &lake.by())
+            .await
+            .unwrap_err(),
     ];
     assert!(refusals.iter().all(|refusal| refusal.reason() == Some(Reason::CheckFailed)), "{refusals:?}");
     lake.put("main", "a", "1").await;
     lake.commit("main").await;
-    catalog.revert(&repo, &lake.pick_request("main", "main"), &lake.by()).await.unwrap();
+    catalog.revert(&SystemScope, &repo, &lake.pick_request("main", "main"), &lake.by()).await.unwrap();
     lake.branch("main-2", "main").await;
-    catalog.delete_branch(&repo, &branch("main-2"), &lake.by()).await.unwrap();
+    delete_branch(catalog, &SystemScope, &repo, &branch("main-2"), &lake.by()).await.unwrap();
     let kinds = [
         "cherry-pick",
         "merge",
@@ -209,8 +227,8 @@ async fn what_required_checks_read_follows_the_diff_and_not_the_tree() {
         let before = lake.commit("main").await;
         lake.delete("main", "data/50").await;
         let after = lake.commit("main").await;
-        let (lake, repository) = (lake.restarted(), lake.catalog.repository(&repo()).await.unwrap());
-        let files = async |commit| lake.catalog.commit_files(&repository, Some(commit)).await.unwrap();
+        let (lake, repository) = (lake.restarted(), get_repository(&lake.catalog, &repo()).await.unwrap());
+        let files = async |commit| open_commit_files(&lake.catalog, &repository, Some(commit)).await.unwrap();
         lake.world.counters.ranges.store(0, Ordering::Relaxed);
         let (before, after) = (files(before).await, files(after).await);
         let mut diff = before.diff(&after, "data/");
@@ -231,8 +249,10 @@ async fn a_commit_does_not_land_after_it_was_forbidden_during_its_checks() {
             judge.until_waiting(1).await;
             let main = Protection::new(vec!["main".into()]).unwrap();
             match code {
-                Code::ReadOnly => drop(lake.catalog.set_read_only(&repo(), true, &lake.by()).await.unwrap()),
-                _ => lake.catalog.set_branch_protection(&repo(), &main, None, &lake.by()).await.unwrap(),
+                Code::ReadOnly => {
+                    drop(set_read_only(&lake.catalog, &repo(), true, &lake.by()).await.unwrap())
+                }
+                _ => set_branch_protection(&lake.catalog, &repo(), &main, None, &lake.by()).await.unwrap(),
             }
             judge.release();
         };
@@ -247,7 +267,7 @@ async fn a_long_commit_is_checked_after_its_job() {
     lake.stage("main", &[put("a", "1"), put("c", "1")]).await.unwrap();
     lake.commit("main").await;
     lake.put("main", "bad", "1").await;
-    let lake = Lake { catalog: lake.with_jobs(600).catalog.checked_by(judge), ..lake };
+    let lake = Lake { catalog: lake.with_jobs(600).catalog_checked_by(judge), ..lake };
     let held = lake.hold_ranges();
     let release = async {
         lake.until_job(true).await;

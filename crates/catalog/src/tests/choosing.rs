@@ -4,6 +4,10 @@ use braid_tree::Strategy;
 use braid_types::{Code, PathPattern, limits};
 
 use super::lake::*;
+use crate::operation::heads::conflicts::{
+    list_cherry_pick_conflicts, list_merge_conflicts, list_revert_conflicts,
+};
+use crate::scope::SystemScope;
 use crate::*;
 
 /// `main` and `side` both changed `a/1`, `a/2` and `b`, and `side` also `c`.
@@ -46,20 +50,27 @@ async fn choices_resolve_conflicts_and_nothing_else() {
         MergeRequest { choices: choices(&[("**", Dest), ("a/", Source), ("a/2", Dest)]), ..merge.clone() };
     lake.branch("copy", "main").await;
     let copy = MergeRequest { destination: branch("copy"), ..some };
-    lake.catalog.merge(&repo(), &copy, &lake.by()).await.unwrap();
+    lake.catalog.merge(&SystemScope, &repo(), &copy, &lake.by()).await.unwrap();
     let merged = content([("a/1", "side"), ("a/2", "main"), ("b", "main"), ("c", "side")]);
     assert_eq!(lake.content("copy").await, merged);
 
     let few = MergeRequest { choices: choices(&[("a/?", Dest), ("nothing", Source)]), ..merge };
-    let error = lake.catalog.merge(&repo(), &few, &lake.by()).await.unwrap_err();
+    let error = lake.catalog.merge(&SystemScope, &repo(), &few, &lake.by()).await.unwrap_err();
     assert_eq!(
         (error.code(), error.message()),
         (Code::MergeConflict, "1 path conflicts on branch 'main': 'b'")
     );
-    assert_eq!(listed(lake.catalog.merge_conflicts(&repo(), &few).await.unwrap()).await, ["b"]);
+    assert_eq!(
+        listed(list_merge_conflicts(&lake.catalog, &SystemScope, &repo(), &few).await.unwrap()).await,
+        ["b"]
+    );
     let resolved = MergeRequest { strategy: Strategy::SourceWins, ..few };
-    assert!(listed(lake.catalog.merge_conflicts(&repo(), &resolved).await.unwrap()).await.is_empty());
-    lake.catalog.merge(&repo(), &resolved, &lake.by()).await.unwrap();
+    assert!(
+        listed(list_merge_conflicts(&lake.catalog, &SystemScope, &repo(), &resolved).await.unwrap())
+            .await
+            .is_empty()
+    );
+    lake.catalog.merge(&SystemScope, &repo(), &resolved, &lake.by()).await.unwrap();
     let merged = content([("a/1", "main"), ("a/2", "main"), ("b", "side"), ("c", "side")]);
     assert_eq!(lake.content("main").await, merged);
 }
@@ -69,21 +80,27 @@ async fn a_cherry_pick_and_a_revert_resolve_conflicts_as_well() {
     use MergeSide::{Dest, Source};
     let lake = conflicting().await;
     let pick = lake.pick_request("main", "side");
-    let error = lake.catalog.cherry_pick(&repo(), &pick, &lake.by()).await.unwrap_err();
+    let error = lake.catalog.cherry_pick(&SystemScope, &repo(), &pick, &lake.by()).await.unwrap_err();
     assert_eq!(error.code(), Code::MergeConflict);
     let all = ["a/1", "a/2", "b"];
-    assert_eq!(listed(lake.catalog.cherry_pick_conflicts(&repo(), &pick).await.unwrap()).await, all);
+    assert_eq!(
+        listed(list_cherry_pick_conflicts(&lake.catalog, &SystemScope, &repo(), &pick).await.unwrap()).await,
+        all
+    );
     let chosen = PickRequest { strategy: Strategy::DestWins, choices: choices(&[("b", Source)]), ..pick };
-    lake.catalog.cherry_pick(&repo(), &chosen, &lake.by()).await.unwrap();
+    lake.catalog.cherry_pick(&SystemScope, &repo(), &chosen, &lake.by()).await.unwrap();
     let picked = content([("a/1", "main"), ("a/2", "main"), ("b", "side"), ("c", "side")]);
     assert_eq!(lake.content("main").await, picked);
 
     // The paths of `main`'s first change have changed again since: only `a/1` and `a/2` are as that commit
     // left them.
     let revert = lake.pick_request("main", "main~1");
-    assert_eq!(listed(lake.catalog.revert_conflicts(&repo(), &revert).await.unwrap()).await, ["b"]);
+    assert_eq!(
+        listed(list_revert_conflicts(&lake.catalog, &SystemScope, &repo(), &revert).await.unwrap()).await,
+        ["b"]
+    );
     let kept = PickRequest { choices: choices(&[("b", Dest)]), ..revert };
-    lake.catalog.revert(&repo(), &kept, &lake.by()).await.unwrap();
+    lake.catalog.revert(&SystemScope, &repo(), &kept, &lake.by()).await.unwrap();
     let reverted = content([("a/1", "0"), ("a/2", "0"), ("b", "side"), ("c", "side")]);
     assert_eq!(lake.content("main").await, reverted);
 }
@@ -94,10 +111,10 @@ async fn a_retry_with_the_same_choices_gets_the_same_answer_and_one_with_others_
     let merge = lake.merge_request("side", "main", Strategy::Refuse);
     let merge = MergeRequest { choices: choices(&[("**", MergeSide::Source)]), ..merge };
     let by = lake.by();
-    let made = lake.catalog.merge(&repo(), &merge, &by).await.unwrap();
-    assert_eq!(lake.catalog.merge(&repo(), &merge, &by).await.unwrap(), made);
+    let made = lake.catalog.merge(&SystemScope, &repo(), &merge, &by).await.unwrap();
+    assert_eq!(lake.catalog.merge(&SystemScope, &repo(), &merge, &by).await.unwrap(), made);
     let other = MergeRequest { choices: choices(&[("**", MergeSide::Dest)]), ..merge };
-    let error = lake.catalog.merge(&repo(), &other, &by).await.unwrap_err();
+    let error = lake.catalog.merge(&SystemScope, &repo(), &other, &by).await.unwrap_err();
     assert_eq!(error.code(), Code::RequestIdReused);
 }
 
@@ -107,9 +124,9 @@ async fn too_many_choices_are_refused() {
     let many = choices(&vec![("a", MergeSide::Source); limits::CONFLICT_CHOICES + 1]);
     let merge =
         MergeRequest { choices: many.clone(), ..lake.merge_request("side", "main", Strategy::Refuse) };
-    let error = lake.catalog.merge(&repo(), &merge, &lake.by()).await.unwrap_err();
+    let error = lake.catalog.merge(&SystemScope, &repo(), &merge, &lake.by()).await.unwrap_err();
     assert_eq!(error.code(), Code::LimitExceeded);
     let pick = PickRequest { choices: many, ..lake.pick_request("main", "side") };
-    let error = lake.catalog.cherry_pick(&repo(), &pick, &lake.by()).await.unwrap_err();
+    let error = lake.catalog.cherry_pick(&SystemScope, &repo(), &pick, &lake.by()).await.unwrap_err();
     assert_eq!(error.code(), Code::LimitExceeded);
 }

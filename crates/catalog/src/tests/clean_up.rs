@@ -8,6 +8,9 @@ use braid_types::Code;
 
 use super::lake::*;
 use crate::Settings;
+use crate::features::feed::seal::seal_feeds;
+use crate::maintenance::clean_up::clean_up;
+use crate::operation::refs::repositories::get_repository;
 use crate::record::pending_deletion::{DroppedToken, PendingDeletion};
 use crate::record::{self, staged};
 use crate::tests::backend::crash_steps;
@@ -37,7 +40,7 @@ fn wait_for_fences(lake: &Lake) {
 async fn small_commits_are_cleaned_up_in_few_transactions_and_no_range_is_destroyed() {
     let lake = Lake::new().await;
     commit_files(&lake, "a", 300).await;
-    lake.catalog.seal_feeds().await.unwrap();
+    seal_feeds(&lake.catalog).await.unwrap();
     lake.world.destroys.store(false, Ordering::SeqCst);
     lake.world.counters.commits.store(0, Ordering::Relaxed);
     wait_for_content(&lake);
@@ -76,10 +79,10 @@ async fn a_large_token_is_destroyed_twice_and_holds_up_no_small_one() {
     for (wait, queue) in [(wait_for_content as fn(&Lake), b"iT"), (wait_for_fences, b"iF")] {
         wait(&lake);
         lake.world.destroys.store(false, Ordering::SeqCst);
-        assert_eq!(lake.catalog.clean_up().await.unwrap_err().code(), Code::Unavailable);
+        assert_eq!(clean_up(&lake.catalog,).await.unwrap_err().code(), Code::Unavailable);
         // The stores that were reached have destroyed it, but the others must still be asked.
         lake.world.kv.destroy(staged::content_range(&large)).await.unwrap();
-        assert_eq!(lake.catalog.clean_up().await.unwrap_err().code(), Code::Unavailable);
+        assert_eq!(clean_up(&lake.catalog,).await.unwrap_err().code(), Code::Unavailable);
         assert_eq!(rows(&lake, queue).await, 1);
         lake.world.destroys.store(true, Ordering::SeqCst);
         lake.clean_up().await;
@@ -116,7 +119,8 @@ async fn a_token_that_a_slow_clock_has_dated_is_found_within_an_hour() {
     wait_for_fences(&lake);
     lake.clean_up().await;
     let token = braid_types::StagingToken::from_bytes([7; 16]);
-    let main = record::branch::key(&lake.catalog.repository(&repo()).await.unwrap().id, &branch("main"));
+    let main =
+        record::branch::key(&get_repository(&lake.catalog, &repo()).await.unwrap().id, &branch("main"));
     let mut txn = lake.catalog.begin().await.unwrap();
     txn.put(staged::key(&token, b"a"), staged::encode_tombstone());
     PendingDeletion::Token(token).schedule(&mut *txn, &DroppedToken::of(&main, early));
@@ -135,7 +139,7 @@ async fn a_crash_at_any_step_leaves_no_row_behind_and_loses_no_event() {
         commit_files(&lake, "a", 1).await;
         wait_for_content(&lake);
         lake.world.fuse.set(step);
-        let is_done = lake.catalog.clean_up().await.is_ok() && !lake.world.fuse.is_burnt();
+        let is_done = clean_up(&lake.catalog).await.is_ok() && !lake.world.fuse.is_burnt();
         let next = lake.restarted();
         for _ in 0..2 {
             wait_for_fences(&next);

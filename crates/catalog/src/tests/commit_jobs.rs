@@ -10,7 +10,11 @@ use super::backend::Backend;
 use super::commit_sets;
 use super::lake::*;
 use super::world::World;
+use crate::operation::heads::commit_job::{cancel_commit_job, get_commit_job, resume_commit_job};
+use crate::operation::layers::flatten::fold_if_needed;
+use crate::operation::refs::repositories::delete_repository;
 use crate::record::commit_job;
+use crate::scope::SystemScope;
 use crate::view::scan_all;
 use crate::*;
 
@@ -39,13 +43,17 @@ impl Lake {
     }
 
     async fn job(&self) -> Option<CommitJob> {
-        self.catalog.commit_job(&repo(), &branch("main")).await.unwrap()
+        get_commit_job(&self.catalog, &repo(), &branch("main")).await.unwrap()
     }
 
     /// Starts a job whose request gives up at once. It waits until the result is dropped; later reads do not.
     pub(super) async fn leave_job(&self, by: &RequestContext) -> watch::Sender<()> {
         let held = self.hold_ranges();
-        let left = self.with_jobs(0).catalog.commit(&repo(), &self.commit_request("main", "m"), by).await;
+        let left = self
+            .with_jobs(0)
+            .catalog
+            .commit(&SystemScope, &repo(), &self.commit_request("main", "m"), by)
+            .await;
         assert_eq!(left.unwrap_err().reason(), Some(Reason::CommitRunning));
         *self.world.ranges.gate.lock() = None;
         held
@@ -84,8 +92,12 @@ async fn every_kind_of_commit_lands_after_its_snapshot_has_expired() {
         let commit = async {
             match kind {
                 "commit" => lake.commit("main").await,
-                "paths" => lake.catalog.commit_paths(&repo(), &paths, &by).await.unwrap(),
-                _ => lake.catalog.commit_set(&[commit_sets::commit(&lake, "main")], &by).await.unwrap()[0],
+                "paths" => lake.catalog.commit_paths(&SystemScope, &repo(), &paths, &by).await.unwrap(),
+                _ => lake
+                    .catalog
+                    .commit_set(&SystemScope, &[commit_sets::commit(&lake, "main")], &by)
+                    .await
+                    .unwrap()[0],
             }
         };
         let hours_pass = async {
@@ -113,7 +125,7 @@ async fn a_repeated_request_takes_the_tree_of_its_job_and_leaves_later_writes() 
     // An empty commit is allowed, so that no range is read to look for changes.
     lake.with_jobs(0)
         .catalog
-        .commit(&name, &CommitRequest { allow_empty: true, ..request }, &by)
+        .commit(&SystemScope, &name, &CommitRequest { allow_empty: true, ..request }, &by)
         .await
         .unwrap();
     drop(held);
@@ -141,8 +153,9 @@ async fn another_request_joins_the_job_and_also_commits_later_writes() {
 async fn a_cancelled_commit_stops_and_loses_nothing() {
     let lake = changed().await;
     let (held, by, request) = (lake.hold_ranges(), lake.by(), lake.commit_request("main", "m"));
-    let commit = async || lake.catalog.commit(&repo(), &request, &by).await.unwrap_err().reason();
-    let cancel = async |user| lake.catalog.cancel_commit_job(&repo(), &branch("main"), user).await.unwrap();
+    let commit =
+        async || lake.catalog.commit(&SystemScope, &repo(), &request, &by).await.unwrap_err().reason();
+    let cancel = async |user| cancel_commit_job(&lake.catalog, &repo(), &branch("main"), user).await.unwrap();
     let cancels = async {
         lake.until_job(true).await;
         [cancel(Some("other")).await, cancel(Some("tester")).await, cancel(None).await]
@@ -169,19 +182,19 @@ async fn another_node_finishes_the_job_of_a_silent_one_and_removes_its_row_later
     let lake = changed().await;
     let _stuck = lake.leave_job(&lake.by()).await;
     let held = lake.hold_ranges();
-    lake.catalog.resume_commit_job().await.unwrap();
+    resume_commit_job(&lake.catalog).await.unwrap();
     assert_eq!(lake.job().await.unwrap().restarts, 0);
     // The first node still sends heartbeats, one of which may come in between.
     while lake.job().await.unwrap().restarts == 0 {
         lake.world.clock.advance(Duration::from_secs(31));
-        lake.catalog.resume_commit_job().await.unwrap();
+        resume_commit_job(&lake.catalog).await.unwrap();
     }
     drop(held);
     lake.until_job(false).await;
     assert!(!lake.flatten("main").await, "nothing is left to fold");
     assert_eq!(lake.uncommitted("main").await, ["+b"]);
     for rows in [1, 0] {
-        lake.catalog.resume_commit_job().await.unwrap();
+        resume_commit_job(&lake.catalog).await.unwrap();
         assert_eq!(lake.job_rows().await, rows);
         lake.world.clock.advance(Duration::from_secs(3600));
     }
@@ -194,7 +207,7 @@ async fn a_job_ends_with_its_changes_and_its_row_goes_with_its_repository() {
     lake.reset("main", ResetScope::All).await;
     lake.until_job(false).await;
     assert_eq!(lake.content("main").await.len(), 2);
-    lake.catalog.delete_repository(&repo(), &lake.by()).await.unwrap();
+    delete_repository(&lake.catalog, &repo(), &lake.by()).await.unwrap();
     lake.clean_up().await;
     assert_eq!(lake.job_rows().await, 0);
 }
@@ -219,10 +232,10 @@ async fn background_folding_waits_for_a_job() {
         lake.put("main", "d", &number.to_string()).await;
         lake.seal("main").await;
     }
-    assert!(!lake.catalog.fold_if_needed(&repo(), &branch("main")).await.unwrap());
+    assert!(!fold_if_needed(&lake.catalog, &repo(), &branch("main")).await.unwrap());
     drop(held);
     lake.until_job(false).await;
-    assert!(lake.catalog.fold_if_needed(&repo(), &branch("main")).await.unwrap());
+    assert!(fold_if_needed(&lake.catalog, &repo(), &branch("main")).await.unwrap());
 }
 
 #[tokio::test]

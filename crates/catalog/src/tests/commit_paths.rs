@@ -3,6 +3,7 @@
 use braid_types::{Code, CommitId, EventKind, Random, Result, SeededRandom};
 
 use super::lake::*;
+use crate::scope::SystemScope;
 use crate::*;
 
 impl Lake {
@@ -12,7 +13,7 @@ impl Lake {
     }
 
     pub(super) async fn commit_paths(&self, paths: &[&str]) -> Result<CommitId> {
-        self.catalog.commit_paths(&repo(), &self.paths_request(paths), &self.by()).await
+        self.catalog.commit_paths(&SystemScope, &repo(), &self.paths_request(paths), &self.by()).await
     }
 
     async fn put_all(&self, paths: &[&str]) {
@@ -82,7 +83,7 @@ async fn a_refused_commit_changes_nothing() {
 
     let mut empty = lake.paths_request(&["old"]);
     empty.commit.allow_empty = true;
-    assert_ne!(lake.catalog.commit_paths(&repo(), &empty, &lake.by()).await.unwrap(), head);
+    assert_ne!(lake.catalog.commit_paths(&SystemScope, &repo(), &empty, &lake.by()).await.unwrap(), head);
     assert_eq!(lake.uncommitted("main").await, ["+new"]);
 }
 
@@ -91,10 +92,10 @@ async fn a_retry_gets_the_same_commit_and_other_paths_are_another_request() {
     let (lake, paths) = (Lake::new().await, ["a", "b"]);
     lake.put_all(&paths).await;
     let (by, [one, other]) = (lake.by(), paths.map(|at| lake.paths_request(&[at])));
-    let made = lake.catalog.commit_paths(&repo(), &one, &by).await.unwrap();
-    assert_eq!(lake.catalog.commit_paths(&repo(), &one, &by).await.unwrap(), made);
+    let made = lake.catalog.commit_paths(&SystemScope, &repo(), &one, &by).await.unwrap();
+    assert_eq!(lake.catalog.commit_paths(&SystemScope, &repo(), &one, &by).await.unwrap(), made);
     assert_eq!(
-        lake.catalog.commit_paths(&repo(), &other, &by).await.unwrap_err().code(),
+        lake.catalog.commit_paths(&SystemScope, &repo(), &other, &by).await.unwrap_err().code(),
         Code::RequestIdReused
     );
 }

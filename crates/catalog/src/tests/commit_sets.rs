@@ -5,6 +5,11 @@ use braid_types::{BranchName, Code, CommitId, RepositoryName, Result, TagName, l
 
 use super::conditions::operation;
 use super::lake::*;
+use crate::operation::heads::tags::get_tag;
+use crate::operation::read::stat::get_commit_at;
+use crate::operation::refs::branches::get_branch;
+use crate::operation::refs::repositories::create_repository;
+use crate::scope::SystemScope;
 use crate::*;
 
 pub(super) fn member(action: SetAction) -> SetMember {
@@ -29,7 +34,7 @@ pub(super) fn tag(name: &str, reference: &str) -> SetMember {
 
 impl Lake {
     async fn commit_set(&self, members: &[SetMember]) -> Result<Vec<CommitId>> {
-        self.catalog.commit_set(members, &self.by()).await
+        self.catalog.commit_set(&SystemScope, members, &self.by()).await
     }
 
     async fn heads(&self, branches: &[&str]) -> Vec<CommitId> {
@@ -69,8 +74,8 @@ async fn each_member_sees_what_those_before_it_left() {
     let made = lake.commit_set(&members).await.unwrap();
     assert_eq!((made[2], made[3]), (made[1], made[1]));
     assert_eq!(lake.heads(&["dev", "main", "old", "other"]).await, [made[0], made[5], made[1], made[4]]);
-    assert_eq!(lake.catalog.tag(&repo(), &TagName::new("v1").unwrap()).await.unwrap().commit, made[1]);
-    let (_, merged) = lake.catalog.commit_at(&repo(), &expr("v1")).await.unwrap();
+    assert_eq!(get_tag(&lake.catalog, &repo(), &TagName::new("v1").unwrap()).await.unwrap().commit, made[1]);
+    let (_, merged) = get_commit_at(&lake.catalog, &SystemScope, &repo(), &expr("v1")).await.unwrap();
     assert_eq!(merged.parents, [before, made[0]]);
     assert_eq!(lake.content("main").await, content([("a", "1"), ("o", "1")]));
     assert!(lake.uncommitted("dev").await.is_empty());
@@ -118,12 +123,12 @@ async fn repositories_move_together() {
         storage_namespace: "mem://second".into(),
         default_branch: branch("main"),
     };
-    lake.catalog.create_repository(create, &lake.by()).await.unwrap();
+    create_repository(&lake.catalog, create, &lake.by()).await.unwrap();
     let main: BranchName = branch("main");
-    lake.catalog.stage(&second, &main, &[put("b", "1")], &lake.by()).await.unwrap();
+    lake.catalog.stage(&SystemScope, &second, &main, &[put("b", "1")], &lake.by()).await.unwrap();
     let elsewhere = SetMember { repository: second.clone(), action: commit(&lake, "main").action };
     let made = lake.commit_set(&[elsewhere.clone(), commit(&lake, "dev")]).await.unwrap();
-    assert_eq!(lake.catalog.branch(&second, &main).await.unwrap().head, made[0]);
+    assert_eq!(get_branch(&lake.catalog, &second, &main).await.unwrap().head, made[0]);
     assert_eq!(lake.branch_head("dev").await, made[1]);
     let refused = lake.commit_set(&[commit(&lake, "other"), elsewhere]).await.unwrap_err();
     assert!(refused.message().starts_with("member 2 (commit of 'second/main')"), "{refused}");
@@ -136,11 +141,11 @@ async fn a_set_is_done_once_whatever_the_retries_and_an_id_names_one_set() {
     let members = [commit(&lake, "dev"), merge(&lake, "dev", "main")];
     let by = lake.by();
     lake.world.lose_replies(1);
-    let made = lake.catalog.commit_set(&members, &by).await.unwrap();
+    let made = lake.catalog.commit_set(&SystemScope, &members, &by).await.unwrap();
     lake.put("dev", "later", "1").await;
-    assert_eq!(lake.catalog.commit_set(&members, &by).await.unwrap(), made);
+    assert_eq!(lake.catalog.commit_set(&SystemScope, &members, &by).await.unwrap(), made);
     assert_eq!(lake.uncommitted("dev").await, ["+later"]);
-    let other = lake.catalog.commit_set(&members[..1], &by).await.unwrap_err();
+    let other = lake.catalog.commit_set(&SystemScope, &members[..1], &by).await.unwrap_err();
     assert_eq!(other.code(), Code::RequestIdReused);
 }
 
@@ -172,7 +177,8 @@ async fn what_was_staged_on_two_branches_at_once_is_committed_at_once() {
             lake.put(name, "round", &at).await;
         }
         let (members, by) = ([commit(&lake, "dev"), commit(&lake, "other")], other.by());
-        let (set, applied) = tokio::join!(lake.commit_set(&members), other.catalog.apply(&request, &by));
+        let (set, applied) =
+            tokio::join!(lake.commit_set(&members), other.catalog.apply(&SystemScope, &request, &by));
         set.unwrap();
         applied.unwrap();
         let has = async |place: &str| lake.get(place, &at).await.is_some();
@@ -192,7 +198,7 @@ where
     let late = async move || {
         let operations = ["dev", "other"].map(|on| operation(on, put("x", "1"))).to_vec();
         let request = ApplyRequest { preconditions: Vec::new(), operations };
-        other.catalog.apply(&request, &other.by()).await.unwrap();
+        other.catalog.apply(&SystemScope, &request, &other.by()).await.unwrap();
         then(other).await;
     };
     // The first transaction seals, the next one publishes.

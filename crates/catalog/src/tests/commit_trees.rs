@@ -3,6 +3,10 @@
 use braid_types::{Code, CommitId, MetarangeId, Result};
 
 use super::lake::*;
+use crate::features::exchange::dump::start_dump;
+use crate::operation::read::stat::get_commit_at;
+use crate::operation::refs::settings::set_branch_protection;
+use crate::scope::SystemScope;
 use crate::*;
 
 /// `main` with `a`, and the tree of `side`, which has `b` beside it.
@@ -18,7 +22,7 @@ async fn two_trees() -> (Lake, MetarangeId) {
 }
 
 async fn tree_of(lake: &Lake, at: &str) -> MetarangeId {
-    lake.catalog.commit_at(&repo(), &expr(at)).await.unwrap().1.metarange.unwrap()
+    get_commit_at(&lake.catalog, &SystemScope, &repo(), &expr(at)).await.unwrap().1.metarange.unwrap()
 }
 
 fn commit_of(tree: MetarangeId) -> CommitTree {
@@ -33,20 +37,24 @@ fn commit_of(tree: MetarangeId) -> CommitTree {
 }
 
 async fn commit_tree(lake: &Lake, tree: MetarangeId) -> Result<CommitId> {
-    lake.catalog.commit_tree(&repo(), &commit_of(tree), &lake.by()).await
+    lake.catalog.commit_tree(&SystemScope, &repo(), &commit_of(tree), &lake.by()).await
 }
 
 #[tokio::test]
 async fn a_tree_is_committed_as_it_is() {
     let (lake, tree) = two_trees().await;
     let (before, by) = (lake.branch_head("main").await, lake.by());
-    let id = lake.catalog.commit_tree(&repo(), &commit_of(tree), &by).await.unwrap();
-    let (head, commit) = lake.catalog.commit_at(&repo(), &expr("main")).await.unwrap();
+    let id = lake.catalog.commit_tree(&SystemScope, &repo(), &commit_of(tree), &by).await.unwrap();
+    let (head, commit) = get_commit_at(&lake.catalog, &SystemScope, &repo(), &expr("main")).await.unwrap();
     assert_eq!((head, commit.parents.as_slice(), commit.metarange), (id, &[before][..], Some(tree)));
     assert_eq!((commit.committer.as_str(), commit.message.as_str()), ("ada", "as it is"));
     assert_eq!(commit.metadata["k"], "v");
     assert_eq!(lake.content("main").await, content([("a", "1"), ("b", "1")]));
-    assert_eq!(lake.catalog.commit_tree(&repo(), &commit_of(tree), &by).await.unwrap(), id, "a retry");
+    assert_eq!(
+        lake.catalog.commit_tree(&SystemScope, &repo(), &commit_of(tree), &by).await.unwrap(),
+        id,
+        "a retry"
+    );
     // Committing the same tree again creates another commit.
     lake.world.clock.advance(std::time::Duration::from_secs(1));
     let again = commit_tree(&lake, tree).await.unwrap();
@@ -69,7 +77,7 @@ async fn a_tree_is_committed_onto_a_clean_branch_that_takes_commits() {
     assert_eq!(commit_tree(&lake, tree).await.unwrap_err().code(), Code::DirtyBranch);
     lake.reset("main", ResetScope::All).await;
     let protection = Protection::new(vec!["main".into()]).unwrap();
-    lake.catalog.set_branch_protection(&repo(), &protection, None, &lake.by()).await.unwrap();
+    set_branch_protection(&lake.catalog, &repo(), &protection, None, &lake.by()).await.unwrap();
     assert_eq!(commit_tree(&lake, tree).await.unwrap_err().code(), Code::ProtectedBranch);
     assert_eq!(lake.branch_head("main").await, before);
 }
@@ -77,7 +85,7 @@ async fn a_tree_is_committed_onto_a_clean_branch_that_takes_commits() {
 #[tokio::test]
 async fn a_tree_without_objects_does_not_empty_a_branch() {
     let (lake, _) = two_trees().await;
-    let mut dump = lake.catalog.dump(&repo()).await.unwrap();
+    let mut dump = start_dump(&lake.catalog, &repo()).await.unwrap();
     let empty = loop {
         if let Some(DumpEvent::Done(dumped)) = dump.next().await.unwrap() {
             break dumped.manifest.tags;

@@ -1,6 +1,8 @@
 use braid_types::{Code, Time};
 
 use super::lake::*;
+use crate::operation::read::stat::get_commit_at;
+use crate::scope::SystemScope;
 use crate::*;
 
 #[tokio::test]
@@ -19,7 +21,7 @@ async fn a_commit_has_what_was_staged_and_leaves_the_branch_clean() {
     assert_eq!(lake.content(&second.to_hex()).await, content([("a", "2"), ("c", "1")]));
     assert_eq!(lake.content("main").await, content([("a", "2"), ("c", "1")]));
     assert_eq!(lake.diff("main~", "main", DiffMode::TwoDot).await, ["~a", "-b", "+c"]);
-    let (_, commit) = lake.catalog.commit_at(&repo(), &expr("main")).await.unwrap();
+    let (_, commit) = get_commit_at(&lake.catalog, &SystemScope, &repo(), &expr("main")).await.unwrap();
     assert_eq!((commit.generation, &commit.parents[..]), (3, &[first][..]));
 }
 
@@ -48,8 +50,8 @@ async fn an_empty_commit_may_be_asked_for_and_a_time_may_be_given() {
     let time = Some(Time { seconds: 77, nanos: 5 });
     let text = CommitText { time, ..CommitText::new("tester", "empty") };
     let request = CommitRequest { allow_empty: true, text, ..lake.commit_request("main", "empty") };
-    lake.catalog.commit(&repo(), &request, &lake.by()).await.unwrap();
-    let (_, commit) = lake.catalog.commit_at(&repo(), &expr("main")).await.unwrap();
+    lake.catalog.commit(&SystemScope, &repo(), &request, &lake.by()).await.unwrap();
+    let (_, commit) = get_commit_at(&lake.catalog, &SystemScope, &repo(), &expr("main")).await.unwrap();
     assert_eq!((commit.time, commit.message.as_str()), (Time::from_seconds(77), "empty"));
 }
 
@@ -60,7 +62,7 @@ async fn deleting_everything_gives_the_empty_tree() {
     lake.commit("main").await;
     lake.delete("main", "a").await;
     lake.commit("main").await;
-    let (_, commit) = lake.catalog.commit_at(&repo(), &expr("main")).await.unwrap();
+    let (_, commit) = get_commit_at(&lake.catalog, &SystemScope, &repo(), &expr("main")).await.unwrap();
     assert_eq!(commit.metarange, None);
     assert!(lake.content("main").await.is_empty());
 }
@@ -82,7 +84,9 @@ async fn equal_content_has_one_metarange_whatever_the_history() {
         lake.delete("other", &format!("x{number:02}")).await;
     }
     lake.commit("other").await;
-    let tree = async |at: &str| lake.catalog.commit_at(&repo(), &expr(at)).await.unwrap().1.metarange;
+    let tree = async |at: &str| {
+        get_commit_at(&lake.catalog, &SystemScope, &repo(), &expr(at)).await.unwrap().1.metarange
+    };
     assert_eq!(tree("main").await, tree("other").await);
     assert!(tree("main").await.is_some());
 }
@@ -108,7 +112,7 @@ async fn over_long_texts_are_refused() {
     let lake = Lake::new().await;
     lake.put("main", "a", "1").await;
     let request = lake.commit_request("main", &"m".repeat(65_537));
-    let error = lake.catalog.commit(&repo(), &request, &lake.by()).await.unwrap_err();
+    let error = lake.catalog.commit(&SystemScope, &repo(), &request, &lake.by()).await.unwrap_err();
     assert_eq!(error.code(), Code::LimitExceeded);
     assert_eq!(lake.uncommitted("main").await, ["+a"]);
 }

@@ -3,6 +3,9 @@
 use braid_types::{Code, RepositoryName};
 
 use super::lake::*;
+use crate::operation::refs::branches::delete_branch;
+use crate::operation::refs::repositories::{create_repository, delete_repository, get_repository};
+use crate::scope::SystemScope;
 use crate::*;
 
 fn put_if_etag(at: &str, etag: &str, content: &str) -> StagedOperation {
@@ -31,7 +34,7 @@ impl Lake {
         preconditions: Vec<Precondition>,
         operations: Vec<ApplyOperation>,
     ) -> braid_types::Result<Vec<Applied>> {
-        self.catalog.apply(&ApplyRequest { preconditions, operations }, &self.by()).await
+        self.catalog.apply(&SystemScope, &ApplyRequest { preconditions, operations }, &self.by()).await
     }
 }
 
@@ -76,7 +79,7 @@ async fn several_branches_and_repositories_change_together_or_not_at_all() {
         storage_namespace: "mem://pond".into(),
         default_branch: branch("main"),
     };
-    lake.catalog.create_repository(create, &lake.by()).await.unwrap();
+    create_repository(&lake.catalog, create, &lake.by()).await.unwrap();
     let in_pond = |at: &str| ApplyOperation {
         at: BranchAddress { repository: pond.clone(), branch: branch("main") },
         repository_id: None,
@@ -221,33 +224,36 @@ async fn a_retried_apply_answers_as_the_first_did_even_when_its_branch_is_gone()
     let operations = vec![operation("side", delete("a")), operation("main", put("b", "1"))];
     let request = ApplyRequest { preconditions: vec![absent("main", "b")], operations };
     let by = lake.by();
-    let first = lake.catalog.apply(&request, &by).await.unwrap();
+    let first = lake.catalog.apply(&SystemScope, &request, &by).await.unwrap();
     assert_eq!(first, [Applied::Deleted, Applied::Put]);
     lake.put("main", "b", "2").await;
-    assert_eq!(lake.catalog.apply(&request, &by).await.unwrap(), first);
+    assert_eq!(lake.catalog.apply(&SystemScope, &request, &by).await.unwrap(), first);
     assert_eq!(lake.get("main", "b").await.as_deref(), Some("2"), "it was not done again");
-    lake.catalog.delete_branch(&repo(), &branch("side"), &lake.by()).await.unwrap();
-    assert_eq!(lake.catalog.apply(&request, &by).await.unwrap(), first);
+    delete_branch(&lake.catalog, &SystemScope, &repo(), &branch("side"), &lake.by()).await.unwrap();
+    assert_eq!(lake.catalog.apply(&SystemScope, &request, &by).await.unwrap(), first);
 
     let other = ApplyRequest { preconditions: vec![], ..request };
-    assert_eq!(lake.catalog.apply(&other, &by).await.unwrap_err().code(), Code::BranchNotFound);
+    assert_eq!(lake.catalog.apply(&SystemScope, &other, &by).await.unwrap_err().code(), Code::BranchNotFound);
     lake.branch("side", "main").await;
-    assert_eq!(lake.catalog.apply(&other, &by).await.unwrap_err().code(), Code::RequestIdReused);
+    assert_eq!(
+        lake.catalog.apply(&SystemScope, &other, &by).await.unwrap_err().code(),
+        Code::RequestIdReused
+    );
 }
 
 #[tokio::test]
 async fn entries_of_a_repository_that_was_made_anew_are_not_applied() {
     let lake = Lake::new().await;
-    let old = lake.catalog.repository(&repo()).await.unwrap();
+    let old = get_repository(&lake.catalog, &repo()).await.unwrap();
     let put = ApplyOperation { repository_id: Some(old.id), ..operation("main", put("a", "1")) };
     lake.apply(vec![], vec![put.clone()]).await.unwrap();
-    lake.catalog.delete_repository(&repo(), &lake.by()).await.unwrap();
+    delete_repository(&lake.catalog, &repo(), &lake.by()).await.unwrap();
     let create = CreateRepository {
         name: repo(),
         storage_namespace: "mem://again".into(),
         default_branch: branch("main"),
     };
-    lake.catalog.create_repository(create, &lake.by()).await.unwrap();
+    create_repository(&lake.catalog, create, &lake.by()).await.unwrap();
     assert_eq!(lake.apply(vec![], vec![put]).await.unwrap_err().code(), Code::RepositoryNotFound);
     assert!(lake.content("main").await.is_empty());
 }

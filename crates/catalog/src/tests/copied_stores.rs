@@ -10,6 +10,11 @@ use tokio::time::{Instant, sleep};
 use super::backend::Backend;
 use super::lake::{Lake, put, repo};
 use super::world::World;
+use crate::features::backups::take_over::{adopt_move, enter_standby, take_over};
+use crate::guards::copies::{outdate_copies, watch_copies};
+use crate::guards::deletion::guard_namespace;
+use crate::guards::ownership::read_role;
+use crate::operation::refs::repositories::get_repository;
 use crate::transaction::load::load_feed_head;
 use crate::{Catalog, FileUsage, InstallationRole, Settings};
 
@@ -30,7 +35,7 @@ fn process(world: &World, storage: &str) -> Lake {
 
 async fn start(world: &World) -> Lake {
     let lake = process(world, STORAGE);
-    lake.catalog.watch_copies().await.unwrap();
+    watch_copies(&lake.catalog).await.unwrap();
     lake
 }
 
@@ -52,21 +57,21 @@ async fn copy_of(lake: &Lake) -> World {
 }
 
 async fn delete(lake: &Lake) -> Result<()> {
-    lake.catalog.deletion_guard("mem://lake").permit(FileUsage::Unreferenced).await.map(drop)
+    guard_namespace(&lake.catalog, "mem://lake").permit(FileUsage::Unreferenced).await.map(drop)
 }
 
 /// Does what a server does in the background, and never returns.
 async fn keep_watch(lake: &Lake) -> Result<()> {
     loop {
         sleep(LEASE * 2 / 5).await;
-        lake.catalog.watch_copies().await.unwrap();
+        watch_copies(&lake.catalog).await.unwrap();
     }
 }
 
 async fn assert_waits(lake: &Lake) {
     let refusal = delete(lake).await.unwrap_err();
     assert!(refusal.message().contains("braid backup take-over"), "{refusal}");
-    assert_eq!(lake.catalog.role().await, Ok(InstallationRole::Copied));
+    assert_eq!(read_role(&lake.catalog,).await, Ok(InstallationRole::Copied));
     lake.put("main", "writes", "go on").await;
 }
 
@@ -79,7 +84,7 @@ fn set_token(lake: &Lake, content: Bytes) {
 }
 
 async fn count_epochs(lake: &Lake) -> usize {
-    let id = lake.catalog.repository(&repo()).await.unwrap().id;
+    let id = get_repository(&lake.catalog, &repo()).await.unwrap().id;
     load_feed_head(&lake.catalog.snapshot().await.unwrap(), &id).await.unwrap().epochs.len()
 }
 
@@ -90,14 +95,14 @@ async fn a_copy_is_left_behind_by_a_start_a_write_a_stop_and_a_deletion() {
         let copy = copy_of(&lake).await;
         if step == "stop" {
             lake.put("main", "a", "1").await;
-            lake.catalog.outdate_copies().await.unwrap();
+            outdate_copies(&lake.catalog).await.unwrap();
         }
         sleep(2 * LEASE).await;
         match step {
             "start" => drop(start(&lake.world).await),
             "write" => {
                 lake.put("main", "a", "1").await;
-                lake.catalog.watch_copies().await.unwrap();
+                watch_copies(&lake.catalog).await.unwrap();
             }
             "deletion" => delete(&lake).await.unwrap(),
             _ => {}
@@ -113,7 +118,7 @@ async fn a_copy_from_the_middle_of_a_collection_is_left_behind_by_its_rest() {
     let copy = copy_of(&lake).await;
     delete(&lake).await.unwrap();
     sleep(2 * LEASE).await;
-    lake.catalog.watch_copies().await.unwrap();
+    watch_copies(&lake.catalog).await.unwrap();
     assert_waits(&process(&copy, STORAGE)).await;
 }
 
@@ -127,7 +132,7 @@ async fn a_fresh_copy_waits_for_the_answer_of_an_idle_original() {
             _ = keep_watch(&lake) => {}
         }
         assert_waits(&lake).await;
-        copy.catalog.take_over().await.unwrap();
+        take_over(&copy.catalog).await.unwrap();
         assert_eq!(count_epochs(&copy).await, 1);
     }
 }
@@ -144,11 +149,11 @@ async fn the_copy_of_a_stopped_original_is_known_by_its_birthmarks_unless_it_was
     delete(&born(&lake.world, ["a", "1"])).await.unwrap();
     delete(&born(&lake.world, ["a", "2"])).await.unwrap();
     let moved = born(&copy_of(&lake).await, ["b", "3"]);
-    moved.catalog.adopt_move(0, &["a", "2"].map(str::to_owned)).await.unwrap();
+    adopt_move(&moved.catalog, 0, &["a", "2"].map(str::to_owned)).await.unwrap();
     delete(&moved).await.unwrap();
 
     let moved_copy = born(&copy_of(&moved).await, ["b", "3"]);
-    moved_copy.catalog.adopt_move(0, &["d", "5"].map(str::to_owned)).await.unwrap();
+    adopt_move(&moved_copy.catalog, 0, &["d", "5"].map(str::to_owned)).await.unwrap();
     assert!(
         crate::guards::ownership::load_ownership(&moved_copy.catalog.snapshot().await.unwrap())
             .await
@@ -159,7 +164,7 @@ async fn the_copy_of_a_stopped_original_is_known_by_its_birthmarks_unless_it_was
 
     let copy = born(&copy_of(&moved).await, ["c", "4"]);
     assert_waits(&copy).await;
-    copy.catalog.take_over().await.unwrap();
+    take_over(&copy.catalog).await.unwrap();
     delete(&copy).await.unwrap();
 }
 
@@ -169,7 +174,7 @@ async fn a_lost_token_does_not_let_an_old_copy_pass() {
     let copy = copy_of(&lake).await;
     let lake = start(&lake.world).await;
     lake.world.ranges.owners.files.lock().clear();
-    lake.catalog.watch_copies().await.unwrap();
+    watch_copies(&lake.catalog).await.unwrap();
     assert_waits(&process(&copy, STORAGE)).await;
 }
 
@@ -221,7 +226,7 @@ async fn a_token_that_another_node_has_just_drawn_is_not_foreign() {
     let held = lake.catalog.own_tokens.lock().await;
     let publish = async {
         sleep(Duration::from_secs(1)).await;
-        other.catalog.watch_copies().await.unwrap();
+        watch_copies(&other.catalog).await.unwrap();
         drop(held);
     };
     tokio::join!(delete(&lake), publish).0.unwrap();
@@ -232,12 +237,12 @@ async fn an_idle_server_only_reads_and_a_new_installation_does_not_wait() {
     let (begun, lake) = (Instant::now(), original().await);
     delete(&lake).await.unwrap();
     assert!(begun.elapsed() < LEASE);
-    lake.catalog.outdate_copies().await.unwrap();
+    outdate_copies(&lake.catalog).await.unwrap();
     let last = token(&lake);
     lake.world.ranges.owners.take_reads();
     sleep(100 * LEASE).await;
-    lake.catalog.watch_copies().await.unwrap();
-    lake.catalog.outdate_copies().await.unwrap();
+    watch_copies(&lake.catalog).await.unwrap();
+    outdate_copies(&lake.catalog).await.unwrap();
     assert_eq!((token(&lake), lake.world.ranges.owners.take_reads()), (last, 2));
 }
 
@@ -251,7 +256,7 @@ async fn either_side_can_take_over_and_only_one_that_is_behind_begins_an_epoch()
         assert_waits(&copy).await;
         assert_waits(&lake).await;
         let (winner, loser) = if is_copy { (copy, lake) } else { (lake, copy) };
-        assert_eq!(winner.catalog.take_over().await, Ok(Vec::new()));
+        assert_eq!(take_over(&winner.catalog,).await, Ok(Vec::new()));
         assert_eq!(count_epochs(&winner).await, usize::from(is_copy));
 
         for other in [&loser, &start(&dormant).await] {
@@ -261,7 +266,7 @@ async fn either_side_can_take_over_and_only_one_that_is_behind_begins_an_epoch()
         }
         delete(&winner).await.unwrap();
 
-        loser.catalog.take_over().await.unwrap();
+        take_over(&loser.catalog).await.unwrap();
         delete(&loser).await.unwrap();
         assert_eq!(delete(&winner).await.unwrap_err().reason(), Some(Reason::Replaced));
     }
@@ -275,10 +280,10 @@ async fn a_take_over_that_dies_at_any_step_can_be_repeated() {
         let lake = start(&lake.world).await;
         let dying = process(&copy, STORAGE);
         copy.fuse.set(steps);
-        let has_survived = dying.catalog.take_over().await.is_ok();
+        let has_survived = take_over(&dying.catalog).await.is_ok();
         copy.fuse.off();
         let next = start(&copy).await;
-        next.catalog.take_over().await.unwrap();
+        take_over(&next.catalog).await.unwrap();
         delete(&next).await.unwrap();
         assert_eq!(delete(&lake).await.unwrap_err().reason(), Some(Reason::Replaced), "{steps}");
         if has_survived {
@@ -292,14 +297,14 @@ async fn a_damaged_token_stops_deletions_until_a_take_over() {
     let lake = original().await;
     set_token(&lake, Bytes::from_static(b"damaged"));
     assert!(delete(&lake).await.unwrap_err().message().contains(TOKEN));
-    lake.catalog.take_over().await.unwrap();
+    take_over(&lake.catalog).await.unwrap();
     delete(&lake).await.unwrap();
 }
 
 #[tokio::test(start_paused = true)]
 async fn a_standby_refuses_writes_until_any_of_its_nodes_has_taken_over() {
     let world = copy_of(&original().await).await;
-    world.catalog().enter_standby().await.unwrap();
+    enter_standby(&world.catalog()).await.unwrap();
     let files = world.ranges.owners.files.lock().clone();
     let (standby, other) = (start(&world).await, start(&world).await);
     let refusal = standby.stage("main", &[put("a", "1")]).await.unwrap_err();
@@ -308,6 +313,6 @@ async fn a_standby_refuses_writes_until_any_of_its_nodes_has_taken_over() {
         "{refusal}"
     );
     assert_eq!(*world.ranges.owners.files.lock(), files);
-    other.catalog.take_over().await.unwrap();
+    take_over(&other.catalog).await.unwrap();
     standby.put("main", "a", "1").await;
 }

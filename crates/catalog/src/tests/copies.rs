@@ -6,6 +6,11 @@ use braid_types::{Code, Entry, TagName, limits};
 
 use super::conditions::{absent, on, operation};
 use super::lake::*;
+use crate::operation::heads::tags::{create_tag, delete_tag};
+use crate::operation::read::stat::stat_object;
+use crate::operation::refs::branches::delete_branch;
+use crate::operation::refs::settings::set_branch_protection;
+use crate::scope::SystemScope;
 use crate::*;
 
 /// A copy from `source` at a reference, or on the branch of the copy if it is empty.
@@ -31,7 +36,7 @@ fn copied(content: &str) -> Applied {
 
 impl Lake {
     async fn entry(&self, at: &str, path_text: &str) -> Entry {
-        self.catalog.stat(&repo(), &expr(at), &path(path_text)).await.unwrap().entry
+        stat_object(&self.catalog, &SystemScope, &repo(), &expr(at), &path(path_text)).await.unwrap().entry
     }
 }
 
@@ -40,7 +45,9 @@ async fn a_copy_shows_what_its_source_shows_wherever_that_is_kept() {
     let lake = Lake::new().await;
     lake.put("main", "x", "committed").await;
     let first = lake.commit("main").await.to_hex();
-    lake.catalog.create_tag(&repo(), &TagName::new("v1").unwrap(), &expr("main"), &lake.by()).await.unwrap();
+    create_tag(&lake.catalog, &SystemScope, &repo(), &TagName::new("v1").unwrap(), &expr("main"), &lake.by())
+        .await
+        .unwrap();
     lake.branch("side", "main").await;
     lake.put("main", "x", "sealed").await;
     lake.seal("main").await;
@@ -154,7 +161,7 @@ async fn a_source_that_changes_meanwhile_is_copied_as_it_is_at_the_end() {
             lake.commit("main").await;
             lake.branch("side", "main").await;
             let tag = TagName::new("v1").unwrap();
-            lake.catalog.create_tag(&repo(), &tag, &expr("side"), &lake.by()).await.unwrap();
+            create_tag(&lake.catalog, &SystemScope, &repo(), &tag, &expr("side"), &lake.by()).await.unwrap();
             for _ in 0..round {
                 lake.world.catalog();
             }
@@ -166,9 +173,11 @@ async fn a_source_that_changes_meanwhile_is_copied_as_it_is_at_the_end() {
                 assert_eq!(other.get("main", "y").await, None, "theirs comes first for whoever looks");
                 if ["side@", "v1"].contains(&reference) {
                     other.commit(&replaced).await;
-                    other.catalog.delete_tag(&repo(), &tag, &other.by()).await.unwrap();
+                    delete_tag(&other.catalog, &SystemScope, &repo(), &tag, &other.by()).await.unwrap();
                     let by = other.by();
-                    other.catalog.create_tag(&repo(), &tag, &expr("side"), &by).await.unwrap();
+                    create_tag(&other.catalog, &SystemScope, &repo(), &tag, &expr("side"), &by)
+                        .await
+                        .unwrap();
                 }
             });
             let applied = lake.stage("main", &[copy(reference, "x", "y")]).await.unwrap();
@@ -190,16 +199,16 @@ async fn a_retried_copy_answers_as_the_first_did_whatever_became_of_its_source()
         ];
         let request = ApplyRequest { preconditions: vec![], operations };
         let by = lake.by();
-        let first = lake.catalog.apply(&request, &by).await.unwrap();
+        let first = lake.catalog.apply(&SystemScope, &request, &by).await.unwrap();
         assert_eq!(first[..2], [copied("1"), Applied::Missing]);
         lake.put("side", "x", "other").await;
-        assert_eq!(lake.catalog.apply(&request, &by).await.unwrap(), first);
+        assert_eq!(lake.catalog.apply(&SystemScope, &request, &by).await.unwrap(), first);
         lake.delete("side", "x").await;
-        assert_eq!(lake.catalog.apply(&request, &by).await.unwrap(), first);
-        lake.catalog.delete_branch(&repo(), &branch("side"), &lake.by()).await.unwrap();
-        assert_eq!(lake.catalog.apply(&request, &by).await.unwrap(), first);
+        assert_eq!(lake.catalog.apply(&SystemScope, &request, &by).await.unwrap(), first);
+        delete_branch(&lake.catalog, &SystemScope, &repo(), &branch("side"), &lake.by()).await.unwrap();
+        assert_eq!(lake.catalog.apply(&SystemScope, &request, &by).await.unwrap(), first);
         let other = ApplyRequest { operations: request.operations[..1].to_vec(), ..request.clone() };
-        let refused = lake.catalog.apply(&other, &by).await.unwrap_err();
+        let refused = lake.catalog.apply(&SystemScope, &other, &by).await.unwrap_err();
         assert_eq!(refused.code(), Code::RequestIdReused);
         lake.branch("side", "main").await;
         lake.stage("side", &[put("x", "1"), put("z", "2")]).await.unwrap();
@@ -212,7 +221,7 @@ async fn a_source_may_be_protected_and_the_branch_of_the_copy_may_not() {
     lake.put("main", "x", "1").await;
     lake.branch("side", "main").await;
     let protection = Protection::new(vec!["main".into()]).unwrap();
-    lake.catalog.set_branch_protection(&repo(), &protection, None, &lake.by()).await.unwrap();
+    set_branch_protection(&lake.catalog, &repo(), &protection, None, &lake.by()).await.unwrap();
     assert_eq!(lake.stage("side", &[copy("main", "x", "y")]).await.unwrap(), [copied("1")]);
     let refused = lake.stage("main", &[copy("side", "y", "y")]).await.unwrap_err();
     assert_eq!(refused.code(), Code::ProtectedBranch);

@@ -2,7 +2,16 @@
 
 use std::sync::atomic::Ordering;
 
+use braid_policy::PathFilter;
+
 use super::lake::*;
+use crate::operation::read::diff::diff_branch;
+use crate::operation::read::du::measure_usage;
+use crate::operation::read::list_objects::list_objects;
+use crate::operation::read::stat::{load_created_commit, stat_many};
+use crate::operation::refs::branches::delete_branch;
+use crate::operation::refs::repositories::check_upload;
+use crate::scope::SystemScope;
 use crate::{ListRequest, Listing, PageRequest, ResetScope};
 
 struct Cost {
@@ -60,7 +69,7 @@ async fn many_paths_are_looked_up_in_one_read_of_the_staged_entries() {
     }
     let paths: Vec<_> = (0..200).map(|number| path(&format!("{number:03}"))).collect();
     take(&lake);
-    let found = lake.catalog.stat_many(&repo(), &expr("main"), &paths).await.unwrap();
+    let found = stat_many(&lake.catalog, &SystemScope, &repo(), &expr("main"), &paths).await.unwrap();
     let cost = take(&lake);
     assert!(found.iter().zip(&paths).take(100).all(|(found, path)| found.as_ref().unwrap().path == *path));
     assert!(found[100..].iter().all(Option::is_none));
@@ -76,8 +85,17 @@ async fn a_listing_reads_only_the_staged_entries_under_its_prefix_and_those_once
     lake.catalog.role_lease.token_salt().await.unwrap();
     take(&lake);
     let list = ListRequest { prefix: prefix("b/"), ..ListRequest::default() };
-    let page =
-        lake.catalog.list_objects(&repo(), &expr("main"), &list, &PageRequest::default()).await.unwrap();
+    let page = list_objects(
+        &lake.catalog,
+        &SystemScope,
+        &PathFilter::ALL,
+        &repo(),
+        &expr("main"),
+        &list,
+        &PageRequest::default(),
+    )
+    .await
+    .unwrap();
     let cost = take(&lake);
     assert_eq!((page.items.len(), cost.gets, cost.scans, cost.rows), (1, 1, 1, 1));
 }
@@ -86,7 +104,7 @@ async fn a_listing_reads_only_the_staged_entries_under_its_prefix_and_those_once
 async fn the_check_before_an_upload_reads_the_repository_and_the_branch_together() {
     let lake = filled().await;
     take(&lake);
-    lake.catalog.check_upload(&repo(), &branch("main")).await.unwrap();
+    check_upload(&lake.catalog, &repo(), &branch("main")).await.unwrap();
     let cost = take(&lake);
     assert_eq!((cost.gets, cost.scans), (1, 0));
 }
@@ -106,10 +124,10 @@ async fn a_new_commit_is_returned_without_a_read() {
     lake.put("main", "new", "1").await;
     let id = lake.commit("main").await;
     take(&lake);
-    let cached = lake.catalog.created_commit(&repo(), id).await.unwrap();
+    let cached = load_created_commit(&lake.catalog, &repo(), id).await.unwrap();
     let cost = take(&lake);
     assert_eq!((cost.gets, cost.scans), (0, 0));
-    assert_eq!(cached, lake.restarted().catalog.created_commit(&repo(), id).await.unwrap());
+    assert_eq!(cached, load_created_commit(&lake.restarted().catalog, &repo(), id).await.unwrap());
 }
 
 #[tokio::test]
@@ -139,7 +157,7 @@ async fn what_was_seen_of_a_branch_may_be_old() {
     assert_eq!(lake.get("main", "050").await.as_deref(), Some("3"));
     lake.branch("b", "main").await;
     lake.put("b", "050", "b").await;
-    other.catalog.delete_branch(&repo(), &branch("b"), &other.by()).await.unwrap();
+    delete_branch(&other.catalog, &SystemScope, &repo(), &branch("b"), &other.by()).await.unwrap();
     other.branch("b", "main@").await;
     lake.put("b", "052", "b").await;
     assert_eq!(lake.get("b", "050").await.as_deref(), Some("3"));
@@ -165,7 +183,9 @@ async fn a_sum_reads_the_edges_of_a_prefix_and_what_is_staged_under_it() {
     let sum = async |at: &str, prefix: &str| {
         let prefix = braid_types::PathPrefix::new(prefix).unwrap();
         take(&lake);
-        let usage = lake.catalog.usage(&repo(), &expr(at), &prefix).await.unwrap();
+        let usage = measure_usage(&lake.catalog, &SystemScope, &PathFilter::ALL, &repo(), &expr(at), &prefix)
+            .await
+            .unwrap();
         (usage.entries, take(&lake))
     };
     let (entries, all) = sum("main@", "").await;
@@ -205,7 +225,10 @@ async fn uncommitted_differences_by_directory_read_only_what_is_staged() {
     lake.put("main", "d/1", "2").await;
     let query = crate::DiffQuery { delimiter: "/".into(), ..Default::default() };
     take(&lake);
-    let differences = lake.catalog.diff_branch(&repo(), &branch("main"), &query).await.unwrap();
+    let differences =
+        diff_branch(&lake.catalog, &SystemScope, &PathFilter::ALL, &repo(), &branch("main"), &query)
+            .await
+            .unwrap();
     assert_eq!(lines(differences).await, ["~050", "d/ +1 -0 ~0 !0"]);
     let cost = take(&lake);
     assert!(cost.ranges <= 4, "an index and a block for each staged path: {}", cost.ranges);
@@ -238,8 +261,17 @@ async fn a_structural_change_writes_as_much_whatever_it_covers() {
 async fn pages(lake: &Lake, delimiter: &str) -> (Cost, Vec<String>) {
     take(lake);
     let list = ListRequest { delimiter: delimiter.into(), ..ListRequest::default() };
-    let page =
-        lake.catalog.list_objects(&repo(), &expr("main"), &list, &PageRequest::default()).await.unwrap();
+    let page = list_objects(
+        &lake.catalog,
+        &SystemScope,
+        &PathFilter::ALL,
+        &repo(),
+        &expr("main"),
+        &list,
+        &PageRequest::default(),
+    )
+    .await
+    .unwrap();
     let name = |listing: Listing| match listing {
         Listing::Object(object) => object.path.to_string(),
         Listing::CommonPrefix(prefix) => prefix,

@@ -5,6 +5,13 @@ use braid_types::{Code, Error};
 use super::commit_sets::{commit, merge, tag};
 use super::conditions::{absent, operation};
 use super::lake::*;
+use crate::maintenance::clean_up::clean_up;
+use crate::operation::layers::flatten::flatten_layers;
+use crate::operation::read::stat::{get_commit_at, stat_object};
+use crate::operation::refs::branches::delete_branch;
+use crate::operation::refs::repositories::get_repository;
+use crate::operation::structure::reset::reset_changes;
+use crate::scope::SystemScope;
 use crate::*;
 
 /// Returns whether the caller must assume that the change may have happened.
@@ -44,7 +51,7 @@ async fn commit_dies(is_optimistic: bool, least: u32) {
         lake.world.fuse.set(steps);
         let request = lake.commit_request("main", "m");
         let by = lake.by();
-        let answer = lake.catalog.commit(&repo(), &request, &by).await;
+        let answer = lake.catalog.commit(&SystemScope, &repo(), &request, &by).await;
         let burnt = lake.world.fuse.is_burnt();
         let next = lake.restarted();
         assert_eq!(next.content("main").await, expected, "after {steps} steps");
@@ -57,7 +64,7 @@ async fn commit_dies(is_optimistic: bool, least: u32) {
         assert!(committed || answer.is_err(), "after {steps} steps it claimed what it did not do");
 
         // A retry of the same request returns the final result.
-        let id = next.catalog.commit(&repo(), &request, &by).await.unwrap();
+        let id = next.catalog.commit(&SystemScope, &repo(), &request, &by).await.unwrap();
         assert_eq!(next.content("main@").await, expected);
         assert_eq!(next.branch_head("main").await, id);
         assert!(next.uncommitted("main").await.is_empty());
@@ -93,14 +100,14 @@ async fn merge_dies(is_optimistic: bool, least: u32) {
         lake.world.fuse.set(steps);
         let request = lake.merge_request("side", "main", Strategy::Refuse);
         let by = lake.by();
-        let answer = lake.catalog.merge(&repo(), &request, &by).await.map(|_| ());
+        let answer = lake.catalog.merge(&SystemScope, &repo(), &request, &by).await.map(|_| ());
         let burnt = lake.world.fuse.is_burnt();
         let next = lake.restarted();
         let seen = next.content("main").await;
         assert!(seen == before || seen == expected, "half a merge after {steps} steps");
         assert!(seen == before || may_have_happened(&answer), "after {steps} steps: {answer:?}");
         assert!(seen == expected || answer.is_err(), "after {steps} steps");
-        let id = next.catalog.merge(&repo(), &request, &by).await.unwrap();
+        let id = next.catalog.merge(&SystemScope, &repo(), &request, &by).await.unwrap();
         assert_eq!((next.branch_head("main").await, next.content("main").await), (id, expected));
         if !burnt {
             break;
@@ -120,7 +127,7 @@ async fn a_chain_of_merges_may_die_at_every_step() {
         let merge_all = async |lake: &Lake| {
             let each = sides.iter().zip(&mutations).map(|(side, by)| async move {
                 let request = lake.merge_request(side, "main", Strategy::Refuse);
-                lake.catalog.merge(&repo(), &request, by).await
+                lake.catalog.merge(&SystemScope, &repo(), &request, by).await
             });
             let each = futures::future::join_all(each);
             tokio::task::unconstrained(each).await
@@ -137,7 +144,7 @@ async fn a_chain_of_merges_may_die_at_every_step() {
         }
         assert!(merge_all(&next).await.iter().all(Result::is_ok), "after {steps} steps");
         assert_eq!(next.content("main").await.len(), 3);
-        let (_, head) = next.catalog.commit_at(&repo(), &expr("main")).await.unwrap();
+        let (_, head) = get_commit_at(&next.catalog, &SystemScope, &repo(), &expr("main")).await.unwrap();
         assert_eq!(head.generation, 2 + 3, "each was merged once, on commits of the second generation");
         if !burnt {
             break;
@@ -159,19 +166,19 @@ async fn a_commit_set_may_die_at_every_step() {
             [commit(&lake, "main"), commit(&lake, "side"), merge(&lake, "main", "side"), tag("v", "side")];
         let by = lake.by();
         lake.world.fuse.set(steps);
-        let answer = lake.catalog.commit_set(&members, &by).await.map(|_| ());
+        let answer = lake.catalog.commit_set(&SystemScope, &members, &by).await.map(|_| ());
         let burnt = lake.world.fuse.is_burnt();
         let next = lake.restarted();
         let mut merged = main.clone();
         merged.extend(content([("s", "1")]));
         let seen = (next.content("main").await, next.content("side").await);
-        let done = next.catalog.stat(&repo(), &expr("v"), &path("s")).await.is_ok();
+        let done = stat_object(&next.catalog, &SystemScope, &repo(), &expr("v"), &path("s")).await.is_ok();
         assert_eq!(seen.0, main);
         assert_eq!(seen.1, if done { merged.clone() } else { side }, "half a set after {steps} steps");
         assert_eq!(next.content("main@").await == main, done, "half a set after {steps} steps");
         assert!(!done || may_have_happened(&answer), "after {steps} steps: {answer:?}");
         assert!(done || answer.is_err(), "after {steps} steps");
-        let made = next.catalog.commit_set(&members, &by).await.unwrap();
+        let made = next.catalog.commit_set(&SystemScope, &members, &by).await.unwrap();
         assert_eq!((made[0], made[2]), (next.branch_head("main").await, next.branch_head("side").await));
         assert_eq!(next.content("side@").await, merged);
         assert!(next.uncommitted("main").await.is_empty());
@@ -192,14 +199,14 @@ async fn a_put_may_die_at_every_step() {
         lake.world.fuse.set(steps);
         let (operations, by) = ([put("x", "1"), put_if_absent("y", "1")], lake.by());
         let main = branch("main");
-        let answer = lake.catalog.stage(&repo(), &main, &operations, &by).await.map(|_| ());
+        let answer = lake.catalog.stage(&SystemScope, &repo(), &main, &operations, &by).await.map(|_| ());
         let burnt = lake.world.fuse.is_burnt();
         let next = lake.restarted();
         let seen = next.content("main").await;
         assert!(seen == before || seen == expected, "half a transaction after {steps} steps");
         assert!(seen == before || may_have_happened(&answer), "after {steps} steps: {answer:?}");
         assert!(seen == expected || answer.is_err(), "after {steps} steps");
-        next.catalog.stage(&repo(), &main, &operations, &by).await.unwrap();
+        next.catalog.stage(&SystemScope, &repo(), &main, &operations, &by).await.unwrap();
         assert_eq!(next.content("main").await, expected);
         if !burnt {
             break;
@@ -221,7 +228,7 @@ async fn an_apply_may_die_at_every_step() {
         let request = ApplyRequest { preconditions: vec![absent("side", "x")], operations };
         let by = lake.by();
         lake.world.fuse.set(steps);
-        let answer = lake.catalog.apply(&request, &by).await.map(|_| ());
+        let answer = lake.catalog.apply(&SystemScope, &request, &by).await.map(|_| ());
         let burnt = lake.world.fuse.is_burnt();
         let next = lake.restarted();
         let seen = (next.content("main").await, next.content("side").await);
@@ -229,7 +236,7 @@ async fn an_apply_may_die_at_every_step() {
         assert!(seen == before || seen == after, "half a transaction after {steps} steps");
         assert!(seen == before || may_have_happened(&answer), "after {steps} steps: {answer:?}");
         assert!(seen == after || answer.is_err(), "after {steps} steps");
-        let again = next.catalog.apply(&request, &by).await.unwrap();
+        let again = next.catalog.apply(&SystemScope, &request, &by).await.unwrap();
         assert_eq!(again, [Applied::Put, Applied::Deleted]);
         assert_eq!((next.content("main").await, next.content("side").await), after);
         if !burnt {
@@ -275,11 +282,13 @@ impl Structural {
         match self.change {
             Change::Move => {
                 let what = move_directory("main", "d/", "e/", false);
-                lake.catalog.move_directory(&repo(), &what, by).await
+                lake.catalog.move_directory(&SystemScope, &repo(), &what, by).await
             }
             Change::Erase => lake.catalog.delete_prefix(&repo(), &main, &directory, by).await.map(|_| ()),
             Change::Reset => {
-                lake.catalog.reset(&repo(), &main, &ResetScope::Prefix(directory), by).await.map(|_| ())
+                reset_changes(&lake.catalog, &SystemScope, &repo(), &main, &ResetScope::Prefix(directory), by)
+                    .await
+                    .map(|_| ())
             }
         }
     }
@@ -349,9 +358,9 @@ async fn flattening_may_die_at_every_step() {
         let record = lake.record_of("main").await;
         let snapshot = lake.catalog.snapshot().await.unwrap();
         lake.world.fuse.set(steps);
-        let repository = lake.world.catalog().repository(&repo()).await;
+        let repository = get_repository(&lake.world.catalog(), &repo()).await;
         if let Ok(repository) = &repository {
-            let _ = lake.catalog.flatten(repository, &branch("main"), record, &snapshot).await;
+            let _ = flatten_layers(&lake.catalog, repository, &branch("main"), record, &snapshot).await;
         }
         let burnt = lake.world.fuse.is_burnt();
         let next = lake.restarted();
@@ -376,11 +385,11 @@ async fn a_clean_up_may_die_at_every_step_and_destroys_only_what_was_dropped() {
         lake.commit("main").await;
         lake.branch("gone", "main").await;
         lake.put("gone", "x", "1").await;
-        lake.catalog.delete_branch(&repo(), &branch("gone"), &lake.by()).await.unwrap();
+        delete_branch(&lake.catalog, &SystemScope, &repo(), &branch("gone"), &lake.by()).await.unwrap();
         lake.put("main", "staged-again", "1").await;
         lake.world.clock.advance(Settings::default().destroy_delay);
         lake.world.fuse.set(steps);
-        let answer = lake.catalog.clean_up().await;
+        let answer = clean_up(&lake.catalog).await;
         let burnt = lake.world.fuse.is_burnt();
         let next = lake.restarted();
         let mut with_staged = expected.clone();

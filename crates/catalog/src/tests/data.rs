@@ -12,6 +12,17 @@ use tokio::sync::oneshot;
 use super::deletion::back_up;
 use super::lake::*;
 use super::read_leases::leasing;
+use crate::features::backups::adopt_backup;
+use crate::features::gc::control::find_collections_to_run;
+use crate::guards::gc::announce_link;
+use crate::maintenance::data::deletion::resume_deletion;
+use crate::maintenance::data::measure_data;
+use crate::operation::layers::compact::compact_layers;
+use crate::operation::layers::seal::seal_branch;
+use crate::operation::refs::branches::get_branch;
+use crate::operation::refs::repositories::{create_repository, delete_repository, get_repository};
+use crate::scope::SystemScope;
+use crate::tests::scopes::ClientScope;
 use crate::*;
 
 /// Sizes of objects by their addresses. Listings have two objects per page. Only `data/old` predates its repository. The next
@@ -62,7 +73,7 @@ impl DataStore for Objects {
 /// A lake with five objects in its namespace, and a second repository.
 async fn filled() -> (Lake, Arc<Objects>, String) {
     let lake = Lake::new().await;
-    let namespace = lake.catalog.repository(&repo()).await.unwrap().storage_namespace.to_string();
+    let namespace = get_repository(&lake.catalog, &repo()).await.unwrap().storage_namespace.to_string();
     let objects = Objects::default();
     objects.0.lock().extend((0..5).map(|n| (format!("{namespace}/data/{n}"), 10)));
     objects.0.lock().insert(format!("{namespace}-other/data/x"), 10);
@@ -71,7 +82,7 @@ async fn filled() -> (Lake, Arc<Objects>, String) {
         storage_namespace: format!("{namespace}-other"),
         default_branch: branch("main"),
     };
-    lake.catalog.create_repository(create, &lake.by()).await.unwrap();
+    create_repository(&lake.catalog, create, &lake.by()).await.unwrap();
     (lake, Arc::new(objects), namespace)
 }
 
@@ -80,7 +91,14 @@ fn other() -> braid_types::RepositoryName {
 }
 
 async fn delete_data(lake: &Lake, objects: &Arc<Objects>) -> Result<DataProgress> {
-    let deletion = lake.catalog.delete_data(repo(), false, objects.clone(), lake.by());
+    let deletion = maintenance::data::deletion::delete_data(
+        &lake.catalog,
+        &ClientScope::default(),
+        repo(),
+        false,
+        objects.clone(),
+        lake.by(),
+    );
     deletion.try_fold(DataProgress::default(), async |_, progress| Ok(progress)).await
 }
 
@@ -88,8 +106,8 @@ async fn delete_data(lake: &Lake, objects: &Arc<Objects>) -> Result<DataProgress
 async fn link(lake: &Lake, address: String) {
     let entry = Entry { address, address_type: AddressType::Full, ..entry("1") };
     let put = StagedOperation::Put { path: path("linked"), entry, condition: Condition::Always };
-    let repository = lake.catalog.repository(&other()).await.unwrap();
-    lake.catalog.stage_in(&repository, &branch("main"), &[put], &lake.by()).await.unwrap();
+    let repository = get_repository(&lake.catalog, &other()).await.unwrap();
+    lake.catalog.stage_in(&SystemScope, &repository, &branch("main"), &[put], &lake.by()).await.unwrap();
 }
 
 #[tokio::test]
@@ -98,14 +116,14 @@ async fn all_of_a_repository_is_deleted_and_nothing_beside_it() {
     lake.put("main", "a", "1").await;
     lake.commit("main").await;
     link(&lake, "s3://elsewhere/data/1".into()).await;
-    let measured = lake.catalog.measure_data(repo(), objects.clone());
+    let measured = measure_data(&lake.catalog, repo(), objects.clone());
     let measured: Vec<_> = measured.try_collect().await.unwrap();
     assert_eq!(measured.last(), Some(&DataProgress { searched: 0, objects: 5, bytes: 50 }));
     let deleted = delete_data(&lake, &objects).await.unwrap();
     assert_eq!((deleted.objects, deleted.bytes), (5, 50));
     assert_eq!(objects.0.lock().keys().collect::<Vec<_>>(), [&format!("{namespace}-other/data/x")]);
-    lake.catalog.delete_repository(&repo(), &lake.by()).await.unwrap();
-    assert_eq!(lake.catalog.repository(&repo()).await.unwrap_err().code(), Code::RepositoryNotFound);
+    delete_repository(&lake.catalog, &repo(), &lake.by()).await.unwrap();
+    assert_eq!(get_repository(&lake.catalog, &repo()).await.unwrap_err().code(), Code::RepositoryNotFound);
 }
 
 #[tokio::test]
@@ -121,19 +139,26 @@ async fn no_lease_outlasts_the_data() {
 #[tokio::test]
 async fn a_deletion_that_broke_off_goes_on() {
     let (lake, objects, _) = filled().await;
-    let mut deletion = Box::pin(lake.catalog.delete_data(repo(), false, objects.clone(), lake.by()));
+    let mut deletion = Box::pin(maintenance::data::deletion::delete_data(
+        &lake.catalog,
+        &ClientScope::default(),
+        repo(),
+        false,
+        objects.clone(),
+        lake.by(),
+    ));
     while deletion.next().await.unwrap().unwrap().objects == 0 {}
     drop(deletion);
     assert_eq!(objects.0.lock().len(), 4);
     // Partly deleted data cannot be read.
-    let error = lake.catalog.branch(&repo(), &branch("main")).await.unwrap_err();
+    let error = get_branch(&lake.catalog, &repo(), &branch("main")).await.unwrap_err();
     assert_eq!(error.code(), Code::RepositoryNotFound);
     assert!(error.message().contains("being deleted"), "{error}");
     assert_eq!(lake.stage("main", &[put("a", "1")]).await.unwrap_err().code(), Code::RepositoryNotFound);
     let deleted = delete_data(&lake, &objects).await.unwrap();
     assert_eq!((deleted.objects, objects.0.lock().len()), (3, 1));
     assert_eq!(delete_data(&lake, &objects).await.unwrap().objects, 0);
-    lake.catalog.delete_repository(&repo(), &lake.by()).await.unwrap();
+    delete_repository(&lake.catalog, &repo(), &lake.by()).await.unwrap();
 }
 
 #[tokio::test]
@@ -150,21 +175,21 @@ async fn data_that_another_repository_uses_stays() {
     refused().await;
     // The link moves from its row into a delta.
     let (catalog, main) = (&lake.catalog, branch("main"));
-    let repository = catalog.repository(&other()).await.unwrap();
-    catalog.seal(&repository, &main).await.unwrap();
+    let repository = get_repository(catalog, &other()).await.unwrap();
+    seal_branch(catalog, &repository, &main).await.unwrap();
     let snapshot = catalog.snapshot().await.unwrap();
     let record = transaction::load::load_branch(&snapshot, &repository, &main).await.unwrap();
-    assert!(catalog.compact(&repository, &main, record, &snapshot).await.unwrap());
+    assert!(compact_layers(catalog, &repository, &main, record, &snapshot).await.unwrap());
     refused().await;
     let commit = lake.commit_request("main", "linked");
-    lake.catalog.commit(&other(), &commit, &lake.by()).await.unwrap();
+    lake.catalog.commit(&SystemScope, &other(), &commit, &lake.by()).await.unwrap();
     refused().await;
     // A use in history counts too.
     let delete = StagedOperation::Delete { path: path("linked"), condition: Condition::Always };
-    lake.catalog.stage_in(&repository, &branch("main"), &[delete], &lake.by()).await.unwrap();
-    lake.catalog.commit(&other(), &commit, &lake.by()).await.unwrap();
+    lake.catalog.stage_in(&SystemScope, &repository, &branch("main"), &[delete], &lake.by()).await.unwrap();
+    lake.catalog.commit(&SystemScope, &other(), &commit, &lake.by()).await.unwrap();
     refused().await;
-    lake.catalog.delete_repository(&other(), &lake.by()).await.unwrap();
+    delete_repository(&lake.catalog, &other(), &lake.by()).await.unwrap();
     assert_eq!(delete_data(&lake, &objects).await.unwrap().objects, 5);
 }
 
@@ -182,35 +207,42 @@ async fn data_that_is_linked_while_others_are_searched_stays() {
 #[tokio::test]
 async fn a_link_and_a_deletion_never_both_succeed() {
     let (lake, objects, namespace) = filled().await;
-    let (id, other) = ("9m4e2mr0ui3e8a215n4g", lake.catalog.repository(&other()).await.unwrap());
+    let (id, other) = ("9m4e2mr0ui3e8a215n4g", get_repository(&lake.catalog, &other()).await.unwrap());
     let address = format!("{namespace}/data/{id}/{id}");
-    lake.catalog.announce_link(&other, &address).await.unwrap();
+    announce_link(&lake.catalog, &other, &address).await.unwrap();
     let error = delete_data(&lake, &objects).await.unwrap_err();
     assert!(
         error.code() == Code::PreconditionFailed && error.message().contains("may be linking"),
         "{error}"
     );
-    lake.catalog.announce_link(&other, &address).await.unwrap();
+    announce_link(&lake.catalog, &other, &address).await.unwrap();
 
     lake.world.clock.advance(std::time::Duration::from_secs(3600));
-    let mut deletion = Box::pin(lake.catalog.delete_data(repo(), false, objects.clone(), lake.by()));
+    let mut deletion = Box::pin(maintenance::data::deletion::delete_data(
+        &lake.catalog,
+        &ClientScope::default(),
+        repo(),
+        false,
+        objects.clone(),
+        lake.by(),
+    ));
     while deletion.next().await.unwrap().unwrap().objects == 0 {}
-    assert_eq!(lake.catalog.announce_link(&other, &address).await.unwrap_err().code(), Code::Busy);
-    assert_eq!(lake.catalog.collections_to_run().await, Ok(Vec::new()));
+    assert_eq!(announce_link(&lake.catalog, &other, &address).await.unwrap_err().code(), Code::Busy);
+    assert_eq!(find_collections_to_run(&lake.catalog,).await, Ok(Vec::new()));
     drop(deletion);
     delete_data(&lake, &objects).await.unwrap();
-    lake.catalog.delete_repository(&repo(), &lake.by()).await.unwrap();
-    lake.catalog.announce_link(&other, &address).await.unwrap();
+    delete_repository(&lake.catalog, &repo(), &lake.by()).await.unwrap();
+    announce_link(&lake.catalog, &other, &address).await.unwrap();
 }
 
 #[tokio::test]
 async fn a_backup_keeps_what_an_earlier_repository_left_in_the_namespace() {
     let (lake, objects, namespace) = filled().await;
     let (backup, old) = (back_up(&lake).await, format!("{namespace}/data/old"));
-    lake.catalog.delete_repository(&repo(), &lake.by()).await.unwrap();
+    delete_repository(&lake.catalog, &repo(), &lake.by()).await.unwrap();
     let create =
         CreateRepository { name: repo(), storage_namespace: namespace, default_branch: branch("main") };
-    lake.catalog.create_repository(create, &lake.by()).await.unwrap();
+    create_repository(&lake.catalog, create, &lake.by()).await.unwrap();
     objects.0.lock().insert(old.clone(), 10);
     let refused = delete_data(&lake, &objects).await.unwrap_err();
     assert!(refused.message().contains(&backup.name), "{refused}");
@@ -242,11 +274,11 @@ async fn a_slow_deletion_keeps_the_namespace_and_then_spares_the_next_repository
             tokio::task::yield_now().await;
         }
         assert_eq!(
-            other.catalog.delete_repository(&repo(), &other.by()).await.unwrap_err().code(),
+            delete_repository(&other.catalog, &repo(), &other.by()).await.unwrap_err().code(),
             Code::Busy
         );
         // The slow node still sends heartbeats, one of which may come in between.
-        while other.catalog.delete_repository(&repo(), &other.by()).await.is_err() {
+        while delete_repository(&other.catalog, &repo(), &other.by()).await.is_err() {
             lake.world.clock.advance(LEASE);
         }
         Lake::over(lake.world.clone()).await;
@@ -262,17 +294,24 @@ async fn a_slow_deletion_keeps_the_namespace_and_then_spares_the_next_repository
 #[tokio::test]
 async fn another_node_finishes_a_deletion_whose_node_was_lost() {
     let (lake, objects, _) = filled().await;
-    let mut lost = Box::pin(lake.catalog.delete_data(repo(), false, objects.clone(), lake.by()));
+    let mut lost = Box::pin(maintenance::data::deletion::delete_data(
+        &lake.catalog,
+        &ClientScope::default(),
+        repo(),
+        false,
+        objects.clone(),
+        lake.by(),
+    ));
     while lost.next().await.unwrap().unwrap().objects == 0 {}
     let other = lake.restarted().catalog;
-    assert_eq!(other.collections_to_run().await.unwrap(), []);
-    assert!(!other.resume_deletion(&repo(), &*objects).await.unwrap());
+    assert_eq!(find_collections_to_run(&other,).await.unwrap(), []);
+    assert!(!resume_deletion(&other, &repo(), &*objects).await.unwrap());
     lake.world.clock.advance(LEASE);
-    assert_eq!(other.collections_to_run().await.unwrap(), [Abandoned::Deletion(repo())]);
-    assert!(other.resume_deletion(&repo(), &*objects).await.unwrap());
+    assert_eq!(find_collections_to_run(&other,).await.unwrap(), [Abandoned::Deletion(repo())]);
+    assert!(resume_deletion(&other, &repo(), &*objects).await.unwrap());
     assert_eq!(objects.0.lock().len(), 1);
-    assert_eq!(other.collections_to_run().await.unwrap(), []);
-    other.delete_repository(&repo(), &lake.by()).await.unwrap();
+    assert_eq!(find_collections_to_run(&other,).await.unwrap(), []);
+    delete_repository(&other, &repo(), &lake.by()).await.unwrap();
 }
 
 #[tokio::test]
@@ -281,16 +320,23 @@ async fn a_deletion_stops_when_its_user_is_suspended() {
     let refused = delete_data(&lake.suspended_after(1), &objects).await.unwrap_err();
     assert_eq!((refused.code(), objects.0.lock().len()), (Code::PermissionDenied, 4));
     lake.world.clock.advance(LEASE);
-    assert_eq!(lake.catalog.collections_to_run().await.unwrap(), []);
+    assert_eq!(find_collections_to_run(&lake.catalog,).await.unwrap(), []);
 }
 
 #[tokio::test]
 async fn a_restored_installation_does_not_go_on_with_a_deletion_by_itself() {
     let (lake, objects, _) = filled().await;
-    let mut running = Box::pin(lake.catalog.delete_data(repo(), false, objects.clone(), lake.by()));
+    let mut running = Box::pin(maintenance::data::deletion::delete_data(
+        &lake.catalog,
+        &ClientScope::default(),
+        repo(),
+        false,
+        objects.clone(),
+        lake.by(),
+    ));
     while running.next().await.unwrap().unwrap().objects == 0 {}
     let restored = lake.restarted().catalog;
-    restored.adopt_backup("backup", 0, 0).await.unwrap();
+    adopt_backup(&restored, "backup", 0, 0).await.unwrap();
     lake.world.clock.advance(LEASE);
-    assert_eq!(restored.collections_to_run().await.unwrap(), []);
+    assert_eq!(find_collections_to_run(&restored,).await.unwrap(), []);
 }

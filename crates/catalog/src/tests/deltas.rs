@@ -8,7 +8,12 @@ use braid_types::{Code, SearchOrder};
 use super::changes::told;
 use super::fences::committed_after;
 use super::lake::*;
+use crate::maintenance::fsck::start_fsck;
 use crate::operation::heads::publish::PublishOutcome;
+use crate::operation::layers::compact::compact_layers;
+use crate::operation::layers::flatten::fold_if_needed;
+use crate::operation::refs::repositories::get_repository;
+use crate::scope::SystemScope;
 use crate::*;
 
 const BATCH: usize = 20;
@@ -30,7 +35,7 @@ async fn upload(lake: &Lake, directory: &str, batch: usize) {
     let puts: Vec<_> =
         (0..BATCH).map(|at| put(&format!("{directory}{}-{batch}", at * 47 + batch), "2")).collect();
     lake.stage("main", &puts).await.unwrap();
-    assert!(lake.catalog.fold_if_needed(&repo(), &branch("main")).await.unwrap());
+    assert!(fold_if_needed(&lake.catalog, &repo(), &branch("main")).await.unwrap());
 }
 
 #[tokio::test]
@@ -68,11 +73,11 @@ async fn many_structural_layers_are_flattened_with_the_deltas_below_them() {
     let lake = folding(true).await;
     upload(&lake, "a/", 0).await;
     for (from, to) in [("a/", "b/"), ("b/", "a/")].into_iter().cycle().take(9) {
-        assert!(!lake.catalog.fold_if_needed(&repo(), &branch("main")).await.unwrap());
+        assert!(!fold_if_needed(&lake.catalog, &repo(), &branch("main")).await.unwrap());
         lake.rename("main", from, to).await;
     }
     let seen = lake.content("main").await;
-    assert!(lake.catalog.fold_if_needed(&repo(), &branch("main")).await.unwrap());
+    assert!(fold_if_needed(&lake.catalog, &repo(), &branch("main")).await.unwrap());
     assert_eq!((lake.record_of("main").await.sealed.len(), lake.content("main").await), (1, seen));
 }
 
@@ -105,7 +110,8 @@ async fn searches_conditions_and_resets_see_deltas_and_a_put_reads_none() {
 async fn fsck_checks_a_delta_and_takes_no_tombstone_for_an_entry() {
     let lake = with_delta().await;
     let check = async || {
-        let (mut fsck, mut faults) = (lake.catalog.fsck(&repo(), &FsckRequest::default()).await.unwrap(), 0);
+        let (mut fsck, mut faults) =
+            (start_fsck(&lake.catalog, &SystemScope, &repo(), &FsckRequest::default()).await.unwrap(), 0);
         while let Some(event) = fsck.next().await.unwrap() {
             faults += usize::from(matches!(event, FsckEvent::Fault(_)));
         }
@@ -142,13 +148,13 @@ async fn neither_a_commit_nor_a_delta_brings_back_layers_that_were_reset() {
     let published = committed_after(&lake, "main", async |lake| {
         let (catalog, record) = (&lake.catalog, lake.record_of("main").await);
         let (repository, snapshot) =
-            (catalog.repository(&repo()).await.unwrap(), catalog.snapshot().await.unwrap());
+            (get_repository(catalog, &repo()).await.unwrap(), catalog.snapshot().await.unwrap());
         lake.reset("main", ResetScope::All).await;
         lake.put("main", "e", "1").await;
         lake.compact("main").await;
         lake.put("main", "f", "1").await;
         lake.seal("main").await;
-        assert!(!catalog.compact(&repository, &branch("main"), record, &snapshot).await.unwrap());
+        assert!(!compact_layers(catalog, &repository, &branch("main"), record, &snapshot).await.unwrap());
     });
     assert!(matches!(Box::pin(published).await, PublishOutcome::Outdated(_)));
     assert_eq!(lake.uncommitted("main").await, ["+e", "+f"]);

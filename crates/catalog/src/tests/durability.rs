@@ -6,15 +6,19 @@ use braid_tree::Strategy;
 use braid_types::{MetarangeId, Time};
 
 use super::lake::*;
+use crate::features::preview::prepare_preview;
+use crate::maintenance::copies::copy_committed;
+use crate::operation::read::stat::get_commit_at;
+use crate::scope::SystemScope;
 use crate::*;
 
 impl Lake {
     async fn is_durable(&self, at: &str) -> bool {
-        self.catalog.is_durable(&repo(), &expr(at)).await.unwrap()
+        is_durable(&self.catalog, &SystemScope, &repo(), &expr(at)).await.unwrap()
     }
 
     async fn top_of(&self, at: &str) -> MetarangeId {
-        self.catalog.commit_at(&repo(), &expr(at)).await.unwrap().1.metarange.unwrap()
+        get_commit_at(&self.catalog, &SystemScope, &repo(), &expr(at)).await.unwrap().1.metarange.unwrap()
     }
 
     /// Sets whether later commits write to the fast store. Those that do not leave no pending copy.
@@ -28,7 +32,7 @@ impl Lake {
             tree: self.top_of(at).await,
             text: dated(Time::from_seconds(1)),
         };
-        self.catalog.commit_tree(&repo(), &request, &self.by()).await.unwrap();
+        self.catalog.commit_tree(&SystemScope, &repo(), &request, &self.by()).await.unwrap();
     }
 }
 
@@ -68,21 +72,21 @@ async fn a_commit_is_durable_only_with_its_files_whatever_its_date() {
                 text: text.clone(),
                 ..lake.merge_request("job", on, Strategy::Refuse)
             };
-            lake.catalog.merge(&repo(), &merge, &lake.by()).await.unwrap();
+            lake.catalog.merge(&SystemScope, &repo(), &merge, &lake.by()).await.unwrap();
         }
         let pick = PickRequest { text: text.clone(), ..lake.pick_request("pick", "job") };
-        lake.catalog.cherry_pick(&repo(), &pick, &lake.by()).await.unwrap();
+        lake.catalog.cherry_pick(&SystemScope, &repo(), &pick, &lake.by()).await.unwrap();
         lake.commit_tree_of("job", "tree").await;
         lake.branch("revert", "job").await;
         let revert = PickRequest { text, ..lake.pick_request("revert", "job") };
-        lake.catalog.revert(&repo(), &revert, &lake.by()).await.unwrap();
+        lake.catalog.revert(&SystemScope, &repo(), &revert, &lake.by()).await.unwrap();
 
         for is_copied in [false, true] {
             for name in takers.into_iter().chain(["job", "revert"]) {
                 assert_eq!(lake.is_durable(name).await, is_copied, "{name}");
             }
             assert!(lake.is_durable("main").await);
-            lake.catalog.copy_committed().await.unwrap();
+            copy_committed(&lake.catalog).await.unwrap();
         }
     }
 }
@@ -107,7 +111,7 @@ async fn a_loss_concerns_only_the_commits_that_lack_a_file() {
     lake.commit("range").await;
     lake.world.ranges.remove(lake.top_of("job").await.as_bytes());
     lake.write_fast(true);
-    assert_eq!(lake.catalog.copy_committed().await.unwrap().unwrap().lost.len(), 1);
+    assert_eq!(copy_committed(&lake.catalog,).await.unwrap().unwrap().lost.len(), 1);
     for (name, is_durable) in [("job", false), ("tree", false), ("range", true), ("main", true)] {
         assert_eq!(lake.is_durable(name).await, is_durable, "{name}");
     }
@@ -116,16 +120,17 @@ async fn a_loss_concerns_only_the_commits_that_lack_a_file() {
 #[tokio::test]
 async fn the_files_of_a_preview_are_made_durable() {
     let lake = with_pending_job(false).await;
-    lake.catalog.copy_committed().await.unwrap();
+    copy_committed(&lake.catalog).await.unwrap();
     lake.put("main", "a", "1").await;
     lake.commit("main").await;
     lake.write_fast(true);
     let merge = Preview::Merge(lake.merge_request("job", "main", Strategy::Refuse));
-    let preview = lake.catalog.preview(&repo(), merge, &lake.by()).await.unwrap().to_hex();
+    let preview =
+        prepare_preview(&lake.catalog, &SystemScope, &repo(), merge, &lake.by()).await.unwrap().to_hex();
     lake.commit_tree_of(&preview, "main").await;
     for is_copied in [false, true] {
         assert_eq!(lake.is_durable(&preview).await, is_copied);
         assert_eq!(lake.is_durable("main").await, is_copied);
-        lake.catalog.copy_committed().await.unwrap();
+        copy_committed(&lake.catalog).await.unwrap();
     }
 }

@@ -10,6 +10,11 @@ use braid_types::erasure::DataRef;
 use braid_types::{AddressType, Deletions, Entry, Error, Result, xid};
 
 use super::lake::{Lake, entry, path, put, repo};
+use crate::features::erasure::copies::note_copies;
+use crate::features::erasure::holders::is_all_under;
+use crate::features::erasure::sharing::{find_sharing, list_data_versions};
+use crate::features::feed::sequence::catch_up_feed;
+use crate::operation::refs::repositories::get_repository;
 use crate::{
     Condition, DataStore, DataVersion, Folder, RepositoryRecord, Sharing, StagedOperation, StoredObject,
     WantedData,
@@ -53,7 +58,7 @@ async fn write(lake: &Lake, on: &str, at: &str, entry: &Entry) {
 }
 
 async fn home(lake: &Lake) -> RepositoryRecord {
-    lake.catalog.repository(&repo()).await.unwrap()
+    get_repository(&lake.catalog, &repo()).await.unwrap()
 }
 
 /// Returns the versions of a path, what shares their data, and the number of entries that were read.
@@ -61,8 +66,8 @@ async fn plan(lake: &Lake, at: &str) -> (Vec<DataVersion>, Sharing, u64) {
     let home = home(lake).await;
     let read = AtomicU64::new(0);
     let wanted = WantedData { paths: [at.to_owned()].into(), ..WantedData::default() };
-    let versions = lake.catalog.data_versions(&home, &wanted, &read).await.unwrap();
-    let sharing = lake.catalog.find_sharing(&home, &versions, &Places, &read).await.unwrap();
+    let versions = list_data_versions(&lake.catalog, &home, &wanted, &read).await.unwrap();
+    let sharing = find_sharing(&lake.catalog, &home, &versions, &Places, &read).await.unwrap();
     (versions, sharing, read.into_inner())
 }
 
@@ -73,7 +78,7 @@ fn paths(sharing: &Sharing) -> Vec<&str> {
 /// Drops all events, as their retention does.
 async fn forget_events(lake: &Lake) {
     let home = home(lake).await;
-    lake.catalog.catch_up(&home).await.unwrap();
+    catch_up_feed(&lake.catalog, &home).await.unwrap();
     let mut txn = lake.catalog.begin().await.unwrap();
     let range = crate::record::feed::FeedKey::Batch.range(&home.id);
     for key in crate::view::scan_all(&txn, range, |key, _| Ok(key.clone())).await.unwrap() {
@@ -107,7 +112,7 @@ async fn copies_of_copies_are_found_and_their_other_sources_are_not() {
     for (sources, target) in
         [(&[source, other][..], joined), (&[joined], last), (&[source], unfinished), (&unrelated, other)]
     {
-        lake.catalog.note_copies(sources, target).await.unwrap();
+        note_copies(&lake.catalog, sources, target).await.unwrap();
     }
     assert_eq!(paths(&plan(&lake, "source").await.1), ["joined", "last", "source", ""]);
     let (_, sharing, _) = plan(&lake, "other").await;
@@ -148,7 +153,7 @@ async fn copies_are_found_at_the_edges_of_sections_and_scans() {
     assert_eq!(paths(&plan(&lake, &name(0)).await.1), COPIES.map(name));
     let wanted = WantedData { prefixes: vec!["large/".to_owned()], ..WantedData::default() };
     lake.world.counters.metaranges.store(0, Ordering::Relaxed);
-    let versions = lake.catalog.data_versions(&home(&lake).await, &wanted, &AtomicU64::new(0)).await;
+    let versions = list_data_versions(&lake.catalog, &home(&lake).await, &wanted, &AtomicU64::new(0)).await;
     assert_eq!(versions.unwrap().len(), puts.len());
     let metaranges = lake.world.counters.metaranges.load(Ordering::Relaxed);
     assert!((2..9).contains(&metaranges), "{metaranges} metaranges for two scans of nine sections");
@@ -159,7 +164,7 @@ async fn prefixes_cover_a_repository_if_no_data_is_outside_of_them() {
     let lake = Lake::new().await;
     let covers = async |prefixes: &[&str]| {
         let prefixes: Vec<_> = prefixes.iter().map(ToString::to_string).collect();
-        lake.catalog.is_all_under(&home(&lake).await, &prefixes).await.unwrap()
+        is_all_under(&lake.catalog, &home(&lake).await, &prefixes).await.unwrap()
     };
     assert!(!covers(&["a/"]).await);
     lake.put("main", "a/1", "x").await;

@@ -19,14 +19,17 @@ use futures::{StreamExt, TryStreamExt};
 use super::attributes::edit;
 use super::lake::{Lake, prefix, put, repo};
 use crate::ResetScope;
-use crate::features::feed::watch::WatchRequest;
+use crate::features::feed::watch::{WatchRequest, watch_events};
+use crate::operation::refs::repositories::{delete_repository, get_repository};
 use crate::view::scan_all;
 
 const DAY: Duration = Duration::from_secs(24 * 3600);
 
 impl Lake {
     async fn watch(&self, request: WatchRequest) -> Result<BoxStream<'static, Result<Event>>> {
-        let pages = Box::pin(self.catalog.watch(self.catalog.repository(&repo()).await?, request)).await?;
+        let pages =
+            Box::pin(watch_events(&self.catalog, get_repository(&self.catalog, &repo()).await?, request))
+                .await?;
         Ok(pages
             .map_ok(|page| {
                 stream::iter(page)
@@ -189,7 +192,7 @@ async fn a_watch_follows_other_nodes_and_ends_with_its_repository() {
     let mut live = lake.restarted().watch(WatchRequest::default()).await.unwrap();
     lake.put("main", "new", "1").await;
     assert_eq!(live.try_next().await.unwrap().unwrap().path, "new");
-    lake.catalog.delete_repository(&repo(), &lake.by()).await.unwrap();
+    delete_repository(&lake.catalog, &repo(), &lake.by()).await.unwrap();
     assert_eq!(live.try_next().await.unwrap_err().code(), Code::RepositoryNotFound);
     lake.clean_up().await;
     assert_eq!(rows_in(&lake, b"ewy").await, 0);

@@ -10,16 +10,22 @@ use crate::operation::heads::head_update::HeadUpdate;
 use crate::operation::heads::plan::{Plan, StepContext};
 use crate::operation::heads::publish::{Completion, PublishOutcome};
 use crate::operation::heads::tree_files::Uploads;
+use crate::operation::layers::seal::seal_branch;
+use crate::operation::refs::branches::delete_branch;
+use crate::operation::refs::repositories::get_repository;
+use crate::operation::staging::stage::staging::begin_staging;
 use crate::operation::staging::stage::{Ahead, Step};
+use crate::operation::structure::reset::reset_changes;
 use crate::record::path_change::PathState;
 use crate::record::request::Answer;
+use crate::scope::SystemScope;
 use crate::transaction::attempt::Attempt;
 
 /// A writer that has passed the fence and is about to commit `a = late`.
 pub(super) async fn paused_writer(lake: &Lake, on: &str) -> Box<dyn braid_kv::Transaction> {
     let at = BranchAddress::new(&repo(), &branch(on));
     let begin =
-        async || lake.catalog.begin_staging(std::slice::from_ref(&at), &Ahead::default()).await.unwrap();
+        async || begin_staging(&lake.catalog, std::slice::from_ref(&at), &Ahead::default()).await.unwrap();
     let mut staging = match begin().await {
         Attempt::Done(staging) => staging,
         // The hint belongs to an earlier branch of the same name.
@@ -47,8 +53,10 @@ async fn a_paused_writer_cannot_commit_onto_a_branch_that_was_reset_or_deleted()
     let lake = Lake::new().await;
     lake.branch("gone", "main").await;
     let (reset, deleted) = (paused_writer(&lake, "main").await, paused_writer(&lake, "gone").await);
-    lake.catalog.reset(&repo(), &branch("main"), &crate::ResetScope::All, &lake.by()).await.unwrap();
-    lake.catalog.delete_branch(&repo(), &branch("gone"), &lake.by()).await.unwrap();
+    reset_changes(&lake.catalog, &SystemScope, &repo(), &branch("main"), &crate::ResetScope::All, &lake.by())
+        .await
+        .unwrap();
+    delete_branch(&lake.catalog, &SystemScope, &repo(), &branch("gone"), &lake.by()).await.unwrap();
     lake.branch("gone", "main").await;
     assert!(matches!(reset.commit().await, Outcome::Conflict(_)));
     assert!(matches!(deleted.commit().await, Outcome::Conflict(_)));
@@ -99,10 +107,10 @@ async fn writers_go_on_while_a_commit_folds() {
     lake.put("main", "a", "1").await;
     lake.seal("main").await;
     lake.put("main", "b", "1").await;
-    let repository = lake.catalog.repository(&repo()).await.unwrap();
+    let repository = get_repository(&lake.catalog, &repo()).await.unwrap();
     lake.commit("main").await;
     lake.put("main", "c", "1").await;
-    lake.catalog.seal(&repository, &branch("main")).await.unwrap();
+    seal_branch(&lake.catalog, &repository, &branch("main")).await.unwrap();
     assert_eq!(lake.content("main").await, content([("a", "1"), ("b", "1"), ("c", "1")]));
     assert_eq!(lake.uncommitted("main").await, ["+c"]);
 }
@@ -111,12 +119,13 @@ async fn writers_go_on_while_a_commit_folds() {
 /// outcome of publishing.
 async fn published_after(lake: &Lake, on: &str, meanwhile: impl AsyncFnOnce(&Lake)) -> PublishOutcome {
     let (uploads, by) = (Uploads::default(), lake.by());
-    let repository = lake.catalog.repository(&repo()).await.unwrap();
+    let repository = get_repository(&lake.catalog, &repo()).await.unwrap();
     let mut plan = Plan::new(&lake.catalog, lake.catalog.snapshot().await.unwrap(), &uploads);
     let context = StepContext {
         repository: &repository,
         by: &by,
         kind: crate::ChangeKind::Merge,
+        scope: &SystemScope,
         guard: None,
         expected: None,
     };
@@ -134,13 +143,14 @@ pub(super) async fn committed_after(
     meanwhile: impl AsyncFnOnce(&Lake),
 ) -> PublishOutcome {
     let (uploads, by) = (Uploads::default(), lake.by());
-    let repository = lake.catalog.repository(&repo()).await.unwrap();
+    let repository = get_repository(&lake.catalog, &repo()).await.unwrap();
     lake.seal(on).await;
     let mut plan = Plan::new(&lake.catalog, lake.catalog.snapshot().await.unwrap(), &uploads);
     let context = StepContext {
         repository: &repository,
         by: &by,
         kind: crate::ChangeKind::Commit,
+        scope: &SystemScope,
         guard: None,
         expected: None,
     };
@@ -193,7 +203,7 @@ async fn nothing_is_published_onto_a_branch_that_is_no_longer_what_the_work_bega
 #[tokio::test]
 async fn a_branch_deleted_and_made_again_under_a_commit_or_a_merge_gets_nothing_of_it() {
     let remade = async |lake: &Lake| {
-        lake.catalog.delete_branch(&repo(), &branch("other"), &lake.by()).await.unwrap();
+        delete_branch(&lake.catalog, &SystemScope, &repo(), &branch("other"), &lake.by()).await.unwrap();
         lake.branch("other", "main").await;
     };
     let lake = with_side().await;

@@ -3,9 +3,14 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::Ordering;
 
+use braid_policy::PathFilter;
 use braid_types::{Code, FilePath, Reason, RenameMode, Result};
 
 use super::lake::*;
+use crate::features::feed::replacements::has_had_only;
+use crate::operation::read::files::{count_files, list_directory, stat_file};
+use crate::operation::refs::repositories::get_repository;
+use crate::scope::SystemScope;
 use crate::{
     ApplyOperation, ApplyRequest, BranchAddress, FileChange, FileCounts, FileOperation, RequestContext,
 };
@@ -44,7 +49,14 @@ impl Lake {
         };
         let change = FileChange { operation, marker: entry("marker"), guard: None };
         self.catalog
-            .change_files(&self.catalog.repository(&repo()).await?, &branch("main"), &change, link, by)
+            .change_files(
+                &SystemScope,
+                &get_repository(&self.catalog, &repo()).await?,
+                &branch("main"),
+                &change,
+                link,
+                by,
+            )
             .await
     }
 
@@ -61,7 +73,7 @@ impl Lake {
         };
         let request =
             ApplyRequest { preconditions: Vec::new(), operations: paths.split(' ').map(operation).collect() };
-        self.catalog.apply_files(&request, &self.by()).await.map(drop)
+        self.catalog.apply_files(&SystemScope, &request, &self.by()).await.map(drop)
     }
 
     async fn paths(&self) -> String {
@@ -69,8 +81,17 @@ impl Lake {
     }
 
     async fn names(&self, path: &str, after: &str) -> Vec<(String, bool)> {
-        let mut cursor =
-            self.catalog.list_directory(&repo(), &expr("main"), &file(path), after).await.unwrap();
+        let mut cursor = list_directory(
+            &self.catalog,
+            &SystemScope,
+            &PathFilter::ALL,
+            &repo(),
+            &expr("main"),
+            &file(path),
+            after,
+        )
+        .await
+        .unwrap();
         let mut names = Vec::new();
         loop {
             let entries = cursor.next_entries().await.unwrap();
@@ -211,7 +232,9 @@ async fn the_cost_of_a_rename_or_a_missing_path_does_not_grow_with_directories()
         let counters = &lake.world.counters;
         let take = || [&counters.rows, &counters.mutations].map(|counter| counter.swap(0, Ordering::Relaxed));
         take();
-        lake.catalog.file_status(&repo(), &expr("main"), &file("f")).await.unwrap_err();
+        stat_file(&lake.catalog, &SystemScope, &PathFilter::ALL, &repo(), &expr("main"), &file("f"))
+            .await
+            .unwrap_err();
         lake.change(rename("d", "e", RenameMode::IntoDirectory)).await.unwrap();
         costs.push(take());
     }
@@ -252,7 +275,10 @@ async fn a_tree_is_counted_without_its_markers() {
         .await
         .unwrap();
     for (path, files, directories) in [("d", 3, 4), ("", 4, 5), ("g", 1, 0), ("d/a/bb", 0, 1)] {
-        let counts = lake.catalog.count_files(&repo(), &expr("main"), &file(path)).await.unwrap();
+        let counts =
+            count_files(&lake.catalog, &SystemScope, &PathFilter::ALL, &repo(), &expr("main"), &file(path))
+                .await
+                .unwrap();
         assert_eq!(counts, FileCounts { files, directories, bytes: 2 * files }, "{path}");
     }
 }
@@ -261,12 +287,15 @@ async fn a_tree_is_counted_without_its_markers() {
 async fn directories_that_leave_a_parent_in_one_transaction_leave_its_marker() {
     let lake = Lake::new().await;
     lake.stage("main", &[put("p/a/1", "1"), put("p/b/1", "1")]).await.unwrap();
-    let (repository, main) = (lake.catalog.repository(&repo()).await.unwrap(), branch("main"));
+    let (repository, main) = (get_repository(&lake.catalog, &repo()).await.unwrap(), branch("main"));
     lake.commits();
     let each = [rename("p/a", "q", RenameMode::IntoDirectory), remove("p/b", true), remove("p/a", true)].map(
         async |operation| {
             let change = FileChange { operation, marker: entry("marker"), guard: None };
-            lake.catalog.change_files(&repository, &main, &change, None, &lake.by()).await.unwrap()
+            lake.catalog
+                .change_files(&SystemScope, &repository, &main, &change, None, &lake.by())
+                .await
+                .unwrap()
         },
     );
     assert_eq!(tokio::task::unconstrained(futures::future::join_all(each)).await, [true, true, false]);
@@ -375,7 +404,7 @@ async fn many_other_changes_do_not_hide_whether_a_file_was_replaced() {
     }
     lake.fill("main", "busy/", 10_100).await;
     for (at, expected) in [("kept", true), ("replaced", false)] {
-        let found = lake.catalog.has_had_only(&repo(), &expr("main"), &path(at), &entry("1"), since).await;
+        let found = has_had_only(&lake.catalog, &repo(), &expr("main"), &path(at), &entry("1"), since).await;
         assert_eq!(found.unwrap(), expected, "{at}");
     }
 }

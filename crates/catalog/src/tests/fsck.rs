@@ -8,8 +8,13 @@ use braid_types::{Code, Commit, CommitId, RepositoryId, Result, TagName};
 use bytes::Bytes;
 
 use super::lake::*;
-use crate::record::{commit, tag};
-use crate::{FaultPlace, FileId, Fsck, FsckEvent, FsckFault, FsckProgress, FsckRequest, record};
+use crate::maintenance::fsck::start_fsck;
+use crate::operation::heads::tags::create_tag;
+use crate::operation::read::stat::{get_commit_at, resolve_ref};
+use crate::operation::refs::repositories::{delete_repository, get_repository};
+use crate::record::{self, commit, tag};
+use crate::scope::SystemScope;
+use crate::{FaultPlace, FileId, Fsck, FsckEvent, FsckFault, FsckProgress, FsckRequest};
 
 /// `main` with three commits, `side` from the second of them with one of its own, and the tag `v1` on the first.
 ///
@@ -24,7 +29,7 @@ async fn lake() -> Lake {
     }
     lake.commit("main").await;
     let name = TagName::new("v1").unwrap();
-    lake.catalog.create_tag(&repo(), &name, &expr("main"), &lake.by()).await.unwrap();
+    create_tag(&lake.catalog, &SystemScope, &repo(), &name, &expr("main"), &lake.by()).await.unwrap();
     lake.put("main", "030", "2").await;
     lake.commit("main").await;
     lake.branch("side", "main").await;
@@ -36,11 +41,11 @@ async fn lake() -> Lake {
 }
 
 async fn id(lake: &Lake, at: &str) -> CommitId {
-    lake.catalog.resolve_ref(&repo(), &expr(at)).await.unwrap().commit
+    resolve_ref(&lake.catalog, &SystemScope, &repo(), &expr(at)).await.unwrap().commit
 }
 
 async fn repository(lake: &Lake) -> RepositoryId {
-    lake.catalog.repository(&repo()).await.unwrap().id
+    get_repository(&lake.catalog, &repo()).await.unwrap().id
 }
 
 async fn write(lake: &Lake, key: Bytes, value: Option<Bytes>) {
@@ -78,7 +83,7 @@ async fn finish(mut fsck: Fsck) -> Result<(Vec<FsckFault>, FsckProgress)> {
 }
 
 async fn check(lake: &Lake, request: &FsckRequest) -> (Vec<FsckFault>, FsckProgress) {
-    finish(lake.catalog.fsck(&repo(), request).await.unwrap()).await.unwrap()
+    finish(start_fsck(&lake.catalog, &SystemScope, &repo(), request).await.unwrap()).await.unwrap()
 }
 
 /// The faults that are found in branches and tags, as place and text.
@@ -148,10 +153,10 @@ async fn each_damaged_or_missing_file_is_told_once_by_its_id() {
 async fn what_is_in_memory_does_not_hide_what_is_stored() {
     let lake = lake().await;
     let main = id(&lake, "main").await;
-    let (_, sound) = lake.catalog.commit_at(&repo(), &expr("main")).await.unwrap();
+    let (_, sound) = get_commit_at(&lake.catalog, &SystemScope, &repo(), &expr("main")).await.unwrap();
     let wrong = Commit { message: "another".into(), ..(*sound).clone() };
     write_commit(&lake, &main, Some(commit::encode(&wrong))).await;
-    assert_eq!(lake.catalog.commit_at(&repo(), &expr("main")).await.unwrap().1, sound);
+    assert_eq!(get_commit_at(&lake.catalog, &SystemScope, &repo(), &expr("main")).await.unwrap().1, sound);
     let what = format!("the stored commit '{main}' has the hash '{}'", wrong.id());
     assert_eq!(faults(&lake).await, [(FaultPlace::Commit(main), what)]);
     write_commit(&lake, &main, Some(Bytes::from_static(b"\xff"))).await;
@@ -162,9 +167,9 @@ async fn what_is_in_memory_does_not_hide_what_is_stored() {
 async fn only_generations_that_are_not_above_the_parents_are_told() {
     let lake = lake().await;
     let main = id(&lake, "main").await;
-    let (_, sound) = lake.catalog.commit_at(&repo(), &expr("main")).await.unwrap();
+    let (_, sound) = get_commit_at(&lake.catalog, &SystemScope, &repo(), &expr("main")).await.unwrap();
     let first = id(&lake, "main~3").await;
-    let (_, created) = lake.catalog.commit_at(&repo(), &expr("main~3")).await.unwrap();
+    let (_, created) = get_commit_at(&lake.catalog, &SystemScope, &repo(), &expr("main~3")).await.unwrap();
     let parent = sound.generation - 1;
     for generation in [parent - 1, parent] {
         write_commit(&lake, &main, Some(commit::encode(&Commit { generation, ..(*sound).clone() }))).await;
@@ -233,8 +238,8 @@ async fn a_damaged_parent_is_told_of_itself_also_without_history() {
 #[tokio::test]
 async fn a_repository_that_goes_meanwhile_is_no_fault() {
     let lake = lake().await;
-    let begun = lake.catalog.fsck(&repo(), &request(Some("main"), true)).await.unwrap();
-    lake.catalog.delete_repository(&repo(), &lake.by()).await.unwrap();
+    let begun = start_fsck(&lake.catalog, &SystemScope, &repo(), &request(Some("main"), true)).await.unwrap();
+    delete_repository(&lake.catalog, &repo(), &lake.by()).await.unwrap();
     lake.clean_up().await;
     assert_eq!(finish(begun).await.unwrap_err().code(), Code::RepositoryNotFound);
 }
@@ -242,15 +247,25 @@ async fn a_repository_that_goes_meanwhile_is_no_fault() {
 #[tokio::test]
 async fn wrong_requests_are_refused_and_stores_that_fail_end_the_check() {
     let lake = lake().await;
-    let refused =
-        async |at| lake.catalog.fsck(&repo(), &request(Some(at), false)).await.err().unwrap().code();
+    let refused = async |at| {
+        start_fsck(&lake.catalog, &SystemScope, &repo(), &request(Some(at), false))
+            .await
+            .err()
+            .unwrap()
+            .code()
+    };
     assert_eq!(refused("nothing").await, Code::RefNotFound);
     assert_eq!(refused("main$").await, Code::InvalidArgument);
-    let begun = lake.catalog.fsck(&repo(), &request(None, false)).await.unwrap();
+    let begun = start_fsck(&lake.catalog, &SystemScope, &repo(), &request(None, false)).await.unwrap();
     lake.world.fuse.set(0);
     assert_eq!(finish(begun).await.unwrap_err().code(), Code::Unavailable);
     lake.world.fuse.off();
-    let tree = lake.catalog.commit_at(&repo(), &expr("main")).await.unwrap().1.metarange.unwrap();
+    let tree = get_commit_at(&lake.catalog, &SystemScope, &repo(), &expr("main"))
+        .await
+        .unwrap()
+        .1
+        .metarange
+        .unwrap();
     lake.world.ranges.damage(tree.as_bytes(), Vec::clear);
     let (found, _) = check(&lake, &request(Some("main"), false)).await;
     assert_eq!(found[0].place, FaultPlace::File(FileId::Metarange(tree)));

@@ -32,6 +32,15 @@ use self::bucket::{Bucket, DAY};
 use super::backend::Backend;
 use super::lake::{branch, expr, path, repo};
 use super::read_leases::leasing;
+use crate::features::exchange::dump::start_dump;
+use crate::features::exchange::import::{run_import, start_import};
+use crate::features::gc::control::{pause_gc, undo_gc};
+use crate::features::gc::run::run_gc;
+use crate::guards::gc::announce_link;
+use crate::operation::read::stat::get_commit_at;
+use crate::operation::refs::repositories::{create_repository, delete_repository};
+use crate::scope::SystemScope;
+use crate::tests::scopes::ClientScope;
 use crate::{
     CommitText, Condition, CopySource, CreateRepository, Folder, ImportRequest, ImportSource, ImportStore,
     StagedOperation, Strategy,
@@ -43,19 +52,22 @@ async fn garbage_is_planned_then_quarantined_then_deleted() {
     let (catalog, clock) = (&bucket.lake.catalog, &bucket.lake.world.clock);
     let plan = bucket.plan().await.plan;
     assert_eq!((plan.total.commits, plan.total.objects), (2, 1));
-    assert_eq!(plan.by_commit[0].name, catalog.commit_at(&repo(), &expr("main~1")).await.unwrap().0.to_hex());
+    assert_eq!(
+        plan.by_commit[0].name,
+        get_commit_at(catalog, &SystemScope, &repo(), &expr("main~1")).await.unwrap().0.to_hex()
+    );
     bucket.read(&old).await.unwrap();
 
     assert_eq!(bucket.collect(DAY).await.quarantined, plan.total);
     assert!(bucket.read(&old).await.unwrap_err().message().contains("braid gc undo lake"));
-    assert_eq!(catalog.undo_gc(&repo()).await.unwrap(), 2);
+    assert_eq!(undo_gc(catalog, &repo()).await.unwrap(), 2);
     bucket.read(&old).await.unwrap();
     clock.advance(DAY);
     assert_eq!(bucket.collect(DAY).await.deleted, Garbage::default(), "the quarantine begins again");
 
     clock.advance(DAY);
     assert_eq!(bucket.collect(DAY).await.deleted, plan.total);
-    assert_eq!(catalog.undo_gc(&repo()).await.unwrap(), 0);
+    assert_eq!(undo_gc(catalog, &repo()).await.unwrap(), 0);
     assert_eq!(bucket.stored(), bucket.read("main").await.unwrap());
     assert_eq!(bucket.lake.world.ranges.ids().len(), 2);
 
@@ -70,7 +82,7 @@ async fn no_lease_outlasts_the_expiry_of_its_commit() {
     let (reader, collector) = (leasing(&bucket.lake), leasing(&bucket.lake));
     bucket.start(DAY).await;
     reader.try_content(&old).await.unwrap();
-    assert!(collector.catalog.run_gc(&repo(), &*bucket, &|_, _| {}).await.unwrap());
+    assert!(run_gc(&collector.catalog, &repo(), &*bucket, &|_, _| {}).await.unwrap());
     assert_eq!(reader.try_content(&old).await.unwrap_err().code(), Code::DataNotFound);
 }
 
@@ -106,7 +118,7 @@ async fn a_lost_ledger_is_made_again_and_a_lost_tree_stops_the_collection() {
 async fn a_paused_collection_is_finished_by_the_next() {
     let (bucket, _) = Bucket::with_garbage().await;
     bucket.start(Duration::ZERO).await;
-    bucket.lake.catalog.pause_gc(&repo(), &bucket.lake.by()).await.unwrap();
+    pause_gc(&bucket.lake.catalog, &repo(), &bucket.lake.by()).await.unwrap();
     assert_eq!(bucket.run().await.unwrap().state, GcState::Paused);
     assert_eq!(bucket.collect(Duration::ZERO).await.deleted.objects, 1);
 }
@@ -114,7 +126,7 @@ async fn a_paused_collection_is_finished_by_the_next() {
 #[tokio::test]
 async fn the_latest_dump_keeps_its_files_and_its_heads() {
     let (bucket, _) = Bucket::with_history().await;
-    let mut dump = bucket.lake.catalog.dump(&repo()).await.unwrap();
+    let mut dump = start_dump(&bucket.lake.catalog, &repo()).await.unwrap();
     while dump.next().await.unwrap().is_some() {}
     bucket.lake.delete("main", "a").await;
     bucket.lake.commit("main").await;
@@ -133,8 +145,8 @@ async fn data_stays_while_another_repository_links_or_imports_it() {
         storage_namespace: "mem://pond".into(),
         default_branch: branch("main"),
     };
-    let pond = lake.catalog.create_repository(create, &lake.by()).await.unwrap();
-    lake.catalog.announce_link(&pond, &uri).await.unwrap();
+    let pond = create_repository(&lake.catalog, create, &lake.by()).await.unwrap();
+    announce_link(&lake.catalog, &pond, &uri).await.unwrap();
     assert_eq!(bucket.collect(Duration::ZERO).await.deleted.objects, 0);
 
     lake.world.clock.advance(DAY);
@@ -147,12 +159,14 @@ async fn data_stays_while_another_repository_links_or_imports_it() {
         inventory: None,
     };
     let store: Arc<dyn ImportStore> = bucket.clone();
-    let id = lake.catalog.start_import(&pond.name, &import, &*store, &lake.by()).await.unwrap();
+    let id = start_import(&lake.catalog, &ClientScope::default(), &pond.name, &import, &*store, &lake.by())
+        .await
+        .unwrap();
     assert!(bucket.collect(Duration::ZERO).await.note.unwrap().contains("'pond'"));
-    Box::pin(lake.catalog.run_import(&pond.name, id, &store)).await.unwrap();
+    Box::pin(run_import(&lake.catalog, &SystemScope, &pond.name, id, &store)).await.unwrap();
     assert_eq!(bucket.collect(Duration::ZERO).await.deleted.objects, 0);
 
-    lake.catalog.delete_repository(&pond.name, &lake.by()).await.unwrap();
+    delete_repository(&lake.catalog, &pond.name, &lake.by()).await.unwrap();
     assert_eq!(bucket.collect(Duration::ZERO).await.deleted.objects, 1);
 }
 

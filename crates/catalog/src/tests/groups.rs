@@ -7,6 +7,8 @@ use futures::future::join_all;
 
 use super::changes::told;
 use super::lake::*;
+use crate::operation::refs::repositories::get_repository;
+use crate::scope::SystemScope;
 use crate::*;
 
 impl Lake {
@@ -102,7 +104,7 @@ async fn one_request_sent_twice_at_once_is_done_once() {
     let lake = Lake::new().await;
     let (by, main, repo) = (lake.by(), branch("main"), repo());
     let operations = [put_if_absent("a", "1"), delete("none")];
-    let send = || lake.catalog.stage(&repo, &main, &operations, &by);
+    let send = || lake.catalog.stage(&SystemScope, &repo, &main, &operations, &by);
     let answers = join_all([send(), send(), send()]).await;
     for answer in answers {
         assert_eq!(answer.unwrap(), [Applied::Put, Applied::Missing]);
@@ -129,13 +131,13 @@ async fn a_caller_that_goes_away_takes_nobody_along() {
     let (repo, main) = (repo(), branch("main"));
     let (first, gone) = ([put("a", "1")], [put("gone", "1")]);
     let by = [lake.by(), lake.by(), lake.by()];
-    let mut leading = Box::pin(lake.catalog.stage(&repo, &main, &first, &by[0]));
-    let mut waiting = Box::pin(lake.catalog.stage(&repo, &main, &gone, &by[1]));
+    let mut leading = Box::pin(lake.catalog.stage(&SystemScope, &repo, &main, &first, &by[0]));
+    let mut waiting = Box::pin(lake.catalog.stage(&SystemScope, &repo, &main, &gone, &by[1]));
     assert!(futures::poll!(&mut leading).is_pending());
     assert!(futures::poll!(&mut waiting).is_pending());
     drop((leading, waiting));
     // Later requests are not blocked, whether or not the task had started on the earlier ones.
-    lake.catalog.stage(&repo, &main, &[put("b", "1")], &by[2]).await.unwrap();
+    lake.catalog.stage(&SystemScope, &repo, &main, &[put("b", "1")], &by[2]).await.unwrap();
     assert_eq!(lake.get("main", "b").await.as_deref(), Some("1"));
 }
 
@@ -153,7 +155,8 @@ async fn an_outcome_that_is_not_known_is_not_known_for_all_and_told_by_request_i
             let catalog = lake.catalog.clone();
             let (jobs, by, repo, main) = (jobs.clone(), by.clone(), repo.clone(), main.clone());
             async move {
-                let each = jobs.iter().zip(&by).map(|(job, by)| catalog.stage(&repo, &main, job, by));
+                let each =
+                    jobs.iter().zip(&by).map(|(job, by)| catalog.stage(&SystemScope, &repo, &main, job, by));
                 join_all(each).await
             }
         };
@@ -210,7 +213,7 @@ async fn a_missing_branch_is_told_to_everybody_and_the_next_ones_go_on() {
 async fn changes_that_come_together_share_a_transaction_and_nothing_else() {
     let lake = Lake::new().await;
     lake.branch("dev", "main").await;
-    let repository = std::sync::Arc::new(lake.catalog.repository(&repo()).await.unwrap());
+    let repository = std::sync::Arc::new(get_repository(&lake.catalog, &repo()).await.unwrap());
     let change = |on: &str, operation| StagedChange {
         repository: std::sync::Arc::clone(&repository),
         branch: branch(on),
@@ -225,7 +228,7 @@ async fn changes_that_come_together_share_a_transaction_and_nothing_else() {
         change("main", put("b", "1")),
     ];
     lake.commits();
-    let ended = lake.catalog.stage_each(changes).await;
+    let ended = lake.catalog.stage_each(&SystemScope, changes).await;
     assert_eq!(lake.commits(), 2, "one for each branch");
     let codes: Vec<_> = ended.iter().map(|ended| ended.as_ref().map(|_| ()).map_err(Error::code)).collect();
     assert_eq!(codes, [Ok(()), Ok(()), Err(Code::PreconditionFailed), Err(Code::BranchNotFound), Ok(())]);

@@ -3,18 +3,21 @@
 use braid_types::CommitId;
 
 use super::lake::*;
+use crate::operation::read::stat::get_commit_at;
+use crate::operation::refs::repositories::get_repository;
 use crate::record;
+use crate::scope::SystemScope;
 use crate::*;
 
 impl Lake {
     /// Commits even if nothing changed.
     async fn empty_commit(&self, message: &str, by: &RequestContext) -> CommitId {
         let request = CommitRequest { allow_empty: true, ..self.commit_request("main", message) };
-        self.catalog.commit(&repo(), &request, by).await.unwrap()
+        self.catalog.commit(&SystemScope, &repo(), &request, by).await.unwrap()
     }
 
     async fn branch_row(&self, on: &str) -> (bytes::Bytes, bytes::Bytes) {
-        let repository = self.catalog.repository(&repo()).await.unwrap();
+        let repository = get_repository(&self.catalog, &repo()).await.unwrap();
         (record::branch::key(&repository.id, &branch(on)), self.record_of(on).await.encode())
     }
 
@@ -33,7 +36,7 @@ impl Lake {
         });
         let request = self.commit_request("main", "mine");
         // A second commit finds nothing to do if the other took everything.
-        let _ = self.catalog.commit(&repo(), &request, &self.by()).await;
+        let _ = self.catalog.commit(&SystemScope, &repo(), &request, &self.by()).await;
         self.world.pretend_nothing();
         self.messages().await
     }
@@ -42,7 +45,8 @@ impl Lake {
     async fn messages(&self) -> Vec<String> {
         let mut messages = Vec::new();
         for id in self.first_parents().await {
-            let (_, commit) = self.catalog.commit_at(&repo(), &expr(&id.to_hex())).await.unwrap();
+            let (_, commit) =
+                get_commit_at(&self.catalog, &SystemScope, &repo(), &expr(&id.to_hex())).await.unwrap();
             messages.push(commit.message.clone());
         }
         messages

@@ -3,13 +3,18 @@
 use std::sync::atomic::Ordering;
 
 use super::lake::*;
+use super::scopes::ClientScope;
+use crate::guards::hook_files::note_hook_files_in;
+use crate::operation::read::stat::load_created_commit;
+use crate::operation::refs::repositories::get_repository;
+use crate::scope::SystemScope;
 use crate::*;
 
 const HOOK: &str = "_lakefs_actions/check.yaml";
 
 #[tokio::test]
 async fn writes_of_hook_files_are_noted_and_other_changes_are_not() {
-    let lake = Lake::with_layers().await;
+    let (lake, scope) = (Lake::with_layers().await, &ClientScope::default());
     lake.set_hooks(HookMode::Off).await;
     let copy = |to| StagedOperation::Copy {
         source: CopySource { reference: None, path: path("a") },
@@ -30,24 +35,29 @@ async fn writes_of_hook_files_are_noted_and_other_changes_are_not() {
         (delete(HOOK), false),
     ] {
         let operations = [operation];
-        assert_eq!(noting_hook_files(lake.stage("main", &operations)).await.1, is_noted, "{operations:?}");
+        drop(lake.catalog.stage(scope, &repo(), &branch("main"), &operations, &lake.by()).await);
+        assert_eq!(scope.take_warned(), is_noted, "{operations:?}");
         let [operation] = operations;
         if is_noted && !matches!(operation, StagedOperation::Move { .. }) {
-            let repository = lake.catalog.repository(&repo()).await.unwrap().into();
+            let repository = get_repository(&lake.catalog, &repo()).await.unwrap().into();
             let change = StagedChange {
                 repository,
                 branch: branch("main"),
                 operation: operation.clone(),
                 by: lake.by(),
             };
-            assert!(noting_hook_files(lake.catalog.stage_each(vec![change])).await.1);
+            lake.catalog.stage_each(scope, vec![change]).await;
+            assert!(scope.take_warned());
             let at = BranchAddress::new(&repo(), &branch("main"));
             let operations = vec![ApplyOperation { at, repository_id: None, operation }];
             let apply = ApplyRequest { preconditions: Vec::new(), operations };
-            assert!(noting_hook_files(Box::pin(lake.catalog.apply(&apply, &lake.by()))).await.1);
+            lake.catalog.apply(scope, &apply, &lake.by()).await.unwrap();
+            assert!(scope.take_warned());
         }
     }
-    assert!(noting_hook_files(Box::pin(lake.rename("main", "b/", "_lakefs_actions/"))).await.1);
+    let moved = move_directory("main", "b/", "_lakefs_actions/", false);
+    lake.catalog.move_directory(scope, &repo(), &moved, &lake.by()).await.unwrap();
+    assert!(scope.take_warned());
 }
 
 #[tokio::test]
@@ -63,15 +73,13 @@ async fn a_tree_is_searched_without_the_key_value_store_and_mostly_without_its_r
         lake.set_hooks(HookMode::Off).await;
         lake.stage("main", &paths.iter().map(|at| put(at, "1")).collect::<Vec<_>>()).await.unwrap();
         let commit = lake.commit("main").await;
-        let tree = lake.catalog.created_commit(&repo(), commit).await.unwrap().metarange;
+        let tree = load_created_commit(&lake.catalog, &repo(), commit).await.unwrap().metarange;
         let counters = &lake.world.counters;
         let reads = || [&counters.gets, &counters.ranges].map(|counter| counter.swap(0, Ordering::Relaxed));
         reads();
-        assert_eq!(
-            noting_hook_files(lake.catalog.note_hook_files_in(&repo(), tree)).await.1,
-            is_noted,
-            "{paths:?}"
-        );
+        let scope = ClientScope::default();
+        note_hook_files_in(&lake.catalog, &scope, &repo(), tree).await;
+        assert_eq!(scope.take_warned(), is_noted, "{paths:?}");
         let [gets, ranges] = reads();
         assert!(gets == 0 && (reads_a_range || ranges == 0), "{paths:?}: {gets} gets, {ranges} ranges");
     }

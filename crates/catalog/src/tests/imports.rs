@@ -19,6 +19,12 @@ use parking_lot::Mutex;
 use tokio::sync::Semaphore;
 
 use super::lake::*;
+use crate::features::exchange::import::run::find_imports_to_run;
+use crate::features::exchange::import::{cancel_import, get_import, list_imports, run_import, start_import};
+use crate::operation::read::stat::{get_commit_at, stat_object};
+use crate::operation::refs::repositories::delete_repository;
+use crate::scope::SystemScope;
+use crate::tests::scopes::ClientScope;
 use crate::*;
 
 type Hook = Box<dyn FnOnce() + Send>;
@@ -107,16 +113,16 @@ fn import_of(sources: Vec<ImportSource>, is_committed: bool) -> ImportRequest {
 
 impl Lake {
     async fn start(&self, import: &ImportRequest, bucket: &Arc<Bucket>) -> Result<ImportId> {
-        self.catalog.start_import(&repo(), import, &**bucket, &self.by()).await
+        start_import(&self.catalog, &ClientScope::default(), &repo(), import, &**bucket, &self.by()).await
     }
 
     async fn run(&self, id: ImportId, bucket: &Arc<Bucket>) -> Result<bool> {
         let store: Arc<dyn ImportStore> = Arc::clone(bucket) as _;
-        self.catalog.run_import(&repo(), id, &store).await
+        run_import(&self.catalog, &SystemScope, &repo(), id, &store).await
     }
 
     async fn import_state(&self, id: ImportId) -> ImportState {
-        self.catalog.import(&repo(), id).await.unwrap().state
+        get_import(&self.catalog, &repo(), id).await.unwrap().state
     }
 
     async fn done(&self, import: &ImportRequest, bucket: &Arc<Bucket>) -> ImportState {
@@ -166,12 +172,15 @@ async fn thousands_of_objects_replace_a_directory_in_one_commit() {
     };
     assert_eq!(lake.content("main").await, imported(&before, &import.sources, &bucket));
     assert_eq!(lake.branch_head("main").await, commit);
-    let (_, made) = lake.catalog.commit_at(&repo(), &expr("main")).await.unwrap();
+    let (_, made) = get_commit_at(&lake.catalog, &SystemScope, &repo(), &expr("main")).await.unwrap();
     assert_eq!(
         (made.parents.clone(), made.message.as_str(), made.committer.as_str()),
         (vec![head], "imported", "ada")
     );
-    let found = lake.catalog.stat(&repo(), &expr("main"), &path("raw/03/007")).await.unwrap().entry;
+    let found = stat_object(&lake.catalog, &SystemScope, &repo(), &expr("main"), &path("raw/03/007"))
+        .await
+        .unwrap()
+        .entry;
     assert_eq!(found.address, "s3://bucket/in/03/007");
     assert_eq!(found.address_type, braid_types::AddressType::Full);
     assert_eq!(found.checksum_source, braid_types::ChecksumSource::Store);
@@ -220,8 +229,12 @@ async fn whatever_is_imported_is_what_a_map_would_hold() {
         lake.done(&committed, &bucket).await;
         assert_eq!(lake.content("side").await, expected, "seed {seed}, committed");
         let trees = [lake.try_commit("main").await.map(|_| "main").unwrap_or("main"), "side"].map(expr);
-        let one = lake.catalog.commit_at(&repo(), &trees[0]).await.unwrap().1.metarange;
-        assert_eq!(one, lake.catalog.commit_at(&repo(), &trees[1]).await.unwrap().1.metarange, "seed {seed}");
+        let one = get_commit_at(&lake.catalog, &SystemScope, &repo(), &trees[0]).await.unwrap().1.metarange;
+        assert_eq!(
+            one,
+            get_commit_at(&lake.catalog, &SystemScope, &repo(), &trees[1]).await.unwrap().1.metarange,
+            "seed {seed}"
+        );
     }
 }
 
@@ -281,7 +294,9 @@ async fn a_retry_of_the_request_is_the_same_import() {
     let bucket = Arc::new(Bucket::filled(1, 3));
     let import = import_of(vec![directory("s3://bucket/in/", "a/")], true);
     let by = lake.by();
-    let start = async || lake.catalog.start_import(&repo(), &import, &*bucket, &by).await.unwrap();
+    let start = async || {
+        start_import(&lake.catalog, &ClientScope::default(), &repo(), &import, &*bucket, &by).await.unwrap()
+    };
     let id = start().await;
     lake.run(id, &bucket).await.unwrap();
     let head = lake.branch_head("main").await;
@@ -289,9 +304,11 @@ async fn a_retry_of_the_request_is_the_same_import() {
     assert!(!lake.run(id, &bucket).await.unwrap(), "it is over");
     assert_eq!(lake.branch_head("main").await, head);
     let other = import_of(vec![directory("s3://bucket/in/", "b/")], true);
-    let reused = lake.catalog.start_import(&repo(), &other, &*bucket, &by).await.unwrap_err();
+    let reused = start_import(&lake.catalog, &ClientScope::default(), &repo(), &other, &*bucket, &by)
+        .await
+        .unwrap_err();
     assert_eq!(reused.code(), Code::RequestIdReused);
-    let listed = lake.catalog.list_imports(&repo(), &PageRequest::default()).await.unwrap().items;
+    let listed = list_imports(&lake.catalog, &repo(), &PageRequest::default()).await.unwrap().items;
     assert_eq!(listed.iter().map(|import| (import.id, import.objects)).collect::<Vec<_>>(), [(id, 3)]);
 }
 
@@ -306,14 +323,14 @@ async fn an_import_that_is_cancelled_while_it_lists_stops_and_changes_nothing() 
         while bucket.pages.available_permits() > 0 {
             tokio::task::yield_now().await;
         }
-        lake.catalog.cancel_import(&repo(), id).await.unwrap();
-        lake.catalog.cancel_import(&repo(), id).await.unwrap();
+        cancel_import(&lake.catalog, &repo(), id).await.unwrap();
+        cancel_import(&lake.catalog, &repo(), id).await.unwrap();
     };
     let (ran, ()) = tokio::join!(lake.run(id, &bucket), cancel);
     assert!(ran.unwrap());
     assert_eq!(lake.import_state(id).await, ImportState::Cancelled);
     assert!(lake.content("main").await.is_empty());
-    let none = lake.catalog.cancel_import(&repo(), ImportId::from_bytes([7; 16])).await.unwrap_err();
+    let none = cancel_import(&lake.catalog, &repo(), ImportId::from_bytes([7; 16])).await.unwrap_err();
     assert_eq!(none.code(), Code::ImportNotFound);
 }
 
@@ -325,7 +342,7 @@ async fn an_import_that_was_published_cannot_be_cancelled_and_one_that_was_cance
         let import = import_of(vec![directory("s3://bucket/in/", "a/")], is_committed);
         let id = lake.start(&import, &bucket).await.unwrap();
         lake.run(id, &bucket).await.unwrap();
-        assert_eq!(lake.catalog.cancel_import(&repo(), id).await.unwrap_err().code(), Code::ImportOver);
+        assert_eq!(cancel_import(&lake.catalog, &repo(), id).await.unwrap_err().code(), Code::ImportOver);
 
         // Cancel just after the last check, so that only the publishing transaction can notice.
         let before = lake.content("main").await;
@@ -335,7 +352,7 @@ async fn an_import_that_was_published_cannot_be_cancelled_and_one_that_was_cance
         *bucket.at_end.lock() = Some(Box::new(move || {
             let again = world.clone();
             world.interrupt(async move || {
-                again.interrupt_begin(async move || canceller.cancel_import(&repo(), id).await.unwrap());
+                again.interrupt_begin(async move || cancel_import(&canceller, &repo(), id).await.unwrap());
             });
         }));
         lake.run(id, &bucket).await.unwrap();
@@ -351,7 +368,7 @@ async fn an_import_goes_to_another_node_when_nothing_is_heard_of_it_and_happens_
     bucket.pages = Semaphore::new(3);
     let bucket = Arc::new(bucket);
     let id = lake.start(&import_of(vec![directory("s3://bucket/in/", "a/")], true), &bucket).await.unwrap();
-    assert_eq!(lake.catalog.imports_to_run().await.unwrap(), [(repo(), id)]);
+    assert_eq!(find_imports_to_run(&lake.catalog,).await.unwrap(), [(repo(), id)]);
     let whole = Arc::new(Bucket::filled(4, 200));
     let other = async {
         while bucket.pages.available_permits() > 0 {
@@ -359,9 +376,9 @@ async fn an_import_goes_to_another_node_when_nothing_is_heard_of_it_and_happens_
         }
         let next = Lake { catalog: lake.world.catalog(), world: lake.world.clone() };
         assert!(!next.run(id, &whole).await.unwrap(), "another node has it");
-        assert!(next.catalog.imports_to_run().await.unwrap().is_empty());
+        assert!(find_imports_to_run(&next.catalog,).await.unwrap().is_empty());
         lake.world.clock.advance(Duration::from_secs(31));
-        assert_eq!(next.catalog.imports_to_run().await.unwrap(), [(repo(), id)]);
+        assert_eq!(find_imports_to_run(&next.catalog,).await.unwrap(), [(repo(), id)]);
         assert!(next.run(id, &whole).await.unwrap());
         let head = next.branch_head("main").await;
         bucket.pages.add_permits(1 << 20);
@@ -374,8 +391,12 @@ async fn an_import_goes_to_another_node_when_nothing_is_heard_of_it_and_happens_
         matches!(lake.import_state(id).await, ImportState::Finished { commit: Some(of), .. } if of == head)
     );
     lake.world.clock.advance(Duration::from_secs(8 * 24 * 3600));
-    lake.catalog.imports_to_run().await.unwrap();
-    assert_eq!(lake.catalog.import(&repo(), id).await.unwrap_err().code(), Code::ImportNotFound, "long over");
+    find_imports_to_run(&lake.catalog).await.unwrap();
+    assert_eq!(
+        get_import(&lake.catalog, &repo(), id).await.unwrap_err().code(),
+        Code::ImportNotFound,
+        "long over"
+    );
 }
 
 #[tokio::test]
@@ -402,7 +423,7 @@ async fn an_import_does_not_land_in_the_next_repository_of_its_name() {
             while bucket.pages.available_permits() > 0 {
                 tokio::task::yield_now().await;
             }
-            lake.catalog.delete_repository(&repo(), &lake.by()).await.unwrap();
+            delete_repository(&lake.catalog, &repo(), &lake.by()).await.unwrap();
             Lake::over(lake.world.clone()).await;
             bucket.pages.add_permits(1 << 20);
         };

@@ -3,6 +3,12 @@
 use braid_types::{Code, TagName};
 
 use super::lake::*;
+use crate::operation::heads::tags::create_tag;
+use crate::operation::read::stat::get_commit_at;
+use crate::operation::refs::branches::creation::create_branch;
+use crate::operation::refs::branches::delete_branch;
+use crate::operation::refs::repositories::delete_repository;
+use crate::scope::SystemScope;
 
 fn tag(name: &str) -> TagName {
     TagName::new(name).unwrap()
@@ -14,15 +20,24 @@ async fn no_branch_or_tag_is_made_in_a_repository_that_is_deleted_meanwhile() {
         let lake = Lake::new().await;
         let other = lake.restarted();
         lake.world.interrupt(move || async move {
-            other.catalog.delete_repository(&repo(), &other.by()).await.unwrap();
+            delete_repository(&other.catalog, &repo(), &other.by()).await.unwrap();
         });
         let made = match kind {
             "branch" => {
-                let made =
-                    lake.catalog.create_branch(&repo(), &branch("late"), &expr("main"), &lake.by()).await;
+                let made = create_branch(
+                    &lake.catalog,
+                    &SystemScope,
+                    &repo(),
+                    &branch("late"),
+                    &expr("main"),
+                    &lake.by(),
+                )
+                .await;
                 made.map(|_| ())
             }
-            _ => lake.catalog.create_tag(&repo(), &tag("late"), &expr("main"), &lake.by()).await.map(|_| ()),
+            _ => create_tag(&lake.catalog, &SystemScope, &repo(), &tag("late"), &expr("main"), &lake.by())
+                .await
+                .map(|_| ()),
         };
         assert_eq!(made.unwrap_err().code(), Code::RepositoryNotFound, "{kind}");
     }
@@ -33,16 +48,19 @@ async fn a_branch_and_a_tag_of_one_name_are_not_made_at_once() {
     let lake = Lake::new().await;
     let other = lake.restarted();
     lake.world.interrupt(move || async move {
-        other.catalog.create_tag(&repo(), &tag("x"), &expr("main"), &other.by()).await.unwrap();
+        create_tag(&other.catalog, &SystemScope, &repo(), &tag("x"), &expr("main"), &other.by())
+            .await
+            .unwrap();
     });
-    let made = lake.catalog.create_branch(&repo(), &branch("x"), &expr("main"), &lake.by()).await;
+    let made =
+        create_branch(&lake.catalog, &SystemScope, &repo(), &branch("x"), &expr("main"), &lake.by()).await;
     assert_eq!(made.unwrap_err().code(), Code::RefNameTaken);
 
     let other = lake.restarted();
     lake.world.interrupt(move || async move {
         other.branch("y", "main").await;
     });
-    let made = lake.catalog.create_tag(&repo(), &tag("y"), &expr("main"), &lake.by()).await;
+    let made = create_tag(&lake.catalog, &SystemScope, &repo(), &tag("y"), &expr("main"), &lake.by()).await;
     assert_eq!(made.unwrap_err().code(), Code::RefNameTaken);
 }
 
@@ -77,7 +95,7 @@ async fn a_put_on_a_branch_that_is_remade_meanwhile_lands_on_the_new_one() {
     lake.branch("side", "main").await;
     let other = lake.restarted();
     lake.world.interrupt(move || async move {
-        other.catalog.delete_branch(&repo(), &branch("side"), &other.by()).await.unwrap();
+        delete_branch(&other.catalog, &SystemScope, &repo(), &branch("side"), &other.by()).await.unwrap();
         other.branch("side", "main").await;
     });
     lake.put("side", "a", "1").await;
@@ -95,7 +113,7 @@ async fn a_commit_whose_layers_another_one_took_finds_nothing_to_commit() {
     });
     // The layers were folded twice and are published once.
     assert_eq!(lake.try_commit("main").await.unwrap_err().code(), Code::NothingToCommit);
-    let (_, commit) = lake.catalog.commit_at(&repo(), &expr("main")).await.unwrap();
+    let (_, commit) = get_commit_at(&lake.catalog, &SystemScope, &repo(), &expr("main")).await.unwrap();
     assert_eq!(commit.generation, 2);
     assert_eq!(lake.content("main@").await, content([("a", "1")]));
 }
@@ -109,8 +127,8 @@ async fn a_commit_that_another_attempt_of_the_same_request_made_is_answered_with
     let (other, same) = (lake.restarted(), by.clone());
     let again = request.clone();
     lake.world.interrupt(move || async move {
-        other.catalog.commit(&repo(), &again, &same).await.unwrap();
+        other.catalog.commit(&SystemScope, &repo(), &again, &same).await.unwrap();
     });
-    let id = lake.catalog.commit(&repo(), &request, &by).await.unwrap();
+    let id = lake.catalog.commit(&SystemScope, &repo(), &request, &by).await.unwrap();
     assert_eq!(lake.branch_head("main").await, id);
 }

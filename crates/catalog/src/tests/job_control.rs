@@ -5,13 +5,25 @@ use braid_types::{Code, EventFilter, Result, WatchFrom, Webhook};
 use bytes::Bytes;
 
 use super::lake::*;
+use crate::features::backups::begin_backup;
+use crate::features::backups::runs::{fail_abandoned_backups, save_backup};
+use crate::features::exchange::import::start_import;
+use crate::features::feed::webhooks::{create_webhook, find_idle_webhooks, get_webhook};
+use crate::features::gc::control::start_gc;
 use crate::jobs::lease::{JobRow, Lease};
-use crate::jobs::tasks::Task;
+use crate::jobs::tasks::{Task, take_lease, take_lease_for};
+use crate::maintenance::jobs::cancel::cancel_job;
+use crate::maintenance::jobs::{get_job, list_jobs};
+use crate::operation::refs::repositories::{
+    create_repository, delete_repository, delete_repository_if, get_repository,
+};
 use crate::record::check::{self, CheckedRepository};
 use crate::record::commit_job::{self, JobRecord};
 use crate::record::gc_run::{self, DeletionState, GcRun};
 use crate::record::lease::{self, LeaseRecord};
 use crate::record::{self, Row};
+use crate::scope::SystemScope;
+use crate::tests::scopes::ClientScope;
 use crate::*;
 
 struct EmptyBucket;
@@ -33,9 +45,9 @@ impl ImportStore for EmptyBucket {
 
 /// Returns the id and the state of each job.
 async fn listed(lake: &Lake, filter: JobFilter<'_>) -> Vec<String> {
-    let jobs = lake.catalog.jobs(filter).await.unwrap();
+    let jobs = list_jobs(&lake.catalog, filter).await.unwrap();
     for job in &jobs {
-        assert_eq!(&lake.catalog.job(&job.id.to_string().parse().unwrap()).await.unwrap(), job);
+        assert_eq!(&get_job(&lake.catalog, &job.id.to_string().parse().unwrap()).await.unwrap(), job);
     }
     jobs.iter().map(|job| format!("{} {}", job.id, job.state.name())).collect()
 }
@@ -45,11 +57,11 @@ async fn all(lake: &Lake) -> Vec<String> {
 }
 
 async fn cancel(lake: &Lake, id: &str) -> Result<String, Code> {
-    lake.catalog.cancel_job(&id.parse().unwrap(), &lake.by()).await.map_err(|error| error.code())
+    cancel_job(&lake.catalog, &id.parse().unwrap(), &lake.by()).await.map_err(|error| error.code())
 }
 
 async fn repository(lake: &Lake) -> RepositoryRecord {
-    lake.catalog.repository(&repo()).await.unwrap()
+    get_repository(&lake.catalog, &repo()).await.unwrap()
 }
 
 async fn store(lake: &Lake, key: Bytes, row: Bytes) {
@@ -84,20 +96,22 @@ async fn create_again(lake: &Lake) {
         storage_namespace: "mem://lake".into(),
         default_branch: branch("main"),
     };
-    lake.catalog.create_repository(create, &lake.by()).await.unwrap();
+    create_repository(&lake.catalog, create, &lake.by()).await.unwrap();
 }
 
 #[tokio::test]
 async fn a_collection_is_paused_and_does_not_pass_to_the_next_repository_of_its_name() {
     let lake = Lake::new().await;
     assert_eq!(cancel(&lake, "gc:lake").await, Err(Code::SettingNotFound));
-    lake.catalog.start_gc(&repo(), &braid_types::GcOptions::default(), &lake.by()).await.unwrap();
+    start_gc(&lake.catalog, &ClientScope::default(), &repo(), &braid_types::GcOptions::default(), &lake.by())
+        .await
+        .unwrap();
     assert_eq!(all(&lake).await, ["gc:lake waiting"]);
     Lease::<GcRun>::take(&lake.catalog, gc_run::key(&repository(&lake).await.id)).await.unwrap().unwrap();
     assert_eq!(all(&lake).await, ["gc:lake running"]);
     cancel(&lake, "gc:lake").await.unwrap();
-    assert!(lake.catalog.job(&JobId::Gc(repo())).await.unwrap().progress.ends_with("pausing"));
-    lake.catalog.delete_repository(&repo(), &lake.by()).await.unwrap();
+    assert!(get_job(&lake.catalog, &JobId::Gc(repo())).await.unwrap().progress.ends_with("pausing"));
+    delete_repository(&lake.catalog, &repo(), &lake.by()).await.unwrap();
     create_again(&lake).await;
     assert_eq!(all(&lake).await, [""; 0]);
 }
@@ -114,7 +128,7 @@ async fn a_cancelled_deletion_loses_its_fence_and_keeps_its_lease() {
     assert!(cancel(&lake, "delete:lake").await.unwrap().contains("stays marked"));
     assert!(!is_held(&lake, &lease).await);
     assert_eq!(all(&lake).await, ["delete:lake cancelled"]);
-    assert_eq!(lake.catalog.delete_repository(&repo(), &lake.by()).await.unwrap_err().code(), Code::Busy);
+    assert_eq!(delete_repository(&lake.catalog, &repo(), &lake.by()).await.unwrap_err().code(), Code::Busy);
     assert_eq!(cancel(&lake, "delete:lake").await, Err(Code::PreconditionFailed));
 }
 
@@ -122,10 +136,15 @@ async fn a_cancelled_deletion_loses_its_fence_and_keeps_its_lease() {
 async fn the_last_step_of_a_deletion_spares_every_repository_whose_data_is_not_deleted() {
     let lake = Lake::new().await;
     let delete = async || {
-        lake.catalog
-            .delete_repository_if(&repo(), DeleteIf { only_emptied: true, force: false }, None, &lake.by())
-            .await
-            .map_err(|error| error.code())
+        delete_repository_if(
+            &lake.catalog,
+            &repo(),
+            DeleteIf { only_emptied: true, force: false },
+            None,
+            &lake.by(),
+        )
+        .await
+        .map_err(|error| error.code())
     };
     let (key, mut deletion) = mark(&lake, DeletionState::Stopped).await;
     assert_eq!(delete().await, Err(Code::RepositoryNotFound));
@@ -145,7 +164,9 @@ async fn imports_and_folds_are_cancelled_once_and_then_listed_only_among_the_end
         ImportRequest { branch: branch("main"), sources, commit: None, allow_empty: false, inventory: None };
     let import = format!(
         "import:lake:{}",
-        lake.catalog.start_import(&repo(), &import, &EmptyBucket, &lake.by()).await.unwrap()
+        start_import(&lake.catalog, &ClientScope::default(), &repo(), &import, &EmptyBucket, &lake.by())
+            .await
+            .unwrap()
     );
     let key = commit_job::key(&repository(&lake).await.id, &branch("main"));
     let lease = run(&lake, key, JobRecord { branch: "main".into(), ..JobRecord::default() }).await;
@@ -172,28 +193,27 @@ async fn a_cancelled_webhook_is_not_resumed() {
         filter: EventFilter::default(),
         attempts: None,
     };
-    lake.catalog
-        .create_webhook(&repository(&lake).await, &webhook, WatchFrom::Snapshot, None, &lake.by())
+    create_webhook(&lake.catalog, &repository(&lake).await, &webhook, WatchFrom::Snapshot, None, &lake.by())
         .await
         .unwrap();
-    let mut handle = lake.catalog.webhook(&repo(), &webhook.name).await.unwrap();
+    let mut handle = get_webhook(&lake.catalog, &repo(), &webhook.name).await.unwrap();
     let from = handle.claim().await.unwrap().unwrap();
     assert!(cancel(&lake, "webhook:lake:hook").await.unwrap().ends_with("--from snapshot"));
     assert_eq!(handle.release(&from).await.unwrap_err().code(), Code::Conflict);
     assert_eq!(all(&lake).await, ["webhook:lake:hook cancelled"]);
     lake.world.clock.advance(std::time::Duration::from_secs(3600));
-    assert_eq!(lake.catalog.idle_webhooks().await.unwrap(), []);
+    assert_eq!(find_idle_webhooks(&lake.catalog,).await.unwrap(), []);
 }
 
 #[tokio::test]
 async fn a_cancelled_backup_cannot_finish() {
     let lake = Lake::new().await;
-    let (backup, _) = lake.catalog.begin_backup("s3://backups", None).await.unwrap().unwrap();
+    let (backup, _) = begin_backup(&lake.catalog, "s3://backups", None).await.unwrap().unwrap();
     let id = format!("backup:{}", backup.name);
     assert_eq!(all(&lake).await, [format!("{id} running")]);
     assert_eq!(listed(&lake, JobFilter { repository: Some(&repo()), ..JobFilter::default() }).await, [""; 0]);
     cancel(&lake, &id).await.unwrap();
-    lake.catalog.save_backup(&BackupRecord { is_finished: true, ..backup }).await.unwrap_err();
+    save_backup(&lake.catalog, &BackupRecord { is_finished: true, ..backup }).await.unwrap_err();
     assert_eq!(all(&lake).await, [format!("{id} cancelled")]);
 }
 
@@ -217,15 +237,15 @@ async fn upkeep_begins_again_and_the_stored_lease_of_a_whole_shared_task_is_no_j
     let stored = LeaseRecord { holder: lease::Holder([0; 16]), fence: u64::MAX / 2, expires: never };
     store(&lake, lease::key("packs"), stored.encode()).await;
     let id = Some(repository(&lake).await.id);
-    let of_one = lake.catalog.take_lease_for(Task::Packs, id).await.unwrap().unwrap();
-    let whole = lake.catalog.take_lease(Task::Copies).await.unwrap().unwrap();
+    let of_one = take_lease_for(&lake.catalog, Task::Packs, id).await.unwrap().unwrap();
+    let whole = take_lease(&lake.catalog, Task::Copies).await.unwrap().unwrap();
     assert_eq!(all(&lake).await, ["upkeep:copies waiting", "upkeep:packs:lake running"]);
     assert!(cancel(&lake, "upkeep:packs").await.is_err());
     for (id, lease) in [("upkeep:copies", whole), ("upkeep:packs:lake", of_one)] {
         cancel(&lake, id).await.unwrap();
         assert!(!is_held(&lake, &lease).await, "{id}");
     }
-    assert!(lake.restarted().catalog.take_lease_for(Task::Packs, id).await.unwrap().is_some());
+    assert!(take_lease_for(&lake.restarted().catalog, Task::Packs, id).await.unwrap().is_some());
 }
 
 #[tokio::test]
@@ -234,7 +254,8 @@ async fn malformed_ids_and_kinds_of_jobs_are_refused() {
         assert!(id.parse::<JobId>().is_err(), "{id}");
     }
     let unknown =
-        Lake::new().await.catalog.jobs(JobFilter { kind: Some("other"), ..JobFilter::default() }).await;
+        list_jobs(&Lake::new().await.catalog, JobFilter { kind: Some("other"), ..JobFilter::default() })
+            .await;
     assert_eq!(unknown.unwrap_err().code(), Code::InvalidArgument);
 }
 
@@ -270,6 +291,6 @@ async fn a_job_whose_fence_counts_its_runs_is_taken_once_after_an_unknown_outcom
 async fn a_backup_whose_beginning_has_an_unknown_outcome_does_not_hold_up_the_next() {
     let lake = Lake::new().await;
     lake.world.lose_replies(1);
-    assert!(lake.catalog.begin_backup("s3://backups", None).await.is_err());
-    assert_eq!(lake.catalog.fail_abandoned_backups().await.unwrap().len(), 1);
+    assert!(begin_backup(&lake.catalog, "s3://backups", None).await.is_err());
+    assert_eq!(fail_abandoned_backups(&lake.catalog,).await.unwrap().len(), 1);
 }

@@ -9,7 +9,12 @@ use tokio::sync::watch;
 use super::fences::committed_after;
 use super::lake::*;
 use crate::operation::heads::publish::PublishOutcome;
+use crate::operation::layers::compact::compact_layers;
+use crate::operation::layers::flatten::fold_if_needed;
+use crate::operation::layers::join::join_layers;
+use crate::operation::refs::repositories::get_repository;
 use crate::record::Layer;
+use crate::scope::SystemScope;
 use crate::*;
 
 /// `main` with this many committed directories `a0/` and so on, which do not count as small.
@@ -69,7 +74,7 @@ async fn directories_move_during_a_commit_job_and_its_commit_lands() {
     // The later layers would be slow to fold too, so the commit ends below them.
     let request = CommitRequest { allow_empty: true, ..lake.commit_request("main", "m") };
     let held = lake.hold_ranges();
-    lake.with_jobs(0).catalog.commit(&repo(), &request, &by).await.unwrap();
+    lake.with_jobs(0).catalog.commit(&SystemScope, &repo(), &request, &by).await.unwrap();
     drop(held);
     assert_eq!(lake.content("main@").await, committed);
     lake.commit("main").await;
@@ -111,7 +116,7 @@ async fn directories_move_during_a_long_background_fold_and_do_not_waste_it() {
     chain(&lake, 0, 64).await;
     let held = lake.hold_ranges();
     let other = lake.restarted();
-    let fold = tokio::spawn(async move { other.catalog.fold_if_needed(&repo(), &branch("main")).await });
+    let fold = tokio::spawn(async move { fold_if_needed(&other.catalog, &repo(), &branch("main")).await });
     hold_only_the_fold(&lake, &held).await;
     chain(&lake, 64, 134).await;
     drop(held);
@@ -166,7 +171,7 @@ async fn a_compaction_puts_no_delta_above_a_joined_layer_and_takes_no_layer_of_a
         chain(&lake, 0, 2).await;
         lake.fill("main", "x/", 100).await;
         lake.seal("main").await;
-        let repository = lake.catalog.repository(&repo()).await.unwrap();
+        let repository = get_repository(&lake.catalog, &repo()).await.unwrap();
         let record = lake.record_of("main").await;
         let snapshot = lake.catalog.snapshot().await.unwrap();
         let _held = if has_job {
@@ -175,7 +180,9 @@ async fn a_compaction_puts_no_delta_above_a_joined_layer_and_takes_no_layer_of_a
             assert!(lake.restarted_with(|settings| settings.join_entries = 50).join("main", 0).await);
             None
         };
-        assert!(!lake.catalog.compact(&repository, &branch("main"), record, &snapshot).await.unwrap());
+        assert!(
+            !compact_layers(&lake.catalog, &repository, &branch("main"), record, &snapshot).await.unwrap()
+        );
     }
 }
 
@@ -189,7 +196,7 @@ async fn a_join_may_die_at_every_step_and_only_unpublished_rows_are_cleaned_up()
         lake.clean_up().await;
         chain(&lake, 0, 2).await;
         lake.world.fuse.set(steps);
-        let joined = lake.catalog.join_layers(&at, 0).await;
+        let joined = join_layers(&lake.catalog, &at, 0).await;
         let next = lake.restarted();
         next.world.clock.advance(2 * Settings::default().fence_delay);
         destroyed += next.clean_up().await.tokens;

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use braid_policy::PathFilter;
 use braid_tree::Strategy;
 use braid_types::{
     AddressType, BranchName, ChecksumSource, Code, CommitId, Entry, ObjectPath, PathPrefix, RefExpression,
@@ -12,6 +13,19 @@ use braid_types::{
 use super::world::World;
 use crate::jobs::lease::Lease;
 use crate::jobs::shared_tasks::Job as _;
+use crate::maintenance::clean_up::{clean_up, find_clean_up_jobs};
+use crate::operation::layers::compact::compact_layers;
+use crate::operation::layers::flatten::flatten_layers;
+use crate::operation::layers::join::join_layers;
+use crate::operation::layers::seal::seal_branch;
+use crate::operation::read::diff::{diff_branch, diff_refs};
+use crate::operation::read::list_objects::open_object_cursor;
+use crate::operation::read::stat::stat_object;
+use crate::operation::refs::branches::creation::create_branch;
+use crate::operation::refs::branches::get_branch;
+use crate::operation::refs::repositories::{create_repository, get_repository};
+use crate::operation::structure::reset::reset_changes;
+use crate::scope::SystemScope;
 use crate::*;
 
 /// Test content: each path maps to a word that becomes the entry's checksum.
@@ -111,7 +125,7 @@ impl Lake {
             default_branch: branch("main"),
         };
         let lake = Self { catalog, world };
-        lake.catalog.create_repository(create, &lake.by()).await.unwrap();
+        create_repository(&lake.catalog, create, &lake.by()).await.unwrap();
         lake
     }
 
@@ -151,7 +165,7 @@ impl Lake {
     }
 
     pub(super) async fn stage(&self, on: &str, operations: &[StagedOperation]) -> Result<Vec<Applied>> {
-        self.catalog.stage(&repo(), &branch(on), operations, &self.by()).await
+        self.catalog.stage(&SystemScope, &repo(), &branch(on), operations, &self.by()).await
     }
 
     pub(super) async fn put(&self, on: &str, at: &str, content: &str) {
@@ -168,7 +182,7 @@ impl Lake {
 
     pub(super) async fn try_commit(&self, on: &str) -> Result<CommitId> {
         self.world.clock.advance(Duration::from_secs(1));
-        self.catalog.commit(&repo(), &self.commit_request(on, "commit"), &self.by()).await
+        self.catalog.commit(&SystemScope, &repo(), &self.commit_request(on, "commit"), &self.by()).await
     }
 
     pub(super) async fn commit(&self, on: &str) -> CommitId {
@@ -176,7 +190,10 @@ impl Lake {
     }
 
     pub(super) async fn branch(&self, name: &str, source: &str) -> CommitId {
-        self.catalog.create_branch(&repo(), &branch(name), &expr(source), &self.by()).await.unwrap().head
+        create_branch(&self.catalog, &SystemScope, &repo(), &branch(name), &expr(source), &self.by())
+            .await
+            .unwrap()
+            .head
     }
 
     pub(super) fn merge_request(&self, source: &str, destination: &str, strategy: Strategy) -> MergeRequest {
@@ -199,7 +216,7 @@ impl Lake {
     ) -> Result<CommitId> {
         self.world.clock.advance(Duration::from_secs(1));
         let request = self.merge_request(source, destination, strategy);
-        self.catalog.merge(&repo(), &request, &self.by()).await
+        self.catalog.merge(&SystemScope, &repo(), &request, &self.by()).await
     }
 
     pub(super) async fn merge(&self, source: &str, destination: &str) -> CommitId {
@@ -220,7 +237,7 @@ impl Lake {
 
     /// Returns the content at a path, by a point read.
     pub(super) async fn get(&self, at: &str, path_text: &str) -> Option<String> {
-        match self.catalog.stat(&repo(), &expr(at), &path(path_text)).await {
+        match stat_object(&self.catalog, &SystemScope, &repo(), &expr(at), &path(path_text)).await {
             Ok(object) => Some(object.entry.checksum),
             Err(error) if error.code() == Code::ObjectNotFound => None,
             Err(error) => panic!("{error}"),
@@ -230,7 +247,7 @@ impl Lake {
     /// Like `get`, for a path that moves may have made long.
     pub(super) async fn get_existing(&self, at: &str, path_text: &str) -> Option<String> {
         let path = ObjectPath::existing(path_text).unwrap();
-        Some(self.catalog.stat(&repo(), &expr(at), &path).await.ok()?.entry.checksum)
+        Some(stat_object(&self.catalog, &SystemScope, &repo(), &expr(at), &path).await.ok()?.entry.checksum)
     }
 
     /// Returns all content, by a listing.
@@ -239,7 +256,15 @@ impl Lake {
     }
 
     pub(super) async fn try_content(&self, at: &str) -> Result<Content> {
-        let mut cursor = self.catalog.object_cursor(&repo(), &expr(at), &ListRequest::default()).await?;
+        let mut cursor = open_object_cursor(
+            &self.catalog,
+            &SystemScope,
+            &PathFilter::ALL,
+            &repo(),
+            &expr(at),
+            &ListRequest::default(),
+        )
+        .await?;
         let mut content = Content::new();
         loop {
             let items = cursor.next_items(7).await?;
@@ -262,13 +287,13 @@ impl Lake {
 
     /// Runs the clean-up, which no other node may hold.
     pub(super) async fn clean_up(&self) -> CleanUpReport {
-        self.catalog.clean_up().await.unwrap().expect("no other node has the lease")
+        clean_up(&self.catalog).await.unwrap().expect("no other node has the lease")
     }
 
     /// Does the clean-up that is due, under a lease that was taken before.
     pub(super) async fn clean_up_under(&self, lease: &Lease) -> Result<()> {
         let report = parking_lot::Mutex::default();
-        let [job] = &self.catalog.find_clean_up_jobs(&report).await?.0[..] else {
+        let [job] = &find_clean_up_jobs(&self.catalog, &report).await?.0[..] else {
             panic!("one repository is due")
         };
         job.run(&self.catalog, lease).await
@@ -284,7 +309,7 @@ impl Lake {
 
     pub(super) async fn try_move(&self, on: &str, source: &str, destination: &str) -> Result<()> {
         let what = move_directory(on, source, destination, false);
-        self.catalog.move_directory(&repo(), &what, &self.by()).await
+        self.catalog.move_directory(&SystemScope, &repo(), &what, &self.by()).await
     }
 
     pub(super) async fn rename(&self, on: &str, source: &str, destination: &str) {
@@ -293,7 +318,7 @@ impl Lake {
 
     pub(super) async fn move_object(&self, on: &str, paths: [&str; 2], overwrite: bool) -> Result<()> {
         let paths = paths.map(path);
-        self.catalog.move_object(&repo(), &branch(on), paths, overwrite, &self.by()).await
+        self.catalog.move_object(&SystemScope, &repo(), &branch(on), paths, overwrite, &self.by()).await
     }
 
     /// Deletes everything under a prefix. Returns whether there was anything.
@@ -302,47 +327,57 @@ impl Lake {
     }
 
     pub(super) async fn reset(&self, on: &str, scope: ResetScope) {
-        self.catalog.reset(&repo(), &branch(on), &scope, &self.by()).await.unwrap();
+        reset_changes(&self.catalog, &SystemScope, &repo(), &branch(on), &scope, &self.by()).await.unwrap();
     }
 
     pub(super) async fn flatten(&self, on: &str) -> bool {
-        let repository = self.catalog.repository(&repo()).await.unwrap();
+        let repository = get_repository(&self.catalog, &repo()).await.unwrap();
         let (record, snapshot) = (self.record_of(on).await, self.catalog.snapshot().await.unwrap());
-        self.catalog.flatten(&repository, &branch(on), record, &snapshot).await.unwrap()
+        flatten_layers(&self.catalog, &repository, &branch(on), record, &snapshot).await.unwrap()
     }
 
     /// Joins layers, other than the `spared` oldest ones.
     pub(super) async fn join(&self, on: &str, spared: usize) -> bool {
-        self.catalog.join_layers(&BranchAddress::new(&repo(), &branch(on)), spared).await.unwrap()
+        join_layers(&self.catalog, &BranchAddress::new(&repo(), &branch(on)), spared).await.unwrap()
     }
 
     /// Turns all staged entries into deltas.
     pub(super) async fn compact(&self, on: &str) -> bool {
         self.seal(on).await;
-        let repository = self.catalog.repository(&repo()).await.unwrap();
+        let repository = get_repository(&self.catalog, &repo()).await.unwrap();
         let (record, snapshot) = (self.record_of(on).await, self.catalog.snapshot().await.unwrap());
-        self.catalog.compact(&repository, &branch(on), record, &snapshot).await.unwrap()
+        compact_layers(&self.catalog, &repository, &branch(on), record, &snapshot).await.unwrap()
     }
 
     pub(super) async fn branch_head(&self, name: &str) -> CommitId {
-        self.catalog.branch(&repo(), &branch(name)).await.unwrap().head
+        get_branch(&self.catalog, &repo(), &branch(name)).await.unwrap().head
     }
 
     /// Only seals the open layer, like a commit that crashed.
     pub(super) async fn seal(&self, on: &str) {
-        let repository = self.catalog.repository(&repo()).await.unwrap();
-        self.catalog.seal(&repository, &branch(on)).await.unwrap();
+        let repository = get_repository(&self.catalog, &repo()).await.unwrap();
+        seal_branch(&self.catalog, &repository, &branch(on)).await.unwrap();
     }
 
     /// A diff as lines such as `+a`, `-b`, `~c`.
     pub(super) async fn uncommitted(&self, on: &str) -> Vec<String> {
-        let diff = self.catalog.diff_branch(&repo(), &branch(on), &DiffQuery::default()).await.unwrap();
+        let diff = diff_branch(
+            &self.catalog,
+            &SystemScope,
+            &PathFilter::ALL,
+            &repo(),
+            &branch(on),
+            &DiffQuery::default(),
+        )
+        .await
+        .unwrap();
         lines(diff).await
     }
 
     pub(super) async fn diff(&self, left: &str, right: &str, mode: DiffMode) -> Vec<String> {
         let request = DiffRequest { left: expr(left), right: expr(right), mode, query: DiffQuery::default() };
-        lines(self.catalog.diff(&repo(), &request).await.unwrap()).await
+        lines(diff_refs(&self.catalog, &SystemScope, &PathFilter::ALL, &repo(), &request).await.unwrap())
+            .await
     }
 }
 

@@ -5,11 +5,18 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
 use braid_boxed::boxed;
+use braid_policy::PathFilter;
 use braid_tree::{FileId, Metarange, RangeStore, Table, TreeError, TreeId, open_tree};
 use braid_types::{Code, ManualClock, MetarangeId, RangeId};
 use bytes::Bytes;
 
 use super::lake::*;
+use crate::operation::layers::fold::fold_layers;
+use crate::operation::read::diff::diff_branch;
+use crate::operation::read::du::measure_usage;
+use crate::operation::refs::repositories::get_repository;
+use crate::operation::structure::graft::graft_tree;
+use crate::scope::SystemScope;
 use crate::*;
 
 /// Bounds the reads at the edges of `b/`, which has over 300 ranges. An index and its blocks count separately.
@@ -34,11 +41,19 @@ async fn reading_at_most<T>(lake: &Lake, most: u64, work: impl Future<Output = T
 
 async fn by_directory(lake: &Lake) -> Vec<String> {
     let query = DiffQuery { delimiter: "/".into(), ..DiffQuery::default() };
-    lines(lake.catalog.diff_branch(&repo(), &branch("main"), &query).await.unwrap()).await
+    lines(
+        diff_branch(&lake.catalog, &SystemScope, &PathFilter::ALL, &repo(), &branch("main"), &query)
+            .await
+            .unwrap(),
+    )
+    .await
 }
 
 async fn count(lake: &Lake, at: &str) -> u64 {
-    lake.catalog.usage(&repo(), &expr(at), &prefix("")).await.unwrap().entries
+    measure_usage(&lake.catalog, &SystemScope, &PathFilter::ALL, &repo(), &expr(at), &prefix(""))
+        .await
+        .unwrap()
+        .entries
 }
 
 #[tokio::test]
@@ -52,7 +67,7 @@ async fn a_deleted_or_grafted_directory_is_read_only_at_its_edges() {
     reading_at_most(&lake, EDGE_READS, lake.commit("main")).await;
     assert_eq!(count(&lake, "main@").await, 101);
 
-    lake.catalog.graft(&repo(), &branch("main"), &prefix("b/"), tree, &lake.by()).await.unwrap();
+    graft_tree(&lake.catalog, &repo(), &branch("main"), &prefix("b/"), tree, &lake.by()).await.unwrap();
     assert_eq!(reading_at_most(&lake, EDGE_READS, by_directory(&lake)).await, ["b/ +2999 -0 ~1 !0"]);
     assert!(reading_at_most(&lake, EDGE_READS, lake.flatten("main")).await);
     assert_eq!(reading_at_most(&lake, EDGE_READS, by_directory(&lake)).await, ["b/ +2999 -0 ~1 !0"]);
@@ -121,12 +136,13 @@ impl RangeStore for SlowRanges {
 /// Folds the layers that `main` has before `meanwhile`. Returns the tree, and the number of waits for ranges.
 async fn fold_slowly(lake: &Lake, meanwhile: impl Future<Output = ()>) -> braid_types::Result<(TreeId, u64)> {
     lake.seal("main").await;
-    let (repository, record) = (lake.catalog.repository(&repo()).await?, lake.record_of("main").await);
+    let (repository, record) = (get_repository(&lake.catalog, &repo()).await?, lake.record_of("main").await);
     let (inner, clock) = (lake.catalog.ranges(&repository).await?, lake.world.clock.clone());
     let slow = Arc::new(SlowRanges { inner, clock, waits: AtomicU64::new(0) });
     let (ranges, snapshot): (Arc<dyn RangeStore>, _) = (slow.clone(), lake.catalog.snapshot().await?);
     meanwhile.await;
-    let folded = lake.catalog.fold_layers(&ranges, &repository, &branch("main"), &record, &snapshot).await?;
+    let folded =
+        fold_layers(&lake.catalog, &ranges, &repository, &branch("main"), &record, &snapshot).await?;
     assert!(snapshot.get(b"any").await.is_err(), "the fold outlived its snapshot");
     Ok((folded.tree, slow.waits.load(Ordering::Relaxed)))
 }

@@ -10,17 +10,20 @@ use braid_types::{Code, RepositoryId};
 use bytes::Bytes;
 
 use super::lake::*;
-use crate::jobs::tasks::Task;
+use crate::jobs::tasks::{Task, release_leases, take_lease, take_lease_for};
+use crate::maintenance::clean_up::clean_up;
+use crate::maintenance::garbage::collect_garbage;
+use crate::operation::refs::repositories::{delete_repository, get_repository};
 use crate::record::staged;
 use crate::{CleanUpReport, PartWorkers, Settings};
 
 /// A lake with a deleted repository whose records are to be removed.
 async fn with_rubbish() -> (Lake, Option<RepositoryId>) {
     let lake = Lake::new().await;
-    let id = lake.catalog.repository(&repo()).await.unwrap().id;
+    let id = get_repository(&lake.catalog, &repo()).await.unwrap().id;
     lake.put("main", "a", "1").await;
     lake.commit("main").await;
-    lake.catalog.delete_repository(&repo(), &lake.by()).await.unwrap();
+    delete_repository(&lake.catalog, &repo(), &lake.by()).await.unwrap();
     (lake, Some(id))
 }
 
@@ -41,15 +44,15 @@ fn lifetime() -> Duration {
 async fn one_node_does_a_task_until_it_lets_go_or_dies() {
     let lake = Lake::new().await;
     let other = lake.restarted();
-    let has_run = async |node: &Lake| node.catalog.collect_garbage().await.unwrap();
+    let has_run = async |node: &Lake| collect_garbage(&node.catalog).await.unwrap();
     assert!(has_run(&lake).await && !has_run(&other).await);
     assert!(
-        other.catalog.take_lease(Task::Copies).await.unwrap().is_some(),
+        take_lease(&other.catalog, Task::Copies).await.unwrap().is_some(),
         "each task has a lease of its own"
     );
-    lake.catalog.release_leases().await.unwrap();
+    release_leases(&lake.catalog).await.unwrap();
     assert!(has_run(&other).await);
-    lake.catalog.release_leases().await.unwrap();
+    release_leases(&lake.catalog).await.unwrap();
     assert!(!has_run(&lake).await, "nobody lets go of another's lease");
     lake.world.clock.advance(lifetime());
     assert!(has_run(&lake).await && !has_run(&other).await);
@@ -58,25 +61,25 @@ async fn one_node_does_a_task_until_it_lets_go_or_dies() {
 #[tokio::test]
 async fn a_run_of_a_task_keeps_its_lease() {
     let lake = Lake::new().await;
-    let lease = lake.catalog.take_lease(Task::OldVersions).await.unwrap().unwrap();
+    let lease = take_lease(&lake.catalog, Task::OldVersions).await.unwrap().unwrap();
     let other = lake.restarted();
     for _ in 0..4 {
         lake.world.clock.advance(lifetime() / 2);
         lease.keep(&lake.catalog).await.unwrap();
-        assert!(other.catalog.take_lease(Task::OldVersions).await.unwrap().is_none());
+        assert!(take_lease(&other.catalog, Task::OldVersions).await.unwrap().is_none());
     }
     lake.world.clock.advance(lifetime());
-    other.catalog.take_lease(Task::OldVersions).await.unwrap().unwrap();
+    take_lease(&other.catalog, Task::OldVersions).await.unwrap().unwrap();
     assert_eq!(lease.keep(&lake.catalog).await.unwrap_err().code(), Code::Conflict);
 }
 
 #[tokio::test]
 async fn a_holder_that_was_paused_and_lost_its_lease_destroys_nothing_more() {
     let (lake, id) = with_rubbish().await;
-    let lease = lake.catalog.take_lease_for(Task::CleanUp, id).await.unwrap().unwrap();
+    let lease = take_lease_for(&lake.catalog, Task::CleanUp, id).await.unwrap().unwrap();
     lake.world.clock.advance(lifetime());
     let other = lake.restarted();
-    other.catalog.take_lease_for(Task::CleanUp, id).await.unwrap().unwrap();
+    take_lease_for(&other.catalog, Task::CleanUp, id).await.unwrap().unwrap();
     let refused = lake.clean_up_under(&lease).await.unwrap_err();
     assert_eq!((refused.code(), refused.subject()), (Code::Conflict, "clean-up"));
     assert_eq!(commits(&lake).await, 2);
@@ -85,12 +88,12 @@ async fn a_holder_that_was_paused_and_lost_its_lease_destroys_nothing_more() {
 #[tokio::test]
 async fn a_transaction_of_the_clean_up_does_not_outlive_its_lease() {
     let (lake, id) = with_rubbish().await;
-    let lease = lake.catalog.take_lease_for(Task::CleanUp, id).await.unwrap().unwrap();
+    let lease = take_lease_for(&lake.catalog, Task::CleanUp, id).await.unwrap().unwrap();
     let other = lake.restarted();
     // The clean-up has read its lease, and is paused before its first transaction commits.
     lake.world.interrupt(move || async move {
         other.world.clock.advance(lifetime());
-        other.catalog.take_lease_for(Task::CleanUp, id).await.unwrap().unwrap();
+        take_lease_for(&other.catalog, Task::CleanUp, id).await.unwrap().unwrap();
     });
     assert_eq!(lake.clean_up_under(&lease).await.unwrap_err().code(), Code::Conflict);
     let branches = rows(&lake, &KeyRange::prefix(b"b")).await;
@@ -146,17 +149,17 @@ async fn a_node_hands_its_tasks_to_workers_and_does_them_again_when_all_are_lost
     let workers = Arc::new(Others(AtomicBool::new(false)));
     let node = lake.catalog_with(|parts| parts.part_workers = Some(workers.clone()));
     let worker = lake.restarted();
-    let paused = node.take_lease_for(Task::CleanUp, id).await.unwrap().unwrap();
+    let paused = take_lease_for(&node, Task::CleanUp, id).await.unwrap().unwrap();
     workers.0.store(true, Ordering::Relaxed);
-    assert!(node.take_lease_for(Task::CleanUp, id).await.unwrap().is_none());
-    worker.catalog.take_lease_for(Task::CleanUp, id).await.unwrap().expect("the node gave it back");
+    assert!(take_lease_for(&node, Task::CleanUp, id).await.unwrap().is_none());
+    take_lease_for(&worker.catalog, Task::CleanUp, id).await.unwrap().expect("the node gave it back");
     assert_eq!(lake.clean_up_under(&paused).await.unwrap_err().code(), Code::Conflict);
     assert_eq!(commits(&lake).await, 2, "a run of the node that was paused does nothing more");
 
     // The worker is lost, and so are the coordinators that would report it.
     for _ in 0..2 {
-        assert_eq!(node.clean_up().await.unwrap(), None);
+        assert_eq!(clean_up(&node,).await.unwrap(), None);
         lake.world.clock.advance(lifetime());
     }
-    assert!(node.clean_up().await.unwrap().is_some());
+    assert!(clean_up(&node,).await.unwrap().is_some());
 }

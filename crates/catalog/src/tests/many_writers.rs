@@ -10,6 +10,7 @@ use super::backend::Backend;
 use super::fences::paused_writer;
 use super::lake::*;
 use super::world::World;
+use crate::operation::refs::repositories::get_repository;
 use crate::*;
 
 /// Returns processes whose transactions overlap. In memory and with a paused clock, each run is the same.
@@ -40,7 +41,7 @@ async fn lanes(lake: &Lake) -> u16 {
 
 pub(super) async fn widen(lake: &Lake, lanes: u16) {
     let (repository, at) =
-        (lake.catalog.repository(&repo()).await.unwrap(), BranchAddress::new(&repo(), &branch("main")));
+        (get_repository(&lake.catalog, &repo()).await.unwrap(), BranchAddress::new(&repo(), &branch("main")));
     // It gives up quickly if the last commit has not released the branch yet.
     while lake.catalog.widen(&repository, &at, lanes).await.is_err_and(|error| error.is_retryable()) {}
     lake.catalog.branch_lanes(&at, lake.record_of("main").await.open).move_to(lanes - 2);
@@ -123,7 +124,7 @@ async fn commits_merges_and_moves_halve_a_fence_that_is_hardly_used() {
 #[tokio::test(start_paused = true)]
 async fn nodes_that_create_branches_leave_each_others_lanes() {
     let nodes = nodes(2, Backend::Memory).await;
-    let repository = nodes[0].catalog.repository(&repo()).await.unwrap();
+    let repository = get_repository(&nodes[0].catalog, &repo()).await.unwrap();
     let pools = [0, 1].map(|at| nodes[at].catalog.lanes(repository.id.as_bytes(), repository.fence_lanes));
     pools.iter().for_each(|pool| pool.move_to(0));
     join_all([nodes[0].branch("a", "main"), nodes[1].branch("b", "main")]).await;

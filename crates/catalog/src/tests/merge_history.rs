@@ -19,8 +19,16 @@ use braid_types::{Code, Commit, CommitId, Error, Random, Result, SeededRandom};
 use futures::TryStreamExt;
 
 use super::lake::*;
+use crate::guards::packed::publish_packs;
+use crate::operation::heads::conflicts::list_ref_conflicts;
+use crate::operation::history::pack::pack_commits;
+use crate::operation::merge::warnings::load_merge_warnings;
+use crate::operation::read::diff::diff_refs;
+use crate::operation::read::stat::load_created_commit;
+use crate::operation::refs::repositories::get_repository;
 use crate::ports::storage::Folder;
 use crate::record::packs::PacksRecord;
+use crate::scope::SystemScope;
 use crate::{DiffMode, DiffQuery, DiffRequest, MergeRequest, Strategy};
 
 pub(super) struct Dice(pub(super) SeededRandom);
@@ -62,21 +70,29 @@ impl Lake {
         self.world.clock.advance(Duration::from_secs(1));
         let request =
             MergeRequest { squash: true, ..self.merge_request(source, destination, Strategy::Refuse) };
-        self.catalog.merge(&repo(), &request, &self.by()).await
+        self.catalog.merge(&SystemScope, &repo(), &request, &self.by()).await
     }
 
     pub(super) async fn revert_on(&self, on: &str, commit: CommitId) -> CommitId {
-        self.catalog.revert(&repo(), &self.pick_request(on, &commit.to_hex()), &self.by()).await.unwrap()
+        self.catalog
+            .revert(&SystemScope, &repo(), &self.pick_request(on, &commit.to_hex()), &self.by())
+            .await
+            .unwrap()
     }
 
     pub(super) async fn pick_onto(&self, on: &str, commit: CommitId) -> CommitId {
         self.world.clock.advance(Duration::from_secs(1));
-        self.catalog.cherry_pick(&repo(), &self.pick_request(on, &commit.to_hex()), &self.by()).await.unwrap()
+        self.catalog
+            .cherry_pick(&SystemScope, &repo(), &self.pick_request(on, &commit.to_hex()), &self.by())
+            .await
+            .unwrap()
     }
 
     pub(super) async fn conflicting_paths(&self, source: &str, destination: &str) -> Vec<String> {
         let mut conflicts =
-            self.catalog.ref_conflicts(&repo(), &expr(source), &expr(destination)).await.unwrap();
+            list_ref_conflicts(&self.catalog, &SystemScope, &repo(), &expr(source), &expr(destination))
+                .await
+                .unwrap();
         let mut paths = Vec::new();
         while let Some(conflict) = conflicts.next().await.unwrap() {
             paths.push(conflict.path.to_string());
@@ -88,7 +104,7 @@ impl Lake {
     pub(super) async fn preview(&self, source: &str, destination: &str) -> (Vec<String>, Vec<String>) {
         let (left, right) = (expr(destination), expr(source));
         let request = DiffRequest { left, right, mode: DiffMode::ThreeDot, query: DiffQuery::default() };
-        let diff = self.catalog.diff(&repo(), &request).await.unwrap();
+        let diff = diff_refs(&self.catalog, &SystemScope, &PathFilter::ALL, &repo(), &request).await.unwrap();
         let warnings = diff.warnings.clone();
         (
             lines(diff).await.iter().filter_map(|line| Some(line.strip_prefix('!')?.to_owned())).collect(),
@@ -98,8 +114,8 @@ impl Lake {
 
     /// Returns the warnings that a commit records.
     async fn warnings(&self, on: &str, commit: CommitId) -> Vec<String> {
-        let commit = self.catalog.created_commit(&repo(), commit).await.unwrap();
-        self.catalog.merge_warnings(&repo(), &branch(on), &commit, &|| PathFilter::ALL).await
+        let commit = load_created_commit(&self.catalog, &repo(), commit).await.unwrap();
+        load_merge_warnings(&self.catalog, &repo(), &branch(on), &commit, &|| PathFilter::ALL).await
     }
 
     /// Asserts that a merge fails, and that it and its previews list these conflicts.
@@ -114,13 +130,13 @@ impl Lake {
     /// Packs the line of `main` as an earlier release did, which did not see the metadata that `forget` removes.
     async fn pack_main_as_earlier(&self, forget: impl Fn(&mut Commit)) {
         let catalog = &self.catalog;
-        let repository = catalog.repository(&repo()).await.unwrap();
+        let repository = get_repository(catalog, &repo()).await.unwrap();
         let store = catalog.files(&repository, Folder::Packs).unwrap();
         let empty = catalog.packs.open(store, Manifest::default()).await.unwrap();
         let mut builder = Builder::new(&empty, catalog.settings.pack_sizes, catalog.random());
         let (mut line, mut next) = (Vec::new(), Some(self.branch_head("main").await));
         while let Some(id) = next {
-            let mut commit = Commit::clone(&catalog.created_commit(&repo(), id).await.unwrap());
+            let mut commit = Commit::clone(&load_created_commit(catalog, &repo(), id).await.unwrap());
             forget(&mut commit);
             next = commit.parents.first().copied();
             line.push((id, commit));
@@ -131,12 +147,12 @@ impl Lake {
         let mut manifest = builder.finish().await.unwrap();
         manifest.has_rollbacks = false;
         let record = PacksRecord { manifest, ..PacksRecord::default() };
-        assert!(catalog.publish_packs(&repository, &record).await.unwrap().is_done());
+        assert!(publish_packs(catalog, &repository, &record).await.unwrap().is_done());
     }
 
     /// Packs all commits, and returns a process that has read none and looks for packs at once.
     async fn packed(&self) -> Self {
-        self.catalog.pack(repo(), false).try_collect::<Vec<_>>().await.unwrap();
+        pack_commits(&self.catalog, repo(), false).try_collect::<Vec<_>>().await.unwrap();
         self.restarted_with(|settings| settings.short_walk = 0)
     }
 }

@@ -7,6 +7,9 @@ use futures::future::join_all;
 
 use super::backend::Backend;
 use super::lake::{Lake, expr, put, repo};
+use crate::features::preview::prepare_preview;
+use crate::operation::heads::conflicts::{list_merge_conflicts, list_ref_conflicts};
+use crate::scope::SystemScope;
 use crate::{Choices, MergeRequest, MergeSide, Preview, Strategy};
 
 /// With it, a merge of more than about 20 KiB is large.
@@ -68,17 +71,22 @@ async fn without_memory_large_work_is_refused_and_a_small_merge_does_not_wait() 
 
     let catalog = &lake.catalog;
     for error in [
-        catalog.merge(&repo(), &request, &lake.by()).await.err(),
-        catalog.preview(&repo(), Preview::Merge(request.clone()), &lake.by()).await.err(),
-        catalog.merge_conflicts(&repo(), &request).await.err(),
-        catalog.revert(&repo(), &lake.pick_request("main", "main~2"), &lake.by()).await.err(),
-        catalog.cherry_pick(&repo(), &lake.pick_request("main", "side"), &lake.by()).await.err(),
+        catalog.merge(&SystemScope, &repo(), &request, &lake.by()).await.err(),
+        prepare_preview(catalog, &SystemScope, &repo(), Preview::Merge(request.clone()), &lake.by())
+            .await
+            .err(),
+        list_merge_conflicts(catalog, &SystemScope, &repo(), &request).await.err(),
+        catalog.revert(&SystemScope, &repo(), &lake.pick_request("main", "main~2"), &lake.by()).await.err(),
+        catalog
+            .cherry_pick(&SystemScope, &repo(), &lake.pick_request("main", "side"), &lake.by())
+            .await
+            .err(),
     ] {
         assert_names_budget(&error.unwrap(), Code::Busy);
     }
     assert_eq!(lake.branch_head("main").await, head);
     drop(all);
-    catalog.merge(&repo(), &request, &lake.by()).await.unwrap();
+    catalog.merge(&SystemScope, &repo(), &request, &lake.by()).await.unwrap();
     assert_eq!(used(budget), 0);
 }
 
@@ -145,7 +153,7 @@ async fn conflicts_beyond_those_that_a_merge_holds_are_counted() {
     let choices = Choices::new(vec![(PathPattern::new("*00").unwrap(), MergeSide::Source)]);
     let request = MergeRequest { choices, ..alone.merge_request("side", "main", Strategy::Refuse) };
     for lake in [alone, helped] {
-        let error = lake.catalog.merge(&repo(), &request, &lake.by()).await.unwrap_err();
+        let error = lake.catalog.merge(&SystemScope, &repo(), &request, &lake.by()).await.unwrap_err();
         let expected = format!("{} paths conflict on branch 'main': '0001'", count - count.div_ceil(100));
         assert!(error.message().starts_with(&expected), "{error}");
     }
@@ -156,7 +164,8 @@ async fn a_list_of_conflicts_holds_no_working_memory_while_its_reader_pauses() {
     let writer = with_large_ranges().await;
     diverge(&writer, 3_000, &"f".repeat(900)).await;
     let (lake, budget) = within(&writer, 256 << 20);
-    let mut conflicts = lake.catalog.ref_conflicts(&repo(), &expr("side"), &expr("main")).await.unwrap();
+    let mut conflicts =
+        list_ref_conflicts(&lake.catalog, &SystemScope, &repo(), &expr("side"), &expr("main")).await.unwrap();
     assert_eq!(used(budget), 0);
     for number in 0..3_000 {
         let path = conflicts.next().await.unwrap().unwrap().path;

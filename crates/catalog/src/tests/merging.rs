@@ -2,6 +2,10 @@ use braid_tree::Strategy;
 use braid_types::Code;
 
 use super::lake::*;
+use crate::operation::heads::conflicts::list_ref_conflicts;
+use crate::operation::history::merge_base::get_merge_base;
+use crate::operation::read::stat::get_commit_at;
+use crate::scope::SystemScope;
 use crate::*;
 
 /// `main` and `side` diverge at a commit with a, b, c; `side` changed a, deleted b, added s; `main` added m.
@@ -27,7 +31,8 @@ async fn a_merge_brings_what_the_source_changed() {
     let (main, side) = (lake.branch_head("main").await, lake.branch_head("side").await);
     let merged = lake.merge("side", "main").await;
     assert_eq!(lake.content("main").await, content([("a", "side"), ("c", "0"), ("m", "1"), ("s", "1")]));
-    let (_, commit) = lake.catalog.commit_at(&repo(), &expr(&merged.to_hex())).await.unwrap();
+    let (_, commit) =
+        get_commit_at(&lake.catalog, &SystemScope, &repo(), &expr(&merged.to_hex())).await.unwrap();
     assert_eq!(commit.parents, [main, side]);
     assert_eq!(commit.generation, 4);
     assert_eq!(commit.metadata[".lakefs.merge.strategy"], "default");
@@ -50,7 +55,8 @@ async fn all_conflicts_are_listed_and_a_strategy_settles_them() {
     assert_eq!((error.code(), error.subject()), (Code::MergeConflict, "a"));
     assert_eq!(lake.branch_head("main").await, before);
 
-    let mut conflicts = lake.catalog.ref_conflicts(&repo(), &expr("side"), &expr("main")).await.unwrap();
+    let mut conflicts =
+        list_ref_conflicts(&lake.catalog, &SystemScope, &repo(), &expr("side"), &expr("main")).await.unwrap();
     let mut listed = Vec::new();
     while let Some(conflict) = conflicts.next().await.unwrap() {
         let side = |object: Option<Object>| object.map_or("-".to_owned(), |object| object.entry.checksum);
@@ -94,7 +100,7 @@ async fn a_three_dot_diff_shows_what_a_merge_would_do() {
     lake.put("topic", "t", "1").await;
     lake.commit("topic").await;
     let squash = MergeRequest { squash: true, ..lake.merge_request("topic", "main", Strategy::Refuse) };
-    lake.catalog.merge(&repo(), &squash, &lake.by()).await.unwrap();
+    lake.catalog.merge(&SystemScope, &repo(), &squash, &lake.by()).await.unwrap();
     assert!(lake.diff("main", "topic", DiffMode::ThreeDot).await.is_empty(), "all of it was merged");
 }
 
@@ -135,8 +141,8 @@ async fn a_squash_has_one_parent() {
     let lake = parted().await;
     let request = MergeRequest { squash: true, ..lake.merge_request("side", "main", Strategy::Refuse) };
     let main = lake.branch_head("main").await;
-    lake.catalog.merge(&repo(), &request, &lake.by()).await.unwrap();
-    let (_, commit) = lake.catalog.commit_at(&repo(), &expr("main")).await.unwrap();
+    lake.catalog.merge(&SystemScope, &repo(), &request, &lake.by()).await.unwrap();
+    let (_, commit) = get_commit_at(&lake.catalog, &SystemScope, &repo(), &expr("main")).await.unwrap();
     assert_eq!(commit.parents, [main]);
     assert_eq!(lake.content("main").await, content([("a", "side"), ("c", "0"), ("m", "1"), ("s", "1")]));
 }
@@ -153,7 +159,8 @@ async fn the_merge_base_is_the_best_one() {
     let feature = lake.commit("feature").await;
     lake.merge("feature", "main").await;
     lake.merge("feature", "release").await;
-    let (_, _, base) = lake.catalog.merge_base(&repo(), &expr("release"), &expr("main")).await.unwrap();
+    let (_, _, base) =
+        get_merge_base(&lake.catalog, &SystemScope, &repo(), &expr("release"), &expr("main")).await.unwrap();
     assert_eq!(base, feature);
     // With C0 as the base both sides would have changed x to different things here.
     lake.put("main", "x", "main").await;
@@ -166,19 +173,24 @@ async fn the_merge_base_is_the_best_one() {
 async fn revert_undoes_and_cherry_pick_does_again() {
     let lake = parted().await;
     let side = lake.branch_head("side").await;
-    lake.catalog.cherry_pick(&repo(), &lake.pick_request("main", "side"), &lake.by()).await.unwrap();
+    lake.catalog
+        .cherry_pick(&SystemScope, &repo(), &lake.pick_request("main", "side"), &lake.by())
+        .await
+        .unwrap();
     assert_eq!(lake.content("main").await, content([("a", "side"), ("c", "0"), ("m", "1"), ("s", "1")]));
-    let (_, commit) = lake.catalog.commit_at(&repo(), &expr("main")).await.unwrap();
+    let (_, commit) = get_commit_at(&lake.catalog, &SystemScope, &repo(), &expr("main")).await.unwrap();
     assert_eq!((commit.parents.len(), &commit.metadata["cherry-pick-origin"]), (1, &side.to_hex()));
 
-    lake.catalog.revert(&repo(), &lake.pick_request("main", "main"), &lake.by()).await.unwrap();
+    lake.catalog.revert(&SystemScope, &repo(), &lake.pick_request("main", "main"), &lake.by()).await.unwrap();
     assert_eq!(lake.content("main").await, content([("a", "0"), ("b", "0"), ("c", "0"), ("m", "1")]));
     lake.put("main", "s", "other").await;
     lake.commit("main").await;
-    let error = lake.catalog.cherry_pick(&repo(), &lake.pick_request("main", "side"), &lake.by()).await;
+    let error =
+        lake.catalog.cherry_pick(&SystemScope, &repo(), &lake.pick_request("main", "side"), &lake.by()).await;
     assert_eq!(error.unwrap_err().code(), Code::MergeConflict);
     lake.put("main", "x", "1").await;
-    let error = lake.catalog.revert(&repo(), &lake.pick_request("main", "main"), &lake.by()).await;
+    let error =
+        lake.catalog.revert(&SystemScope, &repo(), &lake.pick_request("main", "main"), &lake.by()).await;
     assert_eq!(error.unwrap_err().code(), Code::DirtyBranch);
 }
 
@@ -187,7 +199,7 @@ async fn a_merge_commit_is_picked_against_the_parent_that_is_named() {
     let lake = parted().await;
     lake.merge("side", "main").await;
     let pick = |number| PickRequest { parent_number: number, ..lake.pick_request("main", "main") };
-    let revert = async |number| lake.catalog.revert(&repo(), &pick(number), &lake.by()).await;
+    let revert = async |number| lake.catalog.revert(&SystemScope, &repo(), &pick(number), &lake.by()).await;
     assert_eq!(revert(0).await.unwrap_err().code(), Code::ParentRequired);
     assert_eq!(revert(3).await.unwrap_err().code(), Code::InvalidArgument);
     revert(1).await.unwrap();

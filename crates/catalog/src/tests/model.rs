@@ -8,6 +8,10 @@ use proptest::prelude::*;
 
 use super::backend::Backend;
 use super::lake::*;
+use crate::operation::history::merge_base::get_merge_base;
+use crate::operation::read::stat::get_commit_at;
+use crate::operation::structure::reset::reset_changes;
+use crate::scope::SystemScope;
 use crate::{Applied, PickRequest, ResetScope};
 
 const BRANCHES: [&str; 3] = ["main", "b1", "b2"];
@@ -172,13 +176,17 @@ async fn apply(lake: &Lake, model: &mut Model, step: &Step) {
         Step::Seal(on) => lake.seal(BRANCHES[on]).await,
         Step::ResetAll(on) => {
             let scope = ResetScope::All;
-            lake.catalog.reset(&repo(), &branch(BRANCHES[on]), &scope, &lake.by()).await.unwrap();
+            reset_changes(&lake.catalog, &SystemScope, &repo(), &branch(BRANCHES[on]), &scope, &lake.by())
+                .await
+                .unwrap();
             model.working[on] = model.committed[on].clone();
             model.dirty[on] = false;
         }
         Step::ResetPath(on, at) => {
             let scope = ResetScope::Path(path(&name(at)));
-            lake.catalog.reset(&repo(), &branch(BRANCHES[on]), &scope, &lake.by()).await.unwrap();
+            reset_changes(&lake.catalog, &SystemScope, &repo(), &branch(BRANCHES[on]), &scope, &lake.by())
+                .await
+                .unwrap();
             match model.committed[on].get(&name(at)).cloned() {
                 Some(value) => model.working[on].insert(name(at), value),
                 None => model.working[on].remove(&name(at)),
@@ -217,7 +225,7 @@ async fn apply(lake: &Lake, model: &mut Model, step: &Step) {
 
 async fn rename(lake: &Lake, model: &mut Model, on: usize, [from, to]: [&str; 2], overwrite: bool) {
     let what = move_directory(BRANCHES[on], from, to, overwrite);
-    let moved = lake.catalog.move_directory(&repo(), &what, &lake.by()).await;
+    let moved = lake.catalog.move_directory(&SystemScope, &repo(), &what, &lake.by()).await;
     let has = |prefix: &str| model.working[on].keys().any(|path| path.starts_with(prefix));
     let expected = match () {
         () if !from.ends_with('/') || !to.ends_with('/') => Err(Code::InvalidPath),
@@ -261,7 +269,7 @@ async fn merge(lake: &Lake, model: &mut Model, from: usize, to: usize, merging: 
         return;
     }
     let ends = (expr(BRANCHES[to]), expr(BRANCHES[from]));
-    let (_, _, base) = lake.catalog.merge_base(&repo(), &ends.0, &ends.1).await.unwrap();
+    let (_, _, base) = get_merge_base(&lake.catalog, &SystemScope, &repo(), &ends.0, &ends.1).await.unwrap();
     let base = model.commits[&base.to_hex()].clone();
     let dest = &model.committed[to];
     let source = &model.committed[from];
@@ -287,8 +295,8 @@ async fn merge(lake: &Lake, model: &mut Model, from: usize, to: usize, merging: 
 async fn revert(lake: &Lake, model: &mut Model, on: usize) {
     let request = PickRequest { parent_number: 1, ..lake.pick_request(BRANCHES[on], BRANCHES[on]) };
     lake.world.clock.advance(std::time::Duration::from_secs(1));
-    let (_, head) = lake.catalog.commit_at(&repo(), &expr(BRANCHES[on])).await.unwrap();
-    match lake.catalog.revert(&repo(), &request, &lake.by()).await {
+    let (_, head) = get_commit_at(&lake.catalog, &SystemScope, &repo(), &expr(BRANCHES[on])).await.unwrap();
+    match lake.catalog.revert(&SystemScope, &repo(), &request, &lake.by()).await {
         Ok(id) => {
             let before = head.parents.first().map(|parent| model.commits[&parent.to_hex()].clone());
             let before = before.unwrap_or_default();

@@ -10,6 +10,8 @@ use parking_lot::Mutex;
 
 use super::lake::*;
 use super::tables::{DELTA, diverged};
+use crate::operation::refs::settings::update_repository_metadata;
+use crate::scope::SystemScope;
 use crate::*;
 
 #[derive(Default)]
@@ -111,7 +113,7 @@ async fn a_change_whose_publish_loses_its_race_is_asked_about_and_told_of_once()
         other.commit("main").await;
     });
     let commit = CommitRequest { allow_empty: true, ..lake.commit_request("main", "m") };
-    let made = lake.catalog.commit(&repo(), &commit, &lake.by()).await.unwrap();
+    let made = lake.catalog.commit(&SystemScope, &repo(), &commit, &lake.by()).await.unwrap();
     assert_eq!(lake.first_parents().await.len(), 5);
     assert_eq!(recorder.take(), ["? commit to lake/main".to_owned(), told("commit", made)]);
 }
@@ -123,10 +125,10 @@ async fn a_change_whose_reply_was_lost_is_told_of_once_and_a_repeated_request_no
     recorder.take();
     lake.world.lose_replies(1);
     let (request, by) = (lake.merge_request("s0", "main", Strategy::Refuse), lake.by());
-    let made = lake.catalog.merge(&repo(), &request, &by).await.unwrap();
+    let made = lake.catalog.merge(&SystemScope, &repo(), &request, &by).await.unwrap();
     let once = ["? merge of s0 to lake/main".to_owned(), told("merge", made)];
     assert_eq!(recorder.take(), once);
-    assert_eq!(lake.catalog.merge(&repo(), &request, &by).await.unwrap(), made);
+    assert_eq!(lake.catalog.merge(&SystemScope, &repo(), &request, &by).await.unwrap(), made);
     assert!(recorder.take().is_empty());
 
     // A failed commit is only asked about.
@@ -141,9 +143,11 @@ async fn every_kind_of_change_says_what_it_is() {
     lake.put("main", "a", "1").await;
     let commit = lake.commit("main").await;
     lake.branch("side", &format!("{}~1", commit.to_hex())).await;
-    let picked = lake.catalog.cherry_pick(&repo(), &lake.pick_request("side", "main"), &lake.by()).await;
-    let reverted = lake.catalog.revert(&repo(), &lake.pick_request("main", "main"), &lake.by()).await;
-    lake.catalog.hard_reset(&repo(), &branch("main"), &expr("side"), &lake.by()).await.unwrap();
+    let picked =
+        lake.catalog.cherry_pick(&SystemScope, &repo(), &lake.pick_request("side", "main"), &lake.by()).await;
+    let reverted =
+        lake.catalog.revert(&SystemScope, &repo(), &lake.pick_request("main", "main"), &lake.by()).await;
+    lake.catalog.hard_reset(&SystemScope, &repo(), &branch("main"), &expr("side"), &lake.by()).await.unwrap();
     let expected = [
         "? commit to lake/main".to_owned(),
         told("commit", commit),
@@ -172,14 +176,14 @@ async fn the_members_of_a_commit_set_are_asked_about_and_told_of_once() {
     });
     let commit = SetAction::Commit(CommitRequest { allow_empty: true, ..lake.commit_request("s0", "m") });
     let members = [merge("s0", "main", "yes"), merge("s1", "dev", "yes")];
-    let made = lake.catalog.commit_set(&members, &lake.by()).await.unwrap();
+    let made = lake.catalog.commit_set(&SystemScope, &members, &lake.by()).await.unwrap();
     assert_eq!(lake.first_parents().await.len(), 3, "theirs came first, and the set was planned again");
     let asked = ["? merge of s0 to lake/main", "? merge of s1 to lake/dev"].map(str::to_owned);
     let expected = [asked.to_vec(), made.into_iter().map(|made| told("merge", made)).collect()].concat();
     assert_eq!(recorder.take(), expected);
 
     let members = [SetMember { repository: repo(), action: commit }];
-    let made = lake.catalog.commit_set(&members, &lake.by()).await.unwrap();
+    let made = lake.catalog.commit_set(&SystemScope, &members, &lake.by()).await.unwrap();
     assert_eq!(recorder.take(), ["? commit to lake/s0".to_owned(), told("commit", made[0])]);
 }
 
@@ -191,7 +195,7 @@ async fn a_catalog_that_combines_tables_keeps_its_observer() {
         parts.tables = Some(recorder.clone());
     });
     let combine = BTreeMap::from([(".braid.merge.tables".to_owned(), "combine".to_owned())]);
-    lake.catalog.update_repository_metadata(&repo(), &combine, &[], &lake.by()).await.unwrap();
+    update_repository_metadata(&lake.catalog, &repo(), &combine, &[], &lake.by()).await.unwrap();
     let made = lake.merge("side", "main").await;
     assert_eq!(recorder.take(), ["? merge of side to lake/main", "combine t/", &told("merge", made)]);
 }

@@ -9,6 +9,11 @@ use super::backend::Backend;
 use super::lake::*;
 use super::world::World;
 use crate::context::opened_refs::OpenedRefs;
+use crate::operation::heads::tags::{create_tag, delete_tag};
+use crate::operation::read::stat::stat_object;
+use crate::operation::refs::branches::delete_branch;
+use crate::operation::refs::repositories::{create_repository, delete_repository};
+use crate::scope::SystemScope;
 use crate::{Catalog, CreateRepository, Object};
 
 /// A lake whose `main` has committed `a`, and a reader that knows nothing of the lake's writes.
@@ -21,7 +26,7 @@ async fn lake_and_reader() -> (Lake, Catalog) {
 }
 
 async fn stat(reader: &Catalog, at: &str) -> Result<Object> {
-    reader.stat(&repo(), &expr(at), &path("a")).await
+    stat_object(reader, &SystemScope, &repo(), &expr(at), &path("a")).await
 }
 
 async fn read(reader: &Catalog, at: &str) -> Result<String, Code> {
@@ -37,7 +42,9 @@ async fn is_kept(reader: &Catalog, at: &str) -> bool {
 #[tokio::test]
 async fn only_a_ref_that_depends_on_nothing_but_its_rows_is_kept() {
     let (lake, reader) = lake_and_reader().await;
-    lake.catalog.create_tag(&repo(), &TagName::new("v1").unwrap(), &expr("main"), &lake.by()).await.unwrap();
+    create_tag(&lake.catalog, &SystemScope, &repo(), &TagName::new("v1").unwrap(), &expr("main"), &lake.by())
+        .await
+        .unwrap();
     let head = lake.branch_head("main").await.to_hex();
     for kept in ["main", "main@", "v1", &head] {
         assert!(is_kept(&reader, kept).await, "{kept}");
@@ -70,7 +77,7 @@ async fn every_change_of_a_branch_is_seen_at_once() {
     assert_eq!(read(&reader, "side@").await.unwrap(), "staged");
     lake.put("side", "a", "newer").await;
     assert_eq!(read(&reader, "side").await.unwrap(), "newer");
-    lake.catalog.delete_branch(&repo(), &branch("side"), &lake.by()).await.unwrap();
+    delete_branch(&lake.catalog, &SystemScope, &repo(), &branch("side"), &lake.by()).await.unwrap();
     assert_eq!(read(&reader, "side").await, Err(Code::RefNotFound));
     lake.branch("side", "main").await;
     assert_eq!(read(&reader, "side").await.unwrap(), "1");
@@ -80,9 +87,9 @@ async fn every_change_of_a_branch_is_seen_at_once() {
 async fn a_tag_that_was_replaced_by_a_branch_is_seen_at_once() {
     let (lake, reader) = lake_and_reader().await;
     let tag = TagName::new("v1").unwrap();
-    lake.catalog.create_tag(&repo(), &tag, &expr("main"), &lake.by()).await.unwrap();
+    create_tag(&lake.catalog, &SystemScope, &repo(), &tag, &expr("main"), &lake.by()).await.unwrap();
     assert_eq!(read(&reader, "v1").await.unwrap(), "1");
-    lake.catalog.delete_tag(&repo(), &tag, &lake.by()).await.unwrap();
+    delete_tag(&lake.catalog, &SystemScope, &repo(), &tag, &lake.by()).await.unwrap();
     assert_eq!(read(&reader, "v1").await, Err(Code::RefNotFound));
     lake.branch("v1", "main").await;
     lake.put("v1", "a", "2").await;
@@ -93,14 +100,14 @@ async fn a_tag_that_was_replaced_by_a_branch_is_seen_at_once() {
 async fn a_repository_that_was_deleted_or_created_again_is_seen_at_once() {
     let (lake, reader) = lake_and_reader().await;
     assert_eq!(read(&reader, "main").await.unwrap(), "1");
-    lake.catalog.delete_repository(&repo(), &lake.by()).await.unwrap();
+    delete_repository(&lake.catalog, &repo(), &lake.by()).await.unwrap();
     assert_eq!(read(&reader, "main").await, Err(Code::RepositoryNotFound));
     let again = CreateRepository {
         name: repo(),
         storage_namespace: "mem://again".into(),
         default_branch: branch("main"),
     };
-    lake.catalog.create_repository(again, &lake.by()).await.unwrap();
+    create_repository(&lake.catalog, again, &lake.by()).await.unwrap();
     assert_eq!(read(&reader, "main").await, Err(Code::ObjectNotFound));
     lake.put("main", "a", "2").await;
     assert_eq!(&*stat(&reader, "main").await.unwrap().namespace, "mem://again");
@@ -114,6 +121,7 @@ async fn refs_that_share_a_slot_are_not_confused() {
     lake.put("side", "a", "2").await;
     assert_eq!(read(&reader, "side").await.unwrap(), "2");
     assert_eq!(read(&reader, "main").await.unwrap(), "1");
-    let elsewhere = reader.stat(&"other".parse().unwrap(), &expr("main"), &path("a")).await;
+    let elsewhere =
+        stat_object(&reader, &SystemScope, &"other".parse().unwrap(), &expr("main"), &path("a")).await;
     assert_eq!(elsewhere.unwrap_err().code(), Code::RepositoryNotFound);
 }

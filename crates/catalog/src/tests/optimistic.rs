@@ -6,6 +6,9 @@ use std::time::Duration;
 use braid_types::{Code, ResetScope};
 
 use super::lake::*;
+use crate::operation::refs::branches::delete_branch;
+use crate::operation::refs::default_branch::set_default_branch;
+use crate::scope::SystemScope;
 
 fn locked(lake: &Lake) -> u64 {
     lake.world.counters.exclusive.swap(0, Ordering::SeqCst)
@@ -32,7 +35,7 @@ async fn a_quiet_branch_is_never_locked_and_a_commit_is_one_transaction() {
     assert!(lake.erase("main", "b/0").await);
     lake.commit("main").await;
     lake.reset("main", ResetScope::All).await;
-    lake.catalog.delete_branch(&repo(), &branch("side"), &lake.by()).await.unwrap();
+    delete_branch(&lake.catalog, &SystemScope, &repo(), &branch("side"), &lake.by()).await.unwrap();
     assert_eq!(locked(&lake), 0);
     assert_eq!(lake.content("main@").await.len(), 40);
 }
@@ -112,21 +115,26 @@ async fn a_reset_that_loses_to_a_writer_takes_locks_and_discards_that_write_too(
 #[tokio::test]
 async fn a_deletion_without_locks_sees_what_happens_to_its_branch_meanwhile() {
     let lake = Lake::new().await;
-    let delete = async |name| lake.catalog.delete_branch(&repo(), &branch(name), &lake.by()).await;
+    let delete =
+        async |name| delete_branch(&lake.catalog, &SystemScope, &repo(), &branch(name), &lake.by()).await;
     lake.branch("moved", "main").await;
     let other = lake.restarted();
     lake.world.interrupt(move || async move {
         let to = other.branch("ahead", "main").await;
         other.put("ahead", "a", "1").await;
         assert_ne!(other.commit("ahead").await, to);
-        other.catalog.hard_reset(&repo(), &branch("moved"), &expr("ahead"), &other.by()).await.unwrap();
+        other
+            .catalog
+            .hard_reset(&SystemScope, &repo(), &branch("moved"), &expr("ahead"), &other.by())
+            .await
+            .unwrap();
     });
     let head = delete("moved").await.unwrap();
     assert_eq!(head, Some(lake.branch_head("ahead").await));
 
     let other = lake.restarted();
     lake.world.interrupt(move || async move {
-        other.catalog.set_default_branch(&repo(), &branch("ahead"), &other.by()).await.unwrap();
+        set_default_branch(&other.catalog, &repo(), &branch("ahead"), &other.by()).await.unwrap();
     });
     assert_eq!(delete("ahead").await.unwrap_err().code(), Code::DefaultBranch);
 }

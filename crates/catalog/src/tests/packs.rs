@@ -10,7 +10,11 @@ use futures::TryStreamExt;
 use super::lake::{Lake, expr, path, repo};
 use super::world::World;
 use crate::LogRequest;
+use crate::operation::history::log::open_log;
+use crate::operation::history::merge_base::get_merge_base;
+use crate::operation::history::pack::{pack_commits, pack_due};
 use crate::ports::storage::Folder;
+use crate::scope::SystemScope;
 
 async fn new_lake() -> Lake {
     let mut world = World::new().await;
@@ -19,7 +23,7 @@ async fn new_lake() -> Lake {
 }
 
 async fn pack(lake: &Lake) -> Result<PackProgress> {
-    Ok(lake.catalog.pack(repo(), false).try_collect::<Vec<_>>().await?.pop().unwrap())
+    Ok(pack_commits(&lake.catalog, repo(), false).try_collect::<Vec<_>>().await?.pop().unwrap())
 }
 
 fn log_of(start: &str, at: &str) -> LogRequest {
@@ -35,7 +39,8 @@ fn log_of(start: &str, at: &str) -> LogRequest {
 }
 
 async fn log(lake: &Lake, request: LogRequest) -> Vec<CommitId> {
-    let (mut history, mut found) = (lake.catalog.log(&repo(), request).await.unwrap(), Vec::new());
+    let (mut history, mut found) =
+        (open_log(&lake.catalog, &SystemScope, &repo(), request).await.unwrap(), Vec::new());
     while let Some((id, _)) = history.next().await.unwrap() {
         found.push(id);
     }
@@ -78,7 +83,9 @@ async fn packed_history_is_not_walked() {
     gets();
     assert!(is_answered_by_packs(&lake, "a-1", ids[1]).await);
     assert_eq!(gets(), 4, "repository, branch, manifest, commit");
-    let found = lake.restarted().catalog.merge_base(&repo(), &expr("main"), &expr("old")).await.unwrap();
+    let found = get_merge_base(&lake.restarted().catalog, &SystemScope, &repo(), &expr("main"), &expr("old"))
+        .await
+        .unwrap();
     assert_eq!((found.2, gets()), (root, 6));
     lake.restarted().merge("old", "main").await;
     assert!(gets() < 30);
@@ -110,7 +117,7 @@ async fn history_is_packed_in_the_background_once_enough_has_changed() {
     let lake = new_lake().await;
     for (name, count, is_due) in [("a", 3, false), ("b", 5, true), ("c", 3, false), ("d", 6, true)] {
         let ids = add_commits(&lake, name, count).await;
-        assert_eq!(lake.catalog.pack_due().await, Ok(true));
+        assert_eq!(pack_due(&lake.catalog,).await, Ok(true));
         assert_eq!(is_answered_by_packs(&lake, &format!("{name}-0"), ids[0]).await, is_due, "{name}");
     }
 }
@@ -126,7 +133,7 @@ async fn lost_packs_are_made_again() {
     for folder in ["graph", "paths"] {
         lose(folder);
         assert!(!is_answered_by_packs(&lake, "a-1", ids[1]).await);
-        lake.catalog.pack_due().await.unwrap();
+        pack_due(&lake.catalog).await.unwrap();
         assert!(is_answered_by_packs(&lake, "a-1", ids[1]).await, "a reader noticed it");
         lose(folder);
         pack(&lake).await.unwrap();
@@ -151,7 +158,7 @@ async fn a_crash_at_any_step_leaves_right_answers_and_no_file_for_good() {
     for steps in 1.. {
         let dying = lake.restarted();
         lake.world.fuse.set(steps);
-        let ended = dying.catalog.pack(repo(), true).try_collect::<Vec<_>>().await;
+        let ended = pack_commits(&dying.catalog, repo(), true).try_collect::<Vec<_>>().await;
         lake.world.fuse.off();
         assert_eq!(log(&lake.restarted(), log_of("main", "a-0")).await, [ids[0]]);
         let done = pack(&lake.restarted()).await.unwrap();

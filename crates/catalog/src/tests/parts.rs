@@ -13,7 +13,8 @@ use parking_lot::Mutex;
 
 use super::lake::*;
 use super::world::World;
-use crate::operation::parts::is_diff;
+use crate::operation::parts::{compute_part, is_diff};
+use crate::scope::SystemScope;
 use crate::{Catalog, Choices, MergeRequest, MergeSide, PartWorkers, StagedOperation};
 
 /// Other processes on the same stores, of which some fail.
@@ -52,7 +53,7 @@ impl PartWorkers for Helpers {
         if let Some((clock, delay)) = self.late_by.lock().take() {
             clock.advance(delay);
         }
-        Ok(self.catalog.compute_part(task).await.expect("a worker that is there computes its part"))
+        Ok(compute_part(&self.catalog, task).await.expect("a worker that is there computes its part"))
     }
 
     fn have_task(&self, _: &str) -> bool {
@@ -130,7 +131,7 @@ async fn compare_and_choose(lake: &Lake) -> ([Vec<String>; 3], CommitId) {
     let choice = |pattern, side| (PathPattern::new(pattern).unwrap(), side);
     let choices = Choices::new(vec![choice("**", MergeSide::Dest), choice("1*", MergeSide::Source)]);
     let merge = MergeRequest { choices, ..lake.merge_request("side", "main", Strategy::Refuse) };
-    (diffs, lake.catalog.merge(&repo(), &merge, &lake.by()).await.unwrap())
+    (diffs, lake.catalog.merge(&SystemScope, &repo(), &merge, &lake.by()).await.unwrap())
 }
 
 #[tokio::test]

@@ -6,7 +6,17 @@ use braid_kv::ScanOptions;
 use braid_types::{Code, CommitId, PullId, Result, TagName, limits};
 
 use super::lake::*;
-use crate::features::pulls::record;
+use crate::features::pulls::comments::{add_comment, delete_comment, list_comments};
+use crate::features::pulls::merge::merge_pull;
+use crate::features::pulls::numbers::complete_pull_numbers;
+use crate::features::pulls::reviews::{approve_pull, list_approvals};
+use crate::features::pulls::{create_pull, get_pull, list_pulls, record, update_pull};
+use crate::operation::heads::tags::create_tag;
+use crate::operation::read::stat::get_commit_at;
+use crate::operation::refs::branches::delete_branch;
+use crate::operation::refs::repositories::{delete_repository, get_repository};
+use crate::operation::refs::settings::set_read_only;
+use crate::scope::SystemScope;
 use crate::*;
 
 /// A lake whose branch `side` has a path that `main` lacks.
@@ -33,11 +43,11 @@ fn creation(source: &str, destination: &str) -> CreatePull {
 
 async fn create(lake: &Lake, source: &str, destination: &str) -> Result<PullRecord> {
     lake.world.clock.advance(Duration::from_secs(1));
-    lake.catalog.create_pull(&repo(), &creation(source, destination), &lake.by()).await
+    create_pull(&lake.catalog, &repo(), &creation(source, destination), &lake.by()).await
 }
 
 async fn update(lake: &Lake, id: PullId, update: UpdatePull) -> Result<PullRecord> {
-    lake.catalog.update_pull(&repo(), id, &update, &lake.by()).await
+    update_pull(&lake.catalog, &repo(), id, &update, &lake.by()).await
 }
 
 async fn set_open(lake: &Lake, id: PullId, open: bool) -> Result<PullRecord> {
@@ -58,22 +68,22 @@ fn merging(id: PullId) -> MergePull {
 }
 
 async fn merge(lake: &Lake, id: PullId) -> Result<CommitId> {
-    lake.catalog.merge_pull(&repo(), &merging(id), &lake.by()).await
+    merge_pull(&lake.catalog, &SystemScope, &repo(), &merging(id), &lake.by()).await
 }
 
 async fn state(lake: &Lake, id: PullId) -> PullState {
-    lake.catalog.pull(&repo(), id).await.unwrap().state
+    get_pull(&lake.catalog, &repo(), id).await.unwrap().state
 }
 
 async fn listed(lake: &Lake, filter: PullFilter) -> Vec<PullId> {
-    let page = lake.catalog.list_pulls(&repo(), filter, "", &PageRequest::default()).await.unwrap();
+    let page = list_pulls(&lake.catalog, &repo(), filter, "", &PageRequest::default()).await.unwrap();
     page.items.into_iter().map(|record| record.id).collect()
 }
 
 #[tokio::test]
 async fn a_pull_request_is_edited_closed_opened_and_merged() {
     let (lake, made) = proposed().await;
-    assert_eq!(lake.catalog.pull(&repo(), made.id).await.unwrap(), made);
+    assert_eq!(get_pull(&lake.catalog, &repo(), made.id).await.unwrap(), made);
     assert_eq!((made.author.as_str(), made.state), ("ada", PullState::Open));
 
     let edit = UpdatePull { title: Some("c".into()), ..UpdatePull::default() };
@@ -91,7 +101,7 @@ async fn a_pull_request_is_edited_closed_opened_and_merged() {
     let commit = merge(&lake, made.id).await.unwrap();
     let at = lake.catalog.now();
     assert_eq!(state(&lake, made.id).await, PullState::Merged { at, commit });
-    let (head, merged) = lake.catalog.commit_at(&repo(), &expr("main")).await.unwrap();
+    let (head, merged) = get_commit_at(&lake.catalog, &SystemScope, &repo(), &expr("main")).await.unwrap();
     assert_eq!((head, merged.parents.clone()), (commit, vec![main, side]));
     assert_eq!((merged.committer.as_str(), merged.message.as_str()), ("grace", "Merge 'side' into 'main'"));
     assert_eq!(merged.metadata["k"], "v");
@@ -102,7 +112,7 @@ async fn a_pull_request_is_edited_closed_opened_and_merged() {
 async fn what_was_merged_cannot_be_changed_any_more() {
     let (lake, made) = proposed().await;
     let commit = merge(&lake, made.id).await.unwrap();
-    let before = lake.catalog.pull(&repo(), made.id).await.unwrap();
+    let before = get_pull(&lake.catalog, &repo(), made.id).await.unwrap();
     let title = UpdatePull { title: Some("c".into()), ..UpdatePull::default() };
     let open = |open| UpdatePull { open: Some(open), ..UpdatePull::default() };
     for change in [title, open(true), open(false)] {
@@ -111,7 +121,7 @@ async fn what_was_merged_cannot_be_changed_any_more() {
         assert!(error.message().contains(&format!("'{}'", &commit.to_hex()[..12])), "{error}");
     }
     assert_eq!(merge(&lake, made.id).await.unwrap_err().code(), Code::PullRequestNotOpen);
-    assert_eq!(lake.catalog.pull(&repo(), made.id).await.unwrap(), before);
+    assert_eq!(get_pull(&lake.catalog, &repo(), made.id).await.unwrap(), before);
 }
 
 #[tokio::test]
@@ -132,19 +142,19 @@ async fn pull_requests_that_cannot_be_are_refused() {
     for (what, title, description) in texts {
         let create =
             CreatePull { title: title.clone(), description: description.clone(), ..creation("side", "main") };
-        let error = lake.catalog.create_pull(&repo(), &create, &lake.by()).await.unwrap_err();
+        let error = create_pull(&lake.catalog, &repo(), &create, &lake.by()).await.unwrap_err();
         assert_eq!((error.code(), error.subject()), (Code::LimitExceeded, what));
         let change = UpdatePull { title: Some(title), description: Some(description), open: None };
         let error = update(&lake, made.id, change).await.unwrap_err();
         assert_eq!((error.code(), error.subject()), (Code::LimitExceeded, what));
     }
     let unknown = PullId::from_bytes([7; 12]);
-    let error = lake.catalog.pull(&repo(), unknown).await.unwrap_err();
+    let error = get_pull(&lake.catalog, &repo(), unknown).await.unwrap_err();
     assert_eq!((error.code(), error.subject()), (Code::PullRequestNotFound, unknown.to_string().as_str()));
     assert_eq!(set_open(&lake, unknown, false).await.unwrap_err().code(), Code::PullRequestNotFound);
     assert_eq!(merge(&lake, unknown).await.unwrap_err().code(), Code::PullRequestNotFound);
 
-    lake.catalog.set_read_only(&repo(), true, &lake.by()).await.unwrap();
+    set_read_only(&lake.catalog, &repo(), true, &lake.by()).await.unwrap();
     assert_eq!(create(&lake, "side", "main").await.unwrap_err().code(), Code::ReadOnly);
     assert_eq!(set_open(&lake, made.id, false).await.unwrap_err().code(), Code::ReadOnly);
     assert_eq!(merge(&lake, made.id).await.unwrap_err().code(), Code::ReadOnly);
@@ -170,14 +180,14 @@ async fn lists_have_the_newest_first_and_those_that_are_wanted() {
     let mut seen = Vec::new();
     let mut page = PageRequest { size: 50, ..PageRequest::default() };
     loop {
-        let found = lake.catalog.list_pulls(&repo(), PullFilter::Open, "", &page).await.unwrap();
+        let found = list_pulls(&lake.catalog, &repo(), PullFilter::Open, "", &page).await.unwrap();
         assert!(found.items.iter().all(|record| record.description.is_empty() && record.title == "b"));
         seen.extend(found.items.into_iter().map(|record| record.id));
         page.token = found.next_token;
         if page.token.is_empty() {
             break;
         }
-        let other = lake.catalog.list_pulls(&repo(), PullFilter::All, "", &page).await.unwrap_err();
+        let other = list_pulls(&lake.catalog, &repo(), PullFilter::All, "", &page).await.unwrap_err();
         assert_eq!(other.code(), Code::InvalidPageToken);
     }
     assert_eq!(seen, open);
@@ -185,9 +195,9 @@ async fn lists_have_the_newest_first_and_those_that_are_wanted() {
     let after = ids[9].to_string();
     let names = Names { after: &after, ..Names::default() };
     let page = PageRequest { size: 1, ..PageRequest::default() };
-    let found = lake.catalog.list_pulls(&repo(), PullFilter::All, names, &page).await.unwrap();
+    let found = list_pulls(&lake.catalog, &repo(), PullFilter::All, names, &page).await.unwrap();
     assert_eq!(found.items[0].id, ids[10]);
-    let found = lake.catalog.list_pulls(&repo(), PullFilter::All, after.as_str(), &page).await.unwrap();
+    let found = list_pulls(&lake.catalog, &repo(), PullFilter::All, after.as_str(), &page).await.unwrap();
     assert_eq!((found.items.len(), found.items[0].id), (1, ids[9]));
     assert_eq!(found.next_token, "");
 }
@@ -204,8 +214,9 @@ async fn a_merge_that_is_refused_leaves_the_pull_request_open() {
     assert_eq!((state(&lake, made.id).await, lake.branch_head("main").await), (PullState::Open, head));
 
     let squash = MergePull { strategy: Strategy::SourceWins, squash: true, ..merging(made.id) };
-    let commit = lake.catalog.merge_pull(&repo(), &squash, &lake.by()).await.unwrap();
-    let (_, merged) = lake.catalog.commit_at(&repo(), &expr(&commit.to_hex())).await.unwrap();
+    let commit = merge_pull(&lake.catalog, &SystemScope, &repo(), &squash, &lake.by()).await.unwrap();
+    let (_, merged) =
+        get_commit_at(&lake.catalog, &SystemScope, &repo(), &expr(&commit.to_hex())).await.unwrap();
     assert_eq!(merged.parents, [head]);
     assert_eq!(lake.get("main", "b").await.as_deref(), Some("1"));
     let again = create(&lake, "main", "side").await.unwrap();
@@ -246,7 +257,7 @@ async fn one_that_is_edited_while_its_merge_is_under_way_keeps_the_edit() {
         update(&other, made.id, edit).await.unwrap();
     });
     let commit = merge(&lake, made.id).await.unwrap();
-    let found = lake.catalog.pull(&repo(), made.id).await.unwrap();
+    let found = get_pull(&lake.catalog, &repo(), made.id).await.unwrap();
     assert_eq!(found.title, "c");
     assert!(matches!(found.state, PullState::Merged { commit: by, .. } if by == commit));
 }
@@ -255,23 +266,26 @@ async fn one_that_is_edited_while_its_merge_is_under_way_keeps_the_edit() {
 async fn retries_are_answered_as_the_first_time() {
     let (lake, _) = proposed().await;
     let (by, asked) = (lake.by(), creation("side", "main"));
-    let made = lake.catalog.create_pull(&repo(), &asked, &by).await.unwrap();
+    let made = create_pull(&lake.catalog, &repo(), &asked, &by).await.unwrap();
     lake.world.clock.advance(Duration::from_secs(1));
-    assert_eq!(lake.catalog.create_pull(&repo(), &asked, &by).await.unwrap(), made);
+    assert_eq!(create_pull(&lake.catalog, &repo(), &asked, &by).await.unwrap(), made);
     assert_eq!(listed(&lake, PullFilter::All).await.len(), 2);
     let other = CreatePull { title: "other".into(), ..asked };
-    let error = lake.catalog.create_pull(&repo(), &other, &by).await.unwrap_err();
+    let error = create_pull(&lake.catalog, &repo(), &other, &by).await.unwrap_err();
     assert_eq!(error.code(), Code::RequestIdReused);
 
     let by = lake.by();
     let close = UpdatePull { open: Some(false), ..UpdatePull::default() };
-    lake.catalog.update_pull(&repo(), made.id, &close, &by).await.unwrap();
+    update_pull(&lake.catalog, &repo(), made.id, &close, &by).await.unwrap();
     let opened = set_open(&lake, made.id, true).await.unwrap();
-    assert_eq!(lake.catalog.update_pull(&repo(), made.id, &close, &by).await.unwrap(), opened);
+    assert_eq!(update_pull(&lake.catalog, &repo(), made.id, &close, &by).await.unwrap(), opened);
 
     let by = lake.by();
-    let commit = lake.catalog.merge_pull(&repo(), &merging(made.id), &by).await.unwrap();
-    assert_eq!(lake.catalog.merge_pull(&repo(), &merging(made.id), &by).await.unwrap(), commit);
+    let commit = merge_pull(&lake.catalog, &SystemScope, &repo(), &merging(made.id), &by).await.unwrap();
+    assert_eq!(
+        merge_pull(&lake.catalog, &SystemScope, &repo(), &merging(made.id), &by).await.unwrap(),
+        commit
+    );
     assert_eq!(lake.branch_head("main").await, commit);
 }
 
@@ -283,7 +297,7 @@ async fn a_merge_of_a_pull_request_may_die_at_every_step() {
         let before = lake.branch_head("main").await;
         let by = lake.by();
         lake.world.fuse.set(steps);
-        let answer = lake.catalog.merge_pull(&repo(), &merging(made.id), &by).await;
+        let answer = merge_pull(&lake.catalog, &SystemScope, &repo(), &merging(made.id), &by).await;
         let burnt = lake.world.fuse.is_burnt();
         let next = lake.restarted();
         let (head, state_then) = (next.branch_head("main").await, state(&next, made.id).await);
@@ -294,7 +308,7 @@ async fn a_merge_of_a_pull_request_may_die_at_every_step() {
         let denied = answer.as_ref().is_err_and(|error| !error.may_have_happened());
         assert!(head == before || !denied, "after {steps} steps: {answer:?}");
         assert!(head != before || answer.is_err(), "after {steps} steps: {answer:?}");
-        let commit = next.catalog.merge_pull(&repo(), &merging(made.id), &by).await.unwrap();
+        let commit = merge_pull(&next.catalog, &SystemScope, &repo(), &merging(made.id), &by).await.unwrap();
         assert_eq!(next.branch_head("main").await, commit);
         assert!(matches!(state(&next, made.id).await, PullState::Merged { commit: by, .. } if by == commit));
         if !burnt {
@@ -308,21 +322,21 @@ async fn a_merge_of_a_pull_request_may_die_at_every_step() {
 #[tokio::test]
 async fn a_pull_request_outlives_its_branches_and_goes_with_its_repository() {
     let (lake, made) = proposed().await;
-    lake.catalog.delete_branch(&repo(), &branch("side"), &lake.by()).await.unwrap();
-    assert_eq!(lake.catalog.pull(&repo(), made.id).await.unwrap(), made);
+    delete_branch(&lake.catalog, &SystemScope, &repo(), &branch("side"), &lake.by()).await.unwrap();
+    assert_eq!(get_pull(&lake.catalog, &repo(), made.id).await.unwrap(), made);
     let tag = TagName::new("side").unwrap();
-    lake.catalog.create_tag(&repo(), &tag, &expr("main"), &lake.by()).await.unwrap();
+    create_tag(&lake.catalog, &SystemScope, &repo(), &tag, &expr("main"), &lake.by()).await.unwrap();
     let error = merge(&lake, made.id).await.unwrap_err();
     assert_eq!((error.code(), error.subject()), (Code::BranchNotFound, "side"));
 
-    let id = lake.catalog.repository(&repo()).await.unwrap().id;
+    let id = get_repository(&lake.catalog, &repo()).await.unwrap().id;
     let count = async || {
         let snapshot = lake.catalog.snapshot().await.unwrap();
         snapshot.scan(&record::range(&id, ""), ScanOptions::first(10)).await.unwrap().len()
     };
     assert_eq!(count().await, 1);
-    lake.catalog.delete_repository(&repo(), &lake.by()).await.unwrap();
-    let error = lake.catalog.pull(&repo(), made.id).await.unwrap_err();
+    delete_repository(&lake.catalog, &repo(), &lake.by()).await.unwrap();
+    let error = get_pull(&lake.catalog, &repo(), made.id).await.unwrap_err();
     assert_eq!(error.code(), Code::RepositoryNotFound);
     lake.clean_up().await;
     assert_eq!(count().await, 0);
@@ -333,7 +347,7 @@ async fn none_is_made_in_a_repository_that_is_deleted_meanwhile() {
     let (lake, _) = proposed().await;
     let other = lake.restarted();
     lake.world.interrupt(move || async move {
-        other.catalog.delete_repository(&repo(), &other.by()).await.unwrap();
+        delete_repository(&other.catalog, &repo(), &other.by()).await.unwrap();
     });
     let error = create(&lake, "side", "main").await.unwrap_err();
     assert_eq!(error.code(), Code::RepositoryNotFound);
@@ -343,22 +357,22 @@ async fn none_is_made_in_a_repository_that_is_deleted_meanwhile() {
 async fn a_comment_is_not_deleted_by_another_user_with_its_authors_name() {
     let (lake, pull) = proposed().await;
     let by = |number| RequestContext { user_id: Some(UserId { number, ..UserId::default() }), ..lake.by() };
-    let id = lake.catalog.add_comment(&repo(), pull.id, "fine", &by(1)).await.unwrap().id;
-    let refusal = lake.catalog.delete_comment(&repo(), pull.id, &id, &by(2)).await.unwrap_err();
+    let id = add_comment(&lake.catalog, &repo(), pull.id, "fine", &by(1)).await.unwrap().id;
+    let refusal = delete_comment(&lake.catalog, &repo(), pull.id, &id, &by(2)).await.unwrap_err();
     assert_eq!(refusal.code(), Code::InvalidArgument);
-    lake.catalog.delete_comment(&repo(), pull.id, &id, &by(1)).await.unwrap();
+    delete_comment(&lake.catalog, &repo(), pull.id, &id, &by(1)).await.unwrap();
 }
 
 #[tokio::test]
 async fn a_comment_that_is_sent_again_is_added_once() {
     let (lake, pull) = proposed().await;
     let by = lake.by();
-    let first = lake.catalog.add_comment(&repo(), pull.id, "fine", &by).await.unwrap();
+    let first = add_comment(&lake.catalog, &repo(), pull.id, "fine", &by).await.unwrap();
     assert_eq!(first.time, lake.catalog.now().seconds);
     lake.world.clock.advance(Duration::from_secs(1));
-    assert_eq!(lake.catalog.add_comment(&repo(), pull.id, "fine", &by).await.unwrap(), first);
+    assert_eq!(add_comment(&lake.catalog, &repo(), pull.id, "fine", &by).await.unwrap(), first);
     assert_eq!(
-        lake.catalog.comments(&repo(), pull.id, &PageRequest::default()).await.unwrap().items,
+        list_comments(&lake.catalog, &repo(), pull.id, &PageRequest::default()).await.unwrap().items,
         [first]
     );
 }
@@ -369,7 +383,7 @@ fn number(number: u32) -> PullId {
 
 /// Writes the row of a pull request and nothing else, as release 0.4 does.
 async fn write_without_number(lake: &Lake, pulls: &[PullRecord]) {
-    let repository = lake.catalog.repository(&repo()).await.unwrap().id;
+    let repository = get_repository(&lake.catalog, &repo()).await.unwrap().id;
     let mut txn = lake.catalog.begin().await.unwrap();
     for pull in pulls {
         txn.put(record::key(&repository, pull.id), pull.encode());
@@ -393,7 +407,8 @@ async fn create_without_numbers(lake: &Lake, like: &PullRecord, count: usize) ->
 }
 
 async fn numbers(lake: &Lake) -> Vec<Option<u32>> {
-    let page = lake.catalog.list_pulls(&repo(), PullFilter::All, "", &PageRequest::default()).await.unwrap();
+    let page =
+        list_pulls(&lake.catalog, &repo(), PullFilter::All, "", &PageRequest::default()).await.unwrap();
     page.items.into_iter().rev().map(|record| record.number).collect()
 }
 
@@ -408,8 +423,8 @@ async fn numbers_count_from_1_without_gaps_for_refusals_and_races() {
     });
     let last = create(&lake, "side", "main").await.unwrap();
     assert_eq!(last.number, Some(3));
-    assert_eq!(lake.catalog.pull(&repo(), number(3)).await.unwrap(), last);
-    let error = lake.catalog.pull(&repo(), number(4)).await.unwrap_err();
+    assert_eq!(get_pull(&lake.catalog, &repo(), number(3)).await.unwrap(), last);
+    let error = get_pull(&lake.catalog, &repo(), number(4)).await.unwrap_err();
     assert_eq!((error.code(), error.subject()), (Code::PullRequestNotFound, "4"));
 }
 
@@ -417,17 +432,18 @@ async fn numbers_count_from_1_without_gaps_for_refusals_and_races() {
 async fn a_number_and_an_id_reach_the_same_rows() {
     let (lake, made) = proposed().await;
     let (catalog, one) = (&lake.catalog, number(1));
-    let comments = async |id| catalog.comments(&repo(), id, &PageRequest::default()).await.unwrap().items;
-    let comment = catalog.add_comment(&repo(), one, "fine", &lake.by()).await.unwrap();
+    let comments =
+        async |id| list_comments(catalog, &repo(), id, &PageRequest::default()).await.unwrap().items;
+    let comment = add_comment(catalog, &repo(), one, "fine", &lake.by()).await.unwrap();
     assert_eq!([comments(one).await.len(), comments(made.id).await.len()], [1, 1]);
-    catalog.delete_comment(&repo(), one, &comment.id, &lake.by()).await.unwrap();
+    delete_comment(catalog, &repo(), one, &comment.id, &lake.by()).await.unwrap();
     assert_eq!(comments(made.id).await, []);
 
     let approval = Approval { commit: lake.branch_head("side").await.to_hex(), ..Approval::default() };
     let by = RequestContext { principal: "grace".into(), ..lake.by() };
-    catalog.approve_pull(&repo(), one, None, &Review::Approve(approval), &by).await.unwrap();
+    approve_pull(catalog, &repo(), one, None, &Review::Approve(approval), &by).await.unwrap();
     for id in [one, made.id] {
-        assert_eq!(catalog.approvals(&repo(), id).await.unwrap().len(), 1);
+        assert_eq!(list_approvals(catalog, &repo(), id).await.unwrap().len(), 1);
     }
 
     set_open(&lake, one, false).await.unwrap();
@@ -446,35 +462,38 @@ async fn those_of_earlier_releases_are_numbered_by_age_before_the_next() {
     create_without_numbers(&lake, &first, 600).await;
     assert_eq!(create(&lake, "side", "main").await.unwrap().number, Some(602));
     assert_eq!(numbers(&lake).await, (1..=602).map(Some).collect::<Vec<_>>());
-    assert_eq!(lake.catalog.pull(&repo(), number(1)).await.unwrap().title, "rewritten");
+    assert_eq!(get_pull(&lake.catalog, &repo(), number(1)).await.unwrap().title, "rewritten");
 }
 
 #[tokio::test]
 async fn those_of_earlier_releases_are_numbered_once_when_two_processes_show_them() {
     let (lake, first) = proposed().await;
     let mut old = create_without_numbers(&lake, &first, 2).await;
-    lake.catalog.set_read_only(&repo(), true, &lake.by()).await.unwrap();
+    set_read_only(&lake.catalog, &repo(), true, &lake.by()).await.unwrap();
     assert_eq!(numbers(&lake).await, [Some(1), None, None]);
     let (other, mut seen) = (lake.restarted(), old.clone());
     lake.world
-        .interrupt(move || async move { other.catalog.complete_pull_numbers(&repo(), &mut seen).await });
-    lake.catalog.complete_pull_numbers(&repo(), &mut old[1..]).await;
+        .interrupt(move || async move { complete_pull_numbers(&other.catalog, &repo(), &mut seen).await });
+    complete_pull_numbers(&lake.catalog, &repo(), &mut old[1..]).await;
     assert_eq!(old[1].number, Some(3));
     assert_eq!(numbers(&lake).await, [Some(1), Some(2), Some(3)]);
-    assert_eq!(lake.catalog.pull(&repo(), number(4)).await.unwrap_err().code(), Code::PullRequestNotFound);
+    assert_eq!(
+        get_pull(&lake.catalog, &repo(), number(4)).await.unwrap_err().code(),
+        Code::PullRequestNotFound
+    );
 }
 
 #[tokio::test]
 async fn no_number_outlives_its_repository() {
     let (lake, first) = proposed().await;
     let mut old = create_without_numbers(&lake, &first, 1).await;
-    let id = lake.catalog.repository(&repo()).await.unwrap().id;
+    let id = get_repository(&lake.catalog, &repo()).await.unwrap().id;
     let other = lake.restarted();
     lake.world.interrupt(move || async move {
-        other.catalog.delete_repository(&repo(), &other.by()).await.unwrap();
+        delete_repository(&other.catalog, &repo(), &other.by()).await.unwrap();
         other.clean_up().await;
     });
-    lake.catalog.complete_pull_numbers(&repo(), &mut old).await;
+    complete_pull_numbers(&lake.catalog, &repo(), &mut old).await;
     let snapshot = lake.catalog.snapshot().await.unwrap();
     assert_eq!(snapshot.scan(&crate::record::check::range(&id), ScanOptions::first(1)).await.unwrap(), []);
     assert_eq!(old[0].number, None);

@@ -12,6 +12,9 @@ use tokio::sync::oneshot;
 use super::backend::Backend;
 use super::lake::*;
 use super::world::World;
+use crate::operation::history::log::open_log;
+use crate::operation::read::stat::get_commit_at;
+use crate::scope::SystemScope;
 use crate::*;
 
 impl Lake {
@@ -30,7 +33,7 @@ impl Lake {
     pub(super) async fn merge_at_once(&self, sources: &[String]) -> Vec<Result<CommitId, Error>> {
         let merge = |source: &String| {
             let (request, by) = (self.merge_request(source, "main", Strategy::Refuse), self.by());
-            async move { self.catalog.merge(&repo(), &request, &by).await }
+            async move { self.catalog.merge(&SystemScope, &repo(), &request, &by).await }
         };
         // All of them are queued before anything else runs.
         tokio::task::unconstrained(join_all(sources.iter().map(merge))).await
@@ -47,7 +50,7 @@ impl Lake {
             paths: Vec::new(),
             prefixes: Vec::new(),
         };
-        let mut history = self.catalog.log(&repo(), log).await.unwrap();
+        let mut history = open_log(&self.catalog, &SystemScope, &repo(), log).await.unwrap();
         let mut commits = Vec::new();
         while let Some((id, _)) = history.next().await.unwrap() {
             commits.push(id);
@@ -68,7 +71,8 @@ async fn every_merge_of_a_chain_is_its_own_commit_on_top_of_the_one_before() {
     line.reverse();
     assert_eq!(line[2..], merged, "in the order in which they came");
     for (number, id) in merged.iter().enumerate() {
-        let (_, commit) = lake.catalog.commit_at(&repo(), &expr(&id.to_hex())).await.unwrap();
+        let (_, commit) =
+            get_commit_at(&lake.catalog, &SystemScope, &repo(), &expr(&id.to_hex())).await.unwrap();
         assert_eq!(commit.parents, [line[number + 1], lake.branch_head(&sides[number]).await]);
         assert_eq!(commit.message, format!("Merge '{}' into 'main'", sides[number]));
         let (before, after) = (commit.parents[0].to_hex(), id.to_hex());
@@ -138,18 +142,19 @@ async fn commits_merges_picks_and_resets_are_done_in_the_order_they_come() {
     let to = expr("main~2");
     let done = tokio::task::unconstrained(async {
         tokio::join!(
-            lake.catalog.commit(&repo, &commit, &by[0]),
-            lake.catalog.merge(&repo, &merge, &by[1]),
-            lake.catalog.revert(&repo, &revert, &by[2]),
-            lake.catalog.cherry_pick(&repo, &pick, &by[3]),
-            lake.catalog.hard_reset(&repo, &main, &to, &by[4]),
-            lake.catalog.commit(&repo, &again, &by[5]),
+            lake.catalog.commit(&SystemScope, &repo, &commit, &by[0]),
+            lake.catalog.merge(&SystemScope, &repo, &merge, &by[1]),
+            lake.catalog.revert(&SystemScope, &repo, &revert, &by[2]),
+            lake.catalog.cherry_pick(&SystemScope, &repo, &pick, &by[3]),
+            lake.catalog.hard_reset(&SystemScope, &repo, &main, &to, &by[4]),
+            lake.catalog.commit(&SystemScope, &repo, &again, &by[5]),
         )
     })
     .await;
     let (own, merged, reverted) = (done.0.unwrap(), done.1.unwrap(), done.2.unwrap());
     let parent = async |id: &CommitId| {
-        let (_, commit) = lake.catalog.commit_at(&repo, &expr(&id.to_hex())).await.unwrap();
+        let (_, commit) =
+            get_commit_at(&lake.catalog, &SystemScope, &repo, &expr(&id.to_hex())).await.unwrap();
         commit.parents[0]
     };
     assert_eq!((parent(&own).await, parent(&merged).await, parent(&reverted).await), (first, own, merged));
@@ -169,7 +174,7 @@ async fn a_caller_that_goes_away_leaves_the_queue() {
     let slots = lake.catalog.heads.reserve([&at]).await.unwrap();
     let (repo, by) = (repo(), lake.by());
     let request = lake.merge_request(&sides[0], "main", Strategy::Refuse);
-    let mut gone = Box::pin(lake.catalog.merge(&repo, &request, &by));
+    let mut gone = Box::pin(lake.catalog.merge(&SystemScope, &repo, &request, &by));
     assert!(gone.as_mut().now_or_never().is_none(), "it waits for the slot to end");
     drop(gone);
     drop(slots);
@@ -189,7 +194,7 @@ async fn a_publish_that_is_under_way_runs_on_when_its_caller_goes_away() {
     });
     let (catalog, by) = (lake.catalog.clone(), lake.by());
     let request = lake.merge_request("s0", "main", Strategy::Refuse);
-    let caller = tokio::spawn(async move { catalog.merge(&repo(), &request, &by).await });
+    let caller = tokio::spawn(async move { catalog.merge(&SystemScope, &repo(), &request, &by).await });
     at.await.unwrap();
     caller.abort();
     assert!(caller.await.unwrap_err().is_cancelled());
@@ -209,15 +214,15 @@ async fn a_queue_is_bounded_and_who_comes_too_late_may_try_again() {
     let (repo, main) = (repo(), branch("main"));
     let by: Vec<_> = (0..1024).map(|_| lake.by()).collect();
     let mut waiting: Vec<_> =
-        by.iter().map(|by| Box::pin(lake.catalog.hard_reset(&repo, &main, &to, by))).collect();
+        by.iter().map(|by| Box::pin(lake.catalog.hard_reset(&SystemScope, &repo, &main, &to, by))).collect();
     for waiter in &mut waiting {
         assert!(waiter.as_mut().now_or_never().is_none());
     }
-    let refused = lake.catalog.hard_reset(&repo, &main, &to, &lake.by()).await.unwrap_err();
+    let refused = lake.catalog.hard_reset(&SystemScope, &repo, &main, &to, &lake.by()).await.unwrap_err();
     assert_eq!((refused.code(), refused.is_retryable()), (Code::Busy, true));
     waiting.pop();
     let by = lake.by();
-    let mut last = Box::pin(lake.catalog.hard_reset(&repo, &main, &to, &by));
+    let mut last = Box::pin(lake.catalog.hard_reset(&SystemScope, &repo, &main, &to, &by));
     assert!(last.as_mut().now_or_never().is_none(), "there is room again");
     drop(slots);
     last.await.unwrap();
@@ -238,9 +243,9 @@ async fn one_request_sent_twice_at_once_is_merged_once() {
     let different = lake.merge_request("s0", "main", Strategy::SourceWins);
     let (one, two, three) = tokio::task::unconstrained(async {
         tokio::join!(
-            lake.catalog.merge(&repo, &request, &by),
-            lake.catalog.merge(&repo, &request, &other),
-            lake.catalog.merge(&repo, &different, &other),
+            lake.catalog.merge(&SystemScope, &repo, &request, &by),
+            lake.catalog.merge(&SystemScope, &repo, &request, &other),
+            lake.catalog.merge(&SystemScope, &repo, &different, &other),
         )
     })
     .await;
@@ -261,7 +266,7 @@ async fn a_chain_that_lost_a_race_is_planned_again_and_uploads_nothing_twice() {
     // A commit of the other process that changes nothing comes first.
     lake.world.interrupt_begin(move || async move {
         let request = CommitRequest { allow_empty: true, ..other.commit_request("main", "first") };
-        other.catalog.commit(&repo(), &request, &other.by()).await.unwrap();
+        other.catalog.commit(&SystemScope, &repo(), &request, &other.by()).await.unwrap();
     });
     let merged = lake.merge_at_once(&sides).await;
     assert!(merged.iter().all(Result::is_ok));
@@ -271,8 +276,12 @@ async fn a_chain_that_lost_a_race_is_planned_again_and_uploads_nothing_twice() {
         "a range and a metarange for each merge but the first, whose tree is its source's"
     );
     let (_, oldest) =
-        lake.catalog.commit_at(&repo(), &expr(&merged[0].as_ref().unwrap().to_hex())).await.unwrap();
-    let (_, first) = lake.catalog.commit_at(&repo(), &expr(&oldest.parents[0].to_hex())).await.unwrap();
+        get_commit_at(&lake.catalog, &SystemScope, &repo(), &expr(&merged[0].as_ref().unwrap().to_hex()))
+            .await
+            .unwrap();
+    let (_, first) = get_commit_at(&lake.catalog, &SystemScope, &repo(), &expr(&oldest.parents[0].to_hex()))
+        .await
+        .unwrap();
     assert_eq!(first.message, "first");
     assert_eq!(lake.content("main").await.len(), 4);
 }
@@ -321,13 +330,13 @@ async fn a_delayed_commit_that_lands_after_its_request_was_found_without_a_resul
     // worst moment: the retry has found no result, and is about to commit.
     lake.world.delay_next_commit();
     let (request, by) = (lake.commit_request("main", "m"), lake.by());
-    let id = lake.catalog.commit(&repo(), &request, &by).await.unwrap();
+    let id = lake.catalog.commit(&SystemScope, &repo(), &request, &by).await.unwrap();
     assert!(!lake.world.has_delayed_commit(), "it has landed, or been refused");
     assert_eq!(lake.first_parents().await.len(), 2, "committed once");
     assert_eq!(lake.branch_head("main").await, id);
-    assert_eq!(lake.catalog.commit(&repo(), &request, &by).await.unwrap(), id);
+    assert_eq!(lake.catalog.commit(&SystemScope, &repo(), &request, &by).await.unwrap(), id);
     let by = RequestContext { request: RequestId::new("another").unwrap(), ..by };
-    let again = lake.catalog.commit(&repo(), &request, &by).await.unwrap_err();
+    let again = lake.catalog.commit(&SystemScope, &repo(), &request, &by).await.unwrap_err();
     assert_eq!(again.code(), Code::NothingToCommit);
 }
 
@@ -339,8 +348,9 @@ async fn a_hard_reset_moves_a_clean_branch_and_no_other() {
     lake.put("main", "a", "2").await;
     let second = lake.commit("main").await;
     let (repo, main) = (repo(), branch("main"));
-    let reset =
-        async |to: &str, by: &RequestContext| lake.catalog.hard_reset(&repo, &main, &expr(to), by).await;
+    let reset = async |to: &str, by: &RequestContext| {
+        lake.catalog.hard_reset(&SystemScope, &repo, &main, &expr(to), by).await
+    };
     let by = lake.by();
     assert_eq!(reset("main~1", &by).await.unwrap(), first);
     assert_eq!(lake.content("main").await, content([("a", "1")]));
@@ -364,13 +374,13 @@ async fn a_hard_reset_whose_reply_was_lost_is_not_done_again_over_what_came_afte
     let (other, world) = (lake.restarted(), lake.world.clone());
     let back = async move {
         let (to, by) = (expr(&newest.to_hex()), other.by());
-        other.catalog.hard_reset(&repo(), &branch("main"), &to, &by).await.unwrap();
+        other.catalog.hard_reset(&SystemScope, &repo(), &branch("main"), &to, &by).await.unwrap();
     };
     // The reset is applied, its response is lost, and another process moves the branch back before the retry.
     lake.world.lose_replies(1);
     lake.world.interrupt(move || async move { world.interrupt_begin(move || back) });
     let (to, by) = (expr("main~1"), lake.by());
-    let first = lake.catalog.hard_reset(&repo(), &branch("main"), &to, &by).await.unwrap();
+    let first = lake.catalog.hard_reset(&SystemScope, &repo(), &branch("main"), &to, &by).await.unwrap();
     assert_ne!(first, newest);
     assert_eq!(lake.branch_head("main").await, newest, "the branch is where it was moved last");
 }

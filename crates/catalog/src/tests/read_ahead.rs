@@ -10,7 +10,13 @@ use futures::TryStreamExt;
 use super::backend::Backend;
 use super::lake::*;
 use super::world::World;
+use crate::operation::history::log::open_log;
+use crate::operation::history::pack::pack_commits;
+use crate::operation::read::stat::{get_commit_at, load_created_commit, resolve_ref};
+use crate::operation::refs::branches::delete_branch;
+use crate::operation::refs::repositories::get_repository;
 use crate::record::{self, commit};
+use crate::scope::SystemScope;
 use crate::view::scan_all;
 use crate::{CommitRequest, LogRequest, MergeRequest, Strategy};
 
@@ -27,15 +33,15 @@ impl Lake {
         for _ in 0..count {
             self.world.clock.advance(Duration::from_millis(300));
             let request = CommitRequest { allow_empty: true, ..self.commit_request(on, message) };
-            ids.push(self.catalog.commit(&repo(), &request, &self.by()).await.unwrap());
+            ids.push(self.catalog.commit(&SystemScope, &repo(), &request, &self.by()).await.unwrap());
         }
         ids
     }
 
     /// Adds commits that no ref reaches, and that are too large for a scan of all commits.
     async fn add_ballast(&self) {
-        let id = self.catalog.repository(&repo()).await.unwrap().id;
-        let (_, root) = self.catalog.commit_at(&repo(), &expr("main")).await.unwrap();
+        let id = get_repository(&self.catalog, &repo()).await.unwrap().id;
+        let (_, root) = get_commit_at(&self.catalog, &SystemScope, &repo(), &expr("main")).await.unwrap();
         let row = |number| {
             let made = Commit { message: format!("{number:60000}"), ..(*root).clone() };
             (commit::key(&id, &made.id()), Some(commit::encode(&made)))
@@ -47,7 +53,7 @@ impl Lake {
 
     /// Leaves the repository as the restore of a dump or a migration does.
     async fn drop_reflog(&self) {
-        let range = record::reflog::range(&self.catalog.repository(&repo()).await.unwrap().id);
+        let range = record::reflog::range(&get_repository(&self.catalog, &repo()).await.unwrap().id);
         let rows =
             scan_all(&self.catalog.snapshot().await.unwrap(), range, |key, _| Ok((key.clone(), None))).await;
         self.catalog.write_rows(rows.unwrap()).await.unwrap();
@@ -63,7 +69,8 @@ impl Lake {
             paths: Vec::new(),
             prefixes: Vec::new(),
         };
-        let (mut history, mut found) = (self.catalog.log(&repo(), request).await?, Vec::new());
+        let (mut history, mut found) =
+            (open_log(&self.catalog, &SystemScope, &repo(), request).await?, Vec::new());
         while found.len() < limit
             && let Some((id, _)) = history.next().await?
         {
@@ -97,8 +104,9 @@ impl Lake {
 async fn a_short_walk_reads_only_its_commits() {
     let lake = lake().await;
     lake.add_empty_commits("main", 30, "m").await;
-    let ancestor =
-        async |cold: &Lake| drop(cold.catalog.resolve_ref(&repo(), &expr("main~6")).await.unwrap());
+    let ancestor = async |cold: &Lake| {
+        drop(resolve_ref(&cold.catalog, &SystemScope, &repo(), &expr("main~6")).await.unwrap())
+    };
     // The repository, the branch and six commits.
     assert_eq!(lake.cold_reads(ancestor).await, [8, 0, 0]);
 }
@@ -111,12 +119,19 @@ async fn the_reflog_leads_through_branches_of_branches_and_from_old_commits() {
         lake.branch(name, source).await;
         lake.add_empty_commits(name, 70, name).await;
     }
-    lake.catalog.delete_branch(&repo(), &branch("second"), &lake.by()).await.unwrap();
+    delete_branch(&lake.catalog, &SystemScope, &repo(), &branch("second"), &lake.by()).await.unwrap();
     let old = lake.branch_head("third").await.to_hex();
     lake.add_empty_commits("third", 300, "later").await;
     lake.assert_quick_log(&old, 211).await;
     let ancestor = async |cold: &Lake| {
-        assert_eq!(cold.catalog.resolve_ref(&repo(), &expr("third~300")).await.unwrap().commit.to_hex(), old);
+        assert_eq!(
+            resolve_ref(&cold.catalog, &SystemScope, &repo(), &expr("third~300"))
+                .await
+                .unwrap()
+                .commit
+                .to_hex(),
+            old
+        );
     };
     assert!(lake.cold_reads(ancestor).await[0] <= FEW_READS);
 }
@@ -129,7 +144,7 @@ async fn merged_branches_are_read_with_the_line_that_merged_them() {
         lake.branch(&name, "main").await;
         lake.add_empty_commits(&name, 3, &name).await;
         let merge = MergeRequest { allow_empty: true, ..lake.merge_request(&name, "main", Strategy::Refuse) };
-        lake.catalog.merge(&repo(), &merge, &lake.by()).await.unwrap();
+        lake.catalog.merge(&SystemScope, &repo(), &merge, &lake.by()).await.unwrap();
     }
     lake.assert_quick_log("main", 401).await;
 }
@@ -142,7 +157,7 @@ async fn cached_commits_among_the_others_do_not_end_a_batch() {
     let ids = lake.logged("main", usize::MAX).await.unwrap();
     let lake = lake.restarted();
     for id in ids.iter().step_by(2) {
-        lake.catalog.created_commit(&repo(), *id).await.unwrap();
+        load_created_commit(&lake.catalog, &repo(), *id).await.unwrap();
     }
     lake.world.counters.gets.store(0, Ordering::Relaxed);
     assert_eq!(lake.logged("main", usize::MAX).await.unwrap(), ids);
@@ -167,7 +182,7 @@ async fn a_large_repository_without_a_reflog_is_not_scanned_and_packs_lead_throu
     let [_, scans, rows] = lake.cold_reads(log).await;
     assert!(scans <= 80 && rows <= 256, "{scans} scans of {rows} rows");
     let packer = lake.restarted_with(|settings| settings.pack_batch = 1_000);
-    packer.catalog.pack(repo(), false).try_collect::<Vec<_>>().await.unwrap();
+    pack_commits(&packer.catalog, repo(), false).try_collect::<Vec<_>>().await.unwrap();
     lake.assert_quick_log("main", 201).await;
 }
 
@@ -175,7 +190,7 @@ async fn a_large_repository_without_a_reflog_is_not_scanned_and_packs_lead_throu
 async fn damage_and_wrong_guesses_matter_only_where_the_walk_goes() {
     let lake = lake().await;
     let ids = lake.add_empty_commits("main", 60, "m").await;
-    let id = lake.catalog.repository(&repo()).await.unwrap().id;
+    let id = get_repository(&lake.catalog, &repo()).await.unwrap().id;
     let snapshot = lake.catalog.snapshot().await.unwrap();
     let damage = |key: &Bytes| (key.clone(), Some(Bytes::from_static(b"\x01\xff")));
     let entries = scan_all(&snapshot, record::reflog::range(&id), |key, _| Ok(damage(key))).await.unwrap();
@@ -198,11 +213,20 @@ async fn the_commits_that_a_blame_names_are_read_together() {
         lake.commit("main").await;
     }
     let blame = async |cold: &Lake| {
-        let found: Vec<_> = cold.catalog.blame(repo(), expr("main"), prefix("")).try_collect().await.unwrap();
+        let found: Vec<_> = crate::operation::history::blame::blame(
+            &cold.catalog,
+            &SystemScope,
+            repo(),
+            expr("main"),
+            prefix(""),
+        )
+        .try_collect()
+        .await
+        .unwrap();
         assert_eq!(found.len(), 60);
     };
     let unpacked = lake.cold_reads(blame).await[0];
-    lake.catalog.pack(repo(), false).try_collect::<Vec<_>>().await.unwrap();
+    pack_commits(&lake.catalog, repo(), false).try_collect::<Vec<_>>().await.unwrap();
     let packed = lake.cold_reads(blame).await[0];
     assert!(unpacked.max(packed) <= FEW_READS, "{unpacked} reads without packs, {packed} with them");
 }

@@ -3,15 +3,23 @@
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
+use braid_policy::PathFilter;
 use braid_types::{Code, TagName};
 use tokio::time::{Instant, sleep, timeout};
 
 use super::backend::Backend;
 use super::lake::*;
 use super::refs_dump::{dumped, made_again, request, restored};
+use super::scopes::ClientScope;
 use super::world::World;
+use crate::operation::heads::tags::{create_tag, delete_tag, get_tag};
+use crate::operation::read::list_objects::list_objects;
+use crate::operation::read::stat::{open_object_lookup, stat_object};
+use crate::operation::refs::repositories::{check_own_upload, delete_repository, get_repository};
+use crate::operation::refs::settings::set_read_only;
+use crate::scope::SystemScope;
 use crate::transaction::attempt::finish;
-use crate::{Catalog, ListRequest, PageRequest, RepositoryRecord, Settings, record, with_stream_snapshot};
+use crate::{Catalog, ListRequest, PageRequest, RepositoryRecord, Scope, Settings, StreamSnapshot, record};
 
 const LEASE: Duration = Duration::from_secs(1);
 
@@ -33,11 +41,16 @@ async fn committed() -> (Lake, String) {
 }
 
 async fn tag(lake: &Lake, name: &str) {
-    lake.catalog.create_tag(&repo(), &TagName::new(name).unwrap(), &expr("main"), &lake.by()).await.unwrap();
+    create_tag(&lake.catalog, &SystemScope, &repo(), &TagName::new(name).unwrap(), &expr("main"), &lake.by())
+        .await
+        .unwrap();
 }
 
 async fn read(lake: &Lake, at: &str) -> Result<(), Code> {
-    lake.catalog.stat(&repo(), &expr(at), &path("a")).await.map(drop).map_err(|error| error.code())
+    stat_object(&lake.catalog, &SystemScope, &repo(), &expr(at), &path("a"))
+        .await
+        .map(drop)
+        .map_err(|error| error.code())
 }
 
 /// Returns the number of requests for rows that one read makes.
@@ -48,7 +61,7 @@ async fn gets(lake: &Lake, at: &str) -> u64 {
 }
 
 async fn rewrite_row(lake: &Lake, change: impl FnOnce(&mut RepositoryRecord)) {
-    let mut row = lake.catalog.repository(&repo()).await.unwrap();
+    let mut row = get_repository(&lake.catalog, &repo()).await.unwrap();
     change(&mut row);
     let mut txn = lake.catalog.begin().await.unwrap();
     txn.put(record::repository::key(&repo()), row.encode());
@@ -83,7 +96,7 @@ async fn a_commit_is_read_and_paged_without_the_store_until_the_lease_ends() {
     lake.world.fuse.off();
     let page = async |token| {
         let page = PageRequest { token, size: 1, unpinned: false };
-        lake.catalog.list_objects(&repo(), &at, &list, &page).await.unwrap()
+        list_objects(&lake.catalog, &SystemScope, &PathFilter::ALL, &repo(), &at, &list, &page).await.unwrap()
     };
     lake.world.counters.gets.store(0, Ordering::Relaxed);
     let first = page(String::new()).await;
@@ -91,9 +104,12 @@ async fn a_commit_is_read_and_paged_without_the_store_until_the_lease_ends() {
     assert!(second.items.len() == 1 && second.items != first.items && second.next_token.is_empty());
     assert_eq!(lake.world.counters.gets.load(Ordering::Relaxed), 0);
     lake.world.fuse.set(0);
-    assert!(lake.catalog.object_lookup(&repo(), &at, &["a"]).await.is_ok(), "it needs no timestamp");
+    assert!(
+        open_object_lookup(&lake.catalog, &SystemScope, &repo(), &at, &["a"]).await.is_ok(),
+        "it needs no timestamp"
+    );
     sleep(LEASE / 2).await;
-    assert!(lake.catalog.object_lookup(&repo(), &at, &["a"]).await.is_err());
+    assert!(open_object_lookup(&lake.catalog, &SystemScope, &repo(), &at, &["a"]).await.is_err());
 }
 
 #[tokio::test(start_paused = true)]
@@ -109,9 +125,11 @@ async fn changes_of_branches_and_tags_are_seen_at_once_whatever_their_names() {
     lake.delete("main", "a").await;
     lake.delete(&like_id, "a").await;
     let commit = lake.commit_request("main", "without a");
-    lake.catalog.commit(&repo(), &commit, &lake.by()).await.unwrap();
+    lake.catalog.commit(&SystemScope, &repo(), &commit, &lake.by()).await.unwrap();
     for name in ["v1", "v2"] {
-        lake.catalog.delete_tag(&repo(), &TagName::new(name).unwrap(), &lake.by()).await.unwrap();
+        delete_tag(&lake.catalog, &SystemScope, &repo(), &TagName::new(name).unwrap(), &lake.by())
+            .await
+            .unwrap();
     }
     tag(&lake, "v1").await;
     lake.branch("v2", "main").await;
@@ -126,9 +144,17 @@ async fn a_stream_reads_no_branch_in_the_snapshot_of_a_lease() {
     let (lake, id) = committed().await;
     read(&lake, &id).await.unwrap();
     lake.delete("main", "a").await;
-    assert!(with_stream_snapshot(None, read(&lake, &id)).await.1.is_some());
-    let both = async { [read(&lake, &id).await, read(&lake, "main").await] };
-    assert_eq!(with_stream_snapshot(None, both).await.0, [Ok(()), Err(Code::ObjectNotFound)]);
+    let (scope, repository, a) = (ClientScope::default(), repo(), path("a"));
+    let read = async |at: &str| {
+        stat_object(&lake.catalog, &scope, &repository, &expr(at), &a)
+            .await
+            .map(drop)
+            .map_err(|error| error.code())
+    };
+    scope.set_stream_snapshot(StreamSnapshot::default());
+    read(&id).await.unwrap();
+    assert!(scope.stream_snapshot().unwrap().used.is_some());
+    assert_eq!(read("main").await, Err(Code::ObjectNotFound));
 }
 
 #[tokio::test(start_paused = true)]
@@ -157,14 +183,14 @@ async fn a_repeated_deletion_waits_again_unless_it_has_completed() {
     let (lake, id) = committed().await;
     let (reader, name, by) = (leasing(&lake), repo(), lake.by());
     read(&reader, &id).await.unwrap();
-    timeout(LEASE / 10, lake.catalog.delete_repository(&name, &by)).await.unwrap_err();
-    lake.catalog.delete_repository(&name, &by).await.unwrap();
+    timeout(LEASE / 10, delete_repository(&lake.catalog, &name, &by)).await.unwrap_err();
+    delete_repository(&lake.catalog, &name, &by).await.unwrap();
     assert_eq!(read(&reader, &id).await, Err(Code::RepositoryNotFound));
 
     let (successor, began) = (Lake::over(lake.world.clone()).await, Instant::now());
-    lake.catalog.delete_repository(&name, &by).await.unwrap();
+    delete_repository(&lake.catalog, &name, &by).await.unwrap();
     assert_eq!(began.elapsed(), Duration::ZERO);
-    assert_eq!(successor.catalog.repository(&name).await.unwrap().lease_suspension, None);
+    assert_eq!(get_repository(&successor.catalog, &name).await.unwrap().lease_suspension, None);
 }
 
 #[tokio::test(start_paused = true)]
@@ -172,16 +198,16 @@ async fn a_deletion_that_waits_spares_a_new_repository_with_the_name() {
     let (lake, _) = committed().await;
     let late = async {
         sleep(LEASE / 2).await;
-        leasing(&lake).catalog.delete_repository(&repo(), &lake.by()).await
+        delete_repository(&leasing(&lake).catalog, &repo(), &lake.by()).await
     };
     assert_eq!(tokio::join!(made_again(&lake), late).1.unwrap_err().code(), Code::RepositoryNotFound);
-    assert_eq!(lake.catalog.repository(&repo()).await.unwrap().lease_suspension, None);
+    assert_eq!(get_repository(&lake.catalog, &repo()).await.unwrap().lease_suspension, None);
 }
 
 #[tokio::test(start_paused = true)]
 async fn leases_resume_after_an_abandoned_deletion() {
     let (lake, id) = committed().await;
-    timeout(LEASE / 10, lake.catalog.delete_repository(&repo(), &lake.by())).await.unwrap_err();
+    timeout(LEASE / 10, delete_repository(&lake.catalog, &repo(), &lake.by())).await.unwrap_err();
     for expected in [1, 0] {
         read(&lake, &id).await.unwrap();
         assert_eq!([gets(&lake, &id).await, gets(&lake, &id).await], [1, expected]);
@@ -194,7 +220,7 @@ async fn a_leased_read_of_a_branch_skips_the_repository_row() {
     let lake = leasing(&committed().await.0);
     read(&lake, "main").await.unwrap();
     // This process does not wait for leases.
-    lake.restarted().catalog.delete_repository(&repo(), &lake.by()).await.unwrap();
+    delete_repository(&lake.restarted().catalog, &repo(), &lake.by()).await.unwrap();
     assert_eq!(read(&lake, "main").await, Ok(()));
 }
 
@@ -216,19 +242,19 @@ async fn no_process_reads_a_tag_once_another_has_found_it_deleted() {
     let (lake, _) = committed().await;
     let (reader, name, by) = (leasing(&lake), TagName::new("v1").unwrap(), lake.by());
     // The first deletion is interrupted, and leaves its suspension behind.
-    timeout(LEASE / 10, lake.catalog.delete_tag(&repo(), &name, &by)).await.unwrap_err();
+    timeout(LEASE / 10, delete_tag(&lake.catalog, &SystemScope, &repo(), &name, &by)).await.unwrap_err();
     read(&reader, "v1").await.unwrap();
     assert_eq!(gets(&reader, "v1").await, 1);
     for is_suspended in [true, false] {
         let reads = async {
-            while lake.catalog.tag(&repo(), &name).await.is_ok() {
+            while get_tag(&lake.catalog, &repo(), &name).await.is_ok() {
                 let _ = read(&reader, "v1").await;
                 sleep(LEASE / 20).await;
             }
             assert_eq!(read(&reader, "v1").await, Err(Code::RefNotFound), "{is_suspended}");
         };
         let (lake_name, by) = (repo(), lake.by());
-        tokio::join!(reads, lake.catalog.delete_tag(&lake_name, &name, &by)).1.unwrap();
+        tokio::join!(reads, delete_tag(&lake.catalog, &SystemScope, &lake_name, &name, &by)).1.unwrap();
         tag(&lake, "v1").await;
     }
 }
@@ -262,13 +288,19 @@ async fn listings_that_have_waited_share_a_request_that_began_after_they_arrived
     let (reader, gets) = (leasing(&lake), &lake.world.counters.gets);
     let count_items = async |arrival| {
         let list = ListRequest { arrival: Some(arrival), ..ListRequest::default() };
-        reader
-            .catalog
-            .list_objects(&repo(), &expr("main"), &list, &PageRequest::default())
-            .await
-            .unwrap()
-            .items
-            .len()
+        list_objects(
+            &reader.catalog,
+            &SystemScope,
+            &PathFilter::ALL,
+            &repo(),
+            &expr("main"),
+            &list,
+            &PageRequest::default(),
+        )
+        .await
+        .unwrap()
+        .items
+        .len()
     };
     count_items(reader.catalog.note_arrival()).await;
     let waiting = [(); 20].map(|()| reader.catalog.note_arrival());
@@ -286,7 +318,7 @@ async fn a_write_saves_the_check_of_the_next_upload_for_as_long_as_the_repositor
     let (lake, _) = committed().await;
     let check = async || {
         lake.world.counters.gets.store(0, Ordering::Relaxed);
-        let checked = lake.catalog.check_own_upload(&repo(), &branch("main")).await;
+        let checked = check_own_upload(&lake.catalog, &repo(), &branch("main")).await;
         checked.map(|_| lake.world.counters.gets.load(Ordering::Relaxed)).map_err(|error| error.code())
     };
     lake.put("main", "c", "1").await;
@@ -294,9 +326,9 @@ async fn a_write_saves_the_check_of_the_next_upload_for_as_long_as_the_repositor
     assert_eq!(check().await, Ok(1));
     lake.put("main", "c", "2").await;
     assert_eq!(check().await, Ok(0));
-    lake.catalog.set_read_only(&repo(), true, &lake.by()).await.unwrap();
+    set_read_only(&lake.catalog, &repo(), true, &lake.by()).await.unwrap();
     assert_eq!(check().await, Err(Code::ReadOnly));
-    leasing(&lake).catalog.set_read_only(&repo(), false, &lake.by()).await.unwrap();
+    set_read_only(&leasing(&lake).catalog, &repo(), false, &lake.by()).await.unwrap();
     assert_eq!(check().await, Ok(1), "a refusal comes from the store");
 
     let other = leasing(&lake);
@@ -305,6 +337,6 @@ async fn a_write_saves_the_check_of_the_next_upload_for_as_long_as_the_repositor
         sleep(LEASE * 9 / 10).await;
         lake.put("main", "d", "1").await;
     };
-    tokio::join!(other.catalog.delete_repository(&name, &by), write).0.unwrap();
+    tokio::join!(delete_repository(&other.catalog, &name, &by), write).0.unwrap();
     assert_eq!(check().await, Err(Code::RepositoryNotFound));
 }

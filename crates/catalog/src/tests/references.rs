@@ -1,7 +1,20 @@
+use braid_policy::PathFilter;
 use braid_types::{Code, CommitId, RefExpression, RepositoryName, TagName};
 
 use super::lake::*;
-use crate::{record, *};
+use crate::operation::heads::tags::{create_tag, delete_tag};
+use crate::operation::history::log::open_log;
+use crate::operation::read::diff::diff_branch;
+use crate::operation::read::list_objects::list_objects;
+use crate::operation::read::stat::{get_commit_at, resolve_ref, stat_object};
+use crate::operation::refs::branches::creation::create_branch;
+use crate::operation::refs::branches::{delete_branch, get_branch, list_branches};
+use crate::operation::refs::repositories::{
+    create_repository, delete_repository, get_repository, list_repositories,
+};
+use crate::record;
+use crate::scope::SystemScope;
+use crate::*;
 
 fn tag(name: &str) -> TagName {
     TagName::new(name).unwrap()
@@ -10,7 +23,7 @@ fn tag(name: &str) -> TagName {
 #[tokio::test]
 async fn a_new_repository_has_an_empty_first_commit() {
     let lake = Lake::new().await;
-    let (id, commit) = lake.catalog.commit_at(&repo(), &expr("main")).await.unwrap();
+    let (id, commit) = get_commit_at(&lake.catalog, &SystemScope, &repo(), &expr("main")).await.unwrap();
     assert_eq!((commit.generation, commit.parents.len(), commit.metarange), (1, 0, None));
     assert_eq!(commit.message, "Repository created");
     assert_eq!(commit.id(), id);
@@ -26,24 +39,24 @@ async fn repositories_are_listed_in_pages_of_one_state_and_deleted() {
             storage_namespace: format!("mem://{name}"),
             default_branch: branch("trunk"),
         };
-        lake.catalog.create_repository(create, &lake.by()).await.unwrap();
+        create_repository(&lake.catalog, create, &lake.by()).await.unwrap();
     }
     let names = |page: &Page<RepositoryRecord>| {
         page.items.iter().map(|item| item.name.to_string()).collect::<Vec<_>>()
     };
     let request = PageRequest { token: String::new(), size: 2, unpinned: false };
-    let first = lake.catalog.list_repositories("", &request).await.unwrap();
+    let first = list_repositories(&lake.catalog, "", &request).await.unwrap();
     assert_eq!(names(&first), ["aaa", "bbb"]);
-    lake.catalog.delete_repository(&RepositoryName::new("ccc").unwrap(), &lake.by()).await.unwrap();
+    delete_repository(&lake.catalog, &RepositoryName::new("ccc").unwrap(), &lake.by()).await.unwrap();
 
     let request = PageRequest { token: first.next_token.clone(), size: 2, unpinned: false };
-    let second = lake.catalog.list_repositories("", &request).await.unwrap();
+    let second = list_repositories(&lake.catalog, "", &request).await.unwrap();
     assert_eq!(names(&second), ["ccc", "lake"], "the second page shows the state of the first");
     assert_eq!(second.next_token, "");
-    let now = lake.catalog.list_repositories("", &PageRequest::default()).await.unwrap();
+    let now = list_repositories(&lake.catalog, "", &PageRequest::default()).await.unwrap();
     assert_eq!(names(&now), ["aaa", "bbb", "lake"]);
 
-    let error = lake.catalog.list_repositories("a", &request).await.unwrap_err();
+    let error = list_repositories(&lake.catalog, "a", &request).await.unwrap_err();
     assert_eq!(error.code(), Code::InvalidPageToken);
 }
 
@@ -54,11 +67,11 @@ async fn a_page_token_of_a_state_no_longer_held_is_named() {
         lake.branch(name, "main").await;
     }
     let request = PageRequest { token: String::new(), size: 1, unpinned: false };
-    let first = lake.catalog.list_branches(&repo(), "", &request).await.unwrap();
+    let first = list_branches(&lake.catalog, &repo(), "", &request).await.unwrap();
     lake.branch("d", "main").await;
     lake.world.clock.advance(std::time::Duration::from_secs(3600));
     let request = PageRequest { token: first.next_token, size: 1, unpinned: false };
-    let error = lake.catalog.list_branches(&repo(), "", &request).await.unwrap_err();
+    let error = list_branches(&lake.catalog, &repo(), "", &request).await.unwrap_err();
     assert_eq!(error.code(), Code::SnapshotExpired);
 }
 
@@ -70,17 +83,18 @@ async fn a_namespace_and_a_name_are_taken_once_and_free_after_deletion() {
         storage_namespace: namespace.into(),
         default_branch: branch("main"),
     };
-    let error = lake.catalog.create_repository(create("lake", "mem://x"), &lake.by()).await.unwrap_err();
+    let error = create_repository(&lake.catalog, create("lake", "mem://x"), &lake.by()).await.unwrap_err();
     assert_eq!(error.code(), Code::RepositoryExists);
-    let error = lake.catalog.create_repository(create("other", "mem://lake"), &lake.by()).await.unwrap_err();
+    let error =
+        create_repository(&lake.catalog, create("other", "mem://lake"), &lake.by()).await.unwrap_err();
     assert_eq!(error.code(), Code::NamespaceInUse);
 
     lake.put("main", "a", "1").await;
-    lake.catalog.delete_repository(&repo(), &lake.by()).await.unwrap();
-    let error = lake.catalog.repository(&repo()).await.unwrap_err();
+    delete_repository(&lake.catalog, &repo(), &lake.by()).await.unwrap();
+    let error = get_repository(&lake.catalog, &repo()).await.unwrap_err();
     assert_eq!(error.code(), Code::RepositoryNotFound);
     assert_eq!(lake.stage("main", &[put("b", "1")]).await.unwrap_err().code(), Code::RepositoryNotFound);
-    lake.catalog.create_repository(create("lake", "mem://lake"), &lake.by()).await.unwrap();
+    create_repository(&lake.catalog, create("lake", "mem://lake"), &lake.by()).await.unwrap();
     assert!(lake.content("main").await.is_empty(), "the new repository has nothing of the old one");
 
     let report = lake.clean_up().await;
@@ -95,13 +109,13 @@ async fn a_namespace_and_a_name_are_taken_once_and_free_after_deletion() {
 
 /// Deletes the repository and creates another of the same name elsewhere.
 async fn make_anew(lake: &Lake) {
-    lake.catalog.delete_repository(&repo(), &lake.by()).await.unwrap();
+    delete_repository(&lake.catalog, &repo(), &lake.by()).await.unwrap();
     let create = CreateRepository {
         name: repo(),
         storage_namespace: "mem://elsewhere".into(),
         default_branch: branch("main"),
     };
-    lake.catalog.create_repository(create, &lake.by()).await.unwrap();
+    create_repository(&lake.catalog, create, &lake.by()).await.unwrap();
 }
 
 #[tokio::test]
@@ -111,30 +125,48 @@ async fn objects_tell_the_namespace_of_the_state_that_they_are_read_from() {
     let list = ListRequest::default();
     let page = async |token: String| {
         let request = PageRequest { token, size: 1, unpinned: false };
-        let page = lake.catalog.list_objects(&repo(), &expr("main"), &list, &request).await.unwrap();
+        let page = list_objects(
+            &lake.catalog,
+            &SystemScope,
+            &PathFilter::ALL,
+            &repo(),
+            &expr("main"),
+            &list,
+            &request,
+        )
+        .await
+        .unwrap();
         let Some(Listing::Object(object)) = page.items.into_iter().next() else { panic!("no object") };
         (object.path.to_string(), object.namespace.to_string(), page.next_token)
     };
     let (_, namespace, token) = page(String::new()).await;
     assert_eq!(namespace, "mem://lake");
-    let mut uncommitted =
-        lake.catalog.diff_branch(&repo(), &branch("main"), &DiffQuery::default()).await.unwrap();
+    let mut uncommitted = diff_branch(
+        &lake.catalog,
+        &SystemScope,
+        &PathFilter::ALL,
+        &repo(),
+        &branch("main"),
+        &DiffQuery::default(),
+    )
+    .await
+    .unwrap();
     make_anew(&lake).await;
     lake.put("main", "b", "other").await;
     let (second, namespace, _) = page(token).await;
     assert_eq!((second.as_str(), namespace.as_str()), ("b", "mem://lake"));
     let Some(Changed::Path(side)) = uncommitted.next().await.unwrap() else { panic!("no path") };
     assert_eq!(&*side.right.unwrap().namespace, "mem://lake");
-    let now = lake.catalog.stat(&repo(), &expr("main"), &path("b")).await.unwrap();
+    let now = stat_object(&lake.catalog, &SystemScope, &repo(), &expr("main"), &path("b")).await.unwrap();
     assert_eq!(&*now.namespace, "mem://elsewhere");
 }
 
 #[tokio::test]
 async fn entries_of_one_repository_are_not_staged_in_another_of_its_name() {
     let lake = Lake::new().await;
-    let before = lake.catalog.repository(&repo()).await.unwrap();
+    let before = get_repository(&lake.catalog, &repo()).await.unwrap();
     let stage = async |into: &RepositoryRecord, by: &RequestContext| {
-        lake.catalog.stage_in(into, &branch("main"), &[put("a", "1")], by).await
+        lake.catalog.stage_in(&SystemScope, into, &branch("main"), &[put("a", "1")], by).await
     };
     let first = lake.by();
     stage(&before, &first).await.unwrap();
@@ -144,7 +176,7 @@ async fn entries_of_one_repository_are_not_staged_in_another_of_its_name() {
     assert!(lake.content("main").await.is_empty());
     stage(&before, &first).await.expect("what was done before is not done again");
     assert!(lake.content("main").await.is_empty());
-    stage(&lake.catalog.repository(&repo()).await.unwrap(), &lake.by()).await.unwrap();
+    stage(&get_repository(&lake.catalog, &repo()).await.unwrap(), &lake.by()).await.unwrap();
     assert_eq!(lake.get("main", "a").await.as_deref(), Some("1"));
 }
 
@@ -152,10 +184,9 @@ async fn entries_of_one_repository_are_not_staged_in_another_of_its_name() {
 async fn branches_and_tags_do_not_take_each_others_names() {
     let lake = Lake::new().await;
     lake.branch("b", "main").await;
-    lake.catalog.create_tag(&repo(), &tag("t"), &expr("main"), &lake.by()).await.unwrap();
+    create_tag(&lake.catalog, &SystemScope, &repo(), &tag("t"), &expr("main"), &lake.by()).await.unwrap();
     let create = async |name: &str, source: &str| {
-        lake.catalog
-            .create_branch(&repo(), &branch(name), &expr(source), &lake.by())
+        create_branch(&lake.catalog, &SystemScope, &repo(), &branch(name), &expr(source), &lake.by())
             .await
             .unwrap_err()
             .code()
@@ -164,25 +195,28 @@ async fn branches_and_tags_do_not_take_each_others_names() {
     assert_eq!(create("t", "main").await, Code::RefNameTaken);
     assert_eq!(create("x", "nothing").await, Code::RefNotFound);
     assert_eq!(create("x", "main$").await, Code::InvalidArgument);
-    let head = lake.catalog.branch(&repo(), &branch("main")).await.unwrap().head;
+    let head = get_branch(&lake.catalog, &repo(), &branch("main")).await.unwrap().head;
     for length in [64, 13, 12] {
         assert_eq!(create(&head.to_hex()[..length], "main").await, Code::RefNameTaken);
     }
     lake.branch(&head.to_hex()[..11], "main").await;
     let create = async |name: &str, target: &str| {
-        lake.catalog.create_tag(&repo(), &tag(name), &expr(target), &lake.by()).await.unwrap_err().code()
+        create_tag(&lake.catalog, &SystemScope, &repo(), &tag(name), &expr(target), &lake.by())
+            .await
+            .unwrap_err()
+            .code()
     };
     assert_eq!(create("t", "main").await, Code::TagExists);
     assert_eq!(create("b", "main").await, Code::RefNameTaken);
     assert_eq!(create("x", "main$").await, Code::InvalidArgument);
 
-    let deleted = lake.catalog.delete_branch(&repo(), &branch("main"), &lake.by()).await;
+    let deleted = delete_branch(&lake.catalog, &SystemScope, &repo(), &branch("main"), &lake.by()).await;
     assert_eq!(deleted.unwrap_err().code(), Code::DefaultBranch);
-    lake.catalog.delete_branch(&repo(), &branch("b"), &lake.by()).await.unwrap();
-    let again = lake.catalog.delete_branch(&repo(), &branch("b"), &lake.by()).await;
+    delete_branch(&lake.catalog, &SystemScope, &repo(), &branch("b"), &lake.by()).await.unwrap();
+    let again = delete_branch(&lake.catalog, &SystemScope, &repo(), &branch("b"), &lake.by()).await;
     assert_eq!(again.unwrap_err().code(), Code::BranchNotFound);
-    lake.catalog.delete_tag(&repo(), &tag("t"), &lake.by()).await.unwrap();
-    let again = lake.catalog.delete_tag(&repo(), &tag("t"), &lake.by()).await;
+    delete_tag(&lake.catalog, &SystemScope, &repo(), &tag("t"), &lake.by()).await.unwrap();
+    let again = delete_tag(&lake.catalog, &SystemScope, &repo(), &tag("t"), &lake.by()).await;
     assert_eq!(again.unwrap_err().code(), Code::TagNotFound);
 }
 
@@ -191,7 +225,7 @@ async fn ref_expressions_name_what_they_say() {
     // 0 ── 1 ── 2 ──── 4   main
     //       └── 3 ────┘    side
     let lake = Lake::new().await;
-    let zero = lake.catalog.branch(&repo(), &branch("main")).await.unwrap().head;
+    let zero = get_branch(&lake.catalog, &repo(), &branch("main")).await.unwrap().head;
     lake.put("main", "a", "1").await;
     let one = lake.commit("main").await;
     lake.branch("side", "main").await;
@@ -200,9 +234,9 @@ async fn ref_expressions_name_what_they_say() {
     lake.put("side", "c", "1").await;
     let three = lake.commit("side").await;
     let four = lake.merge("side", "main").await;
-    lake.catalog.create_tag(&repo(), &tag("v1~2"), &expr("main~"), &lake.by()).await.unwrap();
+    create_tag(&lake.catalog, &SystemScope, &repo(), &tag("v1~2"), &expr("main~"), &lake.by()).await.unwrap();
 
-    let resolve = async |text: &str| lake.catalog.resolve_ref(&repo(), &expr(text)).await;
+    let resolve = async |text: &str| resolve_ref(&lake.catalog, &SystemScope, &repo(), &expr(text)).await;
     for (text, expected) in [
         ("main", four),
         ("main@", four),
@@ -232,14 +266,15 @@ async fn ref_expressions_name_what_they_say() {
 #[tokio::test]
 async fn a_prefix_of_several_commits_is_ambiguous() {
     let lake = Lake::new().await;
-    let (id, commit) = lake.catalog.commit_at(&repo(), &expr("main")).await.unwrap();
-    let (repository, hex) = (lake.catalog.repository(&repo()).await.unwrap().id, id.to_hex());
+    let (id, commit) = get_commit_at(&lake.catalog, &SystemScope, &repo(), &expr("main")).await.unwrap();
+    let (repository, hex) = (get_repository(&lake.catalog, &repo()).await.unwrap().id, id.to_hex());
     let twin: CommitId = format!("{}{}", &hex[..4], "0".repeat(60)).parse().unwrap();
     let mut txn = lake.world.kv.begin(braid_kv::Mode::Optimistic).await.unwrap();
     txn.put(record::commit::key(&repository, &twin), record::commit::encode(&commit));
     assert!(matches!(txn.commit().await, braid_kv::Outcome::Committed(_)));
-    let error =
-        lake.catalog.resolve_ref(&repo(), &RefExpression::parse(&hex[..4]).unwrap()).await.unwrap_err();
+    let error = resolve_ref(&lake.catalog, &SystemScope, &repo(), &RefExpression::parse(&hex[..4]).unwrap())
+        .await
+        .unwrap_err();
     assert_eq!(error.code(), Code::AmbiguousRef);
 }
 
@@ -248,7 +283,7 @@ async fn fewer_than_four_digits_name_no_commit() {
     let lake = Lake::new().await;
     let head = lake.branch_head("main").await;
     let hex = head.to_hex();
-    let resolve = async |text: &str| lake.catalog.resolve_ref(&repo(), &expr(text)).await;
+    let resolve = async |text: &str| resolve_ref(&lake.catalog, &SystemScope, &repo(), &expr(text)).await;
     assert_eq!(resolve(&hex[..4]).await.unwrap().commit, head);
     for text in [&hex[..1], &hex[..3], &format!("{}^0", &hex[..2])] {
         let error = resolve(text).await.unwrap_err();
@@ -282,7 +317,7 @@ async fn log_shows_what_was_asked_for() {
         prefixes: vec![],
     };
     let log = async |request: LogRequest| {
-        let mut history = lake.catalog.log(&repo(), request).await.unwrap();
+        let mut history = open_log(&lake.catalog, &SystemScope, &repo(), request).await.unwrap();
         let mut ids = Vec::new();
         while let Some((id, _)) = history.next().await.unwrap() {
             ids.push(id);
@@ -301,7 +336,8 @@ async fn log_shows_what_was_asked_for() {
     let prefixes = vec![braid_types::PathPrefix::new("b/").unwrap()];
     assert_eq!(log(LogRequest { prefixes, ..all.clone() }).await, [side]);
     assert_eq!(log(LogRequest { paths: vec![path("a/2")], ..all.clone() }).await, [second]);
-    let (_, commit) = lake.catalog.commit_at(&repo(), &expr(&second.to_hex())).await.unwrap();
+    let (_, commit) =
+        get_commit_at(&lake.catalog, &SystemScope, &repo(), &expr(&second.to_hex())).await.unwrap();
     assert_eq!(log(LogRequest { since: Some(commit.time), ..all }).await, [merge, second]);
 }
 
@@ -309,10 +345,10 @@ async fn log_shows_what_was_asked_for() {
 async fn no_branch_comes_to_be_in_a_repository_that_is_being_deleted() {
     let lake = Lake::new().await;
     // The creator has passed the fence but not yet committed when the repository is deleted.
-    let repository = lake.catalog.repository(&repo()).await.unwrap();
+    let repository = get_repository(&lake.catalog, &repo()).await.unwrap();
     let mut txn = lake.catalog.begin().await.unwrap();
     repository.fence().shared(&mut *txn, 0).await.unwrap();
     txn.insert(record::branch::key(&repository.id, &branch("late")), bytes::Bytes::from_static(b"x"));
-    lake.catalog.delete_repository(&repo(), &lake.by()).await.unwrap();
+    delete_repository(&lake.catalog, &repo(), &lake.by()).await.unwrap();
     assert!(matches!(txn.commit().await, braid_kv::Outcome::Conflict(_)));
 }

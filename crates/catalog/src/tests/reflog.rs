@@ -15,8 +15,19 @@ use super::lake::*;
 use super::read_leases::leasing;
 use super::refs_dump::{dumped, made_again, request, restored};
 use super::world::World;
-use crate::operation::refs::branches::ExpiryCondition;
+use crate::features::exchange::restore::from_backup::restore_from_backup;
+use crate::maintenance::clean_up::clean_up;
+use crate::maintenance::upgrade::begin_reflog;
+use crate::operation::heads::tags::{create_tag, delete_tag};
+use crate::operation::read::stat::{load_created_commit, resolve_ref};
+use crate::operation::refs::attributes::{edit_ref_attributes, get_ref_attributes};
+use crate::operation::refs::branches::creation::{make_branch, restore_branch};
+use crate::operation::refs::branches::{ExpiryCondition, delete_branch, expire_branch, list_branches};
+use crate::operation::refs::reflog::list_reflog;
+use crate::operation::refs::repositories::get_repository;
+use crate::operation::refs::settings::{set_branch_protection, set_retention};
 use crate::record::reflog;
+use crate::scope::SystemScope;
 use crate::transaction::attempt::finish;
 use crate::transaction::reflog::load_reflog_start;
 use crate::transaction::write::Write;
@@ -34,21 +45,25 @@ impl Lake {
     }
 
     pub(super) async fn move_back(&self, on: &str, to: &str) {
-        self.catalog.hard_reset(&repo(), &branch(on), &expr(to), &self.by()).await.unwrap();
+        self.catalog.hard_reset(&SystemScope, &repo(), &branch(on), &expr(to), &self.by()).await.unwrap();
     }
 
     pub(super) async fn remove_branch(&self, name: &str) -> Option<CommitId> {
-        self.catalog.delete_branch(&repo(), &branch(name), &self.by()).await.unwrap()
+        delete_branch(&self.catalog, &SystemScope, &repo(), &branch(name), &self.by()).await.unwrap()
     }
 
     pub(super) async fn restore_branch(&self, name: &str) -> Result<CommitId> {
-        Ok(self.catalog.restore_branch(&repo(), &branch(name), &self.by()).await?.head)
+        Ok(restore_branch(&self.catalog, &SystemScope, &repo(), &branch(name), &self.by()).await?.head)
     }
 
     pub(super) async fn tag_for_a_moment(&self, name: &str, at: &str) {
         let name = TagName::new(name).unwrap();
-        let tag = self.catalog.create_tag(&repo(), &name, &expr(at), &self.by()).await.unwrap();
-        assert_eq!(self.catalog.delete_tag(&repo(), &name, &self.by()).await, Ok(Some(tag.commit)));
+        let tag =
+            create_tag(&self.catalog, &SystemScope, &repo(), &name, &expr(at), &self.by()).await.unwrap();
+        assert_eq!(
+            delete_tag(&self.catalog, &SystemScope, &repo(), &name, &self.by()).await,
+            Ok(Some(tag.commit))
+        );
     }
 
     /// Removes all entries, as if an earlier release had made the moves.
@@ -57,7 +72,7 @@ impl Lake {
     }
 
     async fn reflog_keys(&self) -> Vec<bytes::Bytes> {
-        let range = reflog::range(&self.catalog.repository(&repo()).await.unwrap().id);
+        let range = reflog::range(&get_repository(&self.catalog, &repo()).await.unwrap().id);
         scan_all(&self.catalog.snapshot().await.unwrap(), range, |key, _| Ok(key.clone())).await.unwrap()
     }
 
@@ -72,7 +87,7 @@ impl Lake {
         let mut page = PageRequest { size: 2, ..PageRequest::default() };
         let mut entries = Vec::new();
         loop {
-            let found = self.catalog.reflog(&repo(), filter, &page).await?;
+            let found = list_reflog(&self.catalog, &repo(), filter, &page).await?;
             assert!(found.next_token.is_empty() || found.items.len() == 2);
             entries.extend(found.items);
             if found.next_token.is_empty() {
@@ -95,7 +110,9 @@ impl Lake {
     }
 
     async fn as_of(&self, name: &str, time: Time) -> Result<CommitId> {
-        Ok(self.catalog.resolve_ref(&repo(), &expr(&format!("{name}@{{{time}}}"))).await?.commit)
+        Ok(resolve_ref(&self.catalog, &SystemScope, &repo(), &expr(&format!("{name}@{{{time}}}")))
+            .await?
+            .commit)
     }
 
     /// Another process, whose clock stands at `time`.
@@ -122,10 +139,13 @@ async fn every_way_to_move_a_ref_leaves_an_entry() {
     lake.branch("side", "main").await;
     lake.commit_version("side", "1").await;
     let set = [commit_sets::merge(&lake, "side", "main"), commit_sets::tag("v1", "main")];
-    lake.catalog.commit_set(&set, &lake.by()).await.unwrap();
+    lake.catalog.commit_set(&SystemScope, &set, &lake.by()).await.unwrap();
     lake.commit_version("side", "2").await;
-    lake.catalog.cherry_pick(&repo(), &lake.pick_request("main", "side"), &lake.by()).await.unwrap();
-    lake.catalog.revert(&repo(), &lake.pick_request("main", "main"), &lake.by()).await.unwrap();
+    lake.catalog
+        .cherry_pick(&SystemScope, &repo(), &lake.pick_request("main", "side"), &lake.by())
+        .await
+        .unwrap();
+    lake.catalog.revert(&SystemScope, &repo(), &lake.pick_request("main", "main"), &lake.by()).await.unwrap();
     lake.move_back("main", "v1").await;
     lake.remove_branch("side").await;
     lake.tag_for_a_moment("side", "main").await;
@@ -156,19 +176,29 @@ async fn a_restored_branch_has_its_last_head_and_its_attributes() {
     assert_eq!(lake.restore_branch("side").await.unwrap_err().code(), Code::BranchNotFound);
     lake.branch("side", "main").await;
     lake.remove_branch("side").await;
-    lake.catalog.make_branch(&repo(), &branch("side"), &expr("main"), true, &lake.by()).await.unwrap();
+    make_branch(&lake.catalog, &SystemScope, &repo(), &branch("side"), &expr("main"), true, &lake.by())
+        .await
+        .unwrap();
     let head = lake.commit_version("side", "1").await;
     let edit = AttributeEdit { set: pairs("team=ads"), ..AttributeEdit::default() };
-    lake.catalog.edit_ref_attributes(&repo(), &expr("side"), &edit, &lake.by()).await.unwrap();
+    edit_ref_attributes(&lake.catalog, &SystemScope, &repo(), &expr("side"), &edit, &lake.by())
+        .await
+        .unwrap();
     assert_eq!(lake.restore_branch("side").await.unwrap_err().code(), Code::BranchExists);
     assert_eq!(lake.remove_branch("side").await, Some(head));
 
     let by = lake.by();
     for _ in 0..2 {
-        assert_eq!(lake.catalog.restore_branch(&repo(), &branch("side"), &by).await.unwrap().head, head);
+        assert_eq!(
+            restore_branch(&lake.catalog, &SystemScope, &repo(), &branch("side"), &by).await.unwrap().head,
+            head
+        );
     }
     assert_eq!(lake.content("side").await, content([("a", "1")]));
-    assert_eq!(lake.catalog.ref_attributes(&repo(), &expr("side")).await.unwrap(), edit.set);
+    assert_eq!(
+        get_ref_attributes(&lake.catalog, &SystemScope, &repo(), &expr("side")).await.unwrap(),
+        edit.set
+    );
     assert!(lake.record_of("side").await.hidden);
 }
 
@@ -206,7 +236,7 @@ async fn only_a_clean_and_unprotected_branch_expires() {
     }
     lake.put("dirty", "a", "1").await;
     let protection = Protection::new(vec!["guarded".into()]).unwrap();
-    lake.catalog.set_branch_protection(&repo(), &protection, None, &lake.by()).await.unwrap();
+    set_branch_protection(&lake.catalog, &repo(), &protection, None, &lake.by()).await.unwrap();
     for (name, holds, expected) in [
         ("main", true, Err(Code::DefaultBranch)),
         ("dirty", true, Err(Code::DirtyBranch)),
@@ -214,7 +244,7 @@ async fn only_a_clean_and_unprotected_branch_expires() {
         ("idle", false, Err(Code::PreconditionFailed)),
         ("idle", true, Ok(())),
     ] {
-        let expired = lake.catalog.expire_branch(&repo(), &branch(name), &Holds(holds), &lake.by()).await;
+        let expired = expire_branch(&lake.catalog, &repo(), &branch(name), &Holds(holds), &lake.by()).await;
         assert_eq!(expired.map(drop).map_err(|error| error.code()), expected, "{name}");
     }
     assert_eq!(lines(&lake.entries(Some("idle")).await), ["expire idle", "create idle"]);
@@ -236,7 +266,7 @@ async fn a_list_of_branches_has_their_last_activity_without_a_read_for_each() {
     lake.catalog.role_lease.token_salt().await.unwrap();
     let activity = async || {
         lake.world.counters.gets.store(0, Ordering::Relaxed);
-        let page = lake.catalog.list_branches(&repo(), "", &PageRequest::default()).await.unwrap();
+        let page = list_branches(&lake.catalog, &repo(), "", &PageRequest::default()).await.unwrap();
         let times: Vec<_> = page.items.iter().map(|branch| branch.last_activity.unwrap()).collect();
         (times, lake.world.counters.gets.load(Ordering::Relaxed))
     };
@@ -293,7 +323,7 @@ async fn the_date_that_a_log_shows_names_that_commit() {
     let before = lake.commit_version("main", "1").await;
     lake.world.clock.advance(MINUTE + Duration::from_millis(400));
     let made = lake.commit_version("main", "2").await;
-    let date = lake.catalog.created_commit(&repo(), made).await.unwrap().time;
+    let date = load_created_commit(&lake.catalog, &repo(), made).await.unwrap().time;
     assert_eq!((date.nanos, lake.as_of("main", date).await), (0, Ok(made)));
     assert_eq!(lake.as_of("main", date.plus(Duration::from_millis(100))).await, Ok(before));
 }
@@ -313,9 +343,9 @@ async fn a_time_that_the_reflog_cannot_answer_is_an_error_that_says_why() {
     assert_eq!(lake.as_of("never", early).await.unwrap_err().code(), Code::RefNotFound);
 
     lake.forget_moves().await;
-    lake.catalog.begin_reflog().await.unwrap();
+    begin_reflog(&lake.catalog).await.unwrap();
     let snapshot = lake.catalog.snapshot().await.unwrap();
-    let repository = lake.catalog.repository(&repo()).await.unwrap();
+    let repository = get_repository(&lake.catalog, &repo()).await.unwrap();
     assert_eq!(load_reflog_start(&snapshot, &repository).await, Ok(lake.catalog.now()));
     assert_refused(lake.as_of("main", early).await, "before the reflog");
     let upgraded = lake.moment();
@@ -368,15 +398,15 @@ async fn old_entries_are_removed_unless_a_rule_needs_them() {
     let early = lake.moment();
     let rules =
         RetentionRules { default_days: 1, branches: [(branch("main"), 2 * limits::REFLOG_DAYS)].into() };
-    lake.catalog.set_retention(&repo(), Some(&rules), &lake.by()).await.unwrap();
+    set_retention(&lake.catalog, &repo(), Some(&rules), &lake.by()).await.unwrap();
     lake.world.clock.advance(DAY * 2 * limits::REFLOG_DAYS);
     let late = lake.moment();
     lake.commit_version("main", "2").await;
     lake.clean_up().await;
     assert_eq!(lake.as_of("main", early).await, Ok(head));
 
-    lake.catalog.set_retention(&repo(), None, &lake.by()).await.unwrap();
-    lake.at_time(late.plus(DAY * 2 * limits::REFLOG_DAYS)).catalog.clean_up().await.unwrap_err();
+    set_retention(&lake.catalog, &repo(), None, &lake.by()).await.unwrap();
+    clean_up(&lake.at_time(late.plus(DAY * 2 * limits::REFLOG_DAYS)).catalog).await.unwrap_err();
     assert_eq!(lake.entries(None).await.len(), 3, "a wrong clock removes nothing");
     lake.clean_up().await;
     assert_eq!(lake.reflog_keys().await.len(), 3, "the start, and the two rows of the last commit");
@@ -390,12 +420,12 @@ async fn the_reflog_is_restored_from_a_backup_but_not_from_a_dump_and_goes_with_
     let head = lake.commit_version("main", "1").await;
     let early = lake.moment();
     lake.commit_version("main", "2").await;
-    let original = lake.catalog.repository(&repo()).await.unwrap();
+    let original = get_repository(&lake.catalog, &repo()).await.unwrap();
 
     let world = World::new().await;
     let other = Lake { catalog: world.catalog(), world };
     other.world.clock.advance(DAY);
-    other.catalog.restore_from_backup(&lake.catalog, &original, repo()).await.unwrap();
+    restore_from_backup(&other.catalog, &lake.catalog, &original, repo()).await.unwrap();
     assert_eq!(other.entries(None).await, lake.entries(None).await);
     assert_eq!(other.as_of("main", early).await, Ok(head));
 

@@ -14,7 +14,16 @@ use braid_tree::{LabelledWriter, Labels, Record, TreeFormat};
 use braid_types::{Code, Commit, CommitId, RepositoryName, Result, TagName, Time};
 
 use super::lake::*;
+use crate::features::exchange::dump::start_dump;
+use crate::features::exchange::restore::start_restore;
+use crate::maintenance::fsck::start_fsck;
 use crate::model::refs_dump::{BRANCHES, COMMITS, TAGS, branch_record, commit_record, tag_record};
+use crate::operation::heads::tags::{create_tag, list_tags};
+use crate::operation::history::log::open_log;
+use crate::operation::read::stat::get_commit_at;
+use crate::operation::refs::branches::{get_branch, list_branches};
+use crate::operation::refs::repositories::{create_repository, delete_repository, get_repository};
+use crate::scope::SystemScope;
 use crate::*;
 
 pub(super) async fn dumped(lake: &Lake) -> Dumped {
@@ -22,7 +31,7 @@ pub(super) async fn dumped(lake: &Lake) -> Dumped {
 }
 
 async fn try_dump(lake: &Lake) -> Result<Dumped> {
-    let mut dump = lake.catalog.dump(&repo()).await?;
+    let mut dump = start_dump(&lake.catalog, &repo()).await?;
     while let Some(event) = dump.next().await? {
         if let DumpEvent::Done(dumped) = event {
             assert!(dump.next().await?.is_none());
@@ -54,7 +63,7 @@ pub(super) async fn restored(lake: &Lake, request: RestoreRequest) -> Result<Res
 }
 
 async fn restored_by(lake: &Lake, request: RestoreRequest, by: &RequestContext) -> Result<Restored> {
-    let mut restore = lake.catalog.restore(request, by).await?;
+    let mut restore = start_restore(&lake.catalog, request, by).await?;
     while let Some(event) = restore.next().await? {
         if let RestoreEvent::Done(restored) = event {
             assert!(restore.next().await?.is_none());
@@ -66,13 +75,13 @@ async fn restored_by(lake: &Lake, request: RestoreRequest, by: &RequestContext) 
 
 /// Deletes the repository, and creates an empty one in its place.
 pub(super) async fn made_again(lake: &Lake) {
-    lake.catalog.delete_repository(&repo(), &lake.by()).await.unwrap();
+    delete_repository(&lake.catalog, &repo(), &lake.by()).await.unwrap();
     let create = CreateRepository {
         name: repo(),
         storage_namespace: "mem://lake".into(),
         default_branch: branch("main"),
     };
-    lake.catalog.create_repository(create, &lake.by()).await.unwrap();
+    create_repository(&lake.catalog, create, &lake.by()).await.unwrap();
 }
 
 /// `main` with a merge, `side`, the tag `v1` and a commit with metadata.
@@ -85,12 +94,14 @@ async fn lake() -> Lake {
     let lake = Lake::new().await;
     lake.put("main", "a", "1").await;
     lake.commit("main").await;
-    lake.catalog.create_tag(&repo(), &TagName::new("v1").unwrap(), &expr("main"), &lake.by()).await.unwrap();
+    create_tag(&lake.catalog, &SystemScope, &repo(), &TagName::new("v1").unwrap(), &expr("main"), &lake.by())
+        .await
+        .unwrap();
     lake.branch("side", "main").await;
     lake.put("main", "b", "1").await;
     let mut request = lake.commit_request("main", "with metadata");
     request.text.metadata = [("z".into(), "1".into()), ("k".into(), "ü".into())].into();
-    lake.catalog.commit(&repo(), &request, &lake.by()).await.unwrap();
+    lake.catalog.commit(&SystemScope, &repo(), &request, &lake.by()).await.unwrap();
     lake.put("side", "c", "1").await;
     lake.commit("side").await;
     lake.merge("side", "main").await;
@@ -100,8 +111,8 @@ async fn lake() -> Lake {
 /// Returns a repository's whole visible history.
 async fn seen(lake: &Lake) -> (Vec<BranchInfo>, Vec<TagInfo>, Vec<(CommitId, Commit)>) {
     let page = PageRequest::default();
-    let branches = lake.catalog.list_branches(&repo(), "", &page).await.unwrap().items;
-    let tags = lake.catalog.list_tags(&repo(), "", &page).await.unwrap().items;
+    let branches = list_branches(&lake.catalog, &repo(), "", &page).await.unwrap().items;
+    let tags = list_tags(&lake.catalog, &repo(), "", &page).await.unwrap().items;
     let log = LogRequest {
         start: expr("main"),
         first_parent: false,
@@ -111,7 +122,7 @@ async fn seen(lake: &Lake) -> (Vec<BranchInfo>, Vec<TagInfo>, Vec<(CommitId, Com
         paths: Vec::new(),
         prefixes: Vec::new(),
     };
-    let mut history = lake.catalog.log(&repo(), log).await.unwrap();
+    let mut history = open_log(&lake.catalog, &SystemScope, &repo(), log).await.unwrap();
     let mut commits = Vec::new();
     while let Some((id, commit)) = history.next().await.unwrap() {
         commits.push((id, (*commit).clone()));
@@ -137,11 +148,11 @@ async fn what_was_dumped_is_restored_with_the_same_ids() {
     let dump = dumped(&lake).await;
     assert_eq!((dump.counts.commits, dump.counts.branches, dump.counts.tags), (5, 2, 1));
     made_again(&lake).await;
-    let empty = lake.catalog.repository(&repo()).await.unwrap();
+    let empty = get_repository(&lake.catalog, &repo()).await.unwrap();
 
     let restored = restored(&lake, request(None)).await.unwrap();
     assert_eq!(restored.counts, RefsProgress { commits_total: 5, checked: 5, ..dump.counts });
-    assert_eq!(restored.repository, lake.catalog.repository(&repo()).await.unwrap());
+    assert_eq!(restored.repository, get_repository(&lake.catalog, &repo()).await.unwrap());
     assert_eq!(restored.repository, RepositoryRecord { id: restored.repository.id, ..empty });
     assert_eq!((seen(&lake).await, lake.content("main").await, lake.content("side").await), before);
 
@@ -151,7 +162,10 @@ async fn what_was_dumped_is_restored_with_the_same_ids() {
     lake.commit("side").await;
     lake.merge("side", "main").await;
     assert_eq!(lake.content("main").await.len(), 4);
-    let mut fsck = lake.catalog.fsck(&repo(), &FsckRequest { reference: None, history: true }).await.unwrap();
+    let mut fsck =
+        start_fsck(&lake.catalog, &SystemScope, &repo(), &FsckRequest { reference: None, history: true })
+            .await
+            .unwrap();
     while let Some(event) = fsck.next().await.unwrap() {
         assert!(matches!(event, FsckEvent::Progress(_)), "{event:?}");
     }
@@ -172,8 +186,8 @@ async fn a_repository_is_made_over_the_namespace_of_a_dump() {
         ("main", "mem://made")
     );
     let name = RepositoryName::new("made").unwrap();
-    assert_eq!(lake.catalog.repository(&name).await.unwrap(), made.repository);
-    let head = lake.catalog.branch(&name, &branch("main")).await.unwrap().head;
+    assert_eq!(get_repository(&lake.catalog, &name).await.unwrap(), made.repository);
+    let head = get_branch(&lake.catalog, &name, &branch("main")).await.unwrap().head;
     assert_eq!(head, lake.branch_head("main").await);
     let side = restored(&lake, creating(dump.manifest, "side", Some("side"))).await.unwrap();
     assert_eq!(side.repository.default_branch, branch("side"));
@@ -185,7 +199,7 @@ async fn a_repository_is_made_over_the_namespace_of_a_dump() {
     taken.create.as_mut().unwrap().storage_namespace = "mem://made".into();
     assert_eq!(code(taken).await, Code::NamespaceInUse);
     let other = RepositoryName::new("other").unwrap();
-    assert_eq!(lake.catalog.repository(&other).await.unwrap_err().code(), Code::RepositoryNotFound);
+    assert_eq!(get_repository(&lake.catalog, &other).await.unwrap_err().code(), Code::RepositoryNotFound);
 }
 
 #[tokio::test]
@@ -225,7 +239,7 @@ async fn what_is_staged_is_in_no_dump_and_its_branches_are_named() {
 async fn a_dump_shows_one_state() {
     let lake = lake().await;
     let expected = dumped(&lake).await.manifest;
-    let mut dump = lake.catalog.dump(&repo()).await.unwrap();
+    let mut dump = start_dump(&lake.catalog, &repo()).await.unwrap();
     lake.put("main", "late", "1").await;
     lake.commit("main").await;
     lake.branch("late", "main").await;
@@ -293,7 +307,7 @@ async fn more_references_than_a_transaction_takes_are_restored_in_batches() {
     let names: Vec<String> = (0..1100).map(|number| format!("t{number:04}")).collect();
     let tags: Vec<_> = names.iter().zip(&ids).map(|(name, id)| (name.as_str(), *id)).collect();
     let dump = crafted(&lake, &commits, &[("main", ids[1299]), ("other", ids[3])], &tags).await;
-    let mut restore = lake.catalog.restore(request(Some(dump)), &lake.by()).await.unwrap();
+    let mut restore = start_restore(&lake.catalog, request(Some(dump)), &lake.by()).await.unwrap();
     let mut words = Vec::new();
     while let Some(event) = restore.next().await.unwrap() {
         if let RestoreEvent::Progress(progress) = event {
@@ -306,7 +320,7 @@ async fn more_references_than_a_transaction_takes_are_restored_in_batches() {
     );
     assert_eq!(seen(&lake).await.2.len(), 1300);
     assert_eq!(lake.branch_head("main").await, ids[1299]);
-    let found = lake.catalog.commit_at(&repo(), &expr("t0000")).await.unwrap();
+    let found = get_commit_at(&lake.catalog, &SystemScope, &repo(), &expr("t0000")).await.unwrap();
     assert_eq!((found.0, &*found.1), (ids[0], &commits[0]), "the fraction of the time is kept");
     let again = dumped(&lake).await.manifest;
     let other = Lake { catalog: lake.catalog.clone(), world: lake.world.clone() };

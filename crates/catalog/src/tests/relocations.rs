@@ -3,6 +3,8 @@
 use braid_types::{AddressType, AttributeEdit, Code, Entry, EventKind};
 
 use super::lake::*;
+use crate::operation::read::stat::stat_object;
+use crate::scope::SystemScope;
 use crate::*;
 
 const IMPORTED: &str = "s3://theirs/a";
@@ -17,7 +19,7 @@ async fn write(lake: &Lake, on: &str, address: &str) {
 }
 
 async fn stat(lake: &Lake, at: &str) -> Entry {
-    lake.catalog.stat(&repo(), &expr(at), &path("a")).await.unwrap().entry
+    stat_object(&lake.catalog, &SystemScope, &repo(), &expr(at), &path("a")).await.unwrap().entry
 }
 
 async fn lake_with(address: &str) -> Lake {
@@ -110,11 +112,12 @@ async fn a_directory_that_is_replaced_by_its_copy_keeps_the_new_addresses() {
     lake.commit("main").await;
     lake.stage("main", &["moved/1", "moved/2"].map(copy)).await.unwrap();
     lake.catalog
-        .move_directory(&repo(), &move_directory("main", "moved/", "d/", true), &lake.by())
+        .move_directory(&SystemScope, &repo(), &move_directory("main", "moved/", "d/", true), &lake.by())
         .await
         .unwrap();
     lake.commit("main").await;
-    let found = lake.catalog.stat(&repo(), &expr("main@"), &path("d/2")).await.unwrap();
+    let found =
+        stat_object(&lake.catalog, &SystemScope, &repo(), &expr("main@"), &path("d/2")).await.unwrap();
     assert_eq!(found.entry.address, "s3://theirs/moved/2");
 }
 
@@ -127,7 +130,10 @@ async fn a_revert_goes_back_to_an_old_address_only_if_the_commit_changed_nothing
             lake.put("main", "notes", "1").await;
         }
         lake.commit("main").await;
-        lake.catalog.revert(&repo(), &lake.pick_request("main", "main"), &lake.by()).await.unwrap();
+        lake.catalog
+            .revert(&SystemScope, &repo(), &lake.pick_request("main", "main"), &lake.by())
+            .await
+            .unwrap();
         assert_eq!(
             (stat(&lake, "main").await.address.as_str(), lake.get("main", "notes").await),
             (expected, None)

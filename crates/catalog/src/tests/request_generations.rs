@@ -9,9 +9,12 @@ use braid_types::{Code, ManualClock};
 
 use super::lake::*;
 use super::world::World;
+use crate::features::backups::{begin_backup, forget_backup};
+use crate::maintenance::clean_up::clean_up;
 use crate::record::Row;
 use crate::record::generation::{self, Generation};
 use crate::record::request::Answer;
+use crate::scope::SystemScope;
 use crate::transaction::load::load_row;
 use crate::{Applied, Catalog, RequestContext, Strategy};
 
@@ -41,7 +44,10 @@ async fn pass(lake: &Lake, hours: u32) {
 
 /// Fails if the request is done a second time.
 async fn create(catalog: &Catalog, by: &RequestContext) -> Vec<Applied> {
-    catalog.stage(&repo(), &branch("main"), &[put_if_absent(by.request.as_str(), "1")], by).await.unwrap()
+    catalog
+        .stage(&SystemScope, &repo(), &branch("main"), &[put_if_absent(by.request.as_str(), "1")], by)
+        .await
+        .unwrap()
 }
 
 #[tokio::test]
@@ -94,10 +100,11 @@ async fn commits_merges_and_moves_are_replayed_in_each_step() {
         lake.put(&side, "new/a", "1").await;
         let all = async |node: Catalog| {
             let rename = move_directory(&side, "new/", &format!("{side}/"), false);
-            node.move_directory(&repo(), &rename, &ids[0]).await.unwrap();
-            let commit = node.commit(&repo(), &lake.commit_request(&side, "m"), &ids[1]).await.unwrap();
+            node.move_directory(&SystemScope, &repo(), &rename, &ids[0]).await.unwrap();
+            let commit =
+                node.commit(&SystemScope, &repo(), &lake.commit_request(&side, "m"), &ids[1]).await.unwrap();
             let merge = lake.merge_request(&side, "main", Strategy::Refuse);
-            (commit, node.merge(&repo(), &merge, &ids[2]).await.unwrap())
+            (commit, node.merge(&SystemScope, &repo(), &merge, &ids[2]).await.unwrap())
         };
         lake.world.clock.advance(hours * HOUR);
         let first = all(lake.catalog.clone()).await;
@@ -112,7 +119,7 @@ async fn a_wrong_clock_takes_no_step() {
     for wrong in [lake.catalog.now().plus(9000 * HOUR), lake.catalog.now().minus(9000 * HOUR)] {
         let wrong =
             lake.catalog_with(|parts| parts.kv = lake.world.kv_with(Arc::new(ManualClock::at(wrong))));
-        assert_eq!(wrong.clean_up().await.unwrap_err().subject(), "clock");
+        assert_eq!(clean_up(&wrong,).await.unwrap_err().subject(), "clock");
         assert_eq!(step(&lake).await, (0, false));
     }
 }
@@ -125,11 +132,11 @@ async fn a_generation_is_destroyed_only_without_a_running_backup_and_again_after
     }
     assert_eq!(lake.clean_up().await.generations, 0, "snapshots may still read it");
     lake.world.clock.advance(HOUR);
-    let (backup, _) = lake.catalog.begin_backup("mem://backups", None).await.unwrap().unwrap();
+    let (backup, _) = begin_backup(&lake.catalog, "mem://backups", None).await.unwrap().unwrap();
     assert_eq!(lake.clean_up().await.generations, 0);
-    lake.catalog.forget_backup(&backup.name).await.unwrap();
+    forget_backup(&lake.catalog, &backup.name).await.unwrap();
     lake.world.destroys.store(false, Ordering::SeqCst);
-    assert_eq!(lake.catalog.clean_up().await.unwrap_err().code(), Code::Unavailable);
+    assert_eq!(clean_up(&lake.catalog,).await.unwrap_err().code(), Code::Unavailable);
     lake.world.destroys.store(true, Ordering::SeqCst);
     assert_eq!(lake.clean_up().await.generations, 1);
 }

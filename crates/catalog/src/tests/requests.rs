@@ -6,6 +6,13 @@ use braid_tree::Strategy;
 use braid_types::{AttributeEdit, Code, RequestId};
 
 use super::lake::*;
+use crate::features::pulls::reviews::report_status;
+use crate::operation::refs::attributes::edit_ref_attributes;
+use crate::operation::refs::branches::creation::create_branch;
+use crate::operation::refs::branches::{delete_branch, get_branch};
+use crate::operation::refs::settings::{set_read_only, update_repository_metadata};
+use crate::operation::structure::reset::reset_changes;
+use crate::scope::SystemScope;
 use crate::*;
 
 fn by(id: &str) -> RequestContext {
@@ -21,10 +28,10 @@ fn by(id: &str) -> RequestContext {
 async fn a_retried_put_does_not_undo_what_came_after() {
     let lake = Lake::new().await;
     let first = [put("a", "1")];
-    lake.catalog.stage(&repo(), &branch("main"), &first, &by("r1")).await.unwrap();
+    lake.catalog.stage(&SystemScope, &repo(), &branch("main"), &first, &by("r1")).await.unwrap();
     lake.commit("main").await;
     lake.put("main", "a", "2").await;
-    lake.catalog.stage(&repo(), &branch("main"), &first, &by("r1")).await.unwrap();
+    lake.catalog.stage(&SystemScope, &repo(), &branch("main"), &first, &by("r1")).await.unwrap();
     assert_eq!(lake.get("main", "a").await.as_deref(), Some("2"));
 }
 
@@ -36,11 +43,14 @@ async fn a_stored_result_acknowledges_nothing_until_it_is_durable() {
         (lake.commit_request("side", "m"), lake.merge_request("side", "main", Strategy::Refuse));
     let send_all = async || {
         [
-            catalog.create_branch(&lake_name, &side, &expr("main"), &by("branch")).await.err(),
-            catalog.stage(&lake_name, &side, &[put("a/1", "1"), put("b", "1")], &by("put")).await.err(),
+            create_branch(catalog, &SystemScope, &lake_name, &side, &expr("main"), &by("branch")).await.err(),
+            catalog
+                .stage(&SystemScope, &lake_name, &side, &[put("a/1", "1"), put("b", "1")], &by("put"))
+                .await
+                .err(),
             catalog.delete_prefix(&lake_name, &side, &prefix("a/"), &by("erase")).await.err(),
-            catalog.commit(&lake_name, &commit, &by("commit")).await.err(),
-            catalog.merge(&lake_name, &merge, &by("merge")).await.err(),
+            catalog.commit(&SystemScope, &lake_name, &commit, &by("commit")).await.err(),
+            catalog.merge(&SystemScope, &lake_name, &merge, &by("merge")).await.err(),
         ]
     };
     lake.world.confirms.store(false, Ordering::SeqCst);
@@ -60,8 +70,10 @@ async fn a_retried_delete_answers_as_the_first_did() {
     let lake = Lake::new().await;
     lake.put("main", "a", "1").await;
     let operations = [delete("a"), delete("x")];
-    let first = lake.catalog.stage(&repo(), &branch("main"), &operations, &by("r1")).await.unwrap();
-    let second = lake.catalog.stage(&repo(), &branch("main"), &operations, &by("r1")).await.unwrap();
+    let first =
+        lake.catalog.stage(&SystemScope, &repo(), &branch("main"), &operations, &by("r1")).await.unwrap();
+    let second =
+        lake.catalog.stage(&SystemScope, &repo(), &branch("main"), &operations, &by("r1")).await.unwrap();
     assert_eq!(first, [Applied::Deleted, Applied::Missing]);
     assert_eq!(first, second);
 }
@@ -72,38 +84,40 @@ async fn a_retried_commit_or_merge_gives_the_same_commit() {
     lake.branch("side", "main").await;
     lake.put("side", "a", "1").await;
     let request = lake.commit_request("side", "m");
-    let first = lake.catalog.commit(&repo(), &request, &by("c")).await.unwrap();
+    let first = lake.catalog.commit(&SystemScope, &repo(), &request, &by("c")).await.unwrap();
     lake.put("side", "b", "1").await;
-    let second = lake.catalog.commit(&repo(), &request, &by("c")).await.unwrap();
+    let second = lake.catalog.commit(&SystemScope, &repo(), &request, &by("c")).await.unwrap();
     assert_eq!(first, second);
     assert_eq!(lake.uncommitted("side").await, ["+b"]);
 
     let merge = lake.merge_request("side", "main", Strategy::Refuse);
-    let first = lake.catalog.merge(&repo(), &merge, &by("m")).await.unwrap();
-    let second = lake.catalog.merge(&repo(), &merge, &by("m")).await.unwrap();
+    let first = lake.catalog.merge(&SystemScope, &repo(), &merge, &by("m")).await.unwrap();
+    let second = lake.catalog.merge(&SystemScope, &repo(), &merge, &by("m")).await.unwrap();
     assert_eq!(first, second);
 }
 
 #[tokio::test]
 async fn retried_refs_are_made_and_deleted_once() {
     let lake = Lake::new().await;
-    let create = async || lake.catalog.create_branch(&repo(), &branch("b"), &expr("main"), &by("r")).await;
+    let create = async || {
+        create_branch(&lake.catalog, &SystemScope, &repo(), &branch("b"), &expr("main"), &by("r")).await
+    };
     let first = create().await.unwrap();
     lake.put("main", "a", "1").await;
     lake.commit("main").await;
     assert_eq!(create().await.unwrap(), first);
-    let delete = async || lake.catalog.delete_branch(&repo(), &branch("b"), &by("d")).await;
+    let delete = async || delete_branch(&lake.catalog, &SystemScope, &repo(), &branch("b"), &by("d")).await;
     delete().await.unwrap();
     lake.branch("b", "main").await;
     delete().await.unwrap();
-    lake.catalog.branch(&repo(), &branch("b")).await.expect("the retry did not delete the new branch");
+    get_branch(&lake.catalog, &repo(), &branch("b")).await.expect("the retry did not delete the new branch");
 }
 
 #[tokio::test]
 async fn a_request_id_names_one_request_of_one_principal() {
     let lake = Lake::new().await;
     let stage = async |at: &str, by: RequestContext| {
-        lake.catalog.stage(&repo(), &branch("main"), &[put(at, "1")], &by).await
+        lake.catalog.stage(&SystemScope, &repo(), &branch("main"), &[put(at, "1")], &by).await
     };
     stage("a", by("r")).await.unwrap();
     assert_eq!(stage("b", by("r")).await.unwrap_err().code(), Code::RequestIdReused);
@@ -116,7 +130,7 @@ async fn a_commit_that_differs_in_anything_is_another_request() {
     let lake = Lake::new().await;
     lake.put("main", "a", "1").await;
     let request = lake.commit_request("main", "m");
-    lake.catalog.commit(&repo(), &request, &by("c")).await.unwrap();
+    lake.catalog.commit(&SystemScope, &repo(), &request, &by("c")).await.unwrap();
     let metadata = [("k".to_owned(), "v".to_owned())].into();
     let with = |text: CommitText| CommitRequest { text, ..request.clone() };
     let text = &request.text;
@@ -126,7 +140,7 @@ async fn a_commit_that_differs_in_anything_is_another_request() {
         with(CommitText { time: Some(braid_types::Time::from_seconds(1)), ..text.clone() }),
         CommitRequest { allow_empty: true, ..request.clone() },
     ] {
-        let refused = lake.catalog.commit(&repo(), &other, &by("c")).await.unwrap_err();
+        let refused = lake.catalog.commit(&SystemScope, &repo(), &other, &by("c")).await.unwrap_err();
         assert_eq!(refused.code(), Code::RequestIdReused);
     }
 }
@@ -135,12 +149,12 @@ async fn a_commit_that_differs_in_anything_is_another_request() {
 async fn results_expire() {
     // The clock of a test does not move the time of a cluster.
     let lake = super::request_generations::in_memory().await;
-    lake.catalog.stage(&repo(), &branch("main"), &[put("a", "1")], &by("r")).await.unwrap();
+    lake.catalog.stage(&SystemScope, &repo(), &branch("main"), &[put("a", "1")], &by("r")).await.unwrap();
     for _ in 0..5 {
         lake.clean_up().await;
         lake.world.clock.advance(2 * Settings::default().request_lifetime);
     }
-    lake.catalog.stage(&repo(), &branch("main"), &[put("b", "1")], &by("r")).await.unwrap();
+    lake.catalog.stage(&SystemScope, &repo(), &branch("main"), &[put("b", "1")], &by("r")).await.unwrap();
 }
 
 #[tokio::test]
@@ -154,8 +168,8 @@ async fn two_attempts_of_one_request_at_once_do_it_once() {
         let (id, main) = (by(&at), branch("main"));
         let repo = repo();
         let (one, two) = tokio::join!(
-            lake.catalog.stage(&repo, &main, &operations, &id),
-            other.catalog.stage(&repo, &main, &operations, &id)
+            lake.catalog.stage(&SystemScope, &repo, &main, &operations, &id),
+            other.catalog.stage(&SystemScope, &repo, &main, &operations, &id)
         );
         assert_eq!(one.unwrap(), two.unwrap(), "one of them replays the other");
     }
@@ -165,15 +179,16 @@ async fn two_attempts_of_one_request_at_once_do_it_once() {
 async fn a_write_is_replayed_in_a_read_only_repository_and_a_refused_one_stores_no_result() {
     let lake = Lake::new().await;
     let (earlier, later) = (lake.by(), lake.by());
-    let report =
-        async |by| lake.catalog.report_status(&repo(), &expr("main"), ["ci", "success", ""], by).await;
+    let report = async |by| {
+        report_status(&lake.catalog, &SystemScope, &repo(), &expr("main"), ["ci", "success", ""], by).await
+    };
     let first = report(&earlier).await.unwrap();
     lake.put("main", "a", "1").await;
     let second = lake.commit("main").await;
-    lake.catalog.set_read_only(&repo(), true, &lake.by()).await.unwrap();
+    set_read_only(&lake.catalog, &repo(), true, &lake.by()).await.unwrap();
     assert_eq!(report(&earlier).await.unwrap(), first);
     assert_eq!(report(&later).await.unwrap_err().code(), Code::ReadOnly);
-    lake.catalog.set_read_only(&repo(), false, &lake.by()).await.unwrap();
+    set_read_only(&lake.catalog, &repo(), false, &lake.by()).await.unwrap();
     assert_eq!(report(&later).await.unwrap(), second);
 }
 
@@ -183,11 +198,21 @@ async fn retried_edits_and_resets_succeed_after_the_repository_became_read_only(
     lake.put("main", "a", "1").await;
     let edit = AttributeEdit { set: super::attributes::pairs("k=v"), remove: Vec::new() };
     for _ in 0..2 {
-        let attributes = lake.catalog.edit_ref_attributes(&repo(), &expr("main"), &edit, &by("r1")).await;
+        let attributes =
+            edit_ref_attributes(&lake.catalog, &SystemScope, &repo(), &expr("main"), &edit, &by("r1")).await;
         assert_eq!(attributes.unwrap(), edit.set);
-        let metadata = lake.catalog.update_repository_metadata(&repo(), &edit.set, &[], &by("r2")).await;
+        let metadata = update_repository_metadata(&lake.catalog, &repo(), &edit.set, &[], &by("r2")).await;
         assert_eq!(metadata.unwrap(), edit.set);
-        lake.catalog.reset(&repo(), &branch("main"), &ResetScope::Path(path("a")), &by("r3")).await.unwrap();
-        lake.catalog.set_read_only(&repo(), true, &lake.by()).await.unwrap();
+        reset_changes(
+            &lake.catalog,
+            &SystemScope,
+            &repo(),
+            &branch("main"),
+            &ResetScope::Path(path("a")),
+            &by("r3"),
+        )
+        .await
+        .unwrap();
+        set_read_only(&lake.catalog, &repo(), true, &lake.by()).await.unwrap();
     }
 }

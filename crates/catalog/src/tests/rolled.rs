@@ -1,11 +1,15 @@
 //! Usage and diffs, in total and by directory, against plain maps.
 
+use braid_policy::PathFilter;
 use braid_tree::Usage;
 use braid_types::{Code, PathPrefix};
 use proptest::prelude::*;
 
 use super::backend::Backend;
 use super::lake::*;
+use crate::operation::read::diff::{diff_branch, diff_refs, list_diff};
+use crate::operation::read::du::{measure_usage, measure_usage_by_directory};
+use crate::scope::SystemScope;
 use crate::{Catalog, CommitRequest, DiffMode, DiffQuery, DiffRequest, PageRequest};
 
 const PATHS: [&str; 12] =
@@ -71,7 +75,7 @@ async fn stage(lake: &Lake, on: &str, now: &mut Content, changes: &[Change]) {
 
 async fn commit(lake: &Lake, on: &str) {
     let request = CommitRequest { allow_empty: true, ..lake.commit_request(on, "m") };
-    lake.catalog.commit(&repo(), &request, &lake.by()).await.unwrap();
+    lake.catalog.commit(&SystemScope, &repo(), &request, &lake.by()).await.unwrap();
 }
 
 fn prefix(text: &str) -> PathPrefix {
@@ -174,11 +178,23 @@ async fn usages_agree(states: &States) {
     let catalog = &states.lake.catalog;
     for (at, content) in [("main", &states.working), ("main@", &states.head), ("left", &states.left)] {
         for text in PREFIXES {
-            let found = catalog.usage(&repo(), &expr(at), &prefix(text)).await.unwrap();
+            let found =
+                measure_usage(catalog, &SystemScope, &PathFilter::ALL, &repo(), &expr(at), &prefix(text))
+                    .await
+                    .unwrap();
             assert_eq!(found, sum(content, text), "{at} {text}");
             for delimiter in ["/", "", "/c"] {
-                let mut usages =
-                    catalog.usage_by_directory(&repo(), &expr(at), &prefix(text), delimiter).await.unwrap();
+                let mut usages = measure_usage_by_directory(
+                    catalog,
+                    &SystemScope,
+                    &PathFilter::ALL,
+                    &repo(),
+                    &expr(at),
+                    &prefix(text),
+                    delimiter,
+                )
+                .await
+                .unwrap();
                 let mut found = Vec::new();
                 loop {
                     let items = usages.next_items().await.unwrap();
@@ -198,7 +214,10 @@ async fn diffs_agree(states: &States, after: &str, size: usize) {
     for text in PREFIXES {
         for delimiter in ["/", "", "/c"] {
             let query = DiffQuery { prefix: prefix(text), delimiter: delimiter.into(), after: after.into() };
-            let uncommitted = catalog.diff_branch(&repo(), &branch("main"), &query).await.unwrap();
+            let uncommitted =
+                diff_branch(catalog, &SystemScope, &PathFilter::ALL, &repo(), &branch("main"), &query)
+                    .await
+                    .unwrap();
             let expected = naive_diff(&states.head, &states.head, &states.working, &[], &query);
             assert_eq!(lines(uncommitted).await, expected, "uncommitted: {query:?}");
             let States { base, left: other, head, working, .. } = states;
@@ -216,7 +235,8 @@ async fn diffs_agree(states: &States, after: &str, size: usize) {
                 // A merge takes no staged changes.
                 let doubts = naive_doubts(base, before, if right == "main$" { head } else { now });
                 let expected = naive_diff(base, before, now, &doubts, &query);
-                let all = catalog.diff(&repo(), &request).await.unwrap();
+                let all =
+                    diff_refs(catalog, &SystemScope, &PathFilter::ALL, &repo(), &request).await.unwrap();
                 assert_eq!(lines(all).await, expected, "{left} {right} {mode:?} {query:?}");
                 assert_eq!(
                     in_pages(catalog, &request, size).await,
@@ -231,11 +251,17 @@ async fn diffs_agree(states: &States, after: &str, size: usize) {
 async fn in_pages(catalog: &Catalog, request: &DiffRequest, size: usize) -> Vec<String> {
     let (mut found, mut token) = (Vec::new(), String::new());
     loop {
-        let page = catalog
-            .list_diff(&repo(), request, &PageRequest { token, size, unpinned: false })
-            .await
-            .unwrap()
-            .0;
+        let page = list_diff(
+            catalog,
+            &SystemScope,
+            &PathFilter::ALL,
+            &repo(),
+            request,
+            &PageRequest { token, size, unpinned: false },
+        )
+        .await
+        .unwrap()
+        .0;
         assert!(page.items.len() <= size && (page.next_token.is_empty() || page.items.len() == size));
         found.extend(page.items.iter().map(line));
         if page.next_token.is_empty() {
@@ -302,7 +328,9 @@ async fn pages_of_a_diff_show_one_state_and_tokens_belong_to_it() {
     let request = DiffRequest { left: expr("main@"), right: expr("main$"), mode: DiffMode::TwoDot, query };
     let page = async |request: &DiffRequest, token: &str| {
         let page = PageRequest { token: token.to_owned(), size: 1, unpinned: false };
-        lake.catalog.list_diff(&repo(), request, &page).await.map(|(page, _)| page)
+        list_diff(&lake.catalog, &SystemScope, &PathFilter::ALL, &repo(), request, &page)
+            .await
+            .map(|(page, _)| page)
     };
     let first = page(&request, "").await.unwrap();
     assert_eq!(line(&first.items[0]), "a/ +2 -0 ~0 !0");
@@ -328,14 +356,29 @@ async fn pages_of_a_diff_show_one_state_and_tokens_belong_to_it() {
 async fn wrong_places_are_refused() {
     let lake = Lake::new().await;
     let none = prefix("");
-    let usage = async |at: &str| lake.catalog.usage(&repo(), &expr(at), &none).await;
+    let usage = async |at: &str| {
+        measure_usage(&lake.catalog, &SystemScope, &PathFilter::ALL, &repo(), &expr(at), &none).await
+    };
     assert_eq!(usage("main").await.unwrap(), Usage::default());
     assert_eq!(usage("nothing").await.unwrap_err().code(), Code::RefNotFound);
     assert_eq!(usage("main~1").await.unwrap_err().code(), Code::RefNotFound);
     let other = braid_types::RepositoryName::new("other").unwrap();
-    let missing = lake.catalog.usage(&other, &expr("main"), &none).await.unwrap_err();
+    let missing = measure_usage(&lake.catalog, &SystemScope, &PathFilter::ALL, &other, &expr("main"), &none)
+        .await
+        .unwrap_err();
     assert_eq!(missing.code(), Code::RepositoryNotFound);
-    let missing = lake.catalog.usage_by_directory(&repo(), &expr("nothing"), &none, "/").await.err().unwrap();
+    let missing = measure_usage_by_directory(
+        &lake.catalog,
+        &SystemScope,
+        &PathFilter::ALL,
+        &repo(),
+        &expr("nothing"),
+        &none,
+        "/",
+    )
+    .await
+    .err()
+    .unwrap();
     assert_eq!(missing.code(), Code::RefNotFound);
 }
 

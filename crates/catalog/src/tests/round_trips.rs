@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use braid_policy::PathFilter;
 use braid_tree::{PageFormat, TreeFormat};
 use braid_types::DiffMode;
 use tokio::time::Instant;
@@ -10,6 +11,8 @@ use super::backend::Backend;
 use super::lake::*;
 use super::observer::Recorder;
 use super::world::{ROUND_TRIP, RemoteRanges, World};
+use crate::operation::read::diff::list_diff;
+use crate::scope::SystemScope;
 use crate::{Catalog, DiffQuery, DiffRequest, PageRequest};
 
 const MOST_ROUND_TRIPS: u128 = 7;
@@ -117,7 +120,10 @@ async fn a_cold_revert_takes_few_round_trips() {
         lakes.commit("ours", 1, RANGE_PATHS).await;
         lakes.commit("ours", 2, 2 * RANGE_PATHS).await;
         let revert = async |lake: &Lake| {
-            lake.catalog.revert(&repo(), &lake.pick_request("ours", "ours~1"), &lake.by()).await.unwrap();
+            lake.catalog
+                .revert(&SystemScope, &repo(), &lake.pick_request("ours", "ours~1"), &lake.by())
+                .await
+                .unwrap();
         };
         lakes.cold("a revert", revert).await;
         assert_eq!(lakes.warm.get("ours", &name(1)).await.as_deref(), Some("0"));
@@ -138,7 +144,12 @@ async fn a_cold_diff_takes_few_round_trips_and_a_short_page_reads_little() {
             for amount in [2, 1000] {
                 let page = async |lake: &Lake| {
                     let page = PageRequest { size: amount, ..PageRequest::default() };
-                    let items = lake.catalog.list_diff(&repo(), &request, &page).await.unwrap().0.items;
+                    let items =
+                        list_diff(&lake.catalog, &SystemScope, &PathFilter::ALL, &repo(), &request, &page)
+                            .await
+                            .unwrap()
+                            .0
+                            .items;
                     assert_eq!(items.len(), shape.0.min(amount));
                 };
                 let ranges = lakes.cold("a page of a diff", page).await;

@@ -2,11 +2,13 @@
 
 use std::sync::atomic::Ordering;
 
+use braid_policy::PathFilter;
 use braid_types::{Code, ResetScope, SearchOrder};
 
 use super::lake::{Lake, expr, path, prefix, repo};
-use crate::features::search::SearchRequest;
+use crate::features::search::{SearchRequest, search_objects};
 use crate::ports::storage::Folder;
+use crate::scope::SystemScope;
 use crate::transaction::page::PageRequest;
 
 impl Lake {
@@ -17,7 +19,17 @@ impl Lake {
         let (mut page, mut paths) =
             (PageRequest { token: String::new(), size: 3, unpinned: false }, Vec::new());
         loop {
-            let (found, total) = self.catalog.search(&repo(), &expr(at), &request, &page).await.unwrap();
+            let (found, total) = search_objects(
+                &self.catalog,
+                &SystemScope,
+                &PathFilter::ALL,
+                &repo(),
+                &expr(at),
+                &request,
+                &page,
+            )
+            .await
+            .unwrap();
             paths.extend(found.items.into_iter().map(|object| String::from(object.path)));
             page.token = found.next_token;
             if page.token.is_empty() {
@@ -63,14 +75,16 @@ async fn pages_show_one_state_and_belong_to_one_query() {
             order: SearchOrder::Newest,
             with_total: true,
         };
-        lake.catalog
-            .search(
-                &repo(),
-                &expr("main"),
-                &request,
-                &PageRequest { token: token.into(), size: 1, unpinned: false },
-            )
-            .await
+        search_objects(
+            &lake.catalog,
+            &SystemScope,
+            &PathFilter::ALL,
+            &repo(),
+            &expr("main"),
+            &request,
+            &PageRequest { token: token.into(), size: 1, unpinned: false },
+        )
+        .await
     };
     let token = search("d", "").await.unwrap().0.next_token;
     lake.delete("main", "d/01").await;
@@ -120,7 +134,17 @@ async fn without_a_total_only_the_ranges_of_the_page_are_indexed() {
             with_total,
         };
         let page = PageRequest { token, size: 1, unpinned: false };
-        let (found, total) = lake.catalog.search(&repo(), &expr("main"), &request, &page).await.unwrap();
+        let (found, total) = search_objects(
+            &lake.catalog,
+            &SystemScope,
+            &PathFilter::ALL,
+            &repo(),
+            &expr("main"),
+            &request,
+            &page,
+        )
+        .await
+        .unwrap();
         (found.items[0].path.clone(), total, found.next_token)
     };
     let (first, total, token) = search(false, String::new()).await;

@@ -4,6 +4,17 @@ use std::time::Duration;
 use braid_types::{Code, limits};
 
 use super::lake::*;
+use crate::operation::history::log::open_log;
+use crate::operation::refs::branches::creation::make_branch;
+use crate::operation::refs::branches::{delete_branch, list_branches};
+use crate::operation::refs::default_branch::set_default_branch;
+use crate::operation::refs::repositories::{create_repository, delete_repository, get_repository};
+use crate::operation::refs::settings::{
+    get_repository_metadata, get_retention, set_branch_protection, set_read_only, set_retention,
+    update_repository_metadata,
+};
+use crate::operation::structure::reset::reset_changes;
+use crate::scope::SystemScope;
 use crate::*;
 
 fn rules(patterns: &[&str]) -> Protection {
@@ -11,7 +22,7 @@ fn rules(patterns: &[&str]) -> Protection {
 }
 
 async fn protect(lake: &Lake, patterns: &[&str]) {
-    lake.catalog.set_branch_protection(&repo(), &rules(patterns), None, &lake.by()).await.unwrap();
+    set_branch_protection(&lake.catalog, &repo(), &rules(patterns), None, &lake.by()).await.unwrap();
 }
 
 #[tokio::test]
@@ -34,17 +45,21 @@ async fn a_protected_branch_takes_merges_only() {
     assert!(error.message().contains("cannot commit to protected branch"), "{error}");
     assert_eq!(refused(error), protected);
     for scope in [ResetScope::All, ResetScope::Path(path("staged"))] {
-        let error = lake.catalog.reset(&repo(), &branch("main"), &scope, &lake.by()).await.unwrap_err();
+        let error = reset_changes(&lake.catalog, &SystemScope, &repo(), &branch("main"), &scope, &lake.by())
+            .await
+            .unwrap_err();
         assert_eq!(refused(error), protected);
     }
     lake.put("side", "b", "1").await;
     lake.commit("side").await;
 
     protect(&lake, &[]).await;
-    lake.catalog.reset(&repo(), &branch("main"), &ResetScope::All, &lake.by()).await.unwrap();
+    reset_changes(&lake.catalog, &SystemScope, &repo(), &branch("main"), &ResetScope::All, &lake.by())
+        .await
+        .unwrap();
     protect(&lake, &["main"]).await;
     let merge = lake.merge_request("side", "main", Strategy::Refuse);
-    lake.catalog.merge(&repo(), &merge, &lake.by()).await.unwrap();
+    lake.catalog.merge(&SystemScope, &repo(), &merge, &lake.by()).await.unwrap();
     assert_eq!(lake.get("main", "b").await.as_deref(), Some("1"));
 }
 
@@ -58,10 +73,10 @@ async fn a_transaction_may_look_at_a_protected_branch() {
     let looks = Precondition { at: at("main"), path: path("a"), condition: Condition::IfEtag("1".into()) };
     let writes = |name| ApplyOperation { at: at(name), repository_id: None, operation: put("b", "1") };
     let request = ApplyRequest { preconditions: vec![looks.clone()], operations: vec![writes("side")] };
-    lake.catalog.apply(&request, &lake.by()).await.unwrap();
+    lake.catalog.apply(&SystemScope, &request, &lake.by()).await.unwrap();
     let request =
         ApplyRequest { preconditions: vec![looks], operations: vec![writes("side"), writes("main")] };
-    let error = lake.catalog.apply(&request, &lake.by()).await.unwrap_err();
+    let error = lake.catalog.apply(&SystemScope, &request, &lake.by()).await.unwrap_err();
     assert_eq!(error.code(), Code::ProtectedBranch);
 }
 
@@ -71,25 +86,25 @@ async fn rules_are_replaced_only_as_they_were_seen() {
     let set = async |patterns: &[&str], expected: &Protection| {
         let expected = expected.revision();
         let by = lake.by();
-        lake.catalog.set_branch_protection(&repo(), &rules(patterns), Some(&expected), &by).await
+        set_branch_protection(&lake.catalog, &repo(), &rules(patterns), Some(&expected), &by).await
     };
     set(&["a"], &rules(&[])).await.unwrap();
     let error = set(&["b"], &rules(&[])).await.unwrap_err();
     assert_eq!(error.code(), Code::PreconditionFailed);
-    assert_eq!(lake.catalog.repository(&repo()).await.unwrap().protection, rules(&["a"]));
+    assert_eq!(get_repository(&lake.catalog, &repo()).await.unwrap().protection, rules(&["a"]));
     set(&["b"], &rules(&["a"])).await.unwrap();
     // A retry of a completed request returns the original result.
     let by = lake.by();
     let again = rules(&["b"]).revision();
     for _ in 0..2 {
-        lake.catalog.set_branch_protection(&repo(), &rules(&["c"]), Some(&again), &by).await.unwrap();
+        set_branch_protection(&lake.catalog, &repo(), &rules(&["c"]), Some(&again), &by).await.unwrap();
     }
 }
 
 #[tokio::test]
 async fn a_read_only_repository_takes_nothing_until_it_is_made_writable() {
     let lake = Lake::new().await;
-    let set = async |read_only| lake.catalog.set_read_only(&repo(), read_only, &lake.by()).await;
+    let set = async |read_only| set_read_only(&lake.catalog, &repo(), read_only, &lake.by()).await;
     assert_eq!(set(true).await.unwrap().state, RepositoryState::ReadOnly);
     let error = lake.stage("main", &[put("a", "1")]).await.unwrap_err();
     assert_eq!(error.code(), Code::ReadOnly);
@@ -104,11 +119,11 @@ async fn metadata_is_set_and_removed_key_by_key_up_to_its_limit() {
         let set: BTreeMap<_, _> =
             set.iter().map(|(key, value)| (key.to_string(), value.to_string())).collect();
         let remove: Vec<_> = remove.iter().map(ToString::to_string).collect();
-        lake.catalog.update_repository_metadata(&repo(), &set, &remove, &lake.by()).await
+        update_repository_metadata(&lake.catalog, &repo(), &set, &remove, &lake.by()).await
     };
     update(&[("a", "1"), ("b", "2")], &[]).await.unwrap();
     update(&[("b", "3"), ("c", "4")], &["a", "absent"]).await.unwrap();
-    let found = lake.catalog.repository_metadata(&repo()).await.unwrap();
+    let found = get_repository_metadata(&lake.catalog, &repo()).await.unwrap();
     assert_eq!(found, BTreeMap::from([("b".into(), "3".into()), ("c".into(), "4".into())]));
     let error = update(&[("d", &"x".repeat(limits::REPOSITORY_METADATA_BYTES))], &[]).await.unwrap_err();
     assert_eq!(error.code(), Code::LimitExceeded);
@@ -118,21 +133,21 @@ async fn metadata_is_set_and_removed_key_by_key_up_to_its_limit() {
 async fn settings_go_with_their_repository() {
     let lake = Lake::new().await;
     let rules = RetentionRules { default_days: 7, branches: [(branch("main"), 30)].into() };
-    let missing = async || lake.catalog.retention(&repo()).await.unwrap_err().code();
+    let missing = async || get_retention(&lake.catalog, &repo()).await.unwrap_err().code();
     assert_eq!(missing().await, Code::SettingNotFound);
-    lake.catalog.set_retention(&repo(), Some(&rules), &lake.by()).await.unwrap();
-    assert_eq!(lake.catalog.retention(&repo()).await.unwrap(), rules);
-    lake.catalog.set_retention(&repo(), None, &lake.by()).await.unwrap();
+    set_retention(&lake.catalog, &repo(), Some(&rules), &lake.by()).await.unwrap();
+    assert_eq!(get_retention(&lake.catalog, &repo()).await.unwrap(), rules);
+    set_retention(&lake.catalog, &repo(), None, &lake.by()).await.unwrap();
     assert_eq!(missing().await, Code::SettingNotFound);
 
-    lake.catalog.set_retention(&repo(), Some(&rules), &lake.by()).await.unwrap();
-    lake.catalog.delete_repository(&repo(), &lake.by()).await.unwrap();
+    set_retention(&lake.catalog, &repo(), Some(&rules), &lake.by()).await.unwrap();
+    delete_repository(&lake.catalog, &repo(), &lake.by()).await.unwrap();
     let create = CreateRepository {
         name: repo(),
         storage_namespace: "mem://again".into(),
         default_branch: branch("main"),
     };
-    lake.catalog.create_repository(create, &lake.by()).await.unwrap();
+    create_repository(&lake.catalog, create, &lake.by()).await.unwrap();
     assert_eq!(missing().await, Code::SettingNotFound);
 }
 
@@ -144,11 +159,11 @@ async fn hidden_branches_are_listed_only_to_those_who_ask() {
     }
     for name in ["b", "d", "f"] {
         let (name, source, by) = (branch(name), expr("main"), lake.by());
-        lake.catalog.make_branch(&repo(), &name, &source, true, &by).await.unwrap();
+        make_branch(&lake.catalog, &SystemScope, &repo(), &name, &source, true, &by).await.unwrap();
     }
     let list = async |names: Names<'static>, token: &str| {
         let request = PageRequest { token: token.into(), size: 2, unpinned: false };
-        let page = lake.catalog.list_branches(&repo(), names, &request).await.unwrap();
+        let page = list_branches(&lake.catalog, &repo(), names, &request).await.unwrap();
         let names: Vec<_> = page.items.iter().map(|branch| branch.name.to_string()).collect();
         (names.join(" "), page.next_token)
     };
@@ -174,7 +189,7 @@ async fn a_list_begins_after_a_name() {
     }
     let list = async |prefix: &'static str, after: &'static str| {
         let names = Names { prefix, after, ..Names::default() };
-        let page = lake.catalog.list_branches(&repo(), names, &PageRequest::default()).await.unwrap();
+        let page = list_branches(&lake.catalog, &repo(), names, &PageRequest::default()).await.unwrap();
         page.items.iter().map(|branch| branch.name.to_string()).collect::<Vec<_>>().join(" ")
     };
     assert_eq!(list("", "b").await, "bb c main");
@@ -201,7 +216,7 @@ async fn history_goes_on_after_a_commit() {
         paths: vec![path("a")],
         prefixes: vec![],
     };
-    let mut history = lake.catalog.log(&repo(), request).await.unwrap();
+    let mut history = open_log(&lake.catalog, &SystemScope, &repo(), request).await.unwrap();
     assert_eq!(history.next().await.unwrap().unwrap().0, made[0]);
     assert!(history.next().await.unwrap().is_none());
 }
@@ -210,19 +225,21 @@ async fn history_goes_on_after_a_commit() {
 async fn another_branch_becomes_the_default_one() {
     let lake = Lake::new().await;
     lake.branch("release-1.2", "main").await;
-    let set = async |name: &str| lake.catalog.set_default_branch(&repo(), &branch(name), &lake.by()).await;
+    let set = async |name: &str| set_default_branch(&lake.catalog, &repo(), &branch(name), &lake.by()).await;
     assert_eq!(set("absent").await.unwrap_err().code(), Code::BranchNotFound);
     assert_eq!(set("release-1.2").await.unwrap().default_branch, branch("release-1.2"));
-    assert_eq!(lake.catalog.repository(&repo()).await.unwrap().default_branch, branch("release-1.2"));
-    let delete = async |name: &str| lake.catalog.delete_branch(&repo(), &branch(name), &lake.by()).await;
+    assert_eq!(get_repository(&lake.catalog, &repo()).await.unwrap().default_branch, branch("release-1.2"));
+    let delete = async |name: &str| {
+        delete_branch(&lake.catalog, &SystemScope, &repo(), &branch(name), &lake.by()).await
+    };
     assert_eq!(delete("release-1.2").await.unwrap_err().code(), Code::DefaultBranch);
     delete("main").await.unwrap();
     // A retry of a completed request returns the original result.
     lake.branch("main", "release-1.2").await;
     let by = lake.by();
-    lake.catalog.set_default_branch(&repo(), &branch("main"), &by).await.unwrap();
+    set_default_branch(&lake.catalog, &repo(), &branch("main"), &by).await.unwrap();
     delete("release-1.2").await.unwrap();
-    lake.catalog.set_default_branch(&repo(), &branch("main"), &by).await.unwrap();
+    set_default_branch(&lake.catalog, &repo(), &branch("main"), &by).await.unwrap();
 }
 
 #[tokio::test]
@@ -231,9 +248,9 @@ async fn a_branch_that_is_deleted_meanwhile_does_not_become_the_default_one() {
     lake.branch("side", "main").await;
     let other = lake.restarted();
     lake.world.interrupt(move || async move {
-        other.catalog.delete_branch(&repo(), &branch("side"), &other.by()).await.unwrap();
+        delete_branch(&other.catalog, &SystemScope, &repo(), &branch("side"), &other.by()).await.unwrap();
     });
-    let set = lake.catalog.set_default_branch(&repo(), &branch("side"), &lake.by()).await;
+    let set = set_default_branch(&lake.catalog, &repo(), &branch("side"), &lake.by()).await;
     assert_eq!(set.unwrap_err().code(), Code::BranchNotFound);
 }
 
@@ -241,15 +258,18 @@ async fn a_branch_that_is_deleted_meanwhile_does_not_become_the_default_one() {
 async fn a_branch_that_becomes_the_default_one_meanwhile_is_not_deleted() {
     let lake = Lake::with_locks().await;
     lake.branch("side", "main").await;
-    let repository = lake.catalog.repository(&repo()).await.unwrap();
+    let repository = get_repository(&lake.catalog, &repo()).await.unwrap();
     // The deletion has seen another default branch when it waits here.
     let mut held = lake.catalog.begin_exclusive().await.unwrap();
     let key = record::branch::key(&repository.id, &branch("side"));
     held.lock_for_update(&key, Duration::from_secs(1)).await.unwrap();
     let (catalog, by) = (lake.catalog.clone(), lake.by());
-    let deletion = tokio::spawn(async move { catalog.delete_branch(&repo(), &branch("side"), &by).await });
+    let deletion =
+        tokio::spawn(
+            async move { delete_branch(&catalog, &SystemScope, &repo(), &branch("side"), &by).await },
+        );
     tokio::time::sleep(Duration::from_millis(100)).await;
-    lake.catalog.set_default_branch(&repo(), &branch("side"), &lake.by()).await.unwrap();
+    set_default_branch(&lake.catalog, &repo(), &branch("side"), &lake.by()).await.unwrap();
     drop(held);
     assert_eq!(deletion.await.unwrap().unwrap_err().code(), Code::DefaultBranch);
 }

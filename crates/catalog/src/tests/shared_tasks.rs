@@ -11,10 +11,16 @@ use tokio::sync::Notify;
 
 use super::backend::Backend;
 use super::lake::*;
+use crate::features::feed::seal::seal_feeds;
+use crate::features::feed::sequence::catch_up_feed;
 use crate::jobs::lease::Lease;
-use crate::jobs::shared_tasks::Job;
-use crate::jobs::tasks::Task;
+use crate::jobs::shared_tasks::{Job, share_jobs};
+use crate::jobs::tasks::{Task, release_leases, take_lease_for};
+use crate::maintenance::clean_up::clean_up;
+use crate::operation::history::pack::pack_due;
+use crate::operation::refs::repositories::{create_repository, get_repository};
 use crate::record::feed::FeedKey;
+use crate::scope::SystemScope;
 use crate::transaction::attempt::finish;
 use crate::{Context, CreateRepository, record};
 
@@ -29,16 +35,16 @@ async fn two_repositories(commits: usize) -> (Lake, [RepositoryId; 2]) {
         storage_namespace: "mem://pond".into(),
         default_branch: branch("main"),
     };
-    catalog.create_repository(create, &lake.by()).await.unwrap();
+    create_repository(catalog, create, &lake.by()).await.unwrap();
     for name in [repo(), pond] {
         for number in 0..commits {
             catalog
-                .stage(&name, &branch("main"), &[put("a", &number.to_string())], &lake.by())
+                .stage(&SystemScope, &name, &branch("main"), &[put("a", &number.to_string())], &lake.by())
                 .await
                 .unwrap();
-            catalog.commit(&name, &lake.commit_request("main", "m"), &lake.by()).await.unwrap();
+            catalog.commit(&SystemScope, &name, &lake.commit_request("main", "m"), &lake.by()).await.unwrap();
         }
-        ids.push(catalog.repository(&name).await.unwrap().id);
+        ids.push(get_repository(catalog, &name).await.unwrap().id);
     }
     lake.world.clock.advance(HOUR);
     (lake, [ids[0], ids[1]])
@@ -58,8 +64,8 @@ async fn is_sealed_and_packed(lake: &Lake, id: &RepositoryId) -> [bool; 2] {
 /// Returns whether all feeds and packs were done, and the number of tokens destroyed.
 async fn run_all(lake: &Lake) -> (bool, bool, usize) {
     (
-        lake.catalog.seal_feeds().await.unwrap(),
-        lake.catalog.pack_due().await.unwrap(),
+        seal_feeds(&lake.catalog).await.unwrap(),
+        pack_due(&lake.catalog).await.unwrap(),
         lake.clean_up().await.tokens,
     )
 }
@@ -69,12 +75,12 @@ async fn a_node_does_the_repositories_that_no_other_has_and_idle_ones_cost_no_wr
     let (lake, [held, free]) = two_repositories(9).await;
     let other = lake.restarted();
     for task in Task::SHARED {
-        other.catalog.take_lease_for(task, Some(held)).await.unwrap().unwrap();
+        take_lease_for(&other.catalog, task, Some(held)).await.unwrap().unwrap();
     }
     assert_eq!(run_all(&lake).await, (false, false, 9));
     assert_eq!(is_sealed_and_packed(&lake, &held).await, [false; 2]);
     assert_eq!(is_sealed_and_packed(&lake, &free).await, [true; 2]);
-    other.catalog.release_leases().await.unwrap();
+    release_leases(&other.catalog).await.unwrap();
     assert_eq!(run_all(&lake).await, (true, true, 9));
     assert_eq!(is_sealed_and_packed(&lake, &held).await, [true; 2]);
 
@@ -93,9 +99,9 @@ async fn a_broken_repository_holds_up_no_other() {
         txn.put(key, Bytes::new());
     }
     finish(txn, "damage").await.unwrap().into_result().unwrap();
-    assert_eq!(lake.catalog.seal_feeds().await.unwrap_err().code(), Code::Corrupt);
-    assert_eq!(lake.catalog.pack_due().await.unwrap_err().code(), Code::Corrupt);
-    assert_eq!(lake.catalog.clean_up().await.unwrap_err().code(), Code::Corrupt);
+    assert_eq!(seal_feeds(&lake.catalog,).await.unwrap_err().code(), Code::Corrupt);
+    assert_eq!(pack_due(&lake.catalog,).await.unwrap_err().code(), Code::Corrupt);
+    assert_eq!(clean_up(&lake.catalog,).await.unwrap_err().code(), Code::Corrupt);
     assert_eq!(is_sealed_and_packed(&lake, &sound).await, [true; 2]);
     let (snapshot, dropped) = (lake.catalog.snapshot().await.unwrap(), KeyRange::prefix(b"iT"));
     let left = snapshot.scan(&dropped, ScanOptions::first(100)).await.unwrap();
@@ -127,11 +133,11 @@ async fn a_later_run_in_the_same_process_passes_a_slow_repository() {
     let jobs = [Stuck(slow, Notify::new())];
     let later = async {
         jobs[0].1.notified().await;
-        lake.catalog.seal_feeds().await
+        seal_feeds(&lake.catalog).await
     };
     tokio::select! {
         biased;
-        ended = lake.catalog.share_jobs(Task::Events, &jobs) => panic!("{ended:?}"),
+        ended = share_jobs(&lake.catalog, Task::Events, &jobs) => panic!("{ended:?}"),
         sealed = later => assert_eq!(sealed, Ok(false)),
     }
     assert!(is_sealed_and_packed(&lake, &other).await[0] && !is_sealed_and_packed(&lake, &slow).await[0]);
@@ -140,7 +146,7 @@ async fn a_later_run_in_the_same_process_passes_a_slow_repository() {
 #[tokio::test]
 async fn a_lost_lease_stays_lost_after_its_row_was_deleted_and_written_again() {
     let (lake, [id, _]) = two_repositories(0).await;
-    let take = async || lake.world.catalog().take_lease_for(Task::Events, Some(id)).await.unwrap().unwrap();
+    let take = async || take_lease_for(&lake.world.catalog(), Task::Events, Some(id)).await.unwrap().unwrap();
     let paused = take().await;
     lake.world.clock.advance(HOUR);
     take().await.end(&lake.catalog).await.unwrap();
@@ -153,12 +159,12 @@ async fn a_crash_among_concurrent_jobs_repeats_no_event_and_loses_none() {
     for step in (1..).step_by(if Backend::chosen() == Backend::Memory { 3 } else { 19 }) {
         let (lake, ids) = two_repositories(2).await;
         lake.world.fuse.set(step);
-        if lake.catalog.seal_feeds().await.is_ok() {
+        if seal_feeds(&lake.catalog).await.is_ok() {
             return assert!(step > 20);
         }
         let next = lake.restarted();
         next.world.clock.advance(HOUR);
-        assert_eq!(next.catalog.seal_feeds().await, Ok(true));
+        assert_eq!(seal_feeds(&next.catalog,).await, Ok(true));
         let paths: Vec<_> = next.events().await.into_iter().map(|event| event.path).collect();
         assert_eq!(paths, ["", "a", "", "a", ""], "step {step}");
         for id in ids {
@@ -176,11 +182,11 @@ async fn the_next_changes_are_read_while_the_first_are_appended() {
         lake.put("main", &number.to_string(), "1").await;
     }
     let (repository, counters) =
-        (lake.catalog.repository(&repo()).await.unwrap(), lake.world.counters.clone());
+        (get_repository(&lake.catalog, &repo()).await.unwrap(), lake.world.counters.clone());
     counters.scans.store(0, Ordering::Relaxed);
     lake.world.interrupt(move || async move {
         tokio::task::yield_now().await;
         assert_eq!(counters.scans.load(Ordering::Relaxed), 4, "both queues are read twice");
     });
-    assert_eq!(lake.catalog.catch_up(&repository).await, Ok(9));
+    assert_eq!(catch_up_feed(&lake.catalog, &repository).await, Ok(9));
 }

@@ -1,6 +1,10 @@
+use braid_policy::PathFilter;
 use braid_types::{Code, ObjectPath, PathPrefix};
 
 use super::lake::*;
+use crate::operation::read::list_objects::{list_objects, open_object_cursor};
+use crate::operation::structure::reset::reset_changes;
+use crate::scope::SystemScope;
 use crate::*;
 
 #[tokio::test]
@@ -101,7 +105,17 @@ async fn pages_of_a_listing_show_one_state() {
     let list = ListRequest { delimiter: "/".into(), ..ListRequest::default() };
     let page = async |token: &str| {
         let request = PageRequest { token: token.into(), size: 2, unpinned: false };
-        let page = lake.catalog.list_objects(&repo(), &expr("main"), &list, &request).await.unwrap();
+        let page = list_objects(
+            &lake.catalog,
+            &SystemScope,
+            &PathFilter::ALL,
+            &repo(),
+            &expr("main"),
+            &list,
+            &request,
+        )
+        .await
+        .unwrap();
         let names: Vec<String> = page.items.iter().map(name).collect();
         (names, page.next_token)
     };
@@ -139,7 +153,16 @@ async fn listings_compose_layers_prefixes_and_delimiters() {
             after: after.into(),
             arrival: None,
         };
-        let mut cursor = lake.catalog.object_cursor(&repo(), &expr("main"), &request).await.unwrap();
+        let mut cursor = open_object_cursor(
+            &lake.catalog,
+            &SystemScope,
+            &PathFilter::ALL,
+            &repo(),
+            &expr("main"),
+            &request,
+        )
+        .await
+        .unwrap();
         cursor.next_items(100).await.unwrap().iter().map(name).collect::<Vec<_>>()
     };
     assert_eq!(list("", "/", "").await, ["dir/", "top", "zoo"]);
@@ -161,8 +184,9 @@ async fn reset_drops_what_it_is_asked_to() {
         lake.delete("main", "dir/x").await;
         lake.put("main", "dir/z", "2").await;
     };
-    let reset =
-        async |scope: ResetScope| lake.catalog.reset(&repo(), &branch("main"), &scope, &lake.by()).await;
+    let reset = async |scope: ResetScope| {
+        reset_changes(&lake.catalog, &SystemScope, &repo(), &branch("main"), &scope, &lake.by()).await
+    };
     stage_all().await;
     reset(ResetScope::Path(ObjectPath::new("a").unwrap())).await.unwrap();
     assert_eq!(lake.uncommitted("main").await, ["-dir/x", "+dir/z"]);
@@ -190,7 +214,9 @@ async fn reset_of_a_path_reaches_through_sealed_layers() {
     lake.seal("main").await;
     for at in ["a", "b"] {
         let scope = ResetScope::Path(path(at));
-        lake.catalog.reset(&repo(), &branch("main"), &scope, &lake.by()).await.unwrap();
+        reset_changes(&lake.catalog, &SystemScope, &repo(), &branch("main"), &scope, &lake.by())
+            .await
+            .unwrap();
     }
     assert_eq!(lake.content("main").await, content([("a", "1"), ("c", "2")]));
     lake.commit("main").await;

@@ -1,8 +1,13 @@
 //! Moving, deleting and resetting whole directories, and moving single objects.
 
+use braid_policy::PathFilter;
 use braid_types::Code;
 
 use super::lake::*;
+use crate::operation::read::list_objects::list_objects;
+use crate::operation::read::stat::get_commit_at;
+use crate::operation::structure::reset::reset_changes;
+use crate::scope::SystemScope;
 use crate::*;
 
 /// `main` with a committed directory `a/` of 50, and one object beside it.
@@ -16,7 +21,17 @@ async fn filled() -> Lake {
 
 async fn listed(lake: &Lake, at: &str, under: &str) -> Vec<String> {
     let list = ListRequest { prefix: prefix(under), delimiter: "/".into(), ..ListRequest::default() };
-    let page = lake.catalog.list_objects(&repo(), &expr(at), &list, &PageRequest::default()).await.unwrap();
+    let page = list_objects(
+        &lake.catalog,
+        &SystemScope,
+        &PathFilter::ALL,
+        &repo(),
+        &expr(at),
+        &list,
+        &PageRequest::default(),
+    )
+    .await
+    .unwrap();
     let name = |listing: Listing| match listing {
         Listing::Object(object) => object.path.to_string(),
         Listing::CommonPrefix(prefix) => prefix,
@@ -25,7 +40,7 @@ async fn listed(lake: &Lake, at: &str, under: &str) -> Vec<String> {
 }
 
 async fn tree_of(lake: &Lake, at: &str) -> Option<braid_types::MetarangeId> {
-    lake.catalog.commit_at(&repo(), &expr(at)).await.unwrap().1.metarange
+    get_commit_at(&lake.catalog, &SystemScope, &repo(), &expr(at)).await.unwrap().1.metarange
 }
 
 #[tokio::test]
@@ -84,10 +99,10 @@ async fn moves_that_cannot_be_are_refused_by_name() {
     }
     assert_eq!(lake.content("main").await, before);
     let what = move_directory("main", "a/", "b/", true);
-    lake.catalog.move_directory(&repo(), &what, &lake.by()).await.unwrap();
+    lake.catalog.move_directory(&SystemScope, &repo(), &what, &lake.by()).await.unwrap();
     assert_eq!(lake.content("main").await.len(), 50 + 2);
     let what = move_directory("main", "c/", "b/", true);
-    lake.catalog.move_directory(&repo(), &what, &lake.by()).await.unwrap();
+    lake.catalog.move_directory(&SystemScope, &repo(), &what, &lake.by()).await.unwrap();
     assert_eq!(lake.content("main").await, content([("a-b", "1"), ("b/1", "1")]));
 }
 
@@ -98,7 +113,7 @@ async fn small_directories_are_rewritten_and_told_path_by_path() {
     lake.commit("main").await;
     lake.put("main", "b/old", "2").await;
     let what = move_directory("main", "a/", "b/", true);
-    lake.catalog.move_directory(&repo(), &what, &lake.by()).await.unwrap();
+    lake.catalog.move_directory(&SystemScope, &repo(), &what, &lake.by()).await.unwrap();
     assert!(lake.record_of("main").await.sealed.is_empty());
     assert_eq!(lake.content("main").await, content([("b/00", "1"), ("b/01", "1")]));
     let mut told: Vec<String> = lake.open_changes("main").await.iter().map(super::changes::told).collect();
@@ -178,7 +193,7 @@ async fn retried_requests_do_their_work_once() {
         let what = move_directory("main", "a/", "b/", false);
         let main = branch("main");
         for _ in 0..2 {
-            lake.catalog.move_directory(&repo(), &what, &moving).await.unwrap();
+            lake.catalog.move_directory(&SystemScope, &repo(), &what, &moving).await.unwrap();
             lake.put("main", "a/again", "1").await;
         }
         for _ in 0..2 {
@@ -188,17 +203,17 @@ async fn retried_requests_do_their_work_once() {
         }
         let scope = ResetScope::Prefix(prefix("b/"));
         for expected in [None, Some("1".to_owned())] {
-            lake.catalog.reset(&repo(), &main, &scope, &resetting).await.unwrap();
+            reset_changes(&lake.catalog, &SystemScope, &repo(), &main, &scope, &resetting).await.unwrap();
             assert_eq!(lake.get("main", "b/again").await, expected);
             lake.put("main", "b/again", "1").await;
         }
         for _ in 0..2 {
             let paths = [path("a/again"), path("c")];
-            lake.catalog.move_object(&repo(), &main, paths, false, &single).await.unwrap();
+            lake.catalog.move_object(&SystemScope, &repo(), &main, paths, false, &single).await.unwrap();
         }
         assert_eq!(lake.content("main").await, content([("b/again", "1"), ("c", "1")]));
         let other = move_directory("main", "b/", "d/", false);
-        let reused = lake.catalog.move_directory(&repo(), &other, &moving).await.unwrap_err();
+        let reused = lake.catalog.move_directory(&SystemScope, &repo(), &other, &moving).await.unwrap_err();
         assert_eq!(reused.code(), Code::RequestIdReused);
     }
 }

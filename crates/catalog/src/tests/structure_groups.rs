@@ -11,6 +11,9 @@ use tokio::task::unconstrained;
 use super::backend::Backend;
 use super::lake::*;
 use super::world::World;
+use crate::operation::layers::flatten::wait_for_branch_to_flatten;
+use crate::operation::refs::repositories::delete_repository;
+use crate::scope::SystemScope;
 use crate::*;
 
 /// A move, or a deletion if it has no destination.
@@ -37,7 +40,7 @@ impl Lake {
                 "" => self.catalog.delete_prefix(&repo(), &branch("main"), &prefix(from), by).await,
                 _ => self
                     .catalog
-                    .move_directory(&repo(), &move_directory("main", from, to, false), by)
+                    .move_directory(&SystemScope, &repo(), &move_directory("main", from, to, false), by)
                     .await
                     .map(|()| true),
             };
@@ -130,7 +133,7 @@ async fn a_completed_request_is_answered_in_a_group_that_is_refused() {
     let lake = directories(&[LARGE; 2], true).await;
     let moves = lake.moves("a", "b", 2);
     lake.change_all(&moves[..1]).await;
-    lake.catalog.delete_repository(&repo(), &lake.by()).await.unwrap();
+    delete_repository(&lake.catalog, &repo(), &lake.by()).await.unwrap();
     assert_eq!(lake.change_at_once(&moves).await, [Ok(true), Err(Code::RepositoryNotFound)]);
 }
 
@@ -287,7 +290,7 @@ async fn a_thousand_moves_in_groups_of_sixteen_need_three_folds() {
     let mut folds = 0;
     for [from, to] in [["a", "b"], ["b", "a"]].into_iter().cycle().take(63) {
         lake.change_all(&lake.moves(from, to, 16)).await;
-        if lake.catalog.next_to_flatten().now_or_never().is_some() {
+        if wait_for_branch_to_flatten(&lake.catalog).now_or_never().is_some() {
             folds += usize::from(lake.flatten("main").await);
         }
     }
@@ -321,10 +324,14 @@ async fn only_the_node_that_nearly_fills_a_branch_folds_it_at_once() {
     ] {
         let node = lake.restarted_with(|settings| settings.compute_threads = 0);
         node.change_in_turn(&node.moves(from, to, count)).await;
-        assert_eq!(node.catalog.next_to_flatten().now_or_never().is_some(), folds);
+        assert_eq!(wait_for_branch_to_flatten(&node.catalog,).now_or_never().is_some(), folds);
     }
     lake.get("main", "b0/00").await;
-    assert_eq!(lake.catalog.next_to_flatten().await.branch, branch("main"), "a reader does it later");
+    assert_eq!(
+        wait_for_branch_to_flatten(&lake.catalog,).await.branch,
+        branch("main"),
+        "a reader does it later"
+    );
 }
 
 #[tokio::test]

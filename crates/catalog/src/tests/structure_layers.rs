@@ -1,10 +1,16 @@
 //! Structural layers of a branch: their logging, rejection and folding.
 
+use braid_policy::PathFilter;
 use braid_types::Code;
 use futures::FutureExt;
 
 use super::lake::*;
+use crate::operation::layers::flatten::{fold_if_needed, wait_for_branch_to_flatten};
+use crate::operation::read::files::stat_file;
+use crate::operation::refs::repositories::delete_repository;
+use crate::operation::structure::graft::graft_tree;
 use crate::record::ref_change::RefEvent;
+use crate::scope::SystemScope;
 use crate::*;
 
 /// `main` with a committed directory `a/` of 5 entries, which does not count as small.
@@ -92,9 +98,9 @@ async fn a_merge_a_revert_and_a_cherry_pick_into_a_branch_with_any_layer_are_ref
         let merged = lake.try_merge("side", "main", Strategy::SourceWins).await.unwrap_err();
         assert_eq!(merged.code(), Code::DirtyBranch);
         let pick = PickRequest { parent_number: 1, ..lake.pick_request("main", "side") };
-        let picked = lake.catalog.cherry_pick(&repo(), &pick, &lake.by()).await.unwrap_err();
+        let picked = lake.catalog.cherry_pick(&SystemScope, &repo(), &pick, &lake.by()).await.unwrap_err();
         assert_eq!(picked.code(), Code::DirtyBranch);
-        let reverted = lake.catalog.revert(&repo(), &pick, &lake.by()).await.unwrap_err();
+        let reverted = lake.catalog.revert(&SystemScope, &repo(), &pick, &lake.by()).await.unwrap_err();
         assert_eq!(reverted.code(), Code::DirtyBranch);
         lake.reset("main", ResetScope::All).await;
         lake.merge("side", "main").await;
@@ -109,17 +115,18 @@ async fn a_stack_has_64_layers_at_most_and_is_folded_without_a_commit() {
     for at in 0..64 {
         lake.rename("main", names[at % 2], names[(at + 1) % 2]).await;
     }
-    lake.catalog.next_to_flatten().await;
+    wait_for_branch_to_flatten(&lake.catalog).await;
     let full = lake.try_move("main", "a/", "b/").await.unwrap_err();
-    let next = lake.catalog.next_to_flatten().now_or_never().expect("a refusal queues the branch again");
+    let next =
+        wait_for_branch_to_flatten(&lake.catalog).now_or_never().expect("a refusal queues the branch again");
     assert_eq!(full.code(), Code::Busy);
     assert!(full.is_retryable() && full.message().contains("64 uncommitted layers"), "{full}");
     lake.put("main", "a/x", "1").await;
     let before = lake.content("main").await;
-    assert!(lake.catalog.fold_if_needed(&next.repository, &next.branch).await.unwrap());
+    assert!(fold_if_needed(&lake.catalog, &next.repository, &next.branch).await.unwrap());
     assert_eq!(layers(&lake).await.len(), 16, "the newest layers are left for joins");
-    assert!(lake.catalog.fold_if_needed(&next.repository, &next.branch).await.unwrap());
-    assert!(!lake.catalog.fold_if_needed(&next.repository, &next.branch).await.unwrap(), "it is flat now");
+    assert!(fold_if_needed(&lake.catalog, &next.repository, &next.branch).await.unwrap());
+    assert!(!fold_if_needed(&lake.catalog, &next.repository, &next.branch).await.unwrap(), "it is flat now");
     // A directory moved away and back equals the head, so no layers remain.
     assert_eq!(layers(&lake).await, []);
     assert_eq!(lake.content("main").await, before);
@@ -169,18 +176,20 @@ async fn a_read_that_skips_many_deletions_has_them_folded() {
                 lake.content("main").await;
             } else {
                 let directory = braid_types::FilePath::new("a").unwrap();
-                lake.catalog.file_status(&repo(), &expr("main"), &directory).await.unwrap();
+                stat_file(&lake.catalog, &SystemScope, &PathFilter::ALL, &repo(), &expr("main"), &directory)
+                    .await
+                    .unwrap();
             }
             rows.load(std::sync::atomic::Ordering::Relaxed)
         };
-        let is_noted = || lake.catalog.next_to_flatten().now_or_never().is_some();
+        let is_noted = || wait_for_branch_to_flatten(&lake.catalog).now_or_never().is_some();
         let deletions: Vec<_> = paths.iter().map(|at| delete(at)).collect();
         lake.stage("main", &deletions[..150]).await.unwrap();
         assert!(rows_read().await >= 150 && !is_noted());
 
         lake.stage("main", &deletions[150..590]).await.unwrap();
         assert!(rows_read().await >= 590 && is_noted());
-        assert!(lake.catalog.fold_if_needed(&repo(), &branch("main")).await.unwrap());
+        assert!(fold_if_needed(&lake.catalog, &repo(), &branch("main")).await.unwrap());
         assert_eq!(rows_read().await, 0);
         assert_eq!((lake.content("main").await.len(), lake.uncommitted("main").await.len()), (10, 590));
     }
@@ -195,16 +204,16 @@ async fn a_layer_with_very_many_entries_is_folded() {
     );
     let lake = Lake { catalog, world: lake.world.clone() };
     lake.fill("main", "a/", 150).await;
-    assert!(!lake.catalog.fold_if_needed(&repo(), &branch("main")).await.unwrap());
+    assert!(!fold_if_needed(&lake.catalog, &repo(), &branch("main")).await.unwrap());
     lake.fill("main", "b/", 60).await;
-    let next = lake.catalog.next_to_flatten().await;
-    assert!(lake.catalog.fold_if_needed(&next.repository, &next.branch).await.unwrap());
+    let next = wait_for_branch_to_flatten(&lake.catalog).await;
+    assert!(fold_if_needed(&lake.catalog, &next.repository, &next.branch).await.unwrap());
     assert!(matches!(&layers(&lake).await[..], [Layer::Grafted { .. }]));
     assert_eq!(lake.content("main").await.len(), 210);
     // A layer that a move sealed counts too.
     lake.fill("main", "c/", 250).await;
     lake.rename("main", "c/", "d/").await;
-    assert!(lake.catalog.fold_if_needed(&repo(), &branch("main")).await.unwrap());
+    assert!(fold_if_needed(&lake.catalog, &repo(), &branch("main")).await.unwrap());
     assert!(matches!(&layers(&lake).await[..], [Layer::Grafted { .. }]));
     lake.world.clock.advance(Settings::default().destroy_delay);
     assert_eq!(lake.clean_up().await.tokens, 2);
@@ -223,10 +232,10 @@ async fn a_tree_is_grafted_at_a_directory() {
     lake.put("main", "b/old", "1").await;
     let main = branch("main");
     let by = lake.by();
-    let no_directory = lake.catalog.graft(&repo(), &main, &prefix("b"), tree, &lake.by()).await;
+    let no_directory = graft_tree(&lake.catalog, &repo(), &main, &prefix("b"), tree, &lake.by()).await;
     assert_eq!(no_directory.unwrap_err().code(), Code::InvalidPath);
     for _ in 0..2 {
-        lake.catalog.graft(&repo(), &main, &prefix("b/"), tree, &by).await.unwrap();
+        graft_tree(&lake.catalog, &repo(), &main, &prefix("b/"), tree, &by).await.unwrap();
         lake.put("main", "b/new", "1").await;
     }
     assert_eq!(lake.uncommitted("main").await, ["+b/00", "+b/01", "+b/02", "+b/03", "+b/new"]);
@@ -237,7 +246,7 @@ async fn a_tree_is_grafted_at_a_directory() {
 #[tokio::test]
 async fn a_branch_that_is_gone_needs_no_fold() {
     let lake = Lake::new().await;
-    assert!(!lake.catalog.fold_if_needed(&repo(), &branch("gone")).await.unwrap());
-    lake.catalog.delete_repository(&repo(), &lake.by()).await.unwrap();
-    assert!(!lake.catalog.fold_if_needed(&repo(), &branch("main")).await.unwrap());
+    assert!(!fold_if_needed(&lake.catalog, &repo(), &branch("gone")).await.unwrap());
+    delete_repository(&lake.catalog, &repo(), &lake.by()).await.unwrap();
+    assert!(!fold_if_needed(&lake.catalog, &repo(), &branch("main")).await.unwrap());
 }

@@ -10,6 +10,11 @@ use super::backend::Backend;
 use super::fences::{committed_after, paused_writer};
 use super::lake::*;
 use crate::operation::heads::publish::PublishOutcome;
+use crate::operation::layers::flatten::publish_flat;
+use crate::operation::layers::fold::fold_layers;
+use crate::operation::refs::repositories::get_repository;
+use crate::operation::structure::graft::graft_tree;
+use crate::scope::SystemScope;
 use crate::transaction::branch_state::lock_branch;
 use crate::*;
 
@@ -35,8 +40,7 @@ async fn a_paused_writer_cannot_commit_across_a_structural_change() {
                 _ => {
                     let tree = lake.record_of("main").await.base.unwrap();
                     lake.erase("main", "a/").await;
-                    lake.catalog
-                        .graft(&repo(), &branch("main"), &prefix("a/"), tree, &lake.by())
+                    graft_tree(&lake.catalog, &repo(), &branch("main"), &prefix("a/"), tree, &lake.by())
                         .await
                         .unwrap();
                 }
@@ -94,8 +98,10 @@ async fn two_attempts_of_one_move_are_answered_alike() {
         let lake = two(count).await;
         let (other, by, what) = (lake.restarted(), lake.by(), move_directory("main", "a/", "c/", false));
         let name = repo();
-        let attempts =
-            (lake.catalog.move_directory(&name, &what, &by), other.catalog.move_directory(&name, &what, &by));
+        let attempts = (
+            lake.catalog.move_directory(&SystemScope, &name, &what, &by),
+            other.catalog.move_directory(&SystemScope, &name, &what, &by),
+        );
         let (one, two) = join(attempts.0, attempts.1).await;
         one.unwrap();
         two.unwrap();
@@ -123,17 +129,19 @@ async fn a_prefix_deleted_written_and_deleted_again_while_an_older_commit_folds_
 async fn a_commit_does_not_take_a_later_deletion_for_the_one_that_it_folded() {
     let lake = two(50).await;
     assert!(lake.erase("main", "a/").await);
-    let repository = lake.catalog.repository(&repo()).await.unwrap();
+    let repository = get_repository(&lake.catalog, &repo()).await.unwrap();
     let (from, snapshot) = (lake.record_of("main").await, lake.catalog.snapshot().await.unwrap());
     let ranges = lake.catalog.ranges(&repository).await.unwrap();
-    let tree =
-        lake.catalog.fold_layers(&ranges, &repository, &branch("main"), &from, &snapshot).await.unwrap().tree;
+    let tree = fold_layers(&lake.catalog, &ranges, &repository, &branch("main"), &from, &snapshot)
+        .await
+        .unwrap()
+        .tree;
     let published = committed_after(&lake, "main", async |lake| {
         lake.reset("main", ResetScope::All).await;
         assert!(lake.erase("main", "a/").await);
     });
     assert!(matches!(published.await, PublishOutcome::Outdated(_)));
-    let flat = lake.catalog.publish_flat(&repository, &branch("main"), &from, tree, None).await;
+    let flat = publish_flat(&lake.catalog, &repository, &branch("main"), &from, tree, None).await;
     assert!(!flat.unwrap());
     lake.commit("main").await;
     assert_eq!(lake.content("main@").await.len(), 50);
@@ -147,7 +155,7 @@ async fn flattening_and_commits_are_not_starved_by_a_branch_that_is_always_locke
     }
     let lake = two(50).await;
     lake.rename("main", "a/", "c/").await;
-    let repository = lake.catalog.repository(&repo()).await.unwrap();
+    let repository = get_repository(&lake.catalog, &repo()).await.unwrap();
     let keep_locking = async || loop {
         let mut txn = lake.catalog.begin_exclusive().await.unwrap();
         lock_branch(&lake.catalog, &mut *txn, &repository, &branch("main")).await.unwrap();
@@ -170,15 +178,17 @@ async fn a_commit_goes_on_when_its_older_layers_are_flattened() {
     let lake = two(50).await;
     lake.put("main", "x", "1").await;
     lake.rename("main", "a/", "c/").await;
-    let repository = lake.catalog.repository(&repo()).await.unwrap();
+    let repository = get_repository(&lake.catalog, &repo()).await.unwrap();
     let (from, snapshot) = (lake.record_of("main").await, lake.catalog.snapshot().await.unwrap());
     let ranges = lake.catalog.ranges(&repository).await.unwrap();
-    let tree =
-        lake.catalog.fold_layers(&ranges, &repository, &branch("main"), &from, &snapshot).await.unwrap().tree;
+    let tree = fold_layers(&lake.catalog, &ranges, &repository, &branch("main"), &from, &snapshot)
+        .await
+        .unwrap()
+        .tree;
     assert!(lake.erase("main", "b/").await);
     let committed = lake.content("main").await;
     let published = committed_after(&lake, "main", async |lake| {
-        assert!(lake.catalog.publish_flat(&repository, &branch("main"), &from, tree, None).await.unwrap());
+        assert!(publish_flat(&lake.catalog, &repository, &branch("main"), &from, tree, None).await.unwrap());
         lake.rename("main", "c/", "d/").await;
     });
     assert!(matches!(Box::pin(published).await, PublishOutcome::Published));
@@ -197,7 +207,7 @@ async fn a_commit_of_many_layers_waits_for_the_lock_at_once() {
         lake.rename("main", from, to).await;
     }
     let published = committed_after(&lake, "main", async |lake| {
-        let repository = lake.catalog.repository(&repo()).await.unwrap();
+        let repository = get_repository(&lake.catalog, &repo()).await.unwrap();
         let mut txn = lake.catalog.begin_exclusive().await.unwrap();
         lock_branch(&lake.catalog, &mut *txn, &repository, &branch("main")).await.unwrap();
         tokio::spawn(async move {

@@ -4,9 +4,11 @@ use std::sync::atomic::Ordering;
 
 use super::lake::*;
 use crate::DirectoryFormat::{self, Delta, Other};
+use crate::operation::read::stat::open_object_lookup;
+use crate::scope::SystemScope;
 
 async fn tables_around(lake: &Lake, paths: &[&str]) -> Vec<(String, DirectoryFormat)> {
-    let lookup = lake.catalog.object_lookup(&repo(), &expr("main"), &[]).await.unwrap();
+    let lookup = open_object_lookup(&lake.catalog, &SystemScope, &repo(), &expr("main"), &[]).await.unwrap();
     lookup.tables_around(paths).await.unwrap()
 }
 

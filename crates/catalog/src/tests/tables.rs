@@ -4,6 +4,8 @@ use braid_types::{Code, PathPattern};
 
 use super::choosing::{choices, listed};
 use super::lake::*;
+use crate::operation::heads::conflicts::list_merge_conflicts;
+use crate::scope::SystemScope;
 use crate::*;
 
 /// Files of the base, and those that `main` and `side` write.
@@ -62,8 +64,12 @@ async fn a_choice_of_sides_takes_a_table_whole_and_merges_the_rest() {
             let expected = (lake.table(winner).await.0, vec!["a".to_owned(), "t.csv".to_owned()]);
             let merge =
                 MergeRequest { choices: choices(&chosen), ..lake.merge_request("side", "main", strategy) };
-            assert!(listed(lake.catalog.merge_conflicts(&repo(), &merge).await.unwrap()).await.is_empty());
-            lake.catalog.merge(&repo(), &merge, &lake.by()).await.unwrap();
+            assert!(
+                listed(list_merge_conflicts(&lake.catalog, &SystemScope, &repo(), &merge).await.unwrap())
+                    .await
+                    .is_empty()
+            );
+            lake.catalog.merge(&SystemScope, &repo(), &merge, &lake.by()).await.unwrap();
             assert_eq!(lake.table("main").await, expected, "{strategy:?} {chosen:?}");
         }
     }
@@ -80,15 +86,18 @@ async fn a_table_without_one_side_is_refused_with_the_way_out() {
         let (lake, mut chosen) = (diverged(files).await, vec![(chosen, MergeSide::Dest)]);
         let merge =
             MergeRequest { choices: choices(&chosen), ..lake.merge_request("side", "main", strategy) };
-        let error = lake.catalog.merge(&repo(), &merge, &lake.by()).await.unwrap_err();
+        let error = lake.catalog.merge(&SystemScope, &repo(), &merge, &lake.by()).await.unwrap_err();
         assert_eq!((error.code(), error.subject()), (Code::MergeConflict, "t/"));
-        assert_eq!(listed(lake.catalog.merge_conflicts(&repo(), &merge).await.unwrap()).await, conflicts);
+        assert_eq!(
+            listed(list_merge_conflicts(&lake.catalog, &SystemScope, &repo(), &merge).await.unwrap()).await,
+            conflicts
+        );
 
         let way_out = error.message().rsplit('\'').nth(1).unwrap();
         assert!(PathPattern::new(way_out).unwrap().matches("t/p0"), "{error}");
         chosen.extend([("?", MergeSide::Dest), (way_out, MergeSide::Source)]);
         lake.catalog
-            .merge(&repo(), &MergeRequest { choices: choices(&chosen), ..merge }, &lake.by())
+            .merge(&SystemScope, &repo(), &MergeRequest { choices: choices(&chosen), ..merge }, &lake.by())
             .await
             .unwrap();
         assert_eq!(lake.table("main").await.0, lake.table("side").await.0);
@@ -160,7 +169,7 @@ async fn each_of_many_tables_among_other_changes_gets_its_side() {
     expected.extend(lake.content("side").await.into_iter().filter(|(at, _)| is_taken(at)));
     let merge = lake.merge_request("side", "main", Strategy::DestWins);
     let merge = MergeRequest { choices: choices(&[("4/", MergeSide::Source)]), ..merge };
-    lake.catalog.merge(&repo(), &merge, &lake.by()).await.unwrap();
+    lake.catalog.merge(&SystemScope, &repo(), &merge, &lake.by()).await.unwrap();
     assert_eq!(lake.content("main").await, expected);
 }
 
@@ -171,15 +180,15 @@ async fn a_revert_or_a_cherry_pick_leaves_no_gap_in_a_delta_log() {
     lake.commit_files("main", &["t/_delta_log/2.json", "t/p2"]).await;
     let (revert, pick) = (lake.pick_request("main", "main~1"), lake.pick_request("old", "main"));
     let refused = [
-        lake.catalog.revert(&repo(), &revert, &lake.by()).await,
-        lake.catalog.cherry_pick(&repo(), &pick, &lake.by()).await,
+        lake.catalog.revert(&SystemScope, &repo(), &revert, &lake.by()).await,
+        lake.catalog.cherry_pick(&SystemScope, &repo(), &pick, &lake.by()).await,
     ];
     for error in refused.map(Result::unwrap_err) {
         assert_eq!((error.code(), error.subject()), (Code::MergeConflict, "t/"));
     }
     let (first, last) = (lake.table("old").await.0, lake.table("main").await.0);
     let [revert, pick] = [revert, pick].map(|pick| PickRequest { strategy: Strategy::SourceWins, ..pick });
-    lake.catalog.cherry_pick(&repo(), &pick, &lake.by()).await.unwrap();
-    lake.catalog.revert(&repo(), &revert, &lake.by()).await.unwrap();
+    lake.catalog.cherry_pick(&SystemScope, &repo(), &pick, &lake.by()).await.unwrap();
+    lake.catalog.revert(&SystemScope, &repo(), &revert, &lake.by()).await.unwrap();
     assert_eq!((lake.table("main").await.0, lake.table("old").await.0), (first, last));
 }

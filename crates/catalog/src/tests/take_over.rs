@@ -9,6 +9,11 @@ use bytes::Bytes;
 use super::lake::{Lake, branch, put, repo};
 use super::refs_dump::{dumped, made_again, request, restored};
 use super::world::World;
+use crate::features::backups::begin_backup;
+use crate::features::backups::take_over::take_over;
+use crate::guards::ownership::check_owner;
+use crate::operation::refs::repositories::{delete_repository, get_writable_repository};
+use crate::scope::SystemScope;
 use crate::{Catalog, RequestContext, Settings};
 
 const LEASE: Duration = Duration::from_secs(30);
@@ -25,7 +30,7 @@ async fn sharing_storage() -> Lake {
 /// Returns an installation that has begun a backup, and holds a lease.
 async fn original() -> Lake {
     let lake = sharing_storage().await;
-    lake.catalog.begin_backup("s3://backups", None).await.unwrap();
+    begin_backup(&lake.catalog, "s3://backups", None).await.unwrap();
     lake.put("main", "a", "1").await;
     lake
 }
@@ -58,7 +63,7 @@ async fn a_replaced_installation_stays_so_without_the_owner_file() {
     assert_replaced(lake.catalog.begin_write(braid_kv::Mode::Optimistic).await);
     lake.world.ranges.owners.files.lock().clear();
     assert_replaced(lake.stage("main", &[put("a", "2")]).await);
-    assert_replaced(lake.catalog.check_owner("mem://lake").await);
+    assert_replaced(check_owner(&lake.catalog, "mem://lake").await);
     assert_eq!(lake.get("main", "a").await.as_deref(), Some("1"));
 }
 
@@ -74,8 +79,9 @@ async fn a_write_that_began_before_a_take_over_is_not_committed_after_it() {
 async fn a_write_that_commits_during_a_take_over_is_never_acknowledged() {
     let lake = original().await;
     let (world, by) = (lake.world.clone(), lake.by());
-    let stage =
-        async |by: &RequestContext| lake.catalog.stage(&repo(), &branch("main"), &[put("a", "2")], by).await;
+    let stage = async |by: &RequestContext| {
+        lake.catalog.stage(&SystemScope, &repo(), &branch("main"), &[put("a", "2")], by).await
+    };
     lake.world.interrupt(move || async move { replace(&world) });
     assert_eq!(stage(&by).await.unwrap_err().code(), Code::OutcomeUnknown);
     assert_replaced(stage(&by).await);
@@ -85,9 +91,9 @@ async fn a_write_that_commits_during_a_take_over_is_never_acknowledged() {
 async fn a_replaced_installation_does_not_acknowledge_a_retried_commit() {
     let lake = original().await;
     let (request, by) = (lake.commit_request("main", "first"), lake.by());
-    lake.catalog.commit(&repo(), &request, &by).await.unwrap();
+    lake.catalog.commit(&SystemScope, &repo(), &request, &by).await.unwrap();
     replace(&lake.world);
-    assert_replaced(lake.catalog.commit(&repo(), &request, &by).await);
+    assert_replaced(lake.catalog.commit(&SystemScope, &repo(), &request, &by).await);
 }
 
 #[tokio::test]
@@ -95,10 +101,10 @@ async fn an_owner_file_that_is_damaged_in_transit_is_read_again() {
     let lake = Lake::new().await;
     let file = "mem://lake/_braid/gc/owner/id";
     lake.world.ranges.owners.files.lock().insert(file.to_owned(), Bytes::from_static(b"bad"));
-    assert!(lake.catalog.check_owner("mem://lake").await.unwrap_err().message().contains(file));
-    lake.catalog.take_over().await.unwrap();
+    assert!(check_owner(&lake.catalog, "mem://lake").await.unwrap_err().message().contains(file));
+    take_over(&lake.catalog).await.unwrap();
     lake.world.ranges.owners.damage_responses();
-    lake.catalog.check_owner("mem://lake").await.unwrap();
+    check_owner(&lake.catalog, "mem://lake").await.unwrap();
 }
 
 /// Lets the marker of the namespace fail with `fault`, and the lease for it expire.
@@ -130,7 +136,7 @@ async fn writes_read_the_marker_only_after_a_dump_and_once_in_each_lease() {
 async fn a_busy_repository_renews_its_lease_before_it_expires() {
     let lake = sharing_storage().await;
     dumped(&lake).await;
-    let check = async || lake.catalog.writable_repository(&repo()).await;
+    let check = async || get_writable_repository(&lake.catalog, &repo()).await;
     check().await.unwrap();
     lake.world.clock.advance(LEASE * 3 / 4);
     check().await.unwrap();
@@ -155,7 +161,7 @@ async fn a_repository_that_was_taken_over_refuses_writes_and_can_be_deleted() {
     assert_eq!(lake.try_commit("main").await.unwrap_err().code(), Code::ReadOnly);
     assert_eq!(lake.try_move("main", "a/", "b/").await.unwrap_err().code(), Code::ReadOnly);
     assert_eq!(lake.get("main", "a").await.as_deref(), Some("1"));
-    lake.catalog.delete_repository(&repo(), &lake.by()).await.unwrap();
+    delete_repository(&lake.catalog, &repo(), &lake.by()).await.unwrap();
 }
 
 #[tokio::test]
@@ -167,7 +173,7 @@ async fn writes_fail_while_the_marker_of_a_restored_repository_cannot_be_read() 
     restored(&lake, request(Some(manifest))).await.unwrap();
 
     set_marker(&lake, Some(Code::PermissionDenied));
-    assert_eq!(lake.catalog.writable_repository(&repo()).await.unwrap_err().code(), Code::Unavailable);
+    assert_eq!(get_writable_repository(&lake.catalog, &repo()).await.unwrap_err().code(), Code::Unavailable);
     set_marker(&lake, None);
     lake.put("main", "a", "1").await;
 }

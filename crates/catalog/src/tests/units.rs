@@ -11,7 +11,13 @@ use braid_types::{Code, CommitId, Error, Result};
 use super::choosing::{choices, listed};
 use super::lake::*;
 use super::observer::Recorder;
+use crate::features::preview::prepare_preview;
 use crate::model::unit::UNITS_KEY;
+use crate::operation::heads::conflicts::{
+    list_cherry_pick_conflicts, list_merge_conflicts, list_revert_conflicts,
+};
+use crate::operation::refs::settings::{get_repository_metadata, update_repository_metadata};
+use crate::scope::SystemScope;
 use crate::*;
 
 /// The name in errors, and the file of a version.
@@ -47,7 +53,7 @@ const LANCE: &[&str] = &["t/_versions/1.manifest=0", "t/data/1=0", "readme=0"];
 impl Lake {
     async fn name_units(&self, value: &str) -> Result<()> {
         let set = BTreeMap::from([(UNITS_KEY.to_owned(), value.to_owned())]);
-        self.catalog.update_repository_metadata(&repo(), &set, &[], &self.by()).await.map(drop)
+        update_repository_metadata(&self.catalog, &repo(), &set, &[], &self.by()).await.map(drop)
     }
 
     /// Commits a version of the Lance table `t/`.
@@ -73,7 +79,10 @@ impl Lake {
     async fn assert_taken_whole(&self, source: &str, directory: &str) {
         for (strategy, winner) in [(Strategy::SourceWins, source), (Strategy::DestWins, "main")] {
             let merge = Preview::Merge(self.merge_request(source, "main", strategy));
-            let merged = self.catalog.preview(&repo(), merge, &self.by()).await.unwrap().to_hex();
+            let merged = prepare_preview(&self.catalog, &SystemScope, &repo(), merge, &self.by())
+                .await
+                .unwrap()
+                .to_hex();
             assert_eq!(self.under(&merged, directory).await, self.under(winner, directory).await);
         }
     }
@@ -95,10 +104,17 @@ async fn changes_on_both_sides_conflict_in_every_format_and_the_error_gives_the_
 
         let mut merge = lake.merge_request("job", "main", Strategy::Refuse);
         merge.text.metadata.insert(braid_types::TABLES_KEY.to_owned(), "combine".to_owned());
-        assert_eq!(lake.catalog.merge(&repo(), &merge, &lake.by()).await.unwrap_err().subject(), "a/t/");
+        assert_eq!(
+            lake.catalog.merge(&SystemScope, &repo(), &merge, &lake.by()).await.unwrap_err().subject(),
+            "a/t/"
+        );
         merge.choices = choices(&[(error.message().rsplit('\'').nth(1).unwrap(), MergeSide::Source)]);
-        assert!(listed(lake.catalog.merge_conflicts(&repo(), &merge).await.unwrap()).await.is_empty());
-        lake.catalog.merge(&repo(), &merge, &lake.by()).await.unwrap();
+        assert!(
+            listed(list_merge_conflicts(&lake.catalog, &SystemScope, &repo(), &merge).await.unwrap())
+                .await
+                .is_empty()
+        );
+        lake.catalog.merge(&SystemScope, &repo(), &merge, &lake.by()).await.unwrap();
         let mut expected = lake.content("job").await;
         expected.insert("a/ours".to_owned(), "a/ours=0".to_owned());
         assert_eq!(lake.content("main").await, expected);
@@ -202,7 +218,10 @@ async fn choices_that_name_both_sides_or_only_some_files_are_refused() {
     for chosen in [&[("z/a/", MergeSide::Dest)][..], &[("z/", MergeSide::Dest), ("z/b", MergeSide::Source)]] {
         let merge =
             MergeRequest { choices: choices(chosen), ..lake.merge_request("job", "main", Strategy::Refuse) };
-        assert_eq!(lake.catalog.merge(&repo(), &merge, &lake.by()).await.unwrap_err().subject(), "z/");
+        assert_eq!(
+            lake.catalog.merge(&SystemScope, &repo(), &merge, &lake.by()).await.unwrap_err().subject(),
+            "z/"
+        );
     }
 }
 
@@ -234,24 +253,32 @@ async fn a_revert_or_a_cherry_pick_takes_no_version_out_of_the_middle_and_a_roll
     let revert = lake.pick_request("main", &second);
     let pick = lake.pick_request("job", &third);
     for conflicts in [
-        lake.catalog.revert_conflicts(&repo(), &revert).await,
-        lake.catalog.cherry_pick_conflicts(&repo(), &pick).await,
+        list_revert_conflicts(&lake.catalog, &SystemScope, &repo(), &revert).await,
+        list_cherry_pick_conflicts(&lake.catalog, &SystemScope, &repo(), &pick).await,
     ] {
         assert_eq!(listed(conflicts.unwrap()).await, ["t/_versions/2.manifest", "t/_versions/3.manifest"]);
     }
-    assert_eq!(lake.catalog.revert(&repo(), &revert, &lake.by()).await.unwrap_err().subject(), "t/");
-    assert_eq!(lake.catalog.cherry_pick(&repo(), &pick, &lake.by()).await.unwrap_err().subject(), "t/");
+    assert_eq!(
+        lake.catalog.revert(&SystemScope, &repo(), &revert, &lake.by()).await.unwrap_err().subject(),
+        "t/"
+    );
+    assert_eq!(
+        lake.catalog.cherry_pick(&SystemScope, &repo(), &pick, &lake.by()).await.unwrap_err().subject(),
+        "t/"
+    );
 
     let first = lake.content("job").await;
     let [revert, pick] = [revert, pick].map(|pick| PickRequest { strategy: Strategy::SourceWins, ..pick });
-    lake.catalog.cherry_pick(&repo(), &pick, &lake.by()).await.unwrap();
-    lake.catalog.revert(&repo(), &revert, &lake.by()).await.unwrap();
+    lake.catalog.cherry_pick(&SystemScope, &repo(), &pick, &lake.by()).await.unwrap();
+    lake.catalog.revert(&SystemScope, &repo(), &revert, &lake.by()).await.unwrap();
     assert_eq!([lake.content("main").await, lake.content("job").await], [first, lake.content(&third).await]);
 
     let text = CommitText::new("tester", "");
     let rollback =
         RollbackRequest { branch: branch("main"), target: expr(&second), text, strategy: Strategy::Refuse };
-    let back = lake.catalog.preview(&repo(), Preview::Rollback(rollback), &lake.by()).await.unwrap();
+    let back = prepare_preview(&lake.catalog, &SystemScope, &repo(), Preview::Rollback(rollback), &lake.by())
+        .await
+        .unwrap();
     assert_eq!(lake.content(&back.to_hex()).await, lake.content(&second).await);
 }
 
@@ -312,11 +339,17 @@ async fn merge_bases_that_disagree_about_a_unit_leave_it_to_sides_that_agree() {
 async fn a_list_of_units_is_refused_if_it_is_wrong_or_given_to_one_merge() {
     let lake = forked(LANCE).await;
     assert_eq!(lake.name_units("*.zarr").await.unwrap_err().code(), Code::InvalidArgument);
-    assert!(lake.catalog.repository_metadata(&repo()).await.unwrap().is_empty());
+    assert!(get_repository_metadata(&lake.catalog, &repo()).await.unwrap().is_empty());
     lake.append("job", 2).await;
     let mut merge = lake.merge_request("job", "main", Strategy::Refuse);
     merge.text.metadata.insert(UNITS_KEY.to_owned(), "[]".to_owned());
     let pick = PickRequest { text: merge.text.clone(), ..lake.pick_request("main", "job") };
-    assert_eq!(lake.catalog.merge(&repo(), &merge, &lake.by()).await.unwrap_err().subject(), UNITS_KEY);
-    assert_eq!(lake.catalog.cherry_pick(&repo(), &pick, &lake.by()).await.unwrap_err().subject(), UNITS_KEY);
+    assert_eq!(
+        lake.catalog.merge(&SystemScope, &repo(), &merge, &lake.by()).await.unwrap_err().subject(),
+        UNITS_KEY
+    );
+    assert_eq!(
+        lake.catalog.cherry_pick(&SystemScope, &repo(), &pick, &lake.by()).await.unwrap_err().subject(),
+        UNITS_KEY
+    );
 }

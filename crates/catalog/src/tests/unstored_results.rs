@@ -6,6 +6,11 @@ use braid_kv::KeyRange;
 use braid_types::{Code, Result};
 
 use super::lake::*;
+use crate::operation::refs::repositories::{
+    check_upload_to_layer, get_repository, get_repository_for_request,
+};
+use crate::operation::refs::settings::set_read_only;
+use crate::scope::SystemScope;
 use crate::view::scan_all;
 use crate::*;
 
@@ -17,8 +22,8 @@ async fn count_rows(lake: &Lake, table: &[u8]) -> usize {
 }
 
 async fn send(lake: &Lake, operations: &[StagedOperation], by: &RequestContext) -> Result<Vec<Applied>> {
-    let repository = lake.catalog.repository(&repo()).await?;
-    lake.catalog.stage_in(&repository, &branch("main"), operations, by).await
+    let repository = get_repository(&lake.catalog, &repo()).await?;
+    lake.catalog.stage_in(&SystemScope, &repository, &branch("main"), operations, by).await
 }
 
 async fn count_changes(lake: &Lake, path: &str) -> usize {
@@ -36,12 +41,12 @@ async fn a_retry_after_a_lost_reply_gets_the_first_result_whatever_came_between(
     assert_eq!(count_rows(&lake, b"q").await, stored);
     lake.put("main", "a", "2").await;
     lake.commit("main").await;
-    lake.catalog.set_read_only(&repo(), true, &lake.by()).await.unwrap();
+    set_read_only(&lake.catalog, &repo(), true, &lake.by()).await.unwrap();
 
     lake.world.confirms.store(false, Ordering::SeqCst);
     assert!(send(&lake, &operations, &by).await.unwrap_err().may_have_happened());
     lake.world.confirms.store(true, Ordering::SeqCst);
-    lake.catalog.repository_for_request(&repo(), &by).await.unwrap();
+    get_repository_for_request(&lake.catalog, &repo(), &by).await.unwrap();
     assert_eq!(send(&lake, &operations, &by).await.unwrap(), [Applied::Deleted, Applied::Missing]);
     assert_eq!(lake.get("main", "a").await.as_deref(), Some("2"));
 }
@@ -109,7 +114,7 @@ async fn a_retry_does_not_run_beside_an_earlier_attempt() {
 
 /// Returns the link of a new upload to `a`, as a function of its content type.
 async fn issue_upload(lake: &Lake) -> impl Fn(&str) -> [StagedOperation; 1] + use<> {
-    let (_, token) = lake.catalog.check_upload_to_layer(&repo(), &branch("main")).await.unwrap();
+    let (_, token) = check_upload_to_layer(&lake.catalog, &repo(), &branch("main")).await.unwrap();
     let expires = lake.catalog.now().plus(Settings::default().fence_delay);
     move |content_type| {
         [StagedOperation::Link {
@@ -142,7 +147,7 @@ async fn the_note_on_an_upload_answers_the_retries_of_its_link_for_as_long_as_it
     assert_eq!(lake.clean_up().await.tokens, 1);
 
     for is_read_only in [false, true] {
-        lake.catalog.set_read_only(&repo(), is_read_only, &lake.by()).await.unwrap();
+        set_read_only(&lake.catalog, &repo(), is_read_only, &lake.by()).await.unwrap();
         assert_eq!(send(&lake.restarted(), &link("first"), &first).await.unwrap(), [Applied::Put]);
         assert_eq!(send(&lake.restarted(), &link("second"), &second).await.unwrap(), [Applied::Put]);
         assert_eq!(lake.get("main", "a").await, None);
@@ -198,8 +203,8 @@ async fn a_result_under_a_token_answers_retries_after_the_layer_is_gone() {
     lake.world.clock.advance(Settings::default().destroy_delay);
     assert_eq!(lake.clean_up().await.tokens, 1);
     for is_read_only in [false, true] {
-        lake.catalog.set_read_only(&repo(), is_read_only, &lake.by()).await.unwrap();
-        lake.catalog.repository_for_request(&repo(), &by).await.unwrap();
+        set_read_only(&lake.catalog, &repo(), is_read_only, &lake.by()).await.unwrap();
+        get_repository_for_request(&lake.catalog, &repo(), &by).await.unwrap();
         assert_eq!(send(&lake.restarted(), &[delete("a")], &by).await.unwrap(), [Applied::Deleted]);
         assert_eq!(lake.get("main", "a").await.as_deref(), Some("2"));
     }

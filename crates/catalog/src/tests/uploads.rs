@@ -1,9 +1,15 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use braid_policy::PathFilter;
 use braid_types::{Code, RepositoryId, Time};
 
 use super::lake::*;
+use crate::maintenance::clean_up::clean_up;
+use crate::operation::refs::repositories::{delete_repository, get_repository};
+use crate::operation::refs::uploads::{
+    get_upload, list_uploads, list_uploads_before, put_upload, remove_upload,
+};
 use crate::*;
 
 pub(super) fn record(started: Time) -> UploadRecord {
@@ -19,7 +25,7 @@ pub(super) fn record(started: Time) -> UploadRecord {
 }
 
 async fn id(lake: &Lake) -> RepositoryId {
-    lake.catalog.repository(&repo()).await.unwrap().id
+    get_repository(&lake.catalog, &repo()).await.unwrap().id
 }
 
 async fn begin(lake: &Lake, on: &str, at: &str, upload: &str) -> UploadPlace {
@@ -29,7 +35,7 @@ async fn begin(lake: &Lake, on: &str, at: &str, upload: &str) -> UploadPlace {
         path: path(at),
         upload: upload.to_owned(),
     };
-    lake.catalog.put_upload(&place, &record(lake.catalog.now())).await.unwrap();
+    put_upload(&lake.catalog, &place, &record(lake.catalog.now())).await.unwrap();
     place
 }
 
@@ -37,7 +43,7 @@ async fn listed(lake: &Lake, prefix: &str, after: Option<(&str, Option<&str>)>, 
     let after = after.map(|(path, id)| (path.to_owned(), id.map(str::to_owned)));
     let (repository, prefix) = (id(lake).await, prefix.to_owned());
     let list = ListUploads { repository, branch: branch("main"), prefix, after, limit };
-    let found = lake.catalog.list_uploads(&list).await.unwrap();
+    let found = list_uploads(&lake.catalog, &PathFilter::ALL, &list).await.unwrap();
     found.into_iter().map(|(place, _)| format!("{}:{}", place.path, place.upload)).collect()
 }
 
@@ -68,11 +74,11 @@ async fn a_completed_upload_is_found_but_not_listed() {
     let completed =
         CompletedUpload { etag: "e-1".to_owned(), size: 5, mtime: Time::from_seconds(3), parts: None };
     let record = UploadRecord { completed: Some(completed), ..record(lake.catalog.now()) };
-    lake.catalog.put_upload(&place, &record).await.unwrap();
-    assert_eq!(lake.catalog.upload(&place).await.unwrap(), record);
+    put_upload(&lake.catalog, &place, &record).await.unwrap();
+    assert_eq!(get_upload(&lake.catalog, &place).await.unwrap(), record);
     assert!(listed(&lake, "", None, 10).await.is_empty());
-    lake.catalog.remove_upload(&place).await.unwrap();
-    assert_eq!(lake.catalog.upload(&place).await.unwrap_err().code(), Code::UploadNotFound);
+    remove_upload(&lake.catalog, &place).await.unwrap();
+    assert_eq!(get_upload(&lake.catalog, &place).await.unwrap_err().code(), Code::UploadNotFound);
 }
 
 #[tokio::test]
@@ -82,8 +88,8 @@ async fn old_uploads_are_found_whatever_became_of_their_repository() {
     lake.world.clock.advance(Duration::from_secs(10));
     let between = lake.catalog.now();
     begin(&lake, "main", "new", "2").await;
-    lake.catalog.delete_repository(&repo(), &lake.by()).await.unwrap();
-    lake.catalog.clean_up().await.unwrap();
-    let found = lake.catalog.uploads_before(between).await.unwrap();
+    delete_repository(&lake.catalog, &repo(), &lake.by()).await.unwrap();
+    clean_up(&lake.catalog).await.unwrap();
+    let found = list_uploads_before(&lake.catalog, between).await.unwrap();
     assert_eq!(found.into_iter().map(|(place, _)| place).collect::<Vec<_>>(), [old]);
 }

@@ -6,7 +6,10 @@ use braid_types::RepositoryName;
 
 use super::lake::*;
 use crate::CreateRepository;
+use crate::features::feed::seal::seal_feeds;
 use crate::jobs::tasks::Task;
+use crate::jobs::visits::{find_visits, mark_changed};
+use crate::operation::refs::repositories::create_repository;
 
 async fn with_idle(count: usize) -> Lake {
     let lake = Lake::new().await;
@@ -16,11 +19,11 @@ async fn with_idle(count: usize) -> Lake {
             storage_namespace: format!("s3://bucket/idle-{number}"),
             default_branch: branch("main"),
         };
-        lake.catalog.create_repository(request, &lake.by()).await.unwrap();
+        create_repository(&lake.catalog, request, &lake.by()).await.unwrap();
     }
     // The second run seals what the first has sequenced.
     for _ in 0..2 {
-        lake.catalog.seal_feeds().await.unwrap();
+        seal_feeds(&lake.catalog).await.unwrap();
         lake.world.clock.advance(2 * lake.catalog.settings.segment_age);
     }
     lake
@@ -36,14 +39,13 @@ async fn idle_repositories_cost_nothing_and_a_changed_one_is_visited_at_once() {
                 .map(|counter| counter.swap(0, Ordering::Relaxed))
         };
         reads();
-        lake.catalog.seal_feeds().await.unwrap();
+        seal_feeds(&lake.catalog).await.unwrap();
         costs.push(reads());
 
         lake.put("main", "a", "1").await;
-        lake.catalog.mark_changed().await.unwrap();
+        mark_changed(&lake.catalog).await.unwrap();
         assert!(
-            lake.catalog
-                .visits(Task::Events)
+            find_visits(&lake.catalog, Task::Events)
                 .await
                 .unwrap()
                 .iter()

@@ -262,6 +262,7 @@ impl World {
     /// Another process on the same stores.
     pub(super) fn catalog(&self) -> Catalog {
         let parts = Components {
+            checkers: None,
             kv: self.kv_with(self.clock.clone()),
             storage: Arc::new(TestStorage(Arc::clone(&self.ranges), Arc::clone(&self.clock))),
             random: Arc::new(SeededRandom::new(self.seed.fetch_add(1, Ordering::Relaxed))),

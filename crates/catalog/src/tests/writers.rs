@@ -8,7 +8,9 @@ use braid_types::{CommitId, ResetScope};
 use super::lake::*;
 use crate::operation::heads::commit_tree::TreeUpdate;
 use crate::operation::heads::queue::BranchQueues;
+use crate::operation::read::stat::load_created_commit;
 use crate::record::stager;
+use crate::scope::SystemScope;
 use crate::view::scan_all;
 use crate::*;
 
@@ -18,12 +20,15 @@ impl Lake {
     }
 
     async fn put_as(&self, user: &str, on: &str, at: &str) {
-        self.catalog.stage(&repo(), &branch(on), &[put(at, user)], &self.by_user(user)).await.unwrap();
+        self.catalog
+            .stage(&SystemScope, &repo(), &branch(on), &[put(at, user)], &self.by_user(user))
+            .await
+            .unwrap();
     }
 
     /// Returns the writers beside the committer.
     async fn other_writers(&self, id: CommitId) -> Vec<String> {
-        let commit = self.catalog.created_commit(&repo(), id).await.unwrap();
+        let commit = load_created_commit(&self.catalog, &repo(), id).await.unwrap();
         writers_of(&commit).into_iter().filter(|user| *user != commit.committer).collect()
     }
 }
@@ -39,7 +44,7 @@ async fn stagers_outlive_every_replacement_of_their_layers() {
         lake.put_as("bo", "main", "b").await;
         lake.seal("main").await;
         lake.restarted().put_as("cy", "main", "c").await;
-        lake.catalog.move_directory(&repo(), &moved, &lake.by_user("di")).await.unwrap();
+        lake.catalog.move_directory(&SystemScope, &repo(), &moved, &lake.by_user("di")).await.unwrap();
         match replacement {
             "flatten" => assert!(lake.flatten("main").await),
             "compact" => assert!(lake.compact("main").await),
@@ -60,7 +65,7 @@ async fn a_reset_ends_stagers_and_a_commit_of_some_paths_keeps_the_others() {
     lake.put_as("bo", "main", "a/1").await;
     lake.put_as("cy", "main", "b/1").await;
     let some = CommitPaths { commit: lake.commit_request("main", "m"), paths: vec![prefix("a/")] };
-    let first = lake.catalog.commit_paths(&repo(), &some, &lake.by()).await.unwrap();
+    let first = lake.catalog.commit_paths(&SystemScope, &repo(), &some, &lake.by()).await.unwrap();
     assert_eq!(lake.other_writers(first).await, ["bo"]);
     assert_eq!(lake.other_writers(lake.commit("main").await).await, ["cy"]);
 }
@@ -77,18 +82,18 @@ async fn squashes_and_cherry_picks_keep_writers_and_nobody_can_claim_some() {
     lake.commit("side").await;
 
     let squash = MergeRequest { squash: true, ..lake.merge_request("side", "squashed", Strategy::Refuse) };
-    let squash = lake.catalog.merge(&repo(), &squash, &lake.by()).await.unwrap();
+    let squash = lake.catalog.merge(&SystemScope, &repo(), &squash, &lake.by()).await.unwrap();
     assert_eq!(lake.other_writers(squash).await, ["bo", "cy"]);
     let mut pick = lake.pick_request("picked", "side");
     pick.text.metadata.insert(WRITERS_KEY.to_owned(), "[]".to_owned());
-    let pick = lake.catalog.cherry_pick(&repo(), &pick, &lake.by()).await.unwrap();
+    let pick = lake.catalog.cherry_pick(&SystemScope, &repo(), &pick, &lake.by()).await.unwrap();
     assert_eq!(lake.other_writers(pick).await, ["cy"]);
 
     assert_eq!(lake.other_writers(lake.promote("side", "b").await.unwrap()).await, ["bo", "cy"]);
 
     let mut claiming = CommitRequest { allow_empty: true, ..lake.commit_request("main", "m") };
     claiming.text.metadata.insert(WRITERS_KEY.to_owned(), r#"["bo"]"#.to_owned());
-    let claiming = lake.catalog.commit(&repo(), &claiming, &lake.by()).await.unwrap();
+    let claiming = lake.catalog.commit(&SystemScope, &repo(), &claiming, &lake.by()).await.unwrap();
     assert!(lake.other_writers(claiming).await.is_empty());
 }
 
@@ -110,7 +115,7 @@ async fn a_commit_of_some_paths_names_the_writer_of_what_was_moved_there() {
     lake.rename("main", "a/", "b/").await;
     lake.put("main", "later", "1").await;
     let some = CommitPaths { commit: lake.commit_request("main", "m"), paths: vec![prefix("b/")] };
-    let made = lake.catalog.commit_paths(&repo(), &some, &lake.by()).await.unwrap();
+    let made = lake.catalog.commit_paths(&SystemScope, &repo(), &some, &lake.by()).await.unwrap();
     assert_eq!(lake.other_writers(made).await, ["bo"]);
 }
 
@@ -132,17 +137,21 @@ async fn rollbacks_reverts_and_trees_name_the_writers_of_what_they_bring() {
         text: text.clone(),
         strategy: Strategy::Refuse,
     };
-    let rolled = lake.catalog.rollback(&repo(), &rollback("rolled"), &lake.by()).await.unwrap();
-    let reverted =
-        lake.catalog.revert(&repo(), &lake.pick_request("reverted", "draft"), &lake.by()).await.unwrap();
+    let rolled = lake.catalog.rollback(&SystemScope, &repo(), &rollback("rolled"), &lake.by()).await.unwrap();
+    let reverted = lake
+        .catalog
+        .revert(&SystemScope, &repo(), &lake.pick_request("reverted", "draft"), &lake.by())
+        .await
+        .unwrap();
     lake.guard().await;
-    let tree = lake.catalog.created_commit(&repo(), written).await.unwrap().metarange.unwrap();
+    let tree = load_created_commit(&lake.catalog, &repo(), written).await.unwrap().metarange.unwrap();
     let tree = CommitTree { branch: branch("tree"), tree, text: text.clone() };
-    let tree = lake.catalog.commit_tree(&repo(), &tree, &lake.by()).await.unwrap();
+    let tree = lake.catalog.commit_tree(&SystemScope, &repo(), &tree, &lake.by()).await.unwrap();
     for (kind, made) in [("rollback", rolled), ("revert", reverted), ("tree", tree)] {
         assert_eq!(lake.other_writers(made).await, ["bo"], "{kind}");
     }
-    let in_history = lake.catalog.rollback(&repo(), &rollback("draft"), &lake.by()).await.unwrap();
+    let in_history =
+        lake.catalog.rollback(&SystemScope, &repo(), &rollback("draft"), &lake.by()).await.unwrap();
     assert!(lake.other_writers(in_history).await.is_empty(), "its own commit names the writer");
 }
 
@@ -154,7 +163,7 @@ async fn the_commits_of_a_tree_are_searched_outside_the_queue_unless_checks_came
         lake.branch("tree", "main").await;
         lake.put_as("bo", "draft", "b").await;
         let written = lake.commit("draft").await;
-        let tree = lake.catalog.created_commit(&repo(), written).await.unwrap().metarange.unwrap();
+        let tree = load_created_commit(&lake.catalog, &repo(), written).await.unwrap().metarange.unwrap();
         let request = CommitTree { branch: branch("tree"), tree, text: CommitText::new("tester", "m") };
         if has_checks_at_first {
             lake.guard().await;
@@ -165,7 +174,7 @@ async fn the_commits_of_a_tree_are_searched_outside_the_queue_unless_checks_came
         }
         lake.world.counters.rows.store(0, Ordering::Relaxed);
         let queues = BranchQueues::new((*lake.catalog).clone());
-        let made = queues.update(&lake.catalog, &repo(), Box::new(update), &lake.by()).await.unwrap();
+        let made = queues.update(&SystemScope, &repo(), Box::new(update), &lake.by()).await.unwrap();
         assert_eq!(lake.world.counters.rows.load(Ordering::Relaxed) == 0, has_checks_at_first);
         assert_eq!(lake.other_writers(made).await, ["bo"]);
     }
@@ -183,9 +192,15 @@ async fn a_cherry_pick_names_the_writer_of_content_that_its_commit_only_brought_
         lake.commit("draft").await;
     }
     for _ in 0..2 {
-        lake.catalog.revert(&repo(), &lake.pick_request("draft", "draft"), &lake.by()).await.unwrap();
+        lake.catalog
+            .revert(&SystemScope, &repo(), &lake.pick_request("draft", "draft"), &lake.by())
+            .await
+            .unwrap();
     }
-    let picked =
-        lake.catalog.cherry_pick(&repo(), &lake.pick_request("picked", "draft"), &lake.by()).await.unwrap();
+    let picked = lake
+        .catalog
+        .cherry_pick(&SystemScope, &repo(), &lake.pick_request("picked", "draft"), &lake.by())
+        .await
+        .unwrap();
     assert_eq!(lake.other_writers(picked).await, ["bo"]);
 }

@@ -30,7 +30,7 @@ pub(crate) fn is_before(end: Time, now: Time, longest: Duration) -> bool {
 }
 
 impl Context {
-    /// Returns the current time, after [checking](Self::check_time) it.
+    /// Returns the current time, after [checking](Context::check_time) it.
     #[boxed]
     pub async fn checked_now(&self) -> Result<Time> {
         let now = self.now();
@@ -48,7 +48,7 @@ impl Context {
     }
 
     /// Returns the object store's time if that of a cluster is too far ahead of it. A cluster's time cannot be set back, so what
-    /// destroys nothing must go on. Otherwise it [checks](Self::check_time) the time.
+    /// destroys nothing must go on. Otherwise it [checks](Context::check_time) the time.
     #[boxed]
     pub(crate) async fn earlier_time_of_bucket(&self, time: Time) -> Result<Option<Time>> {
         let of_store = self.time_to_compare(time).await?;

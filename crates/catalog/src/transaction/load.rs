@@ -112,7 +112,7 @@ impl Context {
         self.snapshot_with(rows.and_keys([record::repository::key(name)])).await
     }
 
-    /// Like [`repository_snapshot`](Self::repository_snapshot), with the row of a branch and `more`.
+    /// Like [`repository_snapshot`](Context::repository_snapshot), with the row of a branch and `more`.
     pub(crate) async fn branch_snapshot(
         &self,
         repository: &RepositoryName,
@@ -123,7 +123,7 @@ impl Context {
             .await
     }
 
-    /// Like [`repository_snapshot`](Self::repository_snapshot), with the rows that the base of a ref may name.
+    /// Like [`repository_snapshot`](Context::repository_snapshot), with the rows that the base of a ref may name.
     pub(crate) async fn ref_snapshot(
         &self,
         repository: &RepositoryName,

@@ -1,7 +1,7 @@
 //! Writing the [reflog], and the time from which it is complete.
 //!
 //! Releases before data format 5 wrote no entries. In a store that one of them has used, the reflog counts as complete only from
-//! [its upgrade](Context::begin_reflog) on.
+//! [its upgrade](crate::maintenance::upgrade::begin_reflog) on.
 
 use braid_kv::{KeyRange, ScanOptions};
 use braid_types::{CLOCK_SKEW, RefKind, RepositoryId, Result, Time};

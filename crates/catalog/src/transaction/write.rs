@@ -132,7 +132,7 @@ impl Context {
         }))
     }
 
-    /// Like [`write`](Self::write), for the changes that a read-only repository allows. Loads no repository.
+    /// Like [`write`](Context::write), for the changes that a read-only repository allows. Loads no repository.
     pub(crate) fn write_even_if_read_only<'a>(
         &'a self,
         request: &'a Request<'a>,

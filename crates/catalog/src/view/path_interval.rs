@@ -1,7 +1,7 @@
 //! Path intervals: a partition of all paths such that those of one interval go through the same layers with
 //! the same translations.
 
-use braid_search::Scope;
+use braid_search::SearchedRows;
 use braid_tree::{Bounds, TreeId, prefix_end};
 use braid_types::{MetarangeId, StagingToken};
 use bytes::{BufMut, Bytes, BytesMut};
@@ -127,9 +127,9 @@ impl LayerInterval {
     }
 
     /// Returns the interval as the scope of a search, with these paths hidden.
-    pub(crate) fn scope(&self, hidden: Vec<Bytes>) -> Scope {
+    pub(crate) fn scope(&self, hidden: Vec<Bytes>) -> SearchedRows {
         let Self { top, there, from, until, .. } = self.clone();
-        Scope { from, until, stored_prefix: there, visible_prefix: top, hidden }
+        SearchedRows { from, until, stored_prefix: there, visible_prefix: top, hidden }
     }
 
     /// Returns whether a path of the layer is in the interval.

@@ -4,8 +4,12 @@ use std::fmt;
 
 use anyhow::{Context, ensure};
 use braid_boxed::boxed;
+use braid_catalog::{get_repository, list_all_repositories};
 use braid_cli::{OutputFormat, Plain};
-use braid_metadata::{BackupFault, CheckScope, CheckTotals, Metadata};
+use braid_metadata::{
+    BackupFault, CheckScope, CheckTotals, Metadata, adopt_all_erasures, check_restored,
+    check_restored_audit_log,
+};
 use braid_objects::{StorageMap, StorageMapping};
 use braid_types::{RepositoryName, Time};
 use clap::ValueEnum;
@@ -60,9 +64,13 @@ pub(super) async fn check(
     let has_audit_log = only.is_none() && level == CheckLevel::History;
     let mut repositories = match only {
         Some(name) => {
-            vec![metadata.catalog().repository(&name).await.with_context(|| format!("backup {backup}"))?]
+            vec![
+                get_repository(metadata.catalog(), &name)
+                    .await
+                    .with_context(|| format!("backup {backup}"))?,
+            ]
         }
-        None => metadata.catalog().all_repositories().await?,
+        None => list_all_repositories(metadata.catalog()).await?,
     };
     let namespaces: Vec<_> = repositories.iter().map(|found| &*found.storage_namespace).collect();
     warn_of_unused_mappings(&source.mappings, &namespaces)?;
@@ -72,7 +80,7 @@ pub(super) async fn check(
     let scope = CheckScope { data: level >= CheckLevel::Heads, history: level == CheckLevel::History };
     if scope.data {
         // Erasures may be newer than the backup. The check of a repository reports records that cannot be read.
-        metadata.service().adopt_all_erasures().await?;
+        adopt_all_erasures(&metadata.service()).await?;
     }
     let mut summary =
         Summary { backup: backup.to_owned(), repositories: repositories.len(), ..Summary::default() };
@@ -89,7 +97,7 @@ pub(super) async fn check(
                 output,
             );
         };
-        let checked = metadata.check_restored(&repository, scope, &mut report).await;
+        let checked = check_restored(&metadata.service(), &repository, scope, &mut report).await;
         // One unreachable bucket must not hide the state of the other repositories.
         let totals = checked.unwrap_or_else(|error| {
             let (subject, what) =
@@ -101,7 +109,7 @@ pub(super) async fn check(
         summary.objects += totals.objects;
     }
     if has_audit_log {
-        for fault in metadata.check_restored_audit_log().await {
+        for fault in check_restored_audit_log(&metadata.service()).await {
             summary.faults += 1;
             show(&FaultLine { repository: "", subject: fault.subject, fault: fault.what }, output);
         }

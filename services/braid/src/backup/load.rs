@@ -5,8 +5,9 @@ use std::sync::Arc;
 use anyhow::{Context, ensure};
 use braid_auth::installation::{Occupant, Restore, needs_other_key};
 use braid_boxed::boxed;
+use braid_catalog::adopt_backup;
 use braid_kv::Kv;
-use braid_metadata::{Metadata, Settings};
+use braid_metadata::{Metadata, Settings, find_holder_of_namespaces};
 use tempfile::TempDir;
 
 use super::source::Source;
@@ -55,7 +56,9 @@ impl Target<'_> {
         if self.restore.has_id(kv).await? {
             return Ok(());
         }
-        match open_metadata(self.bootstrap, self.kv, source).await?.holder_of_namespaces().await? {
+        match find_holder_of_namespaces(&open_metadata(self.bootstrap, self.kv, source).await?.service())
+            .await?
+        {
             Some(id) => self.restore.set_id(kv, id).await?,
             None => tracing::warn!(
                 "the storage namespaces do not name one installation, so this one gets a new id, and GC will not run in them"
@@ -75,7 +78,7 @@ impl Target<'_> {
         if self.restore.raise_format(&**self.kv).await? {
             upgrade::convert_rows(&metadata, report).await?;
         }
-        metadata.catalog().adopt_backup(&manifest.name, manifest.rows, manifest.bytes).await?;
+        adopt_backup(metadata.catalog(), &manifest.name, manifest.rows, manifest.bytes).await?;
         Ok(metadata)
     }
 }

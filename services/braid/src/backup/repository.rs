@@ -6,7 +6,8 @@ use anyhow::Context;
 use braid_audit::Target;
 use braid_auth::installation;
 use braid_boxed::boxed;
-use braid_metadata::Metadata;
+use braid_catalog::{check_vacancy, get_repository, restore_from_backup};
+use braid_metadata::{Metadata, adopt_erasures, honour_erasures};
 use braid_types::RepositoryName;
 
 use super::load::{Scratch, open_metadata};
@@ -52,16 +53,17 @@ impl Restore {
         source: &Source,
         name: &RepositoryName,
     ) -> anyhow::Result<RepositoryName> {
-        let original =
-            backup.catalog().repository(name).await.with_context(|| format!("backup {}", source.name()))?;
+        let original = get_repository(backup.catalog(), name)
+            .await
+            .with_context(|| format!("backup {}", source.name()))?;
         let (catalog, name) = (installation.catalog(), self.new_name.as_ref().unwrap_or(name));
-        catalog.check_vacancy(name, &original.storage_namespace).await.context(
+        check_vacancy(catalog, name, &original.storage_namespace).await.context(
             "the repository needs a free name (see --as) and its old storage namespace, which `braid repo delete` without --data frees",
         )?;
         self.check_rows(backup, source).await?;
-        installation.service().honour_erasures(&original.storage_namespace).await?;
-        catalog.restore_from_backup(backup.catalog(), &original, name.clone()).await?;
-        installation.service().adopt_erasures(&original.storage_namespace).await?;
+        honour_erasures(&installation.service(), &original.storage_namespace).await?;
+        restore_from_backup(catalog, backup.catalog(), &original, name.clone()).await?;
+        adopt_erasures(&installation.service(), &original.storage_namespace).await?;
         Ok(name.clone())
     }
 }

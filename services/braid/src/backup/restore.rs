@@ -5,8 +5,9 @@ use std::path::PathBuf;
 use anyhow::{Context, bail, ensure};
 use braid_auth::installation::StoreContents;
 use braid_boxed::boxed;
+use braid_catalog::record_stored_backups;
 use braid_cli::{Exit, OutputFormat};
-use braid_metadata::Metadata;
+use braid_metadata::{Metadata, adopt_all_erasures};
 use braid_types::RepositoryName;
 use clap::Args;
 
@@ -133,12 +134,12 @@ impl Restore {
             target.drop_secrets(source).await?;
         }
         let metadata = target.adopt(source, &|done| eprintln!("upgrade: {done}")).await?;
-        for warning in metadata.service().adopt_all_erasures().await? {
+        for warning in adopt_all_erasures(&metadata.service()).await? {
             eprintln!("warning: {warning}");
         }
         self.check_rows(&metadata, source).await?;
         let folder = source.location.strip_suffix(&format!("/{}", source.name())).unwrap_or(&source.location);
-        metadata.catalog().record_stored_backups(&[folder.to_owned()]).await?;
+        record_stored_backups(metadata.catalog(), &[folder.to_owned()]).await?;
         restore.finish(&*kv, &raw.home).await?;
         self.print_next_steps(source, &place);
         Ok(())

@@ -3,7 +3,7 @@
 use std::convert::Infallible;
 
 use axum::extract::{FromRequestParts, Request};
-use braid_metadata::Warnings;
+use braid_metadata::{HookChain, Warnings};
 use braid_tls::Peer;
 use braid_types::Error;
 use http::request::Parts;
@@ -21,14 +21,15 @@ pub(crate) async fn authenticate(
     warnings: &Warnings,
 ) -> Result<(), Error> {
     let peer = request.extensions().get::<Peer>().cloned().unwrap_or_default();
-    let principal = match request.extensions_mut().remove() {
-        Some(ScriptUser(principal)) => principal,
+    let (principal, hook_chain) = match request.extensions_mut().remove() {
+        Some(ScriptUser(principal, chain)) => (principal, chain),
         None => {
             let (headers, token) = (request.headers(), session::token(request));
-            app.parts.service.authenticate(headers, token, &peer).await?
+            (app.parts.service.authenticate(headers, token, &peer).await?, HookChain::default())
         }
     };
     let mut service = app.service_for(principal, warnings);
+    service.caller.hook_chain = hook_chain;
     service.caller.read_cache_headers(request.headers());
     request.extensions_mut().insert(service);
     Ok(())

@@ -3,7 +3,9 @@
 use std::net::IpAddr;
 use std::sync::Arc;
 
-use braid_metadata::{DataError, FileAccess, OpenTableFile, Service, TableGrant, TableObject};
+use braid_metadata::{
+    DataError, FileAccess, OpenTableFile, Service, TableGrant, TableObject, table_key_secret, table_signer,
+};
 use braid_objects::{ByteRange, MAX_PAGE, ObjectError, Source};
 use braid_s3_server::protocol::{
     Encryption, Front, ListEntry, ListingPage, Names, ReadConditions, WriteCondition, asked_parts,
@@ -51,7 +53,7 @@ pub(super) fn front(shared: &Arc<Shared>, encryption: Encryption) -> Front {
 #[async_trait::async_trait]
 impl S3Auth for TableS3 {
     async fn get_secret_key(&self, id: &str) -> S3Result<SecretKey> {
-        Ok(SecretKey::from(self.shared.parts.service.table_key_secret(id).expose()))
+        Ok(SecretKey::from(table_key_secret(&self.shared.parts.service, id).expose()))
     }
 }
 
@@ -60,7 +62,7 @@ impl S3Access for TableS3 {
     async fn check(&self, request: &mut S3AccessContext<'_>) -> S3Result<()> {
         let ((id, token), address) =
             (signed_with(request)?, request.extensions_mut().get::<IpAddr>().copied());
-        let signer = self.shared.parts.service.table_signer(&id, token.as_deref(), address).await;
+        let signer = table_signer(&self.shared.parts.service, &id, token.as_deref(), address).await;
         let (principal, grant) = signer.map_err(|error| refused_signer(&error))?;
         request.extensions_mut().insert(principal);
         request.extensions_mut().insert(grant);

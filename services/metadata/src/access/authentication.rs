@@ -12,6 +12,7 @@ use braid_types::{Code, Error, Reason, Time};
 use http::HeaderMap;
 use http::header::{AUTHORIZATION, HOST, ORIGIN};
 
+use crate::access::bindings::{audit_membership, prepare_issuers};
 use crate::call::Reply;
 use crate::service::Service;
 
@@ -139,7 +140,7 @@ impl Service {
         address: Option<IpAddr>,
     ) -> Reply<'_, Principal> {
         Box::pin(async move {
-            self.prepare_issuers().await?;
+            prepare_issuers(self).await?;
             let Identity { name, issuer, subject, groups, issued, .. } = identity;
             let identity = ExternalIdentity::Token { issuer, subject, groups, issued };
             self.external(ExternalUser { name, identity, expires, proof: None }, freshness, address).await
@@ -181,7 +182,8 @@ impl Service {
     ) -> Result<Principal, Error> {
         let SignIn { principal, changes } = self.keys.sign_in(user, freshness).await?;
         for change in &changes {
-            self.audit_membership(
+            audit_membership(
+                self,
                 &from(principal.clone(), address),
                 "login.claim_groups",
                 &principal.user,

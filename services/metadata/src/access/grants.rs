@@ -2,7 +2,7 @@
 
 use braid_auth::{AccessChange, Keys, Principal, Subject};
 use braid_boxed::boxed;
-use braid_catalog::{PageRequest, RepositoryAccess};
+use braid_catalog::{PageRequest, RepositoryAccess, get_repository, list_repositories};
 use braid_kv::Transaction;
 use braid_policy::{Action, Coverage, Grant, Resource};
 use braid_types::{Code, Error, RepositoryName};
@@ -12,6 +12,7 @@ use futures::stream;
 
 use super::groups::subject;
 use super::users::user;
+use crate::access::groups::change_access;
 use crate::call::stream::Batches;
 use crate::call::{Call, Reply, call};
 use crate::convert;
@@ -28,130 +29,136 @@ const LOOKUPS: usize = 200;
 /// Number of repositories among which a pattern's match is looked for.
 const REPOSITORIES: usize = 1000;
 
-impl Service {
-    /// Creates a user with these grants and no other right.
-    pub fn create_user_with_grants<'a>(
-        &'a self,
-        caller: &'a Caller,
-        request: wire::CreateUserWithGrants,
-    ) -> Reply<'a, wire::User> {
-        let call = call!(CREATE_USER_WITH_GRANTS)
-            .about(request.grants.iter().map(role).collect::<Vec<_>>().join("; "))
-            .concerning(only_repository(&request.grants));
-        let handle = move |request: wire::CreateUserWithGrants, _| async move {
-            let grants = request.grants.iter().map(new_grant).collect::<Result<Vec<_>, _>>()?;
-            let made = self.keys.create_user(&request.name, &grants).await?;
-            for grant in grants.iter().take(LOOKUPS) {
-                warn_of_blanks(caller, grant);
-                self.warn_of_absent_repository(caller, grant).await;
-            }
-            Ok(user(made))
-        };
-        self.manage(caller, call, request, handle)
+/// Creates a user with these grants and no other right.
+pub(crate) async fn create_user_with_grants(
+    service: &Service,
+    caller: &Caller,
+    request: wire::CreateUserWithGrants,
+    _: Principal,
+) -> Result<wire::User, Error> {
+    let grants = request.grants.iter().map(new_grant).collect::<Result<Vec<_>, _>>()?;
+    let made = service.keys.create_user(&request.name, &grants).await?;
+    for grant in grants.iter().take(LOOKUPS) {
+        warn_of_blanks(caller, grant);
+        warn_of_absent_repository(service, caller, grant).await;
     }
+    Ok(user(made))
+}
 
-    /// Gives a user or a group a role.
-    pub fn add_grant<'a>(&'a self, caller: &'a Caller, request: wire::AddGrant) -> Reply<'a, ()> {
-        let wire::AddGrant { subject, grant, .. } = request;
-        let change = ChangeGrant { subject, grant, is_given: true, is_delegated: false };
-        self.change_grant(caller, call!(ADD_GRANT), change)
-    }
+/// Gives a user or a group a role.
+pub(crate) fn add_grant<'a>(
+    service: &'a Service,
+    caller: &'a Caller,
+    request: wire::AddGrant,
+) -> Reply<'a, ()> {
+    let wire::AddGrant { subject, grant, .. } = request;
+    let change = ChangeGrant { subject, grant, is_given: true, is_delegated: false };
+    change_grant(service, caller, call!(ADD_GRANT), change)
+}
 
-    /// Takes a role away.
-    pub fn remove_grant<'a>(&'a self, caller: &'a Caller, request: wire::RemoveGrant) -> Reply<'a, ()> {
-        let wire::RemoveGrant { subject, grant, .. } = request;
-        let change = ChangeGrant { subject, grant, is_given: false, is_delegated: false };
-        self.change_grant(caller, call!(REMOVE_GRANT), change)
-    }
+/// Takes a role away.
+pub(crate) fn remove_grant<'a>(
+    service: &'a Service,
+    caller: &'a Caller,
+    request: wire::RemoveGrant,
+) -> Reply<'a, ()> {
+    let wire::RemoveGrant { subject, grant, .. } = request;
+    let change = ChangeGrant { subject, grant, is_given: false, is_delegated: false };
+    change_grant(service, caller, call!(REMOVE_GRANT), change)
+}
 
-    /// Streams the grants of all groups, then of all users.
-    pub fn list_grants<'a>(
-        &'a self,
-        caller: &'a Caller,
-        request: ListGrants,
-    ) -> Reply<'a, Batches<wire::SubjectGrant>> {
-        let open = move |_| async move {
-            Ok(stream::iter(self.keys.grants().await?.into_iter().map(shown).map(Ok)))
-        };
-        Box::pin(async move {
-            let call = call!(LIST_GRANTS);
-            self.stream(&self.refreshed(caller, call.name).await?, call, request, open).await
-        })
-    }
+/// Streams the grants of all groups, then of all users.
+pub(crate) fn list_grants<'a>(
+    service: &'a Service,
+    caller: &'a Caller,
+    request: ListGrants,
+) -> Reply<'a, Batches<wire::SubjectGrant>> {
+    let open =
+        move |_| async move { Ok(stream::iter(service.keys.grants().await?.into_iter().map(shown).map(Ok))) };
+    Box::pin(async move {
+        let call = call!(LIST_GRANTS);
+        service.stream(&service.refreshed(caller, call.name).await?, call, request, open).await
+    })
+}
 
-    /// Streams the grants that name a repository, also by a pattern.
-    pub fn list_repository_grants<'a>(
-        &'a self,
-        caller: &'a Caller,
-        request: wire::ListRepositoryGrants,
-    ) -> Reply<'a, Batches<wire::SubjectGrant>> {
-        let open = move |request: wire::ListRepositoryGrants| async move {
-            let grants = self.keys.grants_on(&request.repository).await?;
-            Ok(stream::iter(grants.into_iter().map(shown).map(Ok)))
-        };
-        Box::pin(async move {
-            let call = call!(LIST_REPOSITORY_GRANTS, request.repository);
-            self.stream(&self.refreshed(caller, call.name).await?, call, request, open).await
-        })
-    }
+/// Streams the grants that name a repository, also by a pattern.
+pub(crate) fn list_repository_grants<'a>(
+    service: &'a Service,
+    caller: &'a Caller,
+    request: wire::ListRepositoryGrants,
+) -> Reply<'a, Batches<wire::SubjectGrant>> {
+    let open = move |request: wire::ListRepositoryGrants| async move {
+        let grants = service.keys.grants_on(&request.repository).await?;
+        Ok(stream::iter(grants.into_iter().map(shown).map(Ok)))
+    };
+    Box::pin(async move {
+        let call = call!(LIST_REPOSITORY_GRANTS, request.repository);
+        service.stream(&service.refreshed(caller, call.name).await?, call, request, open).await
+    })
+}
 
-    fn change_grant<'a>(&'a self, caller: &'a Caller, call: Call, mut change: ChangeGrant) -> Reply<'a, ()> {
-        Box::pin(async move {
-            let current = &self.refreshed(caller, call.name).await?;
-            change.is_delegated = is_delegated(&current.principal, &change);
-            let mut about = role(&change.grant);
-            if change.is_delegated {
-                about = format!("{}: {about}", described(&subject(change.subject.clone())));
-            }
-            let call = call.about(about).concerning(repository_of(&change.grant));
-            let handle = move |change: ChangeGrant| async move {
-                self.change_access(access_change(&current.principal, &change)?).await?;
-                if change.is_given {
-                    let given = grant(&change.grant)?;
-                    warn_of_blanks(caller, &given);
-                    self.warn_of_absent_repository(caller, &given).await;
-                }
-                Ok(())
-            };
-            self.read(current, call, change, handle).await
-        })
-    }
-
-    fn warn_of_absent_repository<'a>(&'a self, caller: &'a Caller, grant: &'a Grant) -> BoxFuture<'a, ()> {
-        Box::pin(async move {
-            let named = &grant.repository;
-            let absent = match RepositoryName::new(named) {
-                Ok(name) => {
-                    let found = self.catalog.repository(&name).await;
-                    let is_absent = found.is_err_and(|error| error.code() == Code::RepositoryNotFound);
-                    is_absent.then(|| format!("there is no repository '{named}'"))
-                }
-                Err(_) => self
-                    .matches_nothing(caller, grant)
-                    .await
-                    .then(|| format!("no repository matches '{named}'")),
-            };
-            if let Some(absent) = absent {
-                caller.warnings.add(&format!("{absent}: the role gives nothing until one is created"));
-            }
-        })
-    }
-
-    /// Returns whether a grant's pattern certainly matches no repository, and the caller may know that.
-    async fn matches_nothing(&self, caller: &Caller, grant: &Grant) -> bool {
-        let listing = Action::ListRepositories.on(Resource::SomeRepository);
-        if matches!(grant.repository.as_str(), "" | "*")
-            || caller.principal.rights.coverage(&listing) != Coverage::All
-        {
-            return false;
+fn change_grant<'a>(
+    service: &'a Service,
+    caller: &'a Caller,
+    call: Call,
+    mut change: ChangeGrant,
+) -> Reply<'a, ()> {
+    Box::pin(async move {
+        let current = &service.refreshed(caller, call.name).await?;
+        change.is_delegated = is_delegated(&current.principal, &change);
+        let mut about = role(&change.grant);
+        if change.is_delegated {
+            about = format!("{}: {about}", described(&subject(change.subject.clone())));
         }
-        let prefix = grant.repository.split(['*', '?']).next().unwrap_or_default();
-        let page = PageRequest { token: String::new(), size: REPOSITORIES, unpinned: true };
-        let found = self.catalog.list_repositories(convert::names(prefix, None), &page).await;
-        found.is_ok_and(|page| {
-            page.next_token.is_empty() && !page.items.iter().any(|one| grant.names(&one.name))
-        })
+        let call = call.about(about).concerning(repository_of(&change.grant));
+        let handle = move |change: ChangeGrant| async move {
+            change_access(service, access_change(&current.principal, &change)?).await?;
+            if change.is_given {
+                let given = grant(&change.grant)?;
+                warn_of_blanks(caller, &given);
+                warn_of_absent_repository(service, caller, &given).await;
+            }
+            Ok(())
+        };
+        service.read(current, call, change, handle).await
+    })
+}
+
+fn warn_of_absent_repository<'a>(
+    service: &'a Service,
+    caller: &'a Caller,
+    grant: &'a Grant,
+) -> BoxFuture<'a, ()> {
+    Box::pin(async move {
+        let named = &grant.repository;
+        let absent = match RepositoryName::new(named) {
+            Ok(name) => {
+                let found = get_repository(&service.catalog, &name).await;
+                let is_absent = found.is_err_and(|error| error.code() == Code::RepositoryNotFound);
+                is_absent.then(|| format!("there is no repository '{named}'"))
+            }
+            Err(_) => matches_nothing(service, caller, grant)
+                .await
+                .then(|| format!("no repository matches '{named}'")),
+        };
+        if let Some(absent) = absent {
+            caller.warnings.add(&format!("{absent}: the role gives nothing until one is created"));
+        }
+    })
+}
+
+/// Returns whether a grant's pattern certainly matches no repository, and the caller may know that.
+async fn matches_nothing(service: &Service, caller: &Caller, grant: &Grant) -> bool {
+    let listing = Action::ListRepositories.on(Resource::SomeRepository);
+    if matches!(grant.repository.as_str(), "" | "*")
+        || caller.principal.rights.coverage(&listing) != Coverage::All
+    {
+        return false;
     }
+    let prefix = grant.repository.split(['*', '?']).next().unwrap_or_default();
+    let page = PageRequest { token: String::new(), size: REPOSITORIES, unpinned: true };
+    let found = list_repositories(&service.catalog, convert::names(prefix, None), &page).await;
+    found.is_ok_and(|page| page.next_token.is_empty() && !page.items.iter().any(|one| grant.names(&one.name)))
 }
 
 /// The grants on single repositories.
@@ -197,7 +204,7 @@ fn repository_of(grant: &wire::Grant) -> Option<RepositoryName> {
 }
 
 /// Returns the repository that all the grants are on.
-fn only_repository(grants: &[wire::Grant]) -> Option<RepositoryName> {
+pub(crate) fn only_repository(grants: &[wire::Grant]) -> Option<RepositoryName> {
     let first = grants.first()?;
     repository_of(first).filter(|_| grants.iter().all(|grant| grant.repository == first.repository))
 }
@@ -223,7 +230,7 @@ pub(super) fn warn_of_blanks(caller: &Caller, grant: &Grant) {
     }
 }
 
-fn role(given: &wire::Grant) -> String {
+pub(crate) fn role(given: &wire::Grant) -> String {
     grant(given).map(|grant| format!("role {grant}")).unwrap_or_default()
 }
 

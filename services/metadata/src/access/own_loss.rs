@@ -46,30 +46,32 @@ pub enum OwnLoss {
     Changed,
 }
 
-impl Service {
-    /// Returns what the caller would no longer administer after a change. It is `None` also if the change would be refused, so
-    /// it tells only of the caller's own rights. Nothing is changed or recorded.
-    pub fn foresee_own_loss<'a>(
-        &'a self,
-        caller: &'a Caller,
-        change: RightsChange,
-    ) -> Reply<'a, Option<OwnLoss>> {
-        Box::pin(async move {
-            match self.rehearse(caller, &change).await {
-                Err(refusal) if refusal.code().http() < 500 && !refusal.is_retryable() => Ok(None),
-                other => other,
-            }
-        })
-    }
+/// Returns what the caller would no longer administer after a change. It is `None` also if the change would be refused, so
+/// it tells only of the caller's own rights. Nothing is changed or recorded.
+pub(crate) fn foresee_own_loss<'a>(
+    service: &'a Service,
+    caller: &'a Caller,
+    change: RightsChange,
+) -> Reply<'a, Option<OwnLoss>> {
+    Box::pin(async move {
+        match rehearse_change(service, caller, &change).await {
+            Err(refusal) if refusal.code().http() < 500 && !refusal.is_retryable() => Ok(None),
+            other => other,
+        }
+    })
+}
 
-    async fn rehearse(&self, caller: &Caller, change: &RightsChange) -> Result<Option<OwnLoss>, Error> {
-        let (user, rights) = (&caller.principal.user, &caller.principal.rights);
-        let Some(used) = change.find_permission(rights) else { return Ok(None) };
-        let grants = self.keys.access(&Subject::User(user.clone()), true).await?.grants;
-        let (before, after) = self.keys.rehearse(&change.parse()?, user).await?;
-        let (before, after) = (before.from_address(rights.address()), after.from_address(rights.address()));
-        Ok(find_loss(&before, &after, &grants, &used))
-    }
+async fn rehearse_change(
+    service: &Service,
+    caller: &Caller,
+    change: &RightsChange,
+) -> Result<Option<OwnLoss>, Error> {
+    let (user, rights) = (&caller.principal.user, &caller.principal.rights);
+    let Some(used) = change.find_permission(rights) else { return Ok(None) };
+    let grants = service.keys.access(&Subject::User(user.clone()), true).await?.grants;
+    let (before, after) = service.keys.rehearse(&change.parse()?, user).await?;
+    let (before, after) = (before.from_address(rights.address()), after.from_address(rights.address()));
+    Ok(find_loss(&before, &after, &grants, &used))
 }
 
 impl RightsChange {

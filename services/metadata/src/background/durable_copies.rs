@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use braid_catalog::{copy_committed, measure_copy_backlog};
 use tokio::sync::Notify;
 
 use crate::service::Service;
@@ -34,7 +35,7 @@ pub(crate) async fn run(service: &Service) {
 
 /// Sets the gauges. Returns whether there is a backlog.
 async fn report_backlog(service: &Service) -> Result<bool, braid_types::Error> {
-    let backlog = service.catalog.copy_backlog().await;
+    let backlog = measure_copy_backlog(&service.catalog).await;
     let backlog = backlog
         .inspect_err(|error| tracing::warn!(%error, "cannot tell whether committed data is durable"))?;
     let lag = backlog.oldest.map_or(Duration::ZERO, |oldest| service.clock.now().since(oldest));
@@ -44,7 +45,7 @@ async fn report_backlog(service: &Service) -> Result<bool, braid_types::Error> {
 }
 
 async fn copy(service: &Service) {
-    let copied = service.catalog.copy_committed().await;
+    let copied = copy_committed(&service.catalog).await;
     count("copies", copied.as_ref().map(Option::is_some));
     let report = match copied {
         Ok(report) => report.unwrap_or_default(),

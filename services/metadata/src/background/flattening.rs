@@ -7,7 +7,7 @@ use std::collections::HashMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-use braid_catalog::BranchAddress;
+use braid_catalog::{BranchAddress, fold_if_needed, wait_for_branch_to_flatten};
 use braid_memory_budget::budget;
 use futures::stream::FuturesUnordered;
 use futures::{FutureExt, StreamExt};
@@ -25,7 +25,8 @@ const MOST_FOLDS: u64 = 4;
 /// Folds the branches that this node has seen, until `stop`.
 pub(crate) async fn run(service: Arc<Service>, stop: CancellationToken) {
     let at_once = (budget().bytes() / BUDGET_PER_FOLD).clamp(1, MOST_FOLDS) as usize;
-    let folds = fold_each(at_once, || service.catalog.next_to_flatten(), |at| flatten(&service, at));
+    let folds =
+        fold_each(at_once, || wait_for_branch_to_flatten(&service.catalog), |at| flatten(&service, at));
     stop.run_until_cancelled(folds).await;
 }
 
@@ -56,7 +57,7 @@ where
 
 async fn flatten(service: &Service, at: BranchAddress) {
     let BranchAddress { repository, branch } = &at;
-    let folded = service.catalog.fold_if_needed(repository, branch).await;
+    let folded = fold_if_needed(&service.catalog, repository, branch).await;
     let result = match folded {
         Ok(true) => "folded",
         Ok(false) => "needless",

@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use braid_boxed::boxed;
-use braid_catalog::InstallationRole;
+use braid_catalog::{InstallationRole, read_role, shares_storage};
 use tokio::time::{sleep, timeout};
 use tokio_util::sync::CancellationToken;
 
@@ -17,8 +17,10 @@ impl Service {
     /// Leaves earlier copies behind and learns the role, before the first request. Background tasks repeat what fails, and report it.
     #[boxed]
     pub async fn find_role(&self) {
-        _ = timeout(FIRST_LOOK, async { tokio::join!(self.catalog.watch_copies(), self.catalog.role()) })
-            .await;
+        _ = timeout(FIRST_LOOK, async {
+            tokio::join!(braid_catalog::watch_copies(&self.catalog,), read_role(&self.catalog,))
+        })
+        .await;
     }
 }
 
@@ -30,7 +32,7 @@ pub(crate) async fn run(service: Arc<Service>, stop: CancellationToken) {
 async fn follow(service: &Service) {
     let (mut was_failing, mut last) = (false, None);
     loop {
-        let role = service.catalog.role().await;
+        let role = read_role(&service.catalog).await;
         match &role {
             Ok(role) => report(*role, last.replace(*role)),
             Err(error) if !was_failing => tracing::warn!(%error, "cannot renew the lease for writes"),
@@ -46,7 +48,7 @@ async fn follow(service: &Service) {
 async fn watch_copies(service: &Service) {
     let mut was_failing = false;
     loop {
-        let watched = service.catalog.watch_copies().await;
+        let watched = braid_catalog::watch_copies(&service.catalog).await;
         if let Some(error) = watched.as_ref().err().filter(|_| !was_failing) {
             tracing::warn!(%error, "nothing is deleted until this server can look for copies");
         }
@@ -59,7 +61,7 @@ async fn watch_copies(service: &Service) {
 
 /// Waits for the next round. Returns `false` if rows and files are in one folder, so that the role never changes.
 async fn pause(service: &Service) -> bool {
-    let can_change = service.catalog.shares_storage();
+    let can_change = shares_storage(&service.catalog);
     if can_change {
         sleep(service.settings.catalog.owner_lease * 2 / 5).await;
     }

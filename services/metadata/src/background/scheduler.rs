@@ -4,6 +4,9 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use braid_catalog::{
+    collect_garbage, copy_leftovers, pack_due, release_leases, resume_commit_job, seal_feeds,
+};
 use braid_types::Result;
 use futures::future::{BoxFuture, join_all};
 use futures::stream::FuturesUnordered;
@@ -11,10 +14,21 @@ use futures::{FutureExt, StreamExt, TryFutureExt};
 use tokio_util::sync::CancellationToken;
 
 use super::{durable_copies, storage_watch};
+use crate::access::tokens::expire_tokens;
+use crate::features::audit::segments::seal_audit_log;
+use crate::features::backups::runner::{follow_schedule, report_backups, resume_backup};
+use crate::features::checks::due::resume_hooks;
+use crate::features::erasure::adoption::{adopt_erasures_on_standby, load_erasures};
+use crate::features::erasure::run::resume_erasures;
+use crate::features::exchange::imports::runner::resume_imports;
+use crate::features::feed::webhooks::resume_webhooks;
+use crate::features::feed::webhooks::sender::get_webhook_sender;
+use crate::features::gc::runner::resume_collections;
 use crate::service::Service;
 use crate::service::blocking::may_block;
 use crate::service::periodic::{count, jittered};
 use crate::settings::Settings;
+use crate::uploads::multipart::end_old_multiparts;
 
 /// Timeout for releasing leases at shutdown.
 const RELEASE: Duration = Duration::from_secs(2);
@@ -48,62 +62,62 @@ const TASKS: [Task; 9] = [
         interval: |settings| settings.clean_up_interval,
         kind: Kind::Shared,
         steps: &[
-            ("schedule", |service| service.follow_schedule().map(|()| Ok(None)).boxed()),
-            ("collections", |service| done(service.resume_collections())),
+            ("schedule", |service| follow_schedule(&service).map(|()| Ok(None)).boxed()),
+            ("collections", |service| done(resume_collections(&service))),
             ("clean_up", |service| clean_up(service).boxed()),
             ("key_uses", |service| done(service.keys.save_last_uses().err_into())),
-            ("old_tokens", |service| done(service.expire_tokens())),
+            ("old_tokens", |service| done(expire_tokens(&service))),
             ("old_audit_records", |service| done(service.expire_audit())),
-            ("old_uploads", |service| done(service.end_old_multiparts())),
+            ("old_uploads", |service| done(end_old_multiparts(&service))),
         ],
     },
     Task {
         interval: |settings| settings.clean_up_interval,
         kind: Kind::Upkeep,
         steps: &[
-            ("erasures", |service| service.adopt_erasures_on_standby().map_ok(|()| None).boxed()),
-            ("audit", |service| service.seal_audit_log().boxed()),
+            ("erasures", |service| adopt_erasures_on_standby(&service).map_ok(|()| None).boxed()),
+            ("audit", |service| seal_audit_log(&service).boxed()),
         ],
     },
     Task {
         interval: |settings| settings.garbage_interval,
         kind: Kind::Upkeep,
-        steps: &[("old_versions", |service| service.catalog.collect_garbage().map_ok(Some).boxed())],
+        steps: &[("old_versions", |service| collect_garbage(&service.catalog).map_ok(Some).boxed())],
     },
     Task {
         interval: |settings| settings.pack_interval,
         kind: Kind::Shared,
-        steps: &[("packs", |service| service.catalog.pack_due().map_ok(Some).boxed())],
+        steps: &[("packs", |service| pack_due(&service.catalog).map_ok(Some).boxed())],
     },
     Task {
         interval: |settings| settings.event_interval,
         kind: Kind::Shared,
-        steps: &[("events", |service| service.catalog.seal_feeds().map_ok(Some).boxed())],
+        steps: &[("events", |service| seal_feeds(&service.catalog).map_ok(Some).boxed())],
     },
     Task {
         interval: |settings| settings.import_interval,
         kind: Kind::Resuming,
         steps: &[
-            ("imports", |service| done(service.resume_imports())),
-            ("backups", |service| service.resume_backup().map_ok(|()| None).boxed()),
+            ("imports", |service| done(resume_imports(&service))),
+            ("backups", |service| resume_backup(&service).map_ok(|()| None).boxed()),
         ],
     },
     Task {
         interval: |settings| settings.import_interval,
         kind: Kind::Resuming,
-        steps: &[("commit_jobs", |service| done(service.catalog.resume_commit_job()))],
+        steps: &[("commit_jobs", |service| done(resume_commit_job(&service.catalog)))],
     },
     Task {
         interval: |settings| settings.import_interval,
         kind: Kind::Resuming,
-        steps: &[("erasures", |service| done(service.resume_erasures()))],
+        steps: &[("erasures", |service| done(resume_erasures(&service)))],
     },
     Task {
         interval: |settings| settings.webhook_interval,
         kind: Kind::Resuming,
         steps: &[
-            ("webhooks", |service| done(service.resume_webhooks())),
-            ("hooks", |service| done(service.resume_hooks())),
+            ("webhooks", |service| done(resume_webhooks(&service))),
+            ("hooks", |service| done(resume_hooks(&service))),
         ],
     },
 ];
@@ -147,17 +161,18 @@ impl Task {
 pub(crate) async fn run(service: Arc<Service>, stop: CancellationToken) {
     let work = async {
         tokio::join!(
-            service.load_erasures(),
-            service.report_backups(),
+            load_erasures(&service,),
+            report_backups(&service,),
             join_all(TASKS.iter().map(|task| task.repeat(&service))),
             durable_copies::run(&service),
             storage_watch::run(&service),
         )
     };
     stop.run_until_cancelled(Box::pin(work)).await;
-    service.webhooks().deliveries.close();
-    let release =
-        async { tokio::join!(service.catalog.release_leases(), service.webhooks().deliveries.wait()).0 };
+    get_webhook_sender(&service).deliveries.close();
+    let release = async {
+        tokio::join!(release_leases(&service.catalog,), get_webhook_sender(&service,).deliveries.wait()).0
+    };
     match tokio::time::timeout(RELEASE, release).await {
         Ok(Ok(())) => {}
         Ok(Err(error)) => tracing::debug!(%error, "leaving leases to expire"),
@@ -166,9 +181,9 @@ pub(crate) async fn run(service: Arc<Service>, stop: CancellationToken) {
 }
 
 async fn clean_up(service: &Service) -> Result<Option<bool>> {
-    let Some(report) = service.catalog.clean_up().await? else { return Ok(Some(false)) };
+    let Some(report) = braid_catalog::clean_up(&service.catalog).await? else { return Ok(Some(false)) };
     tracing::debug!(?report, "cleaned up");
-    if let Err(error) = service.catalog.copy_leftovers().await {
+    if let Err(error) = copy_leftovers(&service.catalog).await {
         tracing::warn!(%error, "committed data is not durable yet; the next run tries again");
     }
     Ok(Some(true))
@@ -176,7 +191,7 @@ async fn clean_up(service: &Service) -> Result<Option<bool>> {
 
 #[cfg(test)]
 mod tests {
-    use braid_catalog::{CreateRepository, RequestContext};
+    use braid_catalog::{CreateRepository, RequestContext, create_repository, delete_repository};
     use braid_kv::{KeyRange, Kv, ScanOptions};
     use braid_types::{BranchName, RepositoryName, RequestId};
 
@@ -205,8 +220,8 @@ mod tests {
             user_id: None,
             id_use: None,
         };
-        service.catalog.create_repository(create, &by("r1")).await.unwrap();
-        service.catalog.delete_repository(&name, &by("r2")).await.unwrap();
+        create_repository(&service.catalog, create, &by("r1")).await.unwrap();
+        delete_repository(&service.catalog, &name, &by("r2")).await.unwrap();
         assert_eq!(commits(&*installation.kv).await, 1);
         let stop = CancellationToken::new();
         let cleaning = tokio::spawn(run(service, stop.clone()));

@@ -9,6 +9,7 @@ use std::time::Duration;
 use braid_audit::{AuditLog, Priority, Record, STARTED, Target};
 use braid_auth::Principal;
 use braid_boxed::boxed;
+use braid_catalog::outdate_copies;
 use braid_policy::{EVERY_REF, Impact, Permission, Resource};
 use braid_types::{Code, Error, Reason};
 use braid_wire::Call as Effect;
@@ -138,7 +139,7 @@ impl Service {
         };
         let (written, outdated) = tokio::join!(
             tokio::time::timeout(LAST_WRITE, Box::pin(write)),
-            tokio::time::timeout(LAST_WRITE, self.catalog.outdate_copies())
+            tokio::time::timeout(LAST_WRITE, outdate_copies(&self.catalog,))
         );
         if !matches!(written, Ok(Ok(()))) {
             tracing::warn!("the last records of the audit log may not be written");

@@ -103,8 +103,7 @@ pub(crate) struct Limits {
     pub(crate) entry: Arc<Mutex<Option<Entry>>>,
     /// Is asked before each message.
     pub(crate) recheck: Option<Recheck>,
-    /// The caller's permissions, for the refs that the stream resolves as it goes.
-    pub(crate) rights: Option<braid_policy::Rights>,
+
     /// Set if each message needs a slot for scans.
     pub(crate) scan: Option<(Arc<Admission>, Tenant)>,
     /// The memory of a scan, which is held until its stream ends.
@@ -124,13 +123,13 @@ impl Limits {
 
 /// Ends a stream at its limits, and records its result.
 pub(crate) fn limited<I: Send + 'static>(mut batches: Messages<I>, limits: Limits) -> Messages<I> {
-    let Limits { effect, deadline, draining, span, entry, recheck, rights, scan, memory } = limits;
+    let Limits { effect, deadline, draining, span, entry, recheck, scan, memory } = limits;
     let entry = entry.lock().take();
     Box::pin(async_stream::stream! {
         let failure = loop {
             let next = async {
                 let _slot = OptionFuture::from(scan.as_ref().map(|(admission, tenant)| admission.continue_scan(*tenant))).await;
-                braid_catalog::resolving_for(rights.as_ref(), batches.next()).await
+                batches.next().await
             };
             let batch = match next_batch(next, effect, deadline, &draining).instrument(span.clone()).await {
                 Some(Ok(batch)) => batch,
@@ -271,7 +270,7 @@ mod tests {
             span: Span::none(),
             entry: Arc::default(),
             recheck: None,
-            rights: None,
+
             scan: None,
             memory: None,
         }

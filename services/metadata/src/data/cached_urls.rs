@@ -103,22 +103,20 @@ fn extent(object: &DataObject, offset: u64) -> u64 {
     offset.min(object.size.saturating_sub(1)) / EXTENT_BYTES
 }
 
-impl Service {
-    /// Returns `None` if this server has no workers.
-    pub(crate) fn cached_urls(&self, history: StorageHistory) -> Option<CachedUrls> {
-        let (workers, lifetime) = (self.data_workers()?, self.settings.presign_ttl);
-        Some(CachedUrls {
-            workers,
-            clock: Arc::clone(&self.clock),
-            lifetime,
-            stores: Arc::clone(&self.stores),
-            history,
-        })
-    }
+/// Returns `None` if this server has no workers.
+pub(crate) fn open_cached_urls(service: &Service, history: StorageHistory) -> Option<CachedUrls> {
+    let (workers, lifetime) = (get_data_workers(service)?, service.settings.presign_ttl);
+    Some(CachedUrls {
+        workers,
+        clock: Arc::clone(&service.clock),
+        lifetime,
+        stores: Arc::clone(&service.stores),
+        history,
+    })
+}
 
-    fn data_workers(&self) -> Option<Arc<DataWorkers>> {
-        self.cluster.as_ref().map(|cluster| cluster.data_workers())
-    }
+fn get_data_workers(service: &Service) -> Option<Arc<DataWorkers>> {
+    service.cluster.as_ref().map(|cluster| cluster.data_workers())
 }
 
 #[cfg(test)]

@@ -7,13 +7,12 @@ use braid_audit::{AuditLog, Priority};
 use braid_auth::Principal;
 use braid_boxed::boxed;
 use braid_cache::{DataError, Grant, StoredData};
-use braid_catalog::{ListRequest, Listing};
+use braid_catalog::{ListRequest, Listing, open_object_cursor, stat_object};
 use braid_objects::{ObjectError, PresignGetOptions};
 use braid_policy::{Action, PathFilter, Resource};
 use braid_types::erasure::{DataRef, ErasedData, Tombstone};
 use braid_types::integrity::{StorageHistory, looks_like_etag};
-use braid_types::{ChecksumSource, Error, ObjectPath, Time, inline};
-use braid_types::{RefExpression, RepositoryName};
+use braid_types::{ChecksumSource, Error, ObjectPath, RefExpression, RepositoryName, Time, inline};
 use braid_wire::{DataOrigin, Download, GetDownloadUrl, StreamDownloads};
 use futures::{Stream, TryStreamExt, stream};
 
@@ -21,6 +20,7 @@ use crate::call::audit::{ended, record};
 use crate::call::stream::items_of;
 use crate::convert;
 use crate::data::CachedUrls;
+use crate::data::cached_urls::open_cached_urls;
 use crate::permissions::{Sight, authorize};
 use crate::service::Service;
 use crate::service::caller::Caller;
@@ -54,104 +54,102 @@ pub(crate) struct Downloads {
     cache: Option<(CachedUrls, Option<String>)>,
 }
 
-impl Service {
-    /// Returns a URL for one object, and if wanted what a client needs to judge data with another ETag.
-    pub(crate) async fn download_url(
-        &self,
-        asked: GetDownloadUrl,
-        caller: &Caller,
-    ) -> Result<Download, Error> {
-        let object = self.catalog.stat(&asked.repository, &asked.reference, &asked.path).await?;
-        let origin = if asked.with_origin {
-            // Not the cached one: a client often asks right after a copy was declared at another node.
-            let history = self.load_storage_history(&asked.repository).await?;
-            let recorded = recorded_in(history, self.stores.storage_map(), &object.entry, &object.namespace);
-            // Where a URL shows another ETag than the entry has, clients judge the data by its time, as they do a copy.
-            let shows_etag = self.namespaces.open(&object.namespace)?.store.abilities().urls_show_etag;
-            let is_comparable = shows_etag || !recorded.is_own || !looks_like_etag(&recorded.checksum);
-            let written_until =
-                (!is_comparable).then(|| recorded.modified.saturating_add(CLOCK_TOLERANCE_SECONDS));
-            let copied_until = recorded.copied_until.max(written_until).map(Time::from_seconds);
-            let store_etag = match recorded.checksum_source {
-                ChecksumSource::Caller { store_etag } => store_etag,
-                ChecksumSource::Store | ChecksumSource::Unknown => String::new(),
-            };
-            Some(DataOrigin { is_own: recorded.is_own, copied_until, store_etag })
-        } else {
-            None
+/// Returns a URL for one object, and if wanted what a client needs to judge data with another ETag.
+pub(crate) async fn sign_download(
+    service: &Service,
+    asked: GetDownloadUrl,
+    caller: &Caller,
+) -> Result<Download, Error> {
+    let object =
+        stat_object(&service.catalog, caller, &asked.repository, &asked.reference, &asked.path).await?;
+    let origin = if asked.with_origin {
+        // Not the cached one: a client often asks right after a copy was declared at another node.
+        let history = service.load_storage_history(&asked.repository).await?;
+        let recorded = recorded_in(history, service.stores.storage_map(), &object.entry, &object.namespace);
+        // Where a URL shows another ETag than the entry has, clients judge the data by its time, as they do a copy.
+        let shows_etag = service.namespaces.open(&object.namespace)?.store.abilities().urls_show_etag;
+        let is_comparable = shows_etag || !recorded.is_own || !looks_like_etag(&recorded.checksum);
+        let written_until =
+            (!is_comparable).then(|| recorded.modified.saturating_add(CLOCK_TOLERANCE_SECONDS));
+        let copied_until = recorded.copied_until.max(written_until).map(Time::from_seconds);
+        let store_etag = match recorded.checksum_source {
+            ChecksumSource::Caller { store_etag } => store_etag,
+            ChecksumSource::Store | ChecksumSource::Unknown => String::new(),
         };
-        let mut downloads = self.downloads(caller, &asked.repository, caller.accepts_inline).await?;
-        downloads.history.take_if(|_| asked.with_origin);
-        Ok(Download { origin, ..downloads.download(object).await? })
-    }
+        Some(DataOrigin { is_own: recorded.is_own, copied_until, store_etag })
+    } else {
+        None
+    };
+    let mut downloads = prepare_downloads(service, caller, &asked.repository, caller.accepts_inline).await?;
+    downloads.history.take_if(|_| asked.with_origin);
+    Ok(Download { origin, ..downloads.download(object).await? })
+}
 
-    /// Streams URLs for all objects under a prefix, from one snapshot.
-    pub(crate) async fn stream_of_downloads(
-        &self,
-        asked: StreamDownloads,
-        caller: &Caller,
-    ) -> Result<impl Stream<Item = Result<Download, Error>> + Send + use<>, Error> {
-        let sight = caller.sight(&asked.repository, &asked.reference, &asked.prefix);
-        let downloads = self.downloads(caller, &asked.repository, caller.accepts_inline).await?.checking(
-            caller,
-            &asked.repository,
-            &asked.reference,
-            &sight,
-        );
-        let downloads = Arc::new(downloads);
-        let list = ListRequest {
-            prefix: asked.prefix,
-            delimiter: String::new(),
-            after: asked.after.map(|after| after.to_string()).unwrap_or_default(),
-            arrival: None,
-        };
-        let listed = self.listed(&asked.repository, &asked.reference, &list, sight.visible).await?;
-        let made = listed.try_filter_map(async |listing| Ok(object(listing))).map_ok(move |object| {
-            let downloads = Arc::clone(&downloads);
-            async move { downloads.listed(object).await }
-        });
-        Ok(made.try_buffered(READ_AHEAD))
-    }
+/// Streams URLs for all objects under a prefix, from one snapshot.
+pub(crate) async fn stream_download_urls(
+    service: &Service,
+    asked: StreamDownloads,
+    caller: &Caller,
+) -> Result<impl Stream<Item = Result<Download, Error>> + Send + use<>, Error> {
+    let sight = caller.sight(&asked.repository, &asked.reference, &asked.prefix);
+    let downloads = prepare_downloads(service, caller, &asked.repository, caller.accepts_inline)
+        .await?
+        .checking(caller, &asked.repository, &asked.reference, &sight);
+    let downloads = Arc::new(downloads);
+    let list = ListRequest {
+        prefix: asked.prefix,
+        delimiter: String::new(),
+        after: asked.after.map(|after| after.to_string()).unwrap_or_default(),
+        arrival: None,
+    };
+    let listed =
+        stream_listing(service, caller, &asked.repository, &asked.reference, &list, sight.visible).await?;
+    let made = listed.try_filter_map(async |listing| Ok(object(listing))).map_ok(move |object| {
+        let downloads = Arc::clone(&downloads);
+        async move { downloads.listed(object).await }
+    });
+    Ok(made.try_buffered(READ_AHEAD))
+}
 
-    /// Only Braid's clients accept inline data, and they verify what they read. Any other program gets whatever is behind a URL.
-    pub(crate) async fn downloads(
-        &self,
-        caller: &Caller,
-        repository: &RepositoryName,
-        accepts_inline: bool,
-    ) -> Result<Downloads, Error> {
-        let urls = if caller.prefers_cache {
-            self.cached_urls(self.storage_history(repository).await?)
-        } else {
-            None
-        };
-        let history = if accepts_inline { None } else { Some(self.storage_history(repository).await?) };
-        Ok(Downloads {
-            namespaces: Arc::clone(&self.namespaces),
-            ttl: self.settings.presign_ttl,
-            copies: (!accepts_inline).then(|| self.inline_copies.clone()),
-            history,
-            reader: None,
-            audit: Arc::clone(&self.audit),
-            cache: urls.map(|urls| (urls, caller.zone.clone())),
-        })
-    }
+/// Only Braid's clients accept inline data, and they verify what they read. Any other program gets whatever is behind a URL.
+pub(crate) async fn prepare_downloads(
+    service: &Service,
+    caller: &Caller,
+    repository: &RepositoryName,
+    accepts_inline: bool,
+) -> Result<Downloads, Error> {
+    let urls = if caller.prefers_cache {
+        open_cached_urls(service, service.storage_history(repository).await?)
+    } else {
+        None
+    };
+    let history = if accepts_inline { None } else { Some(service.storage_history(repository).await?) };
+    Ok(Downloads {
+        namespaces: Arc::clone(&service.namespaces),
+        ttl: service.settings.presign_ttl,
+        copies: (!accepts_inline).then(|| service.inline_copies.clone()),
+        history,
+        reader: None,
+        audit: Arc::clone(&service.audit),
+        cache: urls.map(|urls| (urls, caller.zone.clone())),
+    })
+}
 
-    /// Streams the items of a listing, from one snapshot.
-    pub(crate) async fn listed(
-        &self,
-        repository: &RepositoryName,
-        reference: &RefExpression,
-        list: &ListRequest,
-        visible: PathFilter,
-    ) -> Result<impl Stream<Item = Result<Listing, Error>> + Send + use<>, Error> {
-        let cursor = self.catalog.showing(visible).object_cursor(repository, reference, list).await?;
-        let pages = items_of(cursor, async |mut cursor| {
-            let items = cursor.next_items(READ_ITEMS).await?;
-            Ok(if items.is_empty() { None } else { Some((items, cursor)) })
-        });
-        Ok(pages.map_ok(|items| stream::iter(items.into_iter().map(Ok))).try_flatten())
-    }
+/// Streams the items of a listing, from one snapshot.
+pub(crate) async fn stream_listing(
+    service: &Service,
+    caller: &Caller,
+    repository: &RepositoryName,
+    reference: &RefExpression,
+    list: &ListRequest,
+    visible: PathFilter,
+) -> Result<impl Stream<Item = Result<Listing, Error>> + Send + use<>, Error> {
+    let cursor = open_object_cursor(&service.catalog, caller, &visible, repository, reference, list).await?;
+    let pages = items_of(cursor, async |mut cursor| {
+        let items = cursor.next_items(READ_ITEMS).await?;
+        Ok(if items.is_empty() { None } else { Some((items, cursor)) })
+    });
+    Ok(pages.map_ok(|items| stream::iter(items.into_iter().map(Ok))).try_flatten())
 }
 
 impl Downloads {

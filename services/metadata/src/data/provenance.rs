@@ -5,7 +5,7 @@
 use std::sync::Arc;
 
 use braid_boxed::boxed;
-use braid_catalog::Object;
+use braid_catalog::{Object, get_repository, note_copies};
 use braid_types::erasure::DataRef;
 use braid_types::{RepositoryName, Result};
 
@@ -38,9 +38,9 @@ impl CopySources {
         if self.0.is_empty() {
             return Ok(());
         }
-        let namespace = service.catalog.repository(repository).await?.storage_namespace;
+        let namespace = get_repository(&service.catalog, repository).await?.storage_namespace;
         let sources: Vec<_> = self.0.iter().map(data_of).collect();
-        service.catalog.note_copies(&sources, DataRef { namespace: &namespace, ..target }).await?;
+        note_copies(&service.catalog, &sources, DataRef { namespace: &namespace, ..target }).await?;
         self.check(service).await
     }
 

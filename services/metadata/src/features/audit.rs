@@ -1,13 +1,14 @@
 //! Reading, sealing and verifying the audit log.
 
 pub(crate) mod segments;
-mod verification;
+pub(crate) mod verification;
 
 use braid_audit::{Filter, Record};
+use braid_catalog::get_repository;
 use braid_policy::{Action, Resource};
 use braid_types::{Error, RepositoryName};
 use braid_wire as wire;
-use futures::{StreamExt, TryStreamExt, stream};
+use futures::{Stream, StreamExt, TryStreamExt, stream};
 
 use crate::access::groups::action;
 use crate::call::stream::Batches;
@@ -15,60 +16,58 @@ use crate::call::{Reply, call};
 use crate::service::Service;
 use crate::service::caller::Caller;
 
-impl Service {
-    /// Streams records of the audit log, the newest first.
-    pub fn read_audit<'a>(
-        &'a self,
-        caller: &'a Caller,
-        request: wire::ReadAudit,
-    ) -> Reply<'a, Batches<wire::AuditRecord>> {
-        let open = move |request: wire::ReadAudit| async move {
-            let limit = request.limit.map_or(usize::MAX, |limit| limit as usize);
-            let filter = self.audit_filter(caller, request).await?;
-            self.audit.flush().await?;
-            let rows = self
-                .audit
-                .search(self.namespaces.clone(), filter)
-                .map_ok(|record| stream::iter(rows(record)).map(Ok))
-                .try_flatten();
-            Ok(rows.take(limit))
-        };
-        self.stream(caller, call!(READ_AUDIT).scan(), request, open)
-    }
+/// Streams records of the audit log, the newest first.
+pub(crate) async fn read_audit(
+    service: &Service,
+    caller: &Caller,
+    request: wire::ReadAudit,
+) -> Result<impl Stream<Item = Result<wire::AuditRecord, Error>> + Send + use<>, Error> {
+    let limit = request.limit.map_or(usize::MAX, |limit| limit as usize);
+    let filter = build_audit_filter(service, caller, request).await?;
+    service.audit.flush().await?;
+    let rows = service
+        .audit
+        .search(service.namespaces.clone(), filter)
+        .map_ok(|record| stream::iter(rows(record)).map(Ok))
+        .try_flatten();
+    Ok(rows.take(limit))
+}
 
-    async fn audit_filter(&self, caller: &Caller, request: wire::ReadAudit) -> Result<Filter, Error> {
-        let wire::ReadAudit { action: name, repository, mut since, .. } = request;
-        // No action has a dot in its name, and every operation has one.
-        let (operation, name) =
-            if name.contains('.') { (name, String::new()) } else { (String::new(), name) };
-        let named = (!name.is_empty()).then(|| action(&name)).transpose()?;
-        let actions = Action::ALL
-            .iter()
-            .filter(|one| named.is_some_and(|named| **one == named || one.part_of() == Some(named)))
-            .map(|action| action.name().to_owned())
-            .collect();
-        let is_confined = !caller.principal.rights.allows(&Action::ReadAudit.on(Resource::Installation));
-        if is_confined {
-            // Older records are about another repository of that name.
-            let created = self.catalog.repository(&RepositoryName::new(&repository)?).await?.created;
-            since = since.max(Some(created));
-        }
-        Ok(Filter {
-            user: request.user,
-            operation,
-            actions,
-            repository,
-            reference: request.reference,
-            path: request.path,
-            result: request.result,
-            text: request.text,
-            since,
-            until: request.until,
-            only_refused: request.only_refused,
-            without_reads: request.without_reads,
-            is_confined,
-        })
+async fn build_audit_filter(
+    service: &Service,
+    caller: &Caller,
+    request: wire::ReadAudit,
+) -> Result<Filter, Error> {
+    let wire::ReadAudit { action: name, repository, mut since, .. } = request;
+    // No action has a dot in its name, and every operation has one.
+    let (operation, name) = if name.contains('.') { (name, String::new()) } else { (String::new(), name) };
+    let named = (!name.is_empty()).then(|| action(&name)).transpose()?;
+    let actions = Action::ALL
+        .iter()
+        .filter(|one| named.is_some_and(|named| **one == named || one.part_of() == Some(named)))
+        .map(|action| action.name().to_owned())
+        .collect();
+    let is_confined = !caller.principal.rights.allows(&Action::ReadAudit.on(Resource::Installation));
+    if is_confined {
+        // Older records are about another repository of that name.
+        let created = get_repository(&service.catalog, &RepositoryName::new(&repository)?).await?.created;
+        since = since.max(Some(created));
     }
+    Ok(Filter {
+        user: request.user,
+        operation,
+        actions,
+        repository,
+        reference: request.reference,
+        path: request.path,
+        result: request.result,
+        text: request.text,
+        since,
+        until: request.until,
+        only_refused: request.only_refused,
+        without_reads: request.without_reads,
+        is_confined,
+    })
 }
 
 fn rows(record: Record) -> impl Iterator<Item = wire::AuditRecord> {

@@ -4,11 +4,11 @@ mod actions;
 mod amounts;
 mod approvals;
 mod authorship;
-mod changed_files;
+pub(crate) mod changed_files;
 mod clearance;
 mod delta;
 mod delta_rows;
-mod due;
+pub(crate) mod due;
 mod due_warnings;
 mod host;
 mod identity;
@@ -22,12 +22,15 @@ pub(crate) mod service;
 mod violations;
 mod warnings;
 
+use std::any::Any;
 use std::collections::HashMap;
 use std::sync::{Arc, OnceLock, Weak};
 
 use braid_auth::{Author, Principal};
 use braid_boxed::boxed;
-use braid_catalog::{Catalog, Change, Checker, HookLimits, HookUser, Phase, Standing, Verdict};
+use braid_catalog::{
+    Catalog, Change, Checker, Checkers, HookLimits, HookUser, Phase, Scope, Standing, Verdict,
+};
 use braid_checks::{Action, HookSettings, RequiredCheck, Rule, Runner, parse_stored_required};
 use braid_memory_budget::{CacheKind, budget};
 use braid_memory_cache::{Cache, CacheBuilder};
@@ -36,29 +39,18 @@ use braid_types::{Code, Error, RepositoryName, Result};
 use bytes::Bytes;
 use parking_lot::Mutex;
 
+use self::run::Run;
+use crate::features::checks::due::follow_hooks;
+use crate::features::checks::identity::narrow_to_limits;
+use crate::service::Service;
+use crate::service::caller::{Caller, HookChain, Warnings};
+use crate::service::outcome::stopping;
+
 pub(crate) use self::approvals::Proposal;
 pub(crate) use self::changed_files::ChangedFiles;
 pub use self::host::RestApi;
 pub(crate) use self::host::reads_all_of;
 pub(crate) use self::review_rules::ReviewedChange;
-use self::run::Run;
-use crate::service::Service;
-use crate::service::caller::{Caller, Warnings};
-use crate::service::features::Checkers;
-use crate::service::outcome::stopping;
-
-tokio::task_local! {
-    /// The hooks that have led to the present call.
-    static CHAIN: Chain;
-}
-
-/// Hooks of which each has triggered the next.
-#[derive(Debug, Clone, Default)]
-struct Chain {
-    /// Their number.
-    depth: u32,
-    limits: HookLimits,
-}
 
 /// What the checks of one process share.
 pub(crate) struct Checks {
@@ -80,15 +72,13 @@ pub(crate) struct CallerChecks {
     /// `None` in the background.
     principal: Option<Principal>,
     warnings: Warnings,
-    chain: Chain,
+    chain: HookChain,
     pub(crate) is_trial: bool,
 }
 
-impl Service {
-    /// Returns what the checks of this process share.
-    pub(crate) fn checks(&self) -> &Arc<Checks> {
-        self.features.get()
-    }
+/// Returns what the checks of this process share.
+pub(crate) fn get_shared_checks(service: &Service) -> &Arc<Checks> {
+    service.features.get()
 }
 
 impl Checks {
@@ -115,7 +105,7 @@ impl Checks {
             service: self.service.clone(),
             principal: caller.map(|caller| caller.principal.clone()),
             warnings: caller.map(|caller| caller.warnings.clone()).unwrap_or_default(),
-            chain: CHAIN.try_with(Chain::clone).unwrap_or_default(),
+            chain: caller.map(|caller| caller.hook_chain.clone()).unwrap_or_default(),
             is_trial: false,
         }
     }
@@ -132,8 +122,9 @@ impl Checks {
 }
 
 impl Checkers for Checks {
-    fn catalog(&self, catalog: Catalog, caller: Option<&Caller>) -> Catalog {
-        if self.runner.is_some() { catalog.checked_by(Arc::new(self.checker(caller))) } else { catalog }
+    fn create_checker(&self, scope: &dyn Scope) -> Option<Arc<dyn Checker>> {
+        let caller = (scope as &dyn Any).downcast_ref();
+        self.runner.is_some().then(|| Arc::new(self.checker(caller)) as _)
     }
 }
 
@@ -153,7 +144,7 @@ impl CallerChecks {
         };
         match found.map_err(Error::from) {
             Err(deleted) if deleted.code() == Code::Unauthenticated => Ok(nobody()),
-            principal => service.within_limits(principal?, limits).await,
+            principal => narrow_to_limits(service, principal?, limits).await,
         }
     }
 }
@@ -162,9 +153,9 @@ impl CallerChecks {
 impl Checker for CallerChecks {
     async fn check(&self, change: &Change) -> Result<Verdict> {
         let service = self.service.upgrade().ok_or_else(stopping)?;
-        let runner = service.checks().runner.as_ref().ok_or_else(stopping)?;
+        let runner = get_shared_checks(&service).runner.as_ref().ok_or_else(stopping)?;
         let chain = match &change.phase {
-            Phase::After(user) => Chain { depth: user.depth, limits: user.limits.clone() },
+            Phase::After(user) => HookChain { depth: user.depth, limits: user.limits.clone() },
             _ => self.chain.clone(),
         };
         let principal = self.principal(&service, change).await?;
@@ -176,12 +167,12 @@ impl Checker for CallerChecks {
 
     async fn still_holds(&self, change: &Change) -> Result<Standing> {
         let service = self.service.upgrade().ok_or_else(stopping)?;
-        let all = service.checks().required(&change.settings.required.document)?;
+        let all = get_shared_checks(&service).required(&change.settings.required.document)?;
         let is_review = |check: &&RequiredCheck| {
             matches!(check.rule, Rule::Approvals { .. } | Rule::Status { .. }) && check.guards(&change.name)
         };
         let reviews: Vec<_> = all.iter().filter(is_review).filter(|_| change.merged.is_some()).collect();
-        let (Some(runner), false) = (&service.checks().runner, reviews.is_empty()) else {
+        let (Some(runner), false) = (&get_shared_checks(&service).runner, reviews.is_empty()) else {
             return Ok(Standing::Final);
         };
         let principal = self.principal(&service, change).await?;
@@ -192,6 +183,6 @@ impl Checker for CallerChecks {
     }
 
     fn wake(&self, repository: &RepositoryName) {
-        self.service.upgrade().into_iter().for_each(|service| service.follow_hooks(repository.clone()));
+        self.service.upgrade().into_iter().for_each(|service| follow_hooks(service, repository.clone()));
     }
 }

@@ -9,85 +9,72 @@ use crate::service::caller::Caller;
 use crate::service::cluster::Cluster;
 use crate::service::requests::{ListCoordinators, ListWorkers};
 
-impl Service {
-    fn cluster(&self) -> Result<&dyn Cluster, Error> {
-        let message = "this server is standalone: it was started with neither --workers nor --coordinators";
-        self.cluster.as_deref().ok_or_else(|| Error::new(Code::PreconditionFailed, "cluster", message))
+fn get_cluster(service: &Service) -> Result<&dyn Cluster, Error> {
+    let message = "this server is standalone: it was started with neither --workers nor --coordinators";
+    service.cluster.as_deref().ok_or_else(|| Error::new(Code::PreconditionFailed, "cluster", message))
+}
+
+/// Lists the workers.
+pub(crate) async fn list_workers(
+    service: &Service,
+    _: &Caller,
+    _: ListWorkers,
+) -> Result<wire::ClusterWorkers, Error> {
+    match &service.cluster {
+        Some(cluster) => Ok(cluster.workers().await),
+        None => Ok(wire::ClusterWorkers::default()),
     }
 }
 
-impl Service {
-    /// Lists the workers.
-    pub fn list_workers<'a>(
-        &'a self,
-        caller: &'a Caller,
-        request: ListWorkers,
-    ) -> Reply<'a, wire::ClusterWorkers> {
-        let handle = move |_| async move {
-            match &self.cluster {
-                Some(cluster) => Ok(cluster.workers().await),
-                None => Ok(wire::ClusterWorkers::default()),
-            }
-        };
-        self.read(caller, call!(LIST_WORKERS), request, handle)
-    }
+/// Drains a worker, or ends that.
+pub(crate) fn set_worker_draining<'a>(
+    service: &'a Service,
+    caller: &'a Caller,
+    request: wire::SetWorkerDraining,
+) -> Reply<'a, ()> {
+    let handle = move |request: wire::SetWorkerDraining| async move {
+        get_cluster(service)?.set_draining(&request.address, request.is_draining).await?;
+        Ok(())
+    };
+    let about = format!("worker '{}', draining: {}", request.address, request.is_draining);
+    service.change(caller, call!(SET_WORKER_DRAINING).about(about), request, handle)
+}
 
-    /// Drains a worker, or ends that.
-    pub fn set_worker_draining<'a>(
-        &'a self,
-        caller: &'a Caller,
-        request: wire::SetWorkerDraining,
-    ) -> Reply<'a, ()> {
-        let handle = move |request: wire::SetWorkerDraining| async move {
-            self.cluster()?.set_draining(&request.address, request.is_draining).await?;
-            Ok(())
-        };
-        let about = format!("worker '{}', draining: {}", request.address, request.is_draining);
-        self.change(caller, call!(SET_WORKER_DRAINING).about(about), request, handle)
-    }
+/// Lists the coordinators.
+pub(crate) async fn list_coordinators(
+    service: &Service,
+    _: &Caller,
+    _: ListCoordinators,
+) -> Result<wire::ClusterCoordinators, Error> {
+    get_cluster(service)?.coordinators().await
+}
 
-    /// Lists the coordinators.
-    pub fn list_coordinators<'a>(
-        &'a self,
-        caller: &'a Caller,
-        request: ListCoordinators,
-    ) -> Reply<'a, wire::ClusterCoordinators> {
-        let handle = move |_| async move { self.cluster()?.coordinators().await };
-        self.read(caller, call!(LIST_COORDINATORS), request, handle)
-    }
+/// Adds a coordinator to the Raft group.
+pub(crate) async fn add_coordinator(
+    service: &Service,
+    _: &Caller,
+    request: wire::AddCoordinator,
+) -> Result<(), Error> {
+    get_cluster(service)?.add_coordinator(&request.address).await?;
+    Ok(())
+}
 
-    /// Adds a coordinator to the Raft group.
-    pub fn add_coordinator<'a>(&'a self, caller: &'a Caller, request: wire::AddCoordinator) -> Reply<'a, ()> {
-        let handle = move |request: wire::AddCoordinator| async move {
-            self.cluster()?.add_coordinator(&request.address).await?;
-            Ok(())
-        };
-        self.change(caller, call!(ADD_COORDINATOR), request, handle)
-    }
+/// Removes a coordinator from the Raft group.
+pub(crate) async fn remove_coordinator(
+    service: &Service,
+    _: &Caller,
+    request: wire::RemoveCoordinator,
+) -> Result<(), Error> {
+    get_cluster(service)?.remove_coordinator(&request.address).await?;
+    Ok(())
+}
 
-    /// Removes a coordinator from the Raft group.
-    pub fn remove_coordinator<'a>(
-        &'a self,
-        caller: &'a Caller,
-        request: wire::RemoveCoordinator,
-    ) -> Reply<'a, ()> {
-        let handle = move |request: wire::RemoveCoordinator| async move {
-            self.cluster()?.remove_coordinator(&request.address).await?;
-            Ok(())
-        };
-        self.change(caller, call!(REMOVE_COORDINATOR), request, handle)
-    }
-
-    /// Makes another coordinator the leader.
-    pub fn transfer_leadership<'a>(
-        &'a self,
-        caller: &'a Caller,
-        request: wire::TransferLeadership,
-    ) -> Reply<'a, ()> {
-        let handle = move |request: wire::TransferLeadership| async move {
-            self.cluster()?.transfer_leadership(&request.address).await?;
-            Ok(())
-        };
-        self.change(caller, call!(TRANSFER_LEADERSHIP), request, handle)
-    }
+/// Makes another coordinator the leader.
+pub(crate) async fn transfer_leadership(
+    service: &Service,
+    _: &Caller,
+    request: wire::TransferLeadership,
+) -> Result<(), Error> {
+    get_cluster(service)?.transfer_leadership(&request.address).await?;
+    Ok(())
 }

@@ -10,13 +10,15 @@ use braid_policy::PathFilter;
 use braid_types::erasure::{DataRef, ErasedData};
 use braid_types::{Code, Error, ObjectPath};
 use braid_wire::{WarmData, WarmDataProgress};
-use futures::stream::BoxStream;
-use futures::{StreamExt, TryStreamExt, stream};
+use futures::stream::{self, BoxStream};
+use futures::{Stream, StreamExt, TryStreamExt};
 
 use crate::call::stream::Batches;
 use crate::call::weight::Weigh;
 use crate::call::{Reply, call};
 use crate::data::CachedUrls;
+use crate::data::cached_urls::open_cached_urls;
+use crate::data::downloads::stream_listing;
 use crate::operation::objects::list_request;
 use crate::service::Service;
 use crate::service::caller::Caller;
@@ -41,24 +43,20 @@ enum Done {
     Loaded { bytes: u64, is_last: bool, warmed: WarmedBlocks },
 }
 
-impl Service {
-    /// Loads the data of all objects under a prefix into the workers' cache, and streams the totals so far. The work advances as
-    /// the response is read. If an object was erased, all others are loaded before the stream ends with its error.
-    pub fn warm_data<'a>(
-        &'a self,
-        caller: &'a Caller,
-        request: WarmData,
-    ) -> Reply<'a, Batches<WarmDataProgress>> {
-        let call = call!(WARM_DATA, request.repository);
-        let open = move |request: WarmData| async move {
-            let urls = self.cached_urls(self.storage_history(&request.repository).await?);
-            let urls = urls.filter(|urls| !urls.workers.names().is_empty()).ok_or_else(no_data_cache)?;
-            let list = list_request(request.prefix, None, None, None);
-            let listed = self.listed(&request.repository, &request.reference, &list, PathFilter::ALL).await?;
-            Ok(warm(urls, Arc::clone(&self.namespaces), listed.boxed()))
-        };
-        self.stream(caller, call, request, open)
-    }
+/// Loads the data of all objects under a prefix into the workers' cache, and streams the totals so far. The work advances as
+/// the response is read. If an object was erased, all others are loaded before the stream ends with its error.
+pub(crate) async fn warm_data(
+    service: &Service,
+    caller: &Caller,
+    request: WarmData,
+) -> Result<impl Stream<Item = Result<WarmDataProgress, Error>> + Send + use<>, Error> {
+    let urls = open_cached_urls(service, service.storage_history(&request.repository).await?);
+    let urls = urls.filter(|urls| !urls.workers.names().is_empty()).ok_or_else(no_data_cache)?;
+    let list = list_request(request.prefix, None, None, None);
+    let listed =
+        stream_listing(service, caller, &request.repository, &request.reference, &list, PathFilter::ALL)
+            .await?;
+    Ok(warm(urls, Arc::clone(&service.namespaces), listed.boxed()))
 }
 
 fn no_data_cache() -> Error {

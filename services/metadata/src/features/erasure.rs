@@ -4,7 +4,7 @@
 //! restores *adopt*. Then it publishes tombstones, deletes the files, and signs a *receipt*. Its *verdict* follows from what each
 //! of the [places](places::Place) has answered.
 
-mod adoption;
+pub(crate) mod adoption;
 mod bucket;
 mod checksums;
 mod documents;
@@ -15,9 +15,9 @@ mod places;
 mod planning;
 mod remnants;
 mod reports;
-mod requests;
-mod rules;
-mod run;
+pub(crate) mod requests;
+pub(crate) mod rules;
+pub(crate) mod run;
 mod selection;
 mod survey;
 mod verification;
@@ -73,8 +73,6 @@ impl Erasures {
     }
 }
 
-impl Service {
-    pub(crate) fn erasures(&self) -> &Arc<Erasures> {
-        self.features.get()
-    }
+pub(crate) fn get_erasure_runner(service: &Service) -> &Arc<Erasures> {
+    service.features.get()
 }

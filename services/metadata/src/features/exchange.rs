@@ -1,4 +1,4 @@
 //! Imports, dumps and restores.
 
-mod dumps;
+pub(crate) mod dumps;
 pub(crate) mod imports;

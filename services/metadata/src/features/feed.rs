@@ -6,179 +6,176 @@ pub(crate) mod webhooks;
 use std::sync::Arc;
 
 use braid_auth::Author;
-use braid_catalog::{WatchRequest, WebhookAuthor};
+use braid_catalog::{RequestContext, WatchRequest, WebhookAuthor, get_repository, get_webhook};
 use braid_policy::{Action, Resource};
 use braid_types::{ConsumerName, Error, RepositoryName};
 use braid_wire as wire;
-use futures::{StreamExt, TryStreamExt, stream};
+use futures::{Stream, StreamExt, TryStreamExt, stream};
 
 use crate::call::stream::Batches;
 use crate::call::{Reply, call};
 use crate::features::feed::events::events;
-use crate::features::feed::webhooks::dead_letters;
+use crate::features::feed::webhooks::sender::get_webhook_sender;
+use crate::features::feed::webhooks::{dead_letters, spawn_delivery};
 use crate::permissions::{VisibleEvents, authorize, explained};
 use crate::service::Service;
 use crate::service::caller::Caller;
 
-impl Service {
-    /// Streams the events of a repository.
-    pub fn watch<'a>(&'a self, caller: &'a Caller, request: wire::Watch) -> Reply<'a, Batches<wire::Event>> {
-        let call = call!(WATCH, request.repository);
-        let handle = move |request: wire::Watch| async move {
-            let wire::Watch { repository, filter, from, consumer, until_now } = request;
-            let request = WatchRequest { filter: filter.unwrap_or_default(), from, consumer, until_now };
-            let record = self.catalog.repository(&repository).await?;
-            let events = events(&self.catalog, Arc::clone(&self.namespaces), record, request).await?;
-            let mut visible = VisibleEvents::new(caller.principal.rights.clone(), repository);
-            Ok(events.try_filter_map(move |event| std::future::ready(Ok(visible.select(event)))))
-        };
-        self.stream(caller, call, request, handle)
-    }
+/// Streams the events of a repository.
+pub(crate) async fn watch(
+    service: &Service,
+    caller: &Caller,
+    request: wire::Watch,
+) -> Result<impl Stream<Item = Result<wire::Event, Error>> + Send + use<>, Error> {
+    let wire::Watch { repository, filter, from, consumer, until_now } = request;
+    let request = WatchRequest { filter: filter.unwrap_or_default(), from, consumer, until_now };
+    let record = get_repository(&service.catalog, &repository).await?;
+    let events = events(&service.catalog, Arc::clone(&service.namespaces), record, request).await?;
+    let mut visible = VisibleEvents::new(caller.principal.rights.clone(), repository);
+    Ok(events.try_filter_map(move |event| std::future::ready(Ok(visible.select(event)))))
+}
 
-    /// Saves the position of a consumer.
-    pub fn set_consumer<'a>(&'a self, caller: &'a Caller, request: wire::SetConsumer) -> Reply<'a, ()> {
-        let call = call!(SET_CONSUMER, request.repository).about(format!("consumer '{}'", request.name));
-        let handle = move |request: wire::SetConsumer, by| async move {
-            let on_foreign = foreign_consumer(caller, &request.repository, &request.name);
-            self.catalog
-                .set_consumer(
-                    &request.repository,
-                    &request.name,
-                    Some(&request.position),
-                    on_foreign.as_ref(),
-                    &by,
-                )
-                .await?;
-            Ok(())
-        };
-        self.write(caller, call, request, handle)
-    }
+/// Saves the position of a consumer.
+pub(crate) async fn set_consumer(
+    service: &Service,
+    caller: &Caller,
+    request: wire::SetConsumer,
+    by: RequestContext,
+) -> Result<(), Error> {
+    let on_foreign = foreign_consumer(caller, &request.repository, &request.name);
+    braid_catalog::set_consumer(
+        &service.catalog,
+        &request.repository,
+        &request.name,
+        Some(&request.position),
+        on_foreign.as_ref(),
+        &by,
+    )
+    .await?;
+    Ok(())
+}
 
-    /// Deletes a consumer.
-    pub fn delete_consumer<'a>(&'a self, caller: &'a Caller, request: wire::DeleteConsumer) -> Reply<'a, ()> {
-        let call = call!(DELETE_CONSUMER, request.repository).about(format!("consumer '{}'", request.name));
-        let handle = move |request: wire::DeleteConsumer, by| async move {
-            let on_foreign = foreign_consumer(caller, &request.repository, &request.name);
-            self.catalog
-                .set_consumer(&request.repository, &request.name, None, on_foreign.as_ref(), &by)
-                .await?;
-            Ok(())
-        };
-        self.write(caller, call, request, handle)
-    }
+/// Deletes a consumer.
+pub(crate) async fn delete_consumer(
+    service: &Service,
+    caller: &Caller,
+    request: wire::DeleteConsumer,
+    by: RequestContext,
+) -> Result<(), Error> {
+    let on_foreign = foreign_consumer(caller, &request.repository, &request.name);
+    braid_catalog::set_consumer(
+        &service.catalog,
+        &request.repository,
+        &request.name,
+        None,
+        on_foreign.as_ref(),
+        &by,
+    )
+    .await?;
+    Ok(())
+}
 
-    /// Streams the consumers of a repository.
-    pub fn list_consumers<'a>(
-        &'a self,
-        caller: &'a Caller,
-        request: wire::ListConsumers,
-    ) -> Reply<'a, Batches<braid_types::Consumer>> {
-        let call = call!(LIST_CONSUMERS, request.repository);
-        let handle = move |request: wire::ListConsumers| async move {
-            Ok(stream::iter(
-                self.catalog.consumers(&self.catalog.repository(&request.repository).await?).await?,
-            )
-            .map(Ok))
-        };
-        self.stream(caller, call, request, handle)
-    }
+/// Streams the consumers of a repository.
+pub(crate) async fn list_consumers(
+    service: &Service,
+    _: &Caller,
+    request: wire::ListConsumers,
+) -> Result<impl Stream<Item = Result<braid_types::Consumer, Error>> + Send + use<>, Error> {
+    Ok(stream::iter(
+        braid_catalog::list_consumers(
+            &service.catalog,
+            &get_repository(&service.catalog, &request.repository).await?,
+        )
+        .await?,
+    )
+    .map(Ok))
+}
 
-    /// Creates a webhook.
-    pub fn create_webhook<'a>(
-        &'a self,
-        caller: &'a Caller,
-        request: wire::CreateWebhook,
-    ) -> Reply<'a, wire::WebhookSecret> {
-        let call =
-            call!(CREATE_WEBHOOK, request.repository).about(format!("webhook '{}'", request.webhook.name));
-        let handle = move |request: wire::CreateWebhook, by| async move {
-            self.webhooks().check(&request.webhook.url)?;
-            let repository = self.catalog.repository(&request.repository).await?;
-            self.webhooks().check_for(
-                &self.keys.server_bindings().await?,
-                &repository,
-                &request.webhook.url,
-            )?;
-            self.catalog
-                .create_webhook(
-                    &repository,
-                    &request.webhook,
-                    request.from,
-                    caller.principal.author().map(|Author { user, id, expires }| WebhookAuthor {
-                        user,
-                        id,
-                        expires,
-                    }),
-                    &by,
-                )
-                .await?;
-            let handle = self.catalog.webhook(&request.repository, &request.webhook.name).await?;
-            let secret = self.webhooks().secret(handle.id());
-            self.spawn_delivery(handle);
-            Ok(secret)
-        };
-        self.write(caller, call, request, handle)
-    }
+/// Creates a webhook.
+pub(crate) async fn create_webhook(
+    service: &Service,
+    caller: &Caller,
+    request: wire::CreateWebhook,
+    by: RequestContext,
+) -> Result<wire::WebhookSecret, Error> {
+    get_webhook_sender(service).check(&request.webhook.url)?;
+    let repository = get_repository(&service.catalog, &request.repository).await?;
+    get_webhook_sender(service).check_for(
+        &service.keys.server_bindings().await?,
+        &repository,
+        &request.webhook.url,
+    )?;
+    braid_catalog::create_webhook(
+        &service.catalog,
+        &repository,
+        &request.webhook,
+        request.from,
+        caller.principal.author().map(|Author { user, id, expires }| WebhookAuthor { user, id, expires }),
+        &by,
+    )
+    .await?;
+    let handle = get_webhook(&service.catalog, &request.repository, &request.webhook.name).await?;
+    let secret = get_webhook_sender(service).secret(handle.id());
+    spawn_delivery(service, handle);
+    Ok(secret)
+}
 
-    /// Returns the secret that signs a webhook's requests.
-    pub fn get_webhook_secret<'a>(
-        &'a self,
-        caller: &'a Caller,
-        request: wire::GetWebhookSecret,
-    ) -> Reply<'a, wire::WebhookSecret> {
-        let call = call!(GET_WEBHOOK_SECRET, request.repository).about(format!("webhook '{}'", request.name));
-        let handle = move |request: wire::GetWebhookSecret| async move {
-            Ok(self.webhooks().secret(self.catalog.webhook(&request.repository, &request.name).await?.id()))
-        };
-        self.read(caller, call, request, handle)
-    }
+/// Returns the secret that signs a webhook's requests.
+pub(crate) async fn get_webhook_secret(
+    service: &Service,
+    _: &Caller,
+    request: wire::GetWebhookSecret,
+) -> Result<wire::WebhookSecret, Error> {
+    Ok(get_webhook_sender(service)
+        .secret(get_webhook(&service.catalog, &request.repository, &request.name).await?.id()))
+}
 
-    /// Deletes a webhook.
-    pub fn delete_webhook<'a>(&'a self, caller: &'a Caller, request: wire::DeleteWebhook) -> Reply<'a, ()> {
-        let call = call!(DELETE_WEBHOOK, request.repository).about(format!("webhook '{}'", request.name));
-        let handle = move |request: wire::DeleteWebhook, by| async move {
-            self.catalog
-                .delete_webhook(&self.catalog.repository(&request.repository).await?, &request.name, &by)
-                .await?;
-            Ok(())
-        };
-        self.write(caller, call, request, handle)
-    }
+/// Deletes a webhook.
+pub(crate) async fn delete_webhook(
+    service: &Service,
+    _: &Caller,
+    request: wire::DeleteWebhook,
+    by: RequestContext,
+) -> Result<(), Error> {
+    braid_catalog::delete_webhook(
+        &service.catalog,
+        &get_repository(&service.catalog, &request.repository).await?,
+        &request.name,
+        &by,
+    )
+    .await?;
+    Ok(())
+}
 
-    /// Streams the webhooks of a repository.
-    pub fn list_webhooks<'a>(
-        &'a self,
-        caller: &'a Caller,
-        request: wire::ListWebhooks,
-    ) -> Reply<'a, Batches<braid_types::WebhookStatus>> {
-        let call = call!(LIST_WEBHOOKS, request.repository);
-        let handle = move |request: wire::ListWebhooks| async move {
-            Ok(stream::iter(
-                self.catalog.webhooks(&self.catalog.repository(&request.repository).await?).await?,
-            )
-            .map(Ok))
-        };
-        self.stream(caller, call, request, handle)
-    }
+/// Streams the webhooks of a repository.
+pub(crate) async fn list_webhooks(
+    service: &Service,
+    _: &Caller,
+    request: wire::ListWebhooks,
+) -> Result<impl Stream<Item = Result<braid_types::WebhookStatus, Error>> + Send + use<>, Error> {
+    Ok(stream::iter(
+        braid_catalog::list_webhooks(
+            &service.catalog,
+            &get_repository(&service.catalog, &request.repository).await?,
+        )
+        .await?,
+    )
+    .map(Ok))
+}
 
-    /// Streams the events that a webhook gave up on, and can send or discard them.
-    pub fn read_dead_letters<'a>(
-        &'a self,
-        caller: &'a Caller,
-        request: wire::ReadDeadLetters,
-    ) -> Reply<'a, Batches<braid_types::DeadLetter>> {
-        let call = call!(READ_DEAD_LETTERS, request.repository).about(format!("webhook '{}'", request.name));
-        let handle = move |request: wire::ReadDeadLetters| async move {
-            Ok(dead_letters(
-                Arc::clone(self.webhooks()),
-                Arc::clone(&self.namespaces),
-                self.keys.server_bindings().await?,
-                self.catalog.webhook(&request.repository, &request.name).await?,
-                &request,
-            ))
-        };
-        self.stream(caller, call, request, handle)
-    }
+/// Streams the events that a webhook gave up on, and can send or discard them.
+pub(crate) async fn read_dead_letters(
+    service: &Service,
+    _: &Caller,
+    request: wire::ReadDeadLetters,
+) -> Result<impl Stream<Item = Result<braid_types::DeadLetter, Error>> + Send + use<>, Error> {
+    Ok(dead_letters(
+        Arc::clone(get_webhook_sender(service)),
+        Arc::clone(&service.namespaces),
+        service.keys.server_bindings().await?,
+        get_webhook(&service.catalog, &request.repository, &request.name).await?,
+        &request,
+    ))
 }
 
 /// Returns the refusal for a consumer that another user has created, unless the caller may change any.

@@ -6,16 +6,18 @@ use std::collections::{HashSet, VecDeque};
 use std::sync::Arc;
 
 use braid_boxed::boxed;
-use braid_catalog::{CommitTables, Fsck, FsckEvent, FsckRequest, Object};
+use braid_catalog::{CommitTables, Fsck, FsckEvent, FsckRequest, Object, start_fsck};
 use braid_tables::delta::{Log, table_name};
 use braid_types::integrity::StorageHistory;
 use braid_types::{BranchName, Code, FsckProgress, Reason, Result};
 use braid_wire::{self as wire, FaultSubject};
+use futures::Stream;
 
 use self::data::DataCheck;
 use crate::call::stream::{Batches, items_of};
 use crate::call::{Reply, call};
 use crate::convert::fsck_event;
+use crate::features::tables::files::get_table_files;
 use crate::features::tables::{CommitTree, LostFiles, TableFiles, kind_of, lost_from};
 use crate::service::Service;
 use crate::service::caller::Caller;
@@ -163,25 +165,19 @@ impl FsckWithData {
     }
 }
 
-impl Service {
-    /// Checks a repository's commits, trees and tables, and on request the data of its objects.
-    pub fn fsck<'a>(
-        &'a self,
-        caller: &'a Caller,
-        request: wire::Fsck,
-    ) -> Reply<'a, Batches<wire::FsckReport>> {
-        let call = call!(FSCK, request.repository);
-        let open = move |request: wire::Fsck| async move {
-            let check = FsckRequest { reference: request.reference, history: request.history };
-            let fsck = self.catalog.fsck(&request.repository, &check).await?;
-            let history = self.storage_history(&request.repository).await?;
-            let fsck = FsckWithData {
-                metadata: FsckWithTables::new(fsck, Arc::clone(self.tables()), history),
-                namespaces: request.data.then(|| Arc::clone(&self.namespaces)),
-                data: None,
-            };
-            Ok(items_of(fsck, async |mut fsck| Ok(fsck.next().await?.map(|event| (event, fsck)))))
-        };
-        self.stream(caller, call, request, open)
-    }
+/// Checks a repository's commits, trees and tables, and on request the data of its objects.
+pub(crate) async fn fsck(
+    service: &Service,
+    caller: &Caller,
+    request: wire::Fsck,
+) -> Result<impl Stream<Item = Result<wire::FsckReport>> + Send + use<>> {
+    let check = FsckRequest { reference: request.reference, history: request.history };
+    let fsck = start_fsck(&service.catalog, caller, &request.repository, &check).await?;
+    let history = service.storage_history(&request.repository).await?;
+    let fsck = FsckWithData {
+        metadata: FsckWithTables::new(fsck, Arc::clone(get_table_files(service)), history),
+        namespaces: request.data.then(|| Arc::clone(&service.namespaces)),
+        data: None,
+    };
+    Ok(items_of(fsck, async |mut fsck| Ok(fsck.next().await?.map(|event| (event, fsck)))))
 }

@@ -32,77 +32,75 @@ impl Permissions for JobRequest {
     }
 }
 
-impl Service {
-    /// Lists a page of the jobs that the caller may see. Its token is the id of its last job.
-    pub fn list_jobs<'a>(
-        &'a self,
-        caller: &'a Caller,
-        request: wire::ListJobs,
-    ) -> Reply<'a, wire::Page<wire::Job>> {
-        let handle = move |request: wire::ListJobs| async move {
-            let after = request.page_token.unwrap_or_default();
-            if !after.is_empty() && after.parse::<JobId>().is_err() {
-                return Err(Error::new(
-                    Code::InvalidPageToken,
-                    after,
-                    "the page token belongs to another list or is damaged",
-                ));
-            }
-            let filter = JobFilter {
-                repository: request.repository.as_ref(),
-                kind: request.kind.as_deref(),
-                include_ended: request.include_ended,
-            };
-            let mut jobs = self.catalog.jobs(filter).await?;
-            jobs.retain(|job| may(&caller.principal, job, Access::See) && job.id.to_string() > after);
-            let size = wire::page_items(request.page_size).max(1);
-            let next_page_token = (jobs.len() > size).then(|| jobs[size - 1].id.to_string());
-            let items = jobs.into_iter().take(size).map(|job| shown_to(&caller.principal, job)).collect();
-            Ok(wire::Page { items, next_page_token })
-        };
-        self.read(caller, call!(LIST_JOBS).scan(), request, handle)
+/// Lists a page of the jobs that the caller may see. Its token is the id of its last job.
+pub(crate) async fn list_jobs(
+    service: &Service,
+    caller: &Caller,
+    request: wire::ListJobs,
+) -> Result<wire::Page<wire::Job>, Error> {
+    let after = request.page_token.unwrap_or_default();
+    if !after.is_empty() && after.parse::<JobId>().is_err() {
+        return Err(Error::new(
+            Code::InvalidPageToken,
+            after,
+            "the page token belongs to another list or is damaged",
+        ));
     }
+    let filter = JobFilter {
+        repository: request.repository.as_ref(),
+        kind: request.kind.as_deref(),
+        include_ended: request.include_ended,
+    };
+    let mut jobs = braid_catalog::list_jobs(&service.catalog, filter).await?;
+    jobs.retain(|job| may(&caller.principal, job, Access::See) && job.id.to_string() > after);
+    let size = wire::page_items(request.page_size).max(1);
+    let next_page_token = (jobs.len() > size).then(|| jobs[size - 1].id.to_string());
+    let items = jobs.into_iter().take(size).map(|job| shown_to(&caller.principal, job)).collect();
+    Ok(wire::Page { items, next_page_token })
+}
 
-    /// Returns a job.
-    pub fn get_job<'a>(&'a self, caller: &'a Caller, request: wire::GetJob) -> Reply<'a, wire::Job> {
-        let handle = move |JobRequest { id, .. }| async move {
-            let job = self.catalog.job(&id).await?;
-            if !may(&caller.principal, &job, Access::See) {
-                return Err(id.not_found());
-            }
-            Ok(shown_to(&caller.principal, job))
-        };
-        Box::pin(async move {
-            let request = JobRequest { id: request.id.parse()?, access: Access::See };
-            self.read(caller, call!(GET_JOB).acknowledging(), request, handle).await
-        })
-    }
+/// Returns a job.
+pub(crate) fn get_job<'a>(
+    service: &'a Service,
+    caller: &'a Caller,
+    request: wire::GetJob,
+) -> Reply<'a, wire::Job> {
+    let handle = move |JobRequest { id, .. }| async move {
+        let job = braid_catalog::get_job(&service.catalog, &id).await?;
+        if !may(&caller.principal, &job, Access::See) {
+            return Err(id.not_found());
+        }
+        Ok(shown_to(&caller.principal, job))
+    };
+    Box::pin(async move {
+        let request = JobRequest { id: request.id.parse()?, access: Access::See };
+        service.read(caller, call!(GET_JOB).acknowledging(), request, handle).await
+    })
+}
 
-    /// Cancels a job.
-    pub fn cancel_job<'a>(
-        &'a self,
-        caller: &'a Caller,
-        request: wire::CancelJob,
-    ) -> Reply<'a, wire::JobCancellation> {
-        let handle = move |JobRequest { id, .. }| async move {
-            let job = self.catalog.job(&id).await?;
-            if !may_know_paths(&caller.principal, &job) {
-                return Err(id.not_found());
-            }
-            if let Err(refusal) =
-                authorize(&caller.principal, &needed(&id, job.branch.as_ref(), Access::Cancel))
-            {
-                return Err(if may(&caller.principal, &job, Access::See) { refusal } else { id.not_found() });
-            }
-            let by = self.request_context(caller, None);
-            Ok(wire::JobCancellation::new(self.catalog.cancel_job(&id, &by).await?))
-        };
-        Box::pin(async move {
-            let request = JobRequest { id: request.id.parse()?, access: Access::Cancel };
-            let call = call!(CANCEL_JOB).about(format!("job '{}'", request.id));
-            self.change(caller, call, request, handle).await
-        })
-    }
+/// Cancels a job.
+pub(crate) fn cancel_job<'a>(
+    service: &'a Service,
+    caller: &'a Caller,
+    request: wire::CancelJob,
+) -> Reply<'a, wire::JobCancellation> {
+    let handle = move |JobRequest { id, .. }| async move {
+        let job = braid_catalog::get_job(&service.catalog, &id).await?;
+        if !may_know_paths(&caller.principal, &job) {
+            return Err(id.not_found());
+        }
+        if let Err(refusal) = authorize(&caller.principal, &needed(&id, job.branch.as_ref(), Access::Cancel))
+        {
+            return Err(if may(&caller.principal, &job, Access::See) { refusal } else { id.not_found() });
+        }
+        let by = service.request_context(caller, None);
+        Ok(wire::JobCancellation::new(braid_catalog::cancel_job(&service.catalog, &id, &by).await?))
+    };
+    Box::pin(async move {
+        let request = JobRequest { id: request.id.parse()?, access: Access::Cancel };
+        let call = call!(CANCEL_JOB).about(format!("job '{}'", request.id));
+        service.change(caller, call, request, handle).await
+    })
 }
 
 /// Returns the permissions for a job. Without the `branch` of an import, any branch will do.

@@ -13,7 +13,7 @@ mod pdf;
 mod permissions;
 mod plan;
 mod report;
-mod service;
+pub(crate) mod service;
 mod side;
 mod source;
 

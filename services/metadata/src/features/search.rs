@@ -2,7 +2,7 @@
 
 use std::sync::atomic::{AtomicU64, Ordering};
 
-use braid_catalog::{Query, SearchRequest};
+use braid_catalog::{Query, SearchRequest, search_objects};
 use braid_types::Error;
 use braid_types::erasure::ErasedData;
 use braid_wire as wire;
@@ -11,63 +11,66 @@ use futures::{StreamExt, TryStreamExt, stream};
 use crate::call::stream::size_limited_page;
 use crate::call::{Reply, call};
 use crate::convert;
-use crate::data::downloads::{Downloads, READ_AHEAD};
+use crate::data::downloads::{Downloads, READ_AHEAD, prepare_downloads};
 use crate::permissions::Sight;
 use crate::service::Service;
 use crate::service::caller::Caller;
 
-impl Service {
-    /// Returns a page of the objects that match a query.
-    pub fn search<'a>(&'a self, caller: &'a Caller, request: wire::Search) -> Reply<'a, wire::SearchResults> {
-        let call = call!(SEARCH, request.repository).scan().cpu_bound();
-        let handle = move |request: wire::Search| async move { self.search_page(request, caller).await };
-        self.read(caller, call, request, handle)
-    }
+/// Returns a page of the objects that match a query.
+pub(crate) async fn search(
+    service: &Service,
+    caller: &Caller,
+    request: wire::Search,
+) -> Result<wire::SearchResults, Error> {
+    search_page(service, request, caller).await
 }
 
-impl Service {
-    async fn search_page(&self, asked: wire::Search, caller: &Caller) -> Result<wire::SearchResults, Error> {
-        let sight = &caller.sight(&asked.repository, &asked.reference, &asked.prefix);
-        let downloads = if asked.presign {
-            let downloads = self.downloads(caller, &asked.repository, false).await?;
-            Some(downloads.checking(caller, &asked.repository, &asked.reference, sight))
-        } else {
-            None
-        };
-        let (catalog, downloads) = (&self.catalog.showing(sight.visible.clone()), downloads.as_ref());
-        let (query, refusal) = Query::parse_search(&asked.query)?;
-        let refusal = refusal.filter(|_| asked.page_token.is_none());
-        let (request, total) = (
-            &SearchRequest { prefix: asked.prefix, query, order: asked.order, with_total: !asked.omit_total },
-            &AtomicU64::new(0),
-        );
-        let (repository, reference) = (&asked.repository, &asked.reference);
-        let read = |page| async move {
-            let (page, count) = catalog.search(repository, reference, request, &page).await?;
-            total.store(count.unwrap_or_default(), Ordering::Relaxed);
-            let erased = &self.namespaces.erased();
-            let hits = stream::iter(page.items)
-                .map(|object| hit(object, sight, erased, downloads))
-                .buffered(READ_AHEAD)
-                .try_collect()
-                .await?;
-            convert::page(braid_catalog::Page { items: hits, next_token: page.next_token }, Ok)
-        };
-        let page = size_limited_page(
-            caller.message_size(),
-            convert::page_request(asked.page_size, asked.page_token),
-            read,
-        )
-        .await?;
-        if let Some(refusal) = refusal.filter(|_| page.items.is_empty() && page.next_page_token.is_none()) {
-            return Err(refusal);
-        }
-        Ok(wire::SearchResults {
-            hits: page.items,
-            total: total.load(Ordering::Relaxed),
-            next_page_token: page.next_page_token,
-        })
+async fn search_page(
+    service: &Service,
+    asked: wire::Search,
+    caller: &Caller,
+) -> Result<wire::SearchResults, Error> {
+    let sight = &caller.sight(&asked.repository, &asked.reference, &asked.prefix);
+    let downloads = if asked.presign {
+        let downloads = prepare_downloads(service, caller, &asked.repository, false).await?;
+        Some(downloads.checking(caller, &asked.repository, &asked.reference, sight))
+    } else {
+        None
+    };
+    let (catalog, visible, downloads) = (&service.catalog, &sight.visible, downloads.as_ref());
+    let (query, refusal) = Query::parse_search(&asked.query)?;
+    let refusal = refusal.filter(|_| asked.page_token.is_none());
+    let (request, total) = (
+        &SearchRequest { prefix: asked.prefix, query, order: asked.order, with_total: !asked.omit_total },
+        &AtomicU64::new(0),
+    );
+    let (repository, reference) = (&asked.repository, &asked.reference);
+    let read = |page| async move {
+        let (page, count) =
+            search_objects(catalog, caller, visible, repository, reference, request, &page).await?;
+        total.store(count.unwrap_or_default(), Ordering::Relaxed);
+        let erased = &service.namespaces.erased();
+        let hits = stream::iter(page.items)
+            .map(|object| hit(object, sight, erased, downloads))
+            .buffered(READ_AHEAD)
+            .try_collect()
+            .await?;
+        convert::page(braid_catalog::Page { items: hits, next_token: page.next_token }, Ok)
+    };
+    let page = size_limited_page(
+        caller.message_size(),
+        convert::page_request(asked.page_size, asked.page_token),
+        read,
+    )
+    .await?;
+    if let Some(refusal) = refusal.filter(|_| page.items.is_empty() && page.next_page_token.is_none()) {
+        return Err(refusal);
     }
+    Ok(wire::SearchResults {
+        hits: page.items,
+        total: total.load(Ordering::Relaxed),
+        next_page_token: page.next_page_token,
+    })
 }
 
 async fn hit(

@@ -3,30 +3,30 @@
 //! A table or a view is one entry, whose address is its current metadata file. All its files are in one *folder* of the storage
 //! namespace, whichever branch wrote them, and never change.
 
-mod access;
+pub(crate) mod access;
 mod added_files;
 mod commit_tree;
-mod commits;
+pub(crate) mod commits;
 mod contents;
-mod creation;
+pub(crate) mod creation;
 mod erased_files;
 mod erased_needs;
 mod erasure;
-mod files;
+pub(crate) mod files;
 mod folder;
 mod lost_files;
 mod merging;
 mod named_files;
-mod namespaces;
+pub(crate) mod namespaces;
 mod new_files;
 mod object;
 mod permissions;
 mod reach;
-mod reads;
+pub(crate) mod reads;
 mod registration;
 pub(crate) mod requests;
 mod store;
-mod usage;
+pub(crate) mod usage;
 
 pub use access::{TABLE_KEY_PREFIX, TableGrant, TableKeys};
 pub(crate) use commit_tree::CommitTree;

@@ -1,6 +1,6 @@
 //! The storage usage under a prefix, of objects and of tables.
 
-use braid_catalog::{DirectoryUsages, PrefixUsage};
+use braid_catalog::{DirectoryUsages, PrefixUsage, measure_usage, measure_usage_by_directory};
 use braid_types::Error;
 use braid_wire as wire;
 use futures::{Stream, TryStreamExt, stream};
@@ -8,51 +8,67 @@ use futures::{Stream, TryStreamExt, stream};
 use crate::call::stream::{Batches, items_of};
 use crate::call::{Reply, call};
 use crate::convert;
+use crate::features::tables::usage::measure_tables;
 use crate::service::Service;
 use crate::service::caller::Caller;
 
-impl Service {
-    /// Returns the storage usage under a prefix.
-    pub fn get_usage<'a>(&'a self, caller: &'a Caller, request: wire::GetUsage) -> Reply<'a, wire::Usage> {
-        let call = call!(GET_USAGE, request.repository).scan();
-        let handle = move |request: wire::GetUsage| async move {
-            let sight = caller.sight(&request.repository, &request.reference, &request.prefix);
-            let tables = self
-                .table_bytes(&request.repository, &request.reference, &request.prefix, &sight.visible)
-                .await?;
-            let usage = self
-                .catalog
-                .showing(sight.visible)
-                .usage(&request.repository, &request.reference, &request.prefix)
-                .await?;
-            Ok(tables.added_to(convert::usage(usage), &request.prefix))
-        };
-        self.read(caller, call, request, handle)
-    }
+/// Returns the storage usage under a prefix.
+pub(crate) async fn get_usage(
+    service: &Service,
+    caller: &Caller,
+    request: wire::GetUsage,
+) -> Result<wire::Usage, Error> {
+    let sight = caller.sight(&request.repository, &request.reference, &request.prefix);
+    let tables = measure_tables(
+        service,
+        caller,
+        &request.repository,
+        &request.reference,
+        &request.prefix,
+        &sight.visible,
+    )
+    .await?;
+    let usage = measure_usage(
+        &service.catalog,
+        caller,
+        &sight.visible,
+        &request.repository,
+        &request.reference,
+        &request.prefix,
+    )
+    .await?;
+    Ok(tables.added_to(convert::usage(usage), &request.prefix))
+}
 
-    /// Streams the usage under each common prefix, and then the total.
-    pub fn stream_usage<'a>(
-        &'a self,
-        caller: &'a Caller,
-        request: wire::StreamUsage,
-    ) -> Reply<'a, Batches<wire::PrefixUsage>> {
-        let call = call!(STREAM_USAGE, request.repository).scan();
-        let open = move |request: wire::StreamUsage| async move {
-            let sight = caller.sight(&request.repository, &request.reference, &request.prefix);
-            let delimiter = request.delimiter.unwrap_or_default();
-            let tables = self
-                .table_bytes(&request.repository, &request.reference, &request.prefix, &sight.visible)
-                .await?;
-            let usages = self
-                .catalog
-                .showing(sight.visible)
-                .usage_by_directory(&request.repository, &request.reference, &request.prefix, &delimiter)
-                .await?;
-            Ok(prefixes(usages)
-                .map_ok(move |of| wire::PrefixUsage { usage: tables.added_to(of.usage, &of.prefix), ..of }))
-        };
-        self.stream(caller, call, request, open)
-    }
+/// Streams the usage under each common prefix, and then the total.
+pub(crate) async fn stream_usage(
+    service: &Service,
+    caller: &Caller,
+    request: wire::StreamUsage,
+) -> Result<impl Stream<Item = Result<wire::PrefixUsage, Error>> + Send + use<>, Error> {
+    let sight = caller.sight(&request.repository, &request.reference, &request.prefix);
+    let delimiter = request.delimiter.unwrap_or_default();
+    let tables = measure_tables(
+        service,
+        caller,
+        &request.repository,
+        &request.reference,
+        &request.prefix,
+        &sight.visible,
+    )
+    .await?;
+    let usages = measure_usage_by_directory(
+        &service.catalog,
+        caller,
+        &sight.visible,
+        &request.repository,
+        &request.reference,
+        &request.prefix,
+        &delimiter,
+    )
+    .await?;
+    Ok(prefixes(usages)
+        .map_ok(move |of| wire::PrefixUsage { usage: tables.added_to(of.usage, &of.prefix), ..of }))
 }
 
 fn prefixes(usages: DirectoryUsages) -> impl Stream<Item = Result<wire::PrefixUsage, Error>> + Send {

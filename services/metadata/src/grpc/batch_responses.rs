@@ -20,31 +20,28 @@ pub(super) trait Abridge: Message {
     fn abridge(&mut self);
 }
 
-impl Caller {
-    /// Abridges a response that the caller would refuse. The writes have happened, so it must not fail.
-    pub(super) fn fit<B: Abridge>(&self, mut response: Response<B>) -> Response<B> {
-        if self.refuses(response.get_ref()) {
-            response.get_mut().abridge();
-            response.metadata_mut().insert(ABRIDGED, MetadataValue::from_static("1"));
-        }
-        response
+/// Abridges a response that the caller would refuse. The writes have happened, so it must not fail.
+pub(super) fn abridge_to_fit<B: Abridge>(caller: &Caller, mut response: Response<B>) -> Response<B> {
+    if is_too_large(caller, response.get_ref()) {
+        response.get_mut().abridge();
+        response.metadata_mut().insert(ABRIDGED, MetadataValue::from_static("1"));
     }
+    response
+}
 
-    /// Replaces a response to a read that the caller would refuse by an error that names the way out.
-    pub(super) fn check<B: Message>(&self, items: &str, response: Response<B>) -> Answer<B> {
-        if !self.refuses(response.get_ref()) {
-            return Ok(response);
-        }
-        let bytes = response.get_ref().encoded_len();
-        let message = format!(
-            "the answer has {bytes} bytes; the limit is {STOCK_MESSAGE_BYTES}: ask for fewer {items}"
-        );
-        Err(status_from_error(&Error::new(Code::LimitExceeded, items, message)))
+/// Replaces a response to a read that the caller would refuse by an error that names the way out.
+pub(super) fn check_size<B: Message>(caller: &Caller, items: &str, response: Response<B>) -> Answer<B> {
+    if !is_too_large(caller, response.get_ref()) {
+        return Ok(response);
     }
+    let bytes = response.get_ref().encoded_len();
+    let message =
+        format!("the answer has {bytes} bytes; the limit is {STOCK_MESSAGE_BYTES}: ask for fewer {items}");
+    Err(status_from_error(&Error::new(Code::LimitExceeded, items, message)))
+}
 
-    fn refuses(&self, message: &impl Message) -> bool {
-        self.message_size() == MessageSize::Stock && message.encoded_len() > STOCK_MESSAGE_BYTES
-    }
+fn is_too_large(caller: &Caller, message: &impl Message) -> bool {
+    caller.message_size() == MessageSize::Stock && message.encoded_len() > STOCK_MESSAGE_BYTES
 }
 
 impl Abridge for proto::Object {

@@ -2,6 +2,7 @@
 
 use braid_wire::{rpc, with_requests};
 
+use super::batch_responses::check_size;
 use super::parse::{link_each, parse, stat_batch, write};
 use super::render::{batches, fitted, message, messages, stat_results};
 use super::router::{Method, streaming, unary};
@@ -42,13 +43,13 @@ fn custom_methods() -> Vec<Method> {
         unary(rpc::STAT_OBJECTS, stat_batch, Service::stat_batch, stat_results),
         streaming(rpc::STREAM_OBJECTS, parse, Service::stream_objects, messages),
         unary(rpc::CREATE_UPLOADS, parse, Service::create_uploads, |caller, uploads| {
-            caller.check("uploads", message(caller, uploads)?)
+            check_size(caller, "uploads", message(caller, uploads)?)
         }),
         unary(rpc::LINK_UPLOADS, write, Service::link_uploads, fitted),
         unary(rpc::LINK_EACH, link_each, Service::link_each, fitted),
         unary(rpc::APPLY, write, Service::apply, fitted),
         unary(rpc::PRESIGN_PARTS, parse, Service::presign_parts, |caller, parts| {
-            caller.check("parts", message(caller, parts)?)
+            check_size(caller, "parts", message(caller, parts)?)
         }),
         unary(rpc::COMMIT_SET, write, Service::commit_set, fitted),
         unary(rpc::APPLY_FILES, write, Service::apply_files, fitted),

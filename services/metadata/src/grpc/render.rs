@@ -1,12 +1,12 @@
 //! Conversion of the service's responses to those of gRPC.
 
 use braid_wire::{proto, status_from_error};
-use futures::stream::BoxStream;
-use futures::{FutureExt, StreamExt, TryStreamExt, stream};
+use futures::stream::{self, BoxStream};
+use futures::{FutureExt, StreamExt, TryStreamExt};
 use prost::Message;
 use tonic::{Response, Status};
 
-use super::batch_responses::Abridge;
+use super::batch_responses::{Abridge, abridge_to_fit};
 use crate::call::stream::{Batches, Messages};
 use crate::operation::lookups::{Found, StatResults};
 use crate::service::caller::Caller;
@@ -47,7 +47,7 @@ pub(super) fn stat_results(caller: &Caller, results: StatResults) -> Answer<prot
 
 /// Renders the results of a batch of writes, abridged if the caller would refuse them.
 pub(super) fn fitted<T, W: From<T> + Abridge>(caller: &Caller, response: T) -> Answer<W> {
-    Ok(caller.fit(Response::new(response.into())))
+    Ok(abridge_to_fit(caller, Response::new(response.into())))
 }
 
 /// Renders a stream. Its warnings are in its trailers.

@@ -10,7 +10,7 @@ use std::future::ready;
 use std::sync::Arc;
 use std::task::{Context, Poll};
 
-use braid_catalog::with_stream_snapshot;
+use braid_catalog::StreamSnapshot;
 use braid_types::{Code, Error};
 use braid_wire::proto::{MAX_MESSAGE_BYTES, SNAPSHOT};
 use braid_wire::{rpc, status_from_error};
@@ -45,6 +45,14 @@ type Parse<M, R> = fn(Request<M>) -> Result<(Caller, R), Error>;
 type Call<R, T> = for<'a> fn(&'a Service, &'a Caller, R) -> Reply<'a, T>;
 type Render<T, A> = fn(&Caller, T) -> Answer<A>;
 
+/// How many responses a method sends.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Responses {
+    One,
+    /// The caller may choose the snapshot of the stream, and is told the one that it reads.
+    Stream,
+}
+
 /// Defines a method with one response.
 pub(super) fn unary<M: Message + Default + 'static, R: Send + 'static, T: 'static, A: Message + 'static>(
     method: rpc::Unary<M, A>,
@@ -52,7 +60,7 @@ pub(super) fn unary<M: Message + Default + 'static, R: Send + 'static, T: 'stati
     call: Call<R, T>,
     render: Render<T, A>,
 ) -> Method {
-    Method::new(method.path, parse, call, render, |message| one(Box::new(message)))
+    Method::new(method.path, Responses::One, parse, call, render, |message| one(Box::new(message)))
 }
 
 /// Defines a method that streams its responses.
@@ -67,8 +75,9 @@ pub(super) fn streaming<
     call: Call<R, T>,
     render: Render<T, Answers<A>>,
 ) -> Method {
-    Method::new(method.path, parse, call, render, |all| all.map_ok(|message| Box::new(message) as _).boxed())
-        .with_snapshot()
+    Method::new(method.path, Responses::Stream, parse, call, render, |all| {
+        all.map_ok(|message| Box::new(message) as _).boxed()
+    })
 }
 
 fn one(message: Box<dyn Encode>) -> Outgoing {
@@ -78,6 +87,7 @@ fn one(message: Box<dyn Encode>) -> Outgoing {
 impl Method {
     fn new<M: Message + Default + 'static, R: Send + 'static, T: 'static, A: 'static>(
         path: &'static str,
+        responses: Responses,
         parse: Parse<M, R>,
         call: Call<R, T>,
         render: Render<T, A>,
@@ -85,30 +95,20 @@ impl Method {
     ) -> Self {
         let handler = move |service: Arc<Service>, request| -> BoxFuture<'static, _> {
             Box::pin(async move {
+                let chosen =
+                    (responses == Responses::Stream).then(|| requested_snapshot(&request)).transpose()?;
                 let (caller, request) = parse(decode(request)?).map_err(|error| status_from_error(&error))?;
+                if let Some(chosen) = chosen {
+                    caller.warnings.set_stream_snapshot(StreamSnapshot { chosen, used: None });
+                }
                 let response = call(&service, &caller, request).await;
-                let response = render(&caller, response.map_err(|error| status_from_error(&error))?)?;
+                let mut response = render(&caller, response.map_err(|error| status_from_error(&error))?)?;
+                if let Some(used) = caller.warnings.stream_snapshot().and_then(|stream| stream.used) {
+                    response.metadata_mut().insert(SNAPSHOT, used.into());
+                }
                 Ok(with_warning(&caller, response.map(send)))
             })
         };
-        Self { path, handler: Arc::new(handler) }
-    }
-
-    /// Lets the caller choose the snapshot of a stream, and names the one that it reads.
-    fn with_snapshot(self) -> Self {
-        let Self { path, handler: inner } = self;
-        let handler =
-            move |service: Arc<Service>, request: Request<Bytes>| -> BoxFuture<'static, Answer<Outgoing>> {
-                let (requested, opening) = (requested_snapshot(&request), inner(service, request));
-                Box::pin(async move {
-                    let (opened, snapshot) = with_stream_snapshot(requested?, opening).await;
-                    let mut response = opened?;
-                    if let Some(snapshot) = snapshot {
-                        response.metadata_mut().insert(SNAPSHOT, snapshot.into());
-                    }
-                    Ok(response)
-                })
-            };
         Self { path, handler: Arc::new(handler) }
     }
 }

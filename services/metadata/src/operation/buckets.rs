@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use braid_catalog::get_repository;
 use braid_objects::Abilities;
 use braid_types::RepositoryName;
 
@@ -24,16 +25,16 @@ impl Service {
     pub fn storage_abilities(&self) -> Abilities {
         self.stores.open(&self.default_prefix).map_or(Abilities::OF_S3, |store| store.abilities())
     }
+}
 
-    /// Warns the caller if deleting a repository's data frees no space.
-    pub(crate) async fn warn_of_versions(&self, caller: &Caller, repository: &RepositoryName) {
-        let keeps_versions = async {
-            let record = self.catalog.repository(repository).await.ok()?;
-            let namespace = self.namespaces.open(&record.storage_namespace).ok()?;
-            Some(namespace.prober.behaviour().await.ok()?.keeps_versions)
-        };
-        if tokio::time::timeout(PATIENCE, Box::pin(keeps_versions)).await == Ok(Some(true)) {
-            caller.warnings.add(KEEPS_VERSIONS);
-        }
+/// Warns the caller if deleting a repository's data frees no space.
+pub(crate) async fn warn_of_versions(service: &Service, caller: &Caller, repository: &RepositoryName) {
+    let keeps_versions = async {
+        let record = get_repository(&service.catalog, repository).await.ok()?;
+        let namespace = service.namespaces.open(&record.storage_namespace).ok()?;
+        Some(namespace.prober.behaviour().await.ok()?.keeps_versions)
+    };
+    if tokio::time::timeout(PATIENCE, Box::pin(keeps_versions)).await == Ok(Some(true)) {
+        caller.warnings.add(KEEPS_VERSIONS);
     }
 }

@@ -4,427 +4,400 @@ use std::sync::Arc;
 
 use braid_catalog::{
     ChangeSummary, CommitPaths, CommitTree, DiffRequest, LogRequest, MergeConflicts, RequestContext,
-    SetAction, SetMember,
+    SetAction, SetMember, diff_refs, get_commit_at, is_durable, list_cherry_pick_conflicts,
+    list_ref_conflicts, list_revert_conflicts, load_created_commit, note_hook_files_in, open_log,
 };
 use braid_policy::{Action, Resource};
-use braid_types::ObjectPath;
-use braid_types::{CommitId, DiffMode, Error, PathPrefix, RefExpression, RepositoryName};
+use braid_types::{CommitId, DiffMode, Error, ObjectPath, PathPrefix, RefExpression, RepositoryName};
 use braid_wire as wire;
 use futures::{Stream, StreamExt, TryStreamExt};
 
-use crate::call::stream::Batches;
-use crate::call::stream::{items_of, size_limited_page};
+use crate::call::stream::{Batches, items_of, size_limited_page};
 use crate::call::{Reply, call};
 use crate::convert;
 use crate::convert::list_options::ListOptions;
 use crate::convert::stored_items::encode_diff;
-use crate::operation::left_out::TakenHead;
+use crate::operation::left_out::{TakenHead, warn_of_uncommitted};
+use crate::operation::merge_warnings::load_merge_commit;
+use crate::operation::unwritable::{explain_unwritable, warn_of_unwritable};
 use crate::permissions::{Permissions, Sight};
 use crate::service::Service;
 use crate::service::caller::Caller;
 use crate::storage::namespaces::Namespaces;
 
-impl Service {
-    /// Commits a branch's uncommitted changes.
-    pub fn commit<'a>(
-        &'a self,
-        caller: &'a Caller,
-        request: wire::CommitBranch,
-    ) -> Reply<'a, wire::CommitInfo> {
-        let call = call!(COMMIT, request.repository).revocable();
-        let handle = move |request: wire::CommitBranch, by: RequestContext| async move {
-            let repository = request.repository.clone();
-            let commit = convert::commit_request(request, &by);
-            let made = self.guarded(caller).commit(&repository, &commit, &by).await;
-            let id = self.naming_unwritable(caller, &repository, &commit.branch, made).await?;
-            self.made(&repository, id).await
-        };
-        self.write_self_confirming(caller, call, request, handle)
-    }
-
-    /// Commits the uncommitted changes at some paths.
-    pub fn commit_paths<'a>(
-        &'a self,
-        caller: &'a Caller,
-        request: wire::CommitPaths,
-    ) -> Reply<'a, wire::CommitInfo> {
-        let call = call!(COMMIT_PATHS, request.repository()).revocable();
-        let handle = move |request: wire::CommitPaths, by: RequestContext| async move {
-            let repository = request.commit.repository.clone();
-            let commit =
-                CommitPaths { commit: convert::commit_request(request.commit, &by), paths: request.paths };
-            let made = self.guarded(caller).commit_paths(&repository, &commit, &by).await;
-            let id = self.naming_unwritable(caller, &repository, &commit.commit.branch, made).await?;
-            self.made(&repository, id).await
-        };
-        self.write_self_confirming(caller, call, request, handle)
-    }
-
-    /// Commits an existing tree.
-    pub fn commit_tree<'a>(
-        &'a self,
-        caller: &'a Caller,
-        request: wire::CommitTree,
-    ) -> Reply<'a, wire::CommitInfo> {
-        let call = call!(COMMIT_TREE, request.repository).revocable();
-        let handle = move |request: wire::CommitTree, by: RequestContext| async move {
-            let commit = CommitTree {
-                branch: request.branch,
-                tree: request.metarange_id,
-                text: convert::commit_text(&by.principal, request.message, request.metadata, request.date),
-            };
-            let id = self.guarded(caller).commit_tree(&request.repository, &commit, &by).await?;
-            self.made(&request.repository, id).await
-        };
-        self.write_self_confirming(caller, call, request, handle)
-    }
-
-    /// Returns a commit.
-    pub fn get_commit<'a>(
-        &'a self,
-        caller: &'a Caller,
-        request: wire::GetCommit,
-    ) -> Reply<'a, wire::CommitInfo> {
-        let call = call!(GET_COMMIT, request.repository);
-        let handle = move |request: wire::GetCommit| async move {
-            let (id, commit) = self.catalog.commit_at(&request.repository, &request.reference).await?;
-            Ok(convert::commit(id, &commit))
-        };
-        self.read(caller, call, request, handle)
-    }
-
-    /// Returns whether all files of a commit are in durable storage.
-    pub fn get_durability<'a>(&'a self, caller: &'a Caller, request: wire::GetCommit) -> Reply<'a, bool> {
-        let call = call!(GET_DURABILITY, request.repository);
-        let handle = move |request: wire::GetCommit| async move {
-            self.catalog.is_durable(&request.repository, &request.reference).await
-        };
-        self.read(caller, call, request, handle)
-    }
-
-    /// Streams a history, the newest commit first.
-    pub fn log<'a>(&'a self, caller: &'a Caller, request: wire::Log) -> Reply<'a, Batches<wire::CommitInfo>> {
-        let call = call!(LOG, request.repository).scan();
-        let open = move |mut request: wire::Log| async move {
-            self.keep_visible_paths(caller, &mut request)?;
-            let limit = request.limit.and_then(|limit| usize::try_from(limit).ok()).unwrap_or(usize::MAX);
-            let log = LogRequest {
-                start: request.reference,
-                first_parent: request.first_parent,
-                since: request.since,
-                after: request.after,
-                stop_at: request.stop_at,
-                paths: request.paths,
-                prefixes: request.prefixes,
-            };
-            let history = self.catalog.log(&request.repository, log).await?;
-            let commits = items_of(history, async |mut history| {
-                Ok(history.next().await?.map(|(id, commit)| (convert::commit(id, &commit), history)))
-            });
-            Ok(commits.take(limit))
-        };
-        self.stream(caller, call, request, open)
-    }
-
-    /// Streams the differences between two refs.
-    pub fn diff<'a>(
-        &'a self,
-        caller: &'a Caller,
-        request: wire::Diff,
-    ) -> Reply<'a, Batches<wire::EncodedDiffItem>> {
-        let call = call!(DIFF, request.repository).scan();
-        let open = move |request: wire::Diff| async move {
-            let refs = [&request.left, &request.right];
-            let sight = sight_of_refs(caller, &request.repository, refs, request.mode, &request.prefix);
-            let heads = match request.after {
-                None => {
-                    TakenHead::of_diff(&request.repository, [&request.left, &request.right], &request.prefix)
-                }
-                Some(_) => Vec::new(),
-            };
-            let diff = DiffRequest {
-                left: request.left,
-                right: request.right,
-                mode: request.mode,
-                query: convert::diff_query(request.prefix, request.delimiter, request.after),
-            };
-            let catalog = self.catalog.showing(sight.visible.clone());
-            let differences =
-                self.taking_heads(caller, heads, catalog.diff(&request.repository, &diff)).await?;
-            caller.warnings.add_all(&differences.warnings);
-            Ok(encode_diff(
-                differences,
-                &sight.readable,
-                Arc::clone(&self.namespaces),
-                caller.omits_generations,
-            ))
-        };
-        self.stream(caller, call, request, open)
-    }
-
-    /// Lists a page of the differences between two refs.
-    pub fn list_diff<'a>(
-        &'a self,
-        caller: &'a Caller,
-        request: wire::ListDiff,
-    ) -> Reply<'a, wire::Page<wire::DiffItem>> {
-        let call = call!(LIST_DIFF, request.repository).scan();
-        let options = ListOptions::of(caller);
-        self.read(caller, call, request, move |request: wire::ListDiff| {
-            let (sight, heads) = (sight_of_diff(caller, &request), heads_of_page(&request));
-            self.taking_heads(caller, heads, Box::pin(self.page_of_diff(caller, request, options, sight)))
-        })
-    }
-
-    /// Lists a page of the differences between two refs, without their objects.
-    pub fn list_diff_summaries<'a>(
-        &'a self,
-        caller: &'a Caller,
-        request: wire::ListDiff,
-    ) -> Reply<'a, wire::Page<wire::DiffSummary>> {
-        let call = call!(LIST_DIFF, request.repository).scan();
-        let handle = move |request| async move {
-            let catalog = self.catalog.showing(sight_of_diff(caller, &request).visible);
-            let heads = heads_of_page(&request);
-            let (repository, diff, page) = ListOptions::of(caller).diff_request(request);
-            let (page, warnings) = self
-                .taking_heads(caller, heads, catalog.list_diff_summaries(&repository, &diff, &page))
-                .await?;
-            caller.warnings.add_all(&warnings);
-            convert::page(page, |item| Ok(summary(item)))
-        };
-        self.read(caller, call, request, handle)
-    }
-
-    /// Streams a branch's uncommitted changes.
-    pub fn diff_branch<'a>(
-        &'a self,
-        caller: &'a Caller,
-        request: wire::DiffBranch,
-    ) -> Reply<'a, Batches<wire::EncodedDiffItem>> {
-        let call = call!(DIFF_BRANCH, request.repository).scan();
-        let open = move |request: wire::DiffBranch| async move {
-            let (repository, branch) = (&request.repository, &request.branch);
-            let sight =
-                Sight::new(&caller.principal.rights, repository, &[branch.as_str()], request.prefix.as_str());
-            let query = convert::diff_query(request.prefix, request.delimiter, request.after);
-            let differences =
-                self.catalog.showing(sight.visible.clone()).diff_branch(repository, branch, &query).await?;
-            Ok(encode_diff(
-                differences,
-                &sight.readable,
-                Arc::clone(&self.namespaces),
-                caller.omits_generations,
-            ))
-        };
-        self.stream(caller, call, request, open)
-    }
-
-    /// Merges a ref into a branch.
-    pub fn merge<'a>(&'a self, caller: &'a Caller, request: wire::Merge) -> Reply<'a, wire::CommitInfo> {
-        let call = call!(MERGE, request.repository).revocable().about(format!("from '{}'", request.source));
-        let handle = move |request: wire::Merge, by: RequestContext| async move {
-            let (repository, branch) = (request.repository.clone(), request.destination.clone());
-            let (catalog, merge) = (self.guarded(caller), convert::merge_request(request, &by.principal));
-            let head = TakenHead::of(&repository, &merge.source, "merge");
-            let id = self.taking_heads(caller, head, catalog.merge(&repository, &merge, &by)).await?;
-            self.merged(caller, &repository, &branch, id).await
-        };
-        self.write_self_confirming(caller, call, request, handle)
-    }
-
-    /// Gives a branch the source's version of a directory.
-    pub fn promote<'a>(&'a self, caller: &'a Caller, request: wire::Promote) -> Reply<'a, wire::CommitInfo> {
-        let about = format!("of '{}' from '{}'", request.path, request.source);
-        let call = call!(MERGE, request.repository).revocable().about(about);
-        let handle = move |request: wire::Promote, by: RequestContext| async move {
-            let repository = request.repository.clone();
-            let head = TakenHead::of_promotion(&request);
-            let (catalog, promote) = (self.guarded(caller), convert::promote(request, &by.principal));
-            let id = self.taking_heads(caller, head, catalog.promote(&repository, &promote, &by)).await?;
-            self.merged(caller, &repository, &promote.destination, id).await
-        };
-        self.write_self_confirming(caller, call, request, handle)
-    }
-
-    /// Streams the paths on which a merge would conflict.
-    pub fn list_merge_conflicts<'a>(
-        &'a self,
-        caller: &'a Caller,
-        request: wire::ListMergeConflicts,
-    ) -> Reply<'a, Batches<wire::MergeConflict>> {
-        let call = call!(LIST_MERGE_CONFLICTS, request.repository).scan();
-        let open = move |request: wire::ListMergeConflicts| async move {
-            let sight = sight_of_conflicts(caller, &request)?;
-            let destination = RefExpression::parse(request.destination.as_str())?;
-            let found =
-                self.catalog.ref_conflicts(&request.repository, &request.source, &destination).await?;
-            Ok(conflicts(found, sight, Arc::clone(&self.namespaces)))
-        };
-        self.stream(caller, call, request, open)
-    }
-
-    /// Streams the paths on which a merge, a cherry-pick or a revert would conflict.
-    pub fn list_conflicts<'a>(
-        &'a self,
-        caller: &'a Caller,
-        request: wire::ListConflicts,
-    ) -> Reply<'a, Batches<wire::MergeConflict>> {
-        let call = call!(LIST_CONFLICTS, request.repository());
-        let open = move |request: wire::ListConflicts| async move {
-            let sight = sight_of_conflicts(caller, &request)?;
-            // Nothing is committed, so the committer does not matter.
-            let nobody = "";
-            let found = match request {
-                wire::ListConflicts::Merge(request) => {
-                    let repository = request.repository.clone();
-                    let merge = convert::merge_request(request, nobody);
-                    self.catalog.merge_conflicts(&repository, &merge).await?
-                }
-                wire::ListConflicts::CherryPick(request) => {
-                    let repository = request.repository.clone();
-                    let pick = convert::cherry_pick(request, nobody);
-                    self.catalog.cherry_pick_conflicts(&repository, &pick).await?
-                }
-                wire::ListConflicts::Revert(request) => {
-                    let repository = request.repository.clone();
-                    let pick = convert::revert(request, nobody);
-                    self.catalog.revert_conflicts(&repository, &pick).await?
-                }
-            };
-            Ok(conflicts(found, sight, Arc::clone(&self.namespaces)))
-        };
-        self.stream(caller, call, request, open)
-    }
-
-    /// Creates a commit that undoes another.
-    pub fn revert<'a>(&'a self, caller: &'a Caller, request: wire::Revert) -> Reply<'a, wire::CommitInfo> {
-        let call = call!(REVERT, request.repository).revocable().about(format!("of '{}'", request.reference));
-        let handle = move |request: wire::Revert, by: RequestContext| async move {
-            let (repository, branch) = (request.repository.clone(), request.branch.clone());
-            let id = self
-                .guarded(caller)
-                .revert(&repository, &convert::revert(request, &by.principal), &by)
-                .await?;
-            self.merged(caller, &repository, &branch, id).await
-        };
-        self.write_self_confirming(caller, call, request, handle)
-    }
-
-    /// Applies the changes of a commit to a branch.
-    pub fn cherry_pick<'a>(
-        &'a self,
-        caller: &'a Caller,
-        request: wire::CherryPick,
-    ) -> Reply<'a, wire::CommitInfo> {
-        let call = call!(CHERRY_PICK, request.repository).revocable();
-        let handle = move |request: wire::CherryPick, by: RequestContext| async move {
-            let (repository, branch) = (request.repository.clone(), request.branch.clone());
-            let id = self
-                .guarded(caller)
-                .cherry_pick(&repository, &convert::cherry_pick(request, &by.principal), &by)
-                .await?;
-            self.merged(caller, &repository, &branch, id).await
-        };
-        self.write_self_confirming(caller, call, request, handle)
-    }
-
-    /// Moves several refs in one transaction.
-    pub fn commit_set<'a>(
-        &'a self,
-        caller: &'a Caller,
-        request: wire::CommitSet,
-    ) -> Reply<'a, Vec<wire::CommitInfo>> {
-        let call = call!(COMMIT_SET, request.repository()).revocable();
-        let handle = move |request: wire::CommitSet, by: RequestContext| async move {
-            let members = request.members.into_iter().map(|member| convert::set_member(member, &by));
-            let members: Vec<SetMember> = members.collect();
-            let catalog = self.guarded(caller);
-            let made = self
-                .taking_heads(caller, TakenHead::of_set(&members), catalog.commit_set(&members, &by))
-                .await?;
-            let mut commits = Vec::with_capacity(made.len());
-            for (member, id) in members.iter().zip(made) {
-                commits.push(match &member.action {
-                    SetAction::Merge(merge) => {
-                        self.merged(caller, &member.repository, &merge.destination, id).await?
-                    }
-                    SetAction::Commit(commit) => {
-                        self.warn_of_unwritable(caller, &member.repository, &commit.branch).await;
-                        self.made(&member.repository, id).await?
-                    }
-                    _ => self.made(&member.repository, id).await?,
-                });
-            }
-            Ok(commits)
-        };
-        self.write_self_confirming(caller, call, request, handle)
-    }
+/// Commits a branch's uncommitted changes.
+pub(crate) async fn commit(
+    service: &Service,
+    caller: &Caller,
+    request: wire::CommitBranch,
+    by: RequestContext,
+) -> Result<wire::CommitInfo, Error> {
+    let repository = request.repository.clone();
+    let commit = convert::commit_request(request, &by);
+    let made = service.catalog.commit(caller, &repository, &commit, &by).await;
+    let id = explain_unwritable(service, caller, &repository, &commit.branch, made).await?;
+    load_new_commit(service, caller, &repository, id).await
 }
 
-impl Service {
-    /// Drops the paths of a log that the caller may not list, since its commits would tell that they exist. Refuses the
-    /// request if none is left, or if a prefix is only partly visible.
-    fn keep_visible_paths(&self, caller: &Caller, request: &mut wire::Log) -> Result<(), Error> {
-        let (principal, repository, reference) =
-            (&caller.principal, request.repository.as_str(), request.reference.base());
-        let on_path = |path| Action::ListObjects.on(Resource::Object(repository, reference, path));
-        let prefixes =
-            request.prefixes.iter().map(|prefix| Resource::Prefix(repository, reference, prefix.as_str()));
-        let mut needed: Vec<_> = prefixes.map(|prefix| Action::ListObjects.on(prefix)).collect();
-        let is_visible = |path: &&ObjectPath| {
-            principal.rights.allows(&Action::ListObjects.on(Resource::Object(
-                repository,
-                reference,
-                path.as_str(),
-            )))
-        };
-        let visible: Vec<_> = request.paths.iter().filter(is_visible).cloned().collect();
-        if needed.is_empty() && visible.is_empty() {
-            needed.extend(request.paths.first().map(|path| on_path(path.as_str())));
+/// Commits the uncommitted changes at some paths.
+pub(crate) async fn commit_paths(
+    service: &Service,
+    caller: &Caller,
+    request: wire::CommitPaths,
+    by: RequestContext,
+) -> Result<wire::CommitInfo, Error> {
+    let repository = request.commit.repository.clone();
+    let commit = CommitPaths { commit: convert::commit_request(request.commit, &by), paths: request.paths };
+    let made = service.catalog.commit_paths(caller, &repository, &commit, &by).await;
+    let id = explain_unwritable(service, caller, &repository, &commit.commit.branch, made).await?;
+    load_new_commit(service, caller, &repository, id).await
+}
+
+/// Commits an existing tree.
+pub(crate) async fn commit_tree(
+    service: &Service,
+    caller: &Caller,
+    request: wire::CommitTree,
+    by: RequestContext,
+) -> Result<wire::CommitInfo, Error> {
+    let commit = CommitTree {
+        branch: request.branch,
+        tree: request.metarange_id,
+        text: convert::commit_text(&by.principal, request.message, request.metadata, request.date),
+    };
+    let id = service.catalog.commit_tree(caller, &request.repository, &commit, &by).await?;
+    load_new_commit(service, caller, &request.repository, id).await
+}
+
+/// Returns a commit.
+pub(crate) async fn get_commit(
+    service: &Service,
+    caller: &Caller,
+    request: wire::GetCommit,
+) -> Result<wire::CommitInfo, Error> {
+    let (id, commit) =
+        get_commit_at(&service.catalog, caller, &request.repository, &request.reference).await?;
+    Ok(convert::commit(id, &commit))
+}
+
+/// Returns whether all files of a commit are in durable storage.
+pub(crate) async fn get_durability(
+    service: &Service,
+    caller: &Caller,
+    request: wire::GetCommit,
+) -> Result<bool, Error> {
+    is_durable(&service.catalog, caller, &request.repository, &request.reference).await
+}
+
+/// Streams a history, the newest commit first.
+pub(crate) async fn log(
+    service: &Service,
+    caller: &Caller,
+    mut request: wire::Log,
+) -> Result<impl Stream<Item = Result<wire::CommitInfo, Error>> + Send + use<>, Error> {
+    keep_visible_paths(service, caller, &mut request)?;
+    let limit = request.limit.and_then(|limit| usize::try_from(limit).ok()).unwrap_or(usize::MAX);
+    let log = LogRequest {
+        start: request.reference,
+        first_parent: request.first_parent,
+        since: request.since,
+        after: request.after,
+        stop_at: request.stop_at,
+        paths: request.paths,
+        prefixes: request.prefixes,
+    };
+    let history = open_log(&service.catalog, caller, &request.repository, log).await?;
+    let commits = items_of(history, async |mut history| {
+        Ok(history.next().await?.map(|(id, commit)| (convert::commit(id, &commit), history)))
+    });
+    Ok(commits.take(limit))
+}
+
+/// Streams the differences between two refs.
+pub(crate) async fn diff(
+    service: &Service,
+    caller: &Caller,
+    request: wire::Diff,
+) -> Result<impl Stream<Item = Result<wire::EncodedDiffItem, Error>> + Send + use<>, Error> {
+    let refs = [&request.left, &request.right];
+    let sight = sight_of_refs(caller, &request.repository, refs, request.mode, &request.prefix);
+    let heads = match request.after {
+        None => TakenHead::of_diff(&request.repository, [&request.left, &request.right], &request.prefix),
+        Some(_) => Vec::new(),
+    };
+    let diff = DiffRequest {
+        left: request.left,
+        right: request.right,
+        mode: request.mode,
+        query: convert::diff_query(request.prefix, request.delimiter, request.after),
+    };
+
+    let differences = warn_of_uncommitted(
+        service,
+        caller,
+        heads,
+        diff_refs(&service.catalog, caller, &sight.visible, &request.repository, &diff),
+    )
+    .await?;
+    caller.warnings.add_all(&differences.warnings);
+    Ok(encode_diff(differences, &sight.readable, Arc::clone(&service.namespaces), caller.omits_generations))
+}
+
+/// Lists a page of the differences between two refs.
+pub(crate) fn list_diff<'a>(
+    service: &'a Service,
+    caller: &'a Caller,
+    request: wire::ListDiff,
+) -> Reply<'a, wire::Page<wire::DiffItem>> {
+    let call = call!(LIST_DIFF, request.repository).scan();
+    let options = ListOptions::of(caller);
+    service.read(caller, call, request, move |request: wire::ListDiff| {
+        let (sight, heads) = (sight_of_diff(caller, &request), heads_of_page(&request));
+        warn_of_uncommitted(
+            service,
+            caller,
+            heads,
+            Box::pin(read_diff_page(service, caller, request, options, sight)),
+        )
+    })
+}
+
+/// Lists a page of the differences between two refs, without their objects.
+pub(crate) async fn list_diff_summaries(
+    service: &Service,
+    caller: &Caller,
+    request: wire::ListDiff,
+) -> Result<wire::Page<wire::DiffSummary>, Error> {
+    let visible = sight_of_diff(caller, &request).visible;
+    let heads = heads_of_page(&request);
+    let (repository, diff, page) = ListOptions::of(caller).diff_request(request);
+    let (page, warnings) = warn_of_uncommitted(
+        service,
+        caller,
+        heads,
+        braid_catalog::list_diff_summaries(&service.catalog, caller, &visible, &repository, &diff, &page),
+    )
+    .await?;
+    caller.warnings.add_all(&warnings);
+    convert::page(page, |item| Ok(summary(item)))
+}
+
+/// Streams a branch's uncommitted changes.
+pub(crate) async fn diff_branch(
+    service: &Service,
+    caller: &Caller,
+    request: wire::DiffBranch,
+) -> Result<impl Stream<Item = Result<wire::EncodedDiffItem, Error>> + Send + use<>, Error> {
+    let (repository, branch) = (&request.repository, &request.branch);
+    let sight = Sight::new(&caller.principal.rights, repository, &[branch.as_str()], request.prefix.as_str());
+    let query = convert::diff_query(request.prefix, request.delimiter, request.after);
+    let differences =
+        braid_catalog::diff_branch(&service.catalog, caller, &sight.visible, repository, branch, &query)
+            .await?;
+    Ok(encode_diff(differences, &sight.readable, Arc::clone(&service.namespaces), caller.omits_generations))
+}
+
+/// Merges a ref into a branch.
+pub(crate) async fn merge(
+    service: &Service,
+    caller: &Caller,
+    request: wire::Merge,
+    by: RequestContext,
+) -> Result<wire::CommitInfo, Error> {
+    let (repository, branch) = (request.repository.clone(), request.destination.clone());
+    let (catalog, merge) = (&service.catalog, convert::merge_request(request, &by.principal));
+    let head = TakenHead::of(&repository, &merge.source, "merge");
+    let id =
+        warn_of_uncommitted(service, caller, head, catalog.merge(caller, &repository, &merge, &by)).await?;
+    load_merge_commit(service, caller, &repository, &branch, id).await
+}
+
+/// Gives a branch the source's version of a directory.
+pub(crate) fn promote<'a>(
+    service: &'a Service,
+    caller: &'a Caller,
+    request: wire::Promote,
+) -> Reply<'a, wire::CommitInfo> {
+    let about = format!("of '{}' from '{}'", request.path, request.source);
+    let call = call!(MERGE, request.repository).revocable().about(about);
+    let handle = move |request: wire::Promote, by: RequestContext| async move {
+        let repository = request.repository.clone();
+        let head = TakenHead::of_promotion(&request);
+        let (catalog, promote) = (&service.catalog, convert::promote(request, &by.principal));
+        let id =
+            warn_of_uncommitted(service, caller, head, catalog.promote(caller, &repository, &promote, &by))
+                .await?;
+        load_merge_commit(service, caller, &repository, &promote.destination, id).await
+    };
+    service.write_self_confirming(caller, call, request, handle)
+}
+
+/// Streams the paths on which a merge would conflict.
+pub(crate) async fn list_merge_conflicts(
+    service: &Service,
+    caller: &Caller,
+    request: wire::ListMergeConflicts,
+) -> Result<impl Stream<Item = Result<wire::MergeConflict, Error>> + Send + use<>, Error> {
+    let sight = sight_of_conflicts(caller, &request)?;
+    let destination = RefExpression::parse(request.destination.as_str())?;
+    let found =
+        list_ref_conflicts(&service.catalog, caller, &request.repository, &request.source, &destination)
+            .await?;
+    Ok(conflicts(found, sight, Arc::clone(&service.namespaces)))
+}
+
+/// Streams the paths on which a merge, a cherry-pick or a revert would conflict.
+pub(crate) async fn list_conflicts(
+    service: &Service,
+    caller: &Caller,
+    request: wire::ListConflicts,
+) -> Result<impl Stream<Item = Result<wire::MergeConflict, Error>> + Send + use<>, Error> {
+    let sight = sight_of_conflicts(caller, &request)?;
+    // Nothing is committed, so the committer does not matter.
+    let nobody = "";
+    let found = match request {
+        wire::ListConflicts::Merge(request) => {
+            let repository = request.repository.clone();
+            let merge = convert::merge_request(request, nobody);
+            braid_catalog::list_merge_conflicts(&service.catalog, caller, &repository, &merge).await?
         }
-        self.require(principal, "commit.log", &needed)?;
-        request.paths = visible;
-        Ok(())
-    }
+        wire::ListConflicts::CherryPick(request) => {
+            let repository = request.repository.clone();
+            let pick = convert::cherry_pick(request, nobody);
+            list_cherry_pick_conflicts(&service.catalog, caller, &repository, &pick).await?
+        }
+        wire::ListConflicts::Revert(request) => {
+            let repository = request.repository.clone();
+            let pick = convert::revert(request, nobody);
+            list_revert_conflicts(&service.catalog, caller, &repository, &pick).await?
+        }
+    };
+    Ok(conflicts(found, sight, Arc::clone(&service.namespaces)))
+}
 
-    async fn page_of_diff(
-        &self,
-        caller: &Caller,
-        asked: wire::ListDiff,
-        options: ListOptions,
-        sight: Sight,
-    ) -> Result<wire::Page<wire::DiffItem>, Error> {
-        let (repository, diff, request) = options.diff_request(asked);
-        let (catalog, repository, diff, sight) =
-            (&self.catalog.showing(sight.visible.clone()), &repository, &diff, &sight);
-        let read = |request| async move {
-            let (page, warnings) = catalog.list_diff(repository, diff, &request).await?;
-            caller.warnings.add_all(&warnings);
-            let erased = self.namespaces.erased();
-            convert::page(page, |changed| Ok(options.diff_item(changed, sight, &erased)))
-        };
-        size_limited_page(options.message_size, request, read).await
-    }
+/// Creates a commit that undoes another.
+pub(crate) async fn revert(
+    service: &Service,
+    caller: &Caller,
+    request: wire::Revert,
+    by: RequestContext,
+) -> Result<wire::CommitInfo, Error> {
+    let (repository, branch) = (request.repository.clone(), request.branch.clone());
+    let id =
+        service.catalog.revert(caller, &repository, &convert::revert(request, &by.principal), &by).await?;
+    load_merge_commit(service, caller, &repository, &branch, id).await
+}
 
-    /// Reads a commit that was just created, and notes its hook files. Those of a merge are its source's, as in lakeFS. This
-    /// process often has that tree in memory even if another one made the merge.
-    pub(crate) async fn made(
-        &self,
-        repository: &RepositoryName,
-        id: CommitId,
-    ) -> Result<wire::CommitInfo, Error> {
-        let read = async |id| {
-            self.catalog.created_commit(repository, id).await.map_err(Error::that_may_have_happened)
-        };
-        let commit = read(id).await?;
-        let tree = match commit.parents.get(1) {
-            Some(source) => read(*source).await?.metarange,
-            None => commit.metarange,
-        };
-        self.catalog.note_hook_files_in(repository, tree).await;
-        Ok(convert::commit(id, &commit))
+/// Applies the changes of a commit to a branch.
+pub(crate) async fn cherry_pick(
+    service: &Service,
+    caller: &Caller,
+    request: wire::CherryPick,
+    by: RequestContext,
+) -> Result<wire::CommitInfo, Error> {
+    let (repository, branch) = (request.repository.clone(), request.branch.clone());
+    let id = service
+        .catalog
+        .cherry_pick(caller, &repository, &convert::cherry_pick(request, &by.principal), &by)
+        .await?;
+    load_merge_commit(service, caller, &repository, &branch, id).await
+}
+
+/// Moves several refs in one transaction.
+pub(crate) async fn commit_set(
+    service: &Service,
+    caller: &Caller,
+    request: wire::CommitSet,
+    by: RequestContext,
+) -> Result<Vec<wire::CommitInfo>, Error> {
+    let members = request.members.into_iter().map(|member| convert::set_member(member, &by));
+    let members: Vec<SetMember> = members.collect();
+    let catalog = &service.catalog;
+    let made = warn_of_uncommitted(
+        service,
+        caller,
+        TakenHead::of_set(&members),
+        catalog.commit_set(caller, &members, &by),
+    )
+    .await?;
+    let mut commits = Vec::with_capacity(made.len());
+    for (member, id) in members.iter().zip(made) {
+        commits.push(match &member.action {
+            SetAction::Merge(merge) => {
+                load_merge_commit(service, caller, &member.repository, &merge.destination, id).await?
+            }
+            SetAction::Commit(commit) => {
+                warn_of_unwritable(service, caller, &member.repository, &commit.branch).await;
+                load_new_commit(service, caller, &member.repository, id).await?
+            }
+            _ => load_new_commit(service, caller, &member.repository, id).await?,
+        });
     }
+    Ok(commits)
+}
+
+/// Drops the paths of a log that the caller may not list, since its commits would tell that they exist. Refuses the
+/// request if none is left, or if a prefix is only partly visible.
+fn keep_visible_paths(service: &Service, caller: &Caller, request: &mut wire::Log) -> Result<(), Error> {
+    let (principal, repository, reference) =
+        (&caller.principal, request.repository.as_str(), request.reference.base());
+    let on_path = |path| Action::ListObjects.on(Resource::Object(repository, reference, path));
+    let prefixes =
+        request.prefixes.iter().map(|prefix| Resource::Prefix(repository, reference, prefix.as_str()));
+    let mut needed: Vec<_> = prefixes.map(|prefix| Action::ListObjects.on(prefix)).collect();
+    let is_visible = |path: &&ObjectPath| {
+        principal.rights.allows(&Action::ListObjects.on(Resource::Object(
+            repository,
+            reference,
+            path.as_str(),
+        )))
+    };
+    let visible: Vec<_> = request.paths.iter().filter(is_visible).cloned().collect();
+    if needed.is_empty() && visible.is_empty() {
+        needed.extend(request.paths.first().map(|path| on_path(path.as_str())));
+    }
+    service.require(principal, "commit.log", &needed)?;
+    request.paths = visible;
+    Ok(())
+}
+
+async fn read_diff_page(
+    service: &Service,
+    caller: &Caller,
+    asked: wire::ListDiff,
+    options: ListOptions,
+    sight: Sight,
+) -> Result<wire::Page<wire::DiffItem>, Error> {
+    let (repository, diff, request) = options.diff_request(asked);
+    let (catalog, repository, diff, sight) = (&service.catalog, &repository, &diff, &sight);
+    let read = |request| async move {
+        let (page, warnings) =
+            braid_catalog::list_diff(catalog, caller, &sight.visible, repository, diff, &request).await?;
+        caller.warnings.add_all(&warnings);
+        let erased = service.namespaces.erased();
+        convert::page(page, |changed| Ok(options.diff_item(changed, sight, &erased)))
+    };
+    size_limited_page(options.message_size, request, read).await
+}
+
+/// Reads a commit that was just created, and notes its hook files. Those of a merge are its source's, as in lakeFS. This
+/// process often has that tree in memory even if another one made the merge.
+pub(crate) async fn load_new_commit(
+    service: &Service,
+    caller: &Caller,
+    repository: &RepositoryName,
+    id: CommitId,
+) -> Result<wire::CommitInfo, Error> {
+    let read = async |id| {
+        load_created_commit(&service.catalog, repository, id).await.map_err(Error::that_may_have_happened)
+    };
+    let commit = read(id).await?;
+    let tree = match commit.parents.get(1) {
+        Some(source) => read(*source).await?.metarange,
+        None => commit.metarange,
+    };
+    note_hook_files_in(&service.catalog, caller, repository, tree).await;
+    Ok(convert::commit(id, &commit))
 }
 
 fn summary(summary: ChangeSummary) -> wire::DiffSummary {

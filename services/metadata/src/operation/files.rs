@@ -5,11 +5,12 @@ use std::sync::Arc;
 use braid_auth::Principal;
 use braid_catalog::{
     FileChange, FileGuard, FileOperation, PathEntry, RepositoryRecord, RequestContext, StagedOperation,
+    check_upload, get_repository_for_request, stat_file, stat_file_with_arrival,
 };
 use braid_policy::{Action, PathFilter, Resource};
 use braid_types::{BranchName, Code, Entry, Error, FilePath, ObjectPath, RefExpression, RepositoryName};
 use braid_wire as wire;
-use futures::{StreamExt, TryStreamExt, stream};
+use futures::{Stream, StreamExt, TryStreamExt, stream};
 
 use crate::call::stream::{Batches, items_of};
 use crate::call::{Reply, call};
@@ -19,7 +20,8 @@ use crate::service::Service;
 use crate::service::caller::Caller;
 use crate::service::file_requests::{EditFile, FileAddress};
 use crate::storage::namespaces::Namespaces;
-use crate::uploads::mismatch;
+use crate::uploads::markers::create_marker;
+use crate::uploads::{describe_staged_object, link_operation, mismatch};
 
 /// The content type of S3A's markers.
 const MARKER_TYPE: &str = "application/x-directory";
@@ -37,243 +39,229 @@ impl FileGuard for BranchRights {
     }
 }
 
-impl Service {
-    /// Returns the file or the directory at a path.
-    pub fn get_file_status<'a>(
-        &'a self,
-        caller: &'a Caller,
-        request: wire::GetFileStatus,
-    ) -> Reply<'a, wire::FileStatus> {
-        let call = call!(GET_FILE_STATUS, request.repository);
-        let handle = move |wire::GetFileStatus { repository, reference, path, with_objects, .. }| async move {
-            let catalog = self.catalog.showing(visible(caller, &repository, &reference, &path));
-            let readable = with_objects.then(|| readable(caller, &repository, &reference, &path));
-            shown(
-                catalog.file_status(&repository, &reference, &path).await?,
-                readable.as_ref(),
-                &self.namespaces,
-            )
-        };
-        self.read(caller, call, request, handle)
-    }
+/// Returns the file or the directory at a path.
+pub(crate) async fn get_file_status(
+    service: &Service,
+    caller: &Caller,
+    wire::GetFileStatus { repository, reference, path, with_objects, .. }: wire::GetFileStatus,
+) -> Result<wire::FileStatus, Error> {
+    let visible = visible(caller, &repository, &reference, &path);
+    let readable = with_objects.then(|| readable(caller, &repository, &reference, &path));
+    shown(
+        stat_file(&service.catalog, caller, &visible, &repository, &reference, &path).await?,
+        readable.as_ref(),
+        &service.namespaces,
+    )
+}
 
-    /// Returns the status of a path, without an object. A file that came by a merge, a cherry-pick, a revert or an import has the
-    /// time of that commit.
-    pub fn get_file_status_with_arrival<'a>(
-        &'a self,
-        caller: &'a Caller,
-        request: wire::GetFileStatus,
-    ) -> Reply<'a, wire::FileStatus> {
-        let call = call!(GET_FILE_STATUS, request.repository);
-        let handle = move |wire::GetFileStatus { repository, reference, path, .. }| async move {
-            let catalog = self.catalog.showing(visible(caller, &repository, &reference, &path));
-            catalog
-                .file_status_with_arrival(&repository, &reference, &path, &*self.namespaces)
-                .await
-                .map(status)
-        };
-        self.read(caller, call, request, handle)
-    }
+/// Returns the status of a path, without an object. A file that came by a merge, a cherry-pick, a revert or an import has the
+/// time of that commit.
+pub(crate) async fn get_file_status_with_arrival(
+    service: &Service,
+    caller: &Caller,
+    wire::GetFileStatus { repository, reference, path, .. }: wire::GetFileStatus,
+) -> Result<wire::FileStatus, Error> {
+    let visible = visible(caller, &repository, &reference, &path);
+    stat_file_with_arrival(
+        &service.catalog,
+        caller,
+        &visible,
+        &repository,
+        &reference,
+        &path,
+        &*service.namespaces,
+    )
+    .await
+    .map(status)
+}
 
-    /// Streams the entries of a directory in the order of their names, from one snapshot.
-    pub fn list_directory<'a>(
-        &'a self,
-        caller: &'a Caller,
-        request: wire::ListDirectory,
-    ) -> Reply<'a, Batches<wire::FileStatus>> {
-        let call = call!(LIST_DIRECTORY, request.repository).scan();
-        let open = move |wire::ListDirectory {
-                             repository,
-                             reference,
-                             path,
-                             after,
-                             limit,
-                             with_objects,
-                             ..
-                         }| async move {
-            let catalog = self.catalog.showing(visible(caller, &repository, &reference, &path));
-            let cursor = catalog.list_directory(&repository, &reference, &path, &after).await?;
-            let pages = items_of(cursor, async |mut cursor| {
-                let entries = cursor.next_entries().await?;
-                Ok(if entries.is_empty() { None } else { Some((entries, cursor)) })
-            });
-            let readable = with_objects.then(|| readable(caller, &repository, &reference, &path));
-            let entries =
-                pages.map_ok(|entries| stream::iter(entries.into_iter().map(Ok::<_, Error>))).try_flatten();
-            let limit = if limit == 0 { usize::MAX } else { limit as usize };
-            let namespaces = Arc::clone(&self.namespaces);
-            Ok(entries.take(limit).map(move |found| shown(found?, readable.as_ref(), &namespaces)))
-        };
-        self.stream(caller, call, request, open)
-    }
+/// Streams the entries of a directory in the order of their names, from one snapshot.
+pub(crate) async fn list_directory(
+    service: &Service,
+    caller: &Caller,
+    wire::ListDirectory { repository, reference, path, after, limit, with_objects, .. }: wire::ListDirectory,
+) -> Result<impl Stream<Item = Result<wire::FileStatus, Error>> + Send + use<>, Error> {
+    let visible = visible(caller, &repository, &reference, &path);
+    let cursor = braid_catalog::list_directory(
+        &service.catalog,
+        caller,
+        &visible,
+        &repository,
+        &reference,
+        &path,
+        &after,
+    )
+    .await?;
+    let pages = items_of(cursor, async |mut cursor| {
+        let entries = cursor.next_entries().await?;
+        Ok(if entries.is_empty() { None } else { Some((entries, cursor)) })
+    });
+    let readable = with_objects.then(|| readable(caller, &repository, &reference, &path));
+    let entries = pages.map_ok(|entries| stream::iter(entries.into_iter().map(Ok::<_, Error>))).try_flatten();
+    let limit = if limit == 0 { usize::MAX } else { limit as usize };
+    let namespaces = Arc::clone(&service.namespaces);
+    Ok(entries.take(limit).map(move |found| shown(found?, readable.as_ref(), &namespaces)))
+}
 
-    /// Counts the files and directories at a path.
-    pub fn count_files<'a>(
-        &'a self,
-        caller: &'a Caller,
-        request: wire::CountFiles,
-    ) -> Reply<'a, wire::FileCounts> {
-        let call = call!(COUNT_FILES, request.repository).scan();
-        let handle = move |wire::CountFiles { repository, reference, path, .. }| async move {
-            let catalog = self.catalog.showing(visible(caller, &repository, &reference, &path));
-            let counts = catalog.count_files(&repository, &reference, &path).await?;
-            Ok(wire::FileCounts::new(counts.files, counts.directories, counts.bytes))
-        };
-        self.read(caller, call, request, handle)
-    }
+/// Counts the files and directories at a path.
+pub(crate) async fn count_files(
+    service: &Service,
+    caller: &Caller,
+    wire::CountFiles { repository, reference, path, .. }: wire::CountFiles,
+) -> Result<wire::FileCounts, Error> {
+    let visible = visible(caller, &repository, &reference, &path);
+    let counts =
+        braid_catalog::count_files(&service.catalog, caller, &visible, &repository, &reference, &path)
+            .await?;
+    Ok(wire::FileCounts::new(counts.files, counts.directories, counts.bytes))
+}
 
-    /// Stages an upload as a file.
-    pub fn create_file<'a>(
-        &'a self,
-        caller: &'a Caller,
-        request: wire::CreateFile,
-    ) -> Reply<'a, wire::Object> {
-        let call = call!(CREATE_FILE, request.repository);
-        let handle = move |wire::CreateFile { repository, branch, link, parents, .. }, by: RequestContext| async move {
-            let path = FilePath::new(link.path.as_str())?;
-            if path.as_str() != link.path.as_str() {
-                return Err(mismatch(link.path.as_str(), "the path of a file does not end in '/'"));
+/// Stages an upload as a file.
+pub(crate) async fn create_file(
+    service: &Service,
+    caller: &Caller,
+    wire::CreateFile { repository, branch, link, parents, .. }: wire::CreateFile,
+    by: RequestContext,
+) -> Result<wire::Object, Error> {
+    let path = FilePath::new(link.path.as_str())?;
+    if path.as_str() != link.path.as_str() {
+        return Err(mismatch(link.path.as_str(), "the path of a file does not end in '/'"));
+    }
+    let create = FileOperation::Create { path, overwrite: !link.if_absent, parents };
+    let asked = wire::LinkUpload { repository, branch: branch.clone(), link };
+    let (record, link) = link_operation(service, asked, Some(&by)).await?;
+    change_files_in(service, caller, &record, &branch, create, Some(link.clone()), &by).await?;
+    Ok(describe_staged_object(service, link, &record.storage_namespace).expect("a link is a put"))
+}
+
+/// Creates a directory and those around it, unless it exists.
+pub(crate) async fn make_directory(
+    service: &Service,
+    caller: &Caller,
+    wire::MakeDirectory { repository, branch, path, attributes, .. }: wire::MakeDirectory,
+    by: RequestContext,
+) -> Result<(), Error> {
+    if Box::pin(leads_to_own_paths(service, caller, &repository, &branch, &path)).await? {
+        return check_upload(&service.catalog, &repository, &branch).await.map(drop);
+    }
+    let operation = FileOperation::MakeDirectory { path, attributes };
+    change_files(service, caller, &repository, &branch, operation, &by).await.map(drop)
+}
+
+/// Renames a file or a directory.
+pub(crate) async fn rename_path(
+    service: &Service,
+    caller: &Caller,
+    wire::RenamePath { repository, branch, source, destination, mode, implied_parents, .. }: wire::RenamePath,
+    by: RequestContext,
+) -> Result<(), Error> {
+    let operation = FileOperation::Rename { source, destination, mode, implied_parents };
+    change_files(service, caller, &repository, &branch, operation, &by).await.map(drop)
+}
+
+/// Deletes a file or a directory. Returns whether it existed.
+pub(crate) async fn delete_path(
+    service: &Service,
+    caller: &Caller,
+    wire::DeletePath { repository, branch, path, recursive, .. }: wire::DeletePath,
+    by: RequestContext,
+) -> Result<bool, Error> {
+    change_files(service, caller, &repository, &branch, FileOperation::Delete { path, recursive }, &by).await
+}
+
+/// Changes the attributes of a file or a directory.
+pub(crate) async fn edit_file(
+    service: &Service,
+    caller: &Caller,
+    EditFile { at, edit, expects }: EditFile,
+    by: RequestContext,
+) -> Result<(), Error> {
+    let operation = FileOperation::Edit { path: at.path, edit, expects };
+    change_files(service, caller, &at.repository, &at.branch, operation, &by).await.map(drop)
+}
+
+/// Refuses a caller that could not write a file, or into a directory.
+pub(crate) async fn check_file_access(
+    service: &Service,
+    caller: &Caller,
+    at: FileAddress,
+) -> Result<(), Error> {
+    require_part(caller, &at.repository, &at.branch, Action::WriteObject, &at.path)?;
+    check_upload(&service.catalog, &at.repository, &at.branch).await.map(drop)
+}
+
+/// Returns whether the caller may write in a directory, but not its marker, and sees no file of its name. The directory
+/// exists as soon as the caller has written there, so creating it needs no change, whatever is hidden in it.
+async fn leads_to_own_paths(
+    service: &Service,
+    caller: &Caller,
+    repository: &RepositoryName,
+    branch: &BranchName,
+    path: &FilePath,
+) -> Result<bool, Error> {
+    let (rights, prefix) = (&caller.principal.rights, path.prefix());
+    if !rights.writes_only_below(repository.as_str(), branch.as_str(), &prefix) {
+        return Ok(false);
+    }
+    let reference = RefExpression::parse(branch.as_str())?;
+    let visible = visible(caller, repository, &reference, path);
+    match stat_file(&service.catalog, caller, &visible, repository, &reference, path).await {
+        Err(absent) if absent.code() == Code::ObjectNotFound => Ok(true),
+        found => Ok(status(found?).directory),
+    }
+}
+
+fn change_files<'a>(
+    service: &'a Service,
+    caller: &'a Caller,
+    repository: &'a RepositoryName,
+    branch: &'a BranchName,
+    operation: FileOperation,
+    by: &'a RequestContext,
+) -> Reply<'a, bool> {
+    Box::pin(async move {
+        let require = |action, path| require_own(caller, repository, branch, action, path);
+        match &operation {
+            FileOperation::Rename { source, destination, .. } => {
+                require(Action::DeleteObject, source)?;
+                require_part(caller, repository, branch, Action::WriteObject, destination)
             }
-            let create = FileOperation::Create { path, overwrite: !link.if_absent, parents };
-            let asked = wire::LinkUpload { repository, branch: branch.clone(), link };
-            let (record, link) = self.link_operation(asked, Some(&by)).await?;
-            self.change_files_in(caller, &record, &branch, create, Some(link.clone()), &by).await?;
-            Ok(self.staged(link, &record.storage_namespace).expect("a link is a put"))
-        };
-        self.write_self_confirming(caller, call, request, handle)
-    }
-
-    /// Creates a directory and those around it, unless it exists.
-    pub fn make_directory<'a>(&'a self, caller: &'a Caller, request: wire::MakeDirectory) -> Reply<'a, ()> {
-        let call = call!(MAKE_DIRECTORY, request.repository);
-        let handle = move |wire::MakeDirectory { repository, branch, path, attributes, .. },
-                           by: RequestContext| async move {
-            if Box::pin(self.leads_to_own_paths(caller, &repository, &branch, &path)).await? {
-                return self.catalog.check_upload(&repository, &branch).await.map(drop);
+            FileOperation::Delete { path, .. } => require(Action::DeleteObject, path),
+            FileOperation::Create { path, .. }
+            | FileOperation::MakeDirectory { path, .. }
+            | FileOperation::Edit { path, .. } => require(Action::WriteObject, path),
+        }?;
+        if let Some(known) = service.catalog.known_repository(repository) {
+            match change_files_in(service, caller, &known, branch, operation.clone(), None, by).await {
+                // Another repository may have taken its name.
+                Err(gone) if gone.code() == Code::RepositoryNotFound => {}
+                changed => return changed,
             }
-            let operation = FileOperation::MakeDirectory { path, attributes };
-            self.change_files(caller, &repository, &branch, operation, &by).await.map(drop)
-        };
-        self.write_self_confirming(caller, call, request, handle)
-    }
-
-    /// Renames a file or a directory.
-    pub fn rename_path<'a>(&'a self, caller: &'a Caller, request: wire::RenamePath) -> Reply<'a, ()> {
-        let call = call!(RENAME_PATH, request.repository);
-        let handle =
-            move |wire::RenamePath {
-                      repository, branch, source, destination, mode, implied_parents, ..
-                  },
-                  by: RequestContext| async move {
-                let operation = FileOperation::Rename { source, destination, mode, implied_parents };
-                self.change_files(caller, &repository, &branch, operation, &by).await.map(drop)
-            };
-        self.write_self_confirming(caller, call, request, handle)
-    }
-
-    /// Deletes a file or a directory. Returns whether it existed.
-    pub fn delete_path<'a>(&'a self, caller: &'a Caller, request: wire::DeletePath) -> Reply<'a, bool> {
-        let call = call!(DELETE_PATH, request.repository);
-        let handle = move |wire::DeletePath { repository, branch, path, recursive, .. },
-                           by: RequestContext| async move {
-            self.change_files(caller, &repository, &branch, FileOperation::Delete { path, recursive }, &by)
-                .await
-        };
-        self.write_self_confirming(caller, call, request, handle)
-    }
-
-    /// Changes the attributes of a file or a directory.
-    pub fn edit_file<'a>(&'a self, caller: &'a Caller, request: EditFile) -> Reply<'a, ()> {
-        let call = call!("grpc.file_system.edit_file", request.at.repository);
-        let handle = move |EditFile { at, edit, expects }, by: RequestContext| async move {
-            let operation = FileOperation::Edit { path: at.path, edit, expects };
-            self.change_files(caller, &at.repository, &at.branch, operation, &by).await.map(drop)
-        };
-        self.write_self_confirming(caller, call, request, handle)
-    }
-
-    /// Refuses a caller that could not write a file, or into a directory.
-    pub fn check_file_access<'a>(&'a self, caller: &'a Caller, request: FileAddress) -> Reply<'a, ()> {
-        let call = call!("grpc.file_system.check_file_access", request.repository);
-        let handle = move |at: FileAddress| async move {
-            require_part(caller, &at.repository, &at.branch, Action::WriteObject, &at.path)?;
-            self.catalog.check_upload(&at.repository, &at.branch).await.map(drop)
-        };
-        self.read(caller, call, request, handle)
-    }
-
-    /// Returns whether the caller may write in a directory, but not its marker, and sees no file of its name. The directory
-    /// exists as soon as the caller has written there, so creating it needs no change, whatever is hidden in it.
-    async fn leads_to_own_paths(
-        &self,
-        caller: &Caller,
-        repository: &RepositoryName,
-        branch: &BranchName,
-        path: &FilePath,
-    ) -> Result<bool, Error> {
-        let (rights, prefix) = (&caller.principal.rights, path.prefix());
-        if !rights.writes_only_below(repository.as_str(), branch.as_str(), &prefix) {
-            return Ok(false);
         }
-        let reference = RefExpression::parse(branch.as_str())?;
-        let catalog = self.catalog.showing(visible(caller, repository, &reference, path));
-        match catalog.file_status(repository, &reference, path).await {
-            Err(absent) if absent.code() == Code::ObjectNotFound => Ok(true),
-            found => Ok(status(found?).directory),
-        }
-    }
+        let record = get_repository_for_request(&service.catalog, repository, by).await?;
+        change_files_in(service, caller, &record, branch, operation, None, by).await
+    })
+}
 
-    fn change_files<'a>(
-        &'a self,
-        caller: &'a Caller,
-        repository: &'a RepositoryName,
-        branch: &'a BranchName,
-        operation: FileOperation,
-        by: &'a RequestContext,
-    ) -> Reply<'a, bool> {
-        Box::pin(async move {
-            let require = |action, path| require_own(caller, repository, branch, action, path);
-            match &operation {
-                FileOperation::Rename { source, destination, .. } => {
-                    require(Action::DeleteObject, source)?;
-                    require_part(caller, repository, branch, Action::WriteObject, destination)
-                }
-                FileOperation::Delete { path, .. } => require(Action::DeleteObject, path),
-                FileOperation::Create { path, .. }
-                | FileOperation::MakeDirectory { path, .. }
-                | FileOperation::Edit { path, .. } => require(Action::WriteObject, path),
-            }?;
-            if let Some(known) = self.catalog.known_repository(repository) {
-                match self.change_files_in(caller, &known, branch, operation.clone(), None, by).await {
-                    // Another repository may have taken its name.
-                    Err(gone) if gone.code() == Code::RepositoryNotFound => {}
-                    changed => return changed,
-                }
-            }
-            let record = self.catalog.repository_for_request(repository, by).await?;
-            self.change_files_in(caller, &record, branch, operation, None, by).await
-        })
-    }
-
-    pub(super) fn change_files_in<'a>(
-        &'a self,
-        caller: &'a Caller,
-        repository: &'a RepositoryRecord,
-        branch: &'a BranchName,
-        operation: FileOperation,
-        link: Option<StagedOperation>,
-        by: &'a RequestContext,
-    ) -> Reply<'a, bool> {
-        Box::pin(async move {
-            let rights = || -> Arc<dyn FileGuard> {
-                Arc::new(BranchRights(caller.principal.clone(), repository.name.clone(), branch.clone()))
-            };
-            let guard = (!caller.principal.rights.is_full()).then(rights);
-            let marker = Entry { content_type: MARKER_TYPE.to_owned(), ..self.marker(repository).await? };
-            let change = FileChange { operation, marker, guard };
-            self.catalog.change_files(repository, branch, &change, link, by).await
-        })
-    }
+pub(super) fn change_files_in<'a>(
+    service: &'a Service,
+    caller: &'a Caller,
+    repository: &'a RepositoryRecord,
+    branch: &'a BranchName,
+    operation: FileOperation,
+    link: Option<StagedOperation>,
+    by: &'a RequestContext,
+) -> Reply<'a, bool> {
+    Box::pin(async move {
+        let rights = || -> Arc<dyn FileGuard> {
+            Arc::new(BranchRights(caller.principal.clone(), repository.name.clone(), branch.clone()))
+        };
+        let guard = (!caller.principal.rights.is_full()).then(rights);
+        let marker =
+            Entry { content_type: MARKER_TYPE.to_owned(), ..create_marker(service, repository).await? };
+        let change = FileChange { operation, marker, guard };
+        service.catalog.change_files(caller, repository, branch, &change, link, by).await
+    })
 }
 
 /// Refuses a caller who may act neither on a file at `path` nor on anything in a directory there. It must not learn which exists.

@@ -7,7 +7,7 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use braid_boxed::boxed;
-use braid_catalog::{Changed, SetAction, SetMember};
+use braid_catalog::{Changed, SetAction, SetMember, list_first_changes};
 use braid_tables::TableSummary;
 use braid_tables::delta::{LogFile, table_name};
 use braid_types::{
@@ -142,30 +142,42 @@ fn subject(changes: &[Changed]) -> Option<String> {
     })
 }
 
-impl Service {
-    /// Runs `work`, and warns of the uncommitted changes of the `heads` that the caller may list.
-    pub(crate) async fn taking_heads<T>(
-        &self,
-        caller: &Caller,
-        heads: impl IntoIterator<Item = TakenHead>,
-        work: BoxFuture<'_, Result<T>>,
-    ) -> Result<T> {
-        naming_left_out(caller, self.left_out(caller, heads.into_iter().collect()), work).await
-    }
+/// Runs `work`, and warns of the uncommitted changes of the `heads` that the caller may list.
+pub(crate) async fn warn_of_uncommitted<T>(
+    service: &Service,
+    caller: &Caller,
+    heads: impl IntoIterator<Item = TakenHead>,
+    work: BoxFuture<'_, Result<T>>,
+) -> Result<T> {
+    naming_left_out(caller, describe_left_out(service, caller, heads.into_iter().collect()), work).await
+}
 
-    /// Returns the warnings. A lookup that fails gives none: the request reports its own errors.
-    #[boxed]
-    pub(crate) async fn left_out(&self, caller: &Caller, heads: Vec<TakenHead>) -> Vec<String> {
-        let lookups = heads.into_iter().map(|head| async move {
-            let TakenHead { repository, branch, prefix, .. } = &head;
-            let sight = Sight::new(&caller.principal.rights, repository, &[branch.as_str()], prefix.as_str());
-            let catalog = self.catalog.showing(sight.visible);
-            head.warning(
-                &catalog.first_changes(repository, branch, prefix, head.is_name, EXAMINED).await.ok()?,
+/// Returns the warnings. A lookup that fails gives none: the request reports its own errors.
+#[boxed]
+pub(crate) async fn describe_left_out(
+    service: &Service,
+    caller: &Caller,
+    heads: Vec<TakenHead>,
+) -> Vec<String> {
+    let lookups = heads.into_iter().map(|head| async move {
+        let TakenHead { repository, branch, prefix, .. } = &head;
+        let sight = Sight::new(&caller.principal.rights, repository, &[branch.as_str()], prefix.as_str());
+        let visible = sight.visible;
+        head.warning(
+            &list_first_changes(
+                &service.catalog,
+                &visible,
+                repository,
+                branch,
+                prefix,
+                head.is_name,
+                EXAMINED,
             )
-        });
-        join_all(lookups).await.into_iter().flatten().collect()
-    }
+            .await
+            .ok()?,
+        )
+    });
+    join_all(lookups).await.into_iter().flatten().collect()
 }
 
 /// Runs `work` beside the `lookup` of its warnings. They become part of the error if there is nothing to merge, which they explain.

@@ -1,6 +1,7 @@
 //! Multipart uploads.
 
 use braid_policy::Action;
+use braid_types::Error;
 use braid_wire as wire;
 use bytes::Bytes;
 
@@ -9,99 +10,86 @@ use crate::call::{Reply, call};
 use crate::service::Service;
 use crate::service::caller::Caller;
 use crate::service::requests::WithChecksums;
+use crate::uploads::multipart::{
+    abort_multipart, assemble_multipart, list_multiparts, load_multipart_upload, read_parts, sign_part_urls,
+};
 
-impl Service {
-    /// Starts a multipart upload.
-    pub fn create_multipart_upload<'a>(
-        &'a self,
-        caller: &'a Caller,
-        request: wire::CreateMultipartUpload,
-    ) -> Reply<'a, wire::MultipartUpload> {
-        self.create_multipart_upload_with_checksums(caller, WithChecksums(request, Bytes::new()))
-    }
+/// Starts a multipart upload.
+pub(crate) fn create_multipart_upload<'a>(
+    service: &'a Service,
+    caller: &'a Caller,
+    request: wire::CreateMultipartUpload,
+) -> Reply<'a, wire::MultipartUpload> {
+    service.create_multipart_upload_with_checksums(caller, WithChecksums(request, Bytes::new()))
+}
 
-    /// Returns a multipart upload in progress.
-    pub fn get_multipart_upload<'a>(
-        &'a self,
-        caller: &'a Caller,
-        request: wire::GetMultipartUpload,
-    ) -> Reply<'a, wire::MultipartUpload> {
-        let call = call!(GET_MULTIPART_UPLOAD, request.upload.repository);
-        let handle =
-            move |request: wire::GetMultipartUpload| async move { self.multipart(request.upload).await };
-        self.read(caller, call, request, handle)
-    }
+/// Returns a multipart upload in progress.
+pub(crate) async fn get_multipart_upload(
+    service: &Service,
+    _: &Caller,
+    request: wire::GetMultipartUpload,
+) -> Result<wire::MultipartUpload, Error> {
+    load_multipart_upload(service, request.upload).await
+}
 
-    /// Lists a page of a branch's multipart uploads.
-    pub fn list_multipart_uploads<'a>(
-        &'a self,
-        caller: &'a Caller,
-        request: wire::ListMultipartUploads,
-    ) -> Reply<'a, wire::MultipartUploads> {
-        let call = call!(LIST_MULTIPART_UPLOADS, request.repository);
-        let handle = move |request: wire::ListMultipartUploads| async move {
-            let (repository, branch) = (request.repository.as_str(), request.branch.as_str());
-            let visible = caller.principal.rights.paths(
-                Action::ListObjects,
-                repository,
-                branch,
-                request.prefix.as_str(),
-            );
-            let mut page = self.list_multiparts(request, visible).await?;
-            let count = fitting(&page.uploads, caller.message_size());
-            page.more |= count < page.uploads.len();
-            page.uploads.truncate(count);
-            Ok(page)
-        };
-        self.read(caller, call, request, handle)
-    }
+/// Lists a page of a branch's multipart uploads.
+pub(crate) async fn list_multipart_uploads(
+    service: &Service,
+    caller: &Caller,
+    request: wire::ListMultipartUploads,
+) -> Result<wire::MultipartUploads, Error> {
+    let (repository, branch) = (request.repository.as_str(), request.branch.as_str());
+    let visible =
+        caller.principal.rights.paths(Action::ListObjects, repository, branch, request.prefix.as_str());
+    let mut page = list_multiparts(service, request, visible).await?;
+    let count = fitting(&page.uploads, caller.message_size());
+    page.more |= count < page.uploads.len();
+    page.uploads.truncate(count);
+    Ok(page)
+}
 
-    /// Returns presigned URLs for uploading parts.
-    pub fn presign_parts<'a>(
-        &'a self,
-        caller: &'a Caller,
-        request: wire::PresignParts,
-    ) -> Reply<'a, Vec<wire::PartUpload>> {
-        let call = call!(PRESIGN_PARTS, request.upload.repository);
-        self.read(caller, call, request, move |request: wire::PresignParts| self.part_urls(request))
-    }
+/// Returns presigned URLs for uploading parts.
+pub(crate) async fn presign_parts(
+    service: &Service,
+    _: &Caller,
+    request: wire::PresignParts,
+) -> Result<Vec<wire::PartUpload>, Error> {
+    sign_part_urls(service, request).await
+}
 
-    /// Lists a page of the uploaded parts.
-    pub fn list_parts<'a>(&'a self, caller: &'a Caller, request: wire::ListParts) -> Reply<'a, wire::Parts> {
-        let call = call!(LIST_PARTS, request.upload.repository);
-        self.read(caller, call, request, move |request: wire::ListParts| self.parts_of(request))
-    }
+/// Lists a page of the uploaded parts.
+pub(crate) async fn list_parts(
+    service: &Service,
+    _: &Caller,
+    request: wire::ListParts,
+) -> Result<wire::Parts, Error> {
+    read_parts(service, request).await
+}
 
-    /// Assembles the parts and stages the object.
-    pub fn complete_multipart_upload<'a>(
-        &'a self,
-        caller: &'a Caller,
-        request: wire::CompleteMultipartUpload,
-    ) -> Reply<'a, wire::Object> {
-        self.complete_multipart_upload_with_checksums(caller, WithChecksums(request, Bytes::new()))
-    }
+/// Assembles the parts and stages the object.
+pub(crate) fn complete_multipart_upload<'a>(
+    service: &'a Service,
+    caller: &'a Caller,
+    request: wire::CompleteMultipartUpload,
+) -> Reply<'a, wire::Object> {
+    service.complete_multipart_upload_with_checksums(caller, WithChecksums(request, Bytes::new()))
+}
 
-    /// Assembles the parts, and returns the link that stages the object.
-    pub fn assemble_multipart_upload<'a>(
-        &'a self,
-        caller: &'a Caller,
-        request: wire::AssembleMultipartUpload,
-    ) -> Reply<'a, wire::Link> {
-        let call = call!(ASSEMBLE_MULTIPART_UPLOAD, request.upload.repository);
-        self.read(caller, call, request, move |request| self.assemble_multipart(request))
-    }
+/// Assembles the parts, and returns the link that stages the object.
+pub(crate) async fn assemble_multipart_upload(
+    service: &Service,
+    caller: &Caller,
+    request: wire::AssembleMultipartUpload,
+) -> Result<wire::Link, Error> {
+    assemble_multipart(service, caller, request).await
+}
 
-    /// Aborts a multipart upload.
-    pub fn abort_multipart_upload<'a>(
-        &'a self,
-        caller: &'a Caller,
-        request: wire::AbortMultipartUpload,
-    ) -> Reply<'a, ()> {
-        let call = call!(ABORT_MULTIPART_UPLOAD, request.upload.repository);
-        let handle = move |request: wire::AbortMultipartUpload| async move {
-            self.abort_multipart(request.upload).await?;
-            Ok(())
-        };
-        self.read(caller, call, request, handle)
-    }
+/// Aborts a multipart upload.
+pub(crate) async fn abort_multipart_upload(
+    service: &Service,
+    _: &Caller,
+    request: wire::AbortMultipartUpload,
+) -> Result<(), Error> {
+    abort_multipart(service, request.upload).await?;
+    Ok(())
 }

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use braid_catalog::{Protection, RequestContext};
+use braid_catalog::{Protection, RequestContext, get_repository};
 use braid_types::integrity::StorageHistory;
 use braid_types::{BranchName, Code, Error, Time, upload_urls};
 use braid_wire as wire;
@@ -10,238 +10,209 @@ use serde_json::json;
 
 use crate::call::{Reply, call};
 use crate::convert;
+use crate::operation::protected_changes::warn_of_protected_changes;
+use crate::operation::unmatched_branches::warn_of_branches;
 use crate::service::Service;
 use crate::service::caller::Caller;
 
-impl Service {
-    /// Makes a repository read-only, or writable.
-    pub fn set_read_only<'a>(
-        &'a self,
-        caller: &'a Caller,
-        request: wire::SetReadOnly,
-    ) -> Reply<'a, wire::Repository> {
-        let call = call!(SET_READ_ONLY, request.repository)
-            .about(if request.read_only { "read-only" } else { "writable" }.to_owned());
-        let handle = move |request: wire::SetReadOnly, by: RequestContext| async move {
-            let record = self.catalog.set_read_only(&request.repository, request.read_only, &by).await?;
-            Ok(convert::repository(record))
-        };
-        self.write(caller, call, request, handle)
-    }
+/// Makes a repository read-only, or writable.
+pub(crate) async fn set_read_only(
+    service: &Service,
+    _: &Caller,
+    request: wire::SetReadOnly,
+    by: RequestContext,
+) -> Result<wire::Repository, Error> {
+    let record =
+        braid_catalog::set_read_only(&service.catalog, &request.repository, request.read_only, &by).await?;
+    Ok(convert::repository(record))
+}
 
-    /// Gives a repository the latest format of trees.
-    pub fn upgrade_repository<'a>(
-        &'a self,
-        caller: &'a Caller,
-        request: wire::UpgradeRepository,
-    ) -> Reply<'a, wire::Repository> {
-        let call = call!(UPGRADE_REPOSITORY, request.repository);
-        let handle = move |request: wire::UpgradeRepository, by: RequestContext| async move {
-            Ok(convert::repository(self.catalog.upgrade_repository(&request.repository, &by).await?))
-        };
-        self.write(caller, call, request, handle)
-    }
+/// Gives a repository the latest format of trees.
+pub(crate) async fn upgrade_repository(
+    service: &Service,
+    _: &Caller,
+    request: wire::UpgradeRepository,
+    by: RequestContext,
+) -> Result<wire::Repository, Error> {
+    Ok(convert::repository(
+        braid_catalog::upgrade_repository(&service.catalog, &request.repository, &by).await?,
+    ))
+}
 
-    /// Changes a repository's default branch.
-    pub fn set_default_branch<'a>(
-        &'a self,
-        caller: &'a Caller,
-        request: wire::SetDefaultBranch,
-    ) -> Reply<'a, wire::Repository> {
-        let call = call!(SET_DEFAULT_BRANCH, request.repository)
-            .about(format!("default branch '{}'", request.branch));
-        let handle = move |request: wire::SetDefaultBranch, by: RequestContext| async move {
-            let record = self.catalog.set_default_branch(&request.repository, &request.branch, &by).await?;
-            Ok(convert::repository(record))
-        };
-        self.write(caller, call, request, handle)
-    }
+/// Changes a repository's default branch.
+pub(crate) async fn set_default_branch(
+    service: &Service,
+    _: &Caller,
+    request: wire::SetDefaultBranch,
+    by: RequestContext,
+) -> Result<wire::Repository, Error> {
+    let record =
+        braid_catalog::set_default_branch(&service.catalog, &request.repository, &request.branch, &by)
+            .await?;
+    Ok(convert::repository(record))
+}
 
-    /// Returns a repository's metadata.
-    pub fn get_repository_metadata<'a>(
-        &'a self,
-        caller: &'a Caller,
-        request: wire::GetRepositoryMetadata,
-    ) -> Reply<'a, wire::RepositoryMetadata> {
-        let call = call!(GET_REPOSITORY_METADATA, request.repository);
-        let handle = move |request: wire::GetRepositoryMetadata| async move {
-            let metadata = self.catalog.repository_metadata(&request.repository).await?;
-            Ok(wire::RepositoryMetadata { metadata })
-        };
-        self.read(caller, call, request, handle)
-    }
+/// Returns a repository's metadata.
+pub(crate) async fn get_repository_metadata(
+    service: &Service,
+    _: &Caller,
+    request: wire::GetRepositoryMetadata,
+) -> Result<wire::RepositoryMetadata, Error> {
+    let metadata = braid_catalog::get_repository_metadata(&service.catalog, &request.repository).await?;
+    Ok(wire::RepositoryMetadata { metadata })
+}
 
-    /// Sets and removes keys of a repository's metadata.
-    pub fn update_repository_metadata<'a>(
-        &'a self,
-        caller: &'a Caller,
-        request: wire::UpdateRepositoryMetadata,
-    ) -> Reply<'a, wire::RepositoryMetadata> {
-        let call = call!(UPDATE_REPOSITORY_METADATA, request.repository)
-            .about(json!({"set": request.set, "remove": request.remove}).to_string());
-        let handle = move |request: wire::UpdateRepositoryMetadata, by: RequestContext| async move {
-            let (repository, set, remove) = (&request.repository, &request.set, &request.remove);
-            check_known_keys(set, self.clock.now())?;
-            let metadata = self.catalog.update_repository_metadata(repository, set, remove, &by).await?;
-            self.storage_histories.forget(repository).await;
-            Ok(wire::RepositoryMetadata { metadata })
-        };
-        self.write(caller, call, request, handle)
-    }
+/// Sets and removes keys of a repository's metadata.
+pub(crate) async fn update_repository_metadata(
+    service: &Service,
+    _: &Caller,
+    request: wire::UpdateRepositoryMetadata,
+    by: RequestContext,
+) -> Result<wire::RepositoryMetadata, Error> {
+    let (repository, set, remove) = (&request.repository, &request.set, &request.remove);
+    check_known_keys(set, service.clock.now())?;
+    let metadata =
+        braid_catalog::update_repository_metadata(&service.catalog, repository, set, remove, &by).await?;
+    service.storage_histories.forget(repository).await;
+    Ok(wire::RepositoryMetadata { metadata })
+}
 
-    /// Sets and removes keys of a repository's metadata, if some keys have the expected values.
-    pub fn swap_repository_metadata<'a>(
-        &'a self,
-        caller: &'a Caller,
-        request: wire::SwapRepositoryMetadata,
-    ) -> Reply<'a, wire::RepositoryMetadata> {
-        let call = call!(SWAP_REPOSITORY_METADATA, request.repository)
-            .about(json!({"set": request.set, "remove": request.remove}).to_string());
-        let handle = move |request: wire::SwapRepositoryMetadata, by: RequestContext| async move {
-            let wire::SwapRepositoryMetadata { repository, expected, set, remove, .. } = &request;
-            check_known_keys(set, self.clock.now())?;
-            let metadata =
-                self.catalog.swap_repository_metadata(repository, expected, set, remove, &by).await?;
-            self.storage_histories.forget(repository).await;
-            Ok(wire::RepositoryMetadata { metadata })
-        };
-        self.write(caller, call, request, handle)
-    }
+/// Sets and removes keys of a repository's metadata, if some keys have the expected values.
+pub(crate) async fn swap_repository_metadata(
+    service: &Service,
+    _: &Caller,
+    request: wire::SwapRepositoryMetadata,
+    by: RequestContext,
+) -> Result<wire::RepositoryMetadata, Error> {
+    let wire::SwapRepositoryMetadata { repository, expected, set, remove, .. } = &request;
+    check_known_keys(set, service.clock.now())?;
+    let metadata =
+        braid_catalog::swap_repository_metadata(&service.catalog, repository, expected, set, remove, &by)
+            .await?;
+    service.storage_histories.forget(repository).await;
+    Ok(wire::RepositoryMetadata { metadata })
+}
 
-    /// Returns the patterns of protected branches.
-    pub fn get_branch_protection<'a>(
-        &'a self,
-        caller: &'a Caller,
-        request: wire::GetBranchProtection,
-    ) -> Reply<'a, wire::BranchProtection> {
-        let call = call!(GET_BRANCH_PROTECTION, request.repository);
-        let handle = move |request: wire::GetBranchProtection| async move {
-            Ok(shown(&self.catalog.repository(&request.repository).await?.protection))
-        };
-        self.read(caller, call, request, handle)
-    }
+/// Returns the patterns of protected branches.
+pub(crate) async fn get_branch_protection(
+    service: &Service,
+    _: &Caller,
+    request: wire::GetBranchProtection,
+) -> Result<wire::BranchProtection, Error> {
+    Ok(shown(&get_repository(&service.catalog, &request.repository).await?.protection))
+}
 
-    /// Replaces the patterns of protected branches.
-    pub fn set_branch_protection<'a>(
-        &'a self,
-        caller: &'a Caller,
-        request: wire::SetBranchProtection,
-    ) -> Reply<'a, wire::BranchProtection> {
-        let call = call!(SET_BRANCH_PROTECTION, request.repository)
-            .about(json!({"patterns": request.patterns}).to_string());
-        let handle = move |request: wire::SetBranchProtection, by: RequestContext| async move {
-            let protection = Protection::new(request.patterns)?;
-            protection.patterns().iter().try_for_each(|pattern| check_can_match(pattern))?;
-            let expected = request.if_revision.as_deref();
-            self.catalog.set_branch_protection(&request.repository, &protection, expected, &by).await?;
-            let patterns = protection.patterns().iter().map(String::as_str).collect();
-            self.warn_of_branches(caller, &request.repository, patterns).await;
-            self.warn_of_protected_changes(caller, &request.repository, &protection).await;
-            Ok(shown(&protection))
-        };
-        self.write(caller, call, request, handle)
-    }
+/// Replaces the patterns of protected branches.
+pub(crate) async fn set_branch_protection(
+    service: &Service,
+    caller: &Caller,
+    request: wire::SetBranchProtection,
+    by: RequestContext,
+) -> Result<wire::BranchProtection, Error> {
+    let protection = Protection::new(request.patterns)?;
+    protection.patterns().iter().try_for_each(|pattern| check_can_match(pattern))?;
+    let expected = request.if_revision.as_deref();
+    braid_catalog::set_branch_protection(&service.catalog, &request.repository, &protection, expected, &by)
+        .await?;
+    let patterns = protection.patterns().iter().map(String::as_str).collect();
+    warn_of_branches(service, caller, &request.repository, patterns).await;
+    warn_of_protected_changes(service, caller, &request.repository, &protection).await;
+    Ok(shown(&protection))
+}
 
-    /// Returns the retention rules.
-    pub fn get_retention<'a>(
-        &'a self,
-        caller: &'a Caller,
-        request: wire::GetRetention,
-    ) -> Reply<'a, wire::Retention> {
-        let call = call!(GET_RETENTION, request.repository);
-        let handle = move |request: wire::GetRetention| async move {
-            Ok(convert::retention(self.catalog.retention(&request.repository).await?))
-        };
-        self.read(caller, call, request, handle)
-    }
+/// Returns the retention rules.
+pub(crate) async fn get_retention(
+    service: &Service,
+    _: &Caller,
+    request: wire::GetRetention,
+) -> Result<wire::Retention, Error> {
+    Ok(convert::retention(braid_catalog::get_retention(&service.catalog, &request.repository).await?))
+}
 
-    /// Replaces the retention rules.
-    pub fn set_retention<'a>(
-        &'a self,
-        caller: &'a Caller,
-        request: wire::SetRetention,
-    ) -> Reply<'a, wire::Retention> {
-        let call = call!(SET_RETENTION, request.repository).about(described_retention(&request.retention));
-        let handle = move |request: wire::SetRetention, by: RequestContext| async move {
-            check_one_rule_each(&request.retention)?;
-            let rules = convert::retention_rules(&request.retention);
-            self.catalog.set_retention(&request.repository, Some(&rules), &by).await?;
-            let branches = request.retention.branches.iter().map(|rule| rule.branch.as_str()).collect();
-            self.warn_of_branches(caller, &request.repository, branches).await;
-            Ok(request.retention)
-        };
-        self.write(caller, call, request, handle)
-    }
+/// Replaces the retention rules.
+pub(crate) async fn set_retention(
+    service: &Service,
+    caller: &Caller,
+    request: wire::SetRetention,
+    by: RequestContext,
+) -> Result<wire::Retention, Error> {
+    check_one_rule_each(&request.retention)?;
+    let rules = convert::retention_rules(&request.retention);
+    braid_catalog::set_retention(&service.catalog, &request.repository, Some(&rules), &by).await?;
+    let branches = request.retention.branches.iter().map(|rule| rule.branch.as_str()).collect();
+    warn_of_branches(service, caller, &request.repository, branches).await;
+    Ok(request.retention)
+}
 
-    /// Deletes the retention rules.
-    pub fn delete_retention<'a>(
-        &'a self,
-        caller: &'a Caller,
-        request: wire::DeleteRetention,
-    ) -> Reply<'a, ()> {
-        let call = call!(DELETE_RETENTION, request.repository);
-        let handle = move |request: wire::DeleteRetention, by: RequestContext| async move {
-            self.catalog.set_retention(&request.repository, None, &by).await?;
-            Ok(())
-        };
-        self.write(caller, call, request, handle)
-    }
+/// Deletes the retention rules.
+pub(crate) async fn delete_retention(
+    service: &Service,
+    _: &Caller,
+    request: wire::DeleteRetention,
+    by: RequestContext,
+) -> Result<(), Error> {
+    braid_catalog::set_retention(&service.catalog, &request.repository, None, &by).await?;
+    Ok(())
+}
 
-    /// Sets or deletes the retention rules, if they are the expected ones.
-    pub fn swap_retention<'a>(&'a self, caller: &'a Caller, request: wire::SwapRetention) -> Reply<'a, ()> {
-        let about = request.retention.as_ref().map_or_else(|| "no rules".to_owned(), described_retention);
-        let call = call!(SWAP_RETENTION, request.repository).about(about);
-        let handle = move |request: wire::SwapRetention, by: RequestContext| async move {
-            request.retention.iter().try_for_each(check_one_rule_each)?;
-            let expected = request.expected.as_ref().map(convert::retention_rules);
-            let rules = request.retention.as_ref().map(convert::retention_rules);
-            self.catalog.swap_retention(&request.repository, expected.as_ref(), rules.as_ref(), &by).await?;
-            let branches = request.retention.iter().flat_map(|retention| &retention.branches);
-            let branches = branches.map(|rule| rule.branch.as_str()).collect();
-            self.warn_of_branches(caller, &request.repository, branches).await;
-            Ok(())
-        };
-        self.write(caller, call, request, handle)
-    }
+/// Sets or deletes the retention rules, if they are the expected ones.
+pub(crate) fn swap_retention<'a>(
+    service: &'a Service,
+    caller: &'a Caller,
+    request: wire::SwapRetention,
+) -> Reply<'a, ()> {
+    let about = request.retention.as_ref().map_or_else(|| "no rules".to_owned(), described_retention);
+    let call = call!(SWAP_RETENTION, request.repository).about(about);
+    let handle = move |request: wire::SwapRetention, by: RequestContext| async move {
+        request.retention.iter().try_for_each(check_one_rule_each)?;
+        let expected = request.expected.as_ref().map(convert::retention_rules);
+        let rules = request.retention.as_ref().map(convert::retention_rules);
+        braid_catalog::swap_retention(
+            &service.catalog,
+            &request.repository,
+            expected.as_ref(),
+            rules.as_ref(),
+            &by,
+        )
+        .await?;
+        let branches = request.retention.iter().flat_map(|retention| &retention.branches);
+        let branches = branches.map(|rule| rule.branch.as_str()).collect();
+        warn_of_branches(service, caller, &request.repository, branches).await;
+        Ok(())
+    };
+    service.write(caller, call, request, handle)
+}
 
-    /// Returns a repository's options.
-    pub fn get_options<'a>(
-        &'a self,
-        caller: &'a Caller,
-        request: wire::GetOptions,
-    ) -> Reply<'a, braid_types::RepositoryOptions> {
-        let call = call!(GET_OPTIONS, request.repository);
-        let handle = move |request: wire::GetOptions| async move {
-            Ok(self.catalog.repository(&request.repository).await?.options)
-        };
-        self.read(caller, call, request, handle)
-    }
+/// Returns a repository's options.
+pub(crate) async fn get_options(
+    service: &Service,
+    _: &Caller,
+    request: wire::GetOptions,
+) -> Result<braid_types::RepositoryOptions, Error> {
+    Ok(get_repository(&service.catalog, &request.repository).await?.options)
+}
 
-    /// Changes a repository's options.
-    pub fn update_options<'a>(
-        &'a self,
-        caller: &'a Caller,
-        request: wire::UpdateOptions,
-    ) -> Reply<'a, braid_types::RepositoryOptions> {
-        let call = call!(UPDATE_OPTIONS, request.repository).about(described_options(request.options));
-        let handle = move |request: wire::UpdateOptions, by| async move {
-            self.catalog.update_options(&request.repository, request.options, &by).await
-        };
-        self.write(caller, call, request, handle)
-    }
+/// Changes a repository's options.
+pub(crate) async fn update_options(
+    service: &Service,
+    _: &Caller,
+    request: wire::UpdateOptions,
+    by: RequestContext,
+) -> Result<braid_types::RepositoryOptions, Error> {
+    braid_catalog::update_options(&service.catalog, &request.repository, request.options, &by).await
 }
 
 fn shown(protection: &Protection) -> wire::BranchProtection {
     wire::BranchProtection { revision: protection.revision(), patterns: protection.patterns().to_vec() }
 }
 
-fn described_retention(retention: &wire::Retention) -> String {
+pub(crate) fn described_retention(retention: &wire::Retention) -> String {
     let branches: BTreeMap<_, _> =
         retention.branches.iter().map(|rule| (rule.branch.as_str(), rule.days)).collect();
     json!({"default_days": retention.default_days, "branches": branches}).to_string()
 }
 
-fn described_options(options: braid_types::RepositoryOptions) -> String {
+pub(crate) fn described_options(options: braid_types::RepositoryOptions) -> String {
     let all =
         [("inline_limit", options.inline_limit), ("event_retention_days", options.event_retention_days)];
     let set: BTreeMap<_, _> = all.into_iter().filter_map(|(name, value)| Some((name, value?))).collect();

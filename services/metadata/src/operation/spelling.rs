@@ -5,19 +5,17 @@ use braid_objects::{respell, split_address};
 
 use crate::service::Service;
 
-impl Service {
-    /// Respells a storage namespace or the source of an import.
-    pub(crate) fn respell(&self, place: &mut String) {
-        *place = respell(place, self.default_prefix.account_host()).into_owned();
-    }
+/// Respells a storage namespace or the source of an import.
+pub(crate) fn respell_location(service: &Service, place: &mut String) {
+    *place = respell(place, service.default_prefix.account_host()).into_owned();
+}
 
-    /// Turns an address as entries have it into the source of an import.
-    pub(crate) fn respell_address(&self, address: &mut String) {
-        match split_address(address) {
-            Some((bucket, key)) => {
-                *address = format!("{}/{key}", respell(&format!("{bucket}/"), None).trim_end_matches('/'));
-            }
-            None => self.respell(address),
+/// Turns an address as entries have it into the source of an import.
+pub(crate) fn respell_address(service: &Service, address: &mut String) {
+    match split_address(address) {
+        Some((bucket, key)) => {
+            *address = format!("{}/{key}", respell(&format!("{bucket}/"), None).trim_end_matches('/'));
         }
+        None => respell_location(service, address),
     }
 }

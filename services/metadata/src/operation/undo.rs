@@ -3,7 +3,10 @@
 use std::collections::HashSet;
 
 use braid_boxed::boxed;
-use braid_catalog::{Page, PageRequest, ReflogEntry, ReflogFilter, RequestContext, is_transaction};
+use braid_catalog::{
+    Page, PageRequest, ReflogEntry, ReflogFilter, RequestContext, find_erased_needs, is_transaction,
+    may_have_erased_data,
+};
 use braid_policy::{Action, EVERY_REF, Resource, Rights};
 use braid_types::{BranchName, Error, RefKind, RepositoryName, TagName};
 use braid_wire as wire;
@@ -11,7 +14,8 @@ use futures::future::try_join_all;
 
 use crate::call::{Reply, call};
 use crate::convert;
-use crate::operation::left_out::TakenHead;
+use crate::operation::left_out::{TakenHead, warn_of_uncommitted};
+use crate::operation::merge_warnings::load_merge_commit;
 use crate::permissions::Sight;
 use crate::service::Service;
 use crate::service::caller::Caller;
@@ -19,123 +23,113 @@ use crate::service::caller::Caller;
 /// Number of deleted branches whose state is looked up concurrently.
 const LOOKUPS: usize = 32;
 
-impl Service {
-    /// Lists a page of the changes of the refs that the caller may read.
-    pub fn list_reflog<'a>(
-        &'a self,
-        caller: &'a Caller,
-        request: wire::ListReflog,
-    ) -> Reply<'a, wire::Page<wire::ReflogEntry>> {
-        let call = call!(LIST_REFLOG, request.repository).scan();
-        let handle = move |request: wire::ListReflog| async move {
-            request.name.as_deref().map_or(Ok(()), check_ref_name)?;
-            let accepts = |entry: &ReflogEntry| {
-                is_requested(&request, entry) && is_visible(&caller.principal.rights, &request, entry)
-            };
-            let filter = ReflogFilter { name: request.name.as_deref(), accepts: &accepts };
-            let page = convert::page_request(request.page_size, request.page_token.clone());
-            let page = match request.deleted_branches {
-                true => self.last_deletions(&request.repository, filter, page).await?,
-                false => self.catalog.reflog(&request.repository, filter, &page).await?,
-            };
-            convert::page(page, |entry| Ok(reflog_entry(entry)))
-        };
-        self.read(caller, call, request, handle)
-    }
+/// Lists a page of the changes of the refs that the caller may read.
+pub(crate) async fn list_reflog(
+    service: &Service,
+    caller: &Caller,
+    request: wire::ListReflog,
+) -> Result<wire::Page<wire::ReflogEntry>, Error> {
+    request.name.as_deref().map_or(Ok(()), check_ref_name)?;
+    let accepts = |entry: &ReflogEntry| {
+        is_requested(&request, entry) && is_visible(&caller.principal.rights, &request, entry)
+    };
+    let filter = ReflogFilter { name: request.name.as_deref(), accepts: &accepts };
+    let page = convert::page_request(request.page_size, request.page_token.clone());
+    let page = match request.deleted_branches {
+        true => find_last_deletions(service, &request.repository, filter, page).await?,
+        false => braid_catalog::list_reflog(&service.catalog, &request.repository, filter, &page).await?,
+    };
+    convert::page(page, |entry| Ok(reflog_entry(entry)))
+}
 
-    /// Creates a deleted branch again at its last head.
-    pub fn restore_branch<'a>(
-        &'a self,
-        caller: &'a Caller,
-        request: wire::RestoreBranch,
-    ) -> Reply<'a, wire::Branch> {
-        let call = call!(RESTORE_BRANCH, request.repository).revocable();
-        let handle = move |request: wire::RestoreBranch, by: RequestContext| async move {
-            let catalog = self.guarded_expecting(caller, request.if_commit_id, None);
-            let restored = catalog.restore_branch(&request.repository, &request.branch, &by).await?;
-            if self.catalog.may_have_erased_data(&request.repository) {
-                self.warn_of_erased_needs(caller, &request.repository, &request.branch).await;
-            }
-            Ok(convert::branch(restored))
-        };
-        self.write(caller, call, request, handle)
+/// Creates a deleted branch again at its last head.
+pub(crate) async fn restore_branch(
+    service: &Service,
+    caller: &Caller,
+    request: wire::RestoreBranch,
+    by: RequestContext,
+) -> Result<wire::Branch, Error> {
+    let (catalog, scope) = (&service.catalog, &caller.expect_ref(request.if_commit_id, None));
+    let restored =
+        braid_catalog::restore_branch(catalog, scope, &request.repository, &request.branch, &by).await?;
+    if may_have_erased_data(&service.catalog, &request.repository) {
+        warn_of_erased_needs(service, caller, &request.repository, &request.branch).await;
     }
+    Ok(convert::branch(restored))
+}
 
-    /// Gives a branch the content of another ref, by a new commit.
-    pub fn rollback<'a>(
-        &'a self,
-        caller: &'a Caller,
-        request: wire::Rollback,
-    ) -> Reply<'a, wire::CommitInfo> {
-        let call =
-            call!(ROLLBACK, request.repository).revocable().about(format!("to '{}'", request.reference));
-        let handle = move |request: wire::Rollback, by: RequestContext| async move {
-            let repository = request.repository.clone();
-            let head = TakenHead::of(&repository, &request.reference, "rollback");
-            let (catalog, rollback) = (self.guarded(caller), convert::rollback(request, &by.principal));
-            let id = self.taking_heads(caller, head, catalog.rollback(&repository, &rollback, &by)).await?;
-            self.merged(caller, &repository, &rollback.branch, id).await
-        };
-        self.write(caller, call, request, handle)
-    }
+/// Gives a branch the content of another ref, by a new commit.
+pub(crate) async fn rollback(
+    service: &Service,
+    caller: &Caller,
+    request: wire::Rollback,
+    by: RequestContext,
+) -> Result<wire::CommitInfo, Error> {
+    let repository = request.repository.clone();
+    let head = TakenHead::of(&repository, &request.reference, "rollback");
+    let (catalog, rollback) = (&service.catalog, convert::rollback(request, &by.principal));
+    let id =
+        warn_of_uncommitted(service, caller, head, catalog.rollback(caller, &repository, &rollback, &by))
+            .await?;
+    load_merge_commit(service, caller, &repository, &rollback.branch, id).await
+}
 
-    /// Returns a page of those of the `deletions` after which their branches were not created again.
-    async fn last_deletions(
-        &self,
-        repository: &RepositoryName,
-        deletions: ReflogFilter<'_>,
-        mut request: PageRequest,
-    ) -> Result<Page<ReflogEntry>, Error> {
-        let size = request.size;
-        let mut items = Vec::new();
-        let mut names = HashSet::new();
-        loop {
-            let mut page = self.catalog.reflog(repository, deletions, &request).await?;
-            page.items.retain(|deletion| names.insert(deletion.name.clone()));
-            for some in page.items.chunks(LOOKUPS) {
-                let lookups: Vec<_> =
-                    some.iter().map(|deletion| self.last_change(repository, &deletion.name)).collect();
-                let last_changes = try_join_all(lookups).await?;
-                items.extend(last_changes.into_iter().flatten().filter(|last| some.contains(last)));
-            }
-            if items.len() == size || page.next_token.is_empty() {
-                return Ok(Page { items, next_token: page.next_token });
-            }
-            request = PageRequest { token: page.next_token, size: size - items.len(), ..request };
+/// Returns a page of those of the `deletions` after which their branches were not created again.
+async fn find_last_deletions(
+    service: &Service,
+    repository: &RepositoryName,
+    deletions: ReflogFilter<'_>,
+    mut request: PageRequest,
+) -> Result<Page<ReflogEntry>, Error> {
+    let size = request.size;
+    let mut items = Vec::new();
+    let mut names = HashSet::new();
+    loop {
+        let mut page = braid_catalog::list_reflog(&service.catalog, repository, deletions, &request).await?;
+        page.items.retain(|deletion| names.insert(deletion.name.clone()));
+        for some in page.items.chunks(LOOKUPS) {
+            let lookups: Vec<_> =
+                some.iter().map(|deletion| find_last_change(service, repository, &deletion.name)).collect();
+            let last_changes = try_join_all(lookups).await?;
+            items.extend(last_changes.into_iter().flatten().filter(|last| some.contains(last)));
         }
+        if items.len() == size || page.next_token.is_empty() {
+            return Ok(Page { items, next_token: page.next_token });
+        }
+        request = PageRequest { token: page.next_token, size: size - items.len(), ..request };
     }
+}
 
-    /// Returns the newest entry of a branch.
-    async fn last_change(
-        &self,
-        repository: &RepositoryName,
-        branch: &str,
-    ) -> Result<Option<ReflogEntry>, Error> {
-        let filter = ReflogFilter { name: Some(branch), accepts: &is_of_branch };
-        let newest = PageRequest { size: 1, unpinned: true, ..PageRequest::default() };
-        Ok(self.catalog.reflog(repository, filter, &newest).await?.items.pop())
-    }
+/// Returns the newest entry of a branch.
+async fn find_last_change(
+    service: &Service,
+    repository: &RepositoryName,
+    branch: &str,
+) -> Result<Option<ReflogEntry>, Error> {
+    let filter = ReflogFilter { name: Some(branch), accepts: &is_of_branch };
+    let newest = PageRequest { size: 1, unpinned: true, ..PageRequest::default() };
+    Ok(braid_catalog::list_reflog(&service.catalog, repository, filter, &newest).await?.items.pop())
+}
 
-    /// Warns if a table on a new or restored branch needs an erased file.
-    #[boxed]
-    pub(super) async fn warn_of_erased_needs(
-        &self,
-        caller: &Caller,
-        repository: &RepositoryName,
-        branch: &BranchName,
-    ) {
-        match self.catalog.erased_needs(repository, branch).await {
-            Ok(needs) => {
-                let sight = Sight::new(&caller.principal.rights, repository, &[branch.as_str()], "");
-                let Some(need) = needs.first() else { return };
-                caller.warnings.add(&format!(
+/// Warns if a table on a new or restored branch needs an erased file.
+#[boxed]
+pub(super) async fn warn_of_erased_needs(
+    service: &Service,
+    caller: &Caller,
+    repository: &RepositoryName,
+    branch: &BranchName,
+) {
+    match find_erased_needs(&service.catalog, repository, branch).await {
+        Ok(needs) => {
+            let sight = Sight::new(&caller.principal.rights, repository, &[branch.as_str()], "");
+            let Some(need) = needs.first() else { return };
+            caller.warnings.add(&format!(
                     "on branch '{branch}', {}, so it cannot be read or merged: `braid fsck {repository}` lists all such tables",
                     need.describe(&sight.visible)
                 ));
-            }
-            Err(error) => {
-                tracing::warn!(%repository, %branch, %error, "cannot tell whether a table needs erased files");
-            }
+        }
+        Err(error) => {
+            tracing::warn!(%repository, %branch, %error, "cannot tell whether a table needs erased files");
         }
     }
 }

@@ -1,6 +1,6 @@
 //! Warnings about names and patterns in a setting that no branch matches.
 
-use braid_catalog::{Names, PageRequest};
+use braid_catalog::{Names, PageRequest, list_branches};
 use braid_policy::{Action, EVERY_REF, Resource, Rights};
 use braid_types::{PathPattern, RepositoryName, Result};
 
@@ -16,57 +16,58 @@ pub(crate) const LOOKUPS: usize = 200;
 /// Number of branches among which a pattern's match is looked for.
 const BRANCHES: usize = 1000;
 
-impl Service {
-    /// Warns of the names and patterns in a setting that no branch matches.
-    pub(crate) async fn warn_of_branches(
-        &self,
-        caller: &Caller,
-        repository: &RepositoryName,
-        patterns: Vec<&str>,
-    ) {
-        pass_on(
-            &caller.warnings,
-            &Box::pin(self.unmatched_branches(caller, repository, patterns)).await.unwrap_or_default(),
+/// Warns of the names and patterns in a setting that no branch matches.
+pub(crate) async fn warn_of_branches(
+    service: &Service,
+    caller: &Caller,
+    repository: &RepositoryName,
+    patterns: Vec<&str>,
+) {
+    pass_on(
+        &caller.warnings,
+        &Box::pin(describe_unmatched_branches(service, caller, repository, patterns))
+            .await
+            .unwrap_or_default(),
+    );
+}
+
+pub(crate) async fn describe_unmatched_branches(
+    service: &Service,
+    caller: &Caller,
+    repository: &RepositoryName,
+    patterns: Vec<&str>,
+) -> Result<Vec<String>> {
+    let mut warnings = Vec::new();
+    for text in patterns.into_iter().take(LOOKUPS) {
+        let (rights, pattern) = (&caller.principal.rights, PathPattern::new(text)?);
+        let matches = |name: &str| pattern.matches(name);
+        warnings.extend(
+            describe_unmatched_branch(service, rights, repository, [text, pattern.prefix()], &matches)
+                .await?,
         );
     }
+    Ok(warnings)
+}
 
-    pub(crate) async fn unmatched_branches(
-        &self,
-        caller: &Caller,
-        repository: &RepositoryName,
-        patterns: Vec<&str>,
-    ) -> Result<Vec<String>> {
-        let mut warnings = Vec::new();
-        for text in patterns.into_iter().take(LOOKUPS) {
-            let (rights, pattern) = (&caller.principal.rights, PathPattern::new(text)?);
-            let matches = |name: &str| pattern.matches(name);
-            warnings
-                .extend(self.unmatched_branch(rights, repository, [text, pattern.prefix()], &matches).await?);
-        }
-        Ok(warnings)
+/// Returns a warning if a pattern certainly matches no branch, and the caller may know that.
+pub(crate) async fn describe_unmatched_branch(
+    service: &Service,
+    rights: &Rights,
+    repository: &RepositoryName,
+    [text, prefix]: [&str; 2],
+    matches: &(dyn Fn(&str) -> bool + Sync),
+) -> Result<Option<String>> {
+    if !rights.allows(&Action::ListBranches.on(Resource::Ref(repository.as_str(), EVERY_REF))) {
+        return Ok(None);
     }
-
-    /// Returns a warning if a pattern certainly matches no branch, and the caller may know that.
-    pub(crate) async fn unmatched_branch(
-        &self,
-        rights: &Rights,
-        repository: &RepositoryName,
-        [text, prefix]: [&str; 2],
-        matches: &(dyn Fn(&str) -> bool + Sync),
-    ) -> Result<Option<String>> {
-        if !rights.allows(&Action::ListBranches.on(Resource::Ref(repository.as_str(), EVERY_REF))) {
-            return Ok(None);
-        }
-        // A whole name comes first among those that begin with it.
-        let is_name = prefix == text;
-        let page =
-            PageRequest { token: String::new(), size: if is_name { 1 } else { BRANCHES }, unpinned: true };
-        let page =
-            self.catalog.list_branches(repository, Names { prefix, after: "", hidden: true }, &page).await?;
-        let is_matched = page.items.iter().any(|branch| matches(branch.name.as_str()));
-        let is_unmatched = !is_matched && (is_name || page.next_token.is_empty());
-        Ok(is_unmatched.then(|| format!("no branch of '{repository}' matches '{text}' now")))
-    }
+    // A whole name comes first among those that begin with it.
+    let is_name = prefix == text;
+    let page = PageRequest { token: String::new(), size: if is_name { 1 } else { BRANCHES }, unpinned: true };
+    let page =
+        list_branches(&service.catalog, repository, Names { prefix, after: "", hidden: true }, &page).await?;
+    let is_matched = page.items.iter().any(|branch| matches(branch.name.as_str()));
+    let is_unmatched = !is_matched && (is_name || page.next_token.is_empty());
+    Ok(is_unmatched.then(|| format!("no branch of '{repository}' matches '{text}' now")))
 }
 
 pub(crate) fn pass_on(response: &Warnings, warnings: &[String]) {

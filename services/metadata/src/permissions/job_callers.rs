@@ -14,13 +14,6 @@ use crate::service::caller::Caller;
 /// Tells the catalog whether jobs may go on.
 pub(crate) struct JobCallers(pub(crate) Weak<Service>);
 
-impl Service {
-    /// Returns a catalog whose new jobs belong to this caller.
-    pub(crate) fn catalog_for_jobs_of(&self, caller: &Caller) -> Catalog {
-        self.catalog.starting_jobs_with(caller.principal.job_credentials().into())
-    }
-}
-
 #[boxed]
 impl Callers for JobCallers {
     async fn confirm(

@@ -3,12 +3,13 @@
 use std::sync::Arc;
 
 use braid_auth::Principal;
-use braid_catalog::{Catalog, ChangeGuard, PathLimits};
+use braid_catalog::{Catalog, ChangeGuard, Checker, Checkers, Expected, PathLimits, Scope, StreamSnapshot};
 use braid_policy::{Action, Coverage, EVERY_REF, PathFilter, Resource, Rights};
 use braid_types::{
     BranchName, Code, Error, EventKind, PathPrefix, Reason, RefExpression, RepositoryName, inline,
 };
 use braid_wire::{Event, Object};
+use bytes::Bytes;
 
 use super::{authorize, explained, refusal};
 use crate::service::Service;
@@ -52,35 +53,55 @@ pub(crate) fn withhold(mut object: Object, is_readable: impl FnOnce(&str) -> boo
     object
 }
 
-impl Service {
-    /// Returns the catalog for a caller's changes of refs. They are checked on its behalf, and held to its paths.
-    pub(crate) fn guarded(&self, caller: &Caller) -> Catalog {
-        let catalog = match caller.principal.rights.is_full() {
-            true => self.catalog.clone(),
-            false => self.catalog.guarded(Arc::new(Changer(caller.principal.clone()))),
-        };
-        self.checkers.catalog(catalog.expecting(caller.expected.clone()), Some(caller))
+impl Scope for Caller {
+    fn guard(&self) -> Option<&dyn ChangeGuard> {
+        (!self.principal.rights.is_full()).then_some(self)
+    }
+
+    fn clone_guard(&self) -> Option<Arc<dyn ChangeGuard>> {
+        self.guard().map(|_| Arc::new(self.detach()) as _)
+    }
+
+    fn expected(&self) -> &[Expected] {
+        &self.expected
+    }
+
+    fn choose_checker(&self, checkers: Option<&dyn Checkers>) -> Option<Arc<dyn Checker>> {
+        checkers?.create_checker(self)
+    }
+
+    fn job_credentials(&self) -> Bytes {
+        self.principal.job_credentials().into()
+    }
+
+    fn warn(&self, warning: &str) -> bool {
+        self.warnings.add_if_new(warning)
+    }
+
+    fn stream_snapshot(&self) -> Option<StreamSnapshot> {
+        self.warnings.stream_snapshot()
+    }
+
+    fn set_stream_snapshot(&self, snapshot: StreamSnapshot) {
+        self.warnings.set_stream_snapshot(snapshot);
     }
 }
 
-#[derive(Debug)]
-struct Changer(Principal);
-
-impl ChangeGuard for Changer {
+impl ChangeGuard for Caller {
     fn user_id(&self) -> Option<u64> {
-        self.0.id()
+        self.principal.id()
     }
 
     fn rights(&self) -> &Rights {
-        &self.0.rights
+        &self.principal.rights
     }
 
     fn is_scoped(&self) -> bool {
-        self.0.is_scoped()
+        self.principal.is_scoped()
     }
 
     fn limits(&self, repository: &RepositoryName, branch: &BranchName) -> PathLimits {
-        let paths = |action| self.0.rights.paths(action, repository.as_str(), branch.as_str(), "");
+        let paths = |action| self.principal.rights.paths(action, repository.as_str(), branch.as_str(), "");
         let [visible, writable, removable] =
             [Action::ListObjects, Action::WriteObject, Action::DeleteObject].map(paths);
         PathLimits { visible, writable, removable }
@@ -96,11 +117,11 @@ impl ChangeGuard for Changer {
         let action = if is_removal { Action::DeleteObject } else { Action::WriteObject };
         if let Some(path) = path {
             return refusal(
-                &self.0,
+                &self.principal,
                 &action.on(Resource::Object(repository.as_str(), branch.as_str(), path)),
             );
         }
-        let (user, action) = (&self.0.user, action.name());
+        let (user, action) = (&self.principal.user, action.name());
         let message = format!(
             "user '{user}' lacks the permission {action} on a path of '{repository}/{branch}' that would change, and that the \
              user may not list"
@@ -110,17 +131,17 @@ impl ChangeGuard for Changer {
 
     fn check_unprotect(&self, repository: &RepositoryName, branch: &BranchName) -> Result<(), Error> {
         let needed = Action::SetBranchProtectionRules.on(Resource::Repository(repository.as_str()));
-        authorize(&self.0, &[needed])
+        authorize(&self.principal, &[needed])
             .map_err(|refusal| explained(&format!("branch '{branch}' is protected"), &refusal))
     }
 
     fn check_source(&self, repository: &RepositoryName, source: &str, target: &str) -> Result<(), Error> {
-        let paths = |action, name| self.0.rights.paths(action, repository.as_str(), name, "");
+        let paths = |action, name| self.principal.rights.paths(action, repository.as_str(), name, "");
         let reveals = |action: &Action| !paths(*action, target).is_within(&paths(*action, source));
         let Some(action) = [Action::ReadObject, Action::ListObjects].into_iter().find(reveals) else {
             return Ok(());
         };
-        let refusal = refusal(&self.0, &action.on(Resource::Prefix(repository.as_str(), source, "")));
+        let refusal = refusal(&self.principal, &action.on(Resource::Prefix(repository.as_str(), source, "")));
         Err(explained(
             &format!("'{target}' would show more of '{source}' than the user may see there"),
             &refusal,
@@ -129,7 +150,7 @@ impl ChangeGuard for Changer {
 
     fn ref_prefixes(&self) -> Vec<String> {
         let mut prefixes = [Action::ReadObject, Action::ListObjects]
-            .map(|action| self.0.rights.ref_prefixes(action))
+            .map(|action| self.principal.rights.ref_prefixes(action))
             .concat();
         prefixes.sort_unstable();
         prefixes.dedup();

@@ -2,7 +2,7 @@
 //! would be shown less of a commit by its id than by a name.
 
 use braid_auth::Principal;
-use braid_catalog::{RefSelection, is_transaction};
+use braid_catalog::{RefSelection, find_ref_with_commit, get_branch_origin, is_transaction};
 use braid_policy::{Action, Coverage, PathFilter, Permission, RefFact, Relation, Resource};
 use braid_types::{BranchName, CommitId, Error, RefExpression, RepositoryName};
 
@@ -97,10 +97,11 @@ impl Service {
             };
             let selection =
                 RefSelection { prefixes: &principal.rights.ref_prefixes(lacking.action), accepts: &accepts };
-            let found = self.catalog.ref_with_commit(&repository.parse()?, commit, selection).await?;
+            let found = find_ref_with_commit(&self.catalog, &repository.parse()?, commit, selection).await?;
             return Ok(found.map(|reference| fact(Relation::InHistoryOf(reference))));
         }
-        let Some(origin) = self.catalog.branch_origin(&repository.parse()?, &name.parse()?).await? else {
+        let Some(origin) = get_branch_origin(&self.catalog, &repository.parse()?, &name.parse()?).await?
+        else {
             return Ok(None);
         };
         if !is_creator(principal, origin.creator()) {

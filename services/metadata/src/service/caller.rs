@@ -1,10 +1,10 @@
-//! The caller of a request.
+//! The caller of a request. It is also the [scope](braid_catalog::Scope) in which the catalog works for that request.
 
 use std::sync::Arc;
 
 use braid_auth::Principal;
-use braid_catalog::{Expected, HOOK_FILES_WARNING, noting_hook_files};
-use braid_types::RequestId;
+use braid_catalog::{Expected, HookLimits, StreamSnapshot};
+use braid_types::{CommitId, RequestId};
 use braid_wire::proto::MAX_MESSAGE_BYTES;
 use braid_wire::{ID_PREFIX_HEADER, PREFER_CACHE_HEADER, WARNING_HEADER, ZONE_HEADER};
 use futures::FutureExt;
@@ -48,10 +48,20 @@ pub struct Caller {
     pub zone: Option<String>,
     /// The warnings about requests that succeeded.
     pub warnings: Warnings,
+    /// The hooks whose scripts have led to this request.
+    pub hook_chain: HookChain,
     /// The state that each step of a change of heads expects.
     pub(crate) expected: Vec<Expected>,
     /// `None` for a caller in this process.
     pub(crate) remote: Option<Remote>,
+}
+
+/// Hooks of which each has triggered the next.
+#[derive(Debug, Clone, Default)]
+pub struct HookChain {
+    /// Their number.
+    pub(crate) depth: u32,
+    pub(crate) limits: HookLimits,
 }
 
 /// A gRPC client. It has its own deadline, and retries by itself.
@@ -74,7 +84,7 @@ pub(crate) enum MessageSize {
     InProcess,
 }
 
-/// The warnings for a caller, and the advice on its request ids. Clones share them.
+/// What the headers of a response tell a caller: warnings, the advice on its request ids, and the snapshot of a stream. Clones share it.
 #[derive(Debug, Clone, Default)]
 pub struct Warnings {
     pending: Arc<Mutex<Pending>>,
@@ -84,6 +94,7 @@ pub struct Warnings {
 struct Pending {
     warnings: Vec<HeaderValue>,
     id_prefix: Option<HeaderValue>,
+    stream: Option<StreamSnapshot>,
 }
 
 impl Caller {
@@ -101,6 +112,7 @@ impl Caller {
             prefers_cache: false,
             zone: None,
             warnings: Warnings::default(),
+            hook_chain: HookChain::default(),
             expected: Vec::new(),
             remote: None,
         }
@@ -110,6 +122,25 @@ impl Caller {
     pub fn read_cache_headers(&mut self, headers: &HeaderMap) {
         self.prefers_cache = headers.get(PREFER_CACHE).is_some_and(|value| value == "1");
         self.zone = headers.get(ZONE).and_then(|zone| zone.to_str().ok()).map(str::to_owned);
+    }
+
+    /// Returns a copy for work that outlives the request, and so has no deadline.
+    pub(crate) fn detach(&self) -> Self {
+        Self {
+            principal: self.principal.clone(),
+            request_id: None,
+            zone: None,
+            warnings: self.warnings.clone(),
+            hook_chain: self.hook_chain.clone(),
+            expected: self.expected.clone(),
+            remote: None,
+            ..*self
+        }
+    }
+
+    /// Returns the scope in which a ref is reset, deleted or restored only at this commit and with these changes.
+    pub(crate) fn expect_ref(&self, head: Option<CommitId>, changes: Option<String>) -> Self {
+        Self { expected: vec![Expected { head, source: None, changes }], ..self.detach() }
     }
 
     pub(crate) fn message_size(&self) -> MessageSize {
@@ -130,7 +161,7 @@ impl MessageSize {
 impl Warnings {
     /// Moves the warnings to the headers of a response, as `braid-warning`.
     pub fn pass_on(&self, headers: &mut HeaderMap) {
-        let Pending { warnings, id_prefix } = std::mem::take(&mut *self.pending.lock());
+        let Pending { warnings, id_prefix, .. } = std::mem::take(&mut *self.pending.lock());
         for warning in warnings {
             headers.append(WARNING_HEADER, warning);
         }
@@ -143,8 +174,21 @@ impl Warnings {
         self.pending.lock().id_prefix = HeaderValue::from_str(prefix).ok();
     }
 
+    pub(crate) fn stream_snapshot(&self) -> Option<StreamSnapshot> {
+        self.pending.lock().stream
+    }
+
+    pub(crate) fn set_stream_snapshot(&self, snapshot: StreamSnapshot) {
+        self.pending.lock().stream = Some(snapshot);
+    }
+
     /// Adds a warning. What a header cannot hold is escaped, and all warnings together stay within the clients' limit on headers.
     pub(crate) fn add(&self, warning: &str) {
+        self.add_if_new(warning);
+    }
+
+    /// Like [`add`](Self::add). Returns `false` if the caller has got this warning before.
+    pub(crate) fn add_if_new(&self, warning: &str) -> bool {
         let mut text = String::new();
         for each in warning.chars() {
             if each == ' ' || each.is_ascii_graphic() {
@@ -158,22 +202,14 @@ impl Warnings {
         }
         let warning = HeaderValue::from_str(&text).expect("the text is printable");
         let pending = &mut self.pending.lock().warnings;
-        if pending.len() < WARNINGS && !pending.contains(&warning) {
+        let is_new = !pending.contains(&warning);
+        if is_new && pending.len() < WARNINGS {
             pending.push(warning);
         }
+        is_new
     }
 
     pub(crate) fn add_all(&self, warnings: &[String]) {
         warnings.iter().for_each(|warning| self.add(warning));
-    }
-
-    /// Runs `work`, and keeps the warnings of its calls of the catalog.
-    pub(crate) fn collect<F: Future>(&self, work: F) -> impl Future<Output = F::Output> {
-        noting_hook_files(work).map(|(output, is_noted)| {
-            if is_noted {
-                self.add(HOOK_FILES_WARNING);
-            }
-            output
-        })
     }
 }

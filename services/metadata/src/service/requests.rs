@@ -101,7 +101,7 @@ pub struct ListCoordinators;
 
 /// Independent links, each with its request id, or with the reason why it could not be parsed.
 #[derive(Debug, Clone)]
-pub(crate) struct LinkEach(pub(crate) Vec<Result<(LinkUpload, Option<RequestId>), Error>>);
+pub struct LinkEach(pub(crate) Vec<Result<(LinkUpload, Option<RequestId>), Error>>);
 
 /// Stages an upload with a modification time of the caller's choice.
 #[derive(Debug, Clone)]

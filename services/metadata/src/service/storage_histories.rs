@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use braid_boxed::boxed;
+use braid_catalog::{get_repository, get_repository_metadata};
 use braid_memory_cache::{AsyncCache, CacheBuilder};
 use braid_objects::StorageMap;
 use braid_types::integrity::{Recorded, StorageHistory};
@@ -50,9 +51,11 @@ impl Service {
         &self,
         repository: &RepositoryName,
     ) -> Result<StorageHistory, Error> {
-        let (record, metadata) =
-            try_join(self.catalog.repository(repository), self.catalog.repository_metadata(repository))
-                .await?;
+        let (record, metadata) = try_join(
+            get_repository(&self.catalog, repository),
+            get_repository_metadata(&self.catalog, repository),
+        )
+        .await?;
         Ok(StorageHistory::new(record.created, &metadata))
     }
 }

@@ -7,6 +7,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
 use braid_boxed::boxed;
+use braid_catalog::{add_tombstones, load_erased_data, read_erasure_markers_version};
 use braid_types::Result;
 use braid_types::erasure::{DataId, Tombstone};
 use tokio::sync::Mutex;
@@ -32,11 +33,11 @@ impl Service {
     /// Loads the tombstones if they have changed, and passes them on to the workers.
     pub(crate) async fn follow_erasures(&self) -> Result<()> {
         let revision = self.keys.known_revision();
-        let stored = self.catalog.tombstones_version().await?;
+        let stored = read_erasure_markers_version(&self.catalog).await?;
         let mut version = self.tombstones.version.lock().await;
         if *version < Some(stored) {
             let erased =
-                if stored == 0 { Arc::default() } else { Arc::new(self.catalog.erased_data().await?) };
+                if stored == 0 { Arc::default() } else { Arc::new(load_erased_data(&self.catalog).await?) };
             self.namespaces.set_erased(Arc::clone(&erased));
             if let Some(cluster) = &self.cluster {
                 cluster.data_workers().set_erased(erased);
@@ -56,7 +57,7 @@ impl Service {
         for (tombstone, mut ids) in erasures {
             ids.retain(|id| known.get(*id).is_none());
             has_added |= !ids.is_empty();
-            self.catalog.add_tombstones(tombstone, &ids).await?;
+            add_tombstones(&self.catalog, tombstone, &ids).await?;
         }
         // An earlier attempt may have ended before this.
         self.keys.raise_revision().await?;

@@ -36,6 +36,7 @@ mod tests {
 
     use braid_catalog::{
         Choices, CommitRequest, CommitText, CreateRepository, MergeRequest, RequestContext, Strategy,
+        SystemScope, create_repository,
     };
     use braid_types::{BranchName, RefExpression, RepositoryName, RequestId};
     use metrics::{
@@ -99,14 +100,14 @@ mod tests {
             storage_namespace: "s3://lake".to_owned(),
             default_branch: main.clone(),
         };
-        service.catalog.create_repository(create, &by("r1")).await.unwrap();
+        create_repository(&service.catalog, create, &by("r1")).await.unwrap();
         let commit =
             CommitRequest { branch: main.clone(), text: CommitText::new("ada", "m"), allow_empty: true };
         for id in ["r2", "r2", "r3"] {
-            service.catalog.commit(&lake, &commit, &by(id)).await.unwrap();
+            service.catalog.commit(&SystemScope, &lake, &commit, &by(id)).await.unwrap();
         }
         let nothing = CommitRequest { allow_empty: false, ..commit };
-        service.catalog.commit(&lake, &nothing, &by("r4")).await.unwrap_err();
+        service.catalog.commit(&SystemScope, &lake, &nothing, &by("r4")).await.unwrap_err();
         let merge = MergeRequest {
             source: RefExpression::parse("main~1").unwrap(),
             destination: main,
@@ -116,7 +117,7 @@ mod tests {
             squash: false,
             allow_empty: false,
         };
-        service.catalog.merge(&lake, &merge, &by("r5")).await.unwrap_err();
+        service.catalog.merge(&SystemScope, &lake, &merge, &by("r5")).await.unwrap_err();
         let expected =
             [(format!("{ASKED} commit"), 3), (format!("{ASKED} merge"), 1), (format!("{MADE} commit"), 2)];
         assert_eq!(*counts.0.lock().unwrap(), BTreeMap::from(expected));

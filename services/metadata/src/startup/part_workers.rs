@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use braid_boxed::boxed;
 use braid_cache::Workers;
-use braid_catalog::{Catalog, GcStore, PartWorkers};
+use braid_catalog::{Catalog, GcStore, PartWorkers, compute_task};
 use braid_types::Result;
 use bytes::Bytes;
 
@@ -45,7 +45,7 @@ impl PartComputer {
     /// If a store fails, or the other process runs a different version of Braid.
     #[boxed]
     pub async fn compute(&self, task: Bytes) -> Result<Bytes> {
-        may_block(self.catalog.compute_task(task, Arc::clone(&self.store))).await
+        may_block(compute_task(&self.catalog, task, Arc::clone(&self.store))).await
     }
 }
 

@@ -5,6 +5,7 @@ use braid_catalog::{ImportStore, RepositoryRecord, Storage};
 use braid_types::Error;
 
 use crate::Metadata;
+use crate::uploads::multipart::end_old_multiparts;
 
 #[boxed]
 impl Metadata {
@@ -20,7 +21,7 @@ impl Metadata {
 
     /// Ends the multipart uploads that have expired, and returns their number.
     pub async fn end_old_multiparts(&self) -> Result<usize, Error> {
-        self.service.end_old_multiparts().await
+        end_old_multiparts(&self.service).await
     }
 
     /// Deletes the copies of inline objects whose URLs have expired.

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use braid_catalog::{Catalog, FileUsage, Folder, RepositoryRecord, Storage};
+use braid_catalog::{Catalog, FileUsage, Folder, RepositoryRecord, Storage, guard_namespace};
 use braid_objects::{MAX_PRESIGN_TTL, PutOptions};
 use braid_types::{Clock, Result, inline};
 
@@ -50,7 +50,7 @@ impl InlineCopies {
         if names.is_empty() {
             return Ok(());
         }
-        let permit = catalog.deletion_guard(namespace).permit(FileUsage::Expired).await?;
+        let permit = guard_namespace(catalog, namespace).permit(FileUsage::Expired).await?;
         permit.delete_files(Folder::Inline, &names).await
     }
 

@@ -3,70 +3,75 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use braid_boxed::boxed;
-use braid_catalog::{ApplyOperation, RepositoryRecord, StagedOperation};
+use braid_catalog::{ApplyOperation, RepositoryRecord, StagedOperation, stat_many};
 use braid_types::erasure::{DataRef, Tombstone};
 use braid_types::{Code, Entry, Error, ObjectPath, Reason, RefExpression, RepositoryName, Result};
 
 use crate::service::Service;
+use crate::service::caller::Caller;
 
-impl Service {
-    /// Refuses an upload that was erased, and inline data with the bytes of an erased inline object.
-    pub(super) fn refuse_erased_upload(
-        &self,
-        repository: &RepositoryRecord,
-        path: &ObjectPath,
-        entry: &Entry,
-    ) -> Result<()> {
-        let data = DataRef::of(&repository.storage_namespace, entry);
-        match self.namespaces.erased().find(data) {
-            None => Ok(()),
-            Some(Tombstone { time, erasure }) if data.is_inline() => {
-                let message = format!(
-                    "'{path}' has the bytes of an inline object that was erased on {time} (receipt {erasure}): to store them \
+/// Refuses an upload that was erased, and inline data with the bytes of an erased inline object.
+pub(super) fn refuse_erased_upload(
+    service: &Service,
+    repository: &RepositoryRecord,
+    path: &ObjectPath,
+    entry: &Entry,
+) -> Result<()> {
+    let data = DataRef::of(&repository.storage_namespace, entry);
+    match service.namespaces.erased().find(data) {
+        None => Ok(()),
+        Some(Tombstone { time, erasure }) if data.is_inline() => {
+            let message = format!(
+                "'{path}' has the bytes of an inline object that was erased on {time} (receipt {erasure}): to store them \
                      again, upload them by a presigned URL or in parts, or after `braid repo options {} --inline-limit 0`",
-                    repository.name
-                );
-                Err(Error::new(Code::DataNotFound, path.as_str(), message).with_reason(Reason::Erased))
-            }
-            Some(tombstone) => Err(tombstone.error(path.as_str())),
+                repository.name
+            );
+            Err(Error::new(Code::DataNotFound, path.as_str(), message).with_reason(Reason::Erased))
         }
+        Some(tombstone) => Err(tombstone.error(path.as_str())),
     }
+}
 
-    /// Refuses a link to erased data, by any address that may reach it or that was shown in its place.
-    pub(super) fn refuse_erased_address(&self, path: &ObjectPath, data: DataRef<'_>) -> Result<()> {
-        let address = data.address;
-        if let Some(tombstone) = Tombstone::of_address(address) {
-            return Err(tombstone.error(path.as_str()));
-        }
-        let erased = self.namespaces.erased();
-        for spelling in [address.to_owned(), normalized(address)] {
-            for alias in self.namespaces.storage_map().aliases(&spelling).into_iter().chain([spelling]) {
-                erased.check(DataRef { address: &alias, ..data }, path.as_str())?;
-            }
-        }
-        Ok(())
+/// Refuses a link to erased data, by any address that may reach it or that was shown in its place.
+pub(super) fn refuse_erased_address(service: &Service, path: &ObjectPath, data: DataRef<'_>) -> Result<()> {
+    let address = data.address;
+    if let Some(tombstone) = Tombstone::of_address(address) {
+        return Err(tombstone.error(path.as_str()));
     }
+    let erased = service.namespaces.erased();
+    for spelling in [address.to_owned(), normalized(address)] {
+        for alias in service.namespaces.storage_map().aliases(&spelling).into_iter().chain([spelling]) {
+            erased.check(DataRef { address: &alias, ..data }, path.as_str())?;
+        }
+    }
+    Ok(())
+}
 
-    /// Refuses copies of erased objects. One that overtakes an erasure shares the address, and so is erased too.
-    #[boxed]
-    pub(super) async fn refuse_erased_copies(&self, operations: &[ApplyOperation]) -> Result<()> {
-        let erased = self.namespaces.erased();
-        if erased.is_empty() {
-            return Ok(());
-        }
-        for ((repository, reference), paths) in copied_paths(operations) {
-            let found =
-                match self.catalog.stat_many(repository, &RefExpression::parse(reference)?, &paths).await {
-                    // The transaction reports a missing ref, unless it is the retry of one that has succeeded.
-                    Err(error) if !error.is_retryable() => continue,
-                    found => found?,
-                };
-            for source in found.into_iter().flatten() {
-                erased.check(DataRef::of(&source.namespace, &source.entry), source.path.as_str())?;
-            }
-        }
-        Ok(())
+/// Refuses copies of erased objects. One that overtakes an erasure shares the address, and so is erased too.
+#[boxed]
+pub(super) async fn refuse_erased_copies(
+    service: &Service,
+    caller: &Caller,
+    operations: &[ApplyOperation],
+) -> Result<()> {
+    let erased = service.namespaces.erased();
+    if erased.is_empty() {
+        return Ok(());
     }
+    for ((repository, reference), paths) in copied_paths(operations) {
+        let found =
+            match stat_many(&service.catalog, caller, repository, &RefExpression::parse(reference)?, &paths)
+                .await
+            {
+                // The transaction reports a missing ref, unless it is the retry of one that has succeeded.
+                Err(error) if !error.is_retryable() => continue,
+                found => found?,
+            };
+        for source in found.into_iter().flatten() {
+            erased.check(DataRef::of(&source.namespace, &source.entry), source.path.as_str())?;
+        }
+    }
+    Ok(())
 }
 
 /// Returns the sources of copies, by repository and ref. A source that the transaction deletes or replaces is moved, not copied.

@@ -4,7 +4,7 @@
 //! the only part of a multipart upload. The link completes that upload, and the URL stops working. This costs two more requests to
 //! the store, so a repository can turn it off, unless readers could not detect a replacement by its ETag.
 
-use braid_catalog::{RepositoryRecord, UploadPlace, UploadRecord};
+use braid_catalog::{RepositoryRecord, UploadPlace, UploadRecord, get_repository_metadata, remove_upload};
 use braid_objects::{ObjectError, PartPlace, Presigned};
 use braid_types::{BranchName, Error, RepositoryName, upload_urls};
 use braid_wire::{Link, UploadTarget};
@@ -15,72 +15,71 @@ use crate::service::Service;
 use crate::storage::deletion::abort_upload;
 use crate::storage::namespaces::{Location, Namespace};
 use crate::uploads::mismatch;
+use crate::uploads::multipart::start_multipart;
 
 const PROBE: &[u8] = b"probe";
 
-impl Service {
-    /// Returns whether a repository's setting asks for write-once URLs.
-    pub(crate) async fn wants_write_once(&self, repository: &RepositoryName) -> Result<bool, Error> {
-        upload_urls::are_write_once(&self.catalog.repository_metadata(repository).await?)
-    }
+/// Returns whether a repository's setting asks for write-once URLs.
+pub(crate) async fn wants_write_once(service: &Service, repository: &RepositoryName) -> Result<bool, Error> {
+    upload_urls::are_write_once(&get_repository_metadata(&service.catalog, repository).await?)
+}
 
-    /// Returns whether an upload to a repository gets its MD5 as its ETag.
-    pub(crate) async fn etags_are_md5(
-        &self,
-        repository: &RepositoryRecord,
-        namespace: &Namespace,
-    ) -> Result<bool, Error> {
-        let name = repository.storage_namespace.to_string();
-        let load = async {
-            let address = namespace.upload_address(self.addresses.fresh(self.clock.now()));
-            let location = self.namespaces.locate_upload(namespace, &address)?;
-            probe(&location).await.map_err(|error| error.about(&name))
-        };
-        self.etag_probes.0.try_get_with(&name, Box::pin(load)).await
-    }
+/// Returns whether an upload to a repository gets its MD5 as its ETag.
+pub(crate) async fn etags_are_md5(
+    service: &Service,
+    repository: &RepositoryRecord,
+    namespace: &Namespace,
+) -> Result<bool, Error> {
+    let name = repository.storage_namespace.to_string();
+    let load = async {
+        let address = namespace.upload_address(service.addresses.fresh(service.clock.now()));
+        let location = service.namespaces.locate_upload(namespace, &address)?;
+        probe(&location).await.map_err(|error| error.about(&name))
+    };
+    service.etag_probes.0.try_get_with(&name, Box::pin(load)).await
+}
 
-    /// Starts a multipart upload to `address`. Returns the URL of its only part, and its id.
-    pub(crate) async fn presign_write_once(
-        &self,
-        repository: &RepositoryRecord,
-        branch: &BranchName,
-        address: &str,
-        target: &UploadTarget,
-    ) -> Result<(Presigned, String), Error> {
-        let record = UploadRecord {
-            namespace: repository.storage_namespace.to_string(),
-            address: address.to_owned(),
-            content_type: target.content_type.clone(),
-            metadata: std::collections::BTreeMap::new(),
-            started: self.clock.now(),
-            checksums: Bytes::new(),
-            completed: None,
-        };
-        let (location, UploadPlace { upload, .. }) =
-            self.start_multipart(repository, branch.clone(), target.path.clone(), &record).await?;
-        let part = PartPlace { key: &location.key, upload: &upload, number: 1 };
-        let signed = location.store.presign_part(part, self.settings.presign_ttl, target.size).await;
-        Ok((signed.map_err(|error| error.about(target.path.as_str()))?, upload))
-    }
+/// Starts a multipart upload to `address`. Returns the URL of its only part, and its id.
+pub(crate) async fn presign_write_once(
+    service: &Service,
+    repository: &RepositoryRecord,
+    branch: &BranchName,
+    address: &str,
+    target: &UploadTarget,
+) -> Result<(Presigned, String), Error> {
+    let record = UploadRecord {
+        namespace: repository.storage_namespace.to_string(),
+        address: address.to_owned(),
+        content_type: target.content_type.clone(),
+        metadata: std::collections::BTreeMap::new(),
+        started: service.clock.now(),
+        checksums: Bytes::new(),
+        completed: None,
+    };
+    let (location, UploadPlace { upload, .. }) =
+        start_multipart(service, repository, branch.clone(), target.path.clone(), &record).await?;
+    let part = PartPlace { key: &location.key, upload: &upload, number: 1 };
+    let signed = location.store.presign_part(part, service.settings.presign_ttl, target.size).await;
+    Ok((signed.map_err(|error| error.about(target.path.as_str()))?, upload))
+}
 
-    /// Completes the upload behind a write-once URL, unless an earlier attempt at the link has.
-    pub(crate) async fn complete_write_once(
-        &self,
-        location: &Location,
-        place: &UploadPlace,
-        link: &Link,
-    ) -> Result<(), Error> {
-        let path = link.path.as_str();
-        match complete_only_part(location, &place.upload, &link.checksum).await {
-            Ok(()) | Err(ObjectError::NoSuchUpload { .. }) => self.catalog.remove_upload(place).await,
-            Err(ObjectError::InvalidPart { .. }) if link.checksum.is_empty() => {
-                Err(mismatch(path, "nothing was uploaded for it"))
-            }
-            Err(ObjectError::InvalidPart { .. }) => {
-                Err(mismatch(path, &format!("nothing with ETag '{}' was uploaded for it", link.checksum)))
-            }
-            Err(error) => Err(error.about(path)),
+/// Completes the upload behind a write-once URL, unless an earlier attempt at the link has.
+pub(crate) async fn complete_write_once(
+    service: &Service,
+    location: &Location,
+    place: &UploadPlace,
+    link: &Link,
+) -> Result<(), Error> {
+    let path = link.path.as_str();
+    match complete_only_part(location, &place.upload, &link.checksum).await {
+        Ok(()) | Err(ObjectError::NoSuchUpload { .. }) => remove_upload(&service.catalog, place).await,
+        Err(ObjectError::InvalidPart { .. }) if link.checksum.is_empty() => {
+            Err(mismatch(path, "nothing was uploaded for it"))
         }
+        Err(ObjectError::InvalidPart { .. }) => {
+            Err(mismatch(path, &format!("nothing with ETag '{}' was uploaded for it", link.checksum)))
+        }
+        Err(error) => Err(error.about(path)),
     }
 }
 

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use braid_catalog::{RepositoryRecord, RequestContext, StagedOperation};
+use braid_catalog::{RepositoryRecord, RequestContext, StagedOperation, check_own_upload};
 use braid_policy::Permission;
 use braid_types::{BranchName, Error, RepositoryName, Time};
 use braid_wire::{Link, LinkUpload, Object, UploadTarget};
@@ -12,8 +12,10 @@ use super::{Checked, is_inline};
 use crate::convert;
 use crate::permissions::Permissions;
 use crate::service::Service;
+use crate::service::caller::Caller;
 use crate::service::intent::Intent;
 use crate::storage::namespaces::whole_address;
+use crate::uploads::{build_intent, check_in, check_link_with, check_target, choose_address};
 
 /// The place for data that this process is about to write.
 pub(crate) struct Ticket {
@@ -37,60 +39,61 @@ impl Permissions for WrittenUpload {
     }
 }
 
-impl Service {
-    /// Returns the place for an object's data, or `None` if the object is to be inline. Stages nothing.
-    pub(crate) async fn new_ticket(
-        &self,
-        repository: &RepositoryName,
-        branch: &BranchName,
-        target: &UploadTarget,
-    ) -> Result<Option<Ticket>, Error> {
-        self.check_target(target)?;
-        let record = self.catalog.check_own_upload(repository, branch).await?;
-        let namespace = self.namespaces.open(&record.storage_namespace)?;
-        if is_inline(&record, target) {
-            return Ok(None);
-        }
-        let address = self.fresh_address(&record, &namespace).await?;
-        let physical_address = whole_address(&record.storage_namespace, &address);
-        Ok(Some(Ticket { intent: self.new_intent(&record, branch, target, address), physical_address }))
+/// Returns the place for an object's data, or `None` if the object is to be inline. Stages nothing.
+pub(crate) async fn issue_ticket(
+    service: &Service,
+    repository: &RepositoryName,
+    branch: &BranchName,
+    target: &UploadTarget,
+) -> Result<Option<Ticket>, Error> {
+    check_target(service, target)?;
+    let record = check_own_upload(&service.catalog, repository, branch).await?;
+    let namespace = service.namespaces.open(&record.storage_namespace)?;
+    if is_inline(&record, target) {
+        return Ok(None);
     }
+    let address = choose_address(service, &record, &namespace).await?;
+    let physical_address = whole_address(&record.storage_namespace, &address);
+    Ok(Some(Ticket { intent: build_intent(service, &record, branch, target, address), physical_address }))
+}
 
-    /// Stages written data, and returns the object without its generation.
-    pub(crate) async fn link_written(
-        &self,
-        written: WrittenUpload,
-        by: &RequestContext,
-    ) -> Result<Object, Error> {
-        let (record, operation) = self.written_operation(&written, self.clock.now().whole_seconds()).await?;
-        self.catalog.stage_in(&record, &written.request.branch, std::slice::from_ref(&operation), by).await?;
-        let StagedOperation::Link { path, entry, .. } = operation else {
-            unreachable!("an upload is linked")
-        };
-        let object = braid_catalog::Object { path, entry, namespace: Arc::clone(&record.storage_namespace) };
-        Ok(convert::object_without_generation(object, &self.namespaces.erased()))
-    }
+/// Stages written data, and returns the object without its generation.
+pub(crate) async fn link_written(
+    service: &Service,
+    caller: &Caller,
+    written: WrittenUpload,
+    by: &RequestContext,
+) -> Result<Object, Error> {
+    let (record, operation) =
+        verify_written_link(service, &written, service.clock.now().whole_seconds()).await?;
+    service
+        .catalog
+        .stage_in(caller, &record, &written.request.branch, std::slice::from_ref(&operation), by)
+        .await?;
+    let StagedOperation::Link { path, entry, .. } = operation else { unreachable!("an upload is linked") };
+    let object = braid_catalog::Object { path, entry, namespace: Arc::clone(&record.storage_namespace) };
+    Ok(convert::object_without_generation(object, &service.namespaces.erased()))
+}
 
-    /// Checks the link of written data, and returns its repository and the operation that stages it with the time `mtime`.
-    pub(crate) async fn written_operation(
-        &self,
-        WrittenUpload { request, intent, checksums }: &WrittenUpload,
-        mtime: Time,
-    ) -> Result<(Arc<RepositoryRecord>, StagedOperation), Error> {
-        let check = |record: &RepositoryRecord| {
-            self.check_link_with(record, &request.branch, request.link.clone(), intent.as_ref())
-        };
-        let (record, checked) = self.check_in(&request.repository, None, check).await?;
-        // This process links the intent under one request id, so its use need not be recorded.
-        let checked = Checked { expires: None, checksums: checksums.clone(), ..checked };
-        Ok((record, checked.into_put(mtime)?))
-    }
+/// Checks the link of written data, and returns its repository and the operation that stages it with the time `mtime`.
+pub(crate) async fn verify_written_link(
+    service: &Service,
+    WrittenUpload { request, intent, checksums }: &WrittenUpload,
+    mtime: Time,
+) -> Result<(Arc<RepositoryRecord>, StagedOperation), Error> {
+    let check = |record: &RepositoryRecord| {
+        check_link_with(service, record, &request.branch, request.link.clone(), intent.as_ref())
+    };
+    let (record, checked) = check_in(service, &request.repository, None, check).await?;
+    // This process links the intent under one request id, so its use need not be recorded.
+    let checked = Checked { expires: None, checksums: checksums.clone(), ..checked };
+    Ok((record, checked.into_put(mtime)?))
+}
 
-    /// Returns the link by which a client stages written data.
-    pub(crate) fn signed_link(&self, WrittenUpload { request, intent, .. }: WrittenUpload) -> Link {
-        match intent {
-            Some(intent) => Link { intent: self.intents.sign(&intent), ..request.link },
-            None => request.link,
-        }
+/// Returns the link by which a client stages written data.
+pub(crate) fn sign_link(service: &Service, WrittenUpload { request, intent, .. }: WrittenUpload) -> Link {
+    match intent {
+        Some(intent) => Link { intent: service.intents.sign(&intent), ..request.link },
+        None => request.link,
     }
 }

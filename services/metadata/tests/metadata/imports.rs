@@ -3,10 +3,12 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use braid_catalog::{SystemScope, start_import};
 use braid_client::{
     Client, Grant, Import, ImportCommit, ImportSource, ImportSourceKind, ImportStatus, StartImport,
     StartInventoryImport,
 };
+use braid_metadata::Settings;
 use braid_objects::{InternalKey, LocalBuckets, LocalStore, PutOptions, SingleStore, StorageUri, StoreSet};
 use braid_types::{Code, ImportId, SystemClock};
 use futures::TryStreamExt;
@@ -14,7 +16,6 @@ use futures::TryStreamExt;
 use super::held_store::{Held, Seen};
 use super::rights::bo;
 use super::support::*;
-use braid_metadata::Settings;
 
 fn source(kind: ImportSourceKind, uri: &str, destination: &str) -> ImportSource {
     ImportSource { kind, uri: uri.to_owned(), destination: destination.to_owned() }
@@ -196,7 +197,7 @@ async fn a_node_takes_over_what_nobody_does() {
         id_use: None,
     };
     let store = catalog.import_store();
-    let id = catalog.catalog().start_import(&lake(), &request, store, &by).await.unwrap();
+    let id = start_import(catalog.catalog(), &SystemScope, &lake(), &request, store, &by).await.unwrap();
     let settings = Settings { import_interval: Duration::from_millis(10), ..Settings::default() };
     let _other = node.installation.start(settings).await;
     let import = client.get_import(&lake(), id).await.unwrap();

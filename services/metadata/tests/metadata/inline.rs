@@ -1,14 +1,14 @@
 //! Validation of inline objects, and their copies in the object store.
 
-use braid_catalog::Folder;
+use braid_catalog::{Folder, get_repository};
 use braid_client::{Apply, ApplyOperation, DumpRefs, Link, Operation, UpdateOptions, UploadTarget, Warnings};
+use braid_metadata::{Caller, Settings};
 use braid_objects::MAX_PRESIGN_TTL;
 use braid_types::{Code, RepositoryOptions, RequestId, inline};
 use braid_wire::LinkUpload;
 use futures::TryStreamExt;
 
 use super::support::{Node, ada, code, lake, link, main_branch, metadata, path, reference, target};
-use braid_metadata::{Caller, Settings};
 
 const MD5_OF_A: &str = "0cc175b9c0f1b6a831c399e269772661";
 
@@ -42,7 +42,7 @@ async fn inline_data_is_checked_and_its_copies_outlive_their_urls() {
 
     client.get_download_url(&lake(), &reference("main"), &path("a")).await.unwrap();
     let core = metadata(&node.installation, Settings::default()).await;
-    let repository = core.catalog().repository(&lake()).await.unwrap();
+    let repository = get_repository(core.catalog(), &lake()).await.unwrap();
     for left in [1, 0] {
         node.installation.clock.advance(MAX_PRESIGN_TTL);
         core.delete_expired_inline_copies(&repository).await.unwrap();

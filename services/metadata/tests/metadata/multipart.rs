@@ -1,17 +1,18 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use braid_catalog::{list_uploads_before, put_upload, remove_expired_upload_notes};
 use braid_client::{
     AssembleMultipartUpload, Client, CompleteMultipartUpload, CompletedPart, CreateFile,
     CreateMultipartUpload, ListMultipartUploads, ListParts, MultipartUpload, PartTarget, SetBranchProtection,
     UploadAddress,
 };
+use braid_metadata::Settings;
 use braid_objects::{ObjectStore, PartPlace, Transfers};
 use braid_types::{Code, RequestId, Time};
 use bytes::Bytes;
 
 use super::support::*;
-use braid_metadata::Settings;
 
 /// Begins an upload to a path of `main`.
 async fn begin(client: &Client, at: &str) -> (MultipartUpload, UploadAddress) {
@@ -137,7 +138,7 @@ async fn a_repeated_completion_never_overwrites_what_came_later() {
     service.end_old_multiparts().await.unwrap();
     assert_eq!(code(client.complete_multipart_upload_as(&id, request.clone()).await), Code::UploadNotFound);
     node.installation.clock.advance(Duration::from_secs(7 * 24 * 3600));
-    assert_eq!(service.catalog().remove_expired_upload_notes().await.unwrap(), 1);
+    assert_eq!(remove_expired_upload_notes(service.catalog(),).await.unwrap(), 1);
     assert_eq!(code(client.complete_multipart_upload(request).await), Code::UploadNotFound);
     assert_eq!(entry(&client, "main", "a").await.size, 5);
 }
@@ -149,11 +150,12 @@ async fn an_upload_that_was_completed_without_a_note_is_not_staged_again() {
     let (upload, address) = begin(&client, "a").await;
     let request = complete(address, vec![put_part(&node, &upload, 1, "abc").await]);
     let first = client.complete_multipart_upload(request.clone()).await.unwrap();
-    let (place, mut record) = catalog.uploads_before(Time::from_seconds(i64::MAX)).await.unwrap().remove(0);
+    let (place, mut record) =
+        list_uploads_before(&catalog, Time::from_seconds(i64::MAX)).await.unwrap().remove(0);
     record.completed.as_mut().unwrap().parts = None;
     // Notes are found by the time of the upload.
     record.started = record.started.plus(Duration::from_secs(3600));
-    catalog.put_upload(&place, &record).await.unwrap();
+    put_upload(&catalog, &place, &record).await.unwrap();
     assert_eq!(client.complete_multipart_upload(request.clone()).await.unwrap(), first);
     node.write(&client, &main_branch(), "a", "newer").await;
     assert_eq!(code(client.complete_multipart_upload(request).await), Code::UploadNotFound);

@@ -7,15 +7,16 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use braid_boxed::boxed;
 use braid_cache::{FileCache, FileCacheOptions, Workers};
 use braid_catalog::{
-    CommitRequest, CommitText, Condition, CreateRepository, RequestContext, StagedOperation,
+    CommitRequest, CommitText, Condition, CreateRepository, RequestContext, StagedOperation, SystemScope,
+    create_repository,
 };
+use braid_metadata::{CatalogSettings, Metadata, PartComputer, Settings};
 use braid_types::{AddressType, ChecksumSource, CommitId, Entry, Error, RequestId};
 use braid_worker::{Computer, WorkerServer};
 use bytes::Bytes;
 use tokio::net::TcpListener;
 
 use super::support::*;
-use braid_metadata::{CatalogSettings, Metadata, PartComputer, Settings};
 
 const KEY: [u8; 32] = [7; 32];
 
@@ -69,7 +70,7 @@ async fn commit_many(installation: &Installation, workers: Option<Arc<Workers>>)
         storage_namespace: "s3://braid.local/lake".to_owned(),
         default_branch: main_branch(),
     };
-    node.catalog().create_repository(create, &by("r1")).await.unwrap();
+    create_repository(node.catalog(), create, &by("r1")).await.unwrap();
     let put = |number: u32| StagedOperation::Put {
         path: path(&format!("{:04}", number * 7 % 1000)),
         entry: Entry {
@@ -85,10 +86,10 @@ async fn commit_many(installation: &Installation, workers: Option<Arc<Workers>>)
         condition: Condition::Always,
     };
     let puts: Vec<StagedOperation> = (0..1000).map(put).collect();
-    node.catalog().stage(&lake(), &main_branch(), &puts, &by("r2")).await.unwrap();
+    node.catalog().stage(&SystemScope, &lake(), &main_branch(), &puts, &by("r2")).await.unwrap();
     let text = CommitText::new("ada", "many");
     let commit = CommitRequest { branch: main_branch(), text, allow_empty: false };
-    node.catalog().commit(&lake(), &commit, &by("r3")).await.unwrap()
+    node.catalog().commit(&SystemScope, &lake(), &commit, &by("r3")).await.unwrap()
 }
 
 #[tokio::test]

@@ -4,13 +4,13 @@ use braid_client::{
     ListTokens, ListUsers, RemoveGrant, ResumeUser, RevokeAllTokens, RevokeToken, SignOut, Subject,
     SuspendUser, TemporaryCredentials, Warnings, Watch,
 };
+use braid_metadata::{Settings, convert_access};
 use braid_types::{Code, WatchFrom};
 use futures::TryStreamExt;
 
 use super::contract::statement;
 use super::rights::bo;
 use super::support::*;
-use braid_metadata::Settings;
 
 fn user(name: &str) -> Subject {
     Subject::User(name.to_owned())
@@ -283,7 +283,7 @@ async fn an_upgrade_names_what_it_changes_in_permissions() {
     service.create_user_with_grants(&caller, CreateUserWithGrants::new("bo", grants.to_vec())).await.unwrap();
     service.create_group(&caller, CreateGroup::new("hooks:gone", "")).await.unwrap();
 
-    service.convert_access(&|sentence| said.lock().push(sentence)).await.unwrap();
+    convert_access(&service, &|sentence| said.lock().push(sentence)).await.unwrap();
     let said = said.into_inner();
     assert!(
         said.len() == 3

@@ -6,9 +6,11 @@ use std::sync::Arc;
 use braid_catalog::{
     Applied, ApplyOperation, ApplyRequest, BranchAddress, Catalog, Choices, CommitRequest, CommitText,
     Condition, ListRequest, Listing, MergeRequest, MoveDirectory, Precondition, RequestContext, ResetScope,
-    SetAction, SetMember, StagedOperation, Strategy,
+    SetAction, SetMember, StagedOperation, Strategy, SystemScope, create_branch, delete_branch,
+    open_object_cursor, reset_changes, stat_object,
 };
 use braid_history_checker::{Answer, Ask, Member, Of, To, Tree, Write};
+use braid_policy::PathFilter;
 use braid_types::{
     AddressType, BranchName, ChecksumSource, Code, Entry, Error, ObjectPath, PathPrefix, RefExpression,
     RepositoryName, TagName, Time,
@@ -70,35 +72,35 @@ async fn tried(catalog: &Catalog, ask: &Ask, by: &RequestContext) -> Result<Answ
             let BranchAddress { repository, branch } = branch_at(branch);
             let (source, destination) = (prefix_of(from), prefix_of(to));
             let what = MoveDirectory { branch, source, destination, overwrite: false };
-            catalog.move_directory(&repository, &what, by).await?;
+            catalog.move_directory(&SystemScope, &repository, &what, by).await?;
         }
         Ask::Reset { branch } => {
             let at = branch_at(branch);
-            catalog.reset(&at.repository, &at.branch, &ResetScope::All, by).await?;
+            reset_changes(catalog, &SystemScope, &at.repository, &at.branch, &ResetScope::All, by).await?;
         }
         Ask::Commit { branch } => {
             let repository = branch_at(branch).repository;
-            catalog.commit(&repository, &commit_request(branch), by).await?;
+            catalog.commit(&SystemScope, &repository, &commit_request(branch), by).await?;
         }
         Ask::Merge { source, destination } => {
             let repository = branch_at(destination).repository;
-            catalog.merge(&repository, &merge_request(source, destination), by).await?;
+            catalog.merge(&SystemScope, &repository, &merge_request(source, destination), by).await?;
         }
         Ask::HardReset { branch, to } => {
             let (at, to) = (branch_at(branch), target(branch, to));
-            catalog.hard_reset(&at.repository, &at.branch, &to, by).await?;
+            catalog.hard_reset(&SystemScope, &at.repository, &at.branch, &to, by).await?;
         }
         Ask::Set { members } => {
             let members: Vec<SetMember> = members.iter().map(member).collect();
-            catalog.commit_set(&members, by).await?;
+            catalog.commit_set(&SystemScope, &members, by).await?;
         }
         Ask::CreateBranch { name, source } => {
             let (at, source) = (branch_at(name), reference(source, Of::Working));
-            catalog.create_branch(&at.repository, &at.branch, &source, by).await?;
+            create_branch(catalog, &SystemScope, &at.repository, &at.branch, &source, by).await?;
         }
         Ask::DeleteBranch { name } => {
             let at = branch_at(name);
-            catalog.delete_branch(&at.repository, &at.branch, by).await?;
+            delete_branch(catalog, &SystemScope, &at.repository, &at.branch, by).await?;
         }
     }
     Ok(Answer::Done)
@@ -168,7 +170,15 @@ fn member(member: &Member) -> SetMember {
 }
 
 async fn get(catalog: &Catalog, branch: &str, of: Of, path: &str) -> Result<Answer, Error> {
-    match catalog.stat(&branch_at(branch).repository, &reference(branch, of), &path_of(path)).await {
+    match stat_object(
+        catalog,
+        &SystemScope,
+        &branch_at(branch).repository,
+        &reference(branch, of),
+        &path_of(path),
+    )
+    .await
+    {
         Ok(object) => Ok(Answer::Value(Some(object.entry.checksum))),
         Err(error) if error.code() == Code::ObjectNotFound => Ok(Answer::Value(None)),
         Err(error) => Err(error),
@@ -177,7 +187,15 @@ async fn get(catalog: &Catalog, branch: &str, of: Of, path: &str) -> Result<Answ
 
 async fn list(catalog: &Catalog, branch: &str, of: Of) -> Result<Tree, Error> {
     let (repository, reference) = (branch_at(branch).repository, reference(branch, of));
-    let mut cursor = catalog.object_cursor(&repository, &reference, &ListRequest::default()).await?;
+    let mut cursor = open_object_cursor(
+        catalog,
+        &SystemScope,
+        &PathFilter::ALL,
+        &repository,
+        &reference,
+        &ListRequest::default(),
+    )
+    .await?;
     let mut content = BTreeMap::new();
     loop {
         let items = cursor.next_items(3).await?;
@@ -206,7 +224,7 @@ async fn apply(
         ([write], []) => {
             let operations = [operation(write)];
             let at = branch_at(&write.branch);
-            catalog.stage(&at.repository, &at.branch, &operations, by).await?
+            catalog.stage(&SystemScope, &at.repository, &at.branch, &operations, by).await?
         }
         _ => {
             let preconditions = absent.iter().map(|(branch, path)| Precondition {
@@ -221,7 +239,7 @@ async fn apply(
             });
             let request =
                 ApplyRequest { preconditions: preconditions.collect(), operations: operations.collect() };
-            catalog.apply(&request, by).await?
+            catalog.apply(&SystemScope, &request, by).await?
         }
     };
     Ok(if applied == [Applied::Missing] { Answer::Nothing } else { Answer::Done })
@@ -257,7 +275,7 @@ fn commit_request(branch: &str) -> CommitRequest {
     }
 }
 
-fn merge_request(source: &str, destination: &str) -> MergeRequest {
+pub(super) fn merge_request(source: &str, destination: &str) -> MergeRequest {
     MergeRequest {
         source: reference(source, Of::Working),
         destination: branch_at(destination).branch,

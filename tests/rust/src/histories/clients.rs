@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use braid_catalog::{IdUse, LocalResult, RequestContext};
+use braid_catalog::{IdUse, LocalResult, RequestContext, fold_if_needed, recall_open_token};
 use braid_history_checker::{Answer, Ask, Member, Operation};
 use braid_types::RequestId;
 use parking_lot::Mutex;
@@ -89,7 +89,7 @@ impl Client {
     async fn work_behind(&mut self) {
         let Some(node) = self.node().await else { return };
         let at = branch_at(TRUNK);
-        let _may_fail = node.catalog.fold_if_needed(&at.repository, &at.branch).await;
+        let _may_fail = fold_if_needed(&node.catalog, &at.repository, &at.branch).await;
         importing::run_all(&node.catalog).await;
     }
 
@@ -167,7 +167,7 @@ impl Client {
         if self.names_layers {
             let (at, node) = (branch_at(TRUNK), self.node().await);
             return Some(IdUse::OneRequest(
-                node.and_then(|node| node.catalog.last_open_token(&at.repository, &at.branch)),
+                node.and_then(|node| recall_open_token(&node.catalog, &at.repository, &at.branch)),
             ));
         }
         (!self.has_ids).then(|| IdUse::ThisProcess(LocalResult::default()))

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use braid_catalog::{
     BranchAddress, Catalog, Condition, FileChange, FileOperation, RequestContext, StagedOperation,
+    SystemScope, get_repository,
 };
 use braid_history_checker::{Answer, FileAsk, MARKER};
 use braid_types::{Code, Error, FilePath, RenameMode};
@@ -52,10 +53,10 @@ pub(super) async fn carry_out(
         }
     };
     let (repository, change) = (
-        catalog.repository(&at.repository).await?,
+        get_repository(catalog, &at.repository).await?,
         FileChange { operation, marker: entry(MARKER), guard: None },
     );
-    match catalog.change_files(&repository, &at.branch, &change, link, by).await {
+    match catalog.change_files(&SystemScope, &repository, &at.branch, &change, link, by).await {
         Ok(existed) => Ok(if existed { Answer::Done } else { Answer::Nothing }),
         Err(error) if matches!(error.code(), Code::ObjectNotFound | Code::IntoItself) => Ok(Answer::Refused),
         Err(error) => Err(error),

@@ -6,7 +6,7 @@ use std::time::Duration;
 use braid_boxed::boxed;
 use braid_catalog::{
     BranchAddress, Catalog, CommitText, ImportRequest, ImportSource, ImportState, ImportStore, Importable,
-    RequestContext,
+    RequestContext, SystemScope, cancel_import, find_imports_to_run, get_import, run_import, start_import,
 };
 use braid_history_checker::{Answer, IMPORTED, Source};
 use braid_types::{Error, ImportId, Result, Time};
@@ -91,7 +91,7 @@ pub(super) async fn import(
     let sources = sources.iter().map(source).collect();
     let request =
         ImportRequest { branch: at.branch.clone(), sources, commit, allow_empty: true, inventory: None };
-    let id = catalog.start_import(&at.repository, &request, &Bucket, by).await?;
+    let id = start_import(catalog, &SystemScope, &at.repository, &request, &Bucket, by).await?;
     let is_patient = id.as_bytes()[0].is_multiple_of(4);
     for _ in 0..LOOKS {
         run(catalog, at, id).await;
@@ -101,28 +101,28 @@ pub(super) async fn import(
         tokio::time::sleep(BETWEEN[usize::from(is_patient)]).await;
     }
     // A finished import cannot be cancelled; its outcome is read next.
-    let _is_over = catalog.cancel_import(&at.repository, id).await;
+    let _is_over = cancel_import(catalog, &at.repository, id).await;
     ended(catalog, at, id).await?.map_or_else(|| Err(still_running(id)), Ok)
 }
 
 async fn run(catalog: &Catalog, at: &BranchAddress, id: ImportId) {
     let store: Arc<dyn ImportStore> = Arc::new(Bucket);
     // The outcome is recorded in the import.
-    let _may_fail = catalog.run_import(&at.repository, id, &store).await;
+    let _may_fail = run_import(catalog, &SystemScope, &at.repository, id, &store).await;
 }
 
 /// Runs all unclaimed imports.
 pub(super) async fn run_all(catalog: &Catalog) {
     let store: Arc<dyn ImportStore> = Arc::new(Bucket);
-    for (repository, id) in catalog.imports_to_run().await.unwrap_or_default() {
-        let _may_fail = catalog.run_import(&repository, id, &store).await;
+    for (repository, id) in find_imports_to_run(catalog).await.unwrap_or_default() {
+        let _may_fail = run_import(catalog, &SystemScope, &repository, id, &store).await;
     }
 }
 
 /// Returns the outcome of an import, if it has finished.
 async fn ended(catalog: &Catalog, at: &BranchAddress, id: ImportId) -> Result<Option<Answer>> {
     let unknown = Error::that_may_have_happened;
-    let import = catalog.import(&at.repository, id).await.map_err(unknown)?;
+    let import = get_import(catalog, &at.repository, id).await.map_err(unknown)?;
     Ok(match import.state {
         ImportState::Running => None,
         ImportState::Finished { .. } => Some(Answer::Done),

@@ -4,7 +4,8 @@ use std::sync::{Arc, LazyLock};
 use std::time::Duration;
 
 use braid_catalog::{
-    Catalog, ChangeGuard, Expected, FileChange, FileGuard, FileOperation, PathLimits, RequestContext,
+    Catalog, ChangeGuard, Expected, FileChange, FileGuard, FileOperation, OwnedScope, PathLimits,
+    RequestContext,
 };
 use braid_history_checker::{Answer, Ask, MARKER, Of};
 use braid_policy::{Action, PathFilter, Rights};
@@ -16,7 +17,7 @@ use futures::future::join_all;
 use tokio::time::{Instant, sleep};
 
 use super::asks::TRUNK;
-use super::calls::{branch_at, carry_out, entry};
+use super::calls::{branch_at, carry_out, entry, merge_request};
 use super::hot_branch::{CLIENTS, ROUNDS, ask, merge, name, prepared, times};
 use super::network::{ANSWERED, Break};
 use super::round_trips::put;
@@ -152,6 +153,8 @@ impl FileGuard for Limited {
 }
 
 mod long {
+    use braid_catalog::{SystemScope, get_repository};
+
     use super::*;
 
     #[tokio::test(start_paused = true)]
@@ -236,16 +239,19 @@ mod long {
     async fn a_merge_with_limits_or_expectations_is_judged_at_its_origin_in_a_turn() {
         let Pair { world: _world, origin, .. } = &Pair::new().await;
         let expected = Expected { head: Some(CommitId::from_bytes([7; 32])), ..Expected::default() };
-        for (catalog, code) in [
-            (origin.catalog.guarded(Arc::new(Limited)), Code::PermissionDenied),
-            (origin.catalog.clone().expecting(vec![expected]), Code::PreconditionFailed),
-        ] {
-            assert_eq!(try_merge(&catalog, &name(0, 10)).await.unwrap_err().code(), code);
+        let limited = OwnedScope { guard: Some(Arc::new(Limited)), ..OwnedScope::system() };
+        let expecting = OwnedScope { expected: vec![expected], ..OwnedScope::system() };
+        let merge_in = async |scope: &OwnedScope, source: &str| {
+            let (request, by) = (merge_request(source, TRUNK), by(&format!("merge-{source}")));
+            origin.catalog.merge(scope, &branch_at(TRUNK).repository, &request, &by).await
+        };
+        for (scope, code) in [(&limited, Code::PermissionDenied), (&expecting, Code::PreconditionFailed)] {
+            assert_eq!(merge_in(scope, &name(0, 10)).await.unwrap_err().code(), code);
             sleep(Duration::from_millis(100)).await;
             assert_eq!(ANSWERED.take(), 2, "a turn begins and ends");
         }
         // The owner could not tell whether the caller may have the commit that such a name leads to.
-        try_merge(&origin.catalog.guarded(Arc::new(Limited)), &format!("{TRUNK}~0")).await.unwrap_err();
+        merge_in(&limited, &format!("{TRUNK}~0")).await.unwrap_err();
         sleep(Duration::from_millis(100)).await;
         assert_eq!(ANSWERED.take(), 2, "a turn begins and ends");
         let begun = Instant::now();
@@ -258,7 +264,7 @@ mod long {
         let Pair { world: _world, origin, .. } = &Pair::new().await;
         fill(origin, "own/a/").await;
         let at = branch_at(TRUNK);
-        let repository = origin.catalog.repository(&at.repository).await.unwrap();
+        let repository = get_repository(&origin.catalog, &at.repository).await.unwrap();
         let try_rename = async |from: &str, to: &str| {
             let operation = FileOperation::Rename {
                 source: FilePath::new(from).unwrap(),
@@ -268,7 +274,8 @@ mod long {
             };
             let change = FileChange { operation, marker: entry(MARKER), guard: Some(Arc::new(Limited)) };
             let by = by(&to.replace('/', "-"));
-            let renamed = origin.catalog.change_files(&repository, &at.branch, &change, None, &by).await;
+            let renamed =
+                origin.catalog.change_files(&SystemScope, &repository, &at.branch, &change, None, &by).await;
             renamed.map_err(|error| error.code())
         };
         assert_eq!(try_rename("own/a", "own/b").await, Ok(true));

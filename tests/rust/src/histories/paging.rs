@@ -4,8 +4,9 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-use braid_catalog::{ListRequest, Listing, Page, PageRequest};
+use braid_catalog::{ListRequest, Listing, Page, PageRequest, SystemScope, list_objects};
 use braid_history_checker::{Answer, Ask, Of};
+use braid_policy::PathFilter;
 use braid_types::{Code, Error, Result};
 use rand::RngExt;
 
@@ -69,7 +70,7 @@ impl Client {
                 let told = tokio::select! {
                     biased;
                     () = node.dead.cancelled() => None,
-                    told = node.catalog.list_objects(&repository, &reference, &list, &request) => Some(told),
+                    told = list_objects(&node.catalog, &SystemScope, &PathFilter::ALL, &repository, &reference, &list, &request) => Some(told),
                 };
                 match told {
                     Some(Err(error)) if error.is_retryable() => failed = error,

@@ -2,7 +2,10 @@
 
 use std::time::Duration;
 
-use braid_catalog::{Condition, CopySource, IdUse, LocalResult, RequestContext, StagedOperation};
+use braid_catalog::{
+    Condition, CopySource, IdUse, LocalResult, RequestContext, StagedOperation, SystemScope, check_upload,
+    check_upload_to_layer, recall_open_token,
+};
 use braid_tikv::testing::Call;
 use braid_types::{Clock, ObjectPath, Time};
 use bytes::Bytes;
@@ -35,7 +38,7 @@ async fn count_writes(id_use: impl Fn() -> Option<IdUse>) -> [u64; 2] {
     let world = start_world().await;
     let (catalog, at, mut counted) = (&world.node(0).await.unwrap().catalog, branch_at(TRUNK), Vec::new());
     for number in 0..6 {
-        let (repository, token) = catalog.check_upload_to_layer(&at.repository, &at.branch).await.unwrap();
+        let (repository, token) = check_upload_to_layer(catalog, &at.repository, &at.branch).await.unwrap();
         let name = format!("file-{number}");
         let link = [StagedOperation::Link {
             path: ObjectPath::new(name.clone()).unwrap(),
@@ -48,7 +51,7 @@ async fn count_writes(id_use: impl Fn() -> Option<IdUse>) -> [u64; 2] {
         }];
         let by = RequestContext { id_use: id_use(), ..by(&name) };
         world.cluster().take_counts();
-        catalog.stage_in(&repository, &at.branch, &link, &by).await.unwrap();
+        catalog.stage_in(&SystemScope, &repository, &at.branch, &link, &by).await.unwrap();
         counted.push(take_writes(&world).await);
     }
     [counted[0], counted[5]]
@@ -67,7 +70,7 @@ async fn other_changes_of_objects_take_one_write_if_their_id_names_the_open_laye
     let (world, at) = (start_world().await, branch_at(TRUNK));
     let catalog = &world.node(0).await.unwrap().catalog;
     let path = |name: &str| ObjectPath::new(name).unwrap();
-    let repository = catalog.check_upload(&at.repository, &at.branch).await.unwrap();
+    let repository = check_upload(catalog, &at.repository, &at.branch).await.unwrap();
     let put =
         |name| StagedOperation::Put { path: path(name), entry: entry(name), condition: Condition::Always };
     let (source, condition) = (CopySource { reference: None, path: path("a") }, Condition::Always);
@@ -81,10 +84,10 @@ async fn other_changes_of_objects_take_one_write_if_their_id_names_the_open_laye
     ];
     let mut counted = Vec::new();
     for (number, change) in changes.into_iter().enumerate() {
-        let id_use = Some(IdUse::OneRequest(catalog.last_open_token(&at.repository, &at.branch)));
+        let id_use = Some(IdUse::OneRequest(recall_open_token(catalog, &at.repository, &at.branch)));
         let by = RequestContext { id_use, ..by(&format!("change-{number}")) };
         world.cluster().take_counts();
-        catalog.stage_in(&repository, &at.branch, &[change], &by).await.unwrap();
+        catalog.stage_in(&SystemScope, &repository, &at.branch, &[change], &by).await.unwrap();
         counted.push(take_writes(&world).await);
     }
     assert_eq!(counted[3..], [1, 1, 1]);

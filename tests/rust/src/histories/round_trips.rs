@@ -4,9 +4,11 @@ use std::time::Duration;
 
 use braid_catalog::{
     Catalog, Choices, CommitRequest, CommitText, CreatePull, LogRequest, MergeRequest, RequestContext,
-    Strategy, UpdatePull,
+    Strategy, SystemScope, UpdatePull, check_upload, create_pull, create_tag, delete_tag, list_first_changes,
+    load_created_commit, open_log, resolve_ref, update_pull,
 };
 use braid_history_checker::{Answer, Ask, Of, To, Write};
+use braid_policy::PathFilter;
 use braid_tikv::testing::{Call, Effect, Filter, TestCluster};
 use braid_types::{PathPrefix, RefExpression, RequestId, TagName};
 use tokio::time::Instant;
@@ -59,9 +61,10 @@ async fn merge_and_answer(catalog: &Catalog, source: &str) {
         squash: false,
         allow_empty: false,
     };
-    let id = catalog.merge(&at.repository, &merge, &by(&format!("merge-{source}"))).await.unwrap();
-    let made = catalog.created_commit(&at.repository, id).await.unwrap();
-    catalog.created_commit(&at.repository, made.parents[1]).await.unwrap();
+    let id =
+        catalog.merge(&SystemScope, &at.repository, &merge, &by(&format!("merge-{source}"))).await.unwrap();
+    let made = load_created_commit(catalog, &at.repository, id).await.unwrap();
+    load_created_commit(catalog, &at.repository, made.parents[1]).await.unwrap();
 }
 
 /// Counts the requests that the model of the histories does not have.
@@ -76,11 +79,16 @@ async fn tags_and_pulls(world: &World, catalog: &Catalog, side: &str) -> [(&'sta
         destination: at.branch.clone(),
     };
     let (mut pull, close) = (None, UpdatePull { open: Some(false), ..UpdatePull::default() });
-    let open = async { pull = Some(catalog.create_pull(lake, &create, &by("open")).await.unwrap().id) };
+    let open = async { pull = Some(create_pull(catalog, lake, &create, &by("open")).await.unwrap().id) };
     let opened = count(world, open).await;
-    let close = async { drop(catalog.update_pull(lake, pull.unwrap(), &close, &by("close")).await.unwrap()) };
-    let create = async { drop(catalog.create_tag(lake, &tag, &reference(TRUNK), &by("tag")).await.unwrap()) };
-    let delete = async { assert!(catalog.delete_tag(lake, &tag, &by("untag")).await.unwrap().is_some()) };
+    let close =
+        async { drop(update_pull(catalog, lake, pull.unwrap(), &close, &by("close")).await.unwrap()) };
+    let create = async {
+        drop(create_tag(catalog, &SystemScope, lake, &tag, &reference(TRUNK), &by("tag")).await.unwrap())
+    };
+    let delete = async {
+        assert!(delete_tag(catalog, &SystemScope, lake, &tag, &by("untag")).await.unwrap().is_some())
+    };
     [
         ("open a pull request", opened),
         ("close it", count(world, close).await),
@@ -131,12 +139,20 @@ async fn round_trips(async_commit: bool) -> Vec<(&'static str, u128)> {
         counted.extend(Box::pin(tags_and_pulls(&world, catalog, side)).await);
     }
     let at = branch_at(TRUNK);
-    let upload = async { drop(catalog.check_upload(&at.repository, &at.branch).await.unwrap()) };
+    let upload = async { drop(check_upload(catalog, &at.repository, &at.branch).await.unwrap()) };
     counted.push(("create an upload", count(&world, upload).await));
     for (what, changes) in [("find no uncommitted change", 0), ("find one", 1)] {
         let search = async {
-            let found =
-                catalog.first_changes(&at.repository, &at.branch, &PathPrefix::default(), false, 100).await;
+            let found = list_first_changes(
+                catalog,
+                &PathFilter::ALL,
+                &at.repository,
+                &at.branch,
+                &PathPrefix::default(),
+                false,
+                100,
+            )
+            .await;
             assert_eq!(found.unwrap().len(), changes);
         };
         counted.push((what, count(&world, search).await));
@@ -194,7 +210,10 @@ async fn add_empty_commits(catalog: &Catalog, count: usize) {
     let at = branch_at(TRUNK);
     let commit = CommitRequest { branch: at.branch, text: CommitText::new("ada", "Load"), allow_empty: true };
     for number in 0..count {
-        catalog.commit(&at.repository, &commit, &by(&format!("commit-{number}"))).await.unwrap();
+        catalog
+            .commit(&SystemScope, &at.repository, &commit, &by(&format!("commit-{number}")))
+            .await
+            .unwrap();
     }
 }
 
@@ -221,13 +240,15 @@ async fn cold_walks(behind: usize) -> [u128; 3] {
             paths: Vec::new(),
             prefixes: Vec::new(),
         };
-        let mut history = logging.catalog.log(&at.repository, request).await.unwrap();
+        let mut history = open_log(&logging.catalog, &SystemScope, &at.repository, request).await.unwrap();
         for _ in 0..behind {
             assert!(history.next().await.unwrap().is_some());
         }
     };
     let ancestor = reference(&format!("{TRUNK}~{behind}"));
-    let resolve = async { drop(resolving.catalog.resolve_ref(&at.repository, &ancestor).await.unwrap()) };
+    let resolve = async {
+        drop(resolve_ref(&resolving.catalog, &SystemScope, &at.repository, &ancestor).await.unwrap())
+    };
     let (log, resolve) = (count(&world, Box::pin(log)).await, count(&world, resolve).await);
     let counted = [count(&world, Box::pin(merge_and_answer(&merging.catalog, "side"))).await, log, resolve];
     println!("{behind} commits: {counted:?} round trips for a merge, a log and an ancestor");
@@ -249,7 +270,9 @@ async fn a_walk_does_not_wait_long_for_the_scans_of_its_guesses() {
     let cold = world.start(false).await.unwrap();
     let stuck = world.cluster().inject(Filter::on(Call::KvScan), Effect::SwallowReply);
     let began = Instant::now();
-    cold.catalog.resolve_ref(&at.repository, &reference(&format!("{TRUNK}~7"))).await.unwrap();
+    resolve_ref(&cold.catalog, &SystemScope, &at.repository, &reference(&format!("{TRUNK}~7")))
+        .await
+        .unwrap();
     assert!(stuck.met() > 0 && began.elapsed() < Duration::from_secs(2), "{:?}", began.elapsed());
 }
 

@@ -6,7 +6,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
 use braid_boxed::boxed;
-use braid_catalog::{Catalog, Components, PartWorkers, RefsManifest, Settings, Storage};
+use braid_catalog::{Catalog, Components, PartWorkers, RefsManifest, Settings, Storage, compute_part};
 use braid_kv::Kv;
 use braid_kv_tikv::{TestPlace, TikvSettings};
 use braid_tikv::testing::{Call, Effect, Filter, Lifeline, Options, RegionFault, TestCluster};
@@ -49,7 +49,7 @@ impl PartWorkers for Worker {
         if self.tasks.fetch_add(1, Ordering::Relaxed).is_multiple_of(5) {
             return Err(Error::new(Code::Unavailable, "worker", "it is gone"));
         }
-        self.catalog.compute_part(task).await
+        compute_part(&self.catalog, task).await
     }
 
     fn have_task(&self, _: &str) -> bool {
@@ -146,6 +146,7 @@ impl World {
         }
         let address = format!("node-{seed}");
         let mut parts = Components {
+            checkers: None,
             kv: match self.flaw {
                 None => kv,
                 Some(flaw) => Arc::new(FlawedKv { inner: kv, flaw }),

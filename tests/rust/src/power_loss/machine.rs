@@ -6,11 +6,12 @@ use std::sync::Arc;
 use braid_boxed::boxed;
 use braid_cache::{CacheOptions, RangeCache, RangeMemory};
 use braid_catalog::{
-    Catalog, Components, CreateRepository, ListRequest, Listing, LogRequest, RequestContext,
+    Catalog, Components, CreateRepository, ListRequest, Listing, LogRequest, RefsManifest, RequestContext,
+    Settings, Storage, SystemScope, create_branch, create_repository, open_log, open_object_cursor,
 };
-use braid_catalog::{RefsManifest, Settings, Storage};
 use braid_kv::{Embedded, EmbeddedSettings, Limits};
 use braid_objects::{Buckets, InternalKey, LocalBuckets, Lossy, ObjectStore};
+use braid_policy::PathFilter;
 use braid_tree::{RangeStore, TreeFormat};
 use braid_types::{Code, CommitId, Error, ManualClock, RequestId, Result, SeededRandom};
 
@@ -80,6 +81,7 @@ impl Machine {
         let memory = Arc::new(RangeMemory::new(CacheOptions::default()));
         let ranges = Arc::new(RangeCache::new(memory, "s3://braid.local/", Arc::clone(&objects)));
         let parts = Components {
+            checkers: None,
             kv: Arc::new(kv),
             storage: Arc::new(Ranges(ranges)),
             callers: None,
@@ -112,16 +114,19 @@ impl Machine {
             storage_namespace: "s3://braid.local/".into(),
             default_branch: branch("main"),
         };
-        self.catalog.create_repository(create, &self.by()).await.unwrap();
+        create_repository(&self.catalog, create, &self.by()).await.unwrap();
         let (side, main) = (branch("side"), reference("main"));
-        self.catalog.create_branch(&lake(), &side, &main, &self.by()).await.unwrap();
+        create_branch(&self.catalog, &SystemScope, &lake(), &side, &main, &self.by()).await.unwrap();
     }
 
     /// Returns the content at a ref.
     pub(super) async fn content(&self, at: &str) -> std::result::Result<Content, String> {
         let (reference, all) = (reference(at), ListRequest::default());
         let failed = |error: Error| format!("'{at}' cannot be listed: {error}");
-        let mut cursor = self.catalog.object_cursor(&lake(), &reference, &all).await.map_err(failed)?;
+        let mut cursor =
+            open_object_cursor(&self.catalog, &SystemScope, &PathFilter::ALL, &lake(), &reference, &all)
+                .await
+                .map_err(failed)?;
         let mut content = Content::new();
         loop {
             let items = cursor.next_items(100).await.map_err(failed)?;
@@ -158,7 +163,7 @@ impl Machine {
             prefixes: Vec::new(),
         };
         let failed = |error: Error| format!("history of '{of}': {error}");
-        let mut history = self.catalog.log(&lake(), request).await.map_err(failed)?;
+        let mut history = open_log(&self.catalog, &SystemScope, &lake(), request).await.map_err(failed)?;
         let mut commits = Vec::new();
         while let Some((id, _)) = history.next().await.map_err(failed)? {
             commits.push(id);

@@ -6,7 +6,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use braid_catalog::{Choices, CommitRequest, CommitText, Condition, MergeRequest, StagedOperation, Strategy};
+use braid_catalog::{
+    Choices, CommitRequest, CommitText, Condition, MergeRequest, StagedOperation, Strategy, SystemScope,
+    clean_up,
+};
 use braid_objects::PutOptions;
 use braid_types::{AddressType, ChecksumSource, Code, CommitId, Entry, Error, SeededRandom};
 use futures::future::join_all;
@@ -78,7 +81,7 @@ impl Machine {
             }
             _ => {
                 self.clock.advance(Duration::from_secs(3600));
-                alive(self.catalog.clean_up().await).map(|_| ())
+                alive(clean_up(&self.catalog).await).map(|_| ())
             }
         }
     }
@@ -120,7 +123,7 @@ impl Machine {
                     .into()
             }
         };
-        self.catalog.stage(&lake(), &branch(pair.0), &operations, &self.by()).await.map(|_| ())
+        self.catalog.stage(&SystemScope, &lake(), &branch(pair.0), &operations, &self.by()).await.map(|_| ())
     }
 
     async fn commit(&self, on: &'static str, told: &mut Acknowledged) -> Result<(), Dead> {
@@ -129,7 +132,7 @@ impl Machine {
             text: CommitText::new("tester", "commit"),
             allow_empty: false,
         };
-        let id = alive(self.catalog.commit(&lake(), &request, &self.by()).await)?;
+        let id = alive(self.catalog.commit(&SystemScope, &lake(), &request, &self.by()).await)?;
         self.remember(on, id, told).await;
         Ok(())
     }
@@ -152,7 +155,7 @@ impl Machine {
             squash: false,
             allow_empty: false,
         };
-        let id = alive(self.catalog.merge(&lake(), &request, &self.by()).await)?;
+        let id = alive(self.catalog.merge(&SystemScope, &lake(), &request, &self.by()).await)?;
         told.merges += usize::from(id.is_some());
         self.remember(into, id, told).await;
         Ok(())

@@ -13,8 +13,9 @@ use braid_types::{Code, Error, Result, Time};
 use super::SUBJECT;
 use crate::context::{Context, Settings};
 use crate::guards::backup_list::load_backups;
-use crate::jobs::lease::{JobRow, Lease};
+use crate::jobs::lease::{JobRow, Lease, load_job_rows};
 use crate::jobs::retries::{check_run, pause_after};
+use crate::jobs::standing_clock::has_outwaited;
 use crate::record::Row;
 use crate::record::backup::{self, BackupRecord};
 use crate::record::lease::{self, Holder, LeaseRecord};
@@ -61,7 +62,7 @@ impl JobRow for BackupRecord {
     }
 
     fn is_free(&self, _: &[u8], context: &Context) -> bool {
-        context.can_resume_backup(self) && context.is_silent(self) && context.is_safely_leased(self)
+        can_resume_backup(context, self) && is_silent(context, self) && is_safely_leased(context, self)
     }
 
     fn lost(_: &[u8]) -> Error {
@@ -73,167 +74,166 @@ impl JobRow for BackupRecord {
     }
 }
 
-impl Context {
-    /// Stores the progress or the end of a running backup.
-    ///
-    /// # Errors
-    /// [`Code::PreconditionFailed`] if it was deleted, or was not saved for so long that its state may not have been kept.
-    #[boxed]
-    pub async fn save_backup(&self, backup: &BackupRecord) -> Result<()> {
-        let lease = Lease::of(backup::key(&backup.name), backup);
-        let lifetime = lease.lifetime(self);
-        let save = |_: &mut dyn Transaction, stored: &mut BackupRecord| {
-            let is_valid = self.is_safely_leased(stored) || (stored.is_finished && backup.is_finished);
-            let runs_before_progress = if backup.rows > stored.rows {
-                backup.runs.saturating_sub(1)
-            } else {
-                stored.runs_before_progress
-            };
-            *stored = BackupRecord { runs_before_progress, ..backup.clone() };
-            if is_valid { Ok(()) } else { Err(lease.lost()) }
+/// Stores the progress or the end of a running backup.
+///
+/// # Errors
+/// [`Code::PreconditionFailed`] if it was deleted, or was not saved for so long that its state may not have been kept.
+#[boxed]
+pub async fn save_backup(context: &Context, backup: &BackupRecord) -> Result<()> {
+    let lease = Lease::of(backup::key(&backup.name), backup);
+    let lifetime = lease.lifetime(context);
+    let save = |_: &mut dyn Transaction, stored: &mut BackupRecord| {
+        let is_valid = is_safely_leased(context, stored) || (stored.is_finished && backup.is_finished);
+        let runs_before_progress = if backup.rows > stored.rows {
+            backup.runs.saturating_sub(1)
+        } else {
+            stored.runs_before_progress
         };
-        lease.hold_for(self, lifetime, &save).await?.map(drop).ok_or_else(|| lease.lost())
-    }
+        *stored = BackupRecord { runs_before_progress, ..backup.clone() };
+        if is_valid { Ok(()) } else { Err(lease.lost()) }
+    };
+    lease.hold_for(context, lifetime, &save).await?.map(drop).ok_or_else(|| lease.lost())
+}
 
-    /// Runs one attempt at a step of a backup, and renews the backup's lease meanwhile. After a transient error it pauses, adds to
-    /// the `failures` in a row, and returns `None`: the step is then to be repeated.
-    pub async fn try_backup_step<T>(
-        &self,
-        backup: &BackupRecord,
-        failures: &mut u64,
-        step: impl Future<Output = Result<T>>,
-    ) -> Result<Option<T>> {
-        let attempt = async {
-            let error = match step.await {
-                Ok(done) => {
-                    *failures = 0;
-                    return Ok(Some(done));
-                }
-                Err(error) => error,
-            };
-            *failures += 1;
-            let Some(pause) = pause_after(*failures, &error) else { return Err(error) };
-            tracing::warn!(backup = backup.name, %error, "a step of the backup will be tried again");
-            tokio::time::sleep(pause).await;
-            Ok(None)
+/// Runs one attempt at a step of a backup, and renews the backup's lease meanwhile. After a transient error it pauses, adds to
+/// the `failures` in a row, and returns `None`: the step is then to be repeated.
+pub async fn try_backup_step<T>(
+    context: &Context,
+    backup: &BackupRecord,
+    failures: &mut u64,
+    step: impl Future<Output = Result<T>>,
+) -> Result<Option<T>> {
+    let attempt = async {
+        let error = match step.await {
+            Ok(done) => {
+                *failures = 0;
+                return Ok(Some(done));
+            }
+            Err(error) => error,
         };
-        let lease = Lease::of(backup::key(&backup.name), backup);
-        let beat = || async { self.save_backup(backup).await.map(|()| true) };
-        Ok(lease.while_held(HEARTBEAT, attempt, beat).await?.flatten())
-    }
+        *failures += 1;
+        let Some(pause) = pause_after(*failures, &error) else { return Err(error) };
+        tracing::warn!(backup = backup.name, %error, "a step of the backup will be tried again");
+        tokio::time::sleep(pause).await;
+        Ok(None)
+    };
+    let lease = Lease::of(backup::key(&backup.name), backup);
+    let beat = || async { save_backup(context, backup).await.map(|()| true) };
+    Ok(lease.while_held(HEARTBEAT, attempt, beat).await?.flatten())
+}
 
-    /// Marks the backups as failed whose processes have died, and which no other can resume. Returns their names. A process that
-    /// was only paused cannot save its backup afterwards.
-    #[boxed]
-    pub async fn fail_abandoned_backups(&self) -> Result<Vec<String>> {
-        retry(self, || async {
-            let (mut txn, mut names) = (self.begin().await?, Vec::new());
-            let mut abandoned = load_backups(&txn).await?;
-            abandoned.retain(|backup| self.is_abandoned(backup));
-            if abandoned.is_empty() {
-                return Ok(Attempt::Done(names));
-            }
-            self.earlier_time_of_bucket(self.now()).await?;
-            for mut backup in abandoned {
-                backup.failure = Some("its server has stopped".to_owned());
-                txn.put(backup::key(&backup.name), backup.to_row());
-                names.push(backup.name);
-            }
-            Ok(repeatable(finish(txn, SUBJECT).await)?.map(|()| names))
-        })
-        .await
-    }
-
-    fn is_abandoned(&self, backup: &BackupRecord) -> bool {
-        let now = self.now().seconds;
-        let is_alive = is_waiting(backup.leased_until, now, self.settings.lease_lifetime)
-            && match self.parts.kv.is_remote() {
-                true => !self.is_silent(backup) || self.can_resume_backup(backup),
-                // Only one process at a time can open an embedded store.
-                false => {
-                    backup.writer == self.holder().0 && !backup.is_abandoned(&backup::key(&backup.name), self)
-                }
-            };
-        !backup.is_finished && backup.failure.is_none() && !is_alive
-    }
-
-    /// Returns whether another process can go on with a backup. An embedded store keeps no old state over a restart.
-    pub fn can_resume_backup(&self, backup: &BackupRecord) -> bool {
-        backup.timestamp.is_some() && self.parts.kv.is_remote()
-    }
-
-    /// Begins the next run of a backup whose process was lost, and returns its record.
-    #[boxed]
-    pub async fn resume_backup(&self) -> Result<Option<BackupRecord>> {
-        let backups = self.job_rows::<BackupRecord>(backup::range()).await?;
-        let free = backups.into_iter().find(|(key, backup)| backup.is_free(key, self));
-        let Some((key, _)) = free else { return Ok(None) };
-        Ok(Lease::<BackupRecord>::take(self, key).await?.map(|(_, backup)| backup))
-    }
-
-    /// Returns the state that the earlier runs of a [resumed](Self::resume_backup) backup have read.
-    ///
-    /// # Errors
-    /// If it had too many runs. The first read fails with [`Code::SnapshotExpired`] if the store's GC has passed the state.
-    #[boxed]
-    pub async fn resumed_snapshot(&self, backup: &BackupRecord) -> Result<Arc<dyn Snapshot>> {
-        check_run(backup.runs_since_progress(), SUBJECT)?;
-        let timestamp = backup.timestamp.expect("only a backup with a timestamp is resumed");
-        Ok(self.parts.kv.held_snapshot_at(timestamp.into()).await?)
-    }
-
-    /// Makes a backup fail for a `reason`, unless it has ended. No run can save it afterwards.
-    #[boxed]
-    pub async fn stop_backup(&self, name: &str, reason: &str) -> Result<()> {
-        retry(self, || async {
-            let mut txn = self.begin().await?;
-            let found = load_row::<BackupRecord>(&txn, &backup::key(name)).await?;
-            if let Some(open) = found.filter(|found| !found.is_finished && found.failure.is_none()) {
-                txn.put(
-                    backup::key(name),
-                    BackupRecord { failure: Some(reason.to_owned()), ..open }.to_row(),
-                );
-            }
-            repeatable(finish(txn, SUBJECT).await)
-        })
-        .await
-    }
-
-    /// Runs the deletion of old backups, unless one is running. Several would be safe, but each would read all indexes.
-    pub async fn expire_backups_alone(&self, deletion: impl Future<Output = Result<()>>) -> Result<()> {
-        let Some(lease) = self.take_expiry_lease().await? else { return Ok(()) };
-        let beat = || async { lease.save(self, &|_| {}).await };
-        let deleted = lease.while_held(HEARTBEAT, deletion, beat).await;
-        deleted.and(lease.end(self).await)
-    }
-
-    /// Unlike the lease of other tasks, it is not given again to the process that has it.
-    #[boxed]
-    async fn take_expiry_lease(&self) -> Result<Option<Lease>> {
-        let key = lease::key(EXPIRY);
-        let mut txn = self.begin().await?;
-        let found = txn.get(&key).await?.map(|row| LeaseRecord::decode(&row)).transpose()?;
-        if found.is_some_and(|found| !found.is_free(&key, self)) {
-            return Ok(None);
+/// Marks the backups as failed whose processes have died, and which no other can resume. Returns their names. A process that
+/// was only paused cannot save its backup afterwards.
+#[boxed]
+pub async fn fail_abandoned_backups(context: &Context) -> Result<Vec<String>> {
+    retry(context, || async {
+        let (mut txn, mut names) = (context.begin().await?, Vec::new());
+        let mut abandoned = load_backups(&txn).await?;
+        abandoned.retain(|backup| is_abandoned(context, backup));
+        if abandoned.is_empty() {
+            return Ok(Attempt::Done(names));
         }
-        let mut row = found.unwrap_or(LeaseRecord { holder: self.holder(), fence: 0, expires: self.now() });
-        let lease = Lease::grant(self, &mut *txn, key, &mut row);
-        let committed = finish(txn, EXPIRY).await;
-        lease.note_grant(self, &committed);
-        Ok(committed?.is_done().then_some(lease))
-    }
+        context.earlier_time_of_bucket(context.now()).await?;
+        for mut backup in abandoned {
+            backup.failure = Some("its server has stopped".to_owned());
+            txn.put(backup::key(&backup.name), backup.to_row());
+            names.push(backup.name);
+        }
+        Ok(repeatable(finish(txn, SUBJECT).await)?.map(|()| names))
+    })
+    .await
+}
 
-    /// Nothing is kept for a backup whose lease has ended, so that must not be about to happen.
-    fn is_safely_leased(&self, backup: &BackupRecord) -> bool {
-        backup.is_running(self.now().plus(self.settings.lease_lifetime / 4))
-    }
+fn is_abandoned(context: &Context, backup: &BackupRecord) -> bool {
+    let now = context.now().seconds;
+    let is_alive = is_waiting(backup.leased_until, now, context.settings.lease_lifetime)
+        && match context.parts.kv.is_remote() {
+            true => !is_silent(context, backup) || can_resume_backup(context, backup),
+            // Only one process at a time can open an embedded store.
+            false => {
+                backup.writer == context.holder().0
+                    && !backup.is_abandoned(&backup::key(&backup.name), context)
+            }
+        };
+    !backup.is_finished && backup.failure.is_none() && !is_alive
+}
 
-    fn is_silent(&self, backup: &BackupRecord) -> bool {
-        let silence = Duration::from_secs(SILENCE.unsigned_abs());
-        backup.heartbeat.is_some_and(|heartbeat| {
-            self.now().seconds >= heartbeat + SILENCE
-                || backup.is_abandoned(&backup::key(&backup.name), self)
-                || self.has_outwaited(&backup::key(&backup.name), backup.runs, backup.leased_until(), silence)
-        })
+/// Returns whether another process can go on with a backup. An embedded store keeps no old state over a restart.
+pub fn can_resume_backup(context: &Context, backup: &BackupRecord) -> bool {
+    backup.timestamp.is_some() && context.parts.kv.is_remote()
+}
+
+/// Begins the next run of a backup whose process was lost, and returns its record.
+#[boxed]
+pub async fn resume_backup(context: &Context) -> Result<Option<BackupRecord>> {
+    let backups = load_job_rows::<BackupRecord>(context, backup::range()).await?;
+    let free = backups.into_iter().find(|(key, backup)| backup.is_free(key, context));
+    let Some((key, _)) = free else { return Ok(None) };
+    Ok(Lease::<BackupRecord>::take(context, key).await?.map(|(_, backup)| backup))
+}
+
+/// Returns the state that the earlier runs of a [resumed](resume_backup) backup have read.
+///
+/// # Errors
+/// If it had too many runs. The first read fails with [`Code::SnapshotExpired`] if the store's GC has passed the state.
+#[boxed]
+pub async fn open_resumed_snapshot(context: &Context, backup: &BackupRecord) -> Result<Arc<dyn Snapshot>> {
+    check_run(backup.runs_since_progress(), SUBJECT)?;
+    let timestamp = backup.timestamp.expect("only a backup with a timestamp is resumed");
+    Ok(context.parts.kv.held_snapshot_at(timestamp.into()).await?)
+}
+
+/// Makes a backup fail for a `reason`, unless it has ended. No run can save it afterwards.
+#[boxed]
+pub async fn stop_backup(context: &Context, name: &str, reason: &str) -> Result<()> {
+    retry(context, || async {
+        let mut txn = context.begin().await?;
+        let found = load_row::<BackupRecord>(&txn, &backup::key(name)).await?;
+        if let Some(open) = found.filter(|found| !found.is_finished && found.failure.is_none()) {
+            txn.put(backup::key(name), BackupRecord { failure: Some(reason.to_owned()), ..open }.to_row());
+        }
+        repeatable(finish(txn, SUBJECT).await)
+    })
+    .await
+}
+
+/// Runs the deletion of old backups, unless one is running. Several would be safe, but each would read all indexes.
+pub async fn expire_backups_alone(
+    context: &Context,
+    deletion: impl Future<Output = Result<()>>,
+) -> Result<()> {
+    let Some(lease) = take_expiry_lease(context).await? else { return Ok(()) };
+    let beat = || async { lease.save(context, &|_| {}).await };
+    let deleted = lease.while_held(HEARTBEAT, deletion, beat).await;
+    deleted.and(lease.end(context).await)
+}
+
+/// Unlike the lease of other tasks, it is not given again to the process that has it.
+#[boxed]
+async fn take_expiry_lease(context: &Context) -> Result<Option<Lease>> {
+    let key = lease::key(EXPIRY);
+    let mut txn = context.begin().await?;
+    let found = txn.get(&key).await?.map(|row| LeaseRecord::decode(&row)).transpose()?;
+    if found.is_some_and(|found| !found.is_free(&key, context)) {
+        return Ok(None);
     }
+    let mut row = found.unwrap_or(LeaseRecord { holder: context.holder(), fence: 0, expires: context.now() });
+    let lease = Lease::grant(context, &mut *txn, key, &mut row);
+    let committed = finish(txn, EXPIRY).await;
+    lease.note_grant(context, &committed);
+    Ok(committed?.is_done().then_some(lease))
+}
+
+/// Nothing is kept for a backup whose lease has ended, so that must not be about to happen.
+fn is_safely_leased(context: &Context, backup: &BackupRecord) -> bool {
+    backup.is_running(context.now().plus(context.settings.lease_lifetime / 4))
+}
+
+fn is_silent(context: &Context, backup: &BackupRecord) -> bool {
+    let silence = Duration::from_secs(SILENCE.unsigned_abs());
+    backup.heartbeat.is_some_and(|heartbeat| {
+        context.now().seconds >= heartbeat + SILENCE
+            || backup.is_abandoned(&backup::key(&backup.name), context)
+            || has_outwaited(context, &backup::key(&backup.name), backup.runs, backup.leased_until(), silence)
+    })
 }

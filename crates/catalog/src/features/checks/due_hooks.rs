@@ -11,8 +11,12 @@ use bytes::Bytes;
 use futures::{FutureExt, StreamExt, TryStreamExt, stream};
 
 use crate::context::{Context, Settings};
-use crate::features::feed::read::earliest;
+use crate::features::feed::read::{earliest, read_events};
+use crate::features::feed::sequence::catch_up_feed;
+use crate::guards::checks::{load_checks, store_rows};
+use crate::guards::ownership::is_standby;
 use crate::jobs::lease::{JobRow, Lease, taken_over};
+use crate::jobs::visits::take_next_checked;
 use crate::model::request_context::RequestContext;
 use crate::ports::checker::{Change, ChangeKind, CheckSettings, Checker, Phase, run_rows};
 use crate::record::check::{self, CheckedRepository, DueHooks};
@@ -59,51 +63,50 @@ struct Follower<'a> {
     lease: Lease<CheckedRepository>,
 }
 
-impl Context {
-    /// Returns the next few repositories whose hooks are on, and run nowhere now. Calls go round all of them.
-    #[boxed]
-    pub async fn repositories_with_hooks(&self) -> Result<Vec<RepositoryName>> {
-        let all = self.next_checked("hooks").await?;
-        let idle = all.into_iter().filter(|(key, checked)| checked.runs_hooks && checked.is_free(key, self));
-        idle.map(|(_, checked)| RepositoryName::new(checked.name)).collect()
-    }
+/// Returns the next few repositories whose hooks are on, and run nowhere now. Calls go round all of them.
+#[boxed]
+pub async fn find_repositories_with_hooks(context: &Context) -> Result<Vec<RepositoryName>> {
+    let all = take_next_checked(context, "hooks").await?;
+    let idle = all.into_iter().filter(|(key, checked)| checked.runs_hooks && checked.is_free(key, context));
+    idle.map(|(_, checked)| RepositoryName::new(checked.name)).collect()
+}
 
-    /// Runs the hooks that are due after the changes so far. Returns `false` if another process is running them.
-    #[boxed]
-    pub async fn run_due_hooks(&self, name: &RepositoryName, checker: &dyn Checker) -> Result<bool> {
-        let snapshot = self.snapshot().await?;
-        let repository = load_repository(&snapshot, name).await?;
-        let key = check::checked_key(&repository.id);
-        let checked = load_row::<CheckedRepository>(&snapshot, &key).await?;
-        let (Some(checked), Some(settings)) = (checked, self.checks_of(&snapshot, &repository).await?) else {
-            return Ok(true);
-        };
-        if !checked.is_free(&key, self) {
-            return Ok(false);
-        }
-        let end = self.catch_up(&repository).await?;
-        // The original of a restored installation may still run them.
-        if !checked.runs_hooks || end <= checked.offset || self.is_standby().await? {
-            return Ok(true);
-        }
-        let Some((lease, checked)) = Lease::<CheckedRepository>::take(self, key).await? else {
-            return Ok(false);
-        };
-        let follower = Follower { context: self, repository, settings, checker, lease };
-        let lease = &follower.lease;
-        let work = Box::pin(follower.follow(checked.offset, end));
-        let done = lease.while_held(LEASE / 3, work, || lease.save(self, &|_| {})).await;
-        // The hooks stay due whatever has failed, so the scheduler begins another run.
-        let was_held = lease.release(self, Duration::ZERO, &|_| {}).await?;
-        if was_held { done.map(|done| done.is_some()) } else { Ok(false) }
+/// Runs the hooks that are due after the changes so far. Returns `false` if another process is running them.
+#[boxed]
+pub async fn run_due_hooks(context: &Context, name: &RepositoryName, checker: &dyn Checker) -> Result<bool> {
+    let snapshot = context.snapshot().await?;
+    let repository = load_repository(&snapshot, name).await?;
+    let key = check::checked_key(&repository.id);
+    let checked = load_row::<CheckedRepository>(&snapshot, &key).await?;
+    let (Some(checked), Some(settings)) = (checked, load_checks(context, &snapshot, &repository).await?)
+    else {
+        return Ok(true);
+    };
+    if !checked.is_free(&key, context) {
+        return Ok(false);
     }
+    let end = catch_up_feed(context, &repository).await?;
+    // The original of a restored installation may still run them.
+    if !checked.runs_hooks || end <= checked.offset || is_standby(context).await? {
+        return Ok(true);
+    }
+    let Some((lease, checked)) = Lease::<CheckedRepository>::take(context, key).await? else {
+        return Ok(false);
+    };
+    let follower = Follower { context, repository, settings, checker, lease };
+    let lease = &follower.lease;
+    let work = Box::pin(follower.follow(checked.offset, end));
+    let done = lease.while_held(LEASE / 3, work, || lease.save(context, &|_| {})).await;
+    // The hooks stay due whatever has failed, so the scheduler begins another run.
+    let was_held = lease.release(context, Duration::ZERO, &|_| {}).await?;
+    if was_held { done.map(|done| done.is_some()) } else { Ok(false) }
 }
 
 impl Follower<'_> {
     async fn follow(&self, mut offset: u64, end: u64) -> Result<()> {
         let (context, id) = (self.context, &self.repository.id);
         while offset < end {
-            let mut events = match context.read_events(&self.repository, offset).await {
+            let mut events = match read_events(context, &self.repository, offset).await {
                 Err(expired) if expired.code() == Code::SnapshotExpired => {
                     tracing::warn!(repository = %self.repository.name, "events have expired before their hooks ran");
                     offset = earliest(&context.snapshot().await?, id).await?;
@@ -159,7 +162,7 @@ impl Follower<'_> {
             .await?;
         let mut rows = verdict.run.map(|run| run_rows(&self.repository.id, run)).unwrap_or_default();
         rows.push((key, None));
-        self.context.store_rows(&self.repository, &rows).await
+        store_rows(self.context, &self.repository, &rows).await
     }
 }
 

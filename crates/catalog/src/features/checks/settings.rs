@@ -8,12 +8,13 @@ use bytes::Bytes;
 use futures::future::try_join_all;
 
 use crate::context::Context;
+use crate::guards::checks::load_checks;
+use crate::guards::checks::settings::try_edit_checks;
 use crate::model::request_context::RequestContext;
 use crate::operation::refs::settings::changed_meanwhile;
 use crate::ports::checker::CheckSettings;
-use crate::record;
 use crate::record::check::RequiredChecks;
-use crate::record::{HookMode, RepositoryRecord};
+use crate::record::{self, HookMode, RepositoryRecord};
 use crate::transaction::attempt::{Attempt, finish, repeatable, retry};
 use crate::transaction::load::load_repository;
 use crate::view::scan_all;
@@ -30,60 +31,58 @@ impl CheckSettings {
     }
 }
 
-impl Context {
-    /// Returns a repository's checks.
-    #[boxed]
-    pub async fn checks(&self, name: &RepositoryName) -> Result<Arc<CheckSettings>> {
-        let snapshot = self.snapshot().await?;
-        let repository = load_repository(&snapshot, name).await?;
-        let none = || {
-            Arc::new(CheckSettings { hooks: repository.checks.hooks, required: RequiredChecks::default() })
-        };
-        Ok(self.checks_of(&snapshot, &repository).await?.unwrap_or_else(none))
-    }
+/// Returns a repository's checks.
+#[boxed]
+pub async fn get_checks(context: &Context, name: &RepositoryName) -> Result<Arc<CheckSettings>> {
+    let snapshot = context.snapshot().await?;
+    let repository = load_repository(&snapshot, name).await?;
+    let none =
+        || Arc::new(CheckSettings { hooks: repository.checks.hooks, required: RequiredChecks::default() });
+    Ok(load_checks(context, &snapshot, &repository).await?.unwrap_or_else(none))
+}
 
-    /// Sets what is given. No commit that was planned under the former checks lands after this returns.
-    ///
-    /// # Errors
-    /// [`braid_types::Code::PreconditionFailed`] if the present [revision](CheckSettings::revision) is not `expected`.
-    #[boxed]
-    pub async fn set_checks(
-        &self,
-        name: &RepositoryName,
-        (hooks, required): (Option<HookMode>, Option<&RequiredChecks>),
-        expected: Option<&str>,
-        by: &RequestContext,
-    ) -> Result<()> {
-        let given = format!("{hooks:?} {expected:?} {:?}", required.map(|required| &required.document));
-        let request = by.of("set checks", &[name.as_str(), &given]);
-        let edit = |settings: &mut CheckSettings| {
-            if expected.is_some_and(|expected| expected != settings.revision()) {
-                return Err(changed_meanwhile(name, "checks"));
-            }
-            settings.hooks = hooks.unwrap_or(settings.hooks);
-            required.into_iter().for_each(|required| settings.required = required.clone());
-            Ok(true)
-        };
-        let repository = retry(self, || Box::pin(self.try_edit_checks(name, &edit, &request, true))).await?;
-        self.fence_branches(&repository).await.map_err(Error::that_may_have_happened)
-    }
-
-    /// Makes every publish that has read the repository before either end now, or lose.
-    async fn fence_branches(&self, repository: &RepositoryRecord) -> Result<()> {
-        let branches = record::branch::range(&repository.id, "");
-        let branches = scan_all(&self.snapshot().await?, branches, |key, _| Ok(key.clone())).await?;
-        for branches in branches.chunks(AT_ONCE) {
-            try_join_all(branches.iter().map(|key| retry(self, || self.rewrite(key)))).await?;
+/// Sets what is given. No commit that was planned under the former checks lands after this returns.
+///
+/// # Errors
+/// [`braid_types::Code::PreconditionFailed`] if the present [revision](CheckSettings::revision) is not `expected`.
+#[boxed]
+pub async fn set_checks(
+    context: &Context,
+    name: &RepositoryName,
+    (hooks, required): (Option<HookMode>, Option<&RequiredChecks>),
+    expected: Option<&str>,
+    by: &RequestContext,
+) -> Result<()> {
+    let given = format!("{hooks:?} {expected:?} {:?}", required.map(|required| &required.document));
+    let request = by.of("set checks", &[name.as_str(), &given]);
+    let edit = |settings: &mut CheckSettings| {
+        if expected.is_some_and(|expected| expected != settings.revision()) {
+            return Err(changed_meanwhile(name, "checks"));
         }
-        Ok(())
-    }
+        settings.hooks = hooks.unwrap_or(settings.hooks);
+        required.into_iter().for_each(|required| settings.required = required.clone());
+        Ok(true)
+    };
+    let repository =
+        retry(context, || Box::pin(try_edit_checks(context, name, &edit, &request, true))).await?;
+    fence_branches(context, &repository).await.map_err(Error::that_may_have_happened)
+}
 
-    async fn rewrite(&self, key: &Bytes) -> Result<Attempt<()>> {
-        let mut txn = self.begin_exclusive().await?;
-        let Some(row) = txn.lock_for_update(key, self.settings.lock_wait).await? else {
-            return Ok(Attempt::Done(()));
-        };
-        txn.put(key.clone(), row);
-        repeatable(finish(txn, "checks").await)
+/// Makes every publish that has read the repository before either end now, or lose.
+async fn fence_branches(context: &Context, repository: &RepositoryRecord) -> Result<()> {
+    let branches = record::branch::range(&repository.id, "");
+    let branches = scan_all(&context.snapshot().await?, branches, |key, _| Ok(key.clone())).await?;
+    for branches in branches.chunks(AT_ONCE) {
+        try_join_all(branches.iter().map(|key| retry(context, || try_rewrite_branch(context, key)))).await?;
     }
+    Ok(())
+}
+
+async fn try_rewrite_branch(context: &Context, key: &Bytes) -> Result<Attempt<()>> {
+    let mut txn = context.begin_exclusive().await?;
+    let Some(row) = txn.lock_for_update(key, context.settings.lock_wait).await? else {
+        return Ok(Attempt::Done(()));
+    };
+    txn.put(key.clone(), row);
+    repeatable(finish(txn, "checks").await)
 }

@@ -15,7 +15,7 @@ use xxhash_rust::xxh3::{xxh3_64, xxh3_64_with_seed};
 
 use super::sources::{Source, SourceReader, span_from};
 use super::wanted::hashes_of;
-use crate::guards::deletion::FileUsage;
+use crate::guards::deletion::{FileUsage, guard_namespace};
 use crate::ports::storage::Folder;
 use crate::record::RepositoryState;
 use crate::record::value::corrupt;
@@ -139,7 +139,7 @@ impl Filters<'_> {
             return Ok(());
         }
         let permit =
-            context.deletion_guard(&repository.storage_namespace).permit(FileUsage::Unreferenced).await?;
+            guard_namespace(context, &repository.storage_namespace).permit(FileUsage::Unreferenced).await?;
         permit.delete_files(Folder::Filters, &names).await
     }
 }

@@ -16,6 +16,7 @@ use super::sharing::{AffectedRepository, SharedData, Sharing, check_count, witho
 use super::sources::SourceReader;
 use super::wanted::WantedData;
 use crate::context::Context;
+use crate::features::erasure::copies::copy_relatives;
 use crate::ports::storage::Folder;
 use crate::record::RepositoryRecord;
 use crate::record::erasure::ErasedKey;
@@ -91,7 +92,7 @@ impl<'a> Finder<'a> {
         let selected = added.clone();
         while !added.is_empty() {
             let sources = std::mem::take(&mut added);
-            for (_, id, copy) in self.context.copy_relatives(ErasedKey::Copy, &sources).await? {
+            for (_, id, copy) in copy_relatives(self.context, ErasedKey::Copy, &sources).await? {
                 if !self.sharing.data.contains_key(&id) {
                     self.add(id, &copy.version(), true)?;
                     self.unnamed.insert(id, copy);
@@ -107,7 +108,7 @@ impl<'a> Finder<'a> {
         let Sharing { data, originals, siblings, .. } = &mut self.sharing;
         while !copies.is_empty() {
             for (_, id, original) in
-                self.context.copy_relatives(ErasedKey::Original, &std::mem::take(&mut copies)).await?
+                copy_relatives(self.context, ErasedKey::Original, &std::mem::take(&mut copies)).await?
             {
                 if !data.contains_key(&id)
                     && originals.insert(id, (original.namespace.clone(), original.version())).is_none()
@@ -120,7 +121,7 @@ impl<'a> Finder<'a> {
         let mut sources: BTreeSet<_> = originals.keys().copied().collect();
         while !sources.is_empty() {
             for (source, id, copy) in
-                self.context.copy_relatives(ErasedKey::Copy, &std::mem::take(&mut sources)).await?
+                copy_relatives(self.context, ErasedKey::Copy, &std::mem::take(&mut sources)).await?
             {
                 if !data.contains_key(&id) && !originals.contains_key(&id) && !siblings.contains_key(&id) {
                     let checksum =

@@ -15,6 +15,7 @@ use futures::future::try_join_all;
 use super::sharing::without_content;
 use super::sources::SourceReader;
 use crate::context::Context;
+use crate::guards::gc::load_live_tree;
 use crate::record::{self, BranchRecord, Layer, RepositoryRecord, staged};
 use crate::transaction::load::{load_all_branches, load_branch};
 use crate::view::{Reads, View, scan_all};
@@ -111,7 +112,9 @@ impl SourceReader<'_> {
         let ranges = Arc::clone(&self.ranges);
         if kind == RefKind::Tag {
             let Some(row) = reads.get(&record::tag::key_of(id, name)).await? else { return Ok(None) };
-            return match self.context.live_tree(reads, self.repository, &record::tag::decode(&row)?).await {
+            return match load_live_tree(self.context, reads, self.repository, &record::tag::decode(&row)?)
+                .await
+            {
                 Err(expired) if expired.code() == Code::DataNotFound => Ok(None),
                 tree => Ok(Some(View::committed(tree?, ranges))),
             };
@@ -165,48 +168,49 @@ fn moved(layer: &Layer, path: &[u8]) -> Option<String> {
     String::from_utf8(parts.concat()).ok()
 }
 
-impl Context {
-    /// Returns what each branch and tag has at these paths, one ref after the other.
-    #[boxed]
-    pub async fn entries_of_refs(
-        &self,
-        repository: &RepositoryRecord,
-        paths: &[&str],
-    ) -> Result<Vec<RefEntry>> {
-        let (ranges, progress) = (self.ranges(repository).await?, &AtomicU64::new(0));
-        let (reader, mut entries) =
-            (SourceReader { context: self, repository, ranges, progress }, Vec::new());
-        for (name, kind) in reader.ref_names().await? {
-            let snapshot = self.snapshot().await?;
-            let Some(view) = reader.view(&snapshot, &name, kind).await? else { continue };
-            for path in paths {
-                if let Some(record) = view.get(&snapshot, path.as_bytes()).await? {
-                    entries.push(RefEntry { name: name.clone(), kind, version: reader.version(&record)? });
-                }
+/// Returns what each branch and tag has at these paths, one ref after the other.
+#[boxed]
+pub async fn read_entries_of_refs(
+    context: &Context,
+    repository: &RepositoryRecord,
+    paths: &[&str],
+) -> Result<Vec<RefEntry>> {
+    let (ranges, progress) = (context.ranges(repository).await?, &AtomicU64::new(0));
+    let (reader, mut entries) = (SourceReader { context, repository, ranges, progress }, Vec::new());
+    for (name, kind) in reader.ref_names().await? {
+        let snapshot = context.snapshot().await?;
+        let Some(view) = reader.view(&snapshot, &name, kind).await? else { continue };
+        for path in paths {
+            if let Some(record) = view.get(&snapshot, path.as_bytes()).await? {
+                entries.push(RefEntry { name: name.clone(), kind, version: reader.version(&record)? });
             }
         }
-        Ok(entries)
     }
+    Ok(entries)
+}
 
-    /// Returns whether the default branch has data, and all of it is under these prefixes.
-    #[boxed]
-    pub async fn is_all_under(&self, repository: &RepositoryRecord, prefixes: &[String]) -> Result<bool> {
-        let snapshot = self.snapshot().await?;
-        let branch = load_branch(&snapshot, repository, &repository.default_branch).await?;
-        let mut cursor = View::staged(&branch, self.ranges(repository).await?).cursor(&snapshot);
-        let mut has_any = false;
-        cursor.seek(&[]).await?;
-        while let Some(record) = cursor.next().await? {
-            match prefixes.iter().find(|prefix| record.key.starts_with(prefix.as_bytes())) {
-                None if record.entry_view()?.size == 0 => {}
-                None => return Ok(false),
-                Some(prefix) => {
-                    has_any = true;
-                    let Some(end) = prefix_end(prefix.as_bytes()) else { break };
-                    cursor.seek(&end).await?;
-                }
+/// Returns whether the default branch has data, and all of it is under these prefixes.
+#[boxed]
+pub async fn is_all_under(
+    context: &Context,
+    repository: &RepositoryRecord,
+    prefixes: &[String],
+) -> Result<bool> {
+    let snapshot = context.snapshot().await?;
+    let branch = load_branch(&snapshot, repository, &repository.default_branch).await?;
+    let mut cursor = View::staged(&branch, context.ranges(repository).await?).cursor(&snapshot);
+    let mut has_any = false;
+    cursor.seek(&[]).await?;
+    while let Some(record) = cursor.next().await? {
+        match prefixes.iter().find(|prefix| record.key.starts_with(prefix.as_bytes())) {
+            None if record.entry_view()?.size == 0 => {}
+            None => return Ok(false),
+            Some(prefix) => {
+                has_any = true;
+                let Some(end) = prefix_end(prefix.as_bytes()) else { break };
+                cursor.seek(&end).await?;
             }
         }
-        Ok(has_any)
     }
+    Ok(has_any)
 }

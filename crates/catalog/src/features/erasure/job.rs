@@ -14,15 +14,19 @@ use futures::future::BoxFuture;
 
 use super::rules::ErasedPaths;
 use crate::context::{Context, Settings};
+use crate::features::erasure::rules::check_erasure_in;
 use crate::guards::legal_holds::rules_key;
+use crate::jobs::callers::{confirm_caller, describe_job_caller};
 use crate::jobs::failures::FailedDeletions;
 use crate::jobs::lease::{JobRow, Lease, taken_over};
 use crate::jobs::retries::pause_after;
 use crate::model::request_context::RequestContext;
+use crate::operation::refs::repositories::get_repository;
 use crate::ports::callers::JobAction;
 use crate::record::erasure::{self, ErasedKey, ErasureRecord, ErasureState, fields};
 use crate::record::lease::Holder;
 use crate::record::{self, RepositoryRecord, Row};
+use crate::scope::Scope;
 use crate::transaction::attempt::{Attempt, finish, repeatable, retry};
 use crate::transaction::load::{load_repository, load_row};
 use crate::view::{Reads, scan_all};
@@ -98,117 +102,128 @@ impl ErasureRecord {
     }
 }
 
+/// Returns an erasure.
+///
+/// # Errors
+/// [`Code::SettingNotFound`].
 #[boxed]
-impl Context {
-    /// Returns an erasure.
-    ///
-    /// # Errors
-    /// [`Code::SettingNotFound`].
-    pub async fn erasure(&self, repository: &RepositoryRecord, id: ErasureId) -> Result<ErasureRecord> {
-        load(&self.snapshot().await?, repository, id).await
-    }
+pub async fn get_erasure(
+    context: &Context,
+    repository: &RepositoryRecord,
+    id: ErasureId,
+) -> Result<ErasureRecord> {
+    load(&context.snapshot().await?, repository, id).await
+}
 
-    /// Returns the repository of this name that has an erasure, even if it was deleted. Without an id, or if none has it, that is
-    /// the present one, and else the one that was created last.
-    pub async fn repository_of_erasure(
-        &self,
-        name: &RepositoryName,
-        id: Option<ErasureId>,
-    ) -> Result<RepositoryRecord> {
-        let snapshot = self.snapshot().await?;
-        let present = load_repository(&snapshot, name).await;
-        if present.as_ref().is_err_and(|error| error.code() != Code::RepositoryNotFound) {
-            return present;
-        }
-        let decode = |_: &Bytes, row: &Bytes| RepositoryRecord::decode(name.clone(), row);
-        let mut former = scan_all(&snapshot, KeyRange::prefix(&erasure::former_prefix(name)), decode).await?;
-        former.sort_by_key(|repository| repository.created);
-        for repository in present.iter().chain(former.iter().rev()) {
-            match id {
-                Some(id) if snapshot.get(&erasure::key(&repository.id, &id)).await?.is_none() => {}
-                _ => return Ok(repository.clone()),
-            }
-        }
-        present.or_else(|missing| former.pop().ok_or(missing))
+/// Returns the repository of this name that has an erasure, even if it was deleted. Without an id, or if none has it, that is
+/// the present one, and else the one that was created last.
+#[boxed]
+pub async fn find_repository_of_erasure(
+    context: &Context,
+    name: &RepositoryName,
+    id: Option<ErasureId>,
+) -> Result<RepositoryRecord> {
+    let snapshot = context.snapshot().await?;
+    let present = load_repository(&snapshot, name).await;
+    if present.as_ref().is_err_and(|error| error.code() != Code::RepositoryNotFound) {
+        return present;
     }
+    let decode = |_: &Bytes, row: &Bytes| RepositoryRecord::decode(name.clone(), row);
+    let mut former = scan_all(&snapshot, KeyRange::prefix(&erasure::former_prefix(name)), decode).await?;
+    former.sort_by_key(|repository| repository.created);
+    for repository in present.iter().chain(former.iter().rev()) {
+        match id {
+            Some(id) if snapshot.get(&erasure::key(&repository.id, &id)).await?.is_none() => {}
+            _ => return Ok(repository.clone()),
+        }
+    }
+    present.or_else(|missing| former.pop().ok_or(missing))
+}
 
-    /// Returns the erasures of a repository, the newest first.
-    pub async fn erasures(&self, repository: &RepositoryRecord) -> Result<Vec<(ErasureId, ErasureRecord)>> {
-        let decode = |key: &Bytes, row: &Bytes| {
-            Ok((ErasureId::from_bytes(fields(key)?.1), ErasureRecord::from_row(row)?))
+/// Returns the erasures of a repository, the newest first.
+#[boxed]
+pub async fn list_erasures(
+    context: &Context,
+    repository: &RepositoryRecord,
+) -> Result<Vec<(ErasureId, ErasureRecord)>> {
+    let decode =
+        |key: &Bytes, row: &Bytes| Ok((ErasureId::from_bytes(fields(key)?.1), ErasureRecord::from_row(row)?));
+    let mut all = scan_all(&context.snapshot().await?, erasure::range(Some(&repository.id)), decode).await?;
+    all.sort_by_key(|(_, record)| Reverse(record.requested_at));
+    Ok(all)
+}
+
+/// Adds an erasure, which begins unless it needs an approval. `draft` has its reason and what it knows of its plan. If the id
+/// is taken, that erasure is returned.
+#[boxed]
+pub async fn request_erasure(
+    context: &Context,
+    scope: &dyn Scope,
+    repository: &RepositoryRecord,
+    id: ErasureId,
+    draft: &ErasureRecord,
+    erased: &[ErasedPaths<'_>],
+    by: &RequestContext,
+) -> Result<ErasureRecord> {
+    retry(context, || async {
+        let mut txn = context.begin_write(Mode::Optimistic).await?;
+        if let Some(found) = load_row(&txn, &erasure::key(&repository.id, &id)).await? {
+            return Ok(Attempt::Done(found));
+        }
+        let mut record = ErasureRecord {
+            repository: repository.name.to_string(),
+            requester: describe_job_caller(scope, by).unwrap_or_default(),
+            requested_at: context.now().seconds,
+            ..draft.clone()
         };
-        let mut all = scan_all(&self.snapshot().await?, erasure::range(Some(&repository.id)), decode).await?;
-        all.sort_by_key(|(_, record)| Reverse(record.requested_at));
-        Ok(all)
-    }
-
-    /// Adds an erasure, which begins unless it needs an approval. `draft` has its reason and what it knows of its plan. If the id
-    /// is taken, that erasure is returned.
-    pub async fn request_erasure(
-        &self,
-        repository: &RepositoryRecord,
-        id: ErasureId,
-        draft: &ErasureRecord,
-        erased: &[ErasedPaths<'_>],
-        by: &RequestContext,
-    ) -> Result<ErasureRecord> {
-        retry(self, || async {
-            let mut txn = self.begin_write(Mode::Optimistic).await?;
-            if let Some(found) = load_row(&txn, &erasure::key(&repository.id, &id)).await? {
-                return Ok(Attempt::Done(found));
-            }
-            let mut record = ErasureRecord {
-                repository: repository.name.to_string(),
-                requester: self.job_caller(by).unwrap_or_default(),
-                requested_at: self.now().seconds,
-                ..draft.clone()
-            };
-            if !self.check_erasure_in(&txn, erased).await? {
-                record.begin(&mut *txn, erased, self.now());
-            }
-            store(&mut *txn, &repository.id, &id, &record);
-            Ok(txn.finish(&id.to_hex()).await?.map(|()| record))
-        })
-        .await
-    }
-
-    /// Begins an erasure that another user has requested, if that user could still do so.
-    pub async fn approve_erasure(
-        &self,
-        repository: &RepositoryRecord,
-        id: ErasureId,
-        erased: &[ErasedPaths<'_>],
-        user: &str,
-    ) -> Result<ErasureRecord> {
-        let requester = self.erasure(repository, id).await?.requester;
-        for affected in erased {
-            self.confirm_caller(Some(&requester), &affected.repository.name, JobAction::Erase).await?;
+        if !check_erasure_in(context, &txn, erased).await? {
+            record.begin(&mut *txn, erased, context.now());
         }
-        retry(self, || async {
-            let mut txn = self.begin_write(Mode::Optimistic).await?;
-            let mut record = load(&txn, repository, id).await?;
-            if !record.check_approver(id, user)? {
-                return Ok(Attempt::Done(record));
-            }
-            self.check_erasure_in(&txn, erased).await?;
-            record.approved_by = Some(user.to_owned());
-            record.begin(&mut *txn, erased, self.now());
-            store(&mut *txn, &repository.id, &id, &record);
-            Ok(txn.finish(&id.to_hex()).await?.map(|()| record))
-        })
-        .await
-    }
+        store(&mut *txn, &repository.id, &id, &record);
+        Ok(txn.finish(&id.to_hex()).await?.map(|()| record))
+    })
+    .await
+}
 
-    /// Cancels an erasure, and returns what becomes of its work.
-    pub(crate) async fn cancel_erasure(
-        &self,
-        name: &RepositoryName,
-        id: ErasureId,
-        why: &str,
-    ) -> Result<String> {
-        let repository = self.repository(name).await?;
-        retry(self, || async {
-            let mut txn = self.begin_write(Mode::Optimistic).await?;
+/// Begins an erasure that another user has requested, if that user could still do so.
+#[boxed]
+pub async fn approve_erasure(
+    context: &Context,
+    repository: &RepositoryRecord,
+    id: ErasureId,
+    erased: &[ErasedPaths<'_>],
+    user: &str,
+) -> Result<ErasureRecord> {
+    let requester = get_erasure(context, repository, id).await?.requester;
+    for affected in erased {
+        confirm_caller(context, Some(&requester), &affected.repository.name, JobAction::Erase).await?;
+    }
+    retry(context, || async {
+        let mut txn = context.begin_write(Mode::Optimistic).await?;
+        let mut record = load(&txn, repository, id).await?;
+        if !record.check_approver(id, user)? {
+            return Ok(Attempt::Done(record));
+        }
+        check_erasure_in(context, &txn, erased).await?;
+        record.approved_by = Some(user.to_owned());
+        record.begin(&mut *txn, erased, context.now());
+        store(&mut *txn, &repository.id, &id, &record);
+        Ok(txn.finish(&id.to_hex()).await?.map(|()| record))
+    })
+    .await
+}
+
+/// Cancels an erasure, and returns what becomes of its work.
+#[boxed]
+pub(crate) async fn cancel_erasure(
+    context: &Context,
+    name: &RepositoryName,
+    id: ErasureId,
+    why: &str,
+) -> Result<String> {
+    let repository = get_repository(context, name).await?;
+    retry(context, || async {
+            let mut txn = context.begin_write(Mode::Optimistic).await?;
             let mut record = load(&txn, &repository, id).await?;
             if !record.can_be_cancelled() {
                 let state = if record.is_open() { "has begun" } else { "has ended" };
@@ -225,44 +240,49 @@ impl Context {
             Ok(txn.finish(&id.to_hex()).await?.map(|()| outcome.to_owned()))
         })
         .await
-    }
+}
 
-    /// Adds an erasure that was found in the bucket after a restore. One that this installation has finished or can finish stays.
-    pub async fn adopt_erasure(
-        &self,
-        repository: &RepositoryRecord,
-        id: ErasureId,
-        found: &ErasureRecord,
-    ) -> Result<()> {
-        retry(self, || async {
-            let mut txn = self.begin().await?;
-            let known = load_row::<ErasureRecord>(&txn, &erasure::key(&repository.id, &id)).await?;
-            let stays = known.is_some_and(|known| match found.state() {
-                ErasureState::Finished => known.state() == ErasureState::Finished,
-                _ => known.erased_at.is_some(),
-            });
-            if !stays {
-                store(&mut *txn, &repository.id, &id, found);
-            }
-            repeatable(finish(txn, ErasureRecord::WHAT).await)
-        })
-        .await
-    }
+/// Adds an erasure that was found in the bucket after a restore. One that this installation has finished or can finish stays.
+#[boxed]
+pub async fn adopt_erasure(
+    context: &Context,
+    repository: &RepositoryRecord,
+    id: ErasureId,
+    found: &ErasureRecord,
+) -> Result<()> {
+    retry(context, || async {
+        let mut txn = context.begin().await?;
+        let known = load_row::<ErasureRecord>(&txn, &erasure::key(&repository.id, &id)).await?;
+        let stays = known.is_some_and(|known| match found.state() {
+            ErasureState::Finished => known.state() == ErasureState::Finished,
+            _ => known.erased_at.is_some(),
+        });
+        if !stays {
+            store(&mut *txn, &repository.id, &id, found);
+        }
+        repeatable(finish(txn, ErasureRecord::WHAT).await)
+    })
+    .await
+}
 
-    /// Returns the erasures that have begun and not ended.
-    pub async fn running_erasures(&self) -> Result<Vec<(RepositoryId, ErasureId)>> {
-        scan_all(&self.snapshot().await?, ErasedKey::Running.range(&[]), |key, _| {
-            fields(key)
-                .map(|(repository, id)| (RepositoryId::from_bytes(repository), ErasureId::from_bytes(id)))
-        })
-        .await
-    }
+/// Returns the erasures that have begun and not ended.
+#[boxed]
+pub async fn list_running_erasures(context: &Context) -> Result<Vec<(RepositoryId, ErasureId)>> {
+    scan_all(&context.snapshot().await?, ErasedKey::Running.range(&[]), |key, _| {
+        fields(key).map(|(repository, id)| (RepositoryId::from_bytes(repository), ErasureId::from_bytes(id)))
+    })
+    .await
+}
 
-    /// Begins a run of an erasure; `None` if it has ended, or another run has it.
-    pub async fn take_erasure(&self, repository: RepositoryId, id: ErasureId) -> Result<Option<ErasureRun>> {
-        let taken = Lease::take(self, erasure::key(&repository, &id)).await?;
-        Ok(taken.map(|(lease, record)| ErasureRun { id, record, repository, context: self.clone(), lease }))
-    }
+/// Begins a run of an erasure; `None` if it has ended, or another run has it.
+#[boxed]
+pub async fn take_erasure(
+    context: &Context,
+    repository: RepositoryId,
+    id: ErasureId,
+) -> Result<Option<ErasureRun>> {
+    let taken = Lease::take(context, erasure::key(&repository, &id)).await?;
+    Ok(taken.map(|(lease, record)| ErasureRun { id, record, repository, context: context.clone(), lease }))
 }
 
 /// The end of an erasure.

@@ -39,45 +39,45 @@ impl ErasureRules {
             self.waiver_requested_by = Some(user.to_owned());
         }
     }
-
-    /// A hold covers a directory even if its path lacks the slash, and a table of the catalog also by its name or its namespace.
-    fn hold_on(&self, path: &str) -> Option<(&String, &LegalHold)> {
-        let around = directories(path).flat_map(|directory| [directory, directory.trim_end_matches('/')]);
-        let table = path.strip_prefix(TABLE_ENTRIES).unwrap_or_default().replace('/', ".");
-        let mut namespaces = table.match_indices('.').map(|(dot, _)| &table[..dot]);
-        let hold = |held: &str| self.holds.get_key_value(held);
-        around.chain([path]).find_map(hold).or_else(|| hold(&table)).or_else(|| namespaces.find_map(hold))
-    }
-
-    fn check(&self, erased: &ErasedPaths<'_>) -> Result<()> {
-        let held = erased.paths.iter().chain(&[""]).find_map(|path| Some((*path, self.hold_on(path)?)));
-        let held = held.or(erased.unowned.zip(self.holds.first_key_value()));
-        let Some((path, (held, LegalHold { reason, user, .. }))) = held else { return Ok(()) };
-        let name = &erased.repository.name;
-        let covered = if held.is_empty() { "everything".to_owned() } else { format!("'{path}'") };
-        let message = format!(
-            "{covered} in repository '{name}' is under a legal hold by {user} ({reason}): see `braid erase hold list {name}`"
-        );
-        Err(Error::new(Code::PreconditionFailed, path, message).with_reason(Reason::LegalHold))
-    }
 }
 
-#[boxed]
-impl Context {
-    /// Returns the rules of a repository.
-    pub async fn erasure_rules(&self, name: &RepositoryName) -> Result<ErasureRules> {
-        let snapshot = self.snapshot().await?;
-        load_rules(&snapshot, &load_repository(&snapshot, name).await?).await
-    }
+/// A hold covers a directory even if its path lacks the slash, and a table of the catalog also by its name or its namespace.
+fn find_hold<'a>(rules: &'a ErasureRules, path: &str) -> Option<(&'a String, &'a LegalHold)> {
+    let around = directories(path).flat_map(|directory| [directory, directory.trim_end_matches('/')]);
+    let table = path.strip_prefix(TABLE_ENTRIES).unwrap_or_default().replace('/', ".");
+    let mut namespaces = table.match_indices('.').map(|(dot, _)| &table[..dot]);
+    let hold = |held: &str| rules.holds.get_key_value(held);
+    around.chain([path]).find_map(hold).or_else(|| hold(&table)).or_else(|| namespaces.find_map(hold))
+}
 
-    /// Changes the rules of a repository, even a read-only one, and returns them.
-    pub async fn change_erasure_rules(
-        &self,
-        name: &RepositoryName,
-        change: &(dyn for<'r> Fn(&'r mut ErasureRules) -> Result<()> + Sync),
-    ) -> Result<ErasureRules> {
-        retry(self, || async {
-            let mut txn = self.begin_write(Mode::Optimistic).await?;
+fn check_holds(rules: &ErasureRules, erased: &ErasedPaths<'_>) -> Result<()> {
+    let held = erased.paths.iter().chain(&[""]).find_map(|path| Some((*path, find_hold(rules, path)?)));
+    let held = held.or(erased.unowned.zip(rules.holds.first_key_value()));
+    let Some((path, (held, LegalHold { reason, user, .. }))) = held else { return Ok(()) };
+    let name = &erased.repository.name;
+    let covered = if held.is_empty() { "everything".to_owned() } else { format!("'{path}'") };
+    let message = format!(
+        "{covered} in repository '{name}' is under a legal hold by {user} ({reason}): see `braid erase hold list {name}`"
+    );
+    Err(Error::new(Code::PreconditionFailed, path, message).with_reason(Reason::LegalHold))
+}
+
+/// Returns the rules of a repository.
+#[boxed]
+pub async fn get_erasure_rules(context: &Context, name: &RepositoryName) -> Result<ErasureRules> {
+    let snapshot = context.snapshot().await?;
+    load_rules(&snapshot, &load_repository(&snapshot, name).await?).await
+}
+
+/// Changes the rules of a repository, even a read-only one, and returns them.
+#[boxed]
+pub async fn change_erasure_rules(
+    context: &Context,
+    name: &RepositoryName,
+    change: &(dyn for<'r> Fn(&'r mut ErasureRules) -> Result<()> + Sync),
+) -> Result<ErasureRules> {
+    retry(context, || async {
+            let mut txn = context.begin_write(Mode::Optimistic).await?;
             let repository = load_repository(&txn, name).await?;
             let mut rules = load_rules(&txn, &repository).await?;
             let holds = rules.holds.len();
@@ -94,30 +94,31 @@ impl Context {
             Ok(txn.finish(name.as_str()).await?.map(|()| rules))
         })
         .await
-    }
+}
 
-    /// Refuses an erasure that a legal hold or a read-only repository forbids. Returns whether it needs an approval.
-    pub async fn check_erasure(&self, erased: &[ErasedPaths<'_>]) -> Result<bool> {
-        self.check_erasure_in(&self.snapshot().await?, erased).await
-    }
+/// Refuses an erasure that a legal hold or a read-only repository forbids. Returns whether it needs an approval.
+#[boxed]
+pub async fn check_erasure(context: &Context, erased: &[ErasedPaths<'_>]) -> Result<bool> {
+    check_erasure_in(context, &context.snapshot().await?, erased).await
+}
 
-    pub(super) async fn check_erasure_in(
-        &self,
-        reads: &dyn Reads,
-        erased: &[ErasedPaths<'_>],
-    ) -> Result<bool> {
-        let mut needs_approval = false;
-        for erased in erased {
-            let name = &erased.repository.name;
-            if load_writable(self, reads, name).await?.id != erased.repository.id {
-                return Err(no_repository(name));
-            }
-            let rules = load_rules(reads, &erased.repository).await?;
-            rules.check(erased)?;
-            needs_approval |= rules.needs_approval;
+#[boxed]
+pub(super) async fn check_erasure_in(
+    context: &Context,
+    reads: &dyn Reads,
+    erased: &[ErasedPaths<'_>],
+) -> Result<bool> {
+    let mut needs_approval = false;
+    for erased in erased {
+        let name = &erased.repository.name;
+        if load_writable(context, reads, name).await?.id != erased.repository.id {
+            return Err(no_repository(name));
         }
-        Ok(needs_approval)
+        let rules = load_rules(reads, &erased.repository).await?;
+        check_holds(&rules, erased)?;
+        needs_approval |= rules.needs_approval;
     }
+    Ok(needs_approval)
 }
 
 #[cfg(test)]
@@ -131,12 +132,12 @@ mod tests {
         assert!(
             ["a/b", "a/b/c", "c/d/e", "_tables/db/t", "_tables/x/y/z"]
                 .iter()
-                .all(|path| rules.hold_on(path).is_some())
+                .all(|path| find_hold(&rules, path).is_some())
         );
         assert!(
             ["", "x.csv", "a", "a/bc", "c", "cd/e", "_tables/db/u"]
                 .iter()
-                .all(|path| rules.hold_on(path).is_none())
+                .all(|path| find_hold(&rules, path).is_none())
         );
     }
 

@@ -20,7 +20,9 @@ use super::filters::Filters;
 use super::sources::{Section, Source, SourceReader, cursor_at, span_from};
 use super::wanted::WantedData;
 use crate::features::feed::read::earliest;
-use crate::guards::packed::load_packs;
+use crate::features::feed::sequence::catch_up_feed;
+use crate::guards::packed::{give_up_packs, load_packs};
+use crate::operation::history::pack::completion::complete_packs;
 use crate::ports::storage::Folder;
 use crate::record::{BranchRecord, Layer, UploadPlace, UploadRecord, staged, upload};
 use crate::transaction::attempt::lost_race;
@@ -63,8 +65,8 @@ impl Search<'_> {
         let SourceReader { context, repository, .. } = *self.reader;
         self.search_uploads().await?;
         let layers = self.search_branches().await?;
-        context.catch_up(repository).await?;
-        context.complete_packs(repository).await?;
+        catch_up_feed(context, repository).await?;
+        complete_packs(context, repository).await?;
         let manifest = load_packs(&context.snapshot().await?, repository).await?.manifest;
         if manifest.relocations_from != Some(0) {
             return Err(lost_race("packs"));
@@ -74,7 +76,7 @@ impl Search<'_> {
             && is_damage(error)
             && manifest.footers().iter().any(|file| error.subject() == file.name)
         {
-            context.give_up_packs(repository, &manifest, error).await?;
+            give_up_packs(context, repository, &manifest, error).await?;
         }
         searched
     }

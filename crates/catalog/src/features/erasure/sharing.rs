@@ -15,6 +15,7 @@ use super::sources::SourceReader;
 use super::wanted::WantedData;
 use crate::context::Context;
 use crate::guards::gc::is_gone;
+use crate::operation::refs::repositories::list_all_repositories;
 use crate::ports::data_store::DataStore;
 use crate::record::RepositoryRecord;
 
@@ -73,72 +74,69 @@ pub(super) fn check_count(count: usize, most: usize, what: &str) -> Result<()> {
     Err(Error::new(Code::LimitExceeded, "selection", message))
 }
 
+/// Returns all wanted versions that a repository has ever had, in order. One that GC has forgotten has no address.
+/// `progress` counts the entries that are read.
 #[boxed]
-impl Context {
-    /// Returns all wanted versions that a repository has ever had, in order. One that GC has forgotten has no address.
-    /// `progress` counts the entries that are read.
-    pub async fn data_versions(
-        &self,
-        repository: &RepositoryRecord,
-        wanted: &WantedData,
-        progress: &AtomicU64,
-    ) -> Result<Vec<DataVersion>> {
-        let mut found = BTreeSet::new();
-        let mut visit = |version| {
-            found.insert(without_content(version));
-            check_count(found.len(), limits::ERASED_OBJECTS, "versions of objects")
-        };
-        self.visit_versions(repository, wanted, progress, &mut visit).await?;
-        Ok(found.into_iter().collect())
-    }
+pub async fn list_data_versions(
+    context: &Context,
+    repository: &RepositoryRecord,
+    wanted: &WantedData,
+    progress: &AtomicU64,
+) -> Result<Vec<DataVersion>> {
+    let mut found = BTreeSet::new();
+    let mut visit = |version| {
+        found.insert(without_content(version));
+        check_count(found.len(), limits::ERASED_OBJECTS, "versions of objects")
+    };
+    visit_versions(context, repository, wanted, progress, &mut visit).await?;
+    Ok(found.into_iter().collect())
+}
 
-    /// Calls `visit` with each of those versions, at least once, and with the bytes of inline ones.
-    pub async fn visit_versions(
-        &self,
-        repository: &RepositoryRecord,
-        wanted: &WantedData,
-        progress: &AtomicU64,
-        visit: &mut (dyn FnMut(DataVersion) -> Result<()> + Send + Sync + '_),
-    ) -> Result<()> {
-        let reader =
-            SourceReader { context: self, repository, ranges: self.ranges(repository).await?, progress };
-        Search { reader: &reader, wanted, visit: &mut |version| visit(version) }.run().await
-    }
+/// Calls `visit` with each of those versions, at least once, and with the bytes of inline ones.
+#[boxed]
+pub async fn visit_versions(
+    context: &Context,
+    repository: &RepositoryRecord,
+    wanted: &WantedData,
+    progress: &AtomicU64,
+    visit: &mut (dyn FnMut(DataVersion) -> Result<()> + Send + Sync + '_),
+) -> Result<()> {
+    let reader = SourceReader { context, repository, ranges: context.ranges(repository).await?, progress };
+    Search { reader: &reader, wanted, visit: &mut |version| visit(version) }.run().await
+}
 
-    /// Finds all that shares the data of some versions of the repository `home`.
-    pub async fn find_sharing(
-        &self,
-        home: &RepositoryRecord,
-        selected: &[DataVersion],
-        store: &dyn DataStore,
-        progress: &AtomicU64,
-    ) -> Result<Sharing> {
-        let mut repositories = self.all_repositories().await?;
-        repositories.retain(|repository| repository.name != home.name);
-        repositories.insert(0, home.clone());
-        let mut finder = Finder::new(self, home, progress);
-        for repository in &repositories {
-            // A repository that this server cannot reach owns nothing that it could delete.
-            let places = store.own_places(&repository.storage_namespace).unwrap_or_default();
-            finder.owners.extend(places.into_iter().map(|place| (place, repository.name.clone())));
-        }
-        finder.add_with_copies(selected).await?;
-        for repository in &repositories {
-            let known = if repository.id == home.id { selected } else { &[] };
-            match finder.search(repository, known).await {
-                Err(error) if repository.id == home.id || error.code() == Code::LimitExceeded => {
-                    return Err(error);
-                }
-                Err(error) if !is_gone(&self.snapshot().await?, repository).await? => {
-                    let message = format!(
-                        "cannot tell whether repository '{}' shares the data: {error}",
-                        repository.name
-                    );
-                    return Err(Error::new(error.code(), error.subject(), message));
-                }
-                _ => {}
+/// Finds all that shares the data of some versions of the repository `home`.
+#[boxed]
+pub async fn find_sharing(
+    context: &Context,
+    home: &RepositoryRecord,
+    selected: &[DataVersion],
+    store: &dyn DataStore,
+    progress: &AtomicU64,
+) -> Result<Sharing> {
+    let mut repositories = list_all_repositories(context).await?;
+    repositories.retain(|repository| repository.name != home.name);
+    repositories.insert(0, home.clone());
+    let mut finder = Finder::new(context, home, progress);
+    for repository in &repositories {
+        // A repository that this server cannot reach owns nothing that it could delete.
+        let places = store.own_places(&repository.storage_namespace).unwrap_or_default();
+        finder.owners.extend(places.into_iter().map(|place| (place, repository.name.clone())));
+    }
+    finder.add_with_copies(selected).await?;
+    for repository in &repositories {
+        let known = if repository.id == home.id { selected } else { &[] };
+        match finder.search(repository, known).await {
+            Err(error) if repository.id == home.id || error.code() == Code::LimitExceeded => {
+                return Err(error);
             }
+            Err(error) if !is_gone(&context.snapshot().await?, repository).await? => {
+                let message =
+                    format!("cannot tell whether repository '{}' shares the data: {error}", repository.name);
+                return Err(Error::new(error.code(), error.subject(), message));
+            }
+            _ => {}
         }
-        Ok(finder.finish())
     }
+    Ok(finder.finish())
 }

@@ -13,6 +13,7 @@ use bytes::Bytes;
 use futures::future::try_join_all;
 
 use crate::context::Context;
+use crate::features::feed::read::read_events;
 use crate::operation::history::witness_trees::WitnessTrees;
 use crate::record::RepositoryRecord;
 
@@ -231,7 +232,7 @@ impl SourceReader<'_> {
         let mut offset = offsets.start;
         let mut versions = Vec::new();
         while offset < end {
-            let mut events = self.context.read_events(self.repository, offset).await?;
+            let mut events = read_events(self.context, self.repository, offset).await?;
             events.truncate((end - offset) as usize);
             offset += events.len() as u64;
             for event in events {

@@ -42,45 +42,43 @@ impl Row for Version {
     const WHAT: &str = "version of the erased data";
 }
 
+/// Stores that some data is erased. It is idempotent.
 #[boxed]
-impl Context {
-    /// Stores that some data is erased. It is idempotent.
-    pub async fn add_tombstones(&self, tombstone: Tombstone, ids: &[DataId]) -> Result<()> {
-        let version_key = ErasedKey::Version.key(&[], &[]);
-        for ids in ids.chunks(TRANSACTION_IDS) {
-            retry(self, || async {
-                let mut txn = self.begin().await?;
-                let version: Version = load_row(&txn, &version_key).await?.unwrap_or_default();
-                txn.put(version_key.clone(), Version { number: version.number + 1 }.to_row());
-                for ids in ids.chunks(ROW_IDS) {
-                    let ids = ids.iter().flat_map(|id| id.0).collect();
-                    let row = Tombstones { time: tombstone.time.seconds, ids }.to_row();
-                    let hash = IdentityHasher::new().bytes(&row).finish();
-                    txn.put(ErasedKey::Tombstones.key(tombstone.erasure.as_bytes(), &hash[..16]), row);
-                }
-                repeatable(finish(txn, Tombstones::WHAT).await)
-            })
-            .await?;
-        }
-        Ok(())
+pub async fn add_tombstones(context: &Context, tombstone: Tombstone, ids: &[DataId]) -> Result<()> {
+    let version_key = ErasedKey::Version.key(&[], &[]);
+    for ids in ids.chunks(TRANSACTION_IDS) {
+        retry(context, || async {
+            let mut txn = context.begin().await?;
+            let version: Version = load_row(&txn, &version_key).await?.unwrap_or_default();
+            txn.put(version_key.clone(), Version { number: version.number + 1 }.to_row());
+            for ids in ids.chunks(ROW_IDS) {
+                let ids = ids.iter().flat_map(|id| id.0).collect();
+                let row = Tombstones { time: tombstone.time.seconds, ids }.to_row();
+                let hash = IdentityHasher::new().bytes(&row).finish();
+                txn.put(ErasedKey::Tombstones.key(tombstone.erasure.as_bytes(), &hash[..16]), row);
+            }
+            repeatable(finish(txn, Tombstones::WHAT).await)
+        })
+        .await?;
     }
+    Ok(())
+}
 
-    /// Returns a number that grows with the tombstones. It is 0 while there are none.
-    pub async fn tombstones_version(&self) -> Result<u64> {
-        let version = load_row::<Version>(&self.snapshot().await?, &ErasedKey::Version.key(&[], &[])).await?;
-        Ok(version.unwrap_or_default().number)
-    }
+/// Returns a number that grows with the tombstones. It is 0 while there are none.
+#[boxed]
+pub async fn read_erasure_markers_version(context: &Context) -> Result<u64> {
+    let version = load_row::<Version>(&context.snapshot().await?, &ErasedKey::Version.key(&[], &[])).await?;
+    Ok(version.unwrap_or_default().number)
+}
 
-    /// Loads all tombstones.
-    pub async fn erased_data(&self) -> Result<ErasedData> {
-        let decode = |key: &Bytes, row: &Bytes| {
-            let Tombstones { time, ids } = Tombstones::from_row(row)?;
-            let tombstone =
-                Tombstone { time: Time::from_seconds(time), erasure: ErasureId::from_bytes(fields(key)?.0) };
-            Ok((tombstone, ids.as_chunks().0.iter().copied().map(DataId).collect()))
-        };
-        Ok(ErasedData::new(
-            scan_all(&self.snapshot().await?, ErasedKey::Tombstones.range(&[]), decode).await?,
-        ))
-    }
+/// Loads all tombstones.
+#[boxed]
+pub async fn load_erased_data(context: &Context) -> Result<ErasedData> {
+    let decode = |key: &Bytes, row: &Bytes| {
+        let Tombstones { time, ids } = Tombstones::from_row(row)?;
+        let tombstone =
+            Tombstone { time: Time::from_seconds(time), erasure: ErasureId::from_bytes(fields(key)?.0) };
+        Ok((tombstone, ids.as_chunks().0.iter().copied().map(DataId).collect()))
+    };
+    Ok(ErasedData::new(scan_all(&context.snapshot().await?, ErasedKey::Tombstones.range(&[]), decode).await?))
 }

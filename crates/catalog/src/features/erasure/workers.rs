@@ -29,26 +29,25 @@ impl Row for CachingWorker {
     const WHAT: &str = "record of a worker";
 }
 
+/// Notes that these workers cache data now. Repeat it at least every 15 minutes while they do.
 #[boxed]
-impl Context {
-    /// Notes that these workers cache data now. Repeat it at least every 15 minutes while they do.
-    pub async fn note_caching_workers(&self, names: &[String]) -> Result<()> {
-        retry(self, || async {
-            let mut txn = self.begin().await?;
-            for name in names {
-                let worker = CachingWorker { name: name.clone(), seen: self.now().seconds };
-                txn.put(ErasedKey::Worker.key(name.as_bytes(), &[]), worker.to_row());
-            }
-            repeatable(finish(txn, CachingWorker::WHAT).await)
-        })
-        .await
-    }
+pub async fn note_caching_workers(context: &Context, names: &[String]) -> Result<()> {
+    retry(context, || async {
+        let mut txn = context.begin().await?;
+        for name in names {
+            let worker = CachingWorker { name: name.clone(), seen: context.now().seconds };
+            txn.put(ErasedKey::Worker.key(name.as_bytes(), &[]), worker.to_row());
+        }
+        repeatable(finish(txn, CachingWorker::WHAT).await)
+    })
+    .await
+}
 
-    /// Returns the workers that may have cached what was uploaded at a time.
-    pub async fn caching_workers_since(&self, since: Time) -> Result<Vec<String>> {
-        let decode = |_: &Bytes, row: &Bytes| CachingWorker::from_row(row);
-        let mut all = scan_all(&self.snapshot().await?, ErasedKey::Worker.range(&[]), decode).await?;
-        all.retain(|worker| Time::from_seconds(worker.seen).plus(MARGIN) >= since);
-        Ok(all.into_iter().map(|worker| worker.name).collect())
-    }
+/// Returns the workers that may have cached what was uploaded at a time.
+#[boxed]
+pub async fn list_caching_workers(context: &Context, since: Time) -> Result<Vec<String>> {
+    let decode = |_: &Bytes, row: &Bytes| CachingWorker::from_row(row);
+    let mut all = scan_all(&context.snapshot().await?, ErasedKey::Worker.range(&[]), decode).await?;
+    all.retain(|worker| Time::from_seconds(worker.seen).plus(MARGIN) >= since);
+    Ok(all.into_iter().map(|worker| worker.name).collect())
 }

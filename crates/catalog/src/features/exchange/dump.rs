@@ -14,9 +14,10 @@ use bytes::Bytes;
 
 use super::supplement::Supplement;
 use crate::context::Context;
-use crate::guards::deletion::FileUsage;
-use crate::guards::packed::load_packs;
-use crate::guards::paged_trees::is_paged;
+use crate::guards::deletion::{FileUsage, guard_namespace};
+use crate::guards::ownership::record_dump;
+use crate::guards::packed::{load_packs, save_manifest};
+use crate::guards::paged_trees::{is_paged, write_flat_copy};
 use crate::model::refs_dump::{self, RefsManifest};
 use crate::ports::storage::Folder;
 use crate::record::{self, BranchRecord, RepositoryRecord};
@@ -106,31 +107,29 @@ impl Kind {
     }
 }
 
-impl Context {
-    /// Starts a dump of a repository's current refs.
-    #[boxed]
-    pub async fn dump(&self, repository: &RepositoryName) -> Result<Dump> {
-        let snapshot = self.snapshot().await?;
-        let repository = load_repository(&snapshot, repository).await?;
-        let mut dump = Dump {
-            context: self.clone(),
-            ranges: self.ranges(&repository).await?,
-            format: self.tree_format(&repository)?,
-            supplement: Supplement::of(&snapshot, &repository).await?,
-            repository,
-            snapshot,
-            part: None,
-            all_commits: false,
-            paged: BTreeSet::new(),
-            is_done: false,
-            finished: Vec::new(),
-            counts: RefsProgress::default(),
-            uncommitted: 0,
-            uncommitted_branches: Vec::new(),
-        };
-        dump.part = Some(dump.begin(Kind::Commits));
-        Ok(dump)
-    }
+/// Starts a dump of a repository's current refs.
+#[boxed]
+pub async fn start_dump(context: &Context, repository: &RepositoryName) -> Result<Dump> {
+    let snapshot = context.snapshot().await?;
+    let repository = load_repository(&snapshot, repository).await?;
+    let mut dump = Dump {
+        context: context.clone(),
+        ranges: context.ranges(&repository).await?,
+        format: context.tree_format(&repository)?,
+        supplement: Supplement::of(&snapshot, &repository).await?,
+        repository,
+        snapshot,
+        part: None,
+        all_commits: false,
+        paged: BTreeSet::new(),
+        is_done: false,
+        finished: Vec::new(),
+        counts: RefsProgress::default(),
+        uncommitted: 0,
+        uncommitted_branches: Vec::new(),
+    };
+    dump.part = Some(dump.begin(Kind::Commits));
+    Ok(dump)
 }
 
 impl Dump {
@@ -158,7 +157,7 @@ impl Dump {
         if let Some(part) = self.part.take() {
             self.part = self.step(part).await?;
         } else if let Some(tree) = self.paged.pop_first() {
-            self.context.write_flat_copy(&self.repository, tree).await?;
+            write_flat_copy(&self.context, &self.repository, tree).await?;
         }
         self.is_done = self.part.is_none() && self.paged.is_empty();
         if !self.is_done {
@@ -170,12 +169,12 @@ impl Dump {
         }
         let (context, repository) = (&self.context, &self.repository);
         let permit =
-            context.deletion_guard(&repository.storage_namespace).permit(FileUsage::Unreferenced).await?;
-        context.record_dump(repository).await?;
+            guard_namespace(context, &repository.storage_namespace).permit(FileUsage::Unreferenced).await?;
+        record_dump(context, repository).await?;
         self.supplement.write(&*context.files(repository, Folder::Dumps)?, &manifest).await?;
         if repository.gc_epoch > 0 {
             let packs = load_packs(&context.snapshot().await?, repository).await?;
-            context.save_manifest(repository, &packs.manifest).await?;
+            save_manifest(context, repository, &packs.manifest).await?;
         }
         permit.replace_dump(&manifest).await?;
         Ok(Some(DumpEvent::Done(Dumped {

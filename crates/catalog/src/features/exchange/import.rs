@@ -8,8 +8,8 @@
 //! | fragment | a tree with some of the objects: those of an interval, or of a file of an inventory |
 //! | gathered | what the sources hold, as one tree of its own by the new paths |
 //!
-//! An import is requested ([`Context::start_import`]) and then run
-//! ([`Catalog::run_import`](crate::Catalog::run_import)). The sources are listed in parallel into a tree,
+//! An import is requested ([`start_import`]) and then run
+//! ([`run_import`](run_import)). The sources are listed in parallel into a tree,
 //! which is published in the transaction that ends the import, so it takes effect atomically and once. A
 //! prefix replaces its destination directory; a single object is put at its path. If two sources yield the
 //! same path, the later one wins. An empty prefix fails the import unless the caller allows it: it is usually
@@ -39,9 +39,9 @@ mod prefixes;
 pub(crate) mod progress;
 mod publish;
 pub(crate) mod record;
-mod run;
+pub(crate) mod run;
 mod store;
-mod task;
+pub(crate) mod task;
 mod uploads;
 
 use std::sync::Arc;
@@ -52,9 +52,9 @@ use braid_types::{BranchName, Code, Error, IdentityHasher, ImportId, RepositoryN
 
 use self::gather::Places;
 use self::record::{ImportRecord, ImportState};
-pub use self::store::{ImportStore, Importable, InventoryFile, InventoryManifest, InventoryStore};
 use crate::catalog::Catalog;
 use crate::context::Context;
+use crate::guards::gc::refuse_alias;
 use crate::guards::used_branches::note_use_of_branches;
 use crate::model::commit_text::CommitText;
 use crate::model::import_source::ImportSource;
@@ -63,9 +63,12 @@ use crate::model::request_context::RequestContext;
 use crate::operation::structure::move_objects::check_directory;
 use crate::record::request::Answer;
 use crate::record::setting::{self, Setting};
+use crate::scope::Scope;
 use crate::transaction::attempt::{Attempt, repeatable, retry};
 use crate::transaction::load::{load_branch, load_repository};
 use crate::transaction::page::{Page, PageRequest, PageStart};
+
+pub use self::store::{ImportStore, Importable, InventoryFile, InventoryManifest, InventoryStore};
 
 /// A request to import objects.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -83,29 +86,30 @@ pub struct ImportRequest {
     pub inventory: Option<String>,
 }
 
-impl Context {
-    /// Records an import request. Nothing is imported until a node runs it.
-    ///
-    /// # Errors
-    /// [`Code::InvalidArgument`] if a source cannot be imported, [`Code::LimitExceeded`] if there are too many.
-    #[boxed]
-    pub async fn start_import(
-        &self,
-        repository: &RepositoryName,
-        import: &ImportRequest,
-        store: &dyn ImportStore,
-        by: &RequestContext,
-    ) -> Result<ImportId> {
-        import.check()?;
-        for ImportSource::Prefix { uri, .. } | ImportSource::Object { uri, .. } in &import.sources {
-            self.refuse_alias(uri).await?;
-        }
-        if let Some(manifest) = &import.inventory {
-            self.refuse_alias(manifest).await?;
-        }
-        let id = id_of(by);
-        let request = by.with(import.identity(repository));
-        self.write(&request, repository, import.branch.as_str(), &|txn, _, repository| {
+/// Records an import request. Nothing is imported until a node runs it.
+///
+/// # Errors
+/// [`Code::InvalidArgument`] if a source cannot be imported, [`Code::LimitExceeded`] if there are too many.
+#[boxed]
+pub async fn start_import(
+    context: &Context,
+    scope: &dyn Scope,
+    repository: &RepositoryName,
+    import: &ImportRequest,
+    store: &dyn ImportStore,
+    by: &RequestContext,
+) -> Result<ImportId> {
+    import.check()?;
+    for ImportSource::Prefix { uri, .. } | ImportSource::Object { uri, .. } in &import.sources {
+        refuse_alias(context, uri).await?;
+    }
+    if let Some(manifest) = &import.inventory {
+        refuse_alias(context, manifest).await?;
+    }
+    let id = id_of(by);
+    let request = by.with(import.identity(repository));
+    context
+        .write(&request, repository, import.branch.as_str(), &|txn, _, repository| {
             Box::pin(async move {
                 load_branch(txn, &repository, &import.branch).await?;
                 let touch = if import.commit.is_some() { DirectChange::Commit } else { DirectChange::Write };
@@ -121,92 +125,103 @@ impl Context {
                 if txn.get(&setting::key(&repository.id, Setting::BranchExpiry)).await?.is_some() {
                     note_use_of_branches(&mut **txn, &repository);
                 }
-                txn.put(record::key(&repository.id, &id), self.new_import(id, import, by).encode());
+                txn.put(
+                    record::key(&repository.id, &id),
+                    build_import_record(context, scope, id, import, by).encode(),
+                );
                 Ok(Answer::Done)
             })
         })
         .await?;
-        Ok(id)
-    }
+    Ok(id)
+}
 
-    fn new_import(&self, id: ImportId, import: &ImportRequest, by: &RequestContext) -> ImportRecord {
-        ImportRecord {
-            id,
-            branch: import.branch.clone(),
-            sources: import.sources.clone(),
-            commit: import.commit.clone(),
-            allow_empty: import.allow_empty,
-            inventory: import.inventory.clone(),
-            by: by.clone(),
-            started: self.now(),
-            updated: self.now(),
-            objects: 0,
-            trouble: None,
-            waits_for: None,
-            runs_before_progress: 0,
-            state: ImportState::Running,
-            lease: None,
-            credentials: self.credentials.clone(),
+fn build_import_record(
+    context: &Context,
+    scope: &dyn Scope,
+    id: ImportId,
+    import: &ImportRequest,
+    by: &RequestContext,
+) -> ImportRecord {
+    ImportRecord {
+        id,
+        branch: import.branch.clone(),
+        sources: import.sources.clone(),
+        commit: import.commit.clone(),
+        allow_empty: import.allow_empty,
+        inventory: import.inventory.clone(),
+        by: by.clone(),
+        started: context.now(),
+        updated: context.now(),
+        objects: 0,
+        trouble: None,
+        waits_for: None,
+        runs_before_progress: 0,
+        state: ImportState::Running,
+        lease: None,
+        credentials: scope.job_credentials(),
+    }
+}
+
+/// Returns the current state of an import.
+///
+/// # Errors
+/// [`Code::ImportNotFound`].
+#[boxed]
+pub async fn get_import(
+    context: &Context,
+    repository: &RepositoryName,
+    id: ImportId,
+) -> Result<ImportRecord> {
+    let snapshot = context.snapshot().await?;
+    let repository = load_repository(&snapshot, repository).await?;
+    let row = snapshot.get(&record::key(&repository.id, &id)).await?;
+    ImportRecord::decode(id, &row.ok_or_else(|| no_import(id))?)
+}
+
+/// Lists the imports of a repository, in unspecified order. Ended imports are removed after a few days.
+#[boxed]
+pub async fn list_imports(
+    context: &Context,
+    repository: &RepositoryName,
+    request: &PageRequest,
+) -> Result<Page<ImportRecord>> {
+    let start = PageStart::open(context, request, &["imports", repository.as_str()]).await?;
+    let repository = load_repository(&start.snapshot, repository).await?;
+    let range = start.range(record::range(Some(&repository.id)), "", |_| unreachable!("no name is given"));
+    let rows = start.snapshot.scan(&range, ScanOptions::first(request.limit() + 1)).await?;
+    let more = rows.len() > request.limit();
+    let shown = &rows[..rows.len().min(request.limit())];
+    let next_token = match shown.last() {
+        Some((last, _)) if more => start.token_after(last),
+        _ => String::new(),
+    };
+    let decode = |key: &[u8], row: &[u8]| ImportRecord::decode(record::parse_key(key)?.1, row);
+    let items = shown.iter().map(|(key, row)| decode(key, row)).collect::<Result<_>>()?;
+    Ok(Page { items, next_token })
+}
+
+/// Cancels an import before it changes anything. Cancelling it again does nothing.
+///
+/// # Errors
+/// [`Code::ImportOver`] if it has finished or failed.
+#[boxed]
+pub async fn cancel_import(context: &Context, repository: &RepositoryName, id: ImportId) -> Result<()> {
+    retry(context, || async {
+        let mut txn = context.begin_write(Mode::Optimistic).await?;
+        let repository = load_repository(&txn, repository).await?;
+        let key = record::key(&repository.id, &id);
+        let mut record = ImportRecord::decode(id, &txn.get(&key).await?.ok_or_else(|| no_import(id))?)?;
+        match record.state {
+            ImportState::Cancelled => return Ok(Attempt::Done(())),
+            ImportState::Running => {}
+            ImportState::Finished { .. } | ImportState::Failed(_) => return Err(over(id)),
         }
-    }
-
-    /// Returns the current state of an import.
-    ///
-    /// # Errors
-    /// [`Code::ImportNotFound`].
-    #[boxed]
-    pub async fn import(&self, repository: &RepositoryName, id: ImportId) -> Result<ImportRecord> {
-        let snapshot = self.snapshot().await?;
-        let repository = load_repository(&snapshot, repository).await?;
-        let row = snapshot.get(&record::key(&repository.id, &id)).await?;
-        ImportRecord::decode(id, &row.ok_or_else(|| no_import(id))?)
-    }
-
-    /// Lists the imports of a repository, in unspecified order. Ended imports are removed after a few days.
-    #[boxed]
-    pub async fn list_imports(
-        &self,
-        repository: &RepositoryName,
-        request: &PageRequest,
-    ) -> Result<Page<ImportRecord>> {
-        let start = PageStart::open(self, request, &["imports", repository.as_str()]).await?;
-        let repository = load_repository(&start.snapshot, repository).await?;
-        let range =
-            start.range(record::range(Some(&repository.id)), "", |_| unreachable!("no name is given"));
-        let rows = start.snapshot.scan(&range, ScanOptions::first(request.limit() + 1)).await?;
-        let more = rows.len() > request.limit();
-        let shown = &rows[..rows.len().min(request.limit())];
-        let next_token = match shown.last() {
-            Some((last, _)) if more => start.token_after(last),
-            _ => String::new(),
-        };
-        let decode = |key: &[u8], row: &[u8]| ImportRecord::decode(record::parse_key(key)?.1, row);
-        let items = shown.iter().map(|(key, row)| decode(key, row)).collect::<Result<_>>()?;
-        Ok(Page { items, next_token })
-    }
-
-    /// Cancels an import before it changes anything. Cancelling it again does nothing.
-    ///
-    /// # Errors
-    /// [`Code::ImportOver`] if it has finished or failed.
-    #[boxed]
-    pub async fn cancel_import(&self, repository: &RepositoryName, id: ImportId) -> Result<()> {
-        retry(self, || async {
-            let mut txn = self.begin_write(Mode::Optimistic).await?;
-            let repository = load_repository(&txn, repository).await?;
-            let key = record::key(&repository.id, &id);
-            let mut record = ImportRecord::decode(id, &txn.get(&key).await?.ok_or_else(|| no_import(id))?)?;
-            match record.state {
-                ImportState::Cancelled => return Ok(Attempt::Done(())),
-                ImportState::Running => {}
-                ImportState::Finished { .. } | ImportState::Failed(_) => return Err(over(id)),
-            }
-            (record.state, record.updated) = (ImportState::Cancelled, self.now());
-            txn.put(key, record.encode());
-            repeatable(txn.finish(&id.to_hex()).await)
-        })
-        .await
-    }
+        (record.state, record.updated) = (ImportState::Cancelled, context.now());
+        txn.put(key, record.encode());
+        repeatable(txn.finish(&id.to_hex()).await)
+    })
+    .await
 }
 
 impl ImportRequest {
@@ -281,19 +296,18 @@ fn over(id: ImportId) -> Error {
     Error::new(Code::ImportOver, id.to_hex(), format!("import '{id}' has ended and cannot be cancelled"))
 }
 
-impl Catalog {
-    /// Runs an import, unless it has ended or another node is running it. Returns whether it ran. The outcome
-    /// is stored in [the import](crate::Context::import).
-    ///
-    /// # Errors
-    /// Store errors. After a transient failure the import is left to a later run.
-    #[boxed]
-    pub async fn run_import(
-        &self,
-        repository: &RepositoryName,
-        id: ImportId,
-        store: &Arc<dyn ImportStore>,
-    ) -> Result<bool> {
-        self.context.run_import(&self.heads, repository, id, store).await
-    }
+/// Runs an import, unless it has ended or another node is running it. Returns whether it ran. The outcome
+/// is stored in [the import](get_import).
+///
+/// # Errors
+/// Store errors. After a transient failure the import is left to a later run.
+#[boxed]
+pub async fn run_import(
+    catalog: &Catalog,
+    scope: &dyn Scope,
+    repository: &RepositoryName,
+    id: ImportId,
+    store: &Arc<dyn ImportStore>,
+) -> Result<bool> {
+    run::run_import(&catalog.context, &catalog.heads, scope, repository, id, store).await
 }

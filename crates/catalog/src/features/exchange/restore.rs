@@ -7,14 +7,14 @@
 
 mod empty;
 mod expired;
-mod from_backup;
-mod from_lakefs;
+pub(crate) mod from_backup;
+pub(crate) mod from_lakefs;
 mod graph;
-mod hidden;
+pub(crate) mod hidden;
 mod publish;
 mod refs;
 mod source;
-mod unfinished_copies;
+pub(crate) mod unfinished_copies;
 mod unusable;
 
 use std::collections::HashSet;
@@ -27,20 +27,25 @@ use braid_types::{
 };
 
 use self::empty::refuse_content;
-pub use self::from_lakefs::LakeFsRepository;
 use self::hidden::UnpublishedRepository;
 use self::source::Source;
 use self::unusable::Unusable;
 use super::supplement::Supplement;
 use crate::context::Context;
+use crate::guards::hook_files::find_hook_files;
+use crate::guards::ownership::shares_storage;
 use crate::model::protection::Protection;
 use crate::model::refs_dump::RefsManifest;
 use crate::model::request_context::RequestContext;
-use crate::operation::refs::repositories::{check_namespace, refuse_taken};
+use crate::operation::refs::repositories::{
+    build_repository_record, check_namespace, refuse_overlap, refuse_taken,
+};
 use crate::ports::storage::Folder;
 use crate::record::{HookMode, RepositoryRecord};
 use crate::transaction::load::{load_all_branches, load_repository, load_writable};
 use crate::transaction::write::Request;
+
+pub use self::from_lakefs::LakeFsRepository;
 
 /// A request to restore a dump.
 #[derive(Debug, Clone)]
@@ -119,91 +124,101 @@ enum Stage {
     Ended,
 }
 
-impl Context {
-    /// Starts a restore of refs.
-    ///
-    /// # Errors
-    /// [`Code::RepositoryNotEmpty`](braid_types::Code::RepositoryNotEmpty);
-    /// [`Code::DumpNotFound`](braid_types::Code::DumpNotFound);
-    /// [`Code::InvalidDump`](braid_types::Code::InvalidDump) for a dump without the default branch; the
-    /// errors of creating a repository, if one is created.
-    #[boxed]
-    pub async fn restore(&self, request: RestoreRequest, by: &RequestContext) -> Result<Restore> {
-        let txn = self.begin().await?;
-        if asked(&request, by).replay(self, &txn).await?.is_some() {
-            return self.restored_before(request, by).await;
+/// Starts a restore of refs.
+///
+/// # Errors
+/// [`Code::RepositoryNotEmpty`](braid_types::Code::RepositoryNotEmpty);
+/// [`Code::DumpNotFound`](braid_types::Code::DumpNotFound);
+/// [`Code::InvalidDump`](braid_types::Code::InvalidDump) for a dump without the default branch; the
+/// errors of creating a repository, if one is created.
+#[boxed]
+pub async fn start_restore(
+    context: &Context,
+    request: RestoreRequest,
+    by: &RequestContext,
+) -> Result<Restore> {
+    let txn = context.begin().await?;
+    if asked(&request, by).replay(context, &txn).await?.is_some() {
+        return find_completed_restore(context, request, by).await;
+    }
+    let replaces = match &request.create {
+        None => Some(load_empty_repository(context, &request.repository).await?),
+        Some(create) => {
+            check_namespace(&create.storage_namespace)?;
+            refuse_taken(&txn, &request.repository, &create.storage_namespace).await?;
+            refuse_overlap(context, &txn, &create.storage_namespace).await?;
+            None
         }
-        let replaces = match &request.create {
-            None => Some(self.empty_repository(&request.repository).await?),
-            Some(create) => {
-                check_namespace(&create.storage_namespace)?;
-                refuse_taken(&txn, &request.repository, &create.storage_namespace).await?;
-                self.refuse_overlap(&txn, &create.storage_namespace).await?;
-                None
-            }
-        };
-        let namespace = request.namespace(replaces.as_ref());
-        let source = Source::open(self, &namespace, request.manifest).await?;
-        let mut supplement =
-            Supplement::read(&*self.parts.storage.files(&namespace, Folder::Dumps)?, &source.manifest)
-                .await?;
-        let lacks_settings = supplement.default_branch.is_none();
-        if let Some(empty) = &replaces {
-            supplement.prefer(Supplement::of(&self.snapshot().await?, empty).await?);
-        }
-        let repository = self.restored_repository(&request, replaces.as_ref(), &source, &supplement).await?;
-        if request.create.as_ref().is_some_and(|create| !create.take_over) {
-            self.parts.storage.claim(&namespace).await?;
-        }
-        let hidden = UnpublishedRepository { context: self.clone(), repository };
-        hidden.begin().await?;
-        Ok(Restore { replaces, lacks_settings, ..Restore::new(request, by, hidden, source, supplement) })
+    };
+    let namespace = request.namespace(replaces.as_ref());
+    let source = Source::open(context, &namespace, request.manifest).await?;
+    let mut supplement =
+        Supplement::read(&*context.parts.storage.files(&namespace, Folder::Dumps)?, &source.manifest).await?;
+    let lacks_settings = supplement.default_branch.is_none();
+    if let Some(empty) = &replaces {
+        supplement.prefer(Supplement::of(&context.snapshot().await?, empty).await?);
     }
+    let repository =
+        build_restored_repository(context, &request, replaces.as_ref(), &source, &supplement).await?;
+    if request.create.as_ref().is_some_and(|create| !create.take_over) {
+        context.parts.storage.claim(&namespace).await?;
+    }
+    let hidden = UnpublishedRepository { context: context.clone(), repository };
+    hidden.begin().await?;
+    Ok(Restore { replaces, lacks_settings, ..Restore::new(request, by, hidden, source, supplement) })
+}
 
-    /// Returns the restore that already completed under this request id.
-    async fn restored_before(&self, request: RestoreRequest, by: &RequestContext) -> Result<Restore> {
-        let repository = load_repository(&self.snapshot().await?, &request.repository).await?;
-        let source = Source::open(self, &repository.storage_namespace, request.manifest).await?;
-        let progress = source.counts();
-        let hidden = UnpublishedRepository { context: self.clone(), repository };
-        let files = self.parts.storage.files(&hidden.repository.storage_namespace, Folder::Dumps)?;
-        let supplement = Supplement::read(&*files, &source.manifest).await?;
-        Ok(Restore { stage: Stage::Done, progress, ..Restore::new(request, by, hidden, source, supplement) })
-    }
+/// Returns the restore that already completed under this request id.
+async fn find_completed_restore(
+    context: &Context,
+    request: RestoreRequest,
+    by: &RequestContext,
+) -> Result<Restore> {
+    let repository = load_repository(&context.snapshot().await?, &request.repository).await?;
+    let source = Source::open(context, &repository.storage_namespace, request.manifest).await?;
+    let progress = source.counts();
+    let hidden = UnpublishedRepository { context: context.clone(), repository };
+    let files = context.parts.storage.files(&hidden.repository.storage_namespace, Folder::Dumps)?;
+    let supplement = Supplement::read(&*files, &source.manifest).await?;
+    Ok(Restore { stage: Stage::Done, progress, ..Restore::new(request, by, hidden, source, supplement) })
+}
 
-    async fn empty_repository(&self, name: &RepositoryName) -> Result<RepositoryRecord> {
-        let snapshot = self.snapshot().await?;
-        let repository = load_writable(self, &snapshot, name).await?;
-        refuse_content(&snapshot, &repository).await?;
-        Ok(repository)
-    }
+async fn load_empty_repository(context: &Context, name: &RepositoryName) -> Result<RepositoryRecord> {
+    let snapshot = context.snapshot().await?;
+    let repository = load_writable(context, &snapshot, name).await?;
+    refuse_content(&snapshot, &repository).await?;
+    Ok(repository)
+}
 
-    /// Builds the record of the restored repository, with a new id.
-    async fn restored_repository(
-        &self,
-        request: &RestoreRequest,
-        replaces: Option<&RepositoryRecord>,
-        source: &Source,
-        supplement: &Supplement,
-    ) -> Result<RepositoryRecord> {
-        let asked = request.create.as_ref().and_then(|create| create.default_branch.clone());
-        let wanted = asked.or(supplement.default_branch.clone().map(BranchName::new).transpose()?);
-        let default_branch = source.default_branch(&request.repository, wanted.as_ref()).await?;
-        let id = RepositoryId::random(self.random());
-        let protection = Protection::stored(supplement.protected.clone());
-        let options = RepositoryOptions {
-            inline_limit: supplement.inline_limit,
-            event_retention_days: supplement.event_retention_days,
-        };
-        let record = match replaces {
-            Some(empty) => empty.clone(),
-            None => {
-                self.new_repository(id, request.repository.clone(), request.namespace(None), default_branch)
-            }
-        };
-        let has_dump = self.shares_storage();
-        Ok(RepositoryRecord { id, has_dump, options, protection, checks: supplement.checks(), ..record })
-    }
+/// Builds the record of the restored repository, with a new id.
+async fn build_restored_repository(
+    context: &Context,
+    request: &RestoreRequest,
+    replaces: Option<&RepositoryRecord>,
+    source: &Source,
+    supplement: &Supplement,
+) -> Result<RepositoryRecord> {
+    let asked = request.create.as_ref().and_then(|create| create.default_branch.clone());
+    let wanted = asked.or(supplement.default_branch.clone().map(BranchName::new).transpose()?);
+    let default_branch = source.default_branch(&request.repository, wanted.as_ref()).await?;
+    let id = RepositoryId::random(context.random());
+    let protection = Protection::stored(supplement.protected.clone());
+    let options = RepositoryOptions {
+        inline_limit: supplement.inline_limit,
+        event_retention_days: supplement.event_retention_days,
+    };
+    let record = match replaces {
+        Some(empty) => empty.clone(),
+        None => build_repository_record(
+            context,
+            id,
+            request.repository.clone(),
+            request.namespace(None),
+            default_branch,
+        ),
+    };
+    let has_dump = shares_storage(context);
+    Ok(RepositoryRecord { id, has_dump, options, protection, checks: supplement.checks(), ..record })
 }
 
 impl Restore {
@@ -308,7 +323,7 @@ impl Restore {
         let branches = load_all_branches(&self.hidden.snapshot().await?, &repository.id).await?;
         let trees = branches.iter().map(|(_, branch)| branch.base).collect();
         // A tree that cannot be read now may have hooks.
-        if context.find_hook_files(repository, trees).await.unwrap_or(true) {
+        if find_hook_files(context, repository, trees).await.unwrap_or(true) {
             self.supplement.turn_hooks_on(u64::from_be_bytes(context.random().bytes()));
             self.hidden.repository.checks = self.supplement.checks();
         }

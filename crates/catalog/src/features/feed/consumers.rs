@@ -5,6 +5,7 @@ use braid_types::{Code, Consumer, ConsumerName, Error, Position, RepositoryName,
 
 use super::read::check_position;
 use crate::context::Context;
+use crate::features::feed::sequence::catch_up_feed;
 use crate::model::request_context::RequestContext;
 use crate::record::feed::{ConsumerRecord, FeedKey};
 use crate::record::request::Answer;
@@ -12,26 +13,26 @@ use crate::record::{RepositoryRecord, Row};
 use crate::transaction::load::{load_repository, load_row};
 use crate::view::scan_all;
 
-impl Context {
-    /// Stores a consumer's position, or with `None` deletes the consumer. Works in read-only repositories too.
-    /// `on_foreign` is the error for a consumer that another user has created, if the caller may not change those.
-    #[boxed]
-    pub async fn set_consumer(
-        &self,
-        repository: &RepositoryName,
-        name: &ConsumerName,
-        position: Option<&Position>,
-        on_foreign: Option<&Error>,
-        by: &RequestContext,
-    ) -> Result<()> {
-        let record = &ConsumerRecord {
-            name: name.to_string(),
-            position: position.map(Position::to_string).unwrap_or_default(),
-            owner: by.principal.clone(),
-            owner_id: by.user_number(),
-        };
-        let request = by.of("set consumer", &[repository.as_str(), &record.name, &record.position]);
-        self.write_even_if_read_only(&request, name.as_str(), &|txn, _| {
+/// Stores a consumer's position, or with `None` deletes the consumer. Works in read-only repositories too.
+/// `on_foreign` is the error for a consumer that another user has created, if the caller may not change those.
+#[boxed]
+pub async fn set_consumer(
+    context: &Context,
+    repository: &RepositoryName,
+    name: &ConsumerName,
+    position: Option<&Position>,
+    on_foreign: Option<&Error>,
+    by: &RequestContext,
+) -> Result<()> {
+    let record = &ConsumerRecord {
+        name: name.to_string(),
+        position: position.map(Position::to_string).unwrap_or_default(),
+        owner: by.principal.clone(),
+        owner_id: by.user_number(),
+    };
+    let request = by.of("set consumer", &[repository.as_str(), &record.name, &record.position]);
+    context
+        .write_even_if_read_only(&request, name.as_str(), &|txn, _| {
             Box::pin(async move {
                 let repository = load_repository(txn, repository).await?;
                 let key = FeedKey::Consumer.key(&repository.id, name.as_str(), 0);
@@ -43,7 +44,7 @@ impl Context {
                 }
                 match position {
                     Some(position) => {
-                        check_position(txn, &repository, position, self.parts.kv.lineage()).await?;
+                        check_position(txn, &repository, position, context.parts.kv.lineage()).await?;
                         let found = found.unwrap_or_else(|| record.clone());
                         txn.put(key, ConsumerRecord { position: record.position.clone(), ..found }.to_row());
                     }
@@ -55,31 +56,30 @@ impl Context {
         })
         .await
         .map(drop)
-    }
+}
 
-    /// Returns the consumers of a repository, ordered by name.
-    #[boxed]
-    pub async fn consumers(&self, repository: &RepositoryRecord) -> Result<Vec<Consumer>> {
-        let end = self.catch_up(repository).await?;
-        scan_all(&self.snapshot().await?, FeedKey::Consumer.range(&repository.id), |_, row| {
-            let record = ConsumerRecord::from_row(row)?;
-            let position: Position = record.position.parse()?;
-            Ok(Consumer { name: record.name.parse()?, lag: end.saturating_sub(position.offset), position })
-        })
-        .await
-    }
+/// Returns the consumers of a repository, ordered by name.
+#[boxed]
+pub async fn list_consumers(context: &Context, repository: &RepositoryRecord) -> Result<Vec<Consumer>> {
+    let end = catch_up_feed(context, repository).await?;
+    scan_all(&context.snapshot().await?, FeedKey::Consumer.range(&repository.id), |_, row| {
+        let record = ConsumerRecord::from_row(row)?;
+        let position: Position = record.position.parse()?;
+        Ok(Consumer { name: record.name.parse()?, lag: end.saturating_sub(position.offset), position })
+    })
+    .await
+}
 
-    pub(super) async fn consumer_position(
-        &self,
-        repository: &RepositoryRecord,
-        name: &ConsumerName,
-    ) -> Result<Option<Position>> {
-        let key = FeedKey::Consumer.key(&repository.id, name.as_str(), 0);
-        load_row::<ConsumerRecord>(&self.snapshot().await?, &key)
-            .await?
-            .map(|record| record.position.parse())
-            .transpose()
-    }
+pub(super) async fn read_consumer_position(
+    context: &Context,
+    repository: &RepositoryRecord,
+    name: &ConsumerName,
+) -> Result<Option<Position>> {
+    let key = FeedKey::Consumer.key(&repository.id, name.as_str(), 0);
+    load_row::<ConsumerRecord>(&context.snapshot().await?, &key)
+        .await?
+        .map(|record| record.position.parse())
+        .transpose()
 }
 
 pub(super) fn not_found(repository: &RepositoryRecord, what: &str, name: &ConsumerName) -> Error {

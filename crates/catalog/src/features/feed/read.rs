@@ -7,6 +7,8 @@ use braid_types::{Code, Error, Event, Position, Reason, RepositoryId, Result, Ti
 use super::epochs::Epochs;
 use super::layer_ends::add_commits;
 use crate::context::Context;
+use crate::features::feed::restores::load_feed_epochs;
+use crate::features::feed::sequence::catch_up_feed;
 use crate::ports::storage::Folder;
 use crate::record::feed::{FeedKey, SegmentRecord};
 use crate::record::{RepositoryRecord, Row};
@@ -59,75 +61,75 @@ pub(super) async fn check_position(
     Err(Error::new(Code::InvalidArgument, position.to_string(), message))
 }
 
-impl Context {
-    /// Reads some events, at least one, from an offset before the feed's end.
-    pub(crate) async fn read_events(&self, repository: &RepositoryRecord, offset: u64) -> Result<Vec<Event>> {
-        let (id, snapshot) = (&repository.id, self.snapshot().await?);
-        let mut events = Vec::new();
-        for (_, row) in
-            snapshot.scan(&FeedKey::Batch.after(id, "", offset), ScanOptions::first(BATCHES)).await?
-        {
-            let batch = Batch::from_row(&row)?;
-            if events.is_empty() && batch.first > offset {
-                break;
-            }
-            events.extend(batch.events_from(offset)?);
+/// Reads some events, at least one, from an offset before the feed's end.
+pub(crate) async fn read_events(
+    context: &Context,
+    repository: &RepositoryRecord,
+    offset: u64,
+) -> Result<Vec<Event>> {
+    let (id, snapshot) = (&repository.id, context.snapshot().await?);
+    let mut events = Vec::new();
+    for (_, row) in snapshot.scan(&FeedKey::Batch.after(id, "", offset), ScanOptions::first(BATCHES)).await? {
+        let batch = Batch::from_row(&row)?;
+        if events.is_empty() && batch.first > offset {
+            break;
         }
-        if events.is_empty() {
-            events = self.read_sealed(&snapshot, repository, offset).await?;
-        }
-        add_commits(&snapshot, id, offset, &mut events).await?;
-        Ok(events)
+        events.extend(batch.events_from(offset)?);
     }
+    if events.is_empty() {
+        events = read_sealed(context, &snapshot, repository, offset).await?;
+    }
+    add_commits(&snapshot, id, offset, &mut events).await?;
+    Ok(events)
+}
 
-    /// Returns the wanted events since a time, as far as they are among the `most` newest, and whether those reach back that far.
-    pub(super) async fn recent_events(
-        &self,
-        repository: &RepositoryRecord,
-        since: Time,
-        most: u64,
-        is_wanted: &(dyn Fn(&Event) -> bool + Sync),
-    ) -> Result<(Vec<Event>, bool)> {
-        let mut end = self.catch_up(repository).await?;
-        let first = earliest(&self.snapshot().await?, &repository.id).await?;
-        let days = self.now().since(since).as_secs().div_ceil(24 * 3600);
-        let is_retained = first == 0 || days <= repository.options.event_days();
-        let oldest = end.saturating_sub(most).max(first);
-        let (mut windows, mut has_older) = (Vec::new(), false);
-        while oldest < end && !has_older {
-            let start = end.saturating_sub(WINDOW).max(oldest);
-            let (mut offset, mut events) = (start, Vec::new());
-            while offset < end {
-                let mut read = self.read_events(repository, offset).await?;
-                read.truncate((end - offset) as usize);
-                offset += read.len() as u64;
-                has_older |= read.iter().any(|event| event.time < since);
-                events.extend(read.into_iter().filter(|event| event.time >= since && is_wanted(event)));
-            }
-            windows.push(events);
-            end = start;
+/// Returns the wanted events since a time, as far as they are among the `most` newest, and whether those reach back that far.
+pub(super) async fn read_recent_events(
+    context: &Context,
+    repository: &RepositoryRecord,
+    since: Time,
+    most: u64,
+    is_wanted: &(dyn Fn(&Event) -> bool + Sync),
+) -> Result<(Vec<Event>, bool)> {
+    let mut end = catch_up_feed(context, repository).await?;
+    let first = earliest(&context.snapshot().await?, &repository.id).await?;
+    let days = context.now().since(since).as_secs().div_ceil(24 * 3600);
+    let is_retained = first == 0 || days <= repository.options.event_days();
+    let oldest = end.saturating_sub(most).max(first);
+    let (mut windows, mut has_older) = (Vec::new(), false);
+    while oldest < end && !has_older {
+        let start = end.saturating_sub(WINDOW).max(oldest);
+        let (mut offset, mut events) = (start, Vec::new());
+        while offset < end {
+            let mut read = read_events(context, repository, offset).await?;
+            read.truncate((end - offset) as usize);
+            offset += read.len() as u64;
+            has_older |= read.iter().any(|event| event.time < since);
+            events.extend(read.into_iter().filter(|event| event.time >= since && is_wanted(event)));
         }
-        Ok((windows.into_iter().rev().flatten().collect(), has_older || (oldest == first && is_retained)))
+        windows.push(events);
+        end = start;
     }
+    Ok((windows.into_iter().rev().flatten().collect(), has_older || (oldest == first && is_retained)))
+}
 
-    async fn read_sealed(
-        &self,
-        reads: &dyn Reads,
-        repository: &RepositoryRecord,
-        offset: u64,
-    ) -> Result<Vec<Event>> {
-        let segment =
-            load_first::<SegmentRecord>(reads, &FeedKey::Segment.after(&repository.id, "", offset)).await?;
-        let Some(segment) = segment.filter(|segment| segment.first <= offset) else {
-            let position =
-                self.feed_epochs(&reload_repository(reads, repository).await?.id).await?.before(offset);
-            let message = format!(
-                "the events after '{position}' are past their retention: watch from 'snapshot' or 'earliest'"
-            );
-            return Err(Error::new(Code::SnapshotExpired, position.to_string(), message));
-        };
-        read_segment(&*self.files(repository, Folder::Events)?, &segment.footer, offset - segment.first)
-            .await?
-            .events_from(offset)
-    }
+async fn read_sealed(
+    context: &Context,
+    reads: &dyn Reads,
+    repository: &RepositoryRecord,
+    offset: u64,
+) -> Result<Vec<Event>> {
+    let segment =
+        load_first::<SegmentRecord>(reads, &FeedKey::Segment.after(&repository.id, "", offset)).await?;
+    let Some(segment) = segment.filter(|segment| segment.first <= offset) else {
+        let position =
+            load_feed_epochs(context, &reload_repository(reads, repository).await?.id).await?.before(offset);
+        let message = format!(
+            "the events after '{position}' are past their retention: watch from 'snapshot' or 'earliest'"
+        );
+        return Err(Error::new(Code::SnapshotExpired, position.to_string(), message));
+    };
+    read_segment(&*context.files(repository, Folder::Events)?, &segment.footer, offset - segment.first)
+        .await?
+        .events_from(offset)
 }

@@ -4,28 +4,27 @@ use braid_boxed::boxed;
 use braid_types::{BranchName, Entry, Event, EventKind, ObjectPath, Result, Time};
 
 use crate::context::Context;
+use crate::features::feed::read::read_recent_events;
 use crate::record::RepositoryRecord;
 
 /// Number of events that are searched.
 const RECENT: u64 = 10_000;
 
-impl Context {
-    /// Returns the path that renames since a time have given to one version of an object, if they are among the newest events.
-    /// Clocks differ, so a write there must still name the generation.
-    #[boxed]
-    pub async fn renamed_since(
-        &self,
-        repository: &RepositoryRecord,
-        branch: &BranchName,
-        (path, generation): (&ObjectPath, u64),
-        since: Time,
-    ) -> Result<Option<ObjectPath>> {
-        let is_wanted = |event: &Event| event.reference == branch.as_str();
-        let (events, _) = self.recent_events(repository, since, RECENT, &is_wanted).await?;
-        Ok(follow(&events, path.as_str(), generation)
-            .filter(|found| found != path.as_str())
-            .and_then(|found| ObjectPath::new(found).ok()))
-    }
+/// Returns the path that renames since a time have given to one version of an object, if they are among the newest events.
+/// Clocks differ, so a write there must still name the generation.
+#[boxed]
+pub async fn find_renamed_path(
+    context: &Context,
+    repository: &RepositoryRecord,
+    branch: &BranchName,
+    (path, generation): (&ObjectPath, u64),
+    since: Time,
+) -> Result<Option<ObjectPath>> {
+    let is_wanted = |event: &Event| event.reference == branch.as_str();
+    let (events, _) = read_recent_events(context, repository, since, RECENT, &is_wanted).await?;
+    Ok(follow(&events, path.as_str(), generation)
+        .filter(|found| found != path.as_str())
+        .and_then(|found| ObjectPath::new(found).ok()))
 }
 
 /// A rename of a file is a deletion, and a write of the same version by the same request.

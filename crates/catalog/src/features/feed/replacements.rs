@@ -9,7 +9,10 @@ use braid_types::{
 use futures::{StreamExt, TryStreamExt, future, stream};
 
 use crate::context::Context;
+use crate::features::feed::read::read_recent_events;
+use crate::guards::gc::load_live_tree;
 use crate::guards::resolution::resolve;
+use crate::scope::SystemScope;
 use crate::transaction::load::load_repository;
 
 /// Maximum number of former heads in which the path is looked up.
@@ -19,49 +22,47 @@ const LOOKUPS: usize = 32;
 /// Maximum number of events that are searched.
 const RECENT: u64 = 500_000;
 
-impl Context {
-    /// Returns whether it is certain that a path has had no other data than that of `entry` since a time.
-    #[boxed]
-    pub async fn has_had_only(
-        &self,
-        repository: &RepositoryName,
-        reference: &RefExpression,
-        path: &ObjectPath,
-        entry: &Entry,
-        since: Time,
-    ) -> Result<bool> {
-        let snapshot = self.snapshot().await?;
-        let repository = load_repository(&snapshot, repository).await?;
-        if resolve(self, &snapshot, &repository, reference).await?.kind == RefKind::Commit {
-            return Ok(true);
-        }
-        // The event of a restore names no ref.
-        let refs = [reference.base(), reference.text(), ""];
-        // Later events do not change a ref as of a time. An event is dated just after its entry in the reflog.
-        let last_second = reference.as_of()?.map_or(i64::MAX, |time| time.seconds + 1);
-        let matters = |event: &Event| {
-            refs.contains(&&*event.reference)
-                && event.time.seconds <= last_second
-                && former_heads(std::slice::from_ref(event), reference, path.as_str(), entry)
-                    .is_none_or(|heads| !heads.is_empty())
-        };
-        let (events, is_complete) = self.recent_events(&repository, since, RECENT, &matters).await?;
-        let heads = former_heads(&events, reference, path.as_str(), entry);
-        let Some(heads) = heads.filter(|heads| is_complete && heads.len() <= FORMER_HEADS) else {
-            return Ok(false);
-        };
-        let (snapshot, ranges) = (self.snapshot().await?, self.ranges(&repository).await?);
-        let (snapshot, ranges, repository) = (&snapshot, &*ranges, &repository);
-        let mut lookups = Vec::with_capacity(heads.len());
-        for head in heads {
-            lookups.push(async move {
-                let tree = self.live_tree(snapshot, repository, &head).await?;
-                let Some(former) = lookup(ranges, tree, path.as_bytes()).await? else { return Ok(true) };
-                Result::<bool>::Ok(former.entry()?.has_data_of(entry))
-            });
-        }
-        stream::iter(lookups).buffer_unordered(LOOKUPS).try_all(future::ready).await
+/// Returns whether it is certain that a path has had no other data than that of `entry` since a time.
+#[boxed]
+pub async fn has_had_only(
+    context: &Context,
+    repository: &RepositoryName,
+    reference: &RefExpression,
+    path: &ObjectPath,
+    entry: &Entry,
+    since: Time,
+) -> Result<bool> {
+    let snapshot = context.snapshot().await?;
+    let repository = load_repository(&snapshot, repository).await?;
+    if resolve(context, &SystemScope, &snapshot, &repository, reference).await?.kind == RefKind::Commit {
+        return Ok(true);
     }
+    // The event of a restore names no ref.
+    let refs = [reference.base(), reference.text(), ""];
+    // Later events do not change a ref as of a time. An event is dated just after its entry in the reflog.
+    let last_second = reference.as_of()?.map_or(i64::MAX, |time| time.seconds + 1);
+    let matters = |event: &Event| {
+        refs.contains(&&*event.reference)
+            && event.time.seconds <= last_second
+            && former_heads(std::slice::from_ref(event), reference, path.as_str(), entry)
+                .is_none_or(|heads| !heads.is_empty())
+    };
+    let (events, is_complete) = read_recent_events(context, &repository, since, RECENT, &matters).await?;
+    let heads = former_heads(&events, reference, path.as_str(), entry);
+    let Some(heads) = heads.filter(|heads| is_complete && heads.len() <= FORMER_HEADS) else {
+        return Ok(false);
+    };
+    let (snapshot, ranges) = (context.snapshot().await?, context.ranges(&repository).await?);
+    let (snapshot, ranges, repository) = (&snapshot, &*ranges, &repository);
+    let mut lookups = Vec::with_capacity(heads.len());
+    for head in heads {
+        lookups.push(async move {
+            let tree = load_live_tree(context, snapshot, repository, &head).await?;
+            let Some(former) = lookup(ranges, tree, path.as_bytes()).await? else { return Ok(true) };
+            Result::<bool>::Ok(former.entry()?.has_data_of(entry))
+        });
+    }
+    stream::iter(lookups).buffer_unordered(LOOKUPS).try_all(future::ready).await
 }
 
 /// Returns the commits in which the path may have had other data, or `None` if the events themselves leave that possible.

@@ -15,12 +15,16 @@ use tokio::task::yield_now;
 use super::read::BATCHES;
 use super::sequence::PIPELINED;
 use crate::context::Context;
+use crate::features::feed::restores::load_feed_epochs;
 use crate::features::feed::segment_intent;
+use crate::features::feed::sequence::{sequence_changes, sequence_up_to};
+use crate::guards::deletion::retired::retire_files;
 use crate::guards::deletion::retirement;
+use crate::guards::ownership::find_foreign_owner;
 use crate::jobs::lease::Lease;
-use crate::jobs::shared_tasks::Job;
+use crate::jobs::shared_tasks::{Job, share_jobs};
 use crate::jobs::tasks::Task;
-use crate::jobs::visits::Visit;
+use crate::jobs::visits::{Visit, end_visit, find_visits, mark_changed};
 use crate::ports::storage::Folder;
 use crate::record::feed::{FeedKey, LayerEnd, SegmentRecord, batch_size};
 use crate::record::{RepositoryRecord, Row};
@@ -34,38 +38,36 @@ const DELETED_ROWS: usize = 10_000;
 const TRANSACTIONS_PER_SEAL: u64 = 4 * PIPELINED;
 const DAY_SECONDS: u64 = 24 * 3600;
 
-impl Context {
-    /// Sequences, seals and expires the events of the repositories that need it. Returns `false` if another run has some of them.
-    ///
-    /// # Errors
-    /// One failure. The other repositories are still processed.
-    #[boxed]
-    pub async fn seal_feeds(&self) -> Result<bool> {
-        self.mark_changed().await?;
-        let jobs: Vec<_> = self.visits(Task::Events).await?.into_iter().map(FeedJob).collect();
-        self.share_jobs(Task::Events, &jobs).await
-    }
+/// Sequences, seals and expires the events of the repositories that need it. Returns `false` if another run has some of them.
+///
+/// # Errors
+/// One failure. The other repositories are still processed.
+#[boxed]
+pub async fn seal_feeds(context: &Context) -> Result<bool> {
+    mark_changed(context).await?;
+    let jobs: Vec<_> = find_visits(context, Task::Events).await?.into_iter().map(FeedJob).collect();
+    share_jobs(context, Task::Events, &jobs).await
+}
 
-    /// Returns when the oldest events in the key-value store are due to be sealed.
-    async fn next_seal(&self, id: &RepositoryId) -> Result<Option<Time>> {
-        let first = load_first::<Batch>(&self.snapshot().await?, &FeedKey::Batch.range(id)).await?;
-        Ok(first.map(|first| first.time().plus(self.settings.segment_age)))
-    }
+/// Returns when the oldest events in the key-value store are due to be sealed.
+async fn find_next_seal(context: &Context, id: &RepositoryId) -> Result<Option<Time>> {
+    let first = load_first::<Batch>(&context.snapshot().await?, &FeedKey::Batch.range(id)).await?;
+    Ok(first.map(|first| first.time().plus(context.settings.segment_age)))
+}
 
-    /// Returns the oldest segment, if it is past its retention at the time `now`.
-    async fn expired_segment(
-        &self,
-        repository: &RepositoryRecord,
-        now: Time,
-    ) -> Result<Option<SegmentRecord>> {
-        let retention = Duration::from_secs(repository.options.event_days().saturating_mul(DAY_SECONDS));
-        if retention.is_zero() {
-            return Ok(None);
-        }
-        let segments = FeedKey::Segment.range(&repository.id);
-        let oldest = load_first::<SegmentRecord>(&self.snapshot().await?, &segments).await?;
-        Ok(oldest.filter(|segment| now.since(Time::from_seconds(segment.time)) > retention))
+/// Returns the oldest segment, if it is past its retention at the time `now`.
+async fn find_expired_segment(
+    context: &Context,
+    repository: &RepositoryRecord,
+    now: Time,
+) -> Result<Option<SegmentRecord>> {
+    let retention = Duration::from_secs(repository.options.event_days().saturating_mul(DAY_SECONDS));
+    if retention.is_zero() {
+        return Ok(None);
     }
+    let segments = FeedKey::Segment.range(&repository.id);
+    let oldest = load_first::<SegmentRecord>(&context.snapshot().await?, &segments).await?;
+    Ok(oldest.filter(|segment| now.since(Time::from_seconds(segment.time)) > retention))
 }
 
 struct FeedJob(Visit);
@@ -78,14 +80,16 @@ impl Job for FeedJob {
 
     async fn prepare(&self, context: &Context) -> Result<bool> {
         let Visit { repository, is_due, .. } = &self.0;
-        if *is_due || context.sequence(repository).await?.stopped_at.is_some() {
+        if *is_due || sequence_changes(context, repository).await?.stopped_at.is_some() {
             return Ok(true);
         }
-        let (next, now) = (context.next_seal(&repository.id).await?, context.now());
-        if next.is_some_and(|next| next <= now) || context.expired_segment(repository, now).await?.is_some() {
+        let (next, now) = (find_next_seal(context, &repository.id).await?, context.now());
+        if next.is_some_and(|next| next <= now)
+            || find_expired_segment(context, repository, now).await?.is_some()
+        {
             return Ok(true);
         }
-        context.visited(Task::Events, &self.0, next).await.map(|()| false)
+        end_visit(context, Task::Events, &self.0, next).await.map(|()| false)
     }
 
     async fn run(&self, context: &Context, lease: &Lease) -> Result<()> {
@@ -93,7 +97,7 @@ impl Job for FeedJob {
         sealer.catch_up().await?;
         sealer.seal_all(context.settings.segment_age).await?;
         sealer.expire().await?;
-        context.visited(Task::Events, &self.0, context.next_seal(&self.repository()).await?).await
+        end_visit(context, Task::Events, &self.0, find_next_seal(context, &self.repository()).await?).await
     }
 }
 
@@ -125,7 +129,7 @@ impl Sealer<'_> {
     /// Sequences all changes acknowledged before the call. A backlog may take longer than the lease lasts, and its batches
     /// would fill the key-value store, so full segments are sealed meanwhile. Sequencing goes on if that fails.
     async fn catch_up(&mut self) -> Result<()> {
-        let mut done = self.context.sequence_up_to(self.repository, PIPELINED).await?;
+        let mut done = sequence_up_to(self.context, self.repository, PIPELINED).await?;
         let (begun, mut transactions, mut sealed) = (done.snapshot.timestamp(), PIPELINED, Ok(()));
         while done.is_behind(begun) {
             drop(done);
@@ -133,14 +137,14 @@ impl Sealer<'_> {
             if sealed.is_ok() && transactions.is_multiple_of(TRANSACTIONS_PER_SEAL) {
                 sealed = self.seal_all(Duration::MAX).await;
             }
-            done = self.context.sequence_up_to(self.repository, PIPELINED).await?;
+            done = sequence_up_to(self.context, self.repository, PIPELINED).await?;
             transactions += PIPELINED;
         }
         sealed
     }
 
     async fn is_owner(&self) -> Result<bool> {
-        Ok(self.context.foreign_owner(&self.repository.storage_namespace).await?.is_none())
+        Ok(find_foreign_owner(self.context, &self.repository.storage_namespace).await?.is_none())
     }
 
     async fn seal_all(&mut self, age: Duration) -> Result<()> {
@@ -161,7 +165,7 @@ impl Sealer<'_> {
         let offset = first.first;
         let name = match name {
             Some(name) => name,
-            None => format!("{id}/{}", self.context.feed_epochs(id).await?.segment_name(offset)),
+            None => format!("{id}/{}", load_feed_epochs(self.context, id).await?.segment_name(offset)),
         };
         let later = rows.into_iter().map(|row| Batch::from_row(&row));
         let Segment { content, footer, end, time } =
@@ -216,7 +220,7 @@ impl Sealer<'_> {
     async fn expire(&mut self) -> Result<()> {
         let (context, id, mut kept_from) = (self.context, &self.repository.id, None);
         while let now = context.now()
-            && let Some(segment) = context.expired_segment(self.repository, now).await?
+            && let Some(segment) = find_expired_segment(context, self.repository, now).await?
             && self.is_owner().await?
         {
             context.check_time(now).await?;
@@ -235,7 +239,7 @@ impl Sealer<'_> {
         for keys in unused.chunks(DELETED_ROWS) {
             self.write(None, keys).await?;
         }
-        context.retire_files(self.repository, Folder::Events, Vec::new()).await
+        retire_files(context, self.repository, Folder::Events, Vec::new()).await
     }
 
     /// Writes and deletes rows in one transaction under the lease.

@@ -17,6 +17,7 @@ use super::queues::{BATCH_BYTES, Queued, QueuedChange, Unread, read_oldest, scan
 use super::watched_lanes;
 use crate::context::Context;
 use crate::context::tails::{Newest, Tail};
+use crate::features::feed::restores::restore_event;
 use crate::record::feed::{FeedHead, FeedKey, WatchedLane};
 use crate::record::ref_change::CommittedPaths;
 use crate::record::{RepositoryRecord, Row};
@@ -54,205 +55,200 @@ impl Sequenced {
     }
 }
 
-impl Context {
-    /// Sequences all changes acknowledged before the call. Returns the feed's end.
-    pub(crate) async fn catch_up(&self, repository: &RepositoryRecord) -> Result<u64> {
-        let mut done = self.sequence_up_to(repository, PIPELINED).await?;
-        let begun = done.snapshot.timestamp();
-        while done.is_behind(begun) {
-            done = self.sequence_up_to(repository, PIPELINED).await?;
+/// Sequences all changes acknowledged before the call. Returns the feed's end.
+pub(crate) async fn catch_up_feed(context: &Context, repository: &RepositoryRecord) -> Result<u64> {
+    let mut done = sequence_up_to(context, repository, PIPELINED).await?;
+    let begun = done.snapshot.timestamp();
+    while done.is_behind(begun) {
+        done = sequence_up_to(context, repository, PIPELINED).await?;
+    }
+    Ok(done.newest.end)
+}
+
+pub(super) async fn sequence_changes(context: &Context, repository: &RepositoryRecord) -> Result<Sequenced> {
+    sequence_up_to(context, repository, 1).await
+}
+
+/// Sequences the changes of one snapshot in at most this many transactions, and reads those of the next during each.
+pub(super) async fn sequence_up_to(
+    context: &Context,
+    repository: &RepositoryRecord,
+    transactions: u64,
+) -> Result<Sequenced> {
+    retry(context, || async {
+        match Box::pin(try_sequence(context, repository, transactions)).await {
+            Err(lost) if lost.code() == Code::Conflict => Ok(Attempt::LostRace(lost)),
+            attempt => repeatable(attempt),
         }
-        Ok(done.newest.end)
-    }
+    })
+    .await
+}
 
-    pub(super) async fn sequence(&self, repository: &RepositoryRecord) -> Result<Sequenced> {
-        self.sequence_up_to(repository, 1).await
-    }
-
-    /// Sequences the changes of one snapshot in at most this many transactions, and reads those of the next during each.
-    pub(super) async fn sequence_up_to(
-        &self,
-        repository: &RepositoryRecord,
-        transactions: u64,
-    ) -> Result<Sequenced> {
-        retry(self, || async {
-            match Box::pin(self.try_sequence(repository, transactions)).await {
-                Err(lost) if lost.code() == Code::Conflict => Ok(Attempt::LostRace(lost)),
-                attempt => repeatable(attempt),
+async fn try_sequence(
+    context: &Context,
+    repository: &RepositoryRecord,
+    mut transactions: u64,
+) -> Result<Attempt<Sequenced>> {
+    let (id, snapshot) = (&repository.id, context.snapshot().await?);
+    let floor = match context.tails.floors.get(id) {
+        Some(floor) => floor,
+        None => load_feed_head(&snapshot, id).await?.floor.into(),
+    };
+    let (mut unread, limit) = (Unread::since(id, floor), context.settings.feed_batch);
+    let (_, mut head, queued) = try_join!(
+        reload_repository(&snapshot, repository),
+        load_feed_head(&snapshot, id),
+        scan_queues(&snapshot, id, &unread, limit)
+    )?;
+    let mut watched = head.watched.clone();
+    let queued = read_oldest(&snapshot, id, queued, &watched, limit).await?;
+    let first = restore_event(context, &head, !queued.0.is_empty()).await?;
+    let mut taken = take_queued_changes(context, repository, &snapshot, first, queued).await?;
+    let settled = context.parts.kv.settled(snapshot.timestamp());
+    loop {
+        let stopped_at = taken.has_more.then_some(taken.stamp);
+        let floor = floor.max(stopped_at.map_or(settled, |stamp| stamp.min(settled)));
+        transactions -= 1;
+        let read_next = async {
+            if !taken.has_more || transactions == 0 {
+                return Ok(None);
             }
-        })
-        .await
-    }
-
-    async fn try_sequence(
-        &self,
-        repository: &RepositoryRecord,
-        mut transactions: u64,
-    ) -> Result<Attempt<Sequenced>> {
-        let (id, snapshot) = (&repository.id, self.snapshot().await?);
-        let floor = match self.tails.floors.get(id) {
-            Some(floor) => floor,
-            None => load_feed_head(&snapshot, id).await?.floor.into(),
+            unread.pass(&taken.keys);
+            watched = watched_lanes::advance(&watched, &taken.lanes);
+            let queued = scan_queues(&snapshot, id, &unread, limit).await?;
+            let queued = read_oldest(&snapshot, id, queued, &watched, limit).await?;
+            take_queued_changes(context, repository, &snapshot, None, queued).await.map(Some)
         };
-        let (mut unread, limit) = (Unread::since(id, floor), self.settings.feed_batch);
-        let (_, mut head, queued) = try_join!(
-            reload_repository(&snapshot, repository),
-            load_feed_head(&snapshot, id),
-            scan_queues(&snapshot, id, &unread, limit)
-        )?;
-        let mut watched = head.watched.clone();
-        let queued = read_oldest(&snapshot, id, queued, &watched, limit).await?;
-        let first = self.restore_event(&head, !queued.0.is_empty()).await?;
-        let mut taken = self.take(repository, &snapshot, first, queued).await?;
-        let settled = self.parts.kv.settled(snapshot.timestamp());
-        loop {
-            let stopped_at = taken.has_more.then_some(taken.stamp);
-            let floor = floor.max(stopped_at.map_or(settled, |stamp| stamp.min(settled)));
-            transactions -= 1;
-            let read_next = async {
-                if !taken.has_more || transactions == 0 {
-                    return Ok(None);
-                }
-                unread.pass(&taken.keys);
-                watched = watched_lanes::advance(&watched, &taken.lanes);
-                let queued = scan_queues(&snapshot, id, &unread, limit).await?;
-                let queued = read_oldest(&snapshot, id, queued, &watched, limit).await?;
-                self.take(repository, &snapshot, None, queued).await.map(Some)
-            };
-            let (appended, next) = join!(self.append(repository, &head, &taken, floor), read_next);
-            head = match appended? {
-                Attempt::Done(head) => head,
-                Attempt::LostRace(lost) => return Ok(Attempt::LostRace(lost)),
-            };
-            self.tails.floors.insert(*id, floor);
-            let Some(next) = next? else {
-                let newest = Newest { end: head.end, events: taken.events };
-                let watched_lanes = head.watched.len() as u32;
-                return Ok(Attempt::Done(Sequenced { newest, snapshot, stopped_at, watched_lanes }));
-            };
-            taken = next;
-        }
-    }
-
-    /// Converts as many queued rows to events as fit in a transaction. They follow the event `first`.
-    async fn take(
-        &self,
-        repository: &RepositoryRecord,
-        reads: &dyn Reads,
-        first: Option<Event>,
-        (queued, is_all): (Vec<Queued>, bool),
-    ) -> Result<Taken> {
-        let maker = &EventMaker { context: self, repository, reads, ranges: self.ranges(repository).await? };
-        let make = |queued: Queued| async move {
-            let (lane, Queued { stamp, keys, change, .. }) = (queued.lane_after(), queued);
-            let (is_ref, paths) = match &change {
-                QueuedChange::Ref(change) => (true, change.what.committed_paths.clone()),
-                QueuedChange::Paths { .. } => (false, None),
-            };
-            (stamp, keys, lane, is_ref, paths, maker.events(change).await)
+        let (appended, next) = join!(append_events(context, repository, &head, &taken, floor), read_next);
+        head = match appended? {
+            Attempt::Done(head) => head,
+            Attempt::LostRace(lost) => return Ok(Attempt::LostRace(lost)),
         };
-        let (mut made, mut taken) = (stream::iter(queued).map(make).buffered(LOOKUPS), Taken::default());
-        taken.events.extend(first);
-        while taken.bytes < BATCH_BYTES
-            && let Some((stamp, keys, lane, is_ref, paths, events)) = made.next().await
-        {
-            if let Some(paths) = paths {
-                taken.bytes += paths.paths.iter().map(|path| path.len() as u64).sum::<u64>();
-                taken.committed_paths.insert(taken.events.len() as u64, paths);
-            }
-            for event in events? {
-                taken.bytes += weight(&event);
-                taken.events.push(event);
-            }
-            taken.keys.extend(keys);
-            taken.lanes.extend(lane);
-            taken.stamp = stamp;
-            taken.ref_changes += u64::from(is_ref);
-        }
-        taken.has_more = !is_all || taken.bytes >= BATCH_BYTES;
-        Ok(taken)
+        context.tails.floors.insert(*id, floor);
+        let Some(next) = next? else {
+            let newest = Newest { end: head.end, events: taken.events };
+            let watched_lanes = head.watched.len() as u32;
+            return Ok(Attempt::Done(Sequenced { newest, snapshot, stopped_at, watched_lanes }));
+        };
+        taken = next;
     }
+}
 
-    /// Appends events if the feed still has this head, and returns the new one.
-    async fn append(
-        &self,
-        repository: &RepositoryRecord,
-        head: &FeedHead,
-        taken: &Taken,
-        floor: Timestamp,
-    ) -> Result<Attempt<FeedHead>> {
-        let now = self.now();
-        if taken.is_empty() && !head.watched.iter().any(|lane| watched_lanes::is_idle(lane, now)) {
-            return Ok(Attempt::Done(head.clone()));
+/// Converts as many queued rows to events as fit in a transaction. They follow the event `first`.
+async fn take_queued_changes(
+    context: &Context,
+    repository: &RepositoryRecord,
+    reads: &dyn Reads,
+    first: Option<Event>,
+    (queued, is_all): (Vec<Queued>, bool),
+) -> Result<Taken> {
+    let maker = &EventMaker { context, repository, reads, ranges: context.ranges(repository).await? };
+    let make = |queued: Queued| async move {
+        let (lane, Queued { stamp, keys, change, .. }) = (queued.lane_after(), queued);
+        let (is_ref, paths) = match &change {
+            QueuedChange::Ref(change) => (true, change.what.committed_paths.clone()),
+            QueuedChange::Paths { .. } => (false, None),
+        };
+        (stamp, keys, lane, is_ref, paths, maker.events(change).await)
+    };
+    let (mut made, mut taken) = (stream::iter(queued).map(make).buffered(LOOKUPS), Taken::default());
+    taken.events.extend(first);
+    while taken.bytes < BATCH_BYTES
+        && let Some((stamp, keys, lane, is_ref, paths, events)) = made.next().await
+    {
+        if let Some(paths) = paths {
+            taken.bytes += paths.paths.iter().map(|path| path.len() as u64).sum::<u64>();
+            taken.committed_paths.insert(taken.events.len() as u64, paths);
         }
-        let (id, mut txn) = (&repository.id, self.begin().await?);
-        let lanes = watched_lanes::advance(&head.watched, &taken.lanes);
-        let (_, current, stripes) = try_join!(
-            reload_repository(&txn, repository),
-            load_feed_head(&txn, id),
-            watched_lanes::read_stripes(&txn, &lanes)
-        )?;
-        if current != *head {
-            return Ok(Attempt::LostRace(lost_race(repository.name.as_str())));
+        for event in events? {
+            taken.bytes += weight(&event);
+            taken.events.push(event);
         }
-        let mut head =
-            FeedHead { watched: watched_lanes::release_finished(&mut *txn, lanes, stripes, now), ..current };
-        if !taken.is_empty() {
-            head = self.write_events(&mut *txn, id, head, taken, floor);
-        }
-        txn.put(FeedKey::Head.key(id, "", 0), head.to_row());
-        Ok(finish(txn, repository.name.as_str()).await?.map(|()| head))
+        taken.keys.extend(keys);
+        taken.lanes.extend(lane);
+        taken.stamp = stamp;
+        taken.ref_changes += u64::from(is_ref);
     }
+    taken.has_more = !is_all || taken.bytes >= BATCH_BYTES;
+    Ok(taken)
+}
 
-    /// Moves rows from the queues to the end of the feed, and returns the head after them.
-    fn write_events(
-        &self,
-        txn: &mut dyn Transaction,
-        id: &RepositoryId,
-        head: FeedHead,
-        taken: &Taken,
-        floor: Timestamp,
-    ) -> FeedHead {
-        taken.keys.iter().for_each(|key| txn.delete(key.clone()));
-        for (offset, event) in (head.end..).zip(&taken.events) {
-            let only = taken.committed_paths.get(&(offset - head.end)).cloned();
-            if let Some(end) = layer_end(offset, event, only) {
-                txn.put(FeedKey::LayerEnd.key(id, &event.reference, offset), end.to_row());
-            }
-        }
-        for batch in Batch::split(head.end, taken.events.clone()) {
-            txn.put(FeedKey::Batch.key(id, "", batch.end()), batch.to_row());
-        }
-        let epochs = Epochs::new(id, &head, self.parts.kv.lineage());
-        FeedHead {
-            end: head.end + taken.events.len() as u64,
-            ref_changes: head.ref_changes + taken.ref_changes,
-            floor: head.floor.max(floor.into()),
-            epochs: epochs.later().to_vec(),
-            lineage: epochs.lineage,
-            owes_restore_event: false,
-            watched: head.watched,
+/// Appends events if the feed still has this head, and returns the new one.
+async fn append_events(
+    context: &Context,
+    repository: &RepositoryRecord,
+    head: &FeedHead,
+    taken: &Taken,
+    floor: Timestamp,
+) -> Result<Attempt<FeedHead>> {
+    let now = context.now();
+    if taken.is_empty() && !head.watched.iter().any(|lane| watched_lanes::is_idle(lane, now)) {
+        return Ok(Attempt::Done(head.clone()));
+    }
+    let (id, mut txn) = (&repository.id, context.begin().await?);
+    let lanes = watched_lanes::advance(&head.watched, &taken.lanes);
+    let (_, current, stripes) = try_join!(
+        reload_repository(&txn, repository),
+        load_feed_head(&txn, id),
+        watched_lanes::read_stripes(&txn, &lanes)
+    )?;
+    if current != *head {
+        return Ok(Attempt::LostRace(lost_race(repository.name.as_str())));
+    }
+    let mut head =
+        FeedHead { watched: watched_lanes::release_finished(&mut *txn, lanes, stripes, now), ..current };
+    if !taken.is_empty() {
+        head = write_events(context, &mut *txn, id, head, taken, floor);
+    }
+    txn.put(FeedKey::Head.key(id, "", 0), head.to_row());
+    Ok(finish(txn, repository.name.as_str()).await?.map(|()| head))
+}
+
+/// Moves rows from the queues to the end of the feed, and returns the head after them.
+fn write_events(
+    context: &Context,
+    txn: &mut dyn Transaction,
+    id: &RepositoryId,
+    head: FeedHead,
+    taken: &Taken,
+    floor: Timestamp,
+) -> FeedHead {
+    taken.keys.iter().for_each(|key| txn.delete(key.clone()));
+    for (offset, event) in (head.end..).zip(&taken.events) {
+        let only = taken.committed_paths.get(&(offset - head.end)).cloned();
+        if let Some(end) = layer_end(offset, event, only) {
+            txn.put(FeedKey::LayerEnd.key(id, &event.reference, offset), end.to_row());
         }
     }
+    for batch in Batch::split(head.end, taken.events.clone()) {
+        txn.put(FeedKey::Batch.key(id, "", batch.end()), batch.to_row());
+    }
+    let epochs = Epochs::new(id, &head, context.parts.kv.lineage());
+    FeedHead {
+        end: head.end + taken.events.len() as u64,
+        ref_changes: head.ref_changes + taken.ref_changes,
+        floor: head.floor.max(floor.into()),
+        epochs: epochs.later().to_vec(),
+        lineage: epochs.lineage,
+        owes_restore_event: false,
+        watched: head.watched,
+    }
+}
 
-    /// Keeps sequencing until a tail has no readers left.
-    pub(super) async fn follow(self, repository: RepositoryRecord, tail: Arc<Tail>) {
-        let (mut silence, mut end) = (Duration::ZERO, 0);
-        while !self.tails.retire(&repository.id, &tail) {
-            let done = self.sequence(&repository).await;
-            let is_drained = done.as_ref().is_ok_and(|done| done.stopped_at.is_none());
-            let reading = PAUSE_PER_LANE * done.as_ref().map_or(0, |done| done.watched_lanes);
-            if !done
-                .as_ref()
-                .is_ok_and(|done| done.newest.end == std::mem::replace(&mut end, done.newest.end))
-            {
-                drop(tail.newest.send_replace(done.map(|done| Arc::new(done.newest))));
-                silence = Duration::ZERO;
-            }
-            let pause = (silence / POLLS_PER_SILENCE).max(reading).clamp(SHORTEST_PAUSE, LONGEST_PAUSE);
-            let is_silent = is_drained && tokio::time::timeout(pause, tail.written.notified()).await.is_err();
-            silence = if is_silent { silence + pause } else { Duration::ZERO };
+/// Keeps sequencing until a tail has no readers left.
+pub(super) async fn follow_tail(context: Context, repository: RepositoryRecord, tail: Arc<Tail>) {
+    let (mut silence, mut end) = (Duration::ZERO, 0);
+    while !context.tails.retire(&repository.id, &tail) {
+        let done = sequence_changes(&context, &repository).await;
+        let is_drained = done.as_ref().is_ok_and(|done| done.stopped_at.is_none());
+        let reading = PAUSE_PER_LANE * done.as_ref().map_or(0, |done| done.watched_lanes);
+        if !done.as_ref().is_ok_and(|done| done.newest.end == std::mem::replace(&mut end, done.newest.end)) {
+            drop(tail.newest.send_replace(done.map(|done| Arc::new(done.newest))));
+            silence = Duration::ZERO;
         }
+        let pause = (silence / POLLS_PER_SILENCE).max(reading).clamp(SHORTEST_PAUSE, LONGEST_PAUSE);
+        let is_silent = is_drained && tokio::time::timeout(pause, tail.written.notified()).await.is_err();
+        silence = if is_silent { silence + pause } else { Duration::ZERO };
     }
 }
 

@@ -14,50 +14,48 @@ use super::epochs::Epochs;
 use super::sequence::Sequenced;
 use super::working_copies::is_left_out;
 use crate::context::Context;
+use crate::features::feed::sequence::sequence_changes;
 use crate::record::RepositoryRecord;
 use crate::transaction::load::load_all_branches;
 use crate::view::View;
 
-impl Context {
-    /// Returns an offset, and a listing of the state that the events before it lead to.
-    pub(super) async fn feed_snapshot(
-        &self,
-        repository: &RepositoryRecord,
-        filter: &EventFilter,
-        epochs: &Epochs,
-    ) -> Result<(u64, BoxStream<'static, Result<Vec<Event>>>)> {
-        let Sequenced { newest, snapshot, .. } = loop {
-            let done = self.sequence(repository).await?;
-            if done.stopped_at.is_none() {
-                break done;
-            }
-        };
-        let (id, ranges, prefix) =
-            (repository.id, self.ranges(repository).await?, Bytes::copy_from_slice(filter.prefix.as_bytes()));
-        let mut branches = load_all_branches(&snapshot, &id).await?;
-        branches.retain(|(name, _)| filter.has_ref(name.as_str()) && !is_left_out(name.as_str(), filter));
-        let started = Event {
-            request_id: RequestId::random(self.random()).to_string(),
-            ..Event::new(EventKind::SnapshotStarted, self.now())
-        };
-        let finished = Event {
-            kind: EventKind::SnapshotFinished,
-            position: Some(epochs.before(newest.end)),
-            ..started.clone()
-        };
-        let listings = stream::iter(branches).flat_map({
-            let started = started.clone();
-            move |(name, branch)| {
-                let object =
-                    Event { kind: EventKind::ObjectListed, reference: name.to_string(), ..started.clone() };
-                let listed =
-                    Event { kind: EventKind::BranchListed, commit: Some(branch.head), ..object.clone() };
-                let cursor = View::staged(&branch, Arc::clone(&ranges)).cursor(&snapshot);
-                one(listed).chain(listing(cursor, prefix.clone(), object))
-            }
-        });
-        Ok((newest.end, one(started).chain(listings).chain(one(finished)).boxed()))
-    }
+/// Returns an offset, and a listing of the state that the events before it lead to.
+pub(super) async fn open_feed_snapshot(
+    context: &Context,
+    repository: &RepositoryRecord,
+    filter: &EventFilter,
+    epochs: &Epochs,
+) -> Result<(u64, BoxStream<'static, Result<Vec<Event>>>)> {
+    let Sequenced { newest, snapshot, .. } = loop {
+        let done = sequence_changes(context, repository).await?;
+        if done.stopped_at.is_none() {
+            break done;
+        }
+    };
+    let (id, ranges, prefix) =
+        (repository.id, context.ranges(repository).await?, Bytes::copy_from_slice(filter.prefix.as_bytes()));
+    let mut branches = load_all_branches(&snapshot, &id).await?;
+    branches.retain(|(name, _)| filter.has_ref(name.as_str()) && !is_left_out(name.as_str(), filter));
+    let started = Event {
+        request_id: RequestId::random(context.random()).to_string(),
+        ..Event::new(EventKind::SnapshotStarted, context.now())
+    };
+    let finished = Event {
+        kind: EventKind::SnapshotFinished,
+        position: Some(epochs.before(newest.end)),
+        ..started.clone()
+    };
+    let listings = stream::iter(branches).flat_map({
+        let started = started.clone();
+        move |(name, branch)| {
+            let object =
+                Event { kind: EventKind::ObjectListed, reference: name.to_string(), ..started.clone() };
+            let listed = Event { kind: EventKind::BranchListed, commit: Some(branch.head), ..object.clone() };
+            let cursor = View::staged(&branch, Arc::clone(&ranges)).cursor(&snapshot);
+            one(listed).chain(listing(cursor, prefix.clone(), object))
+        }
+    });
+    Ok((newest.end, one(started).chain(listings).chain(one(finished)).boxed()))
 }
 
 pub(super) fn one(event: Event) -> impl Stream<Item = Result<Vec<Event>>> {

@@ -16,6 +16,11 @@ use super::snapshot::one;
 use super::working_copies::{as_commit, is_wanted};
 use crate::context::Context;
 use crate::context::tails::Followed;
+use crate::features::feed::consumers::read_consumer_position;
+use crate::features::feed::read::read_events;
+use crate::features::feed::restores::load_feed_epochs;
+use crate::features::feed::sequence::{catch_up_feed, follow_tail};
+use crate::features::feed::snapshot::open_feed_snapshot;
 use crate::record::RepositoryRecord;
 
 /// Interval at which an idle watch reports its position, which also serves as a heartbeat.
@@ -34,75 +39,73 @@ pub struct WatchRequest {
     pub until_now: bool,
 }
 
-impl Context {
-    /// Returns events in pages, each as soon as it is available. A watch begins with a checkpoint or a
-    /// snapshot.
-    ///
-    /// # Errors
-    /// [`Code::SnapshotExpired`](braid_types::Code::SnapshotExpired) if events are past their retention, or were lost in
-    /// a restore.
-    #[boxed]
-    pub async fn watch(
-        &self,
-        repository: RepositoryRecord,
-        request: WatchRequest,
-    ) -> Result<BoxStream<'static, Result<Vec<Event>>>> {
-        let WatchRequest { filter, mut from, consumer, until_now } = request;
-        filter.check()?;
-        if let Some(name) = consumer
-            && let Some(position) = self.consumer_position(&repository, &name).await?
-        {
-            from = WatchFrom::After(position);
+/// Returns events in pages, each as soon as it is available. A watch begins with a checkpoint or a
+/// snapshot.
+///
+/// # Errors
+/// [`Code::SnapshotExpired`](braid_types::Code::SnapshotExpired) if events are past their retention, or were lost in
+/// a restore.
+#[boxed]
+pub async fn watch_events(
+    context: &Context,
+    repository: RepositoryRecord,
+    request: WatchRequest,
+) -> Result<BoxStream<'static, Result<Vec<Event>>>> {
+    let WatchRequest { filter, mut from, consumer, until_now } = request;
+    filter.check()?;
+    if let Some(name) = consumer
+        && let Some(position) = read_consumer_position(context, &repository, &name).await?
+    {
+        from = WatchFrom::After(position);
+    }
+    let epochs = load_feed_epochs(context, &repository.id).await?;
+    let (position, first) = match start_position(context, &repository, from).await? {
+        Some(position) => (position.clone(), one(checkpoint(context, position)).boxed()),
+        None => {
+            let (offset, listing) = open_feed_snapshot(context, &repository, &filter, &epochs).await?;
+            (epochs.before(offset), listing)
         }
-        let epochs = self.feed_epochs(&repository.id).await?;
-        let (position, first) = match self.start_position(&repository, from).await? {
-            Some(position) => (position.clone(), one(checkpoint(self, position)).boxed()),
-            None => {
-                let (offset, listing) = self.feed_snapshot(&repository, &filter, &epochs).await?;
-                (epochs.before(offset), listing)
-            }
-        };
-        let end = match until_now {
-            true => End::At(self.catch_up(&repository).await?),
-            false => End::Followed(self.tails.subscribe(repository.id, |tail| {
-                drop(tokio::spawn(self.clone().follow(repository.clone(), tail)));
-            })),
-        };
-        let reader = Reader {
-            context: self.clone(),
-            repository,
-            filter,
-            epochs,
-            position,
-            end,
-            stored: VecDeque::new(),
-            details: None,
-        };
-        let rest = stream::try_unfold(Box::new(reader), |mut reader| async move {
-            Ok(reader.next_page().await?.map(|page| (page, reader)))
-        });
-        Ok(first.chain(rest).boxed())
-    }
+    };
+    let end = match until_now {
+        true => End::At(catch_up_feed(context, &repository).await?),
+        false => End::Followed(context.tails.subscribe(repository.id, |tail| {
+            drop(tokio::spawn(follow_tail(context.clone(), repository.clone(), tail)));
+        })),
+    };
+    let reader = Reader {
+        context: context.clone(),
+        repository,
+        filter,
+        epochs,
+        position,
+        end,
+        stored: VecDeque::new(),
+        details: None,
+    };
+    let rest = stream::try_unfold(Box::new(reader), |mut reader| async move {
+        Ok(reader.next_page().await?.map(|page| (page, reader)))
+    });
+    Ok(first.chain(rest).boxed())
+}
 
-    /// Resolves `from` to a position; `None` for a snapshot.
-    pub(super) async fn start_position(
-        &self,
-        repository: &RepositoryRecord,
-        from: WatchFrom,
-    ) -> Result<Option<Position>> {
-        let offset = match from {
-            WatchFrom::Snapshot => return Ok(None),
-            WatchFrom::After(position) => {
-                let snapshot = self.snapshot().await?;
-                return check_position(&snapshot, repository, &position, self.parts.kv.lineage())
-                    .await
-                    .map(|()| Some(position));
-            }
-            WatchFrom::Earliest => earliest(&self.snapshot().await?, &repository.id).await?,
-            WatchFrom::Latest => self.catch_up(repository).await?,
-        };
-        Ok(Some(self.feed_epochs(&repository.id).await?.before(offset)))
-    }
+/// Resolves `from` to a position; `None` for a snapshot.
+pub(super) async fn start_position(
+    context: &Context,
+    repository: &RepositoryRecord,
+    from: WatchFrom,
+) -> Result<Option<Position>> {
+    let offset = match from {
+        WatchFrom::Snapshot => return Ok(None),
+        WatchFrom::After(position) => {
+            let snapshot = context.snapshot().await?;
+            return check_position(&snapshot, repository, &position, context.parts.kv.lineage())
+                .await
+                .map(|()| Some(position));
+        }
+        WatchFrom::Earliest => earliest(&context.snapshot().await?, &repository.id).await?,
+        WatchFrom::Latest => catch_up_feed(context, repository).await?,
+    };
+    Ok(Some(load_feed_epochs(context, &repository.id).await?.before(offset)))
 }
 
 fn checkpoint(context: &Context, position: Position) -> Event {
@@ -137,7 +140,7 @@ impl Reader {
             if self.stored.is_empty() {
                 self.stored = self.read().await?.into();
                 while self.epochs.lineage != self.context.parts.kv.lineage() {
-                    self.epochs = self.context.feed_epochs(&self.repository.id).await?;
+                    self.epochs = load_feed_epochs(&self.context, &self.repository.id).await?;
                 }
             }
             while self.details.is_none()
@@ -201,6 +204,6 @@ impl Reader {
                 return Ok(newest.events[skipped..].to_vec());
             }
         }
-        self.context.read_events(&self.repository, offset).await
+        read_events(&self.context, &self.repository, offset).await
     }
 }

@@ -15,7 +15,10 @@ use bytes::Bytes;
 use self::record::WebhookRecord;
 use super::consumers::not_found;
 use crate::context::{Context, Settings};
-use crate::jobs::lease::{JobRow, Lease, taken_over};
+use crate::features::feed::sequence::catch_up_feed;
+use crate::features::feed::watch::start_position;
+use crate::guards::ownership::is_standby;
+use crate::jobs::lease::{JobRow, Lease, load_job_rows, taken_over};
 use crate::model::request_context::RequestContext;
 use crate::record::feed::{DeadLetterRecord, FeedKey};
 use crate::record::lease::Holder;
@@ -73,43 +76,42 @@ pub struct WebhookHandle {
     pub webhook: Webhook,
 }
 
-impl Context {
-    /// Creates a webhook.
-    #[boxed]
-    pub async fn create_webhook(
-        &self,
-        repository: &RepositoryRecord,
-        webhook: &Webhook,
-        from: WatchFrom,
-        author: Option<WebhookAuthor>,
-        by: &RequestContext,
-    ) -> Result<()> {
-        let Webhook { name, url, filter, attempts } = webhook.clone();
-        filter.check()?;
-        let mut record = WebhookRecord {
-            repository: repository.name.to_string(),
-            name: name.to_string(),
-            url,
-            refs: filter.refs,
-            prefix: filter.prefix.to_string(),
-            list_branches: filter.list_branches,
-            attempts,
-            from: from.to_string(),
-            ..WebhookRecord::default()
-        };
-        let request = by.with(IdentityHasher::new().string("create webhook").bytes(&record.to_row()));
-        if let Some(WebhookAuthor { user, id, expires }) = author {
-            (record.author, record.author_id, record.author_expires) =
-                (user, id, expires.map(|time| time.seconds));
-        }
-        record.id = hex::encode(self.random().bytes::<16>());
-        record.from = self
-            .start_position(repository, from)
-            .await?
-            .map_or(WatchFrom::Snapshot, WatchFrom::After)
-            .to_string();
-        let (name, record) = (&name, &record);
-        self.write_even_if_read_only(&request, name.as_str(), &|txn, _| {
+/// Creates a webhook.
+#[boxed]
+pub async fn create_webhook(
+    context: &Context,
+    repository: &RepositoryRecord,
+    webhook: &Webhook,
+    from: WatchFrom,
+    author: Option<WebhookAuthor>,
+    by: &RequestContext,
+) -> Result<()> {
+    let Webhook { name, url, filter, attempts } = webhook.clone();
+    filter.check()?;
+    let mut record = WebhookRecord {
+        repository: repository.name.to_string(),
+        name: name.to_string(),
+        url,
+        refs: filter.refs,
+        prefix: filter.prefix.to_string(),
+        list_branches: filter.list_branches,
+        attempts,
+        from: from.to_string(),
+        ..WebhookRecord::default()
+    };
+    let request = by.with(IdentityHasher::new().string("create webhook").bytes(&record.to_row()));
+    if let Some(WebhookAuthor { user, id, expires }) = author {
+        (record.author, record.author_id, record.author_expires) =
+            (user, id, expires.map(|time| time.seconds));
+    }
+    record.id = hex::encode(context.random().bytes::<16>());
+    record.from = start_position(context, repository, from)
+        .await?
+        .map_or(WatchFrom::Snapshot, WatchFrom::After)
+        .to_string();
+    let (name, record) = (&name, &record);
+    context
+        .write_even_if_read_only(&request, name.as_str(), &|txn, _| {
             Box::pin(async move {
                 let key = record::key(&repository.id, name);
                 reload_repository(txn, repository).await?;
@@ -139,18 +141,19 @@ impl Context {
         })
         .await
         .map(drop)
-    }
+}
 
-    /// Deletes a webhook and its dead letters.
-    #[boxed]
-    pub async fn delete_webhook(
-        &self,
-        repository: &RepositoryRecord,
-        name: &ConsumerName,
-        by: &RequestContext,
-    ) -> Result<()> {
-        let request = by.of("delete webhook", &[repository.name.as_str(), name.as_str()]);
-        self.write_even_if_read_only(&request, name.as_str(), &|txn, _| {
+/// Deletes a webhook and its dead letters.
+#[boxed]
+pub async fn delete_webhook(
+    context: &Context,
+    repository: &RepositoryRecord,
+    name: &ConsumerName,
+    by: &RequestContext,
+) -> Result<()> {
+    let request = by.of("delete webhook", &[repository.name.as_str(), name.as_str()]);
+    context
+        .write_even_if_read_only(&request, name.as_str(), &|txn, _| {
             Box::pin(async move {
                 let key = record::key(&repository.id, name);
                 txn.get(&key).await?.ok_or_else(|| not_found(repository, "webhook", name))?;
@@ -169,49 +172,52 @@ impl Context {
         })
         .await
         .map(drop)
-    }
+}
 
-    /// Returns the webhooks of a repository, ordered by name.
-    #[boxed]
-    pub async fn webhooks(&self, repository: &RepositoryRecord) -> Result<Vec<WebhookStatus>> {
-        let end = self.catch_up(repository).await?;
-        scan_all(&self.snapshot().await?, record::range(Some(&repository.id)), |_, row| {
-            let record = WebhookRecord::from_row(row)?;
-            let lag = end.saturating_sub(record.from.parse().map_or(0, |position: Position| position.offset));
-            Ok(WebhookStatus {
-                webhook: record.webhook()?,
-                lag,
-                dead_letters: record.dead_letters,
-                error: record.error,
-            })
+/// Returns the webhooks of a repository, ordered by name.
+#[boxed]
+pub async fn list_webhooks(context: &Context, repository: &RepositoryRecord) -> Result<Vec<WebhookStatus>> {
+    let end = catch_up_feed(context, repository).await?;
+    scan_all(&context.snapshot().await?, record::range(Some(&repository.id)), |_, row| {
+        let record = WebhookRecord::from_row(row)?;
+        let lag = end.saturating_sub(record.from.parse().map_or(0, |position: Position| position.offset));
+        Ok(WebhookStatus {
+            webhook: record.webhook()?,
+            lag,
+            dead_letters: record.dead_letters,
+            error: record.error,
         })
-        .await
-    }
+    })
+    .await
+}
 
-    /// Returns one webhook.
-    #[boxed]
-    pub async fn webhook(&self, repository: &RepositoryName, name: &ConsumerName) -> Result<WebhookHandle> {
-        let snapshot = self.snapshot().await?;
-        let repository = load_repository(&snapshot, repository).await?;
-        let record: WebhookRecord = load_row(&snapshot, &record::key(&repository.id, name))
-            .await?
-            .ok_or_else(|| not_found(&repository, "webhook", name))?;
-        Ok(WebhookHandle { context: self.clone(), webhook: record.webhook()?, record, repository })
-    }
+/// Returns one webhook.
+#[boxed]
+pub async fn get_webhook(
+    context: &Context,
+    repository: &RepositoryName,
+    name: &ConsumerName,
+) -> Result<WebhookHandle> {
+    let snapshot = context.snapshot().await?;
+    let repository = load_repository(&snapshot, repository).await?;
+    let record: WebhookRecord = load_row(&snapshot, &record::key(&repository.id, name))
+        .await?
+        .ok_or_else(|| not_found(&repository, "webhook", name))?;
+    Ok(WebhookHandle { context: context.clone(), webhook: record.webhook()?, record, repository })
+}
 
-    /// Returns the webhooks of all repositories whose lease is free.
-    #[boxed]
-    pub async fn idle_webhooks(&self) -> Result<Vec<(RepositoryName, ConsumerName)>> {
-        let mut all = self.job_rows::<WebhookRecord>(record::range(None)).await?;
-        all.retain(|(key, record)| record.is_free(key, self));
-        // The original may still deliver them.
-        if !all.is_empty() && self.is_standby().await? {
-            return Ok(Vec::new());
-        }
-        all.into_iter()
-            .map(|(_, record)| Ok((RepositoryName::new(record.repository)?, record.name.parse()?)))
-            .collect()
+/// Returns the webhooks of all repositories whose lease is free.
+#[boxed]
+pub async fn find_idle_webhooks(context: &Context) -> Result<Vec<(RepositoryName, ConsumerName)>> {
+    let mut all = load_job_rows::<WebhookRecord>(context, record::range(None)).await?;
+    all.retain(|(key, record)| record.is_free(key, context));
+    // The original may still deliver them.
+    if !all.is_empty() && is_standby(context).await? {
+        return Ok(Vec::new());
     }
+    all.into_iter()
+        .map(|(_, record)| Ok((RepositoryName::new(record.repository)?, record.name.parse()?)))
+        .collect()
 }
 
 impl WebhookHandle {

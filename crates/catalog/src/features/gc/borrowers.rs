@@ -15,9 +15,10 @@ use futures::TryStreamExt;
 use super::roots::{Roots, load_imports};
 use super::staged::StagedScan;
 use crate::context::Context;
-use crate::guards::deletion::FileUsage;
-use crate::guards::gc::{deleting, is_gone, overlap};
+use crate::guards::deletion::{FileUsage, guard_namespace};
+use crate::guards::gc::{deleting, extend_deadlines, is_gone, note_borrowed, overlap};
 use crate::guards::imports::ImportedAddresses;
+use crate::operation::refs::repositories::get_repository;
 use crate::record::gc::{self, Deadline, FormerBorrower, GcKey, NO_REPOSITORY};
 use crate::record::{RepositoryRecord, Row};
 use crate::transaction::load::{load_repositories, load_row};
@@ -98,7 +99,7 @@ impl Borrowed {
         let range = GcKey::FormerBorrower.range(&NO_REPOSITORY);
         let decode = |key: &Bytes, row: &Bytes| Ok((key.clone(), FormerBorrower::from_row(row)?));
         let borrowers = scan_all(&context.snapshot().await?, range, decode).await?;
-        let guard = context.deletion_guard(&owner.storage_namespace);
+        let guard = guard_namespace(context, &owner.storage_namespace);
         for (key, FormerBorrower { created, deleted, prefixes }) in borrowers {
             if guard.backups_needing(FileUsage::named_between(created, deleted)).await?.is_empty() {
                 self.forgotten.push(key);
@@ -139,12 +140,12 @@ impl Borrowed {
                 return Err(missing(context, other, file).await?);
             }
         }
-        context.note_borrowed(other, &lenders.iter().map(String::as_str).collect::<Vec<_>>()).await?;
+        note_borrowed(context, other, &lenders.iter().map(String::as_str).collect::<Vec<_>>()).await?;
         // A tree that was missing in a restore may come back.
         if roots.expired.values().any(|expiry| expiry.is_presumed) {
             return Ok(());
         }
-        context.extend_deadlines(&[GcKey::BorrowedComplete.key(&other.id, &[])], 0).await
+        extend_deadlines(context, &[GcKey::BorrowedComplete.key(&other.id, &[])], 0).await
     }
 }
 
@@ -156,7 +157,7 @@ pub(super) async fn tree_reader(context: &Context, repository: &RepositoryRecord
 async fn missing(context: &Context, other: &RepositoryRecord, file: FileId) -> Result<Error> {
     let name = &other.name;
     // If the borrower's own collection has just deleted a tree, its successor has not been read.
-    if other.is_deleting_files || context.repository(name).await?.gc_epoch != other.gc_epoch {
+    if other.is_deleting_files || get_repository(context, name).await?.gc_epoch != other.gc_epoch {
         return Ok(deleting(name.as_str()));
     }
     let message = format!(

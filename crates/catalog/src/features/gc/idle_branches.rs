@@ -16,14 +16,15 @@ use parking_lot::Mutex;
 
 use super::job::Job;
 use crate::context::Context;
-use crate::features::exchange::import::{self, record::ImportRecord};
+use crate::features::exchange::import;
+use crate::features::exchange::import::record::ImportRecord;
 use crate::features::pulls::record::{self as pulls, PullRecord, PullState};
 use crate::guards::legal_holds::is_held;
 use crate::jobs::lease::JobBytes;
 use crate::model::branch_expiry::BranchExpiry;
 use crate::model::request_context::RequestContext;
-use crate::operation::refs::branches::ExpiryCondition;
-use crate::operation::refs::settings::changed_meanwhile;
+use crate::operation::refs::branches::{ExpiryCondition, expire_branch};
+use crate::operation::refs::settings::{changed_meanwhile, log_setting};
 use crate::record::gc::GcKey;
 use crate::record::gc_run::GcRun;
 use crate::record::request::Answer;
@@ -157,34 +158,34 @@ fn not_idle(name: &BranchName) -> Error {
     Error::new(Code::PreconditionFailed, name.as_str(), format!("branch '{name}' is no longer idle"))
 }
 
-impl Context {
-    /// Returns the rules by which a repository's idle branches expire.
-    #[boxed]
-    pub async fn branch_expiry(&self, name: &RepositoryName) -> Result<BranchExpiry> {
-        let snapshot = self.snapshot().await?;
-        load_expiry(&snapshot, &load_repository(&snapshot, name).await?).await
-    }
+/// Returns the rules by which a repository's idle branches expire.
+#[boxed]
+pub async fn get_branch_expiry(context: &Context, name: &RepositoryName) -> Result<BranchExpiry> {
+    let snapshot = context.snapshot().await?;
+    load_expiry(&snapshot, &load_repository(&snapshot, name).await?).await
+}
 
-    /// Replaces those rules. If `expected` is given, they must be those now.
-    ///
-    /// # Errors
-    /// [`Code::InvalidArgument`] names a wrong rule. [`Code::PreconditionFailed`] if the moves of branches are not recorded yet,
-    /// or if the rules are not the expected ones.
-    #[boxed]
-    pub async fn set_branch_expiry(
-        &self,
-        name: &RepositoryName,
-        expiry: &BranchExpiry,
-        expected: Option<&BranchExpiry>,
-        by: &RequestContext,
-    ) -> Result<()> {
-        expiry.check()?;
-        let row = &setting::encode_branch_expiry(expiry);
-        let digest = hex::encode(row);
-        let condition = expected.map(|expected| hex::encode(setting::encode_branch_expiry(expected)));
-        let arguments: Vec<&str> = [name.as_str(), &digest].into_iter().chain(condition.as_deref()).collect();
-        let request = by.of("set branch expiry", &arguments);
-        self.write(&request, name, name.as_str(), &|txn, request, repository| {
+/// Replaces those rules. If `expected` is given, they must be those now.
+///
+/// # Errors
+/// [`Code::InvalidArgument`] names a wrong rule. [`Code::PreconditionFailed`] if the moves of branches are not recorded yet,
+/// or if the rules are not the expected ones.
+#[boxed]
+pub async fn set_branch_expiry(
+    context: &Context,
+    name: &RepositoryName,
+    expiry: &BranchExpiry,
+    expected: Option<&BranchExpiry>,
+    by: &RequestContext,
+) -> Result<()> {
+    expiry.check()?;
+    let row = &setting::encode_branch_expiry(expiry);
+    let digest = hex::encode(row);
+    let condition = expected.map(|expected| hex::encode(setting::encode_branch_expiry(expected)));
+    let arguments: Vec<&str> = [name.as_str(), &digest].into_iter().chain(condition.as_deref()).collect();
+    let request = by.of("set branch expiry", &arguments);
+    context
+        .write(&request, name, name.as_str(), &|txn, request, repository| {
             Box::pin(async move {
                 if let Some(expected) = expected
                     && load_expiry(&*txn, &repository).await? != *expected
@@ -197,31 +198,33 @@ impl Context {
                 } else {
                     txn.put(key, row.clone());
                 }
-                self.log_setting(txn, &repository, request);
+                log_setting(context, txn, &repository, request);
                 Ok(Answer::Done)
             })
         })
         .await
         .map(drop)
-    }
+}
 
-    /// Returns the branches that would expire now, ordered by name.
-    #[boxed]
-    pub(super) async fn idle_branches(&self, repository: &RepositoryRecord) -> Result<Vec<IdleBranch>> {
-        let snapshot = self.snapshot().await?;
-        let Some(judge) = Judge::load(self, &snapshot, repository, None).await? else {
-            return Ok(Vec::new());
-        };
-        let mut found = Vec::new();
-        for (name, branch) in load_all_branches(&snapshot, &repository.id).await? {
-            if let Some(idle) = judge.idle(&name, &branch)
-                && is_clean(&snapshot, &branch).await?
-            {
-                found.push(idle);
-            }
+/// Returns the branches that would expire now, ordered by name.
+#[boxed]
+pub(super) async fn list_idle_branches(
+    context: &Context,
+    repository: &RepositoryRecord,
+) -> Result<Vec<IdleBranch>> {
+    let snapshot = context.snapshot().await?;
+    let Some(judge) = Judge::load(context, &snapshot, repository, None).await? else {
+        return Ok(Vec::new());
+    };
+    let mut found = Vec::new();
+    for (name, branch) in load_all_branches(&snapshot, &repository.id).await? {
+        if let Some(idle) = judge.idle(&name, &branch)
+            && is_clean(&snapshot, &branch).await?
+        {
+            found.push(idle);
         }
-        Ok(found)
     }
+    Ok(found)
 }
 
 impl Job<'_> {
@@ -230,14 +233,14 @@ impl Job<'_> {
     pub(super) async fn expire_idle_branches(&self, on_expiry: OnExpiry<'_>) -> Result<()> {
         let Job { context, repository, .. } = self;
         let condition = StillIdle { context, used: Mutex::default() };
-        for idle in context.idle_branches(repository).await? {
+        for idle in list_idle_branches(context, repository).await? {
             self.step(0).await?;
             let request = RequestId::new(format!("expire-{}", hex::encode(context.random().bytes::<16>())))?;
             let by = RequestContext { principal: COLLECTOR.to_owned(), request, user_id: None, id_use: None };
-            match context.expire_branch(&repository.name, &idle.name, &condition, &by).await {
+            match expire_branch(context, &repository.name, &idle.name, &condition, &by).await {
                 Ok(_) => {
                     on_expiry(&idle, &by);
-                    self.run.lock().count_expired(&idle.name);
+                    count_expired(&mut self.run.lock(), &idle.name);
                 }
                 Err(error) if has_become_exempt(&error, &idle.name) => {}
                 Err(error) => {
@@ -258,29 +261,27 @@ fn has_become_exempt(error: &Error, name: &BranchName) -> bool {
     ) || *error == not_idle(name)
 }
 
-impl GcRun {
-    fn count_expired(&mut self, name: &BranchName) {
-        self.expired_branches += 1;
-        if self.first_expired_branches.len() < NAMED {
-            self.first_expired_branches.push(name.to_string());
-        }
+fn count_expired(run: &mut GcRun, name: &BranchName) {
+    run.expired_branches += 1;
+    if run.first_expired_branches.len() < NAMED {
+        run.first_expired_branches.push(name.to_string());
     }
+}
 
-    /// Returns its note, after what it did to idle branches.
-    pub(super) fn full_note(&self) -> Option<String> {
-        let expired = (self.expired_branches > 0).then(|| {
-            let more = match self.expired_branches - self.first_expired_branches.len() as u64 {
+/// Returns its note, after what it did to idle branches.
+pub(super) fn describe_run(run: &GcRun) -> Option<String> {
+    let expired = (run.expired_branches > 0).then(|| {
+            let more = match run.expired_branches - run.first_expired_branches.len() as u64 {
                 0 => String::new(),
                 more => format!(" and {more} more"),
             };
             format!(
                 "deleted the idle branches '{}'{more}, which `braid branch restore` brings back for at least {} days",
-                self.first_expired_branches.join("', '"),
+                run.first_expired_branches.join("', '"),
                 limits::EXPIRED_BRANCH_DAYS
             )
         });
-        let notes: Vec<_> =
-            expired.into_iter().chain(self.expiry_failure.clone()).chain(self.note.clone()).collect();
-        (!notes.is_empty()).then(|| notes.join("; "))
-    }
+    let notes: Vec<_> =
+        expired.into_iter().chain(run.expiry_failure.clone()).chain(run.note.clone()).collect();
+    (!notes.is_empty()).then(|| notes.join("; "))
 }

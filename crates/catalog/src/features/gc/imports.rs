@@ -10,7 +10,7 @@ use braid_types::Result;
 use super::borrowers::Borrowed;
 use super::job::Job;
 use crate::features::exchange::import::record::ImportRecord;
-use crate::guards::imports::ImportedAddresses;
+use crate::guards::imports::{ImportedAddresses, find_files_of_imports};
 
 /// The garbage that stays.
 pub(super) struct Spared {
@@ -38,7 +38,7 @@ impl Job<'_> {
         if !own.is_empty() {
             importer = Some(&self.repository.name);
             let due = ledger.due_files(cutoff).await?.iter().map(|file| file.id).collect();
-            spared.files = self.context.files_of_imports(&self.repository, own, due, self).await?;
+            spared.files = find_files_of_imports(self.context, &self.repository, own, due, self).await?;
         }
         if let Some(importer) = importer {
             self.add_note(&format!("what the running import in repository '{importer}' may need was kept"));

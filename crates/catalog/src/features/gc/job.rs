@@ -11,11 +11,12 @@ use parking_lot::Mutex;
 use tokio::time::Instant;
 
 use crate::context::Context;
+use crate::jobs::callers::confirm_caller;
 use crate::jobs::failures::FailedDeletions;
-use crate::jobs::lease::Lease;
+use crate::jobs::lease::{Lease, is_deleting_here};
 use crate::ports::callers::JobAction;
 use crate::record::gc::{GcKey, GcRecord};
-use crate::record::gc_run::{self, GcRun, Phase};
+use crate::record::gc_run::{self, GcPhase, GcRun};
 use crate::record::{RepositoryRecord, RepositoryState, Row};
 use crate::transaction::attempt::{finish, repeatable, retry};
 use crate::transaction::load::{load_repository, reload_repository};
@@ -35,7 +36,7 @@ impl<'a> Job<'a> {
     /// Takes the lease; `None` if there is no collection to run, or another process has it.
     pub(super) async fn claim(context: &'a Context, name: &RepositoryName) -> Result<Option<Self>> {
         let repository = load_repository(&context.snapshot().await?, name).await?;
-        if context.is_deleting_here(repository.id) {
+        if is_deleting_here(context, repository.id) {
             return Ok(None);
         }
         let taken = Lease::take(context, gc_run::key(&repository.id)).await?;
@@ -68,7 +69,7 @@ impl<'a> Job<'a> {
     /// Fails if whoever has started the collection may no longer delete data.
     pub(super) async fn confirm_caller(&self) -> Result<()> {
         let caller = self.run.lock().caller.clone();
-        self.context.confirm_caller(caller.as_ref(), &self.repository.name, JobAction::CollectGarbage).await
+        confirm_caller(self.context, caller.as_ref(), &self.repository.name, JobAction::CollectGarbage).await
     }
 
     /// Reads `keys` and applies a change in one transaction. The change may be applied twice.
@@ -137,7 +138,7 @@ impl<'a> Job<'a> {
     }
 
     /// Ends the collection.
-    pub(super) async fn end(&self, phase: Phase) -> Result<()> {
+    pub(super) async fn end(&self, phase: GcPhase) -> Result<()> {
         let last_run = GcRun { phase: phase.into(), ..self.run.lock().clone() };
         self.change_record(|txn, record| {
             record.last_run = Some(last_run.clone());

@@ -15,6 +15,8 @@ use super::roots::Roots;
 use super::staged::StagedScan;
 use super::tasks::MarkedNamespace;
 use crate::context::Context;
+use crate::features::gc::memory::{count_buffer_rows, wait_for_gc_memory};
+use crate::operation::refs::repositories::refuse_overlap;
 use crate::ports::storage::Folder;
 use crate::record::gc::{self, Deadline, GcKey, GcRecord};
 use crate::record::{RepositoryRecord, Row};
@@ -59,7 +61,7 @@ impl<'a> Marker<'a> {
         let places =
             folders.iter().filter_map(|folder| folder.strip_suffix("data/")).map(str::to_owned).collect();
         let snapshot = context.snapshot().await?;
-        context.refuse_overlap(&snapshot, &repository.storage_namespace).await?;
+        refuse_overlap(context, &snapshot, &repository.storage_namespace).await?;
         let manifest = load_gc(&snapshot, repository).await?.ledger;
         let margin =
             snapshot.get(&GcKey::Predecessor.key(&repository.id, &[])).await?.map_or(0, |_| CLOCK_SKEW);
@@ -67,7 +69,7 @@ impl<'a> Marker<'a> {
             context.files(repository, Folder::Gc)?,
             manifest,
             context.random(),
-            context.gc_buffer_rows(),
+            count_buffer_rows(context),
         );
         Ok((
             Self {
@@ -103,7 +105,7 @@ impl<'a> Marker<'a> {
         let uploading = roots.multipart_uploads().await?;
         let partitions = self.closed_partitions(roots, &uploading).await?;
         let (mut done, dropped): (Vec<_>, Vec<_>) = self.noted_trees(roots).await?.into_iter().unzip();
-        let _memory = self.context.wait_for_gc_memory(self.progress).await?;
+        let _memory = wait_for_gc_memory(self.context, self.progress).await?;
         let mut pins = self.pin_staged(ledger, roots).await?;
         self.borrowed.search(self.context, self.repository, &self.places, self.progress).await?;
         self.dump

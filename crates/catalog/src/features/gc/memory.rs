@@ -18,31 +18,29 @@ fn pool() -> &'static Pool {
     &budget().streams
 }
 
-impl Context {
-    /// Returns the number of objects that a buffer holds. A worker gets two tasks at once, which must leave room for others.
-    pub(super) fn gc_buffer_rows(&self) -> usize {
-        let fitting = (pool().usage().limit * 2 / 5).saturating_sub(FIXED_BYTES) / ROW_BYTES;
-        self.settings.gc_buffer_rows.min(fitting.max(FEWEST_ROWS) as usize)
-    }
+/// Returns the number of objects that a buffer holds. A worker gets two tasks at once, which must leave room for others.
+pub(super) fn count_buffer_rows(context: &Context) -> usize {
+    let fitting = (pool().usage().limit * 2 / 5).saturating_sub(FIXED_BYTES) / ROW_BYTES;
+    context.settings.gc_buffer_rows.min(fitting.max(FEWEST_ROWS) as usize)
+}
 
-    fn gc_bytes(&self) -> u64 {
-        FIXED_BYTES + self.gc_buffer_rows() as u64 * ROW_BYTES
-    }
+fn estimate_gc_bytes(context: &Context) -> u64 {
+    FIXED_BYTES + count_buffer_rows(context) as u64 * ROW_BYTES
+}
 
-    /// For a task. It gives up after a while, since the holders of the memory may be waiting for it.
-    pub(super) async fn reserve_gc_memory(&self) -> Result<Reservation> {
-        Ok(pool().reserve(self.gc_bytes()).await?)
-    }
+/// For a task. It gives up after a while, since the holders of the memory may be waiting for it.
+pub(super) async fn reserve_gc_memory(context: &Context) -> Result<Reservation> {
+    Ok(pool().reserve(estimate_gc_bytes(context)).await?)
+}
 
-    /// For a collection, which holds no memory while it waits, and keeps its lease.
-    pub(super) async fn wait_for_gc_memory(&self, progress: &dyn Progress) -> Result<Reservation> {
-        loop {
-            // A place in the pool's queue would keep smaller requests waiting.
-            if let Some(memory) = pool().try_reserve(self.gc_bytes()) {
-                return Ok(memory);
-            }
-            tokio::time::sleep(Duration::from_millis(200)).await;
-            progress.step(0).await?;
+/// For a collection, which holds no memory while it waits, and keeps its lease.
+pub(super) async fn wait_for_gc_memory(context: &Context, progress: &dyn Progress) -> Result<Reservation> {
+    loop {
+        // A place in the pool's queue would keep smaller requests waiting.
+        if let Some(memory) = pool().try_reserve(estimate_gc_bytes(context)) {
+            return Ok(memory);
         }
+        tokio::time::sleep(Duration::from_millis(200)).await;
+        progress.step(0).await?;
     }
 }

@@ -13,8 +13,11 @@ use futures::TryStreamExt;
 use super::job::Job;
 use super::mark::load_gc;
 use super::roots::load_expired;
+use crate::guards::gc::find_missing_files;
 use crate::guards::packed::load_packs;
 use crate::model::progress::with_ticks;
+use crate::operation::history::pack::witnesses::find_trees_of_witnesses;
+use crate::operation::history::pack::{pack_before_expiry, shrink_packs};
 use crate::transaction::load::reload_repository;
 
 /// Packs are shrunk once the deleted trees amount to this fraction of them, which bounds the work per deleted byte.
@@ -56,7 +59,7 @@ impl Job<'_> {
 
     /// Damaged packs need no trees.
     async fn trees_of_witnesses(&self, is_wanted: fn(Fate) -> bool) -> Result<HashSet<MetarangeId>> {
-        match self.context.trees_of_witnesses(&self.repository, is_wanted).await {
+        match find_trees_of_witnesses(self.context, &self.repository, is_wanted).await {
             Err(error) if is_damage(&error) => Ok(HashSet::new()),
             found => found,
         }
@@ -65,7 +68,7 @@ impl Job<'_> {
     /// Like [`pack`](Self::pack). Afterwards the packs need no tree of these commits.
     pub(super) async fn pack_before_expiry(&self, expiring: HashSet<CommitId>) -> Result<u64> {
         let mut packing =
-            Box::pin(self.context.pack_before_expiry(self.repository.name.clone(), false, expiring));
+            Box::pin(pack_before_expiry(self.context, self.repository.name.clone(), false, expiring));
         let mut commits = 0;
         while let Some(progress) = packing.try_next().await? {
             commits = progress.commits;
@@ -83,7 +86,7 @@ impl Job<'_> {
         let mut stored = HashSet::new();
         for (commit, tree) in trees {
             let files = files_of(&*ranges, tree, &stored).await?;
-            match self.context.missing_files(&self.repository, files.clone()).await?.is_empty() {
+            match find_missing_files(self.context, &self.repository, files.clone()).await?.is_empty() {
                 true => stored.extend(files),
                 false => drop(incomplete.insert(commit)),
             }
@@ -105,7 +108,7 @@ impl Job<'_> {
         let collected: HashSet<_> =
             expired.filter(|(_, expiry)| expiry.is_final && !expiry.is_presumed).map(|(id, _)| id).collect();
         let (mut shrinking, mut is_done) =
-            (pin!(with_ticks(self.context.shrink_packs(&repository, &collected))), collected.is_empty());
+            (pin!(with_ticks(shrink_packs(self.context, &repository, &collected))), collected.is_empty());
         while !is_done && let Some(tick) = shrinking.try_next().await? {
             is_done = tick == Some(true);
             self.step(0).await?;

@@ -16,7 +16,10 @@ use super::ref_shares::RefShare;
 use super::roots::Roots;
 use super::sweep::BATCH;
 use crate::context::Context;
-use crate::guards::deletion::FileUsage;
+use crate::features::gc::idle_branches::list_idle_branches;
+use crate::features::gc::ref_shares::measure_ref_shares;
+use crate::features::gc::table_files::measure_table_garbage;
+use crate::guards::deletion::{FileUsage, guard_namespace};
 use crate::guards::legal_holds::is_held;
 use crate::model::progress::with_ticks;
 use crate::ports::storage::Folder;
@@ -57,85 +60,84 @@ impl Progress for FilesRead {
     }
 }
 
-impl Context {
-    /// Computes what collections would delete under the current rules. Reports progress; the last report is the result.
-    pub fn plan_gc(
-        &self,
-        name: RepositoryName,
-        options: GcPlanOptions,
-        store: Arc<dyn GcStore>,
-    ) -> impl Stream<Item = Result<GcPlanReport>> + Send + use<> {
-        let context = self.clone();
-        async_stream::try_stream! {
-            let read = FilesRead::default();
-            for await report in with_ticks(context.compute_plan(&name, options, &*store, &read)) {
-                let mut report = report?.unwrap_or_default();
-                report.plan.files_read = read.0.load(Ordering::Relaxed);
-                yield report;
-            }
+/// Computes what collections would delete under the current rules. Reports progress; the last report is the result.
+pub fn plan_gc(
+    context: &Context,
+    name: RepositoryName,
+    options: GcPlanOptions,
+    store: Arc<dyn GcStore>,
+) -> impl Stream<Item = Result<GcPlanReport>> + Send + use<> {
+    let context = context.clone();
+    async_stream::try_stream! {
+        let read = FilesRead::default();
+        for await report in with_ticks(compute_plan(&context, &name, options, &*store, &read)) {
+            let mut report = report?.unwrap_or_default();
+            report.plan.files_read = read.0.load(Ordering::Relaxed);
+            yield report;
         }
     }
+}
 
-    async fn compute_plan(
-        &self,
-        name: &RepositoryName,
-        options: GcPlanOptions,
-        store: &dyn GcStore,
-        read: &FilesRead,
-    ) -> Result<GcPlanReport> {
-        let repository = load_writable(self, &self.snapshot().await?, name).await?;
-        if is_held(&self.snapshot().await?, &repository).await? {
-            return Ok(GcPlanReport { is_held: true, ..GcPlanReport::default() });
-        }
-        let (mut marker, ledger) = Marker::open(self, &repository, store, read).await?;
-        let mut ledger = ledger.for_plan(marker.now);
-        let mut plan = self.mark_for_plan(&repository, &mut marker, &mut ledger, options.full, read).await;
-        if plan.as_ref().is_err_and(is_damage) {
-            ledger.manifest = Manifest::default();
-            plan = self.mark_for_plan(&repository, &mut marker, &mut ledger, options.full, read).await;
-        }
-        let mut by_ref = Ok(Vec::new());
-        if options.by_ref && plan.is_ok() {
-            by_ref = self.ref_shares(&repository, &ledger, Arc::clone(&marker.places), read).await;
-        }
-        let (written, guard) =
-            (ledger.new_files().await?, self.deletion_guard(&repository.storage_namespace));
-        for names in written.chunks(BATCH) {
-            guard.permit(FileUsage::Scratch).await?.delete_files(Folder::Gc, names).await?;
-        }
-        Ok(GcPlanReport {
-            plan: plan?,
-            by_ref: by_ref?,
-            idle_branches: self.idle_branches(&repository).await?,
-            is_held: false,
-        })
+async fn compute_plan(
+    context: &Context,
+    name: &RepositoryName,
+    options: GcPlanOptions,
+    store: &dyn GcStore,
+    read: &FilesRead,
+) -> Result<GcPlanReport> {
+    let repository = load_writable(context, &context.snapshot().await?, name).await?;
+    if is_held(&context.snapshot().await?, &repository).await? {
+        return Ok(GcPlanReport { is_held: true, ..GcPlanReport::default() });
     }
+    let (mut marker, ledger) = Marker::open(context, &repository, store, read).await?;
+    let mut ledger = ledger.for_plan(marker.now);
+    let mut plan = mark_for_plan(context, &repository, &mut marker, &mut ledger, options.full, read).await;
+    if plan.as_ref().is_err_and(is_damage) {
+        ledger.manifest = Manifest::default();
+        plan = mark_for_plan(context, &repository, &mut marker, &mut ledger, options.full, read).await;
+    }
+    let mut by_ref = Ok(Vec::new());
+    if options.by_ref && plan.is_ok() {
+        by_ref = measure_ref_shares(context, &repository, &ledger, Arc::clone(&marker.places), read).await;
+    }
+    let (written, guard) =
+        (ledger.new_files().await?, guard_namespace(context, &repository.storage_namespace));
+    for names in written.chunks(BATCH) {
+        guard.permit(FileUsage::Scratch).await?.delete_files(Folder::Gc, names).await?;
+    }
+    Ok(GcPlanReport {
+        plan: plan?,
+        by_ref: by_ref?,
+        idle_branches: list_idle_branches(context, &repository).await?,
+        is_held: false,
+    })
+}
 
-    pub(super) fn erased_uploads(
-        &self,
-        repository: &RepositoryRecord,
-        places: &Arc<[String]>,
-    ) -> ErasedUploads {
-        ErasedUploads::new(self.parts.storage.erased_data(), &repository.storage_namespace, places)
-    }
+pub(super) fn find_erased_uploads(
+    context: &Context,
+    repository: &RepositoryRecord,
+    places: &Arc<[String]>,
+) -> ErasedUploads {
+    ErasedUploads::new(context.parts.storage.erased_data(), &repository.storage_namespace, places)
+}
 
-    async fn mark_for_plan(
-        &self,
-        repository: &RepositoryRecord,
-        marker: &mut Marker<'_>,
-        ledger: &mut Ledger,
-        full: bool,
-        read: &FilesRead,
-    ) -> Result<GcPlan> {
-        let mut roots = Roots::read(self, repository).await?;
-        roots.apply_rules(self, repository, marker.now).await?;
-        marker.mark(ledger, &mut roots, full).await?;
-        let erased = self.erased_uploads(repository, &marker.places);
-        let mut plan = ledger.report(&erased).await?;
-        plan.total.commits = roots.quarantined(i64::MAX).len() as u64;
-        let (objects, bytes) = Box::pin(self.table_garbage(repository, (marker, &mut roots), read)).await?;
-        plan.total.objects += objects;
-        plan.total.bytes += bytes;
-        Ok(plan)
-    }
+async fn mark_for_plan(
+    context: &Context,
+    repository: &RepositoryRecord,
+    marker: &mut Marker<'_>,
+    ledger: &mut Ledger,
+    full: bool,
+    read: &FilesRead,
+) -> Result<GcPlan> {
+    let mut roots = Roots::read(context, repository).await?;
+    roots.apply_rules(context, repository, marker.now).await?;
+    marker.mark(ledger, &mut roots, full).await?;
+    let erased = find_erased_uploads(context, repository, &marker.places);
+    let mut plan = ledger.report(&erased).await?;
+    plan.total.commits = roots.quarantined(i64::MAX).len() as u64;
+    let (objects, bytes) =
+        Box::pin(measure_table_garbage(context, repository, (marker, &mut roots), read)).await?;
+    plan.total.objects += objects;
+    plan.total.bytes += bytes;
+    Ok(plan)
 }

@@ -11,6 +11,8 @@ use futures::TryStreamExt;
 
 use super::borrowers::tree_reader;
 use crate::context::Context;
+use crate::features::gc::memory::wait_for_gc_memory;
+use crate::features::gc::plan::find_erased_uploads;
 use crate::record::{self, BranchRecord, RepositoryRecord, staged};
 use crate::transaction::load::load_all_branches;
 use crate::view::{scan_all, scan_rows};
@@ -36,75 +38,69 @@ struct CountedRef {
     trees: Vec<MetarangeId>,
 }
 
-impl Context {
-    /// Returns the shares of all refs that have one, the largest first. It may write files of the ledger.
-    #[boxed]
-    pub(super) async fn ref_shares(
-        &self,
-        repository: &RepositoryRecord,
-        ledger: &Ledger,
-        places: Arc<[String]>,
-        progress: &dyn Progress,
-    ) -> Result<Vec<RefShare>> {
-        let _memory = self.wait_for_gc_memory(progress).await?;
-        let reader = tree_reader(self, repository).await?;
-        let erased = self.erased_uploads(repository, &places);
-        let mut holdings = Holdings::new(ledger, &reader, progress, places, erased);
-        let mut refs = self.read_refs(repository, &mut holdings).await?;
-        if refs.len() < 2 {
-            return Ok(Vec::new());
-        }
-        refs.sort_by_key(|counted| counted.holder != Holdings::DEFAULT_BRANCH);
-        for counted in &refs {
-            for tree in &counted.trees {
-                holdings.add_tree(counted.holder, *tree).await?;
-            }
-        }
-        let holders: Vec<_> = refs.iter().map(|counted| counted.holder).collect();
-        let held = holdings.finish(&holders).await?;
-        let share = |(CountedRef { name, kind, .. }, Holding { objects, bytes })| RefShare {
-            name,
-            kind,
-            objects,
-            bytes,
-        };
-        let mut shares: Vec<_> =
-            refs.into_iter().zip(held).map(share).filter(|share| share.objects > 0).collect();
-        shares.sort_unstable_by(|left, right| (right.bytes, &left.name).cmp(&(left.bytes, &right.name)));
-        Ok(shares)
+/// Returns the shares of all refs that have one, the largest first. It may write files of the ledger.
+#[boxed]
+pub(super) async fn measure_ref_shares(
+    context: &Context,
+    repository: &RepositoryRecord,
+    ledger: &Ledger,
+    places: Arc<[String]>,
+    progress: &dyn Progress,
+) -> Result<Vec<RefShare>> {
+    let _memory = wait_for_gc_memory(context, progress).await?;
+    let reader = tree_reader(context, repository).await?;
+    let erased = find_erased_uploads(context, repository, &places);
+    let mut holdings = Holdings::new(ledger, &reader, progress, places, erased);
+    let mut refs = read_refs(context, repository, &mut holdings).await?;
+    if refs.len() < 2 {
+        return Ok(Vec::new());
     }
+    refs.sort_by_key(|counted| counted.holder != Holdings::DEFAULT_BRANCH);
+    for counted in &refs {
+        for tree in &counted.trees {
+            holdings.add_tree(counted.holder, *tree).await?;
+        }
+    }
+    let holders: Vec<_> = refs.iter().map(|counted| counted.holder).collect();
+    let held = holdings.finish(&holders).await?;
+    let share =
+        |(CountedRef { name, kind, .. }, Holding { objects, bytes })| RefShare { name, kind, objects, bytes };
+    let mut shares: Vec<_> =
+        refs.into_iter().zip(held).map(share).filter(|share| share.objects > 0).collect();
+    shares.sort_unstable_by(|left, right| (right.bytes, &left.name).cmp(&(left.bytes, &right.name)));
+    Ok(shares)
+}
 
-    /// Adds all refs and their staged entries, and returns the refs with their trees.
-    async fn read_refs(
-        &self,
-        repository: &RepositoryRecord,
-        holdings: &mut Holdings<'_>,
-    ) -> Result<Vec<CountedRef>> {
-        let snapshot = self.snapshot().await?;
-        let mut refs = Vec::new();
-        for (name, branch) in load_all_branches(&snapshot, &repository.id).await? {
-            let holder =
-                if name == repository.default_branch { Holdings::DEFAULT_BRANCH } else { holdings.add_ref() };
-            // One snapshot may not last for all branches, and a share need not be exact.
-            add_staged(&self.snapshot().await?, &branch, holder, holdings).await?;
-            let trees = branch.base.into_iter().chain(branch.layer_trees()).collect();
-            refs.push(CountedRef { name: name.to_string(), kind: RefKind::Branch, holder, trees });
-        }
-        let snapshot = self.snapshot().await?;
-        let tags = scan_all(&snapshot, record::tag::range(&repository.id, ""), |key, row| {
-            Ok((record::tag::parse_key(&repository.id, key)?, record::tag::decode(row)?))
-        });
-        for (name, commit) in tags.await? {
-            let trees = Vec::from_iter(self.load_commit(&snapshot, repository, &commit).await?.metarange);
-            refs.push(CountedRef {
-                name: name.to_string(),
-                kind: RefKind::Tag,
-                holder: holdings.add_ref(),
-                trees,
-            });
-        }
-        Ok(refs)
+/// Adds all refs and their staged entries, and returns the refs with their trees.
+async fn read_refs(
+    context: &Context,
+    repository: &RepositoryRecord,
+    holdings: &mut Holdings<'_>,
+) -> Result<Vec<CountedRef>> {
+    let snapshot = context.snapshot().await?;
+    let mut refs = Vec::new();
+    for (name, branch) in load_all_branches(&snapshot, &repository.id).await? {
+        let holder =
+            if name == repository.default_branch { Holdings::DEFAULT_BRANCH } else { holdings.add_ref() };
+        // One snapshot may not last for all branches, and a share need not be exact.
+        add_staged(&context.snapshot().await?, &branch, holder, holdings).await?;
+        let trees = branch.base.into_iter().chain(branch.layer_trees()).collect();
+        refs.push(CountedRef { name: name.to_string(), kind: RefKind::Branch, holder, trees });
     }
+    let snapshot = context.snapshot().await?;
+    let tags = scan_all(&snapshot, record::tag::range(&repository.id, ""), |key, row| {
+        Ok((record::tag::parse_key(&repository.id, key)?, record::tag::decode(row)?))
+    });
+    for (name, commit) in tags.await? {
+        let trees = Vec::from_iter(context.load_commit(&snapshot, repository, &commit).await?.metarange);
+        refs.push(CountedRef {
+            name: name.to_string(),
+            kind: RefKind::Tag,
+            holder: holdings.add_ref(),
+            trees,
+        });
+    }
+    Ok(refs)
 }
 
 async fn add_staged(

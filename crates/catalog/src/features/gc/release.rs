@@ -41,12 +41,10 @@ impl Job<'_> {
     }
 }
 
-impl Context {
-    /// Releases what a collection has held whose row is gone.
-    pub(crate) async fn release_files(&self, repository: &RepositoryRecord) -> Result<()> {
-        match repository.state {
-            RepositoryState::Deleting => Ok(()),
-            _ => release(self, repository, None).await,
-        }
+/// Releases what a collection has held whose row is gone.
+pub(crate) async fn release_files(context: &Context, repository: &RepositoryRecord) -> Result<()> {
+    match repository.state {
+        RepositoryState::Deleting => Ok(()),
+        _ => release(context, repository, None).await,
     }
 }

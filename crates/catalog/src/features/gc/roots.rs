@@ -16,14 +16,13 @@ use crate::context::Context;
 use crate::features::exchange::import;
 use crate::features::exchange::import::record::{ImportRecord, ImportState};
 use crate::graph::undone_commits;
-use crate::guards::gc::is_gone;
+use crate::guards::gc::{find_missing_files, is_gone};
 use crate::record::check::{CheckKey, PreparedCommit};
 use crate::record::gc::{self, Expiry, GcKey};
 use crate::record::setting::{self, RetentionRules, Setting};
 use crate::record::upload::UploadRecord;
 use crate::record::{self, BranchRecord, RepositoryRecord, Row};
-use crate::transaction::load::load_pending_copies;
-use crate::transaction::load::{load_all_branches, no_repository};
+use crate::transaction::load::{load_all_branches, load_pending_copies, no_repository};
 use crate::view::{Reads, scan_all};
 
 pub(super) struct Roots {
@@ -85,7 +84,8 @@ pub(super) async fn find_returned(
             context.load_commit(reads, repository, id).await?.metarange.map(|tree| (*id, FileId::from(tree))),
         );
     }
-    let missing = context.missing_files(repository, trees.iter().map(|(_, tree)| *tree).collect()).await?;
+    let missing =
+        find_missing_files(context, repository, trees.iter().map(|(_, tree)| *tree).collect()).await?;
     Ok(trees.into_iter().filter(|(_, tree)| !missing.contains(tree)).map(|(id, _)| id).collect())
 }
 

@@ -15,36 +15,37 @@ use super::mark::Marker;
 use super::roots::Roots;
 use super::sweep::{BATCH, Sweep};
 use crate::context::Context;
+use crate::features::feed::sequence::catch_up_feed;
+use crate::guards::deletion::retired::delete_retired_files;
 use crate::guards::deletion::{DeletionGuard, FileUsage};
 use crate::guards::legal_holds::refuse_held;
+use crate::guards::ownership::check_owner;
 use crate::jobs::retries::check_run;
 use crate::model::request_context::RequestContext;
 use crate::ports::storage::Folder;
 use crate::record::gc::{Expiry, GcKey};
-use crate::record::gc_run::{GcRun, Phase};
+use crate::record::gc_run::{GcPhase, GcRun};
 use crate::record::{Row, packs};
 use crate::transaction::load::reload_repository;
 
-impl Context {
-    /// Runs the collection that was started for a repository, unless another process is running it. Returns
-    /// whether it ended here. The outcome is in the [status](Self::gc_status). It calls `on_expiry` with each idle
-    /// branch that it has deleted, and the request that did it.
-    ///
-    /// # Errors
-    /// Transient errors, after which a later run goes on.
-    #[boxed]
-    pub async fn run_gc(
-        &self,
-        name: &RepositoryName,
-        store: &dyn GcStore,
-        on_expiry: &(dyn for<'e> Fn(&'e IdleBranch, &'e RequestContext) + Sync),
-    ) -> Result<bool> {
-        let Some(job) = Job::claim(self, name).await? else { return Ok(false) };
-        let ended = Box::pin(run_to_end(&job, store, on_expiry)).await;
-        match ended.inspect_err(|_| job.lease.abandon(self))? {
-            Some(postponed) => Err(postponed),
-            None => Ok(true),
-        }
+/// Runs the collection that was started for a repository, unless another process is running it. Returns
+/// whether it ended here. The outcome is in the [status](crate::features::gc::control::get_gc_status). It calls `on_expiry` with each idle
+/// branch that it has deleted, and the request that did it.
+///
+/// # Errors
+/// Transient errors, after which a later run goes on.
+#[boxed]
+pub async fn run_gc(
+    context: &Context,
+    name: &RepositoryName,
+    store: &dyn GcStore,
+    on_expiry: &(dyn for<'e> Fn(&'e IdleBranch, &'e RequestContext) + Sync),
+) -> Result<bool> {
+    let Some(job) = Job::claim(context, name).await? else { return Ok(false) };
+    let ended = Box::pin(run_to_end(&job, store, on_expiry)).await;
+    match ended.inspect_err(|_| job.lease.abandon(context))? {
+        Some(postponed) => Err(postponed),
+        None => Ok(true),
     }
 }
 
@@ -63,7 +64,7 @@ async fn run_to_end(job: &Job<'_>, store: &dyn GcStore, on_expiry: OnExpiry<'_>)
         ended = Box::pin(collect(job, store, on_expiry)).await;
     }
     let phase = match ended {
-        Ok(()) => Phase::Finished,
+        Ok(()) => GcPhase::Finished,
         Err(error) => {
             let run = job.run.lock().clone();
             let trouble = |stored: &mut GcRun| {
@@ -83,10 +84,10 @@ async fn run_to_end(job: &Job<'_>, store: &dyn GcStore, on_expiry: OnExpiry<'_>)
                 return Ok(Some(error));
             }
             if job.is_paused() {
-                Phase::Paused
+                GcPhase::Paused
             } else {
                 job.run.lock().note = Some(failure_note(&error));
-                Phase::Failed
+                GcPhase::Failed
             }
         }
     };
@@ -107,8 +108,8 @@ fn failure_note(error: &Error) -> String {
 async fn collect(job: &Job<'_>, store: &dyn GcStore, on_expiry: OnExpiry<'_>) -> Result<()> {
     check_run(job.lease.runs_since_progress(), "garbage collection")?;
     job.confirm_caller().await?;
-    job.run.lock().set_phase(Phase::Marking);
-    job.context.check_owner(&job.repository.storage_namespace).await?;
+    job.run.lock().set_phase(GcPhase::Marking);
+    check_owner(job.context, &job.repository.storage_namespace).await?;
     job.release_files().await?;
     refuse_held(&job.context.snapshot().await?, &job.repository).await?;
     let (marker, ledger) = Marker::open(job.context, &job.repository, store, job).await?;
@@ -134,7 +135,7 @@ async fn collect(job: &Job<'_>, store: &dyn GcStore, on_expiry: OnExpiry<'_>) ->
     if full || collection.marker.is_first_run || collection.ledger.is_worth_listing() {
         collection.delete_unused_files().await?;
     }
-    job.context.delete_retired_files(&job.repository).await?;
+    delete_retired_files(job.context, &job.repository).await?;
     if !job.failures.lock().is_empty() {
         job.save_progress().await?;
     }
@@ -278,7 +279,7 @@ impl Collection<'_> {
     async fn sweep(&mut self, packed: u64) -> Result<()> {
         let job = self.job;
         job.run.lock().places = self.marker.places.to_vec();
-        job.run.lock().set_phase(Phase::Deleting);
+        job.run.lock().set_phase(GcPhase::Deleting);
         // A writer may publish a tree that has a garbage file, since equal content has the same name. One that commits before the
         // barrier is seen by the second mark. One that commits after it finds the condemnation, and takes it back or waits.
         job.condemn(&self.ledger.due_files(self.cutoff).await?).await?;
@@ -291,7 +292,7 @@ impl Collection<'_> {
         let mut spared =
             job.spare_imports(&roots.imports, &self.marker.borrowed, &self.ledger, self.cutoff).await?;
         // Queued changes refer to trees for their old entries.
-        job.context.catch_up(&job.repository).await?;
+        catch_up_feed(job.context, &job.repository).await?;
         refuse_held(&job.context.snapshot().await?, &job.repository).await?;
         self.end_quarantine(roots, packed).await?;
         spared.files.extend(&self.marker.dump.files);

@@ -14,6 +14,7 @@ use braid_types::{Code, Error, Result, StagingToken};
 
 use super::roots::Roots;
 use crate::context::Context;
+use crate::operation::layers::seal::seal_branch;
 use crate::record::branch::sealed_tokens;
 use crate::record::{RepositoryRecord, staged};
 use crate::transaction::load::load_all_branches;
@@ -120,7 +121,7 @@ impl<'a> StagedScan<'a> {
         for (name, branch) in branches {
             // A seal must not take the room for layers that writers need.
             if branch.sealed.len() < braid_types::limits::LAYERS / 2 {
-                match self.context.seal(self.repository, &name).await {
+                match seal_branch(self.context, self.repository, &name).await {
                     Err(error) if error.code() == Code::BranchNotFound => {}
                     sealed => sealed?,
                 }

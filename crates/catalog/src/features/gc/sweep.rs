@@ -16,7 +16,8 @@ use super::GcStore;
 use super::job::Job;
 use super::kept_files::KeptFiles;
 use super::roots::load_pending;
-use crate::guards::deletion::{DeletionGuard, FileUsage, Permit};
+use crate::features::gc::memory::wait_for_gc_memory;
+use crate::guards::deletion::{DeletionGuard, FileUsage, Permit, guard_data};
 use crate::guards::imports::ImportedAddresses;
 use crate::guards::paged_trees::is_paged;
 use crate::ports::storage::Folder;
@@ -32,7 +33,7 @@ const SAVING_SHARE: u32 = 10;
 
 impl Job<'_> {
     pub(super) fn guard(&self) -> DeletionGuard<'_> {
-        self.context.data_guard(&self.repository)
+        guard_data(self.context, &self.repository)
     }
 
     pub(super) fn batch(&self) -> usize {
@@ -134,7 +135,7 @@ impl Sweep<'_> {
         self.job.lease.withdraw_notice(self.job.context, &self.job.repository).await;
         ended.and(self.forget(gone).await)?;
         self.job.release_files().await?;
-        let _memory = self.job.context.wait_for_gc_memory(self.job).await?;
+        let _memory = wait_for_gc_memory(self.job.context, self.job).await?;
         let mut position = Some(DuePosition::default());
         while let Some(from) = position {
             let (mut due, next) = self.ledger.due_objects(&from, self.cutoff, places).await?;

@@ -17,13 +17,13 @@ use super::mark::Marker;
 use super::roots::Roots;
 use super::staged::StagedScan;
 use crate::context::Context;
-use crate::features::tables::KEY_BYTES;
+use crate::features::tables::{KEY_BYTES, is_recent_claim};
 use crate::guards::deletion::FileUsage;
 use crate::guards::ownership::load_ownership;
 use crate::ports::storage::Folder;
 use crate::ports::table_store::{TableFile, TableFileKind, TableGarbage, TableStore};
 use crate::record::gc::{Deadline, GcKey, TableClaim, subject};
-use crate::record::gc_run::Phase;
+use crate::record::gc_run::GcPhase;
 use crate::record::{RepositoryRecord, Row};
 use crate::view::{scan_all, scan_rows};
 
@@ -182,22 +182,20 @@ impl<'a> Reach<'a> {
     }
 }
 
-impl Context {
-    /// Returns the number and the size of the files of tables that no live tree or staged entry of `roots` reaches.
-    pub(super) async fn table_garbage(
-        &self,
-        repository: &RepositoryRecord,
-        (marker, roots): (&Marker<'_>, &mut Roots),
-        progress: &dyn Progress,
-    ) -> Result<(u64, u64)> {
-        let Some(mut reach) = Reach::new(self, repository, progress) else { return Ok((0, 0)) };
-        let files = reach.list(marker).await?;
-        if !files.is_empty() {
-            reach.mark(marker, roots, |state| state == TreeState::Live).await?;
-        }
-        let garbage = files.iter().filter(|file| !file.is_young && reach.is_garbage(&file.key));
-        Ok(garbage.fold((0, 0), |(count, bytes), file| (count + 1, bytes + file.size)))
+/// Returns the number and the size of the files of tables that no live tree or staged entry of `roots` reaches.
+pub(super) async fn measure_table_garbage(
+    context: &Context,
+    repository: &RepositoryRecord,
+    (marker, roots): (&Marker<'_>, &mut Roots),
+    progress: &dyn Progress,
+) -> Result<(u64, u64)> {
+    let Some(mut reach) = Reach::new(context, repository, progress) else { return Ok((0, 0)) };
+    let files = reach.list(marker).await?;
+    if !files.is_empty() {
+        reach.mark(marker, roots, |state| state == TreeState::Live).await?;
     }
+    let garbage = files.iter().filter(|file| !file.is_young && reach.is_garbage(&file.key));
+    Ok(garbage.fold((0, 0), |(count, bytes), file| (count + 1, bytes + file.size)))
 }
 
 impl Job<'_> {
@@ -231,7 +229,7 @@ impl Job<'_> {
         let cutoff = guard.oldest_hold().await?.map_or(cutoff, |hold| hold.cutoff.min(cutoff));
         files.retain(|file| !file.is_young && since(file) <= cutoff);
         if !files.is_empty() {
-            self.run.lock().set_phase(Phase::Deleting);
+            self.run.lock().set_phase(GcPhase::Deleting);
             self.save_progress().await?;
             // A table may have been registered before the phase was stored.
             reach.mark_current_roots(marker).await?;
@@ -300,7 +298,7 @@ impl Job<'_> {
             let key = String::from_utf8_lossy(subject(&row_key)?);
             let is_gone = reach.is_garbage(&key) && !stored.contains_key(&*key);
             reach.reached.remove(&*key);
-            if is_gone && !self.context.is_recent_claim(&TableClaim::from_row(&row)?, started) {
+            if is_gone && !is_recent_claim(self.context, &TableClaim::from_row(&row)?, started) {
                 changes.push((row_key, None));
             }
             self.step(0).await?;

@@ -8,7 +8,8 @@ use prost::Message;
 
 use super::GcStore;
 use crate::context::Context;
-use crate::operation::parts::job_part::JobPart;
+use crate::features::gc::memory::{count_buffer_rows, reserve_gc_memory};
+use crate::operation::parts::job_part::{JobPart, compute_on_worker, count_worker_slots};
 use crate::ports::storage::Folder;
 
 #[derive(Message)]
@@ -43,33 +44,31 @@ impl Listing for MarkedNamespace<'_> {
 #[boxed]
 impl Workers for MarkedNamespace<'_> {
     fn slots(&self) -> usize {
-        self.context.worker_slots()
+        count_worker_slots(self.context)
     }
 
     async fn compute(&self, task: Bytes) -> Option<Bytes> {
         let task = MarkTask { namespace: self.namespace.to_owned(), own_since: self.own_since, task };
-        self.context.compute_on_worker(JobPart::Gc(task.encode_to_vec().into())).await
+        compute_on_worker(self.context, JobPart::Gc(task.encode_to_vec().into())).await
     }
 }
 
-impl Context {
-    /// Computes a task of another process's mark.
-    #[boxed]
-    pub(crate) async fn compute_gc_task(&self, task: Bytes, store: &dyn GcStore) -> Result<Bytes> {
-        let MarkTask { namespace, own_since, task } = MarkTask::decode(task).map_err(|error| {
-            Error::new(
-                Code::InvalidArgument,
-                "task",
-                format!("a task of garbage collection is malformed: {error}"),
-            )
-        })?;
-        let _memory = self.reserve_gc_memory().await?;
-        let storage = &self.parts.storage;
-        let reader = TreeReader { ranges: storage.ranges(&namespace).await?, pool: self.pool().clone() };
-        let listing = MarkedNamespace { context: self, store, namespace: &namespace, own_since };
-        let sources = Sources { reader: &reader, listing: &listing };
-        sources
-            .compute(task, storage.files(&namespace, Folder::Gc)?, self.random(), self.gc_buffer_rows())
-            .await
-    }
+/// Computes a task of another process's mark.
+#[boxed]
+pub(crate) async fn compute_gc_task(context: &Context, task: Bytes, store: &dyn GcStore) -> Result<Bytes> {
+    let MarkTask { namespace, own_since, task } = MarkTask::decode(task).map_err(|error| {
+        Error::new(
+            Code::InvalidArgument,
+            "task",
+            format!("a task of garbage collection is malformed: {error}"),
+        )
+    })?;
+    let _memory = reserve_gc_memory(context).await?;
+    let storage = &context.parts.storage;
+    let reader = TreeReader { ranges: storage.ranges(&namespace).await?, pool: context.pool().clone() };
+    let listing = MarkedNamespace { context, store, namespace: &namespace, own_since };
+    let sources = Sources { reader: &reader, listing: &listing };
+    sources
+        .compute(task, storage.files(&namespace, Folder::Gc)?, context.random(), count_buffer_rows(context))
+        .await
 }

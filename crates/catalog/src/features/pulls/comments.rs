@@ -18,31 +18,31 @@ use crate::view::scan_all;
 /// Maximum size of a comment.
 const COMMENT_BYTES: usize = 16 << 10;
 
-impl Context {
-    /// Adds a comment to a pull request, which need not be open.
-    #[boxed]
-    pub async fn add_comment(
-        &self,
-        name: &RepositoryName,
-        pull: PullId,
-        text: &str,
-        by: &RequestContext,
-    ) -> Result<Comment> {
-        if text.trim().is_empty() || text.len() > COMMENT_BYTES {
-            let message = format!("a comment needs some text, and has at most {COMMENT_BYTES} bytes");
-            return Err(Error::new(Code::InvalidArgument, "text", message));
-        }
-        let request = by.of("add comment", &[name.as_str(), &pull.to_string(), text]);
-        let id = comment_id(self.now(), self.random().bytes());
-        let with_id = |id: [u8; 12]| Comment {
-            id: xid::encode(id),
-            user: by.principal.clone(),
-            user_id: by.user_number(),
-            text: text.to_owned(),
-            time: seconds_of(id),
-        };
-        let comment = &with_id(id);
-        self.write(&request, name, name.as_str(), &|txn, _, repository| {
+/// Adds a comment to a pull request, which need not be open.
+#[boxed]
+pub async fn add_comment(
+    context: &Context,
+    name: &RepositoryName,
+    pull: PullId,
+    text: &str,
+    by: &RequestContext,
+) -> Result<Comment> {
+    if text.trim().is_empty() || text.len() > COMMENT_BYTES {
+        let message = format!("a comment needs some text, and has at most {COMMENT_BYTES} bytes");
+        return Err(Error::new(Code::InvalidArgument, "text", message));
+    }
+    let request = by.of("add comment", &[name.as_str(), &pull.to_string(), text]);
+    let id = comment_id(context.now(), context.random().bytes());
+    let with_id = |id: [u8; 12]| Comment {
+        id: xid::encode(id),
+        user: by.principal.clone(),
+        user_id: by.user_number(),
+        text: text.to_owned(),
+        time: seconds_of(id),
+    };
+    let comment = &with_id(id);
+    context
+        .write(&request, name, name.as_str(), &|txn, _, repository| {
             Box::pin(async move {
                 let pull = load_pull(txn, &repository, pull).await?.id;
                 let key = CheckKey::Comment.key(&repository.id, &[pull.as_bytes(), comment.id.as_bytes()]);
@@ -54,19 +54,20 @@ impl Context {
         .await?
         .comment()
         .map(with_id)
-    }
+}
 
-    /// Deletes one of the caller's own comments.
-    #[boxed]
-    pub async fn delete_comment(
-        &self,
-        name: &RepositoryName,
-        pull: PullId,
-        id: &str,
-        by: &RequestContext,
-    ) -> Result<()> {
-        let request = by.of("delete comment", &[name.as_str(), &pull.to_string(), id]);
-        self.write(&request, name, name.as_str(), &|txn, _, repository| {
+/// Deletes one of the caller's own comments.
+#[boxed]
+pub async fn delete_comment(
+    context: &Context,
+    name: &RepositoryName,
+    pull: PullId,
+    id: &str,
+    by: &RequestContext,
+) -> Result<()> {
+    let request = by.of("delete comment", &[name.as_str(), &pull.to_string(), id]);
+    context
+        .write(&request, name, name.as_str(), &|txn, _, repository| {
             Box::pin(async move {
                 let pull = load_pull(txn, &repository, pull).await?;
                 let range = CheckKey::Comment.range(&repository.id, &[pull.id.as_bytes()]);
@@ -85,31 +86,27 @@ impl Context {
         })
         .await
         .map(drop)
-    }
+}
 
-    /// Returns a page of the comments on a pull request, the oldest first. A token is the id of a comment.
-    #[boxed]
-    pub async fn comments(
-        &self,
-        name: &RepositoryName,
-        pull: PullId,
-        page: &PageRequest,
-    ) -> Result<Page<Comment>> {
-        let snapshot = self.snapshot().await?;
-        let repository = load_repository(&snapshot, name).await?;
-        let pull = load_pull(&snapshot, &repository, pull).await?.id;
-        let all = CheckKey::Comment.range(&repository.id, &[pull.as_bytes()]);
-        let range = all.after(&[&all.start, page.token.as_bytes()].concat());
-        let rows = snapshot.scan(&range, ScanOptions::first(page.limit() + 1)).await?;
-        let items = rows
-            .iter()
-            .take(page.limit())
-            .map(|(_, row)| Comment::from_row(row))
-            .collect::<Result<Vec<_>>>()?;
-        let next_token =
-            items.last().filter(|_| rows.len() > items.len()).map(|last| last.id.clone()).unwrap_or_default();
-        Ok(Page { items, next_token })
-    }
+/// Returns a page of the comments on a pull request, the oldest first. A token is the id of a comment.
+#[boxed]
+pub async fn list_comments(
+    context: &Context,
+    name: &RepositoryName,
+    pull: PullId,
+    page: &PageRequest,
+) -> Result<Page<Comment>> {
+    let snapshot = context.snapshot().await?;
+    let repository = load_repository(&snapshot, name).await?;
+    let pull = load_pull(&snapshot, &repository, pull).await?.id;
+    let all = CheckKey::Comment.range(&repository.id, &[pull.as_bytes()]);
+    let range = all.after(&[&all.start, page.token.as_bytes()].concat());
+    let rows = snapshot.scan(&range, ScanOptions::first(page.limit() + 1)).await?;
+    let items =
+        rows.iter().take(page.limit()).map(|(_, row)| Comment::from_row(row)).collect::<Result<Vec<_>>>()?;
+    let next_token =
+        items.last().filter(|_| rows.len() > items.len()).map(|last| last.id.clone()).unwrap_or_default();
+    Ok(Page { items, next_token })
 }
 
 fn comment_id(time: Time, random: [u8; 6]) -> [u8; 12] {

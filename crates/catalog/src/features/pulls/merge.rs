@@ -18,6 +18,7 @@ use crate::operation::heads::head_update::HeadUpdate;
 use crate::operation::heads::merge::{MergeRequest, strategy_name};
 use crate::operation::heads::plan::{Plan, PlannedRow, StepContext};
 use crate::ports::checker::{Change, ChangeKind, CheckSettings};
+use crate::scope::Scope;
 use crate::transaction::load::{load_branch, load_repository};
 use crate::view::Reads;
 
@@ -48,17 +49,19 @@ pub(crate) struct PullStep {
     destination: BranchName,
 }
 
-impl Context {
-    /// Returns the step that merges a pull request.
-    pub(crate) async fn pull_step(&self, repository: &RepositoryName, merge: &MergePull) -> Result<PullStep> {
-        merge.check()?;
-        let snapshot = self.snapshot().await?;
-        let found = load_pull(&snapshot, &load_repository(&snapshot, repository).await?, merge.id).await?;
-        // The step checks that it is open, so that a retry of a completed merge gets its stored result first.
-        let source = RefExpression::parse(found.source.as_str())?;
-        let merge = MergePull { id: found.id, ..merge.clone() };
-        Ok(PullStep { merge, number: found.number, source, destination: found.destination })
-    }
+/// Returns the step that merges a pull request.
+pub(crate) async fn build_pull_step(
+    context: &Context,
+    repository: &RepositoryName,
+    merge: &MergePull,
+) -> Result<PullStep> {
+    merge.check()?;
+    let snapshot = context.snapshot().await?;
+    let found = load_pull(&snapshot, &load_repository(&snapshot, repository).await?, merge.id).await?;
+    // The step checks that it is open, so that a retry of a completed merge gets its stored result first.
+    let source = RefExpression::parse(found.source.as_str())?;
+    let merge = MergePull { id: found.id, ..merge.clone() };
+    Ok(PullStep { merge, number: found.number, source, destination: found.destination })
 }
 
 impl MergePull {
@@ -137,34 +140,34 @@ impl HeadUpdate for PullStep {
     }
 }
 
-impl Catalog {
-    /// Merges an open pull request and returns the merge commit.
-    ///
-    /// # Errors
-    /// Those of [`merge`](Self::merge); [`Code::PullRequestNotOpen`](braid_types::Code::PullRequestNotOpen),
-    /// [`Code::PullRequestNotFound`](braid_types::Code::PullRequestNotFound),
-    /// [`Code::BranchNotFound`](braid_types::Code::BranchNotFound) if a branch of it was deleted.
-    #[boxed]
-    pub async fn merge_pull(
-        &self,
-        repository: &RepositoryName,
-        merge: &MergePull,
-        by: &RequestContext,
-    ) -> Result<CommitId> {
-        let step = self.pull_step(repository, merge).await?;
-        self.heads.update(self, repository, Box::new(step), by).await
-    }
+/// Merges an open pull request and returns the merge commit.
+///
+/// # Errors
+/// Those of [`merge`](Self::merge); [`Code::PullRequestNotOpen`](braid_types::Code::PullRequestNotOpen),
+/// [`Code::PullRequestNotFound`](braid_types::Code::PullRequestNotFound),
+/// [`Code::BranchNotFound`](braid_types::Code::BranchNotFound) if a branch of it was deleted.
+#[boxed]
+pub async fn merge_pull(
+    catalog: &Catalog,
+    scope: &dyn Scope,
+    repository: &RepositoryName,
+    merge: &MergePull,
+    by: &RequestContext,
+) -> Result<CommitId> {
+    let step = build_pull_step(catalog, repository, merge).await?;
+    catalog.heads.update(scope, repository, Box::new(step), by).await
+}
 
-    /// Like [`try_merge`](Self::try_merge), for a pull request.
-    #[boxed]
-    pub async fn try_merge_pull(
-        &self,
-        repository: &RepositoryName,
-        merge: &MergePull,
-        settings: &Arc<CheckSettings>,
-        by: &RequestContext,
-    ) -> Result<Option<Change>> {
-        let step = self.pull_step(repository, merge).await?;
-        Box::pin(self.heads.prepare_trial(self, repository, Box::new(step), settings, by)).await
-    }
+/// Like [`try_merge`](Self::try_merge), for a pull request.
+#[boxed]
+pub async fn try_merge_pull(
+    catalog: &Catalog,
+    scope: &dyn Scope,
+    repository: &RepositoryName,
+    merge: &MergePull,
+    settings: &Arc<CheckSettings>,
+    by: &RequestContext,
+) -> Result<Option<Change>> {
+    let step = build_pull_step(catalog, repository, merge).await?;
+    Box::pin(catalog.heads.prepare_trial(scope, repository, Box::new(step), settings, by)).await
 }

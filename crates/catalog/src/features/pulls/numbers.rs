@@ -54,49 +54,47 @@ fn key_by_number(repository: &RepositoryId, number: u32) -> Bytes {
     CheckKey::PullByNumber.key(repository, &[&number.to_be_bytes()])
 }
 
-impl Context {
-    /// Numbers the pull requests of earlier releases, if one of them is among `pulls`, and fills in the numbers. If the store takes no
-    /// writes now, they stay without, so that they can still be read.
-    #[boxed]
-    pub async fn complete_pull_numbers(&self, name: &RepositoryName, pulls: &mut [PullRecord]) {
-        if pulls.iter().all(|pull| pull.number.is_some()) {
-            return;
-        }
-        let complete = async {
-            let repository = load_repository(&self.snapshot().await?, name).await?;
-            self.number_by_age(&repository).await?;
-            load_numbers(&self.snapshot().await?, &repository.id, pulls).await
-        };
-        if let Err(error) = complete.await {
-            tracing::warn!(%error, repository = %name, "cannot number the pull requests; the next read tries again");
-        }
+/// Numbers the pull requests of earlier releases, if one of them is among `pulls`, and fills in the numbers. If the store takes no
+/// writes now, they stay without, so that they can still be read.
+#[boxed]
+pub async fn complete_pull_numbers(context: &Context, name: &RepositoryName, pulls: &mut [PullRecord]) {
+    if pulls.iter().all(|pull| pull.number.is_some()) {
+        return;
     }
+    let complete = async {
+        let repository = load_repository(&context.snapshot().await?, name).await?;
+        number_by_age(context, &repository).await?;
+        load_numbers(&context.snapshot().await?, &repository.id, pulls).await
+    };
+    if let Err(error) = complete.await {
+        tracing::warn!(%error, repository = %name, "cannot number the pull requests; the next read tries again");
+    }
+}
 
-    /// Numbers the pull requests of earlier releases.
-    #[boxed]
-    pub(super) async fn number_by_age(&self, repository: &RepositoryRecord) -> Result<()> {
-        let oldest_first = unnumbered(&self.snapshot().await?, &repository.id).await?;
-        for batch in oldest_first.chunks(BATCH) {
-            retry(self, || self.try_number(repository, batch)).await?;
-        }
-        Ok(())
+/// Numbers the pull requests of earlier releases.
+#[boxed]
+pub(super) async fn number_by_age(context: &Context, repository: &RepositoryRecord) -> Result<()> {
+    let oldest_first = unnumbered(&context.snapshot().await?, &repository.id).await?;
+    for batch in oldest_first.chunks(BATCH) {
+        retry(context, || try_number(context, repository, batch)).await?;
     }
+    Ok(())
+}
 
-    async fn try_number(&self, repository: &RepositoryRecord, ids: &[PullId]) -> Result<Attempt<()>> {
-        let mut txn = self.begin_write(Mode::Optimistic).await?;
-        reload_repository(&txn, repository).await?;
-        // The rows must not outlive the repository.
-        txn.lock(repository::key(&repository.name));
-        let keys: Vec<_> = ids.iter().map(|id| key_by_id(&repository.id, *id)).collect();
-        let rows = txn.get_many(&keys).await?;
-        let mut number = highest(&txn, &repository.id).await?;
-        // Another process may have numbered some meanwhile.
-        for (id, _) in ids.iter().zip(rows).filter(|(_, row)| row.is_none()) {
-            number = number.saturating_add(1);
-            insert(&mut txn, &repository.id, *id, number);
-        }
-        repeatable(txn.finish(repository.name.as_str()).await)
+async fn try_number(context: &Context, repository: &RepositoryRecord, ids: &[PullId]) -> Result<Attempt<()>> {
+    let mut txn = context.begin_write(Mode::Optimistic).await?;
+    reload_repository(&txn, repository).await?;
+    // The rows must not outlive the repository.
+    txn.lock(repository::key(&repository.name));
+    let keys: Vec<_> = ids.iter().map(|id| key_by_id(&repository.id, *id)).collect();
+    let rows = txn.get_many(&keys).await?;
+    let mut number = highest(&txn, &repository.id).await?;
+    // Another process may have numbered some meanwhile.
+    for (id, _) in ids.iter().zip(rows).filter(|(_, row)| row.is_none()) {
+        number = number.saturating_add(1);
+        insert(&mut txn, &repository.id, *id, number);
     }
+    repeatable(txn.finish(repository.name.as_str()).await)
 }
 
 /// Gives a new pull request the next number. Returns `None` if the newest one is of an earlier release: those must get theirs first.

@@ -15,6 +15,7 @@ use crate::ports::checker::Reviews;
 use crate::record::Row;
 use crate::record::check::{Approval, CheckKey, CommitStatus};
 use crate::record::request::Answer;
+use crate::scope::Scope;
 use crate::transaction::load::{load_branch, load_repository};
 use crate::view::{Reads, scan_all};
 
@@ -30,20 +31,20 @@ pub enum Review {
     Withdraw,
 }
 
-impl Context {
-    /// Stores the caller's review of a pull request. `named` is the commit that the request names.
-    #[boxed]
-    pub async fn approve_pull(
-        &self,
-        name: &RepositoryName,
-        id: PullId,
-        named: Option<CommitId>,
-        review: &Review,
-        by: &RequestContext,
-    ) -> Result<()> {
-        let withdraws = matches!(review, Review::Withdraw);
-        let request = by.of("approve", &[name.as_str(), &id.to_string(), &format!("{named:?} {withdraws}")]);
-        self.write(&request, name, name.as_str(), &|txn, _, repository| {
+/// Stores the caller's review of a pull request. `named` is the commit that the request names.
+#[boxed]
+pub async fn approve_pull(
+    context: &Context,
+    name: &RepositoryName,
+    id: PullId,
+    named: Option<CommitId>,
+    review: &Review,
+    by: &RequestContext,
+) -> Result<()> {
+    let withdraws = matches!(review, Review::Withdraw);
+    let request = by.of("approve", &[name.as_str(), &id.to_string(), &format!("{named:?} {withdraws}")]);
+    context
+        .write(&request, name, name.as_str(), &|txn, _, repository| {
             Box::pin(async move {
                 let pull = load_pull(txn, &repository, id).await?;
                 let id = pull.id;
@@ -82,72 +83,78 @@ impl Context {
         })
         .await
         .map(drop)
-    }
+}
 
-    /// Returns the approvals of a pull request by user, also those of earlier commits.
-    #[boxed]
-    pub async fn approvals(&self, name: &RepositoryName, id: PullId) -> Result<Vec<Approval>> {
-        let snapshot = self.snapshot().await?;
-        let repository = load_repository(&snapshot, name).await?;
-        let id = load_pull(&snapshot, &repository, id).await?.id;
-        let range = CheckKey::Approval.range(&repository.id, &[id.as_bytes()]);
-        scan_all(&snapshot, range, |_, row| Approval::from_row(row)).await
-    }
+/// Returns the approvals of a pull request by user, also those of earlier commits.
+#[boxed]
+pub async fn list_approvals(context: &Context, name: &RepositoryName, id: PullId) -> Result<Vec<Approval>> {
+    let snapshot = context.snapshot().await?;
+    let repository = load_repository(&snapshot, name).await?;
+    let id = load_pull(&snapshot, &repository, id).await?.id;
+    let range = CheckKey::Approval.range(&repository.id, &[id.as_bytes()]);
+    scan_all(&snapshot, range, |_, row| Approval::from_row(row)).await
+}
 
-    /// Returns the approvals of a pull request and the statuses of a commit, as far as they are asked for. `pull` is not a number.
-    #[boxed]
-    pub async fn reviews(
-        &self,
-        repository: &RepositoryId,
-        pull: Option<PullId>,
-        commit: Option<CommitId>,
-    ) -> Result<Reviews> {
-        let asked = Reviews {
-            approval_rows: pull.map(|id| CheckKey::Approval.range(repository, &[id.as_bytes()])),
-            status_lock: commit.map(|id| CheckKey::Status.key(repository, &[id.as_bytes()])),
-            ..Reviews::default()
-        };
-        asked.read_from(&self.snapshot().await?).await
-    }
+/// Returns the approvals of a pull request and the statuses of a commit, as far as they are asked for. `pull` is not a number.
+#[boxed]
+pub async fn load_reviews(
+    context: &Context,
+    repository: &RepositoryId,
+    pull: Option<PullId>,
+    commit: Option<CommitId>,
+) -> Result<Reviews> {
+    let asked = Reviews {
+        approval_rows: pull.map(|id| CheckKey::Approval.range(repository, &[id.as_bytes()])),
+        status_lock: commit.map(|id| CheckKey::Status.key(repository, &[id.as_bytes()])),
+        ..Reviews::default()
+    };
+    asked.read_from(&context.snapshot().await?).await
+}
 
-    /// Sets the caller's status of this name on a commit, and returns that commit.
-    #[boxed]
-    pub async fn report_status(
-        &self,
-        name: &RepositoryName,
-        reference: &RefExpression,
-        [status, state, description]: [&str; 3],
-        by: &RequestContext,
-    ) -> Result<CommitId> {
-        let request = by.of("report status", &[name.as_str(), reference.text(), status, state, description]);
-        self.write(&request, name, status, &|txn, _, repository| {
+/// Sets the caller's status of this name on a commit, and returns that commit.
+#[boxed]
+pub async fn report_status(
+    context: &Context,
+    scope: &dyn Scope,
+    name: &RepositoryName,
+    reference: &RefExpression,
+    [status, state, description]: [&str; 3],
+    by: &RequestContext,
+) -> Result<CommitId> {
+    let request = by.of("report status", &[name.as_str(), reference.text(), status, state, description]);
+    context
+        .write(&request, name, status, &|txn, _, repository| {
             Box::pin(async move {
-                let commit = resolve_annotated(self, txn, &repository, reference, Annotation::Status)
-                    .await?
-                    .published(reference)?
-                    .commit;
+                let commit =
+                    resolve_annotated(context, scope, txn, &repository, reference, Annotation::Status)
+                        .await?
+                        .published(reference)?
+                        .commit;
                 let fields = [commit.as_bytes(), status.as_bytes(), &[0], by.principal.as_bytes()];
                 let key = CheckKey::Status.key(&repository.id, &fields);
                 check_room(txn, CheckKey::Status.range(&repository.id, &fields[..1]), &key).await?;
                 txn.lock(CheckKey::Status.key(&repository.id, &fields[..1]));
                 let [name, state, description, user] =
                     [status, state, description, &by.principal].map(str::to_owned);
-                let (user_id, time) = (by.user_number(), self.now().seconds);
+                let (user_id, time) = (by.user_number(), context.now().seconds);
                 txn.put(key, CommitStatus { name, state, description, user, time, user_id }.to_row());
                 Ok(Answer::Commit(commit))
             })
         })
         .await?
         .commit()
-    }
+}
 
-    /// Returns the statuses of a commit, by name and user.
-    #[boxed]
-    pub async fn statuses(&self, name: &RepositoryName, commit: CommitId) -> Result<Vec<CommitStatus>> {
-        let snapshot = self.snapshot().await?;
-        let range = CheckKey::Status.range(&load_repository(&snapshot, name).await?.id, &[commit.as_bytes()]);
-        scan_all(&snapshot, range, |_, row| CommitStatus::from_row(row)).await
-    }
+/// Returns the statuses of a commit, by name and user.
+#[boxed]
+pub async fn list_statuses(
+    context: &Context,
+    name: &RepositoryName,
+    commit: CommitId,
+) -> Result<Vec<CommitStatus>> {
+    let snapshot = context.snapshot().await?;
+    let range = CheckKey::Status.range(&load_repository(&snapshot, name).await?.id, &[commit.as_bytes()]);
+    scan_all(&snapshot, range, |_, row| CommitStatus::from_row(row)).await
 }
 
 pub(super) async fn check_room(reads: &dyn Reads, range: KeyRange, key: &Bytes) -> Result<()> {

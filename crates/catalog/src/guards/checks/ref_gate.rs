@@ -4,15 +4,18 @@ use braid_types::{CommitId, Result};
 use parking_lot::Mutex;
 
 use crate::context::Context;
+use crate::guards::checks::{load_checks, store_runs};
 use crate::model::request_context::RequestContext;
 use crate::ports::checker::{Change, ChangeKind, Checked, write_rows};
 use crate::record::RepositoryRecord;
+use crate::scope::Scope;
 use crate::transaction::attempt::{Attempt, lost_race, retry};
 use crate::transaction::write::Write;
 
 /// The checks of one request.
 pub(crate) struct RefGate<'a> {
     context: &'a Context,
+    scope: &'a dyn Scope,
     kind: ChangeKind,
     name: &'a str,
     source: &'a str,
@@ -24,11 +27,12 @@ pub(crate) struct RefGate<'a> {
 impl<'a> RefGate<'a> {
     pub(crate) fn new(
         context: &'a Context,
+        scope: &'a dyn Scope,
         kind: ChangeKind,
         [name, source]: [&'a str; 2],
         by: &'a RequestContext,
     ) -> Self {
-        Self { context, kind, name, source, by, unchecked: Mutex::default(), passed: Mutex::default() }
+        Self { context, scope, kind, name, source, by, unchecked: Mutex::default(), passed: Mutex::default() }
     }
 
     /// Makes attempts, and runs the checks that they [ask for](Self::admit).
@@ -44,14 +48,17 @@ impl<'a> RefGate<'a> {
             attempt().await
         })
         .await?;
-        self.passed.lock().iter().for_each(|passed| passed.wake(self.context.checker.as_deref()));
+        self.passed
+            .lock()
+            .iter()
+            .for_each(|passed| passed.wake(self.context.choose_checker(self.scope).as_deref()));
         Ok(made)
     }
 
     async fn check(&self, change: Change) -> Result<()> {
-        let checked = change.check(self.context.checker.as_deref()).await?;
+        let checked = change.check(self.context.choose_checker(self.scope).as_deref()).await?;
         if let Some(refusal) = checked.refusal() {
-            self.context.store_runs(&[checked]).await?;
+            store_runs(self.context, &[checked]).await?;
             return Err(refusal);
         }
         *self.passed.lock() = Some(Box::new(checked));
@@ -70,7 +77,7 @@ impl<'a> RefGate<'a> {
         repository: &RepositoryRecord,
         commits: [Option<CommitId>; 2],
     ) -> Result<Attempt<()>> {
-        let settings = self.context.checks_of(txn, repository).await?;
+        let settings = load_checks(self.context, txn, repository).await?;
         let Some(settings) = settings.filter(|settings| settings.covers(self.kind, self.name)) else {
             return Ok(Attempt::Done(()));
         };

@@ -90,34 +90,32 @@ fn is_due(dropped: PendingDeletion, at: Time, now: Time, settings: &Settings) ->
     }
 }
 
-impl Context {
-    /// Returns the deletions that are due, and the error of a row that could not be read.
-    pub(super) async fn due_deletions(&self) -> Result<(ByRepository, Result<()>)> {
-        let (snapshot, pause_key) = (self.snapshot().await?, visit::round_key(Task::CleanUp.name()));
-        let now = self.now();
-        let pause: VisitRecord = load_row(&snapshot, &pause_key).await?.unwrap_or_default();
-        if is_waiting(pause.due, now.seconds, LONGEST_PAUSE) {
-            return Ok((ByRepository::new(), Ok(())));
-        }
-        let mut start = *self.deletion_search.lock();
-        if start.last_full_search.abs_diff(now.seconds) >= FULL_SEARCH_INTERVAL {
-            start = SearchStart { last_full_search: now.seconds, ..SearchStart::default() };
-        }
-        let settings = &self.settings;
-        let mut search = Search { snapshot, settings, now, due: ByRepository::new(), rows: 0, read: Ok(()) };
-        search.scan(pending_deletion::undated_range()).await?;
-        start.tokens = search.scan_queue(Queue::Tokens, start.tokens, settings.destroy_delay).await?;
-        start.fences = search.scan_queue(Queue::Fences, start.fences, settings.fence_delay).await?;
-        *self.deletion_search.lock() = start;
-        if search.rows >= ROWS_PER_SECOND {
-            let next = self.now().plus(Duration::from_secs(search.rows / ROWS_PER_SECOND).min(LONGEST_PAUSE));
-            let mut txn = self.begin().await?;
-            txn.put(pause_key, VisitRecord { due: next.seconds, ..pause }.to_row());
-            // After a lost race, another process has set the pause.
-            let _ = finish(txn, SUBJECT).await?;
-        }
-        Ok((search.due, search.read))
+/// Returns the deletions that are due, and the error of a row that could not be read.
+pub(super) async fn find_due_deletions(context: &Context) -> Result<(ByRepository, Result<()>)> {
+    let (snapshot, pause_key) = (context.snapshot().await?, visit::round_key(Task::CleanUp.name()));
+    let now = context.now();
+    let pause: VisitRecord = load_row(&snapshot, &pause_key).await?.unwrap_or_default();
+    if is_waiting(pause.due, now.seconds, LONGEST_PAUSE) {
+        return Ok((ByRepository::new(), Ok(())));
     }
+    let mut start = *context.deletion_search.lock();
+    if start.last_full_search.abs_diff(now.seconds) >= FULL_SEARCH_INTERVAL {
+        start = SearchStart { last_full_search: now.seconds, ..SearchStart::default() };
+    }
+    let settings = &context.settings;
+    let mut search = Search { snapshot, settings, now, due: ByRepository::new(), rows: 0, read: Ok(()) };
+    search.scan(pending_deletion::undated_range()).await?;
+    start.tokens = search.scan_queue(Queue::Tokens, start.tokens, settings.destroy_delay).await?;
+    start.fences = search.scan_queue(Queue::Fences, start.fences, settings.fence_delay).await?;
+    *context.deletion_search.lock() = start;
+    if search.rows >= ROWS_PER_SECOND {
+        let next = context.now().plus(Duration::from_secs(search.rows / ROWS_PER_SECOND).min(LONGEST_PAUSE));
+        let mut txn = context.begin().await?;
+        txn.put(pause_key, VisitRecord { due: next.seconds, ..pause }.to_row());
+        // After a lost race, another process has set the pause.
+        let _ = finish(txn, SUBJECT).await?;
+    }
+    Ok((search.due, search.read))
 }
 
 /// Tokens that name no branch, such as those of deleted repositories, share the id of zeros.

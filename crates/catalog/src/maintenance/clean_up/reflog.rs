@@ -10,6 +10,7 @@ use braid_types::{RepositoryId, Result, Time, limits};
 use super::{BATCH, SUBJECT};
 use crate::context::Context;
 use crate::guards::gc::is_gone;
+use crate::jobs::visits::take_next_repositories;
 use crate::record::reflog::{self, ReflogRecord, ReflogStart, Shard};
 use crate::record::setting::{self, RetentionRules, Setting};
 use crate::record::{self, RepositoryRecord};
@@ -19,60 +20,63 @@ use crate::transaction::reflog::start_row;
 
 const DAY: Duration = Duration::from_secs(24 * 3600);
 
-impl Context {
-    pub(super) async fn expire_reflogs(&self) -> Result<()> {
-        let mut result = Ok(());
-        for repository in self.next_repositories("reflog").await? {
-            if repository.created.plus(lifetime(None)) < self.now() {
-                result = result.and(Box::pin(self.expire_reflog(&repository)).await);
-            }
+pub(super) async fn expire_reflogs(context: &Context) -> Result<()> {
+    let mut result = Ok(());
+    for repository in take_next_repositories(context, "reflog").await? {
+        if repository.created.plus(lifetime(None)) < context.now() {
+            result = result.and(Box::pin(expire_reflog(context, &repository)).await);
         }
-        result
     }
+    result
+}
 
-    async fn expire_reflog(&self, repository: &RepositoryRecord) -> Result<()> {
-        let id = &repository.id;
-        let now = self.now();
-        let mut txn = self.begin().await?;
-        let rules = txn.get(&setting::key(id, Setting::Retention)).await?;
-        let rules = rules.map(|row| RetentionRules::decode(&row)).transpose()?;
-        let cutoff = now.minus(lifetime(rules.as_ref()));
-        let start = load_row::<ReflogStart>(&txn, &reflog::start_key(id)).await?;
-        // One pass a day is enough.
-        if cutoff < start.map_or(repository.created, |start| start.since()).plus(DAY) {
-            return Ok(());
-        }
-        self.check_time(now).await?;
-        // A deleted repository must get no new row.
-        if is_gone(&txn, repository).await? {
-            return Ok(());
-        }
-        txn.lock(record::repository::key(&repository.name));
-        // The start advances first, so that no reader takes the remaining entries for all.
-        let (key, row) = start_row(id, cutoff);
-        txn.put(key, row);
-        if finish(txn, SUBJECT).await?.is_done() {
-            for shard in Shard::all(id) {
-                self.remove_entries(id, &shard, cutoff).await?;
-            }
-        }
-        Ok(())
+async fn expire_reflog(context: &Context, repository: &RepositoryRecord) -> Result<()> {
+    let id = &repository.id;
+    let now = context.now();
+    let mut txn = context.begin().await?;
+    let rules = txn.get(&setting::key(id, Setting::Retention)).await?;
+    let rules = rules.map(|row| RetentionRules::decode(&row)).transpose()?;
+    let cutoff = now.minus(lifetime(rules.as_ref()));
+    let start = load_row::<ReflogStart>(&txn, &reflog::start_key(id)).await?;
+    // One pass a day is enough.
+    if cutoff < start.map_or(repository.created, |start| start.since()).plus(DAY) {
+        return Ok(());
     }
-
-    async fn remove_entries(&self, repository: &RepositoryId, shard: &Shard, cutoff: Time) -> Result<()> {
-        let mut rest = shard.until(cutoff);
-        loop {
-            let mut txn = self.begin().await?;
-            let rows = txn.scan(&rest, ScanOptions::first(BATCH)).await?;
-            let Some((last, _)) = rows.last() else { return Ok(()) };
-            rest = rest.after(last);
-            for (key, row) in rows {
-                txn.delete(ReflogRecord::decode(&row)?.key_by_ref(repository, &key)?);
-                txn.delete(key);
-            }
-            // After a lost race, the next pass does the work.
-            let _ = finish(txn, SUBJECT).await?;
+    context.check_time(now).await?;
+    // A deleted repository must get no new row.
+    if is_gone(&txn, repository).await? {
+        return Ok(());
+    }
+    txn.lock(record::repository::key(&repository.name));
+    // The start advances first, so that no reader takes the remaining entries for all.
+    let (key, row) = start_row(id, cutoff);
+    txn.put(key, row);
+    if finish(txn, SUBJECT).await?.is_done() {
+        for shard in Shard::all(id) {
+            remove_entries(context, id, &shard, cutoff).await?;
         }
+    }
+    Ok(())
+}
+
+async fn remove_entries(
+    context: &Context,
+    repository: &RepositoryId,
+    shard: &Shard,
+    cutoff: Time,
+) -> Result<()> {
+    let mut rest = shard.until(cutoff);
+    loop {
+        let mut txn = context.begin().await?;
+        let rows = txn.scan(&rest, ScanOptions::first(BATCH)).await?;
+        let Some((last, _)) = rows.last() else { return Ok(()) };
+        rest = rest.after(last);
+        for (key, row) in rows {
+            txn.delete(ReflogRecord::decode(&row)?.key_by_ref(repository, &key)?);
+            txn.delete(key);
+        }
+        // After a lost race, the next pass does the work.
+        let _ = finish(txn, SUBJECT).await?;
     }
 }
 

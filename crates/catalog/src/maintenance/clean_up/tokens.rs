@@ -16,6 +16,8 @@ use futures::{StreamExt, TryStreamExt, stream};
 
 use super::due::Due;
 use super::{BATCH, Cleaner};
+use crate::features::feed::dropped_tokens::sequence_dropped;
+use crate::maintenance::clean_up::has_running_backup;
 use crate::record::pending_deletion::{DroppedToken, PendingDeletion};
 use crate::record::staged;
 
@@ -48,7 +50,7 @@ impl Cleaner<'_> {
         let with_content = due.iter().filter(|due| matches!(due.what, PendingDeletion::Token(_)));
         let with_content: HashSet<_> = with_content.filter_map(|due| due.what.token()).collect();
         if !with_content.is_empty() {
-            self.context.sequence_dropped(repository, &with_content).await?;
+            sequence_dropped(self.context, repository, &with_content).await?;
         }
         let mut reachable = Ok(());
         for group in due.chunks(GROUP) {
@@ -118,7 +120,7 @@ impl Cleaner<'_> {
     async fn destroy_large(&self, mut steps: Vec<Step>) -> Result<()> {
         // A backup's snapshot may still see the content. One that begins after this check has its changes in the feed.
         if steps.iter().any(|step| !step.is_fence)
-            && self.context.has_running_backup(self.context.checked_now().await?).await?
+            && has_running_backup(self.context, self.context.checked_now().await?).await?
         {
             steps.retain(|step| step.is_fence);
         }

@@ -14,15 +14,20 @@ use super::DataProgress;
 use super::mark::Mark;
 use super::references::Search;
 use crate::context::Context;
-use crate::guards::deletion::{DeletionGuard, FileUsage, Permit};
+use crate::guards::deletion::{DeletionGuard, FileUsage, Permit, guard_namespace};
+use crate::guards::ownership::check_owner;
+use crate::jobs::callers::confirm_caller;
 use crate::jobs::failures::FailedDeletions;
-use crate::jobs::lease::Lease;
+use crate::jobs::lease::{Lease, is_deleting_here};
 use crate::jobs::retries::check_run;
+use crate::maintenance::data::refuse_backed_up;
 use crate::model::request_context::RequestContext;
+use crate::operation::refs::repositories::refuse_overlap;
 use crate::ports::callers::JobAction;
 use crate::ports::data_store::DataStore;
 use crate::record::gc_run::{self, DeletionState, GcRun};
 use crate::record::{RepositoryRecord, RepositoryState};
+use crate::scope::{OwnedScope, Scope};
 use crate::transaction::load::load_any_repository;
 
 /// Time between two heartbeats, each of which stores the progress and renews the lease.
@@ -67,59 +72,63 @@ async fn end(
     lease.release(context, time, &end).await.map(drop)
 }
 
-impl Context {
-    /// Deletes the objects that a repository keeps in its storage namespace. Dropping the stream stops that.
-    ///
-    /// # Errors
-    /// [`Code::PreconditionFailed`](braid_types::Code::PreconditionFailed) if a backup or another repository uses any of them;
-    /// [`Code::ReadOnly`](braid_types::Code::ReadOnly) for a read-only repository without `force`;
-    /// [`Code::NamespaceInUse`](braid_types::Code::NamespaceInUse) if another installation holds the namespace;
-    /// [`Code::Busy`](braid_types::Code::Busy) if another run keeps deleting them.
-    pub fn delete_data(
-        &self,
-        name: RepositoryName,
-        force: bool,
-        store: Arc<dyn DataStore>,
-        by: RequestContext,
-    ) -> impl Stream<Item = Result<DataProgress>> + Send + use<> {
-        let context = self.clone();
-        async_stream::try_stream! {
-            let repository = load_any_repository(&context.snapshot().await?, &name).await?;
-            let (sender, mut reports) = mpsc::channel(0);
-            let deletion = Deletion::new(&context, &repository, &*store, Some(sender));
-            let mut work = pin!(deletion.start(force, &by));
-            let done = loop {
-                let progress = tokio::select! {
-                    biased;
-                    Some(progress) = reports.next() => progress,
-                    done = &mut work => break done,
-                };
-                yield progress;
+/// Deletes the objects that a repository keeps in its storage namespace. Dropping the stream stops that.
+///
+/// # Errors
+/// [`Code::PreconditionFailed`](braid_types::Code::PreconditionFailed) if a backup or another repository uses any of them;
+/// [`Code::ReadOnly`](braid_types::Code::ReadOnly) for a read-only repository without `force`;
+/// [`Code::NamespaceInUse`](braid_types::Code::NamespaceInUse) if another installation holds the namespace;
+/// [`Code::Busy`](braid_types::Code::Busy) if another run keeps deleting them.
+pub fn delete_data(
+    context: &Context,
+    scope: &dyn Scope,
+    name: RepositoryName,
+    force: bool,
+    store: Arc<dyn DataStore>,
+    by: RequestContext,
+) -> impl Stream<Item = Result<DataProgress>> + Send + use<> {
+    let context = context.clone();
+    let scope = OwnedScope { job_credentials: scope.job_credentials(), ..OwnedScope::system() };
+    async_stream::try_stream! {
+        let repository = load_any_repository(&context.snapshot().await?, &name).await?;
+        let (sender, mut reports) = mpsc::channel(0);
+        let deletion = Deletion::new(&context, &repository, &*store, Some(sender));
+        let mut work = pin!(deletion.start(&scope, force, &by));
+        let done = loop {
+            let progress = tokio::select! {
+                biased;
+                Some(progress) = reports.next() => progress,
+                done = &mut work => break done,
             };
-            done?;
-            let progress = *deletion.progress.lock();
             yield progress;
-        }
+        };
+        done?;
+        let progress = *deletion.progress.lock();
+        yield progress;
     }
+}
 
-    /// Goes on with a deletion of data that has lost its run. Returns whether it ended here.
-    #[boxed]
-    pub async fn resume_deletion(&self, name: &RepositoryName, store: &dyn DataStore) -> Result<bool> {
-        let repository = load_any_repository(&self.snapshot().await?, name).await?;
-        if self.is_deleting_here(repository.id) {
-            return Ok(false);
-        }
-        let taken = Lease::<GcRun>::take(self, gc_run::deletion_key(&repository.id)).await?;
-        let Some((lease, run)) = taken else { return Ok(false) };
-        if run.deletion_state() != DeletionState::Running {
-            return lease.release(self, Duration::ZERO, &|_| {}).await.map(|_| false);
-        }
-        let deletion = Deletion::new(self, &repository, store, None);
-        *deletion.progress.lock() =
-            DataProgress { searched: 0, objects: run.deleted_objects, bytes: run.deleted_bytes };
-        let search = Search::new(self, &repository, run.places.clone());
-        deletion.run(&Mark::resumed(self, &repository, lease, run), search).await.map(|()| true)
+/// Goes on with a deletion of data that has lost its run. Returns whether it ended here.
+#[boxed]
+pub async fn resume_deletion(
+    context: &Context,
+    name: &RepositoryName,
+    store: &dyn DataStore,
+) -> Result<bool> {
+    let repository = load_any_repository(&context.snapshot().await?, name).await?;
+    if is_deleting_here(context, repository.id) {
+        return Ok(false);
     }
+    let taken = Lease::<GcRun>::take(context, gc_run::deletion_key(&repository.id)).await?;
+    let Some((lease, run)) = taken else { return Ok(false) };
+    if run.deletion_state() != DeletionState::Running {
+        return lease.release(context, Duration::ZERO, &|_| {}).await.map(|_| false);
+    }
+    let deletion = Deletion::new(context, &repository, store, None);
+    *deletion.progress.lock() =
+        DataProgress { searched: 0, objects: run.deleted_objects, bytes: run.deleted_bytes };
+    let search = Search::new(context, &repository, run.places.clone());
+    deletion.run(&Mark::resumed(context, &repository, lease, run), search).await.map(|()| true)
 }
 
 impl<'a> Deletion<'a> {
@@ -153,22 +162,22 @@ impl<'a> Deletion<'a> {
 #[boxed]
 impl Deletion<'_> {
     /// Marks the repository if nothing uses its data, and runs the job.
-    async fn start(&self, force: bool, by: &RequestContext) -> Result<()> {
+    async fn start(&self, scope: &dyn Scope, force: bool, by: &RequestContext) -> Result<()> {
         let Self { context, repository, store, .. } = *self;
         let namespace = &repository.storage_namespace;
         let is_marked = repository.state == RepositoryState::Deleting;
         store.check_holder(namespace).await?;
-        context.check_owner(namespace).await?;
+        check_owner(context, namespace).await?;
         if !is_marked {
-            context.refuse_backed_up(repository, store).await?;
+            refuse_backed_up(context, repository, store).await?;
         }
-        context.refuse_overlap(&context.snapshot().await?, namespace).await?;
+        refuse_overlap(context, &context.snapshot().await?, namespace).await?;
         let places = store.own_places(namespace)?;
         let mut search = Search::new(context, repository, places.clone());
         if !is_marked {
             self.search(&mut search).await?;
         }
-        let mark = Mark::set(context, repository, &places, force, by).await?;
+        let mark = Mark::set(context, scope, repository, &places, force, by).await?;
         let mut stop = StopOnDrop(Some((context.clone(), mark.lease.clone())));
         let done = self.run(&mark, search).await;
         stop.0 = None;
@@ -222,7 +231,7 @@ impl Deletion<'_> {
         let mut unused = self.search(&mut search).await;
         // A backup may have begun before the mark was set.
         if is_revocable && unused.is_ok() {
-            unused = context.refuse_backed_up(repository, store).await;
+            unused = refuse_backed_up(context, repository, store).await;
         }
         if unused.is_err() {
             mark.revoke().await?;
@@ -231,7 +240,7 @@ impl Deletion<'_> {
         mark.confirm().await?;
         context.read_leases.wait_out().await;
         // Any later backup has the mark, so its restore never reads the data.
-        let guard = context.deletion_guard(&repository.storage_namespace);
+        let guard = guard_namespace(context, &repository.storage_namespace);
         let (mut after, mut failures) = (None::<String>, FailedDeletions::default());
         let report = |failures: &FailedDeletions| {
             failures.report(mark.lease.runs_since_progress(), "repeat the deletion")
@@ -276,7 +285,7 @@ impl Deletion<'_> {
     /// Stores the progress. Fails if the run has lost the job, or its caller a permission.
     async fn confirm(&self, mark: &Mark<'_>) -> Result<()> {
         let Self { context, repository, .. } = *self;
-        context.confirm_caller(mark.run.caller.as_ref(), &repository.name, JobAction::DeleteData).await?;
+        confirm_caller(context, mark.run.caller.as_ref(), &repository.name, JobAction::DeleteData).await?;
         let is_held = mark.lease.save(context, &|run| self.note_progress(run)).await?;
         if is_held { Ok(()) } else { Err(mark.lease.lost()) }
     }

@@ -11,13 +11,16 @@ use tokio::time::{Instant, sleep};
 
 use crate::context::Context;
 use crate::guards::legal_holds::refuse_held;
-use crate::jobs::deleting::refuse_running_erasure;
+use crate::guards::ownership::check_writable;
+use crate::jobs::callers::describe_job_caller;
+use crate::jobs::deleting::{refuse_running_deletion, refuse_running_erasure};
 use crate::jobs::lease::{JobRow, Lease};
 use crate::model::request_context::RequestContext;
 use crate::operation::refs::repositories::refuse_read_only;
-use crate::record::gc_run::{self, DeletionState, GcRun, Phase};
+use crate::record::gc_run::{self, DeletionState, GcPhase, GcRun};
 use crate::record::ref_change::{RefEvent, RefMove};
 use crate::record::{self, RepositoryRecord, RepositoryState};
+use crate::scope::Scope;
 use crate::transaction::attempt::{Attempt, repeatable, retry};
 use crate::transaction::load::{load_any_repository, load_row, no_repository};
 use crate::transaction::write::Write;
@@ -40,6 +43,7 @@ impl<'a> Mark<'a> {
     /// Marks the repository, or adopts the mark of an earlier call. It waits for as long as a lost run can keep its lease.
     pub(super) async fn set(
         context: &'a Context,
+        scope: &dyn Scope,
         repository: &'a RepositoryRecord,
         places: &[String],
         force: bool,
@@ -48,7 +52,7 @@ impl<'a> Mark<'a> {
         let patience = GcRun::lifetime(&gc_run::deletion_key(&repository.id), &context.settings) + POLL;
         let began = Instant::now();
         loop {
-            match retry(context, || Self::try_set(context, repository, places, force, by)).await {
+            match retry(context, || Self::try_set(context, scope, repository, places, force, by)).await {
                 Err(busy) if busy.code() == Code::Busy && began.elapsed() < patience => sleep(POLL).await,
                 set => return set,
             }
@@ -57,6 +61,7 @@ impl<'a> Mark<'a> {
 
     async fn try_set(
         context: &'a Context,
+        scope: &dyn Scope,
         repository: &'a RepositoryRecord,
         places: &[String],
         force: bool,
@@ -64,7 +69,7 @@ impl<'a> Mark<'a> {
     ) -> Result<Attempt<Self>> {
         let key = gc_run::deletion_key(&repository.id);
         let (mut txn, current) = begin(context, repository).await?;
-        context.refuse_running_deletion(&txn, repository).await?;
+        refuse_running_deletion(context, &txn, repository).await?;
         refuse_running_erasure(&txn, repository).await?;
         if current.state != RepositoryState::Deleting {
             refuse_held(&txn, repository).await?;
@@ -75,13 +80,13 @@ impl<'a> Mark<'a> {
             repository: repository.name.to_string(),
             places: places.to_vec(),
             leased_until: i64::MAX,
-            phase: Phase::Deleting.into(),
+            phase: GcPhase::Deleting.into(),
             is_irrevocable: Some(match earlier {
                 Some(earlier) => earlier.is_irrevocable == Some(true),
                 None => current.state == RepositoryState::Deleting,
             }),
             started: context.now().seconds,
-            caller: context.job_caller(by),
+            caller: describe_job_caller(scope, by),
             deletion_state: DeletionState::Running.into(),
             ..GcRun::default()
         };
@@ -124,7 +129,7 @@ impl<'a> Mark<'a> {
 
     /// Makes the mark irrevocable. Data may be deleted afterwards.
     pub(super) async fn confirm(&self) -> Result<()> {
-        self.context.check_writable().await?;
+        check_writable(self.context).await?;
         let is_held = self.lease.save(self.context, &|run| run.is_irrevocable = Some(true)).await?;
         if is_held { Ok(()) } else { Err(self.lease.lost()) }
     }

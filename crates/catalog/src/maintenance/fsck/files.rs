@@ -19,52 +19,52 @@ use crate::view::scan_all;
 /// Number of files that are checked concurrently.
 const CHECKED_AT_ONCE: usize = 8;
 
+/// Reads all packs of a repository, and returns a fault for each that is missing or damaged.
 #[boxed]
-impl Context {
-    /// Reads all packs of a repository, and returns a fault for each that is missing or damaged.
-    pub(super) async fn check_packs(&self, repository: &RepositoryRecord) -> Result<Vec<FsckFault>> {
-        let footers = self.pack_footers(repository).await?;
-        let mut faults = self.check_parquet_files(repository, Folder::Packs, &footers).await?;
-        if !faults.is_empty() {
-            // Packs may have been replaced and deleted meanwhile.
-            let current = self.pack_footers(repository).await?;
-            faults
-                .retain(|fault| current.iter().any(|footer| fault.place == place_of(Folder::Packs, footer)));
-        }
-        Ok(faults)
+pub(super) async fn check_packs(context: &Context, repository: &RepositoryRecord) -> Result<Vec<FsckFault>> {
+    let footers = pack_footers(context, repository).await?;
+    let mut faults = check_parquet_files(context, repository, Folder::Packs, &footers).await?;
+    if !faults.is_empty() {
+        // Packs may have been replaced and deleted meanwhile.
+        let current = pack_footers(context, repository).await?;
+        faults.retain(|fault| current.iter().any(|footer| fault.place == place_of(Folder::Packs, footer)));
     }
+    Ok(faults)
+}
 
-    /// Reads all files of a repository's change feed, and returns a fault for each that is missing or damaged.
-    pub async fn check_feed_files(&self, repository: &RepositoryRecord) -> Result<Vec<FsckFault>> {
-        let (snapshot, segments) = (self.snapshot().await?, FeedKey::Segment.range(&repository.id));
-        let footers =
-            scan_all(&snapshot, segments, |_, row| Ok(SegmentRecord::from_row(row)?.footer)).await?;
-        self.check_parquet_files(repository, Folder::Events, &footers).await
-    }
+/// Reads all files of a repository's change feed, and returns a fault for each that is missing or damaged.
+#[boxed]
+pub async fn check_feed_files(context: &Context, repository: &RepositoryRecord) -> Result<Vec<FsckFault>> {
+    let (snapshot, segments) = (context.snapshot().await?, FeedKey::Segment.range(&repository.id));
+    let footers = scan_all(&snapshot, segments, |_, row| Ok(SegmentRecord::from_row(row)?.footer)).await?;
+    check_parquet_files(context, repository, Folder::Events, &footers).await
+}
 
-    /// Returns whether lost packs of a repository can be rebuilt from its trees.
-    pub async fn can_rebuild_packs(&self, repository: &RepositoryRecord) -> Result<bool> {
-        Ok(!has_collected(&self.snapshot().await?, repository).await?)
-    }
+/// Returns whether lost packs of a repository can be rebuilt from its trees.
+#[boxed]
+pub async fn can_rebuild_packs(context: &Context, repository: &RepositoryRecord) -> Result<bool> {
+    Ok(!has_collected(&context.snapshot().await?, repository).await?)
+}
 
-    async fn pack_footers(&self, repository: &RepositoryRecord) -> Result<Vec<Part>> {
-        Ok(load_packs(&self.snapshot().await?, repository).await?.manifest.footers())
-    }
+#[boxed]
+async fn pack_footers(context: &Context, repository: &RepositoryRecord) -> Result<Vec<Part>> {
+    Ok(load_packs(&context.snapshot().await?, repository).await?.manifest.footers())
+}
 
-    async fn check_parquet_files(
-        &self,
-        repository: &RepositoryRecord,
-        folder: Folder,
-        footers: &[Part],
-    ) -> Result<Vec<FsckFault>> {
-        if footers.is_empty() {
-            return Ok(Vec::new());
-        }
-        let store = self.files(repository, folder)?;
-        let checks: Vec<_> = footers.iter().map(|footer| check_file(&*store, folder, footer)).collect();
-        let faults: Vec<_> = stream::iter(checks).buffered(CHECKED_AT_ONCE).try_collect().await?;
-        Ok(faults.into_iter().flatten().collect())
+#[boxed]
+async fn check_parquet_files(
+    context: &Context,
+    repository: &RepositoryRecord,
+    folder: Folder,
+    footers: &[Part],
+) -> Result<Vec<FsckFault>> {
+    if footers.is_empty() {
+        return Ok(Vec::new());
     }
+    let store = context.files(repository, folder)?;
+    let checks: Vec<_> = footers.iter().map(|footer| check_file(&*store, folder, footer)).collect();
+    let faults: Vec<_> = stream::iter(checks).buffered(CHECKED_AT_ONCE).try_collect().await?;
+    Ok(faults.into_iter().flatten().collect())
 }
 
 async fn check_file(store: &dyn FileStore, folder: Folder, footer: &Part) -> Result<Option<FsckFault>> {

@@ -8,9 +8,10 @@ use braid_types::{BranchName, Code, CommitId, Result};
 use super::Fsck;
 use super::entries::Uncommitted;
 use super::records::Records;
+use crate::features::checks::trees::open_commit_files;
 use crate::model::table::{DELTA_LOG, possible_logs};
 use crate::operation::merge::disputes::erased_data::ErasedRecords;
-use crate::operation::read::erased_needs::ErasedNeed;
+use crate::operation::read::erased_needs::{ErasedNeed, find_erased_needs};
 use crate::ports::table_store::TABLE_ENTRIES;
 use crate::transaction::load::load_all_branches;
 use crate::view::Object;
@@ -65,7 +66,7 @@ impl Fsck {
     /// Returns those tables of a branch. There are none if it was deleted meanwhile, or has a damaged tree, which the check has reported.
     #[boxed]
     pub async fn erased_needs(&mut self, branch: &BranchName) -> Result<Vec<ErasedNeed>> {
-        match self.records.context.erased_needs(&self.records.repository.name, branch).await {
+        match find_erased_needs(&self.records.context, &self.records.repository.name, branch).await {
             Err(error)
                 if matches!(error.code(), Code::BranchNotFound | Code::Corrupt | Code::DataNotFound) =>
             {
@@ -95,7 +96,7 @@ impl Fsck {
     }
 
     async fn tables_of(&mut self, commit: CommitId) -> Result<CommitTables> {
-        let files = self.records.context.commit_files(&self.records.repository, Some(commit)).await?;
+        let files = open_commit_files(&self.records.context, &self.records.repository, Some(commit)).await?;
         let previous = self.previous.as_ref();
         let changes = |prefix: &str| {
             previous.map_or_else(|| files.list(prefix), |previous| previous.diff(&files, prefix))

@@ -15,7 +15,7 @@ use crate::record::check::{CheckKey, CheckedRepository};
 use crate::record::commit_job::JobRecord;
 use crate::record::erasure::{ErasureRecord, ErasureState};
 use crate::record::gc::GcRecord;
-use crate::record::gc_run::{DeletionState, GcRun, Phase};
+use crate::record::gc_run::{DeletionState, GcPhase, GcRun};
 use crate::record::lease::LeaseRecord;
 use crate::record::{BackupRecord, Row};
 use crate::transaction::load::load_feed_head;
@@ -24,45 +24,43 @@ use crate::view::Reads;
 /// The beginning of the note of a collection whose run has failed. Other notes are no errors.
 const POSTPONED: &str = "it will be tried again";
 
-impl Context {
-    /// Returns the job in a row; `None` if the row holds none.
-    #[boxed]
-    pub(super) async fn describe(
-        &self,
-        reads: &dyn Reads,
-        id: JobId,
-        key: &[u8],
-        row: &[u8],
-    ) -> Result<Option<Job>> {
-        Ok(match id {
-            JobId::Gc(_) => {
-                let (run, is_free) = self.read_job::<GcRun>(key, row)?;
-                let error = run.note.clone().filter(|note| note.starts_with(POSTPONED));
-                Some(collection(id, open_state(is_free, error.is_some()), run, error))
-            }
-            JobId::Delete(_) => Some(deletion(id, self.read_job(key, row)?)),
-            JobId::Erase(..) => Some(erasure(id, self.read_job(key, row)?)),
-            JobId::Import(..) => Some(import(id, self.read_job(key, row)?)),
-            JobId::Fold(..) => Some(fold(id, self.read_job(key, row)?)?),
-            JobId::Hooks(_) => hooks(reads, id, &repository_of(key), self.read_job(key, row)?).await?,
-            JobId::Webhook(..) => {
-                let end = load_feed_head(reads, &repository_of(key)).await?.end;
-                Some(webhook(id, self.read_job(key, row)?, end))
-            }
-            JobId::Backup(_) => Some(backup(id, &BackupRecord::from_row(row)?, self.now())),
-            // Older stores have a row for the whole of a shared task, which nobody leases.
-            JobId::Upkeep(task, None) if Task::SHARED.iter().any(|shared| shared.name() == task) => None,
-            // The table also has the floor of the queue of copies.
-            JobId::Upkeep(..) => self.read_job(key, row).ok().map(|lease| upkeep(id, lease)),
-        })
-    }
+/// Returns the job in a row; `None` if the row holds none.
+#[boxed]
+pub(super) async fn describe_job(
+    context: &Context,
+    reads: &dyn Reads,
+    id: JobId,
+    key: &[u8],
+    row: &[u8],
+) -> Result<Option<Job>> {
+    Ok(match id {
+        JobId::Gc(_) => {
+            let (run, is_free) = read_job::<GcRun>(context, key, row)?;
+            let error = run.note.clone().filter(|note| note.starts_with(POSTPONED));
+            Some(collection(id, open_state(is_free, error.is_some()), run, error))
+        }
+        JobId::Delete(_) => Some(deletion(id, read_job(context, key, row)?)),
+        JobId::Erase(..) => Some(erasure(id, read_job(context, key, row)?)),
+        JobId::Import(..) => Some(import(id, read_job(context, key, row)?)),
+        JobId::Fold(..) => Some(fold(id, read_job(context, key, row)?)?),
+        JobId::Hooks(_) => hooks(reads, id, &repository_of(key), read_job(context, key, row)?).await?,
+        JobId::Webhook(..) => {
+            let end = load_feed_head(reads, &repository_of(key)).await?.end;
+            Some(webhook(id, read_job(context, key, row)?, end))
+        }
+        JobId::Backup(_) => Some(backup(id, &BackupRecord::from_row(row)?, context.now())),
+        // Older stores have a row for the whole of a shared task, which nobody leases.
+        JobId::Upkeep(task, None) if Task::SHARED.iter().any(|shared| shared.name() == task) => None,
+        // The table also has the floor of the queue of copies.
+        JobId::Upkeep(..) => read_job(context, key, row).ok().map(|lease| upkeep(id, lease)),
+    })
+}
 
-    /// Decodes a row, and tells whether its job is free.
-    pub(super) fn read_job<R: JobRow>(&self, key: &[u8], row: &[u8]) -> Result<(R, bool)> {
-        let row = R::read(key, row)?;
-        let is_free = row.is_free(key, self);
-        Ok((row, is_free))
-    }
+/// Decodes a row, and tells whether its job is free.
+pub(super) fn read_job<R: JobRow>(context: &Context, key: &[u8], row: &[u8]) -> Result<(R, bool)> {
+    let row = R::read(key, row)?;
+    let is_free = row.is_free(key, context);
+    Ok((row, is_free))
 }
 
 fn repository_of(key: &[u8]) -> RepositoryId {
@@ -109,9 +107,9 @@ fn counted(count: u64, noun: &str) -> String {
 pub(super) fn last_collection(id: JobId, record: GcRecord) -> Option<Job> {
     let run = record.last_run?;
     let state = match run.phase() {
-        Phase::Paused => JobState::Cancelled,
-        Phase::Failed => JobState::Failed,
-        Phase::Marking | Phase::Deleting | Phase::Finished => JobState::Finished,
+        GcPhase::Paused => JobState::Cancelled,
+        GcPhase::Failed => JobState::Failed,
+        GcPhase::Marking | GcPhase::Deleting | GcPhase::Finished => JobState::Finished,
     };
     let error = run.note.clone().filter(|_| state == JobState::Failed);
     Some(collection(id, state, run, error))

@@ -27,64 +27,63 @@ struct Election<'a> {
     candidate: Option<String>,
 }
 
-impl Context {
-    /// Finds the owner of a branch on which this process has lost a race, or becomes it. A failure only costs time.
-    pub(crate) async fn find_owner(&self, at: &BranchAddress) {
-        if let Err(error) = self.elect(at, None).await {
-            tracing::debug!(branch = %at.branch, %error, "cannot find the owner of a busy branch");
-        }
+/// Finds the owner of a branch on which this process has lost a race, or becomes it. A failure only costs time.
+pub(crate) async fn find_owner(context: &Context, at: &BranchAddress) {
+    if let Err(error) = elect_owner(context, at, None).await {
+        tracing::debug!(branch = %at.branch, %error, "cannot find the owner of a busy branch");
     }
+}
 
-    /// Finds the owner of a branch if a read shows a new one. A process that wins every race would not hear of it otherwise.
-    pub(crate) async fn notice_owner(&self, at: &BranchAddress, reads: &dyn Reads) -> Result<()> {
-        let found = load_row::<OwnerRecord>(reads, &branch_owner::key(at)).await?;
-        if found.is_some() && found != self.owners.owner(at).map(|owner| owner.record) {
-            self.find_owner(at).await;
-        }
-        Ok(())
+/// Finds the owner of a branch if a read shows a new one. A process that wins every race would not hear of it otherwise.
+pub(crate) async fn notice_owner(context: &Context, at: &BranchAddress, reads: &dyn Reads) -> Result<()> {
+    let found = load_row::<OwnerRecord>(reads, &branch_owner::key(at)).await?;
+    if found.is_some() && found != context.owners.owner(at).map(|owner| owner.record) {
+        find_owner(context, at).await;
     }
+    Ok(())
+}
 
-    /// Learns the owner of a branch, or becomes it. After a success, the term `ending` is over.
-    #[boxed]
-    pub(super) async fn elect(&self, at: &BranchAddress, ending: Option<u64>) -> Result<()> {
-        let ownership = self.owners.of(at);
-        let _alone = ownership.election.lock().await;
-        let known = ownership.term();
-        if ending.is_some() && known.is_some() && known != ending {
-            return Ok(());
-        }
-        let candidate = self.parts.peers.as_ref().and_then(|peers| peers.own_address());
-        let owner = Election { context: self, at, ownership: &ownership, ending, candidate }.run().await?;
-        if let Some(owner) =
-            owner.as_ref().filter(|owner| owner.is_this_process && Some(owner.record.term) != known)
-        {
-            tokio::spawn(self.clone().resign_when_idle(
-                at.clone(),
-                Arc::clone(&ownership),
-                owner.record.term,
-            ));
-        }
-        ownership.note_use();
-        ownership.owner.send_replace(owner);
-        Ok(())
+/// Learns the owner of a branch, or becomes it. After a success, the term `ending` is over.
+#[boxed]
+pub(super) async fn elect_owner(context: &Context, at: &BranchAddress, ending: Option<u64>) -> Result<()> {
+    let ownership = context.owners.of(at);
+    let _alone = ownership.election.lock().await;
+    let known = ownership.term();
+    if ending.is_some() && known.is_some() && known != ending {
+        return Ok(());
     }
+    let candidate = context.parts.peers.as_ref().and_then(|peers| peers.own_address());
+    let owner = Election { context, at, ownership: &ownership, ending, candidate }.run().await?;
+    if let Some(owner) =
+        owner.as_ref().filter(|owner| owner.is_this_process && Some(owner.record.term) != known)
+    {
+        tokio::spawn(resign_when_idle(
+            context.clone(),
+            at.clone(),
+            Arc::clone(&ownership),
+            owner.record.term,
+        ));
+    }
+    ownership.note_use();
+    ownership.owner.send_replace(owner);
+    Ok(())
+}
 
-    async fn resign_when_idle(self, at: BranchAddress, ownership: Arc<Ownership>, term: u64) {
-        // On another thread, this begins before the election has announced its term.
-        drop(ownership.election.lock().await);
-        while ownership.is_own(term) && !ownership.is_idle() {
-            sleep(IDLE).await;
-        }
-        let _alone = ownership.election.lock().await;
-        if !ownership.is_own(term) {
-            return;
-        }
-        ownership.owner.send_replace(None);
-        let election =
-            Election { context: &self, at: &at, ownership: &ownership, ending: Some(term), candidate: None };
-        if let Err(error) = Box::pin(election.run()).await {
-            tracing::debug!(branch = %at.branch, %error, "leaving a term for its next caller to end");
-        }
+async fn resign_when_idle(context: Context, at: BranchAddress, ownership: Arc<Ownership>, term: u64) {
+    // On another thread, this begins before the election has announced its term.
+    drop(ownership.election.lock().await);
+    while ownership.is_own(term) && !ownership.is_idle() {
+        sleep(IDLE).await;
+    }
+    let _alone = ownership.election.lock().await;
+    if !ownership.is_own(term) {
+        return;
+    }
+    ownership.owner.send_replace(None);
+    let election =
+        Election { context: &context, at: &at, ownership: &ownership, ending: Some(term), candidate: None };
+    if let Err(error) = Box::pin(election.run()).await {
+        tracing::debug!(branch = %at.branch, %error, "leaving a term for its next caller to end");
     }
 }
 

@@ -11,6 +11,8 @@ use super::{Forwarded, elsewhere};
 use crate::context::Context;
 use crate::context::owners::Ownership;
 use crate::model::branch_address::BranchAddress;
+use crate::operation::forwarding::election::elect_owner;
+use crate::operation::forwarding::forward_to_owner;
 use crate::record::branch_owner::OwnerRecord;
 
 /// Longest time that an owner waits for a process that has the turn.
@@ -24,24 +26,22 @@ pub(crate) struct Turn {
     is_given: bool,
 }
 
-impl Context {
-    /// Waits until the owner of a branch pauses for this process, or fails to.
-    pub(crate) async fn take_turn(&self, at: &BranchAddress, owner: OwnerRecord) -> Turn {
-        let id = u64::from_be_bytes(self.random().bytes());
-        let forwarded = self.forward::<()>(at, &owner, None, Work::BeginTurn(id)).await;
-        if matches!(forwarded, Forwarded::Lost)
-            && let Err(error) = self.elect(at, Some(owner.term)).await
-        {
-            tracing::debug!(branch = %at.branch, %error, "cannot replace the owner of a busy branch");
-        }
-        Turn { at: at.clone(), owner, id, is_given: matches!(forwarded, Forwarded::Answered(Ok(()))) }
+/// Waits until the owner of a branch pauses for this process, or fails to.
+pub(crate) async fn take_turn(context: &Context, at: &BranchAddress, owner: OwnerRecord) -> Turn {
+    let id = u64::from_be_bytes(context.random().bytes());
+    let forwarded = forward_to_owner::<()>(context, at, &owner, None, Work::BeginTurn(id)).await;
+    if matches!(forwarded, Forwarded::Lost)
+        && let Err(error) = elect_owner(context, at, Some(owner.term)).await
+    {
+        tracing::debug!(branch = %at.branch, %error, "cannot replace the owner of a busy branch");
     }
+    Turn { at: at.clone(), owner, id, is_given: matches!(forwarded, Forwarded::Answered(Ok(()))) }
+}
 
-    /// Lets the owner go on. If it does not hear of that, the turn expires.
-    pub(crate) async fn end_turn(&self, turn: Turn) {
-        if turn.is_given {
-            self.forward::<()>(&turn.at, &turn.owner, None, Work::EndTurn(turn.id)).await;
-        }
+/// Lets the owner go on. If it does not hear of that, the turn expires.
+pub(crate) async fn end_turn(context: &Context, turn: Turn) {
+    if turn.is_given {
+        forward_to_owner::<()>(context, &turn.at, &turn.owner, None, Work::EndTurn(turn.id)).await;
     }
 }
 

@@ -17,7 +17,8 @@ use crate::model::commit_text::CommitText;
 use crate::model::path_set::PathSet;
 use crate::model::protection::DirectChange;
 use crate::operation::layers::flatten::whole;
-use crate::operation::merge::take_paths::Addresses;
+use crate::operation::layers::seal::create_sealed_layer;
+use crate::operation::merge::take_paths::{Addresses, take_paths};
 use crate::ports::checker::ChangeKind;
 use crate::record::ref_change::{CommittedPaths, UnwritablePaths};
 use crate::record::stager::Stager;
@@ -94,7 +95,7 @@ impl CommitRequest {
         let mut selection = Selection::of(named);
         let (ranges, mut asked) = (plan.ranges(repository).await?, folded.tree);
         let take = async |onto, from, paths: &PathSet| {
-            context.take_paths(repository, &ranges, onto, from, paths, Addresses::Taken).await
+            take_paths(context, repository, &ranges, onto, from, paths, Addresses::Taken).await
         };
         if !named.is_empty() {
             refuse_unwritable_paths(step, name, named)?;
@@ -126,7 +127,7 @@ impl CommitRequest {
         let made = plan.advance(step, name, made, ReaderView::Unchanged).await?;
         if !is_whole {
             let stagers = selection.remaining(stagers);
-            let kept = SealedLayer { stagers, ..context.new_layer(whole(folded.tree)) };
+            let kept = SealedLayer { stagers, ..create_sealed_layer(context, whole(folded.tree)) };
             self.keep_the_rest(plan, step, kept, selection);
         }
         Ok(made)

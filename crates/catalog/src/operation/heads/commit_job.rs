@@ -15,16 +15,18 @@ use braid_types::{BranchName, Code, Error, LayerId, Reason, RepositoryName, Resu
 use bytes::Bytes;
 use tokio::time::{Instant, sleep};
 
-pub(super) use self::folding::Folding;
 use self::run::Run;
 use crate::context::Context;
-use crate::jobs::lease::Lease;
+use crate::guards::ownership::is_standby;
+use crate::jobs::lease::{Lease, load_job_rows};
 use crate::model::request_context::RequestContext;
 use crate::record::commit_job::{self, JobRecord};
 use crate::record::{RepositoryRecord, Row};
 use crate::transaction::attempt::{Attempt, finish, repeatable, retry};
 use crate::transaction::load::{load_branch, load_repository, load_row};
 use crate::view::Reads;
+
+pub(super) use self::folding::Folding;
 
 /// Time between two reads of a job by a request that waits for it.
 const POLL: Duration = Duration::from_millis(100);
@@ -62,119 +64,115 @@ pub(super) enum Handover {
     CommitUpTo(LayerId, u64),
 }
 
-impl Context {
-    /// Returns the job that is running on a branch.
-    #[boxed]
-    pub async fn commit_job(
-        &self,
-        repository: &RepositoryName,
-        branch: &BranchName,
-    ) -> Result<Option<CommitJob>> {
-        let found = load_running(&self.snapshot().await?, repository, branch).await?;
-        Ok(found.map(|(_, job)| CommitJob {
-            user: job.user,
-            started: Time::from_seconds(job.started),
-            restarts: job.run.saturating_sub(1),
-            files_written: job.files_written,
-            worker_parts: job.worker_parts,
-        }))
-    }
+/// Returns the job that is running on a branch.
+#[boxed]
+pub async fn get_commit_job(
+    context: &Context,
+    repository: &RepositoryName,
+    branch: &BranchName,
+) -> Result<Option<CommitJob>> {
+    let found = load_running(&context.snapshot().await?, repository, branch).await?;
+    Ok(found.map(|(_, job)| CommitJob {
+        user: job.user,
+        started: Time::from_seconds(job.started),
+        restarts: job.run.saturating_sub(1),
+        files_written: job.files_written,
+        worker_parts: job.worker_parts,
+    }))
+}
 
-    /// Cancels the job that is running on a branch, and so fails the commits that wait for it. With `of_user`, a job of
-    /// another user goes on. Returns whether a job was cancelled.
-    #[boxed]
-    pub async fn cancel_commit_job(
-        &self,
-        repository: &RepositoryName,
-        branch: &BranchName,
-        of_user: Option<&str>,
-    ) -> Result<bool> {
-        retry(self, || async {
-            let mut txn = self.begin_write(Mode::Optimistic).await?;
-            let found = load_running(&txn, repository, branch).await?;
-            let Some((key, job)) = found.filter(|(_, job)| of_user.is_none_or(|user| user == job.user))
-            else {
-                return Ok(Attempt::Done(false));
-            };
-            txn.put(
-                key,
-                JobRecord { ended: Some(self.now().seconds), cancelled: Some(job.id), ..job }.to_row(),
-            );
-            Ok(txn.finish(branch.as_str()).await?.map(|_| true))
-        })
-        .await
-    }
+/// Cancels the job that is running on a branch, and so fails the commits that wait for it. With `of_user`, a job of
+/// another user goes on. Returns whether a job was cancelled.
+#[boxed]
+pub async fn cancel_commit_job(
+    context: &Context,
+    repository: &RepositoryName,
+    branch: &BranchName,
+    of_user: Option<&str>,
+) -> Result<bool> {
+    retry(context, || async {
+        let mut txn = context.begin_write(Mode::Optimistic).await?;
+        let found = load_running(&txn, repository, branch).await?;
+        let Some((key, job)) = found.filter(|(_, job)| of_user.is_none_or(|user| user == job.user)) else {
+            return Ok(Attempt::Done(false));
+        };
+        txn.put(
+            key,
+            JobRecord { ended: Some(context.now().seconds), cancelled: Some(job.id), ..job }.to_row(),
+        );
+        Ok(txn.finish(branch.as_str()).await?.map(|_| true))
+    })
+    .await
+}
 
-    /// Takes over one job whose node was lost, which leaves further ones to other nodes. Also removes those that ended long ago.
-    #[boxed]
-    pub async fn resume_commit_job(&self) -> Result<()> {
-        for (key, job) in self.job_rows::<JobRecord>(commit_job::range(None)).await? {
-            // A standby could not publish the commit, which would end its job.
-            if self.is_standby().await? || Run::take_over(self, &key, &job).await? {
-                break;
+/// Takes over one job whose node was lost, which leaves further ones to other nodes. Also removes those that ended long ago.
+#[boxed]
+pub async fn resume_commit_job(context: &Context) -> Result<()> {
+    for (key, job) in load_job_rows::<JobRecord>(context, commit_job::range(None)).await? {
+        // A standby could not publish the commit, which would end its job.
+        if is_standby(context).await? || Run::take_over(context, &key, &job).await? {
+            break;
+        }
+        let now = context.now();
+        let is_old = job.ended.is_some_and(|ended| Time::from_seconds(ended).plus(REMEMBERED) <= now);
+        if is_old && context.check_time(now).await.is_ok() {
+            let mut txn = context.begin().await?;
+            if load_row(&txn, &key).await?.as_ref() == Some(&job) {
+                txn.delete(key);
             }
-            let now = self.now();
-            let is_old = job.ended.is_some_and(|ended| Time::from_seconds(ended).plus(REMEMBERED) <= now);
-            if is_old && self.check_time(now).await.is_ok() {
-                let mut txn = self.begin().await?;
-                if load_row(&txn, &key).await?.as_ref() == Some(&job) {
-                    txn.delete(key);
-                }
-                // A lost race means a new job.
-                let _ = finish(txn, &job.branch).await?;
+            // A lost race means a new job.
+            let _ = finish(txn, &job.branch).await?;
+        }
+    }
+    Ok(())
+}
+
+/// Makes a job of a fold, unless the branch has one. With `can_cut`, the request may commit fewer layers than were folded.
+pub(super) async fn hand_over_fold(
+    context: &Context,
+    folding: Folding,
+    by: &RequestContext,
+    can_cut: bool,
+) -> Result<Handover> {
+    let key = commit_job::key(&folding.repository.id, &folding.name);
+    let new = build_commit_job(context, &folding, by);
+    let branch = &folding.branch;
+    let wait = |id| Handover::Wait(AwaitedJob { key: key.clone(), id });
+    let handover = retry(context, || async {
+        let mut txn = context.begin().await?;
+        let found = load_row::<JobRecord>(&txn, &key).await?;
+        if let Some(job) = &found {
+            if holds_up(job, by) {
+                return Ok(Attempt::Done(wait(job.id)));
+            }
+            if is_started_by(job, by) && can_cut && job.failure.is_none() && job.depth(branch) == Some(1) {
+                return Ok(Attempt::Done(Handover::CommitUpTo(branch.sealed[0].id, job.layer_number)));
             }
         }
-        Ok(())
+        let cancelled = found.and_then(|job| job.cancelled);
+        Lease::grant(context, &mut *txn, key.clone(), &mut JobRecord { cancelled, ..new.clone() });
+        Ok(repeatable(finish(txn, &new.branch).await)?.map(|()| wait(new.id)))
+    })
+    .await?;
+    if matches!(&handover, Handover::Wait(job) if job.id == new.id) {
+        let first_run = JobRecord { run: 1, ..new };
+        Run::spawn(context, Lease::of(key, &first_run), first_run, Some(folding));
     }
+    Ok(handover)
+}
 
-    /// Makes a job of a fold, unless the branch has one. With `can_cut`, the request may commit fewer layers than were folded.
-    pub(super) async fn hand_over(
-        &self,
-        folding: Folding,
-        by: &RequestContext,
-        can_cut: bool,
-    ) -> Result<Handover> {
-        let key = commit_job::key(&folding.repository.id, &folding.name);
-        let new = self.new_job(&folding, by);
-        let branch = &folding.branch;
-        let wait = |id| Handover::Wait(AwaitedJob { key: key.clone(), id });
-        let handover = retry(self, || async {
-            let mut txn = self.begin().await?;
-            let found = load_row::<JobRecord>(&txn, &key).await?;
-            if let Some(job) = &found {
-                if holds_up(job, by) {
-                    return Ok(Attempt::Done(wait(job.id)));
-                }
-                if is_started_by(job, by) && can_cut && job.failure.is_none() && job.depth(branch) == Some(1)
-                {
-                    return Ok(Attempt::Done(Handover::CommitUpTo(branch.sealed[0].id, job.layer_number)));
-                }
-            }
-            let cancelled = found.and_then(|job| job.cancelled);
-            Lease::grant(self, &mut *txn, key.clone(), &mut JobRecord { cancelled, ..new.clone() });
-            Ok(repeatable(finish(txn, &new.branch).await)?.map(|()| wait(new.id)))
-        })
-        .await?;
-        if matches!(&handover, Handover::Wait(job) if job.id == new.id) {
-            let first_run = JobRecord { run: 1, ..new };
-            Run::spawn(self, Lease::of(key, &first_run), first_run, Some(folding));
-        }
-        Ok(handover)
-    }
-
-    fn new_job(&self, folding: &Folding, by: &RequestContext) -> JobRecord {
-        let newest = folding.branch.sealed.last().expect("only a fold of layers becomes a job");
-        JobRecord {
-            id: u64::from_be_bytes(self.random().bytes()),
-            repository: folding.repository.name.to_string(),
-            branch: folding.name.to_string(),
-            layer: newest.id.as_bytes().to_vec(),
-            layer_number: folding.branch.last_layer,
-            user: by.principal.clone(),
-            request: by.request.to_string(),
-            started: self.now().seconds,
-            ..JobRecord::default()
-        }
+fn build_commit_job(context: &Context, folding: &Folding, by: &RequestContext) -> JobRecord {
+    let newest = folding.branch.sealed.last().expect("only a fold of layers becomes a job");
+    JobRecord {
+        id: u64::from_be_bytes(context.random().bytes()),
+        repository: folding.repository.name.to_string(),
+        branch: folding.name.to_string(),
+        layer: newest.id.as_bytes().to_vec(),
+        layer_number: folding.branch.last_layer,
+        user: by.principal.clone(),
+        request: by.request.to_string(),
+        started: context.now().seconds,
+        ..JobRecord::default()
     }
 }
 

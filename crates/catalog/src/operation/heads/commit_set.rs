@@ -15,8 +15,8 @@ use super::head_update::HeadUpdate;
 use super::merge::MergeRequest;
 use super::queue::{BranchQueues, Step};
 use super::tags::NewTag;
-use crate::context::Context;
 use crate::model::request_context::RequestContext;
+use crate::scope::Scope;
 
 /// A member of a commit set.
 #[derive(Debug, Clone)]
@@ -54,7 +54,7 @@ impl BranchQueues {
     /// Applies a commit set.
     pub(crate) async fn commit_set(
         &self,
-        caller: &Context,
+        scope: &dyn Scope,
         members: &[SetMember],
         by: &RequestContext,
     ) -> Result<Vec<CommitId>> {
@@ -69,7 +69,7 @@ impl BranchQueues {
         }
         let start = IdentityHasher::new().string("commit set").int64(members.len() as i64);
         let identity = members.iter().fold(start, |hasher, member| hasher.bytes(&member.identity()));
-        self.update_set(caller, steps, identity, by).await
+        self.update_set(scope, steps, identity, by).await
     }
 }
 

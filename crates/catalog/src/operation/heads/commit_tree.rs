@@ -10,7 +10,8 @@ use futures::TryStreamExt;
 use super::head_update::HeadUpdate;
 use super::plan::{Plan, ReaderView, StepContext};
 use crate::context::Context;
-use crate::guards::gc::refuse_deleted_places;
+use crate::guards::gc::{note_borrowed, refuse_deleted_places};
+use crate::guards::paged_trees::note_pages;
 use crate::model::commit_text::CommitText;
 use crate::model::protection::DirectChange;
 use crate::model::writers::Writers;
@@ -118,7 +119,7 @@ impl HeadUpdate for TreeUpdate {
         let branch = plan.clean_branch(repository, &self.request.branch).await?;
         // The tree's references are unknown: they may point to garbage, or to another repository's data.
         refuse_deleted_places(&plan.draft, &[&format!("{}/", repository.storage_namespace)]).await?;
-        plan.context.note_borrowed(repository, &[""]).await?;
+        note_borrowed(plan.context, repository, &[""]).await?;
         let (ranges, tree) = (plan.ranges(repository).await?, self.request.tree);
         // It may be cached from another repository.
         let count = match ranges.file(self.request.tree.into()).await {
@@ -134,7 +135,7 @@ impl HeadUpdate for TreeUpdate {
         if count == 0 && braid_tree::open_tree(&*ranges, head.metarange).await?.count() > 0 {
             return Err(no_objects(&self.request));
         }
-        plan.context.note_pages(repository, &[tree]).await?;
+        note_pages(plan.context, repository, &[tree]).await?;
         let parents = [(branch.head, head.generation)];
         let writers = self.writers(plan, repository, branch.head).await?;
         let made =

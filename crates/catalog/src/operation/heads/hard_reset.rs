@@ -5,6 +5,7 @@ use braid_types::{BranchName, CommitId, IdentityHasher, RefExpression, Repositor
 
 use super::head_update::HeadUpdate;
 use super::plan::{Plan, ReaderView, StepContext};
+use crate::guards::gc::load_live_tree;
 use crate::guards::resolution::resolve_source;
 use crate::model::protection::DirectChange;
 use crate::ports::checker::ChangeKind;
@@ -32,9 +33,9 @@ impl HeadUpdate for HardReset {
         let repository = step.repository;
         repository.protection.check(&repository.name, &self.branch, DirectChange::Write)?;
         plan.clean_branch(repository, &self.branch).await?;
-        let found = resolve_source(plan.context, &plan.draft, repository, &self.to).await?;
+        let found = resolve_source(plan.context, step.scope, &plan.draft, repository, &self.to).await?;
         let head = found.published(&self.to)?.commit;
-        let tree = plan.context.live_tree(&plan.draft, repository, &head).await?;
+        let tree = load_live_tree(plan.context, &plan.draft, repository, &head).await?;
         plan.check_changes(step, &self.branch, tree, ReaderView::Changed).await?;
         plan.jump(step, &self.branch, head, tree);
         Ok(head)

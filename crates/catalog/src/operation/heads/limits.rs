@@ -13,6 +13,7 @@ use crate::model::expected::{ChangeDigest, Expected, check_unmoved};
 use crate::model::restriction::ChangeCheck;
 use crate::operation::merge::disputes::erased_data::ErasedRecords;
 use crate::operation::merge::sides::Landing;
+use crate::operation::read::erased_needs::find_new_erased_needs;
 use crate::record;
 
 impl Plan<'_> {
@@ -49,7 +50,7 @@ impl Plan<'_> {
         if source.is_none() && guard.is_none() {
             return Ok(());
         }
-        let commit = resolve(self.context, &self.draft, step.repository, named).await?.commit;
+        let commit = resolve(self.context, step.scope, &self.draft, step.repository, named).await?.commit;
         if let Some(guard) = guard {
             guard.check_source(named, commit, branch.as_str()).await?;
         }
@@ -104,7 +105,8 @@ impl Plan<'_> {
             Box::pin(changes.check_diff(Diff::new(Arc::clone(&ranges), self.context.pool(), before, tree)))
                 .await??;
         }
-        let needs = self.context.new_erased_needs(&self.draft, repository, &ranges, [before, tree]).await?;
+        let needs =
+            find_new_erased_needs(self.context, &self.draft, repository, &ranges, [before, tree]).await?;
         needs.first().map_or(Ok(()), |need| Err(need.refusal(name, &step.landing(name).visible())))
     }
 }

@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use braid_boxed::boxed;
 use braid_packs::{Link, LinkKind};
+use braid_policy::PathFilter;
 use braid_tree::{Strategy, TreeId};
 use braid_types::{
     BranchName, Code, CommitId, Error, IdentityHasher, RefExpression, RepositoryName, Result, upload_branch,
@@ -25,6 +26,7 @@ use crate::operation::merge::sides::{Rules, Sides};
 use crate::operation::merge::warnings::Warnings;
 use crate::ports::checker::ChangeKind;
 use crate::record::RepositoryRecord;
+use crate::scope::SystemScope;
 use crate::transaction::load::load_writable;
 use crate::view::Reads;
 
@@ -50,26 +52,24 @@ pub struct MergeRequest {
     pub allow_empty: bool,
 }
 
-impl Context {
-    /// Reads into memory what a merge of `source` is likely to need.
-    pub(crate) async fn warm_source(
-        &self,
-        reads: &dyn Reads,
-        repository: &RepositoryName,
-        source: &RefExpression,
-    ) -> Result<()> {
-        let repository = load_writable(self, reads, repository).await?;
-        let found = resolve(self, reads, &repository, source).await?;
-        let merged = self.load_commit(reads, &repository, &found.commit).await?;
-        // Data that it shares with its parent is usually in the base too.
-        let Some(parent) = merged.parents.first() else {
-            return Ok(());
-        };
-        let parent = self.load_commit(reads, &repository, parent).await?;
-        let ranges = self.ranges(&repository).await?;
-        let Some(_memory) = self.merge_memory().try_small(WARMING_BYTES) else { return Ok(()) };
-        Ok(braid_tree::warm(&*ranges, self.pool(), merged.metarange, parent.metarange).await?)
-    }
+/// Reads into memory what a merge of `source` is likely to need.
+pub(crate) async fn warm_source(
+    context: &Context,
+    reads: &dyn Reads,
+    repository: &RepositoryName,
+    source: &RefExpression,
+) -> Result<()> {
+    let repository = load_writable(context, reads, repository).await?;
+    let found = resolve(context, &SystemScope, reads, &repository, source).await?;
+    let merged = context.load_commit(reads, &repository, &found.commit).await?;
+    // Data that it shares with its parent is usually in the base too.
+    let Some(parent) = merged.parents.first() else {
+        return Ok(());
+    };
+    let parent = context.load_commit(reads, &repository, parent).await?;
+    let ranges = context.ranges(&repository).await?;
+    let Some(_memory) = context.merge_memory().try_small(WARMING_BYTES) else { return Ok(()) };
+    Ok(braid_tree::warm(&*ranges, context.pool(), merged.metarange, parent.metarange).await?)
 }
 
 #[boxed]
@@ -98,7 +98,8 @@ impl HeadUpdate for MergeRequest {
     /// Merges a commit into a clean branch.
     async fn plan(&self, plan: &mut Plan<'_>, step: StepContext<'_>) -> Result<CommitId> {
         let branch = plan.clean_branch(step.repository, &self.destination).await?;
-        let source = resolve_source(plan.context, &plan.draft, step.repository, &self.source).await?;
+        let source =
+            resolve_source(plan.context, step.scope, &plan.draft, step.repository, &self.source).await?;
         let source = source.published(&self.source)?;
         // A branch's base has the content of its head, and the addresses of repairs since.
         let (repaired, source) = (source.staged_branch().map(|branch| branch.base), source.commit);
@@ -107,7 +108,8 @@ impl HeadUpdate for MergeRequest {
         // After a squash, a merge still has something to add: the source as a parent.
         let merged_before = if self.squash { &fork.bases } else { &fork.common_ancestors };
         if *merged_before == [source] && !self.allow_empty {
-            let mut clauses = Warnings::new(plan.context, &step.repository.name, &self.destination);
+            let visible = PathFilter::ALL;
+            let mut clauses = Warnings::new(&visible, &step.repository.name, &self.destination);
             clauses
                 .texts
                 .push(format!("branch '{}' already has all changes of '{}'", self.destination, self.source));

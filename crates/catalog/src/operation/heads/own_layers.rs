@@ -10,6 +10,7 @@ use tokio::time::timeout;
 use super::commit_job::{AwaitedJob, Folding, Handover, still_running};
 use super::plan::{Plan, StepContext};
 use crate::context::fold_queue::NEARLY_FULL;
+use crate::operation::heads::commit_job::hand_over_fold;
 use crate::operation::layers::fold::FoldedLayers;
 use crate::record::{self, BranchRecord};
 use crate::view::Stack;
@@ -54,7 +55,7 @@ impl Plan<'_> {
                 break;
             }
             // A set's cut is one moment on all its branches, so it cannot be moved on one.
-            match context.hand_over(folding, step.by, !self.cut.has(&key)).await? {
+            match hand_over_fold(context, folding, step.by, !self.cut.has(&key)).await? {
                 Handover::Wait(job) => {
                     self.job = Some(job);
                     break;

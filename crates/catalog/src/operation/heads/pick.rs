@@ -14,7 +14,7 @@ use super::merge::strategy_name;
 use super::plan::{Plan, ReaderView, StepContext};
 use crate::context::Context;
 use crate::graph::Commits;
-use crate::guards::gc::refuse_expired;
+use crate::guards::gc::{load_live_tree, refuse_expired};
 use crate::guards::resolution::resolve_source;
 use crate::model::choices::Choices;
 use crate::model::commit_text::{CommitText, ORIGIN_KEY};
@@ -72,7 +72,8 @@ impl Pick {
             return Ok(*commit);
         }
         let expression = &self.request.commit;
-        let found = resolve_source(plan.context, &plan.draft, step.repository, expression).await?;
+        let found =
+            resolve_source(plan.context, step.scope, &plan.draft, step.repository, expression).await?;
         let commit = found.committed(expression)?.commit;
         Ok(*self.commit.get_or_init(|| commit))
     }
@@ -179,7 +180,7 @@ pub(crate) async fn sides(
     refuse_expired(reads, repository, &picked).await?;
     let parent_id = parent_of(picked, &commit, pick.parent_number)?;
     let parent = match parent_id {
-        Some(parent) => context.live_tree(reads, repository, &parent).await?,
+        Some(parent) => load_live_tree(context, reads, repository, &parent).await?,
         None => None,
     };
     let (base, source, commits) = match direction {

@@ -21,6 +21,7 @@ use super::commit_job::AwaitedJob;
 use super::tree_files::Uploads;
 use crate::context::Context;
 use crate::graph::{Commits, Fork, KnownAncestors};
+use crate::guards::packed::find_fork;
 use crate::model::expected::Expected;
 use crate::model::protection::dirty_and_protected;
 use crate::model::request_context::RequestContext;
@@ -32,8 +33,8 @@ use crate::record::pending_copy::PendingCopy;
 use crate::record::ref_change::{RefEvent, RefMove};
 use crate::record::reflog::ReflogAction;
 use crate::record::{self, BranchRecord, RepositoryRecord, SealedLayer};
-use crate::transaction::branch_state::dirty;
-use crate::transaction::branch_state::is_clean;
+use crate::scope::Scope;
+use crate::transaction::branch_state::{dirty, is_clean};
 use crate::transaction::commits::RepositoryCommits;
 use crate::transaction::load::{load_branch, load_writable};
 use crate::view::snapshot_overlay::SnapshotOverlay;
@@ -135,6 +136,8 @@ pub(crate) struct StepContext<'a> {
     pub(crate) repository: &'a RepositoryRecord,
     pub(crate) by: &'a RequestContext,
     pub(crate) kind: ChangeKind,
+    pub(crate) scope: &'a dyn Scope,
+    /// The limits on what the step changes. They are those of the scope, unless the step has lifted them.
     pub(crate) guard: Option<&'a dyn ChangeGuard>,
     pub(crate) expected: Option<&'a Expected>,
 }
@@ -284,7 +287,7 @@ impl<'a> Plan<'a> {
             return Ok(Fork::at(base));
         }
         let tips = [vec![reached.head()], vec![commit]];
-        self.context.find_fork(&self.draft, repository, tips, if is_far { 0 } else { 2 * far }).await
+        find_fork(self.context, &self.draft, repository, tips, if is_far { 0 } else { 2 * far }).await
     }
 
     /// Seeds the plan with the cached ancestors of a head.

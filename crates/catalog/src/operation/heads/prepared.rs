@@ -7,7 +7,8 @@ use braid_types::Result;
 use super::plan::Plan;
 use super::publish::acquire_lanes;
 use crate::context::Context;
-use crate::guards::gc::Admission;
+use crate::guards::checks::settings::turn_hooks_on;
+use crate::guards::gc::{Admission, admit_trees, release_deleted};
 use crate::guards::hook_files::has_hook_files;
 use crate::record::check::{CheckKey, CheckedRepository, PreparedCommit, checked_key};
 use crate::record::pending_copy::{self, PendingCopy};
@@ -71,7 +72,7 @@ impl Plan<'_> {
             let Some(by) = self.log.first().map(|planned| &planned.by) else { continue };
             match has_hook_files(self.ranges(&update.repository).await?, update.planned.base).await {
                 Ok(true) => {
-                    self.context.turn_hooks_on(&update.repository, by).await?;
+                    turn_hooks_on(self.context, &update.repository, by).await?;
                     is_outdated = true;
                 }
                 Err(error) if error.is_retryable() => return Err(error),
@@ -118,10 +119,10 @@ async fn try_store(context: &Context, plans: &[&Plan<'_>]) -> Result<Attempt<boo
             let (repository, trees) = (&update.repository, update.trees());
             let current = rows[&repository.id].as_ref();
             if let Admission::Outdated(deleted) =
-                context.admit_trees(&mut *txn, repository, current, update.found.base, &trees).await?
+                admit_trees(context, &mut *txn, repository, current, update.found.base, &trees).await?
             {
                 drop(txn);
-                context.release_deleted(repository, deleted).await?;
+                release_deleted(context, repository, deleted).await?;
                 return Ok(Attempt::Done(false));
             }
             for (id, _) in &update.made {

@@ -25,7 +25,7 @@ use crate::model::path_set::PathSet;
 use crate::model::table::DELTA_LOG;
 use crate::model::unit::{UNIT_FORMATS, UnitPatterns, directories_around};
 use crate::operation::merge::sides::{Direction, Rules, Sides};
-use crate::operation::merge::take_paths::Addresses;
+use crate::operation::merge::take_paths::{Addresses, take_paths};
 use crate::ports::checker::ChangeKind;
 use crate::ports::table_merge::Trees;
 use crate::transaction::load::load_metadata;
@@ -74,7 +74,7 @@ impl HeadUpdate for PromoteRequest {
         let repository = step.repository;
         self.refuse_hidden_path(&step.landing(&self.destination).visible())?;
         let branch = plan.clean_branch(repository, &self.destination).await?;
-        let source = resolve_source(plan.context, &plan.draft, repository, &self.source).await?;
+        let source = resolve_source(plan.context, step.scope, &plan.draft, repository, &self.source).await?;
         let source = source.published(&self.source)?;
         let (repaired, source) = (source.staged_branch().map(|branch| branch.base), source.commit);
         refuse_expired(&plan.draft, repository, &source).await?;
@@ -86,7 +86,7 @@ impl HeadUpdate for PromoteRequest {
         self.refuse_part_of_table(plan, step, &ranges, [branch.base, theirs]).await?;
         let paths = PathSet::new([self.path.as_str()]);
         let taken =
-            plan.context.take_paths(repository, &ranges, branch.base, theirs, &paths, Addresses::Taken);
+            take_paths(plan.context, repository, &ranges, branch.base, theirs, &paths, Addresses::Taken);
         // As in a rollback, no path conflicts, and a table gets the source's rows without losing its own versions.
         let sides = Sides {
             trees: Trees { base: branch.base, destination: branch.base, source: Box::pin(taken).await? },

@@ -9,7 +9,7 @@ use bytes::Bytes;
 use super::plan::{BranchUpdate, Plan, PlannedMove, PlannedTag};
 use super::tags;
 use crate::context::Context;
-use crate::guards::gc::Admission;
+use crate::guards::gc::{Admission, admit_trees_of_commits, release_deleted};
 use crate::guards::reuse::note_uncommitted_trees;
 use crate::model::branch_address::BranchAddress;
 use crate::operation::layers::deferred_seal::DeferredSeal;
@@ -190,7 +190,7 @@ impl Plan<'_> {
                 update.admit(self.context, &mut *txn, repository.as_ref()).await?
             {
                 drop(txn);
-                self.context.release_deleted(&update.repository, deleted).await?;
+                release_deleted(self.context, &update.repository, deleted).await?;
                 return Ok(outdated(update.name.as_str()));
             }
         }
@@ -361,8 +361,7 @@ impl BranchUpdate {
         }
         let kept = self.kept.as_ref().and_then(|kept| kept.layer.tree());
         note_uncommitted_trees(txn, &self.repository.id, kept.as_slice());
-        context
-            .admit_trees_of_commits(txn, &self.repository, repository, self.found.base, &self.trees())
+        admit_trees_of_commits(context, txn, &self.repository, repository, self.found.base, &self.trees())
             .await
     }
 

@@ -33,22 +33,22 @@ use std::time::Duration;
 use braid_memory_cache::{Cache, CacheBuilder};
 use braid_types::{Code, CommitId, Error, IdentityHasher, RepositoryName, Result};
 
-use branch_queue::{BranchQueue, QueueSlot};
-use request::HeadRequest;
-pub(crate) use request::Step;
-use under_way::InFlight;
-
 use super::head_update::HeadUpdate;
 use crate::context::Context;
 use crate::model::branch_address::BranchAddress;
 use crate::model::request_context::RequestContext;
 use crate::operation::forwarding::Route;
 use crate::ports::observer::Observer;
+use crate::scope::Scope;
+use branch_queue::{BranchQueue, QueueSlot};
+use request::HeadRequest;
+use under_way::InFlight;
+
+pub(crate) use request::Step;
 
 /// The queues of all branches in this process. Cheap to clone.
 #[derive(Clone)]
 pub(crate) struct BranchQueues {
-    /// Shared by all callers, so it has no guard and no checker. Each request brings those of its caller.
     context: Context,
     queues: Cache<BranchAddress, Arc<BranchQueue>>,
 }
@@ -74,7 +74,7 @@ impl BranchQueues {
     /// [`Code::Busy`] if the branch's queue is full.
     pub(crate) async fn update(
         &self,
-        caller: &Context,
+        scope: &dyn Scope,
         repository: &RepositoryName,
         update: Box<dyn HeadUpdate>,
         by: &RequestContext,
@@ -82,18 +82,18 @@ impl BranchQueues {
         update.check()?;
         let branch = update.branch().expect("only members of a set may move no branch");
         let at = BranchAddress::new(repository, branch);
-        self.submit(caller, &at, update, by, Route::Here).await
+        self.submit(scope, &at, update, by, Route::Here).await
     }
 
     async fn submit(
         &self,
-        caller: &Context,
+        scope: &dyn Scope,
         at: &BranchAddress,
         update: Box<dyn HeadUpdate>,
         by: &RequestContext,
         route: Route,
     ) -> Result<CommitId> {
-        let (mut request, answer) = HeadRequest::of_one(caller, &at.repository, update, by);
+        let (mut request, answer) = HeadRequest::of_one(&self.context, scope, &at.repository, update, by);
         request.route = route;
         let _under_way = InFlight::begin();
         self.of(at).enter(self, at, request)?;
@@ -112,7 +112,7 @@ impl BranchQueues {
     /// The errors of the steps; [`Code::Busy`] if the queue of one of the branches is full.
     pub(crate) async fn update_set(
         &self,
-        caller: &Context,
+        scope: &dyn Scope,
         steps: Vec<Step>,
         identity: IdentityHasher,
         by: &RequestContext,
@@ -120,7 +120,7 @@ impl BranchQueues {
         let branches: Vec<BranchAddress> = steps.iter().filter_map(Step::address).collect();
         let _under_way = InFlight::begin();
         let slots = self.reserve(&branches).await?;
-        let (set, answer) = HeadRequest::of_set(caller, steps, by, identity);
+        let (set, answer) = HeadRequest::of_set(&self.context, scope, steps, by, identity);
         self.run_batch(None, vec![set]).await;
         // A set that has checks waits for them without its slots.
         drop(slots);

@@ -14,7 +14,7 @@ use braid_types::{BranchName, Result, inline};
 use futures::{StreamExt, stream};
 
 use super::plan::Plan;
-use crate::guards::gc::Admission;
+use crate::guards::gc::{Admission, admit_trees, release_deleted};
 use crate::operation::layers::fold::FoldedLayers;
 use crate::operation::merge::disputes::erased_data::ErasedRecords;
 use crate::operation::merge::scan::changed_ranges::{ChangedRanges, Reading, Searches};
@@ -81,10 +81,11 @@ impl Plan<'_> {
         if is_new {
             let row = txn.get(&record::repository::key(&repository.name)).await?;
             if let Admission::Outdated(deleted) =
-                context.admit_trees(&mut *txn, repository, row.as_ref(), record.base, tree.as_slice()).await?
+                admit_trees(context, &mut *txn, repository, row.as_ref(), record.base, tree.as_slice())
+                    .await?
             {
                 drop(txn);
-                return context.release_deleted(repository, deleted).await;
+                return release_deleted(context, repository, deleted).await;
             }
         }
         let key = record::branch::key(&repository.id, branch);

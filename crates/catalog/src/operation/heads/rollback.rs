@@ -14,11 +14,11 @@ use super::head_update::HeadUpdate;
 use super::merge::strategy_name;
 use super::plan::{Plan, ReaderView, StepContext};
 use crate::graph::Commits;
+use crate::guards::gc::load_live_tree;
 use crate::guards::resolution::resolve_source;
 use crate::model::choices::Choices;
 use crate::model::commit_text::CommitText;
-use crate::operation::merge::sides::Direction;
-use crate::operation::merge::sides::{Rules, Sides};
+use crate::operation::merge::sides::{Direction, Rules, Sides};
 use crate::ports::checker::ChangeKind;
 use crate::ports::table_merge::Trees;
 use crate::record::BranchRecord;
@@ -55,7 +55,8 @@ impl Rollback {
             return Ok(*commit);
         }
         let expression = &self.request.target;
-        let found = resolve_source(plan.context, &plan.draft, step.repository, expression).await?;
+        let found =
+            resolve_source(plan.context, step.scope, &plan.draft, step.repository, expression).await?;
         let commit = found.published(expression)?.commit;
         Ok(*self.target.get_or_init(|| commit))
     }
@@ -69,7 +70,7 @@ impl Rollback {
         target: CommitId,
         text: &mut CommitText,
     ) -> Result<TreeId> {
-        let source = plan.context.live_tree(&plan.draft, step.repository, &target).await?;
+        let source = load_live_tree(plan.context, &plan.draft, step.repository, &target).await?;
         let sides = Sides {
             trees: Trees { base: branch.base, destination: branch.base, source },
             commits: [branch.head, branch.head, target].map(Some),

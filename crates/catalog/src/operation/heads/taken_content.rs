@@ -8,6 +8,8 @@ use braid_types::{Code, CommitId, Result};
 
 use super::plan::Plan;
 use crate::graph::between;
+use crate::guards::gc::load_live_tree;
+use crate::guards::packed::find_merge_base;
 use crate::model::writers::{Writers, writers_of};
 use crate::record::RepositoryRecord;
 
@@ -34,7 +36,7 @@ impl Plan<'_> {
         head: CommitId,
         taken: CommitId,
     ) -> Result<Writers> {
-        let base = self.context.find_merge_base(&self.draft, repository, head, taken).await?;
+        let base = find_merge_base(self.context, &self.draft, repository, head, taken).await?;
         self.writers_between(repository, base.as_slice(), taken).await
     }
 
@@ -51,7 +53,7 @@ impl Plan<'_> {
     ) -> Result<Writers> {
         let mut writers = self.writers_between(repository, parent.as_slice(), picked).await?;
         let Some(parent) = parent.filter(|_| repository.checks.revision > 0) else { return Ok(writers) };
-        let base = self.context.find_merge_base(&self.draft, repository, head, parent).await?;
+        let base = find_merge_base(self.context, &self.draft, repository, head, parent).await?;
         let mut ancestors =
             between(&self.commits_of(repository), base.as_slice(), parent, usize::MAX).await?;
         ancestors.retain(|(_, commit)| !writers_of(commit).is_subset(&writers));
@@ -78,7 +80,7 @@ impl Plan<'_> {
         let mut trees = [None; 2];
         for (tree, id) in trees.iter_mut().zip([parent, Some(commit)]) {
             let Some(id) = id else { continue };
-            *tree = match self.context.live_tree(&self.draft, repository, &id).await {
+            *tree = match load_live_tree(self.context, &self.draft, repository, &id).await {
                 Err(expired) if expired.code() == Code::DataNotFound => return Ok(None),
                 found => found?,
             };

@@ -1,16 +1,19 @@
 //! Uncommitted changes that a caller may not make itself. Its commits leave them on the branch.
 
 use braid_boxed::boxed;
-use braid_policy::Coverage;
+use braid_policy::{Coverage, PathFilter};
 use braid_tree::{Diff, TreeId, prefix_end};
 use braid_types::{BranchName, Code, Error, RepositoryName, Result, limits};
 
 use super::plan::{Plan, StepContext};
 use crate::context::Context;
 use crate::model::restriction::ChangeCheck;
+use crate::operation::layers::seal::create_sealed_layer;
+use crate::operation::read::diff::diff_branch;
 use crate::operation::read::differences::{Changed, DiffQuery};
 use crate::record::Layer;
 use crate::record::ref_change::UnwritablePaths;
+use crate::scope::Scope;
 use crate::transaction::branch_state::is_clean;
 use crate::transaction::load::{load_branch, load_repository};
 use crate::transaction::stagers::load_stagers;
@@ -76,46 +79,45 @@ fn too_scattered(branch: &BranchName) -> Error {
     Error::new(Code::LimitExceeded, branch.as_str(), message)
 }
 
-impl Context {
-    /// Returns the uncommitted changes of a branch that this catalog's caller, `user`, may not make; `None` if there are none.
-    #[boxed]
-    pub async fn unwritable_changes(
-        &self,
-        repository: &RepositoryName,
-        name: &BranchName,
-        user: &str,
-    ) -> Result<Option<UnwritableChanges>> {
-        let guard = self.guard.as_deref();
-        let Some((guard, mut changes)) = guard.zip(ChangeCheck::new(guard, repository, name)) else {
-            return Ok(None);
-        };
-        let snapshot = self.snapshot().await?;
-        let mut branch = load_branch(&snapshot, &load_repository(&snapshot, repository).await?, name).await?;
-        if is_clean(&snapshot, &branch).await? {
-            return Ok(None);
-        }
-        let limits = guard.limits(repository, name);
-        let mut found = UnwritableChanges::default();
-        let mut differences = self.diff_branch(repository, name, &DiffQuery::default()).await?;
-        for _ in 0..SEARCHED {
-            let Some(Changed::Path(change)) = differences.next().await? else { break };
-            if changes.judge(change.path.as_bytes(), change.right.is_none()).is_member {
-                continue;
-            }
-            if found.paths.len() < NAMED && limits.visible.contains(change.path.as_str()) {
-                found.paths.push(change.path.to_string());
-            } else {
-                found.has_more = true;
-            }
-        }
-        if found == UnwritableChanges::default() {
-            return Ok(None);
-        }
-        branch.sealed.push(self.new_layer(Layer::Staged(branch.open.token)));
-        let stagers = load_stagers(&snapshot, &branch.sealed).await?.into_iter();
-        let others =
-            stagers.filter(|one| one.user != user && limits.coverage(&one.directory) != Coverage::All);
-        found.users = others.map(|one| one.user).collect();
-        Ok(Some(found))
+/// Returns the uncommitted changes of a branch that this catalog's caller, `user`, may not make; `None` if there are none.
+#[boxed]
+pub async fn find_unwritable_changes(
+    context: &Context,
+    scope: &dyn Scope,
+    repository: &RepositoryName,
+    name: &BranchName,
+    user: &str,
+) -> Result<Option<UnwritableChanges>> {
+    let guard = scope.guard();
+    let Some((guard, mut changes)) = guard.zip(ChangeCheck::new(guard, repository, name)) else {
+        return Ok(None);
+    };
+    let snapshot = context.snapshot().await?;
+    let mut branch = load_branch(&snapshot, &load_repository(&snapshot, repository).await?, name).await?;
+    if is_clean(&snapshot, &branch).await? {
+        return Ok(None);
     }
+    let limits = guard.limits(repository, name);
+    let mut found = UnwritableChanges::default();
+    let mut differences =
+        diff_branch(context, scope, &PathFilter::ALL, repository, name, &DiffQuery::default()).await?;
+    for _ in 0..SEARCHED {
+        let Some(Changed::Path(change)) = differences.next().await? else { break };
+        if changes.judge(change.path.as_bytes(), change.right.is_none()).is_member {
+            continue;
+        }
+        if found.paths.len() < NAMED && limits.visible.contains(change.path.as_str()) {
+            found.paths.push(change.path.to_string());
+        } else {
+            found.has_more = true;
+        }
+    }
+    if found == UnwritableChanges::default() {
+        return Ok(None);
+    }
+    branch.sealed.push(create_sealed_layer(context, Layer::Staged(branch.open.token)));
+    let stagers = load_stagers(&snapshot, &branch.sealed).await?.into_iter();
+    let others = stagers.filter(|one| one.user != user && limits.coverage(&one.directory) != Coverage::All);
+    found.users = others.map(|one| one.user).collect();
+    Ok(Some(found))
 }

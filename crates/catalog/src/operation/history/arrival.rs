@@ -15,7 +15,9 @@ use futures::{StreamExt, TryStreamExt, stream};
 use crate::context::Context;
 use crate::graph::Commits;
 use crate::guards::gc::is_collected;
+use crate::guards::packed::open_packs;
 use crate::model::commit_text::{ORIGIN_KEY, STRATEGY_KEY};
+use crate::operation::history::witness_trees::load_witness_trees;
 use crate::ports::data_store::DataStore;
 use crate::record::RepositoryRecord;
 use crate::transaction::commits::RepositoryCommits;
@@ -59,38 +61,37 @@ struct Search<'a> {
     is_imported: bool,
 }
 
-impl Context {
-    /// Returns the later of an object's own time and its arrival. Commits have whole seconds, so an arrival is rounded up.
-    #[boxed]
-    pub(crate) async fn arrival(&self, object: ObjectAt<'_>, store: &dyn DataStore) -> Result<Time> {
-        let ObjectAt { repository, reference, head, path, entry } = object;
-        let name = IdentityHasher::new().strings(&[reference.text(), path]).finish();
-        let key = (repository.id, name, entry.generation());
-        let known = self.arrivals.get(&key);
-        if let Some((_, time)) = known.filter(|(at, _)| *at == head) {
-            return Ok(time);
-        }
-        let is_imported = entry.address_type.is_whole(&entry.address)
-            && !entry.address.starts_with(inline::PREFIX)
-            && !store
-                .own_places(&repository.storage_namespace)?
-                .iter()
-                .any(|own| entry.address.starts_with(own));
-        let (snapshot, ranges) = (self.snapshot().await?, self.ranges(repository).await?);
-        let search = Search { context: self, reads: &snapshot, ranges: &*ranges, object, is_imported };
-        let time = match search.with_packs(known).await? {
-            Some(time) => time,
-            None => search.run(None, known).await?,
-        };
-        self.arrivals.insert(key, (head, time));
-        Ok(time)
+/// Returns the later of an object's own time and its arrival. Commits have whole seconds, so an arrival is rounded up.
+#[boxed]
+pub(crate) async fn find_arrival_time(
+    context: &Context,
+    object: ObjectAt<'_>,
+    store: &dyn DataStore,
+) -> Result<Time> {
+    let ObjectAt { repository, reference, head, path, entry } = object;
+    let name = IdentityHasher::new().strings(&[reference.text(), path]).finish();
+    let key = (repository.id, name, entry.generation());
+    let known = context.arrivals.get(&key);
+    if let Some((_, time)) = known.filter(|(at, _)| *at == head) {
+        return Ok(time);
     }
+    let is_imported = entry.address_type.is_whole(&entry.address)
+        && !entry.address.starts_with(inline::PREFIX)
+        && !store.own_places(&repository.storage_namespace)?.iter().any(|own| entry.address.starts_with(own));
+    let (snapshot, ranges) = (context.snapshot().await?, context.ranges(repository).await?);
+    let search = Search { context, reads: &snapshot, ranges: &*ranges, object, is_imported };
+    let time = match search.with_packs(known).await? {
+        Some(time) => time,
+        None => search.run(None, known).await?,
+    };
+    context.arrivals.insert(key, (head, time));
+    Ok(time)
 }
 
 impl Search<'_> {
     /// Returns `None` if there are no packs, or if they or the tree of a witness are damaged.
     async fn with_packs(&self, known: Option<(CommitId, Time)>) -> Result<Option<Time>> {
-        let found = match self.context.open_packs(self.reads, self.object.repository, &[self.span()]).await {
+        let found = match open_packs(self.context, self.reads, self.object.repository, &[self.span()]).await {
             Ok(Some(packs)) => self.run(Some(&packs), known).await.map(Some),
             other => other.map(|_| None),
         };
@@ -174,7 +175,7 @@ impl Search<'_> {
             (_, seconds, _) if seconds >= self.object.entry.mtime.seconds => Extent::First,
             _ => Extent::Nothing,
         };
-        let trees = self.context.witness_trees(self.object.repository).await?;
+        let trees = load_witness_trees(self.context, self.object.repository).await?;
         packs.touches(&trees, &self.span(), &extent, visit).await?;
         found.sort_unstable_by_key(|(position, _)| Reverse(*position));
         let mut line =

@@ -14,8 +14,13 @@ use futures::Stream;
 
 use crate::context::Context;
 use crate::graph::{Ancestry, Commits, Walk, rank};
+use crate::guards::gc::load_live_tree;
+use crate::guards::packed::{ignore_damaged_packs, open_packs};
 use crate::guards::resolution::resolve;
+use crate::operation::history::changes::open_changes;
+use crate::operation::history::witness_trees::load_witness_trees;
 use crate::record::RepositoryRecord;
+use crate::scope::{OwnedScope, Scope};
 use crate::transaction::commits::{ReadAhead, RepositoryCommits};
 use crate::transaction::load::load_repository;
 
@@ -45,98 +50,101 @@ struct Origin {
     commit: Option<Rank>,
 }
 
-impl Context {
-    /// Returns the committed objects under `prefix` by path, each with its commit.
-    pub fn blame(
-        &self,
-        name: RepositoryName,
-        reference: RefExpression,
-        prefix: PathPrefix,
-    ) -> impl Stream<Item = Result<Blamed>> + Send + use<> {
-        let context = self.clone();
-        async_stream::try_stream! {
-            let (repository, start, mut cursor) = context.open_blame(&name, &reference, &prefix).await?;
-            while let Some(mut batch) = Batch::read(&mut cursor, &prefix).await? {
-                Box::pin(context.find_origins(&repository, start, &mut batch)).await?;
-                let snapshot = context.snapshot().await?;
-                let ahead = ReadAhead::of(batch.origins());
-                let commits = RepositoryCommits::new(&context, &snapshot, &repository).continuing(&ahead);
-                for origin in batch.objects {
-                    let (path, id) = origin.found()?;
-                    yield Blamed { path, id, commit: commits.commit(&id).await? };
-                }
+/// Returns the committed objects under `prefix` by path, each with its commit.
+pub fn blame(
+    context: &Context,
+    scope: &dyn Scope,
+    name: RepositoryName,
+    reference: RefExpression,
+    prefix: PathPrefix,
+) -> impl Stream<Item = Result<Blamed>> + Send + use<> {
+    let (context, scope) =
+        (context.clone(), OwnedScope { guard: scope.clone_guard(), ..OwnedScope::system() });
+    async_stream::try_stream! {
+        let (repository, start, mut cursor) = open_blame(&context, &scope, &name, &reference, &prefix).await?;
+        while let Some(mut batch) = Batch::read(&mut cursor, &prefix).await? {
+            Box::pin(find_origins(&context, &repository, start, &mut batch)).await?;
+            let snapshot = context.snapshot().await?;
+            let ahead = ReadAhead::of(batch.origins());
+            let commits = RepositoryCommits::new(&context, &snapshot, &repository).continuing(&ahead);
+            for origin in batch.objects {
+                let (path, id) = origin.found()?;
+                yield Blamed { path, id, commit: commits.commit(&id).await? };
             }
         }
     }
+}
 
-    async fn open_blame(
-        &self,
-        name: &RepositoryName,
-        reference: &RefExpression,
-        prefix: &PathPrefix,
-    ) -> Result<(RepositoryRecord, CommitId, TreeCursor)> {
-        let snapshot = self.snapshot().await?;
-        let repository = load_repository(&snapshot, name).await?;
-        let start = resolve(self, &snapshot, &repository, reference).await?.committed(reference)?.commit;
-        let tree = self.live_tree(&snapshot, &repository, &start).await?;
-        let mut cursor = TreeCursor::new(self.ranges(&repository).await?, tree);
-        cursor.seek(prefix.as_bytes()).await?;
-        Ok((repository, start, cursor))
-    }
+async fn open_blame(
+    context: &Context,
+    scope: &dyn Scope,
+    name: &RepositoryName,
+    reference: &RefExpression,
+    prefix: &PathPrefix,
+) -> Result<(RepositoryRecord, CommitId, TreeCursor)> {
+    let snapshot = context.snapshot().await?;
+    let repository = load_repository(&snapshot, name).await?;
+    let start =
+        resolve(context, scope, &snapshot, &repository, reference).await?.committed(reference)?.commit;
+    let tree = load_live_tree(context, &snapshot, &repository, &start).await?;
+    let mut cursor = TreeCursor::new(context.ranges(&repository).await?, tree);
+    cursor.seek(prefix.as_bytes()).await?;
+    Ok((repository, start, cursor))
+}
 
-    async fn find_origins(
-        &self,
-        repository: &RepositoryRecord,
-        start: CommitId,
-        batch: &mut Batch,
-    ) -> Result<()> {
-        let snapshot = self.snapshot().await?;
-        let commits = RepositoryCommits::new(self, &snapshot, repository);
-        let span = batch.span();
-        if let Some(packs) = self.open_packs(&snapshot, repository, std::slice::from_ref(&span)).await? {
-            let ancestry = Ancestry::of(&commits, packs.graph(), start, false).await?;
-            let reached = packs.graph().reachable(&ancestry.frontier, false);
-            let visit = |touch: &Touch| {
-                if reached[touch.position as usize] && !touch.is_merged {
-                    batch.note(touch.path(), touch.version, packs.graph().rank(touch.position));
-                }
-            };
-            let extent = |PrefixRow { position, change, .. }: &PrefixRow| {
-                let is_origin = reached[*position as usize] && change.is_added && !change.is_merged;
-                if is_origin { Extent::All } else { Extent::Nothing }
-            };
-            let read = packs.touches(&self.witness_trees(repository).await?, &span, &extent, visit).await;
-            if self.unless_damaged(repository, packs.manifest(), read).await?.is_some() {
-                for rank in ancestry.unpacked {
-                    self.note_changes(repository, rank, batch).await?;
-                }
-                return Ok(());
+async fn find_origins(
+    context: &Context,
+    repository: &RepositoryRecord,
+    start: CommitId,
+    batch: &mut Batch,
+) -> Result<()> {
+    let snapshot = context.snapshot().await?;
+    let commits = RepositoryCommits::new(context, &snapshot, repository);
+    let span = batch.span();
+    if let Some(packs) = open_packs(context, &snapshot, repository, std::slice::from_ref(&span)).await? {
+        let ancestry = Ancestry::of(&commits, packs.graph(), start, false).await?;
+        let reached = packs.graph().reachable(&ancestry.frontier, false);
+        let visit = |touch: &Touch| {
+            if reached[touch.position as usize] && !touch.is_merged {
+                batch.note(touch.path(), touch.version, packs.graph().rank(touch.position));
             }
-            batch.forget();
-        }
-        let mut walk = Walk::new(&commits, start, false).await?;
-        while batch.unknown > 0
-            && let Some((id, commit)) = walk.next(&commits).await?
-        {
-            self.note_changes(repository, rank(id, &commit), batch).await?;
-        }
-        Ok(())
-    }
-
-    async fn note_changes(
-        &self,
-        repository: &RepositoryRecord,
-        rank @ (_, _, Reverse(id)): Rank,
-        batch: &mut Batch,
-    ) -> Result<()> {
-        let mut changes = self.changes_of(repository, id, batch.span()).await?;
-        while let Some(change) = changes.next().await? {
-            if !change.is_merged {
-                batch.note(&change.path, change.new.as_ref().map(version_of), rank);
+        };
+        let extent = |PrefixRow { position, change, .. }: &PrefixRow| {
+            let is_origin = reached[*position as usize] && change.is_added && !change.is_merged;
+            if is_origin { Extent::All } else { Extent::Nothing }
+        };
+        let read =
+            packs.touches(&load_witness_trees(context, repository).await?, &span, &extent, visit).await;
+        if ignore_damaged_packs(context, repository, packs.manifest(), read).await?.is_some() {
+            for rank in ancestry.unpacked {
+                note_changes(context, repository, rank, batch).await?;
             }
+            return Ok(());
         }
-        Ok(())
+        batch.forget();
     }
+    let mut walk = Walk::new(&commits, start, false).await?;
+    while batch.unknown > 0
+        && let Some((id, commit)) = walk.next(&commits).await?
+    {
+        note_changes(context, repository, rank(id, &commit), batch).await?;
+    }
+    Ok(())
+}
+
+async fn note_changes(
+    context: &Context,
+    repository: &RepositoryRecord,
+    rank @ (_, _, Reverse(id)): Rank,
+    batch: &mut Batch,
+) -> Result<()> {
+    let mut changes = open_changes(context, repository, id, batch.span()).await?;
+    while let Some(change) = changes.next().await? {
+        if !change.is_merged {
+            batch.note(&change.path, change.new.as_ref().map(version_of), rank);
+        }
+    }
+    Ok(())
 }
 
 impl Batch {

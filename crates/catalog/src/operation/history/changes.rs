@@ -10,6 +10,7 @@ use futures::TryStreamExt;
 
 use crate::context::Context;
 use crate::graph::rank;
+use crate::guards::gc::load_compared_trees;
 use crate::record::{self, RepositoryRecord};
 use crate::transaction::lazy_snapshot::LazySnapshot;
 use crate::view::{Reads, scan_rows};
@@ -29,39 +30,37 @@ pub(super) struct ComparedTrees {
     pub(super) other_parents: Vec<TreeId>,
 }
 
-impl Context {
-    /// Opens the changes that a commit made in `span`. Commits never change, so long work needs no single snapshot.
-    pub(super) async fn changes_of(
-        &self,
-        repository: &RepositoryRecord,
-        id: CommitId,
-        span: PathSpan,
-    ) -> Result<CommitChanges> {
-        self.differences_of(repository, id, span, Diff::new).await
-    }
+/// Opens the changes that a commit made in `span`. Commits never change, so long work needs no single snapshot.
+pub(super) async fn open_changes(
+    context: &Context,
+    repository: &RepositoryRecord,
+    id: CommitId,
+    span: PathSpan,
+) -> Result<CommitChanges> {
+    open_differences(context, repository, id, span, Diff::new).await
+}
 
-    /// Like [`changes_of`](Self::changes_of), with any kind of diff.
-    pub(super) async fn differences_of(
-        &self,
-        repository: &RepositoryRecord,
-        id: CommitId,
-        span: PathSpan,
-        new_diff: NewDiff,
-    ) -> Result<CommitChanges> {
-        let snapshot = LazySnapshot::new(self);
-        let commit = self.load_commit(&snapshot, repository, &id).await?;
-        let (tree, parents) =
-            self.compared_trees(&snapshot, repository, &id, &commit).await?.unwrap_or_default();
-        let (ranges, mut parents) = (self.ranges(repository).await?, parents.into_iter());
-        let old = parents.next().flatten();
-        let diff = new_diff(Arc::clone(&ranges), self.pool(), old, tree);
-        let diff = diff.between(span.start, span.end);
-        Ok(CommitChanges {
-            commit,
-            diff,
-            trees: ComparedTrees { ranges, old, new: tree, other_parents: parents.collect() },
-        })
-    }
+/// Like [`open_changes`](open_changes), with any kind of diff.
+pub(super) async fn open_differences(
+    context: &Context,
+    repository: &RepositoryRecord,
+    id: CommitId,
+    span: PathSpan,
+    new_diff: NewDiff,
+) -> Result<CommitChanges> {
+    let snapshot = LazySnapshot::new(context);
+    let commit = context.load_commit(&snapshot, repository, &id).await?;
+    let (tree, parents) =
+        load_compared_trees(context, &snapshot, repository, &id, &commit).await?.unwrap_or_default();
+    let (ranges, mut parents) = (context.ranges(repository).await?, parents.into_iter());
+    let old = parents.next().flatten();
+    let diff = new_diff(Arc::clone(&ranges), context.pool(), old, tree);
+    let diff = diff.between(span.start, span.end);
+    Ok(CommitChanges {
+        commit,
+        diff,
+        trees: ComparedTrees { ranges, old, new: tree, other_parents: parents.collect() },
+    })
 }
 
 impl CommitChanges {

@@ -12,8 +12,12 @@ use braid_types::{Commit, CommitId, ObjectPath, PathPrefix, RefExpression, Repos
 use self::candidates::{Candidate, Candidates, Verdict};
 use crate::context::Context;
 use crate::graph::between;
+use crate::guards::gc::load_compared_trees;
 use crate::guards::resolution::resolve;
+use crate::operation::history::log::candidates::find_candidates;
+use crate::operation::history::merge_base::find_shared_fork;
 use crate::record::RepositoryRecord;
+use crate::scope::{Scope, SystemScope};
 use crate::transaction::commits::{ReadAhead, RepositoryCommits};
 use crate::transaction::load::load_repository;
 
@@ -52,49 +56,54 @@ pub struct History {
     ahead: ReadAhead,
 }
 
-impl Context {
-    /// Returns up to `limit` commits that a merge of the second commit into the first would bring, each before its parents.
-    #[boxed]
-    pub async fn commits_between(
-        &self,
-        repository: &RepositoryRecord,
-        ends: [CommitId; 2],
-        limit: usize,
-    ) -> Result<Vec<(CommitId, Arc<Commit>)>> {
-        let snapshot = self.stream_snapshot().await?;
-        let [onto, head] = ends;
-        let fork = self.shared_fork(&snapshot, repository, onto, head).await?;
-        between(&RepositoryCommits::new(self, &snapshot, repository), &fork.bases, head, limit).await
-    }
+/// Returns up to `limit` commits that a merge of the second commit into the first would bring, each before its parents.
+#[boxed]
+pub async fn list_commits_between(
+    context: &Context,
+    repository: &RepositoryRecord,
+    ends: [CommitId; 2],
+    limit: usize,
+) -> Result<Vec<(CommitId, Arc<Commit>)>> {
+    let snapshot = context.stream_snapshot(&SystemScope).await?;
+    let [onto, head] = ends;
+    let fork = find_shared_fork(context, &snapshot, repository, onto, head).await?;
+    between(&RepositoryCommits::new(context, &snapshot, repository), &fork.bases, head, limit).await
+}
 
-    /// Returns the history that `request` selects.
-    #[boxed]
-    pub async fn log(&self, repository: &RepositoryName, request: LogRequest) -> Result<History> {
-        let snapshot = self.stream_snapshot().await?;
-        let repository = load_repository(&snapshot, repository).await?;
-        let start =
-            resolve(self, &snapshot, &repository, &request.start).await?.committed(&request.start)?.commit;
-        let stop_at = match &request.stop_at {
-            Some(stop_at) => {
-                Some(resolve(self, &snapshot, &repository, stop_at).await?.committed(stop_at)?.commit)
-            }
-            None => None,
-        };
-        let walk = Box::pin(self.find_candidates(&snapshot, &repository, &request, start, stop_at)).await?;
-        let ranges = self.ranges(&repository).await?;
-        Ok(History {
-            context: self.clone(),
-            snapshot,
-            repository,
-            ranges,
-            after: request.after,
-            request,
-            stop_at,
-            held_back: None,
-            ahead: walk.read_ahead(),
-            walk: Some(walk),
-        })
-    }
+/// Returns the history that `request` selects.
+#[boxed]
+pub async fn open_log(
+    context: &Context,
+    scope: &dyn Scope,
+    repository: &RepositoryName,
+    request: LogRequest,
+) -> Result<History> {
+    let snapshot = context.stream_snapshot(scope).await?;
+    let repository = load_repository(&snapshot, repository).await?;
+    let start = resolve(context, scope, &snapshot, &repository, &request.start)
+        .await?
+        .committed(&request.start)?
+        .commit;
+    let stop_at = match &request.stop_at {
+        Some(stop_at) => {
+            Some(resolve(context, scope, &snapshot, &repository, stop_at).await?.committed(stop_at)?.commit)
+        }
+        None => None,
+    };
+    let walk = Box::pin(find_candidates(context, &snapshot, &repository, &request, start, stop_at)).await?;
+    let ranges = context.ranges(&repository).await?;
+    Ok(History {
+        context: context.clone(),
+        snapshot,
+        repository,
+        ranges,
+        after: request.after,
+        request,
+        stop_at,
+        held_back: None,
+        ahead: walk.read_ahead(),
+        walk: Some(walk),
+    })
 }
 
 impl History {
@@ -152,7 +161,7 @@ impl Touches<'_> {
             return Ok(true);
         }
         let Some((tree, parents)) =
-            self.context.compared_trees(self.snapshot, self.repository, id, commit).await?
+            load_compared_trees(self.context, self.snapshot, self.repository, id, commit).await?
         else {
             return Ok(false);
         };

@@ -4,9 +4,9 @@
 //! step leaves valid packs. Of two builders, the first to swap wins, and the other continues from its result.
 //! The lease only avoids duplicate work.
 
-mod completion;
+pub(crate) mod completion;
 mod rows;
-mod witnesses;
+pub(crate) mod witnesses;
 
 use std::cmp::Reverse;
 use std::collections::{HashMap, HashSet};
@@ -25,11 +25,13 @@ use self::rows::{CommitRow, CommitRows};
 use self::witnesses::Witnesses;
 use super::changes::unpacked_commits;
 use crate::context::Context;
-use crate::guards::packed::load_packs;
+use crate::guards::deletion::retired::{delete_retired_files, record_first_use, retire_files};
+use crate::guards::ownership::find_foreign_owner;
+use crate::guards::packed::{drop_all_packs, give_up_packs, load_packs, publish_packs};
 use crate::jobs::lease::Lease;
-use crate::jobs::shared_tasks::Job;
+use crate::jobs::shared_tasks::{Job, share_jobs};
 use crate::jobs::tasks::Task;
-use crate::jobs::visits::Visit;
+use crate::jobs::visits::{Visit, end_visit, find_visits, mark_changed};
 use crate::model::pack_rows::allows_prefix_rows;
 use crate::model::progress::with_ticks;
 use crate::ports::storage::Folder;
@@ -41,94 +43,99 @@ use crate::transaction::load::{load_feed_head, load_metadata, load_writable};
 /// Number of commits whose trees are read concurrently.
 const READ_AHEAD: usize = 8;
 
-impl Context {
-    /// Packs all commits that are not packed yet, or with `rebuild` all of them. Reports progress; the last report is the result.
-    /// Dropping the stream stops the work, and keeps the batches that are finished.
-    pub fn pack(
-        &self,
-        name: RepositoryName,
-        rebuild: bool,
-    ) -> impl Stream<Item = Result<PackProgress>> + Send + use<> {
-        self.pack_before_expiry(name, rebuild, HashSet::new())
-    }
+/// Packs all commits that are not packed yet, or with `rebuild` all of them. Reports progress; the last report is the result.
+/// Dropping the stream stops the work, and keeps the batches that are finished.
+pub fn pack_commits(
+    context: &Context,
+    name: RepositoryName,
+    rebuild: bool,
+) -> impl Stream<Item = Result<PackProgress>> + Send + use<> {
+    pack_before_expiry(context, name, rebuild, HashSet::new())
+}
 
-    /// Like [`pack`](Self::pack). Afterwards the packs need no tree of these commits, nor of any in quarantine.
-    pub(crate) fn pack_before_expiry(
-        &self,
-        name: RepositoryName,
-        rebuild: bool,
-        expiring: HashSet<CommitId>,
-    ) -> impl Stream<Item = Result<PackProgress>> + Send + use<> {
-        let context = self.clone();
-        async_stream::try_stream! {
-            let repository = load_writable(&context, &context.snapshot().await?, &name).await?;
-            let packer = Packer { context, repository, expiring, progress: Mutex::default() };
-            for await tick in with_ticks(packer.run(rebuild)) {
-                tick?;
-                let progress = *packer.progress.lock();
-                yield progress;
-            }
+/// Like [`pack_commits`](pack_commits). Afterwards the packs need no tree of these commits, nor of any in quarantine.
+pub(crate) fn pack_before_expiry(
+    context: &Context,
+    name: RepositoryName,
+    rebuild: bool,
+    expiring: HashSet<CommitId>,
+) -> impl Stream<Item = Result<PackProgress>> + Send + use<> {
+    let context = context.clone();
+    async_stream::try_stream! {
+        let repository = load_writable(&context, &context.snapshot().await?, &name).await?;
+        let packer = Packer { context, repository, expiring, progress: Mutex::default() };
+        for await tick in with_ticks(packer.run(rebuild)) {
+            tick?;
+            let progress = *packer.progress.lock();
+            yield progress;
         }
     }
+}
 
-    /// Packs each repository that has changed enough. Returns `false` if another run has some of them.
-    ///
-    /// # Errors
-    /// One failure. The other repositories are still packed.
-    #[boxed]
-    pub async fn pack_due(&self) -> Result<bool> {
-        self.mark_changed().await?;
-        let jobs: Vec<_> = self.visits(Task::Packs).await?.into_iter().map(PackJob).collect();
-        self.share_jobs(Task::Packs, &jobs).await
+/// Packs each repository that has changed enough. Returns `false` if another run has some of them.
+///
+/// # Errors
+/// One failure. The other repositories are still packed.
+#[boxed]
+pub async fn pack_due(context: &Context) -> Result<bool> {
+    mark_changed(context).await?;
+    let jobs: Vec<_> = find_visits(context, Task::Packs).await?.into_iter().map(PackJob).collect();
+    share_jobs(context, Task::Packs, &jobs).await
+}
+
+/// Rewrites the packs without the entries that only these collected commits have. Returns `false` if another
+/// builder came first.
+pub(crate) async fn shrink_packs(
+    context: &Context,
+    repository: &RepositoryRecord,
+    collected: &HashSet<CommitId>,
+) -> Result<bool> {
+    let (found, store) = (
+        load_packs(&context.snapshot().await?, repository).await?,
+        context.files(repository, Folder::Packs)?,
+    );
+    let packs = context.packs.open(store, found.manifest.clone()).await?;
+    let mut builder = Builder::new(&packs, context.settings.pack_sizes, context.random());
+    builder.forget_collected(|id| collected.contains(id)).await?;
+    let record = PacksRecord { manifest: builder.finish().await?, ..found };
+    let now = context.now();
+    let is_done = publish_packs(context, repository, &record).await?.is_done();
+    retire_packs(context, repository, &record.manifest, now).await.map(|()| is_done)
+}
+
+/// Retires the files that the newest manifest does not use. `built` was published, if at all, after the time `since`.
+async fn retire_packs(
+    context: &Context,
+    repository: &RepositoryRecord,
+    built: &Manifest,
+    since: Time,
+) -> Result<()> {
+    if find_foreign_owner(context, &repository.storage_namespace).await?.is_some() {
+        return Ok(());
     }
+    let listed = context.files(repository, Folder::Packs)?.list().await?;
+    record_first_use(context, repository, Folder::Packs, &built.added(&listed), since).await?;
+    let unused = load_packs(&context.snapshot().await?, repository).await?.manifest.unused(listed);
+    retire_files(context, repository, Folder::Packs, unused).await
+}
 
-    /// Rewrites the packs without the entries that only these collected commits have. Returns `false` if another
-    /// builder came first.
-    pub(crate) async fn shrink_packs(
-        &self,
-        repository: &RepositoryRecord,
-        collected: &HashSet<CommitId>,
-    ) -> Result<bool> {
-        let (found, store) =
-            (load_packs(&self.snapshot().await?, repository).await?, self.files(repository, Folder::Packs)?);
-        let packs = self.packs.open(store, found.manifest.clone()).await?;
-        let mut builder = Builder::new(&packs, self.settings.pack_sizes, self.random());
-        builder.forget_collected(|id| collected.contains(id)).await?;
-        let record = PacksRecord { manifest: builder.finish().await?, ..found };
-        let now = self.now();
-        let is_done = self.publish_packs(repository, &record).await?.is_done();
-        self.retire_packs(repository, &record.manifest, now).await.map(|()| is_done)
-    }
-
-    /// Retires the files that the newest manifest does not use. `built` was published, if at all, after the time `since`.
-    async fn retire_packs(&self, repository: &RepositoryRecord, built: &Manifest, since: Time) -> Result<()> {
-        if self.foreign_owner(&repository.storage_namespace).await?.is_some() {
-            return Ok(());
+/// Returns whether refs have changed often `enough` since all commits were packed.
+async fn is_due(context: &Context, repository: &RepositoryRecord, enough: usize) -> Result<bool> {
+    let snapshot = context.snapshot().await?;
+    let id = &repository.id;
+    let packs = load_packs(&snapshot, repository).await?;
+    let (in_feed, others) = match packs.complete_at {
+        Some(stamp) => {
+            let head = load_feed_head(&snapshot, id).await?;
+            (
+                head.ref_changes.saturating_sub(packs.ref_changes),
+                record::ref_change::since(id, stamp.max(head.floor).into()),
+            )
         }
-        let listed = self.files(repository, Folder::Packs)?.list().await?;
-        self.record_first_use(repository, Folder::Packs, &built.added(&listed), since).await?;
-        let unused = load_packs(&self.snapshot().await?, repository).await?.manifest.unused(listed);
-        self.retire_files(repository, Folder::Packs, unused).await
-    }
-
-    /// Returns whether refs have changed often `enough` since all commits were packed.
-    async fn is_due(&self, repository: &RepositoryRecord, enough: usize) -> Result<bool> {
-        let snapshot = self.snapshot().await?;
-        let id = &repository.id;
-        let packs = load_packs(&snapshot, repository).await?;
-        let (in_feed, others) = match packs.complete_at {
-            Some(stamp) => {
-                let head = load_feed_head(&snapshot, id).await?;
-                (
-                    head.ref_changes.saturating_sub(packs.ref_changes),
-                    record::ref_change::since(id, stamp.max(head.floor).into()),
-                )
-            }
-            None => (0, record::commit::range(id)),
-        };
-        Ok(in_feed as usize + snapshot.scan(&others, ScanOptions::first(enough).keys_only()).await?.len()
-            >= enough)
-    }
+        None => (0, record::commit::range(id)),
+    };
+    Ok(in_feed as usize + snapshot.scan(&others, ScanOptions::first(enough).keys_only()).await?.len()
+        >= enough)
 }
 
 struct PackJob(Visit);
@@ -140,22 +147,22 @@ impl Job for PackJob {
     }
 
     async fn prepare(&self, context: &Context) -> Result<bool> {
-        if context.is_due(&self.0.repository, context.settings.pack_after).await? {
+        if is_due(context, &self.0.repository, context.settings.pack_after).await? {
             return Ok(true);
         }
-        context.visited(Task::Packs, &self.0, None).await?;
-        context.delete_retired_files(&self.0.repository).await.map(|()| false)
+        end_visit(context, Task::Packs, &self.0, None).await?;
+        delete_retired_files(context, &self.0.repository).await.map(|()| false)
     }
 
     async fn run(&self, context: &Context, lease: &Lease) -> Result<()> {
         let pack = async {
-            let mut packing = pin!(context.pack(self.0.repository.name.clone(), false));
+            let mut packing = pin!(pack_commits(context, self.0.repository.name.clone(), false));
             while packing.try_next().await?.is_some() {
                 lease.keep(context).await?;
             }
-            context.visited(Task::Packs, &self.0, None).await
+            end_visit(context, Task::Packs, &self.0, None).await
         };
-        pack.await.and(context.delete_retired_files(&self.0.repository).await)
+        pack.await.and(delete_retired_files(context, &self.0.repository).await)
     }
 }
 
@@ -170,7 +177,7 @@ impl Packer {
     async fn run(&self, rebuild: bool) -> Result<()> {
         if rebuild {
             self.context.role_lease.check().await?;
-            self.context.drop_all_packs(&self.repository).await?;
+            drop_all_packs(&self.context, &self.repository).await?;
         }
         retry(&self.context, || async { repeatable(self.attempt().await) }).await
     }
@@ -181,7 +188,7 @@ impl Packer {
             Err(error) if is_damage(&error) => {
                 // The file may be gone because another builder merged it.
                 if load_packs(&self.context.snapshot().await?, &self.repository).await?.manifest == manifest {
-                    self.context.give_up_packs(&self.repository, &manifest, &error).await?;
+                    give_up_packs(&self.context, &self.repository, &manifest, &error).await?;
                 }
                 Ok(Attempt::LostRace(error))
             }
@@ -243,11 +250,11 @@ impl Packer {
     ) -> Result<Attempt<()>> {
         let Self { context, repository, .. } = self;
         let now = context.now();
-        let attempt = context.publish_packs(repository, record).await?;
+        let attempt = publish_packs(context, repository, record).await?;
         if attempt.is_done() {
             published.clone_from(&record.manifest);
             self.report(published, rest);
-            context.retire_packs(repository, published, now).await?;
+            retire_packs(context, repository, published, now).await?;
         }
         Ok(attempt)
     }

@@ -15,10 +15,11 @@ pub(crate) struct WitnessTrees(pub(crate) Arc<dyn RangeStore>);
 
 struct Reader(TreeCursor);
 
-impl Context {
-    pub(crate) async fn witness_trees(&self, repository: &RepositoryRecord) -> Result<WitnessTrees> {
-        self.ranges(repository).await.map(WitnessTrees)
-    }
+pub(crate) async fn load_witness_trees(
+    context: &Context,
+    repository: &RepositoryRecord,
+) -> Result<WitnessTrees> {
+    context.ranges(repository).await.map(WitnessTrees)
 }
 
 impl Trees for WitnessTrees {

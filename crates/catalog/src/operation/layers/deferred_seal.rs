@@ -9,6 +9,7 @@ use braid_kv::{Held, Prefetch, Snapshot, Transaction};
 use braid_types::Result;
 
 use crate::context::Context;
+use crate::operation::layers::seal::seal_open_layer;
 use crate::record::{BranchRecord, staged};
 use crate::transaction::branch_state::is_empty;
 use crate::view::FIRST_PAGE;
@@ -42,7 +43,7 @@ impl DeferredSeal {
         }
         let after = match is_empty(&snapshot, &before.open).await? {
             true => before.clone(),
-            false => context.with_sealed_layer(before.clone(), lanes.len()),
+            false => seal_open_layer(context, before.clone(), lanes.len()),
         };
         Ok(Some((Self { before, after, writes }, snapshot)))
     }

@@ -21,6 +21,7 @@ use super::replace::{Replaced, job_depth};
 use crate::context::Context;
 use crate::context::fold_queue::NEARLY_FULL;
 use crate::model::branch_address::BranchAddress;
+use crate::operation::layers::replace::replace_layers;
 use crate::operation::parts::check_moved_path;
 use crate::record::branch::widest_fence;
 use crate::record::pending_deletion::{DroppedToken, PendingDeletion};
@@ -63,37 +64,35 @@ pub(crate) async fn has_room(
     Ok(depth.is_some_and(|depth| wanted <= (depth + above_job).min(2 * limits::LAYERS)))
 }
 
-impl Context {
-    /// Joins some of the layers that no long fold is reading, and returns whether it did. A failure is only logged, because
-    /// the caller can still wait for the fold.
-    pub(crate) async fn make_room(&self, at: &BranchAddress) -> bool {
-        self.join_layers(at, NEARLY_FULL).await.unwrap_or_else(|error| {
-            let BranchAddress { repository, branch } = at;
-            tracing::warn!(%repository, %branch, %error, "joining the layers of a full branch failed");
-            false
-        })
-    }
+/// Joins some of the layers that no long fold is reading, and returns whether it did. A failure is only logged, because
+/// the caller can still wait for the fold.
+pub(crate) async fn make_room(context: &Context, at: &BranchAddress) -> bool {
+    join_layers(context, at, NEARLY_FULL).await.unwrap_or_else(|error| {
+        let BranchAddress { repository, branch } = at;
+        tracing::warn!(%repository, %branch, %error, "joining the layers of a full branch failed");
+        false
+    })
+}
 
-    /// Joins layers above those of the commit job, or above the `spared` oldest ones if there is no job.
-    #[boxed]
-    pub(crate) async fn join_layers(&self, at: &BranchAddress, spared: usize) -> Result<bool> {
-        let name = &at.branch;
-        let snapshot = self.snapshot().await?;
-        let repository = load_writable(self, &snapshot, &at.repository).await?;
-        let branch = load_branch(&snapshot, &repository, name).await?;
-        let spared = job_depth(&snapshot, &repository, name, &branch).await?.unwrap_or(spared);
-        let newest_delta = branch.sealed.iter().rposition(|sealed| sealed.layer.is_delta());
-        let first = spared.max(newest_delta.map_or(0, |at| at + 1));
-        let ranges = self.ranges(&repository).await?;
-        let join = Join { context: self, repository, name, branch, snapshot, ranges };
-        let mut costs = Vec::new();
-        for index in first..join.branch.sealed.len() {
-            costs.push(join.cost(index).await?);
-        }
-        match cheapest_run(&costs, self.settings.join_entries) {
-            Some(run) => join.replace(first + run.start..first + run.end).await,
-            None => Ok(false),
-        }
+/// Joins layers above those of the commit job, or above the `spared` oldest ones if there is no job.
+#[boxed]
+pub(crate) async fn join_layers(context: &Context, at: &BranchAddress, spared: usize) -> Result<bool> {
+    let name = &at.branch;
+    let snapshot = context.snapshot().await?;
+    let repository = load_writable(context, &snapshot, &at.repository).await?;
+    let branch = load_branch(&snapshot, &repository, name).await?;
+    let spared = job_depth(&snapshot, &repository, name, &branch).await?.unwrap_or(spared);
+    let newest_delta = branch.sealed.iter().rposition(|sealed| sealed.layer.is_delta());
+    let first = spared.max(newest_delta.map_or(0, |at| at + 1));
+    let ranges = context.ranges(&repository).await?;
+    let join = Join { context, repository, name, branch, snapshot, ranges };
+    let mut costs = Vec::new();
+    for index in first..join.branch.sealed.len() {
+        costs.push(join.cost(index).await?);
+    }
+    match cheapest_run(&costs, context.settings.join_entries) {
+        Some(run) => join.replace(first + run.start..first + run.end).await,
+        None => Ok(false),
     }
 }
 
@@ -171,9 +170,7 @@ impl Join<'_> {
         let run = &self.branch.sealed[run];
         let joined = SealedLayer::new(run[run.len() - 1].id, Layer::Staged(token));
         Ok(self.write(token, batch).await?
-            && self
-                .context
-                .replace_layers(&self.repository, self.name, Replaced::Run(run), Some(joined))
+            && replace_layers(self.context, &self.repository, self.name, Replaced::Run(run), Some(joined))
                 .await?)
     }
 

@@ -6,6 +6,7 @@ use braid_types::{BranchName, LayerId, Result};
 use bytes::Bytes;
 
 use crate::context::Context;
+use crate::operation::layers::seal::seal_open_layer;
 use crate::record::{BranchRecord, RepositoryRecord};
 use crate::transaction::attempt::{Attempt, finish, repeatable, retry};
 use crate::transaction::branch_state::{depth, is_empty};
@@ -59,37 +60,35 @@ impl Cut {
     }
 }
 
-impl Context {
-    /// Seals the non-empty open layers of these branches in one transaction. A transaction that spans several
-    /// of them is either entirely inside the returned cut or entirely outside it.
-    pub(crate) async fn seal_all(&self, branches: &Branches) -> Result<Cut> {
-        retry(self, || async {
-            let mut txn = self.begin_exclusive().await?;
-            let (mut changed, mut cut) = (Vec::new(), Cut::default());
-            for (key, (repository, name)) in branches {
-                let (record, held) = hold_branch(self, &mut *txn, repository, name).await?;
-                if is_empty(&txn, &record.open).await? {
-                    held.keep_open(&mut *txn);
-                    cut.note(key, &record);
-                    continue;
-                }
-                let record = self.with_sealed_layer(record, held.lanes_used());
-                held.seal(&mut *txn);
+/// Seals the non-empty open layers of these branches in one transaction. A transaction that spans several
+/// of them is either entirely inside the returned cut or entirely outside it.
+pub(crate) async fn seal_all(context: &Context, branches: &Branches) -> Result<Cut> {
+    retry(context, || async {
+        let mut txn = context.begin_exclusive().await?;
+        let (mut changed, mut cut) = (Vec::new(), Cut::default());
+        for (key, (repository, name)) in branches {
+            let (record, held) = hold_branch(context, &mut *txn, repository, name).await?;
+            if is_empty(&txn, &record.open).await? {
+                held.keep_open(&mut *txn);
                 cut.note(key, &record);
-                txn.put(key.clone(), record.encode());
-                changed.push((repository, name, record));
+                continue;
             }
-            let Some((_, first, _)) = changed.first() else {
-                return Ok(Attempt::Done(cut));
-            };
-            let sealed = repeatable(finish(txn, first.as_str()).await)?;
-            Ok(sealed.map(|()| {
-                for (repository, name, record) in changed {
-                    self.hints().note(repository, name, &record);
-                }
-                cut
-            }))
-        })
-        .await
-    }
+            let record = seal_open_layer(context, record, held.lanes_used());
+            held.seal(&mut *txn);
+            cut.note(key, &record);
+            txn.put(key.clone(), record.encode());
+            changed.push((repository, name, record));
+        }
+        let Some((_, first, _)) = changed.first() else {
+            return Ok(Attempt::Done(cut));
+        };
+        let sealed = repeatable(finish(txn, first.as_str()).await)?;
+        Ok(sealed.map(|()| {
+            for (repository, name, record) in changed {
+                context.hints().note(repository, name, &record);
+            }
+            cut
+        }))
+    })
+    .await
 }

@@ -10,6 +10,8 @@ use super::{Decisions, Merger};
 use crate::model::choices::Choices;
 use crate::model::restriction::ChangeCheck;
 use crate::operation::history::merge_base::BaseBuilder;
+use crate::operation::merge::take_paths::take_paths;
+use crate::operation::parts::merge_in_parts;
 use crate::ports::table_merge::Trees;
 
 #[boxed]
@@ -31,7 +33,7 @@ impl Merger<'_> {
             choices: choices.of_keys(),
         };
         if scratch.is_unused()
-            && let Some(merged) = context.merge_in_parts(&ranges, repository, &merge, choices).await?
+            && let Some(merged) = merge_in_parts(context, &ranges, repository, &merge, choices).await?
         {
             return Ok(merged);
         }
@@ -72,7 +74,7 @@ impl Merger<'_> {
         let ranges = scratch.reader();
         for side in [Side::Dest, Side::Source] {
             let (from, paths) = (trees.of(side), decisions.tables.taken_from(side));
-            tree = context.take_paths(repository, &ranges, tree, from, &paths, Addresses::Merged).await?;
+            tree = take_paths(context, repository, &ranges, tree, from, &paths, Addresses::Merged).await?;
         }
         let changes = decisions.tables.outcomes.changes();
         tree = self.bases.fold_into(&ranges, tree, changes).await?;

@@ -7,8 +7,11 @@ use braid_types::{CommitId, Result};
 use super::Merger;
 use super::sides::{Rules, Sides};
 use crate::graph::Fork;
+use crate::guards::gc::load_live_tree;
 use crate::model::choices::Choices;
-use crate::operation::history::merge_base::{BaseBuilder, BaseRules, MergeBase, Settlement};
+use crate::operation::history::merge_base::{
+    BaseBuilder, BaseRules, MergeBase, Settlement, find_shared_fork,
+};
 use crate::ports::table_merge::Trees;
 
 #[boxed]
@@ -25,7 +28,8 @@ impl Merger<'_> {
         trees: Option<[TreeId; 2]>,
     ) -> Result<(Sides, MergeBase)> {
         let BaseBuilder { context, reads, repository, .. } = self.bases;
-        let base = self.base(context.shared_fork(reads, repository, commits[0], commits[1]).await?).await?;
+        let base =
+            self.base(find_shared_fork(context, reads, repository, commits[0], commits[1]).await?).await?;
         let trees = match trees {
             Some(trees) => trees,
             None => [self.tree_of(Some(commits[0])).await?, self.tree_of(Some(commits[1])).await?],
@@ -35,7 +39,7 @@ impl Merger<'_> {
 
     pub(super) async fn tree_of(&self, commit: Option<CommitId>) -> Result<TreeId> {
         let Some(commit) = commit else { return Ok(None) };
-        self.bases.context.live_tree(self.bases.reads, self.bases.repository, &commit).await
+        load_live_tree(self.bases.context, self.bases.reads, self.bases.repository, &commit).await
     }
 }
 

@@ -4,6 +4,7 @@
 use std::sync::Arc;
 
 use braid_boxed::boxed;
+use braid_policy::PathFilter;
 use braid_tree::{Strategy, TreeId};
 use braid_types::{BranchName, CommitId, Result};
 use bytes::Bytes;
@@ -21,6 +22,7 @@ impl Merger<'_> {
     /// reuses what the first one has decided.
     pub(crate) async fn preview(
         &self,
+        visible: &PathFilter,
         commits: [CommitId; 2],
         trees: [TreeId; 2],
         branch: &BranchName,
@@ -29,7 +31,7 @@ impl Merger<'_> {
         let (context, repository) = (self.bases.context, self.bases.repository);
         let (sides, base) = self.sides_of(commits, Some(trees)).await?;
         let (key, mut warnings) =
-            ((repository.id, commits), Warnings::new(context, &repository.name, branch));
+            ((repository.id, commits), Warnings::new(visible, &repository.name, branch));
         if let Some(changes) = context.previews.get(&key).filter(|_| is_later_page) {
             return Ok((self.bases.fold(base.tree, BaseChanges::clone(&changes)).await?, Vec::new()));
         }

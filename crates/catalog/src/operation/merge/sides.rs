@@ -12,7 +12,7 @@ use super::Merger;
 use super::disputes::erased_data::ErasedRecords;
 use crate::context::Context;
 use crate::context::merge_memory::MergeMemory;
-use crate::guards::gc::load_expiry;
+use crate::guards::gc::{load_expiry, register_upload};
 use crate::model::choices::Choices;
 use crate::model::restriction::ChangeGuard;
 use crate::ports::table_merge::{FirstParents, MergedRepository, TableMerge, Trees};
@@ -159,7 +159,7 @@ impl MergedRepository for MergeSite<'_> {
     }
 
     async fn register_upload(&self, address: &str) -> Result<()> {
-        self.context.register_upload(self.repository, address).await
+        register_upload(self.context, self.repository, address).await
     }
 
     fn keep(&self, items: usize, text_bytes: usize) -> Result<()> {

@@ -31,30 +31,27 @@ pub(crate) enum Addresses {
     Merged,
 }
 
-impl Context {
-    /// Returns the tree that has the records of `from` at `paths`, and those of `onto` elsewhere.
-    pub(crate) async fn take_paths(
-        &self,
-        repository: &RepositoryRecord,
-        ranges: &Arc<dyn RangeStore>,
-        onto: TreeId,
-        from: TreeId,
-        paths: &PathSet,
-        addresses: Addresses,
-    ) -> Result<TreeId> {
-        if onto == from || paths.intervals().is_empty() {
-            return Ok(onto);
-        }
-        let [old, new] =
-            unshared_ranges(&**ranges, onto, from).await?.map(|unshared| within(&unshared, paths));
-        let format = self.tree_format(repository)?;
-        if addresses == Addresses::Taken && old.len() + new.len() > MOST_READ * paths.intervals().len() {
-            let parts: Vec<_> = paths.intervals().iter().map(|bounds| (bounds.clone(), from)).collect();
-            return Ok(splice(ranges, self.pool(), &format, onto, &parts).await?.tree);
-        }
-        let changes = changes(records(ranges, onto, old), records(ranges, from, new), addresses);
-        Ok(Box::pin(braid_tree::fold(ranges, self.pool(), &format, onto, changes)).await?.tree)
+/// Returns the tree that has the records of `from` at `paths`, and those of `onto` elsewhere.
+pub(crate) async fn take_paths(
+    context: &Context,
+    repository: &RepositoryRecord,
+    ranges: &Arc<dyn RangeStore>,
+    onto: TreeId,
+    from: TreeId,
+    paths: &PathSet,
+    addresses: Addresses,
+) -> Result<TreeId> {
+    if onto == from || paths.intervals().is_empty() {
+        return Ok(onto);
     }
+    let [old, new] = unshared_ranges(&**ranges, onto, from).await?.map(|unshared| within(&unshared, paths));
+    let format = context.tree_format(repository)?;
+    if addresses == Addresses::Taken && old.len() + new.len() > MOST_READ * paths.intervals().len() {
+        let parts: Vec<_> = paths.intervals().iter().map(|bounds| (bounds.clone(), from)).collect();
+        return Ok(splice(ranges, context.pool(), &format, onto, &parts).await?.tree);
+    }
+    let changes = changes(records(ranges, onto, old), records(ranges, from, new), addresses);
+    Ok(Box::pin(braid_tree::fold(ranges, context.pool(), &format, onto, changes)).await?.tree)
 }
 
 /// Returns the intervals of `paths` in these ranges.

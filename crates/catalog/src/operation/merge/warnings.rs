@@ -19,7 +19,7 @@ use crate::context::Context;
 use crate::graph::UndoneMerge;
 use crate::model::choices::Choices;
 use crate::model::commit_text::CommitText;
-use crate::operation::history::merge_base::MergeBase;
+use crate::operation::history::merge_base::{MergeBase, create_base_builder};
 use crate::ports::table_merge::Trees;
 use crate::transaction::load::load_repository;
 
@@ -41,8 +41,12 @@ pub(crate) struct Warnings<'a> {
 }
 
 impl<'a> Warnings<'a> {
-    pub(crate) fn new(context: &'a Context, repository: &'a RepositoryName, branch: &'a BranchName) -> Self {
-        Self { repository, branch, visible: &context.visible, texts: Vec::new() }
+    pub(crate) fn new(
+        visible: &'a PathFilter,
+        repository: &'a RepositoryName,
+        branch: &'a BranchName,
+    ) -> Self {
+        Self { repository, branch, visible, texts: Vec::new() }
     }
 
     /// Returns a path of the branch as a word of a command.
@@ -138,94 +142,93 @@ impl Decisions {
     }
 }
 
+/// Returns the warnings that a commit on `branch` records, with the paths that are `visible`. The commit is made, so a
+/// failure only costs the names.
 #[boxed]
-impl Context {
-    /// Returns the warnings that a commit on `branch` records, with the paths that are `visible`. The commit is made, so a
-    /// failure only costs the names.
-    pub async fn merge_warnings(
-        &self,
-        repository: &RepositoryName,
-        branch: &BranchName,
-        commit: &Commit,
-        visible: &(dyn Fn() -> PathFilter + Sync),
-    ) -> Vec<String> {
-        if ![DOUBTS_KEY, LEFT_BEHIND_KEY, UNDONE_KEY].iter().any(|key| commit.metadata.contains_key(*key)) {
-            return Vec::new();
-        }
-        let context = self.showing(visible());
-        let ids = |key| {
-            let (one, other) = commit.metadata.get(key)?.split_once(' ')?;
-            Some([one, other].map(|id| id.parse::<CommitId>().ok()))
-        };
-        let mut warnings = Warnings::new(&context, repository, branch);
-        if let Some([Some(merge), Some(undo)]) = ids(UNDONE_KEY) {
-            warnings.of_undone(UndoneMerge { merge, undo });
-        }
-        if let Some(ids) = ids(DOUBTS_KEY).or(ids(LEFT_BEHIND_KEY)) {
-            let found = self.scan_again(repository, commit, ids).await.unwrap_or_default();
-            if commit.metadata.contains_key(DOUBTS_KEY) {
-                warnings.of_doubts(&found.doubts);
-            }
-            if commit.metadata.contains_key(LEFT_BEHIND_KEY) {
-                warnings.of_left_behind(&found.left_behind);
-            }
-        }
-        warnings.texts
+pub async fn load_merge_warnings(
+    context: &Context,
+    repository: &RepositoryName,
+    branch: &BranchName,
+    commit: &Commit,
+    visible: &(dyn Fn() -> PathFilter + Sync),
+) -> Vec<String> {
+    if ![DOUBTS_KEY, LEFT_BEHIND_KEY, UNDONE_KEY].iter().any(|key| commit.metadata.contains_key(*key)) {
+        return Vec::new();
     }
+    let visible = visible();
+    let ids = |key| {
+        let (one, other) = commit.metadata.get(key)?.split_once(' ')?;
+        Some([one, other].map(|id| id.parse::<CommitId>().ok()))
+    };
+    let mut warnings = Warnings::new(&visible, repository, branch);
+    if let Some([Some(merge), Some(undo)]) = ids(UNDONE_KEY) {
+        warnings.of_undone(UndoneMerge { merge, undo });
+    }
+    if let Some(ids) = ids(DOUBTS_KEY).or(ids(LEFT_BEHIND_KEY)) {
+        let found = scan_again(context, repository, commit, ids).await.unwrap_or_default();
+        if commit.metadata.contains_key(DOUBTS_KEY) {
+            warnings.of_doubts(&found.doubts);
+        }
+        if commit.metadata.contains_key(LEFT_BEHIND_KEY) {
+            warnings.of_left_behind(&found.left_behind);
+        }
+    }
+    warnings.texts
+}
 
-    /// Returns the findings of the merge that made a commit, without the doubts about paths that it dropped.
-    async fn scan_again(
-        &self,
-        repository: &RepositoryName,
-        commit: &Commit,
-        [base, source]: [Option<CommitId>; 2],
-    ) -> Result<Findings> {
-        let snapshot = self.snapshot().await?;
-        let repository = load_repository(&snapshot, repository).await?;
-        let merger = Merger::new(self.base_builder(&snapshot, &repository).await?, true);
-        let is_merge =
-            commit.parents.len() > 1 || Link::of(commit).is_some_and(|link| link.kind == LinkKind::Squash);
-        let commits = [base, commit.parents.first().copied(), source];
-        let (sides, base) = match commits {
-            [_, Some(destination), Some(source)] if is_merge => {
-                merger.sides_of([destination, source], None).await?
-            }
-            [base, destination, source] => {
-                let (base, destination) = (merger.tree_of(base).await?, merger.tree_of(destination).await?);
-                let trees = Trees { base, destination, source: merger.tree_of(source).await? };
-                (Sides { trees, commits, pick: None }, MergeBase::default())
-            }
-        };
-        // With this strategy, the scan finds the most names of both a file and a directory.
-        let rules = Rules {
-            strategy: Strategy::SourceWins,
-            choices: &Choices::default(),
-            combines: None,
-            follows_moves: false,
-        };
-        let ranges = &merger.ranges();
-        let (mut found, ..) = scan(merger.site(ranges, &base, false), sides, rules).await?;
-        if commit.metadata.contains_key(MOVES_KEY) {
-            let site = merger.site(ranges, &base, false);
-            let followed = FollowedMoves::find(site, sides.trees, &found.doubts).await?;
-            found.doubts.retain(|path, _| !followed.lead_to(path));
+/// Returns the findings of the merge that made a commit, without the doubts about paths that it dropped.
+#[boxed]
+async fn scan_again(
+    context: &Context,
+    repository: &RepositoryName,
+    commit: &Commit,
+    [base, source]: [Option<CommitId>; 2],
+) -> Result<Findings> {
+    let snapshot = context.snapshot().await?;
+    let repository = load_repository(&snapshot, repository).await?;
+    let merger = Merger::new(create_base_builder(context, &snapshot, &repository).await?, true);
+    let is_merge =
+        commit.parents.len() > 1 || Link::of(commit).is_some_and(|link| link.kind == LinkKind::Squash);
+    let commits = [base, commit.parents.first().copied(), source];
+    let (sides, base) = match commits {
+        [_, Some(destination), Some(source)] if is_merge => {
+            merger.sides_of([destination, source], None).await?
         }
-        let mut kept = Doubts::new();
-        for (path, doubt) in std::mem::take(&mut found.doubts) {
-            if !matches!(doubt, Doubt::HiddenDirectory { .. }) {
-                kept.extend(lookup(&**ranges, commit.metarange, &path).await?.map(|_| (path, doubt)));
-            }
+        [base, destination, source] => {
+            let (base, destination) = (merger.tree_of(base).await?, merger.tree_of(destination).await?);
+            let trees = Trees { base, destination, source: merger.tree_of(source).await? };
+            (Sides { trees, commits, pick: None }, MergeBase::default())
         }
-        // The commit does not say how its conflicts were resolved, so its tree tells which directories it hides.
-        for name in &found.tables.clashes {
-            if hides_directory(ranges, commit.metarange, name).await?
-                && !hides_directory(ranges, sides.trees.destination, name).await?
-                && !hides_directory(ranges, sides.trees.source, name).await?
-            {
-                kept.insert(name.clone(), Doubt::HiddenDirectory { name: name.clone() });
-            }
-        }
-        found.doubts = kept;
-        Ok(found)
+    };
+    // With this strategy, the scan finds the most names of both a file and a directory.
+    let rules = Rules {
+        strategy: Strategy::SourceWins,
+        choices: &Choices::default(),
+        combines: None,
+        follows_moves: false,
+    };
+    let ranges = &merger.ranges();
+    let (mut found, ..) = scan(merger.site(ranges, &base, false), sides, rules).await?;
+    if commit.metadata.contains_key(MOVES_KEY) {
+        let site = merger.site(ranges, &base, false);
+        let followed = FollowedMoves::find(site, sides.trees, &found.doubts).await?;
+        found.doubts.retain(|path, _| !followed.lead_to(path));
     }
+    let mut kept = Doubts::new();
+    for (path, doubt) in std::mem::take(&mut found.doubts) {
+        if !matches!(doubt, Doubt::HiddenDirectory { .. }) {
+            kept.extend(lookup(&**ranges, commit.metarange, &path).await?.map(|_| (path, doubt)));
+        }
+    }
+    // The commit does not say how its conflicts were resolved, so its tree tells which directories it hides.
+    for name in &found.tables.clashes {
+        if hides_directory(ranges, commit.metarange, name).await?
+            && !hides_directory(ranges, sides.trees.destination, name).await?
+            && !hides_directory(ranges, sides.trees.source, name).await?
+        {
+            kept.insert(name.clone(), Doubt::HiddenDirectory { name: name.clone() });
+        }
+    }
+    found.doubts = kept;
+    Ok(found)
 }

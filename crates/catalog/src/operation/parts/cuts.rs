@@ -35,39 +35,37 @@ struct Lane {
     rows: u64,
 }
 
-impl Context {
-    /// Returns paths that split the fold of a branch's sealed layers into at most `parts` parts, each with the work of at
-    /// least `Settings::part_entries` entries. Returns `None` if there is too little work for one.
-    pub(super) async fn fold_cuts(
-        &self,
-        branch: &BranchRecord,
-        view: &View,
-        snapshot: &Arc<dyn Snapshot>,
-        parts: usize,
-    ) -> Result<Option<Vec<Bytes>>> {
-        let (lanes, least) = (lanes(branch, snapshot).await?, self.settings.part_entries.max(1));
-        let rows: u64 = lanes.iter().map(|lane| lane.rows).sum();
-        let mut work: Vec<(Bytes, u64)> = view.copied_ranges().try_collect().await?;
-        // Finding the touched ranges takes a scan of the changes, which is saved where it cannot add a part.
-        if (branch.has_deltas() || rows.saturating_mul(MOST_WORK_OF_ROW) >= least)
-            && (rows + total(&work)) / least < parts as u64
-            && open_tree(&*view.ranges, view.stack.base).await?.count() / KEPT_AS_ONE >= least
-        {
-            let mut touched = view.touched_ranges(snapshot);
-            while let Some(range) = touched.try_next().await? {
-                work.push((range.min_key, range.count.div_ceil(KEPT_AS_ONE)));
-            }
+/// Returns paths that split the fold of a branch's sealed layers into at most `parts` parts, each with the work of at
+/// least `Settings::part_entries` entries. Returns `None` if there is too little work for one.
+pub(super) async fn fold_cuts(
+    context: &Context,
+    branch: &BranchRecord,
+    view: &View,
+    snapshot: &Arc<dyn Snapshot>,
+    parts: usize,
+) -> Result<Option<Vec<Bytes>>> {
+    let (lanes, least) = (lanes(branch, snapshot).await?, context.settings.part_entries.max(1));
+    let rows: u64 = lanes.iter().map(|lane| lane.rows).sum();
+    let mut work: Vec<(Bytes, u64)> = view.copied_ranges().try_collect().await?;
+    // Finding the touched ranges takes a scan of the changes, which is saved where it cannot add a part.
+    if (branch.has_deltas() || rows.saturating_mul(MOST_WORK_OF_ROW) >= least)
+        && (rows + total(&work)) / least < parts as u64
+        && open_tree(&*view.ranges, view.stack.base).await?.count() / KEPT_AS_ONE >= least
+    {
+        let mut touched = view.touched_ranges(snapshot);
+        while let Some(range) = touched.try_next().await? {
+            work.push((range.min_key, range.count.div_ceil(KEPT_AS_ONE)));
         }
-        let parts = (parts as u64).min((rows + total(&work)) / least);
-        if parts < 2 {
-            return Ok((parts == 1).then(Vec::new));
-        }
-        let samples = rows.min(parts * SAMPLES);
-        work.extend(
-            sample(&lanes, view, snapshot, samples).await?.into_iter().map(|path| (path, rows / samples)),
-        );
-        Ok(Some(quantiles(work, parts)))
     }
+    let parts = (parts as u64).min((rows + total(&work)) / least);
+    if parts < 2 {
+        return Ok((parts == 1).then(Vec::new));
+    }
+    let samples = rows.min(parts * SAMPLES);
+    work.extend(
+        sample(&lanes, view, snapshot, samples).await?.into_iter().map(|path| (path, rows / samples)),
+    );
+    Ok(Some(quantiles(work, parts)))
 }
 
 /// Returns the visible paths of `count` evenly spaced rows.

@@ -10,6 +10,7 @@ use futures::future::BoxFuture;
 
 use super::task::{PartTask, Work};
 use crate::context::Context;
+use crate::operation::parts::find_able_workers;
 use crate::ports::part_workers::PartWorkers;
 use crate::record::RepositoryRecord;
 
@@ -31,24 +32,22 @@ pub(crate) struct DiffTrees {
     least_bytes: u64,
 }
 
-impl Context {
-    /// Prepares a diff of the base, left and right trees.
-    pub(crate) async fn diff_trees(
-        &self,
-        repository: &RepositoryRecord,
-        [base, left, right]: [TreeId; 3],
-    ) -> braid_types::Result<DiffTrees> {
-        Ok(DiffTrees {
-            ranges: self.ranges(repository).await?,
-            pool: self.pool().clone(),
-            base,
-            left,
-            right,
-            repository: repository.clone(),
-            workers: self.able_workers().cloned(),
-            least_bytes: self.settings.part_bytes / TREE_OF_DIFF,
-        })
-    }
+/// Prepares a diff of the base, left and right trees.
+pub(crate) async fn diff_trees(
+    context: &Context,
+    repository: &RepositoryRecord,
+    [base, left, right]: [TreeId; 3],
+) -> braid_types::Result<DiffTrees> {
+    Ok(DiffTrees {
+        ranges: context.ranges(repository).await?,
+        pool: context.pool().clone(),
+        base,
+        left,
+        right,
+        repository: repository.clone(),
+        workers: find_able_workers(context).cloned(),
+        least_bytes: context.settings.part_bytes / TREE_OF_DIFF,
+    })
 }
 
 impl DiffTrees {

@@ -4,6 +4,7 @@ use bytes::Bytes;
 use prost::Message;
 
 use crate::context::Context;
+use crate::operation::parts::find_able_workers;
 
 /// A part of a job, in its feature's encoding. Computing it twice, or after its job has ended, must do no harm.
 ///
@@ -29,15 +30,13 @@ impl JobPart {
     }
 }
 
-impl Context {
-    /// Returns how many parts of a job the workers should have at once; 0 without workers.
-    pub(crate) fn worker_slots(&self) -> usize {
-        self.part_workers().map_or(0, |workers| workers.parts())
-    }
+/// Returns how many parts of a job the workers should have at once; 0 without workers.
+pub(crate) fn count_worker_slots(context: &Context) -> usize {
+    context.part_workers().map_or(0, |workers| workers.parts())
+}
 
-    /// Has a worker compute a part. Returns `None` if none did, and the caller then computes it itself.
-    pub(crate) async fn compute_on_worker(&self, part: JobPart) -> Option<Bytes> {
-        let task = JobPartMessage { part: Some(part) }.encode_to_vec();
-        self.able_workers()?.compute(task.into()).await.ok()
-    }
+/// Has a worker compute a part. Returns `None` if none did, and the caller then computes it itself.
+pub(crate) async fn compute_on_worker(context: &Context, part: JobPart) -> Option<Bytes> {
+    let task = JobPartMessage { part: Some(part) }.encode_to_vec();
+    find_able_workers(context)?.compute(task.into()).await.ok()
 }

@@ -13,75 +13,69 @@ use crate::context::Context;
 use crate::context::opened_refs::OpenedRef;
 use crate::context::read_lease::KnownRef;
 use crate::context::shared_reads::Arrival;
+use crate::operation::read::open::add_deletion_alarm;
 use crate::record::{self, BranchRecord, RepositoryRecord, staged};
 use crate::transaction::branch_state::is_empty;
 use crate::view::View;
 
 type Opened = Option<(Arc<dyn Snapshot>, OpenedRef)>;
 
-impl Context {
-    /// Opens a branch whose repository is leased. Returns `None` if the ref is something else, or probably has staged entries.
-    pub(super) async fn share_clean_branch(
-        &self,
-        known: &KnownRef,
-        reference: &RefExpression,
-        arrival: Option<Arrival>,
-    ) -> Result<Opened> {
-        let repository = &known.target.repository;
-        let shows_staged = known.target.kind == RefKind::Branch && known.target.commit.is_none();
-        let Some(name) = shows_staged.then(|| BranchName::new(reference.base()).ok()).flatten() else {
-            return Ok(None);
-        };
-        if !self.hints().of(&repository.name, &name).is_some_and(|hint| hint.may_be_clean()) {
-            return Ok(None);
-        }
-        let start = || {
-            let branch = Arc::new((self.clone(), Arc::clone(repository), name));
-            move || {
-                let branch = Arc::clone(&branch);
-                async move {
-                    let (context, repository, name) = &*branch;
-                    context.open_probably_clean(repository, name).await
-                }
-                .boxed()
+/// Opens a branch whose repository is leased. Returns `None` if the ref is something else, or probably has staged entries.
+pub(super) async fn share_clean_branch(
+    context: &Context,
+    known: &KnownRef,
+    reference: &RefExpression,
+    arrival: Option<Arrival>,
+) -> Result<Opened> {
+    let repository = &known.target.repository;
+    let shows_staged = known.target.kind == RefKind::Branch && known.target.commit.is_none();
+    let Some(name) = shows_staged.then(|| BranchName::new(reference.base()).ok()).flatten() else {
+        return Ok(None);
+    };
+    if !context.hints().of(&repository.name, &name).is_some_and(|hint| hint.may_be_clean()) {
+        return Ok(None);
+    }
+    let start = || {
+        let branch = Arc::new((context.clone(), Arc::clone(repository), name));
+        move || {
+            let branch = Arc::clone(&branch);
+            async move {
+                let (context, repository, name) = &*branch;
+                open_probably_clean(context, repository, name).await
             }
-        };
-        let opened = match arrival.and_then(|arrival| known.reads.find_since(arrival)) {
-            Some(Ok(opened)) => opened,
-            _ => known.reads.join(start).await.transpose()?.flatten(),
-        };
-        // The record in the shared result may be older than this reader's lease.
-        Ok(opened
-            .map(|(snapshot, opened)| (snapshot, OpenedRef { repository: Arc::clone(repository), ..opened })))
-    }
+            .boxed()
+        }
+    };
+    let opened = match arrival.and_then(|arrival| known.reads.find_since(arrival)) {
+        Some(Ok(opened)) => opened,
+        _ => known.reads.join(start).await.transpose()?.flatten(),
+    };
+    // The record in the shared result may be older than this reader's lease.
+    Ok(opened
+        .map(|(snapshot, opened)| (snapshot, OpenedRef { repository: Arc::clone(repository), ..opened })))
+}
 
-    async fn open_probably_clean(
-        &self,
-        repository: &Arc<RepositoryRecord>,
-        name: &BranchName,
-    ) -> Result<Opened> {
-        let key = record::branch::key(&repository.id, name);
-        let first_entry =
-            self.hints().of(&repository.name, name).map(|hint| (staged::range(&hint.open.token), 1));
-        let snapshot = self.snapshot_with(Prefetch::keys([key.clone()]).scans(first_entry)).await?;
-        let Some(row) = snapshot.get(&key).await? else { return Ok(None) };
-        let (branch, ranges) = (BranchRecord::decode(&row)?, self.ranges(repository).await?);
-        let hint = self.hints().note_branch(repository, name, &branch);
-        let view = if hint.may_be_clean() && is_empty(&snapshot, &branch.open).await? {
-            View::sealed(&branch, ranges)
-        } else {
-            hint.note_entries();
-            View::staged(&branch, ranges)
-        };
-        let view = self.with_deletion_alarm(view, repository, name);
-        Ok(Some((
-            snapshot,
-            OpenedRef {
-                repository: Arc::clone(repository),
-                view,
-                head: branch.head,
-                reset_at: branch.reset_at,
-            },
-        )))
-    }
+async fn open_probably_clean(
+    context: &Context,
+    repository: &Arc<RepositoryRecord>,
+    name: &BranchName,
+) -> Result<Opened> {
+    let key = record::branch::key(&repository.id, name);
+    let first_entry =
+        context.hints().of(&repository.name, name).map(|hint| (staged::range(&hint.open.token), 1));
+    let snapshot = context.snapshot_with(Prefetch::keys([key.clone()]).scans(first_entry)).await?;
+    let Some(row) = snapshot.get(&key).await? else { return Ok(None) };
+    let (branch, ranges) = (BranchRecord::decode(&row)?, context.ranges(repository).await?);
+    let hint = context.hints().note_branch(repository, name, &branch);
+    let view = if hint.may_be_clean() && is_empty(&snapshot, &branch.open).await? {
+        View::sealed(&branch, ranges)
+    } else {
+        hint.note_entries();
+        View::staged(&branch, ranges)
+    };
+    let view = add_deletion_alarm(context, view, repository, name);
+    Ok(Some((
+        snapshot,
+        OpenedRef { repository: Arc::clone(repository), view, head: branch.head, reset_at: branch.reset_at },
+    )))
 }

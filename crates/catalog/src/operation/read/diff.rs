@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use braid_boxed::boxed;
 use braid_kv::{Prefetch, Snapshot};
+use braid_policy::PathFilter;
 use braid_tree::{DirectoryQuery, TreeId};
 use braid_types::{
     BranchName, CommitId, DiffMode, PathPrefix, RefExpression, RefKind, RepositoryName, Result,
@@ -11,15 +12,19 @@ use braid_types::{
 };
 use bytes::Bytes;
 
-use super::differences::Compared;
-use super::differences::{ChangeSummary, Changed, DiffItem, DiffQuery, Differences, Peeked, Source};
+use super::differences::{
+    ChangeSummary, Changed, Compared, DiffItem, DiffQuery, Differences, Peeked, Source,
+};
 use super::open::OpenRef;
 use super::stat::ObjectLookup;
 use crate::context::Context;
+use crate::guards::gc::load_live_tree;
 use crate::guards::resolution::resolve;
-use crate::operation::history::merge_base::BaseBuilder;
+use crate::operation::history::merge_base::{BaseBuilder, create_base_builder, find_shared_fork};
 use crate::operation::merge::Merger;
+use crate::operation::parts::diff::diff_trees;
 use crate::record::{self, BranchRecord, RepositoryRecord};
+use crate::scope::Scope;
 use crate::transaction::branch_state::is_clean;
 use crate::transaction::load::{load_branch, load_repository};
 use crate::transaction::page::{Page, PageRequest, PageStart};
@@ -47,289 +52,319 @@ pub struct DiffLookups {
     pub omits_left_changes: bool,
 }
 
-impl Context {
-    /// Returns the differences between two refs.
-    #[boxed]
-    pub async fn diff(&self, repository: &RepositoryName, request: &DiffRequest) -> Result<Differences> {
-        let query = directory_query(&request.query);
-        self.diff_in(self.stream_snapshot().await?, repository, request, &query, None).await
-    }
+/// Returns the differences between two refs.
+#[boxed]
+pub async fn diff_refs(
+    context: &Context,
+    scope: &dyn Scope,
+    visible: &PathFilter,
+    repository: &RepositoryName,
+    request: &DiffRequest,
+) -> Result<Differences> {
+    let query = directory_query(&request.query);
+    diff_in(context, scope, visible, context.stream_snapshot(scope).await?, repository, request, &query, None)
+        .await
+}
 
-    /// Returns one page of the differences between two refs, and their [warnings](Differences::warnings). All pages read the same snapshot.
-    #[boxed]
-    pub async fn list_diff(
-        &self,
-        repository: &RepositoryName,
-        request: &DiffRequest,
-        page: &PageRequest,
-    ) -> Result<(Page<Changed>, Vec<String>)> {
-        self.page_of_diff(repository, request, page).await
-    }
+/// Returns one page of the differences between two refs, and their [warnings](Differences::warnings). All pages read the same snapshot.
+#[boxed]
+pub async fn list_diff(
+    context: &Context,
+    scope: &dyn Scope,
+    visible: &PathFilter,
+    repository: &RepositoryName,
+    request: &DiffRequest,
+    page: &PageRequest,
+) -> Result<(Page<Changed>, Vec<String>)> {
+    read_diff_page(context, scope, visible, repository, request, page).await
+}
 
-    /// As [`list_diff`](Self::list_diff), for a caller that needs no objects.
-    #[boxed]
-    pub async fn list_diff_summaries(
-        &self,
-        repository: &RepositoryName,
-        request: &DiffRequest,
-        page: &PageRequest,
-    ) -> Result<(Page<ChangeSummary>, Vec<String>)> {
-        self.page_of_diff(repository, request, page).await
-    }
+/// As [`list_diff`](list_diff), for a caller that needs no objects.
+#[boxed]
+pub async fn list_diff_summaries(
+    context: &Context,
+    scope: &dyn Scope,
+    visible: &PathFilter,
+    repository: &RepositoryName,
+    request: &DiffRequest,
+    page: &PageRequest,
+) -> Result<(Page<ChangeSummary>, Vec<String>)> {
+    read_diff_page(context, scope, visible, repository, request, page).await
+}
 
-    async fn page_of_diff<T: DiffItem>(
-        &self,
-        repository: &RepositoryName,
-        request: &DiffRequest,
-        page: &PageRequest,
-    ) -> Result<(Page<T>, Vec<String>)> {
-        let DiffQuery { prefix, delimiter, after } = &request.query;
-        let (left, right, mode) = (request.left.text(), request.right.text(), mode_name(request.mode));
-        let scope = ["diff", repository.as_str(), left, right, mode, prefix.as_str(), delimiter, after];
-        let start = PageStart::open(self, page, &scope).await?;
-        let mut query = directory_query(&request.query);
-        if let Some(after) = &start.after {
-            query.after = Some(Bytes::copy_from_slice(after));
-        }
-        let mut differences = self
-            .diff_in(Arc::clone(&start.snapshot), repository, request, &query, Some(page.limit()))
-            .await?;
-        let mut items = Vec::new();
-        while items.len() < page.limit() {
-            let Some(item) = differences.next_as::<T>().await? else {
-                return Ok((Page { items, next_token: String::new() }, differences.warnings));
-            };
-            items.push(item);
-        }
-        // Counting the next item may be slow, so do not check whether there is one.
-        let next_token = items.last().map(|item| start.token_after(item.name().as_bytes()));
-        Ok((Page { items, next_token: next_token.unwrap_or_default() }, differences.warnings))
+async fn read_diff_page<T: DiffItem>(
+    context: &Context,
+    scope: &dyn Scope,
+    visible: &PathFilter,
+    repository: &RepositoryName,
+    request: &DiffRequest,
+    page: &PageRequest,
+) -> Result<(Page<T>, Vec<String>)> {
+    let DiffQuery { prefix, delimiter, after } = &request.query;
+    let (left, right, mode) = (request.left.text(), request.right.text(), mode_name(request.mode));
+    let extent = ["diff", repository.as_str(), left, right, mode, prefix.as_str(), delimiter, after];
+    let start = PageStart::open(context, page, &extent).await?;
+    let mut query = directory_query(&request.query);
+    if let Some(after) = &start.after {
+        query.after = Some(Bytes::copy_from_slice(after));
     }
-
-    /// Returns the uncommitted changes of a branch.
-    #[boxed]
-    pub async fn diff_branch(
-        &self,
-        repository: &RepositoryName,
-        branch: &BranchName,
-        query: &DiffQuery,
-    ) -> Result<Differences> {
-        let snapshot = self.stream_snapshot().await?;
-        let snapshot = self.with_branch_rows(snapshot, repository, branch).await?;
-        let repository = load_repository(&snapshot, repository).await?;
-        let record = load_branch(&snapshot, &repository, branch).await?;
-        self.diff_branch_in(snapshot, &repository, &record, query).await
-    }
-
-    /// Returns at most `limit` of the uncommitted changes of a branch, in the order of their paths. With `is_name`, the prefix
-    /// is the whole name of an object or a directory, so `data` leaves out `data_old`.
-    #[boxed]
-    pub async fn first_changes(
-        &self,
-        repository: &RepositoryName,
-        branch: &BranchName,
-        prefix: &PathPrefix,
-        is_name: bool,
-        limit: usize,
-    ) -> Result<Vec<Changed>> {
-        // Nearly every merge and diff asks, and usually there are none. Then this takes one read, and opens no tree.
-        let hint = self.parts.kv.is_remote().then(|| self.hints().of(repository, branch)).flatten();
-        let first_entry =
-            Prefetch::default().scans(hint.map(|hint| (record::staged::range(&hint.open.token), 1)));
-        let snapshot = self.branch_snapshot(repository, branch, first_entry).await?;
-        let repository = load_repository(&snapshot, repository).await?;
-        let record = load_branch(&snapshot, &repository, branch).await?;
-        if snapshot.is_remote() {
-            self.hints().note_branch(&repository, branch, &record);
-        }
-        if is_clean(&snapshot, &record).await? {
-            return Ok(Vec::new());
-        }
-        let under = |prefix| {
-            let (snapshot, repository, record) = (Arc::clone(&snapshot), &repository, &record);
-            async move {
-                self.diff_branch_in(
-                    snapshot,
-                    repository,
-                    record,
-                    &DiffQuery { prefix, ..DiffQuery::default() },
-                )
-                .await
-            }
+    let mut differences = diff_in(
+        context,
+        scope,
+        visible,
+        Arc::clone(&start.snapshot),
+        repository,
+        request,
+        &query,
+        Some(page.limit()),
+    )
+    .await?;
+    let mut items = Vec::new();
+    while items.len() < page.limit() {
+        let Some(item) = differences.next_as::<T>().await? else {
+            return Ok((Page { items, next_token: String::new() }, differences.warnings));
         };
-        let (mut differences, mut changes) = (under(prefix.clone()).await?, Vec::new());
-        if is_name {
-            changes.extend(differences.next().await?.filter(|first| first.name() == prefix.as_str()));
-            // A path of the maximum length cannot be a directory.
-            let Ok(directory) = PathPrefix::new(format!("{prefix}/")) else { return Ok(changes) };
-            differences = under(directory).await?;
-        }
-        while changes.len() < limit
-            && let Some(change) = differences.next().await?
-        {
-            changes.push(change);
-        }
-        Ok(changes)
+        items.push(item);
     }
+    // Counting the next item may be slow, so do not check whether there is one.
+    let next_token = items.last().map(|item| start.token_after(item.name().as_bytes()));
+    Ok((Page { items, next_token: next_token.unwrap_or_default() }, differences.warnings))
+}
 
-    async fn diff_branch_in(
-        &self,
-        snapshot: Arc<dyn Snapshot>,
-        repository: &RepositoryRecord,
-        branch: &BranchRecord,
-        query: &DiffQuery,
-    ) -> Result<Differences> {
-        let trees = self.diff_trees(repository, [branch.base; 3]).await?;
-        let compared = Compared { trees, right: Stack::staged(branch), snapshot };
-        Ok(self.differences(compared, repository, &directory_query(query)))
-    }
+/// Returns the uncommitted changes of a branch.
+#[boxed]
+pub async fn diff_branch(
+    context: &Context,
+    scope: &dyn Scope,
+    visible: &PathFilter,
+    repository: &RepositoryName,
+    branch: &BranchName,
+    query: &DiffQuery,
+) -> Result<Differences> {
+    let snapshot = context.stream_snapshot(scope).await?;
+    let snapshot = context.with_branch_rows(snapshot, repository, branch).await?;
+    let repository = load_repository(&snapshot, repository).await?;
+    let record = load_branch(&snapshot, &repository, branch).await?;
+    diff_branch_in(context, visible, snapshot, &repository, &record, query).await
+}
 
-    async fn diff_in(
-        &self,
-        snapshot: Arc<dyn Snapshot>,
-        repository: &RepositoryName,
-        request: &DiffRequest,
-        query: &DirectoryQuery,
-        expected_items: Option<usize>,
-    ) -> Result<Differences> {
-        let repository = load_repository(&snapshot, repository).await?;
-        let merger = Merger::new(self.base_builder(&snapshot, &repository).await?, true);
-        let DiffSides { commits, left, right, branch } =
-            self.diff_sides(&merger.bases, [&request.left, &request.right]).await?;
-        let (base, warnings) = match request.mode {
-            DiffMode::TwoDot => (left, Vec::new()),
-            DiffMode::ThreeDot => {
-                merger.preview(commits, [left, right.base], &branch, query.after.is_some()).await?
-            }
-        };
-        let mut trees = self.diff_trees(&repository, [base, left, right.base]).await?;
-        if !merger.bases.scratch.is_unused() {
-            trees.read_only_here(merger.bases.scratch.reader());
-        }
-        let compared = Compared { trees, right, snapshot: Arc::clone(&snapshot) };
-        let mut differences = Differences { warnings, ..self.differences(compared, &repository, query) };
-        if let (Source::Trees(diff), Some(items)) = (&mut differences.source, expected_items) {
-            diff.expect(items);
-        }
-        if base != left
-            && query.after.is_none()
-            && self.hides_all(&mut differences, &repository, query).await?
-        {
-            differences.warnings.push(empty_merge_warning(request));
-        }
-        Ok(differences)
+/// Returns at most `limit` of the uncommitted changes of a branch, in the order of their paths. With `is_name`, the prefix
+/// is the whole name of an object or a directory, so `data` leaves out `data_old`.
+#[boxed]
+pub async fn list_first_changes(
+    context: &Context,
+    visible: &PathFilter,
+    repository: &RepositoryName,
+    branch: &BranchName,
+    prefix: &PathPrefix,
+    is_name: bool,
+    limit: usize,
+) -> Result<Vec<Changed>> {
+    // Nearly every merge and diff asks, and usually there are none. Then this takes one read, and opens no tree.
+    let hint = context.parts.kv.is_remote().then(|| context.hints().of(repository, branch)).flatten();
+    let first_entry =
+        Prefetch::default().scans(hint.map(|hint| (record::staged::range(&hint.open.token), 1)));
+    let snapshot = context.branch_snapshot(repository, branch, first_entry).await?;
+    let repository = load_repository(&snapshot, repository).await?;
+    let record = load_branch(&snapshot, &repository, branch).await?;
+    if snapshot.is_remote() {
+        context.hints().note_branch(&repository, branch, &record);
     }
+    if is_clean(&snapshot, &record).await? {
+        return Ok(Vec::new());
+    }
+    let under = |prefix| {
+        let (snapshot, repository, record) = (Arc::clone(&snapshot), &repository, &record);
+        async move {
+            diff_branch_in(
+                context,
+                visible,
+                snapshot,
+                repository,
+                record,
+                &DiffQuery { prefix, ..DiffQuery::default() },
+            )
+            .await
+        }
+    };
+    let (mut differences, mut changes) = (under(prefix.clone()).await?, Vec::new());
+    if is_name {
+        changes.extend(differences.next().await?.filter(|first| first.name() == prefix.as_str()));
+        // A path of the maximum length cannot be a directory.
+        let Ok(directory) = PathPrefix::new(format!("{prefix}/")) else { return Ok(changes) };
+        differences = under(directory).await?;
+    }
+    while changes.len() < limit
+        && let Some(change) = differences.next().await?
+    {
+        changes.push(change);
+    }
+    Ok(changes)
+}
 
-    /// Returns whether a three-dot diff is empty although its sides differ.
-    #[boxed]
-    async fn hides_all(
-        &self,
-        merged: &mut Differences,
-        repository: &RepositoryRecord,
-        query: &DirectoryQuery,
-    ) -> Result<bool> {
-        if !merged.is_at_end().await? {
-            return Ok(false);
-        }
-        let mut direct = merged.compared.clone();
-        direct.trees.base = direct.trees.left;
-        // Grouping would count a whole directory.
-        let paths = DirectoryQuery { prefix: query.prefix.clone(), ..DirectoryQuery::default() };
-        Ok(!self.differences(direct, repository, &paths).is_at_end().await?)
-    }
+async fn diff_branch_in(
+    context: &Context,
+    visible: &PathFilter,
+    snapshot: Arc<dyn Snapshot>,
+    repository: &RepositoryRecord,
+    branch: &BranchRecord,
+    query: &DiffQuery,
+) -> Result<Differences> {
+    let trees = diff_trees(context, repository, [branch.base; 3]).await?;
+    let compared = Compared { trees, right: Stack::staged(branch), snapshot };
+    Ok(build_differences(visible, compared, repository, &directory_query(query)))
+}
 
-    /// Opens the states of a diff in one snapshot. `path` is what will be compared: an object, or a directory with its slash.
-    #[boxed]
-    pub async fn diff_lookups(
-        &self,
-        repository: &RepositoryName,
-        refs: [&RefExpression; 2],
-        mode: DiffMode,
-        path: &PathPrefix,
-    ) -> Result<DiffLookups> {
-        let snapshot = self.snapshot().await?;
-        let repository = Arc::new(load_repository(&snapshot, repository).await?);
-        let bases = self.base_builder(&snapshot, &repository).await?;
-        let sides @ DiffSides { commits: [left, right], .. } = self.diff_sides(&bases, refs).await?;
-        let mut base = sides.left;
-        if mode == DiffMode::ThreeDot {
-            let fork = self.shared_fork(&snapshot, &repository, left, right).await?;
-            base = bases.readable(&bases.base(fork, None).await?, sides.left).await?;
+async fn diff_in(
+    context: &Context,
+    scope: &dyn Scope,
+    visible: &PathFilter,
+    snapshot: Arc<dyn Snapshot>,
+    repository: &RepositoryName,
+    request: &DiffRequest,
+    query: &DirectoryQuery,
+    expected_items: Option<usize>,
+) -> Result<Differences> {
+    let repository = load_repository(&snapshot, repository).await?;
+    let merger = Merger::new(create_base_builder(context, &snapshot, &repository).await?, true);
+    let DiffSides { commits, left, right, branch } =
+        diff_sides(context, scope, &merger.bases, [&request.left, &request.right]).await?;
+    let (base, warnings) = match request.mode {
+        DiffMode::TwoDot => (left, Vec::new()),
+        DiffMode::ThreeDot => {
+            merger.preview(visible, commits, [left, right.base], &branch, query.after.is_some()).await?
         }
-        let ranges = bases.scratch.reader();
-        let omits_left_changes = base != sides.left && {
-            let mut trees = self.diff_trees(&repository, [base, base, sides.left]).await?;
-            trees.read_only_here(Arc::clone(&ranges));
-            let compared =
-                Compared { trees, right: Stack::committed(sides.left), snapshot: Arc::clone(&snapshot) };
-            let query = directory_query(&DiffQuery { prefix: path.clone(), ..DiffQuery::default() });
-            let first = self.differences(compared, &repository, &query).next().await?;
-            let is_directory = path.is_empty() || path.as_str().ends_with('/');
-            first.is_some_and(|first| is_directory || first.name() == path.as_str())
-        };
-        let sides = [(Stack::committed(base), refs[0]), (sides.right, refs[1])].map(|(stack, reference)| {
-            let (snapshot, repository) = (Arc::clone(&snapshot), Arc::clone(&repository));
-            let view = View::new(stack, Arc::clone(&ranges));
-            let open =
-                OpenRef { snapshot, repository, view, head: None, reset_at: None, is_remembered: false };
-            ObjectLookup { open, reference: reference.clone() }
-        });
-        Ok(DiffLookups { sides, omits_left_changes })
+    };
+    let mut trees = diff_trees(context, &repository, [base, left, right.base]).await?;
+    if !merger.bases.scratch.is_unused() {
+        trees.read_only_here(merger.bases.scratch.reader());
     }
+    let compared = Compared { trees, right, snapshot: Arc::clone(&snapshot) };
+    let mut differences =
+        Differences { warnings, ..build_differences(visible, compared, &repository, query) };
+    if let (Source::Trees(diff), Some(items)) = (&mut differences.source, expected_items) {
+        diff.expect(items);
+    }
+    if base != left
+        && query.after.is_none()
+        && hides_all(visible, &mut differences, &repository, query).await?
+    {
+        differences.warnings.push(empty_merge_warning(request));
+    }
+    Ok(differences)
+}
 
-    async fn diff_sides(
-        &self,
-        bases: &BaseBuilder<'_>,
-        [named, right]: [&RefExpression; 2],
-    ) -> Result<DiffSides> {
-        let BaseBuilder { reads, repository, .. } = *bases;
-        let left = resolve(self, reads, repository, named).await?.committed(named)?;
-        let right = resolve(self, reads, repository, right).await?;
-        let left_tree = self.live_tree(reads, repository, &left.commit).await?;
-        let is_branch = left.kind == RefKind::Branch && named.is_at_head();
-        let branch = BranchName::new(if is_branch { named.base() } else { "BRANCH" })?;
-        let commits = [left.commit, right.commit];
-        Ok(DiffSides {
-            commits,
-            branch,
-            left: left_tree,
-            right: self.right_side(reads, repository, &right).await?,
-        })
+/// Returns whether a three-dot diff is empty although its sides differ.
+#[boxed]
+async fn hides_all(
+    visible: &PathFilter,
+    merged: &mut Differences,
+    repository: &RepositoryRecord,
+    query: &DirectoryQuery,
+) -> Result<bool> {
+    if !merged.is_at_end().await? {
+        return Ok(false);
     }
+    let mut direct = merged.compared.clone();
+    direct.trees.base = direct.trees.left;
+    // Grouping would count a whole directory.
+    let paths = DirectoryQuery { prefix: query.prefix.clone(), ..DirectoryQuery::default() };
+    Ok(!build_differences(visible, direct, repository, &paths).is_at_end().await?)
+}
 
-    fn differences(
-        &self,
-        compared: Compared,
-        repository: &RepositoryRecord,
-        query: &DirectoryQuery,
-    ) -> Differences {
-        let (source, visible) = (compared.source(query), self.visible.clone());
-        let namespace = Arc::clone(&repository.storage_namespace);
-        Differences {
-            warnings: Vec::new(),
-            peeked: Peeked::Nothing,
-            source,
-            compared,
-            scan: visible.scan(),
-            visible,
-            namespace,
-        }
+/// Opens the states of a diff in one snapshot. `path` is what will be compared: an object, or a directory with its slash.
+#[boxed]
+pub async fn diff_lookups(
+    context: &Context,
+    scope: &dyn Scope,
+    visible: &PathFilter,
+    repository: &RepositoryName,
+    refs: [&RefExpression; 2],
+    mode: DiffMode,
+    path: &PathPrefix,
+) -> Result<DiffLookups> {
+    let snapshot = context.snapshot().await?;
+    let repository = Arc::new(load_repository(&snapshot, repository).await?);
+    let bases = create_base_builder(context, &snapshot, &repository).await?;
+    let sides @ DiffSides { commits: [left, right], .. } = diff_sides(context, scope, &bases, refs).await?;
+    let mut base = sides.left;
+    if mode == DiffMode::ThreeDot {
+        let fork = find_shared_fork(context, &snapshot, &repository, left, right).await?;
+        base = bases.readable(&bases.base(fork, None).await?, sides.left).await?;
     }
+    let ranges = bases.scratch.reader();
+    let omits_left_changes = base != sides.left && {
+        let mut trees = diff_trees(context, &repository, [base, base, sides.left]).await?;
+        trees.read_only_here(Arc::clone(&ranges));
+        let compared =
+            Compared { trees, right: Stack::committed(sides.left), snapshot: Arc::clone(&snapshot) };
+        let query = directory_query(&DiffQuery { prefix: path.clone(), ..DiffQuery::default() });
+        let first = build_differences(visible, compared, &repository, &query).next().await?;
+        let is_directory = path.is_empty() || path.as_str().ends_with('/');
+        first.is_some_and(|first| is_directory || first.name() == path.as_str())
+    };
+    let sides = [(Stack::committed(base), refs[0]), (sides.right, refs[1])].map(|(stack, reference)| {
+        let (snapshot, repository) = (Arc::clone(&snapshot), Arc::clone(&repository));
+        let view = View::new(stack, Arc::clone(&ranges));
+        let open = OpenRef { snapshot, repository, view, head: None, reset_at: None, is_remembered: false };
+        ObjectLookup { open, reference: reference.clone() }
+    });
+    Ok(DiffLookups { sides, omits_left_changes })
+}
 
-    /// Resolves the right side: only a tree, unless uncommitted changes are requested.
-    async fn right_side(
-        &self,
-        reads: &dyn Reads,
-        repository: &RepositoryRecord,
-        right: &Resolved,
-    ) -> Result<Stack> {
-        if right.view == RefView::Staged
-            && let Some(branch) = right.staged_branch()
-        {
-            return Ok(Stack::staged(branch));
-        }
-        Ok(Stack::committed(self.live_tree(reads, repository, &right.commit).await?))
+async fn diff_sides(
+    context: &Context,
+    scope: &dyn Scope,
+    bases: &BaseBuilder<'_>,
+    [named, right]: [&RefExpression; 2],
+) -> Result<DiffSides> {
+    let BaseBuilder { reads, repository, .. } = *bases;
+    let left = resolve(context, scope, reads, repository, named).await?.committed(named)?;
+    let right = resolve(context, scope, reads, repository, right).await?;
+    let left_tree = load_live_tree(context, reads, repository, &left.commit).await?;
+    let is_branch = left.kind == RefKind::Branch && named.is_at_head();
+    let branch = BranchName::new(if is_branch { named.base() } else { "BRANCH" })?;
+    let commits = [left.commit, right.commit];
+    Ok(DiffSides {
+        commits,
+        branch,
+        left: left_tree,
+        right: resolve_right_side(context, reads, repository, &right).await?,
+    })
+}
+
+fn build_differences(
+    visible: &PathFilter,
+    compared: Compared,
+    repository: &RepositoryRecord,
+    query: &DirectoryQuery,
+) -> Differences {
+    let (source, visible) = (compared.source(query), visible.clone());
+    let namespace = Arc::clone(&repository.storage_namespace);
+    Differences {
+        warnings: Vec::new(),
+        peeked: Peeked::Nothing,
+        source,
+        compared,
+        scan: visible.scan(),
+        visible,
+        namespace,
     }
+}
+
+/// Resolves the right side: only a tree, unless uncommitted changes are requested.
+async fn resolve_right_side(
+    context: &Context,
+    reads: &dyn Reads,
+    repository: &RepositoryRecord,
+    right: &Resolved,
+) -> Result<Stack> {
+    if right.view == RefView::Staged
+        && let Some(branch) = right.staged_branch()
+    {
+        return Ok(Stack::staged(branch));
+    }
+    Ok(Stack::committed(load_live_tree(context, reads, repository, &right.commit).await?))
 }
 
 /// The sides of a diff: a tree, and a tree that may have layers on top.

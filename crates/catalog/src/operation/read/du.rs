@@ -15,6 +15,9 @@ use futures::stream::{self, StreamExt, TryStreamExt};
 use super::list_objects::{ListRequest, Listing, ObjectCursor};
 use super::open::{OpenRef, RefRead};
 use crate::context::Context;
+use crate::operation::read::list_objects::build_object_cursor;
+use crate::operation::read::open::{open_ref, open_streamed_ref};
+use crate::scope::Scope;
 use crate::view::View;
 
 /// Number of directories listed at once, and number summed concurrently.
@@ -41,49 +44,51 @@ pub struct DirectoryUsages {
     sum: Usage,
 }
 
-impl Context {
-    /// Returns the usage at `reference` of the paths that begin with `prefix`.
-    #[boxed]
-    pub async fn usage(
-        &self,
-        repository: &RepositoryName,
-        reference: &RefExpression,
-        prefix: &PathPrefix,
-    ) -> Result<Usage> {
-        let read = RefRead::of(repository, reference, &[]);
-        let OpenRef { snapshot, view, .. } = self.open_ref(read, None).await?;
-        view.visible_usage(&snapshot, prefix, &self.visible).await
-    }
+/// Returns the usage at `reference` of the paths that begin with `prefix`.
+#[boxed]
+pub async fn measure_usage(
+    context: &Context,
+    scope: &dyn Scope,
+    visible: &PathFilter,
+    repository: &RepositoryName,
+    reference: &RefExpression,
+    prefix: &PathPrefix,
+) -> Result<Usage> {
+    let read = RefRead::of(repository, reference, &[]);
+    let OpenRef { snapshot, view, .. } = open_ref(context, scope, read, None).await?;
+    view.visible_usage(&snapshot, prefix, visible).await
+}
 
-    /// Returns the usage of each common prefix below `prefix`, up to and including the `delimiter`, followed
-    /// by the total. All values come from one snapshot.
-    #[boxed]
-    pub async fn usage_by_directory(
-        &self,
-        repository: &RepositoryName,
-        reference: &RefExpression,
-        prefix: &PathPrefix,
-        delimiter: &str,
-    ) -> Result<DirectoryUsages> {
-        let open = self.open_streamed_ref(RefRead::of(repository, reference, &[])).await?;
-        let list = ListRequest {
-            prefix: prefix.clone(),
-            delimiter: delimiter.to_owned(),
-            after: String::new(),
-            arrival: None,
-        };
-        let listing = self.cursor_of(&open, &list);
-        let OpenRef { snapshot, view, .. } = open;
-        let prefix = prefix.clone();
-        Ok(DirectoryUsages {
-            prefix,
-            listing: Some(listing),
-            view,
-            snapshot,
-            visible: self.visible.clone(),
-            sum: Usage::default(),
-        })
-    }
+/// Returns the usage of each common prefix below `prefix`, up to and including the `delimiter`, followed
+/// by the total. All values come from one snapshot.
+#[boxed]
+pub async fn measure_usage_by_directory(
+    context: &Context,
+    scope: &dyn Scope,
+    visible: &PathFilter,
+    repository: &RepositoryName,
+    reference: &RefExpression,
+    prefix: &PathPrefix,
+    delimiter: &str,
+) -> Result<DirectoryUsages> {
+    let open = open_streamed_ref(context, scope, RefRead::of(repository, reference, &[])).await?;
+    let list = ListRequest {
+        prefix: prefix.clone(),
+        delimiter: delimiter.to_owned(),
+        after: String::new(),
+        arrival: None,
+    };
+    let listing = build_object_cursor(visible, &open, &list);
+    let OpenRef { snapshot, view, .. } = open;
+    let prefix = prefix.clone();
+    Ok(DirectoryUsages {
+        prefix,
+        listing: Some(listing),
+        view,
+        snapshot,
+        visible: visible.clone(),
+        sum: Usage::default(),
+    })
 }
 
 impl DirectoryUsages {

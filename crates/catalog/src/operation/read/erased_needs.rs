@@ -81,90 +81,94 @@ async fn end_of_removals(
     Ok(Some(log.unwrap_or(next.key)))
 }
 
+/// Returns the tables that need an erased file in the second tree, and did not need it in the first. A repository without
+/// erased data reads nothing for this, and any other reads what differs, except for large removals.
 #[boxed]
-impl Context {
-    /// Returns the tables that need an erased file in the second tree, and did not need it in the first. A repository without
-    /// erased data reads nothing for this, and any other reads what differs, except for large removals.
-    pub(crate) async fn new_erased_needs(
-        &self,
-        reads: &dyn Reads,
-        repository: &RepositoryRecord,
-        ranges: &Arc<dyn RangeStore>,
-        [before, after]: [TreeId; 2],
-    ) -> Result<Vec<ErasedNeed>> {
-        let erased = ErasedRecords::of(self, repository);
-        let Some(store) = self.parts.tables.as_deref().filter(|_| !erased.is_empty()) else {
-            return Ok(Vec::new());
-        };
-        // One erased file of each directory that gets some.
-        let (mut tables, mut arrivals) = (BTreeSet::new(), BTreeMap::new());
-        let mut diff = Diff::with_relocations(Arc::clone(ranges), self.pool(), before, after);
-        let mut removals = 0;
-        while let Some(change) = diff.next().await? {
-            let path = String::from_utf8_lossy(&change.key);
-            let logs =
-                directories_around(&path).filter(|directory| path[directory.len()..].starts_with(DELTA_LOG));
-            tables.extend(logs.map(str::to_owned));
-            let is_entry = path.starts_with(TABLE_ENTRIES) && !path.ends_with('/') && change.right.is_some();
-            tables.extend(is_entry.then(|| path.to_string()));
-            if let Some(tombstone) = erased.find(change.right.as_ref())
-                && erased.find(change.left.as_ref()).is_none()
-            {
-                arrivals.insert(parent_of(&path).to_owned(), (path.to_string(), tombstone));
-            }
-            removals = if change.right.is_none() { removals + 1 } else { 0 };
-            if removals == REMOVALS_BEFORE_SKIP {
-                let Some(end) = end_of_removals(ranges, after, &change.key).await? else { break };
-                diff.seek(&end);
-                removals = 0;
-            }
-        }
-        let paths: Vec<_> = arrivals.values().map(|(path, _)| path.as_str()).collect();
-        let mut needs = Vec::new();
-        for (table, format) in
-            tables_around(Box::new(TreeCursor::new(Arc::clone(ranges), after)), &paths).await?
+pub(crate) async fn find_new_erased_needs(
+    context: &Context,
+    reads: &dyn Reads,
+    repository: &RepositoryRecord,
+    ranges: &Arc<dyn RangeStore>,
+    [before, after]: [TreeId; 2],
+) -> Result<Vec<ErasedNeed>> {
+    let erased = ErasedRecords::of(context, repository);
+    let Some(store) = context.parts.tables.as_deref().filter(|_| !erased.is_empty()) else {
+        return Ok(Vec::new());
+    };
+    // One erased file of each directory that gets some.
+    let (mut tables, mut arrivals) = (BTreeSet::new(), BTreeMap::new());
+    let mut diff = Diff::with_relocations(Arc::clone(ranges), context.pool(), before, after);
+    let mut removals = 0;
+    while let Some(change) = diff.next().await? {
+        let path = String::from_utf8_lossy(&change.key);
+        let logs =
+            directories_around(&path).filter(|directory| path[directory.len()..].starts_with(DELTA_LOG));
+        tables.extend(logs.map(str::to_owned));
+        let is_entry = path.starts_with(TABLE_ENTRIES) && !path.ends_with('/') && change.right.is_some();
+        tables.extend(is_entry.then(|| path.to_string()));
+        if let Some(tombstone) = erased.find(change.right.as_ref())
+            && erased.find(change.left.as_ref()).is_none()
         {
-            if format == DirectoryFormat::Delta {
-                tables.insert(table);
-            } else if let Some((_, (file, tombstone))) = arrivals.range(table.clone()..).next() {
-                // Braid does not read this format, so any file in its directory may be needed.
-                needs.push(ErasedNeed { table, file: file.clone(), tombstone: *tombstone });
-            }
+            arrivals.insert(parent_of(&path).to_owned(), (path.to_string(), tombstone));
         }
-        if tables.is_empty() {
-            return Ok(needs);
+        removals = if change.right.is_none() { removals + 1 } else { 0 };
+        if removals == REMOVALS_BEFORE_SKIP {
+            let Some(end) = end_of_removals(ranges, after, &change.key).await? else { break };
+            diff.seek(&end);
+            removals = 0;
         }
-        let history = StorageHistory::new(repository.created, &load_metadata(reads, repository).await?);
-        let trees = [before, after].map(|tree| CommitFiles {
-            ranges: Arc::clone(ranges),
-            pool: self.pool().clone(),
-            tree,
-            namespace: Arc::clone(&repository.storage_namespace),
-        });
-        for table in tables {
-            let found = store.new_erased_need(&table, trees.each_ref(), history).await?;
-            needs.extend(found.map(|(file, tombstone)| ErasedNeed { table, file, tombstone }));
-        }
-        Ok(needs)
     }
+    let paths: Vec<_> = arrivals.values().map(|(path, _)| path.as_str()).collect();
+    let mut needs = Vec::new();
+    for (table, format) in tables_around(Box::new(TreeCursor::new(Arc::clone(ranges), after)), &paths).await?
+    {
+        if format == DirectoryFormat::Delta {
+            tables.insert(table);
+        } else if let Some((_, (file, tombstone))) = arrivals.range(table.clone()..).next() {
+            // Braid does not read this format, so any file in its directory may be needed.
+            needs.push(ErasedNeed { table, file: file.clone(), tombstone: *tombstone });
+        }
+    }
+    if tables.is_empty() {
+        return Ok(needs);
+    }
+    let history = StorageHistory::new(repository.created, &load_metadata(reads, repository).await?);
+    let trees = [before, after].map(|tree| CommitFiles {
+        ranges: Arc::clone(ranges),
+        pool: context.pool().clone(),
+        tree,
+        namespace: Arc::clone(&repository.storage_namespace),
+    });
+    for table in tables {
+        let found = store.new_erased_need(&table, trees.each_ref(), history).await?;
+        needs.extend(found.map(|(file, tombstone)| ErasedNeed { table, file, tombstone }));
+    }
+    Ok(needs)
+}
 
-    /// Returns the tables that need erased files in the last commit of a branch. What the default branch needs too is reported only
-    /// for that, so any other branch costs what it has changed.
-    pub async fn erased_needs(&self, name: &RepositoryName, branch: &BranchName) -> Result<Vec<ErasedNeed>> {
-        let snapshot = self.snapshot().await?;
-        let repository = load_repository(&snapshot, name).await?;
-        let own = load_branch(&snapshot, &repository, branch).await?.base;
-        let known = match *branch == repository.default_branch {
-            true => None,
-            false => load_branch(&snapshot, &repository, &repository.default_branch).await?.base,
-        };
-        self.new_erased_needs(&snapshot, &repository, &self.ranges(&repository).await?, [known, own]).await
-    }
+/// Returns the tables that need erased files in the last commit of a branch. What the default branch needs too is reported only
+/// for that, so any other branch costs what it has changed.
+#[boxed]
+pub async fn find_erased_needs(
+    context: &Context,
+    name: &RepositoryName,
+    branch: &BranchName,
+) -> Result<Vec<ErasedNeed>> {
+    let snapshot = context.snapshot().await?;
+    let repository = load_repository(&snapshot, name).await?;
+    let own = load_branch(&snapshot, &repository, branch).await?.base;
+    let known = match *branch == repository.default_branch {
+        true => None,
+        false => load_branch(&snapshot, &repository, &repository.default_branch).await?.base,
+    };
+    find_new_erased_needs(context, &snapshot, &repository, &context.ranges(&repository).await?, [known, own])
+        .await
+}
 
-    /// Returns whether a repository may have erased data, without a read if this process knows the repository.
-    pub fn may_have_erased_data(&self, name: &RepositoryName) -> bool {
-        let erased = self.parts.storage.erased_data();
-        self.known_repository(name)
-            .map_or(!erased.is_empty(), |known| erased.concerns(&known.storage_namespace))
-    }
+/// Returns whether a repository may have erased data, without a read if this process knows the repository.
+pub fn may_have_erased_data(context: &Context, name: &RepositoryName) -> bool {
+    let erased = context.parts.storage.erased_data();
+    context
+        .known_repository(name)
+        .map_or(!erased.is_empty(), |known| erased.concerns(&known.storage_namespace))
 }

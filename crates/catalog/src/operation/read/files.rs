@@ -15,9 +15,11 @@ use super::open::{OpenRef, RefRead};
 use crate::context::Context;
 use crate::model::file_rules::not_found;
 use crate::model::restriction::visible_only;
-use crate::operation::history::arrival::ObjectAt;
+use crate::operation::history::arrival::{ObjectAt, find_arrival_time};
+use crate::operation::read::open::open_streamed_ref;
 use crate::ports::data_store::DataStore;
 use crate::record::RepositoryRecord;
+use crate::scope::Scope;
 use crate::view::{View, first_under};
 
 /// Number of paths that are read at once.
@@ -72,109 +74,110 @@ pub struct DirectoryCursor {
     file: Option<PathEntry>,
 }
 
-impl Context {
-    async fn files_at(
-        &self,
-        repository: &RepositoryName,
-        reference: &RefExpression,
-        path: &FilePath,
-    ) -> Result<Files> {
-        let paths = [path.as_str()];
-        let read = RefRead::of(repository, reference, &paths);
-        let OpenRef { snapshot, view, repository, head, reset_at, .. } = self.open_streamed_ref(read).await?;
-        Ok(Files { snapshot, view, visible: self.visible.clone(), repository, head, reset_at })
-    }
+async fn open_files(
+    context: &Context,
+    scope: &dyn Scope,
+    visible: &PathFilter,
+    repository: &RepositoryName,
+    reference: &RefExpression,
+    path: &FilePath,
+) -> Result<Files> {
+    let paths = [path.as_str()];
+    let read = RefRead::of(repository, reference, &paths);
+    let OpenRef { snapshot, view, repository, head, reset_at, .. } =
+        open_streamed_ref(context, scope, read).await?;
+    Ok(Files { snapshot, view, visible: visible.clone(), repository, head, reset_at })
+}
 
-    /// Returns the file or the directory at a path.
-    #[boxed]
-    pub async fn file_status(
-        &self,
-        repository: &RepositoryName,
-        reference: &RefExpression,
-        path: &FilePath,
-    ) -> Result<PathEntry> {
-        self.files_at(repository, reference, path).await?.status(path).await
-    }
+/// Returns the file or the directory at a path.
+#[boxed]
+pub async fn stat_file(
+    context: &Context,
+    scope: &dyn Scope,
+    visible: &PathFilter,
+    repository: &RepositoryName,
+    reference: &RefExpression,
+    path: &FilePath,
+) -> Result<PathEntry> {
+    open_files(context, scope, visible, repository, reference, path).await?.status(path).await
+}
 
-    /// Like [`file_status`](Self::file_status), but a file that came by a merge, a cherry-pick, a revert or an import has the time
-    /// of that commit. A hard reset may have changed any file, so no committed file is older than the last one.
-    #[boxed]
-    pub async fn file_status_with_arrival(
-        &self,
-        repository: &RepositoryName,
-        reference: &RefExpression,
-        path: &FilePath,
-        store: &dyn DataStore,
-    ) -> Result<PathEntry> {
-        let files = self.files_at(repository, reference, path).await?;
-        let (mut status, may_be_committed) = files.find(path).await?;
-        if let (Some(entry), Some(head), true) = (&mut status.entry, files.head, may_be_committed) {
-            let object =
-                ObjectAt { repository: &files.repository, reference, head, path: path.as_str(), entry };
-            let time = self.arrival(object, store).await?;
-            let later_reset = files.reset_at.filter(|reset| *reset >= time.seconds);
-            entry.mtime = later_reset.map_or(time, |reset| Time::from_seconds(reset.saturating_add(1)));
-        }
-        Ok(status)
+/// Like [`stat_file`](stat_file), but a file that came by a merge, a cherry-pick, a revert or an import has the time
+/// of that commit. A hard reset may have changed any file, so no committed file is older than the last one.
+#[boxed]
+pub async fn stat_file_with_arrival(
+    context: &Context,
+    scope: &dyn Scope,
+    visible: &PathFilter,
+    repository: &RepositoryName,
+    reference: &RefExpression,
+    path: &FilePath,
+    store: &dyn DataStore,
+) -> Result<PathEntry> {
+    let files = open_files(context, scope, visible, repository, reference, path).await?;
+    let (mut status, may_be_committed) = files.find(path).await?;
+    if let (Some(entry), Some(head), true) = (&mut status.entry, files.head, may_be_committed) {
+        let object = ObjectAt { repository: &files.repository, reference, head, path: path.as_str(), entry };
+        let time = find_arrival_time(context, object, store).await?;
+        let later_reset = files.reset_at.filter(|reset| *reset >= time.seconds);
+        entry.mtime = later_reset.map_or(time, |reset| Time::from_seconds(reset.saturating_add(1)));
     }
+    Ok(status)
+}
 
-    /// Lists a directory, beginning after the name `after`.
-    #[boxed]
-    pub async fn list_directory(
-        &self,
-        repository: &RepositoryName,
-        reference: &RefExpression,
-        path: &FilePath,
-        after: &str,
-    ) -> Result<DirectoryCursor> {
-        let files = self.files_at(repository, reference, path).await?;
-        let file = Some(files.status(path).await?).filter(|found| !found.is_directory);
-        let after = path.prefix() + after;
-        let query = ListQuery {
-            prefix: path.prefix().into(),
-            delimiter: Some("/".into()),
-            after: Some(after.clone().into()),
-            limit: PAGE,
-        };
-        Ok(DirectoryCursor {
-            cursor: files.cursor(),
-            files,
-            query: file.is_none().then_some(query),
-            after,
-            file,
-        })
+/// Lists a directory, beginning after the name `after`.
+#[boxed]
+pub async fn list_directory(
+    context: &Context,
+    scope: &dyn Scope,
+    visible: &PathFilter,
+    repository: &RepositoryName,
+    reference: &RefExpression,
+    path: &FilePath,
+    after: &str,
+) -> Result<DirectoryCursor> {
+    let files = open_files(context, scope, visible, repository, reference, path).await?;
+    let file = Some(files.status(path).await?).filter(|found| !found.is_directory);
+    let after = path.prefix() + after;
+    let query = ListQuery {
+        prefix: path.prefix().into(),
+        delimiter: Some("/".into()),
+        after: Some(after.clone().into()),
+        limit: PAGE,
+    };
+    Ok(DirectoryCursor { cursor: files.cursor(), files, query: file.is_none().then_some(query), after, file })
+}
+
+/// Counts the files and directories at a path. Reads each of them.
+#[boxed]
+pub async fn count_files(
+    context: &Context,
+    scope: &dyn Scope,
+    visible: &PathFilter,
+    repository: &RepositoryName,
+    reference: &RefExpression,
+    path: &FilePath,
+) -> Result<FileCounts> {
+    let files = open_files(context, scope, visible, repository, reference, path).await?;
+    if let PathEntry { is_directory: false, entry: Some(entry), .. } = files.status(path).await? {
+        return Ok(FileCounts { files: 1, directories: 0, bytes: entry.size });
     }
-
-    /// Counts the files and directories at a path. Reads each of them.
-    #[boxed]
-    pub async fn count_files(
-        &self,
-        repository: &RepositoryName,
-        reference: &RefExpression,
-        path: &FilePath,
-    ) -> Result<FileCounts> {
-        let files = self.files_at(repository, reference, path).await?;
-        if let PathEntry { is_directory: false, entry: Some(entry), .. } = files.status(path).await? {
-            return Ok(FileCounts { files: 1, directories: 0, bytes: entry.size });
-        }
-        let mut query = ListQuery { prefix: path.prefix().into(), limit: PAGE, ..ListQuery::default() };
-        let (mut cursor, mut last) = (files.cursor(), query.prefix.to_vec());
-        let mut counts = FileCounts { directories: 1, ..FileCounts::default() };
-        loop {
-            let page = list_page(&mut *cursor, &query).await?;
-            for index in 0..page.items.len() {
-                let key = page.items.name(index);
-                let shared = key.iter().zip(&last).take_while(|(one, other)| one == other).count();
-                counts.directories += key[shared..].iter().filter(|byte| **byte == b'/').count() as u64;
-                if let Some(entry) = page.items.entry_view(index)?.filter(|_| !key.ends_with(b"/")) {
-                    (counts.files, counts.bytes) =
-                        (counts.files + 1, counts.bytes.saturating_add(entry.size));
-                }
-                key.clone_into(&mut last);
+    let mut query = ListQuery { prefix: path.prefix().into(), limit: PAGE, ..ListQuery::default() };
+    let (mut cursor, mut last) = (files.cursor(), query.prefix.to_vec());
+    let mut counts = FileCounts { directories: 1, ..FileCounts::default() };
+    loop {
+        let page = list_page(&mut *cursor, &query).await?;
+        for index in 0..page.items.len() {
+            let key = page.items.name(index);
+            let shared = key.iter().zip(&last).take_while(|(one, other)| one == other).count();
+            counts.directories += key[shared..].iter().filter(|byte| **byte == b'/').count() as u64;
+            if let Some(entry) = page.items.entry_view(index)?.filter(|_| !key.ends_with(b"/")) {
+                (counts.files, counts.bytes) = (counts.files + 1, counts.bytes.saturating_add(entry.size));
             }
-            let Some(after) = page.next_after else { return Ok(counts) };
-            query.after = Some(after);
+            key.clone_into(&mut last);
         }
+        let Some(after) = page.next_after else { return Ok(counts) };
+        query.after = Some(after);
     }
 }
 

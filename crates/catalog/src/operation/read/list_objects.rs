@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use braid_boxed::boxed;
 use braid_kv::Snapshot;
+use braid_policy::PathFilter;
 use braid_tree::{Cursor, EntryView, ListQuery, Listed, ListedItems, list_page};
 use braid_types::{ObjectPath, PathPrefix, RefExpression, RepositoryName, Result};
 use bytes::Bytes;
@@ -14,6 +15,8 @@ use super::stat::ObjectLookup;
 use crate::context::Context;
 use crate::context::shared_reads::Arrival;
 use crate::model::restriction::visible_only;
+use crate::operation::read::open::{open_ref, open_streamed_ref};
+use crate::scope::Scope;
 use crate::transaction::page::{Page, PagePosition, PageRequest};
 use crate::view::Object;
 
@@ -126,99 +129,104 @@ impl ObjectCursor {
     }
 }
 
-impl Context {
-    /// Returns one page of the objects at `reference`.
-    #[boxed]
-    pub async fn list_objects(
-        &self,
-        repository: &RepositoryName,
-        reference: &RefExpression,
-        list: &ListRequest,
-        page: &PageRequest,
-    ) -> Result<Page<Listing>> {
-        let (items, next_token) = self.list_stored_objects(repository, reference, list, page).await?;
-        Ok(Page { items: items.decode()?, next_token })
-    }
+/// Returns one page of the objects at `reference`.
+#[boxed]
+pub async fn list_objects(
+    context: &Context,
+    scope: &dyn Scope,
+    visible: &PathFilter,
+    repository: &RepositoryName,
+    reference: &RefExpression,
+    list: &ListRequest,
+    page: &PageRequest,
+) -> Result<Page<Listing>> {
+    let (items, next_token) =
+        list_stored_objects(context, scope, visible, repository, reference, list, page).await?;
+    Ok(Page { items: items.decode()?, next_token })
+}
 
-    /// As [`list_objects`](Self::list_objects), for a caller that needs no copies. Returns the items and [`Page::next_token`].
-    #[boxed]
-    pub async fn list_stored_objects(
-        &self,
-        repository: &RepositoryName,
-        reference: &RefExpression,
-        list: &ListRequest,
-        page: &PageRequest,
-    ) -> Result<(StoredListings, String)> {
-        let scope = [
-            "objects",
-            repository.as_str(),
-            reference.text(),
-            list.prefix.as_str(),
-            &list.delimiter,
-            &list.after,
-        ];
-        let mut position = PagePosition::of(self, page, &scope).await?;
-        let (listed, after) =
-            (Some(list.prefix.as_bytes()), position.after.as_deref().unwrap_or(list.after.as_bytes()));
-        let open = self
-            .open_ref(
-                RefRead { repository, reference, paths: &[], listed, after, arrival: list.arrival },
-                position.pinned.take(),
-            )
-            .await?;
-        let mut cursor = self.cursor_of(&open, list);
-        let start = position.start_in(open.snapshot);
-        if let Some(after) = &start.after {
-            cursor.query.after = Some(Bytes::copy_from_slice(after));
-        }
-        let items = cursor.next_stored(page.limit()).await?;
-        let next_token = match &cursor.query.after {
-            Some(after) if !cursor.done => start.token_after(after),
-            _ => String::new(),
-        };
-        Ok((items, next_token))
+/// As [`list_objects`](list_objects), for a caller that needs no copies. Returns the items and [`Page::next_token`].
+#[boxed]
+pub async fn list_stored_objects(
+    context: &Context,
+    scope: &dyn Scope,
+    visible: &PathFilter,
+    repository: &RepositoryName,
+    reference: &RefExpression,
+    list: &ListRequest,
+    page: &PageRequest,
+) -> Result<(StoredListings, String)> {
+    let extent = [
+        "objects",
+        repository.as_str(),
+        reference.text(),
+        list.prefix.as_str(),
+        &list.delimiter,
+        &list.after,
+    ];
+    let mut position = PagePosition::of(context, page, &extent).await?;
+    let (listed, after) =
+        (Some(list.prefix.as_bytes()), position.after.as_deref().unwrap_or(list.after.as_bytes()));
+    let open = open_ref(
+        context,
+        scope,
+        RefRead { repository, reference, paths: &[], listed, after, arrival: list.arrival },
+        position.pinned.take(),
+    )
+    .await?;
+    let mut cursor = build_object_cursor(visible, &open, list);
+    let start = position.start_in(open.snapshot);
+    if let Some(after) = &start.after {
+        cursor.query.after = Some(Bytes::copy_from_slice(after));
     }
+    let items = cursor.next_stored(page.limit()).await?;
+    let next_token = match &cursor.query.after {
+        Some(after) if !cursor.done => start.token_after(after),
+        _ => String::new(),
+    };
+    Ok((items, next_token))
+}
 
-    /// Returns a cursor over all objects at `reference`, from one snapshot.
-    #[boxed]
-    pub async fn object_cursor(
-        &self,
-        repository: &RepositoryName,
-        reference: &RefExpression,
-        list: &ListRequest,
-    ) -> Result<ObjectCursor> {
-        let (listed, after) = (Some(list.prefix.as_bytes()), list.after.as_bytes());
-        let open = self
-            .open_streamed_ref(RefRead {
-                repository,
-                reference,
-                paths: &[],
-                listed,
-                after,
-                arrival: list.arrival,
-            })
-            .await?;
-        Ok(self.cursor_of(&open, list))
-    }
+/// Returns a cursor over all objects at `reference`, from one snapshot.
+#[boxed]
+pub async fn open_object_cursor(
+    context: &Context,
+    scope: &dyn Scope,
+    visible: &PathFilter,
+    repository: &RepositoryName,
+    reference: &RefExpression,
+    list: &ListRequest,
+) -> Result<ObjectCursor> {
+    let (listed, after) = (Some(list.prefix.as_bytes()), list.after.as_bytes());
+    let open = open_streamed_ref(
+        context,
+        scope,
+        RefRead { repository, reference, paths: &[], listed, after, arrival: list.arrival },
+    )
+    .await?;
+    Ok(build_object_cursor(visible, &open, list))
+}
 
-    /// Returns a cursor over the objects of a state that is already open.
-    pub fn object_cursor_in(&self, lookup: &ObjectLookup, list: &ListRequest) -> ObjectCursor {
-        self.cursor_of(&lookup.open, list)
-    }
+/// Returns a cursor over the objects of a state that is already open.
+pub fn open_object_cursor_in(
+    visible: &PathFilter,
+    lookup: &ObjectLookup,
+    list: &ListRequest,
+) -> ObjectCursor {
+    build_object_cursor(visible, &lookup.open, list)
+}
 
-    pub(super) fn cursor_of(&self, open: &OpenRef, list: &ListRequest) -> ObjectCursor {
-        let given = |text: &str| (!text.is_empty()).then(|| Bytes::copy_from_slice(text.as_bytes()));
-        let query = ListQuery {
-            prefix: Bytes::copy_from_slice(list.prefix.as_bytes()),
-            delimiter: given(&list.delimiter),
-            after: given(&list.after),
-            limit: 0,
-        };
-        let cursor =
-            visible_only(open.view.cursor_under(&open.snapshot, list.prefix.as_bytes()), &self.visible);
-        let namespace = Arc::clone(&open.repository.storage_namespace);
-        ObjectCursor { cursor, query, namespace, done: false, _snapshot: Arc::clone(&open.snapshot) }
-    }
+pub(super) fn build_object_cursor(visible: &PathFilter, open: &OpenRef, list: &ListRequest) -> ObjectCursor {
+    let given = |text: &str| (!text.is_empty()).then(|| Bytes::copy_from_slice(text.as_bytes()));
+    let query = ListQuery {
+        prefix: Bytes::copy_from_slice(list.prefix.as_bytes()),
+        delimiter: given(&list.delimiter),
+        after: given(&list.after),
+        limit: 0,
+    };
+    let cursor = visible_only(open.view.cursor_under(&open.snapshot, list.prefix.as_bytes()), visible);
+    let namespace = Arc::clone(&open.repository.storage_namespace);
+    ObjectCursor { cursor, query, namespace, done: false, _snapshot: Arc::clone(&open.snapshot) }
 }
 
 /// A common prefix ends at a delimiter, which is UTF-8 between whole characters of a path.

@@ -17,47 +17,45 @@ use crate::transaction::attempt::{Attempt, lost_race, retry};
 use crate::transaction::load::{load_branch, load_repository, load_writable};
 use crate::transaction::write::Request;
 
-impl Context {
-    /// Makes another branch the repository's default branch.
-    ///
-    /// # Errors
-    /// [`Code::BranchNotFound`](braid_types::Code::BranchNotFound).
-    #[boxed]
-    pub async fn set_default_branch(
-        &self,
-        name: &RepositoryName,
-        branch: &BranchName,
-        by: &RequestContext,
-    ) -> Result<RepositoryRecord> {
-        let request = by.of("set default branch", &[name.as_str(), branch.as_str()]);
-        retry(self, || self.try_set_default_branch(name, branch, &request)).await
-    }
+/// Makes another branch the repository's default branch.
+///
+/// # Errors
+/// [`Code::BranchNotFound`](braid_types::Code::BranchNotFound).
+#[boxed]
+pub async fn set_default_branch(
+    context: &Context,
+    name: &RepositoryName,
+    branch: &BranchName,
+    by: &RequestContext,
+) -> Result<RepositoryRecord> {
+    let request = by.of("set default branch", &[name.as_str(), branch.as_str()]);
+    retry(context, || try_set_default_branch(context, name, branch, &request)).await
+}
 
-    async fn try_set_default_branch(
-        &self,
-        name: &RepositoryName,
-        branch: &BranchName,
-        request: &Request<'_>,
-    ) -> Result<Attempt<RepositoryRecord>> {
-        let snapshot = self.snapshot().await?;
-        if request.replay(self, &self.begin().await?).await?.is_some() {
-            return load_repository(&snapshot, name).await.map(Attempt::Done);
-        }
-        let expected = load_writable(self, &snapshot, name).await?;
-        let seen = load_branch(&snapshot, &expected, branch).await?.open;
-        let lane = self.branch_lanes(&BranchAddress::new(name, branch), seen).acquire().await;
-        let mut txn = self.begin_write(Mode::Optimistic).await?;
-        let mut repository = load_writable(self, &txn, name).await?;
-        let open = load_branch(&txn, &repository, branch).await?.open;
-        if open != seen {
-            return Ok(Attempt::LostRace(lost_race(branch.as_str())));
-        }
-        // No change log numbers are needed: nothing is staged.
-        open.fence().shared_many(&mut *txn, lane.lane(), 0).await?;
-        repository.default_branch = branch.clone();
-        txn.put(record::repository::key(name), repository.encode());
-        let what = RefMove::new(RefEvent::RepositoryChanged, name.as_str(), None, None);
-        request.log(self, &mut txn, &repository.id, what);
-        Ok(request.finish(self, txn, Answer::Done, name.as_str()).await?.map(|()| repository))
+async fn try_set_default_branch(
+    context: &Context,
+    name: &RepositoryName,
+    branch: &BranchName,
+    request: &Request<'_>,
+) -> Result<Attempt<RepositoryRecord>> {
+    let snapshot = context.snapshot().await?;
+    if request.replay(context, &context.begin().await?).await?.is_some() {
+        return load_repository(&snapshot, name).await.map(Attempt::Done);
     }
+    let expected = load_writable(context, &snapshot, name).await?;
+    let seen = load_branch(&snapshot, &expected, branch).await?.open;
+    let lane = context.branch_lanes(&BranchAddress::new(name, branch), seen).acquire().await;
+    let mut txn = context.begin_write(Mode::Optimistic).await?;
+    let mut repository = load_writable(context, &txn, name).await?;
+    let open = load_branch(&txn, &repository, branch).await?.open;
+    if open != seen {
+        return Ok(Attempt::LostRace(lost_race(branch.as_str())));
+    }
+    // No change log numbers are needed: nothing is staged.
+    open.fence().shared_many(&mut *txn, lane.lane(), 0).await?;
+    repository.default_branch = branch.clone();
+    txn.put(record::repository::key(name), repository.encode());
+    let what = RefMove::new(RefEvent::RepositoryChanged, name.as_str(), None, None);
+    request.log(context, &mut txn, &repository.id, what);
+    Ok(request.finish(context, txn, Answer::Done, name.as_str()).await?.map(|()| repository))
 }

@@ -27,27 +27,25 @@ pub struct ReflogFilter<'a> {
     pub accepts: &'a (dyn Fn(&ReflogEntry) -> bool + Sync),
 }
 
-impl Context {
-    /// Lists the creations, moves and deletions of refs, newest first.
-    ///
-    /// # Errors
-    /// [`Code::RefNotFound`] for a name that has neither a ref nor an entry.
-    #[boxed]
-    pub async fn reflog(
-        &self,
-        repository: &RepositoryName,
-        filter: ReflogFilter<'_>,
-        page: &PageRequest,
-    ) -> Result<Page<ReflogEntry>> {
-        let scope = ["reflog", repository.as_str(), filter.name.unwrap_or_default()];
-        let start = PageStart::open(self, page, &scope).await?;
-        let repository = load_repository(&start.snapshot, repository).await?;
-        let rows = accepted_rows(&start, &repository, filter, page.limit() + 1).await?;
-        if let Some(name) = filter.name.filter(|_| rows.is_empty()) {
-            refuse_unknown_name(&start.snapshot, &repository, name).await?;
-        }
-        page_of(&start, rows, page.limit(), |_, row| Ok(ReflogRecord::decode(row)?.entry))
+/// Lists the creations, moves and deletions of refs, newest first.
+///
+/// # Errors
+/// [`Code::RefNotFound`] for a name that has neither a ref nor an entry.
+#[boxed]
+pub async fn list_reflog(
+    context: &Context,
+    repository: &RepositoryName,
+    filter: ReflogFilter<'_>,
+    page: &PageRequest,
+) -> Result<Page<ReflogEntry>> {
+    let scope = ["reflog", repository.as_str(), filter.name.unwrap_or_default()];
+    let start = PageStart::open(context, page, &scope).await?;
+    let repository = load_repository(&start.snapshot, repository).await?;
+    let rows = accepted_rows(&start, &repository, filter, page.limit() + 1).await?;
+    if let Some(name) = filter.name.filter(|_| rows.is_empty()) {
+        refuse_unknown_name(&start.snapshot, &repository, name).await?;
     }
+    page_of(&start, rows, page.limit(), |_, row| Ok(ReflogRecord::decode(row)?.entry))
 }
 
 /// Returns the first rows of a page that the filter accepts: `wanted` or more, unless the reflog ends.

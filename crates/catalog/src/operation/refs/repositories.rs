@@ -13,10 +13,12 @@ use bytes::Bytes;
 
 use crate::context::{Context, FORMAT_VERSION};
 use crate::guards::legal_holds::refuse_held;
+use crate::guards::ownership::shares_storage;
 use crate::guards::reuse::note_deletion;
-use crate::jobs::deleting::refuse_running_erasure;
+use crate::jobs::deleting::{refuse_running_deletion, refuse_running_erasure};
 use crate::model::protection::{DirectChange, Protection};
 use crate::model::request_context::RequestContext;
+use crate::operation::refs::branches::creation::build_branch_record;
 use crate::ports::repository_access::RepositoryAccess;
 use crate::record::gc::{Deadline, GcKey};
 use crate::record::gc_run::{self, DeletionState, GcRun};
@@ -46,349 +48,364 @@ pub struct CreateRepository {
     pub default_branch: BranchName,
 }
 
-impl Context {
-    /// Creates a repository with an empty first commit on its default branch.
-    #[boxed]
-    pub async fn create_repository(
-        &self,
-        create: CreateRepository,
-        by: &RequestContext,
-    ) -> Result<RepositoryRecord> {
-        check_namespace(&create.storage_namespace)?;
-        let request = by.of(
-            "create repository",
-            &[create.name.as_str(), &create.storage_namespace, create.default_branch.as_str()],
-        );
-        retry(self, || async {
-            let mut txn = self.begin_write(Mode::Optimistic).await?;
-            if request.replay(self, &txn).await?.is_some() {
-                return load_repository(&txn, &create.name).await.map(Attempt::Done);
-            }
-            refuse_taken(&txn, &create.name, &create.storage_namespace).await?;
-            refuse_inside_files(&txn, &create.storage_namespace).await?;
-            self.refuse_overlap(&txn, &create.storage_namespace)
-                .await?
-                .into_iter()
-                .for_each(|key| txn.lock(key));
-            self.parts.storage.claim(&create.storage_namespace).await?;
-            let has_dump = self.parts.storage.refs_manifest(&create.storage_namespace).await != Ok(None);
-            let repository = self.insert_repository(&mut txn, &create, &by.principal, has_dump);
-            if has_dump {
-                txn.put(GcKey::Predecessor.key(&repository.id, &[]), Deadline::default().to_row());
-            }
-            let what = RefMove::new(RefEvent::RepositoryCreated, create.name.as_str(), None, None);
-            request.log(self, &mut txn, &repository.id, what);
-            Ok(request.finish(self, txn, Answer::Done, create.name.as_str()).await?.map(|()| repository))
-        })
-        .await
-    }
-
-    /// Rejects a namespace whose folders another repository uses, by Express data or fast copies. Returns the keys that
-    /// such repositories would have.
-    pub(crate) async fn refuse_overlap(&self, reads: &dyn Reads, namespace: &str) -> Result<Vec<Bytes>> {
-        let mut keys = Vec::new();
-        for other in self.parts.storage.overlapping(namespace)? {
-            let key = record::repository::namespace_key(&other);
-            if reads.get(&key).await?.is_some() {
-                let message = format!(
-                    "storage namespace '{namespace}' shares its folders in a directory bucket or a replica with the repository in '{other}': use another namespace"
-                );
-                return Err(Error::new(Code::NamespaceInUse, namespace, message));
-            }
-            keys.push(key);
+/// Creates a repository with an empty first commit on its default branch.
+#[boxed]
+pub async fn create_repository(
+    context: &Context,
+    create: CreateRepository,
+    by: &RequestContext,
+) -> Result<RepositoryRecord> {
+    check_namespace(&create.storage_namespace)?;
+    let request = by.of(
+        "create repository",
+        &[create.name.as_str(), &create.storage_namespace, create.default_branch.as_str()],
+    );
+    retry(context, || async {
+        let mut txn = context.begin_write(Mode::Optimistic).await?;
+        if request.replay(context, &txn).await?.is_some() {
+            return load_repository(&txn, &create.name).await.map(Attempt::Done);
         }
-        Ok(keys)
-    }
-
-    /// Returns the record of a new repository with the default settings.
-    pub(crate) fn new_repository(
-        &self,
-        id: RepositoryId,
-        name: RepositoryName,
-        storage_namespace: Arc<str>,
-        default_branch: BranchName,
-    ) -> RepositoryRecord {
-        RepositoryRecord {
-            id,
-            name,
-            storage_namespace,
-            default_branch,
-            created: self.now(),
-            state: RepositoryState::Active,
-            format_version: FORMAT_VERSION,
-            has_pages: false,
-            lease_suspension: None,
-            fence_lanes: self.parts.kv.lanes(),
-            gc_epoch: 0,
-            is_deleting_files: false,
-            has_dump: false,
-            options: RepositoryOptions::default(),
-            protection: Protection::default(),
-            checks: record::CheckState { revision: 0, hooks: record::HookMode::Auto },
+        refuse_taken(&txn, &create.name, &create.storage_namespace).await?;
+        refuse_inside_files(&txn, &create.storage_namespace).await?;
+        refuse_overlap(context, &txn, &create.storage_namespace)
+            .await?
+            .into_iter()
+            .for_each(|key| txn.lock(key));
+        context.parts.storage.claim(&create.storage_namespace).await?;
+        let has_dump = context.parts.storage.refs_manifest(&create.storage_namespace).await != Ok(None);
+        let repository = insert_repository(context, &mut txn, &create, &by.principal, has_dump);
+        if has_dump {
+            txn.put(GcKey::Predecessor.key(&repository.id, &[]), Deadline::default().to_row());
         }
-    }
+        let what = RefMove::new(RefEvent::RepositoryCreated, create.name.as_str(), None, None);
+        request.log(context, &mut txn, &repository.id, what);
+        Ok(request.finish(context, txn, Answer::Done, create.name.as_str()).await?.map(|()| repository))
+    })
+    .await
+}
 
-    fn insert_repository(
-        &self,
-        txn: &mut Write,
-        create: &CreateRepository,
-        committer: &str,
-        has_dump: bool,
-    ) -> RepositoryRecord {
-        let repository = RepositoryRecord {
-            has_dump: has_dump && self.shares_storage(),
-            ..self.new_repository(
-                RepositoryId::random(self.random()),
-                create.name.clone(),
-                create.storage_namespace.as_str().into(),
-                create.default_branch.clone(),
-            )
-        };
-        let first = Commit {
-            parents: Vec::new(),
-            metarange: None,
-            committer: committer.to_owned(),
-            message: "Repository created".to_owned(),
-            metadata: BTreeMap::new(),
-            time: repository.created.whole_seconds(),
-            generation: 1,
-            version: COMMIT_VERSION,
-        };
-        let mut branch = self.branch_at(first.id(), None);
-        let id = &repository.id;
-        // The change log has the creation of the repository instead.
-        let what =
-            RefMove::new(RefEvent::BranchCreated, create.default_branch.as_str(), None, Some(branch.head));
-        let created = LoggedMove::of_branch(what, ReflogAction::Create, &branch);
-        branch.moved = Some(created.write_entry(self, txn, id, 0, committer));
-        txn.insert(record::repository::key(&create.name), repository.encode());
-        txn.insert(
-            record::repository::namespace_key(&create.storage_namespace),
-            id.as_bytes().to_vec().into(),
-        );
-        txn.put(record::commit::key(id, &first.id()), record::commit::encode(&first));
-        txn.put(record::branch::key(id, &create.default_branch), branch.encode());
-        repository
+/// Rejects a namespace whose folders another repository uses, by Express data or fast copies. Returns the keys that
+/// such repositories would have.
+pub(crate) async fn refuse_overlap(
+    context: &Context,
+    reads: &dyn Reads,
+    namespace: &str,
+) -> Result<Vec<Bytes>> {
+    let mut keys = Vec::new();
+    for other in context.parts.storage.overlapping(namespace)? {
+        let key = record::repository::namespace_key(&other);
+        if reads.get(&key).await?.is_some() {
+            let message = format!(
+                "storage namespace '{namespace}' shares its folders in a directory bucket or a replica with the repository in '{other}': use another namespace"
+            );
+            return Err(Error::new(Code::NamespaceInUse, namespace, message));
+        }
+        keys.push(key);
     }
+    Ok(keys)
+}
 
-    /// Returns the repository of this name.
-    #[boxed]
-    pub async fn repository(&self, name: &RepositoryName) -> Result<RepositoryRecord> {
-        load_repository(&self.repository_snapshot(name, |_| Prefetch::default()).await?, name).await
+/// Returns the record of a new repository with the default settings.
+pub(crate) fn build_repository_record(
+    context: &Context,
+    id: RepositoryId,
+    name: RepositoryName,
+    storage_namespace: Arc<str>,
+    default_branch: BranchName,
+) -> RepositoryRecord {
+    RepositoryRecord {
+        id,
+        name,
+        storage_namespace,
+        default_branch,
+        created: context.now(),
+        state: RepositoryState::Active,
+        format_version: FORMAT_VERSION,
+        has_pages: false,
+        lease_suspension: None,
+        fence_lanes: context.parts.kv.lanes(),
+        gc_epoch: 0,
+        is_deleting_files: false,
+        has_dump: false,
+        options: RepositoryOptions::default(),
+        protection: Protection::default(),
+        checks: record::CheckState { revision: 0, hooks: record::HookMode::Auto },
     }
+}
 
-    /// Returns all repositories, except those whose data is being deleted.
-    #[boxed]
-    pub async fn all_repositories(&self) -> Result<Vec<RepositoryRecord>> {
-        let mut repositories = load_repositories(&self.snapshot().await?).await?;
-        repositories.retain(|repository| repository.state != RepositoryState::Deleting);
-        Ok(repositories)
-    }
+fn insert_repository(
+    context: &Context,
+    txn: &mut Write,
+    create: &CreateRepository,
+    committer: &str,
+    has_dump: bool,
+) -> RepositoryRecord {
+    let repository = RepositoryRecord {
+        has_dump: has_dump && shares_storage(context),
+        ..build_repository_record(
+            context,
+            RepositoryId::random(context.random()),
+            create.name.clone(),
+            create.storage_namespace.as_str().into(),
+            create.default_branch.clone(),
+        )
+    };
+    let first = Commit {
+        parents: Vec::new(),
+        metarange: None,
+        committer: committer.to_owned(),
+        message: "Repository created".to_owned(),
+        metadata: BTreeMap::new(),
+        time: repository.created.whole_seconds(),
+        generation: 1,
+        version: COMMIT_VERSION,
+    };
+    let mut branch = build_branch_record(context, first.id(), None);
+    let id = &repository.id;
+    // The change log has the creation of the repository instead.
+    let what = RefMove::new(RefEvent::BranchCreated, create.default_branch.as_str(), None, Some(branch.head));
+    let created = LoggedMove::of_branch(what, ReflogAction::Create, &branch);
+    branch.moved = Some(created.write_entry(context, txn, id, 0, committer));
+    txn.insert(record::repository::key(&create.name), repository.encode());
+    txn.insert(record::repository::namespace_key(&create.storage_namespace), id.as_bytes().to_vec().into());
+    txn.put(record::commit::key(id, &first.id()), record::commit::encode(&first));
+    txn.put(record::branch::key(id, &create.default_branch), branch.encode());
+    repository
+}
 
-    /// Returns the repository of this name, unless it is read-only.
-    #[boxed]
-    pub async fn writable_repository(&self, name: &RepositoryName) -> Result<RepositoryRecord> {
-        self.role_lease.check().await?;
-        load_writable(self, &self.repository_snapshot(name, |_| Prefetch::default()).await?, name).await
-    }
+/// Returns the repository of this name.
+#[boxed]
+pub async fn get_repository(context: &Context, name: &RepositoryName) -> Result<RepositoryRecord> {
+    load_repository(&context.repository_snapshot(name, |_| Prefetch::default()).await?, name).await
+}
 
-    /// Like [`writable_repository`](Self::writable_repository), for preparing the request `by`. If that has already completed, a
-    /// read-only repository is returned too, so that a retry gets to its stored result.
-    #[boxed]
-    pub async fn repository_for_request(
-        &self,
-        name: &RepositoryName,
-        by: &RequestContext,
-    ) -> Result<RepositoryRecord> {
-        match self.writable_repository(name).await {
-            Err(refusal) if refusal.code() == Code::ReadOnly => {
-                let snapshot = self.snapshot().await?;
-                let was_tried = by.local_result().is_some_and(|local| local.last_attempt().is_some());
-                match was_tried || by.read_result(&snapshot).await?.is_some() {
-                    true => load_repository(&snapshot, name).await,
-                    false => Err(refusal),
-                }
+/// Returns all repositories, except those whose data is being deleted.
+#[boxed]
+pub async fn list_all_repositories(context: &Context) -> Result<Vec<RepositoryRecord>> {
+    let mut repositories = load_repositories(&context.snapshot().await?).await?;
+    repositories.retain(|repository| repository.state != RepositoryState::Deleting);
+    Ok(repositories)
+}
+
+/// Returns the repository of this name, unless it is read-only.
+#[boxed]
+pub async fn get_writable_repository(context: &Context, name: &RepositoryName) -> Result<RepositoryRecord> {
+    context.role_lease.check().await?;
+    load_writable(context, &context.repository_snapshot(name, |_| Prefetch::default()).await?, name).await
+}
+
+/// Like [`get_writable_repository`](get_writable_repository), for preparing the request `by`. If that has already completed, a
+/// read-only repository is returned too, so that a retry gets to its stored result.
+#[boxed]
+pub async fn get_repository_for_request(
+    context: &Context,
+    name: &RepositoryName,
+    by: &RequestContext,
+) -> Result<RepositoryRecord> {
+    match get_writable_repository(context, name).await {
+        Err(refusal) if refusal.code() == Code::ReadOnly => {
+            let snapshot = context.snapshot().await?;
+            let was_tried = by.local_result().is_some_and(|local| local.last_attempt().is_some());
+            match was_tried || by.read_result(&snapshot).await?.is_some() {
+                true => load_repository(&snapshot, name).await,
+                false => Err(refusal),
             }
-            found => found,
         }
+        found => found,
     }
+}
 
-    /// Returns the repository if an object could be staged on the branch now. Staging makes the final check; this one avoids a
-    /// wasted upload.
-    #[boxed]
-    pub async fn check_upload(&self, name: &RepositoryName, branch: &BranchName) -> Result<RepositoryRecord> {
-        Ok(self.check_upload_to_layer(name, branch).await?.0)
+/// Returns the repository if an object could be staged on the branch now. Staging makes the final check; this one avoids a
+/// wasted upload.
+#[boxed]
+pub async fn check_upload(
+    context: &Context,
+    name: &RepositoryName,
+    branch: &BranchName,
+) -> Result<RepositoryRecord> {
+    Ok(check_upload_to_layer(context, name, branch).await?.0)
+}
+
+/// Like [`check_upload`](check_upload). Also returns the token of the branch's open layer, for
+/// [`StagedOperation::Link`](crate::StagedOperation::Link).
+#[boxed]
+pub async fn check_upload_to_layer(
+    context: &Context,
+    name: &RepositoryName,
+    branch: &BranchName,
+) -> Result<(RepositoryRecord, StagingToken)> {
+    context.role_lease.check().await?;
+    let snapshot = context.branch_snapshot(name, branch, Prefetch::default()).await?;
+    let repository = load_writable(context, &snapshot, name).await?;
+    let record = load_branch(&snapshot, &repository, branch).await?;
+    context.hints().note(&repository, branch, &record);
+    repository.protection.check(name, branch, DirectChange::Write)?;
+    Ok((repository, record.open.token))
+}
+
+/// Refuses what [`get_repository_for_request`](get_repository_for_request) would, given the record that the caller has just read.
+#[boxed]
+pub async fn check_request(
+    context: &Context,
+    repository: &RepositoryRecord,
+    by: &RequestContext,
+) -> Result<()> {
+    if context.role_lease.check().await.is_ok() && check_active(context, repository).await.is_ok() {
+        return Ok(());
     }
+    get_repository_for_request(context, &repository.name, by).await.map(drop)
+}
 
-    /// Like [`check_upload`](Self::check_upload). Also returns the token of the branch's open layer, for
-    /// [`StagedOperation::Link`](crate::StagedOperation::Link).
-    #[boxed]
-    pub async fn check_upload_to_layer(
-        &self,
-        name: &RepositoryName,
-        branch: &BranchName,
-    ) -> Result<(RepositoryRecord, StagingToken)> {
-        self.role_lease.check().await?;
-        let snapshot = self.branch_snapshot(name, branch, Prefetch::default()).await?;
-        let repository = load_writable(self, &snapshot, name).await?;
-        let record = load_branch(&snapshot, &repository, branch).await?;
-        self.hints().note(&repository, branch, &record);
-        repository.protection.check(name, branch, DirectChange::Write)?;
-        Ok((repository, record.open.token))
+/// Returns whether an earlier attempt of a request has stored its result.
+#[boxed]
+pub async fn has_result(context: &Context, by: &RequestContext) -> Result<bool> {
+    Ok(by.read_result(&context.snapshot().await?).await?.is_some())
+}
+
+/// Returns the token of a branch's open layer as this process has last seen it, if the store is a cluster.
+pub fn recall_open_token(
+    context: &Context,
+    name: &RepositoryName,
+    branch: &BranchName,
+) -> Option<StagingToken> {
+    context
+        .parts
+        .kv
+        .is_remote()
+        .then(|| context.hints().of(name, branch))
+        .flatten()
+        .map(|hint| hint.open.token)
+}
+
+/// Like [`check_upload`](check_upload), for data that the caller writes and stages in one request. It reads nothing if this process
+/// has written to the branch within a lease, since the repository then still exists. Staging refuses what has changed meanwhile.
+#[boxed]
+pub async fn check_own_upload(
+    context: &Context,
+    name: &RepositoryName,
+    branch: &BranchName,
+) -> Result<Arc<RepositoryRecord>> {
+    if let Some((known, hint)) = context.known_repository(name).zip(context.hints().of(name, branch))
+        && hint
+            .upload_lease(&known.id)
+            .is_some_and(|began| context.read_leases.lasts(began, context.moment()))
+        && known.protection.check(name, branch, DirectChange::Write).is_ok()
+        && check_active(context, &known).await.is_ok()
+    {
+        return context.role_lease.check().await.map(|()| known);
     }
+    check_upload(context, name, branch).await.map(Arc::new)
+}
 
-    /// Refuses what [`repository_for_request`](Self::repository_for_request) would, given the record that the caller has just read.
-    #[boxed]
-    pub async fn check_request(&self, repository: &RepositoryRecord, by: &RequestContext) -> Result<()> {
-        if self.role_lease.check().await.is_ok() && check_active(self, repository).await.is_ok() {
-            return Ok(());
+/// Lists the repositories whose names begin with `prefix`, ordered by name.
+pub async fn list_repositories(
+    context: &Context,
+    names: impl Into<Names<'_>> + Send,
+    page: &PageRequest,
+) -> Result<Page<RepositoryRecord>> {
+    let names = names.into();
+    let start = PageStart::open(context, page, &["repositories", names.prefix]).await?;
+    let range = start.range(record::repository::range(names.prefix), names.after, record::repository::key_of);
+    let rows = start.snapshot.scan(&range, ScanOptions::first(page.limit() + 1)).await?;
+    page_of(&start, rows, page.limit(), |key, value| {
+        RepositoryRecord::decode(record::repository::parse_key(key)?, value)
+    })
+}
+
+/// Deletes a repository. Its data stays in its storage namespace; its refs and commits are cleaned up later.
+///
+/// It first suspends the leases of readers and waits them out, so no process serves the repository once it is deleted.
+#[boxed]
+pub async fn delete_repository(context: &Context, name: &RepositoryName, by: &RequestContext) -> Result<()> {
+    delete_repository_if(context, name, DeleteIf::default(), None, by).await
+}
+
+/// Like [`delete_repository`](delete_repository), under other conditions. The `access` ends with the repository.
+#[boxed]
+pub async fn delete_repository_if(
+    context: &Context,
+    name: &RepositoryName,
+    condition: DeleteIf,
+    access: Option<&dyn RepositoryAccess>,
+    by: &RequestContext,
+) -> Result<()> {
+    let mut waited = None;
+    while let Some(suspension) = delete_or_suspend(context, name, condition, access, by, waited).await? {
+        context.read_leases.wait_out().await;
+        waited = Some(suspension);
+    }
+    Ok(())
+}
+
+/// Deletes a repository if it still has the suspension of leases that the caller has `waited` out. Otherwise returns
+/// the repository's id and the suspension to wait out.
+async fn delete_or_suspend(
+    context: &Context,
+    name: &RepositoryName,
+    condition: DeleteIf,
+    access: Option<&dyn RepositoryAccess>,
+    by: &RequestContext,
+    waited: Option<(RepositoryId, u64)>,
+) -> Result<Option<(RepositoryId, u64)>> {
+    let request = by.of("delete repository", &[name.as_str()]);
+    retry(context, || async {
+        let mut txn = context.begin_write(Mode::Pessimistic).await?;
+        if request.replay(context, &txn).await?.is_some() {
+            return Ok(Attempt::Done(None));
         }
-        self.repository_for_request(&repository.name, by).await.map(drop)
-    }
-
-    /// Returns whether an earlier attempt of a request has stored its result.
-    #[boxed]
-    pub async fn has_result(&self, by: &RequestContext) -> Result<bool> {
-        Ok(by.read_result(&self.snapshot().await?).await?.is_some())
-    }
-
-    /// Returns the token of a branch's open layer as this process has last seen it, if the store is a cluster.
-    pub fn last_open_token(&self, name: &RepositoryName, branch: &BranchName) -> Option<StagingToken> {
-        self.parts.kv.is_remote().then(|| self.hints().of(name, branch)).flatten().map(|hint| hint.open.token)
-    }
-
-    /// Like [`check_upload`](Self::check_upload), for data that the caller writes and stages in one request. It reads nothing if this process
-    /// has written to the branch within a lease, since the repository then still exists. Staging refuses what has changed meanwhile.
-    #[boxed]
-    pub async fn check_own_upload(
-        &self,
-        name: &RepositoryName,
-        branch: &BranchName,
-    ) -> Result<Arc<RepositoryRecord>> {
-        if let Some((known, hint)) = self.known_repository(name).zip(self.hints().of(name, branch))
-            && hint.upload_lease(&known.id).is_some_and(|began| self.read_leases.lasts(began, self.moment()))
-            && known.protection.check(name, branch, DirectChange::Write).is_ok()
-            && check_active(self, &known).await.is_ok()
+        txn.lock_for_update(&record::repository::key(name), context.settings.lock_wait).await?;
+        let repository = load_any_repository(&txn, name).await?;
+        let id = repository.id;
+        // Another request has deleted it during the wait, and this is a new repository with its name.
+        if waited.is_some_and(|(suspended, _)| suspended != id) {
+            return Err(no_repository(name));
+        }
+        refuse_running_erasure(&txn, &repository).await?;
+        if condition.only_emptied {
+            require_emptied(&txn, &repository).await?;
+        }
+        if repository.state == RepositoryState::Deleting {
+            refuse_running_deletion(context, &txn, &repository).await?;
+        } else {
+            refuse_held(&txn, &repository).await?;
+            refuse_read_only(&repository, condition.force)?;
+        }
+        let has_waited =
+            waited.is_some_and(|(_, suspension)| repository.lease_suspension == Some(suspension));
+        if context.read_leases.are_granted() && !has_waited {
+            let suspension =
+                repository.lease_suspension.unwrap_or_else(|| u64::from_be_bytes(context.random().bytes()));
+            txn.put(
+                record::repository::key(name),
+                RepositoryRecord { lease_suspension: Some(suspension), ..repository }.encode(),
+            );
+            return Ok(repeatable(txn.finish(name.as_str()).await)?.map(|()| Some((id, suspension))));
+        }
+        // Hold the fence exclusively, so that no more branches or tags are created.
+        let held = repository.fence().exclusive(&mut *txn, context.settings.lock_wait).await?;
+        held.seal(&mut *txn);
+        if let Some(access) = access {
+            access.end(&mut *txn, name).await?;
+        }
+        note_deletion(&mut *txn, &repository, context.now()).await?;
+        txn.delete(record::repository::key(name));
+        // Receipts outlive their repository.
+        if !txn.scan(&record::erasure::range(Some(&id)), ScanOptions::first(1).keys_only()).await?.is_empty()
         {
-            return self.role_lease.check().await.map(|()| known);
+            txn.put(
+                [&record::erasure::former_prefix(name), &id.as_bytes()[..]].concat().into(),
+                repository.encode(),
+            );
         }
-        self.check_upload(name, branch).await.map(Arc::new)
-    }
-
-    /// Lists the repositories whose names begin with `prefix`, ordered by name.
-    pub async fn list_repositories(
-        &self,
-        names: impl Into<Names<'_>> + Send,
-        page: &PageRequest,
-    ) -> Result<Page<RepositoryRecord>> {
-        let names = names.into();
-        let start = PageStart::open(self, page, &["repositories", names.prefix]).await?;
-        let range =
-            start.range(record::repository::range(names.prefix), names.after, record::repository::key_of);
-        let rows = start.snapshot.scan(&range, ScanOptions::first(page.limit() + 1)).await?;
-        page_of(&start, rows, page.limit(), |key, value| {
-            RepositoryRecord::decode(record::repository::parse_key(key)?, value)
-        })
-    }
-
-    /// Deletes a repository. Its data stays in its storage namespace; its refs and commits are cleaned up later.
-    ///
-    /// It first suspends the leases of readers and waits them out, so no process serves the repository once it is deleted.
-    #[boxed]
-    pub async fn delete_repository(&self, name: &RepositoryName, by: &RequestContext) -> Result<()> {
-        self.delete_repository_if(name, DeleteIf::default(), None, by).await
-    }
-
-    /// Like [`delete_repository`](Self::delete_repository), under other conditions. The `access` ends with the repository.
-    #[boxed]
-    pub async fn delete_repository_if(
-        &self,
-        name: &RepositoryName,
-        condition: DeleteIf,
-        access: Option<&dyn RepositoryAccess>,
-        by: &RequestContext,
-    ) -> Result<()> {
-        let mut waited = None;
-        while let Some(suspension) = self.delete_or_suspend(name, condition, access, by, waited).await? {
-            self.read_leases.wait_out().await;
-            waited = Some(suspension);
-        }
-        Ok(())
-    }
-
-    /// Deletes a repository if it still has the suspension of leases that the caller has `waited` out. Otherwise returns
-    /// the repository's id and the suspension to wait out.
-    async fn delete_or_suspend(
-        &self,
-        name: &RepositoryName,
-        condition: DeleteIf,
-        access: Option<&dyn RepositoryAccess>,
-        by: &RequestContext,
-        waited: Option<(RepositoryId, u64)>,
-    ) -> Result<Option<(RepositoryId, u64)>> {
-        let request = by.of("delete repository", &[name.as_str()]);
-        retry(self, || async {
-            let mut txn = self.begin_write(Mode::Pessimistic).await?;
-            if request.replay(self, &txn).await?.is_some() {
-                return Ok(Attempt::Done(None));
-            }
-            txn.lock_for_update(&record::repository::key(name), self.settings.lock_wait).await?;
-            let repository = load_any_repository(&txn, name).await?;
-            let id = repository.id;
-            // Another request has deleted it during the wait, and this is a new repository with its name.
-            if waited.is_some_and(|(suspended, _)| suspended != id) {
-                return Err(no_repository(name));
-            }
-            refuse_running_erasure(&txn, &repository).await?;
-            if condition.only_emptied {
-                require_emptied(&txn, &repository).await?;
-            }
-            if repository.state == RepositoryState::Deleting {
-                self.refuse_running_deletion(&txn, &repository).await?;
-            } else {
-                refuse_held(&txn, &repository).await?;
-                refuse_read_only(&repository, condition.force)?;
-            }
-            let has_waited =
-                waited.is_some_and(|(_, suspension)| repository.lease_suspension == Some(suspension));
-            if self.read_leases.are_granted() && !has_waited {
-                let suspension =
-                    repository.lease_suspension.unwrap_or_else(|| u64::from_be_bytes(self.random().bytes()));
-                txn.put(
-                    record::repository::key(name),
-                    RepositoryRecord { lease_suspension: Some(suspension), ..repository }.encode(),
-                );
-                return Ok(repeatable(txn.finish(name.as_str()).await)?.map(|()| Some((id, suspension))));
-            }
-            // Hold the fence exclusively, so that no more branches or tags are created.
-            let held = repository.fence().exclusive(&mut *txn, self.settings.lock_wait).await?;
-            held.seal(&mut *txn);
-            if let Some(access) = access {
-                access.end(&mut *txn, name).await?;
-            }
-            note_deletion(&mut *txn, &repository, self.now()).await?;
-            txn.delete(record::repository::key(name));
-            // Receipts outlive their repository.
-            if !txn
-                .scan(&record::erasure::range(Some(&id)), ScanOptions::first(1).keys_only())
-                .await?
-                .is_empty()
-            {
-                txn.put(
-                    [&record::erasure::former_prefix(name), &id.as_bytes()[..]].concat().into(),
-                    repository.encode(),
-                );
-            }
-            txn.delete(gc_run::deletion_key(&repository.id));
-            txn.delete(record::repository::namespace_key(&repository.storage_namespace));
-            txn.put(PendingDeletion::Repository(repository.id).key(), pending_deletion::encode(self.now()));
-            self.hints().forget(name);
-            let what = RefMove::new(RefEvent::RepositoryDeleted, name.as_str(), None, None);
-            request.log(self, &mut txn, &repository.id, what);
-            Ok(request.finish(self, txn, Answer::Done, name.as_str()).await?.map(|()| None))
-        })
-        .await
-    }
+        txn.delete(gc_run::deletion_key(&repository.id));
+        txn.delete(record::repository::namespace_key(&repository.storage_namespace));
+        txn.put(PendingDeletion::Repository(repository.id).key(), pending_deletion::encode(context.now()));
+        context.hints().forget(name);
+        let what = RefMove::new(RefEvent::RepositoryDeleted, name.as_str(), None, None);
+        request.log(context, &mut txn, &repository.id, what);
+        Ok(request.finish(context, txn, Answer::Done, name.as_str()).await?.map(|()| None))
+    })
+    .await
 }
 
 /// The conditions for deleting a repository.

@@ -21,284 +21,291 @@ use crate::transaction::attempt::{Attempt, retry};
 use crate::transaction::load::{load_metadata, load_repository, load_row};
 use crate::transaction::write::{Opened, Request, Write};
 
-impl Context {
-    /// Sets whether a repository is read-only. An in-flight change may still commit.
-    #[boxed]
-    pub async fn set_read_only(
-        &self,
-        name: &RepositoryName,
-        read_only: bool,
-        by: &RequestContext,
-    ) -> Result<RepositoryRecord> {
-        if !read_only && self.migration(name).await?.is_some_and(|migration| !migration.is_finished) {
-            let message = format!(
-                "repository '{name}' is a copy from lakeFS that the next pass replaces: try it with `braid migrate --rehearse`, or finish with --last-pass"
-            );
-            return Err(Error::new(Code::PreconditionFailed, name.as_str(), message));
-        }
-        let state = if read_only { RepositoryState::ReadOnly } else { RepositoryState::Active };
-        let request = by.of("set read only", &[name.as_str(), if read_only { "on" } else { "off" }]);
-        self.change_repository(name, &request, &|record| {
-            record.state = state;
-            Ok(())
-        })
-        .await
-    }
-
-    /// Returns what a repository has of its migration from lakeFS, if it had one.
-    #[boxed]
-    pub async fn migration(&self, name: &RepositoryName) -> Result<Option<Migration>> {
-        let snapshot = self.snapshot().await?;
-        let repository = load_repository(&snapshot, name).await?;
-        load_row(&snapshot, &setting::key(&repository.id, Setting::Migration)).await
-    }
-
-    /// Gives a repository the latest format of trees. Each large tree is paged by the next commit that changes it.
-    #[boxed]
-    pub async fn upgrade_repository(
-        &self,
-        name: &RepositoryName,
-        by: &RequestContext,
-    ) -> Result<RepositoryRecord> {
-        self.change_repository(name, &by.of("upgrade repository", &[name.as_str()]), &|record| {
-            record.format_version = record.format_version.max(FORMAT_VERSION);
-            Ok(())
-        })
-        .await
-    }
-
-    /// Replaces the branch protection rules. If `expected` is given, the current rules must have that
-    /// revision.
-    ///
-    /// # Errors
-    /// [`Code::PreconditionFailed`] if the revision differs.
-    #[boxed]
-    pub async fn set_branch_protection(
-        &self,
-        name: &RepositoryName,
-        protection: &Protection,
-        expected: Option<&str>,
-        by: &RequestContext,
-    ) -> Result<()> {
-        let revision = protection.revision();
-        let arguments = [name.as_str(), &revision, expected.unwrap_or_default()];
-        let request = by.of("set branch protection", &arguments);
-        let change = |record: &mut RepositoryRecord| {
-            refuse_other_revision(record, expected)?;
-            record.protection = protection.clone();
-            Ok(())
-        };
-        self.change_repository(name, &request, &change).await.map(drop)
-    }
-
-    /// Sets the given options, and returns all options.
-    #[boxed]
-    pub async fn update_options(
-        &self,
-        name: &RepositoryName,
-        given: RepositoryOptions,
-        by: &RequestContext,
-    ) -> Result<RepositoryOptions> {
-        if given.inline_limit > Some(limits::INLINE_BYTES as u64) {
-            return Err(Error::new(
-                Code::LimitExceeded,
-                "inline_limit",
-                format!("the inline limit can be at most {} bytes", limits::INLINE_BYTES),
-            ));
-        }
-        let request = by.of(
-            "update options",
-            &[name.as_str(), &format!("{:?}", [given.inline_limit, given.event_retention_days])],
+/// Sets whether a repository is read-only. An in-flight change may still commit.
+#[boxed]
+pub async fn set_read_only(
+    context: &Context,
+    name: &RepositoryName,
+    read_only: bool,
+    by: &RequestContext,
+) -> Result<RepositoryRecord> {
+    if !read_only && get_migration(context, name).await?.is_some_and(|migration| !migration.is_finished) {
+        let message = format!(
+            "repository '{name}' is a copy from lakeFS that the next pass replaces: try it with `braid migrate --rehearse`, or finish with --last-pass"
         );
-        let change = |RepositoryRecord { options, .. }: &mut RepositoryRecord| {
-            options.inline_limit = given.inline_limit.or(options.inline_limit);
-            options.event_retention_days = given.event_retention_days.or(options.event_retention_days);
-            Ok(())
+        return Err(Error::new(Code::PreconditionFailed, name.as_str(), message));
+    }
+    let state = if read_only { RepositoryState::ReadOnly } else { RepositoryState::Active };
+    let request = by.of("set read only", &[name.as_str(), if read_only { "on" } else { "off" }]);
+    change_repository(context, name, &request, &|record| {
+        record.state = state;
+        Ok(())
+    })
+    .await
+}
+
+/// Returns what a repository has of its migration from lakeFS, if it had one.
+#[boxed]
+pub async fn get_migration(context: &Context, name: &RepositoryName) -> Result<Option<Migration>> {
+    let snapshot = context.snapshot().await?;
+    let repository = load_repository(&snapshot, name).await?;
+    load_row(&snapshot, &setting::key(&repository.id, Setting::Migration)).await
+}
+
+/// Gives a repository the latest format of trees. Each large tree is paged by the next commit that changes it.
+#[boxed]
+pub async fn upgrade_repository(
+    context: &Context,
+    name: &RepositoryName,
+    by: &RequestContext,
+) -> Result<RepositoryRecord> {
+    change_repository(context, name, &by.of("upgrade repository", &[name.as_str()]), &|record| {
+        record.format_version = record.format_version.max(FORMAT_VERSION);
+        Ok(())
+    })
+    .await
+}
+
+/// Replaces the branch protection rules. If `expected` is given, the current rules must have that
+/// revision.
+///
+/// # Errors
+/// [`Code::PreconditionFailed`] if the revision differs.
+#[boxed]
+pub async fn set_branch_protection(
+    context: &Context,
+    name: &RepositoryName,
+    protection: &Protection,
+    expected: Option<&str>,
+    by: &RequestContext,
+) -> Result<()> {
+    let revision = protection.revision();
+    let arguments = [name.as_str(), &revision, expected.unwrap_or_default()];
+    let request = by.of("set branch protection", &arguments);
+    let change = |record: &mut RepositoryRecord| {
+        refuse_other_revision(record, expected)?;
+        record.protection = protection.clone();
+        Ok(())
+    };
+    change_repository(context, name, &request, &change).await.map(drop)
+}
+
+/// Sets the given options, and returns all options.
+#[boxed]
+pub async fn update_options(
+    context: &Context,
+    name: &RepositoryName,
+    given: RepositoryOptions,
+    by: &RequestContext,
+) -> Result<RepositoryOptions> {
+    if given.inline_limit > Some(limits::INLINE_BYTES as u64) {
+        return Err(Error::new(
+            Code::LimitExceeded,
+            "inline_limit",
+            format!("the inline limit can be at most {} bytes", limits::INLINE_BYTES),
+        ));
+    }
+    let request = by.of(
+        "update options",
+        &[name.as_str(), &format!("{:?}", [given.inline_limit, given.event_retention_days])],
+    );
+    let change = |RepositoryRecord { options, .. }: &mut RepositoryRecord| {
+        options.inline_limit = given.inline_limit.or(options.inline_limit);
+        options.event_retention_days = given.event_retention_days.or(options.event_retention_days);
+        Ok(())
+    };
+    Ok(change_repository(context, name, &request, &change).await?.options)
+}
+
+async fn change_repository(
+    context: &Context,
+    name: &RepositoryName,
+    request: &Request<'_>,
+    change: &(dyn Fn(&mut RepositoryRecord) -> Result<()> + Sync),
+) -> Result<RepositoryRecord> {
+    retry(context, || async {
+        let mut txn = context.begin_write(Mode::Optimistic).await?;
+        let mut record = load_repository(&txn, name).await?;
+        if request.replay(context, &txn).await?.is_some() {
+            return Ok(Attempt::Done(record));
+        }
+        change(&mut record)?;
+        if record.state == RepositoryState::Active {
+            context.namespace_leases.check(&record).await?;
+        }
+        txn.put(record::repository::key(name), record.encode());
+        log_change(context, &mut txn, &record, request);
+        Ok(request.finish(context, txn, Answer::Done, name.as_str()).await?.map(|()| record))
+    })
+    .await
+    .inspect(|record| context.hints().note_repository(record))
+}
+
+/// Returns a repository's metadata.
+#[boxed]
+pub async fn get_repository_metadata(
+    context: &Context,
+    name: &RepositoryName,
+) -> Result<BTreeMap<String, String>> {
+    let row = |known: &RepositoryRecord| Prefetch::keys([setting::key(&known.id, Setting::Metadata)]);
+    let snapshot = context.repository_snapshot(name, row).await?;
+    let repository = load_repository(&snapshot, name).await?;
+    load_metadata(&snapshot, &repository).await
+}
+
+/// Sets and removes keys of a repository's metadata, and returns the result.
+///
+/// # Errors
+/// [`Code::LimitExceeded`] if the result would be too large.
+#[boxed]
+pub async fn update_repository_metadata(
+    context: &Context,
+    name: &RepositoryName,
+    set: &BTreeMap<String, String>,
+    remove: &[String],
+    by: &RequestContext,
+) -> Result<BTreeMap<String, String>> {
+    swap_repository_metadata(context, name, &BTreeMap::new(), set, remove, by).await
+}
+
+/// Does the same if the keys of `expected` have those values now. A key that does not exist counts as empty.
+///
+/// # Errors
+/// [`Code::PreconditionFailed`] if a value differs.
+#[boxed]
+pub async fn swap_repository_metadata(
+    context: &Context,
+    name: &RepositoryName,
+    expected: &BTreeMap<String, String>,
+    set: &BTreeMap<String, String>,
+    remove: &[String],
+    by: &RequestContext,
+) -> Result<BTreeMap<String, String>> {
+    allows_prefix_rows(set)?;
+    asks_to_combine(set)?;
+    UnitPatterns::of(set)?;
+    let removed: Vec<&str> = remove.iter().map(String::as_str).collect();
+    let hasher = IdentityHasher::new().strings(&["update repository metadata", name.as_str()]);
+    let hasher = hasher.map(set).strings(&removed);
+    // Without a condition, the request has the identity that earlier releases give it.
+    let request = by.with(if expected.is_empty() { hasher } else { hasher.map(expected) });
+    retry(context, || async {
+        let mut txn = context.begin_write(Mode::Optimistic).await?;
+        let Opened::Writable(repository) = request.open(context, &txn, name).await? else {
+            return get_repository_metadata(context, name).await.map(Attempt::Done);
         };
-        Ok(self.change_repository(name, &request, &change).await?.options)
-    }
+        let mut metadata = load_metadata(&txn, &repository).await?;
+        if expected.iter().any(|(key, value)| metadata.get(key).map_or("", String::as_str) != value) {
+            return Err(changed_meanwhile(name, "metadata values"));
+        }
+        metadata.extend(set.clone());
+        metadata.retain(|key, _| !removed.contains(&key.as_str()));
+        check_metadata(name, &metadata)?;
+        txn.put(setting::key(&repository.id, Setting::Metadata), setting::encode_metadata(&metadata));
+        log_setting(context, &mut txn, &repository, &request);
+        Ok(request.finish(context, txn, Answer::Done, name.as_str()).await?.map(|()| metadata))
+    })
+    .await
+}
 
-    async fn change_repository(
-        &self,
-        name: &RepositoryName,
-        request: &Request<'_>,
-        change: &(dyn Fn(&mut RepositoryRecord) -> Result<()> + Sync),
-    ) -> Result<RepositoryRecord> {
-        retry(self, || async {
-            let mut txn = self.begin_write(Mode::Optimistic).await?;
-            let mut record = load_repository(&txn, name).await?;
-            if request.replay(self, &txn).await?.is_some() {
-                return Ok(Attempt::Done(record));
-            }
-            change(&mut record)?;
-            if record.state == RepositoryState::Active {
-                self.namespace_leases.check(&record).await?;
-            }
-            txn.put(record::repository::key(name), record.encode());
-            self.log_change(&mut txn, &record, request);
-            Ok(request.finish(self, txn, Answer::Done, name.as_str()).await?.map(|()| record))
-        })
-        .await
-        .inspect(|record| self.hints().note_repository(record))
-    }
+/// Returns a repository's retention rules.
+///
+/// # Errors
+/// [`Code::SettingNotFound`] if none are set.
+#[boxed]
+pub async fn get_retention(context: &Context, name: &RepositoryName) -> Result<RetentionRules> {
+    let snapshot = context.snapshot().await?;
+    let repository = load_repository(&snapshot, name).await?;
+    let found = snapshot.get(&setting::key(&repository.id, Setting::Retention)).await?;
+    found.map_or_else(|| Err(no_retention(name)), |bytes| RetentionRules::decode(&bytes))
+}
 
-    /// Returns a repository's metadata.
-    #[boxed]
-    pub async fn repository_metadata(&self, name: &RepositoryName) -> Result<BTreeMap<String, String>> {
-        let row = |known: &RepositoryRecord| Prefetch::keys([setting::key(&known.id, Setting::Metadata)]);
-        let snapshot = self.repository_snapshot(name, row).await?;
-        let repository = load_repository(&snapshot, name).await?;
-        load_metadata(&snapshot, &repository).await
-    }
-
-    /// Sets and removes keys of a repository's metadata, and returns the result.
-    ///
-    /// # Errors
-    /// [`Code::LimitExceeded`] if the result would be too large.
-    #[boxed]
-    pub async fn update_repository_metadata(
-        &self,
-        name: &RepositoryName,
-        set: &BTreeMap<String, String>,
-        remove: &[String],
-        by: &RequestContext,
-    ) -> Result<BTreeMap<String, String>> {
-        self.swap_repository_metadata(name, &BTreeMap::new(), set, remove, by).await
-    }
-
-    /// Does the same if the keys of `expected` have those values now. A key that does not exist counts as empty.
-    ///
-    /// # Errors
-    /// [`Code::PreconditionFailed`] if a value differs.
-    #[boxed]
-    pub async fn swap_repository_metadata(
-        &self,
-        name: &RepositoryName,
-        expected: &BTreeMap<String, String>,
-        set: &BTreeMap<String, String>,
-        remove: &[String],
-        by: &RequestContext,
-    ) -> Result<BTreeMap<String, String>> {
-        allows_prefix_rows(set)?;
-        asks_to_combine(set)?;
-        UnitPatterns::of(set)?;
-        let removed: Vec<&str> = remove.iter().map(String::as_str).collect();
-        let hasher = IdentityHasher::new().strings(&["update repository metadata", name.as_str()]);
-        let hasher = hasher.map(set).strings(&removed);
-        // Without a condition, the request has the identity that earlier releases give it.
-        let request = by.with(if expected.is_empty() { hasher } else { hasher.map(expected) });
-        retry(self, || async {
-            let mut txn = self.begin_write(Mode::Optimistic).await?;
-            let Opened::Writable(repository) = request.open(self, &txn, name).await? else {
-                return self.repository_metadata(name).await.map(Attempt::Done);
-            };
-            let mut metadata = load_metadata(&txn, &repository).await?;
-            if expected.iter().any(|(key, value)| metadata.get(key).map_or("", String::as_str) != value) {
-                return Err(changed_meanwhile(name, "metadata values"));
-            }
-            metadata.extend(set.clone());
-            metadata.retain(|key, _| !removed.contains(&key.as_str()));
-            check_metadata(name, &metadata)?;
-            txn.put(setting::key(&repository.id, Setting::Metadata), setting::encode_metadata(&metadata));
-            self.log_setting(&mut txn, &repository, &request);
-            Ok(request.finish(self, txn, Answer::Done, name.as_str()).await?.map(|()| metadata))
-        })
-        .await
-    }
-
-    /// Returns a repository's retention rules.
-    ///
-    /// # Errors
-    /// [`Code::SettingNotFound`] if none are set.
-    #[boxed]
-    pub async fn retention(&self, name: &RepositoryName) -> Result<RetentionRules> {
-        let snapshot = self.snapshot().await?;
-        let repository = load_repository(&snapshot, name).await?;
-        let found = snapshot.get(&setting::key(&repository.id, Setting::Retention)).await?;
-        found.map_or_else(|| Err(no_retention(name)), |bytes| RetentionRules::decode(&bytes))
-    }
-
-    /// Sets or removes a repository's retention rules.
-    ///
-    /// # Errors
-    /// [`Code::LimitExceeded`] if there are too many rules.
-    #[boxed]
-    pub async fn set_retention(
-        &self,
-        name: &RepositoryName,
-        rules: Option<&RetentionRules>,
-        by: &RequestContext,
-    ) -> Result<()> {
-        rules.map_or(Ok(()), check_retention)?;
-        let value: &Option<Bytes> = &rules.map(RetentionRules::encode);
-        let digest = hex::encode(value.as_deref().unwrap_or_default());
-        let request = by.of("set retention", &[name.as_str(), &digest]);
-        self.write(&request, name, name.as_str(), &|txn, request, repository| {
+/// Sets or removes a repository's retention rules.
+///
+/// # Errors
+/// [`Code::LimitExceeded`] if there are too many rules.
+#[boxed]
+pub async fn set_retention(
+    context: &Context,
+    name: &RepositoryName,
+    rules: Option<&RetentionRules>,
+    by: &RequestContext,
+) -> Result<()> {
+    rules.map_or(Ok(()), check_retention)?;
+    let value: &Option<Bytes> = &rules.map(RetentionRules::encode);
+    let digest = hex::encode(value.as_deref().unwrap_or_default());
+    let request = by.of("set retention", &[name.as_str(), &digest]);
+    context
+        .write(&request, name, name.as_str(), &|txn, request, repository| {
             Box::pin(async move {
-                self.store_retention(txn, &repository, request, value.clone());
+                store_retention(context, txn, &repository, request, value.clone());
                 Ok(Answer::Done)
             })
         })
         .await
         .map(drop)
-    }
+}
 
-    /// Does the same if the present rules are `expected`.
-    ///
-    /// # Errors
-    /// [`Code::PreconditionFailed`] if they are not.
-    #[boxed]
-    pub async fn swap_retention(
-        &self,
-        name: &RepositoryName,
-        expected: Option<&RetentionRules>,
-        rules: Option<&RetentionRules>,
-        by: &RequestContext,
-    ) -> Result<()> {
-        rules.map_or(Ok(()), check_retention)?;
-        let digest = |rules: Option<&RetentionRules>| {
-            hex::encode(rules.map(RetentionRules::encode).unwrap_or_default())
-        };
-        let request = by.of("swap retention", &[name.as_str(), &digest(expected), &digest(rules)]);
-        self.write(&request, name, name.as_str(), &|txn, request, repository| {
+/// Does the same if the present rules are `expected`.
+///
+/// # Errors
+/// [`Code::PreconditionFailed`] if they are not.
+#[boxed]
+pub async fn swap_retention(
+    context: &Context,
+    name: &RepositoryName,
+    expected: Option<&RetentionRules>,
+    rules: Option<&RetentionRules>,
+    by: &RequestContext,
+) -> Result<()> {
+    rules.map_or(Ok(()), check_retention)?;
+    let digest =
+        |rules: Option<&RetentionRules>| hex::encode(rules.map(RetentionRules::encode).unwrap_or_default());
+    let request = by.of("swap retention", &[name.as_str(), &digest(expected), &digest(rules)]);
+    context
+        .write(&request, name, name.as_str(), &|txn, request, repository| {
             Box::pin(async move {
                 let row = txn.get(&setting::key(&repository.id, Setting::Retention)).await?;
                 if row.map(|row| RetentionRules::decode(&row)).transpose()?.as_ref() != expected {
                     return Err(changed_meanwhile(name, "retention rules"));
                 }
-                self.store_retention(txn, &repository, request, rules.map(RetentionRules::encode));
+                store_retention(context, txn, &repository, request, rules.map(RetentionRules::encode));
                 Ok(Answer::Done)
             })
         })
         .await
         .map(drop)
-    }
+}
 
-    fn store_retention(
-        &self,
-        txn: &mut Write,
-        repository: &RepositoryRecord,
-        request: &Request<'_>,
-        row: Option<Bytes>,
-    ) {
-        let key = setting::key(&repository.id, Setting::Retention);
-        match row {
-            Some(row) => txn.put(key, row),
-            None => txn.delete(key),
-        }
-        self.log_setting(txn, repository, request);
+fn store_retention(
+    context: &Context,
+    txn: &mut Write,
+    repository: &RepositoryRecord,
+    request: &Request<'_>,
+    row: Option<Bytes>,
+) {
+    let key = setting::key(&repository.id, Setting::Retention);
+    match row {
+        Some(row) => txn.put(key, row),
+        None => txn.delete(key),
     }
+    log_setting(context, txn, repository, request);
+}
 
-    /// Logs the change of a setting. Locks the repository, so that the row cannot outlive it.
-    pub(crate) fn log_setting(&self, txn: &mut Write, repository: &RepositoryRecord, request: &Request<'_>) {
-        txn.lock(record::repository::key(&repository.name));
-        self.log_change(txn, repository, request);
-    }
+/// Logs the change of a setting. Locks the repository, so that the row cannot outlive it.
+pub(crate) fn log_setting(
+    context: &Context,
+    txn: &mut Write,
+    repository: &RepositoryRecord,
+    request: &Request<'_>,
+) {
+    txn.lock(record::repository::key(&repository.name));
+    log_change(context, txn, repository, request);
+}
 
-    fn log_change(&self, txn: &mut Write, repository: &RepositoryRecord, request: &Request<'_>) {
-        let what = RefMove::new(RefEvent::RepositoryChanged, repository.name.as_str(), None, None);
-        request.log(self, txn, &repository.id, what);
-    }
+fn log_change(context: &Context, txn: &mut Write, repository: &RepositoryRecord, request: &Request<'_>) {
+    let what = RefMove::new(RefEvent::RepositoryChanged, repository.name.as_str(), None, None);
+    request.log(context, txn, &repository.id, what);
 }
 
 fn check_metadata(name: &RepositoryName, metadata: &BTreeMap<String, String>) -> Result<()> {

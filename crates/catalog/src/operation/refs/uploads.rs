@@ -4,11 +4,13 @@ use std::time::Duration;
 
 use braid_boxed::boxed;
 use braid_kv::{KeyRange, Mode, Prefetch, ScanOptions};
+use braid_policy::PathFilter;
 use braid_types::{BranchName, Code, Error, ObjectPath, RepositoryId, RepositoryName, Result, Time};
 use bytes::Bytes;
 
 use crate::context::Context;
 use crate::model::protection::DirectChange;
+use crate::operation::refs::repositories::check_upload;
 use crate::record::upload::{self, UploadPlace, UploadRecord, note};
 use crate::record::{self, RepositoryRecord};
 use crate::transaction::attempt::{finish, repeatable, retry};
@@ -88,200 +90,204 @@ pub struct FoundUpload {
     pub has_branch: bool,
 }
 
-impl Context {
-    /// Creates or updates the record of an upload.
-    #[boxed]
-    pub async fn put_upload(&self, place: &UploadPlace, record: &UploadRecord) -> Result<()> {
-        retry(self, || async {
-            let mut txn = self.begin_write(Mode::Optimistic).await?;
-            txn.put(place.key(), record.encode());
-            txn.finish(place.path.as_str()).await
-        })
-        .await
-    }
+/// Creates or updates the record of an upload.
+#[boxed]
+pub async fn put_upload(context: &Context, place: &UploadPlace, record: &UploadRecord) -> Result<()> {
+    retry(context, || async {
+        let mut txn = context.begin_write(Mode::Optimistic).await?;
+        txn.put(place.key(), record.encode());
+        txn.finish(place.path.as_str()).await
+    })
+    .await
+}
 
-    /// Returns an upload, in progress or completed.
-    ///
-    /// # Errors
-    /// [`Code::UploadNotFound`].
-    #[boxed]
-    pub async fn upload(&self, place: &UploadPlace) -> Result<UploadRecord> {
-        let row = self.snapshot().await?.get(&place.key()).await?;
-        UploadRecord::decode(&row.ok_or_else(|| no_upload(place))?)
-    }
+/// Returns an upload, in progress or completed.
+///
+/// # Errors
+/// [`Code::UploadNotFound`].
+#[boxed]
+pub async fn get_upload(context: &Context, place: &UploadPlace) -> Result<UploadRecord> {
+    let row = context.snapshot().await?.get(&place.key()).await?;
+    UploadRecord::decode(&row.ok_or_else(|| no_upload(place))?)
+}
 
-    /// Returns an upload with its repository, from one read.
-    ///
-    /// # Errors
-    /// [`Code::UploadNotFound`].
-    #[boxed]
-    pub async fn find_upload(&self, name: UploadName<'_>) -> Result<FoundUpload> {
-        let predict = |known: &RepositoryRecord| Prefetch::keys(name.keys_in(known));
-        self.read_upload(&self.repository_snapshot(name.repository, predict).await?, name).await
-    }
+/// Returns an upload with its repository, from one read.
+///
+/// # Errors
+/// [`Code::UploadNotFound`].
+#[boxed]
+pub async fn find_upload(context: &Context, name: UploadName<'_>) -> Result<FoundUpload> {
+    let predict = |known: &RepositoryRecord| Prefetch::keys(name.keys_in(known));
+    read_upload(context, &context.repository_snapshot(name.repository, predict).await?, name).await
+}
 
-    async fn read_upload(&self, reads: &dyn Reads, name: UploadName<'_>) -> Result<FoundUpload> {
-        let repository = load_repository(reads, name.repository).await?;
-        self.hints().note_repository(&repository);
-        let (place, rows) = (name.place_in(&repository), reads.get_many(&name.keys_in(&repository)).await?);
-        let record = UploadRecord::decode(rows[0].as_ref().ok_or_else(|| no_upload(&place))?)?;
-        Ok(FoundUpload { repository, place, record, has_branch: rows[1].is_some() })
-    }
+async fn read_upload(context: &Context, reads: &dyn Reads, name: UploadName<'_>) -> Result<FoundUpload> {
+    let repository = load_repository(reads, name.repository).await?;
+    context.hints().note_repository(&repository);
+    let (place, rows) = (name.place_in(&repository), reads.get_many(&name.keys_in(&repository)).await?);
+    let record = UploadRecord::decode(rows[0].as_ref().ok_or_else(|| no_upload(&place))?)?;
+    Ok(FoundUpload { repository, place, record, has_branch: rows[1].is_some() })
+}
 
-    /// Refuses what [`check_upload`](Self::check_upload) would have when the upload was found. It reads only to word a refusal.
-    #[boxed]
-    pub async fn check_destination(
-        &self,
-        repository: &RepositoryRecord,
-        branch: &BranchName,
-        exists: bool,
-    ) -> Result<()> {
-        if exists
-            && repository.protection.check(&repository.name, branch, DirectChange::Write).is_ok()
-            && check_active(self, repository).await.is_ok()
-        {
-            return self.role_lease.check().await;
+/// Refuses what [`check_upload`](crate::operation::refs::repositories::check_upload) would have when the upload was found. It reads only to word a refusal.
+#[boxed]
+pub async fn check_destination(
+    context: &Context,
+    repository: &RepositoryRecord,
+    branch: &BranchName,
+    exists: bool,
+) -> Result<()> {
+    if exists
+        && repository.protection.check(&repository.name, branch, DirectChange::Write).is_ok()
+        && check_active(context, repository).await.is_ok()
+    {
+        return context.role_lease.check().await;
+    }
+    check_upload(context, &repository.name, branch).await.map(drop)
+}
+
+/// Keeps notes on the parts of an upload in progress, each given by the part's number and entity tag, until `lifetime` after its start.
+///
+/// # Errors
+/// [`Code::UploadNotFound`].
+#[boxed]
+pub async fn note_parts(
+    context: &Context,
+    name: UploadName<'_>,
+    lifetime: Duration,
+    notes: &[((u32, &str), &[u8])],
+) -> Result<()> {
+    retry(context, || async {
+        let predicted =
+            context.known_repository(name.repository).into_iter().flat_map(|known| name.keys_in(&known));
+        let rows = Prefetch::keys(predicted.chain([record::repository::key(name.repository)]));
+        let mut txn = context.begin_write_with(Mode::Optimistic, rows).await?;
+        let FoundUpload { place, record, .. } = read_upload(context, &txn, name).await?;
+        if record.completed.is_some() {
+            let message = format!("the upload '{}' to '{}' was completed", place.upload, place.path);
+            return Err(Error::new(Code::UploadNotFound, place.upload, message));
         }
-        self.check_upload(&repository.name, branch).await.map(drop)
-    }
-
-    /// Keeps notes on the parts of an upload in progress, each given by the part's number and entity tag, until `lifetime` after its start.
-    ///
-    /// # Errors
-    /// [`Code::UploadNotFound`].
-    #[boxed]
-    pub async fn note_parts(
-        &self,
-        name: UploadName<'_>,
-        lifetime: Duration,
-        notes: &[((u32, &str), &[u8])],
-    ) -> Result<()> {
-        retry(self, || async {
-            let predicted =
-                self.known_repository(name.repository).into_iter().flat_map(|known| name.keys_in(&known));
-            let rows = Prefetch::keys(predicted.chain([record::repository::key(name.repository)]));
-            let mut txn = self.begin_write_with(Mode::Optimistic, rows).await?;
-            let FoundUpload { place, record, .. } = self.read_upload(&txn, name).await?;
-            if record.completed.is_some() {
-                let message = format!("the upload '{}' to '{}' was completed", place.upload, place.path);
-                return Err(Error::new(Code::UploadNotFound, place.upload, message));
-            }
-            for (part, content) in notes {
-                let key =
-                    note::part_key(record.started.plus(lifetime), &place.repository, &record.address, *part);
-                txn.put(key, note::encode(content));
-            }
-            repeatable(txn.finish(&record.address).await)
-        })
-        .await
-    }
-
-    /// Lists the in-progress uploads to a branch, ordered by path and then by id.
-    #[boxed]
-    pub async fn list_uploads(&self, list: &ListUploads) -> Result<Vec<(UploadPlace, UploadRecord)>> {
-        let mut found = Vec::new();
-        let mut range = list.range()?;
-        let snapshot = self.snapshot().await?;
-        while found.len() < list.limit {
-            let rows = snapshot.scan(&range, ScanOptions::first(BATCH)).await?;
-            let Some((last, _)) = rows.last() else { break };
-            range = range.after(last);
-            for (key, value) in &rows {
-                let (place, record) = (UploadPlace::parse_key(key)?, UploadRecord::decode(value)?);
-                if record.completed.is_none() && self.visible.contains(place.path.as_str()) {
-                    found.push((place, record));
-                }
-            }
+        for (part, content) in notes {
+            let key =
+                note::part_key(record.started.plus(lifetime), &place.repository, &record.address, *part);
+            txn.put(key, note::encode(content));
         }
-        found.truncate(list.limit);
-        Ok(found)
-    }
+        repeatable(txn.finish(&record.address).await)
+    })
+    .await
+}
 
-    /// Returns a batch of uploads, completed or not, of all repositories that began before `started`; empty
-    /// if there are no more.
-    #[boxed]
-    pub async fn uploads_before(&self, started: Time) -> Result<Vec<(UploadPlace, UploadRecord)>> {
-        let mut found = Vec::new();
-        let mut range = upload::range();
-        let snapshot = self.snapshot().await?;
-        while found.len() < BATCH {
-            let rows = snapshot.scan(&range, ScanOptions::first(BATCH)).await?;
-            let Some((last, _)) = rows.last() else { break };
-            range = range.after(last);
-            for (key, value) in &rows {
-                let record = UploadRecord::decode(value)?;
-                if record.started < started {
-                    found.push((UploadPlace::parse_key(key)?, record));
-                }
+/// Lists the in-progress uploads to a branch, ordered by path and then by id.
+#[boxed]
+pub async fn list_uploads(
+    context: &Context,
+    visible: &PathFilter,
+    list: &ListUploads,
+) -> Result<Vec<(UploadPlace, UploadRecord)>> {
+    let mut found = Vec::new();
+    let mut range = list.range()?;
+    let snapshot = context.snapshot().await?;
+    while found.len() < list.limit {
+        let rows = snapshot.scan(&range, ScanOptions::first(BATCH)).await?;
+        let Some((last, _)) = rows.last() else { break };
+        range = range.after(last);
+        for (key, value) in &rows {
+            let (place, record) = (UploadPlace::parse_key(key)?, UploadRecord::decode(value)?);
+            if record.completed.is_none() && visible.contains(place.path.as_str()) {
+                found.push((place, record));
             }
         }
-        Ok(found)
     }
+    found.truncate(list.limit);
+    Ok(found)
+}
 
-    /// Keeps the checksums of a part, given by number and entity tag, until its upload to `address` expires.
-    #[boxed]
-    pub async fn note_part(
-        &self,
-        repository: &RepositoryId,
-        address: &str,
-        expires: Time,
-        part: (u32, &str),
-        checksums: &[u8],
-    ) -> Result<()> {
-        retry(self, || async {
-            let mut txn = self.begin_write(Mode::Optimistic).await?;
-            txn.put(note::part_key(expires, repository, address, part), note::encode(checksums));
-            repeatable(txn.finish(address).await)
-        })
-        .await
-    }
-
-    /// Returns what [`note_part`](Self::note_part) has kept of each of these parts; empty if nothing.
-    #[boxed]
-    pub async fn noted_parts(
-        &self,
-        repository: &RepositoryId,
-        address: &str,
-        expires: Time,
-        parts: &[(u32, &str)],
-    ) -> Result<Vec<Bytes>> {
-        let keys: Vec<_> =
-            parts.iter().map(|part| note::part_key(expires, repository, address, *part)).collect();
-        let rows = self.snapshot_with(Prefetch::keys(keys.clone())).await?.get_many(&keys).await?;
-        rows.into_iter().map(|row| row.map_or(Ok(Bytes::new()), |row| note::decode(&row))).collect()
-    }
-
-    /// Removes the notes on uploads that have expired, and returns their number. Stops if another node is doing the same.
-    #[boxed]
-    pub async fn remove_expired_upload_notes(&self) -> Result<usize> {
-        let now = self.now();
-        let (mut range, mut removed) = (note::expired_range(now), 0);
-        loop {
-            let rows = self.snapshot().await?.scan(&range, ScanOptions::first(BATCH)).await?;
-            let Some((last, _)) = rows.last() else { return Ok(removed) };
-            self.check_time(now).await?;
-            range = range.after(last);
-            let mut txn = self.begin().await?;
-            rows.iter().for_each(|(key, _)| txn.delete(key.clone()));
-            if !finish(txn, "notes on uploads").await?.is_done() {
-                return Ok(removed);
+/// Returns a batch of uploads, completed or not, of all repositories that began before `started`; empty
+/// if there are no more.
+#[boxed]
+pub async fn list_uploads_before(
+    context: &Context,
+    started: Time,
+) -> Result<Vec<(UploadPlace, UploadRecord)>> {
+    let mut found = Vec::new();
+    let mut range = upload::range();
+    let snapshot = context.snapshot().await?;
+    while found.len() < BATCH {
+        let rows = snapshot.scan(&range, ScanOptions::first(BATCH)).await?;
+        let Some((last, _)) = rows.last() else { break };
+        range = range.after(last);
+        for (key, value) in &rows {
+            let record = UploadRecord::decode(value)?;
+            if record.started < started {
+                found.push((UploadPlace::parse_key(key)?, record));
             }
-            removed += rows.len();
-            // Reads of the embedded store never wait, so calls on this thread would.
-            tokio::task::yield_now().await;
         }
     }
+    Ok(found)
+}
 
-    /// Removes the record of an upload.
-    #[boxed]
-    pub async fn remove_upload(&self, place: &UploadPlace) -> Result<()> {
-        retry(self, || async {
-            let mut txn = self.begin_write(Mode::Optimistic).await?;
-            txn.delete(place.key());
-            txn.finish(place.path.as_str()).await
-        })
-        .await
+/// Keeps the checksums of a part, given by number and entity tag, until its upload to `address` expires.
+#[boxed]
+pub async fn note_part(
+    context: &Context,
+    repository: &RepositoryId,
+    address: &str,
+    expires: Time,
+    part: (u32, &str),
+    checksums: &[u8],
+) -> Result<()> {
+    retry(context, || async {
+        let mut txn = context.begin_write(Mode::Optimistic).await?;
+        txn.put(note::part_key(expires, repository, address, part), note::encode(checksums));
+        repeatable(txn.finish(address).await)
+    })
+    .await
+}
+
+/// Returns what [`note_part`](note_part) has kept of each of these parts; empty if nothing.
+#[boxed]
+pub async fn load_noted_parts(
+    context: &Context,
+    repository: &RepositoryId,
+    address: &str,
+    expires: Time,
+    parts: &[(u32, &str)],
+) -> Result<Vec<Bytes>> {
+    let keys: Vec<_> = parts.iter().map(|part| note::part_key(expires, repository, address, *part)).collect();
+    let rows = context.snapshot_with(Prefetch::keys(keys.clone())).await?.get_many(&keys).await?;
+    rows.into_iter().map(|row| row.map_or(Ok(Bytes::new()), |row| note::decode(&row))).collect()
+}
+
+/// Removes the notes on uploads that have expired, and returns their number. Stops if another node is doing the same.
+#[boxed]
+pub async fn remove_expired_upload_notes(context: &Context) -> Result<usize> {
+    let now = context.now();
+    let (mut range, mut removed) = (note::expired_range(now), 0);
+    loop {
+        let rows = context.snapshot().await?.scan(&range, ScanOptions::first(BATCH)).await?;
+        let Some((last, _)) = rows.last() else { return Ok(removed) };
+        context.check_time(now).await?;
+        range = range.after(last);
+        let mut txn = context.begin().await?;
+        rows.iter().for_each(|(key, _)| txn.delete(key.clone()));
+        if !finish(txn, "notes on uploads").await?.is_done() {
+            return Ok(removed);
+        }
+        removed += rows.len();
+        // Reads of the embedded store never wait, so calls on this thread would.
+        tokio::task::yield_now().await;
     }
+}
+
+/// Removes the record of an upload.
+#[boxed]
+pub async fn remove_upload(context: &Context, place: &UploadPlace) -> Result<()> {
+    retry(context, || async {
+        let mut txn = context.begin_write(Mode::Optimistic).await?;
+        txn.delete(place.key());
+        txn.finish(place.path.as_str()).await
+    })
+    .await
 }
 
 fn no_upload(place: &UploadPlace) -> Error {

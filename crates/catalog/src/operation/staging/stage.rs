@@ -11,7 +11,7 @@ mod path_states;
 mod run;
 mod shared_paths;
 mod sources;
-mod staging;
+pub(crate) mod staging;
 mod table_entries;
 
 use std::collections::BTreeMap;
@@ -27,6 +27,7 @@ use crate::model::branch_address::BranchAddress;
 use crate::model::request_context::RequestContext;
 use crate::record::RepositoryRecord;
 use crate::record::upload::note;
+use crate::scope::Scope;
 
 pub use condition::Condition;
 pub(crate) use decide::Step;
@@ -58,7 +59,7 @@ pub enum StagedOperation {
         checksums: Bytes,
         /// The time until which the upload can be linked; the same in each link of it. `None` if no caller can link it again.
         expires: Option<Time>,
-        /// The token that was [open](crate::Context::check_upload_to_layer) when the upload was issued; the same in each link of it.
+        /// The token that was [open](crate::operation::refs::repositories::check_upload_to_layer) when the upload was issued; the same in each link of it.
         issued_under: Option<StagingToken>,
         /// Whether it may be linked again once the path has no object.
         restores: bool,
@@ -179,7 +180,11 @@ impl StagedChange {
 }
 
 impl GroupCommits {
-    pub(crate) async fn stage_each(&self, changes: Vec<StagedChange>) -> Vec<Result<Vec<Applied>>> {
+    pub(crate) async fn stage_each(
+        &self,
+        scope: &dyn Scope,
+        changes: Vec<StagedChange>,
+    ) -> Vec<Result<Vec<Applied>>> {
         assert!(changes.len() <= limits::LINK_EACH_CALLS, "the caller limits the changes");
         let mut ended = Vec::with_capacity(changes.len());
         let mut jobs = Vec::with_capacity(changes.len());
@@ -188,7 +193,7 @@ impl GroupCommits {
             ended.push(job.as_ref().map(|_| Vec::new()).map_err(Error::clone));
             jobs.extend(job);
         }
-        let mut done = self.run_together(jobs).await.into_iter();
+        let mut done = self.run_together(scope, jobs).await.into_iter();
         let made = ended.iter_mut().filter(|ended| ended.is_ok());
         made.for_each(|ended| *ended = done.next().expect("every job has ended"));
         ended
@@ -196,6 +201,7 @@ impl GroupCommits {
 
     pub(crate) async fn stage(
         &self,
+        scope: &dyn Scope,
         repository: &RepositoryName,
         pin: Option<RepositoryId>,
         branch: &BranchName,
@@ -204,6 +210,6 @@ impl GroupCommits {
     ) -> Result<Vec<Applied>> {
         let at = BranchAddress::new(repository, branch);
         let job = Job::on_branch(at, pin, operations, by)?;
-        self.run_job(job).await
+        self.run_job(scope, job).await
     }
 }

@@ -18,6 +18,8 @@ use crate::context::known_stagers::NewStagers;
 use crate::model::branch_address::BranchAddress;
 use crate::model::request_context::RequestContext;
 use crate::operation::layers::join::has_room;
+use crate::operation::layers::replace::note_new_layers;
+use crate::operation::layers::seal::{create_sealed_layer, seal_open_layer};
 use crate::operation::staging::stage::staged_states;
 use crate::record::branch_owner::Term;
 use crate::record::path_change::{PathChange, PathState};
@@ -174,7 +176,7 @@ impl<'a> Draft<'a> {
         if fence.numbers_given() >= context.settings.fold_entries {
             context.hints().fold_queue().note(self.at);
         }
-        *branch = context.with_sealed_layer(branch.clone(), fence.lanes_used());
+        *branch = seal_open_layer(context, branch.clone(), fence.lanes_used());
         fence.seal(&mut *self.txn);
     }
 
@@ -188,9 +190,10 @@ impl<'a> Draft<'a> {
                     newest.layer = shared;
                     newest.stagers = stager::joined(newest.stagers.drain(..).chain([stager]));
                 }
-                _ => branch
-                    .sealed
-                    .push(SealedLayer { stagers: vec![stager], ..context.new_layer(layer.clone()) }),
+                _ => branch.sealed.push(SealedLayer {
+                    stagers: vec![stager],
+                    ..create_sealed_layer(context, layer.clone())
+                }),
             }
             branch.last_layer += 1;
             let what = RefMove {
@@ -218,7 +221,7 @@ impl<'a> Draft<'a> {
         let done = self.txn.finish(name.as_str()).await?;
         if done.is_done() {
             context.hints().stagers.note(self.new_stagers);
-            context.note_new_layers(&repository, name, self.urgency_before, &branch);
+            note_new_layers(&context, &repository, name, self.urgency_before, &branch);
             context.tails.wake(&repository.id);
         }
         Ok(done)

@@ -13,7 +13,10 @@ use super::move_objects::check_directory;
 use super::small_directory::Contents;
 use crate::context::Context;
 use crate::model::request_context::RequestContext;
+use crate::operation::read::digest::check_expected_changes;
+use crate::operation::structure::restructure::restructure;
 use crate::record::Layer;
+use crate::scope::Scope;
 use crate::transaction::branch_state::is_clean;
 use crate::transaction::write::Request;
 use crate::view::View;
@@ -26,48 +29,48 @@ struct Graft<'a> {
 
 /// Gives directories and objects the content of the branch's head. None of them is in another.
 struct Restoration<'a> {
+    scope: &'a dyn Scope,
     branch: &'a BranchName,
     prefixes: &'a [PathPrefix],
     objects: &'a [ObjectPath],
 }
 
-impl Context {
-    /// Replaces the directory `prefix` of a branch with the entries that `tree` has under the same prefix, in
-    /// one transaction whose cost does not depend on their number. The tree must be stored in the
-    /// repository's namespace, and stay there. Existing entries under the prefix are hidden, and the rest of
-    /// the tree is ignored.
-    ///
-    /// # Errors
-    /// [`Code::InvalidPath`](braid_types::Code::InvalidPath) if the prefix does not end in `/`;
-    /// [`Code::Busy`](braid_types::Code::Busy) if the branch has too many layers already.
-    #[boxed]
-    pub async fn graft(
-        &self,
-        repository: &RepositoryName,
-        branch: &BranchName,
-        prefix: &PathPrefix,
-        tree: MetarangeId,
-        by: &RequestContext,
-    ) -> Result<()> {
-        check_directory(prefix)?;
-        let of = tree.to_hex();
-        let request = by.of("graft", &[repository.as_str(), branch.as_str(), prefix.as_str(), &of]);
-        let graft = Graft { prefix, tree: Some(tree) };
-        self.restructure(repository, branch, &request, &graft).await.map(|_| ())
-    }
+/// Replaces the directory `prefix` of a branch with the entries that `tree` has under the same prefix, in
+/// one transaction whose cost does not depend on their number. The tree must be stored in the
+/// repository's namespace, and stay there. Existing entries under the prefix are hidden, and the rest of
+/// the tree is ignored.
+///
+/// # Errors
+/// [`Code::InvalidPath`](braid_types::Code::InvalidPath) if the prefix does not end in `/`;
+/// [`Code::Busy`](braid_types::Code::Busy) if the branch has too many layers already.
+#[boxed]
+pub async fn graft_tree(
+    context: &Context,
+    repository: &RepositoryName,
+    branch: &BranchName,
+    prefix: &PathPrefix,
+    tree: MetarangeId,
+    by: &RequestContext,
+) -> Result<()> {
+    check_directory(prefix)?;
+    let of = tree.to_hex();
+    let request = by.of("graft", &[repository.as_str(), branch.as_str(), prefix.as_str(), &of]);
+    let graft = Graft { prefix, tree: Some(tree) };
+    restructure(context, repository, branch, &request, &graft).await.map(|_| ())
+}
 
-    /// Drops the uncommitted changes under prefixes and of objects, which restores the head's content there. None of them may be
-    /// in another.
-    pub(crate) async fn reset_prefixes(
-        &self,
-        repository: &RepositoryName,
-        branch: &BranchName,
-        prefixes: &[PathPrefix],
-        objects: &[ObjectPath],
-        request: &Request<'_>,
-    ) -> Result<bool> {
-        self.restructure(repository, branch, request, &Restoration { branch, prefixes, objects }).await
-    }
+/// Drops the uncommitted changes under prefixes and of objects, which restores the head's content there. None of them may be
+/// in another.
+pub(crate) async fn reset_prefixes(
+    context: &Context,
+    scope: &dyn Scope,
+    repository: &RepositoryName,
+    branch: &BranchName,
+    prefixes: &[PathPrefix],
+    objects: &[ObjectPath],
+    request: &Request<'_>,
+) -> Result<bool> {
+    restructure(context, repository, branch, request, &Restoration { scope, branch, prefixes, objects }).await
 }
 
 #[boxed]
@@ -77,7 +80,8 @@ impl StructuralChange for Restoration<'_> {
         for path in self.objects {
             names.push(PathPrefix::new(path.as_str())?);
         }
-        scene.context.check_expected_changes(&scene.repository.name, self.branch, &names).await?;
+        check_expected_changes(scene.context, self.scope, &scene.repository.name, self.branch, &names)
+            .await?;
         // A clean branch stays clean.
         if is_clean(&scene.snapshot, &scene.branch).await? {
             return Ok(Decision::Nothing);

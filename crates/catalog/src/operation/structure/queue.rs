@@ -19,8 +19,9 @@ use crate::context::Context;
 use crate::model::branch_address::BranchAddress;
 use crate::model::request_context::RequestContext;
 use crate::operation::forwarding::message::{Restructure, Work};
-use crate::operation::forwarding::{Route, declined};
-use crate::operation::layers::join::has_room;
+use crate::operation::forwarding::{Route, declined, run_at_owner};
+use crate::operation::layers::join::{has_room, make_room};
+use crate::operation::structure::restructure::{read_newest_branch, restructure_all};
 use crate::record::branch_owner::Term;
 use crate::transaction::group_queue::{GroupQueues, Grouped};
 use crate::transaction::write::Request;
@@ -87,7 +88,7 @@ impl StructureQueues {
                 QueuedChange { change: Arc::clone(&change), by: by.clone(), fingerprint, route },
             )
         };
-        self.context.at_owner(at, by, work, here).await
+        run_at_owner(&self.context, at, by, work, here).await
     }
 
     /// Applies a change for another process.
@@ -152,7 +153,7 @@ impl Grouped for QueuedChange {
                 .zip(jobs)
                 .map(|(request, job)| Member { request, change: &*job.change, route: &job.route })
                 .collect();
-            context.restructure_all(at, &members).await
+            restructure_all(context, at, &members).await
         })
     }
 }
@@ -169,7 +170,7 @@ impl Grouped for Poll {
         jobs: &'a [&'a Self],
     ) -> BoxFuture<'a, Vec<Result<Option<Full>>>> {
         Box::pin(async move {
-            if !(jobs.iter().any(|poll| poll.makes_room) && context.make_room(at).await) {
+            if !(jobs.iter().any(|poll| poll.makes_room) && make_room(context, at).await) {
                 tokio::time::sleep(POLL_INTERVAL).await;
             }
             vec![full(context, at).await; jobs.len()]
@@ -179,7 +180,7 @@ impl Grouped for Poll {
 
 async fn full(context: &Context, at: &BranchAddress) -> Result<Option<Full>> {
     let BranchSnapshot { repository, branch, snapshot, .. } =
-        context.newest_scene(&at.repository, &at.branch).await?;
+        read_newest_branch(context, &at.repository, &at.branch).await?;
     // A change needs room for its own layer, and for the open one that it seals.
     let has_room = has_room(&snapshot, &repository, &at.branch, &branch, 2).await?;
     Ok(match &branch.sealed[..] {

@@ -25,7 +25,9 @@ use crate::context::Context;
 use crate::context::hints::Hint;
 use crate::model::branch_address::BranchAddress;
 use crate::model::protection::DirectChange;
+use crate::operation::forwarding::election::find_owner;
 use crate::operation::forwarding::{Route, elsewhere};
+use crate::operation::layers::join::make_room;
 use crate::record::request::Answer;
 use crate::record::{self, BranchRecord, RepositoryRecord, staged};
 use crate::transaction::attempt::{Attempt, Attempts, lost_race};
@@ -56,65 +58,67 @@ struct Group<'a> {
     members: &'a [Member<'a>],
 }
 
-impl Context {
-    /// Applies a change to a branch in a transaction of its own. Returns whether anything changed.
-    pub(crate) async fn restructure(
-        &self,
-        repository: &RepositoryName,
-        branch: &BranchName,
-        request: &Request<'_>,
-        change: &dyn StructuralChange,
-    ) -> Result<bool> {
-        let at = BranchAddress::new(repository, branch);
-        loop {
-            let result =
-                self.restructure_all(&at, &[Member { request, change, route: &Route::Here }]).await.remove(0);
-            if !lacked_room(&result) {
-                return result;
-            }
-            self.hints().fold_queue().note(&at);
-            if !self.make_room(&at).await {
-                return result;
-            }
+/// Applies a change to a branch in a transaction of its own. Returns whether anything changed.
+pub(crate) async fn restructure(
+    context: &Context,
+    repository: &RepositoryName,
+    branch: &BranchName,
+    request: &Request<'_>,
+    change: &dyn StructuralChange,
+) -> Result<bool> {
+    let at = BranchAddress::new(repository, branch);
+    loop {
+        let result =
+            restructure_all(context, &at, &[Member { request, change, route: &Route::Here }]).await.remove(0);
+        if !lacked_room(&result) {
+            return result;
+        }
+        context.hints().fold_queue().note(&at);
+        if !make_room(context, &at).await {
+            return result;
         }
     }
+}
 
-    /// Applies concurrent changes in as few transactions as their kinds allow, and returns the result of each.
-    #[boxed]
-    pub(super) async fn restructure_all(&self, at: &BranchAddress, all: &[Member<'_>]) -> Vec<Result<bool>> {
-        let mut results: Results = vec![None; all.len()];
-        while !is_complete(&results) {
-            let open: Vec<usize> = (0..all.len()).filter(|&index| results[index].is_none()).collect();
-            let members: Vec<_> = open.iter().map(|&index| all[index]).collect();
-            let ended = Group { context: self, at, members: &members }.run().await;
-            for (index, result) in open.into_iter().zip(ended) {
-                results[index] = result;
-            }
+/// Applies concurrent changes in as few transactions as their kinds allow, and returns the result of each.
+#[boxed]
+pub(super) async fn restructure_all(
+    context: &Context,
+    at: &BranchAddress,
+    all: &[Member<'_>],
+) -> Vec<Result<bool>> {
+    let mut results: Results = vec![None; all.len()];
+    while !is_complete(&results) {
+        let open: Vec<usize> = (0..all.len()).filter(|&index| results[index].is_none()).collect();
+        let members: Vec<_> = open.iter().map(|&index| all[index]).collect();
+        let ended = Group { context, at, members: &members }.run().await;
+        for (index, result) in open.into_iter().zip(ended) {
+            results[index] = result;
         }
-        results.into_iter().flatten().collect()
     }
+    results.into_iter().flatten().collect()
+}
 
-    /// Reads the newest state of a branch.
-    pub(crate) async fn newest_scene(
-        &self,
-        repository: &RepositoryName,
-        branch: &BranchName,
-    ) -> Result<BranchSnapshot<'_>> {
-        let snapshot = self.branch_snapshot(repository, branch, Prefetch::default()).await?;
-        let repository = load_writable(self, &snapshot, repository).await?;
-        let record = load_branch(&snapshot, &repository, branch).await?;
-        self.scene(repository, record, snapshot).await
-    }
+/// Reads the newest state of a branch.
+pub(crate) async fn read_newest_branch<'a>(
+    context: &'a Context,
+    repository: &RepositoryName,
+    branch: &BranchName,
+) -> Result<BranchSnapshot<'a>> {
+    let snapshot = context.branch_snapshot(repository, branch, Prefetch::default()).await?;
+    let repository = load_writable(context, &snapshot, repository).await?;
+    let record = load_branch(&snapshot, &repository, branch).await?;
+    read_branch_snapshot(context, repository, record, snapshot).await
+}
 
-    async fn scene(
-        &self,
-        repository: RepositoryRecord,
-        branch: BranchRecord,
-        snapshot: Arc<dyn Snapshot>,
-    ) -> Result<BranchSnapshot<'_>> {
-        let view = View::staged(&branch, self.ranges(&repository).await?);
-        Ok(BranchSnapshot { context: self, repository, branch, view, snapshot })
-    }
+async fn read_branch_snapshot<'a>(
+    context: &'a Context,
+    repository: RepositoryRecord,
+    branch: BranchRecord,
+    snapshot: Arc<dyn Snapshot>,
+) -> Result<BranchSnapshot<'a>> {
+    let view = View::staged(&branch, context.ranges(&repository).await?);
+    Ok(BranchSnapshot { context, repository, branch, view, snapshot })
 }
 
 impl<'a> Group<'a> {
@@ -151,7 +155,7 @@ impl<'a> Group<'a> {
             has_lost = true;
         }
         if self.may_leave() && (has_lost || context.owners.owner(at).is_none()) {
-            context.find_owner(at).await;
+            find_owner(context, at).await;
             if let Some(leaving) = self.leaving() {
                 return Ok(leaving);
             }
@@ -321,7 +325,7 @@ impl<'a> Group<'a> {
             let hint = self.context.hints().note(&repository, &self.at.branch, &branch);
             snapshot = self.staged_reads(&hint, Vec::new()).snapshot(snapshot).await?;
         }
-        self.context.scene(repository, branch, snapshot).await
+        read_branch_snapshot(self.context, repository, branch, snapshot).await
     }
 
     /// Returns the keys that [`stored_results`](Self::stored_results) reads.

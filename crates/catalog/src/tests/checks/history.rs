@@ -8,6 +8,8 @@ use futures::future::{join, join_all};
 
 use super::judge::Judge;
 use crate::RequestContext;
+use crate::operation::read::stat::load_created_commit;
+use crate::scope::SystemScope;
 use crate::tests::lake::*;
 
 const SOURCES: [&str; 8] = ["left", "a", "bad", "b", "right", "c", "d", "e"];
@@ -19,7 +21,7 @@ async fn race(lake: &Lake, requests: &[RequestContext], writes: bool) -> Vec<Res
     let merges = SOURCES.iter().zip(requests).enumerate().map(|(number, (source, by))| {
         let (catalog, merge) =
             (&processes[number / 4].catalog, lake.merge_request(source, "main", Strategy::Refuse));
-        async move { catalog.merge(&repo(), &merge, by).await.map(drop) }
+        async move { catalog.merge(&SystemScope, &repo(), &merge, by).await.map(drop) }
     });
     let write = async {
         for operation in [put("w", "1"), put("bad", "2"), delete("bad")].into_iter().filter(|_| writes) {
@@ -57,8 +59,9 @@ async fn every_commit_on_a_guarded_branch_has_a_passed_verdict_for_its_very_tree
         lake.assert_all_checked(1).await;
         let mut merges = 0;
         for commit in lake.first_parents().await {
-            merges +=
-                usize::from(lake.catalog.created_commit(&repo(), commit).await.unwrap().parents.len() == 2);
+            merges += usize::from(
+                load_created_commit(&lake.catalog, &repo(), commit).await.unwrap().parents.len() == 2,
+            );
         }
         assert_eq!(merges, SOURCES.len() - 2, "at step {steps}");
         if !has_crashed {

@@ -5,6 +5,8 @@ use std::time::Duration;
 use braid_types::TagName;
 
 use super::judge::Judge;
+use crate::features::checks::due_hooks::find_repositories_with_hooks;
+use crate::features::checks::settings::{get_checks, set_checks};
 use crate::tests::lake::*;
 use crate::tests::refs_dump::{dumped, made_again, request, restored};
 use crate::*;
@@ -13,7 +15,7 @@ const HOOK: &str = "_lakefs_actions/check.yaml";
 
 impl Lake {
     pub(in crate::tests) async fn set_hooks(&self, hooks: HookMode) {
-        self.catalog.set_checks(&repo(), (Some(hooks), None), None, &self.by()).await.unwrap();
+        set_checks(&self.catalog, &repo(), (Some(hooks), None), None, &self.by()).await.unwrap();
     }
 }
 
@@ -30,7 +32,7 @@ async fn the_first_hook_file_turns_hooks_on_unless_they_are_off() {
         lake.commit("main").await;
         let expected: &[_] = if is_off { &[] } else { &["prepare-commit", "pre-commit"] };
         assert_eq!(judge.seen(), expected);
-        assert_eq!(lake.catalog.checks(&repo()).await.unwrap().hooks == HookMode::Off, is_off);
+        assert_eq!(get_checks(&lake.catalog, &repo()).await.unwrap().hooks == HookMode::Off, is_off);
     }
 }
 
@@ -49,7 +51,7 @@ async fn each_search_for_left_hooks_reads_few_repositories_and_all_get_their_tur
     assert!(transaction::attempt::finish(txn, "").await.unwrap().is_done());
     let mut seen = std::collections::BTreeSet::new();
     for expected in [64, 64, 64, 8, 64] {
-        let next = lake.catalog.repositories_with_hooks().await.unwrap();
+        let next = find_repositories_with_hooks(&lake.catalog).await.unwrap();
         assert_eq!(next.len(), expected);
         seen.extend(next);
     }
@@ -58,6 +60,10 @@ async fn each_search_for_left_hooks_reads_few_repositories_and_all_get_their_tur
 
 mod long {
     use super::*;
+    use crate::features::checks::due_hooks::{find_repositories_with_hooks, run_due_hooks};
+    use crate::operation::heads::tags::create_tag;
+    use crate::operation::read::stat::get_commit_at;
+    use crate::scope::SystemScope;
 
     #[tokio::test]
     async fn a_crash_at_any_step_loses_no_hook_after_a_change_and_runs_none_without_it() {
@@ -68,19 +74,19 @@ mod long {
             lake.world.fuse.set(steps);
             let tag = TagName::new("v1").unwrap();
             drop(lake.try_merge("side", "main", Strategy::Refuse).await);
-            drop(lake.catalog.create_tag(&repo(), &tag, &expr("main"), &lake.by()).await);
-            drop(lake.catalog.run_due_hooks(&repo(), &*judge).await);
+            drop(create_tag(&lake.catalog, &SystemScope, &repo(), &tag, &expr("main"), &lake.by()).await);
+            drop(run_due_hooks(&lake.catalog, &repo(), &*judge).await);
             let has_crashed = lake.world.fuse.is_burnt();
 
             let (lake, judge) = Judge::of(lake.restarted());
             lake.world.clock.advance(Duration::from_secs(60));
-            assert_eq!(lake.catalog.repositories_with_hooks().await.unwrap(), [repo()]);
-            assert!(lake.catalog.run_due_hooks(&repo(), &*judge).await.unwrap());
+            assert_eq!(find_repositories_with_hooks(&lake.catalog,).await.unwrap(), [repo()]);
+            assert!(run_due_hooks(&lake.catalog, &repo(), &*judge).await.unwrap());
             let mut events: Vec<_> =
                 lake.runs(RunFilter::All).await.into_iter().map(|run| run.event).collect();
             events.retain(|event| event.starts_with("post-"));
             events.sort();
-            let is_tagged = lake.catalog.commit_at(&repo(), &expr("v1")).await.is_ok();
+            let is_tagged = get_commit_at(&lake.catalog, &SystemScope, &repo(), &expr("v1")).await.is_ok();
             let made =
                 [("post-create-tag", is_tagged), ("post-merge", lake.get("main", "a").await.is_some())];
             let expected: Vec<_> =

@@ -7,6 +7,10 @@ use braid_types::Result;
 use parking_lot::Mutex;
 use tokio::sync::watch;
 
+use crate::features::checks::runs::{get_check_run, list_check_runs};
+use crate::features::checks::settings::set_checks;
+use crate::features::checks::trees::open_commit_files;
+use crate::operation::refs::repositories::get_repository;
 use crate::tests::lake::*;
 use crate::*;
 
@@ -28,7 +32,7 @@ impl Judge {
     pub(in crate::tests) fn of(mut lake: Lake) -> (Lake, Arc<Self>) {
         let (seen, waiting, is_released) = Default::default();
         let judge = Arc::new(Self { reader: lake.world.catalog(), seen, waiting, is_released });
-        lake.catalog = lake.catalog.checked_by(judge.clone());
+        lake.catalog = lake.catalog_checked_by(judge.clone());
         (lake, judge)
     }
 
@@ -46,7 +50,8 @@ impl Judge {
     }
 
     async fn paths(&self, commit: Option<braid_types::CommitId>) -> Result<Vec<String>> {
-        let files = self.reader.commit_files(&self.reader.repository(&repo()).await?, commit).await?;
+        let files =
+            open_commit_files(&self.reader, &get_repository(&self.reader, &repo()).await?, commit).await?;
         let (mut listing, mut paths) = (files.list(""), Vec::new());
         while let Some([_, Some(object)]) = listing.next().await? {
             paths.push(object.path.to_string());
@@ -106,7 +111,7 @@ impl Lake {
             branches: vec!["main*".into()],
             ..RequiredChecks::default()
         };
-        self.catalog.set_checks(&repo(), (None, Some(&required)), None, &self.by()).await.unwrap();
+        set_checks(&self.catalog, &repo(), (None, Some(&required)), None, &self.by()).await.unwrap();
     }
 
     /// Makes a branch with one more object.
@@ -125,7 +130,7 @@ impl Lake {
     }
 
     pub(super) async fn runs(&self, filter: RunFilter) -> Vec<CheckRun> {
-        self.catalog.check_runs(&repo(), &filter, &PageRequest::default()).await.unwrap().items
+        list_check_runs(&self.catalog, &repo(), &filter, &PageRequest::default()).await.unwrap().items
     }
 
     /// Asserts that each commit of `main` but the first few has a passed verdict for its very tree.
@@ -136,7 +141,7 @@ impl Lake {
             let mut runs = self.runs(RunFilter::Commit(commit)).await;
             runs.retain(|run| run.has_landed);
             assert_eq!(runs.len(), 1, "the verdicts on {paths:?}");
-            let result = self.catalog.check_run(&repo(), &runs[0].id).await.unwrap().results.remove(0);
+            let result = get_check_run(&self.catalog, &repo(), &runs[0].id).await.unwrap().results.remove(0);
             assert_eq!(result.failure, None);
             // Logs expire.
             assert!(

@@ -6,6 +6,10 @@ use braid_boxed::boxed;
 use braid_types::{Code, PullId, RepositoryName, Result};
 use parking_lot::Mutex;
 
+use crate::features::pulls::create_pull;
+use crate::features::pulls::merge::merge_pull;
+use crate::features::pulls::reviews::{approve_pull, list_approvals, load_reviews, report_status};
+use crate::scope::SystemScope;
 use crate::tests::lake::*;
 use crate::*;
 
@@ -29,7 +33,8 @@ impl std::fmt::Debug for Reviewer {
 
 impl Reviewer {
     async fn passing(&self, change: &Change) -> Result<Option<Reviews>> {
-        let reviews = self.lake.catalog.reviews(&change.repository.id, change.pull, change.merged).await?;
+        let reviews =
+            load_reviews(&self.lake.catalog, &change.repository.id, change.pull, change.merged).await?;
         let passes =
             !reviews.approvals.is_empty() && reviews.statuses.iter().all(|status| status.state == "success");
         Ok(passes.then_some(reviews))
@@ -52,9 +57,15 @@ impl Checker for Reviewer {
         match loss {
             Some(Loss::Approval) => withdraw(lake, change.pull.unwrap()).await?,
             Some(Loss::Status) => {
-                lake.catalog
-                    .report_status(&repo(), &expr("side"), ["tests", "failure", ""], &lake.by())
-                    .await?;
+                report_status(
+                    &lake.catalog,
+                    &SystemScope,
+                    &repo(),
+                    &expr("side"),
+                    ["tests", "failure", ""],
+                    &lake.by(),
+                )
+                .await?;
             }
             None => {}
         }
@@ -65,7 +76,7 @@ impl Checker for Reviewer {
 }
 
 async fn withdraw(lake: &Lake, id: PullId) -> Result<()> {
-    lake.catalog.approve_pull(&repo(), id, None, &Review::Withdraw, &lake.by()).await
+    approve_pull(&lake.catalog, &repo(), id, None, &Review::Withdraw, &lake.by()).await
 }
 
 async fn approved(loses: Option<Loss>) -> (Lake, PullId) {
@@ -73,20 +84,20 @@ async fn approved(loses: Option<Loss>) -> (Lake, PullId) {
     lake.side("side", "a").await;
     lake.guard().await;
     let reviewer = Reviewer { lake: lake.restarted(), loses: Mutex::new(loses) };
-    lake.catalog = lake.catalog.checked_by(Arc::new(reviewer));
+    lake.catalog = lake.catalog_checked_by(Arc::new(reviewer));
     let (title, description, author) = ("a".to_owned(), String::new(), "ada".to_owned());
     let create =
         CreatePull { title, description, author, source: branch("side"), destination: branch("main") };
-    let id = lake.catalog.create_pull(&repo(), &create, &lake.by()).await.unwrap().id;
+    let id = create_pull(&lake.catalog, &repo(), &create, &lake.by()).await.unwrap().id;
     let approval = Approval { commit: lake.branch_head("side").await.to_hex(), ..Approval::default() };
-    lake.catalog.approve_pull(&repo(), id, None, &Review::Approve(approval), &lake.by()).await.unwrap();
+    approve_pull(&lake.catalog, &repo(), id, None, &Review::Approve(approval), &lake.by()).await.unwrap();
     (lake, id)
 }
 
 async fn merge(catalog: Catalog, id: PullId, (text, by): (CommitText, RequestContext)) -> Result<()> {
     let merge =
         MergePull { id, strategy: Strategy::Refuse, choices: Choices::default(), text, squash: false };
-    catalog.merge_pull(&repo(), &merge, &by).await.map(drop)
+    merge_pull(&catalog, &SystemScope, &repo(), &merge, &by).await.map(drop)
 }
 
 fn merger(lake: &Lake) -> (CommitText, RequestContext) {
@@ -113,5 +124,5 @@ async fn a_withdrawal_that_a_merge_overtakes_fails() {
     let merging = merge(lake.catalog.clone(), id, merger(&lake));
     lake.world.interrupt(|| async { Box::pin(merging).await.unwrap() });
     assert_eq!(withdraw(&lake, id).await.unwrap_err().code(), Code::PullRequestNotOpen);
-    assert_eq!(lake.catalog.approvals(&repo(), id).await.unwrap().len(), 1);
+    assert_eq!(list_approvals(&lake.catalog, &repo(), id).await.unwrap().len(), 1);
 }

@@ -3,10 +3,14 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use braid_policy::PathFilter;
 use braid_types::DiffMode;
 
 use super::{Case, Change, Operation, Twist};
 use crate::model::unit::UNITS_KEY;
+use crate::operation::read::diff::diff_refs;
+use crate::operation::refs::settings::update_repository_metadata;
+use crate::scope::SystemScope;
 use crate::tests::backend::Backend;
 use crate::tests::lake::*;
 use crate::tests::observer::Recorder;
@@ -106,7 +110,7 @@ impl Scene {
         let (lake, neighbour) = (&self.lake, format!("{neighbour}=1"));
         let units = if case.twist == Twist::Unit { r#"["u"]"# } else { r#"["v"]"# };
         let units = BTreeMap::from([(UNITS_KEY.to_owned(), units.to_owned())]);
-        lake.catalog.update_repository_metadata(&repo(), &units, &[], &lake.by()).await.unwrap();
+        update_repository_metadata(&lake.catalog, &repo(), &units, &[], &lake.by()).await.unwrap();
         match case.twist {
             Twist::None | Twist::Erasure | Twist::ErasureElsewhere => {}
             Twist::Neighbour | Twist::Strategy => _ = lake.edit(on, &[&neighbour]).await,
@@ -161,20 +165,25 @@ async fn run(lake: &Lake, case: Case, [source, on]: [&str; 2]) {
         Operation::Merge | Operation::Squash => {
             let squash = case.operation == Operation::Squash;
             catalog
-                .merge(&repo(), &MergeRequest { squash, ..lake.merge_request(source, on, strategy) }, &by)
+                .merge(
+                    &SystemScope,
+                    &repo(),
+                    &MergeRequest { squash, ..lake.merge_request(source, on, strategy) },
+                    &by,
+                )
                 .await
         }
-        Operation::CherryPick => catalog.cherry_pick(&repo(), &pick, &by).await,
-        Operation::Revert => catalog.revert(&repo(), &pick, &by).await,
+        Operation::CherryPick => catalog.cherry_pick(&SystemScope, &repo(), &pick, &by).await,
+        Operation::Revert => catalog.revert(&SystemScope, &repo(), &pick, &by).await,
         Operation::Rollback => {
             let request =
                 RollbackRequest { branch: branch(on), target: expr(case.change.base()), text, strategy };
-            catalog.rollback(&repo(), &request, &by).await
+            catalog.rollback(&SystemScope, &repo(), &request, &by).await
         }
         Operation::Promotion => {
             let (source, destination) = (expr(source), branch(on));
             let request = PromoteRequest { source, destination, path: path("m/"), text, allow_empty: true };
-            catalog.promote(&repo(), &request, &by).await
+            catalog.promote(&SystemScope, &repo(), &request, &by).await
         }
         Operation::Commit => lake.try_commit(on).await,
         Operation::TwoDotDiff | Operation::ThreeDotDiff => {
@@ -182,7 +191,12 @@ async fn run(lake: &Lake, case: Case, [source, on]: [&str; 2]) {
                 if case.operation == Operation::TwoDotDiff { DiffMode::TwoDot } else { DiffMode::ThreeDot };
             let query = DiffQuery { delimiter: "/".into(), ..DiffQuery::default() };
             let request = DiffRequest { left: expr(on), right: expr(source), mode, query };
-            assert!(!lines(catalog.diff(&repo(), &request).await.unwrap()).await.is_empty(), "{case:?}");
+            assert!(
+                !lines(diff_refs(catalog, &SystemScope, &PathFilter::ALL, &repo(), &request).await.unwrap())
+                    .await
+                    .is_empty(),
+                "{case:?}"
+            );
             return;
         }
     };

@@ -5,7 +5,15 @@ use std::time::Duration;
 use braid_types::{Code, ErasureId, Error, Reason, Result};
 
 use super::home;
+use crate::features::erasure::job::{
+    approve_erasure, get_erasure, list_running_erasures, request_erasure, take_erasure,
+};
+use crate::features::erasure::rules::change_erasure_rules;
+use crate::maintenance::jobs::cancel::cancel_job;
+use crate::operation::refs::repositories::delete_repository;
+use crate::scope::SystemScope;
 use crate::tests::lake::{Lake, repo};
+use crate::tests::scopes::ClientScope;
 use crate::{
     Catalog, ErasedPaths, ErasureOutcome, ErasureRecord, ErasureRules, ErasureState, JobId, LegalHold,
 };
@@ -17,13 +25,20 @@ async fn erased(lake: &Lake) -> [ErasedPaths<'static>; 1] {
 }
 
 async fn request(lake: &Lake) -> Result<ErasureRecord> {
-    lake.catalog
-        .request_erasure(&home(lake).await, ID, &ErasureRecord::default(), &erased(lake).await, &lake.by())
-        .await
+    request_erasure(
+        &lake.catalog,
+        &ClientScope::default(),
+        &home(lake).await,
+        ID,
+        &ErasureRecord::default(),
+        &erased(lake).await,
+        &lake.by(),
+    )
+    .await
 }
 
 async fn approve(lake: &Lake, user: &str) -> Result<ErasureRecord> {
-    lake.catalog.approve_erasure(&home(lake).await, ID, &erased(lake).await, user).await
+    approve_erasure(&lake.catalog, &home(lake).await, ID, &erased(lake).await, user).await
 }
 
 async fn set_rules(catalog: &Catalog, needs_approval: bool, held: Option<&'static str>) {
@@ -32,11 +47,11 @@ async fn set_rules(catalog: &Catalog, needs_approval: bool, held: Option<&'stati
         rules.holds = held.map(|path| (path.to_owned(), LegalHold::default())).into_iter().collect();
         Ok(())
     };
-    catalog.change_erasure_rules(&repo(), &change).await.unwrap();
+    change_erasure_rules(catalog, &repo(), &change).await.unwrap();
 }
 
 async fn cancel(lake: &Lake) -> Result<String> {
-    lake.catalog.cancel_job(&JobId::Erase(repo(), ID), &lake.by()).await
+    cancel_job(&lake.catalog, &JobId::Erase(repo(), ID), &lake.by()).await
 }
 
 #[tokio::test]
@@ -45,7 +60,7 @@ async fn a_hold_that_is_set_during_the_request_stops_it() {
     let other = lake.restarted().catalog;
     lake.world.interrupt(move || async move { set_rules(&other, false, Some("a/")).await });
     assert_eq!(request(&lake).await.unwrap_err().reason(), Some(Reason::LegalHold));
-    assert!(lake.catalog.running_erasures().await.unwrap().is_empty());
+    assert!(list_running_erasures(&lake.catalog,).await.unwrap().is_empty());
 }
 
 #[tokio::test]
@@ -53,7 +68,7 @@ async fn an_approval_needs_another_user_and_obeys_later_holds() {
     let lake = Lake::new().await;
     set_rules(&lake.catalog, true, None).await;
     assert_eq!(request(&lake).await.unwrap().state(), ErasureState::AwaitingApproval);
-    assert!(lake.catalog.take_erasure(home(&lake).await.id, ID).await.unwrap().is_none());
+    assert!(take_erasure(&lake.catalog, home(&lake).await.id, ID).await.unwrap().is_none());
     assert_eq!(approve(&lake, "tester").await.unwrap_err().code(), Code::PermissionDenied);
     set_rules(&lake.catalog, true, Some("")).await;
     assert_eq!(approve(&lake, "bo").await.unwrap_err().reason(), Some(Reason::LegalHold));
@@ -78,7 +93,7 @@ async fn an_erasure_keeps_its_repository_and_is_tried_until_it_finishes() {
     let id = home(&lake).await.id;
     let take = async || {
         lake.world.clock.advance(Duration::from_secs(31));
-        lake.catalog.take_erasure(id, ID).await.unwrap().unwrap()
+        take_erasure(&lake.catalog, id, ID).await.unwrap().unwrap()
     };
     let finished = || {
         Box::pin(async {
@@ -92,7 +107,7 @@ async fn an_erasure_keeps_its_repository_and_is_tried_until_it_finishes() {
     request(&lake).await.unwrap();
     assert_eq!(cancel(&lake).await.unwrap_err().code(), Code::PreconditionFailed);
     assert_eq!(
-        lake.catalog.delete_repository(&repo(), &lake.by()).await.unwrap_err().code(),
+        delete_repository(&lake.catalog, &repo(), &lake.by()).await.unwrap_err().code(),
         Code::PreconditionFailed
     );
     let paused = take().await;
@@ -104,7 +119,7 @@ async fn an_erasure_keeps_its_repository_and_is_tried_until_it_finishes() {
     let last = take().await;
     assert_eq!(last.record.uploads_gone, 2);
     assert_eq!([paused.complete(finished()).await, last.complete(finished()).await], [Ok(false), Ok(true)]);
-    let record = lake.catalog.erasure(&home(&lake).await, ID).await.unwrap();
+    let record = get_erasure(&lake.catalog, &home(&lake).await, ID).await.unwrap();
     assert_eq!((record.state(), record.content_remains, record.error), (ErasureState::Finished, true, None));
-    lake.catalog.delete_repository(&repo(), &lake.by()).await.unwrap();
+    delete_repository(&lake.catalog, &repo(), &lake.by()).await.unwrap();
 }

@@ -7,7 +7,11 @@ use futures::TryStreamExt;
 use prost::Message;
 
 use super::{NAMESPACE, forget_events, home, plan, upload, write};
+use crate::operation::history::pack::pack_commits;
+use crate::operation::read::open::open_view;
+use crate::operation::read::stat::stat_object;
 use crate::record::packs;
+use crate::scope::SystemScope;
 use crate::tests::lake::{Lake, expr, path, repo};
 use crate::tests::world::World;
 use crate::{DataVersion, Strategy};
@@ -17,8 +21,10 @@ const DIRECTORIES: [&str; 3] = ["a/", "b/", "c/"];
 
 async fn listing(lake: &Lake, at: &str) -> BTreeSet<DataVersion> {
     let snapshot = lake.catalog.snapshot().await.unwrap();
-    let mut cursor =
-        lake.catalog.view(&snapshot, &home(lake).await, &expr(at)).await.unwrap().cursor(&snapshot);
+    let mut cursor = open_view(&lake.catalog, &SystemScope, &snapshot, &home(lake).await, &expr(at))
+        .await
+        .unwrap()
+        .cursor(&snapshot);
     let mut versions = BTreeSet::new();
     cursor.seek(&[]).await.unwrap();
     while let Some(record) = cursor.next().await.unwrap() {
@@ -37,7 +43,9 @@ async fn step(lake: &Lake, random: &dyn Random) {
         // There are few contents, so many writes are relocations.
         0..6 => write(lake, branch, &at, &upload(lake, ["x", "y"][content % 2])).await,
         6 => {
-            if let Ok(found) = lake.catalog.stat(&repo(), &expr(branch), &path(&at)).await {
+            if let Ok(found) =
+                stat_object(&lake.catalog, &SystemScope, &repo(), &expr(branch), &path(&at)).await
+            {
                 write(lake, branch, &format!("{to}{}", content % 3), &found.entry).await;
             }
         }
@@ -51,7 +59,7 @@ async fn step(lake: &Lake, random: &dyn Random) {
         12 => drop(lake.try_merge(BRANCHES[1 - on % 2], branch, Strategy::SourceWins).await),
         13 => drop(lake.flatten(branch).await),
         14 => drop(lake.compact(branch).await),
-        _ => drop(lake.catalog.pack(repo(), false).try_collect::<Vec<_>>().await.unwrap()),
+        _ => drop(pack_commits(&lake.catalog, repo(), false).try_collect::<Vec<_>>().await.unwrap()),
     }
 }
 
@@ -68,7 +76,7 @@ struct ManifestWithoutRelocations {
 
 /// Packs all commits, as those releases did.
 async fn forget_relocations(lake: &Lake) {
-    lake.catalog.pack(repo(), false).try_collect::<Vec<_>>().await.unwrap();
+    pack_commits(&lake.catalog, repo(), false).try_collect::<Vec<_>>().await.unwrap();
     let (mut txn, key) = (lake.catalog.begin().await.unwrap(), packs::key(&home(lake).await.id));
     let mut record = packs::decode(txn.get(&key).await.unwrap()).unwrap();
     let old = ManifestWithoutRelocations::decode(&*record.manifest.encode_to_vec()).unwrap();

@@ -3,11 +3,14 @@
 use braid_types::{Code, RepositoryId};
 
 use super::{rows_in, told};
-use crate::jobs::tasks::Task;
+use crate::jobs::tasks::{Task, take_lease_for};
+use crate::maintenance::clean_up::clean_up;
+use crate::operation::refs::branches::delete_branch;
+use crate::operation::refs::repositories::{delete_repository, get_repository};
 use crate::record::moved_change::{Origin, Owner};
-use crate::record::path_change;
 use crate::record::pending_changes::{self, PendingChanges};
-use crate::record::{Row, staged};
+use crate::record::{Row, path_change, staged};
+use crate::scope::SystemScope;
 use crate::tests::backend::crash_steps;
 use crate::tests::lake::{Lake, branch, delete, put, repo};
 use crate::transaction::attempt::finish;
@@ -19,7 +22,7 @@ fn pass_destroy_delay(lake: &Lake) {
 }
 
 async fn repository_id(lake: &Lake) -> RepositoryId {
-    lake.catalog.repository(&repo()).await.unwrap().id
+    get_repository(&lake.catalog, &repo()).await.unwrap().id
 }
 
 async fn paths(lake: &Lake) -> Vec<String> {
@@ -39,7 +42,7 @@ async fn the_changes_of_committed_reset_and_deleted_layers_outlive_their_tokens(
         lake.put("main", path, "1").await;
     }
     lake.reset("main", ResetScope::All).await;
-    lake.catalog.delete_branch(&repo(), &branch("side"), &lake.by()).await.unwrap();
+    delete_branch(&lake.catalog, &SystemScope, &repo(), &branch("side"), &lake.by()).await.unwrap();
     pass_destroy_delay(&lake);
     assert_eq!(lake.clean_up().await.tokens, 4);
     assert_eq!(paths(&lake).await, ["a", "b", "a", "s", "a", "c", "d", "e"]);
@@ -60,7 +63,7 @@ async fn a_run_may_die_at_any_step_while_only_a_watched_lane_has_changes() {
         lake.commit("main").await;
         pass_destroy_delay(&lake);
         lake.world.fuse.set(step);
-        let is_done = lake.catalog.clean_up().await.is_ok() && !lake.world.fuse.is_burnt();
+        let is_done = clean_up(&lake.catalog).await.is_ok() && !lake.world.fuse.is_burnt();
         let next = lake.restarted();
         next.world.clock.advance(Settings::default().lease_lifetime);
         next.clean_up().await;
@@ -82,11 +85,11 @@ async fn a_run_that_lost_its_lease_removes_nothing() {
     lake.commit("main").await;
     pass_destroy_delay(&lake);
     let id = Some(repository_id(&lake).await);
-    let lease = lake.catalog.take_lease_for(Task::CleanUp, id).await.unwrap().unwrap();
+    let lease = take_lease_for(&lake.catalog, Task::CleanUp, id).await.unwrap().unwrap();
     let other = lake.restarted();
     lake.world.interrupt(move || async move {
         other.world.clock.advance(Settings::default().lease_lifetime);
-        other.catalog.take_lease_for(Task::CleanUp, id).await.unwrap().unwrap();
+        take_lease_for(&other.catalog, Task::CleanUp, id).await.unwrap().unwrap();
     });
     assert_eq!(lake.clean_up_under(&lease).await.unwrap_err().code(), Code::Conflict);
     assert_eq!(lake.changes(&token).await.len(), 1);
@@ -98,7 +101,7 @@ async fn the_log_of_a_deleted_repository_waits_for_no_feed() {
     lake.put("main", "a", "1").await;
     lake.commit("main").await;
     lake.put("main", "b", "1").await;
-    lake.catalog.delete_repository(&repo(), &lake.by()).await.unwrap();
+    delete_repository(&lake.catalog, &repo(), &lake.by()).await.unwrap();
     lake.clean_up().await;
     pass_destroy_delay(&lake);
     assert_eq!(lake.clean_up().await.tokens, 2);

@@ -10,7 +10,9 @@ use braid_types::{
 
 use super::{DAY, after};
 use crate::ResetScope;
+use crate::features::feed::seal::seal_feeds;
 use crate::operation::heads::pick::PickRequest;
+use crate::scope::SystemScope;
 use crate::tests::attributes::edit;
 use crate::tests::backend::Backend;
 use crate::tests::lake::{Lake, move_directory, path, prefix, repo};
@@ -97,7 +99,7 @@ impl Model {
             }
             21 => {
                 lake.catalog
-                    .move_directory(&repo(), &move_directory(on, &from, &to, true), &lake.by())
+                    .move_directory(&SystemScope, &repo(), &move_directory(on, &from, &to, true), &lake.by())
                     .await?;
                 move_under(seen, &from, &to);
             }
@@ -127,6 +129,7 @@ impl Model {
             1 => (
                 lake.catalog
                     .revert(
+                        &SystemScope,
                         &repo(),
                         &PickRequest { parent_number: 1, ..lake.pick_request(on, on) },
                         &lake.by(),
@@ -244,7 +247,7 @@ async fn replays_and_searches_equal_the_model() {
             if round % 3 == 0 {
                 lake.world.clock.advance(DAY);
                 lake.clean_up().await;
-                lake.catalog.seal_feeds().await.unwrap();
+                seal_feeds(&lake.catalog).await.unwrap();
             }
             for replica in &mut replicas {
                 replica.check(&lake, &model).await;

@@ -6,13 +6,18 @@ use braid_types::{EventFilter, Position, Reason, WatchFrom};
 use futures::StreamExt;
 
 use super::{DAY, after, merged, told};
+use crate::features::backups::take_over::{adopt_move, enter_standby, take_over};
+use crate::features::feed::restores::begin_feed_epoch;
+use crate::features::feed::seal::seal_feeds;
 use crate::features::feed::watch::WatchRequest;
+use crate::guards::ownership::edit_ownership;
+use crate::operation::refs::repositories::get_repository;
 use crate::ports::storage::Folder;
 use crate::record::ownership::Copied;
 use crate::tests::lake::{Lake, repo};
 
 async fn begin_epoch(lake: &Lake) {
-    lake.catalog.begin_feed_epoch(&lake.catalog.repository(&repo()).await.unwrap()).await.unwrap();
+    begin_feed_epoch(&lake.catalog, &get_repository(&lake.catalog, &repo()).await.unwrap()).await.unwrap();
 }
 
 #[tokio::test]
@@ -69,7 +74,7 @@ async fn a_fail_over_refuses_lost_positions_and_keeps_all_others_also_for_a_runn
 async fn a_move_keeps_the_epoch_that_a_fail_over_of_its_source_has_begun() {
     let lake = merged().await;
     let end = lake.events().await.pop().unwrap().position.unwrap();
-    lake.catalog.adopt_move(7, &[]).await.unwrap();
+    adopt_move(&lake.catalog, 7, &[]).await.unwrap();
     lake.put("main", "c", "1").await;
     lake.events().await;
     let lost = WatchFrom::After(Position { offset: end.offset + 1, ..end });
@@ -83,7 +88,7 @@ async fn a_store_that_is_known_to_have_gone_back_says_so_before_its_first_new_ev
     let known = lake.events().await;
     lake.world.lineage.store(7, Ordering::SeqCst);
     let copied = Copied { is_behind: true, ..Copied::default() };
-    lake.catalog.edit_ownership(&|own| own.copied = Some(copied.clone())).await.unwrap();
+    edit_ownership(&lake.catalog, &|own| own.copied = Some(copied.clone())).await.unwrap();
     for path in ["c", "d"] {
         lake.put("main", path, "1").await;
         lake.events().await;
@@ -98,7 +103,7 @@ async fn a_restored_feed_does_not_use_the_file_names_of_its_original() {
     begin_epoch(&lake).await;
     let events = lake.events().await;
     lake.world.clock.advance(DAY);
-    lake.catalog.seal_feeds().await.unwrap();
+    seal_feeds(&lake.catalog).await.unwrap();
     let suffix = format!("-{:08x}.parquet", events[0].position.as_ref().unwrap().feed);
     let names: Vec<_> = lake.world.ranges.folder(Folder::Events).files.lock().keys().cloned().collect();
     assert!(!names.is_empty() && names.iter().all(|name| name.ends_with(&suffix)), "{names:?}");
@@ -109,16 +114,16 @@ async fn a_restored_feed_does_not_use_the_file_names_of_its_original() {
 async fn a_take_over_removes_only_the_segments_that_the_original_wrote_later() {
     let lake = merged().await;
     lake.world.clock.advance(DAY);
-    lake.catalog.seal_feeds().await.unwrap();
-    lake.catalog.enter_standby().await.unwrap();
+    seal_feeds(&lake.catalog).await.unwrap();
+    enter_standby(&lake.catalog).await.unwrap();
     lake.put("main", "c", "1").await;
     let feed = lake.events().await.pop().unwrap().position.unwrap().feed;
     let (id, folder) =
-        (lake.catalog.repository(&repo()).await.unwrap().id, lake.world.ranges.folder(Folder::Events));
+        (get_repository(&lake.catalog, &repo()).await.unwrap().id, lake.world.ranges.folder(Folder::Events));
     folder.files.lock().insert(format!("{id}/{:020}-{feed:08x}.parquet", 99), "being sealed".into());
     let kept = folder.files.lock().clone();
     assert!(kept.len() > 1);
     folder.files.lock().insert(format!("{id}/{:020}.parquet", 99), "lost events".into());
-    assert_eq!(lake.catalog.take_over().await, Ok(Vec::new()));
+    assert_eq!(take_over(&lake.catalog,).await, Ok(Vec::new()));
     assert_eq!(*folder.files.lock(), kept);
 }

@@ -5,8 +5,12 @@ use braid_types::{Code, EventFilter, RepositoryId, RepositoryOptions, Result};
 use bytes::Bytes;
 
 use super::{DAY, after, merged, rows_in};
+use crate::features::feed::seal::seal_feeds;
 use crate::features::feed::segment_intent;
-use crate::jobs::tasks::Task;
+use crate::jobs::tasks::{Task, take_lease_for};
+use crate::jobs::visits::mark_changed;
+use crate::operation::refs::repositories::get_repository;
+use crate::operation::refs::settings::update_options;
 use crate::ports::storage::Folder;
 use crate::record::Row;
 use crate::record::feed::{FeedKey, SegmentRecord};
@@ -25,7 +29,7 @@ async fn a_crash_at_any_step_repeats_nothing_and_loses_nothing() {
         let lake = merged().await;
         lake.world.clock.advance(DAY);
         lake.world.fuse.set(step);
-        if lake.catalog.seal_feeds().await.is_ok() {
+        if seal_feeds(&lake.catalog).await.is_ok() {
             return assert!(step > 20);
         }
         let next = lake.restarted();
@@ -36,7 +40,7 @@ async fn a_crash_at_any_step_repeats_nothing_and_loses_nothing() {
         let events = next.events().await;
         assert_eq!(events.len(), 11, "step {step}");
         next.world.clock.advance(DAY);
-        assert!(next.catalog.seal_feeds().await.unwrap());
+        assert!(seal_feeds(&next.catalog,).await.unwrap());
         assert_eq!(next.events().await, events, "step {step}");
         let folder = next.world.ranges.folder(Folder::Events);
         let first = format!("/{:020}", 0);
@@ -53,7 +57,7 @@ async fn a_crash_at_any_step_repeats_nothing_and_loses_nothing() {
 async fn a_segment_that_an_earlier_version_began_is_finished_in_its_format() {
     for was_begun in [true, false] {
         let lake = merged().await;
-        let (events, id) = (lake.events().await, lake.catalog.repository(&repo()).await.unwrap().id);
+        let (events, id) = (lake.events().await, get_repository(&lake.catalog, &repo()).await.unwrap().id);
         let intent = SegmentRecord { end: feed_end(&lake, &id).await.unwrap(), ..SegmentRecord::default() };
         if was_begun {
             let mut txn = lake.catalog.begin().await.unwrap();
@@ -61,7 +65,7 @@ async fn a_segment_that_an_earlier_version_began_is_finished_in_its_format() {
             finish(txn, "intent").await.unwrap().into_result().unwrap();
         }
         lake.world.clock.advance(DAY);
-        assert!(lake.catalog.seal_feeds().await.unwrap());
+        assert!(seal_feeds(&lake.catalog,).await.unwrap());
         assert_eq!(lake.events().await, events);
         let file = lake.world.ranges.folder(Folder::Events).files.lock().values().next().unwrap().clone();
         // In the footer, a column's name follows its length.
@@ -84,7 +88,7 @@ async fn with_backlog() -> (Lake, RepositoryId) {
     for path in backlog_paths() {
         lake.put("main", &path, "1").await;
     }
-    let id = lake.catalog.repository(&repo()).await.unwrap().id;
+    let id = get_repository(&lake.catalog, &repo()).await.unwrap().id;
     (lake, id)
 }
 
@@ -101,7 +105,7 @@ async fn a_backlog_is_sealed_while_it_is_sequenced() {
         }
         feed_end(&lake, &id).await
     };
-    let (_, end) = tokio::try_join!(lake.catalog.seal_feeds(), end_at_first_file).unwrap();
+    let (_, end) = tokio::try_join!(seal_feeds(&lake.catalog,), end_at_first_file).unwrap();
     assert!(end < BACKLOG, "{end} events were sequenced first");
     assert!(lake.events().await.into_iter().skip(1).map(|event| event.path).eq(backlog_paths()));
 }
@@ -127,7 +131,7 @@ fn outlast_lease(other: Lake, id: RepositoryId, transactions: usize) {
     other.world.clone().interrupt_begin(move || async move {
         other.world.clock.advance(other.catalog.settings.lease_lifetime / 10);
         match transactions {
-            0 => assert!(other.catalog.take_lease_for(Task::Events, Some(id)).await.unwrap().is_none()),
+            0 => assert!(take_lease_for(&other.catalog, Task::Events, Some(id)).await.unwrap().is_none()),
             _ => outlast_lease(other, id, transactions - 1),
         }
     });
@@ -138,7 +142,7 @@ async fn the_lease_is_kept_through_a_backlog_that_outlasts_it() {
     let (lake, id) = with_backlog().await;
     let begun = lake.catalog.now();
     once_leased(lake.restarted(), id, |other, id| Box::pin(async move { outlast_lease(other, id, 19) }));
-    assert!(lake.catalog.seal_feeds().await.unwrap());
+    assert!(seal_feeds(&lake.catalog,).await.unwrap());
     assert_eq!(lake.catalog.now().since(begun), 2 * lake.catalog.settings.lease_lifetime);
 }
 
@@ -148,7 +152,7 @@ async fn a_backlog_is_sequenced_even_if_it_cannot_be_sealed() {
     let mut txn = lake.catalog.begin().await.unwrap();
     txn.put(FeedKey::Intent.key(&id, "", 0), Bytes::new());
     finish(txn, "intent").await.unwrap().into_result().unwrap();
-    assert_eq!(lake.catalog.seal_feeds().await.unwrap_err().code(), Code::Corrupt);
+    assert_eq!(seal_feeds(&lake.catalog,).await.unwrap_err().code(), Code::Corrupt);
     assert_eq!((feed_end(&lake, &id).await.unwrap(), files(&lake)), (BACKLOG + 1, 0));
 }
 
@@ -157,15 +161,15 @@ async fn a_sealer_that_has_lost_its_lease_changes_nothing() {
     let lake = merged().await;
     lake.events().await;
     lake.world.clock.advance(DAY);
-    lake.catalog.mark_changed().await.unwrap();
-    once_leased(lake.restarted(), lake.catalog.repository(&repo()).await.unwrap().id, |other, _| {
+    mark_changed(&lake.catalog).await.unwrap();
+    once_leased(lake.restarted(), get_repository(&lake.catalog, &repo()).await.unwrap().id, |other, _| {
         Box::pin(async move {
             other.put("main", "later", "1").await;
             other.world.clock.advance(DAY);
-            assert!(other.catalog.seal_feeds().await.unwrap());
+            assert!(seal_feeds(&other.catalog,).await.unwrap());
         })
     });
-    assert_eq!(lake.catalog.seal_feeds().await.unwrap_err().code(), Code::Conflict);
+    assert_eq!(seal_feeds(&lake.catalog,).await.unwrap_err().code(), Code::Conflict);
     assert_eq!(lake.events().await.len(), 11);
 }
 
@@ -174,16 +178,16 @@ async fn events_go_after_their_retention_and_a_reader_that_needs_them_is_told() 
     let lake = merged().await;
     let events = lake.events().await;
     for (days, refusal) in [(None, None), (Some(0), None), (Some(100), Some(Code::SnapshotExpired))] {
-        lake.catalog
-            .update_options(
-                &repo(),
-                RepositoryOptions { event_retention_days: days, inline_limit: None },
-                &lake.by(),
-            )
-            .await
-            .unwrap();
+        update_options(
+            &lake.catalog,
+            &repo(),
+            RepositoryOptions { event_retention_days: days, inline_limit: None },
+            &lake.by(),
+        )
+        .await
+        .unwrap();
         lake.world.clock.advance(89 * DAY);
-        lake.catalog.seal_feeds().await.unwrap();
+        seal_feeds(&lake.catalog).await.unwrap();
         let read = lake.try_events(after(&events[0]), EventFilter::default()).await;
         assert_eq!(read.err().map(|error| error.code()), refusal);
     }

@@ -7,6 +7,9 @@ use std::time::Duration;
 use braid_types::{Random, SeededRandom};
 
 use super::rows_in;
+use crate::features::exchange::restore::from_backup::restore_from_backup;
+use crate::operation::refs::repositories::get_repository;
+use crate::scope::SystemScope;
 use crate::tests::backend::Backend;
 use crate::tests::lake::{Lake, put, repo};
 use crate::tests::world::World;
@@ -15,7 +18,7 @@ use crate::transaction::load::load_feed_head;
 const IDLE: Duration = Duration::from_secs(10);
 
 async fn count_watched(lake: &Lake) -> usize {
-    let id = lake.catalog.repository(&repo()).await.unwrap().id;
+    let id = get_repository(&lake.catalog, &repo()).await.unwrap().id;
     load_feed_head(&lake.catalog.snapshot().await.unwrap(), &id).await.unwrap().watched.len()
 }
 
@@ -40,7 +43,7 @@ async fn a_batch_writes_its_entries_its_stripe_and_one_row_of_the_log() {
     let puts: Vec<_> = (0..16).map(|number| put(&number.to_string(), "1")).collect();
     lake.world.counters.mutations.store(0, Ordering::Relaxed);
     lake.catalog
-        .stage(&repo(), &crate::tests::lake::branch("main"), &puts, &lake.without_id())
+        .stage(&SystemScope, &repo(), &crate::tests::lake::branch("main"), &puts, &lake.without_id())
         .await
         .unwrap();
     assert_eq!(lake.world.counters.mutations.load(Ordering::Relaxed), 16 + 2);
@@ -50,9 +53,9 @@ async fn a_batch_writes_its_entries_its_stripe_and_one_row_of_the_log() {
 #[tokio::test]
 async fn the_feed_of_a_restored_repository_gets_the_writes_to_lanes_that_the_original_watched() {
     let (lake, world) = (watched().await, World::new().await);
-    let original = lake.catalog.repository(&repo()).await.unwrap();
+    let original = get_repository(&lake.catalog, &repo()).await.unwrap();
     let copy = Lake { catalog: world.catalog(), world };
-    copy.catalog.restore_from_backup(&lake.catalog, &original, repo()).await.unwrap();
+    restore_from_backup(&copy.catalog, &lake.catalog, &original, repo()).await.unwrap();
     for path in ["d", "e", "f"] {
         copy.put("main", path, "1").await;
     }

@@ -3,12 +3,14 @@
 use braid_types::{Code, DeadLetter, EventFilter, Time, WatchFrom, Webhook};
 
 use super::{DAY, rows_in};
+use crate::features::feed::webhooks::{create_webhook, delete_webhook, find_idle_webhooks, get_webhook};
+use crate::operation::refs::repositories::get_repository;
 use crate::tests::lake::{Lake, repo};
 
 #[tokio::test]
 async fn one_process_delivers_and_the_next_goes_on_from_its_progress() {
     let lake = Lake::new().await;
-    let repository = lake.catalog.repository(&repo()).await.unwrap();
+    let repository = get_repository(&lake.catalog, &repo()).await.unwrap();
     let webhook = Webhook {
         name: "hook".parse().unwrap(),
         url: "unused".into(),
@@ -16,9 +18,9 @@ async fn one_process_delivers_and_the_next_goes_on_from_its_progress() {
         attempts: None,
     };
     let create = async || {
-        lake.catalog.create_webhook(&repository, &webhook, WatchFrom::Snapshot, None, &lake.by()).await
+        create_webhook(&lake.catalog, &repository, &webhook, WatchFrom::Snapshot, None, &lake.by()).await
     };
-    let open = async || lake.catalog.webhook(&repo(), &webhook.name).await.unwrap();
+    let open = async || get_webhook(&lake.catalog, &repo(), &webhook.name).await.unwrap();
     create().await.unwrap();
     assert_eq!(create().await.unwrap_err().code(), Code::PreconditionFailed);
 
@@ -29,7 +31,7 @@ async fn one_process_delivers_and_the_next_goes_on_from_its_progress() {
         super::after(&lake.events().await[0]),
     );
     assert!(first.give_up(&letter, &next).await.unwrap());
-    assert!(lake.catalog.idle_webhooks().await.unwrap().is_empty());
+    assert!(find_idle_webhooks(&lake.catalog,).await.unwrap().is_empty());
     lake.world.clock.advance(DAY);
     let mut second = open().await;
     assert_eq!(second.claim().await, Ok(Some(next.clone())));
@@ -37,10 +39,10 @@ async fn one_process_delivers_and_the_next_goes_on_from_its_progress() {
 
     second.stop(&next, "gone".into()).await.unwrap();
     lake.world.clock.advance(DAY);
-    assert!(lake.catalog.idle_webhooks().await.unwrap().is_empty());
+    assert!(find_idle_webhooks(&lake.catalog,).await.unwrap().is_empty());
     assert_eq!(open().await.claim().await, Ok(None));
 
-    lake.catalog.delete_webhook(&repository, &webhook.name, &lake.by()).await.unwrap();
+    delete_webhook(&lake.catalog, &repository, &webhook.name, &lake.by()).await.unwrap();
     assert_eq!(rows_in(&lake, b"h").await, 0);
     create().await.unwrap();
     assert_eq!(second.save(&next, None).await.unwrap_err().code(), Code::SettingNotFound);

@@ -1,6 +1,7 @@
 //! Squash merges, and the commits of working copies.
 
 use super::*;
+use crate::scope::SystemScope;
 use crate::{MergeRequest, Strategy};
 
 const UPLOADS: &str = "working-copy-0123456789abcdef";
@@ -11,7 +12,7 @@ async fn squashed(source: &str) -> Lake {
     lake.put(source, "a", "1").await;
     lake.commit(source).await;
     let merge = MergeRequest { squash: true, ..lake.merge_request(source, "main", Strategy::Refuse) };
-    lake.catalog.merge(&repo(), &merge, &lake.by()).await.unwrap();
+    lake.catalog.merge(&SystemScope, &repo(), &merge, &lake.by()).await.unwrap();
     lake
 }
 

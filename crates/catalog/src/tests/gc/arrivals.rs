@@ -3,10 +3,14 @@
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
+use braid_policy::PathFilter;
 use braid_types::{AddressType, Entry, FilePath, Time};
 use futures::TryStreamExt;
 
 use super::bucket::{Bucket, DAY};
+use crate::operation::history::pack::pack_commits;
+use crate::operation::read::files::{stat_file, stat_file_with_arrival};
+use crate::scope::SystemScope;
 use crate::tests::lake::{Lake, branch, entry, expr, path, repo};
 use crate::{Condition, MergeRequest, StagedOperation, Strategy};
 
@@ -41,17 +45,28 @@ async fn write(lake: &Lake, on: &str, at: &str, content: &str) -> i64 {
 
 async fn revert(lake: &Lake, reverted: &str) -> i64 {
     tick(lake);
-    lake.catalog.revert(&repo(), &lake.pick_request("main", reverted), &lake.by()).await.unwrap();
+    lake.catalog
+        .revert(&SystemScope, &repo(), &lake.pick_request("main", reverted), &lake.by())
+        .await
+        .unwrap();
     just_arrived(lake)
 }
 
 async fn pack(lake: &Lake) {
-    lake.catalog.pack(repo(), false).try_collect::<Vec<_>>().await.unwrap();
+    pack_commits(&lake.catalog, repo(), false).try_collect::<Vec<_>>().await.unwrap();
 }
 
 async fn time(bucket: &Bucket, node: &Lake, on: &str, at: &str) -> i64 {
-    let status =
-        node.catalog.file_status_with_arrival(&repo(), &expr(on), &FilePath::new(at).unwrap(), bucket).await;
+    let status = stat_file_with_arrival(
+        &node.catalog,
+        &SystemScope,
+        &PathFilter::ALL,
+        &repo(),
+        &expr(on),
+        &FilePath::new(at).unwrap(),
+        bucket,
+    )
+    .await;
     status.unwrap().entry.map_or(0, |entry| entry.mtime.seconds)
 }
 
@@ -71,7 +86,16 @@ async fn extra_reads(bucket: &Bucket, node: &Lake, at: &str) -> [u64; 2] {
     let take = || [&counters.gets, &counters.metaranges].map(|count| count.swap(0, Ordering::Relaxed));
     for _ in 0..2 {
         take();
-        node.catalog.file_status(&repo(), &expr("main"), &FilePath::new(at).unwrap()).await.unwrap();
+        stat_file(
+            &node.catalog,
+            &SystemScope,
+            &PathFilter::ALL,
+            &repo(),
+            &expr("main"),
+            &FilePath::new(at).unwrap(),
+        )
+        .await
+        .unwrap();
     }
     let plain = take();
     time(bucket, node, "main", at).await;
@@ -95,10 +119,13 @@ async fn only_an_arrival_moves_the_time_of_a_file() {
 
     write(lake, "side", "squashed", "1").await;
     let squash = MergeRequest { squash: true, ..lake.merge_request("side", "main", Strategy::Refuse) };
-    lake.catalog.merge(&repo(), &squash, &lake.by()).await.unwrap();
+    lake.catalog.merge(&SystemScope, &repo(), &squash, &lake.by()).await.unwrap();
     expected.push(("squashed", just_arrived(lake)));
     write(lake, "side", "picked", "1").await;
-    lake.catalog.cherry_pick(&repo(), &lake.pick_request("main", "side"), &lake.by()).await.unwrap();
+    lake.catalog
+        .cherry_pick(&SystemScope, &repo(), &lake.pick_request("main", "side"), &lake.by())
+        .await
+        .unwrap();
     expected.push(("picked", just_arrived(lake)));
 
     let whole = |address: &str| Entry {
@@ -123,7 +150,7 @@ async fn only_an_arrival_moves_the_time_of_a_file() {
     lake.put("main", "backdated", "1").await;
     let mut backdated = lake.commit_request("main", "old");
     backdated.text.time = Some(Time::from_seconds(5));
-    lake.catalog.commit(&repo(), &backdated, &lake.by()).await.unwrap();
+    lake.catalog.commit(&SystemScope, &repo(), &backdated, &lake.by()).await.unwrap();
     check(&bucket, &expected).await;
     pack(lake).await;
     check(&bucket, &expected).await;
@@ -151,7 +178,7 @@ async fn no_file_is_older_than_a_hard_reset_that_moved_its_branch() {
     write(lake, "main", "a", "2").await;
     let arrived = tick(lake) + 1;
     for to in ["main~1", "main"] {
-        lake.catalog.hard_reset(&repo(), &branch("main"), &expr(to), &lake.by()).await.unwrap();
+        lake.catalog.hard_reset(&SystemScope, &repo(), &branch("main"), &expr(to), &lake.by()).await.unwrap();
         let later = write(lake, "main", "b", to).await;
         check(&bucket, &[("a", arrived), ("b", later)]).await;
     }

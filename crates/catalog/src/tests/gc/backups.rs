@@ -8,18 +8,29 @@ use braid_types::{Code, Garbage, GcState};
 use futures::TryStreamExt;
 
 use super::bucket::{Bucket, DAY};
-use crate::guards::packed::load_packs;
+use crate::features::backups::runs::{
+    expire_backups_alone, fail_abandoned_backups, open_resumed_snapshot, resume_backup, save_backup,
+};
+use crate::features::backups::take_over::{enter_standby, take_over};
+use crate::features::backups::{adopt_backup, begin_backup, forget_backup};
+use crate::features::gc::control::find_collections_to_run;
+use crate::features::gc::schedule::start_due_collections;
+use crate::guards::packed::{drop_all_packs, load_packs};
+use crate::operation::history::pack::pack_commits;
+use crate::operation::read::stat::get_commit_at;
+use crate::operation::refs::repositories::get_repository;
 use crate::record::gc::GcKey;
+use crate::scope::SystemScope;
 use crate::tests::backend::Backend;
 use crate::tests::lake::{expr, repo};
 use crate::{BackupRecord, Folder};
 
 async fn begin(bucket: &Bucket, interval: Option<Duration>) -> Option<BackupRecord> {
-    bucket.lake.catalog.begin_backup("s3://backups", interval).await.unwrap().map(|(backup, _)| backup)
+    begin_backup(&bucket.lake.catalog, "s3://backups", interval).await.unwrap().map(|(backup, _)| backup)
 }
 
 async fn finish(bucket: &Bucket, backup: BackupRecord) -> String {
-    bucket.lake.catalog.save_backup(&BackupRecord { is_finished: true, ..backup.clone() }).await.unwrap();
+    save_backup(&bucket.lake.catalog, &BackupRecord { is_finished: true, ..backup.clone() }).await.unwrap();
     backup.name
 }
 
@@ -37,7 +48,7 @@ async fn what_a_backup_has_stays_until_it_is_deleted() {
         bucket.collect(Duration::ZERO).await;
         assert!(needed.is_subset(&bucket.stored()));
     }
-    catalog.forget_backup(&name).await.unwrap();
+    forget_backup(catalog, &name).await.unwrap();
     bucket.collect(Duration::ZERO).await;
     assert!(!needed.is_subset(&bucket.stored()));
     bucket.read("main").await.unwrap();
@@ -47,7 +58,12 @@ async fn what_a_backup_has_stays_until_it_is_deleted() {
 async fn commits_that_cannot_be_packed_behind_a_lost_file_do_not_expire() {
     let (bucket, old) = Bucket::with_garbage().await;
     let backup = finish(&bucket, begin(&bucket, None).await.unwrap()).await;
-    let tree = bucket.lake.catalog.commit_at(&repo(), &expr(&old)).await.unwrap().1.metarange.unwrap();
+    let tree = get_commit_at(&bucket.lake.catalog, &SystemScope, &repo(), &expr(&old))
+        .await
+        .unwrap()
+        .1
+        .metarange
+        .unwrap();
     bucket.lake.world.ranges.remove(tree.as_bytes());
     for is_held in [false, true] {
         let status = bucket.collect(DAY).await;
@@ -56,7 +72,7 @@ async fn commits_that_cannot_be_packed_behind_a_lost_file_do_not_expire() {
         assert!(note.contains("have lost files") && note.contains(&backup) == is_held, "{note}");
         bucket.lake.world.clock.advance(2 * DAY);
     }
-    bucket.lake.catalog.forget_backup(&backup).await.unwrap();
+    forget_backup(&bucket.lake.catalog, &backup).await.unwrap();
     let status = bucket.collect(DAY).await;
     assert_eq!((status.deleted.commits, status.note), (1, None));
 }
@@ -66,9 +82,9 @@ async fn a_backup_packs_the_commits_in_quarantine_whose_packs_were_dropped() {
     let (bucket, _) = Bucket::with_garbage().await;
     let catalog = &bucket.lake.catalog;
     assert_eq!(bucket.collect(DAY).await.quarantined.commits, 2);
-    let repository = catalog.repository(&repo()).await.unwrap();
-    catalog.drop_all_packs(&repository).await.unwrap();
-    let (_, state) = catalog.begin_backup("s3://backups", None).await.unwrap().unwrap();
+    let repository = get_repository(catalog, &repo()).await.unwrap();
+    drop_all_packs(catalog, &repository).await.unwrap();
+    let (_, state) = begin_backup(catalog, "s3://backups", None).await.unwrap().unwrap();
     assert_eq!(load_packs(&state, &repository).await.unwrap().manifest.commits(), 4);
 }
 
@@ -78,8 +94,8 @@ async fn a_standby_leaves_no_manifest_of_packs_that_a_restore_could_take() {
     let (catalog, folder) = (&bucket.lake.catalog, bucket.lake.world.ranges.folder(Folder::Packs));
     bucket.collect(Duration::ZERO).await;
     let saved = Manifest::saved(&*folder).await.unwrap();
-    catalog.enter_standby().await.unwrap();
-    catalog.pack(repo(), true).try_collect::<Vec<_>>().await.unwrap();
+    enter_standby(catalog).await.unwrap();
+    pack_commits(catalog, repo(), true).try_collect::<Vec<_>>().await.unwrap();
     assert_eq!(Manifest::saved(&*folder).await.unwrap(), saved);
 }
 
@@ -115,12 +131,12 @@ async fn one_backup_runs_at_a_time_and_a_paused_one_fails() {
     let (catalog, clock) = (&bucket.lake.catalog, &bucket.lake.world.clock);
     let paused = begin(&bucket, Some(DAY)).await.unwrap();
     assert_eq!(
-        catalog.begin_backup("s3://backups", None).await.err().unwrap().code(),
+        begin_backup(catalog, "s3://backups", None).await.err().unwrap().code(),
         Code::PreconditionFailed
     );
     assert!(begin(&bucket, Some(DAY)).await.is_none());
     clock.advance(DAY / 8);
-    assert_eq!(catalog.save_backup(&paused).await.unwrap_err().code(), Code::PreconditionFailed);
+    assert_eq!(save_backup(catalog, &paused).await.unwrap_err().code(), Code::PreconditionFailed);
     finish(&bucket, begin(&bucket, Some(DAY)).await.expect("a failed one is repeated sooner")).await;
     clock.advance(DAY / 2);
     assert!(begin(&bucket, Some(DAY)).await.is_none());
@@ -133,9 +149,9 @@ async fn of_two_backups_at_once_the_later_is_told_of_the_other() {
     let bucket = Bucket::new().await;
     let other = bucket.lake.restarted();
     bucket.lake.world.interrupt(move || async move {
-        other.catalog.begin_backup("s3://backups", None).await.unwrap();
+        begin_backup(&other.catalog, "s3://backups", None).await.unwrap();
     });
-    let refused = bucket.lake.catalog.begin_backup("s3://backups", None).await.err().unwrap();
+    let refused = begin_backup(&bucket.lake.catalog, "s3://backups", None).await.err().unwrap();
     assert!(refused.message().contains("is running"), "{refused}");
 }
 
@@ -143,12 +159,12 @@ async fn of_two_backups_at_once_the_later_is_told_of_the_other() {
 async fn a_restored_installation_deletes_nothing_until_it_takes_over() {
     let (bucket, _) = Bucket::with_garbage().await;
     let (catalog, stored) = (&bucket.lake.catalog, bucket.stored());
-    catalog.adopt_backup("name", 0, 0).await.unwrap();
+    adopt_backup(catalog, "name", 0, 0).await.unwrap();
     bucket.start(Duration::ZERO).await;
     let refused = bucket.run().await;
     assert!(format!("{refused:?}").contains("braid backup take-over"), "{refused:?}");
     assert_eq!(bucket.stored(), stored);
-    catalog.take_over().await.unwrap();
+    take_over(catalog).await.unwrap();
     assert_ne!(bucket.collect(Duration::ZERO).await.deleted, Garbage::default());
 }
 
@@ -157,8 +173,9 @@ async fn the_schedule_starts_a_collection_in_each_interval() {
     let (bucket, _) = Bucket::with_garbage().await;
     let (catalog, mut started) = (&bucket.lake.catalog, Vec::new());
     for _ in 0..3 {
-        catalog.start_due_collections(2 * DAY).await.unwrap();
-        started.push(catalog.collections_to_run().await.unwrap() == [crate::Abandoned::Collection(repo())]);
+        start_due_collections(catalog, 2 * DAY).await.unwrap();
+        started
+            .push(find_collections_to_run(catalog).await.unwrap() == [crate::Abandoned::Collection(repo())]);
         if started.last() == Some(&true) {
             bucket.run().await.unwrap();
         }
@@ -173,14 +190,14 @@ async fn a_backup_without_heartbeats_is_given_up_once_and_cannot_resume() {
     let (catalog, clock) = (&bucket.lake.catalog, &bucket.lake.world.clock);
     let backup = begin(&bucket, None).await.unwrap();
     for _ in 0..3 {
-        catalog.save_backup(&backup).await.unwrap();
+        save_backup(catalog, &backup).await.unwrap();
         clock.advance(Duration::from_secs(20));
-        assert!(catalog.fail_abandoned_backups().await.unwrap().is_empty());
+        assert!(fail_abandoned_backups(catalog,).await.unwrap().is_empty());
     }
     clock.advance(Duration::from_secs(20));
-    assert_eq!(catalog.fail_abandoned_backups().await.unwrap(), [backup.name.as_str()]);
-    assert!(catalog.fail_abandoned_backups().await.unwrap().is_empty());
-    assert_eq!(catalog.save_backup(&backup).await.unwrap_err().code(), Code::PreconditionFailed);
+    assert_eq!(fail_abandoned_backups(catalog,).await.unwrap(), [backup.name.as_str()]);
+    assert!(fail_abandoned_backups(catalog,).await.unwrap().is_empty());
+    assert_eq!(save_backup(catalog, &backup).await.unwrap_err().code(), Code::PreconditionFailed);
     assert!(begin(&bucket, None).await.is_some());
 }
 
@@ -196,13 +213,13 @@ async fn a_backup_that_is_dated_in_the_future_does_not_stop_the_schedule() {
 async fn nothing_is_deleted_while_a_folder_of_backups_cannot_be_listed() {
     let (bucket, _) = Bucket::with_garbage().await;
     let (catalog, stored) = (&bucket.lake.catalog, bucket.stored());
-    let (failed, _) = catalog.begin_backup("s3://denied", None).await.unwrap().unwrap();
+    let (failed, _) = begin_backup(catalog, "s3://denied", None).await.unwrap().unwrap();
     bucket.lake.world.clock.advance(DAY);
     bucket.start(Duration::ZERO).await;
     let refused = bucket.run().await;
     assert!(format!("{refused:?}").contains("cannot tell which backups exist"), "{refused:?}");
     assert_eq!(bucket.stored(), stored);
-    catalog.forget_backup(&failed.name).await.unwrap();
+    forget_backup(catalog, &failed.name).await.unwrap();
     assert_ne!(bucket.collect(Duration::ZERO).await.deleted, Garbage::default());
 }
 
@@ -212,9 +229,9 @@ async fn resumable() -> (std::sync::Arc<Bucket>, BackupRecord) {
     bucket.put("main", "a").await;
     bucket.lake.commit("main").await;
     bucket.lake.world.clock.advance(DAY);
-    let (begun, state) = bucket.lake.catalog.begin_backup("s3://backups", None).await.unwrap().unwrap();
+    let (begun, state) = begin_backup(&bucket.lake.catalog, "s3://backups", None).await.unwrap().unwrap();
     let backup = BackupRecord { timestamp: Some(state.timestamp().into()), ..begun };
-    bucket.lake.catalog.save_backup(&backup).await.unwrap();
+    save_backup(&bucket.lake.catalog, &backup).await.unwrap();
     (bucket, backup)
 }
 
@@ -224,21 +241,24 @@ async fn a_silent_backup_is_resumed_on_its_whole_state_until_its_tenth_run() {
     let catalog = &bucket.lake.catalog;
     if Backend::chosen() == Backend::Embedded {
         // It has no old versions, so the backup must fail and not go on with a newer state.
-        assert_eq!(catalog.resumed_snapshot(&backup).await.err().unwrap().code(), Code::SnapshotExpired);
+        assert_eq!(
+            open_resumed_snapshot(catalog, &backup).await.err().unwrap().code(),
+            Code::SnapshotExpired
+        );
         return;
     }
     let rows = async |backup: &BackupRecord| {
-        let state = catalog.resumed_snapshot(backup).await.ok()?;
+        let state = open_resumed_snapshot(catalog, backup).await.ok()?;
         Some(state.scan(&KeyRange::all(), ScanOptions::first(10_000)).await.unwrap())
     };
     let original = rows(&backup).await.unwrap();
     for run in 2..=11 {
-        assert!(catalog.resume_backup().await.unwrap().is_none(), "its run is alive");
+        assert!(resume_backup(catalog,).await.unwrap().is_none(), "its run is alive");
         bucket.lake.world.clock.advance(Duration::from_secs(30));
         bucket.lake.clean_up().await;
-        assert!(catalog.fail_abandoned_backups().await.unwrap().is_empty());
-        let resumed = catalog.resume_backup().await.unwrap().unwrap();
-        assert_eq!(catalog.save_backup(&backup).await.unwrap_err().code(), Code::PreconditionFailed);
+        assert!(fail_abandoned_backups(catalog,).await.unwrap().is_empty());
+        let resumed = resume_backup(catalog).await.unwrap().unwrap();
+        assert_eq!(save_backup(catalog, &backup).await.unwrap_err().code(), Code::PreconditionFailed);
         assert_eq!(rows(&resumed).await.as_ref(), (run <= 10).then_some(&original));
         backup = resumed;
     }
@@ -249,9 +269,9 @@ async fn a_backup_is_not_resumed_once_the_clean_up_may_destroy_its_rows() {
     let (bucket, backup) = resumable().await;
     for seconds in [240, 60] {
         bucket.lake.world.clock.advance(Duration::from_secs(seconds));
-        assert!(bucket.lake.catalog.resume_backup().await.unwrap().is_none());
+        assert!(resume_backup(&bucket.lake.catalog,).await.unwrap().is_none());
     }
-    assert_eq!(bucket.lake.catalog.fail_abandoned_backups().await.unwrap(), [backup.name]);
+    assert_eq!(fail_abandoned_backups(&bucket.lake.catalog,).await.unwrap(), [backup.name]);
 }
 
 #[tokio::test]
@@ -262,15 +282,16 @@ async fn one_run_at_a_time_deletes_old_backups() {
     for _ in 0..2 {
         let deletion = async {
             runs += 1;
-            catalog.expire_backups_alone(async { panic!("two run at once") }).await
+            expire_backups_alone(catalog, async { panic!("two run at once") }).await
         };
-        Box::pin(catalog.expire_backups_alone(deletion)).await.unwrap();
+        Box::pin(expire_backups_alone(catalog, deletion)).await.unwrap();
     }
     assert_eq!(runs, 2);
 }
 
 mod long {
     use super::*;
+    use crate::operation::refs::repositories::get_repository;
 
     #[tokio::test]
     async fn wherever_gc_is_stopped_the_commits_in_quarantine_are_packed() {
@@ -282,7 +303,7 @@ mod long {
             let is_finished = bucket.run().await.is_ok_and(|status| status.state == GcState::Finished);
             fuse.off();
             let (state, repository) =
-                (catalog.snapshot().await.unwrap(), catalog.repository(&repo()).await.unwrap());
+                (catalog.snapshot().await.unwrap(), get_repository(catalog, &repo()).await.unwrap());
             let expired =
                 state.scan(&GcKey::Expiry.range(&repository.id), ScanOptions::first(9)).await.unwrap();
             let packed = load_packs(&state, &repository).await.unwrap().manifest.commits();

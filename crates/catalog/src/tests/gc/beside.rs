@@ -8,6 +8,7 @@ use braid_types::{Code, CommitId, Random, Result, SeededRandom};
 
 use super::bucket::{Bucket, DAY};
 use super::{copy_from, random_step};
+use crate::scope::SystemScope;
 use crate::tests::backend::Backend;
 use crate::tests::lake::{branch, expr, repo};
 use crate::tests::world::World;
@@ -38,12 +39,14 @@ async fn revive(
                 bucket.import("side", uri, &to).await?;
             }
         }
-        2 => drop(lake.catalog.hard_reset(&repo(), &branch("side"), &expr(&old), &lake.by()).await?),
+        2 => drop(
+            lake.catalog.hard_reset(&SystemScope, &repo(), &branch("side"), &expr(&old), &lake.by()).await?,
+        ),
         _ => {
             lake.try_commit("main").await?;
             return lake
                 .catalog
-                .revert(&repo(), &lake.pick_request("main", "main"), &lake.by())
+                .revert(&SystemScope, &repo(), &lake.pick_request("main", "main"), &lake.by())
                 .await
                 .map(Some);
         }

@@ -10,8 +10,17 @@ use braid_types::{Code, Deletions, Error, GcOptions, GcState, GcStatus, Metarang
 use futures::TryStreamExt;
 use parking_lot::Mutex;
 
+use crate::features::exchange::import::{run_import, start_import};
+use crate::features::gc::control::{get_gc_status, start_gc};
+use crate::features::gc::plan::plan_gc;
+use crate::features::gc::run::run_gc;
+use crate::guards::gc::register_upload;
+use crate::operation::refs::repositories::get_repository;
+use crate::operation::refs::settings::set_retention;
 use crate::ports::storage::Folder;
+use crate::scope::SystemScope;
 use crate::tests::lake::{Lake, branch, path, repo};
+use crate::tests::scopes::ClientScope;
 use crate::{
     DataStore, GcPlanOptions, GcPlanReport, ImportRequest, ImportSource, ImportStore, Importable,
     RetentionRules, StoredObject,
@@ -46,7 +55,7 @@ impl Bucket {
     }
 
     pub(super) async fn over(lake: Lake) -> Arc<Self> {
-        lake.catalog.set_retention(&repo(), Some(&RetentionRules::default()), &lake.by()).await.unwrap();
+        set_retention(&lake.catalog, &repo(), Some(&RetentionRules::default()), &lake.by()).await.unwrap();
         Arc::new(Self {
             created: lake.catalog.now(),
             lake,
@@ -82,7 +91,7 @@ impl Bucket {
         let (mut id, now): ([u8; 12], _) = (catalog.random().bytes(), catalog.now());
         id[..4].copy_from_slice(&(now.seconds as u32).to_be_bytes());
         let address = format!("data/{0}/{0}", xid::encode(id));
-        catalog.register_upload(&catalog.repository(&repo()).await.unwrap(), &address).await.unwrap();
+        register_upload(catalog, &get_repository(catalog, &repo()).await.unwrap(), &address).await.unwrap();
         self.objects.lock().insert(format!("{NAMESPACE}{address}"), now);
         address
     }
@@ -93,18 +102,20 @@ impl Bucket {
 
     pub(super) async fn plan(self: &Arc<Self>) -> GcPlanReport {
         let reports =
-            self.lake.catalog.plan_gc(repo(), GcPlanOptions { full: false, by_ref: true }, self.clone());
+            plan_gc(&self.lake.catalog, repo(), GcPlanOptions { full: false, by_ref: true }, self.clone());
         reports.try_collect::<Vec<_>>().await.unwrap().pop().unwrap()
     }
 
     pub(super) async fn start(&self, quarantine: Duration) {
         let options = GcOptions { quarantine_seconds: Some(quarantine.as_secs()), ..GcOptions::default() };
-        self.lake.catalog.start_gc(&repo(), &options, &self.lake.by()).await.unwrap();
+        start_gc(&self.lake.catalog, &ClientScope::default(), &repo(), &options, &self.lake.by())
+            .await
+            .unwrap();
     }
 
     pub(super) async fn run(&self) -> Result<GcStatus> {
-        Box::pin(self.lake.catalog.run_gc(&repo(), self, &|_, _| {})).await?;
-        self.lake.catalog.gc_status(&repo()).await
+        Box::pin(run_gc(&self.lake.catalog, &repo(), self, &|_, _| {})).await?;
+        get_gc_status(&self.lake.catalog, &repo()).await
     }
 
     pub(super) async fn collect(&self, quarantine: Duration) -> GcStatus {
@@ -136,8 +147,16 @@ impl Bucket {
             inventory: None,
         };
         let store: Arc<dyn ImportStore> = self.clone();
-        let id = self.lake.catalog.start_import(&repo(), &import, &*store, &self.lake.by()).await?;
-        Box::pin(self.lake.catalog.run_import(&repo(), id, &store)).await.map(drop)
+        let id = start_import(
+            &self.lake.catalog,
+            &ClientScope::default(),
+            &repo(),
+            &import,
+            &*store,
+            &self.lake.by(),
+        )
+        .await?;
+        Box::pin(run_import(&self.lake.catalog, &SystemScope, &repo(), id, &store)).await.map(drop)
     }
 }
 

@@ -6,8 +6,14 @@ use braid_types::{AddressType, Code, Entry, GcState, RepositoryName, Time};
 use futures::TryStreamExt;
 
 use super::bucket::{Bucket, DAY};
+use crate::operation::history::containing::find_commits_containing;
+use crate::operation::history::pack::pack_commits;
+use crate::operation::read::stat::get_commit_at;
+use crate::operation::refs::repositories::create_repository;
+use crate::operation::refs::settings::set_retention;
 use crate::record::gc_run::{self, GcRun};
 use crate::record::{self, Row};
+use crate::scope::SystemScope;
 use crate::tests::lake::{branch, entry, expr, path, prefix, repo};
 use crate::tests::refs_dump::{dumped, made_again};
 use crate::transaction::attempt::finish;
@@ -22,18 +28,26 @@ async fn with_borrower() -> (std::sync::Arc<Bucket>, RepositoryRecord) {
     let name = RepositoryName::new("pond").unwrap();
     let create =
         CreateRepository { name, storage_namespace: "mem://pond".into(), default_branch: branch("main") };
-    let pond = lake.catalog.create_repository(create, &lake.by()).await.unwrap();
+    let pond = create_repository(&lake.catalog, create, &lake.by()).await.unwrap();
     let entry = Entry { address, address_type: AddressType::Full, ..entry("1") };
     let link = StagedOperation::Put { path: path("a"), entry, condition: Condition::Always };
-    lake.catalog.stage_in(&pond, &branch("main"), &[link], &lake.by()).await.unwrap();
-    lake.catalog.commit(&pond.name, &lake.commit_request("main", "link"), &lake.by()).await.unwrap();
+    lake.catalog.stage_in(&SystemScope, &pond, &branch("main"), &[link], &lake.by()).await.unwrap();
+    lake.catalog
+        .commit(&SystemScope, &pond.name, &lake.commit_request("main", "link"), &lake.by())
+        .await
+        .unwrap();
     (bucket, pond)
 }
 
 #[tokio::test]
 async fn a_borrower_that_cannot_be_read_stops_the_collection_and_is_read_again() {
     let (bucket, pond) = with_borrower().await;
-    let tree = bucket.lake.catalog.commit_at(&pond.name, &expr("main")).await.unwrap().1.metarange.unwrap();
+    let tree = get_commit_at(&bucket.lake.catalog, &SystemScope, &pond.name, &expr("main"))
+        .await
+        .unwrap()
+        .1
+        .metarange
+        .unwrap();
     let (ranges, id) = (&bucket.lake.world.ranges, *tree.as_bytes());
     let file = ranges.bytes(&id);
     ranges.remove(&id);
@@ -66,12 +80,12 @@ async fn a_borrower_counts_until_its_deletion_is_irrevocable() {
 async fn a_commit_is_kept_from_the_time_when_it_was_made_whatever_its_date() {
     let (bucket, _) = Bucket::with_history().await;
     let (lake, rules) = (&bucket.lake, RetentionRules { default_days: 1, ..RetentionRules::default() });
-    lake.catalog.set_retention(&repo(), Some(&rules), &lake.by()).await.unwrap();
+    set_retention(&lake.catalog, &repo(), Some(&rules), &lake.by()).await.unwrap();
     for _ in 0..3 {
         bucket.put("main", "a").await;
         let mut request = lake.commit_request("main", "from the archive");
         request.text.time = Some(Time::from_seconds(1));
-        lake.catalog.commit(&repo(), &request, &lake.by()).await.unwrap();
+        lake.catalog.commit(&SystemScope, &repo(), &request, &lake.by()).await.unwrap();
     }
     assert_eq!(
         bucket.collect(Duration::ZERO).await.deleted.commits,
@@ -112,7 +126,7 @@ async fn files_below_the_folders_of_a_collection_are_left_alone() {
         let create =
             CreateRepository { name, storage_namespace: inside.into(), default_branch: branch("main") };
         assert_eq!(
-            lake.catalog.create_repository(create, &lake.by()).await.unwrap_err().code(),
+            create_repository(&lake.catalog, create, &lake.by()).await.unwrap_err().code(),
             Code::NamespaceInUse
         );
     }
@@ -122,10 +136,19 @@ async fn files_below_the_folders_of_a_collection_are_left_alone() {
 async fn packs_that_alone_know_collected_commits_outlast_a_failed_read() {
     let (bucket, _) = Bucket::with_garbage().await;
     let blame = async || {
-        bucket.lake.restarted().catalog.blame(repo(), expr("main"), prefix("")).try_collect::<Vec<_>>().await
+        crate::operation::history::blame::blame(
+            &bucket.lake.restarted().catalog,
+            &SystemScope,
+            repo(),
+            expr("main"),
+            prefix(""),
+        )
+        .try_collect::<Vec<_>>()
+        .await
     };
-    let pack =
-        async |rebuild| bucket.lake.restarted().catalog.pack(repo(), rebuild).try_collect::<Vec<_>>().await;
+    let pack = async |rebuild| {
+        pack_commits(&bucket.lake.restarted().catalog, repo(), rebuild).try_collect::<Vec<_>>().await
+    };
     let (before, packs) = (blame().await.unwrap(), bucket.lake.world.ranges.folder(Folder::Packs));
     bucket.collect(Duration::ZERO).await;
     let files = std::mem::take(&mut *packs.files.lock());
@@ -147,11 +170,15 @@ async fn the_changes_of_a_lost_commit_go_to_its_child_and_no_others_do() {
         commits.push(bucket.lake.commit("main").await);
     }
     let (catalog, world) = (&bucket.lake.catalog, &bucket.lake.world);
-    let (_, lost) = catalog.commit_at(&repo(), &expr(&commits[1].to_hex())).await.unwrap();
+    let (_, lost) = get_commit_at(catalog, &SystemScope, &repo(), &expr(&commits[1].to_hex())).await.unwrap();
     world.ranges.remove(lost.metarange.unwrap().as_bytes());
     world.clock.advance(2 * DAY);
     assert_eq!(bucket.collect(Duration::ZERO).await.deleted.commits, 2);
-    let blamed: Vec<_> = catalog.blame(repo(), expr("main"), prefix("")).try_collect().await.unwrap();
+    let blamed: Vec<_> =
+        crate::operation::history::blame::blame(catalog, &SystemScope, repo(), expr("main"), prefix(""))
+            .try_collect()
+            .await
+            .unwrap();
     assert_eq!(
         blamed.iter().map(|blamed| blamed.id).collect::<Vec<_>>(),
         [commits[0], commits[2], commits[2]]
@@ -161,7 +188,12 @@ async fn the_changes_of_a_lost_commit_go_to_its_child_and_no_others_do() {
 #[tokio::test]
 async fn an_expired_commit_that_lost_a_file_does_not_stop_collections_for_good() {
     let (bucket, old) = Bucket::with_garbage().await;
-    let tree = bucket.lake.catalog.commit_at(&repo(), &expr(&old)).await.unwrap().1.metarange.unwrap();
+    let tree = get_commit_at(&bucket.lake.catalog, &SystemScope, &repo(), &expr(&old))
+        .await
+        .unwrap()
+        .1
+        .metarange
+        .unwrap();
     bucket.lake.world.ranges.remove(tree.as_bytes());
     assert_eq!(bucket.collect(Duration::ZERO).await.deleted.commits, 2);
 }
@@ -170,8 +202,9 @@ async fn an_expired_commit_that_lost_a_file_does_not_stop_collections_for_good()
 async fn packs_shrink_by_the_entries_of_collected_commits() {
     let bucket = Bucket::new().await;
     let lake = &bucket.lake;
-    let size =
-        async || lake.catalog.pack(repo(), false).try_collect::<Vec<_>>().await.unwrap().pop().unwrap();
+    let size = async || {
+        pack_commits(&lake.catalog, repo(), false).try_collect::<Vec<_>>().await.unwrap().pop().unwrap()
+    };
     for number in 0..100 {
         bucket.put("main", &format!("d/{number}")).await;
     }
@@ -184,7 +217,10 @@ async fn packs_shrink_by_the_entries_of_collected_commits() {
     let after = size().await;
     assert!(after.changes == before.changes && after.bytes < before.bytes * 3 / 4, "{before:?}, {after:?}");
     let checksum = lake.get("main", "stays").await.unwrap();
-    let found =
-        lake.catalog.commits_containing(repo(), crate::Fingerprint { size: checksum.len() as u64, checksum });
+    let found = find_commits_containing(
+        &lake.catalog,
+        repo(),
+        crate::Fingerprint { size: checksum.len() as u64, checksum },
+    );
     assert_eq!(found.map_ok(|(id, _)| id).try_collect().await, Ok(vec![head]));
 }

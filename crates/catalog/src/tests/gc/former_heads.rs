@@ -7,6 +7,9 @@ use braid_types::Code;
 
 use super::bucket::{Bucket, DAY};
 use crate::RetentionRules;
+use crate::maintenance::upgrade::begin_reflog;
+use crate::operation::refs::branches::expire_branch;
+use crate::operation::refs::settings::set_retention;
 use crate::tests::lake::{branch, repo};
 use crate::tests::reflog::Holds;
 use crate::tests::refs_dump::{dumped, made_again, request, restored};
@@ -16,7 +19,7 @@ async fn with_rules() -> Arc<Bucket> {
     let bucket = Bucket::new().await;
     let rules =
         RetentionRules { default_days: 7, branches: [(branch("main"), 90), (branch("long"), 90)].into() };
-    bucket.lake.catalog.set_retention(&repo(), Some(&rules), &bucket.lake.by()).await.unwrap();
+    set_retention(&bucket.lake.catalog, &repo(), Some(&rules), &bucket.lake.by()).await.unwrap();
     bucket
 }
 
@@ -92,7 +95,7 @@ async fn what_was_left_before_the_reflog_began_is_kept_for_the_longest_period_fr
             restored(lake, request(None)).await.unwrap();
         } else {
             lake.forget_moves().await;
-            lake.catalog.begin_reflog().await.unwrap();
+            begin_reflog(&lake.catalog).await.unwrap();
         }
         assert_eq!(bucket.kept_after(89, [&outdated, &left]).await, [false, true], "{is_by_dump}");
         assert_eq!(bucket.kept_after(2, [&left]).await, [false], "{is_by_dump}");
@@ -105,7 +108,7 @@ async fn the_head_of_an_expired_branch_is_kept_for_a_week_without_a_rule_for_it(
     let lake = &bucket.lake;
     lake.branch("idle", "main").await;
     let head = bucket.load("idle").await;
-    lake.catalog.expire_branch(&repo(), &branch("idle"), &Holds(true), &lake.by()).await.unwrap();
+    expire_branch(&lake.catalog, &repo(), &branch("idle"), &Holds(true), &lake.by()).await.unwrap();
     assert_eq!(bucket.kept_after(6, [&head]).await, [true]);
     assert_eq!(bucket.kept_after(2, [&head]).await, [false]);
 }

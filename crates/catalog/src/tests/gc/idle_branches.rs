@@ -6,6 +6,16 @@ use std::time::Duration;
 use braid_types::{Code, EventKind, limits};
 
 use super::bucket::{Bucket, DAY};
+use crate::features::gc::control::{find_collections_to_run, get_gc_status};
+use crate::features::gc::idle_branches::{get_branch_expiry, set_branch_expiry};
+use crate::features::gc::run::run_gc;
+use crate::features::gc::schedule::start_due_collections;
+use crate::features::pulls::{create_pull, update_pull};
+use crate::operation::refs::branches::creation::restore_branch;
+use crate::operation::refs::branches::get_branch;
+use crate::operation::refs::default_branch::set_default_branch;
+use crate::operation::refs::settings::{set_branch_protection, set_retention};
+use crate::scope::SystemScope;
 use crate::tests::lake::{Lake, branch, repo};
 use crate::{BranchExpiry, BranchExpiryRule, CreatePull, Protection, RetentionRules, UpdatePull};
 
@@ -17,7 +27,7 @@ fn rule(pattern: &str, days: u32) -> BranchExpiry {
 async fn with_idle(names: &[&str]) -> Arc<Bucket> {
     let bucket = Bucket::new().await;
     let lake = &bucket.lake;
-    lake.catalog.set_branch_expiry(&repo(), &rule("*", 3), None, &lake.by()).await.unwrap();
+    set_branch_expiry(&lake.catalog, &repo(), &rule("*", 3), None, &lake.by()).await.unwrap();
     for name in names {
         lake.branch(name, "main").await;
     }
@@ -26,7 +36,7 @@ async fn with_idle(names: &[&str]) -> Arc<Bucket> {
 }
 
 async fn exists(lake: &Lake, name: &str) -> bool {
-    lake.catalog.branch(&repo(), &branch(name)).await.is_ok()
+    get_branch(&lake.catalog, &repo(), &branch(name)).await.is_ok()
 }
 
 async fn open_pull(lake: &Lake, source: &str, destination: &str) -> braid_types::Result<braid_types::PullId> {
@@ -37,12 +47,12 @@ async fn open_pull(lake: &Lake, source: &str, destination: &str) -> braid_types:
         source: branch(source),
         destination: branch(destination),
     };
-    Ok(lake.catalog.create_pull(&repo(), &create, &lake.by()).await?.id)
+    Ok(create_pull(&lake.catalog, &repo(), &create, &lake.by()).await?.id)
 }
 
 async fn protect(lake: &Lake, name: &str) {
     let protection = Protection::new(vec![name.into()]).unwrap();
-    lake.catalog.set_branch_protection(&repo(), &protection, None, &lake.by()).await.unwrap();
+    set_branch_protection(&lake.catalog, &repo(), &protection, None, &lake.by()).await.unwrap();
 }
 
 #[tokio::test]
@@ -54,7 +64,7 @@ async fn only_branches_that_nothing_uses_expire() {
     open_pull(lake, "source", "destination").await.unwrap();
     let close = UpdatePull { open: Some(false), ..UpdatePull::default() };
     let closed = open_pull(lake, "closed", "destination").await.unwrap();
-    lake.catalog.update_pull(&repo(), closed, &close, &lake.by()).await.unwrap();
+    update_pull(&lake.catalog, &repo(), closed, &close, &lake.by()).await.unwrap();
     lake.put("dirty", "a", "1").await;
     lake.put("moved", "a", "1").await;
     lake.commit("moved").await;
@@ -84,13 +94,13 @@ async fn the_deleting_transaction_decides_again() {
             let other = lake.restarted();
             lake.world.interrupt_begin(move || async move { Box::pin(use_second(&other, change)).await });
         };
-        lake.catalog.run_gc(&repo(), &*bucket, &interrupt).await.unwrap();
+        run_gc(&lake.catalog, &repo(), &*bucket, &interrupt).await.unwrap();
         assert_eq!(
             (exists(lake, "first").await, exists(lake, "second").await),
             (false, change != "none"),
             "{change}"
         );
-        let note = lake.catalog.gc_status(&repo()).await.unwrap().note.unwrap();
+        let note = get_gc_status(&lake.catalog, &repo()).await.unwrap().note.unwrap();
         assert!(!note.contains("was not deleted"), "{note}");
     }
 }
@@ -108,9 +118,9 @@ async fn use_second(lake: &Lake, change: &str) {
         "pull" => drop(open_pull(lake, "main", "second").await.unwrap()),
         "protect" => protect(lake, "second").await,
         "default" => {
-            lake.catalog.set_default_branch(&repo(), &branch("second"), &lake.by()).await.unwrap();
+            set_default_branch(&lake.catalog, &repo(), &branch("second"), &lake.by()).await.unwrap();
         }
-        "rule" => lake.catalog.set_branch_expiry(&repo(), &rule("*", 4), None, &lake.by()).await.unwrap(),
+        "rule" => set_branch_expiry(&lake.catalog, &repo(), &rule("*", 4), None, &lake.by()).await.unwrap(),
         _ => {}
     }
 }
@@ -123,7 +133,7 @@ async fn a_pull_request_that_loses_the_race_with_an_expiry_is_refused() {
         collector.start(DAY).await;
         // Later steps of a collection would also write the repository's row.
         let pause = |_: &crate::IdleBranch, _: &crate::RequestContext| collector.lake.world.fuse.set(0);
-        let _ = collector.lake.catalog.run_gc(&repo(), &*collector, &pause).await;
+        let _ = run_gc(&collector.lake.catalog, &repo(), &*collector, &pause).await;
         collector.lake.world.fuse.off();
     });
     assert_eq!(open_pull(&bucket.lake, "idle", "main").await.unwrap_err().code(), Code::BranchNotFound);
@@ -144,7 +154,7 @@ async fn an_expired_branch_can_be_restored_for_a_week_although_no_history_is_kep
             lake.clean_up().await;
             assert!(!exists(lake, "job").await);
         }
-        let restored = lake.catalog.restore_branch(&repo(), &branch("job"), &lake.by()).await;
+        let restored = restore_branch(&lake.catalog, &SystemScope, &repo(), &branch("job"), &lake.by()).await;
         assert_eq!((restored.is_ok(), bucket.stored().len()), (is_restored, usize::from(is_restored)));
         if is_restored {
             bucket.collect(Duration::ZERO).await;
@@ -158,9 +168,12 @@ async fn the_rules_outlast_those_for_commits_and_suffice_for_the_schedule() {
     let bucket = with_idle(&[]).await;
     let lake = &bucket.lake;
     for retention in [Some(&RetentionRules::default()), None] {
-        lake.catalog.set_retention(&repo(), retention, &lake.by()).await.unwrap();
-        assert_eq!(lake.catalog.branch_expiry(&repo()).await, Ok(rule("*", 3)));
+        set_retention(&lake.catalog, &repo(), retention, &lake.by()).await.unwrap();
+        assert_eq!(get_branch_expiry(&lake.catalog, &repo()).await, Ok(rule("*", 3)));
     }
-    lake.catalog.start_due_collections(DAY).await.unwrap();
-    assert_eq!(lake.catalog.collections_to_run().await.unwrap(), [crate::Abandoned::Collection(repo())]);
+    start_due_collections(&lake.catalog, DAY).await.unwrap();
+    assert_eq!(
+        find_collections_to_run(&lake.catalog,).await.unwrap(),
+        [crate::Abandoned::Collection(repo())]
+    );
 }

@@ -6,7 +6,10 @@ use std::time::Duration;
 use braid_types::ImportId;
 
 use super::bucket::{Bucket, DAY};
+use crate::features::exchange::import::{get_import, run_import, start_import};
+use crate::scope::SystemScope;
 use crate::tests::lake::{Lake, branch, prefix, repo};
+use crate::tests::scopes::ClientScope;
 use crate::{ImportRequest, ImportSource, ImportState, ImportStore};
 
 const SOURCE: &str = "mem://elsewhere/raw/";
@@ -32,13 +35,15 @@ async fn start(bucket: &Bucket) -> ImportId {
     let sources = vec![ImportSource::Prefix { uri: SOURCE.to_owned(), destination: prefix("raw/") }];
     let import =
         ImportRequest { branch: branch("main"), sources, commit: None, allow_empty: false, inventory: None };
-    bucket.lake.catalog.start_import(&repo(), &import, bucket, &bucket.lake.by()).await.unwrap()
+    start_import(&bucket.lake.catalog, &ClientScope::default(), &repo(), &import, bucket, &bucket.lake.by())
+        .await
+        .unwrap()
 }
 
 /// Runs an import until it ends or dies, and lets its lease expire.
 async fn run(bucket: &Arc<Bucket>, id: ImportId) {
     let store: Arc<dyn ImportStore> = bucket.clone();
-    let _ = bucket.lake.catalog.run_import(&repo(), id, &store).await;
+    let _ = run_import(&bucket.lake.catalog, &SystemScope, &repo(), id, &store).await;
     let world = &bucket.lake.world;
     world.fuse.off();
     world.clock.advance(Duration::from_secs(31));
@@ -53,7 +58,7 @@ async fn a_collection_in_the_middle_of_an_import_deletes_only_what_that_cannot_n
         let id = start(&bucket).await;
         lake.world.fuse.set(steps);
         run(&bucket, id).await;
-        if !lake.catalog.import(&repo(), id).await.unwrap().is_running() {
+        if !get_import(&lake.catalog, &repo(), id).await.unwrap().is_running() {
             assert!(steps > 50);
             return;
         }
@@ -84,7 +89,7 @@ async fn the_fragments_of_an_import_are_collected_after_its_end() {
         let id = start(&bucket).await;
         run(&bucket, id).await;
         assert!(matches!(
-            bucket.lake.catalog.import(&repo(), id).await.unwrap().state,
+            get_import(&bucket.lake.catalog, &repo(), id).await.unwrap().state,
             ImportState::Finished { .. }
         ));
         let written = bucket.lake.world.ranges.ids().len();

@@ -5,11 +5,17 @@ use std::time::Duration;
 use braid_types::{Code, Error, GcOptions, GcState};
 
 use super::bucket::{Bucket, DAY};
+use crate::features::gc::control::{find_collections_to_run, get_gc_status, start_gc};
+use crate::features::gc::run::run_gc;
+use crate::guards::gc::release_deleted;
 use crate::jobs::lease::Lease;
+use crate::operation::refs::repositories::get_repository;
 use crate::record::Row;
 use crate::record::gc::{Condemnation, GcKey};
 use crate::record::gc_run::{self, GcRun};
+use crate::scope::SystemScope;
 use crate::tests::lake::{Lake, repo};
+use crate::tests::scopes::ClientScope;
 
 #[tokio::test]
 async fn a_collection_deletes_nothing_after_its_user_was_suspended() {
@@ -17,9 +23,9 @@ async fn a_collection_deletes_nothing_after_its_user_was_suspended() {
     let before = (bucket.stored(), bucket.lake.world.ranges.ids().len());
     let Lake { catalog, .. } = bucket.lake.suspended_after(1);
     let options = GcOptions { quarantine_seconds: Some(0), ..GcOptions::default() };
-    catalog.start_gc(&repo(), &options, &bucket.lake.by()).await.unwrap();
-    Box::pin(catalog.run_gc(&repo(), &*bucket, &|_, _| {})).await.unwrap();
-    let status = catalog.gc_status(&repo()).await.unwrap();
+    start_gc(&catalog, &ClientScope::default(), &repo(), &options, &bucket.lake.by()).await.unwrap();
+    Box::pin(run_gc(&catalog, &repo(), &*bucket, &|_, _| {})).await.unwrap();
+    let status = get_gc_status(&catalog, &repo()).await.unwrap();
     assert_eq!((status.state, status.note.as_deref()), (GcState::Failed, Some("the user is suspended")));
     assert_eq!((bucket.stored(), bucket.lake.world.ranges.ids().len()), before);
 }
@@ -29,7 +35,7 @@ async fn a_jump_of_the_clock_does_not_end_a_deletion_that_this_process_is_waitin
     let (bucket, _) = Bucket::with_garbage().await;
     let Lake { catalog, world } = &bucket.lake;
     bucket.start(Duration::ZERO).await;
-    let repository = catalog.repository(&repo()).await.unwrap();
+    let repository = get_repository(catalog, &repo()).await.unwrap();
     let (lease, run) = Lease::<GcRun>::take(catalog, gc_run::key(&repository.id)).await.unwrap().unwrap();
     let key = GcKey::Condemnation.key(&repository.id, &[7; 32]);
     let row = Condemnation { deleted_by: Some(run.leased_until) }.to_row();
@@ -37,13 +43,13 @@ async fn a_jump_of_the_clock_does_not_end_a_deletion_that_this_process_is_waitin
     txn.put(key.clone(), row);
     assert!(txn.commit().await.may_have_happened());
     let is_released = async || {
-        catalog.release_deleted(&repository, vec![key.clone()]).await.unwrap();
+        release_deleted(catalog, &repository, vec![key.clone()]).await.unwrap();
         catalog.snapshot().await.unwrap().get(&key).await.unwrap().is_none()
     };
     let deletion = async {
         world.clock.advance(DAY);
         assert!(!is_released().await);
-        assert!(!Box::pin(catalog.run_gc(&repo(), &*bucket, &|_, _| {})).await.unwrap());
+        assert!(!Box::pin(run_gc(catalog, &repo(), &*bucket, &|_, _| {})).await.unwrap());
         Ok(braid_types::Deletions::default())
     };
     lease.delete(catalog, repository.id, deletion).await.unwrap();
@@ -57,7 +63,7 @@ async fn the_next_run_waits_out_the_lease_only_if_a_deletion_may_be_in_flight() 
     let (bucket, _) = Bucket::with_garbage().await;
     let Lake { catalog, world } = &bucket.lake;
     bucket.start(Duration::ZERO).await;
-    let id = catalog.repository(&repo()).await.unwrap().id;
+    let id = get_repository(catalog, &repo()).await.unwrap().id;
     let take =
         async || Lease::<GcRun>::take(catalog, gc_run::key(&id)).await.unwrap().map(|(lease, _)| lease);
     let transient = Error::new(Code::Unavailable, "bucket", "it does not answer");
@@ -86,7 +92,7 @@ async fn an_abandoned_run_keeps_its_job_while_a_deletion_may_be_in_flight() {
     let (bucket, _) = Bucket::with_garbage().await;
     let Lake { catalog, world } = &bucket.lake;
     bucket.start(Duration::ZERO).await;
-    let id = catalog.repository(&repo()).await.unwrap().id;
+    let id = get_repository(catalog, &repo()).await.unwrap().id;
     let take =
         async || Lease::<GcRun>::take(catalog, gc_run::key(&id)).await.unwrap().map(|(lease, _)| lease);
     let transient = Error::new(Code::Unavailable, "bucket", "it does not answer");
@@ -106,18 +112,20 @@ async fn a_run_that_has_won_a_race_is_not_taken_for_the_one_whose_outcome_is_unk
     let (bucket, _) = Bucket::with_garbage().await;
     let catalog = &bucket.lake.catalog;
     bucket.start(Duration::ZERO).await;
-    let key = gc_run::key(&catalog.repository(&repo()).await.unwrap().id);
+    let key = gc_run::key(&get_repository(catalog, &repo()).await.unwrap().id);
     let (mut winner, mut loser) = (catalog.begin().await.unwrap(), catalog.begin().await.unwrap());
     let row = GcRun::from_row(&winner.get(&key).await.unwrap().unwrap()).unwrap();
     Lease::grant(catalog, &mut *winner, key.clone(), &mut row.clone());
     let lost = Lease::grant(catalog, &mut *loser, key, &mut row.clone());
     assert!(winner.commit().await.may_have_happened());
     lost.note_grant(catalog, &Err(Error::new(Code::OutcomeUnknown, "job", "no answer")));
-    assert!(catalog.collections_to_run().await.unwrap().is_empty());
+    assert!(find_collections_to_run(catalog,).await.unwrap().is_empty());
 }
 
 mod long {
     use super::*;
+    use crate::features::gc::control::find_collections_to_run;
+    use crate::operation::refs::repositories::get_repository;
 
     #[tokio::test]
     async fn only_its_own_process_goes_on_at_once_after_a_run_that_could_not_store_its_end() {
@@ -132,7 +140,7 @@ mod long {
                 break;
             }
             let other = bucket.lake.restarted().catalog;
-            let key = gc_run::key(&catalog.repository(&repo()).await.unwrap().id);
+            let key = gc_run::key(&get_repository(catalog, &repo()).await.unwrap().id);
             let Some(row) = catalog.snapshot().await.unwrap().get(&key).await.unwrap() else {
                 at_last_commit += 1;
                 continue;
@@ -140,7 +148,7 @@ mod long {
             let has_begun = GcRun::from_row(&row).unwrap().runs > 0;
             interrupted += u32::from(has_begun);
             assert_eq!(
-                other.collections_to_run().await.unwrap().is_empty(),
+                find_collections_to_run(&other,).await.unwrap().is_empty(),
                 has_begun,
                 "after {calls} calls"
             );

@@ -9,10 +9,17 @@ use braid_types::{Code, GcOptions, GcState, MetarangeId, Random, SeededRandom};
 
 use super::bucket::{Bucket, DAY};
 use super::races::{collect_beside, steps};
+use crate::features::exchange::dump::start_dump;
+use crate::features::gc::control::start_gc;
 use crate::operation::heads::commit_tree::CommitTree;
+use crate::operation::read::stat::get_commit_at;
+use crate::operation::refs::repositories::get_repository;
+use crate::operation::refs::settings::{set_retention, upgrade_repository};
 use crate::record::{self, RepositoryRecord};
+use crate::scope::SystemScope;
 use crate::tests::lake::{branch, expr, repo};
 use crate::tests::refs_dump::{dumped, made_again, request, restored};
+use crate::tests::scopes::ClientScope;
 use crate::transaction::attempt::finish;
 use crate::{CommitText, Folder};
 
@@ -36,7 +43,12 @@ impl Bucket {
     }
 
     async fn tree(&self, at: &str) -> MetarangeId {
-        self.lake.catalog.commit_at(&repo(), &expr(at)).await.unwrap().1.metarange.unwrap()
+        get_commit_at(&self.lake.catalog, &SystemScope, &repo(), &expr(at))
+            .await
+            .unwrap()
+            .1
+            .metarange
+            .unwrap()
     }
 
     /// Returns a file and all below it. Panics if a page is missing.
@@ -77,14 +89,14 @@ impl Bucket {
     }
 
     async fn has_pages(&self) -> bool {
-        self.lake.catalog.repository(&repo()).await.unwrap().has_pages
+        get_repository(&self.lake.catalog, &repo()).await.unwrap().has_pages
     }
 
     async fn commit_tree(&self, tree: MetarangeId) -> Result<(), Code> {
         let request = CommitTree { branch: branch("main"), tree, text: CommitText::new("tester", "tree") };
         self.lake
             .catalog
-            .commit_tree(&repo(), &request, &self.lake.by())
+            .commit_tree(&SystemScope, &repo(), &request, &self.lake.by())
             .await
             .map(drop)
             .map_err(|error| error.code())
@@ -94,7 +106,7 @@ impl Bucket {
         let old = RepositoryRecord {
             format_version: 1,
             has_pages: false,
-            ..self.lake.catalog.repository(&repo()).await.unwrap()
+            ..get_repository(&self.lake.catalog, &repo()).await.unwrap()
         };
         let mut txn = self.lake.catalog.begin().await.unwrap();
         txn.put(record::repository::key(&repo()), old.encode());
@@ -131,7 +143,7 @@ async fn trees_that_grow_and_shrink_leave_exactly_the_files_of_the_head() {
 #[tokio::test]
 async fn a_collection_reads_only_the_changed_pages_of_a_new_commit() {
     let bucket = Bucket::paged().await;
-    bucket.lake.catalog.set_retention(&repo(), None, &bucket.lake.by()).await.unwrap();
+    set_retention(&bucket.lake.catalog, &repo(), None, &bucket.lake.by()).await.unwrap();
     bucket.collect(DAY).await;
     let before = bucket.files().len();
     bucket.put("main", "05").await;
@@ -145,7 +157,7 @@ async fn a_collection_reads_only_the_changed_pages_of_a_new_commit() {
 #[tokio::test]
 async fn a_lost_page_stops_the_collection() {
     let bucket = Bucket::paged().await;
-    bucket.lake.catalog.set_retention(&repo(), None, &bucket.lake.by()).await.unwrap();
+    set_retention(&bucket.lake.catalog, &repo(), None, &bucket.lake.by()).await.unwrap();
     let lost = bucket.pages().into_iter().find(|id| !MetarangeKind::of(id).is_tree()).unwrap();
     bucket.lake.world.ranges.remove(lost.as_bytes());
     let before = (bucket.files(), bucket.stored());
@@ -164,7 +176,9 @@ async fn a_full_collection_finds_pages_that_were_never_published() {
     assert!(bucket.pages().len() < pages.len());
     pages.into_iter().for_each(|(id, file)| ranges.set(id, file));
     let options = GcOptions { quarantine_seconds: Some(0), full: true, ..GcOptions::default() };
-    bucket.lake.catalog.start_gc(&repo(), &options, &bucket.lake.by()).await.unwrap();
+    start_gc(&bucket.lake.catalog, &ClientScope::default(), &repo(), &options, &bucket.lake.by())
+        .await
+        .unwrap();
     bucket.run().await.unwrap();
     bucket.assert_only_the_head_is_left().await;
 }
@@ -175,7 +189,7 @@ async fn a_dump_has_flat_copies_which_restore_the_pages_and_go_with_their_trees(
     let (lake, head, parent) = (&bucket.lake, bucket.tree("main").await, bucket.tree("main~1").await);
     dumped(lake).await;
     assert_eq!(bucket.copies(), [head].into());
-    let mut dump = lake.catalog.dump(&repo()).await.unwrap().of_all_commits(true);
+    let mut dump = start_dump(&lake.catalog, &repo()).await.unwrap().of_all_commits(true);
     while dump.next().await.unwrap().is_some() {}
     assert_eq!(bucket.copies(), [head, parent].into());
 
@@ -195,7 +209,7 @@ async fn an_old_repository_is_paged_only_after_its_upgrade() {
     let bucket = Bucket::with_tiny_trees().await;
     bucket.set_first_version().await;
     bucket.fill(24).await;
-    bucket.lake.catalog.upgrade_repository(&repo(), &bucket.lake.by()).await.unwrap();
+    upgrade_repository(&bucket.lake.catalog, &repo(), &bucket.lake.by()).await.unwrap();
     assert_eq!((bucket.pages().len(), bucket.has_pages().await), (0, false));
     bucket.fill(1).await;
     assert!(MetarangeKind::of(&bucket.tree("main").await).is_root());

@@ -10,6 +10,13 @@ use futures::TryStreamExt;
 use super::bucket::{Bucket, DAY};
 use super::prefix_rows::{expire, new_bucket, open, pack};
 use crate::guards::gc::is_collected;
+use crate::operation::history::containing::find_commits_containing;
+use crate::operation::history::log::open_log;
+use crate::operation::history::witness_trees::load_witness_trees;
+use crate::operation::read::stat::get_commit_at;
+use crate::operation::refs::branches::delete_branch;
+use crate::operation::refs::repositories::get_repository;
+use crate::scope::SystemScope;
 use crate::tests::backend::Backend;
 use crate::tests::lake::{Content, Lake, branch, entry, expr, path, prefix, repo};
 use crate::tests::merge_history::Dice;
@@ -51,12 +58,17 @@ async fn random_step(lake: &Lake, dice: &Dice) -> Result<CommitId> {
             lake.delete(on, &any_path(dice)).await;
             lake.put(on, &any_path(dice), TEXTS[dice.below(TEXTS.len())]).await;
         }
-        8 => return lake.catalog.cherry_pick(&repo(), &lake.pick_request(on, other), &lake.by()).await,
+        8 => {
+            return lake
+                .catalog
+                .cherry_pick(&SystemScope, &repo(), &lake.pick_request(on, other), &lake.by())
+                .await;
+        }
         _ => {
             let merged =
                 lake.try_merge(other, on, *dice.one_of(&[Strategy::SourceWins, Strategy::DestWins])).await?;
             if other != "main" && dice.below(3) > 0 {
-                lake.catalog.delete_branch(&repo(), &branch(other), &lake.by()).await?;
+                delete_branch(&lake.catalog, &SystemScope, &repo(), &branch(other), &lake.by()).await?;
                 lake.branch(other, on).await;
             }
             return Ok(merged);
@@ -66,7 +78,7 @@ async fn random_step(lake: &Lake, dice: &Dice) -> Result<CommitId> {
 }
 
 async fn log(lake: &Lake, request: &LogRequest) -> Vec<CommitId> {
-    let mut history = lake.catalog.log(&repo(), request.clone()).await.unwrap();
+    let mut history = open_log(&lake.catalog, &SystemScope, &repo(), request.clone()).await.unwrap();
     let mut found = Vec::new();
     while let Some((id, _)) = history.next().await.unwrap() {
         found.push(id);
@@ -75,7 +87,8 @@ async fn log(lake: &Lake, request: &LogRequest) -> Vec<CommitId> {
 }
 
 async fn containing(lake: &Lake, text: &str) -> Vec<CommitId> {
-    let found = lake.catalog.commits_containing(repo(), Fingerprint { size: 1, checksum: text.to_owned() });
+    let found =
+        find_commits_containing(&lake.catalog, repo(), Fingerprint { size: 1, checksum: text.to_owned() });
     found.map_ok(|(id, _)| id).try_collect().await.unwrap()
 }
 
@@ -105,7 +118,12 @@ impl Twins {
     async fn note(&mut self, id: CommitId) {
         let new = self.plain.content(&id.to_hex()).await;
         let mut parents = Vec::new();
-        for parent in &self.plain.catalog.commit_at(&repo(), &expr(&id.to_hex())).await.unwrap().1.parents {
+        for parent in &get_commit_at(&self.plain.catalog, &SystemScope, &repo(), &expr(&id.to_hex()))
+            .await
+            .unwrap()
+            .1
+            .parents
+        {
             parents.push(self.plain.content(&parent.to_hex()).await);
         }
         for path in new.keys().chain(parents[0].keys().filter(|path| !new.contains_key(*path))) {
@@ -122,7 +140,8 @@ impl Twins {
     async fn check_versions(&self) {
         let catalog = &self.packed.lake.catalog;
         let packs = open(&self.packed.lake).await;
-        let trees = catalog.witness_trees(&catalog.repository(&repo()).await.unwrap()).await.unwrap();
+        let trees =
+            load_witness_trees(catalog, &get_repository(catalog, &repo()).await.unwrap()).await.unwrap();
         let mut found = Vec::new();
         let visit = |touch: &Touch| {
             let path = String::from_utf8_lossy(touch.path()).into_owned();
@@ -147,11 +166,19 @@ impl Twins {
                 prefixes: DIRECTORIES.into_iter().filter(|_| dice.below(6) == 0).map(prefix).collect(),
             };
             assert_eq!(log(&packed.lake, &request).await, log(plain, &request).await, "{request:?}");
-            let blame =
-                |lake: &Lake| lake.catalog.blame(repo(), expr(start), prefix("")).try_collect::<Vec<_>>();
+            let blame = |lake: &Lake| {
+                crate::operation::history::blame::blame(
+                    &lake.catalog,
+                    &SystemScope,
+                    repo(),
+                    expr(start),
+                    prefix(""),
+                )
+                .try_collect::<Vec<_>>()
+            };
             assert_eq!(blame(&packed.lake).await.unwrap(), blame(plain).await.unwrap());
         }
-        let repository = packed.lake.catalog.repository(&repo()).await.unwrap();
+        let repository = get_repository(&packed.lake.catalog, &repo()).await.unwrap();
         let snapshot = packed.lake.catalog.snapshot().await.unwrap();
         let text = *dice.one_of(&TEXTS);
         let mut expected = Vec::new();

@@ -11,7 +11,15 @@ use braid_types::{Code, CommitId, GcState, Result};
 use futures::TryStreamExt;
 
 use super::bucket::{Bucket, DAY};
+use crate::guards::packed::open_packs;
 use crate::model::pack_rows::PACKS_KEY;
+use crate::operation::history::containing::find_commits_containing;
+use crate::operation::history::pack::{pack_commits, shrink_packs};
+use crate::operation::read::stat::get_commit_at;
+use crate::operation::refs::branches::delete_branch;
+use crate::operation::refs::repositories::get_repository;
+use crate::operation::refs::settings::update_repository_metadata;
+use crate::scope::SystemScope;
 use crate::tests::backend::crash_steps;
 use crate::tests::lake::{Lake, branch, expr, prefix, put, repo};
 use crate::tests::refs_dump::{dumped, made_again, request, restored};
@@ -24,7 +32,7 @@ pub(super) async fn new_bucket() -> Arc<Bucket> {
 }
 
 pub(super) async fn pack(lake: &Lake) {
-    lake.catalog.pack(repo(), false).try_collect::<Vec<_>>().await.unwrap();
+    pack_commits(&lake.catalog, repo(), false).try_collect::<Vec<_>>().await.unwrap();
 }
 
 pub(super) async fn expire(bucket: &Bucket, quarantine: Duration) {
@@ -34,8 +42,8 @@ pub(super) async fn expire(bucket: &Bucket, quarantine: Duration) {
 
 pub(super) async fn open(lake: &Lake) -> Packs {
     let catalog = &lake.catalog;
-    let repository = catalog.repository(&repo()).await.unwrap();
-    catalog.open_packs(&catalog.snapshot().await.unwrap(), &repository, &[]).await.unwrap().unwrap()
+    let repository = get_repository(catalog, &repo()).await.unwrap();
+    open_packs(catalog, &catalog.snapshot().await.unwrap(), &repository, &[]).await.unwrap().unwrap()
 }
 
 /// Returns each prefix row with the number of its paths, as in `+a/ 3`.
@@ -49,7 +57,10 @@ async fn rows(lake: &Lake) -> Vec<String> {
 }
 
 async fn blame(lake: &Lake, under: &str) -> Result<Vec<CommitId>> {
-    lake.catalog.blame(repo(), expr("main"), prefix(under)).map_ok(|line| line.id).try_collect().await
+    crate::operation::history::blame::blame(&lake.catalog, &SystemScope, repo(), expr("main"), prefix(under))
+        .map_ok(|line| line.id)
+        .try_collect()
+        .await
 }
 
 /// Commits `readme`, and then `count` files in `a/`. Returns the second commit.
@@ -61,7 +72,7 @@ async fn add_directory(lake: &Lake, count: usize) -> CommitId {
 
 async fn set_rows(lake: &Lake, value: &str) -> Result<()> {
     let set = BTreeMap::from([(PACKS_KEY.to_owned(), value.to_owned())]);
-    lake.catalog.update_repository_metadata(&repo(), &set, &[], &lake.by()).await.map(drop)
+    update_repository_metadata(&lake.catalog, &repo(), &set, &[], &lake.by()).await.map(drop)
 }
 
 #[tokio::test]
@@ -124,7 +135,7 @@ async fn the_row_of_a_deleted_branch_follows_its_merge() {
     let added = lake.edit("job", &["a/0=1", "a/1=1", "a/2=1"]).await;
     let changed = lake.edit("job", &["a/1=2"]).await;
     lake.merge("job", "main").await;
-    lake.catalog.delete_branch(&repo(), &branch("job"), &lake.by()).await.unwrap();
+    delete_branch(&lake.catalog, &SystemScope, &repo(), &branch("job"), &lake.by()).await.unwrap();
     lake.edit("main", &["readme=1"]).await;
     lake.world.clock.advance(30 * DAY);
     expire(&bucket, Duration::ZERO).await;
@@ -143,10 +154,10 @@ async fn shrinking_keeps_the_entries_that_cancel_those_of_a_prefix_row() {
     collected.push(lake.edit("main", &["a/0=1", "a/1=1"]).await);
     let last = lake.edit("main", &["a/0=2"]).await;
     pack(lake).await;
-    let repository = lake.catalog.repository(&repo()).await.unwrap();
-    assert_eq!(lake.catalog.shrink_packs(&repository, &collected.into_iter().collect()).await, Ok(true));
+    let repository = get_repository(&lake.catalog, &repo()).await.unwrap();
+    assert_eq!(shrink_packs(&lake.catalog, &repository, &collected.into_iter().collect()).await, Ok(true));
     let found =
-        lake.catalog.commits_containing(repo(), Fingerprint { size: 5, checksum: "a/0=1".to_owned() });
+        find_commits_containing(&lake.catalog, repo(), Fingerprint { size: 5, checksum: "a/0=1".to_owned() });
     assert!(!found.map_ok(|(id, _)| id).try_collect::<Vec<_>>().await.unwrap().contains(&last));
 }
 
@@ -173,7 +184,7 @@ async fn packs_that_are_rebuilt_during_a_quarantine_never_need_its_trees() {
     add_directory(lake, 3).await;
     lake.edit("main", &["readme=1"]).await;
     expire(&bucket, DAY).await;
-    lake.catalog.pack(repo(), true).try_collect::<Vec<_>>().await.unwrap();
+    pack_commits(&lake.catalog, repo(), true).try_collect::<Vec<_>>().await.unwrap();
     assert!(rows(lake).await.is_empty());
 }
 
@@ -185,7 +196,12 @@ async fn a_lost_witness_refuses_its_directory_but_stops_neither_other_paths_nor_
     expire(&bucket, Duration::ZERO).await;
     let last = lake.edit("main", &["readme=1", "a/00=2"]).await;
     pack(lake).await;
-    let tree = lake.catalog.commit_at(&repo(), &expr(&added.to_hex())).await.unwrap().1.metarange.unwrap();
+    let tree = get_commit_at(&lake.catalog, &SystemScope, &repo(), &expr(&added.to_hex()))
+        .await
+        .unwrap()
+        .1
+        .metarange
+        .unwrap();
     lake.world.ranges.remove(tree.as_bytes());
     expire(&bucket, Duration::ZERO).await;
     let error = blame(lake, "a/").await.unwrap_err();
@@ -202,7 +218,12 @@ async fn gc_keeps_the_rest_of_a_damaged_witness_so_that_its_file_can_be_put_back
     let added = add_directory(lake, 3).await;
     let last = lake.edit("main", &["a/00=2"]).await;
     pack(lake).await;
-    let tree = lake.catalog.commit_at(&repo(), &expr(&added.to_hex())).await.unwrap().1.metarange.unwrap();
+    let tree = get_commit_at(&lake.catalog, &SystemScope, &repo(), &expr(&added.to_hex()))
+        .await
+        .unwrap()
+        .1
+        .metarange
+        .unwrap();
     let mut first = FileId::from(tree);
     while let FileId::Metarange(id) = first {
         first = store.metarange(&id).await.unwrap().files().next().unwrap().0;
@@ -228,7 +249,7 @@ async fn gc_keeps_the_rest_of_a_damaged_witness_so_that_its_file_can_be_put_back
     collect().await;
     assert_eq!(blame(lake, "a/").await, Ok(vec![last, added, added]));
 
-    lake.catalog.pack(repo(), true).try_collect::<Vec<_>>().await.unwrap();
+    pack_commits(&lake.catalog, repo(), true).try_collect::<Vec<_>>().await.unwrap();
     assert_eq!(collect().await, (GcState::Finished, String::new()));
     assert!(!store.ids().contains(tree.as_bytes()));
 }

@@ -10,6 +10,9 @@ use parking_lot::Mutex;
 use tokio::sync::Notify;
 
 use super::bucket::Bucket;
+use crate::features::checks::settings::set_checks;
+use crate::operation::refs::branches::delete_branch;
+use crate::scope::SystemScope;
 use crate::tests::lake::repo;
 use crate::{Change, Checker, RequiredChecks, Strategy, Verdict};
 
@@ -47,12 +50,14 @@ async fn a_prepared_commit_outlives_a_collection_after_its_source_is_deleted() {
         branches: vec!["main".into()],
         ..RequiredChecks::default()
     };
-    lake.catalog.set_checks(&repo(), (None, Some(&required)), None, &lake.by()).await.unwrap();
+    set_checks(&lake.catalog, &repo(), (None, Some(&required)), None, &lake.by()).await.unwrap();
     let mut merger = lake.restarted();
-    merger.catalog = merger.catalog.checked_by(slow.clone());
+    merger.catalog = merger.catalog_checked_by(slow.clone());
     let collect = async {
         slow.begun.notified().await;
-        lake.catalog.delete_branch(&repo(), &super::branch("side"), &lake.by()).await.unwrap();
+        delete_branch(&lake.catalog, &SystemScope, &repo(), &super::branch("side"), &lake.by())
+            .await
+            .unwrap();
         bucket.collect(Duration::ZERO).await;
         let prepared = slow.commits.lock()[0].clone();
         assert_eq!(bucket.read(&prepared).await.unwrap().len(), 3);

@@ -13,12 +13,19 @@ use tokio::task::JoinHandle;
 
 use super::bucket::{Bucket, DAY};
 use super::copy_from;
-use crate::guards::gc::Admission;
+use crate::features::gc::control::{get_gc_status, pause_gc};
+use crate::guards::gc::{Admission, admit_trees, announce_link, release_deleted, revive_table};
 use crate::model::commit_text::CommitText;
 use crate::operation::heads::commit_set::{SetAction, SetMember};
 use crate::operation::heads::commit_tree::CommitTree;
+use crate::operation::heads::tags::create_tag;
+use crate::operation::layers::compact::compact_layers;
+use crate::operation::read::stat::get_commit_at;
+use crate::operation::refs::branches::creation::create_branch;
+use crate::operation::refs::repositories::get_repository;
 use crate::record::gc::{Condemnation, GcKey};
 use crate::record::{self, Row};
+use crate::scope::SystemScope;
 use crate::tests::backend::crash_steps;
 use crate::tests::lake::{Lake, branch, expr, repo};
 use crate::tests::refs_dump::{dumped, made_again, request, restored};
@@ -44,17 +51,37 @@ async fn a_writer_that_a_collection_overtakes_cannot_use_the_expired_commit() {
             _ => lake.world.interrupt(|| collect_now(collector)),
         }
         let refused = match writer {
-            "branch" => lake.catalog.create_branch(&repo(), &branch("late"), &expr(&old), &by).await.err(),
-            "tag" => {
-                lake.catalog.create_tag(&repo(), &TagName::new("late").unwrap(), &expr(&old), &by).await.err()
+            "branch" => {
+                create_branch(&lake.catalog, &SystemScope, &repo(), &branch("late"), &expr(&old), &by)
+                    .await
+                    .err()
             }
+            "tag" => create_tag(
+                &lake.catalog,
+                &SystemScope,
+                &repo(),
+                &TagName::new("late").unwrap(),
+                &expr(&old),
+                &by,
+            )
+            .await
+            .err(),
             "copy" => lake.stage("main", &[copy_from(&old, "a", "c")]).await.err(),
-            "reset" => lake.catalog.hard_reset(&repo(), &branch("main"), &expr(&old), &by).await.err(),
+            "reset" => {
+                lake.catalog.hard_reset(&SystemScope, &repo(), &branch("main"), &expr(&old), &by).await.err()
+            }
             "tag in a set" => {
                 let action = SetAction::Tag { name: TagName::new("late").unwrap(), reference: expr(&old) };
-                lake.catalog.commit_set(&[SetMember { repository: repo(), action }], &by).await.err()
+                lake.catalog
+                    .commit_set(&SystemScope, &[SetMember { repository: repo(), action }], &by)
+                    .await
+                    .err()
             }
-            _ => lake.catalog.revert(&repo(), &lake.pick_request("main", "main"), &by).await.err(),
+            _ => lake
+                .catalog
+                .revert(&SystemScope, &repo(), &lake.pick_request("main", "main"), &by)
+                .await
+                .err(),
         };
         assert_eq!(refused.map(|error| error.code()), Some(Code::DataNotFound), "{writer}");
     }
@@ -156,7 +183,7 @@ async fn a_commit_of_some_paths_at_any_step_keeps_the_dead_tree_that_stays_uncom
 /// Runs `action` once the collection has announced that it deletes, before its next transaction.
 fn while_deleting(bucket: Arc<Bucket>, action: impl Future<Output = ()> + Send + 'static) {
     bucket.lake.world.clone().interrupt_begin(move || async move {
-        match bucket.lake.catalog.gc_status(&repo()).await.unwrap().state {
+        match get_gc_status(&bucket.lake.catalog, &repo()).await.unwrap().state {
             GcState::Deleting => action.await,
             _ => while_deleting(bucket, action),
         }
@@ -169,7 +196,7 @@ async fn a_link_is_refused_while_its_data_may_be_deleted() {
     let (catalog, address) = (bucket.lake.catalog.clone(), bucket.stored().pop_first().unwrap());
     while_deleting(bucket.clone(), async move {
         answer
-            .send(catalog.announce_link(&catalog.repository(&repo()).await.unwrap(), &address).await)
+            .send(announce_link(&catalog, &get_repository(&catalog, &repo()).await.unwrap(), &address).await)
             .unwrap();
     });
     collect_now(bucket).await;
@@ -181,7 +208,9 @@ async fn a_table_is_not_revived_while_its_files_may_be_deleted() {
     let ((bucket, _), (answer, mut answered)) = (Bucket::with_garbage().await, oneshot::channel());
     let catalog = bucket.lake.catalog.clone();
     while_deleting(bucket.clone(), async move {
-        answer.send(catalog.revive_table(&catalog.repository(&repo()).await.unwrap(), "ab").await).unwrap();
+        answer
+            .send(revive_table(&catalog, &get_repository(&catalog, &repo()).await.unwrap(), "ab").await)
+            .unwrap();
     });
     collect_now(bucket).await;
     assert_eq!(answered.try_recv().unwrap().unwrap_err().code(), Code::Busy);
@@ -194,7 +223,7 @@ async fn a_process_that_has_lost_its_lease_deletes_nothing() {
     bucket.start(Duration::ZERO).await;
     while_deleting(bucket.clone(), async move {
         other.lake.world.clock.advance(DAY);
-        other.lake.catalog.pause_gc(&repo(), &other.lake.by()).await.unwrap();
+        pause_gc(&other.lake.catalog, &repo(), &other.lake.by()).await.unwrap();
         assert_eq!(other.run().await.unwrap().state, GcState::Paused);
         other.start(7 * DAY).await;
     });
@@ -223,15 +252,15 @@ async fn no_deletion_begins_in_the_second_half_of_a_lease() {
 #[tokio::test]
 async fn the_release_of_a_deleted_file_stops_publishers_that_wrote_it_before() {
     let catalog = Lake::new().await.catalog;
-    let planned = catalog.repository(&repo()).await.unwrap();
+    let planned = get_repository(&catalog, &repo()).await.unwrap();
     let (mut txn, key) = (catalog.begin().await.unwrap(), GcKey::Condemnation.key(&planned.id, &[1; 32]));
     txn.put(key.clone(), Condemnation { deleted_by: Some(0) }.to_row());
     assert!(finish(txn, "test").await.unwrap().is_done());
-    catalog.release_deleted(&planned, vec![key]).await.unwrap();
+    release_deleted(&catalog, &planned, vec![key]).await.unwrap();
 
     let mut txn = catalog.begin().await.unwrap();
     let current = txn.get(&record::repository::key(&repo())).await.unwrap();
-    let admission = catalog.admit_trees(&mut *txn, &planned, current.as_ref(), None, &[]).await.unwrap();
+    let admission = admit_trees(&catalog, &mut *txn, &planned, current.as_ref(), None, &[]).await.unwrap();
     assert!(matches!(admission, Admission::Outdated(_)));
 }
 
@@ -263,10 +292,10 @@ async fn a_delta_is_dropped_if_a_collection_runs_before_it_is_published_and_keep
     bucket.lake.seal("main").await;
     let (catalog, seen) = (&bucket.lake.catalog, bucket.read("main").await.unwrap());
     let (repository, record) =
-        (catalog.repository(&repo()).await.unwrap(), bucket.lake.record_of("main").await);
+        (get_repository(catalog, &repo()).await.unwrap(), bucket.lake.record_of("main").await);
     let snapshot = catalog.snapshot().await.unwrap();
     bucket.lake.world.interrupt_begin(|| collect_now(collector));
-    assert!(!catalog.compact(&repository, &branch("main"), record, &snapshot).await.unwrap());
+    assert!(!compact_layers(catalog, &repository, &branch("main"), record, &snapshot).await.unwrap());
 
     assert!(bucket.lake.compact("main").await);
     bucket.lake.world.clock.advance(2 * DAY);
@@ -291,11 +320,17 @@ async fn a_dead_tree_that_is_committed_at_any_step_is_kept_or_refused() {
     for step in steps(11) {
         let (bucket, old) = Bucket::with_garbage().await;
         let lake = bucket.lake.restarted();
-        let tree = lake.catalog.commit_at(&repo(), &expr(&old)).await.unwrap().1.metarange.unwrap();
+        let tree = get_commit_at(&lake.catalog, &SystemScope, &repo(), &expr(&old))
+            .await
+            .unwrap()
+            .1
+            .metarange
+            .unwrap();
         let commit = async move {
             let made = lake
                 .catalog
                 .commit_tree(
+                    &SystemScope,
                     &repo(),
                     &CommitTree { branch: branch("main"), tree, text: CommitText::new("tester", "again") },
                     &lake.by(),

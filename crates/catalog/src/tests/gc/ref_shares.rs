@@ -4,6 +4,8 @@ use braid_types::{RefKind, TagName};
 
 use super::bucket::Bucket;
 use crate::Folder;
+use crate::operation::heads::tags::create_tag;
+use crate::scope::SystemScope;
 use crate::tests::lake::{Lake, expr, repo};
 
 #[tokio::test]
@@ -20,10 +22,16 @@ async fn a_ref_holds_the_uploads_that_the_default_branch_lacks() {
         }
         lake.commit("main").await;
         lake.branch("old", "main").await;
-        lake.catalog
-            .create_tag(&repo(), &TagName::new("v1").unwrap(), &expr("main"), &lake.by())
-            .await
-            .unwrap();
+        create_tag(
+            &lake.catalog,
+            &SystemScope,
+            &repo(),
+            &TagName::new("v1").unwrap(),
+            &expr("main"),
+            &lake.by(),
+        )
+        .await
+        .unwrap();
         bucket.put("old", "staged").await;
         lake.put("old", "foreign", "not an upload").await;
         lake.erase("main", "dropped/").await;

@@ -6,6 +6,14 @@ use braid_types::{AttributeEdit, Code, RepositoryOptions};
 use futures::TryStreamExt;
 
 use super::bucket::{Bucket, DAY};
+use crate::features::gc::control::undo_gc;
+use crate::operation::read::stat::get_commit_at;
+use crate::operation::refs::attributes::{edit_ref_attributes, get_ref_attributes};
+use crate::operation::refs::settings::{
+    get_repository_metadata, get_retention, set_branch_protection, set_retention, update_options,
+    update_repository_metadata,
+};
+use crate::scope::SystemScope;
 use crate::tests::lake::{Lake, expr, prefix, repo};
 use crate::tests::refs_dump::{dumped, made_again, request, restored};
 use crate::{Folder, Protection, RetentionRules};
@@ -21,7 +29,16 @@ async fn commits_that_were_collected_before_or_after_the_dump_stay_expired_and_b
         let (bucket, old) = Bucket::with_garbage().await;
         let lake = &bucket.lake;
         let blame = async || {
-            lake.catalog.blame(repo(), expr("main"), prefix("")).try_collect::<Vec<_>>().await.unwrap()
+            crate::operation::history::blame::blame(
+                &lake.catalog,
+                &SystemScope,
+                repo(),
+                expr("main"),
+                prefix(""),
+            )
+            .try_collect::<Vec<_>>()
+            .await
+            .unwrap()
         };
         let before = blame().await;
         dumped(lake).await;
@@ -35,7 +52,8 @@ async fn commits_that_were_collected_before_or_after_the_dump_stay_expired_and_b
             (refused.code(), refused.message().contains("was missing")),
             (Code::DataNotFound, is_dumped_first)
         );
-        let revert = lake.catalog.revert(&repo(), &lake.pick_request("main", "main"), &lake.by()).await;
+        let revert =
+            lake.catalog.revert(&SystemScope, &repo(), &lake.pick_request("main", "main"), &lake.by()).await;
         assert_eq!(revert.unwrap_err().code(), Code::DataNotFound);
         assert_eq!(blame().await, before);
         bucket.collect(Duration::ZERO).await;
@@ -47,16 +65,22 @@ async fn a_tree_that_was_only_missing_during_the_restore_comes_back_with_its_dat
     for by_undo in [false, true] {
         let (bucket, old) = Bucket::with_garbage().await;
         let (lake, ranges) = (&bucket.lake, &bucket.lake.world.ranges);
-        lake.catalog.set_retention(&repo(), None, &lake.by()).await.unwrap();
-        let id = *lake.catalog.commit_at(&repo(), &expr(&old)).await.unwrap().1.metarange.unwrap().as_bytes();
+        set_retention(&lake.catalog, &repo(), None, &lake.by()).await.unwrap();
+        let id = *get_commit_at(&lake.catalog, &SystemScope, &repo(), &expr(&old))
+            .await
+            .unwrap()
+            .1
+            .metarange
+            .unwrap()
+            .as_bytes();
         dumped(lake).await;
         let file = ranges.bytes(&id);
         ranges.remove(&id);
         restore(lake).await;
-        assert_eq!(lake.catalog.undo_gc(&repo()).await, Ok(0));
+        assert_eq!(undo_gc(&lake.catalog, &repo()).await, Ok(0));
         ranges.set(id, file);
         match by_undo {
-            true => assert_eq!(lake.catalog.undo_gc(&repo()).await, Ok(1)),
+            true => assert_eq!(undo_gc(&lake.catalog, &repo()).await, Ok(1)),
             false => assert_eq!(bucket.collect(Duration::ZERO).await.deleted.objects, 0),
         }
         bucket.read(&old).await.unwrap();
@@ -89,21 +113,21 @@ async fn settings_are_restored_unless_the_empty_repository_has_its_own() {
         Protection::new(vec!["main".into()]).unwrap(),
         RepositoryOptions { inline_limit: Some(9), ..Default::default() },
     );
-    catalog.edit_ref_attributes(&repo(), &expr("main"), &edit, &lake.by()).await.unwrap();
-    catalog.update_repository_metadata(&repo(), &edit.set, &[], &lake.by()).await.unwrap();
-    catalog.set_branch_protection(&repo(), &protection, None, &lake.by()).await.unwrap();
-    catalog.update_options(&repo(), options, &lake.by()).await.unwrap();
+    edit_ref_attributes(catalog, &SystemScope, &repo(), &expr("main"), &edit, &lake.by()).await.unwrap();
+    update_repository_metadata(catalog, &repo(), &edit.set, &[], &lake.by()).await.unwrap();
+    set_branch_protection(catalog, &repo(), &protection, None, &lake.by()).await.unwrap();
+    update_options(catalog, &repo(), options, &lake.by()).await.unwrap();
     dumped(lake).await;
     made_again(lake).await;
     let own = RetentionRules { default_days: 30, ..RetentionRules::default() };
-    catalog.set_retention(&repo(), Some(&own), &lake.by()).await.unwrap();
+    set_retention(catalog, &repo(), Some(&own), &lake.by()).await.unwrap();
     let found = restored(lake, request(None)).await.unwrap().repository;
     assert_eq!(
-        (found.protection, found.options, catalog.retention(&repo()).await),
+        (found.protection, found.options, get_retention(catalog, &repo()).await),
         (protection, options, Ok(own))
     );
-    assert_eq!(catalog.repository_metadata(&repo()).await.unwrap(), edit.set);
-    assert_eq!(catalog.ref_attributes(&repo(), &expr("main")).await.unwrap(), edit.set);
+    assert_eq!(get_repository_metadata(catalog, &repo()).await.unwrap(), edit.set);
+    assert_eq!(get_ref_attributes(catalog, &SystemScope, &repo(), &expr("main")).await.unwrap(), edit.set);
 
     made_again(lake).await;
     lake.world

@@ -7,8 +7,20 @@ use braid_kv::ScanOptions;
 use braid_types::{AddressType, Entry, RepositoryName, ResetScope};
 
 use super::bucket::{Bucket, DAY};
+use crate::features::backups::runs::save_backup;
+use crate::features::backups::{begin_backup, forget_backup};
+use crate::features::exchange::import::run::find_imports_to_run;
+use crate::features::exchange::import::{run_import, start_import};
+use crate::features::exchange::restore::from_backup::restore_from_backup;
+use crate::features::gc::control::undo_gc;
+use crate::guards::gc::announce_link;
+use crate::operation::read::stat::load_created_commit;
+use crate::operation::refs::repositories::{create_repository, delete_repository};
+use crate::operation::structure::reset::reset_changes;
 use crate::record::gc::{GcKey, NO_REPOSITORY};
+use crate::scope::SystemScope;
 use crate::tests::lake::{branch, entry, path, repo};
+use crate::tests::scopes::ClientScope;
 use crate::{
     BackupRecord, Condition, CreateRepository, ImportRequest, ImportSource, ImportStore, RepositoryRecord,
     StagedOperation,
@@ -33,7 +45,7 @@ impl Lender {
             storage_namespace: "mem://pond".into(),
             default_branch: branch("main"),
         };
-        let pond = lake.catalog.create_repository(create, &lake.by()).await.unwrap();
+        let pond = create_repository(&lake.catalog, create, &lake.by()).await.unwrap();
         let borrowed = format!("mem://lake/{}", bucket.upload().await);
         let other = format!("mem://lake/{}", bucket.upload().await);
         lake.world.clock.advance(2 * DAY);
@@ -44,10 +56,10 @@ impl Lender {
 
     async fn link(&self) {
         let lake = &self.bucket.lake;
-        lake.catalog.announce_link(&self.pond, &self.borrowed).await.unwrap();
+        announce_link(&lake.catalog, &self.pond, &self.borrowed).await.unwrap();
         let entry = Entry { address: self.borrowed.clone(), address_type: AddressType::Full, ..entry("a") };
         let put = StagedOperation::Put { path: path("a"), entry, condition: Condition::Always };
-        lake.catalog.stage(&self.pond.name, &branch("main"), &[put], &lake.by()).await.unwrap();
+        lake.catalog.stage(&SystemScope, &self.pond.name, &branch("main"), &[put], &lake.by()).await.unwrap();
     }
 
     async fn import(&self, source: ImportSource) {
@@ -60,34 +72,54 @@ impl Lender {
             inventory: None,
         };
         let store: Arc<dyn ImportStore> = self.bucket.clone();
-        let id = lake.catalog.start_import(&self.pond.name, &import, &*store, &lake.by()).await.unwrap();
-        assert!(Box::pin(lake.catalog.run_import(&self.pond.name, id, &store)).await.unwrap());
+        let id = start_import(
+            &lake.catalog,
+            &ClientScope::default(),
+            &self.pond.name,
+            &import,
+            &*store,
+            &lake.by(),
+        )
+        .await
+        .unwrap();
+        assert!(
+            Box::pin(run_import(&lake.catalog, &SystemScope, &self.pond.name, id, &store)).await.unwrap()
+        );
     }
 
     async fn reset(&self) {
         let lake = &self.bucket.lake;
-        lake.catalog.reset(&self.pond.name, &branch("main"), &ResetScope::All, &lake.by()).await.unwrap();
+        reset_changes(
+            &lake.catalog,
+            &SystemScope,
+            &self.pond.name,
+            &branch("main"),
+            &ResetScope::All,
+            &lake.by(),
+        )
+        .await
+        .unwrap();
     }
 
     /// Collects after the first quarantine, and returns whether the borrowed upload and the other one are left.
     async fn left_after_quarantine(&self) -> [bool; 2] {
         self.bucket.lake.world.clock.advance(QUARANTINE + DAY);
-        self.bucket.lake.catalog.imports_to_run().await.unwrap();
+        find_imports_to_run(&self.bucket.lake.catalog).await.unwrap();
         self.bucket.collect(QUARANTINE).await;
         [&self.borrowed, &self.other].map(|address| self.bucket.stored().contains(address))
     }
 
     async fn assert_freed_without(&self, backup: &str) {
         assert!(self.left_after_quarantine().await[0], "the backup keeps it beyond a second quarantine");
-        self.bucket.lake.catalog.forget_backup(backup).await.unwrap();
+        forget_backup(&self.bucket.lake.catalog, backup).await.unwrap();
         assert_eq!(self.left_after_quarantine().await, [false, false]);
     }
 }
 
 async fn back_up(bucket: &Bucket) -> String {
     let catalog = &bucket.lake.catalog;
-    let (backup, _) = catalog.begin_backup("s3://backups", None).await.unwrap().unwrap();
-    catalog.save_backup(&BackupRecord { is_finished: true, ..backup.clone() }).await.unwrap();
+    let (backup, _) = begin_backup(catalog, "s3://backups", None).await.unwrap().unwrap();
+    save_backup(catalog, &BackupRecord { is_finished: true, ..backup.clone() }).await.unwrap();
     backup.name
 }
 
@@ -124,7 +156,7 @@ async fn a_deleted_borrower_matters_only_while_a_backup_has_it() {
         let lake = &lender.bucket.lake;
         lender.link().await;
         let backup = if is_backed_up { Some(back_up(&lender.bucket).await) } else { None };
-        lake.catalog.delete_repository(&lender.pond.name, &lake.by()).await.unwrap();
+        delete_repository(&lake.catalog, &lender.pond.name, &lake.by()).await.unwrap();
         assert_eq!(lake.clean_up().await.repositories, 1);
         assert_eq!(lender.left_after_quarantine().await[0], is_backed_up);
         if let Some(backup) = backup {
@@ -150,7 +182,7 @@ async fn a_restore_renews_the_links_that_it_brings() {
     // The copy has the old announcement of the link.
     let original = RepositoryRecord { storage_namespace: "mem://copy".into(), ..lender.pond.clone() };
     let name = RepositoryName::new("copy").unwrap();
-    lake.catalog.restore_from_backup(&lake.catalog, &original, name).await.unwrap();
+    restore_from_backup(&lake.catalog, &lake.catalog, &original, name).await.unwrap();
     let backup = back_up(&lender.bucket).await;
     assert_eq!(lender.left_after_quarantine().await, [true, false]);
     lender.assert_freed_without(&backup).await;
@@ -163,7 +195,7 @@ async fn a_layer_that_has_the_tree_of_an_expired_commit_restarts_its_quarantine(
         let lake = &bucket.lake;
         bucket.put("main", "a").await;
         let old = lake.commit("main").await;
-        let tree = lake.catalog.created_commit(&repo(), old).await.unwrap().metarange.unwrap();
+        let tree = load_created_commit(&lake.catalog, &repo(), old).await.unwrap().metarange.unwrap();
         let has_tree = || lake.world.ranges.ids().contains(tree.as_bytes());
         for at in ["b", "c"] {
             bucket.put("main", at).await;
@@ -188,7 +220,7 @@ async fn a_layer_that_has_the_tree_of_an_expired_commit_restarts_its_quarantine(
         lake.world.clock.advance(QUARANTINE);
         bucket.collect(QUARANTINE).await;
         assert!(has_tree());
-        lake.catalog.forget_backup(&backup).await.unwrap();
+        forget_backup(&lake.catalog, &backup).await.unwrap();
         lake.world.clock.advance(QUARANTINE);
         bucket.collect(QUARANTINE).await;
         assert!(!has_tree());
@@ -201,12 +233,12 @@ async fn a_commit_that_was_restored_and_backed_up_expires_anew() {
     let lake = &bucket.lake;
     bucket.collect(QUARANTINE).await;
     lake.world.clock.advance(DAY);
-    lake.catalog.undo_gc(&repo()).await.unwrap();
+    undo_gc(&lake.catalog, &repo()).await.unwrap();
     back_up(&bucket).await;
     for _ in 0..2 {
         lake.world.clock.advance(QUARANTINE);
         bucket.collect(QUARANTINE).await;
     }
-    lake.catalog.undo_gc(&repo()).await.unwrap();
+    undo_gc(&lake.catalog, &repo()).await.unwrap();
     bucket.read(&old).await.unwrap();
 }

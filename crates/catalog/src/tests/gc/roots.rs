@@ -5,9 +5,14 @@ use std::time::Duration;
 use braid_types::{EventKind, SearchOrder};
 
 use super::bucket::{Bucket, DAY};
+use crate::maintenance::copies::copy_committed;
+use crate::operation::read::stat::get_commit_at;
+use crate::operation::refs::repositories::get_repository;
+use crate::operation::refs::uploads::{put_upload, remove_upload};
 use crate::ports::storage::Folder;
 use crate::record::pending_copy::PendingCopy;
 use crate::record::upload::{UploadPlace, UploadRecord};
+use crate::scope::SystemScope;
 use crate::tests::lake::{branch, expr, path, repo};
 use crate::transaction::attempt::finish;
 
@@ -16,17 +21,17 @@ async fn an_upload_in_parts_stays_until_it_is_ended() {
     let bucket = Bucket::new().await;
     let catalog = &bucket.lake.catalog;
     let place = UploadPlace {
-        repository: catalog.repository(&repo()).await.unwrap().id,
+        repository: get_repository(catalog, &repo()).await.unwrap().id,
         branch: branch("main"),
         path: path("a"),
         upload: "1".into(),
     };
     let record =
         UploadRecord { address: bucket.upload().await, ..crate::tests::uploads::record(catalog.now()) };
-    catalog.put_upload(&place, &record).await.unwrap();
+    put_upload(catalog, &place, &record).await.unwrap();
     bucket.lake.world.clock.advance(2 * DAY);
     assert_eq!(bucket.collect(Duration::ZERO).await.deleted.objects, 0);
-    catalog.remove_upload(&place).await.unwrap();
+    remove_upload(catalog, &place).await.unwrap();
     assert_eq!(bucket.collect(Duration::ZERO).await.deleted.objects, 1);
 }
 
@@ -34,13 +39,13 @@ async fn an_upload_in_parts_stays_until_it_is_ended() {
 async fn a_tree_that_is_not_durable_yet_stays_whole() {
     let (bucket, old) = Bucket::with_garbage().await;
     let catalog = &bucket.lake.catalog;
-    let tree = catalog.commit_at(&repo(), &expr(&old)).await.unwrap().1.metarange.unwrap();
+    let tree = get_commit_at(catalog, &SystemScope, &repo(), &expr(&old)).await.unwrap().1.metarange.unwrap();
     let pending = PendingCopy {
         namespace: "mem://lake".into(),
         published: catalog.now(),
         commits: Vec::new(),
         files: vec![tree.into()],
-        repository: Some(catalog.repository(&repo()).await.unwrap().id),
+        repository: Some(get_repository(catalog, &repo()).await.unwrap().id),
         is_lost: false,
     };
     let mut txn = catalog.begin().await.unwrap();
@@ -50,7 +55,7 @@ async fn a_tree_that_is_not_durable_yet_stays_whole() {
         (bucket.collect(Duration::ZERO).await.deleted.objects, bucket.lake.world.ranges.ids().len()),
         (0, 4)
     );
-    catalog.copy_committed().await.unwrap();
+    copy_committed(catalog).await.unwrap();
     assert_eq!(
         (bucket.collect(Duration::ZERO).await.deleted.objects, bucket.lake.world.ranges.ids().len()),
         (1, 2)

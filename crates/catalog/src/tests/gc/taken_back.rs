@@ -8,6 +8,9 @@ use futures::TryStreamExt;
 
 use super::bucket::{Bucket, DAY};
 use crate::Strategy;
+use crate::operation::heads::conflicts::list_merge_conflicts;
+use crate::operation::history::pack::pack_commits;
+use crate::scope::SystemScope;
 use crate::tests::lake::{Lake, repo};
 use crate::tests::observer::Recorder;
 
@@ -17,7 +20,7 @@ async fn expire(bucket: &Bucket, quarantine: Duration) {
 }
 
 async fn rebuild_packs(lake: &Lake) {
-    lake.catalog.pack(repo(), true).try_collect::<Vec<_>>().await.unwrap();
+    pack_commits(&lake.catalog, repo(), true).try_collect::<Vec<_>>().await.unwrap();
 }
 
 /// `main` picks a change of `job`, and each adds another file. Returns the cherry-pick.
@@ -34,13 +37,16 @@ async fn pick(lake: &Lake, change: &str) -> CommitId {
 /// Asserts that the merge of `job` and its dry run are refused, and that it succeeds with the metadata that the error names.
 async fn assert_refused_until_ignored(lake: &Lake, expired: CommitId) {
     let mut request = lake.merge_request("job", "main", Strategy::SourceWins);
-    let error = lake.catalog.merge(&repo(), &request, &lake.by()).await.unwrap_err();
+    let error = lake.catalog.merge(&SystemScope, &repo(), &request, &lake.by()).await.unwrap_err();
     assert_eq!((error.code(), error.subject()), (Code::DataNotFound, &*expired.to_hex()), "{error}");
-    assert_eq!(lake.catalog.merge_conflicts(&repo(), &request).await.err(), Some(error.clone()));
+    assert_eq!(
+        list_merge_conflicts(&lake.catalog, &SystemScope, &repo(), &request).await.err(),
+        Some(error.clone())
+    );
     assert!(lake.conflicting_paths("job", "main").await.is_empty());
     let (key, value) = error.message().rsplit(' ').next().unwrap().split_once('=').unwrap();
     request.text.metadata.insert(key.to_owned(), value.to_owned());
-    lake.catalog.merge(&repo(), &request, &lake.by()).await.unwrap();
+    lake.catalog.merge(&SystemScope, &repo(), &request, &lake.by()).await.unwrap();
 }
 
 #[tokio::test]
@@ -99,7 +105,7 @@ async fn a_table_with_rows_of_an_expired_cherry_pick_is_refused_with_a_way_out()
         let mut lake = bucket.lake.restarted();
         lake.catalog = lake.catalog_with(|parts| parts.tables = Some(Arc::new(Recorder::default())));
         let request = lake.merge_request("job", "main", Strategy::Refuse);
-        assert!(lake.catalog.merge_conflicts(&repo(), &request).await.is_ok());
+        assert!(list_merge_conflicts(&lake.catalog, &SystemScope, &repo(), &request).await.is_ok());
         expire(&bucket, Duration::ZERO).await;
         if is_refused {
             assert_refused_until_ignored(&lake, pick).await;

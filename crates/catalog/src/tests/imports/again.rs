@@ -3,6 +3,8 @@
 use braid_types::Entry;
 
 use super::*;
+use crate::operation::read::stat::stat_object;
+use crate::scope::SystemScope;
 
 fn pictures(etags: &[(&str, &str)]) -> Arc<Bucket> {
     let object = |(name, etag): &(&str, &str)| (format!("s3://bucket/in/{name}"), (*etag).to_owned());
@@ -22,7 +24,7 @@ fn changes(state: &ImportState) -> ImportChanges {
 
 impl Lake {
     async fn entry_at(&self, at: &str) -> Entry {
-        self.catalog.stat(&repo(), &expr("main"), &path(at)).await.unwrap().entry
+        stat_object(&self.catalog, &SystemScope, &repo(), &expr("main"), &path(at)).await.unwrap().entry
     }
 
     /// Gives an object an attribute, another content type and another time.

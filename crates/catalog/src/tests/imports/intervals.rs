@@ -4,8 +4,14 @@ use braid_types::MetarangeId;
 use bytes::Bytes;
 
 use super::*;
-use crate::features::exchange::import::progress;
+use crate::features::exchange::import::run::find_imports_to_run;
+use crate::features::exchange::import::task::compute_import_task;
+use crate::features::exchange::import::{cancel_import, get_import, progress, run_import};
+use crate::guards::script_authors::find_script_author;
+use crate::operation::parts::compute_part;
 use crate::operation::parts::job_part::JobPart;
+use crate::operation::refs::repositories::get_repository;
+use crate::scope::SystemScope;
 use crate::tests::backend::crash_steps;
 use crate::view::scan_all;
 
@@ -27,11 +33,11 @@ impl PartWorkers for Workers {
 
     async fn compute(&self, task: Bytes) -> Result<Bytes> {
         let Some(JobPart::Import(task)) = JobPart::of_task(&task) else {
-            return self.catalog.compute_part(task).await;
+            return compute_part(&self.catalog, task).await;
         };
         let number = self.tasks.fetch_add(1, Ordering::SeqCst) + 1;
         self.most_running.fetch_max(self.running.fetch_add(1, Ordering::SeqCst) + 1, Ordering::SeqCst);
-        let computed = self.catalog.compute_import_task(task, Arc::clone(&self.store)).await;
+        let computed = compute_import_task(&self.catalog, task, Arc::clone(&self.store)).await;
         self.running.fetch_sub(1, Ordering::SeqCst);
         match number.is_multiple_of(self.one_dies_in) {
             true => Err(Error::new(Code::Unavailable, "worker", "it is gone")),
@@ -76,8 +82,8 @@ impl Lake {
     /// Resumes an import as the scheduler does. A commit of the dead node may still be in flight, and win against the first attempt to
     /// take the lease.
     pub(super) async fn resume(&self, id: ImportId, store: Arc<dyn ImportStore>) {
-        if !self.catalog.run_import(&repo(), id, &store).await.unwrap() {
-            self.catalog.run_import(&repo(), id, &store).await.unwrap();
+        if !run_import(&self.catalog, &SystemScope, &repo(), id, &store).await.unwrap() {
+            run_import(&self.catalog, &SystemScope, &repo(), id, &store).await.unwrap();
         }
     }
 
@@ -93,7 +99,7 @@ impl Lake {
     }
 
     async fn stored_intervals(&self) -> usize {
-        let range = progress::range(&self.catalog.repository(&repo()).await.unwrap().id);
+        let range = progress::range(&get_repository(&self.catalog, &repo()).await.unwrap().id);
         scan_all(&self.catalog.snapshot().await.unwrap(), range, |_, _| Ok(())).await.unwrap().len()
     }
 
@@ -137,7 +143,7 @@ async fn the_tree_does_not_depend_on_intervals_workers_or_their_loss() {
         }
         let id = lake.start(&import, &bucket).await.unwrap();
         lake.run(id, &bucket).await.unwrap();
-        let ended = lake.catalog.import(&repo(), id).await.unwrap();
+        let ended = get_import(&lake.catalog, &repo(), id).await.unwrap();
         assert_eq!(tree_of(&ended.state), lake.tree_in_one_piece(&import, &bucket).await, "seed {seed}");
         assert_eq!(ended.objects, lake.content("main").await.len() as u64, "seed {seed}");
     }
@@ -163,7 +169,7 @@ async fn without_workers_intervals_cost_no_listing() {
     lake.done(&everything(), &bucket).await;
     assert_eq!((lake.stored_intervals().await, bucket.served.load(Ordering::SeqCst)), (5, 51));
     lake.world.clock.advance(Duration::from_secs(8 * 24 * 3600));
-    lake.catalog.imports_to_run().await.unwrap();
+    find_imports_to_run(&lake.catalog).await.unwrap();
     assert_eq!(lake.stored_intervals().await, 0);
 }
 
@@ -197,7 +203,7 @@ async fn a_run_that_has_lost_its_import_stores_no_interval() {
         while bucket.pages.available_permits() > 0 {
             tokio::task::yield_now().await;
         }
-        lake.catalog.cancel_import(&repo(), id).await.unwrap();
+        cancel_import(&lake.catalog, &repo(), id).await.unwrap();
         bucket.pages.add_permits(100);
     };
     assert_eq!(tokio::join!(lake.run(id, &bucket), cancel).0, Ok(true));
@@ -215,8 +221,8 @@ async fn workers_record_the_importer_of_scripts_and_an_empty_prefix_still_fails(
         Some(Code::NothingToImport)
     );
     lake.done(&everything(), &bucket).await;
-    let repository = lake.catalog.repository(&repo()).await.unwrap().id;
-    let author = lake.catalog.script_author(&repository, "s3://bucket/in/c.lua e").await.unwrap();
+    let repository = get_repository(&lake.catalog, &repo()).await.unwrap().id;
+    let author = find_script_author(&lake.catalog, &repository, "s3://bucket/in/c.lua e").await.unwrap();
     assert_eq!(author.unwrap().user, "tester");
 }
 

@@ -5,7 +5,10 @@ use futures::stream::{self, BoxStream, StreamExt};
 use super::intervals::{everything, flat, tree_of};
 use super::*;
 use crate::InventoryManifest;
+use crate::features::exchange::import::{get_import, run_import, start_import};
+use crate::scope::SystemScope;
 use crate::tests::backend::crash_steps;
+use crate::tests::scopes::ClientScope;
 
 const CREATED: i64 = 2_000_000_000;
 
@@ -96,12 +99,14 @@ fn request() -> ImportRequest {
 
 impl Lake {
     async fn start_from(&self, inventory: &Inventory) -> ImportId {
-        self.catalog.start_import(&repo(), &request(), inventory, &self.by()).await.unwrap()
+        start_import(&self.catalog, &ClientScope::default(), &repo(), &request(), inventory, &self.by())
+            .await
+            .unwrap()
     }
 
     async fn run_from(&self, id: ImportId, inventory: &Arc<Inventory>) -> Result<bool> {
         let store: Arc<dyn ImportStore> = inventory.clone();
-        self.catalog.run_import(&repo(), id, &store).await
+        run_import(&self.catalog, &SystemScope, &repo(), id, &store).await
     }
 }
 
@@ -117,7 +122,7 @@ async fn rows_in_any_order_give_the_tree_of_a_listing() {
         }
         let id = lake.start_from(&inventory).await;
         lake.run_from(id, &inventory).await.unwrap();
-        let ended = lake.catalog.import(&repo(), id).await.unwrap();
+        let ended = get_import(&lake.catalog, &repo(), id).await.unwrap();
         assert_eq!(
             tree_of(&ended.state),
             lake.tree_in_one_piece(&everything(), &bucket).await,
@@ -195,7 +200,10 @@ async fn an_inventory_needs_one_prefix() {
     let inventory = Inventory::of(&flat(1), 1, 0);
     let lake = Lake::new().await;
     let refusal = async |import: ImportRequest| {
-        lake.catalog.start_import(&repo(), &import, &*inventory, &lake.by()).await.unwrap_err().code()
+        start_import(&lake.catalog, &ClientScope::default(), &repo(), &import, &*inventory, &lake.by())
+            .await
+            .unwrap_err()
+            .code()
     };
     for sources in [vec![object("s3://bucket/a", "a")], vec![directory("s3://bucket/", "a/"); 2]] {
         assert_eq!(refusal(ImportRequest { sources, ..request() }).await, Code::InvalidArgument);

@@ -3,6 +3,9 @@
 use std::collections::BTreeSet;
 
 use super::*;
+use crate::features::exchange::import::run_import;
+use crate::operation::read::stat::get_commit_at;
+use crate::scope::SystemScope;
 
 /// A bucket that notes how many of its folders are being listed at once: begun, and not yet seen to end.
 struct Watched {
@@ -75,7 +78,7 @@ async fn only_the_next_folders_are_being_listed() {
     let id = lake.start(&import, &bucket).await.unwrap();
     let watched = Arc::new(Watched { bucket, open: Mutex::default(), most_open: AtomicU64::new(0) });
     let store: Arc<dyn ImportStore> = watched.clone();
-    lake.catalog.run_import(&repo(), id, &store).await.unwrap();
+    run_import(&lake.catalog, &SystemScope, &repo(), id, &store).await.unwrap();
     assert_eq!(lake.content("main").await.len(), 2500);
     assert_eq!(watched.most_open.load(Ordering::SeqCst), 16);
 }
@@ -139,6 +142,6 @@ async fn an_import_without_sources_can_only_make_an_empty_commit() {
     let allowed = |is_committed| ImportRequest { allow_empty: true, ..import_of(Vec::new(), is_committed) };
     assert_eq!(lake.start(&allowed(false), &bucket).await.unwrap_err().code(), Code::LimitExceeded);
     lake.done(&allowed(true), &bucket).await;
-    let (_, made) = lake.catalog.commit_at(&repo(), &expr("main")).await.unwrap();
+    let (_, made) = get_commit_at(&lake.catalog, &SystemScope, &repo(), &expr("main")).await.unwrap();
     assert_eq!((made.parents.clone(), lake.content("main").await), (vec![head], before));
 }

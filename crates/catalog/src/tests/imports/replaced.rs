@@ -1,6 +1,8 @@
 //! Objects that an import replaces. An empty import replaces nothing.
 
 use super::*;
+use crate::features::exchange::import::{get_import, run_import};
+use crate::scope::SystemScope;
 
 /// Allows an import's prefixes to be empty.
 fn allowing_empty(import: ImportRequest) -> ImportRequest {
@@ -77,7 +79,7 @@ async fn an_import_counts_what_its_destinations_had() {
         ];
         let id = lake.start(&import_of(sources, is_committed), &bucket).await.unwrap();
         lake.run(id, &bucket).await.unwrap();
-        let import = lake.catalog.import(&repo(), id).await.unwrap();
+        let import = get_import(&lake.catalog, &repo(), id).await.unwrap();
         let expected = if is_committed { 300 + 1 } else { 302 };
         assert_eq!(
             (replaced(&import.state), import.objects),
@@ -112,13 +114,13 @@ async fn an_import_that_waits_for_its_object_store_says_why() {
     let id = lake.start(&import_of(vec![directory("s3://bucket/in/", "a/")], true), &bucket).await.unwrap();
     let unreachable: Arc<dyn ImportStore> = Arc::new(Unreachable);
     assert_eq!(
-        lake.catalog.run_import(&repo(), id, &unreachable).await.unwrap_err().code(),
+        run_import(&lake.catalog, &SystemScope, &repo(), id, &unreachable).await.unwrap_err().code(),
         Code::Unavailable
     );
-    let import = lake.catalog.import(&repo(), id).await.unwrap();
+    let import = get_import(&lake.catalog, &repo(), id).await.unwrap();
     assert_eq!((import.is_running(), import.trouble.unwrap().code()), (true, Code::Unavailable));
     lake.world.clock.advance(Duration::from_secs(6));
     assert!(lake.run(id, &bucket).await.unwrap());
-    let import = lake.catalog.import(&repo(), id).await.unwrap();
+    let import = get_import(&lake.catalog, &repo(), id).await.unwrap();
     assert_eq!((replaced(&import.state), import.trouble), (Some(0), None));
 }

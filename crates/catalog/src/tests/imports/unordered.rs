@@ -1,6 +1,9 @@
 //! Imports from stores that list a directory before the names that begin like it.
 
 use super::*;
+use crate::features::exchange::import::{get_import, run_import, start_import};
+use crate::scope::SystemScope;
+use crate::tests::scopes::ClientScope;
 
 /// A bucket that orders addresses name by name, as a walk through directories does.
 struct ByDirectories(Bucket);
@@ -37,11 +40,19 @@ async fn check_import(lake: &Lake, keys: impl IntoIterator<Item = String>, page:
     let store: Arc<dyn ImportStore> = bucket;
     let with_workers = lake.with_workers(Arc::clone(&store), u64::MAX).0;
     let lake = if lake.world.part_entries == 1 { &with_workers } else { lake };
-    let id =
-        lake.catalog.start_import(&repo(), &import_of(sources, true), &*store, &lake.by()).await.unwrap();
-    assert!(lake.catalog.run_import(&repo(), id, &store).await.unwrap());
+    let id = start_import(
+        &lake.catalog,
+        &ClientScope::default(),
+        &repo(),
+        &import_of(sources, true),
+        &*store,
+        &lake.by(),
+    )
+    .await
+    .unwrap();
+    assert!(run_import(&lake.catalog, &SystemScope, &repo(), id, &store).await.unwrap());
     assert_eq!(lake.content("main").await, expected, "pages of {page}");
-    assert_eq!(lake.catalog.import(&repo(), id).await.unwrap().objects, expected.len() as u64);
+    assert_eq!(get_import(&lake.catalog, &repo(), id).await.unwrap().objects, expected.len() as u64);
 }
 
 #[tokio::test]
@@ -75,7 +86,9 @@ async fn an_interval_that_begins_just_before_a_directory_does_not_skip_it() {
     let lake = Lake::with_intervals_of(1).await.with_workers(Arc::clone(&store), u64::MAX).0;
     let import =
         import_of(vec![directory("s3://bucket/in/", ""), object("s3://bucket/other", "train.csv")], true);
-    let id = lake.catalog.start_import(&repo(), &import, &*store, &lake.by()).await.unwrap();
-    lake.catalog.run_import(&repo(), id, &store).await.unwrap();
+    let id = start_import(&lake.catalog, &ClientScope::default(), &repo(), &import, &*store, &lake.by())
+        .await
+        .unwrap();
+    run_import(&lake.catalog, &SystemScope, &repo(), id, &store).await.unwrap();
     assert_eq!(lake.content("main").await.len(), 2);
 }

@@ -4,6 +4,8 @@ use braid_types::Entry;
 
 use super::again::{interrupt_after, without_heartbeats};
 use super::*;
+use crate::operation::read::stat::stat_object;
+use crate::scope::SystemScope;
 
 fn uncommitted() -> ImportRequest {
     import_of(vec![directory("s3://bucket/in/", "raw/"), object("s3://bucket/in/00/000", "single")], false)
@@ -51,7 +53,10 @@ async fn uncommitted_changes_whose_data_stays_do_not_stop_an_import() {
     lake.put("main", "raw/labelled", "1").await;
     lake.commit("main").await;
     lake.delete("main", "raw/deleted").await;
-    let committed = lake.catalog.stat(&repo(), &expr("main"), &path("raw/labelled")).await.unwrap().entry;
+    let committed = stat_object(&lake.catalog, &SystemScope, &repo(), &expr("main"), &path("raw/labelled"))
+        .await
+        .unwrap()
+        .entry;
     let labelled = Entry { metadata: [("label".into(), "cat".into())].into(), ..committed };
     // Release 0.6 did not record where a checksum came from.
     let of_old_import = Entry { address: "s3://bucket/in/00/001".to_owned(), ..entry("0-1") };

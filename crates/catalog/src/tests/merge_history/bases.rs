@@ -2,6 +2,13 @@
 
 use std::sync::atomic::Ordering;
 
+use braid_policy::PathFilter;
+
+use crate::features::checks::trees::merge_base_files;
+use crate::operation::history::log::list_commits_between;
+use crate::operation::read::diff::diff_lookups;
+use crate::operation::refs::repositories::get_repository;
+use crate::scope::SystemScope;
 use crate::tests::lake::*;
 use crate::{DiffMode, Strategy};
 
@@ -28,11 +35,14 @@ async fn deletions_arrive_although_each_base_lacks_one_of_the_files() {
         let lake = promoted(2).await;
         let lake = if is_packed { lake.packed().await } else { lake };
         assert_eq!(lake.diff("main", "staging", DiffMode::ThreeDot).await, ["-f00-0", "-f01-1"]);
-        let repository = lake.catalog.repository(&repo()).await.unwrap();
+        let repository = get_repository(&lake.catalog, &repo()).await.unwrap();
         let [main, staging] = [lake.branch_head("main").await, lake.branch_head("staging").await];
-        let base = lake.catalog.merge_base_files(&repository, main, staging).await.unwrap();
+        let base = merge_base_files(&lake.catalog, &repository, main, staging).await.unwrap();
         assert_eq!(base.usage("").await.unwrap().entries, 62);
-        assert_eq!(lake.catalog.commits_between(&repository, [main, staging], 9).await.unwrap().len(), 3);
+        assert_eq!(
+            list_commits_between(&lake.catalog, &repository, [main, staging], 9).await.unwrap().len(),
+            3
+        );
         lake.merge("staging", "main").await;
         assert_eq!(lake.restarted().content("main").await, lake.content("staging").await);
     }
@@ -59,8 +69,18 @@ async fn a_path_about_which_the_bases_disagree_conflicts_unless_the_sides_agree(
         "{error}"
     );
     let refs = [&expr("main"), &expr("staging")];
-    let [base, _] =
-        lake.catalog.diff_lookups(&repo(), refs, DiffMode::ThreeDot, &prefix("a")).await.unwrap().sides;
+    let [base, _] = diff_lookups(
+        &lake.catalog,
+        &SystemScope,
+        &PathFilter::ALL,
+        &repo(),
+        refs,
+        DiffMode::ThreeDot,
+        &prefix("a"),
+    )
+    .await
+    .unwrap()
+    .sides;
     assert_eq!(base.stat(&path("a")).await.unwrap().entry.checksum, "a=1");
     lake.try_merge("staging", "main", Strategy::SourceWins).await.unwrap();
     assert_eq!(lake.files("main").await, ["a=2", "b=1"]);

@@ -8,6 +8,8 @@ use braid_types::SeededRandom;
 
 use super::Dice;
 use crate::Strategy;
+use crate::operation::refs::repositories::get_repository;
+use crate::scope::SystemScope;
 use crate::tests::backend::Backend;
 use crate::tests::lake::*;
 use crate::tests::observer::Recorder;
@@ -73,7 +75,7 @@ async fn answer(seed: u64, has_one_range: bool) -> (Result<(Content, Vec<String>
     let strategy = *dice.one_of(&[Strategy::Refuse, Strategy::Refuse, Strategy::SourceWins]);
     let merged = match lake.try_merge("job", "main", strategy).await {
         Ok(id) => {
-            let repository = lake.catalog.repository(&repo()).await.unwrap();
+            let repository = get_repository(&lake.catalog, &repo()).await.unwrap();
             let snapshot = lake.catalog.snapshot().await.unwrap();
             let commit = lake.catalog.load_commit(&snapshot, &repository, &id).await.unwrap();
             Ok((lake.content("main").await, commit.metadata.keys().cloned().collect()))
@@ -126,7 +128,7 @@ async fn a_rollback_asks_about_the_tables_in_a_gap() {
             text,
             strategy: Strategy::Refuse,
         };
-        lake.catalog.rollback(&repo(), &request, &lake.by()).await.unwrap();
+        lake.catalog.rollback(&SystemScope, &repo(), &request, &lake.by()).await.unwrap();
         recorder.take()
     };
     // Only the middle of what goes has data files of the table.

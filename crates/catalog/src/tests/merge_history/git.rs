@@ -11,6 +11,7 @@ use braid_test_inputs::number;
 use braid_types::{Code, CommitId, Result, SeededRandom};
 
 use super::Dice;
+use crate::scope::SystemScope;
 use crate::tests::lake::*;
 use crate::{DiffMode, MergeRequest, PickRequest, Strategy};
 
@@ -184,7 +185,7 @@ impl History<'_> {
 
     async fn send(&self, request: &MergeRequest) -> Result<CommitId> {
         self.lake.world.clock.advance(Duration::from_secs(1));
-        self.lake.catalog.merge(&repo(), request, &self.lake.by()).await
+        self.lake.catalog.merge(&SystemScope, &repo(), request, &self.lake.by()).await
     }
 
     /// Reverts or cherry-picks one of the last edits.
@@ -199,8 +200,8 @@ impl History<'_> {
         let request = PickRequest { allow_empty: true, ..self.lake.pick_request(on, &commit.to_hex()) };
         self.lake.world.clock.advance(Duration::from_secs(1));
         let picked = match is_revert {
-            true => self.lake.catalog.revert(&repo(), &request, &self.lake.by()).await,
-            false => self.lake.catalog.cherry_pick(&repo(), &request, &self.lake.by()).await,
+            true => self.lake.catalog.revert(&SystemScope, &repo(), &request, &self.lake.by()).await,
+            false => self.lake.catalog.cherry_pick(&SystemScope, &repo(), &request, &self.lake.by()).await,
         };
         assert_eq!(picked.is_ok(), conflicts.is_empty(), "{picked:?}");
         if let Ok(picked) = picked {

@@ -1,5 +1,6 @@
 //! Merges of a file with a directory of its name.
 
+use crate::scope::SystemScope;
 use crate::tests::choosing::choices;
 use crate::tests::lake::*;
 use crate::{MergeRequest, MergeSide, Strategy};
@@ -30,7 +31,7 @@ async fn a_file_beside_a_directory_of_its_name_conflicts_and_a_choice_keeps_one_
         assert!(error.message().contains("`--take ours:sales --take ours:sales/`"), "{error}");
         let request = lake.merge_request(source, destination, Strategy::Refuse);
         let request = MergeRequest { choices: choices(&[("sales", side), ("sales/", side)]), ..request };
-        let merged = lake.catalog.merge(&repo(), &request, &lake.by()).await.unwrap();
+        let merged = lake.catalog.merge(&SystemScope, &repo(), &request, &lake.by()).await.unwrap();
         assert_eq!(lake.file_paths(destination).await, kept);
         assert!(lake.warnings(destination, merged).await.is_empty());
     }
@@ -74,7 +75,7 @@ async fn a_file_that_replaces_a_directory_is_in_doubt_only_if_a_choice_brings_th
         let merge = async |side| {
             let request = lake.merge_request(source, destination, Strategy::Refuse);
             let request = MergeRequest { choices: choices(&[("d/1", side)]), ..request };
-            lake.catalog.merge(&repo(), &request, &lake.by()).await
+            lake.catalog.merge(&SystemScope, &repo(), &request, &lake.by()).await
         };
         let error = merge(editor).await.unwrap_err();
         assert!(error.message().contains("the file 'd' of one side hides"), "{error}");

@@ -2,6 +2,8 @@
 
 use braid_types::Code;
 
+use crate::operation::read::stat::load_created_commit;
+use crate::scope::SystemScope;
 use crate::tests::lake::*;
 use crate::{DiffMode, Strategy};
 
@@ -21,7 +23,7 @@ async fn a_second_squash_brings_what_has_changed_since_the_first() {
     for is_packed in [false, true] {
         let lake = with_job().await;
         let squash = lake.try_squash("job", "main").await.unwrap();
-        let commit = lake.catalog.created_commit(&repo(), squash).await.unwrap();
+        let commit = load_created_commit(&lake.catalog, &repo(), squash).await.unwrap();
         assert_eq!((commit.parents.len(), commit.generation), (1, 3));
         assert_eq!(lake.try_squash("job", "main").await.unwrap_err().code(), Code::NothingToMerge);
         lake.edit("job", &["bad", "good=2"]).await;
@@ -83,7 +85,7 @@ async fn a_commit_cannot_claim_a_squash() {
     let mut request = lake.commit_request("main", "claim");
     request.allow_empty = true;
     request.text.metadata.insert(".braid.merge.squashed".into(), lake.branch_head("job").await.to_hex());
-    lake.catalog.commit(&repo(), &request, &lake.by()).await.unwrap();
+    lake.catalog.commit(&SystemScope, &repo(), &request, &lake.by()).await.unwrap();
     lake.merge("job", "main").await;
     assert_eq!(lake.files("main").await, ["bad=1", "good=1", "readme=0"]);
 }

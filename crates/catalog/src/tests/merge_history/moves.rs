@@ -6,6 +6,9 @@ use braid_policy::{Action, Rights};
 use braid_types::{Code, CommitId, Entry, MOVES_KEY, SeededRandom, Time, inline};
 
 use super::Dice;
+use crate::operation::merge::warnings::load_merge_warnings;
+use crate::operation::read::stat::load_created_commit;
+use crate::scope::SystemScope;
 use crate::tests::choosing::choices;
 use crate::tests::lake::*;
 use crate::{Condition, MergeRequest, MergeSide, StagedOperation, Strategy};
@@ -30,7 +33,7 @@ async fn a_file_that_was_deleted_and_moved_conflicts_at_its_new_path() {
     }
     let request = lake.merge_request("tidy", "main", Strategy::SourceWins);
     let request = MergeRequest { choices: choices(&[("bronze/1", MergeSide::Dest)]), ..request };
-    let merged = lake.catalog.merge(&repo(), &request, &lake.by()).await.unwrap();
+    let merged = lake.catalog.merge(&SystemScope, &repo(), &request, &lake.by()).await.unwrap();
     assert_eq!(lake.file_paths("main").await, ["bronze/2", "bronze/3"]);
     assert!(lake.warnings("main", merged).await.is_empty());
 }
@@ -45,7 +48,7 @@ async fn the_advice_for_a_changed_and_moved_file_leaves_no_conflict() {
     }
     let chosen = choices(&[("bronze/1", MergeSide::Source), ("raw/1", MergeSide::Source)]);
     let request = MergeRequest { choices: chosen, ..lake.merge_request("main", "tidy", Strategy::Refuse) };
-    lake.catalog.merge(&repo(), &request, &lake.by()).await.unwrap();
+    lake.catalog.merge(&SystemScope, &repo(), &request, &lake.by()).await.unwrap();
     assert_eq!(lake.file_paths("tidy").await, ["bronze/2", "bronze/3", "raw/1"]);
 }
 
@@ -62,7 +65,7 @@ async fn a_change_follows_a_move_on_request() {
             lake.edit("main", &["raw/1=1"]).await;
             let changed = lake.content("main").await;
             let request = asking_for_moves(lake.merge_request(source, destination, strategy), "follow");
-            let merged = lake.catalog.merge(&repo(), &request, &lake.by()).await.unwrap();
+            let merged = lake.catalog.merge(&SystemScope, &repo(), &request, &lake.by()).await.unwrap();
             let moved = changed.into_iter().map(|(path, data)| (path.replace("raw/", "bronze/"), data));
             assert_eq!(lake.content(destination).await, moved.collect::<Content>());
             assert!(lake.warnings(destination, merged).await.is_empty());
@@ -78,7 +81,10 @@ async fn a_move_is_not_followed_over_another_change_or_a_deletion() {
         lake.edit("main", &[of_other]).await;
         for (value, code) in [("follow", Code::MergeConflict), ("yes", Code::InvalidArgument)] {
             let request = asking_for_moves(lake.merge_request("tidy", "main", Strategy::Refuse), value);
-            assert_eq!(lake.catalog.merge(&repo(), &request, &lake.by()).await.unwrap_err().code(), code);
+            assert_eq!(
+                lake.catalog.merge(&SystemScope, &repo(), &request, &lake.by()).await.unwrap_err().code(),
+                code
+            );
         }
     }
 }
@@ -105,7 +111,7 @@ async fn a_move_is_followed_only_if_no_file_with_equal_content_puts_it_in_doubt(
         lake.edit("tidy", old).await;
         lake.edit("main", &["x/a=1"]).await;
         let request = asking_for_moves(lake.merge_request("tidy", "main", Strategy::Refuse), "follow");
-        match lake.catalog.merge(&repo(), &request, &lake.by()).await {
+        match lake.catalog.merge(&SystemScope, &repo(), &request, &lake.by()).await {
             Ok(_) => assert!(is_followed && lake.file_paths("main").await == new, "{new:?}"),
             Err(error) => {
                 assert!(!is_followed && error.message().contains("not followed"), "{new:?}: {error}");
@@ -144,9 +150,9 @@ async fn a_file_that_both_sides_moved_gets_one_piece_of_advice() {
 
 /// Asserts that a commit has one warning for a caller who may list nothing, without a path.
 async fn assert_names_nothing(lake: &Lake, on: &str, commit: CommitId) {
-    let commit = lake.catalog.created_commit(&repo(), commit).await.unwrap();
+    let commit = load_created_commit(&lake.catalog, &repo(), commit).await.unwrap();
     let nothing = || Rights::new([]).paths(Action::ListObjects, "lake", on, "");
-    let warnings = lake.catalog.merge_warnings(&repo(), &branch(on), &commit, &nothing).await;
+    let warnings = load_merge_warnings(&lake.catalog, &repo(), &branch(on), &commit, &nothing).await;
     assert!(
         warnings.len() == 1 && !format!("{warnings:?}{:?}", commit.metadata).contains('/'),
         "{warnings:?}"
@@ -218,7 +224,7 @@ async fn inline_files_are_followed_by_their_data_unless_they_are_empty() {
 async fn a_revert_does_not_miss_a_file_that_has_moved_since() {
     let lake = tidied().await;
     let request = lake.pick_request("tidy", "main");
-    let error = lake.catalog.revert(&repo(), &request, &lake.by()).await.unwrap_err();
+    let error = lake.catalog.revert(&SystemScope, &repo(), &request, &lake.by()).await.unwrap_err();
     assert!(error.message().contains("moved 'raw/1' to 'bronze/1'"), "{error}");
 }
 
@@ -367,7 +373,7 @@ async fn each_file_ends_as_the_side_that_changed_it_has_it() {
         if is_conflict {
             let request = lake.merge_request("job", "main", Strategy::Refuse);
             let request = MergeRequest { choices: choices(&[("**", side)]), ..request };
-            merged = lake.catalog.merge(&repo(), &request, &lake.by()).await;
+            merged = lake.catalog.merge(&SystemScope, &repo(), &request, &lake.by()).await;
         }
         let side = |id: &usize| match ours.get(id) == base.get(id) {
             _ if is_disputed(id) => winner.get(id).cloned(),
@@ -376,7 +382,7 @@ async fn each_file_ends_as_the_side_that_changed_it_has_it() {
         };
         let expected: Content = ours.keys().chain(theirs.keys()).filter_map(side).collect();
         assert_eq!(lake.content("main").await, expected, "seed {seed}");
-        let commit = lake.catalog.created_commit(&repo(), merged.unwrap()).await.unwrap();
+        let commit = load_created_commit(&lake.catalog, &repo(), merged.unwrap()).await.unwrap();
         let warns = is_left_behind(&base, &ours, &theirs) || is_left_behind(&base, &theirs, &ours);
         assert_eq!(
             commit.metadata.contains_key(".braid.merge.left-behind"),

@@ -2,6 +2,9 @@
 
 use braid_types::{Code, CommitId, Result};
 
+use crate::features::preview::prepare_preview;
+use crate::operation::read::stat::load_created_commit;
+use crate::scope::SystemScope;
 use crate::tests::lake::*;
 use crate::{CommitText, Preview, PromoteRequest, Strategy};
 
@@ -19,7 +22,7 @@ fn request(source: &str, at: &str) -> PromoteRequest {
 impl Lake {
     /// Promotes a path to `main`.
     pub(in crate::tests) async fn promote(&self, source: &str, at: &str) -> Result<CommitId> {
-        self.catalog.promote(&repo(), &request(source, at), &self.by()).await
+        self.catalog.promote(&SystemScope, &repo(), &request(source, at), &self.by()).await
     }
 }
 
@@ -38,12 +41,19 @@ async fn the_destination_gets_exactly_the_directory_of_the_source_in_one_commit(
     for at in ["t", "t/"] {
         let lake = diverged().await;
         let head = lake.branch_head("main").await;
-        let preview =
-            lake.catalog.preview(&repo(), Preview::Promote(request("job", at)), &lake.by()).await.unwrap();
+        let preview = prepare_preview(
+            &lake.catalog,
+            &SystemScope,
+            &repo(),
+            Preview::Promote(request("job", at)),
+            &lake.by(),
+        )
+        .await
+        .unwrap();
         let made = lake.promote("job", at).await.unwrap();
         assert_eq!(lake.files("main").await, ["t/both=2", "t/sub/new=2", "t2/a=0", "u=1"]);
         assert_eq!(lake.content(&preview.to_hex()).await, lake.content("main").await);
-        assert_eq!(lake.catalog.created_commit(&repo(), made).await.unwrap().parents, [head]);
+        assert_eq!(load_created_commit(&lake.catalog, &repo(), made).await.unwrap().parents, [head]);
         assert_eq!(lake.promote("job", at).await.unwrap_err().code(), Code::NothingToMerge);
         lake.merge("job", "main").await;
         assert_eq!(lake.files("main").await, ["t/both=2", "t/sub/new=2", "t2/a=2", "u=1"]);
@@ -68,7 +78,7 @@ async fn a_path_that_the_source_lacks_is_deleted_only_on_request() {
         assert_eq!(lake.promote("job", at).await.unwrap_err().code(), Code::ObjectNotFound);
     }
     let deletion = PromoteRequest { allow_empty: true, ..request("job", "u") };
-    lake.catalog.promote(&repo(), &deletion, &lake.by()).await.unwrap();
+    lake.catalog.promote(&SystemScope, &repo(), &deletion, &lake.by()).await.unwrap();
     assert_eq!(lake.get("main", "u").await, None);
 }
 

@@ -1,5 +1,6 @@
 //! Two rewrites of one partition.
 
+use crate::scope::SystemScope;
 use crate::tests::choosing::choices;
 use crate::tests::lake::*;
 use crate::{MergeRequest, MergeSide, Strategy};
@@ -32,7 +33,7 @@ async fn they_conflict_until_a_side_is_chosen_for_the_partition() {
         assert!(error.message().contains("`--take 'ours:t/mon/*'`"), "{error}");
         let request = lake.merge_request("job", "main", Strategy::Refuse);
         let request = MergeRequest { choices: choices(&[("t/mon/*", side)]), ..request };
-        let merged = lake.catalog.merge(&repo(), &request, &lake.by()).await.unwrap();
+        let merged = lake.catalog.merge(&SystemScope, &repo(), &request, &lake.by()).await.unwrap();
         assert_eq!(lake.file_paths("main").await, ["t/mon/_SUCCESS", kept, "t/tue/a.csv", "t/tue/b.csv"]);
         assert!(lake.warnings("main", merged).await.is_empty());
     }

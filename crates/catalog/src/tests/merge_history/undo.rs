@@ -7,6 +7,8 @@ use braid_test_inputs::{number, short_or_full};
 use braid_types::{Code, CommitId, SeededRandom};
 
 use super::Dice;
+use crate::operation::read::stat::load_created_commit;
+use crate::scope::SystemScope;
 use crate::tests::backend::Backend;
 use crate::tests::lake::*;
 use crate::{CommitText, MergeRequest, PickRequest, RollbackRequest, Strategy};
@@ -30,7 +32,7 @@ impl Lake {
         let (mut line, mut next) = (Vec::new(), Some(self.branch_head(on).await));
         while let Some(id) = next.filter(|id| *id != to) {
             line.push(id);
-            next = self.catalog.created_commit(&repo(), id).await.unwrap().parents.first().copied();
+            next = load_created_commit(&self.catalog, &repo(), id).await.unwrap().parents.first().copied();
         }
         match how {
             Undo::Reset => self.move_back(on, &to.to_hex()).await,
@@ -38,14 +40,14 @@ impl Lake {
                 for id in line {
                     let request = self.pick_request(on, &id.to_hex());
                     let request = PickRequest { allow_empty: true, parent_number: 1, ..request };
-                    self.catalog.revert(&repo(), &request, &self.by()).await.unwrap();
+                    self.catalog.revert(&SystemScope, &repo(), &request, &self.by()).await.unwrap();
                 }
             }
             _ => {
                 let (target, text) = (expr(&to.to_hex()), CommitText::new("tester", ""));
                 let request =
                     RollbackRequest { branch: branch(on), target, text, strategy: Strategy::Refuse };
-                self.catalog.rollback(&repo(), &request, &self.by()).await.unwrap();
+                self.catalog.rollback(&SystemScope, &repo(), &request, &self.by()).await.unwrap();
             }
         }
     }
@@ -178,7 +180,7 @@ async fn run(seed: u64, undo: Option<Undo>) -> Vec<Vec<String>> {
                 let (commit, at) = &edits[state.squashed + choice % (edits.len() - state.squashed)];
                 let request = lake.pick_request("main", &commit.to_hex());
                 let request = PickRequest { allow_empty: true, strategy: Strategy::SourceWins, ..request };
-                lake.catalog.cherry_pick(&repo(), &request, &lake.by()).await.unwrap();
+                lake.catalog.cherry_pick(&SystemScope, &repo(), &request, &lake.by()).await.unwrap();
                 state.picked.insert(at.clone());
             }
             6..9 if state.squashed < edits.len() => {
@@ -188,7 +190,7 @@ async fn run(seed: u64, undo: Option<Undo>) -> Vec<Vec<String>> {
                 let strategy = if listed.is_empty() { Strategy::Refuse } else { Strategy::SourceWins };
                 let request = lake.merge_request("job", "main", strategy);
                 let request = MergeRequest { squash: true, allow_empty: true, ..request };
-                lake.catalog.merge(&repo(), &request, &lake.by()).await.unwrap();
+                lake.catalog.merge(&SystemScope, &repo(), &request, &lake.by()).await.unwrap();
                 let mut expected = lake.content("job").await;
                 expected.insert("m".into(), state.content["m"].clone());
                 assert_eq!(lake.content("main").await, expected, "step {step}");

@@ -5,6 +5,8 @@ use std::time::Duration;
 use braid_packs::Link;
 use braid_types::CommitId;
 
+use crate::operation::read::stat::load_created_commit;
+use crate::scope::SystemScope;
 use crate::tests::lake::*;
 use crate::{PickRequest, Strategy};
 
@@ -19,7 +21,7 @@ async fn squashed() -> (Lake, CommitId) {
     lake.put("main", "good", "good=1").await;
     let mut request = lake.commit_request("main", "Merge 'job' into 'main'");
     request.text.metadata.insert(".lakefs.merge.strategy".into(), "default".into());
-    lake.catalog.commit(&repo(), &request, &lake.by()).await.unwrap();
+    lake.catalog.commit(&SystemScope, &repo(), &request, &lake.by()).await.unwrap();
     let squash = lake.branch_head("main").await;
     (lake, squash)
 }
@@ -75,7 +77,7 @@ async fn the_cherry_pick_of_a_merge_counts_as_a_squash_of_an_unknown_source() {
     lake.branch("hotfix", "staging").await;
     let merge = lake.merge("job", "staging").await;
     let request = PickRequest { parent_number: 1, ..lake.pick_request("release", &merge.to_hex()) };
-    lake.catalog.cherry_pick(&repo(), &request, &lake.by()).await.unwrap();
+    lake.catalog.cherry_pick(&SystemScope, &repo(), &request, &lake.by()).await.unwrap();
     lake.pick_onto("hotfix", squash).await;
     lake.edit("job", &["bad"]).await;
     lake.assert_conflicts("job", "release", &["bad"]).await;
@@ -89,7 +91,7 @@ async fn the_commit_of_a_working_copy_is_no_squash_of_an_unknown_source() {
     lake.branch(upload, "main").await;
     lake.edit(upload, &["a=1"]).await;
     let made = lake.try_squash(upload, "main").await.unwrap();
-    assert_eq!(Link::of(&lake.catalog.created_commit(&repo(), made).await.unwrap()), None);
+    assert_eq!(Link::of(&load_created_commit(&lake.catalog, &repo(), made).await.unwrap()), None);
 }
 
 #[tokio::test]

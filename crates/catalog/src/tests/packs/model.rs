@@ -8,6 +8,11 @@ use braid_types::{Code, Commit, CommitId, Random, SeededRandom};
 use futures::TryStreamExt;
 
 use super::{log, log_of, new_lake, pack};
+use crate::operation::history::blame::blame;
+use crate::operation::history::containing::find_commits_containing;
+use crate::operation::history::merge_base::get_merge_base;
+use crate::operation::read::stat::get_commit_at;
+use crate::scope::SystemScope;
 use crate::tests::lake::{Content, Lake, expr, prefix, repo};
 use crate::{LogRequest, Strategy};
 
@@ -47,7 +52,8 @@ impl Model {
     }
 
     async fn add(&mut self, id: CommitId) {
-        let (_, commit) = self.lake.catalog.commit_at(&repo(), &expr(&id.to_hex())).await.unwrap();
+        let (_, commit) =
+            get_commit_at(&self.lake.catalog, &SystemScope, &repo(), &expr(&id.to_hex())).await.unwrap();
         self.commits.insert(id, (commit, self.lake.content(&id.to_hex()).await));
         self.ids.push(id);
     }
@@ -110,8 +116,14 @@ impl Model {
     async fn check_merge_base(&self, left: CommitId, right: CommitId) {
         let others = self.ancestors(right, false);
         let expected = self.ancestors(left, false).into_iter().find(|id| others.contains(id));
-        let found =
-            self.lake.catalog.merge_base(&repo(), &expr(&left.to_hex()), &expr(&right.to_hex())).await;
+        let found = get_merge_base(
+            &self.lake.catalog,
+            &SystemScope,
+            &repo(),
+            &expr(&left.to_hex()),
+            &expr(&right.to_hex()),
+        )
+        .await;
         assert_eq!(Some(found.unwrap().2), expected);
     }
 
@@ -125,17 +137,18 @@ impl Model {
         };
         let expected: Vec<_> =
             self.commits[&start].1.iter().filter(|(path, _)| path.starts_with(under)).map(origin).collect();
-        let found = self.lake.catalog.blame(repo(), expr(&start.to_hex()), prefix(under));
+        let found = blame(&self.lake.catalog, &SystemScope, repo(), expr(&start.to_hex()), prefix(under));
         assert_eq!(found.map_ok(|line| (line.path.to_string(), line.id)).try_collect().await, Ok(expected));
     }
 
     async fn check_containing(&self, text: &str) {
         let has = |id: &CommitId| self.commits[id].1.values().any(|found| found == text);
         let expected = self.in_log_order(self.ids.iter().copied().filter(has));
-        let found = self
-            .lake
-            .catalog
-            .commits_containing(repo(), crate::Fingerprint { size: 1, checksum: text.to_owned() });
+        let found = find_commits_containing(
+            &self.lake.catalog,
+            repo(),
+            crate::Fingerprint { size: 1, checksum: text.to_owned() },
+        );
         assert_eq!(found.map_ok(|(id, _)| id).try_collect().await, Ok(expected));
     }
 }

@@ -4,6 +4,8 @@
 use std::sync::atomic::Ordering;
 
 use super::*;
+use crate::features::exchange::dump::start_dump;
+use crate::features::exchange::restore::start_restore;
 
 /// The two history sizes, in commits. Each commit has a tag.
 const SIZES: [usize; 2] = [1000, 2500];
@@ -46,7 +48,7 @@ async fn with_dump(size: usize) -> (Lake, RefsManifest) {
 async fn a_word_of_a_restore_costs_the_same_however_long_the_history_is() {
     for size in SIZES {
         let (lake, dump) = with_dump(size).await;
-        let mut restore = lake.catalog.restore(request(Some(dump)), &lake.by()).await.unwrap();
+        let mut restore = start_restore(&lake.catalog, request(Some(dump)), &lake.by()).await.unwrap();
         let mut words = Vec::new();
         take(&lake);
         while let Some(RestoreEvent::Progress(_)) = restore.next().await.unwrap() {
@@ -69,7 +71,7 @@ async fn a_word_of_a_dump_costs_the_same_however_long_the_history_is() {
     for size in SIZES {
         let (lake, dump) = with_dump(size).await;
         restored(&lake, request(Some(dump))).await.unwrap();
-        let mut dump = lake.catalog.dump(&repo()).await.unwrap();
+        let mut dump = start_dump(&lake.catalog, &repo()).await.unwrap();
         let mut words = Vec::new();
         take(&lake);
         while dump.next().await.unwrap().is_some() {

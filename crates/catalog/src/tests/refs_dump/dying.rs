@@ -7,6 +7,9 @@ use braid_types::Error;
 
 use super::super::fences::paused_writer;
 use super::*;
+use crate::features::exchange::restore::start_restore;
+use crate::operation::read::stat::get_commit_at;
+use crate::scope::SystemScope;
 
 #[tokio::test]
 async fn a_repository_that_is_written_to_meanwhile_is_refused_and_keeps_what_was_written() {
@@ -14,7 +17,7 @@ async fn a_repository_that_is_written_to_meanwhile_is_refused_and_keeps_what_was
         let lake = lake().await;
         dumped(&lake).await;
         made_again(&lake).await;
-        let mut restore = lake.catalog.restore(request(None), &lake.by()).await.unwrap();
+        let mut restore = start_restore(&lake.catalog, request(None), &lake.by()).await.unwrap();
         restore.next().await.unwrap();
         match late {
             "main" => lake.put("main", "late", "1").await,
@@ -53,7 +56,7 @@ async fn a_commit_that_is_about_to_be_published_does_not_go_to_the_repository_th
         restored(&other, request(None)).await.unwrap();
     });
     let late = CommitRequest { allow_empty: true, ..lake.commit_request("main", "late") };
-    let answer = lake.catalog.commit(&repo(), &late, &lake.by()).await;
+    let answer = lake.catalog.commit(&SystemScope, &repo(), &late, &lake.by()).await;
     let commits = seen(&lake).await.2;
     assert!(commits.len() >= 5, "it is restored");
     if let Ok(id) = answer {
@@ -126,7 +129,7 @@ async fn a_restore_may_die_at_every_step_is_never_half_visible_and_can_be_done_a
         assert!(!(done && denied), "after {steps} steps it denied what it did: {answer:?}");
         for (_, commit) in whole.2.iter().filter(|_| !done) {
             let id = commit.id().to_hex();
-            let resolved = next.catalog.commit_at(&repo(), &expr(&id)).await;
+            let resolved = get_commit_at(&next.catalog, &SystemScope, &repo(), &expr(&id)).await;
             assert!(resolved.is_err() || empty.2.iter().any(|(known, _)| known.to_hex() == id));
         }
 
@@ -157,7 +160,7 @@ async fn a_restore_that_rests_for_long_is_cleaned_up_and_one_that_lives_is_not()
     made_again(&lake).await;
     lake.clean_up().await;
     let before = rows(&lake).await;
-    let mut restore = lake.catalog.restore(request(None), &lake.by()).await.unwrap();
+    let mut restore = start_restore(&lake.catalog, request(None), &lake.by()).await.unwrap();
     restore.next().await.unwrap();
     lake.world.clock.advance(Duration::from_secs(3599));
     lake.clean_up().await;

@@ -1,9 +1,15 @@
 //! What lakeFS's dumps may have, although Braid never writes it.
 
 use super::*;
+use crate::maintenance::fsck::start_fsck;
+use crate::operation::read::stat::get_commit_at;
+use crate::scope::SystemScope;
 
 async fn assert_no_faults(lake: &Lake) {
-    let mut fsck = lake.catalog.fsck(&repo(), &FsckRequest { reference: None, history: true }).await.unwrap();
+    let mut fsck =
+        start_fsck(&lake.catalog, &SystemScope, &repo(), &FsckRequest { reference: None, history: true })
+            .await
+            .unwrap();
     while let Some(event) = fsck.next().await.unwrap() {
         assert!(matches!(event, FsckEvent::Progress(_)), "{event:?}");
     }
@@ -52,7 +58,7 @@ async fn unusable_commits_that_no_ref_reaches_are_left_out_with_their_descendant
     let counts = restored(&lake, request(Some(dump))).await.unwrap().counts;
     assert_eq!((counts.commits, counts.commits_total), (2, 8));
     for (number, commit) in all.iter().enumerate() {
-        let found = lake.catalog.commit_at(&repo(), &expr(&commit.id().to_hex())).await;
+        let found = get_commit_at(&lake.catalog, &SystemScope, &repo(), &expr(&commit.id().to_hex())).await;
         assert_eq!(found.is_ok(), number < 2, "{}", commit.message);
     }
     assert_no_faults(&lake).await;

@@ -9,6 +9,9 @@ use braid_types::{AddressType, MetarangeId};
 use bytes::Bytes;
 
 use super::*;
+use crate::maintenance::fsck::start_fsck;
+use crate::operation::read::stat::stat_object;
+use crate::scope::SystemScope;
 
 macro_rules! file {
     ($id:literal) => {
@@ -72,10 +75,12 @@ async fn a_repository_of_lakefs_is_opened_as_it_was() {
     );
     assert_eq!(first.metadata, BTreeMap::from([("key".to_owned(), "value".to_owned())]));
 
-    let uploaded = lake.catalog.stat(&repo(), &expr("v1"), &path("a")).await.unwrap().entry;
+    let uploaded =
+        stat_object(&lake.catalog, &SystemScope, &repo(), &expr("v1"), &path("a")).await.unwrap().entry;
     assert_eq!((uploaded.size, uploaded.checksum.as_str()), (16, "c4c7e4e25cd911651ee3a25b3fe923b4"));
     assert!(uploaded.address.starts_with("data/"), "{}", uploaded.address);
-    let staged = lake.catalog.stat(&repo(), &expr("v1"), &path("b")).await.unwrap().entry;
+    let staged =
+        stat_object(&lake.catalog, &SystemScope, &repo(), &expr("v1"), &path("b")).await.unwrap().entry;
     assert_eq!(
         (staged.address.as_str(), staged.address_type),
         ("s3://braid.local/outside/1", AddressType::Full)
@@ -93,7 +98,10 @@ async fn what_lakefs_made_is_gone_on_with_and_dumped_again() {
     lake.merge("side", "main").await;
     let names: Vec<_> = lake.content("main").await.into_keys().collect();
     assert_eq!(names, ["a", "b", "c"]);
-    let mut fsck = lake.catalog.fsck(&repo(), &FsckRequest { reference: None, history: true }).await.unwrap();
+    let mut fsck =
+        start_fsck(&lake.catalog, &SystemScope, &repo(), &FsckRequest { reference: None, history: true })
+            .await
+            .unwrap();
     while let Some(event) = fsck.next().await.unwrap() {
         assert!(matches!(event, FsckEvent::Progress(_)), "{event:?}");
     }

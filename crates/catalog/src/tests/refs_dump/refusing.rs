@@ -5,6 +5,9 @@ use braid_tree::Value;
 use braid_types::RepositoryId;
 
 use super::*;
+use crate::operation::heads::tags::create_tag;
+use crate::operation::refs::repositories::get_repository;
+use crate::scope::SystemScope;
 
 #[tokio::test]
 async fn a_repository_that_is_not_empty_is_refused_and_says_why() {
@@ -20,7 +23,9 @@ async fn a_repository_that_is_not_empty_is_refused_and_says_why() {
             "branch" => drop(lake.branch("side", "main").await),
             "tag" => {
                 let name = TagName::new("v1").unwrap();
-                lake.catalog.create_tag(&repo(), &name, &expr("main"), &lake.by()).await.unwrap();
+                create_tag(&lake.catalog, &SystemScope, &repo(), &name, &expr("main"), &lake.by())
+                    .await
+                    .unwrap();
             }
             _ => lake.put("main", "a", "1").await,
         }
@@ -172,7 +177,7 @@ async fn a_damaged_or_missing_file_of_a_dump_is_named() {
 #[tokio::test]
 async fn a_damaged_commit_is_not_dumped() {
     let lake = lake().await;
-    let id: RepositoryId = lake.catalog.repository(&repo()).await.unwrap().id;
+    let id: RepositoryId = get_repository(&lake.catalog, &repo()).await.unwrap().id;
     let head = lake.branch_head("main").await;
     let mut txn = lake.world.kv.begin(braid_kv::Mode::Optimistic).await.unwrap();
     txn.put(record::commit::key(&id, &head), record::commit::encode(&first_commit()));

@@ -2,7 +2,7 @@
 
 use braid_audit::{Segment, sealed_before};
 use braid_boxed::boxed;
-use braid_catalog::{FileUsage, Folder};
+use braid_catalog::{FileUsage, Folder, awaits_take_over, check_owner, guard_namespace};
 use braid_types::{Result, Time};
 use parking_lot::Mutex;
 
@@ -16,74 +16,75 @@ const RETIRED_SECONDS: i64 = 3600;
 #[derive(Default)]
 pub(crate) struct SealedHour(Mutex<Option<Time>>);
 
+/// Tries after each full hour, until that hour is sealed. Returns whether it is; `None` if that was known.
 #[boxed]
-impl Service {
-    /// Tries after each full hour, until that hour is sealed. Returns whether it is; `None` if that was known.
-    pub(crate) async fn seal_audit_log(&self) -> Result<Option<bool>> {
-        let SealedHour(sealed) = &**self.features.get();
-        let hour = sealed_before(self.clock.now());
-        if *sealed.lock() == Some(hour) {
-            return Ok(None);
-        }
-        let is_done = self.maintain_audit_files(hour).await?;
-        *sealed.lock() = is_done.then_some(hour);
-        Ok(Some(is_done))
+pub(crate) async fn seal_audit_log(service: &Service) -> Result<Option<bool>> {
+    let SealedHour(sealed) = &**service.features.get();
+    let hour = sealed_before(service.clock.now());
+    if *sealed.lock() == Some(hour) {
+        return Ok(None);
     }
+    let is_done = maintain_audit_files(service, hour).await?;
+    *sealed.lock() = is_done.then_some(hour);
+    Ok(Some(is_done))
+}
 
-    /// Makes the chain account for the restore that this installation comes from. A failure must not prevent a recovery, so it
-    /// is returned as a warning.
-    pub(crate) async fn take_over_audit_log(&self) -> Option<String> {
-        let location = audit_location(&self.default_prefix);
-        let error = self.audit.follow_take_over(&self.keys, &*self.namespaces, &location).await.err()?;
-        Some(format!("`braid audit verify` may report faults until you repeat the take-over: {error}"))
+/// Makes the chain account for the restore that this installation comes from. A failure must not prevent a recovery, so it
+/// is returned as a warning.
+#[boxed]
+pub(crate) async fn take_over_audit_log(service: &Service) -> Option<String> {
+    let location = audit_location(&service.default_prefix);
+    let error = service.audit.follow_take_over(&service.keys, &*service.namespaces, &location).await.err()?;
+    Some(format!("`braid audit verify` may report faults until you repeat the take-over: {error}"))
+}
+
+/// Returns `false` if the work is not for this process now.
+#[boxed]
+async fn maintain_audit_files(service: &Service, hour: Time) -> Result<bool> {
+    if awaits_take_over(&service.catalog).await? {
+        return Ok(false);
     }
-
-    /// Returns `false` if the work is not for this process now.
-    async fn maintain_audit_files(&self, hour: Time) -> Result<bool> {
-        if self.catalog.awaits_take_over().await? {
+    if service.audit.has_unsealed_before(hour).await? {
+        let location = audit_location(&service.default_prefix);
+        check_owner(&service.catalog, &location).await?;
+        // The date of a file tells which backups need it.
+        service.catalog.checked_now().await?;
+        if !service.audit.begin_chain(&service.keys, &*service.namespaces, &location).await? {
             return Ok(false);
         }
-        if self.audit.has_unsealed_before(hour).await? {
-            let location = audit_location(&self.default_prefix);
-            self.catalog.check_owner(&location).await?;
-            // The date of a file tells which backups need it.
-            self.catalog.checked_now().await?;
-            if !self.audit.begin_chain(&self.keys, &*self.namespaces, &location).await? {
-                return Ok(false);
-            }
-            if !self.audit.seal(&self.keys, &*self.namespaces, &location, hour).await? {
-                return Ok(false);
-            }
-        }
-        let (mut after, mut result) = (String::new(), Ok(()));
-        loop {
-            let mut retired = self.audit.retired_segments(&after).await?;
-            let Some(last) = retired.last() else { return result.map(|()| true) };
-            after.clone_from(&last.name);
-            retired.retain(|segment| segment.retired + RETIRED_SECONDS <= self.clock.now().seconds);
-            let by_location: Vec<_> = retired.chunk_by(|one, next| one.location == next.location).collect();
-            for segments in by_location {
-                result = result.and(self.delete_audit_files(segments).await);
-            }
+        if !service.audit.seal(&service.keys, &*service.namespaces, &location, hour).await? {
+            return Ok(false);
         }
     }
+    let (mut after, mut result) = (String::new(), Ok(()));
+    loop {
+        let mut retired = service.audit.retired_segments(&after).await?;
+        let Some(last) = retired.last() else { return result.map(|()| true) };
+        after.clone_from(&last.name);
+        retired.retain(|segment| segment.retired + RETIRED_SECONDS <= service.clock.now().seconds);
+        let by_location: Vec<_> = retired.chunk_by(|one, next| one.location == next.location).collect();
+        for segments in by_location {
+            result = result.and(delete_audit_files(service, segments).await);
+        }
+    }
+}
 
-    /// Deletes the files of retired segments in one location, unless a backup needs them.
-    async fn delete_audit_files(&self, segments: &[Segment]) -> Result<()> {
-        let guard = self.catalog.deletion_guard(&segments[0].location);
-        for segment in segments {
-            let usage = FileUsage::named_between(segment.created, segment.retired);
-            if guard.backups_needing(usage).await?.is_empty() {
-                guard
-                    .permit(usage)
-                    .await?
-                    .delete_files(Folder::Audit, std::slice::from_ref(&segment.name))
-                    .await?;
-                self.audit.forget(segment).await?;
-            }
+/// Deletes the files of retired segments in one location, unless a backup needs them.
+#[boxed]
+async fn delete_audit_files(service: &Service, segments: &[Segment]) -> Result<()> {
+    let guard = guard_namespace(&service.catalog, &segments[0].location);
+    for segment in segments {
+        let usage = FileUsage::named_between(segment.created, segment.retired);
+        if guard.backups_needing(usage).await?.is_empty() {
+            guard
+                .permit(usage)
+                .await?
+                .delete_files(Folder::Audit, std::slice::from_ref(&segment.name))
+                .await?;
+            service.audit.forget(segment).await?;
         }
-        Ok(())
     }
+    Ok(())
 }
 
 #[cfg(test)]
@@ -92,11 +93,15 @@ mod tests {
 
     use braid_audit::{Priority, Record};
     use braid_auth::installation::claim;
-    use braid_catalog::{ImportStore, Storage};
+    use braid_catalog::{ImportStore, Storage, adopt_backup, load_backup_records, take_over};
     use braid_objects::{ObjectStore, PutOptions, SingleStore};
 
+    use super::maintain_audit_files;
     use super::*;
+    use crate::check_restored_audit_log;
     use crate::data::BucketLocation;
+    use crate::features::backups::removal::remove_backup;
+    use crate::features::backups::runner::begin_backup;
     use crate::installation::{Installation, metadata};
     use crate::{Metadata, Settings};
 
@@ -111,7 +116,7 @@ mod tests {
     /// Runs the task two hours later, and returns the keys of the log's files.
     async fn files_later(stores: &Installation, service: &Service) -> Vec<String> {
         stores.clock.advance(Duration::from_secs(7200));
-        service.maintain_audit_files(sealed_before(service.clock.now())).await.unwrap();
+        maintain_audit_files(service, sealed_before(service.clock.now())).await.unwrap();
         let all = stores.objects.list_all("").await.unwrap();
         all.into_iter().map(|file| file.key).filter(|key| key.contains("_braid_audit/")).collect()
     }
@@ -119,9 +124,9 @@ mod tests {
     #[tokio::test(start_paused = true)]
     async fn only_a_primary_seals() {
         let (stores, Metadata { service }) = with_record().await;
-        service.catalog.adopt_backup("restored", 0, 0).await.unwrap();
+        adopt_backup(&service.catalog, "restored", 0, 0).await.unwrap();
         assert!(files_later(&stores, &service).await.is_empty());
-        service.catalog.take_over().await.unwrap();
+        take_over(&service.catalog).await.unwrap();
         assert_eq!(files_later(&stores, &service).await.len(), 1);
     }
 
@@ -130,13 +135,13 @@ mod tests {
         let (stores, Metadata { service }) = with_record().await;
         claim(&*stores.kv, "here").await.unwrap();
         files_later(&stores, &service).await;
-        let backup = service.begin_backup(None).await.unwrap().unwrap();
-        while service.catalog.backup_records().await.unwrap()[0].is_running(service.clock.now()) {
+        let backup = begin_backup(&service, None).await.unwrap().unwrap();
+        while load_backup_records(&service.catalog).await.unwrap()[0].is_running(service.clock.now()) {
             tokio::time::sleep(Duration::from_millis(10)).await;
         }
         service.audit.expire(&service.keys, service.clock.now()).await.unwrap();
         assert_eq!(files_later(&stores, &service).await.len(), 1);
-        service.remove_backup(&backup).await.unwrap();
+        remove_backup(&service, &backup).await.unwrap();
         assert!(files_later(&stores, &service).await.is_empty());
         assert_eq!(service.audit.retired_segments("").await, Ok(Vec::new()));
     }
@@ -147,9 +152,9 @@ mod tests {
         let (stores, node) = with_record().await;
         claim(&*stores.kv, "here").await.unwrap();
         let key = files_later(&stores, &node.service).await.remove(0);
-        assert!(node.check_restored_audit_log().await.is_empty());
+        assert!(check_restored_audit_log(&node.service()).await.is_empty());
         stores.objects.put(&key, "other".into(), PutOptions::default()).await.unwrap();
-        let uri = node.check_restored_audit_log().await.remove(0).subject;
+        let uri = check_restored_audit_log(&node.service()).await.remove(0).subject;
         assert!(uri.ends_with(&key), "{uri}");
 
         let namespaces = &*node.service.namespaces;

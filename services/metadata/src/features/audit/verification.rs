@@ -12,28 +12,25 @@ use crate::service::Service;
 use crate::service::caller::Caller;
 use crate::storage::audit_files::audit_location;
 
-impl Service {
-    /// Verifies the files of the audit log, and streams the findings and the progress. The last item has the totals.
-    pub fn verify_audit<'a>(
-        &'a self,
-        caller: &'a Caller,
-        request: wire::VerifyAudit,
-    ) -> Reply<'a, Batches<wire::AuditReport>> {
-        let open = move |request| async move { Ok(reports(self.begin_verification(request).await?)) };
-        self.stream(caller, call!(VERIFY_AUDIT).scan().cpu_bound(), request, open)
-    }
+/// Verifies the files of the audit log, and streams the findings and the progress. The last item has the totals.
+pub(crate) async fn verify_audit(
+    service: &Service,
+    _: &Caller,
+    request: wire::VerifyAudit,
+) -> Result<impl Stream<Item = Result<wire::AuditReport>> + Send + use<>> {
+    Ok(reports(begin_verification(service, request).await?))
+}
 
-    #[boxed]
-    async fn begin_verification(&self, request: wire::VerifyAudit) -> Result<Verification> {
-        let expected = Expected {
-            public_key: request.public_key.map(|key| key.parse()).transpose()?,
-            checkpoint: request.checkpoint.map(|checkpoint| checkpoint.parse()).transpose()?,
-            is_standby: self.catalog.is_standby().await?,
-        };
-        self.audit.flush().await?;
-        let location = audit_location(&self.default_prefix);
-        self.audit.verify(self.keys.clone(), self.namespaces.clone(), &location, &expected).await
-    }
+#[boxed]
+async fn begin_verification(service: &Service, request: wire::VerifyAudit) -> Result<Verification> {
+    let expected = Expected {
+        public_key: request.public_key.map(|key| key.parse()).transpose()?,
+        checkpoint: request.checkpoint.map(|checkpoint| checkpoint.parse()).transpose()?,
+        is_standby: braid_catalog::is_standby(&service.catalog).await?,
+    };
+    service.audit.flush().await?;
+    let location = audit_location(&service.default_prefix);
+    service.audit.verify(service.keys.clone(), service.namespaces.clone(), &location, &expected).await
 }
 
 fn reports(mut verification: Verification) -> impl Stream<Item = Result<wire::AuditReport, Error>> {

@@ -2,44 +2,46 @@
 
 use braid_backup::{Deleter, SWEEP_BYTES};
 use braid_boxed::boxed;
-use braid_catalog::{BackupRecord, Catalog, FileUsage};
+use braid_catalog::{
+    BackupRecord, Catalog, FileUsage, check_owner, forget_backup, guard_namespace, load_backup_records,
+    stop_backup,
+};
 use braid_memory_budget::budget;
 use braid_objects::ObjectStore;
 use braid_types::Result;
 
+use crate::features::backups::runner::open_backup_store;
 use crate::service::Service;
 use crate::storage::deletion::delete_backup_files;
 
 /// The failure of a backup that was deleted while it ran.
 pub(super) const DELETED: &str = "it was deleted";
 
-impl Service {
-    /// Stops a backup if it is running, and deletes it.
-    #[boxed]
-    pub(crate) async fn remove_backup(&self, backup: &BackupRecord) -> Result<()> {
-        self.catalog.check_owner(&backup.location).await?;
-        self.catalog.stop_backup(&backup.name, DELETED).await?;
-        let store = self.backup_store(backup.place())?;
-        delete_files(&self.catalog, &*store, backup, FileUsage::Unreferenced).await?;
-        self.catalog.forget_backup(&backup.name).await?;
-        if let Err(error) = self.remove_abandoned(&*store, backup.place()).await {
-            tracing::warn!(%error, "cannot delete an abandoned backup; the next deletion of a backup tries again");
-        }
-        Ok(())
+/// Stops a backup if it is running, and deletes it.
+#[boxed]
+pub(crate) async fn remove_backup(service: &Service, backup: &BackupRecord) -> Result<()> {
+    check_owner(&service.catalog, &backup.location).await?;
+    stop_backup(&service.catalog, &backup.name, DELETED).await?;
+    let store = open_backup_store(service, backup.place())?;
+    delete_files(&service.catalog, &*store, backup, FileUsage::Unreferenced).await?;
+    forget_backup(&service.catalog, &backup.name).await?;
+    if let Err(error) = remove_abandoned(service, &*store, backup.place()).await {
+        tracing::warn!(%error, "cannot delete an abandoned backup; the next deletion of a backup tries again");
     }
+    Ok(())
+}
 
-    /// Deletes old unfinished backups without a record, as a lost installation leaves them. They would keep shared files forever.
-    async fn remove_abandoned(&self, store: &dyn ObjectStore, place: &str) -> Result<()> {
-        let records = self.catalog.backup_records().await?;
-        for name in braid_backup::abandoned(store, self.clock.now()).await? {
-            if records.iter().all(|record| record.name != name) {
-                let backup =
-                    BackupRecord { location: format!("{place}/{name}"), name, ..BackupRecord::default() };
-                delete_files(&self.catalog, store, &backup, FileUsage::Expired).await?;
-            }
+/// Deletes old unfinished backups without a record, as a lost installation leaves them. They would keep shared files forever.
+async fn remove_abandoned(service: &Service, store: &dyn ObjectStore, place: &str) -> Result<()> {
+    let records = load_backup_records(&service.catalog).await?;
+    for name in braid_backup::abandoned(store, service.clock.now()).await? {
+        if records.iter().all(|record| record.name != name) {
+            let backup =
+                BackupRecord { location: format!("{place}/{name}"), name, ..BackupRecord::default() };
+            delete_files(&service.catalog, store, &backup, FileUsage::Expired).await?;
         }
-        Ok(())
     }
+    Ok(())
 }
 
 /// Deletes the files of a backup, and the shared ones that no other needs. `store` is at the backup's place.
@@ -68,7 +70,7 @@ struct Guarded<'a> {
 #[boxed]
 impl Deleter for Guarded<'_> {
     async fn delete(&self, keys: &[String]) -> Result<()> {
-        let permit = self.catalog.deletion_guard(self.location).permit(self.usage).await?;
+        let permit = guard_namespace(self.catalog, self.location).permit(self.usage).await?;
         delete_backup_files(&permit, self.store, keys).await
     }
 }

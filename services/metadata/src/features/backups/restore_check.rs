@@ -4,13 +4,18 @@ use std::collections::HashSet;
 use std::sync::Arc;
 
 use braid_boxed::boxed;
-use braid_catalog::{FaultPlace, Folder, FsckEvent, FsckFault, FsckRequest, RepositoryRecord};
+use braid_catalog::{
+    FaultPlace, Folder, FsckEvent, FsckFault, FsckRequest, RepositoryRecord, SystemScope, check_feed_files,
+    list_all_repositories, start_fsck,
+};
 use braid_types::Result;
 
 use crate::convert::fsck_fault;
+use crate::features::erasure::adoption::adopt_erasures;
 use crate::features::fsck::data::{CheckedObject, DataCheck};
+use crate::features::tables::files::get_table_files;
 use crate::features::tables::{LostFiles, kind_of, lost_from};
-use crate::service::Metadata;
+use crate::service::Service;
 
 /// What a check covers besides the trees of branches and tags, the packs, and the files of the change feed.
 #[derive(Debug, Clone, Copy)]
@@ -42,91 +47,88 @@ pub struct CheckTotals {
     pub objects: u64,
 }
 
-impl Metadata {
-    /// Checks a repository in a store that is not in use, and calls `report` with each fault. Writes nothing to the bucket.
-    #[boxed]
-    pub async fn check_restored(
-        &self,
-        repository: &RepositoryRecord,
-        scope: CheckScope,
-        report: &mut (dyn FnMut(BackupFault) + Send),
-    ) -> Result<CheckTotals> {
-        let (catalog, namespace) = (self.catalog(), &*repository.storage_namespace);
-        let can_rebuild_packs = catalog.can_rebuild_packs(repository).await?;
-        let request = FsckRequest { reference: None, history: scope.history };
-        let (mut fsck, mut totals) =
-            (catalog.fsck(&repository.name, &request).await?, CheckTotals::default());
-        while let Some(event) = Box::pin(fsck.next()).await? {
-            match event {
-                FsckEvent::Fault(fault) => report(described(fault, namespace, can_rebuild_packs)),
-                FsckEvent::Progress(progress) => totals.commits = progress.commits,
-            }
+/// Checks a repository in a store that is not in use, and calls `report` with each fault. Writes nothing to the bucket.
+#[boxed]
+pub async fn check_restored(
+    service: &Service,
+    repository: &RepositoryRecord,
+    scope: CheckScope,
+    report: &mut (dyn FnMut(BackupFault) + Send),
+) -> Result<CheckTotals> {
+    let (catalog, namespace) = (&service.catalog, &*repository.storage_namespace);
+    let can_rebuild_packs = braid_catalog::can_rebuild_packs(catalog, repository).await?;
+    let request = FsckRequest { reference: None, history: scope.history };
+    let (mut fsck, mut totals) =
+        (start_fsck(catalog, &SystemScope, &repository.name, &request).await?, CheckTotals::default());
+    while let Some(event) = Box::pin(fsck.next()).await? {
+        match event {
+            FsckEvent::Fault(fault) => report(described(fault, namespace, can_rebuild_packs)),
+            FsckEvent::Progress(progress) => totals.commits = progress.commits,
         }
-        for fault in catalog.check_feed_files(repository).await? {
-            report(described(fault, namespace, can_rebuild_packs));
-        }
-        if scope.data {
-            self.service.adopt_erasures(namespace).await?;
-            let history = self.service.storage_history(&repository.name).await?;
-            let namespaces = Arc::clone(&self.service.namespaces);
-            let check = DataCheck::new(namespaces, history, namespace.into(), fsck.entries().await?);
-            totals.objects = self.check_restored_data(check, namespace, report).await?;
-        }
-        Ok(totals)
     }
+    for fault in check_feed_files(catalog, repository).await? {
+        report(described(fault, namespace, can_rebuild_packs));
+    }
+    if scope.data {
+        adopt_erasures(service, namespace).await?;
+        let history = service.storage_history(&repository.name).await?;
+        let namespaces = Arc::clone(&service.namespaces);
+        let check = DataCheck::new(namespaces, history, namespace.into(), fsck.entries().await?);
+        totals.objects = check_restored_data(service, check, namespace, report).await?;
+    }
+    Ok(totals)
+}
 
-    /// Checks the data of objects, and follows each Iceberg table to its data files. Returns the number of objects and files.
-    #[boxed]
-    async fn check_restored_data(
-        &self,
-        mut check: DataCheck,
-        namespace: &str,
-        report: &mut (dyn FnMut(BackupFault) + Send),
-    ) -> Result<u64> {
-        let mut table_files = LostFiles::default();
-        let mut lost = |subject, what| report(BackupFault { subject, what, is_data_loss: true });
-        while let Some(objects) = check.next_step().await? {
-            for CheckedObject { path, entry, fault } in objects {
-                if let Some(fault) = fault {
-                    lost(fault.address, fault.what);
-                } else if let Some((kind, _)) = kind_of(&entry) {
-                    for uri in
-                        table_files.search(self.service.tables(), namespace, kind, &entry.address).await?
-                    {
-                        lost(uri, lost_from(&path));
-                    }
+/// Checks the data of objects, and follows each Iceberg table to its data files. Returns the number of objects and files.
+#[boxed]
+async fn check_restored_data(
+    service: &Service,
+    mut check: DataCheck,
+    namespace: &str,
+    report: &mut (dyn FnMut(BackupFault) + Send),
+) -> Result<u64> {
+    let mut table_files = LostFiles::default();
+    let mut lost = |subject, what| report(BackupFault { subject, what, is_data_loss: true });
+    while let Some(objects) = check.next_step().await? {
+        for CheckedObject { path, entry, fault } in objects {
+            if let Some(fault) = fault {
+                lost(fault.address, fault.what);
+            } else if let Some((kind, _)) = kind_of(&entry) {
+                for uri in
+                    table_files.search(get_table_files(&service), namespace, kind, &entry.address).await?
+                {
+                    lost(uri, lost_from(&path));
                 }
             }
         }
-        Ok(check.objects + table_files.checked)
     }
+    Ok(check.objects + table_files.checked)
+}
 
-    /// Reads the files of the audit log, and returns their faults.
-    #[boxed]
-    pub async fn check_restored_audit_log(&self) -> Vec<BackupFault> {
-        let fault =
-            |subject: &str, what| BackupFault { subject: subject.to_owned(), what, is_data_loss: false };
-        match self.service.audit.check_segments(&*self.service.namespaces).await {
-            Ok(damaged) => damaged
-                .iter()
-                .map(|error| {
-                    fault(error.subject(), "this file of the audit log is missing or damaged".to_owned())
-                })
-                .collect(),
-            Err(error) => vec![fault("audit log", format!("it cannot be checked: {error}"))],
-        }
+/// Reads the files of the audit log, and returns their faults.
+#[boxed]
+pub async fn check_restored_audit_log(service: &Service) -> Vec<BackupFault> {
+    let fault = |subject: &str, what| BackupFault { subject: subject.to_owned(), what, is_data_loss: false };
+    match service.audit.check_segments(&*service.namespaces).await {
+        Ok(damaged) => damaged
+            .iter()
+            .map(|error| {
+                fault(error.subject(), "this file of the audit log is missing or damaged".to_owned())
+            })
+            .collect(),
+        Err(error) => vec![fault("audit log", format!("it cannot be checked: {error}"))],
     }
+}
 
-    /// Returns the id of the installation that holds the storage namespaces of all repositories; `None` if they name none, or
-    /// several.
-    #[boxed]
-    pub async fn holder_of_namespaces(&self) -> Result<Option<String>> {
-        let mut holders = HashSet::new();
-        for repository in self.catalog().all_repositories().await? {
-            holders.extend(self.service.namespaces.holder(&repository.storage_namespace).await?);
-        }
-        Ok(if holders.len() == 1 { holders.into_iter().next() } else { None })
+/// Returns the id of the installation that holds the storage namespaces of all repositories; `None` if they name none, or
+/// several.
+#[boxed]
+pub async fn find_holder_of_namespaces(service: &Service) -> Result<Option<String>> {
+    let mut holders = HashSet::new();
+    for repository in list_all_repositories(&service.catalog).await? {
+        holders.extend(service.namespaces.holder(&repository.storage_namespace).await?);
     }
+    Ok(if holders.len() == 1 { holders.into_iter().next() } else { None })
 }
 
 fn described(fault: FsckFault, namespace: &str, can_rebuild_packs: bool) -> BackupFault {

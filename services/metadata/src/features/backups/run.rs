@@ -5,7 +5,10 @@ use std::time::Duration;
 
 use braid_backup::{IncrementalWriter, LANE_BYTES, Manifest, Origin, Plan, Writer};
 use braid_boxed::boxed;
-use braid_catalog::{BackupRecord, Catalog, FileUsage};
+use braid_catalog::{
+    BackupRecord, Catalog, FileUsage, awaits_take_over, can_resume_backup, load_backup_records,
+    make_backup_durable, open_resumed_snapshot, save_backup, try_backup_step,
+};
 use braid_kv::Snapshot;
 use braid_memory_budget::budget;
 use braid_objects::{ObjectStore, Prefixed};
@@ -15,6 +18,7 @@ use tokio_util::sync::CancellationToken;
 
 use super::removal::{DELETED, delete_files};
 use super::runner::{count_backups, set_last_success};
+use crate::features::backups::runner::open_backup_store;
 use crate::service::Service;
 use crate::service::periodic::count;
 
@@ -33,26 +37,24 @@ struct Run {
     saved: Instant,
 }
 
-impl Service {
-    /// Writes a backup whose lease this process has. Only its first run has a `snapshot`.
-    pub(super) async fn spawn_backup(
-        &self,
-        record: BackupRecord,
-        snapshot: Option<Arc<dyn Snapshot>>,
-    ) -> Result<()> {
-        let origin = Origin {
-            installation: self.keys.installation().to_owned(),
-            location: record.location.clone(),
-            pin: record.pin,
-            scheduled: record.is_scheduled,
-            contested: self.catalog.awaits_take_over().await?,
-        };
-        let place = self.backup_store(record.place())?;
-        let run =
-            Run { catalog: self.catalog.clone(), record, place, origin, failures: 0, saved: Instant::now() };
-        tokio::spawn(run.until(self.shutdown.draining.clone(), snapshot));
-        Ok(())
-    }
+/// Writes a backup whose lease this process has. Only its first run has a `snapshot`.
+pub(super) async fn spawn_backup(
+    service: &Service,
+    record: BackupRecord,
+    snapshot: Option<Arc<dyn Snapshot>>,
+) -> Result<()> {
+    let origin = Origin {
+        installation: service.keys.installation().to_owned(),
+        location: record.location.clone(),
+        pin: record.pin,
+        scheduled: record.is_scheduled,
+        contested: awaits_take_over(&service.catalog).await?,
+    };
+    let place = open_backup_store(service, record.place())?;
+    let run =
+        Run { catalog: service.catalog.clone(), record, place, origin, failures: 0, saved: Instant::now() };
+    tokio::spawn(run.until(service.shutdown.draining.clone(), snapshot));
+    Ok(())
 }
 
 impl Run {
@@ -64,7 +66,7 @@ impl Run {
                 set_last_success(self.record.started);
             }
             Some(Err(error)) => self.fail(error).await,
-            None if self.catalog.can_resume_backup(&self.record) => {
+            None if can_resume_backup(&self.catalog, &self.record) => {
                 tracing::info!(backup = self.record.name, "leaving the backup to another node");
             }
             None => self.fail(Error::new(Code::Unavailable, "backup", "its server was stopped")).await,
@@ -75,15 +77,15 @@ impl Run {
     async fn write(&mut self, snapshot: Option<Arc<dyn Snapshot>>) -> Result<()> {
         let snapshot = match snapshot {
             Some(snapshot) => snapshot,
-            None => self.repeat(|| self.catalog.resumed_snapshot(&self.record)).await?,
+            None => self.repeat(|| open_resumed_snapshot(&self.catalog, &self.record)).await?,
         };
-        self.repeat(|| self.catalog.make_backup_durable(&snapshot)).await?;
+        self.repeat(|| make_backup_durable(&self.catalog, &snapshot)).await?;
         match self.record.timestamp {
             Some(_) => self.write_incremental(snapshot).await?,
             None => self.write_full(snapshot).await?,
         }
         self.record.is_finished = true;
-        self.catalog.save_backup(&self.record).await
+        save_backup(&self.catalog, &self.record).await
     }
 
     #[boxed]
@@ -97,7 +99,7 @@ impl Run {
             place: Arc::clone(&self.place),
             name: self.record.name.clone(),
             origin: self.origin.clone(),
-            base: base_of(&self.record, self.repeat(|| self.catalog.backup_records()).await?),
+            base: base_of(&self.record, self.repeat(|| load_backup_records(&self.catalog)).await?),
             lanes: lanes as usize,
         };
         let mut writer = self.repeat(|| IncrementalWriter::open(plan.clone())).await?;
@@ -118,7 +120,7 @@ impl Run {
 
     /// Tries a writer's step, and returns whether rows are left.
     async fn advance(&mut self, step: impl Future<Output = Result<Option<&Manifest>>>) -> Result<bool> {
-        match self.catalog.try_backup_step(&self.record, &mut self.failures, step).await? {
+        match try_backup_step(&self.catalog, &self.record, &mut self.failures, step).await? {
             Some(Some(totals)) => self.note(totals),
             Some(None) => return Ok(false),
             None => {}
@@ -137,14 +139,14 @@ impl Run {
 
     /// Saves the record, which proves that nothing has destroyed the rows that were read so far.
     async fn confirm(&self) -> Result<()> {
-        self.repeat(|| self.catalog.save_backup(&self.record)).await
+        self.repeat(|| save_backup(&self.catalog, &self.record)).await
     }
 
     /// Repeats a step by the rule for retries.
     async fn repeat<T, F: Future<Output = Result<T>>>(&self, step: impl Fn() -> F) -> Result<T> {
         let mut failures = 0;
         loop {
-            if let Some(done) = self.catalog.try_backup_step(&self.record, &mut failures, step()).await? {
+            if let Some(done) = try_backup_step(&self.catalog, &self.record, &mut failures, step()).await? {
                 return Ok(done);
             }
         }
@@ -155,10 +157,11 @@ impl Run {
         self.record.is_finished = false;
         self.record.failure = Some(error.to_string());
         // Otherwise its lease tells.
-        drop(self.catalog.save_backup(&self.record).await);
+        drop(save_backup(&self.catalog, &self.record).await);
         let backup = self.record.name.as_str();
-        let stored =
-            self.catalog.backup_records().await.map(|all| all.into_iter().find(|one| one.name == backup));
+        let stored = load_backup_records(&self.catalog)
+            .await
+            .map(|all| all.into_iter().find(|one| one.name == backup));
         if matches!(&stored, Ok(Some(stored)) if stored.runs > self.record.runs) {
             tracing::info!(backup, "another run has taken the backup over");
             return;

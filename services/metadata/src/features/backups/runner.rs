@@ -4,10 +4,15 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use braid_boxed::boxed;
-use braid_catalog::BackupRecord;
+use braid_catalog::{
+    BackupRecord, awaits_take_over, expire_backups_alone, is_backup_due, is_standby, list_backups,
+    load_backup_records, record_stored_backups, save_backup, start_due_collections,
+};
 use braid_objects::ObjectStore;
 use braid_types::{Code, Error, Result, Time};
 
+use crate::features::backups::removal::remove_backup;
+use crate::features::backups::run::spawn_backup;
 use crate::service::Service;
 use crate::service::periodic::count;
 use crate::settings::Settings;
@@ -24,126 +29,128 @@ pub(crate) fn backup_place(settings: &Settings) -> Option<String> {
     })
 }
 
-impl Service {
-    /// Begins a backup, which goes on in the background. With an `interval`, only if one is due.
-    pub(crate) async fn begin_backup(&self, interval: Option<Duration>) -> Result<Option<BackupRecord>> {
-        let Some(prefix) = backup_place(&self.settings) else {
-            let message = "this server keeps its data in its folder: stop it, and copy the folder";
-            return Err(Error::new(Code::PreconditionFailed, "backup", message));
-        };
-        self.backup_store(&prefix)?;
-        self.fail_abandoned_backups().await?;
-        let key_check = self.keys.key_check().await?;
-        let schedule = &self.settings.schedule;
-        let is_incremental =
-            !schedule.backup_full && (schedule.backup_incremental || !self.keys.had_full_backups().await?);
-        let Some((backup, snapshot)) = self.catalog.begin_backup(&prefix, interval).await? else {
-            return Ok(None);
-        };
-        let timestamp = is_incremental.then(|| snapshot.timestamp().into());
-        let backup = BackupRecord { key_check, timestamp, ..backup };
-        self.catalog.save_backup(&backup).await?;
-        self.spawn_backup(backup.clone(), Some(snapshot)).await?;
-        Ok(Some(backup))
-    }
+/// Begins a backup, which goes on in the background. With an `interval`, only if one is due.
+pub(crate) async fn begin_backup(
+    service: &Service,
+    interval: Option<Duration>,
+) -> Result<Option<BackupRecord>> {
+    let Some(prefix) = backup_place(&service.settings) else {
+        let message = "this server keeps its data in its folder: stop it, and copy the folder";
+        return Err(Error::new(Code::PreconditionFailed, "backup", message));
+    };
+    open_backup_store(service, &prefix)?;
+    fail_abandoned_backups(service).await?;
+    let key_check = service.keys.key_check().await?;
+    let schedule = &service.settings.schedule;
+    let is_incremental =
+        !schedule.backup_full && (schedule.backup_incremental || !service.keys.had_full_backups().await?);
+    let Some((backup, snapshot)) = braid_catalog::begin_backup(&service.catalog, &prefix, interval).await?
+    else {
+        return Ok(None);
+    };
+    let timestamp = is_incremental.then(|| snapshot.timestamp().into());
+    let backup = BackupRecord { key_check, timestamp, ..backup };
+    save_backup(&service.catalog, &backup).await?;
+    spawn_backup(service, backup.clone(), Some(snapshot)).await?;
+    Ok(Some(backup))
+}
 
-    /// Goes on with a backup whose node was lost.
-    pub(crate) async fn resume_backup(&self) -> Result<()> {
-        let Some(backup) = self.catalog.resume_backup().await? else { return Ok(()) };
-        tracing::info!(backup = backup.name, "resuming the backup of a lost node");
-        self.spawn_backup(backup, None).await
-    }
+/// Goes on with a backup whose node was lost.
+pub(crate) async fn resume_backup(service: &Service) -> Result<()> {
+    let Some(backup) = braid_catalog::resume_backup(&service.catalog).await? else { return Ok(()) };
+    tracing::info!(backup = backup.name, "resuming the backup of a lost node");
+    spawn_backup(service, backup, None).await
+}
 
-    async fn fail_abandoned_backups(&self) -> Result<()> {
-        for backup in self.catalog.fail_abandoned_backups().await? {
-            tracing::warn!(backup, "the backup has failed, because its server has stopped");
-            count_backups("abandoned", 1);
+async fn fail_abandoned_backups(service: &Service) -> Result<()> {
+    for backup in braid_catalog::fail_abandoned_backups(&service.catalog).await? {
+        tracing::warn!(backup, "the backup has failed, because its server has stopped");
+        count_backups("abandoned", 1);
+    }
+    Ok(())
+}
+
+/// Sets the metrics of backups from their records.
+#[boxed]
+pub(crate) async fn report_backups(service: &Service) {
+    let interval = service.settings.schedule.backup_interval.unwrap_or_default();
+    metrics::gauge!("braid_backup_interval_seconds").set(interval.as_secs_f64());
+    for result in ["finished", "failed", "abandoned"] {
+        count_backups(result, 0);
+    }
+    match load_backup_records(&service.catalog).await {
+        Ok(records) => {
+            let latest = service.clock.now().plus(CLOCK_TOLERANCE).seconds;
+            let finished = records.iter().filter(|backup| backup.is_finished && backup.started <= latest);
+            set_last_success(finished.map(|backup| backup.started).max().unwrap_or(0));
         }
-        Ok(())
-    }
-
-    /// Sets the metrics of backups from their records.
-    #[boxed]
-    pub(crate) async fn report_backups(&self) {
-        let interval = self.settings.schedule.backup_interval.unwrap_or_default();
-        metrics::gauge!("braid_backup_interval_seconds").set(interval.as_secs_f64());
-        for result in ["finished", "failed", "abandoned"] {
-            count_backups(result, 0);
-        }
-        match self.catalog.backup_records().await {
-            Ok(records) => {
-                let latest = self.clock.now().plus(CLOCK_TOLERANCE).seconds;
-                let finished = records.iter().filter(|backup| backup.is_finished && backup.started <= latest);
-                set_last_success(finished.map(|backup| backup.started).max().unwrap_or(0));
-            }
-            Err(error) => {
-                tracing::warn!(%error, "cannot read the records of backups; the next run tries again");
-            }
+        Err(error) => {
+            tracing::warn!(%error, "cannot read the records of backups; the next run tries again");
         }
     }
+}
 
-    /// Returns whether a backup's bucket is gone, or is unreachable and no longer takes backups.
-    pub(crate) async fn is_in_lost_storage(&self, backup: &BackupRecord) -> Result<bool> {
-        let place = backup.place();
-        match braid_backup::list(&self.backup_store(place)?, place).await {
-            Ok(listed) => Ok(listed.is_none()),
+/// Returns whether a backup's bucket is gone, or is unreachable and no longer takes backups.
+pub(crate) async fn is_in_lost_storage(service: &Service, backup: &BackupRecord) -> Result<bool> {
+    let place = backup.place();
+    match braid_backup::list(&open_backup_store(service, place)?, place).await {
+        Ok(listed) => Ok(listed.is_none()),
+        Err(error) if backup.is_restorable() || backup_place(&service.settings).as_deref() == Some(place) => {
             Err(error)
-                if backup.is_restorable() || backup_place(&self.settings).as_deref() == Some(place) =>
-            {
-                Err(error)
-            }
-            Err(_) => Ok(true),
         }
+        Err(_) => Ok(true),
     }
+}
 
-    pub(super) fn backup_store(&self, uri: &str) -> Result<Arc<dyn ObjectStore>> {
-        Ok(Arc::clone(&self.namespaces.open(uri)?.store))
+pub(super) fn open_backup_store(service: &Service, uri: &str) -> Result<Arc<dyn ObjectStore>> {
+    Ok(Arc::clone(&service.namespaces.open(uri)?.store))
+}
+
+/// Starts the backup that is due, and deletes the scheduled ones that are older than those to keep.
+async fn follow_backup_schedule(service: &Service, interval: Duration) -> Result<()> {
+    if is_standby(&service.catalog).await? {
+        return Ok(());
     }
-
-    /// Starts the backup that is due, and deletes the scheduled ones that are older than those to keep.
-    async fn follow_backup_schedule(&self, interval: Duration) -> Result<()> {
-        if self.catalog.is_standby().await? {
-            return Ok(());
-        }
-        if self.catalog.is_backup_due(interval).await? && self.begin_backup(Some(interval)).await?.is_some() {
-            self.catalog.record_stored_backups(&[]).await?;
-        }
-        let (keep, now) = (self.settings.schedule.backup_keep, self.clock.now());
-        // Most runs have nothing to delete, and need not ask the bucket.
-        if surplus(self.catalog.backup_records().await?, keep, now).is_empty()
-            || self.catalog.awaits_take_over().await?
-        {
-            return Ok(());
-        }
-        self.catalog.expire_backups_alone(self.remove_surplus_backups(keep)).await
+    if is_backup_due(&service.catalog, interval).await?
+        && begin_backup(service, Some(interval)).await?.is_some()
+    {
+        record_stored_backups(&service.catalog, &[]).await?;
     }
-
-    #[boxed]
-    async fn remove_surplus_backups(&self, keep: usize) -> Result<()> {
-        let mut result = Ok(());
-        for backup in surplus(self.catalog.backups().await?, keep, self.catalog.checked_now().await?) {
-            result = result.and(self.remove_backup(&backup).await);
-        }
-        result
+    let (keep, now) = (service.settings.schedule.backup_keep, service.clock.now());
+    // Most runs have nothing to delete, and need not ask the bucket.
+    if surplus(load_backup_records(&service.catalog).await?, keep, now).is_empty()
+        || awaits_take_over(&service.catalog).await?
+    {
+        return Ok(());
     }
+    expire_backups_alone(&service.catalog, remove_surplus_backups(service, keep)).await
+}
 
-    /// Starts what the schedule has due.
-    pub(crate) async fn follow_schedule(&self) {
-        if let Err(error) = self.fail_abandoned_backups().await {
-            tracing::warn!(%error, "cannot look for abandoned backups; the next run tries again");
-        }
-        self.report_backups().await;
-        if let Some(interval) = self.settings.schedule.backup_interval
-            && let Err(error) = self.follow_backup_schedule(interval).await
-        {
-            count("backups", Err(&error));
-            tracing::warn!(%error, "cannot follow the schedule of backups; the next run tries again");
-        }
-        if let Some(interval) = self.settings.schedule.gc_interval
-            && let Err(error) = self.catalog.start_due_collections(interval).await
-        {
-            tracing::warn!(%error, "cannot start scheduled collections; the next run tries again");
-        }
+#[boxed]
+async fn remove_surplus_backups(service: &Service, keep: usize) -> Result<()> {
+    let mut result = Ok(());
+    for backup in surplus(list_backups(&service.catalog).await?, keep, service.catalog.checked_now().await?) {
+        result = result.and(remove_backup(service, &backup).await);
+    }
+    result
+}
+
+/// Starts what the schedule has due.
+pub(crate) async fn follow_schedule(service: &Service) {
+    if let Err(error) = fail_abandoned_backups(service).await {
+        tracing::warn!(%error, "cannot look for abandoned backups; the next run tries again");
+    }
+    report_backups(service).await;
+    if let Some(interval) = service.settings.schedule.backup_interval
+        && let Err(error) = follow_backup_schedule(service, interval).await
+    {
+        count("backups", Err(&error));
+        tracing::warn!(%error, "cannot follow the schedule of backups; the next run tries again");
+    }
+    if let Some(interval) = service.settings.schedule.gc_interval
+        && let Err(error) = start_due_collections(&service.catalog, interval).await
+    {
+        tracing::warn!(%error, "cannot start scheduled collections; the next run tries again");
     }
 }
 

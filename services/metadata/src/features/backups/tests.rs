@@ -2,10 +2,12 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use braid_auth::installation::{Upgrade, claim};
-use braid_catalog::BackupRecord;
+use braid_catalog::{BackupRecord, adopt_backup, forget_backup, list_backups, take_over};
 use braid_objects::{Failure, Faulty, ObjectStore, Operation, SingleStore};
 
 use crate::Settings;
+use crate::features::backups::removal::remove_backup;
+use crate::features::backups::runner::{begin_backup, follow_schedule, resume_backup};
 use crate::installation::{Installation, metadata};
 use crate::service::Service;
 use crate::settings::Schedule;
@@ -31,7 +33,7 @@ async fn settle() {
 }
 
 async fn back_up(node: &Service) -> BackupRecord {
-    let backup = node.begin_backup(None).await.unwrap().unwrap();
+    let backup = begin_backup(node, None).await.unwrap().unwrap();
     settle().await;
     backup
 }
@@ -56,10 +58,10 @@ async fn another_node_finishes_the_backup_of_one_that_was_stopped() {
     stopped.shutdown.draining.cancel();
     settle().await;
     stores.clock.advance(Duration::from_secs(30));
-    other.follow_schedule().await;
-    other.resume_backup().await.unwrap();
+    follow_schedule(&other).await;
+    resume_backup(&other).await.unwrap();
     settle().await;
-    assert!(other.catalog.backups().await.unwrap()[0].is_restorable());
+    assert!(list_backups(&other.catalog,).await.unwrap()[0].is_restorable());
     assert_eq!(manifest(&stores, &backup).await["timestamp"].as_u64(), backup.timestamp);
 }
 
@@ -67,7 +69,7 @@ async fn another_node_finishes_the_backup_of_one_that_was_stopped() {
 async fn a_run_whose_lease_has_ended_writes_no_manifest() {
     let (stores, _) = installation().await;
     let node = node(&stores, Schedule::default()).await;
-    node.begin_backup(None).await.unwrap();
+    begin_backup(&node, None).await.unwrap();
     stores.clock.advance(Duration::from_secs(300));
     settle().await;
     assert!(!files(&stores, "/index-").await.is_empty());
@@ -79,7 +81,7 @@ async fn a_backup_that_is_deleted_while_it_runs_leaves_nothing() {
     let (stores, faults) = installation().await;
     let node = node(&stores, Schedule::default()).await;
     faults.fail_on("progress.json", Operation::Put, 1, Failure::Unavailable);
-    node.remove_backup(&back_up(&node).await).await.unwrap();
+    remove_backup(&node, &back_up(&node).await).await.unwrap();
     tokio::time::sleep(Duration::from_secs(60)).await;
     assert!(files(&stores, "_backups/").await.is_empty());
 }
@@ -91,20 +93,20 @@ async fn the_schedule_keeps_the_shared_files_of_an_expired_backup_and_a_standby_
         node(&stores, Schedule { backup_interval: Some(DAY), backup_keep: 1, ..Schedule::default() }).await;
     for _ in 0..3 {
         stores.clock.advance(DAY);
-        node.follow_schedule().await;
+        follow_schedule(&node).await;
         settle().await;
-        node.follow_schedule().await;
+        follow_schedule(&node).await;
     }
-    let [kept] = <[_; 1]>::try_from(node.catalog.backups().await.unwrap()).unwrap();
+    let [kept] = <[_; 1]>::try_from(list_backups(&node.catalog).await.unwrap()).unwrap();
     assert!(kept.is_restorable());
     assert!(manifest(&stores, &kept).await["shared"].as_object().unwrap().len() > 1);
 
     let stored = files(&stores, "_backups/").await;
-    node.catalog.adopt_backup("restored", 0, 0).await.unwrap();
-    node.remove_backup(&kept).await.unwrap_err();
+    adopt_backup(&node.catalog, "restored", 0, 0).await.unwrap();
+    remove_backup(&node, &kept).await.unwrap_err();
     assert_eq!(files(&stores, "_backups/").await, stored);
-    node.catalog.take_over().await.unwrap();
-    node.remove_backup(&kept).await.unwrap();
+    take_over(&node.catalog).await.unwrap();
+    remove_backup(&node, &kept).await.unwrap();
     assert!(files(&stores, "parts/").await.is_empty());
 }
 
@@ -113,10 +115,10 @@ async fn an_unfinished_backup_without_a_record_is_deleted_after_a_week() {
     let (stores, faults) = installation().await;
     let node = node(&stores, Schedule::default()).await;
     faults.fail_on("manifest.json", Operation::Put, 1, Failure::NoSpace);
-    node.catalog.forget_backup(&back_up(&node).await.name).await.unwrap();
+    forget_backup(&node.catalog, &back_up(&node).await.name).await.unwrap();
     for is_gone in [false, true] {
         stores.clock.advance(4 * DAY);
-        node.remove_backup(&back_up(&node).await).await.unwrap();
+        remove_backup(&node, &back_up(&node).await).await.unwrap();
         assert_eq!(files(&stores, "_backups/").await.is_empty(), is_gone);
     }
 }
@@ -128,7 +130,7 @@ async fn a_backup_is_full_on_request() {
         let node = node(&stores, Schedule { backup_full, ..Schedule::default() }).await;
         let backup = back_up(&node).await;
         assert_eq!(manifest(&stores, &backup).await["format"], format);
-        node.remove_backup(&backup).await.unwrap();
+        remove_backup(&node, &backup).await.unwrap();
         assert!(files(&stores, "_backups/").await.is_empty());
     }
 }

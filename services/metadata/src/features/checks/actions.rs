@@ -4,9 +4,12 @@
 
 use std::sync::Arc;
 
-use braid_catalog::{ChangeKind, CheckResult, HookMode, ListRequest, Listing, Object, Phase, script_data_id};
+use braid_catalog::{
+    ChangeKind, CheckResult, HookMode, ListRequest, Listing, Object, Phase, SystemScope, open_object_cursor,
+    script_data_id, stat_object,
+};
 use braid_checks::{ACTION_BYTES, ACTIONS_DIRECTORY, Action, Hook, Outcome, Source, refuse_repeated_names};
-use braid_policy::{Action as Right, Resource};
+use braid_policy::{Action as Right, PathFilter, Resource};
 use braid_types::erasure::DataRef;
 use braid_types::{Code, CommitId, Error, ObjectPath, PathPrefix, Reason, RefExpression, Result};
 use bytes::Bytes;
@@ -15,6 +18,7 @@ use tokio::sync::OnceCell;
 
 use super::identity::{Authors, ScriptFile};
 use super::run::{Run, event_name, failed};
+use crate::features::checks::get_shared_checks;
 use crate::service::caller::Warnings;
 
 /// Maximum number of files in the directory, and of the hooks of one event.
@@ -133,11 +137,15 @@ impl Run<'_> {
             arrival: None,
         };
         let listed = async {
-            let mut cursor = self
-                .service
-                .catalog
-                .object_cursor(&self.change.repository.name, &RefExpression::parse(at)?, &list)
-                .await?;
+            let mut cursor = open_object_cursor(
+                &self.service.catalog,
+                &SystemScope,
+                &PathFilter::ALL,
+                &self.change.repository.name,
+                &RefExpression::parse(at)?,
+                &list,
+            )
+            .await?;
             cursor.next_items(FILES + 1).await
         };
         let fault = |path: &str, fault: String| File {
@@ -172,15 +180,16 @@ impl Run<'_> {
                 }
                 content => content?,
             };
-            let action =
-                self.service.checks().actions.get_with(&content, || Arc::new(Action::parse(&content)));
+            let action = get_shared_checks(self.service)
+                .actions
+                .get_with(&content, || Arc::new(Action::parse(&content)));
             Ok::<_, Error>(File { path, data_id: script_data_id(&object.entry), content, action })
         };
         try_join_all(objects.map(load).collect::<Vec<_>>()).await
     }
 
     pub(super) async fn content(&self, object: &Object) -> Result<Bytes> {
-        let (Object { path, entry, namespace }, files) = (object, &self.service.checks().files);
+        let (Object { path, entry, namespace }, files) = (object, &get_shared_checks(self.service).files);
         if entry.size > ACTION_BYTES {
             let message = format!("'{path}' has {} bytes; the limit is {ACTION_BYTES}", entry.size);
             return Err(Error::new(Code::LimitExceeded, path.as_str(), message));
@@ -244,11 +253,14 @@ impl Run<'_> {
                 ));
             }
         }
-        let object = self
-            .service
-            .catalog
-            .stat(repository, &RefExpression::parse(at)?, &ObjectPath::existing(path)?)
-            .await?;
+        let object = stat_object(
+            &self.service.catalog,
+            &SystemScope,
+            repository,
+            &RefExpression::parse(at)?,
+            &ObjectPath::existing(path)?,
+        )
+        .await?;
         let (content, data_id) = (self.content(&object).await?, script_data_id(&object.entry));
         Ok((content.clone(), ScriptFile { at: at.to_owned(), path: path.to_owned(), data_id, content }))
     }

@@ -15,6 +15,7 @@ use super::delta_rows::DeltaRows;
 use super::required::verb;
 use super::run::Run;
 use super::violations::Violations;
+use crate::features::tables::files::get_table_files;
 use crate::features::tables::is_table;
 
 const UNJUDGED: &str = "the check cannot count what is in these tables";
@@ -200,8 +201,8 @@ impl Run<'_> {
     }
 
     async fn lost_rows(&self, old: &Object, new: Option<&Object>) -> Result<u64> {
-        let Some(new) = new else { return self.service.tables().rows(old).await };
-        self.service.tables().difference(old, new).await?.lost_rows.ok_or_else(|| {
+        let Some(new) = new else { return get_table_files(self.service).rows(old).await };
+        get_table_files(self.service).difference(old, new).await?.lost_rows.ok_or_else(|| {
             Error::new(
                 Code::InvalidArgument,
                 "table",
@@ -211,7 +212,7 @@ impl Run<'_> {
     }
 
     async fn rows(&self, table: &Object, unjudged: &mut Violations) -> Result<u64> {
-        let rows = self.service.tables().rows(table).await;
+        let rows = get_table_files(self.service).rows(table).await;
         Ok(unjudged.unless_unjudged(table.path.as_str(), rows)?.unwrap_or(0))
     }
 
@@ -233,7 +234,7 @@ impl Run<'_> {
         if unjudged.is_empty() && objects.or(bytes).is_some() {
             let mut tables = Tables::new(prefix, |start| trees.after.list(start));
             while let Some([_, Some(table)]) = tables.next().await? {
-                let size = self.service.tables().size(&table).await;
+                let size = get_table_files(self.service).size(&table).await;
                 total = total.plus(unjudged.unless_unjudged(table.path.as_str(), size)?.unwrap_or_default());
             }
         }
@@ -257,7 +258,7 @@ impl Run<'_> {
         prefix: &str,
         unjudged: &mut Violations,
     ) -> Result<[Size; 2]> {
-        let (files, mut changed) = (self.service.tables(), Tables::changed(trees, prefix));
+        let (files, mut changed) = (get_table_files(self.service), Tables::changed(trees, prefix));
         let (mut before, mut after) = (Size::default(), Size::default());
         while let Some([old, new]) = changed.next().await? {
             if let Some(old) = &old {

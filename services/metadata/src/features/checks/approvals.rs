@@ -1,7 +1,7 @@
 //! Whether an approval counts. Required checks and the list of a pull request's approvals both ask here.
 
 use braid_auth::Subject;
-use braid_catalog::Approval;
+use braid_catalog::{Approval, get_branch, get_checks, get_repository, load_created_commit};
 use braid_checks::{Approvers, Rule};
 use braid_policy::{Action, Resource};
 use braid_types::{Code, CommitId, Error, RepositoryName, Result};
@@ -9,6 +9,7 @@ use tokio::sync::OnceCell;
 
 use super::authorship::Authorship;
 use super::changed_files::ChangedFiles;
+use crate::features::checks::get_shared_checks;
 use crate::permissions::Sight;
 use crate::service::Service;
 
@@ -50,7 +51,7 @@ impl<'a> Proposal<'a> {
         head: CommitId,
         files: &'a ChangedFiles,
     ) -> Result<Self> {
-        let committer = service.catalog.created_commit(repository, head).await?.committer.clone();
+        let committer = load_created_commit(&service.catalog, repository, head).await?.committer.clone();
         Ok(Self {
             service,
             repository,
@@ -73,17 +74,18 @@ impl<'a> Proposal<'a> {
         let load = async {
             let onto = match self.onto {
                 Some(onto) => onto,
-                None => catalog.branch(self.repository, &self.destination.parse()?).await?.head,
+                None => get_branch(catalog, self.repository, &self.destination.parse()?).await?.head,
             };
-            Authorship::load(catalog, catalog.repository(self.repository).await?, onto, self.head).await
+            Authorship::load(catalog, get_repository(catalog, self.repository).await?, onto, self.head).await
         };
         self.authorship.get_or_try_init(|| Box::pin(load)).await
     }
 
     /// Returns for each approval whether one of the checks that apply to the proposal counts it.
     pub(crate) async fn counted(&self, approvals: &[Approval]) -> Result<Vec<bool>> {
-        let settings = self.service.catalog.checks(self.repository).await?;
-        let (all, mut applying) = (self.service.checks().required(&settings.required.document)?, Vec::new());
+        let settings = get_checks(&self.service.catalog, self.repository).await?;
+        let (all, mut applying) =
+            (get_shared_checks(self.service).required(&settings.required.document)?, Vec::new());
         for check in all.iter() {
             if let Rule::Approvals { approvers, .. } = &check.rule
                 && check.guards(self.destination)

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use braid_catalog::{Catalog, RepositoryRecord, writers_of};
+use braid_catalog::{Catalog, RepositoryRecord, list_commits_between, writers_of};
 use braid_checks::Paths;
 use braid_types::{Code, CommitId, Result};
 
@@ -29,7 +29,7 @@ impl<'a> Authorship<'a> {
         head: CommitId,
     ) -> Result<Self> {
         let mut commits = Vec::new();
-        for (id, commit) in catalog.commits_between(&repository, [onto, head], usize::MAX).await? {
+        for (id, commit) in list_commits_between(catalog, &repository, [onto, head], usize::MAX).await? {
             commits.push(WrittenCommit {
                 id,
                 parent: commit.parents.first().copied(),

@@ -1,6 +1,6 @@
 //! The files of a branch before and after a change, and who can see that change.
 
-use braid_catalog::{Catalog, CommitFiles, RepositoryRecord};
+use braid_catalog::{Catalog, CommitFiles, RepositoryRecord, merge_base_files, open_commit_files};
 use braid_checks::Paths;
 use braid_types::{CommitId, Result};
 
@@ -20,8 +20,8 @@ impl ChangedFiles {
         repository: &RepositoryRecord,
         [before, after]: [Option<CommitId>; 2],
     ) -> Result<Self> {
-        let before = catalog.commit_files(repository, before).await?;
-        Ok(Self { before, after: catalog.commit_files(repository, after).await? })
+        let before = open_commit_files(catalog, repository, before).await?;
+        Ok(Self { before, after: open_commit_files(catalog, repository, after).await? })
     }
 
     /// Returns whether every path that changes, or every one among `paths`, may be listed and read.
@@ -50,15 +50,13 @@ impl ChangedFiles {
     }
 }
 
-impl Service {
-    /// Opens what a merge of `source` into `destination` proposes: its base, and the source.
-    pub(crate) async fn proposed_files(
-        &self,
-        repository: &RepositoryRecord,
-        destination: CommitId,
-        source: CommitId,
-    ) -> Result<ChangedFiles> {
-        let before = self.catalog.merge_base_files(repository, destination, source).await?;
-        Ok(ChangedFiles { before, after: self.catalog.commit_files(repository, Some(source)).await? })
-    }
+/// Opens what a merge of `source` into `destination` proposes: its base, and the source.
+pub(crate) async fn open_proposed_files(
+    service: &Service,
+    repository: &RepositoryRecord,
+    destination: CommitId,
+    source: CommitId,
+) -> Result<ChangedFiles> {
+    let before = merge_base_files(&service.catalog, repository, destination, source).await?;
+    Ok(ChangedFiles { before, after: open_commit_files(&service.catalog, repository, Some(source)).await? })
 }

@@ -23,6 +23,7 @@ use reqwest::Url;
 
 use super::identity::{Authors, ScriptFile};
 use super::run::Run;
+use crate::features::feed::webhooks::sender::get_webhook_sender;
 use crate::features::secrets::owner;
 
 /// Maximum number of names in one hook.
@@ -192,7 +193,7 @@ impl Run<'_> {
     /// Parses a URL that a hook may reach.
     pub(super) fn reachable_url(&self, clearance: &Clearance, text: &str) -> Result<Url> {
         let (url, scope) =
-            self.service.webhooks().check_for(&clearance.bindings, &self.change.repository, text)?;
+            get_webhook_sender(self.service).check_for(&clearance.bindings, &self.change.repository, text)?;
         clearance.check(scope, &format!("the host '{}'", url.authority()))?;
         Ok(url)
     }

@@ -11,6 +11,7 @@ use futures::future::try_join_all;
 use super::changed_files::ChangedFiles;
 use super::run::Run;
 use crate::features::tables::CommitTree;
+use crate::features::tables::files::get_table_files;
 
 /// Maximum number of files that a change writes in one log, and maximum size of the versions among them.
 const WRITTEN_FILES: usize = 100_000;
@@ -101,7 +102,7 @@ impl Run<'_> {
 
     pub(super) async fn delta_tree<'t>(&'t self, commit: &'t CommitFiles) -> Result<CommitTree<'t>> {
         let history = self.service.storage_history(&self.change.repository.name).await?;
-        Ok(CommitTree { commit, files: self.service.tables(), history })
+        Ok(CommitTree { commit, files: get_table_files(self.service), history })
     }
 
     async fn read_versions(&self, versions: &[Object]) -> Result<Vec<Removals>> {

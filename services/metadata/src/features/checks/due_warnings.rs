@@ -1,6 +1,6 @@
 //! Warnings of a merge about the hooks that follow it, such as an export. They run in the background, where nobody sees them fail.
 
-use braid_catalog::{CheckRun, PageRequest, RunFilter};
+use braid_catalog::{CheckRun, PageRequest, RunFilter, list_check_runs};
 use braid_checks::{Action, Hook};
 use braid_types::{Code, Result};
 
@@ -55,7 +55,7 @@ impl Run<'_> {
     pub(super) async fn earlier_runs(&self) -> Result<Vec<CheckRun>> {
         let filter = RunFilter::Branch(self.change.name.parse()?);
         let page = PageRequest { size: EARLIER_RUNS, ..PageRequest::default() };
-        Ok(self.service.catalog.check_runs(&self.change.repository.name, &filter, &page).await?.items)
+        Ok(list_check_runs(&self.service.catalog, &self.change.repository.name, &filter, &page).await?.items)
     }
 
     async fn try_variables(&self, files: &[ScriptFile], hook: &Hook) -> Result<()> {

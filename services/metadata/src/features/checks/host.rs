@@ -21,17 +21,20 @@ use super::changed_files::ChangedFiles;
 use super::clearance::Clearance;
 use super::identity::{ScriptCaller, ScriptFile};
 use super::run::Run;
-use super::{CHAIN, Chain};
+use crate::features::checks::get_shared_checks;
+use crate::features::feed::webhooks::sender::get_webhook_sender;
 use crate::features::feed::webhooks::unanswered;
 use crate::permissions::Sight;
+use crate::service::caller::HookChain;
 
 /// lakeFS's REST API in this process.
 #[boxed]
 pub trait RestApi: Send + Sync {
-    /// Answers a request of an authenticated user, in the caller's task.
+    /// Answers a request of an authenticated user. The request's [`Caller`](crate::Caller) must get the `chain`.
     async fn call(
         &self,
         principal: Principal,
+        chain: HookChain,
         request: http::Request<Bytes>,
     ) -> http::Response<BoxStream<'static, Result<Bytes, String>>>;
 }
@@ -203,10 +206,7 @@ impl<'a> HookHost<'a> {
     async fn call_as(&self, caller: ScriptCaller, request: Request) -> Result<Response, String> {
         self.has_made_requests.store(true, Ordering::Relaxed);
         let (ScriptCaller { principal, limits }, Request { method, url, headers, body }) = (caller, request);
-        let api = self
-            .run
-            .service
-            .checks()
+        let api = get_shared_checks(self.run.service)
             .api
             .get()
             .and_then(Weak::upgrade)
@@ -214,8 +214,8 @@ impl<'a> HookHost<'a> {
         let request = http::Request::builder().method(method.as_str()).uri(url);
         let request = headers.into_iter().fold(request, |request, (name, value)| request.header(name, value));
         let request = request.body(body).map_err(|error| error.to_string())?;
-        let chain = Chain { depth: self.run.chain.depth + 1, limits };
-        let answer = CHAIN.scope(chain, api.call(principal, request)).await;
+        let chain = HookChain { depth: self.run.chain.depth + 1, limits };
+        let answer = api.call(principal, chain, request).await;
         Ok(response(answer.status(), answer.headers())(answer.into_body()))
     }
 
@@ -253,7 +253,7 @@ impl Host for HookHost<'_> {
 
     async fn send(&self, Request { method, url, headers, body }: Request) -> Result<Response, String> {
         self.has_made_requests.store(true, Ordering::Relaxed);
-        let sender = self.run.service.webhooks();
+        let sender = get_webhook_sender(self.run.service);
         let url = self.run.reachable_url(self.clearance().await?, &url).map_err(|error| error.to_string())?;
         let method: Method = method.parse().map_err(|_| format!("'{method}' is no method of HTTP"))?;
         // Another name could reach another site at an allowed address.

@@ -12,7 +12,9 @@ use std::pin::pin;
 use std::sync::Arc;
 
 use braid_auth::{Principal, Subject};
-use braid_catalog::{Creator, HookAuthor, HookLimits, Phase, is_script_path};
+use braid_catalog::{
+    Creator, HookAuthor, HookLimits, Phase, SystemScope, blame, find_script_author, is_script_path,
+};
 use braid_policy::{Document, Grant, RefFact, Relation, Rights, Rules};
 use braid_types::{Error, PathPrefix, Reason, RefExpression, Result};
 use bytes::Bytes;
@@ -63,42 +65,40 @@ pub(super) struct ScriptCaller {
     pub(super) limits: HookLimits,
 }
 
-impl Service {
-    /// Returns the rules of a repository's group; none if no administrator has created it.
-    async fn group_rules(&self, group: &str) -> Result<Vec<Arc<Rules>>> {
-        let access =
-            match self.keys.access(&Subject::Group(group.to_owned()), false).await.map_err(Error::from) {
-                Err(missing) if missing.reason() == Some(Reason::GroupNotFound) => return Ok(Vec::new()),
-                access => access?,
-            };
-        let mut rules: Vec<_> = access.grants.iter().map(|grant| Arc::new(grant.rules(group))).collect();
-        for policy in &access.policies {
-            rules.push(Arc::new(Document::parse(&policy.json)?.rules(&policy.name, group)));
-        }
-        Ok(rules)
+/// Returns the rules of a repository's group; none if no administrator has created it.
+async fn load_group_rules(service: &Service, group: &str) -> Result<Vec<Arc<Rules>>> {
+    let access =
+        match service.keys.access(&Subject::Group(group.to_owned()), false).await.map_err(Error::from) {
+            Err(missing) if missing.reason() == Some(Reason::GroupNotFound) => return Ok(Vec::new()),
+            access => access?,
+        };
+    let mut rules: Vec<_> = access.grants.iter().map(|grant| Arc::new(grant.rules(group))).collect();
+    for policy in &access.policies {
+        rules.push(Arc::new(Document::parse(&policy.json)?.rules(&policy.name, group)));
     }
+    Ok(rules)
+}
 
-    /// Narrows the user who has triggered a chain of hooks to what the last of them could do now.
-    pub(super) async fn within_limits(
-        &self,
-        mut trigger: Principal,
-        limits: &HookLimits,
-    ) -> Result<Principal> {
-        for HookAuthor { user, id } in &limits.authors {
-            let author = self.present_user(user, *id).await?.unwrap_or_else(Principal::anonymous);
-            let limit = format!("'{user}', whose hook led to this one, does not have it");
-            trigger.rights = trigger.rights.and(&author.rights, &limit);
-        }
-        for group in &limits.groups {
-            trigger.rights = self.within_group(&trigger.rights, group).await?;
-        }
-        Ok(trigger)
+/// Narrows the user who has triggered a chain of hooks to what the last of them could do now.
+pub(super) async fn narrow_to_limits(
+    service: &Service,
+    mut trigger: Principal,
+    limits: &HookLimits,
+) -> Result<Principal> {
+    for HookAuthor { user, id } in &limits.authors {
+        let author = service.present_user(user, *id).await?.unwrap_or_else(Principal::anonymous);
+        let limit = format!("'{user}', whose hook led to this one, does not have it");
+        trigger.rights = trigger.rights.and(&author.rights, &limit);
     }
+    for group in &limits.groups {
+        trigger.rights = narrow_to_group(service, &trigger.rights, group).await?;
+    }
+    Ok(trigger)
+}
 
-    async fn within_group(&self, rights: &Rights, group: &str) -> Result<Rights> {
-        let limit = format!("a hook reaches another repository only with what the group '{group}' has there");
-        Ok(rights.and(&Rights::new(self.group_rules(group).await?), &limit))
-    }
+async fn narrow_to_group(service: &Service, rights: &Rights, group: &str) -> Result<Rights> {
+    let limit = format!("a hook reaches another repository only with what the group '{group}' has there");
+    Ok(rights.and(&Rights::new(load_group_rules(service, group).await?), &limit))
 }
 
 impl Run<'_> {
@@ -109,7 +109,8 @@ impl Run<'_> {
     /// Returns who a required check is. That does not depend on the user who makes the change.
     pub(super) async fn required_caller(&self, only_reads_here: bool) -> Result<ScriptCaller> {
         let (group, repository) = (self.group(), self.change.repository.name.as_str());
-        let mut rules = if only_reads_here { Vec::new() } else { self.service.group_rules(&group).await? };
+        let mut rules =
+            if only_reads_here { Vec::new() } else { load_group_rules(self.service, &group).await? };
         rules.push(Arc::new(Grant::new("reader", repository, "", "")?.rules(&group)));
         Ok(ScriptCaller {
             principal: Principal::in_process(&group, Rights::new(rules)),
@@ -155,7 +156,7 @@ impl Run<'_> {
 
     /// Returns who a hook is in other repositories.
     pub(super) async fn elsewhere(&self, mut hook: ScriptCaller) -> Result<ScriptCaller> {
-        hook.principal.rights = self.service.within_group(&hook.principal.rights, &self.group()).await?;
+        hook.principal.rights = narrow_to_group(self.service, &hook.principal.rights, &self.group()).await?;
         hook.limits.groups.push(self.group());
         Ok(hook)
     }
@@ -183,7 +184,7 @@ impl Run<'_> {
             "was written with a token, or by a user who is gone: change it and upload it again as a user";
         let mut copier = None;
         if let Some(first) =
-            self.service.catalog.script_author(&self.change.repository.id, &file.data_id).await?
+            find_script_author(&self.service.catalog, &self.change.repository.id, &file.data_id).await?
         {
             let Some(id) = first.user_id else {
                 return nobody(self.service.keys.active_user(&first.user).await?.is_some(), gone);
@@ -227,7 +228,8 @@ impl Run<'_> {
     /// Returns who has last committed a file, and when, in Unix seconds.
     async fn committer_of(&self, ScriptFile { at, path, .. }: &ScriptFile) -> Result<Option<(String, i64)>> {
         let (repository, at) = (self.change.repository.name.clone(), RefExpression::parse(at)?);
-        let mut blamed = pin!(self.service.catalog.blame(repository, at, PathPrefix::new(path)?));
+        let mut blamed =
+            pin!(blame(&self.service.catalog, &SystemScope, repository, at, PathPrefix::new(path)?));
         let first = Box::pin(blamed.try_next()).await?.filter(|first| first.path.as_str() == path);
         Ok(first.map(|first| (first.commit.committer.clone(), first.commit.time.seconds)))
     }

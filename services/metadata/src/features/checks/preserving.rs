@@ -12,6 +12,7 @@ use super::delta::enclosing;
 use super::required::verb;
 use super::run::Run;
 use super::violations::Violations;
+use crate::features::tables::files::get_table_files;
 use crate::features::tables::is_table;
 
 impl Run<'_> {
@@ -63,7 +64,8 @@ impl Run<'_> {
     }
 
     async fn only_appended(&self, old: &Object, new: &Object, violations: &mut Violations) -> Result<()> {
-        let (path, difference) = (new.path.as_str(), self.service.tables().difference(old, new).await);
+        let (path, difference) =
+            (new.path.as_str(), get_table_files(self.service).difference(old, new).await);
         if let Some(loss) = violations.unless_unjudged(path, difference)?.and_then(|found| found.loss) {
             violations.add(path, loss);
         }

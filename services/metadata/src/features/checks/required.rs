@@ -1,6 +1,9 @@
 //! Required checks. Each reads the diff under its paths, and never the rest of the tree.
 
-use braid_catalog::{ChangeKind, CheckResult, Object, Phase};
+use braid_catalog::{
+    ChangeKind, CheckResult, Object, Phase, SystemScope, get_branch, get_merge_base, load_created_commit,
+    resolve_ref,
+};
 use braid_checks::{Outcome, Paths, RequiredCheck, Rule};
 use braid_types::{Attribute, CommitId, RefExpression, RefKind, Result, upload_branch};
 use futures::future::try_join_all;
@@ -8,6 +11,7 @@ use futures::future::try_join_all;
 use super::changed_files::ChangedFiles;
 use super::run::{Run, failed};
 use super::violations::Violations;
+use crate::features::checks::get_shared_checks;
 use crate::permissions::Sight;
 
 /// The action that hooks among the required checks are told.
@@ -22,7 +26,7 @@ impl Run<'_> {
         if change.phase != Phase::Before || change.kind.is_of_tag() {
             return Ok(Vec::new());
         }
-        let all = self.service.checks().required(&change.settings.required.document)?;
+        let all = get_shared_checks(self.service).required(&change.settings.required.document)?;
         let mut checks: Vec<_> = all.iter().filter(|check| check.guards(&change.name)).collect();
         if change.kind == ChangeKind::DeleteBranch {
             checks.retain(|check| check.rule.is_about_history());
@@ -31,7 +35,7 @@ impl Run<'_> {
         if change.kind == ChangeKind::CreateBranch && !checks.is_empty() {
             let (repository, source) = (&change.repository, self.source_branch().await?);
             let default = repository.default_branch.as_str();
-            let head = catalog.branch(&repository.name, &repository.default_branch).await?.head;
+            let head = get_branch(catalog, &repository.name, &repository.default_branch).await?.head;
             // A branch can be deleted and made again, so what no check has seen is checked as new.
             befores.retain_mut(|(check, before)| {
                 let trusts_default = check.rule.is_about_history() || check.guards(default);
@@ -52,13 +56,14 @@ impl Run<'_> {
         };
         if !reference.is_plain()
             || upload_branch::is_one(source)
-            || catalog.resolve_ref(name, &reference).await?.kind != RefKind::Branch
+            || resolve_ref(catalog, &SystemScope, name, &reference).await?.kind != RefKind::Branch
         {
             return Ok(None);
         }
         // It may have moved on since.
         let (.., base) =
-            catalog.merge_base(name, &reference, &RefExpression::parse(&after.to_hex())?).await?;
+            get_merge_base(catalog, &SystemScope, name, &reference, &RefExpression::parse(&after.to_hex())?)
+                .await?;
         Ok((base == after).then_some(source))
     }
 
@@ -104,7 +109,7 @@ impl Run<'_> {
             Rule::CommitMetadata(required) => {
                 let Some(commit) = self.change.after else { return Ok(Outcome::default()) };
                 let commit =
-                    self.service.catalog.created_commit(&self.change.repository.name, commit).await?;
+                    load_created_commit(&self.service.catalog, &self.change.repository.name, commit).await?;
                 let fault = required.lacks(|key| commit.metadata.get(key).map(String::as_str));
                 Ok(fault
                     .map(|fault| failed(format!("the commit needs metadata: {fault}")))

@@ -1,6 +1,8 @@
 //! The required checks that others decide: approvals and statuses. A merge and the list of a pull request's checks both ask here.
 
-use braid_catalog::{Approval, CommitStatus, RepositoryRecord, Reviews};
+use braid_catalog::{
+    Approval, CommitStatus, RepositoryRecord, Reviews, get_pull, is_ancestor, open_commit_files,
+};
 use braid_checks::{Approvers, Outcome, RequiredCheck, Rule};
 use braid_types::{CommitId, PullId, RefExpression, Result};
 
@@ -96,7 +98,7 @@ impl ReviewedChange<'_> {
     async fn is_up_to_date(&self) -> Result<bool> {
         match (self.gives_the_sources_files().await?, self.before.zip(self.merged)) {
             (false, Some((before, merged))) => {
-                self.service.catalog.is_ancestor(self.repository, before, merged).await
+                is_ancestor(&self.service.catalog, self.repository, before, merged).await
             }
             (is_equal, _) => Ok(is_equal),
         }
@@ -105,11 +107,11 @@ impl ReviewedChange<'_> {
     /// Without a plan, that is so if the source has each change that the branch has made since the merge base.
     async fn gives_the_sources_files(&self) -> Result<bool> {
         let catalog = &self.service.catalog;
-        let source = catalog.commit_files(self.repository, self.merged).await?;
+        let source = open_commit_files(catalog, self.repository, self.merged).await?;
         if self.is_planned {
             return Ok(source.diff(&self.files.after, "").next().await?.is_none());
         }
-        let branch = catalog.commit_files(self.repository, self.before).await?;
+        let branch = open_commit_files(catalog, self.repository, self.before).await?;
         let mut changes = self.files.before.diff(&branch, "");
         while let Some([old, new]) = changes.next().await? {
             let path = new.as_ref().or(old.as_ref()).map_or("", |object| object.path.as_str());
@@ -168,7 +170,7 @@ impl ReviewedChange<'_> {
             );
         }
         let summary = format!("{summary} by {by}{void}{}", ignored.concat());
-        let pull = self.service.catalog.pull(&self.repository.name, pull).await?.label();
+        let pull = get_pull(&self.service.catalog, &self.repository.name, pull).await?.label();
         let text = format!("pull request {pull} has {summary}");
         Ok(Finding { summary, ..Finding::waiting(&text) })
     }

@@ -1,6 +1,6 @@
 //! Approvals and statuses in the run of a change, and again just before it is published.
 
-use braid_catalog::{Reviews, Standing};
+use braid_catalog::{Reviews, Standing, load_reviews};
 use braid_checks::{Outcome, RequiredCheck, Rule};
 use braid_types::Result;
 
@@ -28,7 +28,7 @@ impl Run<'_> {
         let is_status = |check: &&RequiredCheck| matches!(check.rule, Rule::Status { .. });
         let pull = self.change.pull.filter(|_| !checks.iter().all(is_status));
         let commit = self.change.merged.filter(|_| checks.iter().any(is_status));
-        self.service.catalog.reviews(&self.change.repository.id, pull, commit).await
+        load_reviews(&self.service.catalog, &self.change.repository.id, pull, commit).await
     }
 
     /// Any other kind of check passes.

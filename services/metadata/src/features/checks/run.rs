@@ -6,7 +6,8 @@ use std::sync::Arc;
 
 use braid_auth::Principal;
 use braid_catalog::{
-    Change, ChangeKind, CheckResult, CheckRun, HookUser, JobCaller, Object, Phase, Verdict, new_run_id,
+    Change, ChangeKind, CheckResult, CheckRun, HookUser, JobCaller, Object, Phase, Verdict,
+    load_created_commit, new_run_id,
 };
 use braid_checks::{Event, Hook, Outcome, Runner};
 use braid_types::{COMMIT_VERSION, Commit, CommitId, Result, Time};
@@ -14,13 +15,12 @@ use bytes::Bytes;
 use futures::try_join;
 use parking_lot::Mutex;
 
-use super::Chain;
 use super::host::HookHost;
 use super::identity::ScriptFile;
 use crate::convert;
 use crate::data::ObjectData;
 use crate::service::Service;
-use crate::service::caller::Warnings;
+use crate::service::caller::{HookChain, Warnings};
 
 /// Maximum size of all logs of a run.
 const LOG_BYTES: usize = 1 << 20;
@@ -32,7 +32,7 @@ pub(super) struct Run<'a> {
     runner: &'a Runner,
     pub(super) change: &'a Change,
     pub(super) principal: Principal,
-    pub(super) chain: Chain,
+    pub(super) chain: HookChain,
     pub(super) event: Event,
     /// How often each DAG was started under each id of a hook.
     pub(super) dag_runs: Mutex<BTreeMap<[String; 2], usize>>,
@@ -44,7 +44,7 @@ impl<'a> Run<'a> {
         runner: &'a Runner,
         change: &'a Change,
         principal: Principal,
-        chain: Chain,
+        chain: HookChain,
         is_trial: bool,
     ) -> Result<Self> {
         let commit = match (&change.phase, change.after) {
@@ -58,9 +58,9 @@ impl<'a> Run<'a> {
                 generation: 0,
                 version: COMMIT_VERSION,
             }),
-            (_, Some(id)) if change.kind.makes_commit() || change.kind == ChangeKind::Reset => {
-                Some(Commit::clone(&*service.catalog.created_commit(&change.repository.name, id).await?))
-            }
+            (_, Some(id)) if change.kind.makes_commit() || change.kind == ChangeKind::Reset => Some(
+                Commit::clone(&*load_created_commit(&service.catalog, &change.repository.name, id).await?),
+            ),
             _ => None,
         };
         let event = Event {

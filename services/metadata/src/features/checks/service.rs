@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use braid_catalog::{
     CheckResult, CheckRun, CheckSettings, Checker, Choices, CommitRequest, HookMode, MergePull, MergeRequest,
-    RequestContext, RequiredChecks, RunFilter, ScriptAuthor, Strategy,
+    RequestContext, RequiredChecks, RunFilter, ScriptAuthor, Strategy, get_pull, resolve_ref, try_merge_pull,
 };
 use braid_checks::{RequiredCheck, Rule, parse_required};
 use braid_policy::{Action, Resource};
@@ -15,7 +15,8 @@ use braid_wire as wire;
 
 use crate::call::{Reply, call};
 use crate::convert;
-use crate::features::checks::reads_all_of;
+use crate::features::checks::warnings::warn_of_checks;
+use crate::features::checks::{get_shared_checks, reads_all_of};
 use crate::permissions::is_creator;
 use crate::service::Service;
 use crate::service::caller::Caller;
@@ -23,218 +24,220 @@ use crate::service::caller::Caller;
 /// Maximum number of runs in a page, which keeps it within the size of a message.
 const PAGE_RUNS: u32 = 1000;
 
-impl Service {
-    /// Returns a repository's checks.
-    pub fn get_checks<'a>(&'a self, caller: &'a Caller, request: wire::GetChecks) -> Reply<'a, wire::Checks> {
-        let call = call!(GET_CHECKS, request.repository);
-        self.read(caller, call, request, move |request: wire::GetChecks| async move {
-            self.shown_checks(&request.repository).await
-        })
-    }
+/// Returns a repository's checks.
+pub(crate) async fn get_checks(
+    service: &Service,
+    _: &Caller,
+    request: wire::GetChecks,
+) -> Result<wire::Checks, Error> {
+    show_checks(service, &request.repository).await
+}
 
-    /// Changes a repository's checks.
-    pub fn set_checks<'a>(&'a self, caller: &'a Caller, request: wire::SetChecks) -> Reply<'a, wire::Checks> {
-        let checks = request.replace_document.then_some(&request.document);
-        let about = serde_json::json!({"hooks": request.hooks, "required": checks}).to_string();
-        let call = call!(SET_CHECKS, request.repository).about(about);
-        let handle = move |request: wire::SetChecks, by: RequestContext| async move {
-            let hooks = match request.hooks.as_deref() {
-                None => None,
-                Some("on") => Some(HookMode::On),
-                Some("off") => Some(HookMode::Off),
-                Some(other) => {
-                    return Err(invalid("hooks", format!("hooks can be 'on' or 'off', not '{other}'")));
-                }
-            };
-            if !request.replace_document && !request.document.is_empty() {
-                return Err(invalid("document", "a document needs 'replace_document'".to_owned()));
-            }
-            let checks = request.replace_document.then(|| parsed(&request.document)).transpose()?;
-            let mut required = checks.as_ref().map(|checks| stored(caller, &request.document, checks));
-            let (repository, expected) = (&request.repository, request.expected_revision.as_deref());
-            if let (Some(required), Some(checks), Some(_)) = (&mut required, &checks, expected) {
-                required.earlier_authors = Box::pin(self.authors_of_unchanged(repository, checks)).await?;
-            }
-            self.catalog.set_checks(repository, (hooks, required.as_ref()), expected, &by).await?;
-            if let Some(checks) = checks.filter(|checks| !checks.is_empty()) {
-                Box::pin(self.warn_of_checks(caller, repository, &checks)).await;
-            }
-            self.shown_checks(repository).await.map_err(Error::that_may_have_happened)
-        };
-        self.write(caller, call, request, handle)
-    }
-
-    /// Lists a page of runs.
-    pub fn list_check_runs<'a>(
-        &'a self,
-        caller: &'a Caller,
-        request: wire::ListCheckRuns,
-    ) -> Reply<'a, wire::Page<wire::CheckRun>> {
-        let call = call!(LIST_CHECK_RUNS, request.repository);
-        let handle = move |request: wire::ListCheckRuns| async move {
-            let repository = &request.repository;
-            let filter = match (request.branch, request.reference) {
-                (None, None) => RunFilter::All,
-                (Some(branch), None) => RunFilter::Branch(branch),
-                (None, Some(reference)) => RunFilter::Commit(match reference.text().parse() {
-                    // A refused commit has runs, and is gone.
-                    Ok(commit) => commit,
-                    Err(_) => self.catalog.resolve_ref(repository, &reference).await?.commit,
-                }),
-                _ => {
-                    return Err(invalid(
-                        "branch",
-                        "runs can be listed by branch or by commit, not by both".to_owned(),
-                    ));
-                }
-            };
-            let page = convert::page_request(
-                Some(request.page_size.unwrap_or(PAGE_RUNS).min(PAGE_RUNS)),
-                request.page_token,
-            );
-            let page = self.catalog.check_runs(repository, &filter, &page).await?;
-            let (mut next_page_token, mut items, mut room) = (
-                Some(page.next_token).filter(|token| !token.is_empty()),
-                Vec::new(),
-                caller.message_size().page_bytes(),
-            );
-            for run in page.items {
-                room = room.saturating_sub(2 * prost::Message::encoded_len(&run));
-                let id = run.id.clone();
-                items.extend(visible_run(caller, repository, run));
-                if room == 0 {
-                    next_page_token = Some(id);
-                    break;
-                }
-            }
-            Ok(wire::Page { items, next_page_token })
-        };
-        self.read(caller, call, request, handle)
-    }
-
-    /// Returns a run with its logs.
-    pub fn get_check_run<'a>(
-        &'a self,
-        caller: &'a Caller,
-        request: wire::GetCheckRun,
-    ) -> Reply<'a, wire::CheckRun> {
-        let call = call!(GET_CHECK_RUN, request.repository);
-        let handle = move |wire::GetCheckRun { repository, id, .. }| async move {
-            let missing = || {
-                Error::new(Code::SettingNotFound, &id, format!("repository '{repository}' has no run '{id}'"))
-            };
-            visible_run(caller, &repository, self.catalog.check_run(&repository, &id).await?)
-                .ok_or_else(missing)
-        };
-        self.read(caller, call, request, handle)
-    }
-
-    /// Runs the checks of a commit or a merge without making it.
-    pub fn try_checks<'a>(
-        &'a self,
-        caller: &'a Caller,
-        request: wire::TryChecks,
-    ) -> Reply<'a, wire::CheckRun> {
-        let call = call!(TRY_CHECKS, request.repository).unrepeated();
-        self.read(caller, call, request, move |request| Box::pin(self.trial(caller, request)))
-    }
-
-    async fn trial(&self, caller: &Caller, request: wire::TryChecks) -> Result<wire::CheckRun, Error> {
-        let wire::TryChecks { repository, branch, message, metadata, .. } = request;
-        let mut settings = CheckSettings::clone(&*self.catalog.checks(&repository).await?);
-        if let Some(document) = &request.document {
-            let checks = parsed(document)?;
-            checks.iter().flat_map(RequiredCheck::warnings).for_each(|warning| caller.warnings.add(&warning));
-            settings.required = stored(caller, document, &checks);
-        }
-        if request.with_hooks || settings.hooks == HookMode::Auto {
-            settings.hooks = HookMode::On;
-        }
-        let (catalog, settings, by) =
-            (self.guarded(caller), Arc::new(settings), self.request_context(caller, None));
-        let text = convert::commit_text(&by.principal, message, metadata, None);
-        let (strategy, choices) = (Strategy::Refuse, Choices::default());
-        let change = match (request.source, request.pull_request_id) {
-            (None, None) => {
-                catalog
-                    .try_commit(
-                        &repository,
-                        &CommitRequest { branch, text, allow_empty: true },
-                        &settings,
-                        &by,
-                    )
-                    .await?
-            }
-            (Some(source), None) => {
-                let merge = MergeRequest {
-                    source,
-                    destination: branch,
-                    strategy,
-                    choices,
-                    text,
-                    squash: false,
-                    allow_empty: false,
-                };
-                catalog.try_merge(&repository, &merge, &settings, &by).await?
-            }
-            (None, Some(id)) if catalog.pull(&repository, id).await?.destination == branch => {
-                catalog
-                    .try_merge_pull(
-                        &repository,
-                        &MergePull { id, strategy, choices, text, squash: false },
-                        &settings,
-                        &by,
-                    )
-                    .await?
-            }
-            _ => {
-                return Err(invalid(
-                    "pull_request_id",
-                    format!("name a source, or a pull request into '{branch}'"),
-                ));
-            }
-        };
-        let mut checker = self.checks().checker(Some(caller));
-        checker.is_trial = true;
-        let run = match change {
-            Some(change) => checker.check(&change).await?.run,
+/// Changes a repository's checks.
+pub(crate) fn set_checks<'a>(
+    service: &'a Service,
+    caller: &'a Caller,
+    request: wire::SetChecks,
+) -> Reply<'a, wire::Checks> {
+    let checks = request.replace_document.then_some(&request.document);
+    let about = serde_json::json!({"hooks": request.hooks, "required": checks}).to_string();
+    let call = call!(SET_CHECKS, request.repository).about(about);
+    let handle = move |request: wire::SetChecks, by: RequestContext| async move {
+        let hooks = match request.hooks.as_deref() {
             None => None,
-        };
-        Ok(shown(withheld(run.unwrap_or_default(), |result| result.is_withheld)))
-    }
-
-    /// Returns the present authors of the scripts and webhooks that an edit leaves as they are. Its user may never have seen them, so
-    /// they must not get that user's secrets.
-    async fn authors_of_unchanged(
-        &self,
-        repository: &RepositoryName,
-        checks: &[RequiredCheck],
-    ) -> Result<BTreeMap<String, ScriptAuthor>, Error> {
-        let present = self.catalog.checks(repository).await?;
-        let earlier = self.checks().required(&present.required.document)?;
-        let mut authors = BTreeMap::new();
-        for check in checks {
-            let is_same = |old: &RequiredCheck| {
-                old.name == check.name
-                    && matches!((&old.rule, &check.rule), (Rule::Hook(before), Rule::Hook(after)) if before == after)
-            };
-            if earlier.iter().any(is_same) {
-                let author = present.required.author_of(&check.name).cloned().unwrap_or_default();
-                authors.insert(check.name.clone(), author);
+            Some("on") => Some(HookMode::On),
+            Some("off") => Some(HookMode::Off),
+            Some(other) => {
+                return Err(invalid("hooks", format!("hooks can be 'on' or 'off', not '{other}'")));
             }
-        }
-        Ok(authors)
-    }
-
-    async fn shown_checks(&self, repository: &RepositoryName) -> Result<wire::Checks, Error> {
-        let settings = self.catalog.checks(repository).await?;
-        let hooks = match settings.hooks {
-            HookMode::Off => "off",
-            HookMode::Auto => "auto",
-            HookMode::On => "on",
         };
-        Ok(wire::Checks::new(&settings.required.document, hooks, settings.revision()))
+        if !request.replace_document && !request.document.is_empty() {
+            return Err(invalid("document", "a document needs 'replace_document'".to_owned()));
+        }
+        let checks = request.replace_document.then(|| parsed(&request.document)).transpose()?;
+        let mut required = checks.as_ref().map(|checks| stored(caller, &request.document, checks));
+        let (repository, expected) = (&request.repository, request.expected_revision.as_deref());
+        if let (Some(required), Some(checks), Some(_)) = (&mut required, &checks, expected) {
+            required.earlier_authors =
+                Box::pin(find_authors_of_unchanged(service, repository, checks)).await?;
+        }
+        braid_catalog::set_checks(&service.catalog, repository, (hooks, required.as_ref()), expected, &by)
+            .await?;
+        if let Some(checks) = checks.filter(|checks| !checks.is_empty()) {
+            Box::pin(warn_of_checks(service, caller, repository, &checks)).await;
+        }
+        show_checks(service, repository).await.map_err(Error::that_may_have_happened)
+    };
+    service.write(caller, call, request, handle)
+}
+
+/// Lists a page of runs.
+pub(crate) async fn list_check_runs(
+    service: &Service,
+    caller: &Caller,
+    request: wire::ListCheckRuns,
+) -> Result<wire::Page<wire::CheckRun>, Error> {
+    let repository = &request.repository;
+    let filter = match (request.branch, request.reference) {
+        (None, None) => RunFilter::All,
+        (Some(branch), None) => RunFilter::Branch(branch),
+        (None, Some(reference)) => RunFilter::Commit(match reference.text().parse() {
+            // A refused commit has runs, and is gone.
+            Ok(commit) => commit,
+            Err(_) => resolve_ref(&service.catalog, caller, repository, &reference).await?.commit,
+        }),
+        _ => {
+            return Err(invalid(
+                "branch",
+                "runs can be listed by branch or by commit, not by both".to_owned(),
+            ));
+        }
+    };
+    let page = convert::page_request(
+        Some(request.page_size.unwrap_or(PAGE_RUNS).min(PAGE_RUNS)),
+        request.page_token,
+    );
+    let page = braid_catalog::list_check_runs(&service.catalog, repository, &filter, &page).await?;
+    let (mut next_page_token, mut items, mut room) = (
+        Some(page.next_token).filter(|token| !token.is_empty()),
+        Vec::new(),
+        caller.message_size().page_bytes(),
+    );
+    for run in page.items {
+        room = room.saturating_sub(2 * prost::Message::encoded_len(&run));
+        let id = run.id.clone();
+        items.extend(visible_run(caller, repository, run));
+        if room == 0 {
+            next_page_token = Some(id);
+            break;
+        }
     }
+    Ok(wire::Page { items, next_page_token })
+}
+
+/// Returns a run with its logs.
+pub(crate) async fn get_check_run(
+    service: &Service,
+    caller: &Caller,
+    wire::GetCheckRun { repository, id, .. }: wire::GetCheckRun,
+) -> Result<wire::CheckRun, Error> {
+    let missing =
+        || Error::new(Code::SettingNotFound, &id, format!("repository '{repository}' has no run '{id}'"));
+    visible_run(caller, &repository, braid_catalog::get_check_run(&service.catalog, &repository, &id).await?)
+        .ok_or_else(missing)
+}
+
+/// Runs the checks of a commit or a merge without making it.
+pub(crate) async fn try_checks(
+    service: &Service,
+    caller: &Caller,
+    request: wire::TryChecks,
+) -> Result<wire::CheckRun, Error> {
+    Box::pin(run_trial(service, caller, request)).await
+}
+
+async fn run_trial(
+    service: &Service,
+    caller: &Caller,
+    request: wire::TryChecks,
+) -> Result<wire::CheckRun, Error> {
+    let wire::TryChecks { repository, branch, message, metadata, .. } = request;
+    let mut settings =
+        CheckSettings::clone(&*braid_catalog::get_checks(&service.catalog, &repository).await?);
+    if let Some(document) = &request.document {
+        let checks = parsed(document)?;
+        checks.iter().flat_map(RequiredCheck::warnings).for_each(|warning| caller.warnings.add(&warning));
+        settings.required = stored(caller, document, &checks);
+    }
+    if request.with_hooks || settings.hooks == HookMode::Auto {
+        settings.hooks = HookMode::On;
+    }
+    let (catalog, settings, by) =
+        (&service.catalog, Arc::new(settings), service.request_context(caller, None));
+    let text = convert::commit_text(&by.principal, message, metadata, None);
+    let (strategy, choices) = (Strategy::Refuse, Choices::default());
+    let change = match (request.source, request.pull_request_id) {
+        (None, None) => {
+            catalog
+                .try_commit(
+                    caller,
+                    &repository,
+                    &CommitRequest { branch, text, allow_empty: true },
+                    &settings,
+                    &by,
+                )
+                .await?
+        }
+        (Some(source), None) => {
+            let merge = MergeRequest {
+                source,
+                destination: branch,
+                strategy,
+                choices,
+                text,
+                squash: false,
+                allow_empty: false,
+            };
+            catalog.try_merge(caller, &repository, &merge, &settings, &by).await?
+        }
+        (None, Some(id)) if get_pull(catalog, &repository, id).await?.destination == branch => {
+            try_merge_pull(
+                catalog,
+                caller,
+                &repository,
+                &MergePull { id, strategy, choices, text, squash: false },
+                &settings,
+                &by,
+            )
+            .await?
+        }
+        _ => {
+            return Err(invalid(
+                "pull_request_id",
+                format!("name a source, or a pull request into '{branch}'"),
+            ));
+        }
+    };
+    let mut checker = get_shared_checks(service).checker(Some(caller));
+    checker.is_trial = true;
+    let run = match change {
+        Some(change) => checker.check(&change).await?.run,
+        None => None,
+    };
+    Ok(shown(withheld(run.unwrap_or_default(), |result| result.is_withheld)))
+}
+
+/// Returns the present authors of the scripts and webhooks that an edit leaves as they are. Its user may never have seen them, so
+/// they must not get that user's secrets.
+async fn find_authors_of_unchanged(
+    service: &Service,
+    repository: &RepositoryName,
+    checks: &[RequiredCheck],
+) -> Result<BTreeMap<String, ScriptAuthor>, Error> {
+    let present = braid_catalog::get_checks(&service.catalog, repository).await?;
+    let earlier = get_shared_checks(service).required(&present.required.document)?;
+    let mut authors = BTreeMap::new();
+    for check in checks {
+        let is_same = |old: &RequiredCheck| {
+            old.name == check.name
+                && matches!((&old.rule, &check.rule), (Rule::Hook(before), Rule::Hook(after)) if before == after)
+        };
+        if earlier.iter().any(is_same) {
+            let author = present.required.author_of(&check.name).cloned().unwrap_or_default();
+            authors.insert(check.name.clone(), author);
+        }
+    }
+    Ok(authors)
+}
+
+async fn show_checks(service: &Service, repository: &RepositoryName) -> Result<wire::Checks, Error> {
+    let settings = braid_catalog::get_checks(&service.catalog, repository).await?;
+    let hooks = match settings.hooks {
+        HookMode::Off => "off",
+        HookMode::Auto => "auto",
+        HookMode::On => "on",
+    };
+    Ok(wire::Checks::new(&settings.required.document, hooks, settings.revision()))
 }
 
 /// Parses a document that a caller has sent.

@@ -4,73 +4,75 @@
 
 use std::collections::BTreeSet;
 
-use braid_catalog::CommitFiles;
+use braid_catalog::{CommitFiles, SystemScope, get_branch, get_repository, open_commit_files, stat_object};
 use braid_checks::{Dialect, RequiredCheck, Source, script_warnings};
 use braid_policy::{Action, EVERY_REF, Resource};
 use braid_tables::ENTRIES;
 use braid_types::{Code, Error, ObjectPath, PathPattern, Reason, RefExpression, RepositoryName, Result};
 
 use super::run::Run;
-use crate::operation::unmatched_branches::{LOOKUPS, pass_on};
+use crate::operation::unmatched_branches::{
+    LOOKUPS, describe_unmatched_branch, describe_unmatched_branches, pass_on,
+};
 use crate::service::Service;
 use crate::service::caller::{Caller, Warnings};
 
-impl Service {
-    pub(crate) async fn warn_of_checks(
-        &self,
-        caller: &Caller,
-        repository: &RepositoryName,
-        checks: &[RequiredCheck],
-    ) {
-        let mut warnings: Vec<String> = checks.iter().flat_map(RequiredCheck::warnings).collect();
-        let (rights, name) = (&caller.principal.rights, repository.as_str());
-        let branches = distinct(checks, |check| check.branches.iter().map(PathPattern::as_str).collect());
-        warnings.extend(
-            Box::pin(self.unmatched_branches(caller, repository, branches)).await.unwrap_or_default(),
-        );
-        if rights.allows(&Action::ListObjects.on(Resource::Prefix(name, EVERY_REF, ENTRIES))) {
-            warnings.extend(Box::pin(self.missed_tables(repository, checks)).await.unwrap_or_default());
-        }
-        warnings.extend(Box::pin(self.unknown_people(checks)).await);
-        pass_on(&caller.warnings, &warnings);
+pub(crate) async fn warn_of_checks(
+    service: &Service,
+    caller: &Caller,
+    repository: &RepositoryName,
+    checks: &[RequiredCheck],
+) {
+    let mut warnings: Vec<String> = checks.iter().flat_map(RequiredCheck::warnings).collect();
+    let (rights, name) = (&caller.principal.rights, repository.as_str());
+    let branches = distinct(checks, |check| check.branches.iter().map(PathPattern::as_str).collect());
+    warnings.extend(
+        Box::pin(describe_unmatched_branches(service, caller, repository, branches))
+            .await
+            .unwrap_or_default(),
+    );
+    if rights.allows(&Action::ListObjects.on(Resource::Prefix(name, EVERY_REF, ENTRIES))) {
+        warnings.extend(Box::pin(find_missed_tables(service, repository, checks)).await.unwrap_or_default());
     }
+    warnings.extend(Box::pin(find_unknown_people(service, checks)).await);
+    pass_on(&caller.warnings, &warnings);
+}
 
-    /// Finds paths that have nothing on the default branch, but are the name of a table or a namespace there.
-    async fn missed_tables(
-        &self,
-        repository: &RepositoryName,
-        checks: &[RequiredCheck],
-    ) -> Result<Vec<String>> {
-        let record = self.catalog.repository(repository).await?;
-        let head = self.catalog.branch(repository, &record.default_branch).await?.head;
-        let files = self.catalog.commit_files(&record, Some(head)).await?;
-        let mut warnings = Vec::new();
-        for path in distinct(checks, RequiredCheck::paths) {
-            let start = path.trim_end_matches(['*', '/']);
-            let meant = format!("{ENTRIES}{}", start.replace('.', "/"));
-            if !start.is_empty() && has(&files, &meant).await? && files.usage(start).await?.entries == 0 {
-                warnings.push(format!("'{path}' selects no Iceberg table: for that, write '{meant}'"));
-            }
+/// Finds paths that have nothing on the default branch, but are the name of a table or a namespace there.
+async fn find_missed_tables(
+    service: &Service,
+    repository: &RepositoryName,
+    checks: &[RequiredCheck],
+) -> Result<Vec<String>> {
+    let record = get_repository(&service.catalog, repository).await?;
+    let head = get_branch(&service.catalog, repository, &record.default_branch).await?.head;
+    let files = open_commit_files(&service.catalog, &record, Some(head)).await?;
+    let mut warnings = Vec::new();
+    for path in distinct(checks, RequiredCheck::paths) {
+        let start = path.trim_end_matches(['*', '/']);
+        let meant = format!("{ENTRIES}{}", start.replace('.', "/"));
+        if !start.is_empty() && has(&files, &meant).await? && files.usage(start).await?.entries == 0 {
+            warnings.push(format!("'{path}' selects no Iceberg table: for that, write '{meant}'"));
         }
-        Ok(warnings)
     }
+    Ok(warnings)
+}
 
-    async fn unknown_people(&self, checks: &[RequiredCheck]) -> Vec<String> {
-        let mut warnings = Vec::new();
-        for user in distinct(checks, |check| check.users().iter().map(String::as_str).collect()) {
-            let found = self.keys.user(user).await.map_err(Error::from);
-            if found.is_err_and(|error| error.code() == Code::UserNotFound) {
-                warnings.push(format!("there is no user '{user}' now"));
-            }
+async fn find_unknown_people(service: &Service, checks: &[RequiredCheck]) -> Vec<String> {
+    let mut warnings = Vec::new();
+    for user in distinct(checks, |check| check.users().iter().map(String::as_str).collect()) {
+        let found = service.keys.user(user).await.map_err(Error::from);
+        if found.is_err_and(|error| error.code() == Code::UserNotFound) {
+            warnings.push(format!("there is no user '{user}' now"));
         }
-        for group in distinct(checks, |check| check.groups().iter().map(String::as_str).collect()) {
-            let found = self.keys.group(group).await.map_err(Error::from);
-            if found.is_err_and(|error| error.reason() == Some(Reason::GroupNotFound)) {
-                warnings.push(format!("there is no group '{group}' now"));
-            }
-        }
-        warnings
     }
+    for group in distinct(checks, |check| check.groups().iter().map(String::as_str).collect()) {
+        let found = service.keys.group(group).await.map_err(Error::from);
+        if found.is_err_and(|error| error.reason() == Some(Reason::GroupNotFound)) {
+            warnings.push(format!("there is no group '{group}' now"));
+        }
+    }
+    warnings
 }
 
 impl Run<'_> {
@@ -92,8 +94,13 @@ impl Run<'_> {
             for pattern in action.patterns_of_existing_branches() {
                 let (text, matches) = (pattern.text.as_str(), |name: &str| pattern.matches(name));
                 if seen.len() < LOOKUPS && seen.insert((path, text)) {
-                    let unmatched =
-                        self.service.unmatched_branch(rights, repository, [text, pattern.prefix()], &matches);
+                    let unmatched = describe_unmatched_branch(
+                        self.service,
+                        rights,
+                        repository,
+                        [text, pattern.prefix()],
+                        &matches,
+                    );
                     found.extend(unmatched.await.unwrap_or_default());
                 }
             }
@@ -127,7 +134,9 @@ impl Run<'_> {
 
     async fn doubts_of_script(&self, at: &str, path: &str) -> Result<Vec<String>> {
         let (at, path) = (RefExpression::parse(at)?, ObjectPath::existing(path)?);
-        let object = self.service.catalog.stat(&self.change.repository.name, &at, &path).await?;
+        let object =
+            stat_object(&self.service.catalog, &SystemScope, &self.change.repository.name, &at, &path)
+                .await?;
         Ok(script_warnings(&self.content(&object).await?, Dialect::LakeFs))
     }
 }

@@ -4,7 +4,7 @@ use std::collections::{BTreeSet, HashSet};
 use std::sync::Arc;
 
 use braid_boxed::boxed;
-use braid_catalog::{FileUsage, Folder};
+use braid_catalog::{FileUsage, Folder, guard_namespace};
 use braid_objects::{Leftover, ObjectError, ObjectStore};
 use braid_types::{Code, Error, Result};
 
@@ -67,7 +67,7 @@ pub(super) fn batches<'a>(service: &'a Service, files: &'a [StoredFile]) -> Resu
 impl Batch<'_> {
     /// Deletes the files, and returns what is left of them. It adds an error to `failed` for each that the store has kept.
     pub(super) async fn erase(&self, failed: &mut Vec<Error>) -> Result<Vec<Remnant>> {
-        let permit = self.service.catalog.deletion_guard(self.namespace).permit(FileUsage::Erased).await?;
+        let permit = guard_namespace(&self.service.catalog, self.namespace).permit(FileUsage::Erased).await?;
         let leftovers = erase_files(&permit, &*self.store()?, &self.keys).await;
         for left in leftovers.iter().flatten().filter(|left| left.is_certain) {
             let code = if left.may_pass { Code::Unavailable } else { Code::PreconditionFailed };
@@ -98,54 +98,55 @@ impl Batch<'_> {
     }
 }
 
+/// Returns the copies that were made of a plan's erased inline objects for presigned URLs, in order.
 #[boxed]
-impl Service {
-    /// Returns the copies that were made of a plan's erased inline objects for presigned URLs, in order.
-    pub(super) async fn inline_copies_of(&self, plan: &Plan) -> Result<Vec<StoredFile>> {
-        let erased = self.namespaces.erased();
-        let mut files = Vec::new();
-        for (repository, namespace) in &plan.namespaces {
-            let objects = plan
-                .objects
-                .iter()
-                .filter(|object| object.repository == *repository && object.inline_copy.is_some());
-            let objects = objects.filter(|object| erased.get(plan.id_of(object)).is_some());
-            let names: HashSet<&str> = objects.filter_map(|object| object.inline_copy.as_deref()).collect();
-            if names.is_empty() {
-                continue;
-            }
-            let keys = self.namespaces.open(namespace)?.store.keys_with_versions(Folder::Inline.key()).await;
-            let mut keys = keys.map_err(|error| store_error(&error, namespace))?;
-            keys.retain(|key| key.rsplit_once('/').is_some_and(|(_, name)| names.contains(name)));
-            // A store that may not list versions hides deleted copies, and says so only when it is asked about some key.
-            if keys.is_empty() {
-                keys.extend(names.iter().min().map(|name| format!("{}{name}", Folder::Inline.key())));
-            }
-            files.extend(keys.iter().map(|key| StoredFile {
+pub(super) async fn find_inline_copies(service: &Service, plan: &Plan) -> Result<Vec<StoredFile>> {
+    let erased = service.namespaces.erased();
+    let mut files = Vec::new();
+    for (repository, namespace) in &plan.namespaces {
+        let objects = plan
+            .objects
+            .iter()
+            .filter(|object| object.repository == *repository && object.inline_copy.is_some());
+        let objects = objects.filter(|object| erased.get(plan.id_of(object)).is_some());
+        let names: HashSet<&str> = objects.filter_map(|object| object.inline_copy.as_deref()).collect();
+        if names.is_empty() {
+            continue;
+        }
+        let keys = service.namespaces.open(namespace)?.store.keys_with_versions(Folder::Inline.key()).await;
+        let mut keys = keys.map_err(|error| store_error(&error, namespace))?;
+        keys.retain(|key| key.rsplit_once('/').is_some_and(|(_, name)| names.contains(name)));
+        // A store that may not list versions hides deleted copies, and says so only when it is asked about some key.
+        if keys.is_empty() {
+            keys.extend(names.iter().min().map(|name| format!("{}{name}", Folder::Inline.key())));
+        }
+        files.extend(
+            keys.iter().map(|key| StoredFile {
                 namespace: namespace.clone(),
                 address: format!("{namespace}/{key}"),
-            }));
-        }
-        files.sort_unstable();
-        Ok(files)
+            }),
+        );
     }
+    files.sort_unstable();
+    Ok(files)
+}
 
-    /// Drops the remnants whose files are certainly gone, for example an imported original that its owner has deleted.
-    pub(super) async fn drop_vanished(&self, remnants: &mut Vec<Remnant>) {
-        let addresses = remnants.iter().filter_map(Remnant::file);
-        let mut files: Vec<_> = addresses
-            .map(|address| StoredFile { namespace: String::new(), address: address.to_owned() })
-            .collect();
-        files.sort_unstable();
-        files.dedup();
-        let mut gone = HashSet::new();
-        for batch in batches(self, &files).unwrap_or_default() {
-            let Ok(left) = batch.look().await else { continue };
-            gone.extend(batch.keys.iter().map(|key| batch.address_of(key)));
-            for remnant in left {
-                gone.remove(&remnant.subject);
-            }
+/// Drops the remnants whose files are certainly gone, for example an imported original that its owner has deleted.
+#[boxed]
+pub(super) async fn drop_vanished(service: &Service, remnants: &mut Vec<Remnant>) {
+    let addresses = remnants.iter().filter_map(Remnant::file);
+    let mut files: Vec<_> = addresses
+        .map(|address| StoredFile { namespace: String::new(), address: address.to_owned() })
+        .collect();
+    files.sort_unstable();
+    files.dedup();
+    let mut gone = HashSet::new();
+    for batch in batches(service, &files).unwrap_or_default() {
+        let Ok(left) = batch.look().await else { continue };
+        gone.extend(batch.keys.iter().map(|key| batch.address_of(key)));
+        for remnant in left {
+            gone.remove(&remnant.subject);
         }
-        remnants.retain(|remnant| remnant.file().is_none_or(|address| !gone.contains(address)));
     }
+    remnants.retain(|remnant| remnant.file().is_none_or(|address| !gone.contains(address)));
 }

@@ -5,7 +5,11 @@
 use std::collections::{BTreeSet, HashMap};
 
 use braid_boxed::boxed;
-use braid_catalog::{AffectedRepository, DataVersion, ListRequest, RepositoryRecord, Sharing, WantedData};
+use braid_catalog::{
+    AffectedRepository, DataVersion, ListRequest, RepositoryRecord, Sharing, SystemScope, WantedData,
+    list_data_versions, open_object_cursor, visit_versions,
+};
+use braid_policy::PathFilter;
 use braid_types::{PathPrefix, RefExpression, Result, ShellWord};
 
 use super::planning::Planner;
@@ -67,7 +71,7 @@ impl Planner<'_> {
                 }
                 Ok(())
             };
-            self.service.catalog.visit_versions(repository, &wanted, self.progress, &mut visit).await?;
+            visit_versions(&self.service.catalog, repository, &wanted, self.progress, &mut visit).await?;
             for path in paths {
                 let what = format!(
                     "Selected data was moved or copied from or to this place, which has had other content too. If that must go as well, \
@@ -91,7 +95,7 @@ impl Planner<'_> {
         let logs: HashMap<_, _> = selected.oldest_logs.iter().map(|log| (id(log), &log.path)).collect();
         let checksums = selected.oldest_logs.iter().map(|log| log.checksum.clone()).collect();
         let wanted = WantedData { checksums, ..WantedData::default() };
-        for other in self.service.catalog.data_versions(self.home, &wanted, self.progress).await? {
+        for other in list_data_versions(&self.service.catalog, self.home, &wanted, self.progress).await? {
             let Some(path) = logs.get(&id(&other)).filter(|path| ***path != other.path) else { continue };
             let former = selected
                 .directories
@@ -105,14 +109,18 @@ impl Planner<'_> {
     async fn is_empty_now(&self, repository: &RepositoryRecord, directory: &str) -> Result<bool> {
         let list = ListRequest { prefix: PathPrefix::new(directory)?, ..ListRequest::default() };
         let branch = RefExpression::parse(repository.default_branch.as_str())?;
-        Ok(self
-            .service
-            .catalog
-            .object_cursor(&repository.name, &branch, &list)
-            .await?
-            .next_items(1)
-            .await?
-            .is_empty())
+        Ok(open_object_cursor(
+            &self.service.catalog,
+            &SystemScope,
+            &PathFilter::ALL,
+            &repository.name,
+            &branch,
+            &list,
+        )
+        .await?
+        .next_items(1)
+        .await?
+        .is_empty())
     }
 }
 

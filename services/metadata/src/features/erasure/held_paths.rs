@@ -3,8 +3,11 @@
 use std::time::Duration;
 
 use braid_boxed::boxed;
-use braid_catalog::{Catalog, ListRequest, Listing, LogRequest, PageRequest, TABLE_ENTRIES};
-use braid_policy::Action;
+use braid_catalog::{
+    Catalog, ListRequest, Listing, LogRequest, PageRequest, SystemScope, TABLE_ENTRIES, get_repository,
+    list_branches, open_log, open_object_cursor,
+};
+use braid_policy::{Action, PathFilter};
 use braid_types::{BranchName, Code, Error, ObjectPath, PathPrefix, RefExpression, RepositoryName, Result};
 
 use super::meant_paths::find_meant_path;
@@ -91,13 +94,13 @@ impl<'a> Covered<'a> {
 impl Covered<'_> {
     /// Searches the default branch with its history, and the other branches as they are now.
     async fn find(&self) -> Result<bool> {
-        let default = self.catalog.repository(self.repository).await?.default_branch;
+        let default = get_repository(self.catalog, self.repository).await?.default_branch;
         if self.find_on(&default).await? || self.find_in_history(&default).await? {
             return Ok(true);
         }
         let mut page = PageRequest::default();
         loop {
-            let branches = self.catalog.list_branches(self.repository, "", &page).await?;
+            let branches = list_branches(self.catalog, self.repository, "", &page).await?;
             for branch in branches.items.iter().filter(|branch| branch.name != default) {
                 match self.find_on(&branch.name).await {
                     Ok(false) => {}
@@ -130,7 +133,9 @@ impl Covered<'_> {
 
     async fn list_first(&self, branch: &RefExpression, prefix: PathPrefix) -> Result<Option<Listing>> {
         let list = ListRequest { prefix, ..ListRequest::default() };
-        let mut cursor = self.catalog.object_cursor(self.repository, branch, &list).await?;
+        let mut cursor =
+            open_object_cursor(self.catalog, &SystemScope, &PathFilter::ALL, self.repository, branch, &list)
+                .await?;
         Ok(cursor.next_items(1).await?.pop())
     }
 
@@ -144,7 +149,7 @@ impl Covered<'_> {
             paths: self.objects.clone(),
             prefixes: self.directories.clone(),
         };
-        match self.catalog.log(self.repository, request).await?.next().await {
+        match open_log(self.catalog, &SystemScope, self.repository, request).await?.next().await {
             Err(expired) if expired.code() == Code::DataNotFound => Ok(false),
             changed => Ok(changed?.is_some()),
         }

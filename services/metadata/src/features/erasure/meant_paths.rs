@@ -1,7 +1,11 @@
 //! The path that a user has probably meant by one that does not exist.
 
 use braid_boxed::boxed;
-use braid_catalog::{Catalog, ListRequest, Listing, PageRequest};
+use braid_catalog::{
+    Catalog, ListRequest, Listing, PageRequest, SystemScope, get_repository, list_branches,
+    open_object_cursor,
+};
+use braid_policy::PathFilter;
 use braid_types::{PathPrefix, RefExpression, RepositoryName, Result};
 
 /// Maximum number of names in one directory that are compared.
@@ -14,7 +18,7 @@ pub(super) async fn find_meant_path(
     repository: &RepositoryName,
     typed: &str,
 ) -> Result<Option<String>> {
-    let default = catalog.repository(repository).await?.default_branch;
+    let default = get_repository(catalog, repository).await?.default_branch;
     let tree = Tree { catalog, repository, branch: RefExpression::parse(default.as_str())? };
     let mut rest = typed.trim_start_matches('/');
     loop {
@@ -39,7 +43,7 @@ struct Tree<'a> {
 impl Tree<'_> {
     async fn has_branch(&self, name: &str) -> Result<bool> {
         let page = PageRequest::default();
-        let branches = self.catalog.list_branches(self.repository, name, &page).await?;
+        let branches = list_branches(self.catalog, self.repository, name, &page).await?;
         Ok(branches.items.iter().any(|branch| branch.name.as_str() == name))
     }
 
@@ -68,7 +72,15 @@ impl Tree<'_> {
             delimiter: "/".to_owned(),
             ..ListRequest::default()
         };
-        let mut cursor = self.catalog.object_cursor(self.repository, &self.branch, &list).await?;
+        let mut cursor = open_object_cursor(
+            self.catalog,
+            &SystemScope,
+            &PathFilter::ALL,
+            self.repository,
+            &self.branch,
+            &list,
+        )
+        .await?;
         let items = cursor.next_items(count).await?;
         let path = |item: Listing| match item {
             Listing::Object(object) => object.path.as_str().to_owned(),

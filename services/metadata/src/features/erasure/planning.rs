@@ -7,6 +7,7 @@ use braid_auth::Principal;
 use braid_boxed::boxed;
 use braid_catalog::{
     AffectedRepository, CheckLogs, DataVersion, ErasedPaths, Folder, RepositoryRecord, Sharing,
+    check_logs_since, find_sharing, get_repository, list_all_repositories,
 };
 use braid_memory_budget::{Reservation, budget};
 use braid_types::erasure::ErasedData;
@@ -17,6 +18,7 @@ use super::checksums::UncheckedFiles;
 use super::documents::{Plan, PlannedObject, PlannedRef, Relation, Storage};
 use super::selection::Selection;
 use super::survey::Survey;
+use crate::features::erasure::bucket::drop_vanished;
 use crate::features::tables::Branches;
 use crate::permissions::{authorize, explained, to_erase};
 use crate::service::Service;
@@ -98,7 +100,7 @@ impl Planner<'_> {
         plan.remnants.extend(unchecked.remnant());
         if !sharing.originals.is_empty() || plan.objects.iter().any(|object| object.erased_by.is_some()) {
             // An original may be gone, and the user may have deleted what an earlier receipt lists.
-            self.service.drop_vanished(&mut plan.remnants).await;
+            drop_vanished(self.service, &mut plan.remnants).await;
         }
         Ok(plan)
     }
@@ -154,11 +156,14 @@ impl Planner<'_> {
 
     /// Returns all that shares the data. The files of Iceberg tables have the paths of their owners.
     pub(super) async fn sharing(&self, selected: &[DataVersion]) -> Result<Sharing> {
-        let mut sharing = self
-            .service
-            .catalog
-            .find_sharing(self.home, selected, &*self.service.namespaces, self.progress)
-            .await?;
+        let mut sharing = find_sharing(
+            &self.service.catalog,
+            self.home,
+            selected,
+            &*self.service.namespaces,
+            self.progress,
+        )
+        .await?;
         for AffectedRepository { repository, objects, refs } in &mut sharing.repositories {
             self.tables(repository).add_owners(objects, refs).await?;
         }
@@ -178,7 +183,7 @@ impl Planner<'_> {
 
     /// Returns those repositories of a plan that still exist.
     pub(super) async fn repositories_of(&self, plan: &Plan) -> Result<Vec<RepositoryRecord>> {
-        let mut all = self.service.catalog.all_repositories().await?;
+        let mut all = list_all_repositories(&self.service.catalog).await?;
         all.retain(|repository| {
             plan.namespace_of(repository.name.as_str()) == &*repository.storage_namespace
         });
@@ -193,7 +198,7 @@ impl Planner<'_> {
             .iter()
             .filter(|repository| with_objects.contains(repository.name.as_str()))
             .collect();
-        self.service.catalog.check_logs_since(&affected, plan.uploaded_since()).await
+        check_logs_since(&self.service.catalog, &affected, plan.uploaded_since()).await
     }
 }
 
@@ -224,7 +229,7 @@ impl Planner<'_> {
     pub(super) async fn erased_paths<'p>(&self, plan: &'p Plan) -> Result<Vec<ErasedPaths<'p>>> {
         let mut all = Vec::new();
         for (name, namespace) in &plan.namespaces {
-            let repository = self.service.catalog.repository(&name.parse()?).await?;
+            let repository = get_repository(&self.service.catalog, &name.parse()?).await?;
             if *repository.storage_namespace != **namespace {
                 return Err(plan_changed(&format!("repository '{name}' was replaced")));
             }

@@ -5,17 +5,20 @@ use std::sync::atomic::{AtomicU64, Ordering};
 
 use braid_auth::Principal;
 use braid_boxed::boxed;
-use braid_catalog::{ErasureRecord, ErasureState, RepositoryRecord, with_ticks};
+use braid_catalog::{
+    ErasureRecord, ErasureState, RepositoryRecord, find_repository_of_erasure, get_repository, with_ticks,
+};
 use braid_policy::{Action, Resource};
 use braid_types::{Code, ErasureId, RepositoryName, Result, Time};
 use braid_wire::{self as wire, ErasureReport};
 use futures::future::BoxFuture;
-use futures::stream::BoxStream;
-use futures::{StreamExt, TryStreamExt, stream};
+use futures::stream::{self, BoxStream};
+use futures::{StreamExt, TryStreamExt};
 
 use super::documents::{Plan, PlannedObject, PlannedRef, Relation, Storage};
 use super::planning::{PlanMemory, Planner};
 use super::remnants::Remnant;
+use crate::features::erasure::get_erasure_runner;
 use crate::permissions::{authorize, explained};
 use crate::service::Service;
 use crate::service::blocking::may_block;
@@ -39,58 +42,56 @@ impl Work {
     }
 }
 
-impl Service {
-    /// Returns the repository of a name that has an erasure. It may have been deleted, and then its name does not give its receipts
-    /// to the administrators of a later one.
-    #[boxed]
-    pub(super) async fn home_of(
-        &self,
-        principal: &Principal,
-        name: &RepositoryName,
-        id: Option<ErasureId>,
-    ) -> Result<RepositoryRecord> {
-        let home = self.catalog.repository_of_erasure(name, id).await?;
-        match self.catalog.repository(name).await {
-            Ok(present) if present.id == home.id => {}
-            Err(error) if error.code() != Code::RepositoryNotFound => return Err(error),
-            _ => {
-                authorize(principal, &[Action::ReadAudit.on(Resource::Installation)]).map_err(|refusal| {
-                    explained(&format!("the erasure is of a repository '{name}' that was deleted"), &refusal)
-                })?;
-            }
+/// Returns the repository of a name that has an erasure. It may have been deleted, and then its name does not give its receipts
+/// to the administrators of a later one.
+#[boxed]
+pub(super) async fn find_erasure_home(
+    service: &Service,
+    principal: &Principal,
+    name: &RepositoryName,
+    id: Option<ErasureId>,
+) -> Result<RepositoryRecord> {
+    let home = find_repository_of_erasure(&service.catalog, name, id).await?;
+    match get_repository(&service.catalog, name).await {
+        Ok(present) if present.id == home.id => {}
+        Err(error) if error.code() != Code::RepositoryNotFound => return Err(error),
+        _ => {
+            authorize(principal, &[Action::ReadAudit.on(Resource::Installation)]).map_err(|refusal| {
+                explained(&format!("the erasure is of a repository '{name}' that was deleted"), &refusal)
+            })?;
         }
-        Ok(home)
     }
+    Ok(home)
+}
 
-    /// Streams the progress of some work, and then its result. The work stops when the stream is dropped. With the id of an erasure
-    /// that is only `read`, its repository may have been deleted.
-    pub(super) async fn reporting<R: Send + 'static>(
-        &self,
-        caller: &Caller,
-        (repository, read): (RepositoryName, Option<ErasureId>),
-        request: R,
-        handle: for<'w> fn(&'w Work, R) -> BoxFuture<'w, Result<Reports>>,
-    ) -> Result<BoxStream<'static, Result<ErasureReport>>> {
-        let progress = Arc::<AtomicU64>::default();
-        let work = Work {
-            service: self.erasures().service()?,
-            principal: caller.principal.clone(),
-            home: match read {
-                Some(_) => self.home_of(&caller.principal, &repository, read).await?,
-                None => self.catalog.repository(&repository).await?,
-            },
-            progress: Arc::clone(&progress),
-            memory: PlanMemory::default(),
-        };
-        let working = async move {
-            let _turn = work.service.erasures().turn_of(&work.principal.user).await;
-            let reports = may_block(handle(&work, request)).await?;
-            // The items are in memory until the last one is sent.
-            let memory = work.memory;
-            Ok(Box::new(reports.inspect(move |_| _ = std::hint::black_box(&memory))) as Reports)
-        };
-        Ok(with_progress(Box::pin(working), progress))
-    }
+/// Streams the progress of some work, and then its result. The work stops when the stream is dropped. With the id of an erasure
+/// that is only `read`, its repository may have been deleted.
+pub(super) async fn report_progress<R: Send + 'static>(
+    service: &Service,
+    caller: &Caller,
+    (repository, read): (RepositoryName, Option<ErasureId>),
+    request: R,
+    handle: for<'w> fn(&'w Work, R) -> BoxFuture<'w, Result<Reports>>,
+) -> Result<BoxStream<'static, Result<ErasureReport>>> {
+    let progress = Arc::<AtomicU64>::default();
+    let work = Work {
+        service: get_erasure_runner(service).service()?,
+        principal: caller.principal.clone(),
+        home: match read {
+            Some(_) => find_erasure_home(service, &caller.principal, &repository, read).await?,
+            None => get_repository(&service.catalog, &repository).await?,
+        },
+        progress: Arc::clone(&progress),
+        memory: PlanMemory::default(),
+    };
+    let working = async move {
+        let _turn = get_erasure_runner(&work.service).turn_of(&work.principal.user).await;
+        let reports = may_block(handle(&work, request)).await?;
+        // The items are in memory until the last one is sent.
+        let memory = work.memory;
+        Ok(Box::new(reports.inspect(move |_| _ = std::hint::black_box(&memory))) as Reports)
+    };
+    Ok(with_progress(Box::pin(working), progress))
 }
 
 fn with_progress(

@@ -2,10 +2,13 @@
 
 use braid_auth::{Freshness, Principal};
 use braid_boxed::boxed;
-use braid_catalog::{ErasureRecord, ErasureState, RepositoryRecord, RequestContext};
+use braid_catalog::{
+    ErasureRecord, ErasureState, OwnedScope, RepositoryRecord, RequestContext, check_erasure, check_owner,
+    request_erasure,
+};
 use braid_types::{Code, ErasureId, Error, Reason, Result, limits};
 use braid_wire as wire;
-use futures::stream;
+use futures::{Stream, stream};
 
 use super::documents::{Documents, PLAN, Plan, hash_of, to_json};
 use super::planning::{authorize_in, digest, plan_changed};
@@ -13,6 +16,8 @@ use super::reports::{self, Reports, Work, of_plan, only};
 use super::rules::check_reason;
 use crate::call::stream::Batches;
 use crate::call::{Reply, call};
+use crate::features::erasure::reports::{find_erasure_home, report_progress};
+use crate::features::erasure::run::spawn_erasure;
 use crate::permissions::user_hasher;
 use crate::service::Service;
 use crate::service::caller::Caller;
@@ -22,142 +27,141 @@ const PART_BYTES: usize = 256 << 10;
 
 type ReportStream<'a> = Reply<'a, Batches<wire::ErasureReport>>;
 
-impl Service {
-    /// Streams all that an erasure would affect.
-    pub fn plan_erasure<'a>(&'a self, caller: &'a Caller, request: wire::PlanErasure) -> ReportStream<'a> {
-        let call = call!(PLAN_ERASURE, request.repository);
-        let open = move |request: wire::PlanErasure| {
-            self.reporting(caller, (request.repository, None), request.selection, Work::plan)
-        };
-        self.stream(caller, call, request, open)
-    }
+/// Streams all that an erasure would affect.
+pub(crate) fn plan_erasure<'a>(
+    service: &'a Service,
+    caller: &'a Caller,
+    request: wire::PlanErasure,
+) -> ReportStream<'a> {
+    let call = call!(PLAN_ERASURE, request.repository);
+    let open = move |request: wire::PlanErasure| {
+        report_progress(service, caller, (request.repository, None), request.selection, Work::plan)
+    };
+    service.stream(caller, call, request, open)
+}
 
-    /// Starts an erasure if its plan is unchanged, or stores it for an approval.
-    pub fn start_erasure<'a>(&'a self, caller: &'a Caller, request: wire::StartErasure) -> ReportStream<'a> {
-        let reason = &request.reason[..request.reason.floor_char_boundary(limits::ERASURE_REASON_BYTES)];
-        let call = call!(START_ERASURE, request.repository).about(format!("reason: {reason}"));
-        let open = move |request: wire::StartErasure, by| {
-            self.reporting(caller, (request.repository.clone(), None), (request, by), Work::start)
-        };
-        self.write_with_progress(caller, call, request, open)
-    }
+/// Starts an erasure if its plan is unchanged, or stores it for an approval.
+pub(crate) fn start_erasure<'a>(
+    service: &'a Service,
+    caller: &'a Caller,
+    request: wire::StartErasure,
+) -> ReportStream<'a> {
+    let reason = &request.reason[..request.reason.floor_char_boundary(limits::ERASURE_REASON_BYTES)];
+    let call = call!(START_ERASURE, request.repository).about(format!("reason: {reason}"));
+    let open = move |request: wire::StartErasure, by| {
+        report_progress(service, caller, (request.repository.clone(), None), (request, by), Work::start)
+    };
+    service.write_with_progress(caller, call, request, open)
+}
 
-    /// Starts an erasure that another user has requested.
-    pub fn approve_erasure<'a>(
-        &'a self,
-        caller: &'a Caller,
-        request: wire::ApproveErasure,
-    ) -> ReportStream<'a> {
-        let call = call!(APPROVE_ERASURE, request.repository).about(format!("erasure {}", request.id));
-        let open = move |request: wire::ApproveErasure, _| {
-            self.reporting(caller, (request.repository, None), request.id, Work::approve)
-        };
-        self.write_with_progress(caller, call, request, open)
-    }
+/// Starts an erasure that another user has requested.
+pub(crate) fn approve_erasure<'a>(
+    service: &'a Service,
+    caller: &'a Caller,
+    request: wire::ApproveErasure,
+) -> ReportStream<'a> {
+    let call = call!(APPROVE_ERASURE, request.repository).about(format!("erasure {}", request.id));
+    let open = move |request: wire::ApproveErasure, _| {
+        report_progress(service, caller, (request.repository, None), request.id, Work::approve)
+    };
+    service.write_with_progress(caller, call, request, open)
+}
 
-    /// Streams the plan of an erasure, as its receipt has it if it has finished.
-    pub fn read_erasure<'a>(&'a self, caller: &'a Caller, request: wire::ReadErasure) -> ReportStream<'a> {
-        let call = call!(READ_ERASURE, request.repository);
-        let open = move |request: wire::ReadErasure| {
-            self.reporting(caller, (request.repository, Some(request.id)), request.id, Work::read)
-        };
-        self.stream(caller, call, request, open)
-    }
+/// Streams the plan of an erasure, as its receipt has it if it has finished.
+pub(crate) fn read_erasure<'a>(
+    service: &'a Service,
+    caller: &'a Caller,
+    request: wire::ReadErasure,
+) -> ReportStream<'a> {
+    let call = call!(READ_ERASURE, request.repository);
+    let open = move |request: wire::ReadErasure| {
+        report_progress(service, caller, (request.repository, Some(request.id)), request.id, Work::read)
+    };
+    service.stream(caller, call, request, open)
+}
 
-    /// Checks the receipt of an erasure against the bucket.
-    pub fn verify_erasure<'a>(
-        &'a self,
-        caller: &'a Caller,
-        request: wire::VerifyErasure,
-    ) -> ReportStream<'a> {
-        let call = call!(VERIFY_ERASURE, request.repository);
-        let open = move |request: wire::VerifyErasure| {
-            self.reporting(caller, (request.repository.clone(), Some(request.id)), request, Work::verify)
-        };
-        self.stream(caller, call, request, open)
-    }
+/// Checks the receipt of an erasure against the bucket.
+pub(crate) fn verify_erasure<'a>(
+    service: &'a Service,
+    caller: &'a Caller,
+    request: wire::VerifyErasure,
+) -> ReportStream<'a> {
+    let call = call!(VERIFY_ERASURE, request.repository);
+    let open = move |request: wire::VerifyErasure| {
+        report_progress(
+            service,
+            caller,
+            (request.repository.clone(), Some(request.id)),
+            request,
+            Work::verify,
+        )
+    };
+    service.stream(caller, call, request, open)
+}
 
-    /// Returns the state of an erasure.
-    pub fn get_erasure<'a>(
-        &'a self,
-        caller: &'a Caller,
-        request: wire::GetErasure,
-    ) -> Reply<'a, wire::Erasure> {
-        let call = call!(GET_ERASURE, request.repository).acknowledging();
-        let handle = move |wire::GetErasure { repository, id, .. }| async move {
-            let home = self.home_of(&caller.principal, &repository, Some(id)).await?;
-            Ok(reports::erasure(&repository, id, self.catalog.erasure(&home, id).await?))
-        };
-        self.read(caller, call, request, handle)
-    }
+/// Returns the state of an erasure.
+pub(crate) async fn get_erasure(
+    service: &Service,
+    caller: &Caller,
+    wire::GetErasure { repository, id, .. }: wire::GetErasure,
+) -> Result<wire::Erasure> {
+    let home = find_erasure_home(service, &caller.principal, &repository, Some(id)).await?;
+    Ok(reports::erasure(&repository, id, braid_catalog::get_erasure(&service.catalog, &home, id).await?))
+}
 
-    /// Lists a page of a repository's erasures, the newest first. Its token is the id of its last one.
-    pub fn list_erasures<'a>(
-        &'a self,
-        caller: &'a Caller,
-        request: wire::ListErasures,
-    ) -> Reply<'a, wire::Page<wire::Erasure>> {
-        let call = call!(LIST_ERASURES, request.repository).scan();
-        let handle = move |request: wire::ListErasures| async move {
-            let mut all = self
-                .catalog
-                .erasures(&self.home_of(&caller.principal, &request.repository, None).await?)
-                .await?;
-            if let Some(token) = request.page_token {
-                let invalid = || {
-                    Error::new(
-                        Code::InvalidPageToken,
-                        &token,
-                        "the page token belongs to another list or is damaged",
-                    )
-                };
-                all.drain(..=all.iter().position(|(id, _)| id.to_hex() == token).ok_or_else(invalid)?);
-            }
-            // Reasons are long, so a page of the usual size might not fit into a message.
-            let size = wire::page_items(request.page_size).clamp(1, 500);
-            let next_page_token = (all.len() > size).then(|| all[size - 1].0.to_hex());
-            let items = all
-                .into_iter()
-                .take(size)
-                .map(|(id, record)| reports::erasure(&request.repository, id, record));
-            Ok(wire::Page { items: items.collect(), next_page_token })
+/// Lists a page of a repository's erasures, the newest first. Its token is the id of its last one.
+pub(crate) async fn list_erasures(
+    service: &Service,
+    caller: &Caller,
+    request: wire::ListErasures,
+) -> Result<wire::Page<wire::Erasure>> {
+    let mut all = braid_catalog::list_erasures(
+        &service.catalog,
+        &find_erasure_home(service, &caller.principal, &request.repository, None).await?,
+    )
+    .await?;
+    if let Some(token) = request.page_token {
+        let invalid = || {
+            Error::new(Code::InvalidPageToken, &token, "the page token belongs to another list or is damaged")
         };
-        self.read(caller, call, request, handle)
+        all.drain(..=all.iter().position(|(id, _)| id.to_hex() == token).ok_or_else(invalid)?);
     }
+    // Reasons are long, so a page of the usual size might not fit into a message.
+    let size = wire::page_items(request.page_size).clamp(1, 500);
+    let next_page_token = (all.len() > size).then(|| all[size - 1].0.to_hex());
+    let items =
+        all.into_iter().take(size).map(|(id, record)| reports::erasure(&request.repository, id, record));
+    Ok(wire::Page { items: items.collect(), next_page_token })
+}
 
-    /// Streams the signed receipt of a finished erasure.
-    pub fn get_erasure_receipt<'a>(
-        &'a self,
-        caller: &'a Caller,
-        request: wire::GetErasureReceipt,
-    ) -> Reply<'a, Batches<wire::ReceiptPart>> {
-        let call = call!(GET_ERASURE_RECEIPT, request.repository).acknowledging().cpu_bound();
-        let open = move |wire::GetErasureReceipt { repository, id, .. }| async move {
-            let home = self.home_of(&caller.principal, &repository, Some(id)).await?;
-            let erasure = self.finished_erasure(&home, id).await?;
-            let documents = Documents { service: self, namespace: &home.storage_namespace, id };
-            let file = documents.receipt_file(&erasure).await?;
-            documents.parse_receipt(&file)?.plan.authorize(&caller.principal, &home)?;
-            Ok(stream::iter(parts(&String::from_utf8_lossy(&file))))
-        };
-        self.stream(caller, call, request, open)
-    }
+/// Streams the signed receipt of a finished erasure.
+pub(crate) async fn get_erasure_receipt(
+    service: &Service,
+    caller: &Caller,
+    wire::GetErasureReceipt { repository, id, .. }: wire::GetErasureReceipt,
+) -> Result<impl Stream<Item = Result<wire::ReceiptPart>> + Send + use<>> {
+    let home = find_erasure_home(service, &caller.principal, &repository, Some(id)).await?;
+    let erasure = wait_for_erasure(service, &home, id).await?;
+    let documents = Documents { service, namespace: &home.storage_namespace, id };
+    let file = documents.receipt_file(&erasure).await?;
+    documents.parse_receipt(&file)?.plan.authorize(&caller.principal, &home)?;
+    Ok(stream::iter(parts(&String::from_utf8_lossy(&file))))
+}
 
-    pub(super) async fn finished_erasure(
-        &self,
-        home: &RepositoryRecord,
-        id: ErasureId,
-    ) -> Result<ErasureRecord> {
-        let record = self.catalog.erasure(home, id).await?;
-        if record.state() == ErasureState::Finished {
-            return Ok(record);
-        }
-        let message = format!(
-            "erasure '{id}' has not finished, so it has no receipt: see `braid erase show {} {id}`",
-            home.name
-        );
-        Err(Error::new(Code::PreconditionFailed, id.to_hex(), message))
+pub(super) async fn wait_for_erasure(
+    service: &Service,
+    home: &RepositoryRecord,
+    id: ErasureId,
+) -> Result<ErasureRecord> {
+    let record = braid_catalog::get_erasure(&service.catalog, home, id).await?;
+    if record.state() == ErasureState::Finished {
+        return Ok(record);
     }
+    let message = format!(
+        "erasure '{id}' has not finished, so it has no receipt: see `braid erase show {} {id}`",
+        home.name
+    );
+    Err(Error::new(Code::PreconditionFailed, id.to_hex(), message))
 }
 
 fn parts(mut text: &str) -> Vec<Result<wire::ReceiptPart>> {
@@ -197,7 +201,7 @@ impl Work {
 
     fn started(&self, id: ErasureId, record: ErasureRecord) -> Reports {
         if record.state() == ErasureState::Running {
-            self.service.spawn_erasure(self.home.id, id);
+            spawn_erasure(&self.service, self.home.id, id);
         }
         only(|report| report.erasure = Some(reports::erasure(&self.home.name, id, record)))
     }
@@ -208,7 +212,8 @@ impl Work {
     async fn plan(&self, selection: wire::ErasureSelection) -> Result<Reports> {
         let planner = self.planner();
         let plan = planner.plan(&self.principal, selection.try_into()?).await?;
-        let needs_approval = self.service.catalog.check_erasure(&planner.erased_paths(&plan).await?).await?;
+        let needs_approval =
+            check_erasure(&self.service.catalog, &planner.erased_paths(&plan).await?).await?;
         Ok(of_plan(plan, needs_approval, None))
     }
 
@@ -218,7 +223,7 @@ impl Work {
         let hasher = user_hasher(&self.principal).bytes(self.home.id.as_bytes());
         let hash = hasher.strings(&[by.request.as_str(), &request.plan_digest]).finish();
         let id = ErasureId::from_bytes(*hash.first_chunk().expect("a hash has 32 bytes"));
-        match self.service.catalog.erasure(&self.home, id).await {
+        match braid_catalog::get_erasure(&self.service.catalog, &self.home, id).await {
             Err(error) if error.code() == Code::SettingNotFound => {}
             found => return Ok(self.started(id, found?)),
         }
@@ -228,7 +233,7 @@ impl Work {
             return Err(plan_changed("the selected objects, or those that share their data, have changed"));
         }
         let erased = planner.erased_paths(&plan).await?;
-        let needs_approval = self.service.catalog.check_erasure(&erased).await?;
+        let needs_approval = check_erasure(&self.service.catalog, &erased).await?;
         if request.expects_approval && !needs_approval {
             return Err(plan_changed("the erasure no longer waits for an approval"));
         }
@@ -240,8 +245,12 @@ impl Work {
             files: plan.files().len() as u64,
             ..ErasureRecord::default()
         };
-        let catalog = self.service.catalog.starting_jobs_with(self.principal.job_credentials().into());
-        Ok(self.started(id, catalog.request_erasure(&self.home, id, &draft, &erased, &by).await?))
+        let scope =
+            OwnedScope { job_credentials: self.principal.job_credentials().into(), ..OwnedScope::system() };
+        Ok(self.started(
+            id,
+            request_erasure(&self.service.catalog, &scope, &self.home, id, &draft, &erased, &by).await?,
+        ))
     }
 
     /// Returns the hash of the file. An earlier attempt of the request may have written it, with other refs.
@@ -257,7 +266,7 @@ impl Work {
 
     async fn approve(&self, id: ErasureId) -> Result<Reports> {
         let catalog = &self.service.catalog;
-        let record = catalog.erasure(&self.home, id).await?;
+        let record = braid_catalog::get_erasure(catalog, &self.home, id).await?;
         if !record.check_approver(id, &self.principal.user)? {
             return Ok(self.started(id, record));
         }
@@ -267,7 +276,10 @@ impl Work {
         planner.confirm(&self.principal, &plan).await?;
         self.check_before_start(&plan).await?;
         let erased = planner.erased_paths(&plan).await?;
-        Ok(self.started(id, catalog.approve_erasure(&self.home, id, &erased, &self.principal.user).await?))
+        Ok(self.started(
+            id,
+            braid_catalog::approve_erasure(catalog, &self.home, id, &erased, &self.principal.user).await?,
+        ))
     }
 
     /// Planning may take long, so the caller's permissions are read again. And this installation must be able to finish.
@@ -275,13 +287,13 @@ impl Work {
         let principal = self.service.keys.refresh(&self.principal, Freshness::Latest).await?;
         for (name, namespace) in &plan.namespaces {
             authorize_in(&principal, &name.parse()?)?;
-            self.service.catalog.check_owner(namespace).await?;
+            check_owner(&self.service.catalog, namespace).await?;
         }
         Ok(())
     }
 
     async fn read(&self, id: ErasureId) -> Result<Reports> {
-        let record = self.service.catalog.erasure(&self.home, id).await?;
+        let record = braid_catalog::get_erasure(&self.service.catalog, &self.home, id).await?;
         self.memory.fit(record.files).await?;
         let documents = self.documents(id);
         let mut plan = match record.state() {
@@ -300,7 +312,7 @@ impl Work {
     async fn find_hold(&self, plan: &Plan) -> Result<Option<String>> {
         let planner = self.planner();
         let checked = match planner.erased_paths(plan).await {
-            Ok(erased) => self.service.catalog.check_erasure(&erased).await,
+            Ok(erased) => check_erasure(&self.service.catalog, &erased).await,
             Err(error) => Err(error),
         };
         match checked {

@@ -1,7 +1,7 @@
 //! The requests about legal holds and approvals.
 
 use braid_auth::Principal;
-use braid_catalog::{ErasureRules, LegalHold};
+use braid_catalog::{ErasureRules, LegalHold, change_erasure_rules};
 use braid_policy::{Action, Resource};
 use braid_types::{Code, Error, RepositoryName, Result, Time, limits};
 use braid_wire as wire;
@@ -11,95 +11,79 @@ use crate::call::{Reply, call};
 use crate::service::Service;
 use crate::service::caller::Caller;
 
-impl Service {
-    /// Returns whether a repository demands approvals, and its legal holds.
-    pub fn get_erasure_rules<'a>(
-        &'a self,
-        caller: &'a Caller,
-        request: wire::GetErasureRules,
-    ) -> Reply<'a, wire::ErasureRules> {
-        let call = call!(GET_ERASURE_RULES, request.repository);
-        let handle = move |wire::GetErasureRules { repository, .. }| async move {
-            let rules = self.catalog.erasure_rules(&repository).await?;
-            if !rules.holds.is_empty() {
-                self.require_sight_of_holds(&caller.principal, &repository)?;
-            }
-            Ok(shown(rules))
-        };
-        self.read(caller, call, request, handle)
+/// Returns whether a repository demands approvals, and its legal holds.
+pub(crate) async fn get_erasure_rules(
+    service: &Service,
+    caller: &Caller,
+    wire::GetErasureRules { repository, .. }: wire::GetErasureRules,
+) -> Result<wire::ErasureRules> {
+    let rules = braid_catalog::get_erasure_rules(&service.catalog, &repository).await?;
+    if !rules.holds.is_empty() {
+        require_sight_of_holds(service, &caller.principal, &repository)?;
     }
+    Ok(shown(rules))
+}
 
-    /// Demands approvals, or asks to end that.
-    pub fn set_erasure_approval<'a>(
-        &'a self,
-        caller: &'a Caller,
-        request: wire::SetErasureApproval,
-    ) -> Reply<'a, wire::ErasureRules> {
-        let call = call!(SET_ERASURE_APPROVAL, request.repository)
-            .about(if request.needs_approval { "on" } else { "off" }.to_owned());
-        let handle = move |request: wire::SetErasureApproval| async move {
-            let change = |rules: &mut ErasureRules| {
-                rules.set_approval(request.needs_approval, &caller.principal.user);
-                Ok(())
-            };
-            self.catalog.change_erasure_rules(&request.repository, &change).await.map(shown)
-        };
-        self.change(caller, call, request, handle)
+/// Demands approvals, or asks to end that.
+pub(crate) async fn set_erasure_approval(
+    service: &Service,
+    caller: &Caller,
+    request: wire::SetErasureApproval,
+) -> Result<wire::ErasureRules> {
+    let change = |rules: &mut ErasureRules| {
+        rules.set_approval(request.needs_approval, &caller.principal.user);
+        Ok(())
+    };
+    change_erasure_rules(&service.catalog, &request.repository, &change).await.map(shown)
+}
+
+/// Sets a legal hold.
+pub(crate) async fn add_legal_hold(
+    service: &Service,
+    caller: &Caller,
+    wire::AddLegalHold { repository, path, reason, allow_unmatched }: wire::AddLegalHold,
+) -> Result<wire::ErasureRules> {
+    check_reason(&reason)?;
+    if !braid_catalog::get_erasure_rules(&service.catalog, &repository).await?.holds.contains_key(&path) {
+        check_held_path(&service.catalog, caller, &repository, &path, allow_unmatched).await?;
     }
-
-    /// Sets a legal hold.
-    pub fn add_legal_hold<'a>(
-        &'a self,
-        caller: &'a Caller,
-        request: wire::AddLegalHold,
-    ) -> Reply<'a, wire::ErasureRules> {
-        let call = call!(ADD_LEGAL_HOLD, request.repository).at_path(request.path.clone());
-        let handle = move |wire::AddLegalHold { repository, path, reason, allow_unmatched }| async move {
-            check_reason(&reason)?;
-            if !self.catalog.erasure_rules(&repository).await?.holds.contains_key(&path) {
-                check_held_path(&self.catalog, caller, &repository, &path, allow_unmatched).await?;
-            }
-            let hold =
-                LegalHold { reason, user: caller.principal.user.clone(), created: self.clock.now().seconds };
-            let change = |rules: &mut ErasureRules| {
-                let found = rules.holds.entry(path.clone()).or_insert_with(|| hold.clone());
-                if found.reason == hold.reason {
-                    return Ok(());
-                }
-                let message =
-                    format!("'{path}' has a legal hold already, for another reason: {}", found.reason);
-                Err(Error::new(Code::PreconditionFailed, &path, message))
-            };
-            self.catalog.change_erasure_rules(&repository, &change).await.map(shown)
-        };
-        self.change(caller, call, request, handle)
-    }
-
-    /// Releases a legal hold.
-    pub fn release_legal_hold<'a>(
-        &'a self,
-        caller: &'a Caller,
-        request: wire::ReleaseLegalHold,
-    ) -> Reply<'a, wire::ErasureRules> {
-        let call = call!(RELEASE_LEGAL_HOLD, request.repository).at_path(request.path.clone());
-        let handle = move |wire::ReleaseLegalHold { repository, path, .. }| async move {
-            let message = format!("'{path}' has no legal hold: see `braid erase hold list {repository}`");
-            let missing = Error::new(Code::SettingNotFound, &path, message);
-            let change =
-                |rules: &mut ErasureRules| rules.holds.remove(&path).map(drop).ok_or_else(|| missing.clone());
-            self.catalog.change_erasure_rules(&repository, &change).await.map(shown)
-        };
-        self.change(caller, call, request, handle)
-    }
-
-    /// Holds name paths and legal matters, so only those see them who set them or whom they stop.
-    fn require_sight_of_holds(&self, principal: &Principal, repository: &RepositoryName) -> Result<()> {
-        let whole = Resource::Repository(repository.as_str());
-        if principal.rights.allows(&Action::EraseData.on(whole)) {
+    let hold =
+        LegalHold { reason, user: caller.principal.user.clone(), created: service.clock.now().seconds };
+    let change = |rules: &mut ErasureRules| {
+        let found = rules.holds.entry(path.clone()).or_insert_with(|| hold.clone());
+        if found.reason == hold.reason {
             return Ok(());
         }
-        self.require(principal, wire::rpc::GET_ERASURE_RULES.name, &[Action::ManageErasureRules.on(whole)])
+        let message = format!("'{path}' has a legal hold already, for another reason: {}", found.reason);
+        Err(Error::new(Code::PreconditionFailed, &path, message))
+    };
+    change_erasure_rules(&service.catalog, &repository, &change).await.map(shown)
+}
+
+/// Releases a legal hold.
+pub(crate) async fn release_legal_hold(
+    service: &Service,
+    _: &Caller,
+    wire::ReleaseLegalHold { repository, path, .. }: wire::ReleaseLegalHold,
+) -> Result<wire::ErasureRules> {
+    let message = format!("'{path}' has no legal hold: see `braid erase hold list {repository}`");
+    let missing = Error::new(Code::SettingNotFound, &path, message);
+    let change =
+        |rules: &mut ErasureRules| rules.holds.remove(&path).map(drop).ok_or_else(|| missing.clone());
+    change_erasure_rules(&service.catalog, &repository, &change).await.map(shown)
+}
+
+/// Holds name paths and legal matters, so only those see them who set them or whom they stop.
+fn require_sight_of_holds(
+    service: &Service,
+    principal: &Principal,
+    repository: &RepositoryName,
+) -> Result<()> {
+    let whole = Resource::Repository(repository.as_str());
+    if principal.rights.allows(&Action::EraseData.on(whole)) {
+        return Ok(());
     }
+    service.require(principal, wire::rpc::GET_ERASURE_RULES.name, &[Action::ManageErasureRules.on(whole)])
 }
 
 pub(super) fn check_reason(reason: &str) -> Result<()> {

@@ -6,7 +6,10 @@ use std::sync::atomic::AtomicU64;
 use braid_audit::Priority;
 use braid_auth::Principal;
 use braid_boxed::boxed;
-use braid_catalog::{ErasureOutcome, ErasureRun, RepositoryRecord};
+use braid_catalog::{
+    ErasureOutcome, ErasureRun, RepositoryRecord, awaits_take_over, check_owner, erase_check_logs,
+    get_repository, list_running_erasures, take_erasure,
+};
 use braid_policy::Rights;
 use braid_shares::Tenant;
 use braid_types::erasure::{DataId, SignedReceipt, Tombstone};
@@ -23,6 +26,10 @@ use super::planning::{PlanMemory, Planner};
 use super::remnants::Remnant;
 use super::survey::Survey;
 use crate::call::audit::{ended, narrow_to_path, record};
+use crate::features::erasure::adoption::compute_data_ids;
+use crate::features::erasure::bucket::{drop_vanished, find_inline_copies};
+use crate::features::erasure::get_erasure_runner;
+use crate::features::erasure::workers::note_workers;
 use crate::permissions::to_erase;
 use crate::service::Service;
 use crate::service::blocking::may_block;
@@ -30,46 +37,44 @@ use crate::service::blocking::may_block;
 /// Maximum number of paths that the audit log names of an erasure in one repository. They fit into one record.
 const RECORDED_PATHS: usize = 100;
 
-impl Service {
-    /// Follows the tombstones and the workers, and starts a run of each erasure that has none.
-    #[boxed]
-    pub(crate) async fn resume_erasures(&self) -> Result<()> {
-        self.follow_erasures().await?;
-        let running = self.catalog.running_erasures().await?;
-        if !running.is_empty() && !self.catalog.awaits_take_over().await? {
-            running.into_iter().for_each(|(repository, id)| self.spawn_erasure(repository, id));
-        }
-        self.note_workers().await
+/// Follows the tombstones and the workers, and starts a run of each erasure that has none.
+#[boxed]
+pub(crate) async fn resume_erasures(service: &Service) -> Result<()> {
+    service.follow_erasures().await?;
+    let running = list_running_erasures(&service.catalog).await?;
+    if !running.is_empty() && !awaits_take_over(&service.catalog).await? {
+        running.into_iter().for_each(|(repository, id)| spawn_erasure(service, repository, id));
     }
+    note_workers(service).await
+}
 
-    /// Runs an erasure in the background until the service stops, after which any node resumes it.
-    pub(super) fn spawn_erasure(&self, repository: RepositoryId, id: ErasureId) {
-        let Ok(service) = self.erasures().service() else { return };
-        if !self.erasures().spawned.lock().insert(id) {
-            return;
-        }
-        tokio::spawn(async move {
-            let run = service.shutdown.draining.run_until_cancelled(service.run_erasure(repository, id));
-            if let Some(Err(error)) = may_block(run).await {
-                tracing::warn!(erasure = %id, %error, "an erasure was interrupted; its next run goes on");
-            }
-            service.erasures().spawned.lock().remove(&id);
-        });
+/// Runs an erasure in the background until the service stops, after which any node resumes it.
+pub(super) fn spawn_erasure(service: &Service, repository: RepositoryId, id: ErasureId) {
+    let Ok(service) = get_erasure_runner(service).service() else { return };
+    if !get_erasure_runner(&service).spawned.lock().insert(id) {
+        return;
     }
+    tokio::spawn(async move {
+        let run = service.shutdown.draining.run_until_cancelled(run_erasure(&service, repository, id));
+        if let Some(Err(error)) = may_block(run).await {
+            tracing::warn!(erasure = %id, %error, "an erasure was interrupted; its next run goes on");
+        }
+        get_erasure_runner(&service).spawned.lock().remove(&id);
+    });
+}
 
-    #[boxed]
-    async fn run_erasure(&self, repository: RepositoryId, id: ErasureId) -> Result<()> {
-        let _place = self.erasures().jobs.take(Tenant::new(&repository.to_hex(), None), 1).await;
-        let Some(run) = self.catalog.take_erasure(repository, id).await? else { return Ok(()) };
-        let work = async {
-            let home = self.catalog.repository(&run.record.repository.parse()?).await?;
-            Eraser { service: self, run: &run, home }.erase().await
-        };
-        if run.complete(Box::pin(work)).await? {
-            tracing::info!(repository = run.record.repository, erasure = %id, "an erasure has finished");
-        }
-        Ok(())
+#[boxed]
+async fn run_erasure(service: &Service, repository: RepositoryId, id: ErasureId) -> Result<()> {
+    let _place = get_erasure_runner(service).jobs.take(Tenant::new(&repository.to_hex(), None), 1).await;
+    let Some(run) = take_erasure(&service.catalog, repository, id).await? else { return Ok(()) };
+    let work = async {
+        let home = get_repository(&service.catalog, &run.record.repository.parse()?).await?;
+        Eraser { service, run: &run, home }.erase().await
+    };
+    if run.complete(Box::pin(work)).await? {
+        tracing::info!(repository = run.record.repository, erasure = %id, "an erasure has finished");
     }
+    Ok(())
 }
 
 struct Eraser<'a> {
@@ -113,13 +118,13 @@ impl Eraser<'_> {
         if plan.selection.check_logs {
             for logs in planner.check_logs(&plan).await? {
                 if plan.namespace_of(logs.repository.name.as_str()) == &*logs.repository.storage_namespace {
-                    service.catalog.erase_check_logs(&logs).await?;
+                    erase_check_logs(&service.catalog, &logs).await?;
                 }
             }
         }
         let (searched, found) = survey_again(planner, &plan).await?;
         remnants.extend(found);
-        service.drop_vanished(&mut remnants).await;
+        drop_vanished(service, &mut remnants).await;
         self.write_receipt(Plan { remnants, searched: Some(searched), ..plan }).await
     }
 
@@ -137,7 +142,7 @@ impl Eraser<'_> {
     /// The records come first, so that no restore takes a deleted file for a lost one.
     async fn write_records(&self, plan: &Plan) -> Result<()> {
         for (name, namespace) in &plan.namespaces {
-            self.service.catalog.check_owner(namespace).await?;
+            check_owner(&self.service.catalog, namespace).await?;
             let file = to_json(&self.record(plan, name));
             let documents = self.documents(namespace);
             if documents.write_once(RECORD, file.clone()).await? != file {
@@ -156,7 +161,10 @@ impl Eraser<'_> {
             ids.insert(DataId::of_confined(self.run.id));
         }
         for object in &plan.objects {
-            ids.extend(self.service.ids_of(object.version().data(plan.namespace_of(&object.repository))));
+            ids.extend(compute_data_ids(
+                self.service,
+                object.version().data(plan.namespace_of(&object.repository)),
+            ));
         }
         self.service.publish_tombstones(vec![(self.tombstone(), ids.into_iter().collect())]).await?;
         for name in plan.namespaces.keys() {
@@ -200,7 +208,7 @@ impl Eraser<'_> {
             }
             self.run.save(done, gone).await?;
         }
-        let copies = self.service.inline_copies_of(plan).await?;
+        let copies = find_inline_copies(self.service, plan).await?;
         for batch in batches(self.service, &copies)? {
             left.extend(batch.erase(&mut failed).await?);
         }

@@ -3,7 +3,7 @@
 use std::collections::{BTreeSet, HashSet};
 
 use braid_boxed::boxed;
-use braid_catalog::{DataVersion, WantedData};
+use braid_catalog::{DataVersion, WantedData, is_all_under, list_data_versions};
 use braid_tables::delta::LOG;
 use braid_types::erasure::DataId;
 use braid_types::{Code, Error, Result, limits};
@@ -147,7 +147,7 @@ impl Planner<'_> {
     /// Like [`select`](Self::select), but refuses an item that matches nothing, and prefixes that match everything.
     pub(super) async fn select_strictly(&self, selection: &Selection) -> Result<Selected> {
         if !selection.prefixes.is_empty()
-            && self.service.catalog.is_all_under(self.home, &selection.prefixes).await?
+            && is_all_under(&self.service.catalog, self.home, &selection.prefixes).await?
         {
             return Err(whole_repository());
         }
@@ -211,7 +211,8 @@ impl Planner<'_> {
         wanted: &WantedData,
         collected: &mut BTreeSet<String>,
     ) -> Result<Vec<DataVersion>> {
-        let mut versions = self.service.catalog.data_versions(self.home, wanted, self.progress).await?;
+        let mut versions =
+            list_data_versions(&self.service.catalog, self.home, wanted, self.progress).await?;
         collected.extend(
             versions.extract_if(.., |version| version.address.is_empty()).map(|version| version.path),
         );

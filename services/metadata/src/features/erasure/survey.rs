@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet, HashSet};
 
 use braid_boxed::boxed;
-use braid_catalog::{CheckLogs, DataVersion, RepositoryRecord, Sharing};
+use braid_catalog::{CheckLogs, DataVersion, RepositoryRecord, Sharing, list_all_repositories};
 use braid_objects::split_address;
 use braid_types::{Error, Result, ShellWord, inline};
 
@@ -12,6 +12,7 @@ use super::places::Place;
 use super::planning::Planner;
 use super::remnants::{Remnant, shortened};
 use super::selection::Selected;
+use crate::features::erasure::workers::find_remnants_on_workers;
 use crate::storage::store_error::store_error;
 
 /// Number of runs of checks that a remnant names.
@@ -70,7 +71,8 @@ impl Survey<'_> {
             Place::Tables => self.of_tables(search()?).await.map(shortened),
             Place::CheckLogs => self.of_check_logs().await,
             Place::Workers => {
-                self.planner.service.remnants_on_workers(self.plan.uploaded_since(), self.is_final).await
+                find_remnants_on_workers(self.planner.service, self.plan.uploaded_since(), self.is_final)
+                    .await
             }
         }
     }
@@ -176,7 +178,7 @@ impl Survey<'_> {
         if sharing.originals.is_empty() {
             return Ok(remnants);
         }
-        let repositories = service.catalog.all_repositories().await?;
+        let repositories = list_all_repositories(&service.catalog).await?;
         for (kind, relatives, relation) in [
             ("original", &sharing.originals, "Selected data was copied from this object"),
             ("sibling", &sharing.siblings, "This object was copied from the same original as selected data"),

@@ -5,7 +5,7 @@ use std::sync::atomic::Ordering;
 
 use braid_auth::PublicKey;
 use braid_boxed::boxed;
-use braid_catalog::ErasureRecord;
+use braid_catalog::{ErasureRecord, list_all_repositories};
 use braid_types::erasure::{DataRef, SignedReceipt};
 use braid_types::{Code, ErasureId, Result};
 use braid_wire::{self as wire, ErasureReport};
@@ -16,6 +16,9 @@ use super::documents::{Documents, Plan, RECEIPT, RECORD, Receipt};
 use super::places::Verdict;
 use super::remnants::Remnant;
 use super::reports::{Reports, Work, of_remnant, of_summary, only, report};
+use crate::features::erasure::bucket::{drop_vanished, find_inline_copies};
+use crate::features::erasure::requests::wait_for_erasure;
+use crate::features::erasure::workers::purge_workers;
 
 #[derive(Default)]
 struct Findings(Vec<ErasureReport>);
@@ -30,7 +33,7 @@ impl Findings {
 #[boxed]
 impl Work {
     pub(super) async fn verify(&self, request: wire::VerifyErasure) -> Result<Reports> {
-        let erasure = self.service.finished_erasure(&self.home, request.id).await?;
+        let erasure = wait_for_erasure(&self.service, &self.home, request.id).await?;
         self.memory.fit(erasure.files).await?;
         let mut findings = Findings::default();
         let mut plan = match self.signed_plan(&request, &erasure, &mut findings).await {
@@ -56,10 +59,10 @@ impl Work {
         plan.remnants.retain(|remnant| !remnant.is_leftover());
         plan.remnants.extend(left);
         if !erasure.receipt_hash.is_empty() {
-            self.service.drop_vanished(&mut plan.remnants).await;
+            drop_vanished(&self.service, &mut plan.remnants).await;
         }
         if plan.remnants.iter().any(Remnant::is_worker) {
-            self.service.purge_workers(&mut plan.remnants).await;
+            purge_workers(&self.service, &mut plan.remnants).await;
         }
         let summary = of_summary(&plan, false);
         Ok(Box::new(findings.0.into_iter().chain(plan.remnants.into_iter().map(of_remnant)).chain([summary])))
@@ -101,7 +104,7 @@ impl Work {
     async fn check_records(&self, id: ErasureId, plan: &Plan, findings: &mut Findings) -> Result<()> {
         self.service.follow_erasures().await?;
         let erased = self.service.namespaces.erased();
-        for repository in self.service.catalog.all_repositories().await? {
+        for repository in list_all_repositories(&self.service.catalog).await? {
             let namespace = &*repository.storage_namespace;
             let Some((name, _)) = plan.namespaces.iter().find(|(_, planned)| *planned == namespace) else {
                 continue;
@@ -144,7 +147,7 @@ impl Work {
         files.retain(|file| known.contains(&*file.address));
         let mut left = Vec::new();
         left.extend((files.len() < count).then(|| Remnant::elsewhere(count - files.len())));
-        files.extend(self.service.inline_copies_of(plan).await?);
+        files.extend(find_inline_copies(&self.service, plan).await?);
         let listed: HashSet<&str> = plan.remnants.iter().map(|remnant| remnant.subject.as_str()).collect();
         for batch in batches(&self.service, &files)? {
             for remnant in batch.look().await? {

@@ -2,13 +2,18 @@
 
 use braid_catalog::{
     CreateOver, DumpEvent, RefsManifest, RequestContext, RestoreEvent, RestoreRequest, Restored,
+    get_repository, note_restored_hook_files, start_dump, start_restore,
 };
 use braid_types::{Code, Error, Result};
 use braid_wire as wire;
+use futures::Stream;
 
 use crate::call::stream::{Batches, items_of};
 use crate::call::{Reply, call};
 use crate::convert;
+use crate::features::erasure::adoption::{adopt_erasures, honour_erasures};
+use crate::features::erasure::get_erasure_runner;
+use crate::operation::spelling::respell_location;
 use crate::service::Service;
 use crate::service::caller::Caller;
 use crate::storage::namespaces::{canonical, parse};
@@ -94,62 +99,56 @@ fn left_behind(restored: &Restored) -> impl Iterator<Item = String> {
     .flatten()
 }
 
-impl Service {
-    /// Returns a storage namespace in the form that is stored, and whether another installation of Braid holds it. Writes nothing.
-    ///
-    /// # Errors
-    /// If this installation cannot read there.
-    #[braid_boxed::boxed]
-    pub async fn inspect_namespace(&self, namespace: &str) -> Result<(String, bool)> {
-        let namespace = canonical(&parse(namespace)?);
-        let holder = self.namespaces.holder(&namespace).await?;
-        Ok((namespace, holder.is_some_and(|holder| holder != self.keys.installation())))
-    }
+/// Returns a storage namespace in the form that is stored, and whether another installation of Braid holds it. Writes nothing.
+///
+/// # Errors
+/// If this installation cannot read there.
+#[braid_boxed::boxed]
+pub async fn inspect_namespace(service: &Service, namespace: &str) -> Result<(String, bool)> {
+    let namespace = canonical(&parse(namespace)?);
+    let holder = service.namespaces.holder(&namespace).await?;
+    Ok((namespace, holder.is_some_and(|holder| holder != service.keys.installation())))
+}
 
-    /// Writes a repository's refs and commits to its storage.
-    pub fn dump_refs<'a>(
-        &'a self,
-        caller: &'a Caller,
-        request: wire::DumpRefs,
-    ) -> Reply<'a, Batches<wire::DumpEvent>> {
-        let call = call!(DUMP_REFS, request.repository);
-        let open = move |request: wire::DumpRefs| async move {
-            let dump = self.catalog.dump(&request.repository).await?.of_all_commits(request.all_commits);
-            if self.catalog.repository(&request.repository).await?.options.inline_limit.is_some() {
-                caller.warnings.add(
+/// Writes a repository's refs and commits to its storage.
+pub(crate) async fn dump_refs(
+    service: &Service,
+    caller: &Caller,
+    request: wire::DumpRefs,
+) -> Result<impl Stream<Item = Result<wire::DumpEvent>> + Send + use<>> {
+    let dump = start_dump(&service.catalog, &request.repository).await?.of_all_commits(request.all_commits);
+    if get_repository(&service.catalog, &request.repository).await?.options.inline_limit.is_some() {
+        caller.warnings.add(
                     "this repository may have inline objects: lakeFS fails to read those, and to list their directories",
                 );
-            }
-            Ok(items_of(dump, async |mut dump| {
-                let event = dump.next().await?;
-                Ok(event.map(|event| (dump_event(event, dump.storage_namespace()), dump)))
-            }))
-        };
-        self.stream(caller, call, request, open)
     }
+    Ok(items_of(dump, async |mut dump| {
+        let event = dump.next().await?;
+        Ok(event.map(|event| (dump_event(event, dump.storage_namespace()), dump)))
+    }))
+}
 
-    /// Restores a repository from a dump.
-    pub fn restore_refs<'a>(
-        &'a self,
-        caller: &'a Caller,
-        mut request: wire::RestoreRefs,
-    ) -> Reply<'a, Batches<wire::RestoreEvent>> {
-        request.storage_namespace.iter_mut().for_each(|namespace| self.respell(namespace));
-        let call = call!(RESTORE_REFS, request.repository);
-        let open = move |request: wire::RestoreRefs, by: RequestContext| async move {
-            let restore = self.catalog.restore(restore_request(request)?, &by).await?;
-            self.honour_erasures(restore.storage_namespace()).await?;
-            let state = (restore, self.erasures().service()?, caller.warnings.clone());
-            Ok(items_of(state, async |(mut restore, service, warnings)| {
-                let event = restore.next().await?;
-                if let Some(RestoreEvent::Done(done)) = &event {
-                    left_behind(done).for_each(|warning| warnings.add(&warning));
-                    service.adopt_erasures(&done.repository.storage_namespace).await?;
-                    warnings.collect(service.catalog.note_restored_hook_files(&done.repository)).await;
-                }
-                Ok(event.map(|event| (restore_event(event), (restore, service, warnings))))
-            }))
-        };
-        self.write_with_progress(caller, call, request, open)
-    }
+/// Restores a repository from a dump.
+pub(crate) fn restore_refs<'a>(
+    service: &'a Service,
+    caller: &'a Caller,
+    mut request: wire::RestoreRefs,
+) -> Reply<'a, Batches<wire::RestoreEvent>> {
+    request.storage_namespace.iter_mut().for_each(|namespace| respell_location(service, namespace));
+    let call = call!(RESTORE_REFS, request.repository);
+    let open = move |request: wire::RestoreRefs, by: RequestContext| async move {
+        let restore = start_restore(&service.catalog, restore_request(request)?, &by).await?;
+        honour_erasures(service, restore.storage_namespace()).await?;
+        let state = (restore, get_erasure_runner(service).service()?, caller.detach());
+        Ok(items_of(state, async |(mut restore, service, caller)| {
+            let event = restore.next().await?;
+            if let Some(RestoreEvent::Done(done)) = &event {
+                left_behind(done).for_each(|warning| caller.warnings.add(&warning));
+                adopt_erasures(&service, &done.repository.storage_namespace).await?;
+                note_restored_hook_files(&service.catalog, &caller, &done.repository).await;
+            }
+            Ok(event.map(|event| (restore_event(event), (restore, service, caller))))
+        }))
+    };
+    service.write_with_progress(caller, call, request, open)
 }

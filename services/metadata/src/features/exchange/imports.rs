@@ -3,7 +3,9 @@
 mod neighbours;
 pub(crate) mod runner;
 
-use braid_catalog::{CommitText, ImportRecord, ImportRequest, ImportSource, ImportState, RequestContext};
+use braid_catalog::{
+    CommitText, ImportRecord, ImportRequest, ImportSource, ImportState, RequestContext, note_hook_files_in,
+};
 use braid_policy::{Action, Resource};
 use braid_types::{Error, ImportId, ObjectPath, PathPrefix, RepositoryName};
 use braid_wire::{self as wire, ImportStatus};
@@ -11,6 +13,10 @@ use braid_wire::{self as wire, ImportStatus};
 use crate::call::stream::size_limited_page;
 use crate::call::{Reply, call};
 use crate::convert;
+use crate::features::exchange::imports::neighbours::refuse_neighbours;
+use crate::features::exchange::imports::runner::get_import_runner;
+use crate::operation::commits::load_new_commit;
+use crate::operation::spelling::respell_location;
 use crate::permissions::{authorize, is_creator};
 use crate::service::Service;
 use crate::service::caller::Caller;
@@ -22,156 +28,160 @@ enum SourceUris {
     Prefixes,
 }
 
-impl Service {
-    /// Starts an import. A source that is the name of a directory must reach nothing else.
-    pub fn start_import<'a>(
-        &'a self,
-        caller: &'a Caller,
-        request: wire::StartImport,
-    ) -> Reply<'a, wire::Import> {
-        self.start_import_of(SourceUris::Names, caller, request)
-    }
-
-    /// Starts an import whose sources are plain prefixes, as lakeFS's API defines them.
-    pub fn start_prefix_import<'a>(
-        &'a self,
-        caller: &'a Caller,
-        request: wire::StartImport,
-    ) -> Reply<'a, wire::Import> {
-        self.start_import_of(SourceUris::Prefixes, caller, request)
-    }
-
-    fn start_import_of<'a>(
-        &'a self,
-        uris: SourceUris,
-        caller: &'a Caller,
-        mut request: wire::StartImport,
-    ) -> Reply<'a, wire::Import> {
-        request.sources.iter_mut().for_each(|source| self.respell(&mut source.uri));
-        let call = call!(START_IMPORT, request.repository);
-        let handle = move |request: wire::StartImport, by: RequestContext| async move {
-            let import = ImportRequest {
-                branch: request.branch,
-                sources: request.sources.into_iter().map(source).collect::<Result<_, _>>()?,
-                commit: request.commit.map(|commit| commit_text(commit, &by)),
-                allow_empty: request.allow_empty,
-                inventory: None,
-            };
-            if uris == SourceUris::Names {
-                self.refuse_neighbours(&request.repository, &import.sources).await?;
-            }
-            self.begin_import(caller, &request.repository, &import, &by).await
-        };
-        self.write(caller, call, request, handle)
-    }
-
-    /// Starts an import that reads an inventory.
-    pub fn start_inventory_import<'a>(
-        &'a self,
-        caller: &'a Caller,
-        mut request: wire::StartInventoryImport,
-    ) -> Reply<'a, wire::Import> {
-        self.respell(&mut request.source.uri);
-        self.respell(&mut request.manifest);
-        let call = call!(START_INVENTORY_IMPORT, request.repository);
-        let handle = move |request: wire::StartInventoryImport, by: RequestContext| async move {
-            let import = ImportRequest {
-                branch: request.branch,
-                sources: vec![source(request.source)?],
-                commit: request.commit.map(|commit| commit_text(commit, &by)),
-                allow_empty: request.allow_empty,
-                inventory: Some(request.manifest),
-            };
-            self.refuse_neighbours(&request.repository, &import.sources).await?;
-            self.begin_import(caller, &request.repository, &import, &by).await
-        };
-        self.write(caller, call, request, handle)
-    }
-
-    /// Returns an import.
-    pub fn get_import<'a>(&'a self, caller: &'a Caller, request: wire::GetImport) -> Reply<'a, wire::Import> {
-        let call = call!(GET_IMPORT, request.repository).acknowledging();
-        let handle = move |request: wire::GetImport| async move {
-            let record = self.import(&request.repository, request.id).await?;
-            let branch = Resource::Ref(request.repository.as_str(), record.branch.as_str());
-            self.require(&caller.principal, "import.get_import", &[Action::ReadBranch.on(branch)])?;
-            Ok(shown_to(caller, &request.repository, record))
-        };
-        self.read(caller, call, request, handle)
-    }
-
-    /// Lists a page of imports.
-    pub fn list_imports<'a>(
-        &'a self,
-        caller: &'a Caller,
-        request: wire::ListImports,
-    ) -> Reply<'a, wire::Page<wire::Import>> {
-        let call = call!(LIST_IMPORTS, request.repository);
-        let handle = move |request: wire::ListImports| async move {
-            let repository = &request.repository;
-            let read = |page| async move {
-                let mut page = self.catalog.list_imports(repository, &page).await?;
-                page.items.retain(|record| {
-                    caller.principal.rights.allows(
-                        &Action::ReadBranch.on(Resource::Ref(repository.as_str(), record.branch.as_str())),
-                    )
-                });
-                convert::page(page, |record| Ok(shown_to(caller, repository, record)))
-            };
-            size_limited_page(
-                caller.message_size(),
-                convert::page_request(request.page_size, request.page_token),
-                read,
-            )
-            .await
-        };
-        self.read(caller, call, request, handle)
-    }
-
-    /// Cancels an import.
-    pub fn cancel_import<'a>(
-        &'a self,
-        caller: &'a Caller,
-        request: wire::CancelImport,
-    ) -> Reply<'a, wire::Import> {
-        let call = call!(CANCEL_IMPORT, request.repository);
-        let handle = move |request: wire::CancelImport, _: RequestContext| async move {
-            let branch = self.catalog.import(&request.repository, request.id).await?.branch;
-            let branch = Resource::Ref(request.repository.as_str(), branch.as_str());
-            authorize(&caller.principal, &[Action::ImportCancel.on(branch)])?;
-            self.catalog.cancel_import(&request.repository, request.id).await?;
-            Ok(shown_to(caller, &request.repository, self.import(&request.repository, request.id).await?))
-        };
-        self.write(caller, call, request, handle)
-    }
+/// Starts an import. A source that is the name of a directory must reach nothing else.
+pub(crate) fn start_import<'a>(
+    service: &'a Service,
+    caller: &'a Caller,
+    request: wire::StartImport,
+) -> Reply<'a, wire::Import> {
+    start_import_of(service, SourceUris::Names, caller, request)
 }
 
-impl Service {
-    /// Records an import, and runs it in the background.
-    async fn begin_import(
-        &self,
-        caller: &Caller,
-        repository: &RepositoryName,
-        import: &ImportRequest,
-        by: &RequestContext,
-    ) -> Result<wire::Import, Error> {
-        let id =
-            self.catalog_for_jobs_of(caller).start_import(repository, import, &*self.namespaces, by).await?;
-        let catalog = self.checkers.catalog(self.catalog.clone(), Some(caller));
-        self.imports().spawn(catalog, repository.clone(), id, &by.principal, self.shutdown.draining.clone());
-        Ok(shown(self.import(repository, id).await?))
-    }
+/// Starts an import whose sources are plain prefixes, as lakeFS's API defines them.
+pub(crate) fn start_prefix_import<'a>(
+    service: &'a Service,
+    caller: &'a Caller,
+    request: wire::StartImport,
+) -> Reply<'a, wire::Import> {
+    start_import_of(service, SourceUris::Prefixes, caller, request)
+}
 
-    /// Reads an import. If it has finished, notes the hook files that it wrote or committed.
-    async fn import(&self, repository: &RepositoryName, id: ImportId) -> Result<ImportRecord, Error> {
-        let record = self.catalog.import(repository, id).await?;
-        match record.state {
-            ImportState::Finished { commit: Some(commit), .. } => drop(self.made(repository, commit).await),
-            ImportState::Finished { tree, .. } => self.catalog.note_hook_files_in(repository, tree).await,
-            _ => {}
+fn start_import_of<'a>(
+    service: &'a Service,
+    uris: SourceUris,
+    caller: &'a Caller,
+    mut request: wire::StartImport,
+) -> Reply<'a, wire::Import> {
+    request.sources.iter_mut().for_each(|source| respell_location(service, &mut source.uri));
+    let call = call!(START_IMPORT, request.repository);
+    let handle = move |request: wire::StartImport, by: RequestContext| async move {
+        let import = ImportRequest {
+            branch: request.branch,
+            sources: request.sources.into_iter().map(source).collect::<Result<_, _>>()?,
+            commit: request.commit.map(|commit| commit_text(commit, &by)),
+            allow_empty: request.allow_empty,
+            inventory: None,
+        };
+        if uris == SourceUris::Names {
+            refuse_neighbours(service, &request.repository, &import.sources).await?;
         }
-        Ok(record)
+        begin_import(service, caller, &request.repository, &import, &by).await
+    };
+    service.write(caller, call, request, handle)
+}
+
+/// Starts an import that reads an inventory.
+pub(crate) fn start_inventory_import<'a>(
+    service: &'a Service,
+    caller: &'a Caller,
+    mut request: wire::StartInventoryImport,
+) -> Reply<'a, wire::Import> {
+    respell_location(service, &mut request.source.uri);
+    respell_location(service, &mut request.manifest);
+    let call = call!(START_INVENTORY_IMPORT, request.repository);
+    let handle = move |request: wire::StartInventoryImport, by: RequestContext| async move {
+        let import = ImportRequest {
+            branch: request.branch,
+            sources: vec![source(request.source)?],
+            commit: request.commit.map(|commit| commit_text(commit, &by)),
+            allow_empty: request.allow_empty,
+            inventory: Some(request.manifest),
+        };
+        refuse_neighbours(service, &request.repository, &import.sources).await?;
+        begin_import(service, caller, &request.repository, &import, &by).await
+    };
+    service.write(caller, call, request, handle)
+}
+
+/// Returns an import.
+pub(crate) async fn get_import(
+    service: &Service,
+    caller: &Caller,
+    request: wire::GetImport,
+) -> Result<wire::Import, Error> {
+    let record = read_import(service, caller, &request.repository, request.id).await?;
+    let branch = Resource::Ref(request.repository.as_str(), record.branch.as_str());
+    service.require(&caller.principal, "import.get_import", &[Action::ReadBranch.on(branch)])?;
+    Ok(shown_to(caller, &request.repository, record))
+}
+
+/// Lists a page of imports.
+pub(crate) async fn list_imports(
+    service: &Service,
+    caller: &Caller,
+    request: wire::ListImports,
+) -> Result<wire::Page<wire::Import>, Error> {
+    let repository = &request.repository;
+    let read = |page| async move {
+        let mut page = braid_catalog::list_imports(&service.catalog, repository, &page).await?;
+        page.items.retain(|record| {
+            caller
+                .principal
+                .rights
+                .allows(&Action::ReadBranch.on(Resource::Ref(repository.as_str(), record.branch.as_str())))
+        });
+        convert::page(page, |record| Ok(shown_to(caller, repository, record)))
+    };
+    size_limited_page(
+        caller.message_size(),
+        convert::page_request(request.page_size, request.page_token),
+        read,
+    )
+    .await
+}
+
+/// Cancels an import.
+pub(crate) async fn cancel_import(
+    service: &Service,
+    caller: &Caller,
+    request: wire::CancelImport,
+    _: RequestContext,
+) -> Result<wire::Import, Error> {
+    let branch = braid_catalog::get_import(&service.catalog, &request.repository, request.id).await?.branch;
+    let branch = Resource::Ref(request.repository.as_str(), branch.as_str());
+    authorize(&caller.principal, &[Action::ImportCancel.on(branch)])?;
+    braid_catalog::cancel_import(&service.catalog, &request.repository, request.id).await?;
+    Ok(shown_to(
+        caller,
+        &request.repository,
+        read_import(service, caller, &request.repository, request.id).await?,
+    ))
+}
+
+/// Records an import, and runs it in the background.
+async fn begin_import(
+    service: &Service,
+    caller: &Caller,
+    repository: &RepositoryName,
+    import: &ImportRequest,
+    by: &RequestContext,
+) -> Result<wire::Import, Error> {
+    let id =
+        braid_catalog::start_import(&service.catalog, caller, repository, import, &*service.namespaces, by)
+            .await?;
+
+    get_import_runner(service).spawn(service, caller, repository.clone(), id, &by.principal);
+    Ok(shown(read_import(service, caller, repository, id).await?))
+}
+
+/// Reads an import. If it has finished, notes the hook files that it wrote or committed.
+async fn read_import(
+    service: &Service,
+    caller: &Caller,
+    repository: &RepositoryName,
+    id: ImportId,
+) -> Result<ImportRecord, Error> {
+    let record = braid_catalog::get_import(&service.catalog, repository, id).await?;
+    match record.state {
+        ImportState::Finished { commit: Some(commit), .. } => {
+            drop(load_new_commit(service, caller, repository, commit).await)
+        }
+        ImportState::Finished { tree, .. } => {
+            note_hook_files_in(&service.catalog, caller, repository, tree).await
+        }
+        _ => {}
     }
+    Ok(record)
 }
 
 fn commit_text(commit: wire::ImportCommit, by: &RequestContext) -> CommitText {

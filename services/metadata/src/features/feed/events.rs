@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use braid_catalog::{Catalog, RepositoryRecord, WatchRequest};
+use braid_catalog::{Catalog, RepositoryRecord, WatchRequest, watch_events};
 use braid_types::{ObjectPath, Result};
 use braid_wire::Event;
 use futures::stream::{self, BoxStream};
@@ -19,7 +19,7 @@ pub(crate) async fn events(
     request: WatchRequest,
 ) -> Result<BoxStream<'static, Result<Event>>> {
     let namespace = Arc::clone(&repository.storage_namespace);
-    let events = Box::pin(catalog.watch(repository, request))
+    let events = Box::pin(watch_events(catalog, repository, request))
         .await?
         .map_ok(|page| stream::iter(page).map(Ok))
         .try_flatten();

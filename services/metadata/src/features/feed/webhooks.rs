@@ -2,12 +2,12 @@
 
 mod delivery;
 mod retries;
-mod sender;
+pub(crate) mod sender;
 
 use std::sync::Arc;
 
 use braid_auth::ServerBindings;
-use braid_catalog::WebhookHandle;
+use braid_catalog::{WebhookHandle, find_idle_webhooks, get_webhook};
 use braid_types::erasure::{DataRef, ErasedData};
 use braid_types::{Code, DeadLetter, Error, Result};
 use braid_wire::ReadDeadLetters;
@@ -15,47 +15,46 @@ use futures::{Stream, TryFutureExt};
 use serde_json::Value;
 
 use self::delivery::Delivery;
+use crate::features::feed::webhooks::sender::get_webhook_sender;
 use crate::service::Service;
 use crate::storage::namespaces::Namespaces;
 
 pub(crate) use sender::{WebhookSender, unanswered};
 
-impl Service {
-    /// Delivers a webhook in the background, unless another process does, or this one may not reach its host.
-    pub(crate) fn spawn_delivery(&self, handle: WebhookHandle) {
-        if self.webhooks().check(&handle.webhook.url).is_err() {
-            return;
-        }
-        let (repository, webhook) = (handle.repository.name.clone(), handle.webhook.name.clone());
-        let delivery = Delivery::new(
-            handle,
-            Arc::clone(self.webhooks()),
-            Arc::clone(&self.keys),
-            Arc::clone(&self.namespaces),
-            Arc::clone(&self.random),
-        )
-        .run(self.catalog.clone(), self.shutdown.draining.clone());
-        let delivery = Box::pin(delivery).map_err(move |error| {
-            if !is_deleted(&error) {
-                tracing::warn!(%repository, %webhook, %error, "a webhook stopped; it resumes in a minute");
-            }
-        });
-        self.webhooks().deliveries.spawn(delivery);
+/// Delivers a webhook in the background, unless another process does, or this one may not reach its host.
+pub(crate) fn spawn_delivery(service: &Service, handle: WebhookHandle) {
+    if get_webhook_sender(service).check(&handle.webhook.url).is_err() {
+        return;
     }
+    let (repository, webhook) = (handle.repository.name.clone(), handle.webhook.name.clone());
+    let delivery = Delivery::new(
+        handle,
+        Arc::clone(get_webhook_sender(service)),
+        Arc::clone(&service.keys),
+        Arc::clone(&service.namespaces),
+        Arc::clone(&service.random),
+    )
+    .run(service.catalog.clone(), service.shutdown.draining.clone());
+    let delivery = Box::pin(delivery).map_err(move |error| {
+        if !is_deleted(&error) {
+            tracing::warn!(%repository, %webhook, %error, "a webhook stopped; it resumes in a minute");
+        }
+    });
+    get_webhook_sender(service).deliveries.spawn(delivery);
+}
 
-    /// Resumes the webhooks that no process is delivering.
-    pub(crate) async fn resume_webhooks(&self) -> Result<()> {
-        if self.settings.webhook_hosts.is_empty() || !self.settings.delivers_webhooks {
-            return Ok(());
-        }
-        for (repository, name) in self.catalog.idle_webhooks().await? {
-            match self.catalog.webhook(&repository, &name).await {
-                Err(error) if is_deleted(&error) => {}
-                handle => self.spawn_delivery(handle?),
-            }
-        }
-        Ok(())
+/// Resumes the webhooks that no process is delivering.
+pub(crate) async fn resume_webhooks(service: &Service) -> Result<()> {
+    if service.settings.webhook_hosts.is_empty() || !service.settings.delivers_webhooks {
+        return Ok(());
     }
+    for (repository, name) in find_idle_webhooks(&service.catalog).await? {
+        match get_webhook(&service.catalog, &repository, &name).await {
+            Err(error) if is_deleted(&error) => {}
+            handle => spawn_delivery(service, handle?),
+        }
+    }
+    Ok(())
 }
 
 fn is_deleted(error: &Error) -> bool {

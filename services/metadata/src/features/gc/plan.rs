@@ -2,12 +2,13 @@
 
 use braid_catalog::{GcPlanOptions, GcPlanReport, IdleBranch, RefShare};
 use braid_policy::{Action, Resource, Rights};
-use braid_types::{GcPlan, RefKind, RepositoryName};
+use braid_types::{Error, GcPlan, RefKind, RepositoryName};
 use braid_wire as wire;
-use futures::TryStreamExt;
+use futures::{Stream, TryStreamExt};
 
 use crate::call::stream::Batches;
 use crate::call::{Reply, call};
+use crate::operation::buckets::warn_of_versions;
 use crate::service::Service;
 use crate::service::caller::Caller;
 
@@ -16,23 +17,22 @@ const REF_SHARES: usize = 100;
 /// Maximum number of idle branches that a plan names.
 const IDLE_BRANCHES: usize = 1000;
 
-impl Service {
-    /// Computes what a garbage collection would delete.
-    pub fn plan_gc<'a>(
-        &'a self,
-        caller: &'a Caller,
-        request: wire::PlanGc,
-    ) -> Reply<'a, Batches<wire::GcPlan>> {
-        let call = call!(PLAN_GC, request.repository);
-        let handle = move |request: wire::PlanGc| async move {
-            self.warn_of_versions(caller, &request.repository).await;
-            let options = GcPlanOptions { full: request.full, by_ref: request.by_ref };
-            let reports = self.catalog.plan_gc(request.repository.clone(), options, self.namespaces.clone());
-            let rights = caller.principal.rights.clone();
-            Ok(reports.map_ok(move |report| shown(report, &request.repository, &rights)))
-        };
-        self.stream(caller, call, request, handle)
-    }
+/// Computes what a garbage collection would delete.
+pub(crate) async fn plan_gc(
+    service: &Service,
+    caller: &Caller,
+    request: wire::PlanGc,
+) -> Result<impl Stream<Item = Result<wire::GcPlan, Error>> + Send + use<>, Error> {
+    warn_of_versions(service, caller, &request.repository).await;
+    let options = GcPlanOptions { full: request.full, by_ref: request.by_ref };
+    let reports = braid_catalog::plan_gc(
+        &service.catalog,
+        request.repository.clone(),
+        options,
+        service.namespaces.clone(),
+    );
+    let rights = caller.principal.rights.clone();
+    Ok(reports.map_ok(move |report| shown(report, &request.repository, &rights)))
 }
 
 /// Converts a report, without the refs that the caller may not list.

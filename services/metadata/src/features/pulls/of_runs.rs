@@ -3,7 +3,7 @@
 use std::collections::HashMap;
 use std::num::NonZeroU32;
 
-use braid_catalog::{CheckRun, RunFilter};
+use braid_catalog::{CheckRun, RunFilter, get_check_run, get_pull, list_check_runs};
 use braid_policy::{Action, Permission, Resource};
 use braid_types::{PullId, RepositoryName, Result};
 use braid_wire::GetCheckRun;
@@ -33,47 +33,37 @@ impl Permissions for ListPullsOfRuns {
     }
 }
 
-impl Service {
-    /// Returns the pull request of a run, if it has one that the caller may know of.
-    pub fn get_pull_of_run<'a>(
-        &'a self,
-        caller: &'a Caller,
-        request: GetCheckRun,
-    ) -> Reply<'a, Option<PullId>> {
-        let call = call!(GET_CHECK_RUN, request.repository);
-        let handle = move |GetCheckRun { repository, id, .. }| async move {
-            let run = self.catalog.check_run(&repository, &id).await?;
-            match visible_pull(caller, &repository, run) {
-                Some((_, pull)) => self.by_number(&repository, pull).await.map(Some),
-                None => Ok(None),
-            }
-        };
-        self.read(caller, call, request, handle)
+/// Returns the pull request of a run, if it has one that the caller may know of.
+pub(crate) async fn get_pull_of_run(
+    service: &Service,
+    caller: &Caller,
+    GetCheckRun { repository, id, .. }: GetCheckRun,
+) -> Result<Option<PullId>> {
+    let run = get_check_run(&service.catalog, &repository, &id).await?;
+    match visible_pull(caller, &repository, run) {
+        Some((_, pull)) => name_by_number(service, &repository, pull).await.map(Some),
+        None => Ok(None),
     }
+}
 
-    /// Returns the pull requests that the caller may know of, by the ids of their runs.
-    pub fn list_pulls_of_runs<'a>(
-        &'a self,
-        caller: &'a Caller,
-        request: ListPullsOfRuns,
-    ) -> Reply<'a, HashMap<String, PullId>> {
-        let call = call!(LIST_CHECK_RUNS, request.repository);
-        let handle = move |ListPullsOfRuns { repository, page_size, after }| async move {
-            let page = convert::page_request(Some(page_size), after);
-            let runs = self.catalog.check_runs(&repository, &RunFilter::All, &page).await?.items;
-            let (runs, pulls): (Vec<_>, Vec<_>) =
-                runs.into_iter().filter_map(|run| visible_pull(caller, &repository, run)).unzip();
-            let reads: Vec<_> = pulls.into_iter().map(|pull| self.by_number(&repository, pull)).collect();
-            Ok(runs.into_iter().zip(try_join_all(reads).await?).collect())
-        };
-        self.read(caller, call, request, handle)
-    }
+/// Returns the pull requests that the caller may know of, by the ids of their runs.
+pub(crate) async fn list_pulls_of_runs(
+    service: &Service,
+    caller: &Caller,
+    ListPullsOfRuns { repository, page_size, after }: ListPullsOfRuns,
+) -> Result<HashMap<String, PullId>> {
+    let page = convert::page_request(Some(page_size), after);
+    let runs = list_check_runs(&service.catalog, &repository, &RunFilter::All, &page).await?.items;
+    let (runs, pulls): (Vec<_>, Vec<_>) =
+        runs.into_iter().filter_map(|run| visible_pull(caller, &repository, run)).unzip();
+    let reads: Vec<_> = pulls.into_iter().map(|pull| name_by_number(service, &repository, pull)).collect();
+    Ok(runs.into_iter().zip(try_join_all(reads).await?).collect())
+}
 
-    /// Names a pull request by its number, if it has one.
-    async fn by_number(&self, repository: &RepositoryName, id: PullId) -> Result<PullId> {
-        let number = self.catalog.pull(repository, id).await?.number;
-        Ok(number.and_then(NonZeroU32::new).map_or(id, PullId::from_number))
-    }
+/// Names a pull request by its number, if it has one.
+async fn name_by_number(service: &Service, repository: &RepositoryName, id: PullId) -> Result<PullId> {
+    let number = get_pull(&service.catalog, repository, id).await?.number;
+    Ok(number.and_then(NonZeroU32::new).map_or(id, PullId::from_number))
 }
 
 /// Returns the ids of a run and of its pull request, if the caller may read both.

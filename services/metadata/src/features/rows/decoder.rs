@@ -83,11 +83,9 @@ impl Limits {
     }
 }
 
-impl Service {
-    /// Returns the decoders of this process.
-    pub(crate) fn decoders(&self) -> &Arc<Decoders> {
-        self.features.get()
-    }
+/// Returns the decoders of this process.
+pub(crate) fn get_decoders(service: &Service) -> &Arc<Decoders> {
+    service.features.get()
 }
 
 impl Decoders {

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use braid_boxed::boxed;
-use braid_catalog::{DiffLookups, ObjectLookup};
+use braid_catalog::{DiffLookups, ObjectLookup, diff_lookups};
 use braid_memory_budget::budget;
 use braid_preview::api::{DEFAULT_EXAMPLES, DEFAULT_SECONDS, MOST_MEMORY, PASSES, complete};
 use braid_preview::{DiffJob, FromDecoder, Job};
@@ -22,7 +22,9 @@ use super::plan::Plan;
 use super::report::{fit, outline};
 use super::source::Source;
 use crate::call::stream::Batches;
-use crate::operation::left_out::TakenHead;
+use crate::features::rows::decoder::get_decoders;
+use crate::features::rows::source::open_row_source;
+use crate::operation::left_out::{TakenHead, warn_of_uncommitted};
 use crate::permissions::Sight;
 use crate::service::Service;
 use crate::service::blocking::may_block;
@@ -80,19 +82,20 @@ impl RowComparison {
         }
         let sight =
             Sight::new(&caller.principal.rights, &repository, &[left.base(), right.base()], path.as_str());
-        let catalog = service.catalog.showing(sight.visible);
+        let visible = sight.visible;
         let heads =
             TakenHead::of_diff(&repository, [&left, &right], &path).into_iter().map(TakenHead::whole_name);
-        let opening = catalog.diff_lookups(&repository, [&left, &right], mode, &path);
+        let opening =
+            diff_lookups(&service.catalog, caller, &visible, &repository, [&left, &right], mode, &path);
         let DiffLookups { sides: lookups, omits_left_changes } =
-            service.taking_heads(caller, heads, opening).await?;
-        let source = service
-            .row_source(
-                (&repository, &lookups[0]),
-                (path, options.unwrap_or_default()),
-                (caller, &[left.base(), right.base()]),
-            )
-            .await?;
+            warn_of_uncommitted(service, caller, heads, opening).await?;
+        let source = open_row_source(
+            service,
+            (&repository, &lookups[0]),
+            (path, options.unwrap_or_default()),
+            (caller, &[left.base(), right.base()]),
+        )
+        .await?;
         let job = DiffJob {
             key,
             examples: examples as usize,
@@ -115,7 +118,7 @@ impl RowComparison {
             job,
             limits: Limits { began: Instant::now(), seconds, bytes: max_bytes.unwrap_or(u64::MAX) },
             result_bytes: caller.message_size().page_bytes(),
-            decoders: Arc::clone(service.decoders()),
+            decoders: Arc::clone(get_decoders(service, )),
         })
     }
 

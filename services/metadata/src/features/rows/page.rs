@@ -4,6 +4,7 @@ use std::collections::HashSet;
 use std::slice;
 
 use braid_boxed::boxed;
+use braid_catalog::open_object_lookup;
 use braid_decoders::Ended;
 use braid_memory_budget::{CacheKind, budget};
 use braid_memory_cache::{Cache, CacheBuilder};
@@ -20,6 +21,8 @@ use super::folder::is_bookkeeping;
 use super::invalid;
 use super::plan::{listing, obstacles};
 use super::side::Side;
+use crate::features::rows::decoder::get_decoders;
+use crate::features::rows::source::open_row_source;
 use crate::service::Service;
 use crate::service::caller::Caller;
 
@@ -74,48 +77,55 @@ fn other_files(side: &Side) -> Option<String> {
     listing("Other files are left out", &others.map(|(path, _)| format!("'{path}'")).collect())
 }
 
-impl Service {
-    /// Reads rows for a caller who has the permissions for them.
-    #[boxed]
-    pub(crate) async fn page_of_rows(&self, caller: &Caller, request: ReadRows) -> Result<Table> {
-        let ReadRows { repository, reference, path, options, offset, limit } = request;
-        let limits = Limits { began: Instant::now(), seconds: SECONDS, bytes: READ_BYTES };
-        let lookup = self.catalog.object_lookup(&repository, &reference, &[path.as_str()]).await?;
-        let mut source = self
-            .row_source((&repository, &lookup), (path.clone(), options), (caller, &[reference.base()]))
-            .await?;
-        let mut side = source.side(&lookup, None).await?;
-        source.check_found(slice::from_ref(&side), &format!("'{reference}'"))?;
-        source.reader.settle_doubts(&mut side.files).await?;
+/// Reads rows for a caller who has the permissions for them.
+#[boxed]
+pub(crate) async fn read_page_of_rows(
+    service: &Service,
+    caller: &Caller,
+    request: ReadRows,
+) -> Result<Table> {
+    let ReadRows { repository, reference, path, options, offset, limit } = request;
+    let limits = Limits { began: Instant::now(), seconds: SECONDS, bytes: READ_BYTES };
+    let lookup =
+        open_object_lookup(&service.catalog, caller, &repository, &reference, &[path.as_str()]).await?;
+    let mut source = open_row_source(
+        service,
+        (&repository, &lookup),
+        (path.clone(), options),
+        (caller, &[reference.base()]),
+    )
+    .await?;
+    let mut side = source.side(&lookup, None).await?;
+    source.check_found(slice::from_ref(&side), &format!("'{reference}'"))?;
+    source.reader.settle_doubts(&mut side.files).await?;
 
-        let mut notes = obstacles(slice::from_ref(&side));
-        notes.extend(other_files(&side));
-        notes.extend(source.gaps());
-        let mut blobs = Blobs::new(source.reader.clone());
-        let job = Job::Page(PageJob { rows: blobs.add_side(&side, None), offset, limit });
-        drop((lookup, source, side));
-        let mut table = self.decode_page(path.as_str(), job, blobs, limits).await?;
-        table.notes.extend(notes);
-        Ok(table)
-    }
+    let mut notes = obstacles(slice::from_ref(&side));
+    notes.extend(other_files(&side));
+    notes.extend(source.gaps());
+    let mut blobs = Blobs::new(source.reader.clone());
+    let job = Job::Page(PageJob { rows: blobs.add_side(&side, None), offset, limit });
+    drop((lookup, source, side));
+    let mut table = decode_page(service, path.as_str(), job, blobs, limits).await?;
+    table.notes.extend(notes);
+    Ok(table)
+}
 
-    async fn decode_page(&self, path: &str, job: Job, blobs: Blobs, limits: Limits) -> Result<Table> {
-        // The page may have been cached before an erasure.
-        blobs.refuse_erased()?;
-        let (key, status) = (digest(&job, &blobs), Mutex::new(Status::default()));
-        if let Some(known) = self.decoders().known_pages.get(&key) {
-            return Ok(known);
-        }
-        let stop = self.decoders().run(job, blobs, limits, &status).await?;
-        let note = stop.as_ref().map(Stop::to_string);
-        let Some(FromDecoder::Page(mut table) | FromDecoder::Schema(mut table)) = status.into_inner().result
-        else {
-            return Err(invalid(path, format!("the rows cannot be shown: {}", note.unwrap_or_default())));
-        };
-        table.notes.extend(note.map(|cause| format!("The rows cannot be shown: {cause}.")));
-        if !matches!(stop, Some(Stop::Seconds(_) | Stop::Ended(Ended::Budget))) {
-            self.decoders().known_pages.insert(key, table.clone());
-        }
-        Ok(table)
+async fn decode_page(service: &Service, path: &str, job: Job, blobs: Blobs, limits: Limits) -> Result<Table> {
+    // The page may have been cached before an erasure.
+    blobs.refuse_erased()?;
+    let (key, status) = (digest(&job, &blobs), Mutex::new(Status::default()));
+    if let Some(known) = get_decoders(service).known_pages.get(&key) {
+        return Ok(known);
     }
+    let stop = get_decoders(service).run(job, blobs, limits, &status).await?;
+    let note = stop.as_ref().map(Stop::to_string);
+    let Some(FromDecoder::Page(mut table) | FromDecoder::Schema(mut table)) = status.into_inner().result
+    else {
+        return Err(invalid(path, format!("the rows cannot be shown: {}", note.unwrap_or_default())));
+    };
+    table.notes.extend(note.map(|cause| format!("The rows cannot be shown: {cause}.")));
+    if !matches!(stop, Some(Stop::Seconds(_) | Stop::Ended(Ended::Budget))) {
+        get_decoders(service).known_pages.insert(key, table.clone());
+    }
+    Ok(table)
 }

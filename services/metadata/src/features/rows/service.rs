@@ -1,37 +1,38 @@
 //! The rows of files, folders and tables.
 
 use braid_preview::Table;
+use braid_types::Error;
 use braid_wire::{DiffRows, RowDiffProgress, StatObject};
 use bytes::Bytes;
+use futures::Stream;
 
 use crate::call::stream::Batches;
 use crate::call::{Reply, call};
+use crate::features::rows::page::read_page_of_rows;
+use crate::features::rows::pdf::copy_of_pdf;
 use crate::features::rows::{ReadRows, RowComparison};
 use crate::service::Service;
 use crate::service::caller::Caller;
 
-impl Service {
-    /// Compares rows, and streams its progress. The last item has the result. Dropping the stream ends the work.
-    pub fn diff_rows<'a>(
-        &'a self,
-        caller: &'a Caller,
-        request: DiffRows,
-    ) -> Reply<'a, Batches<RowDiffProgress>> {
-        let call = call!(DIFF_ROWS, request.repository);
-        let open =
-            move |request| async move { Ok(RowComparison::open(self, caller, request).await?.start()) };
-        self.stream_messages(caller, call, request, open)
-    }
+/// Compares rows, and streams its progress. The last item has the result. Dropping the stream ends the work.
+pub(crate) async fn diff_rows(
+    service: &Service,
+    caller: &Caller,
+    request: DiffRows,
+) -> Result<impl Stream<Item = Result<Vec<RowDiffProgress>, Error>> + Send + use<>, Error> {
+    Ok(RowComparison::open(service, caller, request).await?.start())
+}
 
-    /// Returns the columns and some consecutive rows. If only the rows cannot be read, a note says why.
-    pub fn read_rows<'a>(&'a self, caller: &'a Caller, request: ReadRows) -> Reply<'a, Table> {
-        let call = call!("grpc.row.read_rows", request.repository).unrepeated().cpu_bound();
-        self.read(caller, call, request, move |request| self.page_of_rows(caller, request))
-    }
+/// Returns the columns and some consecutive rows. If only the rows cannot be read, a note says why.
+pub(crate) async fn read_rows(service: &Service, caller: &Caller, request: ReadRows) -> Result<Table, Error> {
+    read_page_of_rows(service, caller, request).await
+}
 
-    /// Returns a copy of a PDF that has only its pages: no scripts, links or forms.
-    pub fn read_pdf<'a>(&'a self, caller: &'a Caller, request: StatObject) -> Reply<'a, Bytes> {
-        let call = call!("grpc.row.read_pdf", request.repository).unrepeated().cpu_bound();
-        self.read(caller, call, request, move |request| self.copy_of_pdf(caller, request))
-    }
+/// Returns a copy of a PDF that has only its pages: no scripts, links or forms.
+pub(crate) async fn read_pdf(
+    service: &Service,
+    caller: &Caller,
+    request: StatObject,
+) -> Result<Bytes, Error> {
+    copy_of_pdf(service, caller, request).await
 }

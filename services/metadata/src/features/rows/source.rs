@@ -5,7 +5,7 @@ mod delta;
 use std::sync::Arc;
 
 use braid_boxed::boxed;
-use braid_catalog::{Catalog, ListRequest, Listing, Object, ObjectLookup};
+use braid_catalog::{Catalog, ListRequest, Listing, Object, ObjectLookup, open_object_cursor_in};
 use braid_memory_budget::{Reservation, budget};
 use braid_policy::PathFilter;
 use braid_preview::api::{check_for_parquet, format_of, unknown_format};
@@ -21,6 +21,8 @@ use super::decoder::Decoders;
 use super::folder::{above_partitions, is_folder, plain_folder};
 use super::invalid;
 use super::side::{Input, Layout, Objects, RowFile, Side};
+use crate::features::rows::decoder::get_decoders;
+use crate::features::tables::files::get_table_files;
 use crate::features::tables::is_table;
 use crate::permissions::Sight;
 use crate::service::Service;
@@ -43,7 +45,7 @@ pub(super) struct Source {
     /// The Delta table of which it is a partition on some side.
     partition_of: Option<String>,
     options: ReadOptions,
-    catalog: Catalog,
+
     /// The paths that the caller may both list and read.
     readable: PathFilter,
     /// The paths that the caller may list, also outside of this one.
@@ -54,37 +56,35 @@ pub(super) struct Source {
     listed: u64,
 }
 
-impl Service {
-    /// The caller must have the permissions for `path` at `refs`. `lookup` is any ref of the repository.
-    pub(super) async fn row_source(
-        &self,
-        (repository, lookup): (&RepositoryName, &ObjectLookup),
-        (path, options): (PathPrefix, ReadOptions),
-        (caller, refs): (&Caller, &[&str]),
-    ) -> Result<Source> {
-        let [sight, everywhere] =
-            [path.as_str(), ""].map(|prefix| Sight::new(&caller.principal.rights, repository, refs, prefix));
-        let reader = Reader {
-            stores: Arc::clone(&self.stores),
-            namespaces: Arc::clone(&self.namespaces),
-            tables: Arc::clone(self.tables()),
-            namespace: lookup.namespace(),
-            history: self.storage_history(repository).await?,
-        };
-        Ok(Source {
-            is_restricted: is_folder(path.as_str()) && !sight.is_all(),
-            catalog: self.catalog.clone(),
-            readable: sight.visible.and(&sight.readable),
-            decoders: Arc::clone(self.decoders()),
-            memory: budget().streams.reserve(FILE_MEMORY).await?,
-            visible: everywhere.visible,
-            partition_of: None,
-            listed: 0,
-            path,
-            reader,
-            options,
-        })
-    }
+/// The caller must have the permissions for `path` at `refs`. `lookup` is any ref of the repository.
+pub(super) async fn open_row_source(
+    service: &Service,
+    (repository, lookup): (&RepositoryName, &ObjectLookup),
+    (path, options): (PathPrefix, ReadOptions),
+    (caller, refs): (&Caller, &[&str]),
+) -> Result<Source> {
+    let [sight, everywhere] =
+        [path.as_str(), ""].map(|prefix| Sight::new(&caller.principal.rights, repository, refs, prefix));
+    let reader = Reader {
+        stores: Arc::clone(&service.stores),
+        namespaces: Arc::clone(&service.namespaces),
+        tables: Arc::clone(get_table_files(service)),
+        namespace: lookup.namespace(),
+        history: service.storage_history(repository).await?,
+    };
+    Ok(Source {
+        is_restricted: is_folder(path.as_str()) && !sight.is_all(),
+
+        readable: sight.visible.and(&sight.readable),
+        decoders: Arc::clone(get_decoders(service)),
+        memory: budget().streams.reserve(FILE_MEMORY).await?,
+        visible: everywhere.visible,
+        partition_of: None,
+        listed: 0,
+        path,
+        reader,
+        options,
+    })
 }
 
 impl Source {
@@ -204,13 +204,13 @@ impl Source {
     async fn has_delta_log(&self, lookup: &ObjectLookup, folder: &str) -> Result<bool> {
         let Ok(prefix) = PathPrefix::new([folder, LOG].concat()) else { return Ok(false) };
         let list = ListRequest { prefix, ..ListRequest::default() };
-        let mut cursor = self.catalog.showing(self.visible.clone()).object_cursor_in(lookup, &list);
+        let mut cursor = open_object_cursor_in(&self.visible, lookup, &list);
         Ok(!cursor.next_items(1).await?.is_empty())
     }
 
     async fn list(&mut self, lookup: &ObjectLookup) -> Result<Objects> {
         let list = ListRequest { prefix: self.path.clone(), ..ListRequest::default() };
-        let mut cursor = self.catalog.showing(self.readable.clone()).object_cursor_in(lookup, &list);
+        let mut cursor = open_object_cursor_in(&self.readable, lookup, &list);
         let mut objects = Objects::new();
         while objects.len() <= FILES {
             let items = cursor.next_items(LISTED_AT_ONCE).await?;

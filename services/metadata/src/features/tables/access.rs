@@ -6,7 +6,7 @@
 use std::net::IpAddr;
 
 use braid_auth::Principal;
-use braid_catalog::RepositoryRecord;
+use braid_catalog::{RepositoryRecord, check_upload, get_repository};
 use braid_policy::{Action, Grant, Permission, Resource};
 use braid_tables::TableName;
 use braid_tables::iceberg::{TableMetadata, canonical_uri};
@@ -17,7 +17,9 @@ use serde::{Deserialize, Serialize};
 use super::folder::TableFolder;
 use super::object::TableObject;
 use super::requests::{FileAccess, OpenTableFile, Warehouse};
-use crate::call::Reply;
+use crate::call::{Reply, call};
+use crate::features::tables::commits::open_writable_warehouse;
+use crate::features::tables::reach::find_table_reach;
 use crate::service::Service;
 use crate::service::caller::Caller;
 use crate::storage::namespaces::whole_address;
@@ -95,90 +97,87 @@ impl TableGrant {
     }
 }
 
-impl Service {
-    /// Issues keys for a table. They can write if the caller can change the table at this ref.
-    pub(crate) async fn table_keys(
-        &self,
-        caller: &Caller,
-        (warehouse, repository, name): (&Warehouse, &RepositoryRecord, &TableName),
-        (folder, version, table): (&TableFolder, Option<&str>, &TableMetadata),
-    ) -> Result<TableKeys> {
-        let scope = Grant::new("writer", repository.name.as_str(), "", "")?;
-        let temporary = self.keys.temporary_credentials(&caller.principal, scope, None)?;
-        let mut grant = TableGrant {
-            id: TABLE_KEY_PREFIX.to_owned() + &hex::encode_upper(self.random.bytes::<8>()),
-            signer: (temporary.key.id, temporary.session_token),
-            repository: repository.name.to_string(),
-            repository_id: repository.id.to_hex(),
-            reference: warehouse.reference.base().to_owned(),
-            path: name.path().to_string(),
-            locations: [folder.uri(&repository.storage_namespace)]
-                .into_iter()
-                .chain(table.origins().map(str::to_owned))
-                .collect(),
-            can_write: false,
-            version: version.map(str::to_owned),
-            has_outer_paths: table.has_outer_paths(),
+/// Issues keys for a table. They can write if the caller can change the table at this ref.
+pub(crate) async fn issue_table_keys(
+    service: &Service,
+    caller: &Caller,
+    (warehouse, repository, name): (&Warehouse, &RepositoryRecord, &TableName),
+    (folder, version, table): (&TableFolder, Option<&str>, &TableMetadata),
+) -> Result<TableKeys> {
+    let scope = Grant::new("writer", repository.name.as_str(), "", "")?;
+    let temporary = service.keys.temporary_credentials(&caller.principal, scope, None)?;
+    let mut grant = TableGrant {
+        id: TABLE_KEY_PREFIX.to_owned() + &hex::encode_upper(service.random.bytes::<8>()),
+        signer: (temporary.key.id, temporary.session_token),
+        repository: repository.name.to_string(),
+        repository_id: repository.id.to_hex(),
+        reference: warehouse.reference.base().to_owned(),
+        path: name.path().to_string(),
+        locations: [folder.uri(&repository.storage_namespace)]
+            .into_iter()
+            .chain(table.origins().map(str::to_owned))
+            .collect(),
+        can_write: false,
+        version: version.map(str::to_owned),
+        has_outer_paths: table.has_outer_paths(),
+    };
+    grant.can_write = caller.principal.rights.allows(&grant.permission(true))
+        && match open_writable_warehouse(service, caller, warehouse).await {
+            Err(error) if error.is_retryable() => return Err(error),
+            checked => checked.is_ok(),
         };
-        grant.can_write = caller.principal.rights.allows(&grant.permission(true))
-            && match self.writable_warehouse(warehouse).await {
-                Err(error) if error.is_retryable() => return Err(error),
-                checked => checked.is_ok(),
-            };
-        let session_token =
-            self.intents.seal(GRANT, serde_json::to_vec(&grant).expect("it has only text")).into();
-        let (secret, expires) = (self.table_key_secret(&grant.id), temporary.bearer.expires);
-        Ok(TableKeys { id: grant.id, secret, session_token, expires, locations: grant.locations })
-    }
+    let session_token =
+        service.intents.seal(GRANT, serde_json::to_vec(&grant).expect("it has only text")).into();
+    let (secret, expires) = (table_key_secret(service, &grant.id), temporary.bearer.expires);
+    Ok(TableKeys { id: grant.id, secret, session_token, expires, locations: grant.locations })
+}
 
-    /// Returns the secret of a key for a table.
-    pub fn table_key_secret(&self, id: &str) -> Secret {
-        hex::encode(&self.intents.digests(SECRET, id.as_bytes())[0][..20]).into()
-    }
+/// Returns the secret of a key for a table.
+pub fn table_key_secret(service: &Service, id: &str) -> Secret {
+    hex::encode(&service.intents.digests(SECRET, id.as_bytes())[0][..20]).into()
+}
 
-    /// Returns the caller whose S3 signature with a key for a table was verified, and what the key is for.
-    pub fn table_signer<'a>(
-        &'a self,
-        id: &'a str,
-        session_token: Option<&'a str>,
-        address: Option<IpAddr>,
-    ) -> Reply<'a, (Principal, TableGrant)> {
-        Box::pin(async move {
-            let grant = session_token
-                .and_then(|token| serde_json::from_slice(&self.intents.unseal(GRANT, token)?).ok());
-            let grant = grant.filter(|grant: &TableGrant| grant.id == id);
-            let grant = grant.ok_or_else(|| {
-                Error::new(Code::Unauthenticated, id, "the key of a table needs its session token")
-            })?;
-            Ok((self.signer(&grant.signer.0, Some(&grant.signer.1), address).await?, grant))
-        })
-    }
+/// Returns the caller whose S3 signature with a key for a table was verified, and what the key is for.
+pub fn table_signer<'a>(
+    service: &'a Service,
+    id: &'a str,
+    session_token: Option<&'a str>,
+    address: Option<IpAddr>,
+) -> Reply<'a, (Principal, TableGrant)> {
+    Box::pin(async move {
+        let grant = session_token
+            .and_then(|token| serde_json::from_slice(&service.intents.unseal(GRANT, token)?).ok());
+        let grant = grant.filter(|grant: &TableGrant| grant.id == id);
+        let grant = grant.ok_or_else(|| {
+            Error::new(Code::Unauthenticated, id, "the key of a table needs its session token")
+        })?;
+        Ok((service.signer(&grant.signer.0, Some(&grant.signer.1), address).await?, grant))
+    })
+}
 
-    /// Opens a file for a caller who has the permission for it.
-    pub(crate) async fn table_object(
-        &self,
-        caller: &Caller,
-        OpenTableFile { grant, uri, access }: OpenTableFile,
-    ) -> Result<TableObject> {
-        let repository = self.catalog.repository(&grant.repository.parse()?).await?;
-        let (namespace, is_write) = (&*repository.storage_namespace, access == FileAccess::Write);
-        let is_covered = repository.id.to_hex() == grant.repository_id && grant.covers(&uri, is_write);
-        let Some(folder) = grant.folder(namespace).filter(|_| is_covered) else {
-            let verb = if is_write { "write" } else { "read" };
-            let message =
-                format!("the keys for '{}' at '{}' cannot {verb} '{uri}'", grant.path, grant.reference);
-            return Err(Error::new(Code::PermissionDenied, uri, message));
-        };
-        if is_write {
-            self.catalog.check_upload(&repository.name, &grant.reference.parse()?).await?;
-        }
-        let loaded = grant.version.map(|key| whole_address(namespace, &key));
-        let table = (&repository, &*grant.reference, &*grant.path);
-        TableObject::open(
-            self.table_reach(caller, table, (&folder, loaded), grant.has_outer_paths),
-            uri,
-            access,
-        )
-        .await
+/// Opens a file for a caller who has the permission for it.
+pub(crate) async fn open_table_object(
+    service: &Service,
+    caller: &Caller,
+    OpenTableFile { grant, uri, access }: OpenTableFile,
+) -> Result<TableObject> {
+    let repository = get_repository(&service.catalog, &grant.repository.parse()?).await?;
+    let (namespace, is_write) = (&*repository.storage_namespace, access == FileAccess::Write);
+    let is_covered = repository.id.to_hex() == grant.repository_id && grant.covers(&uri, is_write);
+    let Some(folder) = grant.folder(namespace).filter(|_| is_covered) else {
+        let verb = if is_write { "write" } else { "read" };
+        let message = format!("the keys for '{}' at '{}' cannot {verb} '{uri}'", grant.path, grant.reference);
+        return Err(Error::new(Code::PermissionDenied, uri, message));
+    };
+    if is_write {
+        check_upload(&service.catalog, &repository.name, &grant.reference.parse()?).await?;
     }
+    let loaded = grant.version.map(|key| whole_address(namespace, &key));
+    let table = (&repository, &*grant.reference, &*grant.path);
+    TableObject::open(
+        find_table_reach(service, caller, table, (&folder, loaded), grant.has_outer_paths),
+        uri,
+        access,
+    )
+    .await
 }

@@ -6,6 +6,7 @@
 use std::collections::{BTreeSet, HashMap};
 
 use braid_boxed::boxed;
+use braid_catalog::note_copies;
 use braid_policy::{Action, Resource};
 use braid_tables::Stamp;
 use braid_tables::iceberg::{self, Copies, TableMetadata, canonical_uri};
@@ -17,6 +18,7 @@ use futures::future::try_join_all;
 use super::named_files::{READ_AT_ONCE, Scope};
 use super::reach::Reach;
 use crate::data::{BucketLocation, ObjectData};
+use crate::operation::data::open_object_data;
 use crate::service::Service;
 use crate::service::caller::Caller;
 use crate::storage::namespaces::whole_address;
@@ -154,8 +156,7 @@ impl<'a> AddedFiles<'a> {
         let needed =
             Action::ReadObject.on(Resource::Object(repository.as_str(), reference.base(), path.as_str()));
         service.require(&caller.principal, "table.commit_tables", &[needed])?;
-        let data = service
-            .object_data(StatObject { repository, reference, path })
+        let data = open_object_data(service, caller, StatObject { repository, reference, path })
             .await
             .map_err(|error| unusable(uri, error))?;
         data.refuse_erased()?;
@@ -193,7 +194,7 @@ impl<'a> AddedFiles<'a> {
         let target = BucketLocation::at(&*service.stores, &copy)?;
         let source = DataRef::of(reach.namespace(), &data.object.entry);
         let copied = DataRef { namespace: reach.namespace(), ..DataRef::at(&copy, source.size, "") };
-        service.catalog.note_copies(&[source], copied).await?;
+        note_copies(&service.catalog, &[source], copied).await?;
         data.copy(&target, None).await.map_err(|error| unusable(uri, error.about(uri)))?;
         Ok((uri.clone(), (copy, data.object.entry.size)))
     }

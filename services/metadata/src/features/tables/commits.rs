@@ -6,7 +6,7 @@
 
 use std::collections::BTreeSet;
 
-use braid_catalog::{Condition, RepositoryRecord, StagedOperation};
+use braid_catalog::{Condition, RepositoryRecord, StagedOperation, check_upload, resolve_ref, stat_many};
 use braid_policy::PathFilter;
 use braid_tables::iceberg::{Commit, Metadata, TableMetadata};
 use braid_tables::{Kind, TableName};
@@ -16,6 +16,13 @@ use futures::future::try_join_all;
 use super::creation::{refuse_taken, taken};
 use super::reads::{Found, title};
 use crate::call::{Reply, call};
+use crate::features::tables::erased_needs::refuse_erased_need;
+use crate::features::tables::files::get_table_files;
+use crate::features::tables::folder::{create_table_folder, find_own_folder};
+use crate::features::tables::namespaces::open_namespace_directory;
+use crate::features::tables::new_files::admit_table_files;
+use crate::features::tables::reach::find_table_reach;
+use crate::features::tables::reads::find_table;
 use crate::features::tables::requests::{CommitTables, DropTable, LoadedTable, RenameTable, Warehouse};
 use crate::features::tables::{Owner, TableFolder, kind_of};
 use crate::permissions::Permissions;
@@ -44,203 +51,196 @@ struct Next {
     is_change: bool,
 }
 
-impl Service {
-    /// Applies commits to tables or views, all or none. Returns their new versions.
-    ///
-    /// # Errors
-    /// [`Code::PreconditionFailed`] if a requirement does not hold.
-    pub fn commit_tables<'a>(
-        &'a self,
-        caller: &'a Caller,
-        request: CommitTables,
-    ) -> Reply<'a, Vec<LoadedTable>> {
-        let call = call!("grpc.table.commit_tables", request.repository()).long().cpu_bound();
-        let handle = move |request: CommitTables| async move {
-            let paths: Vec<_> = request.commits.iter().map(|(name, _)| name.path().clone()).collect();
-            if !(1..=TABLES).contains(&paths.len())
-                || paths.iter().collect::<BTreeSet<_>>().len() < paths.len()
-            {
-                let message = format!("a transaction changes 1 to {TABLES} tables, each of them once");
-                return Err(Error::new(Code::InvalidArgument, "table-changes", message));
-            }
-            let (repository, branch) = self.writable_warehouse(&request.warehouse).await?;
-            let target = (&repository, &branch);
-            for _ in 0..ATTEMPTS {
-                let found =
-                    self.catalog.stat_many(&repository.name, &request.warehouse.reference, &paths).await?;
-                let versions = request.commits.iter().zip(found);
-                let versions = versions.map(|(commit, found)| {
-                    self.next_version(caller, (&request, target), commit, found.map(|found| found.entry))
-                });
-                let versions: Vec<_> = versions.collect();
-                let versions = try_join_all(versions).await?;
-                let is_change = versions.iter().any(|next| next.is_change);
-                let (tables, puts): (Vec<_>, Vec<_>) =
-                    versions.into_iter().map(|next| (next.table, next.put)).unzip();
-                if !is_change || self.stage_tables(caller, target, &puts).await? {
-                    return Ok(tables);
-                }
-            }
-            Err(contended(&paths[0]))
-        };
-        self.change(caller, call, request, move |request| Box::pin(handle(request)))
+/// Applies commits to tables or views, all or none. Returns their new versions.
+///
+/// # Errors
+/// [`Code::PreconditionFailed`] if a requirement does not hold.
+pub(crate) async fn commit_tables(
+    service: &Service,
+    caller: &Caller,
+    request: CommitTables,
+) -> Result<Vec<LoadedTable>> {
+    let paths: Vec<_> = request.commits.iter().map(|(name, _)| name.path().clone()).collect();
+    if !(1..=TABLES).contains(&paths.len()) || paths.iter().collect::<BTreeSet<_>>().len() < paths.len() {
+        let message = format!("a transaction changes 1 to {TABLES} tables, each of them once");
+        return Err(Error::new(Code::InvalidArgument, "table-changes", message));
     }
-
-    /// Drops a table or a view.
-    pub fn drop_table<'a>(&'a self, caller: &'a Caller, request: DropTable) -> Reply<'a, ()> {
-        let call = call!("grpc.table.drop_table", request.repository());
-        let handle = move |DropTable(table)| async move {
-            let ((repository, branch), path) =
-                (self.writable_warehouse(&table.warehouse).await?, table.name.path());
-            for _ in 0..ATTEMPTS {
-                let condition = Condition::IfGeneration(self.find_table(&table).await?.1.entry.generation());
-                let delete = StagedOperation::Delete { path: path.clone(), condition };
-                if self.stage_tables(caller, (&repository, &branch), &[delete]).await? {
-                    return Ok(());
-                }
-            }
-            Err(contended(path))
-        };
-        self.change(caller, call, request, handle)
-    }
-
-    /// Renames a table or a view.
-    pub fn rename_table<'a>(&'a self, caller: &'a Caller, request: RenameTable) -> Reply<'a, ()> {
-        let call = call!("grpc.table.rename_table", request.repository());
-        let handle = move |RenameTable { from, to }| async move {
-            let (repository, branch) = self.writable_warehouse(&from.warehouse).await?;
-            for _ in 0..ATTEMPTS {
-                let entry = self.find_table(&from).await?.1.entry;
-                if let Some(other) = self.entry_in_namespace(&from.warehouse, &to).await? {
-                    let kind = kind_of(&other).map_or("An object", |(kind, _)| title(kind));
-                    return Err(taken(
-                        &to,
-                        format!("Cannot rename {} to {to}. {kind} already exists", from.name),
-                    ));
-                }
-                let operations = [
-                    StagedOperation::Delete {
-                        path: from.name.path().clone(),
-                        condition: Condition::IfGeneration(entry.generation()),
-                    },
-                    StagedOperation::Put { path: to.path().clone(), entry, condition: Condition::IfAbsent },
-                ];
-                if self.stage_tables(caller, (&repository, &branch), &operations).await? {
-                    return Ok(());
-                }
-            }
-            Err(contended(from.name.path()))
-        };
-        self.change(caller, call, request, move |request| Box::pin(handle(request)))
-    }
-
-    /// Writes the version that a commit makes of an entry.
-    async fn next_version(
-        &self,
-        caller: &Caller,
-        (request, (repository, branch)): (&CommitTables, Target<'_>),
-        (name, commit): &(TableName, Commit),
-        entry: Option<Entry>,
-    ) -> Result<Next> {
-        let (namespace, stamp) = (&*repository.storage_namespace, self.tables().stamp());
-        self.namespaces.open(namespace)?.require_s3_addresses()?;
-        let condition = Condition::IfGeneration(entry.as_ref().map_or(0, Entry::generation));
-        let owner = (caller, repository, branch, name);
-        let is_table = entry.as_ref().and_then(kind_of).is_some_and(|(kind, _)| kind == Kind::Table);
-        let (entry, metadata, is_change) = if commit.creates() && request.kind == Kind::Table && !is_table {
-            refuse_taken(name, Kind::Table, entry.as_ref())?;
-            self.directory(&request.warehouse, name.namespace(), PathFilter::ALL).await?;
-            // The table refuses any other location than its folder.
-            let folder = commit.location().and_then(|location| self.own_folder(owner, location));
-            let folder = folder.unwrap_or_else(|| self.new_folder(owner));
-            let mut metadata = commit.create(folder.uri(namespace), &stamp)?;
-            (self.write_version(owner, &folder, None, &mut metadata).await?, metadata, true)
-        } else {
-            let Found { entry, kind, folder } = Found::of(entry, name, Some(request.kind))?;
-            let current = self.tables().metadata(namespace, kind, &entry).await?;
-            match current.commit(&whole_address(namespace, &entry.address), commit, &stamp)? {
-                Some(mut next) => (
-                    self.write_version(owner, &folder, Some((&entry, &current)), &mut next).await?,
-                    next,
-                    true,
-                ),
-                None => (entry, current, false),
-            }
-        };
-        let table =
-            LoadedTable { file: Some(whole_address(namespace, &entry.address)), metadata, keys: None };
-        Ok(Next {
-            table,
-            put: StagedOperation::Put { path: name.path().clone(), entry, condition },
-            is_change,
-        })
-    }
-
-    /// Writes the version after `previous`, if the caller may name its new files. Returns its entry.
-    async fn write_version(
-        &self,
-        owner: Owner<'_>,
-        folder: &TableFolder,
-        previous: Option<(&Entry, &Metadata)>,
-        next: &mut Metadata,
-    ) -> Result<Entry> {
-        let (caller, repository, branch, name) = owner;
-        let (namespace, (entry, current)) = (&*repository.storage_namespace, previous.unzip());
-        if let Metadata::Table(next) = next {
-            let loaded = entry.map(|entry| whole_address(namespace, &entry.address));
-            let table = (repository, branch.as_str(), name.path().as_str());
-            let reach = self.table_reach(caller, table, (folder, loaded), next.has_outer_paths());
-            let empty = TableMetadata::default();
-            self.admit_table_files(caller, &reach, current.and_then(Metadata::table).unwrap_or(&empty), next)
+    let (repository, branch) = open_writable_warehouse(service, caller, &request.warehouse).await?;
+    let target = (&repository, &branch);
+    for _ in 0..ATTEMPTS {
+        let found =
+            stat_many(&service.catalog, caller, &repository.name, &request.warehouse.reference, &paths)
                 .await?;
+        let versions = request.commits.iter().zip(found);
+        let versions = versions.map(|(commit, found)| {
+            write_next_version(service, caller, (&request, target), commit, found.map(|found| found.entry))
+        });
+        let versions: Vec<_> = versions.collect();
+        let versions = try_join_all(versions).await?;
+        let is_change = versions.iter().any(|next| next.is_change);
+        let (tables, puts): (Vec<_>, Vec<_>) =
+            versions.into_iter().map(|next| (next.table, next.put)).unzip();
+        if !is_change || stage_tables(service, caller, target, &puts).await? {
+            return Ok(tables);
         }
-        self.refuse_erased_need(owner, current, next).await?;
-        self.tables().write_metadata((namespace, folder), next, entry).await
     }
+    Err(contended(&paths[0]))
+}
 
-    /// Returns what is at a name, whose namespace must exist.
-    pub(super) async fn entry_in_namespace(
-        &self,
-        warehouse: &Warehouse,
-        name: &TableName,
-    ) -> Result<Option<Entry>> {
-        self.directory(warehouse, name.namespace(), PathFilter::ALL).await?;
-        let found = self
-            .catalog
-            .stat_many(&warehouse.repository, &warehouse.reference, std::slice::from_ref(name.path()))
+/// Drops a table or a view.
+pub(crate) async fn drop_table(
+    service: &Service,
+    caller: &Caller,
+    DropTable(table): DropTable,
+) -> Result<()> {
+    let ((repository, branch), path) =
+        (open_writable_warehouse(service, caller, &table.warehouse).await?, table.name.path());
+    for _ in 0..ATTEMPTS {
+        let condition =
+            Condition::IfGeneration(find_table(service, caller, &table).await?.1.entry.generation());
+        let delete = StagedOperation::Delete { path: path.clone(), condition };
+        if stage_tables(service, caller, (&repository, &branch), &[delete]).await? {
+            return Ok(());
+        }
+    }
+    Err(contended(path))
+}
+
+/// Renames a table or a view.
+pub(crate) async fn rename_table(
+    service: &Service,
+    caller: &Caller,
+    RenameTable { from, to }: RenameTable,
+) -> Result<()> {
+    let (repository, branch) = open_writable_warehouse(service, caller, &from.warehouse).await?;
+    for _ in 0..ATTEMPTS {
+        let entry = find_table(service, caller, &from).await?.1.entry;
+        if let Some(other) = find_entry_in_namespace(service, caller, &from.warehouse, &to).await? {
+            let kind = kind_of(&other).map_or("An object", |(kind, _)| title(kind));
+            return Err(taken(&to, format!("Cannot rename {} to {to}. {kind} already exists", from.name)));
+        }
+        let operations = [
+            StagedOperation::Delete {
+                path: from.name.path().clone(),
+                condition: Condition::IfGeneration(entry.generation()),
+            },
+            StagedOperation::Put { path: to.path().clone(), entry, condition: Condition::IfAbsent },
+        ];
+        if stage_tables(service, caller, (&repository, &branch), &operations).await? {
+            return Ok(());
+        }
+    }
+    Err(contended(from.name.path()))
+}
+
+/// Writes the version that a commit makes of an entry.
+async fn write_next_version(
+    service: &Service,
+    caller: &Caller,
+    (request, (repository, branch)): (&CommitTables, Target<'_>),
+    (name, commit): &(TableName, Commit),
+    entry: Option<Entry>,
+) -> Result<Next> {
+    let (namespace, stamp) = (&*repository.storage_namespace, get_table_files(service).stamp());
+    service.namespaces.open(namespace)?.require_s3_addresses()?;
+    let condition = Condition::IfGeneration(entry.as_ref().map_or(0, Entry::generation));
+    let owner = (caller, repository, branch, name);
+    let is_table = entry.as_ref().and_then(kind_of).is_some_and(|(kind, _)| kind == Kind::Table);
+    let (entry, metadata, is_change) = if commit.creates() && request.kind == Kind::Table && !is_table {
+        refuse_taken(name, Kind::Table, entry.as_ref())?;
+        open_namespace_directory(service, caller, &request.warehouse, name.namespace(), PathFilter::ALL)
             .await?;
-        Ok(found.into_iter().flatten().next().map(|object| object.entry))
-    }
-
-    /// Returns the repository and the branch, if it can be written to.
-    pub(crate) async fn writable_warehouse(
-        &self,
-        Warehouse { repository, reference }: &Warehouse,
-    ) -> Result<(RepositoryRecord, BranchName)> {
-        if let Some(branch) = BranchName::new(reference.text()).ok().filter(|_| reference.is_plain()) {
-            match self.catalog.check_upload(repository, &branch).await {
-                Err(error) if error.code() == Code::BranchNotFound => {}
-                checked => return Ok((checked?, branch)),
-            }
+        // The table refuses any other location than its folder.
+        let folder = commit.location().and_then(|location| find_own_folder(service, owner, location));
+        let folder = folder.unwrap_or_else(|| create_table_folder(service, owner));
+        let mut metadata = commit.create(folder.uri(namespace), &stamp)?;
+        (write_version(service, owner, &folder, None, &mut metadata).await?, metadata, true)
+    } else {
+        let Found { entry, kind, folder } = Found::of(entry, name, Some(request.kind))?;
+        let current = get_table_files(service).metadata(namespace, kind, &entry).await?;
+        match current.commit(&whole_address(namespace, &entry.address), commit, &stamp)? {
+            Some(mut next) => (
+                write_version(service, owner, &folder, Some((&entry, &current)), &mut next).await?,
+                next,
+                true,
+            ),
+            None => (entry, current, false),
         }
-        self.catalog.resolve_ref(repository, reference).await?;
-        Err(Error::new(
-            Code::ReadOnly,
-            reference.text(),
-            format!("'{reference}' is not a branch, so its tables can only be read"),
-        ))
-    }
+    };
+    let table = LoadedTable { file: Some(whole_address(namespace, &entry.address)), metadata, keys: None };
+    Ok(Next { table, put: StagedOperation::Put { path: name.path().clone(), entry, condition }, is_change })
+}
 
-    /// Stages operations. Returns false if that did not happen, and never will, because others were faster.
-    pub(super) async fn stage_tables(
-        &self,
-        caller: &Caller,
-        (repository, branch): Target<'_>,
-        operations: &[StagedOperation],
-    ) -> Result<bool> {
-        let by = self.request_context(caller, None);
-        settled(|| self.catalog.stage_in(repository, branch, operations, &by)).await
+/// Writes the version after `previous`, if the caller may name its new files. Returns its entry.
+async fn write_version(
+    service: &Service,
+    owner: Owner<'_>,
+    folder: &TableFolder,
+    previous: Option<(&Entry, &Metadata)>,
+    next: &mut Metadata,
+) -> Result<Entry> {
+    let (caller, repository, branch, name) = owner;
+    let (namespace, (entry, current)) = (&*repository.storage_namespace, previous.unzip());
+    if let Metadata::Table(next) = next {
+        let loaded = entry.map(|entry| whole_address(namespace, &entry.address));
+        let table = (repository, branch.as_str(), name.path().as_str());
+        let reach = find_table_reach(service, caller, table, (folder, loaded), next.has_outer_paths());
+        let empty = TableMetadata::default();
+        admit_table_files(service, caller, &reach, current.and_then(Metadata::table).unwrap_or(&empty), next)
+            .await?;
     }
+    refuse_erased_need(service, owner, current, next).await?;
+    get_table_files(service).write_metadata((namespace, folder), next, entry).await
+}
+
+/// Returns what is at a name, whose namespace must exist.
+pub(super) async fn find_entry_in_namespace(
+    service: &Service,
+    caller: &Caller,
+    warehouse: &Warehouse,
+    name: &TableName,
+) -> Result<Option<Entry>> {
+    open_namespace_directory(service, caller, warehouse, name.namespace(), PathFilter::ALL).await?;
+    let found = stat_many(
+        &service.catalog,
+        caller,
+        &warehouse.repository,
+        &warehouse.reference,
+        std::slice::from_ref(name.path()),
+    )
+    .await?;
+    Ok(found.into_iter().flatten().next().map(|object| object.entry))
+}
+
+/// Returns the repository and the branch, if it can be written to.
+pub(crate) async fn open_writable_warehouse(
+    service: &Service,
+    caller: &Caller,
+    Warehouse { repository, reference }: &Warehouse,
+) -> Result<(RepositoryRecord, BranchName)> {
+    if let Some(branch) = BranchName::new(reference.text()).ok().filter(|_| reference.is_plain()) {
+        match check_upload(&service.catalog, repository, &branch).await {
+            Err(error) if error.code() == Code::BranchNotFound => {}
+            checked => return Ok((checked?, branch)),
+        }
+    }
+    resolve_ref(&service.catalog, caller, repository, reference).await?;
+    Err(Error::new(
+        Code::ReadOnly,
+        reference.text(),
+        format!("'{reference}' is not a branch, so its tables can only be read"),
+    ))
+}
+
+/// Stages operations. Returns false if that did not happen, and never will, because others were faster.
+pub(super) async fn stage_tables(
+    service: &Service,
+    caller: &Caller,
+    (repository, branch): Target<'_>,
+    operations: &[StagedOperation],
+) -> Result<bool> {
+    let by = service.request_context(caller, None);
+    settled(|| service.catalog.stage_in(caller, repository, branch, operations, &by)).await
 }
 
 /// Sends a transaction, and again under its id while its outcome is unknown. Only a success ends that doubt.

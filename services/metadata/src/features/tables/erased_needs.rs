@@ -17,6 +17,7 @@ use super::commit_tree::CommitTree;
 use super::files::{TableFiles, kind_of};
 use super::folder::Owner;
 use super::named_files::READ_AT_ONCE;
+use crate::features::tables::files::get_table_files;
 use crate::service::Service;
 
 /// Number of objects that are listed at once.
@@ -203,21 +204,20 @@ impl TableFiles {
     }
 }
 
+/// Refuses a version from the Iceberg catalog that would need an erased file.
 #[boxed]
-impl Service {
-    /// Refuses a version from the Iceberg catalog that would need an erased file.
-    pub(super) async fn refuse_erased_need(
-        &self,
-        (_, repository, branch, name): Owner<'_>,
-        before: Option<&Metadata>,
-        after: &Metadata,
-    ) -> Result<()> {
-        let namespace = &*repository.storage_namespace;
-        let Some(after) = after.table().filter(|_| self.namespaces.erased().concerns(namespace)) else {
-            return Ok(());
-        };
-        let need = self.tables().new_iceberg_need(namespace, before.and_then(Metadata::table), after).await?;
-        let Some((file, tombstone)) = need else { return Ok(()) };
-        Err(ErasedNeed { table: name.path().to_string(), file, tombstone }.refusal(branch, &PathFilter::ALL))
-    }
+pub(super) async fn refuse_erased_need(
+    service: &Service,
+    (_, repository, branch, name): Owner<'_>,
+    before: Option<&Metadata>,
+    after: &Metadata,
+) -> Result<()> {
+    let namespace = &*repository.storage_namespace;
+    let Some(after) = after.table().filter(|_| service.namespaces.erased().concerns(namespace)) else {
+        return Ok(());
+    };
+    let need =
+        get_table_files(service).new_iceberg_need(namespace, before.and_then(Metadata::table), after).await?;
+    let Some((file, tombstone)) = need else { return Ok(()) };
+    Err(ErasedNeed { table: name.path().to_string(), file, tombstone }.refusal(branch, &PathFilter::ALL))
 }

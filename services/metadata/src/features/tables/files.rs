@@ -60,11 +60,9 @@ fn too_large(address: &str) -> Error {
     Error::new(Code::LimitExceeded, address, format!("'{address}' has more than {FILE_BYTES} bytes"))
 }
 
-impl Service {
-    /// Returns the files of all tables.
-    pub(crate) fn tables(&self) -> &Arc<TableFiles> {
-        self.features.get()
-    }
+/// Returns the files of all tables.
+pub(crate) fn get_table_files(service: &Service) -> &Arc<TableFiles> {
+    service.features.get()
 }
 
 impl TableFiles {

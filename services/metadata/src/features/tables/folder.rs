@@ -77,29 +77,27 @@ impl TableFolder {
     }
 }
 
-impl Service {
-    pub(crate) fn new_folder(&self, owner: Owner<'_>) -> TableFolder {
-        self.signed_folders(owner, &self.random.bytes::<RANDOM_BYTES>()).swap_remove(0)
-    }
+pub(crate) fn create_table_folder(service: &Service, owner: Owner<'_>) -> TableFolder {
+    list_signed_folders(service, owner, &service.random.bytes::<RANDOM_BYTES>()).swap_remove(0)
+}
 
-    /// Returns the folder at a location, if it was made for this table.
-    pub(crate) fn own_folder(&self, owner: Owner<'_>, location: &str) -> Option<TableFolder> {
-        let name = hex::decode(location.rsplit('/').next()?).ok()?;
-        let signed = self.signed_folders(owner, name.get(..RANDOM_BYTES)?);
-        signed.into_iter().find(|folder| folder.uri(&owner.1.storage_namespace) == location)
-    }
+/// Returns the folder at a location, if it was made for this table.
+pub(crate) fn find_own_folder(service: &Service, owner: Owner<'_>, location: &str) -> Option<TableFolder> {
+    let name = hex::decode(location.rsplit('/').next()?).ok()?;
+    let signed = list_signed_folders(service, owner, name.get(..RANDOM_BYTES)?);
+    signed.into_iter().find(|folder| folder.uri(&owner.1.storage_namespace) == location)
+}
 
-    fn signed_folders(
-        &self,
-        (caller, repository, branch, name): Owner<'_>,
-        random: &[u8],
-    ) -> Vec<TableFolder> {
-        let (id, random) = (repository.id.to_hex(), hex::encode(random));
-        let owner = [id.as_str(), branch.as_str(), name.path().as_str(), &random];
-        let digests = self.intents.digests(PURPOSE, &user_hasher(&caller.principal).strings(&owner).finish());
-        digests
-            .iter()
-            .map(|digest| TableFolder::named(&format!("{random}{}", hex::encode(&digest[..SIGNATURE_BYTES]))))
-            .collect()
-    }
+fn list_signed_folders(
+    service: &Service,
+    (caller, repository, branch, name): Owner<'_>,
+    random: &[u8],
+) -> Vec<TableFolder> {
+    let (id, random) = (repository.id.to_hex(), hex::encode(random));
+    let owner = [id.as_str(), branch.as_str(), name.path().as_str(), &random];
+    let digests = service.intents.digests(PURPOSE, &user_hasher(&caller.principal).strings(&owner).finish());
+    digests
+        .iter()
+        .map(|digest| TableFolder::named(&format!("{random}{}", hex::encode(&digest[..SIGNATURE_BYTES]))))
+        .collect()
 }

@@ -25,26 +25,24 @@ fn only_in<'a>(new: impl Iterator<Item = &'a str>, old: impl Iterator<Item = &'a
     new.difference(&old).map(|uri| (*uri).to_owned()).collect()
 }
 
+/// Checks the files that `next` names and `current` does not. Those that are objects of the repository are replaced with copies.
 #[boxed]
-impl Service {
-    /// Checks the files that `next` names and `current` does not. Those that are objects of the repository are replaced with copies.
-    pub(crate) async fn admit_table_files(
-        &self,
-        caller: &Caller,
-        reach: &Reach,
-        current: &TableMetadata,
-        next: &mut TableMetadata,
-    ) -> Result<()> {
-        let statistics = only_in(next.statistics_files(), current.statistics_files());
-        reach.require(statistics).await?;
-        let lists = only_in(next.manifest_lists(), current.manifest_lists());
-        if !lists.is_empty() {
-            let added = reach.check_lists(&lists, current, next).await?;
-            added.copy_into(next, &lists, self, caller).await?;
-        }
-        let expired = only_in(current.manifest_lists(), next.manifest_lists());
-        if expired.is_empty() { Ok(()) } else { reach.note_expiry().await }
+pub(crate) async fn admit_table_files(
+    service: &Service,
+    caller: &Caller,
+    reach: &Reach,
+    current: &TableMetadata,
+    next: &mut TableMetadata,
+) -> Result<()> {
+    let statistics = only_in(next.statistics_files(), current.statistics_files());
+    reach.require(statistics).await?;
+    let lists = only_in(next.manifest_lists(), current.manifest_lists());
+    if !lists.is_empty() {
+        let added = reach.check_lists(&lists, current, next).await?;
+        added.copy_into(next, &lists, service, caller).await?;
     }
+    let expired = only_in(current.manifest_lists(), next.manifest_lists());
+    if expired.is_empty() { Ok(()) } else { reach.note_expiry().await }
 }
 
 #[boxed]

@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use braid_boxed::boxed;
 use braid_cache::{DataError, StoredData};
+use braid_catalog::is_table_file_claimed;
 use braid_objects::{
     ByteRange, ByteStream, MAX_PAGE, ObjectError, ObjectMeta, ObjectStore, Page, PartBuffer, PartPlace,
     PutOptions, Source,
@@ -82,7 +83,7 @@ impl TableObject {
             return Err(Error::new(Code::PermissionDenied, uri, message));
         }
         self.refuse_erased()?;
-        let is_taken = reach.catalog.is_table_file_claimed(&reach.repository.id, key).await?
+        let is_taken = is_table_file_claimed(&reach.catalog, &reach.repository.id, key).await?
             || reach.is_needed(uri).await?;
         // The write itself cannot replace a file that exists.
         if is_taken && !self.exists().await? { Err(self.lost()) } else { Ok(()) }

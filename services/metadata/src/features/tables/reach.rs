@@ -7,7 +7,9 @@ use std::collections::HashSet;
 use std::sync::Arc;
 
 use braid_boxed::boxed;
-use braid_catalog::{Catalog, RepositoryRecord};
+use braid_catalog::{
+    Catalog, RepositoryRecord, SystemScope, claim_table_file, find_claimed_table_files, stat_object,
+};
 use braid_policy::Action;
 use braid_tables::Kind;
 use braid_tables::iceberg::canonical_uri;
@@ -16,6 +18,7 @@ use braid_types::{ObjectPath, RefExpression, Result};
 use super::files::{TableFiles, kind_of};
 use super::folder::TableFolder;
 use super::named_files::{Scope, unless_unreadable};
+use crate::features::tables::files::get_table_files;
 use crate::permissions::{everywhere, user_hasher};
 use crate::service::Service;
 use crate::service::caller::Caller;
@@ -47,27 +50,25 @@ pub(super) enum Search {
     Full,
 }
 
-impl Service {
-    /// Returns what the caller reaches of the table with this path at this ref.
-    pub(crate) fn table_reach(
-        &self,
-        caller: &Caller,
-        (repository, reference, path): (&RepositoryRecord, &str, &str),
-        (folder, loaded): (&TableFolder, Option<String>),
-        has_outer_paths: bool,
-    ) -> Reach {
-        let reads_all = caller.principal.rights.allows(&everywhere(Action::ReadObject, &repository.name));
-        Reach {
-            catalog: self.catalog.clone(),
-            files: Arc::clone(self.tables()),
-            repository: repository.clone(),
-            folder: folder.clone(),
-            reference: reference.to_owned(),
-            path: path.to_owned(),
-            loaded,
-            is_limited: has_outer_paths || !reads_all,
-            writer: user_hasher(&caller.principal).strings(&[reference, path]).finish(),
-        }
+/// Returns what the caller reaches of the table with this path at this ref.
+pub(crate) fn find_table_reach(
+    service: &Service,
+    caller: &Caller,
+    (repository, reference, path): (&RepositoryRecord, &str, &str),
+    (folder, loaded): (&TableFolder, Option<String>),
+    has_outer_paths: bool,
+) -> Reach {
+    let reads_all = caller.principal.rights.allows(&everywhere(Action::ReadObject, &repository.name));
+    Reach {
+        catalog: service.catalog.clone(),
+        files: Arc::clone(get_table_files(service)),
+        repository: repository.clone(),
+        folder: folder.clone(),
+        reference: reference.to_owned(),
+        path: path.to_owned(),
+        loaded,
+        is_limited: has_outer_paths || !reads_all,
+        writer: user_hasher(&caller.principal).strings(&[reference, path]).finish(),
     }
 }
 
@@ -111,7 +112,7 @@ impl Reach {
 
     /// Records that the user has written the file with this key.
     pub(super) async fn claim(&self, key: &str) -> Result<()> {
-        self.catalog.claim_table_file(&self.repository.id, key, &self.writer).await
+        claim_table_file(&self.catalog, &self.repository.id, key, &self.writer).await
     }
 
     /// Records that the user expires snapshots of the loaded version. Engines read their manifests after the commit, to find the
@@ -133,7 +134,9 @@ impl Reach {
     async fn current_version(&self) -> Result<Option<String>> {
         let (reference, path) =
             (RefExpression::parse(&self.reference)?, ObjectPath::existing(self.path.as_str())?);
-        let object = unless_unreadable(self.catalog.stat(&self.repository.name, &reference, &path).await)?;
+        let object = unless_unreadable(
+            stat_object(&self.catalog, &SystemScope, &self.repository.name, &reference, &path).await,
+        )?;
         let table =
             object.filter(|object| kind_of(&object.entry) == Some((Kind::Table, self.folder.clone())));
         Ok(table.map(|table| whole_address(self.namespace(), &table.entry.address)))
@@ -179,9 +182,7 @@ impl Reach {
     }
 
     async fn claimed(&self, keys: Vec<String>) -> Result<HashSet<String>> {
-        Ok(self
-            .catalog
-            .table_files_of_writer(&self.repository.id, keys, &self.writer)
+        Ok(find_claimed_table_files(&self.catalog, &self.repository.id, keys, &self.writer)
             .await?
             .into_iter()
             .collect())

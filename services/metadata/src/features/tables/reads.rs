@@ -1,10 +1,13 @@
 //! Reading the tables and views of the Iceberg catalog. Clients recognise errors by the words of their messages.
 
-use braid_catalog::{Listing, RepositoryRecord};
+use braid_catalog::{Listing, RepositoryRecord, get_repository, stat_object};
 use braid_tables::{Kind, TableName, TableSummary};
 use braid_types::{Code, Entry, Error, Result};
 
 use crate::call::{Reply, call};
+use crate::features::tables::access::{issue_table_keys, open_table_object};
+use crate::features::tables::files::get_table_files;
+use crate::features::tables::namespaces::list_in_namespace;
 use crate::features::tables::requests::{FileAccess, GetTable, ListTables, LoadedTable, OpenTableFile};
 use crate::features::tables::{TableFolder, TableObject, kind_of};
 use crate::permissions::Permissions;
@@ -35,80 +38,68 @@ impl Found {
     }
 }
 
-impl Service {
-    /// Lists tables and views, without reading their files.
-    pub fn list_tables<'a>(
-        &'a self,
-        caller: &'a Caller,
-        request: ListTables,
-    ) -> Reply<'a, Vec<TableSummary>> {
-        let call = call!("grpc.table.list_tables", request.at.warehouse.repository).scan();
-        let handle = move |request: ListTables| async move {
-            let pick = |item| {
-                let Listing::Object(object) = item else { return None };
-                kind_of(&object.entry)
-                    .filter(|(kind, _)| request.kind.is_none_or(|wanted| wanted == *kind))?;
-                TableSummary::of(object.path.as_str(), &object.entry)
-            };
-            self.list_in_namespace(caller, &request, pick).await
-        };
-        self.read(caller, call, request, handle)
-    }
+/// Lists tables and views, without reading their files.
+pub(crate) async fn list_tables(
+    service: &Service,
+    caller: &Caller,
+    request: ListTables,
+) -> Result<Vec<TableSummary>> {
+    let pick = |item| {
+        let Listing::Object(object) = item else { return None };
+        kind_of(&object.entry).filter(|(kind, _)| request.kind.is_none_or(|wanted| wanted == *kind))?;
+        TableSummary::of(object.path.as_str(), &object.entry)
+    };
+    list_in_namespace(service, caller, &request, pick).await
+}
 
-    /// Returns the rows, files and columns of a table or a view, without reading its files.
-    pub fn get_table<'a>(&'a self, caller: &'a Caller, request: GetTable) -> Reply<'a, TableSummary> {
-        let call = call!("grpc.table.get_table", request.warehouse.repository);
-        let handle = move |request: GetTable| async move {
-            let (_, found) = self.find_table(&request).await?;
-            Ok(TableSummary::of(request.name.path().as_str(), &found.entry)
-                .expect("it is the entry of a table"))
-        };
-        self.read(caller, call, request, handle)
-    }
+/// Returns the rows, files and columns of a table or a view, without reading its files.
+pub(crate) async fn get_table(service: &Service, caller: &Caller, request: GetTable) -> Result<TableSummary> {
+    let (_, found) = find_table(service, caller, &request).await?;
+    Ok(TableSummary::of(request.name.path().as_str(), &found.entry).expect("it is the entry of a table"))
+}
 
-    /// Returns the metadata of a table or a view, and keys for a table's files.
-    pub fn load_table<'a>(&'a self, caller: &'a Caller, request: GetTable) -> Reply<'a, LoadedTable> {
-        let call = call!("grpc.table.load_table", request.warehouse.repository);
-        let handle = move |request: GetTable| async move {
-            let (repository, Found { entry, kind, folder }) = self.find_table(&request).await?;
-            let metadata = self.tables().metadata(&repository.storage_namespace, kind, &entry).await?;
-            let table = (&request.warehouse, &repository, &request.name);
-            let keys = match metadata.table() {
-                Some(version) => {
-                    Some(self.table_keys(caller, table, (&folder, Some(&entry.address), version)).await?)
-                }
-                None => None,
-            };
-            Ok(LoadedTable {
-                file: Some(whole_address(&repository.storage_namespace, &entry.address)),
-                metadata,
-                keys,
-            })
-        };
-        self.read(caller, call, request, handle)
-    }
+/// Returns the metadata of a table or a view, and keys for a table's files.
+pub(crate) async fn load_table(service: &Service, caller: &Caller, request: GetTable) -> Result<LoadedTable> {
+    let (repository, Found { entry, kind, folder }) = find_table(service, caller, &request).await?;
+    let metadata = get_table_files(service).metadata(&repository.storage_namespace, kind, &entry).await?;
+    let table = (&request.warehouse, &repository, &request.name);
+    let keys = match metadata.table() {
+        Some(version) => {
+            Some(issue_table_keys(service, caller, table, (&folder, Some(&entry.address), version)).await?)
+        }
+        None => None,
+    };
+    Ok(LoadedTable {
+        file: Some(whole_address(&repository.storage_namespace, &entry.address)),
+        metadata,
+        keys,
+    })
+}
 
-    /// Opens a file of a table, for a caller who signed with its keys.
-    pub fn open_table_file<'a>(
-        &'a self,
-        caller: &'a Caller,
-        request: OpenTableFile,
-    ) -> Reply<'a, TableObject> {
-        let call = call!("grpc.table.open_table_file", request.repository()).about(request.uri.clone());
-        let call = if request.access == FileAccess::Write { call.once() } else { call };
-        self.read(caller, call, request, move |request| Box::pin(self.table_object(caller, request)))
-    }
+/// Opens a file of a table, for a caller who signed with its keys.
+pub(crate) fn open_table_file<'a>(
+    service: &'a Service,
+    caller: &'a Caller,
+    request: OpenTableFile,
+) -> Reply<'a, TableObject> {
+    let call = call!("grpc.table.open_table_file", request.repository()).about(request.uri.clone());
+    let call = if request.access == FileAccess::Write { call.once() } else { call };
+    service.read(caller, call, request, move |request| Box::pin(open_table_object(service, caller, request)))
+}
 
-    pub(super) async fn find_table(
-        &self,
-        GetTable { warehouse, name, kind }: &GetTable,
-    ) -> Result<(RepositoryRecord, Found)> {
-        let repository = self.catalog.repository(&warehouse.repository).await?;
-        let object = match self.catalog.stat(&warehouse.repository, &warehouse.reference, name.path()).await {
+pub(super) async fn find_table(
+    service: &Service,
+    caller: &Caller,
+    GetTable { warehouse, name, kind }: &GetTable,
+) -> Result<(RepositoryRecord, Found)> {
+    let repository = get_repository(&service.catalog, &warehouse.repository).await?;
+    let object =
+        match stat_object(&service.catalog, caller, &warehouse.repository, &warehouse.reference, name.path())
+            .await
+        {
             Err(error) if error.code() == Code::ObjectNotFound => None,
             // The repository may have been replaced between the two reads.
             object => Some(object?).filter(|object| object.namespace == repository.storage_namespace),
         };
-        Ok((repository, Found::of(object.map(|object| object.entry), name, *kind)?))
-    }
+    Ok((repository, Found::of(object.map(|object| object.entry), name, *kind)?))
 }

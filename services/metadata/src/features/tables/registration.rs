@@ -3,7 +3,7 @@
 use std::collections::{BTreeSet, HashSet};
 
 use braid_boxed::boxed;
-use braid_catalog::{RepositoryRecord, TableStore};
+use braid_catalog::{RepositoryRecord, TableStore, revive_table};
 use braid_tables::iceberg::{self, Metadata, TableMetadata, canonical_uri};
 use braid_types::{Code, Error, Result};
 use bytes::Bytes;
@@ -12,6 +12,7 @@ use futures::future::try_join_all;
 use super::files::TableFiles;
 use super::folder::TableFolder;
 use super::named_files::{MANIFESTS, READ_AT_ONCE, too_many_files};
+use crate::features::tables::files::get_table_files;
 use crate::service::Service;
 use crate::storage::namespaces::{Location, whole_address};
 
@@ -22,39 +23,37 @@ pub(crate) fn unregistered(uri: &str, reason: &str) -> Error {
     Error::new(Code::InvalidArgument, uri, format!("'{uri}' cannot be registered: {reason}"))
 }
 
+/// Refuses a metadata file of this repository if GC has deleted one of its table's files, or may be about to.
 #[boxed]
-impl Service {
-    /// Refuses a metadata file of this repository if GC has deleted one of its table's files, or may be about to.
-    pub(crate) async fn check_not_collected(
-        &self,
-        repository: &RepositoryRecord,
-        folder: &TableFolder,
-        key: &str,
-        metadata: &Metadata,
-    ) -> Result<()> {
-        let namespace = &*repository.storage_namespace;
-        let uri = whole_address(namespace, key);
-        // A run takes a file off the list only if a table names it again, or after deleting it.
-        if !self.tables().garbage(namespace).await?.contains_key(key) {
-            return self.tables().fetch_to_register(namespace, &uri, &uri).await.map(drop);
+pub(crate) async fn check_not_collected(
+    service: &Service,
+    repository: &RepositoryRecord,
+    folder: &TableFolder,
+    key: &str,
+    metadata: &Metadata,
+) -> Result<()> {
+    let namespace = &*repository.storage_namespace;
+    let uri = whole_address(namespace, key);
+    // A run takes a file off the list only if a table names it again, or after deleting it.
+    if !get_table_files(service).garbage(namespace).await?.contains_key(key) {
+        return get_table_files(service).fetch_to_register(namespace, &uri, &uri).await.map(drop);
+    }
+    revive_table(&service.catalog, repository, folder.name()).await?;
+    let prefix = folder.uri(namespace) + "/";
+    let Location { store, key } = get_table_files(service).locate(namespace, &prefix)?;
+    let stored = store.list_all(&key).await.map_err(|error| error.about(&prefix))?;
+    let stored: HashSet<_> = stored.into_iter().map(|file| whole_address(namespace, &file.key)).collect();
+    let check = |file: &str| match canonical_uri(file) {
+        file if get_table_files(service).tombstone(namespace, &file).is_some() => Ok(()),
+        file if file.starts_with(&prefix) && !stored.contains(&*file) => {
+            Err(unregistered(&uri, &format!("it is garbage, and its file '{file}' has been deleted")))
         }
-        self.catalog.revive_table(repository, folder.name()).await?;
-        let prefix = folder.uri(namespace) + "/";
-        let Location { store, key } = self.tables().locate(namespace, &prefix)?;
-        let stored = store.list_all(&key).await.map_err(|error| error.about(&prefix))?;
-        let stored: HashSet<_> = stored.into_iter().map(|file| whole_address(namespace, &file.key)).collect();
-        let check = |file: &str| match canonical_uri(file) {
-            file if self.tables().tombstone(namespace, &file).is_some() => Ok(()),
-            file if file.starts_with(&prefix) && !stored.contains(&*file) => {
-                Err(unregistered(&uri, &format!("it is garbage, and its file '{file}' has been deleted")))
-            }
-            _ => Ok(()),
-        };
-        check(&uri)?;
-        match metadata.table() {
-            Some(table) => self.tables().check_each_file(namespace, &uri, table, &check).await,
-            None => Ok(()),
-        }
+        _ => Ok(()),
+    };
+    check(&uri)?;
+    match metadata.table() {
+        Some(table) => get_table_files(service).check_each_file(namespace, &uri, table, &check).await,
+        None => Ok(()),
     }
 }
 

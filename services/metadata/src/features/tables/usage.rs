@@ -1,7 +1,7 @@
 //! What Iceberg tables add to the usage under a prefix. Their data files are in no tree.
 
 use braid_boxed::boxed;
-use braid_catalog::{ListRequest, Listing};
+use braid_catalog::{ListRequest, Listing, open_object_cursor};
 use braid_policy::PathFilter;
 use braid_tables::ENTRIES;
 use braid_types::{PathPrefix, RefExpression, RepositoryName, Result};
@@ -9,7 +9,9 @@ use braid_wire::Usage;
 
 use super::contents::is_table;
 use super::named_files::unless_unreadable;
+use crate::features::tables::files::get_table_files;
 use crate::service::Service;
+use crate::service::caller::Caller;
 
 /// Number of entries that are listed at once.
 const PAGE: usize = 1000;
@@ -27,37 +29,36 @@ impl TableBytes {
     }
 }
 
-impl Service {
-    /// Returns the sizes of the visible tables under a prefix. A table that records no size and cannot be read is left out.
-    #[boxed]
-    pub(crate) async fn table_bytes(
-        &self,
-        repository: &RepositoryName,
-        reference: &RefExpression,
-        prefix: &PathPrefix,
-        visible: &PathFilter,
-    ) -> Result<TableBytes> {
-        let prefix = match prefix.as_str() {
-            outer if ENTRIES.starts_with(outer) => PathPrefix::new(ENTRIES)?,
-            inner if inner.starts_with(ENTRIES) => prefix.clone(),
-            _ => return Ok(TableBytes::default()),
-        };
-        let list = ListRequest { prefix, delimiter: String::new(), after: String::new(), arrival: None };
-        let mut cursor =
-            self.catalog.showing(visible.clone()).object_cursor(repository, reference, &list).await?;
-        let mut tables = Vec::new();
-        loop {
-            let items = cursor.next_items(PAGE).await?;
-            if items.is_empty() {
-                return Ok(TableBytes(tables));
-            }
-            for item in items {
-                if let Listing::Object(object) = item
-                    && is_table(&object)
-                    && let Some(size) = unless_unreadable(self.tables().size(&object).await)?
-                {
-                    tables.push((object.path.into(), size.bytes));
-                }
+/// Returns the sizes of the visible tables under a prefix. A table that records no size and cannot be read is left out.
+#[boxed]
+pub(crate) async fn measure_tables(
+    service: &Service,
+    caller: &Caller,
+    repository: &RepositoryName,
+    reference: &RefExpression,
+    prefix: &PathPrefix,
+    visible: &PathFilter,
+) -> Result<TableBytes> {
+    let prefix = match prefix.as_str() {
+        outer if ENTRIES.starts_with(outer) => PathPrefix::new(ENTRIES)?,
+        inner if inner.starts_with(ENTRIES) => prefix.clone(),
+        _ => return Ok(TableBytes::default()),
+    };
+    let list = ListRequest { prefix, delimiter: String::new(), after: String::new(), arrival: None };
+    let mut cursor =
+        open_object_cursor(&service.catalog, caller, &visible, repository, reference, &list).await?;
+    let mut tables = Vec::new();
+    loop {
+        let items = cursor.next_items(PAGE).await?;
+        if items.is_empty() {
+            return Ok(TableBytes(tables));
+        }
+        for item in items {
+            if let Listing::Object(object) = item
+                && is_table(&object)
+                && let Some(size) = unless_unreadable(get_table_files(service).size(&object).await)?
+            {
+                tables.push((object.path.into(), size.bytes));
             }
         }
     }

@@ -3,7 +3,7 @@
 //! Such an upload shares the data of its source, as a plain copy does. So a move keeps its address whatever its size, and merges
 //! can follow it. Each copied part has a second note, which says where it is from.
 
-use braid_catalog::{CompletedUpload, RequestContext};
+use braid_catalog::{CompletedUpload, RequestContext, load_noted_parts, put_upload};
 use braid_types::{Error, ObjectPath, RefExpression};
 use braid_wire::{CompleteMultipartUpload, CompletedPart, CopyObject, Object, ObjectMetadata};
 use bytes::Bytes;
@@ -11,7 +11,10 @@ use prost::Message;
 
 use super::{Found, give_up};
 use crate::service::Service;
+use crate::service::caller::Caller;
 use crate::service::requests::{CopyData, PartSource};
+use crate::uploads::copies::share_data;
+use crate::uploads::multipart::compute_expiry;
 
 /// The size that S3 demands of each part but the last.
 const LEAST_PART_BYTES: u64 = 5 << 20;
@@ -36,51 +39,55 @@ fn whole_source(notes: &[Bytes]) -> Option<PartSource> {
     (are_valid && offset == last.object_size).then(|| last.clone())
 }
 
-impl Service {
-    /// Completes an upload as a plain copy. Returns `None` if it is none, or if its source has changed or gone since.
-    pub(super) async fn complete_copy(
-        &self,
-        found: &mut Found,
-        asked: &CompleteMultipartUpload,
-        checksums: &Bytes,
-        by: &RequestContext,
-    ) -> Result<Option<Object>, Error> {
-        let Found { place, record, .. } = &*found;
-        let expires = self.expiry(record);
-        if record.completed.is_some() || expires < self.clock.now() {
-            return Ok(None);
-        }
-        let keys: Vec<_> = asked.parts.iter().map(source_key).collect();
-        let keys: Vec<_> = keys.iter().map(|key| (key.number, key.etag.as_str())).collect();
-        let notes = self.catalog.noted_parts(&place.repository, &record.address, expires, &keys).await?;
-        let Some(source) = whole_source(&notes) else { return Ok(None) };
-        let copy = CopyObject {
-            repository: asked.upload.repository.clone(),
-            reference: RefExpression::parse(&source.reference)?,
-            source: ObjectPath::new(source.path)?,
-            branch: place.branch.clone(),
-            path: place.path.clone(),
-            metadata: Some(ObjectMetadata { entries: record.metadata.clone() }),
-            if_absent: asked.if_absent,
-            if_etag: asked.if_etag.clone(),
-            if_generation: asked.if_generation,
-        };
-        let (generation, content_type) = (source.generation, record.content_type.clone());
-        let object = match self
-            .share_data(CopyData { copy, generation, content_type, checksums: checksums.clone() }, by)
-            .await
-        {
-            // The parts have the data too. A fault of the destination recurs with them.
-            Err(error) if !error.is_retryable() && !error.may_have_happened() => return Ok(None),
-            object => object?,
-        };
-        // Without a hash of the parts, a repeated request is answered from the branch, and stages nothing again.
-        let (etag, size, mtime) = (object.entry.checksum.clone(), object.entry.size, object.entry.mtime);
-        found.record.completed = Some(CompletedUpload { etag, size, mtime, parts: None });
-        self.catalog.put_upload(&found.place, &found.record).await.map_err(Error::that_may_have_happened)?;
-        give_up(&found.location, &found.place).await;
-        Ok(Some(object))
+/// Completes an upload as a plain copy. Returns `None` if it is none, or if its source has changed or gone since.
+pub(super) async fn complete_copy(
+    service: &Service,
+    caller: &Caller,
+    found: &mut Found,
+    asked: &CompleteMultipartUpload,
+    checksums: &Bytes,
+    by: &RequestContext,
+) -> Result<Option<Object>, Error> {
+    let Found { place, record, .. } = &*found;
+    let expires = compute_expiry(service, record);
+    if record.completed.is_some() || expires < service.clock.now() {
+        return Ok(None);
     }
+    let keys: Vec<_> = asked.parts.iter().map(source_key).collect();
+    let keys: Vec<_> = keys.iter().map(|key| (key.number, key.etag.as_str())).collect();
+    let notes =
+        load_noted_parts(&service.catalog, &place.repository, &record.address, expires, &keys).await?;
+    let Some(source) = whole_source(&notes) else { return Ok(None) };
+    let copy = CopyObject {
+        repository: asked.upload.repository.clone(),
+        reference: RefExpression::parse(&source.reference)?,
+        source: ObjectPath::new(source.path)?,
+        branch: place.branch.clone(),
+        path: place.path.clone(),
+        metadata: Some(ObjectMetadata { entries: record.metadata.clone() }),
+        if_absent: asked.if_absent,
+        if_etag: asked.if_etag.clone(),
+        if_generation: asked.if_generation,
+    };
+    let (generation, content_type) = (source.generation, record.content_type.clone());
+    let object = match share_data(
+        service,
+        caller,
+        CopyData { copy, generation, content_type, checksums: checksums.clone() },
+        by,
+    )
+    .await
+    {
+        // The parts have the data too. A fault of the destination recurs with them.
+        Err(error) if !error.is_retryable() && !error.may_have_happened() => return Ok(None),
+        object => object?,
+    };
+    // Without a hash of the parts, a repeated request is answered from the branch, and stages nothing again.
+    let (etag, size, mtime) = (object.entry.checksum.clone(), object.entry.size, object.entry.mtime);
+    found.record.completed = Some(CompletedUpload { etag, size, mtime, parts: None });
+    put_upload(&service.catalog, &found.place, &found.record).await.map_err(Error::that_may_have_happened)?;
+    give_up(&found.location, &found.place).await;
+    Ok(Some(object))
 }
 
 #[cfg(test)]

@@ -3,7 +3,11 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use braid_catalog::{FsckEvent, FsckRequest, ImportState, JobFilter, ListRequest, Listing};
+use braid_catalog::{
+    FsckEvent, FsckRequest, ImportState, JobFilter, ListRequest, Listing, SystemScope, get_import, list_jobs,
+    load_created_commit, open_object_cursor, resolve_ref, start_fsck,
+};
+use braid_policy::PathFilter;
 use braid_types::Result;
 use tokio::time::{Instant, sleep};
 
@@ -15,7 +19,7 @@ impl User {
         for kind in kinds {
             let filter = JobFilter { kind: Some(kind), ..JobFilter::default() };
             while let Some(job) =
-                insist!(self, |node, _by| node.metadata.catalog().jobs(filter).await).unwrap().pop()
+                insist!(self, |node, _by| list_jobs(node.metadata.catalog(), filter).await).unwrap().pop()
             {
                 assert!(begun.elapsed() < PATIENCE, "a job of the kind {kind} never ends: {job:?}");
                 sleep(Duration::from_secs(7)).await;
@@ -26,7 +30,7 @@ impl User {
     pub(super) async fn check_imports(&mut self) {
         for id in std::mem::take(&mut self.model.imports) {
             let import =
-                insist!(self, |node, _by| node.metadata.catalog().import(&lake(), id).await).unwrap();
+                insist!(self, |node, _by| get_import(node.metadata.catalog(), &lake(), id).await).unwrap();
             assert!(
                 matches!(import.state, ImportState::Finished { .. }),
                 "an import has not finished: {:?}",
@@ -40,13 +44,19 @@ impl User {
     pub(super) async fn read_main(&mut self) -> Result<(BTreeMap<String, String>, Option<String>)> {
         let (listed, tree) = insist!(self, |node, _by| {
             let catalog = node.metadata.catalog();
-            let listed = catalog
-                .object_cursor(&lake(), &reference(MAIN), &ListRequest::default())
-                .await?
-                .next_items(100)
-                .await?;
-            let head = catalog.resolve_ref(&lake(), &reference(MAIN)).await?.commit;
-            Ok((listed, catalog.created_commit(&lake(), head).await?.metarange))
+            let listed = open_object_cursor(
+                &catalog,
+                &SystemScope,
+                &PathFilter::ALL,
+                &lake(),
+                &reference(MAIN),
+                &ListRequest::default(),
+            )
+            .await?
+            .next_items(100)
+            .await?;
+            let head = resolve_ref(&catalog, &SystemScope, &lake(), &reference(MAIN)).await?.commit;
+            Ok((listed, load_created_commit(&catalog, &lake(), head).await?.metarange))
         })?;
         let found = listed.into_iter().filter_map(|item| match item {
             Listing::Object(object) => Some((object.path.to_string(), object.entry.address)),
@@ -78,12 +88,14 @@ impl User {
 
     pub(super) async fn find_fault(&mut self) -> Option<FsckEvent> {
         let node = self.any_node().await;
-        let mut fsck = node
-            .metadata
-            .catalog()
-            .fsck(&lake(), &FsckRequest { reference: None, history: true })
-            .await
-            .unwrap();
+        let mut fsck = start_fsck(
+            node.metadata.catalog(),
+            &SystemScope,
+            &lake(),
+            &FsckRequest { reference: None, history: true },
+        )
+        .await
+        .unwrap();
         while let Some(event) = fsck.next().await.unwrap() {
             if matches!(event, FsckEvent::Fault(_)) {
                 return Some(event);

@@ -109,7 +109,7 @@ async fn collect_on_both(original: &mut User, copy: &mut User, is_whole: bool) {
 }
 
 async fn read_role(user: &mut User) -> InstallationRole {
-    insist!(user, |node, _by| node.metadata.catalog().role().await).unwrap()
+    insist!(user, |node, _by| braid_catalog::read_role(node.metadata.catalog(),).await).unwrap()
 }
 
 /// Returns the names of all data, trees and packs.

@@ -7,6 +7,7 @@ use std::time::Duration;
 use braid_auth::installation::{Occupant, Restore, claim};
 use braid_auth::{Keys, MasterKey};
 use braid_cache::{CacheOptions, RangeMemory, Worker, Workers};
+use braid_catalog::adopt_backup;
 use braid_kv::{KeyRange, Kv, Mode, Outcome, ScanOptions};
 use braid_kv_tikv::{TestPlace, TikvSettings};
 use braid_metadata::{CatalogSettings, Metadata, Parts, Settings};
@@ -353,12 +354,13 @@ impl Installation {
             restore.write(&**kv, rows).await?;
         }
         restore.finish(&**kv, HOME).await?;
-        self.open()
-            .await?
-            .metadata
-            .catalog()
-            .adopt_backup(name, reader.manifest().rows, reader.manifest().bytes)
-            .await?;
+        adopt_backup(
+            self.open().await?.metadata.catalog(),
+            name,
+            reader.manifest().rows,
+            reader.manifest().bytes,
+        )
+        .await?;
         self.set_faults(true);
         Ok(())
     }

@@ -4,7 +4,8 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use braid_catalog::{
-    CommitRequest, CommitText, Condition, CreateRepository, RequestContext, StagedOperation,
+    CommitRequest, CommitText, Condition, CreateRepository, RequestContext, StagedOperation, SystemScope,
+    create_branch, create_repository,
 };
 use braid_metadata::Caller;
 use braid_tikv::testing::Call;
@@ -69,7 +70,7 @@ impl Server {
         let storage_namespace = "s3://lake/sales".to_owned();
         let create = CreateRepository { name: lake(), storage_namespace, default_branch: branch(MAIN) };
         let by = server.by();
-        server.node.metadata.catalog().create_repository(create, &by).await.unwrap();
+        create_repository(server.node.metadata.catalog(), create, &by).await.unwrap();
         server
     }
 
@@ -90,20 +91,22 @@ impl Server {
     async fn put(&mut self, on: &str) {
         let (path, by) = (ObjectPath::new(self.name()).unwrap(), self.by());
         let put = StagedOperation::Put { path, entry: entry("text"), condition: Condition::Always };
-        self.node.metadata.catalog().stage(&lake(), &branch(on), &[put], &by).await.unwrap();
+        self.node.metadata.catalog().stage(&SystemScope, &lake(), &branch(on), &[put], &by).await.unwrap();
     }
 
     /// Returns a new branch that is one commit ahead of `main`.
     async fn prepared_branch(&mut self) -> String {
         let (name, catalog) = (self.name(), self.node.metadata.catalog().clone());
-        catalog.create_branch(&lake(), &branch(&name), &reference(MAIN), &self.by()).await.unwrap();
+        create_branch(&catalog, &SystemScope, &lake(), &branch(&name), &reference(MAIN), &self.by())
+            .await
+            .unwrap();
         self.put(&name).await;
         let commit = CommitRequest {
             branch: branch(&name),
             text: CommitText::new("ada", "Change"),
             allow_empty: false,
         };
-        catalog.commit(&lake(), &commit, &self.by()).await.unwrap();
+        catalog.commit(&SystemScope, &lake(), &commit, &self.by()).await.unwrap();
         name
     }
 

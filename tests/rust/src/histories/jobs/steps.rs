@@ -7,7 +7,9 @@ use std::time::Duration;
 use braid_auth::NewKey;
 use braid_catalog::{
     BranchExpiry, BranchExpiryRule, Choices, CommitRequest, CommitText, Condition, CreateRepository,
-    ImportRequest, ImportSource, MergeRequest, RequestContext, RetentionRules, StagedOperation,
+    ImportRequest, ImportSource, MergeRequest, RequestContext, RetentionRules, StagedOperation, SystemScope,
+    create_branch, create_repository, delete_branch, get_gc_status, get_repository, list_backups,
+    register_upload, set_branch_expiry, set_retention, start_gc, start_import,
 };
 use braid_metadata::{Caller, StartBackup, TakeOver};
 use braid_policy::Grant;
@@ -111,11 +113,11 @@ impl User {
             storage_namespace: "s3://lake/sales".to_owned(),
             default_branch: branch(MAIN),
         };
-        catalog.create_repository(create, &user.new_request()).await.unwrap();
+        create_repository(catalog, create, &user.new_request()).await.unwrap();
         let retention = RetentionRules { default_days: 0, branches: BTreeMap::new() };
-        catalog.set_retention(&lake(), Some(&retention), &user.new_request()).await.unwrap();
+        set_retention(catalog, &lake(), Some(&retention), &user.new_request()).await.unwrap();
         let expiry = BranchExpiry { rules: vec![BranchExpiryRule { pattern: "job-*".to_owned(), days: 1 }] };
-        catalog.set_branch_expiry(&lake(), &expiry, None, &user.new_request()).await.unwrap();
+        set_branch_expiry(catalog, &lake(), &expiry, None, &user.new_request()).await.unwrap();
         user.write(MAIN, "kept").await;
         user
     }
@@ -192,7 +194,7 @@ impl User {
         let address = format!("data/{}/{}", xid::encode(self.random.random()), xid::encode(id));
         insist!(self, |node, _by| {
             let catalog = node.metadata.catalog();
-            catalog.register_upload(&catalog.repository(&lake()).await?, &address).await
+            register_upload(&catalog, &get_repository(&catalog, &lake()).await?, &address).await
         })
         .unwrap();
         let checksum =
@@ -222,14 +224,19 @@ impl User {
 
     async fn stage(&mut self, on: &str, operation: StagedOperation) {
         let operations = [operation];
-        insist!(self, |node, by| node.metadata.catalog().stage(&lake(), &branch(on), &operations, by).await)
-            .unwrap();
+        insist!(self, |node, by| node
+            .metadata
+            .catalog()
+            .stage(&SystemScope, &lake(), &branch(on), &operations, by)
+            .await)
+        .unwrap();
     }
 
     async fn commit(&mut self, on: &str) {
         let request =
             CommitRequest { branch: branch(on), text: CommitText::new("ada", "Change"), allow_empty: false };
-        insist!(self, |node, by| node.metadata.catalog().commit(&lake(), &request, by).await).unwrap();
+        insist!(self, |node, by| node.metadata.catalog().commit(&SystemScope, &lake(), &request, by).await)
+            .unwrap();
     }
 
     /// Commits an upload that has replaced an uncommitted one.
@@ -255,11 +262,15 @@ impl User {
 
     async fn create_branch(&mut self, prefix: &str) -> String {
         let name = format!("{prefix}-{}", self.numbers);
-        insist!(self, |node, by| node
-            .metadata
-            .catalog()
-            .create_branch(&lake(), &branch(&name), &reference(MAIN), by)
-            .await)
+        insist!(self, |node, by| create_branch(
+            node.metadata.catalog(),
+            &SystemScope,
+            &lake(),
+            &branch(&name),
+            &reference(MAIN),
+            by
+        )
+        .await)
         .unwrap();
         name
     }
@@ -277,14 +288,24 @@ impl User {
             squash: false,
             allow_empty: false,
         };
-        insist!(self, |node, by| node.metadata.catalog().merge(&lake(), &request, by).await).unwrap();
-        insist!(self, |node, by| node.metadata.catalog().delete_branch(&lake(), &branch(&side), by).await)
+        insist!(self, |node, by| node.metadata.catalog().merge(&SystemScope, &lake(), &request, by).await)
             .unwrap();
+        insist!(self, |node, by| delete_branch(
+            node.metadata.catalog(),
+            &SystemScope,
+            &lake(),
+            &branch(&side),
+            by
+        )
+        .await)
+        .unwrap();
     }
 
     pub(super) async fn start_gc(&mut self) {
         let options = GcOptions { quarantine_seconds: Some(0), deletes_per_second: Some(2), full: false };
-        let started = insist!(self, |node, by| node.metadata.catalog().start_gc(&lake(), &options, by).await);
+        let started =
+            insist!(self, |node, by| start_gc(node.metadata.catalog(), &SystemScope, &lake(), &options, by)
+                .await);
         assert!(
             started.as_ref().err().is_none_or(|error| error.code() == Code::PreconditionFailed),
             "{started:?}"
@@ -330,7 +351,8 @@ impl User {
         *store.has_spent_ration.lock() = Some(false);
         self.start_gc().await;
         self.wait_for_jobs(&["gc"]).await;
-        let status = insist!(self, |node, _by| node.metadata.catalog().gc_status(&lake()).await).unwrap();
+        let status =
+            insist!(self, |node, _by| get_gc_status(node.metadata.catalog(), &lake()).await).unwrap();
         assert_eq!(status.state, GcState::Finished, "a collection that advances: {status:?}");
         *store.has_spent_ration.lock() = None;
         self.installation.set_faults(true);
@@ -354,11 +376,15 @@ impl User {
             allow_empty: false,
             inventory: None,
         };
-        let id = insist!(self, |node, by| node
-            .metadata
-            .catalog()
-            .start_import(&lake(), &request, node.metadata.import_store(), by)
-            .await);
+        let id = insist!(self, |node, by| start_import(
+            node.metadata.catalog(),
+            &SystemScope,
+            &lake(),
+            &request,
+            node.metadata.import_store(),
+            by
+        )
+        .await);
         // A collection that was still running has let the branch expire.
         if is_idle && id.as_ref().is_err_and(|error| error.code() == Code::BranchNotFound) {
             return;
@@ -412,8 +438,10 @@ impl User {
         );
         self.note("a backup is started");
         self.wait_for_jobs(&["backup", "erase"]).await;
-        let (name, backups) =
-            (started.ok()?.name, insist!(self, |node, _by| node.metadata.catalog().backups().await).unwrap());
+        let (name, backups) = (
+            started.ok()?.name,
+            insist!(self, |node, _by| list_backups(node.metadata.catalog(),).await).unwrap(),
+        );
         backups.iter().any(|backup| backup.name == name && backup.is_restorable()).then_some(name)
     }
 
@@ -453,17 +481,21 @@ impl User {
     }
 
     pub(super) async fn check_read_only(&mut self, reason: Reason) {
-        let created = insist!(self, |node, by| node
-            .metadata
-            .catalog()
-            .create_branch(&lake(), &branch("refused"), &reference(MAIN), by)
-            .await);
+        let created = insist!(self, |node, by| create_branch(
+            node.metadata.catalog(),
+            &SystemScope,
+            &lake(),
+            &branch("refused"),
+            &reference(MAIN),
+            by
+        )
+        .await);
         assert_eq!(created.err().and_then(|error| error.reason()), Some(reason));
     }
 
     /// While PD's clock is far ahead, nothing is deleted.
     pub(super) async fn delete_backups(&mut self) {
-        for backup in insist!(self, |node, _by| node.metadata.catalog().backups().await).unwrap() {
+        for backup in insist!(self, |node, _by| list_backups(node.metadata.catalog(),).await).unwrap() {
             let request = wire::DeleteBackup::new(backup.name);
             insist!(self, |node, by| node
                 .metadata
@@ -490,7 +522,7 @@ impl User {
         let token = insist!(self, |node, _by| {
             // A process notices a standing clock after some timestamps.
             while node.keys.store_time_standing_for().is_none() {
-                node.metadata.catalog().repository(&lake()).await.ok();
+                get_repository(node.metadata.catalog(), &lake()).await.ok();
                 sleep(Duration::from_secs(2)).await;
             }
             let ada = node.keys.authenticate(&key.id, key.secret.expose(), None).await?;
@@ -498,7 +530,7 @@ impl User {
         });
         sleep(lifetime).await;
         let node = self.any_node().await;
-        node.metadata.catalog().repository(&lake()).await.ok();
+        get_repository(node.metadata.catalog(), &lake()).await.ok();
         let holder = node.keys.bearer(&token.unwrap().bearer.token).await;
         assert!(holder.is_err(), "a token works after its end");
     }
@@ -512,7 +544,7 @@ impl User {
             self.note("a key is deleted");
             for _ in 0..11 {
                 sleep(Duration::from_secs(1)).await;
-                busy.metadata.catalog().repository(&lake()).await.ok();
+                get_repository(busy.metadata.catalog(), &lake()).await.ok();
             }
             assert!(!works().await, "a deleted key works after 11 seconds");
         }

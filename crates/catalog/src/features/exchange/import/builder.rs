@@ -18,7 +18,9 @@ use super::gather::{Records, gather};
 use super::path_interval::PathInterval;
 use super::record::ImportRecord;
 use crate::context::Context;
+use crate::guards::paged_trees::note_pages;
 use crate::guards::reuse::note_uncommitted_trees;
+use crate::guards::script_authors::record_importer;
 use crate::record::{RepositoryRecord, Row};
 use crate::transaction::attempt::{finish, repeatable, retry};
 use crate::transaction::load::reload_repository;
@@ -115,7 +117,7 @@ impl Builder<'_> {
         let counted = records.inspect(|_| {
             self.found.fetch_add(1, Ordering::Relaxed);
         });
-        let recorded = self.context.recording_importer(self.repository, &self.record.by, counted).boxed();
+        let recorded = record_importer(self.context, self.repository, &self.record.by, counted).boxed();
         self.build(recorded).await
     }
 
@@ -166,7 +168,7 @@ impl Builder<'_> {
     pub(super) async fn leave_to_gc(&self, fragment: Option<&Fragment>) -> Result<()> {
         let Some(fragment) = fragment else { return Ok(()) };
         let trees = [fragment.tree()?];
-        self.context.note_pages(self.repository, &trees).await?;
+        note_pages(self.context, self.repository, &trees).await?;
         retry(self.context, || async {
             let mut txn = self.context.begin().await?;
             reload_repository(&txn, self.repository).await?;

@@ -46,27 +46,25 @@ impl Compared {
     }
 }
 
-impl Context {
-    /// Compares an import with a view of its branch. The cost follows the size of the import, and is small for new destinations.
-    #[boxed]
-    pub(super) async fn compare_import(
-        &self,
-        repository: &RepositoryRecord,
-        listed: &Gathered,
-        view: &View,
-        snapshot: &Arc<dyn Snapshot>,
-    ) -> Result<Compared> {
-        let replaced = listed.count_replaced(view, snapshot).await?;
-        let mut changes = ImportChanges::default();
-        if replaced == 0 {
-            return Ok(Compared { gathered: listed.clone(), replaced, changes });
-        }
-        let format = self.tree_format(repository)?;
-        let kept = Box::pin(kept_entries(listed.tree, view, snapshot, &mut changes));
-        let tree = braid_tree::fold(&view.ranges, self.pool(), &format, listed.tree, kept).await?.tree;
-        let gathered = listed.with_tree(&*view.ranges, tree).await?;
-        Ok(Compared { gathered, replaced, changes })
+/// Compares an import with a view of its branch. The cost follows the size of the import, and is small for new destinations.
+#[boxed]
+pub(super) async fn compare_import(
+    context: &Context,
+    repository: &RepositoryRecord,
+    listed: &Gathered,
+    view: &View,
+    snapshot: &Arc<dyn Snapshot>,
+) -> Result<Compared> {
+    let replaced = listed.count_replaced(view, snapshot).await?;
+    let mut changes = ImportChanges::default();
+    if replaced == 0 {
+        return Ok(Compared { gathered: listed.clone(), replaced, changes });
     }
+    let format = context.tree_format(repository)?;
+    let kept = Box::pin(kept_entries(listed.tree, view, snapshot, &mut changes));
+    let tree = braid_tree::fold(&view.ranges, context.pool(), &format, listed.tree, kept).await?.tree;
+    let gathered = listed.with_tree(&*view.ranges, tree).await?;
+    Ok(Compared { gathered, replaced, changes })
 }
 
 /// Yields the entries of a view that replace those of the `listed` tree, and counts the changes.

@@ -8,6 +8,7 @@ use braid_types::Result;
 use futures::future::try_join_all;
 
 use super::ImportStore;
+use super::gather::map_source;
 use super::path_interval::{Mapping, PathInterval};
 use crate::model::import_source::ImportSource;
 
@@ -35,7 +36,7 @@ pub(super) struct Prober<'a> {
 
 impl<'a> Prober<'a> {
     pub(super) fn new(store: &'a dyn ImportStore, sources: &[ImportSource]) -> Self {
-        let mut mappings: Vec<_> = sources.iter().filter_map(ImportSource::mapping).collect();
+        let mut mappings: Vec<_> = sources.iter().filter_map(map_source).collect();
         mappings.sort_by(|left, right| left.path_prefix.cmp(&right.path_prefix));
         Self { store, mappings }
     }

@@ -82,15 +82,15 @@ impl ImportSource {
         }
     }
 
-    pub(super) fn mapping(&self) -> Option<Mapping> {
-        Some(Mapping::new(self.uri(), self.directory()?.as_str()))
-    }
-
     pub(super) fn uri(&self) -> &str {
         match self {
             Self::Prefix { uri, .. } | Self::Object { uri, .. } => uri,
         }
     }
+}
+
+pub(super) fn map_source(source: &ImportSource) -> Option<Mapping> {
+    Some(Mapping::new(source.uri(), source.directory()?.as_str()))
 }
 
 /// Returns the objects that the sources have in an interval, in strictly ascending path order. About `ahead` pages are buffered

@@ -9,14 +9,14 @@ use std::sync::atomic::Ordering;
 use braid_boxed::boxed;
 use braid_tree::{Record, RecordEncoder};
 use braid_types::{Code, Error, IdentityHasher, Result};
-use futures::stream::FuturesUnordered;
-use futures::{StreamExt, TryStreamExt, stream};
+use futures::stream::{self, FuturesUnordered};
+use futures::{StreamExt, TryStreamExt};
 use prost::Message;
 
 use super::builder::{Builder, BuiltInterval, Input};
 use super::coverage::find_omitted;
 use super::fragment::{Fragment, merged, newer, take_overlapping};
-use super::gather::records_of;
+use super::gather::{map_source, records_of};
 use super::pass::Pass;
 use super::path_interval::{Mapping, PathInterval};
 use super::progress::Progress;
@@ -25,6 +25,7 @@ use super::task::Work;
 use super::{ImportStore, InventoryFile, InventoryManifest, InventoryStore};
 use crate::jobs::lease::Lease;
 use crate::model::import_source::ImportSource;
+use crate::operation::parts::job_part::count_worker_slots;
 
 /// Maximum size of the records that are sorted in memory.
 const BUFFER_BYTES: usize = 32 << 20;
@@ -37,7 +38,7 @@ pub(super) fn open<'a>(
     sources: &[ImportSource],
 ) -> Result<(&'a dyn InventoryStore, Mapping)> {
     let refused = |message| Error::new(Code::InvalidArgument, "inventory", message);
-    let mapping = sources.first().and_then(ImportSource::mapping).filter(|_| sources.len() == 1);
+    let mapping = sources.first().and_then(map_source).filter(|_| sources.len() == 1);
     Ok((
         store.inventories().ok_or_else(|| refused("this object store has no inventories"))?,
         mapping
@@ -83,7 +84,7 @@ impl Builder<'_> {
         let mut running = FuturesUnordered::new();
         let mut fragments = Vec::new();
         loop {
-            while running.len() < self.context.worker_slots().max(LOCAL_FILES)
+            while running.len() < count_worker_slots(self.context).max(LOCAL_FILES)
                 && let Some(file) = waiting.next()
             {
                 running.push(self.sort_once(file, results));

@@ -17,6 +17,7 @@ use super::path_interval::PathInterval;
 use super::prefixes::{MOST_OVERLAP, Prefixes};
 use super::progress::Progress;
 use super::task::{IntervalWork, Work};
+use crate::operation::parts::job_part::count_worker_slots;
 
 /// Number of pages that are listed ahead without workers, over all sources.
 const PAGES_AHEAD: usize = 256;
@@ -65,12 +66,12 @@ impl Pass<'_> {
     fn slots(&self) -> usize {
         let Builder { context, record, store, .. } = self.builder;
         if !self.input.is_listing() {
-            return context.worker_slots();
+            return count_worker_slots(context);
         }
         let can_seek = record.sources.iter().all(|source| store.can_seek(source.uri()));
         // Each task and each probe would have to ask all prefixes that overlap.
         let is_crowded = Prefixes::of(&record.sources, &PathInterval::default()).overlap() > MOST_OVERLAP;
-        if can_seek && !is_crowded { context.worker_slots() * LISTINGS_PER_SLOT } else { 0 }
+        if can_seek && !is_crowded { count_worker_slots(context) * LISTINGS_PER_SLOT } else { 0 }
     }
 
     fn part_entries(&self) -> u64 {

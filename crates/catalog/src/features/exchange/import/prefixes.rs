@@ -1,5 +1,6 @@
 //! The sources of an import that are prefixes, and how many of them are listed at once.
 
+use super::gather::map_source;
 use super::path_interval::{AddressInterval, Mapping, PathInterval};
 use crate::model::import_source::ImportSource;
 
@@ -21,7 +22,7 @@ impl Prefixes {
     /// Returns those that can have a path in the interval.
     pub(super) fn of(sources: &[ImportSource], interval: &PathInterval) -> Self {
         let prefix = |(number, source): (usize, &ImportSource)| {
-            let mapping = source.mapping()?;
+            let mapping = map_source(source)?;
             Some(Prefix { number, addresses: mapping.addresses(interval)?, mapping })
         };
         let mut prefixes: Vec<_> = sources.iter().enumerate().filter_map(prefix).collect();

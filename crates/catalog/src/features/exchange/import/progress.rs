@@ -16,6 +16,8 @@ use super::builder::{Builder, BuiltInterval};
 use super::fragment::Fragment;
 use super::record::ImportRecord;
 use crate::context::Context;
+use crate::guards::gc::find_missing_files;
+use crate::guards::paged_trees::note_pages;
 use crate::guards::reuse::note_uncommitted_trees;
 use crate::jobs::lease::{JobRow, Lease};
 use crate::record::Row;
@@ -84,7 +86,7 @@ impl Progress<'_> {
         for fragment in rows.iter().filter_map(|(_, built)| built.fragment.as_ref()) {
             tops.insert(FileId::from(fragment.tree()?));
         }
-        let missing = self.builder.context.missing_files(self.builder.repository, tops).await?;
+        let missing = find_missing_files(self.builder.context, self.builder.repository, tops).await?;
         let mut kept = Vec::new();
         for (key, built) in rows {
             match &built.fragment {
@@ -107,7 +109,7 @@ impl Progress<'_> {
         let Builder { context, repository, .. } = self.builder;
         let tree = built.and_then(|built| built.fragment.as_ref()).map(Fragment::tree).transpose()?;
         let _turn = self.turn.lock().await;
-        context.note_pages(repository, tree.as_slice()).await?;
+        note_pages(context, repository, tree.as_slice()).await?;
         let held = self
             .lease
             .hold_for(context, self.lease.lifetime(context), &|txn, import| {
@@ -126,20 +128,22 @@ impl Progress<'_> {
     }
 }
 
-impl Context {
-    /// Removes the progress of an import that has ended.
-    #[boxed]
-    pub(super) async fn forget_progress(&self, repository: &RepositoryId, import: &ImportId) -> Result<()> {
-        let range = KeyRange::prefix(&prefix(repository, import, &[]));
-        let keys = scan_all(&self.snapshot().await?, range, |key, _| Ok(key.clone())).await?;
-        for keys in keys.chunks(BATCH) {
-            retry(self, || async {
-                let mut txn = self.begin().await?;
-                keys.iter().for_each(|key| txn.delete(key.clone()));
-                repeatable(finish(txn, BuiltInterval::WHAT).await)
-            })
-            .await?;
-        }
-        Ok(())
+/// Removes the progress of an import that has ended.
+#[boxed]
+pub(super) async fn forget_progress(
+    context: &Context,
+    repository: &RepositoryId,
+    import: &ImportId,
+) -> Result<()> {
+    let range = KeyRange::prefix(&prefix(repository, import, &[]));
+    let keys = scan_all(&context.snapshot().await?, range, |key, _| Ok(key.clone())).await?;
+    for keys in keys.chunks(BATCH) {
+        retry(context, || async {
+            let mut txn = context.begin().await?;
+            keys.iter().for_each(|key| txn.delete(key.clone()));
+            repeatable(finish(txn, BuiltInterval::WHAT).await)
+        })
+        .await?;
     }
+    Ok(())
 }

@@ -17,17 +17,22 @@ use super::compare::Compared;
 use super::gathered::Gathered;
 use super::run::Claim;
 use crate::context::Context;
+use crate::features::exchange::import::compare::compare_import;
 use crate::features::exchange::import::record::{ImportRecord, ImportState};
-use crate::guards::paged_trees::is_paged;
+use crate::guards::paged_trees::{is_paged, note_pages};
 use crate::guards::reuse::note_uncommitted_trees;
 use crate::model::commit_text::CommitText;
 use crate::model::request_context::RequestContext;
 use crate::operation::heads::head_update::HeadUpdate;
 use crate::operation::heads::plan::{Plan, PlannedRow, ReaderView, StepContext};
 use crate::operation::heads::queue::BranchQueues;
+use crate::operation::layers::fold::fold_layers;
+use crate::operation::layers::seal::create_sealed_layer;
 use crate::operation::structure::change::{BranchSnapshot, Decision, StructuralChange};
+use crate::operation::structure::restructure::{read_newest_branch, restructure};
 use crate::ports::checker::ChangeKind;
 use crate::record::{BranchRecord, RepositoryRecord};
+use crate::scope::Scope;
 use crate::transaction::attempt::{finish, retry};
 use crate::transaction::branch_state::is_clean;
 use crate::view::View;
@@ -42,6 +47,7 @@ const COMPARED_UNDER_LOCK: u64 = 100_000;
 pub(super) struct Publisher<'a> {
     pub(super) context: &'a Context,
     pub(super) queues: &'a BranchQueues,
+    pub(super) scope: &'a dyn Scope,
     pub(super) repository: &'a RepositoryName,
     pub(super) record: &'a ImportRecord,
     pub(super) claim: &'a Claim,
@@ -100,7 +106,7 @@ impl Publisher<'_> {
     }
 
     async fn attempt(&self, is_last: bool) -> Result<()> {
-        let scene = self.context.newest_scene(self.repository, &self.record.branch).await?;
+        let scene = read_newest_branch(self.context, self.repository, &self.record.branch).await?;
         self.claim.check_repository(&scene.repository)?;
         match &self.record.commit {
             Some(text) => self.commit(&scene, text, is_last).await,
@@ -124,7 +130,7 @@ impl Publisher<'_> {
             text: text.clone(),
             allow_unchanged: self.record.allow_empty || is_last,
         };
-        self.queues.update(self.context, self.repository, Box::new(step), &self.by()).await.map(drop)
+        self.queues.update(self.scope, self.repository, Box::new(step), &self.by()).await.map(drop)
     }
 
     async fn stage(&self, scene: &BranchSnapshot<'_>) -> Result<()> {
@@ -138,14 +144,14 @@ impl Publisher<'_> {
         let change = Uncommitted { branch, claim: self.claim, compared: &compared, seen };
         let by = self.by();
         let request = by.with(self.claim.identity());
-        self.context.restructure(self.repository, branch, &request, &change).await.map(drop)
+        restructure(self.context, self.repository, branch, &request, &change).await.map(drop)
     }
 
     async fn compare(&self, scene: &BranchSnapshot<'_>, view: &View) -> Result<Compared> {
         let BranchSnapshot { context, repository, snapshot, .. } = scene;
-        let compared = context.compare_import(repository, &self.listed, view, snapshot).await?;
+        let compared = compare_import(context, repository, &self.listed, view, snapshot).await?;
         if let Some(tree) = compared.gathered.tree.filter(is_paged) {
-            context.note_pages(repository, &[tree]).await?;
+            note_pages(context, repository, &[tree]).await?;
         }
         if compared.gathered.tree != self.listed.tree {
             self.leave_listed_tree_to_gc(repository).await?;
@@ -259,7 +265,7 @@ impl ImportStep {
         snapshot: &Arc<dyn Snapshot>,
     ) -> Result<Compared> {
         match self.listed.differs_in(&before.ranges, context.pool(), [self.base, before.stack.base]).await? {
-            true => context.compare_import(repository, &self.listed, before, snapshot).await,
+            true => compare_import(context, repository, &self.listed, before, snapshot).await,
             false => Ok(self.compared.clone()),
         }
     }
@@ -275,9 +281,9 @@ impl Gathered {
         branch: BranchRecord,
     ) -> Result<TreeId> {
         let (context, ranges) = (plan.context, plan.ranges(repository).await?);
-        let layers = self.layers().into_iter().map(|layer| context.new_layer(layer));
+        let layers = self.layers().into_iter().map(|layer| create_sealed_layer(context, layer));
         let branch = BranchRecord { sealed: layers.collect(), ..branch };
-        let folded = context.fold_layers(&ranges, repository, name, &branch, plan.draft.snapshot()).await?;
+        let folded = fold_layers(context, &ranges, repository, name, &branch, plan.draft.snapshot()).await?;
         let puts = self.beside.iter().cloned().map(|(key, value)| Ok(Change { key, value: Some(value) }));
         let (format, puts) = (context.tree_format(repository)?, stream::iter(puts.collect::<Vec<_>>()));
         Ok(braid_tree::fold(&ranges, context.pool(), &format, folded.tree, puts).await?.tree)

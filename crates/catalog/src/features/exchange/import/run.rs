@@ -24,15 +24,18 @@ use super::progress::Progress;
 use super::publish::Publisher;
 use super::record::{self, ImportRecord, ImportState};
 use crate::context::{Context, Settings};
-use crate::guards::gc::refuse_deleted_places;
+use crate::features::exchange::import::progress::forget_progress;
+use crate::guards::gc::{note_borrowed, refuse_deleted_places};
 use crate::guards::reuse::{note_end_of_use, note_uncommitted_trees};
-use crate::jobs::lease::{JobBytes, JobRow, Lease};
+use crate::jobs::callers::confirm_caller;
+use crate::jobs::lease::{JobBytes, JobRow, Lease, load_job_rows};
 use crate::jobs::retries::check_run;
 use crate::operation::heads::queue::BranchQueues;
 use crate::ports::callers::JobAction;
 use crate::record::job_caller::JobCaller;
 use crate::record::lease::{Holder, LeaseRecord};
 use crate::record::{RepositoryRecord, gc_run};
+use crate::scope::Scope;
 use crate::transaction::attempt::finish;
 use crate::transaction::load::{load_repositories, load_repository, load_writable, no_repository};
 
@@ -135,194 +138,195 @@ impl Claim {
     }
 }
 
-impl Context {
-    /// Runs an import, unless it has ended or another node is running it. Returns whether it ran.
-    pub(crate) async fn run_import(
-        &self,
-        queues: &BranchQueues,
-        repository: &RepositoryName,
-        id: ImportId,
-        store: &Arc<dyn ImportStore>,
-    ) -> Result<bool> {
-        let repository = load_repository(&self.snapshot().await?, repository).await?;
-        let Some((lease, record)) = Lease::take(self, record::key(&repository.id, &id)).await? else {
-            return Ok(false);
-        };
-        let claim = Claim { lease, repository: repository.id, id };
-        let found = AtomicU64::new(record.objects);
-        let work = Box::pin(self.do_import(queues, &repository, &record, &claim, store, &found));
-        let beat = || self.import_heartbeat(&repository, &record, &claim, &found);
-        let error = match claim.lease.while_held(self.settings.import_beat, work, beat).await {
-            Err(error) if error.code() != Code::ImportOver => error,
-            // It is published or cancelled, or another run has it.
-            _ => return Ok(true),
-        };
-        let objects = found.load(Ordering::Relaxed);
-        let trouble =
-            |record: &mut ImportRecord| (record.objects, record.trouble) = (objects, Some(error.clone()));
-        if claim.lease.postpone(self, &error, &trouble).await? {
-            return Err(error);
-        }
-        let fail = |record: &mut ImportRecord| {
-            (record.objects, record.state) = (objects, ImportState::Failed(error.clone()));
-        };
-        claim.lease.release(self, claim.lease.lifetime(self), &fail).await.map(|_| true)
+/// Runs an import, unless it has ended or another node is running it. Returns whether it ran.
+pub(crate) async fn run_import(
+    context: &Context,
+    queues: &BranchQueues,
+    scope: &dyn Scope,
+    repository: &RepositoryName,
+    id: ImportId,
+    store: &Arc<dyn ImportStore>,
+) -> Result<bool> {
+    let repository = load_repository(&context.snapshot().await?, repository).await?;
+    let Some((lease, record)) = Lease::take(context, record::key(&repository.id, &id)).await? else {
+        return Ok(false);
+    };
+    let claim = Claim { lease, repository: repository.id, id };
+    let found = AtomicU64::new(record.objects);
+    let work = Box::pin(perform_import(context, queues, scope, &repository, &record, &claim, store, &found));
+    let beat = || import_heartbeat(context, &repository, &record, &claim, &found);
+    let error = match claim.lease.while_held(context.settings.import_beat, work, beat).await {
+        Err(error) if error.code() != Code::ImportOver => error,
+        // It is published or cancelled, or another run has it.
+        _ => return Ok(true),
+    };
+    let objects = found.load(Ordering::Relaxed);
+    let trouble =
+        |record: &mut ImportRecord| (record.objects, record.trouble) = (objects, Some(error.clone()));
+    if claim.lease.postpone(context, &error, &trouble).await? {
+        return Err(error);
     }
+    let fail = |record: &mut ImportRecord| {
+        (record.objects, record.state) = (objects, ImportState::Failed(error.clone()));
+    };
+    claim.lease.release(context, claim.lease.lifetime(context), &fail).await.map(|_| true)
+}
 
-    /// Returns the imports that no node is running. Also removes those that ended long ago.
-    #[boxed]
-    pub async fn imports_to_run(&self) -> Result<Vec<(RepositoryName, ImportId)>> {
-        let mut found = Vec::new();
-        for (key, record) in self.job_rows::<ImportRecord>(record::range(None)).await? {
-            let (of, id) = record::parse_key(&key)?;
-            if !record.is_running() {
-                self.forget_import(&of, &record).await?;
-            } else if record.is_free(&key, self) {
-                found.push((of, id));
-            }
+/// Returns the imports that no node is running. Also removes those that ended long ago.
+#[boxed]
+pub async fn find_imports_to_run(context: &Context) -> Result<Vec<(RepositoryName, ImportId)>> {
+    let mut found = Vec::new();
+    for (key, record) in load_job_rows::<ImportRecord>(context, record::range(None)).await? {
+        let (of, id) = record::parse_key(&key)?;
+        if !record.is_running() {
+            forget_import(context, &of, &record).await?;
+        } else if record.is_free(&key, context) {
+            found.push((of, id));
         }
-        self.named(found).await
     }
+    name_imports(context, found).await
+}
 
-    async fn named(&self, imports: Vec<(RepositoryId, ImportId)>) -> Result<Vec<(RepositoryName, ImportId)>> {
-        if imports.is_empty() {
-            return Ok(Vec::new());
-        }
-        let mut named = Vec::new();
-        for record in load_repositories(&self.snapshot().await?).await? {
-            let ids = imports.iter().filter(|(of, _)| *of == record.id);
-            named.extend(ids.map(|(_, id)| (record.name.clone(), *id)));
-        }
-        Ok(named)
+async fn name_imports(
+    context: &Context,
+    imports: Vec<(RepositoryId, ImportId)>,
+) -> Result<Vec<(RepositoryName, ImportId)>> {
+    if imports.is_empty() {
+        return Ok(Vec::new());
     }
-
-    async fn forget_import(&self, repository: &RepositoryId, record: &ImportRecord) -> Result<()> {
-        let now = self.now();
-        // A failed check only delays this, and must not keep other imports from being resumed.
-        if record.updated.plus(REMEMBERED) > now || self.check_time(now).await.is_err() {
-            return Ok(());
-        }
-        self.forget_progress(repository, &record.id).await?;
-        let mut txn = self.begin().await?;
-        if let ImportState::Finished { tree, .. } = record.state {
-            note_uncommitted_trees(&mut *txn, repository, tree.as_slice());
-            note_end_of_use(&mut *txn, repository, &record.collectable_sources(), now).await?;
-        }
-        txn.delete(record::key(repository, &record.id));
-        // After a lost race, the winner has removed it.
-        finish(txn, &record.id.to_hex()).await.map(drop)
+    let mut named = Vec::new();
+    for record in load_repositories(&context.snapshot().await?).await? {
+        let ids = imports.iter().filter(|(of, _)| *of == record.id);
+        named.extend(ids.map(|(_, id)| (record.name.clone(), *id)));
     }
+    Ok(named)
+}
 
-    async fn do_import(
-        &self,
-        queues: &BranchQueues,
-        repository: &RepositoryRecord,
-        record: &ImportRecord,
-        claim: &Claim,
-        store: &Arc<dyn ImportStore>,
-        found: &AtomicU64,
-    ) -> Result<()> {
-        check_run(claim.lease.runs_since_progress(), "import")?;
-        self.wait_for_collections(repository, record, claim).await?;
-        let listed = self.gather_import(repository, record, claim, store, found).await?;
-        if !self.import_heartbeat(repository, record, claim, found).await? {
-            return Err(claim.lease.lost());
-        }
-        Publisher { context: self, queues, repository: &repository.name, record, claim, listed }
-            .publish()
-            .await
+async fn forget_import(context: &Context, repository: &RepositoryId, record: &ImportRecord) -> Result<()> {
+    let now = context.now();
+    // A failed check only delays this, and must not keep other imports from being resumed.
+    if record.updated.plus(REMEMBERED) > now || context.check_time(now).await.is_err() {
+        return Ok(());
     }
+    forget_progress(context, repository, &record.id).await?;
+    let mut txn = context.begin().await?;
+    if let ImportState::Finished { tree, .. } = record.state {
+        note_uncommitted_trees(&mut *txn, repository, tree.as_slice());
+        note_end_of_use(&mut *txn, repository, &record.collectable_sources(), now).await?;
+    }
+    txn.delete(record::key(repository, &record.id));
+    // After a lost race, the winner has removed it.
+    finish(txn, &record.id.to_hex()).await.map(drop)
+}
 
-    /// Waits while a garbage collection deletes anything that the import may list or write. A later
-    /// collection sees the running import.
-    async fn wait_for_collections(
-        &self,
-        repository: &RepositoryRecord,
-        record: &ImportRecord,
-        claim: &Claim,
-    ) -> Result<()> {
-        let prefixes = record.collectable_sources();
-        self.note_borrowed(repository, &prefixes).await?;
-        let mut shown = None;
-        loop {
-            let snapshot = self.snapshot().await?;
-            // Reject a read-only repository before listing anything.
-            let is_deleting_files = load_writable(self, &snapshot, &repository.name).await?.is_deleting_files
+async fn perform_import(
+    context: &Context,
+    queues: &BranchQueues,
+    scope: &dyn Scope,
+    repository: &RepositoryRecord,
+    record: &ImportRecord,
+    claim: &Claim,
+    store: &Arc<dyn ImportStore>,
+    found: &AtomicU64,
+) -> Result<()> {
+    check_run(claim.lease.runs_since_progress(), "import")?;
+    wait_for_collections(context, repository, record, claim).await?;
+    let listed = gather_import(context, repository, record, claim, store, found).await?;
+    if !import_heartbeat(context, repository, record, claim, found).await? {
+        return Err(claim.lease.lost());
+    }
+    Publisher { context, queues, scope, repository: &repository.name, record, claim, listed }.publish().await
+}
+
+/// Waits while a garbage collection deletes anything that the import may list or write. A later
+/// collection sees the running import.
+async fn wait_for_collections(
+    context: &Context,
+    repository: &RepositoryRecord,
+    record: &ImportRecord,
+    claim: &Claim,
+) -> Result<()> {
+    let prefixes = record.collectable_sources();
+    note_borrowed(context, repository, &prefixes).await?;
+    let mut shown = None;
+    loop {
+        let snapshot = context.snapshot().await?;
+        // Reject a read-only repository before listing anything.
+        let is_deleting_files = load_writable(context, &snapshot, &repository.name).await?.is_deleting_files
                 // A restore by an earlier release may have left the flag without its collection.
                 && snapshot.get(&gc_run::key(&repository.id)).await?.is_some();
-            let collected = match refuse_deleted_places(&snapshot, &prefixes).await {
-                Ok(()) => is_deleting_files.then(|| repository.name.to_string()),
-                Err(error) if error.code() == Code::Busy => Some(error.subject().to_owned()),
-                Err(error) => return Err(error),
-            };
-            let waits_for = collected.map(|name| format!("the job gc:{name}"));
-            if waits_for != shown {
-                claim.lease.save(self, &|record| record.waits_for.clone_from(&waits_for)).await?;
-                shown = waits_for;
-            }
-            if shown.is_none() {
-                return Ok(());
-            }
-            tokio::time::sleep(self.settings.import_beat).await;
+        let collected = match refuse_deleted_places(&snapshot, &prefixes).await {
+            Ok(()) => is_deleting_files.then(|| repository.name.to_string()),
+            Err(error) if error.code() == Code::Busy => Some(error.subject().to_owned()),
+            Err(error) => return Err(error),
+        };
+        let waits_for = collected.map(|name| format!("the job gc:{name}"));
+        if waits_for != shown {
+            claim.lease.save(context, &|record| record.waits_for.clone_from(&waits_for)).await?;
+            shown = waits_for;
         }
+        if shown.is_none() {
+            return Ok(());
+        }
+        tokio::time::sleep(context.settings.import_beat).await;
     }
+}
 
-    async fn gather_import(
-        &self,
-        repository: &RepositoryRecord,
-        record: &ImportRecord,
-        claim: &Claim,
-        store: &Arc<dyn ImportStore>,
-        found: &AtomicU64,
-    ) -> Result<Gathered> {
-        let ranges = self.ranges(repository).await?;
-        let checked = Arc::new(OrderedStore::checking(store));
-        let mut builder = Builder { context: self, repository, record, store: checked, ranges, found };
-        let mut built = match &record.inventory {
-            Some(manifest) => builder.read_inventory(manifest, &**store, &claim.lease).await,
-            None => list(&builder, claim, "listing").await,
-        };
-        if built.as_ref().is_err_and(is_unordered) {
-            builder.store = Arc::new(OrderedStore::sorting(store, &record.sources).await?);
-            built = list(&builder, claim, "sorted listing").await;
-        }
-        let built = built?;
-        let objects = built.as_ref().map_or(0, |all| all.objects);
-        // A path that an inventory has twice was counted twice.
-        found.store(objects, Ordering::Relaxed);
-        let tree = built.as_ref().map(Fragment::tree).transpose()?;
-        Gathered::new(&*builder.ranges, tree, objects, Places::of(&record.sources)).await
+async fn gather_import(
+    context: &Context,
+    repository: &RepositoryRecord,
+    record: &ImportRecord,
+    claim: &Claim,
+    store: &Arc<dyn ImportStore>,
+    found: &AtomicU64,
+) -> Result<Gathered> {
+    let ranges = context.ranges(repository).await?;
+    let checked = Arc::new(OrderedStore::checking(store));
+    let mut builder = Builder { context, repository, record, store: checked, ranges, found };
+    let mut built = match &record.inventory {
+        Some(manifest) => builder.read_inventory(manifest, &**store, &claim.lease).await,
+        None => list(&builder, claim, "listing").await,
+    };
+    if built.as_ref().is_err_and(is_unordered) {
+        builder.store = Arc::new(OrderedStore::sorting(store, &record.sources).await?);
+        built = list(&builder, claim, "sorted listing").await;
     }
+    let built = built?;
+    let objects = built.as_ref().map_or(0, |all| all.objects);
+    // A path that an inventory has twice was counted twice.
+    found.store(objects, Ordering::Relaxed);
+    let tree = built.as_ref().map(Fragment::tree).transpose()?;
+    Gathered::new(&*builder.ranges, tree, objects, Places::of(&record.sources)).await
+}
 
-    /// Stores the progress, and confirms the caller. Returns whether the run goes on.
-    async fn import_heartbeat(
-        &self,
-        repository: &RepositoryRecord,
-        record: &ImportRecord,
-        claim: &Claim,
-        found: &AtomicU64,
-    ) -> Result<bool> {
-        if !claim.lease.save(self, &|record| record.objects = found.load(Ordering::Relaxed)).await? {
-            // If this run has published the import, it is about to get its result.
-            let row = self.snapshot().await?.get(claim.key()).await?;
-            let stored = row.map(|row| ImportRecord::decode(claim.id, &row)).transpose()?;
-            return Ok(stored.is_some_and(|stored| {
-                matches!(stored.state, ImportState::Finished { .. }) && stored.fence() == claim.lease.fence()
-            }));
-        }
-        let caller = JobCaller {
-            user: record.by.principal.clone(),
-            user_id: record.by.user_number(),
-            credentials: record.credentials.clone(),
-        };
-        let action = JobAction::Import {
-            branch: &record.branch,
-            sources: &record.sources,
-            commits: record.commit.is_some(),
-            inventory: record.inventory.as_deref(),
-        };
-        self.confirm_caller(Some(&caller), &repository.name, action).await.map(|()| true)
+/// Stores the progress, and confirms the caller. Returns whether the run goes on.
+async fn import_heartbeat(
+    context: &Context,
+    repository: &RepositoryRecord,
+    record: &ImportRecord,
+    claim: &Claim,
+    found: &AtomicU64,
+) -> Result<bool> {
+    if !claim.lease.save(context, &|record| record.objects = found.load(Ordering::Relaxed)).await? {
+        // If this run has published the import, it is about to get its result.
+        let row = context.snapshot().await?.get(claim.key()).await?;
+        let stored = row.map(|row| ImportRecord::decode(claim.id, &row)).transpose()?;
+        return Ok(stored.is_some_and(|stored| {
+            matches!(stored.state, ImportState::Finished { .. }) && stored.fence() == claim.lease.fence()
+        }));
     }
+    let caller = JobCaller {
+        user: record.by.principal.clone(),
+        user_id: record.by.user_number(),
+        credentials: record.credentials.clone(),
+    };
+    let action = JobAction::Import {
+        branch: &record.branch,
+        sources: &record.sources,
+        commits: record.commit.is_some(),
+        inventory: record.inventory.as_deref(),
+    };
+    confirm_caller(context, Some(&caller), &repository.name, action).await.map(|()| true)
 }
 
 async fn list(builder: &Builder<'_>, claim: &Claim, scope: &str) -> Result<Option<Fragment>> {

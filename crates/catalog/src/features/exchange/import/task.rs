@@ -17,7 +17,7 @@ use super::record::{self, ImportRecord};
 use super::{ImportStore, InventoryFile};
 use crate::context::Context;
 use crate::jobs::lease::{JobBytes, JobRow};
-use crate::operation::parts::job_part::JobPart;
+use crate::operation::parts::job_part::{JobPart, compute_on_worker};
 use crate::record::Row;
 use crate::transaction::load::load_repository;
 
@@ -74,7 +74,7 @@ impl Builder<'_> {
             key: record::key(&self.repository.id, &self.record.id),
             work: Some(work.clone()),
         };
-        let reply = self.context.compute_on_worker(JobPart::Import(task.to_row())).await;
+        let reply = compute_on_worker(self.context, JobPart::Import(task.to_row())).await;
         let Some(built) = reply.and_then(|reply| BuiltInterval::from_row(&reply).ok()) else {
             return self.compute(work).await;
         };
@@ -102,45 +102,48 @@ impl Builder<'_> {
     }
 }
 
+/// Computes a task for the run of an import in another process.
+///
+/// An error counts against this worker's health. So the reply is empty if the fault is the import's, and the run then finds it itself.
 #[boxed]
-impl Context {
-    /// Computes a task for the run of an import in another process.
-    ///
-    /// An error counts against this worker's health. So the reply is empty if the fault is the import's, and the run then finds it itself.
-    pub(crate) async fn compute_import_task(
-        &self,
-        task: Bytes,
-        store: Arc<dyn ImportStore>,
-    ) -> Result<Bytes> {
-        match self.compute_decoded(Task::from_row(&task)?, &store).await {
-            Ok(built) => Ok(built.to_row()),
-            Err(error) if error.is_retryable() || error.code() == Code::PermissionDenied => Err(error),
-            Err(error) => {
-                tracing::debug!(%error, "a task of an import is left to its node");
-                Ok(Bytes::new())
-            }
+pub(crate) async fn compute_import_task(
+    context: &Context,
+    task: Bytes,
+    store: Arc<dyn ImportStore>,
+) -> Result<Bytes> {
+    match compute_decoded(context, Task::from_row(&task)?, &store).await {
+        Ok(built) => Ok(built.to_row()),
+        Err(error) if error.is_retryable() || error.code() == Code::PermissionDenied => Err(error),
+        Err(error) => {
+            tracing::debug!(%error, "a task of an import is left to its node");
+            Ok(Bytes::new())
         }
     }
+}
 
-    async fn compute_decoded(&self, task: Task, store: &Arc<dyn ImportStore>) -> Result<BuiltInterval> {
-        let unknown = || Error::new(Code::UnsupportedFormat, "task", "this version does not know the task");
-        let work = task.work.ok_or_else(unknown)?;
-        let snapshot = self.snapshot().await?;
-        let repository = load_repository(&snapshot, &RepositoryName::new(task.repository)?).await?;
-        let row = snapshot.get(&task.key).await?.ok_or_else(|| ImportRecord::lost(&task.key))?;
-        drop(snapshot);
-        let record = ImportRecord::read(&task.key, &row)?;
-        if !record.is_running() || record::key(&repository.id, &record.id) != task.key {
-            return Err(ImportRecord::lost(&task.key));
-        }
-        let builder = Builder {
-            context: self,
-            repository: &repository,
-            record: &record,
-            store: Arc::new(OrderedStore::checking(store)),
-            ranges: self.ranges(&repository).await?,
-            found: &AtomicU64::new(0),
-        };
-        builder.compute(work).await
+#[boxed]
+async fn compute_decoded(
+    context: &Context,
+    task: Task,
+    store: &Arc<dyn ImportStore>,
+) -> Result<BuiltInterval> {
+    let unknown = || Error::new(Code::UnsupportedFormat, "task", "this version does not know the task");
+    let work = task.work.ok_or_else(unknown)?;
+    let snapshot = context.snapshot().await?;
+    let repository = load_repository(&snapshot, &RepositoryName::new(task.repository)?).await?;
+    let row = snapshot.get(&task.key).await?.ok_or_else(|| ImportRecord::lost(&task.key))?;
+    drop(snapshot);
+    let record = ImportRecord::read(&task.key, &row)?;
+    if !record.is_running() || record::key(&repository.id, &record.id) != task.key {
+        return Err(ImportRecord::lost(&task.key));
     }
+    let builder = Builder {
+        context,
+        repository: &repository,
+        record: &record,
+        store: Arc::new(OrderedStore::checking(store)),
+        ranges: context.ranges(&repository).await?,
+        found: &AtomicU64::new(0),
+    };
+    builder.compute(work).await
 }

@@ -6,6 +6,7 @@ use braid_tree::FileId;
 use braid_types::{Commit, CommitId, Result};
 
 use super::Restore;
+use crate::guards::gc::find_missing_files;
 use crate::ports::storage::Folder;
 use crate::record::Row;
 use crate::record::gc::{Expiry, GcKey};
@@ -24,7 +25,7 @@ impl Restore {
             }
         }
         let missing =
-            context.missing_files(repository, doubtful.iter().map(|(_, tree)| *tree).collect()).await?;
+            find_missing_files(context, repository, doubtful.iter().map(|(_, tree)| *tree).collect()).await?;
         if !missing.is_empty() {
             tracing::warn!(repository = %repository.name, trees = missing.len(), "commits without trees are restored as expired");
         }

@@ -12,7 +12,7 @@ use super::hidden::UnpublishedRepository;
 use crate::context::Context;
 use crate::features::pulls;
 use crate::guards::packed::load_packs;
-use crate::operation::refs::repositories::refuse_taken;
+use crate::operation::refs::repositories::{refuse_overlap, refuse_taken};
 use crate::record::check::{self, CheckKey, CheckedRepository};
 use crate::record::gc::GcKey;
 use crate::record::packs::{self, PacksRecord};
@@ -33,40 +33,35 @@ struct Transfer<'a> {
     hidden: UnpublishedRepository,
 }
 
-impl Context {
-    /// Refuses a name or a storage namespace that a repository of this installation has.
-    #[boxed]
-    pub async fn check_vacancy(&self, name: &RepositoryName, namespace: &str) -> Result<()> {
-        let snapshot = self.snapshot().await?;
-        refuse_taken(&snapshot, name, namespace).await?;
-        self.refuse_overlap(&snapshot, namespace).await.map(drop)
-    }
+/// Refuses a name or a storage namespace that a repository of this installation has.
+#[boxed]
+pub async fn check_vacancy(context: &Context, name: &RepositoryName, namespace: &str) -> Result<()> {
+    let snapshot = context.snapshot().await?;
+    refuse_taken(&snapshot, name, namespace).await?;
+    refuse_overlap(context, &snapshot, namespace).await.map(drop)
+}
 
-    /// Copies the repository `original` from `source`, which has [adopted](Self::adopt_backup) a backup and is not in use. It
-    /// appears under `name` at once, or not at all.
-    #[boxed]
-    pub async fn restore_from_backup(
-        &self,
-        source: &Context,
-        original: &RepositoryRecord,
-        name: RepositoryName,
-    ) -> Result<()> {
-        self.check_vacancy(&name, &original.storage_namespace).await?;
-        self.parts.storage.claim(&original.storage_namespace).await?;
-        let id = RepositoryId::random(self.random());
-        let repository = RepositoryRecord { id, name, is_deleting_files: false, ..original.clone() };
-        let transfer = Transfer {
-            source,
-            original,
-            hidden: UnpublishedRepository { context: self.clone(), repository },
-        };
-        let restored = transfer.run().await;
-        if restored.is_err() {
-            // If this fails too, the clean-up finds the rows later.
-            let _ = transfer.hidden.give_up().await;
-        }
-        restored
+/// Copies the repository `original` from `source`, which has [adopted](crate::features::backups::adopt_backup) a backup and is not in use. It
+/// appears under `name` at once, or not at all.
+#[boxed]
+pub async fn restore_from_backup(
+    context: &Context,
+    source: &Context,
+    original: &RepositoryRecord,
+    name: RepositoryName,
+) -> Result<()> {
+    check_vacancy(context, &name, &original.storage_namespace).await?;
+    context.parts.storage.claim(&original.storage_namespace).await?;
+    let id = RepositoryId::random(context.random());
+    let repository = RepositoryRecord { id, name, is_deleting_files: false, ..original.clone() };
+    let transfer =
+        Transfer { source, original, hidden: UnpublishedRepository { context: context.clone(), repository } };
+    let restored = transfer.run().await;
+    if restored.is_err() {
+        // If this fails too, the clean-up finds the rows later.
+        let _ = transfer.hidden.give_up().await;
     }
+    restored
 }
 
 #[boxed]

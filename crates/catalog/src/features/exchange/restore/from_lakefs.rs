@@ -18,13 +18,18 @@ use super::hidden::UnpublishedRepository;
 use super::source::Source;
 use super::{CreateOver, Restore, RestoreRequest, Stage};
 use crate::context::Context;
+use crate::features::exchange::restore::build_restored_repository;
+use crate::features::exchange::restore::from_backup::check_vacancy;
 use crate::features::exchange::supplement::Supplement;
 use crate::features::pulls::record::{self as pull, PullRecord};
 use crate::guards::legal_holds::{load_rules, rules_key};
+use crate::guards::ownership::{check_writable, take_over_namespace};
 use crate::model::protection::Protection;
 use crate::model::refs_dump::RefsManifest;
 use crate::model::request_context::RequestContext;
-use crate::operation::refs::repositories::{DeleteIf, check_namespace};
+use crate::operation::layers::seal::create_sealed_layer;
+use crate::operation::refs::repositories::{DeleteIf, check_namespace, delete_repository_if, get_repository};
+use crate::operation::refs::settings::get_migration;
 use crate::record::branch::widest_fence;
 use crate::record::erasure::{ErasureRules, LegalHold};
 use crate::record::setting::{self, Migration, RetentionRules, Setting};
@@ -63,118 +68,114 @@ pub struct LakeFsRepository {
     pub pulls: Vec<PullRecord>,
 }
 
+/// Creates an unfinished copy of a repository, all at once or not at all.
+///
+/// # Errors
+/// Those of [`start_restore`](crate::features::exchange::restore::start_restore).
 #[boxed]
-impl Context {
-    /// Creates an unfinished copy of a repository, all at once or not at all.
-    ///
-    /// # Errors
-    /// Those of [`restore`](Self::restore).
-    pub async fn copy_from_lakefs(
-        &self,
-        original: &LakeFsRepository,
-        migration: &Migration,
-        by: &RequestContext,
-    ) -> Result<RefsProgress> {
-        let (name, namespace) = (&original.name, &original.storage_namespace);
-        check_namespace(namespace)?;
-        self.check_vacancy(name, namespace).await?;
-        let create =
-            CreateOver { storage_namespace: namespace.clone(), default_branch: None, take_over: false };
-        let request = RestoreRequest {
-            repository: name.clone(),
-            manifest: Some(original.manifest),
-            create: Some(create),
-        };
-        let (source, supplement) =
-            (Source::open(self, namespace, request.manifest).await?, self.supplement_of(original));
-        let repository = self.restored_repository(&request, None, &source, &supplement).await?;
-        let repository = RepositoryRecord { state: RepositoryState::ReadOnly, ..repository };
-        let hidden = UnpublishedRepository { context: self.clone(), repository };
-        hidden.begin().await?;
-        let mut restore = Restore::new(request, by, hidden, source, supplement);
-        if let Err(error) = restore.copy(original, migration).await {
-            // If this fails too, the clean-up finds the rows later.
-            let _ = restore.hidden.give_up().await;
-            return Err(error);
-        }
-        Ok(restore.progress)
+pub async fn copy_from_lakefs(
+    context: &Context,
+    original: &LakeFsRepository,
+    migration: &Migration,
+    by: &RequestContext,
+) -> Result<RefsProgress> {
+    let (name, namespace) = (&original.name, &original.storage_namespace);
+    check_namespace(namespace)?;
+    check_vacancy(context, name, namespace).await?;
+    let create = CreateOver { storage_namespace: namespace.clone(), default_branch: None, take_over: false };
+    let request =
+        RestoreRequest { repository: name.clone(), manifest: Some(original.manifest), create: Some(create) };
+    let (source, supplement) =
+        (Source::open(context, namespace, request.manifest).await?, build_supplement(context, original));
+    let repository = build_restored_repository(context, &request, None, &source, &supplement).await?;
+    let repository = RepositoryRecord { state: RepositoryState::ReadOnly, ..repository };
+    let hidden = UnpublishedRepository { context: context.clone(), repository };
+    hidden.begin().await?;
+    let mut restore = Restore::new(request, by, hidden, source, supplement);
+    if let Err(error) = restore.copy(original, migration).await {
+        // If this fails too, the clean-up finds the rows later.
+        let _ = restore.hidden.give_up().await;
+        return Err(error);
     }
+    Ok(restore.progress)
+}
 
-    /// Deletes an unfinished copy, and none of its files.
-    pub async fn discard_copy(&self, name: &RepositoryName, by: &RequestContext) -> Result<()> {
-        // Finishing writes the same row, and its hold then refuses the deletion.
-        retry(self, || async {
-            let mut txn = self.begin_write(Mode::Optimistic).await?;
-            let repository = load_repository(&txn, name).await?;
-            let migration =
-                load_row::<Migration>(&txn, &setting::key(&repository.id, Setting::Migration)).await?;
-            migration.filter(|found| !found.is_finished).ok_or_else(|| not_a_copy(name))?;
-            let mut rules = load_rules(&txn, &repository).await?;
-            rules.holds.retain(|_, hold| hold.user != MIGRATION);
+/// Deletes an unfinished copy, and none of its files.
+#[boxed]
+pub async fn discard_copy(context: &Context, name: &RepositoryName, by: &RequestContext) -> Result<()> {
+    // Finishing writes the same row, and its hold then refuses the deletion.
+    retry(context, || async {
+        let mut txn = context.begin_write(Mode::Optimistic).await?;
+        let repository = load_repository(&txn, name).await?;
+        let migration =
+            load_row::<Migration>(&txn, &setting::key(&repository.id, Setting::Migration)).await?;
+        migration.filter(|found| !found.is_finished).ok_or_else(|| not_a_copy(name))?;
+        let mut rules = load_rules(&txn, &repository).await?;
+        rules.holds.retain(|_, hold| hold.user != MIGRATION);
+        txn.put(rules_key(&repository), rules.to_row());
+        repeatable(txn.finish(name.as_str()).await)
+    })
+    .await?;
+    delete_repository_if(context, name, DeleteIf { force: true, ..DeleteIf::default() }, None, by).await
+}
+
+/// Makes the copy with the digest of `finished` the repository, which stays read-only if it was in lakeFS. If the storage namespace is held
+/// by another installation of Braid, this waits until that has noticed.
+#[boxed]
+pub async fn finish_copy(
+    context: &Context,
+    name: &RepositoryName,
+    finished: &Migration,
+    state: RepositoryState,
+    is_held_by_braid: bool,
+) -> Result<()> {
+    let namespace = get_repository(context, name).await?.storage_namespace;
+    if get_migration(context, name).await?.is_some_and(|migration| migration.is_finished) {
+        check_writable(context).await?;
+    } else if is_held_by_braid {
+        take_over_namespace(context, &namespace).await?;
+    } else {
+        check_writable(context).await?;
+        context.parts.storage.take_over(&namespace).await?;
+    }
+    retry(context, || async {
+        let mut txn = context.begin_write(Mode::Optimistic).await?;
+        let repository = load_repository(&txn, name).await?;
+        let key = setting::key(&repository.id, Setting::Migration);
+        let migration =
+            load_row::<Migration>(&txn, &key).await?.filter(|found| found.digest == finished.digest);
+        let migration = migration.ok_or_else(|| not_a_copy(name))?;
+        if !migration.is_finished {
+            let rules = add_migration_hold(context, load_rules(&txn, &repository).await?);
             txn.put(rules_key(&repository), rules.to_row());
-            repeatable(txn.finish(name.as_str()).await)
-        })
-        .await?;
-        self.delete_repository_if(name, DeleteIf { force: true, ..DeleteIf::default() }, None, by).await
-    }
-
-    /// Makes the copy with the digest of `finished` the repository, which stays read-only if it was in lakeFS. If the storage namespace is held
-    /// by another installation of Braid, this waits until that has noticed.
-    pub async fn finish_copy(
-        &self,
-        name: &RepositoryName,
-        finished: &Migration,
-        state: RepositoryState,
-        is_held_by_braid: bool,
-    ) -> Result<()> {
-        let namespace = self.repository(name).await?.storage_namespace;
-        if self.migration(name).await?.is_some_and(|migration| migration.is_finished) {
-            self.check_writable().await?;
-        } else if is_held_by_braid {
-            self.take_over_namespace(&namespace).await?;
-        } else {
-            self.check_writable().await?;
-            self.parts.storage.take_over(&namespace).await?;
+            txn.put(record::repository::key(name), RepositoryRecord { state, ..repository }.encode());
         }
-        retry(self, || async {
-            let mut txn = self.begin_write(Mode::Optimistic).await?;
-            let repository = load_repository(&txn, name).await?;
-            let key = setting::key(&repository.id, Setting::Migration);
-            let migration =
-                load_row::<Migration>(&txn, &key).await?.filter(|found| found.digest == finished.digest);
-            let migration = migration.ok_or_else(|| not_a_copy(name))?;
-            if !migration.is_finished {
-                let rules = self.with_hold(load_rules(&txn, &repository).await?);
-                txn.put(rules_key(&repository), rules.to_row());
-                txn.put(record::repository::key(name), RepositoryRecord { state, ..repository }.encode());
-            }
-            let has_moved_users = migration.has_moved_users || finished.has_moved_users;
-            txn.put(key, Migration { is_finished: true, has_moved_users, ..migration }.to_row());
-            repeatable(txn.finish(name.as_str()).await)
-        })
-        .await
-    }
+        let has_moved_users = migration.has_moved_users || finished.has_moved_users;
+        txn.put(key, Migration { is_finished: true, has_moved_users, ..migration }.to_row());
+        repeatable(txn.finish(name.as_str()).await)
+    })
+    .await
+}
 
-    fn supplement_of(&self, original: &LakeFsRepository) -> Supplement {
-        let mut supplement = Supplement::without_hooks();
-        supplement.default_branch = Some(original.default_branch.to_string());
-        supplement.protected = original.protection.patterns().to_vec();
-        supplement.hidden_branches = original.hidden_branches.iter().map(ToString::to_string).collect();
-        supplement.hidden_branches.sort_unstable();
-        if original.are_hooks_off {
-            supplement.turn_hooks_off();
-        } else if original.has_hooks {
-            supplement.turn_hooks_on(u64::from_be_bytes(self.random().bytes()));
-        }
-        supplement
+fn build_supplement(context: &Context, original: &LakeFsRepository) -> Supplement {
+    let mut supplement = Supplement::without_hooks();
+    supplement.default_branch = Some(original.default_branch.to_string());
+    supplement.protected = original.protection.patterns().to_vec();
+    supplement.hidden_branches = original.hidden_branches.iter().map(ToString::to_string).collect();
+    supplement.hidden_branches.sort_unstable();
+    if original.are_hooks_off {
+        supplement.turn_hooks_off();
+    } else if original.has_hooks {
+        supplement.turn_hooks_on(u64::from_be_bytes(context.random().bytes()));
     }
+    supplement
+}
 
-    fn with_hold(&self, mut rules: ErasureRules) -> ErasureRules {
-        let hold =
-            LegalHold { reason: REASON.to_owned(), user: MIGRATION.to_owned(), created: self.now().seconds };
-        rules.holds.entry(String::new()).or_insert(hold);
-        rules
-    }
+fn add_migration_hold(context: &Context, mut rules: ErasureRules) -> ErasureRules {
+    let hold =
+        LegalHold { reason: REASON.to_owned(), user: MIGRATION.to_owned(), created: context.now().seconds };
+    rules.holds.entry(String::new()).or_insert(hold);
+    rules
 }
 
 #[boxed]
@@ -192,7 +193,7 @@ impl Restore {
         let mut rows = vec![
             (key(Setting::Migration), Migration { left_out_commits, ..migration.clone() }.to_row()),
             (key(Setting::Metadata), setting::encode_metadata(&original.metadata)),
-            (rules_key(repository), context.with_hold(ErasureRules::default()).to_row()),
+            (rules_key(repository), add_migration_hold(context, ErasureRules::default()).to_row()),
         ];
         rows.extend(original.retention.as_ref().map(|rules| (key(Setting::Retention), rules.encode())));
         rows.extend(original.pulls.iter().map(|found| (pull::key(&repository.id, found.id), found.encode())));
@@ -217,7 +218,7 @@ impl Restore {
         // lakeFS may have made the branch after the dump. The next pass then finds a change.
         let Some(row) = self.hidden.snapshot().await?.get(&key).await? else { return Ok(()) };
         let (mut branch, token) = (BranchRecord::decode(&row)?, StagingToken::random(context.random()));
-        branch.sealed.push(context.new_layer(Layer::Staged(token)));
+        branch.sealed.push(create_sealed_layer(context, Layer::Staged(token)));
         branch.last_layer += 1;
         // The branch comes first, since the clean-up finds the tokens of an interrupted restore through it.
         self.hidden.put(&[(key, branch.encode())]).await?;

@@ -90,7 +90,7 @@ impl UnpublishedRepository {
 
     /// Aborts the restore and leaves its rows to the clean-up.
     pub(super) async fn give_up(&self) -> Result<()> {
-        self.context.give_up_restore(self.repository.id, None, |_| true).await
+        give_up_restore(&self.context, self.repository.id, None, |_| true).await
     }
 
     fn refuse_dead(&self, last_sign: Option<&Bytes>) -> Result<()> {
@@ -108,31 +108,29 @@ impl UnpublishedRepository {
     }
 }
 
-impl Context {
-    /// Turns a dead restore into a deleted repository.
-    pub(crate) async fn clean_up_restore(&self, id: RepositoryId, lease: &Lease) -> Result<()> {
-        let now = self.checked_now().await?;
-        self.give_up_restore(id, Some(lease), |last_sign| now >= last_sign.plus(SILENCE)).await
-    }
+/// Turns a dead restore into a deleted repository.
+pub(crate) async fn clean_up_restore(context: &Context, id: RepositoryId, lease: &Lease) -> Result<()> {
+    let now = context.checked_now().await?;
+    give_up_restore(context, id, Some(lease), |last_sign| now >= last_sign.plus(SILENCE)).await
+}
 
-    async fn give_up_restore(
-        &self,
-        id: RepositoryId,
-        lease: Option<&Lease>,
-        is_due: impl Fn(Time) -> bool,
-    ) -> Result<()> {
-        let restore = PendingDeletion::Restore(id).key();
-        let mut txn = self.begin().await?;
-        if let Some(lease) = lease {
-            lease.check(&mut *txn).await?;
-        }
-        match txn.get(&restore).await? {
-            Some(last_sign) if is_due(pending_deletion::decode(&last_sign)?) => {}
-            _ => return Ok(()),
-        }
-        txn.delete(restore);
-        txn.put(PendingDeletion::Repository(id).key(), pending_deletion::encode(self.now()));
-        // After a lost race, either another clean-up did this or the restore is alive.
-        finish(txn, "clean-up").await.map(|_| ())
+async fn give_up_restore(
+    context: &Context,
+    id: RepositoryId,
+    lease: Option<&Lease>,
+    is_due: impl Fn(Time) -> bool,
+) -> Result<()> {
+    let restore = PendingDeletion::Restore(id).key();
+    let mut txn = context.begin().await?;
+    if let Some(lease) = lease {
+        lease.check(&mut *txn).await?;
     }
+    match txn.get(&restore).await? {
+        Some(last_sign) if is_due(pending_deletion::decode(&last_sign)?) => {}
+        _ => return Ok(()),
+    }
+    txn.delete(restore);
+    txn.put(PendingDeletion::Repository(id).key(), pending_deletion::encode(context.now()));
+    // After a lost race, either another clean-up did this or the restore is alive.
+    finish(txn, "clean-up").await.map(|_| ())
 }

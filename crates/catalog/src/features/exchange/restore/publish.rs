@@ -5,6 +5,7 @@ use braid_types::{Code, Result};
 
 use super::Restore;
 use super::empty::refuse_content;
+use crate::guards::ownership::take_over_namespace;
 use crate::record::pending_deletion::{self, PendingDeletion};
 use crate::record::request::Answer;
 use crate::record::{self, RepositoryRecord};
@@ -19,7 +20,7 @@ impl Restore {
     pub(super) async fn publish(&self) -> Result<()> {
         let context = &self.hidden.context;
         if self.request.create.as_ref().is_some_and(|create| create.take_over) {
-            context.take_over_namespace(&self.hidden.repository.storage_namespace).await?;
+            take_over_namespace(context, &self.hidden.repository.storage_namespace).await?;
         }
         let mut attempts = Attempts::new(context);
         let mut in_doubt = false;

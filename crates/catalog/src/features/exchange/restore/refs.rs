@@ -11,8 +11,10 @@ use super::Restore;
 use super::hidden::UnpublishedRepository;
 use super::unusable::Unusable;
 use crate::context::FORMAT_VERSION;
-use crate::guards::paged_trees::is_paged;
+use crate::guards::gc::find_missing_files;
+use crate::guards::paged_trees::{is_paged, restore_pages};
 use crate::model::refs_dump::{invalid, read_branch, read_commit, read_tag};
+use crate::operation::refs::branches::creation::build_branch_record;
 use crate::record::{self, BranchRecord};
 use crate::view::Reads;
 
@@ -56,9 +58,9 @@ impl Restore {
         if !roots.is_empty() {
             (repository.format_version, repository.has_pages) = (FORMAT_VERSION, true);
         }
-        let missing = context.missing_files(repository, roots).await?.into_iter();
+        let missing = find_missing_files(context, repository, roots).await?.into_iter();
         let restores: Vec<_> = missing
-            .map(|root| context.restore_pages(repository, MetarangeId::from_bytes(*root.as_bytes())))
+            .map(|root| restore_pages(context, repository, MetarangeId::from_bytes(*root.as_bytes())))
             .collect();
         stream::iter(restores).buffer_unordered(TREES_AT_ONCE).try_collect().await
     }
@@ -73,7 +75,7 @@ impl Restore {
             commits_of(&self.hidden.snapshot().await?, id, &found, &targets, &self.unusable).await?;
         let rows = refs.iter().zip(commits).map(|((name, head), commit)| {
             let hidden = self.supplement.hidden_branches.binary_search(&name.to_string()).is_ok();
-            let branch = BranchRecord { hidden, ..context.branch_at(*head, commit.metarange) };
+            let branch = BranchRecord { hidden, ..build_branch_record(context, *head, commit.metarange) };
             (record::branch::key(id, name), branch.encode())
         });
         let rows: Vec<_> = rows.collect();

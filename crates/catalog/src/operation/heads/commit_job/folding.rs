@@ -11,7 +11,7 @@ use futures::future::BoxFuture;
 
 use crate::context::Context;
 use crate::operation::heads::tree_files::Uploads;
-use crate::operation::layers::fold::FoldedLayers;
+use crate::operation::layers::fold::{FoldedLayers, fold_layers};
 use crate::ports::part_workers::PartWorkers;
 use crate::record::{BranchRecord, RepositoryRecord};
 
@@ -51,7 +51,7 @@ impl Folding {
         let work = {
             let (repository, name, branch) = (repository.clone(), name.clone(), branch.clone());
             Box::pin(
-                async move { context.fold_layers(&ranges, &repository, &name, &branch, &snapshot).await },
+                async move { fold_layers(&context, &ranges, &repository, &name, &branch, &snapshot).await },
             )
         };
         Ok(Self {

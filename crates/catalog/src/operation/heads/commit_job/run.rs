@@ -11,8 +11,11 @@ use parking_lot::Mutex;
 
 use super::folding::{Folding, Progress};
 use crate::context::{Context, Settings};
+use crate::guards::gc::is_stored;
+use crate::guards::ownership::check_writable;
 use crate::jobs::lease::{JobRow, Lease, taken_over};
 use crate::jobs::retries::{check_run, pause_after};
+use crate::operation::layers::flatten::publish_flat;
 use crate::record::commit_job::{self, JobRecord};
 use crate::record::lease::Holder;
 use crate::record::{BranchRecord, RepositoryRecord};
@@ -155,12 +158,12 @@ impl Run {
         let context = &self.context;
         let found = self.load(&context.snapshot().await?).await?;
         let Some((repository, name, branch)) = found else { return Ok(true) };
-        if repository.gc_epoch != *epoch && !context.is_stored(&repository, branch.base, tree).await? {
+        if repository.gc_epoch != *epoch && !is_stored(context, &repository, branch.base, tree).await? {
             return Ok(false);
         }
         *epoch = repository.gc_epoch;
         let id = branch.sealed.last().map(|layer| layer.id);
-        match context.publish_flat(&repository, &name, &branch, tree, id).await? {
+        match publish_flat(context, &repository, &name, &branch, tree, id).await? {
             true => Ok(true),
             false => Err(lost_race(name.as_str())),
         }
@@ -168,7 +171,7 @@ impl Run {
 
     /// Loads the branch without the layers that are newer than the job's; `None` if those of the job are gone.
     async fn load(&self, reads: &dyn Reads) -> Result<Option<(RepositoryRecord, BranchName, BranchRecord)>> {
-        self.context.check_writable().await?;
+        check_writable(&self.context).await?;
         let (repository, name) =
             (RepositoryName::new(&self.job.repository)?, BranchName::new(&self.job.branch)?);
         let repository = load_writable(&self.context, reads, &repository).await?;

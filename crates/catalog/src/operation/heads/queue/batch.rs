@@ -15,9 +15,11 @@ use super::request::{HeadRequest, Step};
 use super::sealing::Sealing;
 use super::{BranchQueues, prefetch};
 use crate::context::Context;
+use crate::guards::ownership::check_writable;
 use crate::model::branch_address::BranchAddress;
-use crate::operation::forwarding::turn::Turn;
-use crate::operation::forwarding::{declined, elsewhere};
+use crate::operation::forwarding::election::{find_owner, notice_owner};
+use crate::operation::forwarding::turn::{Turn, end_turn, take_turn};
+use crate::operation::forwarding::{declined, elsewhere, has_peers};
 use crate::operation::heads::plan::Plan;
 use crate::operation::heads::publish::{PublishOutcome, Retries};
 use crate::operation::heads::tree_files::Uploads;
@@ -45,7 +47,7 @@ impl BranchQueues {
     /// Completes all of these requests, which belong to one branch or one set.
     pub(super) async fn run_batch(&self, queue: Option<&Arc<BranchQueue>>, requests: Vec<HeadRequest>) {
         let context = &self.context;
-        let is_shared = queue.is_some() && context.has_peers();
+        let is_shared = queue.is_some() && has_peers(context);
         let shared = requests[0].steps.first().and_then(Step::address).filter(|_| is_shared);
         let mut batch = Batch {
             queues: self,
@@ -65,7 +67,7 @@ impl BranchQueues {
             }
         }
         if let Some(turn) = batch.turn {
-            Box::pin(context.end_turn(turn)).await;
+            Box::pin(end_turn(context, turn)).await;
         }
     }
 }
@@ -79,7 +81,7 @@ impl Batch<'_> {
         self.answer_done(&snapshot).await?;
         let gate = self.pass_on_checked(&snapshot).await?;
         if let Some(at) = &self.shared {
-            context.notice_owner(at, &snapshot).await?;
+            notice_owner(context, at, &snapshot).await?;
         }
         if self.defer_to_owner().await {
             return Ok(());
@@ -122,7 +124,7 @@ impl Batch<'_> {
             leaving.for_each(|request| request.answer(Err(elsewhere())));
         }
         if !self.requests.is_empty() {
-            self.turn = Some(Box::pin(self.context.take_turn(at, owner)).await);
+            self.turn = Some(Box::pin(take_turn(self.context, at, owner)).await);
         }
         true
     }
@@ -150,7 +152,7 @@ impl Batch<'_> {
     async fn answer_done(&mut self, snapshot: &Arc<dyn Snapshot>) -> Result<()> {
         let keys: Vec<Bytes> = self.requests.iter().map(HeadRequest::key).collect();
         let stored = snapshot.get_many(&keys).await?;
-        self.context.check_writable().await?;
+        check_writable(self.context).await?;
         if stored.iter().any(Option::is_some) {
             self.context.confirm_outcome().await?;
         }
@@ -223,7 +225,7 @@ impl Batch<'_> {
             PublishOutcome::Outdated(_) if self.sealing.deferred().is_some() => Ok(false),
             PublishOutcome::Outdated(lost) => {
                 if let Some(at) = &self.shared {
-                    self.context.find_owner(at).await;
+                    find_owner(self.context, at).await;
                 }
                 attempts.again(self.context, lost).await?;
                 Ok(false)

@@ -32,6 +32,7 @@ use super::BranchQueues;
 use super::branch_queue::{BranchQueue, WAITING, too_many};
 use super::request::{HeadRequest, Step};
 use crate::context::Context;
+use crate::guards::checks::load_checks;
 use crate::operation::heads::plan::Plan;
 use crate::record::{self, CheckState, RepositoryRecord};
 
@@ -63,7 +64,7 @@ impl Gate {
             let repository = RepositoryRecord::decode(step.repository.clone(), &row)?;
             self.seen.insert(repository.id, repository.checks);
             let name = step.update.branch().map_or("", |branch| branch.as_str());
-            let settings = context.checks_of(snapshot, &repository).await?;
+            let settings = load_checks(context, snapshot, &repository).await?;
             if settings.is_some_and(|settings| settings.covers(step.update.kind(), name)) {
                 return Ok(true);
             }

@@ -4,7 +4,6 @@ use braid_tree::Strategy;
 use braid_types::{BranchName, CommitId, RefExpression, RepositoryName, Result, Time};
 
 use super::BranchQueues;
-use crate::context::Context;
 use crate::guards::refs::is_safe_source;
 use crate::model::branch_address::BranchAddress;
 use crate::model::choices::Choices;
@@ -12,25 +11,26 @@ use crate::model::commit_text::CommitText;
 use crate::model::request_context::RequestContext;
 use crate::model::restriction::ChangeCheck;
 use crate::operation::forwarding::message::{self, Work};
-use crate::operation::forwarding::{Route, declined};
+use crate::operation::forwarding::{Route, declined, run_at_owner};
 use crate::operation::heads::head_update::HeadUpdate;
 use crate::operation::heads::merge::{MergeRequest, strategy_name};
 use crate::record::branch_owner::Term;
+use crate::scope::{OwnedScope, Scope};
 
 impl BranchQueues {
     /// Makes a merge in the queue of the branch's owner, or else in that of this process.
     pub(crate) async fn merge(
         &self,
-        caller: &Context,
+        scope: &dyn Scope,
         repository: &RepositoryName,
         merge: &MergeRequest,
         by: &RequestContext,
     ) -> Result<CommitId> {
         merge.check()?;
         let at = BranchAddress::new(repository, &merge.destination);
-        let work = || needs_no_caller(caller, &at, merge).then(|| Work::Merge(Box::new(write(merge))));
-        let here = |route| self.submit(caller, &at, Box::new(merge.clone()), by, route);
-        self.context.at_owner(&at, by, work, here).await
+        let work = || needs_no_caller(scope, &at, merge).then(|| Work::Merge(Box::new(write(merge))));
+        let here = |route| self.submit(scope, &at, Box::new(merge.clone()), by, route);
+        run_at_owner(&self.context, &at, by, work, here).await
     }
 
     /// Makes a merge for another process.
@@ -43,17 +43,18 @@ impl BranchQueues {
     ) -> Result<CommitId> {
         let merge = read(merge, &at.branch)?;
         merge.check()?;
-        self.submit(&self.context, at, Box::new(merge), by, Route::Forwarded(term)).await
+        // The sender has judged the permissions, and only it can run checks for its caller.
+        self.submit(&OwnedScope::system(), at, Box::new(merge), by, Route::Forwarded(term)).await
     }
 }
 
 /// Returns whether a merge expects nothing, has no choices, and is by a caller whom no guard limits there. Any other takes a turn.
-fn needs_no_caller(caller: &Context, at: &BranchAddress, merge: &MergeRequest) -> bool {
-    let is_unlimited = caller.guard.as_deref().is_none_or(|guard| {
+fn needs_no_caller(scope: &dyn Scope, at: &BranchAddress, merge: &MergeRequest) -> bool {
+    let is_unlimited = scope.guard().is_none_or(|guard| {
         ChangeCheck::new(Some(guard), &at.repository, &at.branch).is_none()
             && is_safe_source(guard, &at.repository, &merge.source, &at.branch)
     });
-    is_unlimited && caller.expected.is_empty() && merge.choices.is_empty()
+    is_unlimited && scope.expected().is_empty() && merge.choices.is_empty()
 }
 
 fn write(merge: &MergeRequest) -> message::Merge {

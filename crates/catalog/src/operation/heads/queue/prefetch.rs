@@ -11,6 +11,7 @@ use futures::{FutureExt, StreamExt, stream};
 
 use super::request::HeadRequest;
 use crate::context::Context;
+use crate::operation::heads::merge::warm_source;
 use crate::record::setting::{self, Setting};
 use crate::record::{self, staged};
 use crate::view::FIRST_PAGE;
@@ -60,7 +61,7 @@ pub(super) async fn warm(context: &Context, snapshot: &Arc<dyn Snapshot>, reques
         reads.extend(
             step.update
                 .source()
-                .map(|source| context.warm_source(snapshot, &step.repository, source).boxed()),
+                .map(|source| warm_source(context, snapshot, &step.repository, source).boxed()),
         );
     }
     if reads.len() > 1 {

@@ -1,7 +1,5 @@
 //! Queued requests: one update, or a set of updates that is published atomically.
 
-use std::sync::Arc;
-
 use braid_shares::Tenant;
 use braid_types::{CommitId, Error, IdentityHasher, RepositoryName, Result};
 use bytes::Bytes;
@@ -10,19 +8,18 @@ use tokio::time::Instant;
 use tracing::Span;
 
 use crate::context::Context;
-use crate::guards::resolution::resolving_for;
 use crate::model::branch_address::BranchAddress;
 use crate::model::commit_text::CommitText;
 use crate::model::expected::Expected;
 use crate::model::request_context::RequestContext;
-use crate::model::restriction::ChangeGuard;
 use crate::operation::forwarding::Route;
 use crate::operation::heads::head_update::HeadUpdate;
 use crate::operation::heads::plan::{Plan, StepContext};
 use crate::operation::heads::publish::Completion;
-use crate::ports::checker::{ChangeKind, Checker};
+use crate::ports::checker::ChangeKind;
 use crate::ports::observer::{Observed, Observer};
 use crate::record::request::Answer;
+use crate::scope::{OwnedScope, Scope};
 use crate::transaction::branch_state::dirty;
 use crate::transaction::write::Request;
 
@@ -37,10 +34,7 @@ pub(super) struct HeadRequest {
     /// of a single update.
     pub(super) is_set: bool,
     pub(super) by: RequestContext,
-    pub(super) guard: Option<Arc<dyn ChangeGuard>>,
-    pub(super) checker: Option<Arc<dyn Checker>>,
-    /// What each step expects; empty if none expects anything.
-    pub(super) expected: Vec<Expected>,
+    pub(super) scope: OwnedScope,
     fingerprint: [u8; 32],
     answer: oneshot::Sender<RequestResult>,
     is_observed: bool,
@@ -63,46 +57,48 @@ pub(crate) struct Step {
 
 impl HeadRequest {
     pub(super) fn of_one(
-        caller: &Context,
+        context: &Context,
+        scope: &dyn Scope,
         repository: &RepositoryName,
         update: Box<dyn HeadUpdate>,
         by: &RequestContext,
     ) -> (Self, oneshot::Receiver<RequestResult>) {
         let identity = update.identity(repository);
         let step = Step { repository: repository.clone(), update, name: None };
-        Self::new(caller, vec![step], false, by, identity)
+        Self::new(context, scope, vec![step], false, by, identity)
     }
 
     pub(super) fn of_set(
-        caller: &Context,
+        context: &Context,
+        scope: &dyn Scope,
         steps: Vec<Step>,
         by: &RequestContext,
         identity: IdentityHasher,
     ) -> (Self, oneshot::Receiver<RequestResult>) {
-        Self::new(caller, steps, true, by, identity)
+        Self::new(context, scope, steps, true, by, identity)
     }
 
     fn new(
-        caller: &Context,
+        context: &Context,
+        scope: &dyn Scope,
         steps: Vec<Step>,
         is_set: bool,
         by: &RequestContext,
         identity: IdentityHasher,
     ) -> (Self, oneshot::Receiver<RequestResult>) {
         let (answer, answered) = oneshot::channel();
-        let expected = caller.expected.clone();
+        let expected = scope.expected().to_vec();
         let identity = expected.iter().fold(identity, |identity, expected| expected.identify(identity));
         let (by, fingerprint) = (by.clone(), identity.finish());
         let span = Span::current();
-        let (guard, checker) = (caller.guard.clone(), caller.checker.clone());
+        let (guard, checker) = (scope.clone_guard(), context.choose_checker(scope));
+        let scope = OwnedScope { guard, expected, checker, job_credentials: Bytes::new() };
         (
             Self {
                 steps,
                 is_set,
                 by,
-                guard,
-                checker,
-                expected,
+                scope,
                 fingerprint,
                 answer,
                 is_observed: false,
@@ -162,12 +158,12 @@ impl HeadRequest {
     /// Adds its steps to a plan and returns their commits. Returns `None` if the caller is gone, or if it has waited for a
     /// commit job and needs a new plan.
     pub(super) async fn plan(&mut self, plan: &mut Plan<'_>) -> Option<RequestResult> {
-        let (steps, by, guard) = (&self.steps, &self.by, self.guard.as_deref());
-        let (mut expected, asked) = (self.expected.iter(), self.asked);
+        let (steps, by, scope) = (&self.steps, &self.by, &self.scope);
+        let (mut expected, asked) = (scope.expected.iter(), self.asked);
         let planned = async {
             let mut made = Vec::with_capacity(steps.len());
             for step in steps {
-                let result = step.plan(plan, by, guard, expected.next()).await;
+                let result = step.plan(plan, by, scope, expected.next()).await;
                 if let Some(job) = plan.job.take() {
                     return job
                         .wait(plan.context, asked)
@@ -237,19 +233,16 @@ impl Step {
         &self,
         plan: &mut Plan<'_>,
         by: &RequestContext,
-        guard: Option<&dyn ChangeGuard>,
+        scope: &dyn Scope,
         expected: Option<&Expected>,
     ) -> Result<CommitId> {
         let repository = plan.repository(&self.repository).await?;
-        let step = StepContext { repository: &repository, by, kind: self.update.kind(), guard, expected };
-        // The task that plans a batch is not that of each request.
-        resolving_for(guard.map(ChangeGuard::rights), async {
-            if guard.is_some() || expected.is_some() {
-                Box::pin(plan.check_refs(step, &*self.update)).await?;
-            }
-            self.update.plan(plan, step).await
-        })
-        .await
+        let (kind, guard) = (self.update.kind(), scope.guard());
+        let step = StepContext { repository: &repository, by, kind, scope, guard, expected };
+        if guard.is_some() || expected.is_some() {
+            Box::pin(plan.check_refs(step, &*self.update)).await?;
+        }
+        self.update.plan(plan, step).await
     }
 
     fn observed<'a>(&'a self, by: &'a RequestContext) -> Option<Observed<'a>> {

@@ -8,7 +8,8 @@ use braid_types::Result;
 use super::request::{HeadRequest, Step};
 use crate::context::Context;
 use crate::operation::layers::deferred_seal::DeferredSeal;
-use crate::operation::layers::seal_all::{Branches, Cut};
+use crate::operation::layers::seal::seal_after;
+use crate::operation::layers::seal_all::{Branches, Cut, seal_all};
 use crate::record;
 use crate::transaction::attempt::{Attempts, lost_race};
 use crate::transaction::load::{load_branch, load_writable};
@@ -54,7 +55,7 @@ impl Sealing {
                 let (mut keys, mut sealed) = (Vec::new(), None);
                 for at in commit.steps.iter().filter_map(Step::address) {
                     let repository = load_writable(context, &snapshot, &at.repository).await?;
-                    sealed = sealed.max(context.seal_after(&snapshot, &repository, &at.branch).await?);
+                    sealed = sealed.max(seal_after(context, &snapshot, &repository, &at.branch).await?);
                     keys.push(record::repository::key(&at.repository));
                     keys.push(record::commit_job::key(&repository.id, &at.branch));
                     keys.push(record::branch::key(&repository.id, &at.branch));
@@ -103,7 +104,7 @@ impl Sealing {
         let branches = committed(context, snapshot, set).await?;
         let cut = match branches.is_empty() {
             true => Cut::default(),
-            false => context.seal_all(&branches).await?,
+            false => seal_all(context, &branches).await?,
         };
         *self = Self::Set(cut);
         Ok(branches.is_empty())

@@ -20,6 +20,8 @@ use super::scratch::Scratch;
 use crate::context::merge_memory::{MergeMemory, record_bytes};
 use crate::context::{BaseChanges, Context};
 use crate::graph::{Fork, KnownAncestors, SharedPick, Squashes, UndoneMerge};
+use crate::guards::gc::load_live_tree;
+use crate::guards::packed::find_fork;
 use crate::model::choices::Choices;
 use crate::record::RepositoryRecord;
 use crate::transaction::commits::RepositoryCommits;
@@ -171,7 +173,7 @@ impl<'a> BaseBuilder<'a> {
         self.memory.keep(commits.len(), 0)?;
         let mut trees = Vec::new();
         for commit in commits {
-            trees.push((*commit, self.context.live_tree(self.reads, self.repository, commit).await?));
+            trees.push((*commit, load_live_tree(self.context, self.reads, self.repository, commit).await?));
         }
         Ok(trees)
     }
@@ -225,7 +227,7 @@ impl BaseBuilder<'_> {
                 None => {
                     let tips = [bases[..count].iter().map(|(id, _)| *id).collect(), vec![next]];
                     let patience = self.context.settings.short_walk.saturating_add(count as u32);
-                    self.context.find_fork(self.reads, self.repository, tips, patience).await?
+                    find_fork(self.context, self.reads, self.repository, tips, patience).await?
                 }
             };
             self.admit([combined.tree, tree]).await?;

@@ -12,28 +12,27 @@ use parking_lot::Mutex;
 use super::{Packer, READ_AHEAD};
 use crate::context::Context;
 use crate::guards::packed::load_packs;
-use crate::operation::history::changes::CommitChanges;
+use crate::operation::history::changes::{CommitChanges, open_differences};
+use crate::operation::history::pack::is_due;
 use crate::ports::storage::Folder;
 use crate::record::RepositoryRecord;
 use crate::record::packs::PacksRecord;
 use crate::transaction::attempt::{Attempt, repeatable, retry};
 
-impl Context {
-    /// Packs the commits that are not packed, and adds the relocations that earlier releases have left out. The change feed must
-    /// have caught up, because it counts the changes of refs.
-    #[boxed]
-    pub(crate) async fn complete_packs(&self, repository: &RepositoryRecord) -> Result<()> {
-        let packer = Packer {
-            context: self.clone(),
-            repository: repository.clone(),
-            expiring: HashSet::new(),
-            progress: Mutex::default(),
-        };
-        if self.is_due(repository, 1).await? {
-            packer.run(false).await?;
-        }
-        retry(self, || async { repeatable(packer.add_relocations().await) }).await
+/// Packs the commits that are not packed, and adds the relocations that earlier releases have left out. The change feed must
+/// have caught up, because it counts the changes of refs.
+#[boxed]
+pub(crate) async fn complete_packs(context: &Context, repository: &RepositoryRecord) -> Result<()> {
+    let packer = Packer {
+        context: context.clone(),
+        repository: repository.clone(),
+        expiring: HashSet::new(),
+        progress: Mutex::default(),
+    };
+    if is_due(context, repository, 1).await? {
+        packer.run(false).await?;
     }
+    retry(context, || async { repeatable(packer.add_relocations().await) }).await
 }
 
 #[boxed]
@@ -75,9 +74,7 @@ impl Packer {
         position: Position,
     ) -> Result<Option<(Position, PathChange, CommitChanges)>> {
         let id = packs.graph().id(position);
-        match self
-            .context
-            .differences_of(&self.repository, id, PathSpan::default(), Diff::of_relocations)
+        match open_differences(&self.context, &self.repository, id, PathSpan::default(), Diff::of_relocations)
             .await
         {
             Ok(mut relocations) => Ok(relocations.next().await?.map(|first| (position, first, relocations))),

@@ -14,7 +14,7 @@ use bytes::Bytes;
 
 use crate::context::Context;
 use crate::guards::gc::load_expiry;
-use crate::operation::history::changes::{CommitChanges, ComparedTrees};
+use crate::operation::history::changes::{CommitChanges, ComparedTrees, open_differences};
 use crate::record::RepositoryRecord;
 use crate::transaction::load::reload_repository;
 
@@ -56,7 +56,7 @@ impl<'a> CommitRows<'a> {
         wants_prefixes: bool,
     ) -> Result<Self> {
         let CommitChanges { commit, diff, trees } =
-            context.differences_of(repository, id, PathSpan::default(), Diff::with_relocations).await?;
+            open_differences(context, repository, id, PathSpan::default(), Diff::with_relocations).await?;
         Ok(Self {
             directories: Directories { id, commit, context, repository, trees },
             diff: Some(diff),
@@ -160,10 +160,10 @@ impl Directories<'_> {
         let Self { context, repository, trees, .. } = self;
         let mut is_merged = Some(false);
         for parent in &trees.other_parents {
-            if context.is_same_under(repository, [*parent, trees.new], prefix).await? {
+            if is_same_under(context, repository, [*parent, trees.new], prefix).await? {
                 return Ok(Some(true));
             }
-            if !context.is_same_under(repository, [*parent, trees.old], prefix).await? {
+            if !is_same_under(context, repository, [*parent, trees.old], prefix).await? {
                 is_merged = None;
             }
         }
@@ -171,16 +171,14 @@ impl Directories<'_> {
     }
 }
 
-impl Context {
-    #[boxed]
-    pub(super) async fn is_same_under(
-        &self,
-        repository: &RepositoryRecord,
-        trees: [TreeId; 2],
-        prefix: &[u8],
-    ) -> Result<bool> {
-        let mut diff =
-            Diff::new(self.ranges(repository).await?, self.pool(), trees[0], trees[1]).under(prefix);
-        Ok(diff.next().await?.is_none())
-    }
+#[boxed]
+pub(super) async fn is_same_under(
+    context: &Context,
+    repository: &RepositoryRecord,
+    trees: [TreeId; 2],
+    prefix: &[u8],
+) -> Result<bool> {
+    let mut diff =
+        Diff::new(context.ranges(repository).await?, context.pool(), trees[0], trees[1]).under(prefix);
+    Ok(diff.next().await?.is_none())
 }

@@ -14,6 +14,8 @@ use braid_types::{CommitId, MetarangeId, Result};
 use crate::context::Context;
 use crate::graph::Ancestry;
 use crate::guards::packed::load_packs;
+use crate::operation::history::pack::rows::is_same_under;
+use crate::operation::history::witness_trees::load_witness_trees;
 use crate::ports::storage::Folder;
 use crate::record::gc::{Expiry, GcKey};
 use crate::record::{self, RepositoryRecord, Row};
@@ -34,23 +36,21 @@ pub(super) struct Witnesses<'a> {
     pub(super) expiring: &'a HashSet<CommitId>,
 }
 
-impl Context {
-    /// Returns the trees that the packs need of commits with such a fate.
-    #[boxed]
-    pub(crate) async fn trees_of_witnesses(
-        &self,
-        repository: &RepositoryRecord,
-        is_wanted: fn(Fate) -> bool,
-    ) -> Result<HashSet<MetarangeId>> {
-        let manifest = load_packs(&self.snapshot().await?, repository).await?.manifest;
-        if !manifest.has_prefixes() {
-            return Ok(HashSet::new());
-        }
-        let packs = self.packs.open(self.files(repository, Folder::Packs)?, manifest).await?;
-        let witnesses = Witnesses { context: self, repository, packs: &packs, expiring: &HashSet::new() };
-        let rows = witnesses.rows_where(is_wanted).await?;
-        Ok(rows.into_iter().map(|index| packs.prefixes()[index].change.tree).collect())
+/// Returns the trees that the packs need of commits with such a fate.
+#[boxed]
+pub(crate) async fn find_trees_of_witnesses(
+    context: &Context,
+    repository: &RepositoryRecord,
+    is_wanted: fn(Fate) -> bool,
+) -> Result<HashSet<MetarangeId>> {
+    let manifest = load_packs(&context.snapshot().await?, repository).await?.manifest;
+    if !manifest.has_prefixes() {
+        return Ok(HashSet::new());
     }
+    let packs = context.packs.open(context.files(repository, Folder::Packs)?, manifest).await?;
+    let witnesses = Witnesses { context, repository, packs: &packs, expiring: &HashSet::new() };
+    let rows = witnesses.rows_where(is_wanted).await?;
+    Ok(rows.into_iter().map(|index| packs.prefixes()[index].change.tree).collect())
 }
 
 #[boxed]
@@ -75,7 +75,7 @@ impl Witnesses<'_> {
 
     async fn replace(&self, rows: Vec<usize>, successors: Option<&Successors<'_>>) -> Result<Manifest> {
         let Self { context, repository, packs, .. } = *self;
-        let trees = context.witness_trees(repository).await?;
+        let trees = load_witness_trees(context, repository).await?;
         let mut builder = Builder::new(packs, context.settings.pack_sizes, context.random());
         for index in rows {
             let witness = match successors {
@@ -93,7 +93,7 @@ impl Witnesses<'_> {
         }
         for Crossing { before, after } in successors.crossings(row.witness(), CROSSINGS) {
             let trees = [self.tree(before.to).await?, self.tree(after.from).await?];
-            if self.context.is_same_under(self.repository, trees, &row.change.prefix).await? {
+            if is_same_under(self.context, self.repository, trees, &row.change.prefix).await? {
                 return self.witness_after(vec![before, after]).await;
             }
         }

@@ -14,7 +14,8 @@ use bytes::Bytes;
 use futures::TryStreamExt;
 
 use crate::context::merge_memory::MergeMemory;
-use crate::guards::gc::is_collected;
+use crate::guards::gc::{is_collected, load_live_tree};
+use crate::guards::packed::{ignore_damaged_packs, open_packs};
 use crate::operation::history::witness_trees::WitnessTrees;
 use crate::operation::merge::scan::diff_pair::{common_paths, next_from};
 use crate::operation::merge::sides::MergeSite;
@@ -109,7 +110,7 @@ impl MergeSite<'_> {
         let Some(Edit { parent, .. }) = self.edit(commit).await? else { return Ok(None) };
         let mut trees = [None; 2];
         for (tree, id) in trees.iter_mut().zip([parent, commit]) {
-            match self.context.live_tree(self.reads, self.repository, &id).await {
+            match load_live_tree(self.context, self.reads, self.repository, &id).await {
                 Err(error) if error.code() == Code::DataNotFound => return Ok(None),
                 live => *tree = live?,
             }
@@ -143,7 +144,7 @@ impl MergeSite<'_> {
                 edit => edits.extend(edit),
             }
         }
-        let Some(packs) = context.open_packs(reads, repository, &[]).await? else { return Ok(known) };
+        let Some(packs) = open_packs(context, reads, repository, &[]).await? else { return Ok(known) };
         let packed = self.read_packs(&packs, &edits, among).await?;
         for Edit { commit, parent } in edits {
             if let Some(paths) = packed.get(&commit)
@@ -184,11 +185,13 @@ impl MergeSite<'_> {
         let trees = WitnessTrees(Arc::clone(self.ranges));
         let everywhere = PathSpan::default();
         let read = packs.touch_groups(&trees, &everywhere, &extent).await;
-        let Some(mut groups) = context.unless_damaged(repository, packs.manifest(), read).await? else {
+        let Some(mut groups) = ignore_damaged_packs(context, repository, packs.manifest(), read).await?
+        else {
             return Ok(found);
         };
         while let Some(group) = groups.try_next().await.transpose() {
-            let Some(touches) = context.unless_damaged(repository, packs.manifest(), group).await? else {
+            let Some(touches) = ignore_damaged_packs(context, repository, packs.manifest(), group).await?
+            else {
                 return Ok(HashMap::new());
             };
             let mut changed = HashMap::<_, Vec<_>>::new();

@@ -12,6 +12,9 @@ use super::run::JobResult;
 use super::{Applied, StagedOperation};
 use crate::context::Context;
 use crate::model::branch_address::BranchAddress;
+use crate::operation::staging::stage::local_results::run_jobs;
+use crate::operation::staging::stage::sources::place_sources;
+use crate::scope::Scope;
 use crate::transaction::group_queue::{GroupQueues, Grouped};
 
 /// Estimated size of a moved or copied entry, which is unknown until it is read.
@@ -30,10 +33,10 @@ impl GroupCommits {
     }
 
     /// Runs a job: in a group if it is on a single branch, alone if it is on several or has [names](super::file_names) to check.
-    pub(crate) async fn run_job(&self, mut job: Job) -> JobResult {
-        self.context.place_sources(&mut job).await?;
+    pub(crate) async fn run_job(&self, scope: &dyn Scope, mut job: Job) -> JobResult {
+        place_sources(&self.context, scope, &mut job).await?;
         if job.branches.len() > 1 || !job.file_names.is_empty() {
-            return self.context.run_jobs(&job.branches, &[&job]).await.remove(0);
+            return run_jobs(&self.context, &job.branches, &[&job]).await.remove(0);
         }
         let at = job.branches[0].clone();
         self.queues.run(&self.context, &at, job).await
@@ -41,11 +44,11 @@ impl GroupCommits {
 
     /// Runs single-branch jobs independently, and returns the results in order. Jobs of the same branch are
     /// queued together, so that they can share a transaction.
-    pub(crate) async fn run_together(&self, jobs: Vec<Job>) -> Vec<JobResult> {
+    pub(crate) async fn run_together(&self, scope: &dyn Scope, jobs: Vec<Job>) -> Vec<JobResult> {
         let mut ended: Vec<Option<JobResult>> = std::iter::repeat_with(|| None).take(jobs.len()).collect();
         let mut of_branch: BTreeMap<BranchAddress, Vec<(usize, Job)>> = BTreeMap::new();
         for (index, mut job) in jobs.into_iter().enumerate() {
-            match self.context.place_sources(&mut job).await {
+            match place_sources(&self.context, scope, &mut job).await {
                 Ok(()) => of_branch.entry(job.branches[0].clone()).or_default().push((index, job)),
                 Err(error) => ended[index] = Some(Err(error)),
             }
@@ -83,7 +86,7 @@ impl Grouped for Job {
         at: &'a BranchAddress,
         jobs: &'a [&'a Self],
     ) -> BoxFuture<'a, Vec<JobResult>> {
-        Box::pin(context.run_jobs(std::slice::from_ref(at), jobs))
+        Box::pin(run_jobs(context, std::slice::from_ref(at), jobs))
     }
 }
 

@@ -12,71 +12,75 @@ use super::run::JobResult;
 use crate::context::Context;
 use crate::model::branch_address::BranchAddress;
 use crate::model::local_result::{Claim, LocalResult, LogEvidence, SentAttempt};
+use crate::operation::staging::stage::run::run_attempts;
 use crate::record::branch::widest_fence;
 use crate::record::path_change::{self, LogRow};
 use crate::transaction::attempt::{Attempt, finish, repeatable, retry};
 
-impl Context {
-    /// Runs jobs on these branches, except those that an earlier attempt of this process has completed.
-    pub(super) async fn run_jobs(&self, branches: &[BranchAddress], jobs: &[&Job]) -> Vec<JobResult> {
-        let (mut claims, mut recalled, mut open) =
-            (Vec::new(), Vec::with_capacity(jobs.len()), Vec::with_capacity(jobs.len()));
-        for job in jobs {
-            let result = match job.by().local_result() {
-                Some(local) => self.recall(job, local, &mut claims).await,
-                None => None,
-            };
-            open.extend(result.is_none().then_some(*job));
-            recalled.push(result);
-        }
-        let mut ended =
-            if open.is_empty() { Vec::new() } else { self.run_attempts(branches, &open).await }.into_iter();
-        recalled.into_iter().filter_map(|result| result.or_else(|| ended.next())).collect()
-    }
-
-    /// Claims a job. Returns `None` if no earlier attempt has committed or ever will.
-    async fn recall(&self, job: &Job, local: &LocalResult, claims: &mut Vec<Claim>) -> Option<JobResult> {
-        let Some(claim) = local.claim() else {
-            return Some(Err(in_doubt(job, "an earlier attempt is still running")));
+/// Runs jobs on these branches, except those that an earlier attempt of this process has completed.
+pub(super) async fn run_jobs(context: &Context, branches: &[BranchAddress], jobs: &[&Job]) -> Vec<JobResult> {
+    let (mut claims, mut recalled, mut open) =
+        (Vec::new(), Vec::with_capacity(jobs.len()), Vec::with_capacity(jobs.len()));
+    for job in jobs {
+        let result = match job.by().local_result() {
+            Some(local) => recall_local_result(context, job, local, &mut claims).await,
+            None => None,
         };
-        claims.push(claim);
-        let attempt = local.last_attempt()?;
-        self.settle(job, local, attempt).await.transpose()
+        open.extend(result.is_none().then_some(*job));
+        recalled.push(result);
     }
+    let mut ended =
+        if open.is_empty() { Vec::new() } else { run_attempts(context, branches, &open).await }.into_iter();
+    recalled.into_iter().filter_map(|result| result.or_else(|| ended.next())).collect()
+}
 
-    #[boxed]
-    async fn settle(
-        &self,
-        job: &Job,
-        local: &LocalResult,
-        attempt: SentAttempt,
-    ) -> Result<Option<Vec<super::Applied>>> {
-        if let Some(evidence) = attempt.evidence
-            && !self.has_committed(job, evidence).await.map_err(Error::that_may_have_happened)?
-        {
-            local.set(None);
-            return Ok(None);
+/// Claims a job. Returns `None` if no earlier attempt has committed or ever will.
+async fn recall_local_result(
+    context: &Context,
+    job: &Job,
+    local: &LocalResult,
+    claims: &mut Vec<Claim>,
+) -> Option<JobResult> {
+    let Some(claim) = local.claim() else {
+        return Some(Err(in_doubt(job, "an earlier attempt is still running")));
+    };
+    claims.push(claim);
+    let attempt = local.last_attempt()?;
+    settle_local_result(context, job, local, attempt).await.transpose()
+}
+
+#[boxed]
+async fn settle_local_result(
+    context: &Context,
+    job: &Job,
+    local: &LocalResult,
+    attempt: SentAttempt,
+) -> Result<Option<Vec<super::Applied>>> {
+    if let Some(evidence) = attempt.evidence
+        && !has_committed(context, job, evidence).await.map_err(Error::that_may_have_happened)?
+    {
+        local.set(None);
+        return Ok(None);
+    }
+    context.confirm_outcome().await?;
+    job.request().replayed(context, Some(&attempt.result))?.map(|answer| job.replayed(&answer)).transpose()
+}
+
+/// Returns whether a transaction has committed, and otherwise makes sure that it never does.
+async fn has_committed(context: &Context, job: &Job, evidence: LogEvidence) -> Result<bool> {
+    let LogEvidence { token, lane, number, nonce, began } = evidence;
+    retry(context, || async {
+        let mut txn = context.begin().await?;
+        if let Some(row) = txn.get(&path_change::key(&token, lane, number)).await? {
+            return Ok(Attempt::Done(LogRow::decode(&row)?.nonce == nonce));
         }
-        self.confirm_outcome().await?;
-        job.request().replayed(self, Some(&attempt.result))?.map(|answer| job.replayed(&answer)).transpose()
-    }
-
-    /// Returns whether a transaction has committed, and otherwise makes sure that it never does.
-    async fn has_committed(&self, job: &Job, evidence: LogEvidence) -> Result<bool> {
-        let LogEvidence { token, lane, number, nonce, began } = evidence;
-        retry(self, || async {
-            let mut txn = self.begin().await?;
-            if let Some(row) = txn.get(&path_change::key(&token, lane, number)).await? {
-                return Ok(Attempt::Done(LogRow::decode(&row)?.nonce == nonce));
-            }
-            if self.now().since(began) > self.settings.destroy_delay / 2 {
-                return Err(in_doubt(job, "its change log may be gone by now"));
-            }
-            txn.lock(widest_fence(token).key(lane));
-            Ok(repeatable(finish(txn, job.branches[0].branch.as_str()).await)?.map(|()| false))
-        })
-        .await
-    }
+        if context.now().since(began) > context.settings.destroy_delay / 2 {
+            return Err(in_doubt(job, "its change log may be gone by now"));
+        }
+        txn.lock(widest_fence(token).key(lane));
+        Ok(repeatable(finish(txn, job.branches[0].branch.as_str()).await)?.map(|()| false))
+    })
+    .await
 }
 
 fn in_doubt(job: &Job, reason: &str) -> Error {

@@ -5,7 +5,6 @@ use std::collections::{HashMap, HashSet};
 use braid_types::{Code, Error, Result};
 use bytes::Bytes;
 
-use super::Applied;
 use super::decide::decide;
 use super::file_names::{KeptDirectories, read_kept_directories};
 use super::files::{add_effect, decide_file, read_directories};
@@ -13,12 +12,13 @@ use super::job::Job;
 use super::path_states::{PathStates, asked, read_path_states};
 use super::sources::{Committed, read_committed};
 use super::staging::{Ahead, Staging, StagingBranch};
-use super::table_entries;
+use super::{Applied, table_entries};
 use crate::context::Context;
 use crate::guards::script_authors::author_row;
 use crate::model::branch_address::BranchAddress;
 use crate::model::file_rules::Effect;
 use crate::model::protection::DirectChange;
+use crate::operation::staging::stage::staging::begin_staging;
 use crate::record::path_change::PathState;
 use crate::record::request::Answer;
 use crate::transaction::attempt::{Attempt, Attempts};
@@ -41,99 +41,109 @@ struct Running<'a> {
     writes: bool,
 }
 
-impl Context {
-    /// Runs jobs on these branches until each has a result.
-    pub(super) async fn run_attempts(&self, branches: &[BranchAddress], jobs: &[&Job]) -> Vec<JobResult> {
-        let mut attempts = Attempts::new(self);
-        loop {
-            let failed = match self.try_jobs(branches, jobs).await {
-                Ok(Attempt::Done(ended)) => return ended,
-                Ok(Attempt::LostRace(lost)) => match attempts.again(self, lost).await {
-                    Ok(()) => continue,
-                    Err(lost) => lost,
-                },
-                Err(error) => error,
-            };
-            return self.run_each(branches, jobs, failed).await;
-        }
-    }
-
-    /// Handles the jobs of a failed transaction. One job may have caused a rejection, so each is retried
-    /// alone.
-    async fn run_each(&self, branches: &[BranchAddress], jobs: &[&Job], failed: Error) -> Vec<JobResult> {
-        let mut ended = Vec::with_capacity(jobs.len());
-        let together = jobs.len() == 1 || failed.may_have_happened() || failed.is_retryable();
-        for job in jobs {
-            ended.push(match together {
-                true => self.stored_result(job, &failed).await.unwrap_or_else(|| Err(failed.clone())),
-                false => Box::pin(self.run_attempts(branches, &[job])).await.remove(0),
-            });
-        }
-        ended
-    }
-
-    /// Returns the stored result of a job that completed before the current failure arose: its branch may be
-    /// gone.
-    async fn stored_result(&self, job: &Job, failed: &Error) -> Option<JobResult> {
-        if !matches!(failed.code(), Code::RepositoryNotFound | Code::BranchNotFound | Code::ReadOnly) {
-            return None;
-        }
-        let txn = self.begin().await.ok()?;
-        if job.note_digest().is_some() {
-            let keys: Vec<_> = job.note_keys().collect();
-            if job.is_noted_in(txn.get_many(&keys).await.ok()?.iter().flatten()) {
-                return Some(self.confirm_outcome().await.map(|()| vec![Applied::Put; job.operations.len()]));
-            }
-        }
-        match job.request().replay(self, &txn).await {
-            Ok(answer) => Some(job.replayed(&answer?)),
-            Err(error) => error.may_have_happened().then_some(Err(error)),
-        }
-    }
-
-    /// Makes one attempt to run all jobs in one transaction. After a lost race, no job was applied.
-    async fn try_jobs(&self, branches: &[BranchAddress], jobs: &[&Job]) -> Result<Attempt<Vec<JobResult>>> {
-        let asked = asked(branches.len(), jobs);
-        let notes = asked.iter().flat_map(|of| &of.links).map(|(note, _)| note.clone());
-        let keys: Vec<Bytes> = jobs.iter().flat_map(|job| job.result_keys()).chain(notes).collect();
-        let paths =
-            asked.iter().enumerate().flat_map(|(on, of)| of.all.iter().map(move |path| (on, path.clone())));
-        let ahead = Ahead { requests: keys.clone(), paths: paths.collect() };
-        let staging = match self.begin_staging(branches, &ahead).await? {
-            Attempt::Done(staging) => staging,
-            Attempt::LostRace(lost) => return Ok(Attempt::LostRace(lost)),
+/// Runs jobs on these branches until each has a result.
+pub(super) async fn run_attempts(
+    context: &Context,
+    branches: &[BranchAddress],
+    jobs: &[&Job],
+) -> Vec<JobResult> {
+    let mut attempts = Attempts::new(context);
+    loop {
+        let failed = match try_jobs(context, branches, jobs).await {
+            Ok(Attempt::Done(ended)) => return ended,
+            Ok(Attempt::LostRace(lost)) => match attempts.again(context, lost).await {
+                Ok(()) => continue,
+                Err(lost) => lost,
+            },
+            Err(error) => error,
         };
-        let (path_states, rows) =
-            read_path_states(self, &staging.txn, &staging.branches, &asked, keys).await?;
-        let mut committed = Vec::with_capacity(jobs.len());
-        for job in jobs {
-            committed.push(read_committed(self, &staging, job).await);
-        }
-        let (staging, directories) = if jobs.iter().any(|job| job.file.is_some()) {
-            let (staging, directories) =
-                Box::pin(read_directories(self, staging, &path_states[0], jobs)).await?;
-            (staging, Some(directories))
-        } else {
-            (staging, None)
-        };
-        let (staging, kept) = match jobs {
-            [job] if !job.file_names.is_empty() => {
-                Box::pin(read_kept_directories(self, staging, &path_states, job)).await?
-            }
-            _ => (staging, KeptDirectories::new()),
-        };
-        let mut running =
-            Running { context: self, staging, path_states, rows, directories, kept, writes: false };
-        let ended: Vec<JobResult> =
-            jobs.iter().zip(&committed).map(|(job, committed)| running.job(job, committed)).collect();
-        if !running.writes {
-            if ended.iter().any(Result::is_ok) {
-                self.confirm_outcome().await?;
-            }
-            return Ok(Attempt::Done(ended));
-        }
-        Ok(running.staging.finish(self, branches[0].branch.as_str()).await?.map(|()| ended))
+        return run_each(context, branches, jobs, failed).await;
     }
+}
+
+/// Handles the jobs of a failed transaction. One job may have caused a rejection, so each is retried
+/// alone.
+async fn run_each(
+    context: &Context,
+    branches: &[BranchAddress],
+    jobs: &[&Job],
+    failed: Error,
+) -> Vec<JobResult> {
+    let mut ended = Vec::with_capacity(jobs.len());
+    let together = jobs.len() == 1 || failed.may_have_happened() || failed.is_retryable();
+    for job in jobs {
+        ended.push(match together {
+            true => load_stored_result(context, job, &failed).await.unwrap_or_else(|| Err(failed.clone())),
+            false => Box::pin(run_attempts(context, branches, &[job])).await.remove(0),
+        });
+    }
+    ended
+}
+
+/// Returns the stored result of a job that completed before the current failure arose: its branch may be
+/// gone.
+async fn load_stored_result(context: &Context, job: &Job, failed: &Error) -> Option<JobResult> {
+    if !matches!(failed.code(), Code::RepositoryNotFound | Code::BranchNotFound | Code::ReadOnly) {
+        return None;
+    }
+    let txn = context.begin().await.ok()?;
+    if job.note_digest().is_some() {
+        let keys: Vec<_> = job.note_keys().collect();
+        if job.is_noted_in(txn.get_many(&keys).await.ok()?.iter().flatten()) {
+            return Some(context.confirm_outcome().await.map(|()| vec![Applied::Put; job.operations.len()]));
+        }
+    }
+    match job.request().replay(context, &txn).await {
+        Ok(answer) => Some(job.replayed(&answer?)),
+        Err(error) => error.may_have_happened().then_some(Err(error)),
+    }
+}
+
+/// Makes one attempt to run all jobs in one transaction. After a lost race, no job was applied.
+async fn try_jobs(
+    context: &Context,
+    branches: &[BranchAddress],
+    jobs: &[&Job],
+) -> Result<Attempt<Vec<JobResult>>> {
+    let asked = asked(branches.len(), jobs);
+    let notes = asked.iter().flat_map(|of| &of.links).map(|(note, _)| note.clone());
+    let keys: Vec<Bytes> = jobs.iter().flat_map(|job| job.result_keys()).chain(notes).collect();
+    let paths =
+        asked.iter().enumerate().flat_map(|(on, of)| of.all.iter().map(move |path| (on, path.clone())));
+    let ahead = Ahead { requests: keys.clone(), paths: paths.collect() };
+    let staging = match begin_staging(context, branches, &ahead).await? {
+        Attempt::Done(staging) => staging,
+        Attempt::LostRace(lost) => return Ok(Attempt::LostRace(lost)),
+    };
+    let (path_states, rows) =
+        read_path_states(context, &staging.txn, &staging.branches, &asked, keys).await?;
+    let mut committed = Vec::with_capacity(jobs.len());
+    for job in jobs {
+        committed.push(read_committed(context, &staging, job).await);
+    }
+    let (staging, directories) = if jobs.iter().any(|job| job.file.is_some()) {
+        let (staging, directories) =
+            Box::pin(read_directories(context, staging, &path_states[0], jobs)).await?;
+        (staging, Some(directories))
+    } else {
+        (staging, None)
+    };
+    let (staging, kept) = match jobs {
+        [job] if !job.file_names.is_empty() => {
+            Box::pin(read_kept_directories(context, staging, &path_states, job)).await?
+        }
+        _ => (staging, KeptDirectories::new()),
+    };
+    let mut running = Running { context, staging, path_states, rows, directories, kept, writes: false };
+    let ended: Vec<JobResult> =
+        jobs.iter().zip(&committed).map(|(job, committed)| running.job(job, committed)).collect();
+    if !running.writes {
+        if ended.iter().any(Result::is_ok) {
+            context.confirm_outcome().await?;
+        }
+        return Ok(Attempt::Done(ended));
+    }
+    Ok(running.staging.finish(context, branches[0].branch.as_str()).await?.map(|()| ended))
 }
 
 impl Running<'_> {

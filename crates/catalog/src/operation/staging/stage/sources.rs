@@ -13,9 +13,11 @@ use super::StagedOperation;
 use super::job::Job;
 use super::staging::Staging;
 use crate::context::Context;
+use crate::guards::gc::load_live_tree;
 use crate::guards::resolution::resolve;
 use crate::model::branch_address::BranchAddress;
 use crate::record::{self, RepositoryRecord};
+use crate::scope::Scope;
 use crate::transaction::attempt::lost_race;
 use crate::transaction::load::load_repository;
 use crate::transaction::resolve::{Resolved, look_up};
@@ -60,36 +62,34 @@ impl Committed {
     }
 }
 
-impl Context {
-    /// Finds the source refs that name branches with their staged changes, and adds those branches to the
-    /// job, so that their lanes are taken before its transaction begins. Unknown refs are left for the
-    /// transaction to reject, since the request may already have completed.
-    ///
-    /// # Errors
-    /// [`Code::LimitExceeded`] when there are too many branches.
-    pub(super) async fn place_sources(&self, job: &mut Job) -> Result<()> {
-        let named = named(job);
-        let Some((on, first)) = named.keys().next() else { return Ok(()) };
-        // Copies usually name one ref, without a suffix.
-        let snapshot = self.ref_snapshot(&job.branches[*on].repository, first).await?;
-        for ((on, text), copies) in named {
-            let at = job.branches[on].clone();
-            let resolved = async {
-                let repository = load_repository(&snapshot, &at.repository).await?;
-                resolve(self, &snapshot, &repository, &RefExpression::parse(&text)?).await
-            };
-            let source = match resolved.await {
-                Ok(resolved) if resolved.direct_name.is_some() => pin(job, &copies, resolved.commit)?,
-                Ok(resolved) => place(job, &at, &resolved)?,
-                Err(error) if error.is_retryable() || error.code() == Code::PermissionDenied => {
-                    return Err(error);
-                }
-                Err(_) => Source::Committed,
-            };
-            job.sources.extend(copies.into_iter().map(|index| (index, source)));
-        }
-        Ok(())
+/// Finds the source refs that name branches with their staged changes, and adds those branches to the
+/// job, so that their lanes are taken before its transaction begins. Unknown refs are left for the
+/// transaction to reject, since the request may already have completed.
+///
+/// # Errors
+/// [`Code::LimitExceeded`] when there are too many branches.
+pub(super) async fn place_sources(context: &Context, scope: &dyn Scope, job: &mut Job) -> Result<()> {
+    let named = named(job);
+    let Some((on, first)) = named.keys().next() else { return Ok(()) };
+    // Copies usually name one ref, without a suffix.
+    let snapshot = context.ref_snapshot(&job.branches[*on].repository, first).await?;
+    for ((on, text), copies) in named {
+        let at = job.branches[on].clone();
+        let resolved = async {
+            let repository = load_repository(&snapshot, &at.repository).await?;
+            resolve(context, scope, &snapshot, &repository, &RefExpression::parse(&text)?).await
+        };
+        let source = match resolved.await {
+            Ok(resolved) if resolved.direct_name.is_some() => pin(job, &copies, resolved.commit)?,
+            Ok(resolved) => place(job, &at, &resolved)?,
+            Err(error) if error.is_retryable() || error.code() == Code::PermissionDenied => {
+                return Err(error);
+            }
+            Err(_) => Source::Committed,
+        };
+        job.sources.extend(copies.into_iter().map(|index| (index, source)));
     }
+    Ok(())
 }
 
 /// Groups copies by their source ref, paired with one branch of its repository.
@@ -187,7 +187,7 @@ async fn commit_at(context: &Context, staging: &Staging, repository: &Repository
             return Err(lost_race(text));
         }
         refs = relied_on(repository, &reference, resolved.kind);
-        let tree = context.live_tree(&staging.txn, repository, &resolved.commit).await?;
+        let tree = load_live_tree(context, &staging.txn, repository, &resolved.commit).await?;
         Ok(View::committed(tree, context.ranges(repository).await?))
     };
     let view = view.await;

@@ -19,6 +19,7 @@ use crate::context::tails::Tails;
 use crate::model::branch_address::BranchAddress;
 use crate::model::local_result::{LocalResult, LogEvidence, SentAttempt};
 use crate::model::request_context::RequestContext;
+use crate::operation::staging::stage::shared_paths::{note_contended_read, unshare_paths};
 use crate::record::path_change::PathChange;
 use crate::record::{self, BranchRecord, RepositoryRecord, staged};
 use crate::transaction::attempt::{Attempt, lost_race};
@@ -64,86 +65,85 @@ pub(crate) struct StagingBranch {
     read: BTreeSet<Bytes>,
 }
 
-impl Context {
-    /// Begins a transaction that may write to the open layers of these branches, which must be distinct. One
-    /// request prefetches the keys in `ahead` together with those read here. May lose a race.
-    pub(crate) async fn begin_staging(
-        &self,
-        at: &[BranchAddress],
-        ahead: &Ahead,
-    ) -> Result<Attempt<Staging>> {
-        let hints = self.branch_hints(at).await?;
-        // Take the lanes before the transaction begins: its snapshot must include the lanes' last writes.
-        let mut lanes = self.acquire_lanes(at, &hints).await;
-        let rows = Prefetch::keys(ahead.keys(at, &hints, &lanes));
-        let began = self.moment();
-        let txn = self.begin_write_with(Mode::Optimistic, rows).await?;
-        let seen = load_branches(self, &txn, at).await?;
-        let noted: Vec<_> = at
-            .iter()
-            .zip(&seen)
-            .map(|(at, (repository, record))| self.hints().note(repository, &at.branch, record))
-            .collect();
-        let mut branches = Vec::with_capacity(at.len());
-        for (index, ((repository, record), hint)) in seen.into_iter().zip(noted).enumerate() {
-            if record.open != hints[index].open {
-                return Ok(Attempt::LostRace(lost_race(at[index].branch.as_str())));
-            }
-            let lane = lanes.remove(&index).expect("every branch was given a lane");
-            branches.push(StagingBranch {
-                at: at[index].clone(),
-                repository,
-                record,
-                hint,
-                lane,
-                numbers: 0..0,
-                read: BTreeSet::new(),
-            });
+/// Begins a transaction that may write to the open layers of these branches, which must be distinct. One
+/// request prefetches the keys in `ahead` together with those read here. May lose a race.
+pub(crate) async fn begin_staging(
+    context: &Context,
+    at: &[BranchAddress],
+    ahead: &Ahead,
+) -> Result<Attempt<Staging>> {
+    let hints = load_branch_hints(context, at).await?;
+    // Take the lanes before the transaction begins: its snapshot must include the lanes' last writes.
+    let mut lanes = acquire_lanes(context, at, &hints).await;
+    let rows = Prefetch::keys(ahead.keys(at, &hints, &lanes));
+    let began = context.moment();
+    let txn = context.begin_write_with(Mode::Optimistic, rows).await?;
+    let seen = load_branches(context, &txn, at).await?;
+    let noted: Vec<_> = at
+        .iter()
+        .zip(&seen)
+        .map(|(at, (repository, record))| context.hints().note(repository, &at.branch, record))
+        .collect();
+    let mut branches = Vec::with_capacity(at.len());
+    for (index, ((repository, record), hint)) in seen.into_iter().zip(noted).enumerate() {
+        if record.open != hints[index].open {
+            return Ok(Attempt::LostRace(lost_race(at[index].branch.as_str())));
         }
-        let log = branches.iter().map(|_| Vec::new()).collect();
-        let (fold_queue, fold_entries) = (Arc::clone(self.hints().fold_queue()), self.settings.fold_entries);
-        Ok(Attempt::Done(Staging {
-            txn,
-            branches,
-            log,
-            fold_queue,
-            fold_entries,
-            tails: self.tails.clone(),
-            known_stagers: self.hints().stagers.clone(),
-            new_stagers: NewStagers::new(),
-            began,
-            local_results: Vec::new(),
-            nonce: 0,
-        }))
+        let lane = lanes.remove(&index).expect("every branch was given a lane");
+        branches.push(StagingBranch {
+            at: at[index].clone(),
+            repository,
+            record,
+            hint,
+            lane,
+            numbers: 0..0,
+            read: BTreeSet::new(),
+        });
     }
+    let log = branches.iter().map(|_| Vec::new()).collect();
+    let (fold_queue, fold_entries) =
+        (Arc::clone(context.hints().fold_queue()), context.settings.fold_entries);
+    Ok(Attempt::Done(Staging {
+        txn,
+        branches,
+        log,
+        fold_queue,
+        fold_entries,
+        tails: context.tails.clone(),
+        known_stagers: context.hints().stagers.clone(),
+        new_stagers: NewStagers::new(),
+        began,
+        local_results: Vec::new(),
+        nonce: 0,
+    }))
+}
 
-    /// Returns the hints for these branches. Uncached ones are read, to learn their lanes.
-    async fn branch_hints(&self, at: &[BranchAddress]) -> Result<Vec<Arc<Hint>>> {
-        let known = |at: &BranchAddress| self.hints().of(&at.repository, &at.branch);
-        if let Some(hints) = at.iter().map(known).collect() {
-            return Ok(hints);
-        }
-        let seen = load_branches(self, &self.snapshot().await?, at).await?;
-        let note = |(at, (repository, record)): (&BranchAddress, &(RepositoryRecord, BranchRecord))| {
-            self.hints().note(repository, &at.branch, record)
-        };
-        Ok(at.iter().zip(&seen).map(note).collect())
+/// Returns the hints for these branches. Uncached ones are read, to learn their lanes.
+async fn load_branch_hints(context: &Context, at: &[BranchAddress]) -> Result<Vec<Arc<Hint>>> {
+    let known = |at: &BranchAddress| context.hints().of(&at.repository, &at.branch);
+    if let Some(hints) = at.iter().map(known).collect() {
+        return Ok(hints);
     }
+    let seen = load_branches(context, &context.snapshot().await?, at).await?;
+    let note = |(at, (repository, record)): (&BranchAddress, &(RepositoryRecord, BranchRecord))| {
+        context.hints().note(repository, &at.branch, record)
+    };
+    Ok(at.iter().zip(&seen).map(note).collect())
+}
 
-    /// Acquires a lane of each branch, keyed by index. Lanes are acquired in the order of the addresses to avoid deadlocks.
-    async fn acquire_lanes(
-        &self,
-        at: &[BranchAddress],
-        branches: &[Arc<Hint>],
-    ) -> BTreeMap<usize, LaneGuard> {
-        let mut order: Vec<usize> = (0..branches.len()).collect();
-        order.sort_by_key(|&index| &at[index]);
-        let mut lanes = BTreeMap::new();
-        for index in order {
-            lanes.insert(index, self.branch_lanes(&at[index], branches[index].open).acquire().await);
-        }
-        lanes
+/// Acquires a lane of each branch, keyed by index. Lanes are acquired in the order of the addresses to avoid deadlocks.
+async fn acquire_lanes(
+    context: &Context,
+    at: &[BranchAddress],
+    branches: &[Arc<Hint>],
+) -> BTreeMap<usize, LaneGuard> {
+    let mut order: Vec<usize> = (0..branches.len()).collect();
+    order.sort_by_key(|&index| &at[index]);
+    let mut lanes = BTreeMap::new();
+    for index in order {
+        lanes.insert(index, context.branch_lanes(&at[index], branches[index].open).acquire().await);
     }
+    lanes
 }
 
 /// The keys to prefetch for an operation, besides the branches.
@@ -217,7 +217,7 @@ impl Staging {
         if !shared.is_empty() {
             drop(self.txn);
             for (index, paths) in shared {
-                Box::pin(context.unshare(&self.branches[index], &paths)).await?;
+                Box::pin(unshare_paths(context, &self.branches[index], &paths)).await?;
             }
             return Ok(Attempt::LostRace(lost_race(subject)));
         }
@@ -327,7 +327,7 @@ impl StagingBranch {
                 .await;
         }
         match staged::parse_key(&open.token, key) {
-            Ok(path) if self.read.contains(&path) => context.note_contended_read(self, &path).await,
+            Ok(path) if self.read.contains(&path) => note_contended_read(context, self, &path).await,
             _ => Ok(()),
         }
     }

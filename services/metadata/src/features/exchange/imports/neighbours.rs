@@ -1,7 +1,7 @@
 //! The name of a directory as the source of an import. As a prefix, `raw` also matches `raw-private/`.
 
 use braid_boxed::boxed;
-use braid_catalog::{ImportSource, ImportStore};
+use braid_catalog::{ImportSource, ImportStore, get_repository};
 use braid_types::{Code, Error, RepositoryName, Result, limits};
 use futures::{StreamExt, TryStreamExt, stream};
 
@@ -10,32 +10,30 @@ use crate::service::Service;
 /// Number of names that are checked concurrently. The caller waits for up to three listings of each.
 const CHECKS_AT_ONCE: usize = 32;
 
-impl Service {
-    /// Refuses a prefix that is the name of a directory and matches more. A slash at its end changes the paths that objects get, so
-    /// only the caller can add it.
-    #[boxed]
-    pub(super) async fn refuse_neighbours(
-        &self,
-        repository: &RepositoryName,
-        sources: &[ImportSource],
-    ) -> Result<()> {
-        let names = sources.iter().filter_map(|source| match source {
-            ImportSource::Prefix { uri, .. } if !uri.ends_with('/') => Some((source, uri)),
-            _ => None,
-        });
-        // An import with more is refused anyway.
-        let names: Vec<_> = names.take(limits::IMPORT_SOURCES).collect();
-        if names.is_empty() {
-            return Ok(());
-        }
-        let namespace = self.catalog.repository(repository).await?.storage_namespace;
-        let mut checks = Vec::new();
-        for (source, name) in names {
-            ImportStore::check(&*self.namespaces, &namespace, source)?;
-            checks.push(refuse_neighbour(&*self.namespaces, name));
-        }
-        stream::iter(checks).buffered(CHECKS_AT_ONCE).try_collect().await
+/// Refuses a prefix that is the name of a directory and matches more. A slash at its end changes the paths that objects get, so
+/// only the caller can add it.
+#[boxed]
+pub(super) async fn refuse_neighbours(
+    service: &Service,
+    repository: &RepositoryName,
+    sources: &[ImportSource],
+) -> Result<()> {
+    let names = sources.iter().filter_map(|source| match source {
+        ImportSource::Prefix { uri, .. } if !uri.ends_with('/') => Some((source, uri)),
+        _ => None,
+    });
+    // An import with more is refused anyway.
+    let names: Vec<_> = names.take(limits::IMPORT_SOURCES).collect();
+    if names.is_empty() {
+        return Ok(());
     }
+    let namespace = get_repository(&service.catalog, repository).await?.storage_namespace;
+    let mut checks = Vec::new();
+    for (source, name) in names {
+        ImportStore::check(&*service.namespaces, &namespace, source)?;
+        checks.push(refuse_neighbour(&*service.namespaces, name));
+    }
+    stream::iter(checks).buffered(CHECKS_AT_ONCE).try_collect().await
 }
 
 async fn refuse_neighbour(store: &dyn ImportStore, name: &str) -> Result<()> {

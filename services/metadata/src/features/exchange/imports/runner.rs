@@ -3,12 +3,16 @@
 use std::collections::HashSet;
 use std::sync::Arc;
 
-use braid_catalog::{Catalog, ImportStore};
+use braid_catalog::{
+    Catalog, ImportStore, OwnedScope, Scope, SystemScope, find_imports_to_run, get_import, is_standby,
+    run_import,
+};
 use braid_shares::{Capacity, Slots, Tenant};
 use braid_types::{ImportId, RepositoryName, Result};
 use parking_lot::Mutex;
 use tokio_util::sync::CancellationToken;
 
+use crate::features::exchange::imports::read_import;
 use crate::service::Service;
 
 /// Number of imports that a node runs concurrently, beside the reserve.
@@ -23,25 +27,23 @@ pub(crate) struct Imports {
     spawned: Arc<Mutex<HashSet<ImportId>>>,
 }
 
-impl Service {
-    /// Returns the runner of this node's imports.
-    pub(crate) fn imports(&self) -> &Arc<Imports> {
-        self.features.get()
-    }
+/// Returns the runner of this node's imports.
+pub(crate) fn get_import_runner(service: &Service) -> &Arc<Imports> {
+    service.features.get()
+}
 
-    /// Queues all imports that have no run, so that each user's get their turn. The first node with a place for one runs it.
-    pub(crate) async fn resume_imports(&self) -> Result<()> {
-        for (repository, id) in self.catalog.imports_to_run().await? {
-            // A standby could not publish the import, which would end it.
-            if self.catalog.is_standby().await? || self.imports().spawned.lock().contains(&id) {
-                continue;
-            }
-            let user = self.import(&repository, id).await?.by.principal;
-            let catalog = self.checkers.catalog(self.catalog.clone(), None);
-            self.imports().spawn(catalog, repository, id, &user, self.shutdown.draining.clone());
+/// Queues all imports that have no run, so that each user's get their turn. The first node with a place for one runs it.
+pub(crate) async fn resume_imports(service: &Service) -> Result<()> {
+    for (repository, id) in find_imports_to_run(&service.catalog).await? {
+        // A standby could not publish the import, which would end it.
+        if is_standby(&service.catalog).await? || get_import_runner(service).spawned.lock().contains(&id) {
+            continue;
         }
-        Ok(())
+        let user = get_import(&service.catalog, &repository, id).await?.by.principal;
+
+        get_import_runner(service).spawn(service, &SystemScope, repository, id, &user);
     }
+    Ok(())
 }
 
 impl Imports {
@@ -49,16 +51,19 @@ impl Imports {
         Self { store, places: Slots::new(Capacity::of_tasks(AT_ONCE)), spawned: Arc::default() }
     }
 
-    /// Runs an import in the background until `stop`, after which another node resumes it. Waits while this
+    /// Runs an import in the background until the service stops, after which another node resumes it. Waits while this
     /// node is busy with others.
     pub(crate) fn spawn(
         &self,
-        catalog: Catalog,
+        service: &Service,
+        scope: &dyn Scope,
         repository: RepositoryName,
         id: ImportId,
         user: &str,
-        stop: CancellationToken,
     ) {
+        // The job confirms its caller's permissions before it publishes, so it takes only the checks from the scope.
+        let scope = OwnedScope { checker: service.catalog.choose_checker(scope), ..OwnedScope::system() };
+        let (catalog, stop) = (service.catalog.clone(), service.shutdown.draining.clone());
         let imports = self.clone();
         let tenant = Tenant::new(user, Some(repository.as_str()));
         self.spawned.lock().insert(id);
@@ -66,15 +71,15 @@ impl Imports {
             tokio::select! {
                 biased;
                 () = stop.cancelled() => {}
-                () = tenant.scope(imports.run(&catalog, &repository, id)) => {}
+                () = tenant.scope(imports.run(&catalog, &scope, &repository, id)) => {}
             }
             imports.spawned.lock().remove(&id);
         });
     }
 
-    async fn run(&self, catalog: &Catalog, repository: &RepositoryName, id: ImportId) {
+    async fn run(&self, catalog: &Catalog, scope: &dyn Scope, repository: &RepositoryName, id: ImportId) {
         let _place = self.places.take(Tenant::current(), 1).await;
-        match catalog.run_import(repository, id, &self.store).await {
+        match run_import(catalog, scope, repository, id, &self.store).await {
             Ok(true) => tracing::info!(%repository, import = %id, "an import ended"),
             Ok(false) => {
                 tracing::debug!(%repository, import = %id, "an import has ended or belongs to another node");

@@ -44,11 +44,9 @@ pub(crate) struct WebhookSender {
     pub(crate) deliveries: TaskTracker,
 }
 
-impl Service {
-    /// Returns the sender of webhooks.
-    pub(crate) fn webhooks(&self) -> &Arc<WebhookSender> {
-        self.features.get()
-    }
+/// Returns the sender of webhooks.
+pub(crate) fn get_webhook_sender(service: &Service) -> &Arc<WebhookSender> {
+    service.features.get()
 }
 
 impl WebhookSender {

@@ -4,7 +4,7 @@ use std::collections::{BTreeSet, HashSet, VecDeque};
 use std::sync::Arc;
 
 use braid_boxed::boxed;
-use braid_catalog::{ListRequest, Listing, Object, ObjectCursor, ObjectLookup};
+use braid_catalog::{ListRequest, Listing, Object, ObjectCursor, ObjectLookup, open_object_cursor_in};
 use braid_tables::delta::{Checkpoints, Difference, FileAction, LOG, Log, Tree};
 use braid_tables::scan::read_alike;
 use braid_types::{Code, Entry, ObjectPath, PathPrefix, Result};
@@ -85,7 +85,7 @@ impl Tree for LogTree<'_> {
 
 impl Source {
     fn listed(&self, lookup: &ObjectLookup, list: &ListRequest) -> Listed {
-        let cursor = self.catalog.showing(self.readable.clone()).object_cursor_in(lookup, list);
+        let cursor = open_object_cursor_in(&self.readable, lookup, list);
         Listed { cursor, page: VecDeque::new() }
     }
 }

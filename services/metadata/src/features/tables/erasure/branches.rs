@@ -4,12 +4,16 @@ use std::collections::HashSet;
 use std::sync::atomic::AtomicU64;
 
 use braid_boxed::boxed;
-use braid_catalog::{DataVersion, Names, Object, ObjectLookup, PageRequest, RepositoryRecord};
+use braid_catalog::{
+    DataVersion, Names, Object, ObjectLookup, PageRequest, RepositoryRecord, SystemScope, list_branches,
+    open_object_lookup,
+};
 use braid_tables::delta::{Checkpoints, Tree};
 use braid_types::erasure::{DataRef, Tombstone};
 use braid_types::{BranchName, Code, Entry, Error, ObjectPath, RefExpression, Result, ShellWord};
 use bytes::Bytes;
 
+use crate::features::tables::files::get_table_files;
 use crate::service::Service;
 use crate::storage::remnant::Remnant;
 
@@ -76,7 +80,7 @@ impl<'a> Branches<'a> {
         let mut request = PageRequest::default();
         loop {
             let all = Names { hidden: true, ..Names::default() };
-            let page = self.service.catalog.list_branches(&self.repository.name, all, &request).await?;
+            let page = list_branches(&self.service.catalog, &self.repository.name, all, &request).await?;
             let distinct =
                 page.items.into_iter().filter(|branch| !self.only_committed || heads.insert(branch.head));
             names.extend(distinct.map(|branch| branch.name));
@@ -92,7 +96,9 @@ impl<'a> Branches<'a> {
     pub(super) async fn open(&self, name: &BranchName) -> Result<Option<Branch<'a>>> {
         let suffix = if self.only_committed { "@" } else { "" };
         let reference = RefExpression::parse(&format!("{name}{suffix}"))?;
-        match self.service.catalog.object_lookup(&self.repository.name, &reference, &[]).await {
+        match open_object_lookup(&self.service.catalog, &SystemScope, &self.repository.name, &reference, &[])
+            .await
+        {
             Err(error) if matches!(error.code(), Code::BranchNotFound | Code::RefNotFound) => Ok(None),
             lookup => Ok(Some(Branch { branches: *self, name: name.clone(), lookup: lookup? })),
         }
@@ -190,10 +196,10 @@ impl Tree for Branch<'_> {
     async fn read(&self, path: &str, entry: &Entry) -> Result<Bytes> {
         let Branches { service, repository, .. } = self.branches;
         let history = service.storage_history(&repository.name).await?;
-        service.tables().read_at_path(&repository.storage_namespace, history, path, entry).await
+        get_table_files(service).read_at_path(&repository.storage_namespace, history, path, entry).await
     }
 
     fn checkpoints(&self) -> &dyn Checkpoints {
-        &self.branches.service.tables().checkpoints
+        &get_table_files(self.branches.service).checkpoints
     }
 }

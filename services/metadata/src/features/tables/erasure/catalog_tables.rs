@@ -3,7 +3,8 @@
 use std::collections::{BTreeSet, HashSet};
 
 use braid_boxed::boxed;
-use braid_catalog::{DataVersion, ListRequest, Listing, Object};
+use braid_catalog::{DataVersion, ListRequest, Listing, Object, open_object_cursor_in};
+use braid_policy::PathFilter;
 use braid_tables::iceberg::{self, Head, Metadata, TableMetadata};
 use braid_tables::{ENTRIES, Kind, TableName};
 use braid_types::{BranchName, Code, Error, PathPrefix, Result};
@@ -13,6 +14,7 @@ use futures::future::try_join_all;
 use super::branches::{Branches, PAGE, refused};
 use super::places::{folder_of, is_foreign, is_metadata, is_table_file};
 use crate::features::tables::erased_files::spellings;
+use crate::features::tables::files::get_table_files;
 use crate::features::tables::kind_of;
 use crate::features::tables::named_files::{MANIFESTS, READ_AT_ONCE};
 use crate::storage::remnant::Remnant;
@@ -100,7 +102,9 @@ impl Branches<'_> {
         for current in self.tables_reaching(&addresses_of(planned)).await? {
             let metadata = self.metadata_of(&current).await?;
             let Some(table) = metadata.table() else { continue };
-            if let Some(need) = self.service.tables().new_iceberg_need(self.namespace(), None, table).await? {
+            if let Some(need) =
+                get_table_files(self.service).new_iceberg_need(self.namespace(), None, table).await?
+            {
                 return Err(self.broken(&name_of(current.object.path.as_str()), &current.branch, need));
             }
         }
@@ -146,7 +150,7 @@ impl Branches<'_> {
         let mut seen = HashSet::new();
         for name in self.names().await? {
             let Some(branch) = self.open(&name).await? else { continue };
-            let mut cursor = self.service.catalog.object_cursor_in(&branch.lookup, &list);
+            let mut cursor = open_object_cursor_in(&PathFilter::ALL, &branch.lookup, &list);
             while let Some(items) = Some(cursor.next_items(PAGE).await?).filter(|items| !items.is_empty()) {
                 for item in items {
                     if let Listing::Object(object) = item
@@ -173,7 +177,7 @@ impl Branches<'_> {
 
     async fn metadata_of(&self, table: &Current) -> Result<Metadata> {
         let metadata =
-            self.service.tables().metadata(self.namespace(), Kind::Table, &table.object.entry).await;
+            get_table_files(self.service).metadata(self.namespace(), Kind::Table, &table.object.entry).await;
         metadata.map_err(|error| self.unreadable_table(table, error))
     }
 
@@ -235,6 +239,6 @@ impl Branches<'_> {
                 format!("'{uri}' is outside of its location"),
             ));
         }
-        self.service.tables().read(self.namespace(), uri).await
+        get_table_files(self.service).read(self.namespace(), uri).await
     }
 }

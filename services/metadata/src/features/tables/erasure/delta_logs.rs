@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet, HashSet};
 use std::sync::atomic::Ordering;
 
 use braid_boxed::boxed;
-use braid_catalog::{DataVersion, DirectoryFormat, WantedData};
+use braid_catalog::{DataVersion, DirectoryFormat, WantedData, visit_versions};
 use braid_tables::delta::{Checkpoints, LOG, Mention, for_each_mention, may_have_actions, table_name};
 use braid_tables::is_in_files;
 use braid_types::{Code, Result, inline};
@@ -12,6 +12,7 @@ use bytes::Bytes;
 use futures::future::join_all;
 
 use super::branches::Branches;
+use crate::features::tables::files::get_table_files;
 use crate::features::tables::named_files::READ_AT_ONCE;
 use crate::storage::remnant::Remnant;
 
@@ -84,7 +85,7 @@ impl Branches<'_> {
             }
             Ok(())
         };
-        self.service.catalog.visit_versions(self.repository, &wanted, self.progress, &mut visit).await?;
+        visit_versions(&self.service.catalog, self.repository, &wanted, self.progress, &mut visit).await?;
         let files: Vec<_> = files.into_iter().map(|(_, file)| file).collect();
         let (small, large) = files.split_at(files.partition_point(|file| file.size <= SMALL_BYTES));
         let (mut findings, mut bytes) = (LogFindings::default(), 0u64);
@@ -97,7 +98,7 @@ impl Branches<'_> {
                 let mut starts = log.path.rmatch_indices(LOG).map(|(start, _)| start);
                 let start = starts.find(|start| wanted.directories.contains(&log.path[..start + LOG.len()]));
                 let directory = &log.path[..start.expect("it is in a wanted log")];
-                let checkpoints = &self.service.tables().checkpoints;
+                let checkpoints = &get_table_files(self.service).checkpoints;
                 match async { findings.add(checkpoints, log, directory, file?, paths).await }.await {
                     Err(error) if error.is_retryable() => return Err(error),
                     Err(error) if error.code() != Code::DataNotFound => {
@@ -121,7 +122,7 @@ impl Branches<'_> {
         }
         match inline::data(&file.address) {
             Some(data) => Ok(data.into()),
-            None => self.service.tables().fetch(self.namespace(), &file.address).await,
+            None => get_table_files(self.service).fetch(self.namespace(), &file.address).await,
         }
     }
 

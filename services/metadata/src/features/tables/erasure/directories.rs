@@ -9,6 +9,7 @@ use braid_types::erasure::{DataId, DataRef};
 use braid_types::{BranchName, Error, Result, inline};
 
 use super::branches::{Branch, Branches, PAGE, refused};
+use crate::features::tables::files::get_table_files;
 
 /// Returns the paths that were written more than once. A log names a file by its path, so it proves nothing about one of those.
 pub(super) fn reused_paths(versions: &[DataVersion]) -> HashSet<&str> {
@@ -128,9 +129,7 @@ impl Branches<'_> {
             let Some(branch) = self.open(&name).await? else { continue };
             for (directory, format) in branch.lookup.tables_around(&paths).await? {
                 if format == DirectoryFormat::Delta
-                    && let Some(need) = self
-                        .service
-                        .tables()
+                    && let Some(need) = get_table_files(self.service)
                         .delta_needs(self.namespace(), &branch, &directory)
                         .await?
                         .pop_first()

@@ -15,6 +15,7 @@ use super::catalog_tables::{addresses_of, name_of};
 use super::places::{Places, folder_of, is_in_metadata_directory};
 use crate::features::tables::TableFolder;
 use crate::features::tables::erased_files::spellings;
+use crate::features::tables::files::get_table_files;
 use crate::features::tables::named_files::READ_AT_ONCE;
 use crate::storage::namespaces::{Location, whole_address};
 use crate::storage::remnant::Remnant;
@@ -67,7 +68,7 @@ impl History<'_> {
                 format!("it has more than {FILES} files: expire snapshots, and let GC delete their files");
             return Err(Error::new(Code::LimitExceeded, uri, message));
         }
-        match self.branches.service.tables().fetch(self.branches.namespace(), uri).await {
+        match get_table_files(self.branches.service).fetch(self.branches.namespace(), uri).await {
             Err(error) if error.code() == Code::DataNotFound => Ok(None),
             file => file.map(Some),
         }
@@ -167,7 +168,7 @@ impl Branches<'_> {
     /// Returns the addresses of the files in a table's folder that are not empty.
     pub(super) async fn stored_in(&self, folder: &TableFolder) -> Result<Vec<String>> {
         let prefix = folder.uri(self.namespace()) + "/";
-        let Location { store, key } = self.service.tables().locate(self.namespace(), &prefix)?;
+        let Location { store, key } = get_table_files(self.service).locate(self.namespace(), &prefix)?;
         let stored = store.list_all(&key).await.map_err(|error| error.about(&prefix))?;
         Ok(stored
             .into_iter()

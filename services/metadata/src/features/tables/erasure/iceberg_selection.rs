@@ -14,6 +14,7 @@ use super::catalog_tables::{Current, addresses_of, name_of, protects};
 use super::history::{History, NamedFile, addresses_in};
 use super::places::{folder_of, is_in_metadata_directory};
 use super::{HistoricFiles, not_a_table};
+use crate::features::tables::files::get_table_files;
 use crate::features::tables::named_files::{READ_AT_ONCE, Scope};
 use crate::storage::namespaces::{Location, whole_address};
 use crate::storage::remnant::Remnant;
@@ -101,7 +102,7 @@ impl Branches<'_> {
 
     /// Returns whether only earlier snapshots of a table have one of these files.
     async fn has_removed(&self, table: &Current, addresses: &[&str]) -> Result<bool> {
-        let (files, namespace) = (self.service.tables(), self.namespace());
+        let (files, namespace) = (get_table_files(self.service), self.namespace());
         let version = whole_address(namespace, &table.object.entry.address);
         let now = files.named(namespace, &version, Scope::Current).await?;
         let absent: Vec<_> = addresses.iter().filter(|address| !now.contains(address)).collect();
@@ -151,7 +152,8 @@ impl Branches<'_> {
     }
 
     async fn was_written(&self, file: &DataVersion) -> Result<bool> {
-        let Location { store, key } = self.service.tables().locate(self.namespace(), &file.address)?;
+        let Location { store, key } =
+            get_table_files(self.service).locate(self.namespace(), &file.address)?;
         match store.head(&key).await {
             Ok(_) | Err(ObjectError::Damaged { .. }) => Ok(true),
             Err(ObjectError::NotFound { .. }) => Ok(self.is_erased(file)),

@@ -4,7 +4,7 @@
 use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 
 use braid_boxed::boxed;
-use braid_catalog::{DataVersion, HoldingRef, RefEntry, WantedData};
+use braid_catalog::{DataVersion, HoldingRef, RefEntry, WantedData, read_entries_of_refs, visit_versions};
 use braid_tables::ENTRIES;
 use braid_types::Result;
 
@@ -13,6 +13,7 @@ use super::catalog_tables::{addresses_of, has_in_origins};
 use super::history::{History, addresses_in};
 use super::places::{folder_of, is_foreign, is_metadata};
 use crate::features::tables::TableFolder;
+use crate::features::tables::files::get_table_files;
 use crate::features::tables::named_files::Scope;
 
 /// The versions of all tables in one folder.
@@ -60,7 +61,7 @@ impl Branches<'_> {
             Ok(())
         };
         let wanted = WantedData { prefixes: vec![ENTRIES.to_owned()], ..WantedData::default() };
-        self.service.catalog.visit_versions(self.repository, &wanted, self.progress, &mut visit).await?;
+        visit_versions(&self.service.catalog, self.repository, &wanted, self.progress, &mut visit).await?;
         let mut tables = Vec::new();
         for table in found.into_values() {
             if folders.contains(&table.folder) || self.has_origin_with(&table, &foreign).await? {
@@ -73,7 +74,7 @@ impl Branches<'_> {
     /// All versions of a table have the same origins, so the newest one that can be read decides.
     async fn has_origin_with(&self, table: &TableVersions, addresses: &[&str]) -> Result<bool> {
         for uri in table.metadata_files().iter().rev() {
-            if let Some(version) = self.service.tables().version(self.namespace(), uri).await? {
+            if let Some(version) = get_table_files(self.service).version(self.namespace(), uri).await? {
                 return Ok(has_in_origins(&version, addresses));
             }
         }
@@ -142,13 +143,14 @@ impl Branches<'_> {
     ) -> Result<()> {
         let paths: Vec<_> = by_path.keys().map(String::as_str).collect();
         for RefEntry { name, kind, version } in
-            self.service.catalog.entries_of_refs(self.repository, &paths).await?
+            read_entries_of_refs(&self.service.catalog, self.repository, &paths).await?
         {
             if folder_of(self.namespace(), &version.address).is_none() {
                 continue;
             }
-            let current =
-                self.service.tables().named(self.namespace(), &version.address, Scope::Current).await?;
+            let current = get_table_files(self.service)
+                .named(self.namespace(), &version.address, Scope::Current)
+                .await?;
             let mut held = by_path[&version.path].clone();
             held.retain(|index| current.contains(&objects[*index].address));
             match refs.iter_mut().find(|known| known.name == name && known.kind == kind) {

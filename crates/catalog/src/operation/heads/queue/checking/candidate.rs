@@ -12,6 +12,7 @@ use tokio::time::Instant;
 use tracing::Instrument;
 
 use crate::context::Context;
+use crate::guards::checks::{load_checks, store_runs};
 use crate::model::protection::DirectChange;
 use crate::operation::heads::plan::Plan;
 use crate::operation::heads::queue::request::HeadRequest;
@@ -99,7 +100,7 @@ impl Waiting {
             let run = async {
                 let snapshot = context.snapshot().await?;
                 let repository = load_writable(context, &snapshot, &step.repository).await?;
-                let settings = context.checks_of(&snapshot, &repository).await?.filter(|settings| {
+                let settings = load_checks(context, &snapshot, &repository).await?.filter(|settings| {
                     settings.hooks == HookMode::On && settings.covers(ChangeKind::Commit, name.as_str())
                 });
                 let Some(settings) = settings else { return Ok(()) };
@@ -113,8 +114,8 @@ impl Waiting {
                     commits,
                 );
                 let change = Change { phase: Phase::Prepare(text.clone()), ..change };
-                let checked = [change.check(self.request.checker.as_deref()).await?];
-                context.store_runs(&checked).await?;
+                let checked = [change.check(self.request.scope.checker.as_deref()).await?];
+                store_runs(context, &checked).await?;
                 checked[0].refusal().map_or(Ok(()), Err)
             };
             Box::pin(run).await.map_err(|error| step.failed(error))?;
@@ -152,7 +153,7 @@ pub(super) async fn changes(
     let mut changes = Vec::new();
     for (step, planned) in request.steps.iter().zip(&plan.log) {
         let (repository, what) = (plan.repository(&step.repository).await?, &planned.what);
-        let Some(settings) = settings.cloned().or(plan.context.checks_of(&plan.draft, &repository).await?)
+        let Some(settings) = settings.cloned().or(load_checks(plan.context, &plan.draft, &repository).await?)
         else {
             continue;
         };
@@ -185,7 +186,7 @@ impl Candidate<'_> {
     pub(super) fn start_checks(&mut self, ended: &Arc<Notify>) {
         let State::Planned(changes) = &mut self.state else { return };
         let (changes, checker, ended) =
-            (std::mem::take(changes), self.waiting.request.checker.clone(), Arc::clone(ended));
+            (std::mem::take(changes), self.waiting.request.scope.checker.clone(), Arc::clone(ended));
         let ((send, verdicts), mut task) = (oneshot::channel(), JoinSet::new());
         let check = async move {
             let each: Vec<_> = changes.into_iter().map(|change| change.check(checker.as_deref())).collect();

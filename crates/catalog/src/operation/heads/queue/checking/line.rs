@@ -13,6 +13,7 @@ use super::Inbox;
 use super::candidate::{Candidate, State, Waiting, changes};
 use super::turns::Turns;
 use crate::context::Context;
+use crate::guards::checks::store_runs;
 use crate::model::branch_address::BranchAddress;
 use crate::operation::heads::plan::Plan;
 use crate::operation::heads::prepared::store_prepared;
@@ -183,7 +184,7 @@ impl<'a> Line<'a> {
 
     async fn refuse(&self, candidate: Candidate<'_>) {
         let State::Failed { checked, error, .. } = candidate.state else { return };
-        let stored = self.context.store_runs(&checked).await;
+        let stored = store_runs(self.context, &checked).await;
         candidate.waiting.fail(stored.err().unwrap_or(error));
     }
 
@@ -207,7 +208,7 @@ impl<'a> Line<'a> {
             if in_doubt || matches!(outcome, Ok(PublishOutcome::Published)) {
                 verdicts(&candidate)
                     .iter()
-                    .for_each(|checked| checked.wake(candidate.waiting.request.checker.as_deref()));
+                    .for_each(|checked| checked.wake(candidate.waiting.request.scope.checker.as_deref()));
             }
             match &outcome {
                 Ok(PublishOutcome::Published) => self.answer(candidate.waiting, candidate.made),
@@ -233,7 +234,7 @@ impl<'a> Line<'a> {
         in_doubt: &mut bool,
     ) -> Result<PublishOutcome> {
         let confirmations = passed.iter().flat_map(|one| {
-            let checker = one.waiting.request.checker.as_deref();
+            let checker = one.waiting.request.scope.checker.as_deref();
             verdicts(one).iter().filter_map(move |checked| Some(checker?.still_holds(&checked.change)))
         });
         for standing in try_join_all(Vec::from_iter(confirmations)).await? {

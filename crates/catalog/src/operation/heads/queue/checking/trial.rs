@@ -5,7 +5,6 @@ use std::sync::Arc;
 use braid_types::{CommitId, RepositoryName, Result};
 
 use super::candidate::{Waiting, changes};
-use crate::context::Context;
 use crate::model::request_context::RequestContext;
 use crate::operation::heads::head_update::HeadUpdate;
 use crate::operation::heads::plan::Plan;
@@ -14,42 +13,43 @@ use crate::operation::heads::queue::BranchQueues;
 use crate::operation::heads::queue::request::HeadRequest;
 use crate::operation::heads::tree_files::Uploads;
 use crate::ports::checker::{Change, CheckSettings};
+use crate::scope::Scope;
 use crate::transaction::attempt::{Attempts, lost_race};
 
 impl BranchQueues {
     /// Returns the change that checks with these settings would see; `None` if it has none.
     pub(crate) async fn prepare_trial(
         &self,
-        caller: &Context,
+        scope: &dyn Scope,
         repository: &RepositoryName,
         update: Box<dyn HeadUpdate>,
         settings: &Arc<CheckSettings>,
         by: &RequestContext,
     ) -> Result<Option<Change>> {
-        let (plan, request, _) = Box::pin(self.prepare(caller, repository, update, by)).await?;
+        let (plan, request, _) = Box::pin(self.prepare(scope, repository, update, by)).await?;
         Ok(changes(&plan, &request, Some(settings)).await?.pop())
     }
 
     /// Returns the prepared commit of a change.
     pub(crate) async fn preview(
         &self,
-        caller: &Context,
+        scope: &dyn Scope,
         repository: &RepositoryName,
         update: Box<dyn HeadUpdate>,
         by: &RequestContext,
     ) -> Result<CommitId> {
-        Ok(Box::pin(self.prepare(caller, repository, update, by)).await?.2)
+        Ok(Box::pin(self.prepare(scope, repository, update, by)).await?.2)
     }
 
     async fn prepare(
         &self,
-        caller: &Context,
+        scope: &dyn Scope,
         repository: &RepositoryName,
         update: Box<dyn HeadUpdate>,
         by: &RequestContext,
     ) -> Result<(Plan<'_>, HeadRequest, CommitId)> {
         update.check()?;
-        let (request, _wanted) = HeadRequest::of_one(caller, repository, update, by);
+        let (request, _wanted) = HeadRequest::of_one(&self.context, scope, repository, update, by);
         let (context, mut waiting) = (&self.context, Waiting::new(request, false));
         let mut attempts = Attempts::new(context);
         loop {

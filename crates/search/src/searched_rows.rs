@@ -12,7 +12,7 @@ use crate::terms::WORD;
 
 /// The visible entries of a range, and their paths. The default is the whole range as it is stored.
 #[derive(Debug, Clone, Default)]
-pub struct Scope {
+pub struct SearchedRows {
     /// The first stored path.
     pub from: Bytes,
     /// The exclusive end of the stored paths.
@@ -28,11 +28,11 @@ pub struct Scope {
 /// The entries of one range that match a query.
 pub struct Matches {
     pub(crate) index: Arc<Index>,
-    scope: Scope,
+    scope: SearchedRows,
     pub(crate) marks: Vec<bool>,
 }
 
-impl Scope {
+impl SearchedRows {
     fn contains(&self, stored: &[u8]) -> bool {
         *self.from <= *stored && self.until.as_ref().is_none_or(|until| *stored < **until)
     }
@@ -52,7 +52,7 @@ impl Scope {
 
 impl Index {
     /// Finds the matching entries of a scope, which must overlap the range's bounds.
-    pub fn search(self: Arc<Self>, query: &Query, scope: Scope) -> Result<Matches> {
+    pub fn search(self: Arc<Self>, query: &Query, scope: SearchedRows) -> Result<Matches> {
         let mut matches = Matches { index: self, scope, marks: Vec::new() };
         let mut marks = matches.evaluate(&query.root)?;
         let Matches { index, scope, .. } = &matches;
