@@ -20,9 +20,9 @@ use crate::operation::structure::queue::StructureQueues;
 /// no queue are functions that take a [`Context`], which a catalog dereferences to.
 #[derive(Clone)]
 pub struct Catalog {
-    pub(crate) context: Context,
+    pub context: Context,
     /// Queues of head updates.
-    pub(crate) heads: BranchQueues,
+    pub heads: BranchQueues,
     /// Queues of changes to staged entries.
     staging: GroupCommits,
     /// Queues of changes to whole directories.

@@ -62,7 +62,7 @@ use crate::scope::{Checkers, Scope};
 const BRANCH_LANES: u16 = 8;
 
 /// Format version of new repositories.
-pub(crate) const FORMAT_VERSION: u32 = TreeFormat::LATEST;
+pub const FORMAT_VERSION: u32 = TreeFormat::LATEST;
 
 /// A repository, the hash of a ref and a path, and the generation of the object there.
 type ObjectKey = (RepositoryId, [u8; 32], u64);
@@ -274,36 +274,36 @@ type SeenLeases = std::collections::HashMap<Bytes, (u64, Time, tokio::time::Inst
 /// The stores, settings and caches that all operations share. It knows nothing of any caller. Cheap to clone.
 #[derive(Clone)]
 pub struct Context {
-    pub(crate) parts: Components,
-    pub(crate) settings: Arc<Settings>,
+    pub parts: Components,
+    pub settings: Arc<Settings>,
     lanes: Cache<[u8; 16], LanePool>,
     /// This process's pool for the open layer that it last wrote on each branch.
     pub(crate) branch_pools: Cache<BranchAddress, Arc<Mutex<(OpenLayer, LanePool)>>>,
     /// The keys of staged paths over which this process has lost a race while it only read them.
     pub(crate) contended_reads: Cache<Bytes, ()>,
     commits: Cache<(RepositoryId, CommitId), Arc<Commit>>,
-    pub(crate) packs: PackCache,
+    pub packs: PackCache,
     /// For each object, the last head at which its arrival was searched, and the result.
     pub(crate) arrivals: Cache<ObjectKey, (CommitId, Time)>,
     /// What the first page of a three-dot diff has decided about the merge of two commits.
     pub(crate) previews: Cache<(RepositoryId, [CommitId; 2]), Arc<BaseChanges>>,
-    pub(crate) tails: Tails,
+    pub tails: Tails,
     pub(crate) indexes: AsyncCache<RangeId, Arc<Index>, Error>,
     /// The filter files of erasures, by storage namespace and name. They share the budget of search indexes.
-    pub(crate) filters: Cache<(Arc<str>, String), Bytes>,
+    pub filters: Cache<(Arc<str>, String), Bytes>,
     /// The partitions that this process has registered.
     pub(crate) partitions: Cache<(RepositoryId, Partition), ()>,
-    pub(crate) deletion_search: Arc<Mutex<SearchStart>>,
+    pub deletion_search: Arc<Mutex<SearchStart>>,
     pub(crate) results: Arc<RequestResults>,
     pub(crate) reservations: Reservations,
     pub(crate) abandoned_runs: AbandonedRuns,
     /// The last time that the object store confirmed.
     pub(crate) confirmed_time: Arc<Mutex<Option<Time>>>,
     pub(crate) seen_leases: Arc<Mutex<SeenLeases>>,
-    pub(crate) role_lease: Arc<RoleLease>,
+    pub role_lease: Arc<RoleLease>,
     pub(crate) own_tokens: Arc<tokio::sync::Mutex<OwnTokens>>,
     pub(crate) namespace_leases: NamespaceLeases,
-    pub(crate) read_leases: ReadLeases,
+    pub read_leases: ReadLeases,
     pub(crate) owners: Owners,
     pub(crate) opened_refs: Arc<OpenedRefs>,
     clock: Arc<dyn Clock>,
@@ -401,7 +401,7 @@ impl Context {
     }
 
     /// Returns the latest snapshot of the store.
-    pub(crate) async fn snapshot(&self) -> Result<Arc<dyn Snapshot>> {
+    pub async fn snapshot(&self) -> Result<Arc<dyn Snapshot>> {
         Ok(self.results.snapshot(self.parts.kv.snapshot().await?))
     }
 
@@ -431,12 +431,12 @@ impl Context {
 
     /// Begins an optimistic transaction for the catalog's own upkeep. A user's change needs
     /// [`begin_write`](Context::begin_write).
-    pub(crate) async fn begin(&self) -> Result<Box<dyn Transaction>> {
+    pub async fn begin(&self) -> Result<Box<dyn Transaction>> {
         Ok(self.results.transaction(self.parts.kv.begin(Mode::Optimistic).await?))
     }
 
     /// Like [`begin`](Context::begin), for a transaction that can hold fences.
-    pub(crate) async fn begin_exclusive(&self) -> Result<Box<dyn Transaction>> {
+    pub async fn begin_exclusive(&self) -> Result<Box<dyn Transaction>> {
         Ok(self.results.transaction(self.parts.kv.begin(Mode::Pessimistic).await?))
     }
 
@@ -446,7 +446,7 @@ impl Context {
     }
 
     /// Returns the time of the key-value store.
-    pub(crate) fn now(&self) -> Time {
+    pub fn now(&self) -> Time {
         self.clock.now()
     }
 
@@ -454,12 +454,12 @@ impl Context {
         self.clock.standing_for().is_some()
     }
 
-    pub(crate) fn random(&self) -> &dyn Random {
+    pub fn random(&self) -> &dyn Random {
         &*self.parts.random
     }
 
     /// Returns the pool that computes trees.
-    pub(crate) fn pool(&self) -> &Pool {
+    pub fn pool(&self) -> &Pool {
         &self.pool
     }
 
@@ -469,7 +469,7 @@ impl Context {
     }
 
     /// Returns the number of lanes of a new branch.
-    pub(crate) fn fewest_lanes(&self) -> u16 {
+    pub fn fewest_lanes(&self) -> u16 {
         self.parts.kv.lanes().min(BRANCH_LANES)
     }
 
@@ -486,7 +486,7 @@ impl Context {
     }
 
     /// Returns this process's identity as a lease holder.
-    pub(crate) fn holder(&self) -> Holder {
+    pub fn holder(&self) -> Holder {
         self.holder
     }
 
@@ -496,22 +496,22 @@ impl Context {
     }
 
     /// Returns the cache of commits. It also has planned ones, so a hit does not show that a commit exists.
-    pub(crate) fn cached_commits(&self) -> &Cache<(RepositoryId, CommitId), Arc<Commit>> {
+    pub fn cached_commits(&self) -> &Cache<(RepositoryId, CommitId), Arc<Commit>> {
         &self.commits
     }
 
     /// Returns the range store of a repository.
-    pub(crate) async fn ranges(&self, repository: &RepositoryRecord) -> Result<Arc<dyn RangeStore>> {
+    pub async fn ranges(&self, repository: &RepositoryRecord) -> Result<Arc<dyn RangeStore>> {
         self.parts.storage.ranges(&repository.storage_namespace).await
     }
 
     /// Returns the file store for a folder of a repository.
-    pub(crate) fn files(&self, repository: &RepositoryRecord, folder: Folder) -> Result<Arc<dyn FileStore>> {
+    pub fn files(&self, repository: &RepositoryRecord, folder: Folder) -> Result<Arc<dyn FileStore>> {
         self.parts.storage.files(&repository.storage_namespace, folder)
     }
 
     /// Returns the format of a repository's trees.
-    pub(crate) fn tree_format(&self, repository: &RepositoryRecord) -> Result<TreeFormat> {
+    pub fn tree_format(&self, repository: &RepositoryRecord) -> Result<TreeFormat> {
         self.format_of_version(repository.format_version, repository.name.as_str())
     }
 

@@ -8,7 +8,7 @@ mod ancestry;
 pub(crate) mod between;
 mod fork;
 mod known_ancestors;
-mod links;
+pub(crate) mod links;
 pub(crate) mod merge_base;
 mod queue;
 #[cfg(test)]
@@ -31,7 +31,7 @@ pub(crate) use walk::Walk;
 /// Says what is wrong with a commit's generation, given the highest of its parents', which is 0 without parents.
 ///
 /// Walks need only that it is higher. It may be higher by any amount: lakeFS counts a squash's from the source too, which is no parent.
-pub(crate) fn find_generation_fault(commit: &Commit, highest: u32) -> Option<String> {
+pub fn find_generation_fault(commit: &Commit, highest: u32) -> Option<String> {
     let generation = commit.generation;
     (generation <= highest).then(|| match commit.parents.len() {
         0 => format!("its generation is {generation}, but must be at least 1"),

@@ -13,7 +13,7 @@ pub(crate) mod pack_rows;
 pub(crate) mod path_set;
 pub(crate) mod progress;
 pub(crate) mod protection;
-pub(crate) mod refs_dump;
+pub mod refs_dump;
 pub(crate) mod request_context;
 pub(crate) mod restriction;
 pub(crate) mod table;

@@ -1,5 +1,7 @@
 //! The operations on refs, staged changes, commits and trees.
 
+pub(crate) mod durability;
+pub(crate) mod durable_copies;
 pub(crate) mod forwarding;
 pub(crate) mod heads;
 mod held_files;

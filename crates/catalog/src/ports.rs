@@ -3,6 +3,7 @@
 pub(crate) mod callers;
 pub(crate) mod checker;
 pub(crate) mod data_store;
+pub(crate) mod import_store;
 pub(crate) mod observer;
 pub(crate) mod owner_file;
 pub(crate) mod part_workers;

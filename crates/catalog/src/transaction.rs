@@ -1,13 +1,13 @@
 //! What every operation is built from: loading records, resolving refs, writing, and retrying after a lost race.
 
-pub(crate) mod attempt;
+pub mod attempt;
 pub(crate) mod branch_lanes;
 pub(crate) mod branch_state;
 pub(crate) mod clock;
 pub(crate) mod commits;
 pub(crate) mod group_queue;
 pub(crate) mod lazy_snapshot;
-pub(crate) mod load;
+pub mod load;
 mod new_ref;
 pub(crate) mod page;
 pub(crate) mod path_log;

@@ -7,16 +7,14 @@ mod directories;
 mod fold_cost;
 mod fold_plan;
 mod layers;
-mod lookup;
+pub(crate) mod lookup;
 mod moved;
 mod overlay;
 mod path_interval;
-mod reads;
+pub(crate) mod reads;
 pub(crate) mod sealed_rows;
 pub(crate) mod snapshot_overlay;
 mod stack;
-#[cfg(test)]
-mod tests;
 mod usage;
 
 use std::sync::Arc;
@@ -26,7 +24,9 @@ use braid_tree::{Cursor, RangeStore, Record, TreeCursor, TreeId};
 use braid_types::{Entry, ObjectPath, Result};
 use bytes::Bytes;
 
+use crate::record::{BranchRecord, staged};
 pub(crate) use changes::{Changes, staged_changes};
+pub(crate) use composed::Composed;
 pub(crate) use directories::{add_directories, first_under};
 pub(crate) use fold_plan::FoldPlan;
 pub(crate) use layers::{FIRST_PAGE, Layers, Staged};
@@ -35,9 +35,6 @@ pub(crate) use overlay::DeletionAlarm;
 pub(crate) use path_interval::{LayerInterval, PathInterval};
 pub(crate) use reads::{Reads, impl_reads, scan_all, scan_rows};
 pub(crate) use stack::{Stack, Trace};
-
-use crate::record::{BranchRecord, staged};
-pub(crate) use composed::Composed;
 
 /// An object as a reader sees it.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -61,11 +58,11 @@ impl Object {
 
 /// One state of a branch or a commit. Cheap to clone.
 #[derive(Clone)]
-pub(crate) struct View {
+pub struct View {
     /// The layers and the tree.
-    pub(crate) stack: Stack,
+    pub stack: Stack,
     /// The store of the trees' ranges.
-    pub(crate) ranges: Arc<dyn RangeStore>,
+    pub ranges: Arc<dyn RangeStore>,
     /// Raised by its cursors.
     alarm: Option<DeletionAlarm>,
 }
@@ -82,7 +79,7 @@ impl View {
     }
 
     /// Creates a view of a branch with its uncommitted changes.
-    pub(crate) fn staged(branch: &BranchRecord, ranges: Arc<dyn RangeStore>) -> Self {
+    pub fn staged(branch: &BranchRecord, ranges: Arc<dyn RangeStore>) -> Self {
         Self::new(Stack::staged(branch), ranges)
     }
 
@@ -92,7 +89,7 @@ impl View {
     }
 
     /// Creates a view of a committed tree.
-    pub(crate) fn committed(tree: TreeId, ranges: Arc<dyn RangeStore>) -> Self {
+    pub fn committed(tree: TreeId, ranges: Arc<dyn RangeStore>) -> Self {
         Self::new(Stack::committed(tree), ranges)
     }
 
@@ -102,7 +99,7 @@ impl View {
     }
 
     /// Looks up `path`. Costs one read of the key-value store if there are layers, and at most one range of each tree.
-    pub(crate) async fn get(&self, reads: &dyn Reads, path: &[u8]) -> Result<Option<Record>> {
+    pub async fn get(&self, reads: &dyn Reads, path: &[u8]) -> Result<Option<Record>> {
         Ok(self.find(reads, path).await?.0)
     }
 
@@ -120,13 +117,13 @@ impl View {
     }
 
     /// Returns a cursor over all visible entries, in path order.
-    pub(crate) fn cursor(&self, snapshot: &Arc<dyn Snapshot>) -> Box<dyn Cursor> {
+    pub fn cursor(&self, snapshot: &Arc<dyn Snapshot>) -> Box<dyn Cursor> {
         self.cursor_under(snapshot, &[])
     }
 
     /// Like [`cursor`](Self::cursor), but may leave out the entries that are not under `prefix`. It reads no staged rows of
     /// those, and so does not wait for their writers.
-    pub(crate) fn cursor_under(&self, snapshot: &Arc<dyn Snapshot>, prefix: &[u8]) -> Box<dyn Cursor> {
+    pub fn cursor_under(&self, snapshot: &Arc<dyn Snapshot>, prefix: &[u8]) -> Box<dyn Cursor> {
         if self.stack.is_plain_tree() {
             return Box::new(TreeCursor::new(Arc::clone(&self.ranges), self.stack.base));
         }
@@ -137,3 +134,6 @@ impl View {
         )
     }
 }
+
+#[cfg(test)]
+mod tests;

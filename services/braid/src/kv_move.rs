@@ -9,7 +9,7 @@ use braid_audit::Target;
 use braid_auth::MasterKey;
 use braid_auth::installation::{self, InstallationError, Move, Occupant, Restore, StoreContents};
 use braid_boxed::boxed;
-use braid_catalog::adopt_move;
+use braid_feature_admin::adopt_move;
 use braid_kv::{KeyRange, Kv, ScanOptions};
 use bytes::Bytes;
 use clap::Args;

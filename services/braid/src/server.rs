@@ -11,7 +11,7 @@ use braid_boxed::boxed;
 use braid_cache::{CacheOptions, RangeMemory};
 use braid_gateway::{BoundService, Gateway};
 use braid_kv::Kv;
-use braid_metadata::{Cluster, Metadata, Parts, RestApi, Service, Settings, prepare_issuers};
+use braid_metadata::{Cluster, Metadata, Parts, RestApi, Service, Settings, find_role, prepare_issuers};
 use braid_objects::{MappedStores, Relay, Stores};
 use braid_s3_server::RelayEndpoint;
 use tokio::net::TcpListener;
@@ -192,7 +192,7 @@ impl Server {
                 Box::pin(folder_claim::claim(folder, &*kv, &metadata, &*mapped_stores, &*bootstrap.random))
                     .await?;
             }
-            service.find_role().await;
+            find_role(&service).await;
             let first_key = Box::pin(config.access.setup.apply(&keys, config.first_key)).await?;
             if let Err(error) = prepare_issuers(&service).await {
                 tracing::warn!(%error, "cannot prepare the store for OIDC; the next sign-in tries again");

@@ -4,7 +4,7 @@
 //! of `teams/ml/` may do neither to `teams/ml` or `teams/`. The answers here let such clients go on. They depend on nothing that
 //! the user may not list, and they change nothing.
 
-use braid_metadata::{FileAddress, Service};
+use braid_metadata::{FileAddress, FilesRequests, Service};
 use braid_policy::{Action, Resource};
 use braid_types::{CommitId, Error, PathPrefix};
 use braid_wire::{ListObjects, StatObject};

@@ -2,17 +2,16 @@
 
 pub(crate) mod durable_copies;
 pub(crate) mod flattening;
-mod role;
+pub(crate) mod role;
 pub(crate) mod scheduler;
 mod storage_watch;
 
 use std::sync::Arc;
 
+use braid_service::Service;
+use braid_service::extend::audit;
 use tokio::task::JoinHandle;
 use tokio_util::sync::CancellationToken;
-
-use crate::call::audit;
-use crate::service::Service;
 
 /// The tasks of one node. They end soon after their token is cancelled.
 pub(crate) struct Background {

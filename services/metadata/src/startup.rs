@@ -1,6 +1,7 @@
 //! Putting the service together from its dependencies and its features.
 
 mod change_metrics;
+mod job_callers;
 pub(crate) mod part_workers;
 pub(crate) mod peers;
 #[cfg(feature = "testing")]
@@ -14,37 +15,28 @@ use braid_auth::{DerivedKeys, Keys};
 use braid_cache::{RangeMemory, Workers};
 use braid_catalog::{Catalog, Components, PartWorkers, Peers};
 use braid_decoders::DecoderPool;
+use braid_feature_admin::{SealedHour, backup_place};
+use braid_feature_erasure::Erasures;
+use braid_feature_exchange::Imports;
+use braid_feature_feed::WebhookSender;
+use braid_feature_review::{Checks, RestApi, get_shared_checks};
+use braid_feature_tables::{Decoders, TableFiles};
 use braid_kv::Kv;
 use braid_objects::{MAX_PRESIGN_TTL, StorageUri, Stores};
 use braid_oidc::Issuers;
+use braid_service::extend::{
+    Addresses, Admission, EtagProbes, FeatureStates, InlineCopies, Intents, LoadedTombstones, Markers,
+    Namespaces, Shutdown, State, StorageHistories, probe_of,
+};
+use braid_service::{Cluster, Service, Settings};
 use braid_types::{Code, Error, Random};
 use braid_wire::RequestIds;
 use tokio::sync::OnceCell;
 
-use crate::features::audit::segments::SealedHour;
-use crate::features::backups::runner::backup_place;
-use crate::features::checks::{Checks, RestApi, get_shared_checks};
-use crate::features::erasure::Erasures;
-use crate::features::exchange::imports::runner::Imports;
-use crate::features::feed::webhooks::WebhookSender;
-use crate::features::rows::Decoders;
-use crate::features::tables::TableFiles;
-use crate::permissions::job_callers::JobCallers;
-use crate::service::admission::{Admission, probe_of};
-use crate::service::cluster::Cluster;
-use crate::service::features::FeatureStates;
-use crate::service::intent::Intents;
-use crate::service::storage_histories::StorageHistories;
-use crate::service::tombstones::LoadedTombstones;
-use crate::service::upload_caches::{EtagProbes, Markers};
-use crate::service::{Metadata, Service, Shutdown, State};
-use crate::settings::Settings;
 use crate::startup::change_metrics::ChangeMetrics;
+use crate::startup::job_callers::JobCallers;
 use crate::startup::part_workers::RemoteParts;
 use crate::startup::peers::RemotePeers;
-use crate::storage::address::Addresses;
-use crate::storage::inline_copies::InlineCopies;
-use crate::storage::namespaces::Namespaces;
 
 /// Dependencies of the service.
 #[derive(Clone)]
@@ -191,4 +183,22 @@ fn parse_prefix(text: &str) -> Result<StorageUri, Error> {
         let message = format!("invalid setting 'default_storage_prefix': {error}");
         Error::new(Code::InvalidArgument, "default_storage_prefix", message)
     })
+}
+
+/// The metadata service. Nodes with the same dependencies are interchangeable.
+#[derive(Clone)]
+pub struct Metadata {
+    pub(crate) service: Arc<Service>,
+}
+
+impl Metadata {
+    /// Returns the service, for the protocols of this process.
+    pub fn service(&self) -> Arc<Service> {
+        Arc::clone(&self.service)
+    }
+
+    /// Returns the service's catalog, for other services in this process.
+    pub fn catalog(&self) -> &Catalog {
+        &self.service.catalog
+    }
 }

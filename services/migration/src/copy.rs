@@ -1,10 +1,8 @@
 //! Bringing the copy of one repository up to date, and verifying it. Both passes do this, and so does the trial of a plan.
 
 use braid_boxed::boxed;
-use braid_catalog::{
-    Migration as Record, RefsManifest, VerifiedCopy, copy_from_lakefs, discard_copy, probe_namespace,
-    record_verification,
-};
+use braid_catalog::{Migration as Record, RefsManifest, VerifiedCopy};
+use braid_feature_exchange::{copy_from_lakefs, discard_copy, probe_namespace, record_verification};
 use braid_metadata::{adopt_erasures, honour_erasures};
 use braid_types::{Code, RepositoryName, Result};
 

@@ -6,7 +6,8 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 
 use braid_auth::ProvisionalAccounts;
 use braid_boxed::boxed;
-use braid_catalog::{Migration as Record, RepositoryState, discard_copy, finish_copy, set_read_only};
+use braid_catalog::{Migration as Record, RepositoryState, set_read_only};
+use braid_feature_exchange::{discard_copy, finish_copy};
 use braid_types::{Error, RepositoryName, Result};
 use futures::future::BoxFuture;
 use futures::{FutureExt, StreamExt, TryStreamExt, stream};

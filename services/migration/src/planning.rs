@@ -5,7 +5,8 @@
 use std::collections::BTreeMap;
 
 use braid_boxed::boxed;
-use braid_catalog::{Migration as Record, check_vacancy, check_writable, get_repository};
+use braid_catalog::{Migration as Record, check_writable, get_repository};
+use braid_feature_exchange::check_vacancy;
 use braid_metadata::inspect_namespace;
 use braid_types::{RepositoryName, Result};
 use futures::{StreamExt, stream};

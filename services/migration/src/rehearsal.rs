@@ -7,10 +7,11 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use braid_boxed::boxed;
 use braid_catalog::{
-    Catalog, Changed, DiffQuery, Migration as Record, Names, PullFilter, ReflogFilter, Rehearsal,
-    SystemScope, begin_rehearsal, diff_branch, get_repository, get_repository_metadata, get_retention,
-    list_pulls, list_reflog,
+    Catalog, Changed, DiffQuery, Migration as Record, Names, ReflogFilter, Rehearsal, SystemScope,
+    diff_branch, get_repository, get_repository_metadata, get_retention, list_reflog,
 };
+use braid_feature_exchange::begin_rehearsal;
+use braid_feature_review::{PullFilter, list_pulls};
 use braid_policy::PathFilter;
 use braid_types::{BranchName, Code, IdentityHasher, RepositoryName, Result};
 

@@ -3,8 +3,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use braid_boxed::boxed;
-use braid_catalog::{LakeFsRepository, Protection, PullRecord, PullState, RefsManifest, RetentionRules};
+use braid_catalog::{Protection, RefsManifest, RetentionRules};
 use braid_checks::ACTIONS_DIRECTORY;
+use braid_feature_exchange::LakeFsRepository;
+use braid_feature_review::{PullRecord, PullState};
 use braid_types::{
     AddressType, BranchName, ChecksumSource, Code, CommitId, Entry, Error, IdentityHasher, MetarangeId,
     ObjectPath, RepositoryName, Result, TagName, Time,

@@ -3,7 +3,7 @@
 use askama::Template;
 use axum::response::IntoResponse;
 use braid_gateway::session;
-use braid_metadata::{LogIn, Service, issuers_for_people};
+use braid_metadata::{AccessRequests, LogIn, Service, issuers_for_people};
 use braid_wire::SignOut;
 use http::header::SET_COOKIE;
 

@@ -74,7 +74,7 @@ impl Catalog {
     ///
     /// # Errors
     /// [`Code::MergeConflict`](braid_types::Code::MergeConflict) names the first of the conflicting paths;
-    /// [`list_merge_conflicts`](crate::operation::heads::conflicts::list_merge_conflicts) lists all of them.
+    /// [`list_merge_conflicts`](crate::list_merge_conflicts) lists all of them.
     /// [`Code::NothingToMerge`](braid_types::Code::NothingToMerge), [`Code::DirtyBranch`](braid_types::Code::DirtyBranch),
     /// [`Code::SameBranch`](braid_types::Code::SameBranch).
     #[boxed]

@@ -94,7 +94,7 @@ struct Lease {
 
 /// The refs that one process has read.
 #[derive(Clone)]
-pub(crate) struct ReadLeases {
+pub struct ReadLeases {
     entries: Cache<String, Arc<Mutex<Entry>>>,
     lifetime: Duration,
     begun: BegunReads,
@@ -122,7 +122,7 @@ impl ReadLeases {
     }
 
     /// Waits until all leases that any process holds now have ended. The margin is for clocks that run at different rates.
-    pub(crate) async fn wait_out(&self) {
+    pub async fn wait_out(&self) {
         if self.are_granted() {
             tokio::time::sleep(self.lifetime * 11 / 10).await;
         }

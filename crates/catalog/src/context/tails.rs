@@ -11,26 +11,26 @@ use tokio::sync::{Notify, watch};
 
 /// The newest events that this process has cached.
 #[derive(Debug, Default)]
-pub(crate) struct Newest {
+pub struct Newest {
     /// The offset after them.
-    pub(crate) end: u64,
-    pub(crate) events: Vec<Event>,
+    pub end: u64,
+    pub events: Vec<Event>,
 }
 
-pub(crate) type Followed = Result<Arc<Newest>>;
+pub type Followed = Result<Arc<Newest>>;
 
 /// The end of one feed, which a task follows as long as there are readers.
-pub(crate) struct Tail {
-    pub(crate) newest: watch::Sender<Followed>,
-    pub(crate) written: Notify,
+pub struct Tail {
+    pub newest: watch::Sender<Followed>,
+    pub written: Notify,
 }
 
 /// Cheap to clone.
 #[derive(Clone)]
-pub(crate) struct Tails {
+pub struct Tails {
     followed: Arc<Mutex<HashMap<RepositoryId, Arc<Tail>>>>,
     /// Where scans of each feed's queues begin. TiKV keeps deleted rows for a day, and each slows down a scan that passes it.
-    pub(crate) floors: Cache<RepositoryId, Timestamp>,
+    pub floors: Cache<RepositoryId, Timestamp>,
     /// The repositories that this process has changed, and has not marked for the background tasks yet.
     pub(crate) changed: Arc<Mutex<HashSet<RepositoryId>>>,
 }
@@ -51,11 +51,7 @@ impl Tails {
     }
 
     /// Adds a reader. For the first, `start` starts the task.
-    pub(crate) fn subscribe(
-        &self,
-        id: RepositoryId,
-        start: impl FnOnce(Arc<Tail>),
-    ) -> watch::Receiver<Followed> {
+    pub fn subscribe(&self, id: RepositoryId, start: impl FnOnce(Arc<Tail>)) -> watch::Receiver<Followed> {
         let create = || {
             let tail =
                 Arc::new(Tail { newest: watch::Sender::new(Ok(Arc::default())), written: Notify::new() });
@@ -66,7 +62,7 @@ impl Tails {
     }
 
     /// Removes a tail that has failed or has no readers; returns whether it did.
-    pub(crate) fn retire(&self, id: &RepositoryId, tail: &Tail) -> bool {
+    pub fn retire(&self, id: &RepositoryId, tail: &Tail) -> bool {
         let mut followed = self.followed.lock();
         (tail.newest.is_closed() || tail.newest.borrow().is_err()) && followed.remove(id).is_some()
     }

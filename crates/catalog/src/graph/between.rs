@@ -24,8 +24,8 @@ pub(crate) async fn between(
 
 #[cfg(test)]
 mod tests {
-    use super::super::testing::random_graphs;
     use super::*;
+    use crate::graph::testing::random_graphs;
 
     #[tokio::test]
     async fn the_commits_between_two_are_the_difference_of_their_ancestors() {

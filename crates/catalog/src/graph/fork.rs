@@ -1,6 +1,6 @@
 //! Where the two sides of a merge have parted: all of their merge bases, and the cherry-picks that they share.
 //!
-//! A squash counts as a merge of the commit that it links to, until it is [undone](super::links). Its generation may be lower than that
+//! A squash counts as a merge of the commit that it links to, until it is [undone](crate::graph::links). Its generation may be lower than that
 //! commit's, so the link cannot be followed as a parent is. The target becomes a further tip of its side, and the walk is repeated.
 //! A squash whose source is unknown gives no base. The fork lists it, so that the merge can dispute its paths.
 
@@ -31,11 +31,11 @@ pub(crate) struct Search<'a> {
 
 /// How the destination and the source of a merge are related.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub(crate) struct Fork {
+pub struct Fork {
     /// The merge bases, the oldest first. Empty if the sides share no history.
-    pub(crate) bases: Vec<CommitId>,
+    pub bases: Vec<CommitId>,
     /// The bases by parents alone, as `git merge-base --all` gives them.
-    pub(crate) common_ancestors: Vec<CommitId>,
+    pub common_ancestors: Vec<CommitId>,
     /// The changes that both sides have through a cherry-pick.
     pub(crate) picks: Vec<SharedPick>,
     /// The squashes of the destination and of the source that `bases` do not account for.
@@ -223,8 +223,8 @@ impl Search<'_> {
 mod tests {
     use std::collections::BTreeSet;
 
-    use super::super::testing::random_graphs;
     use super::*;
+    use crate::graph::testing::random_graphs;
 
     #[tokio::test]
     async fn all_best_common_ancestors_are_found() {

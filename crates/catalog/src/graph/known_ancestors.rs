@@ -78,7 +78,7 @@ impl KnownAncestors {
     }
 
     /// Returns the only merge base of the head and `other`, in the usual case that `other` is a line of plain commits on an ancestor of
-    /// the head, and that no link has followed that ancestor. All other cases need a [search](super::Search).
+    /// the head, and that no link has followed that ancestor. All other cases need a [search](crate::graph::fork::Search).
     pub(crate) async fn only_base(
         &mut self,
         commits: &dyn Commits,
@@ -104,8 +104,8 @@ fn has_links(commit: &Commit) -> bool {
 
 #[cfg(test)]
 mod tests {
-    use super::super::testing::random_graphs;
     use super::*;
+    use crate::graph::testing::random_graphs;
 
     #[tokio::test]
     async fn a_head_that_moves_on_answers_as_walks_from_each_of_its_places_do() {

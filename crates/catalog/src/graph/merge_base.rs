@@ -51,8 +51,8 @@ pub(crate) async fn merge_base_while(
 
 #[cfg(test)]
 mod tests {
-    use super::super::testing::{Graph, random_graphs};
     use super::*;
+    use crate::graph::testing::{Graph, random_graphs};
 
     async fn base(graph: &Graph, left: usize, right: usize) -> Option<CommitId> {
         merge_base(graph, graph.id(left), graph.id(right)).await.unwrap()

@@ -59,8 +59,8 @@ impl Walk {
 
 #[cfg(test)]
 mod tests {
-    use super::super::testing::{Graph, random_graphs};
     use super::*;
+    use crate::graph::testing::{Graph, random_graphs};
 
     #[tokio::test]
     async fn every_commit_comes_once_and_before_its_parents() {

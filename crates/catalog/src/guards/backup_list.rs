@@ -4,17 +4,21 @@
 //! deleted since. Records add the backups that are running or have failed, and tell which folders to look in.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
 
 use braid_boxed::boxed;
-use braid_types::{Error, Result};
+use braid_types::{Code, Error, Result, Time};
 
-use crate::context::Context;
+use crate::context::{Context, Settings};
+use crate::jobs::lease::JobRow;
+use crate::jobs::standing_clock::has_outwaited;
 use crate::record::Row;
 use crate::record::backup::{self, BackupRecord};
+use crate::record::lease::Holder;
 use crate::view::{Reads, scan_all};
 
 /// Loads the records of backups, the oldest first.
-pub(crate) async fn load_backups(reads: &dyn Reads) -> Result<Vec<BackupRecord>> {
+pub async fn load_backups(reads: &dyn Reads) -> Result<Vec<BackupRecord>> {
     scan_all(reads, backup::range(), |_, row| BackupRecord::from_row(row)).await
 }
 
@@ -52,7 +56,7 @@ pub(crate) async fn list_kept_backups(context: &Context) -> Result<Vec<BackupRec
 /// Compares `records` with their folders, the configured one, and `more_places`. Also returns the error of a folder that
 /// could not be listed.
 #[boxed]
-pub(crate) async fn find_backups(
+pub async fn find_backups(
     context: &Context,
     records: &[BackupRecord],
     more_places: &[String],
@@ -127,4 +131,72 @@ fn found_as(record: &BackupRecord, stored: &BackupRecord) -> BackupRecord {
         timestamp: record.timestamp,
         ..stored.clone()
     }
+}
+
+pub const SUBJECT: &str = "backup";
+
+/// Seconds without a heartbeat after which the process of a backup counts as lost.
+const SILENCE: i64 = 30;
+
+impl JobRow for BackupRecord {
+    fn lifetime(_: &[u8], settings: &Settings) -> Duration {
+        settings.lease_lifetime
+    }
+
+    fn is_open(&self) -> bool {
+        self.is_finished || self.failure.is_none()
+    }
+
+    fn fence(&self) -> u64 {
+        self.runs
+    }
+
+    fn begin_run(&mut self, holder: Holder, _: u64) {
+        self.writer = holder.0.to_vec();
+        self.runs += 1;
+    }
+
+    fn runs_since_progress(&self) -> u64 {
+        self.runs.saturating_sub(self.runs_before_progress)
+    }
+
+    fn leased_until(&self) -> Time {
+        Time::from_seconds(self.leased_until)
+    }
+
+    fn set_leased_until(&mut self, until: Time, now: Time) {
+        self.leased_until = until.seconds;
+        self.heartbeat = Some(now.seconds);
+    }
+
+    fn is_free(&self, _: &[u8], context: &Context) -> bool {
+        can_resume_backup(context, self) && is_silent(context, self) && is_safely_leased(context, self)
+    }
+
+    fn lost(_: &[u8]) -> Error {
+        Error::new(
+            Code::PreconditionFailed,
+            SUBJECT,
+            "the backup was cancelled or deleted, or has paused for too long",
+        )
+    }
+}
+
+/// Returns whether another process can go on with a backup. An embedded store keeps no old state over a restart.
+pub fn can_resume_backup(context: &Context, backup: &BackupRecord) -> bool {
+    backup.timestamp.is_some() && context.parts.kv.is_remote()
+}
+
+/// Nothing is kept for a backup whose lease has ended, so that must not be about to happen.
+pub fn is_safely_leased(context: &Context, backup: &BackupRecord) -> bool {
+    backup.is_running(context.now().plus(context.settings.lease_lifetime / 4))
+}
+
+pub fn is_silent(context: &Context, backup: &BackupRecord) -> bool {
+    let silence = Duration::from_secs(SILENCE.unsigned_abs());
+    backup.heartbeat.is_some_and(|heartbeat| {
+        context.now().seconds >= heartbeat + SILENCE
+            || backup.is_abandoned(&backup::key(&backup.name), context)
+            || has_outwaited(context, &backup::key(&backup.name), backup.runs, backup.leased_until(), silence)
+    })
 }

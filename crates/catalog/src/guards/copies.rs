@@ -216,7 +216,7 @@ async fn draw_token(context: &Context, series: &Tokens, published: u64) -> Resul
 
 /// Lets rows that were moved here pass, since their former store refuses servers. If that one, which has these `birthmarks`,
 /// was a copy already, this notes it and returns `true`.
-pub(crate) async fn forget_birthmarks(context: &Context, birthmarks: &[String]) -> Result<bool> {
+pub async fn forget_birthmarks(context: &Context, birthmarks: &[String]) -> Result<bool> {
     let Some(mut series) = load_row::<Tokens>(&context.snapshot().await?, &tokens::key()).await? else {
         return Ok(false);
     };
@@ -243,7 +243,7 @@ async fn note_copy(context: &Context, copied: &Copied) -> Result<()> {
 /// Gives this installation an owner id of its own if a copy may have the same. It is the first step of a take-over, and
 /// changes the id only once.
 #[boxed]
-pub(crate) async fn part_from_copies(context: &Context) -> Result<()> {
+pub async fn part_from_copies(context: &Context) -> Result<()> {
     if let Some((store, location)) = open_token_store(context) {
         mark_copies(context, store, location).await?;
     }

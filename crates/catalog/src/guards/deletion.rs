@@ -4,22 +4,20 @@
 //! [`DeletionGuard::permit`] then checks the owner of the storage and its copies, the clock, legal holds and all backups. If any of them cannot be
 //! read, the files stay. Only a [`Permit`] deletes: `clippy.toml` forbids the deleting methods of the stores elsewhere.
 
-mod permit;
+pub(crate) mod permit;
 pub(crate) mod retired;
 
 use braid_boxed::boxed;
 use braid_types::{CLOCK_SKEW, Code, Error, Result, Time};
 use tokio::sync::OnceCell;
 
+pub(crate) use self::permit::Permit;
 use crate::context::Context;
 use crate::guards::backup_list::list_kept_backups;
 use crate::guards::legal_holds::refuse_held;
 use crate::guards::ownership::{find_objection, load_ownership};
 use crate::primary::own_tokens::Occasion;
 use crate::record::{BackupRecord, RepositoryRecord};
-
-pub use self::permit::Permit;
-pub(crate) use self::retired::retirement;
 
 /// A backup that began this many seconds before a file was published may still name it. Both clocks may be off, and the
 /// backup takes its snapshot a little after it begins.
@@ -52,7 +50,7 @@ impl FileUsage {
     }
 
     /// Returns the usage of files of unknown age that have been garbage since `time`.
-    pub(crate) fn garbage_since(time: i64) -> Self {
+    pub fn garbage_since(time: i64) -> Self {
         Self::Referenced { from: i64::MIN, until: time }
     }
 }
@@ -69,11 +67,11 @@ pub struct DeletionGuard<'a> {
 }
 
 /// What one backup keeps.
-pub(crate) struct Hold {
-    pub(crate) backup: String,
+pub struct Hold {
+    pub backup: String,
     started: i64,
     /// The backup does not need what was garbage by this time.
-    pub(crate) cutoff: i64,
+    pub cutoff: i64,
 }
 
 impl Hold {
@@ -97,7 +95,7 @@ pub fn guard_namespace<'a>(context: &'a Context, namespace: &'a str) -> Deletion
 }
 
 /// Returns a guard for the data and the trees of a repository, which its legal holds protect too.
-pub(crate) fn guard_data<'a>(context: &'a Context, repository: &'a RepositoryRecord) -> DeletionGuard<'a> {
+pub fn guard_data<'a>(context: &'a Context, repository: &'a RepositoryRecord) -> DeletionGuard<'a> {
     DeletionGuard { repository: Some(repository), ..guard_namespace(context, &repository.storage_namespace) }
 }
 
@@ -139,7 +137,7 @@ impl<'a> DeletionGuard<'a> {
     }
 
     /// Returns the backup that keeps the most garbage.
-    pub(crate) async fn oldest_hold(&self) -> Result<Option<&Hold>> {
+    pub async fn oldest_hold(&self) -> Result<Option<&Hold>> {
         Ok(self.holds().await?.iter().min_by_key(|hold| hold.cutoff))
     }
 

@@ -2,7 +2,7 @@
 //!
 //! Garbage can become live again in three ways. Use of an expired commit is rejected. A file that a new tree
 //! reuses is taken back from the collection. An import or a link is announced first. Each way also leaves a
-//! [trace](super::reuse), in case the use ends before a collection has seen it.
+//! [trace](crate::guards::reuse), in case the use ends before a collection has seen it.
 
 use std::collections::HashSet;
 
@@ -35,7 +35,7 @@ const LINK_SECONDS: i64 = 3600;
 /// Number of files that are looked for concurrently.
 const LOOKS_AT_ONCE: usize = 32;
 
-pub(crate) async fn load_expiry(
+pub async fn load_expiry(
     reads: &dyn Reads,
     repository: &RepositoryRecord,
     id: &CommitId,
@@ -47,16 +47,12 @@ pub(crate) async fn load_expiry(
 }
 
 /// Returns whether a commit has expired permanently.
-pub(crate) async fn is_collected(
-    reads: &dyn Reads,
-    repository: &RepositoryRecord,
-    id: &CommitId,
-) -> Result<bool> {
+pub async fn is_collected(reads: &dyn Reads, repository: &RepositoryRecord, id: &CommitId) -> Result<bool> {
     Ok(load_expiry(reads, repository, id).await?.is_some_and(|expiry| expiry.is_final))
 }
 
 /// Returns whether any commit has expired permanently.
-pub(crate) async fn has_collected(reads: &dyn Reads, repository: &RepositoryRecord) -> Result<bool> {
+pub async fn has_collected(reads: &dyn Reads, repository: &RepositoryRecord) -> Result<bool> {
     let mut rows = scan_rows(reads, GcKey::Expiry.range(&repository.id));
     while repository.gc_epoch > 0
         && let Some((_, row)) = rows.try_next().await?
@@ -69,7 +65,7 @@ pub(crate) async fn has_collected(reads: &dyn Reads, repository: &RepositoryReco
 }
 
 /// Returns whether a repository is deleted, or so far into the deletion of its data that it cannot come back.
-pub(crate) async fn is_gone(reads: &dyn Reads, repository: &RepositoryRecord) -> Result<bool> {
+pub async fn is_gone(reads: &dyn Reads, repository: &RepositoryRecord) -> Result<bool> {
     let current = match load_any_repository(reads, &repository.name).await {
         Err(error) if error.code() == Code::RepositoryNotFound => return Ok(true),
         current => current?,
@@ -82,11 +78,7 @@ pub(crate) async fn is_gone(reads: &dyn Reads, repository: &RepositoryRecord) ->
 }
 
 /// Rejects an expired commit with [`Code::DataNotFound`].
-pub(crate) async fn refuse_expired(
-    reads: &dyn Reads,
-    repository: &RepositoryRecord,
-    id: &CommitId,
-) -> Result<()> {
+pub async fn refuse_expired(reads: &dyn Reads, repository: &RepositoryRecord, id: &CommitId) -> Result<()> {
     let Some(expiry) = load_expiry(reads, repository, id).await? else { return Ok(()) };
     let state = match expiry.is_final {
         true if expiry.is_presumed => format!(
@@ -101,11 +93,11 @@ pub(crate) async fn refuse_expired(
 }
 
 /// Returns whether some address starts with both prefixes.
-pub(crate) fn overlap(left: &str, right: &str) -> bool {
+pub fn overlap(left: &str, right: &str) -> bool {
     left.starts_with(right) || right.starts_with(left)
 }
 
-pub(crate) fn deleting(repository: &str) -> Error {
+pub fn deleting(repository: &str) -> Error {
     let message = format!(
         "garbage collection is deleting in repository '{repository}': wait for it, or run `braid gc pause {repository}`"
     );
@@ -113,14 +105,14 @@ pub(crate) fn deleting(repository: &str) -> Error {
 }
 
 /// Whether trees that were written can be published.
-pub(crate) enum Admission {
+pub enum Admission {
     Granted,
     /// The trees must be rebuilt and rewritten, after calling [`release_deleted`] on these rows.
     Outdated(Vec<Bytes>),
 }
 
 /// Returns the tree of a commit that has not expired.
-pub(crate) async fn load_live_tree(
+pub async fn load_live_tree(
     context: &Context,
     reads: &dyn Reads,
     repository: &RepositoryRecord,
@@ -131,7 +123,7 @@ pub(crate) async fn load_live_tree(
 }
 
 /// Returns those of the files that are not in a repository's storage.
-pub(crate) async fn find_missing_files(
+pub async fn find_missing_files(
     context: &Context,
     repository: &RepositoryRecord,
     files: HashSet<FileId>,
@@ -199,7 +191,7 @@ pub(crate) async fn load_compared_trees(
 
 /// Takes back the condemned files of trees in the transaction that publishes them. `planned` is the repository as it was before they were
 /// written, `current` its row in the transaction.
-pub(crate) async fn admit_trees(
+pub async fn admit_trees(
     context: &Context,
     txn: &mut dyn Transaction,
     planned: &RepositoryRecord,
@@ -249,7 +241,7 @@ pub(crate) async fn admit_trees_of_commits(
 
 /// Allows files whose deletion has finished to be written again. The new epoch stops writers that wrote
 /// them earlier.
-pub(crate) async fn release_deleted(
+pub async fn release_deleted(
     context: &Context,
     repository: &RepositoryRecord,
     condemnations: Vec<Bytes>,
@@ -329,7 +321,7 @@ pub async fn revive_table(context: &Context, repository: &RepositoryRecord, fold
 
 /// Refuses to import or link a repository's data under another name of its bucket, because its GC would not see that use.
 #[boxed]
-pub(crate) async fn refuse_alias(context: &Context, prefix: &str) -> Result<()> {
+pub async fn refuse_alias(context: &Context, prefix: &str) -> Result<()> {
     for alias in context.parts.storage.aliases(prefix) {
         let repositories = load_repositories(&context.snapshot().await?).await?;
         if repositories.iter().any(|owner| overlap(&format!("{}/", owner.storage_namespace), &alias)) {
@@ -342,7 +334,7 @@ pub(crate) async fn refuse_alias(context: &Context, prefix: &str) -> Result<()> 
 }
 
 /// Records that a repository may refer to addresses with these prefixes.
-pub(crate) async fn note_borrowed(
+pub async fn note_borrowed(
     context: &Context,
     repository: &RepositoryRecord,
     prefixes: &[&str],
@@ -353,7 +345,7 @@ pub(crate) async fn note_borrowed(
 }
 
 /// Ensures that these rows exist, with a deadline of `time` or later.
-pub(crate) async fn extend_deadlines(context: &Context, keys: &[Bytes], time: i64) -> Result<()> {
+pub async fn extend_deadlines(context: &Context, keys: &[Bytes], time: i64) -> Result<()> {
     retry(context, || async {
         let mut txn = context.begin().await?;
         for (key, row) in keys.iter().zip(txn.get_many(keys).await?) {
@@ -368,7 +360,7 @@ pub(crate) async fn extend_deadlines(context: &Context, keys: &[Bytes], time: i6
 
 /// Rejects addresses in locations where data is being deleted: with [`Code::Busy`] for a collection, which ends by
 /// itself, and with [`Code::PreconditionFailed`] for the deletion of a repository.
-pub(crate) async fn refuse_deleted_places(reads: &dyn Reads, prefixes: &[&str]) -> Result<()> {
+pub async fn refuse_deleted_places(reads: &dyn Reads, prefixes: &[&str]) -> Result<()> {
     deletion_in(reads, prefixes).await?.map_or(Ok(()), |run| Err(refusal(&run, Code::PreconditionFailed)))
 }
 

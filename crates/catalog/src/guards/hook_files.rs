@@ -82,7 +82,7 @@ pub async fn note_restored_hook_files(context: &Context, scope: &dyn Scope, repo
 
 /// Returns whether one of a repository's trees has hook files.
 #[boxed]
-pub(crate) async fn find_hook_files(
+pub async fn find_hook_files(
     context: &Context,
     repository: &RepositoryRecord,
     mut trees: Vec<TreeId>,

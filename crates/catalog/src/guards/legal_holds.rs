@@ -11,20 +11,20 @@ use crate::record::setting::{self, Setting};
 use crate::transaction::load::load_row;
 use crate::view::Reads;
 
-pub(crate) fn rules_key(repository: &RepositoryRecord) -> Bytes {
+pub fn rules_key(repository: &RepositoryRecord) -> Bytes {
     setting::key(&repository.id, Setting::ErasureRules)
 }
 
-pub(crate) async fn load_rules(reads: &dyn Reads, repository: &RepositoryRecord) -> Result<ErasureRules> {
+pub async fn load_rules(reads: &dyn Reads, repository: &RepositoryRecord) -> Result<ErasureRules> {
     Ok(load_row(reads, &rules_key(repository)).await?.unwrap_or_default())
 }
 
-pub(crate) async fn is_held(reads: &dyn Reads, repository: &RepositoryRecord) -> Result<bool> {
+pub async fn is_held(reads: &dyn Reads, repository: &RepositoryRecord) -> Result<bool> {
     Ok(!load_rules(reads, repository).await?.holds.is_empty())
 }
 
 /// Refuses a deletion in a repository with a hold. The error leaves out the hold, which not every such caller may see.
-pub(crate) async fn refuse_held(reads: &dyn Reads, repository: &RepositoryRecord) -> Result<()> {
+pub async fn refuse_held(reads: &dyn Reads, repository: &RepositoryRecord) -> Result<()> {
     if !is_held(reads, repository).await? {
         return Ok(());
     }

@@ -16,7 +16,7 @@ use crate::transaction::attempt::{Attempt, finish, repeatable, retry};
 use crate::transaction::load::{load_any_repository, load_row, reload_repository};
 use crate::view::Reads;
 
-pub(crate) async fn load_ownership(reads: &dyn Reads) -> Result<Ownership> {
+pub async fn load_ownership(reads: &dyn Reads) -> Result<Ownership> {
     Ok(load_row(reads, &ownership::key()).await?.unwrap_or_default())
 }
 
@@ -58,7 +58,7 @@ pub async fn awaits_take_over(context: &Context) -> Result<bool> {
 /// # Errors
 /// [`Code::PreconditionFailed`] if the owner file is damaged, or is missing after a take-over.
 #[boxed]
-pub(crate) async fn find_foreign_owner(context: &Context, namespace: &str) -> Result<Option<Error>> {
+pub async fn find_foreign_owner(context: &Context, namespace: &str) -> Result<Option<Error>> {
     find_objection(context, namespace, Occasion::Watch).await
 }
 
@@ -116,7 +116,7 @@ pub fn shares_storage(context: &Context) -> bool {
 
 /// Makes writes to a repository [look for a take-over](crate::primary::namespace_lease). Call it before a dump can be found.
 #[boxed]
-pub(crate) async fn record_dump(context: &Context, repository: &RepositoryRecord) -> Result<()> {
+pub async fn record_dump(context: &Context, repository: &RepositoryRecord) -> Result<()> {
     if repository.has_dump || !shares_storage(context) {
         return Ok(());
     }
@@ -134,7 +134,7 @@ pub(crate) async fn record_dump(context: &Context, repository: &RepositoryRecord
 
 /// Claims one storage namespace, even if another installation holds it, and waits until that one refuses writes.
 #[boxed]
-pub(crate) async fn take_over_namespace(context: &Context, namespace: &str) -> Result<()> {
+pub async fn take_over_namespace(context: &Context, namespace: &str) -> Result<()> {
     check_writable(context).await?;
     context.parts.storage.take_over(namespace).await?;
     if shares_storage(context) {
@@ -147,7 +147,7 @@ pub(crate) async fn take_over_namespace(context: &Context, namespace: &str) -> R
 }
 
 /// Waits until all leases that began before this call have expired. The margin covers clocks that run at different rates.
-pub(crate) async fn outlast_leases(context: &Context) {
+pub async fn outlast_leases(context: &Context) {
     tokio::time::sleep(get_time_to_outlast_leases(context)).await;
 }
 
@@ -156,7 +156,7 @@ pub(super) fn get_time_to_outlast_leases(context: &Context) -> Duration {
 }
 
 /// Applies an idempotent change to the record of this installation's role.
-pub(crate) async fn edit_ownership(context: &Context, edit: &(dyn Fn(&mut Ownership) + Sync)) -> Result<()> {
+pub async fn edit_ownership(context: &Context, edit: &(dyn Fn(&mut Ownership) + Sync)) -> Result<()> {
     retry(context, || async {
         let mut txn = context.begin().await?;
         let stored = load_ownership(&txn).await?;
@@ -172,7 +172,7 @@ pub(crate) async fn edit_ownership(context: &Context, edit: &(dyn Fn(&mut Owners
 }
 
 /// Returns what this installation writes into owner files.
-pub(crate) fn describe_owner(context: &Context, own: &Ownership) -> NamespaceOwner {
+pub fn describe_owner(context: &Context, own: &Ownership) -> NamespaceOwner {
     NamespaceOwner { id: own.id, storage: context.settings.owner_location.clone().unwrap_or_default() }
 }
 

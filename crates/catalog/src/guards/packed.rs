@@ -19,7 +19,7 @@ use crate::transaction::commits::RepositoryCommits;
 use crate::transaction::load::reload_repository;
 use crate::view::Reads;
 
-pub(crate) async fn load_packs(reads: &dyn Reads, repository: &RepositoryRecord) -> Result<PacksRecord> {
+pub async fn load_packs(reads: &dyn Reads, repository: &RepositoryRecord) -> Result<PacksRecord> {
     packs::decode(reads.get(&packs::key(&repository.id)).await?)
 }
 
@@ -27,7 +27,7 @@ pub(crate) async fn load_packs(reads: &dyn Reads, repository: &RepositoryRecord)
 ///
 /// # Errors
 /// As [`ignore_damaged_packs`].
-pub(crate) async fn open_packs(
+pub async fn open_packs(
     context: &Context,
     reads: &dyn Reads,
     repository: &RepositoryRecord,
@@ -60,7 +60,7 @@ pub(crate) async fn ignore_damaged_packs<T>(
 }
 
 /// Handles a failed read of the packs of `manifest`, as [`ignore_damaged_packs`] describes.
-pub(crate) async fn give_up_packs(
+pub async fn give_up_packs(
     context: &Context,
     repository: &RepositoryRecord,
     manifest: &Manifest,
@@ -79,7 +79,7 @@ pub(crate) async fn give_up_packs(
 }
 
 /// Drops all packs of a repository.
-pub(crate) async fn drop_all_packs(context: &Context, repository: &RepositoryRecord) -> Result<()> {
+pub async fn drop_all_packs(context: &Context, repository: &RepositoryRecord) -> Result<()> {
     retry(context, || async {
         let found = load_packs(&context.snapshot().await?, repository).await?;
         repeatable(publish_packs(context, repository, &emptied(&found.manifest)).await)
@@ -101,7 +101,7 @@ pub(crate) async fn publish_packs(
 
 /// Writes a manifest to the storage namespace, if a restored repository could not make its packs again. A restore
 /// takes the newest one, so only the owner of the namespace writes any.
-pub(crate) async fn save_manifest(
+pub async fn save_manifest(
     context: &Context,
     repository: &RepositoryRecord,
     manifest: &Manifest,
@@ -115,7 +115,7 @@ pub(crate) async fn save_manifest(
 
 /// Returns the fork of a destination and a source, each given by its tips. Packs are opened only after `patience` steps.
 #[boxed]
-pub(crate) async fn find_fork(
+pub async fn find_fork(
     context: &Context,
     reads: &dyn Reads,
     repository: &RepositoryRecord,
@@ -136,7 +136,7 @@ pub(crate) async fn find_fork(
 
 /// Returns a best common ancestor of two commits. A nearby one is found without reading packs. It tells whether one commit is an
 /// ancestor of the other, but a merge needs the [fork](find_fork).
-pub(crate) async fn find_merge_base(
+pub async fn find_merge_base(
     context: &Context,
     reads: &dyn Reads,
     repository: &RepositoryRecord,

@@ -13,7 +13,7 @@ use crate::transaction::load::reload_repository;
 /// Size in bytes of the largest object that S3 takes in one request.
 const MAX_COPY_BYTES: u64 = 5 << 30;
 
-pub(crate) fn is_paged(tree: &MetarangeId) -> bool {
+pub fn is_paged(tree: &MetarangeId) -> bool {
     MetarangeKind::of(tree).is_root()
 }
 
@@ -22,7 +22,7 @@ pub(crate) fn is_paged(tree: &MetarangeId) -> bool {
 /// # Errors
 /// [`Code::PreconditionFailed`] if the repository's format has no pages.
 #[boxed]
-pub(crate) async fn note_pages(
+pub async fn note_pages(
     context: &Context,
     repository: &RepositoryRecord,
     trees: &[MetarangeId],
@@ -79,7 +79,7 @@ pub async fn write_flat_copy(
 
 /// Writes the pages of a tree of which only the flat copy is stored, as after a move that took only lakeFS's files along.
 #[boxed]
-pub(crate) async fn restore_pages(
+pub async fn restore_pages(
     context: &Context,
     repository: &RepositoryRecord,
     tree: MetarangeId,

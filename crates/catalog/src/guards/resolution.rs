@@ -19,7 +19,7 @@ use crate::view::Reads;
 const SUSPECT_DIGITS: usize = 7;
 
 /// Resolves an expression that is only read.
-pub(crate) async fn resolve(
+pub async fn resolve(
     context: &Context,
     scope: &dyn Scope,
     reads: &dyn Reads,
@@ -53,7 +53,7 @@ pub(crate) async fn resolve_source(
 
 /// What a caller says of a commit or a branch.
 #[derive(Clone, Copy)]
-pub(crate) enum Annotation {
+pub enum Annotation {
     /// It lets a commit land, so no name of it may be in doubt.
     Status,
     Attributes,
@@ -61,7 +61,7 @@ pub(crate) enum Annotation {
 
 /// Resolves an expression that gets an annotation.
 #[boxed]
-pub(crate) async fn resolve_annotated(
+pub async fn resolve_annotated(
     context: &Context,
     scope: &dyn Scope,
     reads: &dyn Reads,
@@ -97,9 +97,9 @@ pub async fn check_former_head(
 }
 
 #[derive(Clone, Copy)]
-struct Resolution<'a> {
+pub(crate) struct Resolution<'a> {
     context: &'a Context,
-    scope: &'a dyn Scope,
+    pub scope: &'a dyn Scope,
     reads: &'a dyn Reads,
     repository: &'a RepositoryRecord,
     expression: &'a RefExpression,

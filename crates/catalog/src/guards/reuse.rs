@@ -8,7 +8,7 @@
 //! |---|---|
 //! | a commit, also after an undo | the commit itself, which stays a root until it expires anew |
 //! | a tree without a commit: a layer, a branch's base, a prepared commit, an import | [`note_uncommitted_trees`] |
-//! | a link | the deadline of its announcement, from [`announce_link`](crate::guards::gc::announce_link) |
+//! | a link | the deadline of its announcement, from [`announce_link`](crate::announce_link) |
 //! | an import | its record, and then [`note_end_of_use`] |
 //! | the links that a restored repository brings | [`note_restore`] |
 //! | any of these in a repository that was deleted | [`note_deletion`] |
@@ -27,11 +27,7 @@ use crate::record::{RepositoryRecord, Row};
 const MOST_PREFIXES: usize = 100;
 
 /// Notes trees in the transaction that begins or ends their use.
-pub(crate) fn note_uncommitted_trees(
-    txn: &mut dyn Transaction,
-    repository: &RepositoryId,
-    trees: &[MetarangeId],
-) {
+pub fn note_uncommitted_trees(txn: &mut dyn Transaction, repository: &RepositoryId, trees: &[MetarangeId]) {
     // A mark removes the rows that it has read, so a later use must get another key.
     let stamp = u64::from(txn.timestamp()).to_be_bytes();
     for tree in trees {
@@ -41,7 +37,7 @@ pub(crate) fn note_uncommitted_trees(
 }
 
 /// Notes that a repository has used the addresses with these prefixes until `now`.
-pub(crate) async fn note_end_of_use(
+pub async fn note_end_of_use(
     txn: &mut dyn Transaction,
     repository: &RepositoryId,
     prefixes: &[&str],
@@ -58,7 +54,7 @@ pub(crate) async fn note_end_of_use(
 }
 
 /// Notes a restore in the transaction that publishes the repository.
-pub(crate) fn note_restore(txn: &mut dyn Transaction, repository: &RepositoryId, now: Time) {
+pub fn note_restore(txn: &mut dyn Transaction, repository: &RepositoryId, now: Time) {
     // The clock of a mark that just missed the repository may be ahead of this one.
     txn.put(GcKey::Restored.key(repository, &[]), Deadline { time: now.seconds + 2 * CLOCK_SKEW }.to_row());
 }

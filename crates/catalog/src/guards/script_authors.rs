@@ -68,7 +68,7 @@ fn row(
 }
 
 /// Passes on the records of an import. Before the stream ends, the importer is recorded for each script among them.
-pub(crate) fn record_importer<'a>(
+pub fn record_importer<'a>(
     context: &'a Context,
     repository: &'a RepositoryRecord,
     by: &'a RequestContext,

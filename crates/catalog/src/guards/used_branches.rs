@@ -6,7 +6,7 @@ use crate::record::gc::{GcKey, PullsRevision};
 use crate::record::{RepositoryRecord, Row, repository};
 
 /// Makes a transaction conflict with the expiry of any branch, and makes later ones look again which branches are in use.
-pub(crate) fn note_use_of_branches(txn: &mut dyn Transaction, repository: &RepositoryRecord) {
+pub fn note_use_of_branches(txn: &mut dyn Transaction, repository: &RepositoryRecord) {
     txn.lock(repository::key(&repository.name));
     let revision = PullsRevision { stamp: txn.timestamp().into() };
     txn.put(GcKey::PullsRevision.key(&repository.id, &[]), revision.to_row());

@@ -9,7 +9,7 @@ use crate::record::job_caller::JobCaller;
 use crate::scope::Scope;
 
 /// Returns what a job stores of the request that starts it; `None` for one that a schedule starts.
-pub(crate) fn describe_job_caller(scope: &dyn Scope, by: &RequestContext) -> Option<JobCaller> {
+pub fn describe_job_caller(scope: &dyn Scope, by: &RequestContext) -> Option<JobCaller> {
     (!by.principal.is_empty()).then(|| JobCaller {
         user: by.principal.clone(),
         user_id: by.user_number(),
@@ -18,7 +18,7 @@ pub(crate) fn describe_job_caller(scope: &dyn Scope, by: &RequestContext) -> Opt
 }
 
 /// Fails if a job's caller has lost a permission that it needs. A job asks before it publishes or deletes anything.
-pub(crate) async fn confirm_caller(
+pub async fn confirm_caller(
     context: &Context,
     caller: Option<&JobCaller>,
     repository: &RepositoryName,

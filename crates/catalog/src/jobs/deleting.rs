@@ -56,7 +56,7 @@ impl JobRow for GcRun {
 
 /// Keeps a repository, and so its storage namespace, while a run may delete its data. That run would otherwise delete what
 /// the next repository writes there.
-pub(crate) async fn refuse_running_deletion(
+pub async fn refuse_running_deletion(
     context: &Context,
     reads: &dyn Reads,
     repository: &RepositoryRecord,
@@ -71,7 +71,7 @@ pub(crate) async fn refuse_running_deletion(
 }
 
 /// Keeps a repository while an erasure runs that has its plan there.
-pub(crate) async fn refuse_running_erasure(reads: &dyn Reads, repository: &RepositoryRecord) -> Result<()> {
+pub async fn refuse_running_erasure(reads: &dyn Reads, repository: &RepositoryRecord) -> Result<()> {
     let running = ErasedKey::Running.range(repository.id.as_bytes());
     if reads.scan(&running, ScanOptions::first(1)).await?.is_empty() {
         return Ok(());

@@ -20,11 +20,7 @@ const RENEWALS: u32 = 10;
 #[boxed]
 impl<R: JobRow> Lease<R> {
     /// Makes sure that a fresh notice covers the next [deletion](Self::delete).
-    pub(crate) async fn announce_deletion(
-        &self,
-        context: &Context,
-        repository: &RepositoryRecord,
-    ) -> Result<()> {
+    pub async fn announce_deletion(&self, context: &Context, repository: &RepositoryRecord) -> Result<()> {
         let (noticed, now) = (self.term.lock().noticed, Instant::now());
         if noticed.is_some_and(|noticed| now - noticed < self.lifetime(context) / RENEWALS) {
             return Ok(());
@@ -40,7 +36,7 @@ impl<R: JobRow> Lease<R> {
     }
 
     /// Removes this run's notice, unless a deletion may still arrive. A notice that is left only ages.
-    pub(crate) async fn withdraw_notice(&self, context: &Context, repository: &RepositoryRecord) {
+    pub async fn withdraw_notice(&self, context: &Context, repository: &RepositoryRecord) {
         let has_notice = !self.is_deleting() && self.term.lock().noticed.take().is_some();
         if has_notice
             && let Err(error) =
@@ -51,11 +47,7 @@ impl<R: JobRow> Lease<R> {
     }
 
     /// Counts the deletions of earlier runs as this run's, so that it [waits](Self::settle) for them too.
-    pub(crate) async fn inherit_deletions(
-        &self,
-        context: &Context,
-        repository: &RepositoryRecord,
-    ) -> Result<()> {
+    pub async fn inherit_deletions(&self, context: &Context, repository: &RepositoryRecord) -> Result<()> {
         let rest = get_remaining_notice(context, repository, self.lifetime(context)).await?;
         let mut term = self.term.lock();
         term.unsettled_until = term.unsettled_until.max(Some(Instant::now() + rest));
@@ -77,10 +69,7 @@ pub(crate) async fn get_remaining_notice(
 
 /// Fails while a deletion by another installation may still arrive.
 #[boxed]
-pub(crate) async fn refuse_announced_deletions(
-    context: &Context,
-    repository: &RepositoryRecord,
-) -> Result<()> {
+pub async fn refuse_announced_deletions(context: &Context, repository: &RepositoryRecord) -> Result<()> {
     let rest = get_remaining_notice(context, repository, context.settings.lease_lifetime).await?;
     if rest.is_zero() {
         return Ok(());

@@ -10,22 +10,22 @@ const RUNS: u64 = 3;
 const NAMED: usize = 4;
 
 #[derive(Debug, Default)]
-pub(crate) struct FailedDeletions(Vec<Error>);
+pub struct FailedDeletions(Vec<Error>);
 
 impl FailedDeletions {
     /// Adds the failures of one batch. Returns whether the run should go on.
-    pub(crate) fn add(&mut self, failed: &[Error]) -> bool {
+    pub fn add(&mut self, failed: &[Error]) -> bool {
         metrics::counter!("braid_failed_deletions_total").increment(failed.len() as u64);
         self.0.extend_from_slice(failed);
         self.0.len() < MOST
     }
 
-    pub(crate) fn is_empty(&self) -> bool {
+    pub fn is_empty(&self) -> bool {
         self.0.is_empty()
     }
 
     /// Fails if an object is left. `again` tells how to start the job again.
-    pub(crate) fn report(&self, runs_since_progress: u64, again: &str) -> Result<()> {
+    pub fn report(&self, runs_since_progress: u64, again: &str) -> Result<()> {
         let Some((first, others)) = self.0.split_first() else { return Ok(()) };
         let address = first.subject();
         let others: Vec<_> =

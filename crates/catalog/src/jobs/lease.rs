@@ -31,7 +31,7 @@ use crate::view::scan_all;
 const DELETING: &str = "deleting";
 
 /// The row of a job. Each kind keeps its lease in fields of its own.
-pub(crate) trait JobRow: JobBytes + Clone + Send + Sync + 'static {
+pub trait JobRow: JobBytes + Clone + Send + Sync + 'static {
     /// Whether its runs delete in a bucket.
     const DELETES: bool = false;
 
@@ -48,7 +48,7 @@ pub(crate) trait JobRow: JobBytes + Clone + Send + Sync + 'static {
     /// Changes the fence for a new run by `holder`. No other run has the number `unique`.
     fn begin_run(&mut self, holder: Holder, unique: u64);
 
-    /// Returns the number of runs since one has stored progress, that one included. It [limits retries](super::retries).
+    /// Returns the number of runs since one has stored progress, that one included. It [limits retries](crate::jobs::retries).
     fn runs_since_progress(&self) -> u64 {
         0
     }
@@ -77,7 +77,7 @@ pub(crate) trait JobRow: JobBytes + Clone + Send + Sync + 'static {
 }
 
 /// How the row of a job is stored.
-pub(crate) trait JobBytes: Sized {
+pub trait JobBytes: Sized {
     fn read(key: &[u8], row: &[u8]) -> Result<Self>;
 
     fn write(&self) -> Bytes;
@@ -95,7 +95,7 @@ impl<R: Row> JobBytes for R {
 
 /// One run's hold on a job. Clones share it.
 #[derive(Debug, Clone)]
-pub(crate) struct Lease<R = LeaseRecord> {
+pub struct Lease<R = LeaseRecord> {
     key: Bytes,
     fence: u64,
     pub(super) term: Arc<Mutex<Term>>,
@@ -111,13 +111,13 @@ pub(super) struct Term {
     runs_since_progress: u64,
     /// The time until which a deletion of this run may reach the bucket.
     pub(super) unsettled_until: Option<Instant>,
-    /// A moment before this run last wrote its [notice](super::deletion_notice).
+    /// A moment before this run last wrote its [notice](crate::jobs::deletion_notice).
     pub(super) noticed: Option<Instant>,
 }
 
 impl<R: JobRow> Lease<R> {
     /// Returns the lease that a row gives to its latest run.
-    pub(crate) fn of(key: Bytes, row: &R) -> Self {
+    pub fn of(key: Bytes, row: &R) -> Self {
         let term = Term {
             asked: Instant::now(),
             until: row.leased_until(),
@@ -129,7 +129,7 @@ impl<R: JobRow> Lease<R> {
     }
 
     /// Gives a row to a new run, from the commit of `txn` on. The row must be new or [free](JobRow::is_free).
-    pub(crate) fn grant(context: &Context, txn: &mut dyn Transaction, key: Bytes, row: &mut R) -> Self {
+    pub fn grant(context: &Context, txn: &mut dyn Transaction, key: Bytes, row: &mut R) -> Self {
         let (fence, until) = (row.fence(), row.leased_until());
         // Transactions that race can have one timestamp. A run that deletes must never pass for another, which was abandoned.
         let unique =
@@ -142,7 +142,7 @@ impl<R: JobRow> Lease<R> {
 
     /// Takes note of how the commit that [grants](Self::grant) this lease has ended. If that is unknown, the run must not begin,
     /// and this process may begin another at once.
-    pub(crate) fn note_grant(&self, context: &Context, committed: &Result<Attempt<()>>) {
+    pub fn note_grant(&self, context: &Context, committed: &Result<Attempt<()>>) {
         match committed {
             Ok(Attempt::Done(())) => context.abandoned_runs.forget(&self.key),
             Err(error) if error.code() == Code::OutcomeUnknown => {
@@ -154,7 +154,7 @@ impl<R: JobRow> Lease<R> {
     }
 
     /// Ends this run without the store, which has failed. This process may begin the next one once no deletion is in flight.
-    pub(crate) fn abandon(&self, context: &Context) {
+    pub fn abandon(&self, context: &Context) {
         self.note_end(context, None);
     }
 
@@ -164,26 +164,26 @@ impl<R: JobRow> Lease<R> {
         context.abandoned_runs.add(self.key.clone(), run, self.lifetime(context));
     }
 
-    pub(crate) fn key(&self) -> &Bytes {
+    pub fn key(&self) -> &Bytes {
         &self.key
     }
 
-    pub(crate) fn fence(&self) -> u64 {
+    pub fn fence(&self) -> u64 {
         self.fence
     }
 
-    pub(crate) fn lost(&self) -> Error {
+    pub fn lost(&self) -> Error {
         R::lost(&self.key)
     }
 
     /// Decodes the job's row; `None` if the job has ended, or belongs to another run.
-    pub(crate) fn held(&self, row: Option<Bytes>) -> Result<Option<R>> {
+    pub fn held(&self, row: Option<Bytes>) -> Result<Option<R>> {
         let row = row.map(|row| R::read(&self.key, &row)).transpose()?;
         Ok(row.filter(|row| row.is_open() && row.fence() == self.fence))
     }
 
     /// Notes that a transaction which began after `asked` has stored this renewal.
-    pub(crate) fn note_renewal(&self, asked: Instant, row: &R) {
+    pub fn note_renewal(&self, asked: Instant, row: &R) {
         let mut term = self.term.lock();
         *term = Term {
             asked,
@@ -194,7 +194,7 @@ impl<R: JobRow> Lease<R> {
     }
 
     /// Returns whether a deletion of this run may still reach the bucket.
-    pub(crate) fn is_deleting(&self) -> bool {
+    pub fn is_deleting(&self) -> bool {
         !self.time_to_settle().is_zero()
     }
 
@@ -205,22 +205,22 @@ impl<R: JobRow> Lease<R> {
             .map_or(Duration::ZERO, |until| until.saturating_duration_since(Instant::now()))
     }
 
-    pub(crate) fn runs_since_progress(&self) -> u64 {
+    pub fn runs_since_progress(&self) -> u64 {
         self.term.lock().runs_since_progress
     }
 
     /// Returns whether a renewal is due although the store's clock does not show it, because that stands still.
-    pub(crate) fn is_due_by_timer(&self, context: &Context, interval: Duration) -> bool {
+    pub fn is_due_by_timer(&self, context: &Context, interval: Duration) -> bool {
         context.is_clock_standing() && self.term.lock().asked.elapsed() >= interval
     }
 
-    pub(crate) fn lifetime(&self, context: &Context) -> Duration {
+    pub fn lifetime(&self, context: &Context) -> Duration {
         R::lifetime(&self.key, &context.settings)
     }
 
     /// Runs `work`, and calls `beat` after each `interval` to renew the lease. If that returns `false`, the work is dropped and
     /// the result is `None`. A transient error of `beat` is ignored: the store may be back soon, and otherwise the lease expires.
-    pub(crate) async fn while_held<T, F: Future<Output = Result<bool>>>(
+    pub async fn while_held<T, F: Future<Output = Result<bool>>>(
         &self,
         interval: Duration,
         work: impl Future<Output = Result<T>>,
@@ -245,7 +245,7 @@ impl<R: JobRow> Lease<R> {
 
     /// Deletes within the first half of the lease. A request without an answer has the other half to arrive, so none is left in
     /// flight when another run begins. This run must [settle](Self::settle) before it lets anyone write the same names.
-    pub(crate) async fn delete(
+    pub async fn delete(
         &self,
         context: &Context,
         repository: RepositoryId,
@@ -271,7 +271,7 @@ impl<R: JobRow> Lease<R> {
     }
 
     /// Waits until no deletion of this run can reach the bucket any more, and calls `renew` meanwhile.
-    pub(crate) async fn settle<F: Future<Output = Result<()>>>(
+    pub async fn settle<F: Future<Output = Result<()>>>(
         &self,
         context: &Context,
         repository: &RepositoryRecord,
@@ -290,7 +290,7 @@ impl<R: JobRow> Lease<R> {
 #[boxed]
 impl<R: JobRow> Lease<R> {
     /// Begins a run of a job, and returns its row too. `None` if it has ended, or another run has it.
-    pub(crate) async fn take(context: &Context, key: Bytes) -> Result<Option<(Self, R)>> {
+    pub async fn take(context: &Context, key: Bytes) -> Result<Option<(Self, R)>> {
         match Self::try_take(context, key.clone()).await {
             // Each attempt can count as a run without progress, so further ones are left to the scheduler.
             Err(error) if error.code() == Code::OutcomeUnknown => Self::try_take(context, key).await,
@@ -314,7 +314,7 @@ impl<R: JobRow> Lease<R> {
     }
 
     /// Makes a transaction conditional on this run holding the job.
-    pub(crate) async fn check(&self, txn: &mut dyn Transaction) -> Result<()> {
+    pub async fn check(&self, txn: &mut dyn Transaction) -> Result<()> {
         self.held(txn.get(&self.key).await?)?.ok_or_else(|| self.lost())?;
         txn.lock(self.key.clone());
         Ok(())
@@ -322,7 +322,7 @@ impl<R: JobRow> Lease<R> {
 
     /// Makes a transaction change the job's row, and renew the lease for `time` from now. Returns the row; `None` if this run has
     /// lost the job.
-    pub(crate) async fn renew(
+    pub async fn renew(
         &self,
         context: &Context,
         txn: &mut dyn Transaction,
@@ -337,7 +337,7 @@ impl<R: JobRow> Lease<R> {
     }
 
     /// [Renews](Self::renew) the lease in a transaction of its own. The change may be applied twice.
-    pub(crate) async fn hold_for(
+    pub async fn hold_for(
         &self,
         context: &Context,
         time: Duration,
@@ -355,7 +355,7 @@ impl<R: JobRow> Lease<R> {
     }
 
     /// Stores a run's progress, and renews the lease for its lifetime. Returns whether the run still has the job.
-    pub(crate) async fn save(
+    pub async fn save(
         &self,
         context: &Context,
         progress: &(dyn for<'c> Fn(&'c mut R) + Sync),
@@ -368,7 +368,7 @@ impl<R: JobRow> Lease<R> {
     }
 
     /// Ends this run with a last change of its row. Another run may begin after `pause`. Returns whether this one still had the job.
-    pub(crate) async fn release(
+    pub async fn release(
         &self,
         context: &Context,
         pause: Duration,
@@ -383,7 +383,7 @@ impl<R: JobRow> Lease<R> {
     }
 
     /// Renews the lease if less than half of its lifetime is left. Fails if this run has lost the job.
-    pub(crate) async fn keep(&self, context: &Context) -> Result<()> {
+    pub async fn keep(&self, context: &Context) -> Result<()> {
         let (until, half) = (self.term.lock().until, self.lifetime(context) / 2);
         let is_due = until.since(context.now()) <= half || self.is_due_by_timer(context, half);
         let is_held = !is_due || self.save(context, &|_| {}).await?;
@@ -404,17 +404,17 @@ fn store<R: JobRow>(
 }
 
 /// Returns the rows of the jobs in a range, with their keys.
-pub(crate) async fn load_job_rows<R: JobRow>(context: &Context, range: KeyRange) -> Result<Vec<(Bytes, R)>> {
+pub async fn load_job_rows<R: JobRow>(context: &Context, range: KeyRange) -> Result<Vec<(Bytes, R)>> {
     scan_all(&context.snapshot().await?, range, |key, row| Ok((key.clone(), R::read(key, row)?))).await
 }
 
 /// Returns whether this process is deleting in a repository's bucket. The clock of an embedded store is the machine's, so a
 /// jump can make that deletion's deadline pass early.
-pub(crate) fn is_deleting_here(context: &Context, repository: RepositoryId) -> bool {
+pub fn is_deleting_here(context: &Context, repository: RepositoryId) -> bool {
     context.reservations.is_reserved(DELETING, Resource::Repository(repository))
 }
 
 /// Returns the error of a run that has lost its job, for the kinds that have none of their own.
-pub(crate) fn taken_over(job: &str) -> Error {
+pub fn taken_over(job: &str) -> Error {
     Error::new(Code::Conflict, job, format!("the {job} has ended, or another run has taken it over"))
 }

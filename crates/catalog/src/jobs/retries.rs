@@ -18,12 +18,12 @@ const BACKOFF: Backoff =
     Backoff { first: Duration::from_secs(1), longest: Duration::from_secs(30), jitter: (1.0, 1.0) };
 
 /// Returns the pause after the run with this number, counted from 1, has failed; `None` if the job ends with the error.
-pub(crate) fn pause_after(run: u64, error: &Error) -> Option<Duration> {
+pub fn pause_after(run: u64, error: &Error) -> Option<Duration> {
     (is_transient(error) && run < RUNS).then(|| BACKOFF.compute_pause(run as u32, 0))
 }
 
 /// Refuses a run that comes after the last one, which has therefore not ended in order.
-pub(crate) fn check_run(run: u64, job: &str) -> Result<()> {
+pub fn check_run(run: u64, job: &str) -> Result<()> {
     if run <= RUNS {
         return Ok(());
     }
@@ -39,7 +39,7 @@ fn is_transient(error: &Error) -> bool {
 impl<R: JobRow> Lease<R> {
     /// Leaves a job to a later run if the rule says so, and stores the `trouble` for people to see. Returns `false` if the caller
     /// must end the job with the error instead.
-    pub(crate) async fn postpone(
+    pub async fn postpone(
         &self,
         context: &Context,
         error: &Error,

@@ -21,7 +21,7 @@ const MOST_SLOTS: u64 = 4;
 
 /// The work of a task on one repository.
 #[boxed]
-pub(crate) trait Job: Send + Sync {
+pub trait Job: Send + Sync {
     fn repository(&self) -> RepositoryId;
 
     /// Does what is safe without the lease, and returns whether work is left.
@@ -35,7 +35,7 @@ pub(crate) trait Job: Send + Sync {
 ///
 /// # Errors
 /// The failure of one job. The others are still done.
-pub(crate) async fn share_jobs<J: Job>(context: &Context, task: Task, jobs: &[J]) -> Result<bool> {
+pub async fn share_jobs<J: Job>(context: &Context, task: Task, jobs: &[J]) -> Result<bool> {
     let (queue, mut slots) = (Mutex::new(jobs.iter()), Vec::new());
     for slot in 0..budget().scale_cache(MOST_SLOTS).max(FEWEST_SLOTS) {
         if let Some(reserved) = context.reservations.reserve(task.name(), Resource::Slot(slot)) {

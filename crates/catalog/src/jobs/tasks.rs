@@ -1,6 +1,6 @@
 //! The periodic tasks of upkeep, each of which is a job that never ends.
 //!
-//! A process keeps the [lease](super::lease) of a whole task between its runs. A task may belong to a worker. Other processes
+//! A process keeps the [lease](crate::jobs::lease) of a whole task between its runs. A task may belong to a worker. Other processes
 //! then stand by: they release its lease, and take it only after it has been free for one lifetime.
 
 use std::time::Duration;
@@ -22,7 +22,7 @@ const COPIES_LIFETIME: Duration = Duration::from_secs(5);
 
 /// A background task that runs under a lease.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
-pub(crate) enum Task {
+pub enum Task {
     /// Destroying dropped data.
     CleanUp,
     /// Discarding old versions in the key-value store.
@@ -39,9 +39,9 @@ pub(crate) enum Task {
 
 impl Task {
     /// The tasks that processes [share](crate::jobs::shared_tasks) by repository.
-    pub(crate) const SHARED: [Self; 3] = [Self::CleanUp, Self::Packs, Self::Events];
+    pub const SHARED: [Self; 3] = [Self::CleanUp, Self::Packs, Self::Events];
 
-    pub(crate) fn name(self) -> &'static str {
+    pub fn name(self) -> &'static str {
         match self {
             Self::CleanUp => "clean-up",
             Self::OldVersions => "garbage",
@@ -91,12 +91,12 @@ impl JobRow for LeaseRecord {
 }
 
 /// Takes the lease of a task; `None` while another node has it.
-pub(crate) async fn take_lease(context: &Context, task: Task) -> Result<Option<Lease>> {
+pub async fn take_lease(context: &Context, task: Task) -> Result<Option<Lease>> {
     take_lease_for(context, task, None).await
 }
 
 /// Takes the lease of a task for one repository, or for all.
-pub(crate) async fn take_lease_for(
+pub async fn take_lease_for(
     context: &Context,
     task: Task,
     repository: Option<RepositoryId>,
@@ -146,7 +146,7 @@ pub async fn release_leases(context: &Context) -> Result<()> {
 
 impl Lease {
     /// Ends the lease of a repository, so that any process can do its next job.
-    pub(crate) async fn end(self, context: &Context) -> Result<()> {
+    pub async fn end(self, context: &Context) -> Result<()> {
         let ending = async {
             let mut txn = context.begin().await?;
             self.check(&mut *txn).await?;

@@ -27,15 +27,15 @@ const CHECKED_ROUND: usize = 64;
 const MARKED: usize = 1000;
 
 /// A repository to visit.
-pub(crate) struct Visit {
-    pub(crate) repository: RepositoryRecord,
+pub struct Visit {
+    pub repository: RepositoryRecord,
     /// Whether its mark is due. Otherwise the round has come to it.
-    pub(crate) is_due: bool,
+    pub is_due: bool,
     mark: Option<Bytes>,
 }
 
 /// Marks the repositories that this process has changed.
-pub(crate) async fn mark_changed(context: &Context) -> Result<()> {
+pub async fn mark_changed(context: &Context) -> Result<()> {
     let mut changed: Vec<_> = context.tails.changed.lock().drain().collect();
     changed.sort_unstable();
     for (index, some) in changed.chunks(MARKED).enumerate() {
@@ -54,7 +54,7 @@ pub(crate) async fn mark_changed(context: &Context) -> Result<()> {
 }
 
 /// Returns the active repositories that a run of `task` is to visit, and advances its round.
-pub(crate) async fn find_visits(context: &Context, task: Task) -> Result<Vec<Visit>> {
+pub async fn find_visits(context: &Context, task: Task) -> Result<Vec<Visit>> {
     let (mut txn, now, task) = (context.begin().await?, context.now().seconds, task.name());
     let marks = scan_all(&txn, visit::range(task), |key, row| {
         Ok((key.clone(), row.clone(), VisitRecord::from_row(row)?.due))
@@ -89,10 +89,7 @@ pub(crate) async fn find_visits(context: &Context, task: Task) -> Result<Vec<Vis
 }
 
 /// Returns the next repositories in a task's round of those that have checks.
-pub(crate) async fn take_next_checked(
-    context: &Context,
-    task: &str,
-) -> Result<Vec<(Bytes, CheckedRepository)>> {
+pub async fn take_next_checked(context: &Context, task: &str) -> Result<Vec<(Bytes, CheckedRepository)>> {
     let mut txn = context.begin().await?;
     let next = advance_round(&mut txn, task, check::checked_range(), CHECKED_ROUND).await?;
     let _ = finish(txn, task).await?;
@@ -100,7 +97,7 @@ pub(crate) async fn take_next_checked(
 }
 
 /// Returns the next repositories in a task's round of all whose rows can be read.
-pub(crate) async fn take_next_repositories(context: &Context, task: &str) -> Result<Vec<RepositoryRecord>> {
+pub async fn take_next_repositories(context: &Context, task: &str) -> Result<Vec<RepositoryRecord>> {
     let mut txn = context.begin().await?;
     let next = advance_round(&mut txn, task, record::repository::range(""), ROUND).await?;
     let _ = finish(txn, task).await?;
@@ -108,12 +105,7 @@ pub(crate) async fn take_next_repositories(context: &Context, task: &str) -> Res
 }
 
 /// Ends a visit. The repository is visited next at the time `again`, or when it has changed.
-pub(crate) async fn end_visit(
-    context: &Context,
-    task: Task,
-    visit: &Visit,
-    again: Option<Time>,
-) -> Result<()> {
+pub async fn end_visit(context: &Context, task: Task, visit: &Visit, again: Option<Time>) -> Result<()> {
     let due = visit.mark.as_deref().map(VisitRecord::from_row).transpose()?.map(|mark| mark.due);
     if due == again.map(|time| time.seconds) {
         return Ok(());

@@ -11,7 +11,7 @@ const DAY_SECONDS: i64 = 24 * 3600;
 /// Branches that match a pattern expire once their heads have not moved for some days.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct BranchExpiryRule {
-    /// A pattern of names, as for [protection](super::protection::Protection::new).
+    /// A pattern of names, as for [protection](crate::Protection::new).
     pub pattern: String,
     /// The number of days; at least 1.
     pub days: u32,
@@ -26,7 +26,7 @@ pub struct BranchExpiry {
 
 impl BranchExpiry {
     /// Returns whether a rule lets a branch expire that has been idle since this time.
-    pub(crate) fn is_due(&self, branch: &BranchName, idle_since: Time, now: Time) -> bool {
+    pub fn is_due(&self, branch: &BranchName, idle_since: Time, now: Time) -> bool {
         let matching =
             self.rules.iter().filter(|rule| fits(rule.pattern.as_bytes(), branch.as_str().as_bytes()));
         let days = matching.map(|rule| rule.days).max();
@@ -34,7 +34,7 @@ impl BranchExpiry {
     }
 
     /// Rejects too many rules, and names a rule that is invalid or repeated.
-    pub(crate) fn check(&self) -> Result<()> {
+    pub fn check(&self) -> Result<()> {
         let most = limits::PROTECTION_PATTERNS;
         if self.rules.len() > most {
             let message =

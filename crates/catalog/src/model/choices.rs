@@ -2,9 +2,8 @@
 
 use std::sync::Arc;
 
-use braid_types::{Code, Error, IdentityHasher, PathPattern, Result, limits};
-
 use braid_tree::Side as MergeSide;
+use braid_types::{Code, Error, IdentityHasher, PathPattern, Result, limits};
 
 /// Resolves the conflicts of paths that match patterns. If several match a path, the last one wins.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -41,7 +40,7 @@ impl Choices {
     }
 
     /// Checks the limit on the number of choices.
-    pub(crate) fn check(&self) -> Result<()> {
+    pub fn check(&self) -> Result<()> {
         let most = limits::CONFLICT_CHOICES;
         if self.0.len() <= most {
             return Ok(());
@@ -52,7 +51,7 @@ impl Choices {
 
     /// Adds the choices to a request's identity. An empty list adds nothing, so older requests keep their
     /// identity.
-    pub(crate) fn identify(&self, hasher: IdentityHasher) -> IdentityHasher {
+    pub fn identify(&self, hasher: IdentityHasher) -> IdentityHasher {
         self.0.iter().fold(hasher, |hasher, (pattern, side)| {
             hasher.string(pattern.as_str()).int64(match side {
                 MergeSide::Dest => 1,

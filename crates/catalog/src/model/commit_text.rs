@@ -3,7 +3,6 @@
 use std::collections::BTreeMap;
 
 use braid_packs::LinkKind;
-pub(crate) use braid_packs::STRATEGY_KEY;
 use braid_tree::TreeId;
 use braid_types::{COMMIT_VERSION, Commit, CommitId, IdentityHasher, Result, Time};
 
@@ -39,7 +38,7 @@ impl CommitText {
     }
 
     /// Checks the text against the limits of a commit.
-    pub(crate) fn check(&self) -> Result<()> {
+    pub fn check(&self) -> Result<()> {
         Commit::check_limits(&self.committer, &self.message, &self.metadata)
     }
 
@@ -49,7 +48,7 @@ impl CommitText {
     }
 
     /// Adds the time, if set, to a request's identity.
-    pub(crate) fn identify_time(&self, hasher: IdentityHasher) -> IdentityHasher {
+    pub fn identify_time(&self, hasher: IdentityHasher) -> IdentityHasher {
         self.time.into_iter().fold(hasher, |hasher, time| hasher.int64(time.seconds))
     }
 
@@ -57,7 +56,7 @@ impl CommitText {
     /// parents'. It gets none of the keys by which a commit claims to have merged or undone another, or to have other writers, even if the text was copied from one.
     ///
     /// `writers` are the users whose content it takes without having their commits as ancestors. Their approvals do not count for it.
-    pub(crate) fn commit(
+    pub fn commit(
         mut self,
         now: Time,
         parents: &[(CommitId, u32)],

@@ -66,7 +66,7 @@ pub(crate) fn unexpected_changes(branch: &BranchName) -> Error {
 }
 
 /// Returns two different commits as a message names them: short, unless they would then look the same.
-pub(crate) fn told_apart(one: CommitId, other: CommitId) -> [String; 2] {
+pub fn told_apart(one: CommitId, other: CommitId) -> [String; 2] {
     if one.short() == other.short() { [one.to_hex(), other.to_hex()] } else { [one.short(), other.short()] }
 }
 

@@ -21,3 +21,19 @@ pub enum ImportSource {
         destination: ObjectPath,
     },
 }
+
+impl ImportSource {
+    /// Returns the destination directory, if the source is a prefix.
+    pub fn directory(&self) -> Option<&PathPrefix> {
+        match self {
+            Self::Prefix { destination, .. } => Some(destination),
+            Self::Object { .. } => None,
+        }
+    }
+
+    pub fn uri(&self) -> &str {
+        match self {
+            Self::Prefix { uri, .. } | Self::Object { uri, .. } => uri,
+        }
+    }
+}

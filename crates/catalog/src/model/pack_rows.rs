@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use braid_types::{Code, Error, Result};
 
-pub(crate) const PACKS_KEY: &str = ".braid.packs";
+pub const PACKS_KEY: &str = ".braid.packs";
 
 /// Returns whether the metadata of a repository allows one row for a large directory.
 pub(crate) fn allows_prefix_rows(metadata: &BTreeMap<String, String>) -> Result<bool> {

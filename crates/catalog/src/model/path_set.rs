@@ -5,12 +5,12 @@ use bytes::Bytes;
 
 /// Objects and directories, as ordered intervals of paths that do not overlap.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub(crate) struct PathSet(Vec<Bounds>);
+pub struct PathSet(Vec<Bounds>);
 
 impl PathSet {
     /// Creates a set from names. `a/` is a directory, `a` is an object and the directory `a/`, and the empty
     /// name is everything.
-    pub(crate) fn new<'a>(names: impl IntoIterator<Item = &'a str>) -> Self {
+    pub fn new<'a>(names: impl IntoIterator<Item = &'a str>) -> Self {
         let mut intervals = Vec::new();
         for name in names {
             if name.is_empty() || name.ends_with('/') {
@@ -40,17 +40,17 @@ impl PathSet {
         &self.0
     }
 
-    pub(crate) fn contains(&self, path: &str) -> bool {
+    pub fn contains(&self, path: &str) -> bool {
         self.interval_of(path).is_some()
     }
 
     /// Returns whether the set has every path that begins with `prefix`.
-    pub(crate) fn contains_prefix(&self, prefix: &str) -> bool {
+    pub fn contains_prefix(&self, prefix: &str) -> bool {
         self.interval_of(prefix).is_some_and(|interval| end(&under(prefix)) <= end(interval))
     }
 
     /// Returns whether the set has any path that begins with `prefix`.
-    pub(crate) fn meets_prefix(&self, prefix: &str) -> bool {
+    pub fn meets_prefix(&self, prefix: &str) -> bool {
         let first = self.0.get(self.0.partition_point(|interval| !ends_after(interval, prefix.as_bytes())));
         first.is_some_and(|first| ends_after(&under(prefix), first.from.as_deref().unwrap_or_default()))
     }

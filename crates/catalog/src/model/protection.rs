@@ -37,7 +37,7 @@ impl Protection {
     }
 
     /// Creates rules from stored patterns.
-    pub(crate) fn stored(patterns: Vec<String>) -> Self {
+    pub fn stored(patterns: Vec<String>) -> Self {
         Self(patterns.into())
     }
 

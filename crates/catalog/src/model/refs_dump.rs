@@ -22,19 +22,19 @@ pub struct RefsManifest {
     pub tags: MetarangeId,
 }
 
-pub(crate) const COMMITS: Labels = Labels {
+pub const COMMITS: Labels = Labels {
     entity: "commit",
     schema_name: "io.treeverse.lakefs.graveler.CommitData",
     schema_definition: include_str!("refs_dump/commit_data.json"),
 };
 
-pub(crate) const BRANCHES: Labels = Labels {
+pub const BRANCHES: Labels = Labels {
     entity: "branch",
     schema_name: "io.treeverse.lakefs.graveler.BranchData",
     schema_definition: include_str!("refs_dump/branch_data.json"),
 };
 
-pub(crate) const TAGS: Labels = Labels {
+pub const TAGS: Labels = Labels {
     entity: "tag",
     schema_name: "io.treeverse.lakefs.graveler.TagData",
     schema_definition: include_str!("refs_dump/tag_data.json"),
@@ -82,7 +82,7 @@ struct RefData {
 }
 
 /// Encodes a commit as a dump record.
-pub(crate) fn commit_record(id: &CommitId, commit: &Commit) -> Result<Record> {
+pub fn commit_record(id: &CommitId, commit: &Commit) -> Result<Record> {
     let generation = i32::try_from(commit.generation).map_err(|_| {
         let message =
             format!("commit '{}' has generation {}; a dump holds 31 bits", id.short(), commit.generation);
@@ -103,12 +103,12 @@ pub(crate) fn commit_record(id: &CommitId, commit: &Commit) -> Result<Record> {
 }
 
 /// Encodes a branch as a dump record.
-pub(crate) fn branch_record(name: &BranchName, head: &CommitId) -> Record {
+pub fn branch_record(name: &BranchName, head: &CommitId) -> Record {
     ref_record(name.as_str(), head)
 }
 
 /// Encodes a tag as a dump record.
-pub(crate) fn tag_record(name: &TagName, commit: &CommitId) -> Record {
+pub fn tag_record(name: &TagName, commit: &CommitId) -> Record {
     ref_record(name.as_str(), commit)
 }
 
@@ -132,7 +132,7 @@ fn timestamp(time: Time) -> Timestamp {
 ///
 /// # Errors
 /// [`Code::Corrupt`], which names file and record.
-pub(crate) fn read_commit(found: &LabelledRecord) -> Result<(CommitId, Result<Commit>)> {
+pub fn read_commit(found: &LabelledRecord) -> Result<(CommitId, Result<Commit>)> {
     let data: CommitData = decode(found)?;
     check_key(found, &data.id, &data.id)?;
     let id: CommitId = parse(found, &data.id)?;
@@ -170,7 +170,7 @@ fn convert_commit(found: &LabelledRecord, data: CommitData) -> Result<Commit> {
 ///
 /// # Errors
 /// [`Code::Corrupt`], [`Code::InvalidDump`]; they name file and record.
-pub(crate) fn read_branch(found: &LabelledRecord) -> Result<(BranchName, CommitId)> {
+pub fn read_branch(found: &LabelledRecord) -> Result<(BranchName, CommitId)> {
     let (name, head) = read_ref(found)?;
     Ok((BranchName::new(name).map_err(|error| invalid(found, error.message()))?, head))
 }
@@ -179,7 +179,7 @@ pub(crate) fn read_branch(found: &LabelledRecord) -> Result<(BranchName, CommitI
 ///
 /// # Errors
 /// As [`read_branch`].
-pub(crate) fn read_tag(found: &LabelledRecord) -> Result<(TagName, CommitId)> {
+pub fn read_tag(found: &LabelledRecord) -> Result<(TagName, CommitId)> {
     let (name, commit) = read_ref(found)?;
     Ok((TagName::new(name).map_err(|error| invalid(found, error.message()))?, commit))
 }
@@ -188,7 +188,7 @@ pub(crate) fn read_tag(found: &LabelledRecord) -> Result<(TagName, CommitId)> {
 ///
 /// # Errors
 /// [`Code::Corrupt`].
-pub(crate) fn read_ref(found: &LabelledRecord) -> Result<(String, CommitId)> {
+pub fn read_ref(found: &LabelledRecord) -> Result<(String, CommitId)> {
     let data: RefData = decode(found)?;
     check_key(found, &data.id, &data.commit_id)?;
     let commit = parse(found, &data.commit_id)?;
@@ -225,7 +225,7 @@ fn corrupt(found: &LabelledRecord, what: &str) -> Error {
 }
 
 /// Returns the error for a record that cannot be restored.
-pub(crate) fn invalid(found: &LabelledRecord, what: &str) -> Error {
+pub fn invalid(found: &LabelledRecord, what: &str) -> Error {
     refusal(Code::InvalidDump, found, what)
 }
 

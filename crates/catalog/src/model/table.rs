@@ -1,4 +1,4 @@
-//! Delta tables, as their paths show them. Tables of other formats are [units](super::unit).
+//! Delta tables, as their paths show them. Tables of other formats are [units](crate::model::unit).
 //!
 //! A table is a directory. One directory in it, its *log*, says which of its files make up each version.
 
@@ -9,13 +9,13 @@ use braid_types::{Code, Error, Result, TABLES_KEY};
 use super::unit::{directories_around, refuse_own_units};
 
 /// The directory of a Delta log, within that of its table.
-pub(crate) const DELTA_LOG: &str = "_delta_log/";
+pub const DELTA_LOG: &str = "_delta_log/";
 
 /// A Delta table.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) struct Table {
+pub struct Table {
     /// Its directory, which ends in `/`; empty at the top of a repository.
-    pub(crate) directory: String,
+    pub directory: String,
     /// The directory of its log.
     pub(crate) log: String,
 }
@@ -49,7 +49,7 @@ pub(crate) fn literal_pattern(path: &str) -> String {
 }
 
 /// Returns the tables whose log would be a directory around `path`, the outermost first.
-pub(crate) fn possible_logs(path: &str) -> impl Iterator<Item = Table> {
+pub fn possible_logs(path: &str) -> impl Iterator<Item = Table> {
     directories_around(path)
         .filter(|directory| path[directory.len()..].starts_with(DELTA_LOG))
         .map(Table::delta)

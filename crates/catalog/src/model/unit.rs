@@ -9,7 +9,7 @@ use braid_types::{Code, Error, PathPattern, Result};
 use super::table::Table;
 
 /// The key of a repository's metadata that names further units, as a JSON array of patterns.
-pub(crate) const UNITS_KEY: &str = ".braid.merge.units";
+pub const UNITS_KEY: &str = ".braid.merge.units";
 
 /// Maximum number of those patterns.
 const MOST_PATTERNS: usize = 64;

@@ -1,5 +1,5 @@
 //! Three-way merges of trees. Merges, reverts, cherry-picks, rollbacks, their previews and the merges of bases all take the steps
-//! in this file. Their requests are in [`heads`](super::heads), which publishes the tree.
+//! in this file. Their requests are in [`heads`](crate::operation::heads), which publishes the tree.
 //!
 //! | step | module |
 //! |---|---|

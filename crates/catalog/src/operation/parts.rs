@@ -28,9 +28,8 @@ use crate::ports::part_workers::PartWorkers;
 use crate::record::{BranchRecord, RepositoryRecord};
 use crate::view::sealed_rows::Renewal;
 use crate::view::{Changes, FoldPlan, View};
-use task::{PartTask, TreeWork, Work};
-
 pub(crate) use diff::DiffTrees;
+use task::{PartTask, TreeWork, Work};
 
 /// Computes a part of a tree or of a diff for another process.
 ///

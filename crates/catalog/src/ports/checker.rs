@@ -6,7 +6,8 @@ use std::sync::Arc;
 use braid_boxed::boxed;
 use braid_kv::KeyRange;
 use braid_types::{
-    Code, CommitId, Error, PathPattern, PullId, Reason, RepositoryId, RepositoryName, Result, upload_branch,
+    Code, CommitId, Error, IdentityHasher, PathPattern, PullId, Reason, RepositoryId, RepositoryName, Result,
+    upload_branch,
 };
 use bytes::Bytes;
 
@@ -43,7 +44,8 @@ macro_rules! kinds {
                 }
             }
 
-            pub(crate) fn from_name(name: &str) -> Option<Self> {
+            /// Returns the kind with this user-facing name.
+            pub fn from_name(name: &str) -> Option<Self> {
                 [$(Self::$kind,)*].into_iter().find(|kind| kind.name() == name)
             }
         }
@@ -180,14 +182,14 @@ pub struct Reviews {
     /// The statuses, by name and user.
     pub statuses: Vec<CommitStatus>,
     /// Where the approvals were read.
-    pub(crate) approval_rows: Option<KeyRange>,
+    pub approval_rows: Option<KeyRange>,
     /// What the keys of the statuses begin with. Whoever reports one locks this key.
-    pub(crate) status_lock: Option<Bytes>,
+    pub status_lock: Option<Bytes>,
 }
 
 impl Reviews {
     /// Reads them again from the same rows.
-    pub(crate) async fn read_from(&self, reads: &dyn Reads) -> Result<Self> {
+    pub async fn read_from(&self, reads: &dyn Reads) -> Result<Self> {
         let mut found = self.clone();
         if let Some(rows) = self.approval_rows.clone() {
             found.approvals = scan_all(reads, rows, |_, row| Approval::from_row(row)).await?;
@@ -227,7 +229,7 @@ pub trait Checker: Debug + Send + Sync {
         Ok(Standing::Final)
     }
 
-    /// Says that [hooks are due](crate::features::checks::due_hooks::run_due_hooks) in a repository.
+    /// Says that hooks are due in a repository.
     fn wake(&self, repository: &RepositoryName);
 }
 
@@ -239,7 +241,7 @@ pub(crate) struct Checked {
 }
 
 impl Change {
-    pub(crate) fn new(
+    pub fn new(
         kind: ChangeKind,
         (repository, settings): (&RepositoryRecord, Arc<CheckSettings>),
         by: &RequestContext,
@@ -332,7 +334,7 @@ impl Checked {
 }
 
 /// Returns the keys of a run: its own, then those of the indexes.
-pub(crate) fn run_keys(repository: &RepositoryId, run: &CheckRun) -> Vec<Bytes> {
+pub fn run_keys(repository: &RepositoryId, run: &CheckRun) -> Vec<Bytes> {
     let id = run.id.as_bytes();
     let mut keys = vec![CheckKey::Run.key(repository, &[id])];
     keys.extend(
@@ -347,7 +349,7 @@ pub(crate) fn run_keys(repository: &RepositoryId, run: &CheckRun) -> Vec<Bytes> 
     keys
 }
 
-pub(crate) fn run_rows(repository: &RepositoryId, mut run: CheckRun) -> Rows {
+pub fn run_rows(repository: &RepositoryId, mut run: CheckRun) -> Rows {
     let logs =
         RunLogs { logs: run.results.iter_mut().map(|result| std::mem::take(&mut result.log)).collect() };
     // An index has a row of its own, because a store may not keep empty values.
@@ -363,6 +365,15 @@ pub(crate) fn write_rows(txn: &mut dyn braid_kv::Transaction, rows: &Rows) {
             Some(row) => txn.put(key, row),
             None => txn.delete(key),
         }
+    }
+}
+
+impl CheckSettings {
+    /// Returns an id that differs for different settings.
+    pub fn revision(&self) -> String {
+        hex::encode(
+            &IdentityHasher::new().string(&self.required.document).int64(self.hooks as i64).finish()[..8],
+        )
     }
 }
 

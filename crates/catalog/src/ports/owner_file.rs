@@ -30,18 +30,18 @@ pub trait OwnerStore: Send + Sync {
 
 /// The installation that a file names.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) struct NamespaceOwner {
-    pub(crate) id: u64,
+pub struct NamespaceOwner {
+    pub id: u64,
     /// The location in which its servers look for the next take-over; empty if that is unknown.
-    pub(crate) storage: String,
+    pub storage: String,
 }
 
 impl NamespaceOwner {
-    fn encode(&self) -> Bytes {
+    pub fn encode(&self) -> Bytes {
         with_checksum(&[&self.id.to_be_bytes()[..], self.storage.as_bytes()].concat())
     }
 
-    fn decode(file: &[u8]) -> Option<Self> {
+    pub fn decode(file: &[u8]) -> Option<Self> {
         let (id, rest) = file.split_first_chunk::<8>()?;
         let storage = String::from_utf8(rest[..rest.len().saturating_sub(8)].to_vec()).ok()?;
         let owner = Self { id: u64::from_be_bytes(*id), storage };
@@ -55,7 +55,7 @@ pub(super) fn with_checksum(body: &[u8]) -> Bytes {
 }
 
 /// One owner file. It is displayed as its URI.
-pub(crate) struct OwnerFile<'a> {
+pub struct OwnerFile<'a> {
     store: &'a dyn OwnerStore,
     location: &'a str,
     key: String,
@@ -67,12 +67,12 @@ impl<'a> OwnerFile<'a> {
     }
 
     /// Returns the file that says who may delete in a storage namespace, or in the folder of a backup.
-    pub(crate) fn of_namespace(store: &'a dyn OwnerStore, location: &'a str) -> Self {
+    pub fn of_namespace(store: &'a dyn OwnerStore, location: &'a str) -> Self {
         Self { store, location, key: "_braid/gc/owner/id".to_owned() }
     }
 
     /// Returns the file in a default storage location that says who may accept writes.
-    pub(crate) fn of_installation(store: &'a dyn OwnerStore, location: &'a str) -> Self {
+    pub fn of_installation(store: &'a dyn OwnerStore, location: &'a str) -> Self {
         Self { store, location, key: format!("_braid/installations/{}", store.installation()) }
     }
 
@@ -80,7 +80,7 @@ impl<'a> OwnerFile<'a> {
     ///
     /// # Errors
     /// [`Code::PreconditionFailed`] if the file is empty or damaged.
-    pub(crate) async fn read(&self) -> Result<Option<NamespaceOwner>> {
+    pub async fn read(&self) -> Result<Option<NamespaceOwner>> {
         self.read_as(NamespaceOwner::decode).await
     }
 
@@ -94,7 +94,7 @@ impl<'a> OwnerFile<'a> {
         Err(self.unusable("is empty or damaged"))
     }
 
-    pub(crate) async fn write(&self, owner: &NamespaceOwner) -> Result<()> {
+    pub async fn write(&self, owner: &NamespaceOwner) -> Result<()> {
         self.write_bytes(owner.encode()).await
     }
 

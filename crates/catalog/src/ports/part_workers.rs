@@ -11,7 +11,7 @@ pub trait PartWorkers: Send + Sync + 'static {
     /// alone.
     fn parts(&self) -> usize;
 
-    /// Computes a part through [`compute_task`](crate::maintenance::worker_tasks::compute_task) in another process, on
+    /// Computes a part through `compute_task` in another process, on
     /// the same stores.
     ///
     /// # Errors

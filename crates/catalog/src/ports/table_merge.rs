@@ -17,7 +17,7 @@ const EARLIER_COMMITS: usize = 1 << 16;
 const SOURCE_COMMITS: usize = 256;
 
 /// A path with its entries in the base and in a side.
-type PathChange = (String, [Option<Entry>; 2]);
+pub(crate) type PathChange = (String, [Option<Entry>; 2]);
 
 /// One of the three trees of a merge.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

@@ -84,7 +84,7 @@ impl InstallationRole {
 }
 
 /// What one process knows about the role of its installation.
-pub(crate) struct RoleLease {
+pub struct RoleLease {
     kv: Arc<dyn Kv>,
     storage: Arc<dyn Storage>,
     clock: Arc<dyn Clock>,
@@ -216,7 +216,7 @@ impl RoleLease {
 
     /// Returns the number that distinguishes this installation's page tokens. Only a restore or a move changes it.
     #[boxed]
-    pub(crate) async fn token_salt(&self) -> Result<u64> {
+    pub async fn token_salt(&self) -> Result<u64> {
         let read = || async {
             let row = self.kv.snapshot().await?.get(&ownership::key()).await?;
             decode(row.as_ref()).map(|own| own.token_salt)

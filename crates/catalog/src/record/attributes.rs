@@ -28,6 +28,6 @@ pub(crate) fn commit_key(repository: &RepositoryId, id: &CommitId) -> Bytes {
     key::key(Table::Attributes, &[repository.as_bytes(), b"c", id.as_bytes()])
 }
 
-pub(crate) fn range(repository: &RepositoryId) -> KeyRange {
+pub fn range(repository: &RepositoryId) -> KeyRange {
     KeyRange::prefix(&key::key(Table::Attributes, &[repository.as_bytes()]))
 }

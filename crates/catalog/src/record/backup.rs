@@ -69,7 +69,7 @@ impl Row for BackupRecord {
 impl BackupRecord {
     /// The pin of a backup that is dated by the object store, because the key-value store's clock was far ahead. Its date cannot be
     /// compared with those of files, so it keeps them all.
-    pub(crate) const UNDATED: i64 = 0;
+    pub const UNDATED: i64 = 0;
 
     /// Returns the key ranges that an incremental backup leaves out: the results of requests. They are most rows of a busy
     /// store, are all replaced within days, and only serve retries, which seldom outlast a restore.
@@ -96,15 +96,15 @@ impl BackupRecord {
     }
 }
 
-pub(crate) fn key(name: &str) -> Bytes {
+pub fn key(name: &str) -> Bytes {
     key::key(Table::Backup, &[name.as_bytes()])
 }
 
-pub(crate) fn range() -> KeyRange {
+pub fn range() -> KeyRange {
     KeyRange::prefix(&key(""))
 }
 
 /// Returns the ranges of the rows that belong to processes, and mean nothing in a restored installation.
-pub(crate) fn of_processes() -> [KeyRange; 2] {
+pub fn of_processes() -> [KeyRange; 2] {
     [Table::Lease, Table::BranchOwner].map(|table| KeyRange::prefix(&key::key(table, &[])))
 }

@@ -34,20 +34,20 @@ pub struct BranchRecord {
     /// The layer that takes writes.
     pub open: OpenLayer,
     /// The paths that many transactions have read at once since that layer was opened.
-    pub(crate) hot_paths: Vec<HotPath>,
+    pub hot_paths: Vec<HotPath>,
     /// Whether it is listed only on request.
     pub hidden: bool,
     /// Recorded only for callers whose permissions depend on it.
     pub origin: Option<BranchOrigin>,
     /// The time of its last hard reset, in Unix seconds.
-    pub(crate) reset_at: Option<i64>,
+    pub reset_at: Option<i64>,
     /// The date of its newest entry in the reflog; `None` if it has not moved since an upgrade or the restore of a dump.
-    pub(crate) moved: Option<ReflogDate>,
+    pub moved: Option<ReflogDate>,
 }
 
 /// A path that is or was shared among the transactions that read it.
 #[derive(Clone, PartialEq, Eq, Message)]
-pub(crate) struct HotPath {
+pub struct HotPath {
     #[prost(bytes = "bytes", tag = "1")]
     pub(crate) path: Bytes,
     /// Whether it changes only under the exclusive fence, so that its readers need no lock.
@@ -93,7 +93,7 @@ impl OpenLayer {
 }
 
 /// Returns a fence for counting the writes of a layer. It has all possible lanes, because a sealed layer's record does not say how many it had.
-pub(crate) fn widest_fence(token: StagingToken) -> Fence {
+pub fn widest_fence(token: StagingToken) -> Fence {
     OpenLayer { token, lanes: u16::MAX }.fence()
 }
 
@@ -129,17 +129,17 @@ struct StoredBranch {
 
 impl BranchRecord {
     /// Returns when it was created or its head last moved, if that is recorded.
-    pub(crate) fn moved_at(&self) -> Option<Time> {
+    pub fn moved_at(&self) -> Option<Time> {
         self.moved.map(|date| date.time)
     }
 
     /// Returns all staging tokens.
-    pub(crate) fn tokens(&self) -> Vec<StagingToken> {
+    pub fn tokens(&self) -> Vec<StagingToken> {
         std::iter::once(self.open.token).chain(sealed_tokens(&self.sealed)).collect()
     }
 
     /// Returns the trees of its grafts and deltas.
-    pub(crate) fn layer_trees(&self) -> impl Iterator<Item = MetarangeId> {
+    pub fn layer_trees(&self) -> impl Iterator<Item = MetarangeId> {
         self.sealed.iter().filter_map(|sealed| sealed.layer.tree())
     }
 
@@ -152,7 +152,7 @@ impl BranchRecord {
     }
 
     /// Returns the number of uncommitted moves of directories.
-    pub(crate) fn moves(&self) -> usize {
+    pub fn moves(&self) -> usize {
         self.sealed.iter().map(|sealed| sealed.layer.moves()).sum()
     }
 
@@ -161,7 +161,7 @@ impl BranchRecord {
         self.hot_paths.iter().any(|hot| hot.is_shared && hot.path == path)
     }
 
-    pub(crate) fn has_deltas(&self) -> bool {
+    pub fn has_deltas(&self) -> bool {
         self.sealed.iter().any(|sealed| sealed.layer.is_delta())
     }
 
@@ -171,7 +171,7 @@ impl BranchRecord {
         above_rows.any(|sealed| sealed.layer.is_delta())
     }
 
-    pub(crate) fn encode(&self) -> Bytes {
+    pub fn encode(&self) -> Bytes {
         debug_assert!(!self.has_rows_below_delta(), "a staged layer is below a delta");
         let stored = StoredBranch {
             incarnation: self.incarnation.as_bytes().to_vec(),
@@ -191,7 +191,7 @@ impl BranchRecord {
         value::encode_as(FORMAT, &stored)
     }
 
-    pub(crate) fn decode(bytes: &[u8]) -> Result<Self> {
+    pub fn decode(bytes: &[u8]) -> Result<Self> {
         let stored: StoredBranch = value::decode_up_to(FORMAT, bytes, WHAT)?;
         let lanes = u16::try_from(stored.open_lanes).ok().filter(|&lanes| lanes > 0);
         let incarnation = Incarnation::from_slice(&stored.incarnation);
@@ -216,25 +216,25 @@ impl BranchRecord {
 }
 
 /// Returns the staging tokens of sealed layers.
-pub(crate) fn sealed_tokens(sealed: &[SealedLayer]) -> impl Iterator<Item = StagingToken> {
+pub fn sealed_tokens(sealed: &[SealedLayer]) -> impl Iterator<Item = StagingToken> {
     sealed.iter().filter_map(|sealed| sealed.layer.token())
 }
 
-pub(crate) fn key(repository: &RepositoryId, name: &BranchName) -> Bytes {
+pub fn key(repository: &RepositoryId, name: &BranchName) -> Bytes {
     key_of(repository, name.as_str())
 }
 
 /// Returns the key for a branch of this name, which need not be valid.
-pub(crate) fn key_of(repository: &RepositoryId, name: &str) -> Bytes {
+pub fn key_of(repository: &RepositoryId, name: &str) -> Bytes {
     key::key(Table::Branch, &[repository.as_bytes(), name.as_bytes()])
 }
 
 /// Returns the key range of a repository's branches whose names begin with `prefix`.
-pub(crate) fn range(repository: &RepositoryId, prefix: &str) -> KeyRange {
+pub fn range(repository: &RepositoryId, prefix: &str) -> KeyRange {
     KeyRange::prefix(&key::key(Table::Branch, &[repository.as_bytes(), prefix.as_bytes()]))
 }
 
-pub(crate) fn parse_key(repository: &RepositoryId, key: &[u8]) -> Result<BranchName> {
+pub fn parse_key(repository: &RepositoryId, key: &[u8]) -> Result<BranchName> {
     let name =
         key::rest(key, Table::Branch, repository.as_bytes()).and_then(|name| std::str::from_utf8(name).ok());
     BranchName::new(name.ok_or_else(|| value::corrupt(WHAT, "its key is malformed"))?)

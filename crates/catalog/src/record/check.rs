@@ -15,7 +15,7 @@ use crate::model::creator::Creator;
 /// A kind of record, with the fields of its key.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 #[repr(u8)]
-pub(crate) enum CheckKey {
+pub enum CheckKey {
     /// `pull request id` → its number.
     PullById = b'I',
     /// `number` → the id of that pull request.
@@ -45,44 +45,44 @@ pub(crate) enum CheckKey {
 }
 
 impl CheckKey {
-    pub(crate) fn key(self, repository: &RepositoryId, fields: &[&[u8]]) -> Bytes {
+    pub fn key(self, repository: &RepositoryId, fields: &[&[u8]]) -> Bytes {
         key::key(Table::Check, &[repository.as_bytes(), &[self as u8], &fields.concat()])
     }
 
     /// Returns the range of the keys that begin with these fields.
-    pub(crate) fn range(self, repository: &RepositoryId, fields: &[&[u8]]) -> KeyRange {
+    pub fn range(self, repository: &RepositoryId, fields: &[&[u8]]) -> KeyRange {
         KeyRange::prefix(&self.key(repository, fields))
     }
 }
 
 /// Returns the range of all of a repository's records.
-pub(crate) fn range(repository: &RepositoryId) -> KeyRange {
+pub fn range(repository: &RepositoryId) -> KeyRange {
     KeyRange::prefix(&key::key(Table::Check, &[repository.as_bytes()]))
 }
 
-pub(crate) fn checked_key(repository: &RepositoryId) -> Bytes {
+pub fn checked_key(repository: &RepositoryId) -> Bytes {
     key::key(Table::CheckedRepository, &[repository.as_bytes()])
 }
 
-pub(crate) fn checked_range() -> KeyRange {
+pub fn checked_range() -> KeyRange {
     KeyRange::prefix(&key::key(Table::CheckedRepository, &[]))
 }
 
 /// Returns the key of the hooks after a change, from what the feed says of it: its user, request id and ref, and both commits.
-pub(crate) fn due_key(repository: &RepositoryId, names: [&str; 3], commits: [Option<CommitId>; 2]) -> Bytes {
+pub fn due_key(repository: &RepositoryId, names: [&str; 3], commits: [Option<CommitId>; 2]) -> Bytes {
     let commits = commits.map(|commit| commit.map(|id| id.to_hex()).unwrap_or_default());
     CheckKey::DueHooks.key(repository, &[&IdentityHasher::new().strings(&names).strings(&commits).finish()])
 }
 
 /// Length of a run's id.
-pub(crate) const RUN_ID_BYTES: usize = 20;
+pub const RUN_ID_BYTES: usize = 20;
 
 /// Returns the id of a run. Later runs have lower ids.
 pub fn new_run_id(now: Time, random: &dyn Random) -> String {
     run_id_at(now, random.bytes())
 }
 
-pub(crate) fn run_id_at(time: Time, random: [u8; 6]) -> String {
+pub fn run_id_at(time: Time, random: [u8; 6]) -> String {
     let millis = time.since(Time::default()).as_millis() as u64;
     let mut id = [0; 12];
     id[..6].copy_from_slice(&(!millis).to_be_bytes()[2..]);
@@ -115,34 +115,34 @@ impl RequiredChecks {
 }
 
 #[derive(Clone, PartialEq, Message)]
-pub(crate) struct CheckedRepository {
+pub struct CheckedRepository {
     #[prost(string, tag = "1")]
-    pub(crate) name: String,
+    pub name: String,
     /// The offset in the feed before which all hooks have run.
     #[prost(uint64, tag = "2")]
-    pub(crate) offset: u64,
+    pub offset: u64,
     /// The run that has the lease of those hooks.
     #[prost(fixed64, tag = "3")]
-    pub(crate) holder: u64,
+    pub holder: u64,
     /// In Unix seconds, like the next.
     #[prost(int64, tag = "4")]
-    pub(crate) leased_until: i64,
+    pub leased_until: i64,
     #[prost(int64, tag = "5")]
-    pub(crate) next_clean_up: i64,
+    pub next_clean_up: i64,
     /// Whether hooks are on.
     #[prost(bool, tag = "6")]
-    pub(crate) runs_hooks: bool,
+    pub runs_hooks: bool,
 }
 
 /// A commit that is stored for its checks, and is on no branch.
 #[derive(Clone, PartialEq, Message)]
-pub(crate) struct PreparedCommit {
+pub struct PreparedCommit {
     /// The row that it gets when it is published.
     #[prost(bytes = "bytes", tag = "1")]
-    pub(crate) row: Bytes,
+    pub row: Bytes,
     /// In Unix seconds.
     #[prost(int64, tag = "2")]
-    pub(crate) expires: i64,
+    pub expires: i64,
 }
 
 /// All checks of one event.
@@ -238,9 +238,9 @@ pub struct CheckResult {
 }
 
 #[derive(Clone, PartialEq, Message)]
-pub(crate) struct RunLogs {
+pub struct RunLogs {
     #[prost(string, repeated, tag = "1")]
-    pub(crate) logs: Vec<String>,
+    pub logs: Vec<String>,
 }
 
 /// On whose behalf the hooks after a change run.
@@ -287,13 +287,13 @@ pub struct HookAuthor {
 
 /// What the hooks after a change need besides its event. It is deleted when they have run.
 #[derive(Clone, PartialEq, Message)]
-pub(crate) struct DueHooks {
+pub struct DueHooks {
     #[prost(string, tag = "1")]
-    pub(crate) kind: String,
+    pub kind: String,
     #[prost(string, tag = "2")]
-    pub(crate) source: String,
+    pub source: String,
     #[prost(message, optional, tag = "3")]
-    pub(crate) user: Option<HookUser>,
+    pub user: Option<HookUser>,
 }
 
 /// A user's approval of a pull request.

@@ -50,12 +50,12 @@ struct StoredLineage {
     made_at: Option<i64>,
 }
 
-pub(crate) fn encode(commit: &Commit) -> Bytes {
+pub fn encode(commit: &Commit) -> Bytes {
     encode_made_at(commit, None)
 }
 
 /// Encodes a commit with the time at which it was made, in Unix seconds. That is kept if the commit's date is earlier.
-pub(crate) fn encode_made_at(commit: &Commit, made_at: Option<i64>) -> Bytes {
+pub fn encode_made_at(commit: &Commit, made_at: Option<i64>) -> Bytes {
     value::encode(&StoredCommit {
         parents: commit.parents.iter().map(|parent| parent.as_bytes().to_vec()).collect(),
         metarange: value::tree_bytes(commit.metarange),
@@ -70,19 +70,19 @@ pub(crate) fn encode_made_at(commit: &Commit, made_at: Option<i64>) -> Bytes {
 }
 
 /// Decodes the time at which a commit was made, if its date is earlier.
-pub(crate) fn made_at(bytes: &[u8]) -> Result<Option<i64>> {
+pub fn made_at(bytes: &[u8]) -> Result<Option<i64>> {
     Ok(value::decode::<StoredMadeAt>(bytes, WHAT)?.made_at)
 }
 
 /// Decodes the parents of a commit and the second in which it was made, without verifying them.
-pub(crate) fn lineage(bytes: &[u8]) -> Result<(Vec<CommitId>, i64)> {
+pub fn lineage(bytes: &[u8]) -> Result<(Vec<CommitId>, i64)> {
     let stored: StoredLineage = value::decode(bytes, WHAT)?;
     let parents = stored.parents.iter().map(|parent| value::commit_id(parent, WHAT));
     Ok((parents.collect::<Result<_>>()?, stored.made_at.unwrap_or(value::time(stored.time).seconds)))
 }
 
 /// Decodes the commit stored under `id`, and verifies that its hash matches.
-pub(crate) fn decode(id: &CommitId, bytes: &[u8]) -> Result<Commit> {
+pub fn decode(id: &CommitId, bytes: &[u8]) -> Result<Commit> {
     let stored: StoredCommit = value::decode(bytes, WHAT)?;
     let parents = stored.parents.iter().map(|parent| value::commit_id(parent, WHAT));
     let commit = Commit {
@@ -102,12 +102,12 @@ pub(crate) fn decode(id: &CommitId, bytes: &[u8]) -> Result<Commit> {
     Ok(commit)
 }
 
-pub(crate) fn key(repository: &RepositoryId, id: &CommitId) -> Bytes {
+pub fn key(repository: &RepositoryId, id: &CommitId) -> Bytes {
     key::key(Table::Commit, &[repository.as_bytes(), id.as_bytes()])
 }
 
 /// Returns the key range of all commits of a repository.
-pub(crate) fn range(repository: &RepositoryId) -> KeyRange {
+pub fn range(repository: &RepositoryId) -> KeyRange {
     KeyRange::prefix(&key::key(Table::Commit, &[repository.as_bytes()]))
 }
 
@@ -124,7 +124,7 @@ pub(crate) fn prefix_range(repository: &RepositoryId, prefix: &str) -> Option<Ke
     Some(KeyRange::new(first, last))
 }
 
-pub(crate) fn parse_key(repository: &RepositoryId, key: &[u8]) -> Result<CommitId> {
+pub fn parse_key(repository: &RepositoryId, key: &[u8]) -> Result<CommitId> {
     let id = key::rest(key, Table::Commit, repository.as_bytes()).and_then(CommitId::from_slice);
     id.ok_or_else(|| value::corrupt(WHAT, "its key is malformed"))
 }

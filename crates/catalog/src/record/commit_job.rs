@@ -12,43 +12,43 @@ use super::key::{self, Table};
 use super::value::Row;
 
 #[derive(Clone, PartialEq, Message)]
-pub(crate) struct JobRecord {
+pub struct JobRecord {
     #[prost(fixed64, tag = "1")]
-    pub(crate) id: u64,
+    pub id: u64,
     #[prost(string, tag = "2")]
-    pub(crate) repository: String,
+    pub repository: String,
     #[prost(string, tag = "3")]
-    pub(crate) branch: String,
+    pub branch: String,
     /// The id of the newest layer that it folds, which its result also gets.
     #[prost(bytes = "vec", tag = "4")]
-    pub(crate) layer: Vec<u8>,
+    pub layer: Vec<u8>,
     /// The number of that layer.
     #[prost(uint64, tag = "15")]
-    pub(crate) layer_number: u64,
+    pub layer_number: u64,
     /// The user whose request started it.
     #[prost(string, tag = "5")]
-    pub(crate) user: String,
+    pub user: String,
     #[prost(string, tag = "6")]
-    pub(crate) request: String,
+    pub request: String,
     #[prost(int64, tag = "7")]
-    pub(crate) started: i64,
+    pub started: i64,
     /// The number of the run that holds the lease, counted from 1.
     #[prost(uint32, tag = "8")]
-    pub(crate) run: u32,
+    pub run: u32,
     #[prost(int64, tag = "9")]
-    pub(crate) leased_until: i64,
+    pub leased_until: i64,
     #[prost(uint64, tag = "10")]
-    pub(crate) files_written: u64,
+    pub files_written: u64,
     #[prost(uint64, tag = "11")]
-    pub(crate) worker_parts: u64,
+    pub worker_parts: u64,
     #[prost(int64, optional, tag = "12")]
-    pub(crate) ended: Option<i64>,
+    pub ended: Option<i64>,
     /// The error that ended it, or else the last transient one.
     #[prost(message, optional, tag = "13")]
-    pub(crate) failure: Option<Failure>,
+    pub failure: Option<Failure>,
     /// The id of the branch's last cancelled job. The next job keeps it, for the requests that have not seen it yet.
     #[prost(fixed64, optional, tag = "14")]
-    pub(crate) cancelled: Option<u64>,
+    pub cancelled: Option<u64>,
 }
 
 impl Row for JobRecord {
@@ -56,7 +56,7 @@ impl Row for JobRecord {
 }
 
 impl JobRecord {
-    pub(crate) fn is_running(&self) -> bool {
+    pub fn is_running(&self) -> bool {
         self.ended.is_none()
     }
 
@@ -68,7 +68,7 @@ impl JobRecord {
 
 /// The error that ended a job.
 #[derive(Clone, PartialEq, Message)]
-pub(crate) struct Failure {
+pub struct Failure {
     #[prost(string, tag = "1")]
     code: String,
     #[prost(string, tag = "2")]
@@ -90,11 +90,11 @@ impl From<Failure> for Error {
     }
 }
 
-pub(crate) fn key(repository: &RepositoryId, branch: &BranchName) -> Bytes {
+pub fn key(repository: &RepositoryId, branch: &BranchName) -> Bytes {
     key::key(Table::CommitJob, &[repository.as_bytes(), branch.as_str().as_bytes()])
 }
 
 /// Returns the key range of the jobs of one repository, or of all.
-pub(crate) fn range(repository: Option<&RepositoryId>) -> KeyRange {
+pub fn range(repository: Option<&RepositoryId>) -> KeyRange {
     KeyRange::prefix(&key::key(Table::CommitJob, &[repository.map_or(&[], |id| id.as_bytes())]))
 }

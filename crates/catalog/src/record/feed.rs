@@ -16,7 +16,7 @@ use crate::model::creator::Creator;
 /// A kind of row. Kinds without a name use an empty one; kinds without a number use 0.
 #[derive(Debug, Clone, Copy)]
 #[repr(u8)]
-pub(crate) enum FeedKey {
+pub enum FeedKey {
     /// The offset after its last event → [`Batch`].
     Batch = b'b',
     /// Name → [`ConsumerRecord`].
@@ -34,7 +34,7 @@ pub(crate) enum FeedKey {
 }
 
 impl FeedKey {
-    pub(crate) fn key(self, repository: &RepositoryId, name: &str, number: u64) -> Bytes {
+    pub fn key(self, repository: &RepositoryId, name: &str, number: u64) -> Bytes {
         key::key(
             Table::Feed,
             &[repository.as_bytes(), &[self as u8], name.as_bytes(), &[0], &number.to_be_bytes()],
@@ -42,65 +42,65 @@ impl FeedKey {
     }
 
     /// Returns the key range of a name's rows after `number`.
-    pub(crate) fn after(self, repository: &RepositoryId, name: &str, number: u64) -> KeyRange {
+    pub fn after(self, repository: &RepositoryId, name: &str, number: u64) -> KeyRange {
         KeyRange::new(self.key(repository, name, number + 1), self.key(repository, name, u64::MAX))
     }
 
-    pub(crate) fn range(self, repository: &RepositoryId) -> KeyRange {
+    pub fn range(self, repository: &RepositoryId) -> KeyRange {
         KeyRange::prefix(&key::key(Table::Feed, &[repository.as_bytes(), &[self as u8]]))
     }
 }
 
 /// Returns the key range of all rows of a repository.
-pub(crate) fn range(repository: &RepositoryId) -> KeyRange {
+pub fn range(repository: &RepositoryId) -> KeyRange {
     KeyRange::prefix(&key::key(Table::Feed, &[repository.as_bytes()]))
 }
 
 #[derive(Clone, PartialEq, Message)]
-pub(crate) struct FeedHead {
+pub struct FeedHead {
     /// The offset of the next event.
     #[prost(uint64, tag = "1")]
-    pub(crate) end: u64,
+    pub end: u64,
     /// Number of ref changes in the feed.
     #[prost(uint64, tag = "2")]
-    pub(crate) ref_changes: u64,
+    pub ref_changes: u64,
     /// No change with an earlier stamp is queued, or ever will be.
     #[prost(uint64, tag = "3")]
-    pub(crate) floor: u64,
+    pub floor: u64,
     /// One epoch for each restore and each later lineage of the store, the oldest first.
     #[prost(message, repeated, tag = "4")]
-    pub(crate) epochs: Vec<Epoch>,
+    pub epochs: Vec<Epoch>,
     /// Whether the next event must tell readers of a restore.
     #[prost(bool, tag = "5")]
-    pub(crate) owes_restore_event: bool,
+    pub owes_restore_event: bool,
     /// The [lineage](braid_kv::Kv::lineage) of the store in which the last epoch is valid.
     #[prost(fixed32, tag = "6")]
-    pub(crate) lineage: u32,
+    pub lineage: u32,
     #[prost(message, repeated, tag = "7")]
-    pub(crate) watched: Vec<WatchedLane>,
+    pub watched: Vec<WatchedLane>,
 }
 
-/// A lane of a staging token whose [change log](super::path_change) is a queue of the feed.
+/// A lane of a staging token whose [change log](crate::record::path_change) is a queue of the feed.
 #[derive(Clone, PartialEq, Message)]
-pub(crate) struct WatchedLane {
+pub struct WatchedLane {
     #[prost(bytes = "vec", tag = "1")]
-    pub(crate) token: Vec<u8>,
+    pub token: Vec<u8>,
     #[prost(uint32, tag = "2")]
-    pub(crate) lane: u32,
+    pub lane: u32,
     /// The number of its first change that is not in the feed.
     #[prost(uint64, tag = "3")]
-    pub(crate) next: u64,
+    pub next: u64,
     /// The stamp of the change before that.
     #[prost(fixed64, tag = "4")]
-    pub(crate) stamp: u64,
+    pub stamp: u64,
     /// The time of that change, in Unix seconds.
     #[prost(int64, tag = "5")]
-    pub(crate) seconds: i64,
+    pub seconds: i64,
 }
 
 impl WatchedLane {
     /// Returns the position of its first change that is not in the feed.
-    pub(crate) fn position(&self) -> Result<Origin> {
+    pub fn position(&self) -> Result<Origin> {
         let lane =
             self.lane.try_into().map_err(|_| value::corrupt(FeedHead::WHAT, "a lane is out of range"))?;
         Ok(Origin { token: value::token(&self.token, FeedHead::WHAT)?, lane, number: self.next })
@@ -109,76 +109,76 @@ impl WatchedLane {
 
 /// The events of a feed from one restore or fail-over to the next.
 #[derive(Clone, Copy, PartialEq, Message)]
-pub(crate) struct Epoch {
+pub struct Epoch {
     /// The first part of their positions.
     #[prost(fixed32, tag = "1")]
-    pub(crate) feed: u32,
+    pub feed: u32,
     /// The offset of the first event.
     #[prost(uint64, tag = "2")]
-    pub(crate) start: u64,
+    pub start: u64,
 }
 
 #[derive(Clone, PartialEq, Message)]
-pub(crate) struct SegmentRecord {
+pub struct SegmentRecord {
     #[prost(uint64, tag = "1")]
-    pub(crate) first: u64,
+    pub first: u64,
     #[prost(uint64, tag = "2")]
-    pub(crate) end: u64,
+    pub end: u64,
     /// Time of its newest event, in Unix seconds.
     #[prost(int64, tag = "3")]
-    pub(crate) time: i64,
+    pub time: i64,
     #[prost(message, required, tag = "4")]
-    pub(crate) footer: Part,
+    pub footer: Part,
 }
 
 /// Records that a branch's layers, up to a given one, were committed or dropped.
 #[derive(Clone, PartialEq, Message)]
-pub(crate) struct LayerEnd {
+pub struct LayerEnd {
     #[prost(uint64, tag = "1")]
-    pub(crate) offset: u64,
+    pub offset: u64,
     #[prost(uint64, tag = "2")]
-    pub(crate) layer: u64,
+    pub layer: u64,
     /// Empty if they were dropped.
     #[prost(bytes = "vec", tag = "3")]
-    pub(crate) commit: Vec<u8>,
+    pub commit: Vec<u8>,
     /// Set if only some paths were committed. `layer` is then 0, which ends no layer.
     #[prost(message, optional, tag = "4")]
-    pub(crate) only: Option<CommittedPaths>,
+    pub only: Option<CommittedPaths>,
 }
 
 #[derive(Clone, PartialEq, Message)]
-pub(crate) struct ConsumerRecord {
+pub struct ConsumerRecord {
     #[prost(string, tag = "1")]
-    pub(crate) name: String,
+    pub name: String,
     #[prost(string, tag = "2")]
-    pub(crate) position: String,
+    pub position: String,
     /// The user who created it; empty if release `c70d8e5` or an earlier one wrote the row.
     #[prost(string, tag = "3")]
-    pub(crate) owner: String,
+    pub owner: String,
     /// Tells the user from others that had the name.
     #[prost(fixed64, optional, tag = "4")]
-    pub(crate) owner_id: Option<u64>,
+    pub owner_id: Option<u64>,
 }
 
 impl ConsumerRecord {
     /// Returns who created it.
-    pub(crate) fn creator(&self) -> Creator<'_> {
+    pub fn creator(&self) -> Creator<'_> {
         Creator { name: &self.owner, id: self.owner_id, time: None }
     }
 }
 
 #[derive(Clone, PartialEq, Message)]
-pub(crate) struct DeadLetterRecord {
+pub struct DeadLetterRecord {
     #[prost(uint64, tag = "1")]
-    pub(crate) number: u64,
+    pub number: u64,
     #[prost(string, tag = "2")]
-    pub(crate) id: String,
+    pub id: String,
     #[prost(int64, tag = "3")]
-    pub(crate) time: i64,
+    pub time: i64,
     #[prost(string, optional, tag = "4")]
-    pub(crate) error: Option<String>,
+    pub error: Option<String>,
     #[prost(string, tag = "5")]
-    pub(crate) body: String,
+    pub body: String,
 }
 
 impl Row for Batch {
@@ -200,7 +200,7 @@ impl Row for Batch {
 }
 
 /// Returns the size of a stored [`Batch`], uncompressed.
-pub(crate) fn batch_size(row: &[u8]) -> Result<usize> {
+pub fn batch_size(row: &[u8]) -> Result<usize> {
     row.strip_prefix(&[Batch::FORMAT])
         .map_or(Ok(row.len()), |compressed| value::expanded_size(compressed, Batch::WHAT))
 }

@@ -13,7 +13,7 @@ use super::value::{self, Row};
 /// A kind of row. Rows `i` are ignored: they stood for `BorrowedComplete` even after a partial read.
 #[derive(Debug, Clone, Copy)]
 #[repr(u8)]
-pub(crate) enum GcKey {
+pub enum GcKey {
     /// Id of a deleted repository → [`FormerBorrower`]. These rows belong to [`NO_REPOSITORY`].
     FormerBorrower = b'd',
     /// Commit id → [`Expiry`].
@@ -46,97 +46,97 @@ pub(crate) enum GcKey {
 }
 
 /// The owner of rows that outlive their repository.
-pub(crate) const NO_REPOSITORY: RepositoryId = RepositoryId::from_bytes([0; 16]);
+pub const NO_REPOSITORY: RepositoryId = RepositoryId::from_bytes([0; 16]);
 
 impl GcKey {
-    pub(crate) fn key(self, repository: &RepositoryId, subject: &[u8]) -> Bytes {
+    pub fn key(self, repository: &RepositoryId, subject: &[u8]) -> Bytes {
         key::key(Table::Gc, &[repository.as_bytes(), &[self as u8], subject])
     }
 
-    pub(crate) fn range(self, repository: &RepositoryId) -> KeyRange {
+    pub fn range(self, repository: &RepositoryId) -> KeyRange {
         KeyRange::prefix(&self.key(repository, &[]))
     }
 }
 
 /// Parses the subject of a key.
-pub(crate) fn subject<'a, T: TryFrom<&'a [u8]>>(key: &'a [u8]) -> Result<T> {
+pub fn subject<'a, T: TryFrom<&'a [u8]>>(key: &'a [u8]) -> Result<T> {
     let subject = key.get(size_of::<RepositoryId>() + 2..).and_then(|subject| subject.try_into().ok());
     subject.ok_or_else(|| value::corrupt(GcRecord::WHAT, "its key is malformed"))
 }
 
 /// Returns the key range of all rows of a repository.
-pub(crate) fn range(repository: &RepositoryId) -> KeyRange {
+pub fn range(repository: &RepositoryId) -> KeyRange {
     KeyRange::prefix(&key::key(Table::Gc, &[repository.as_bytes()]))
 }
 
 #[derive(Clone, PartialEq, Message)]
-pub(crate) struct GcRecord {
+pub struct GcRecord {
     #[prost(message, required, tag = "1")]
-    pub(crate) ledger: Manifest,
+    pub ledger: Manifest,
     /// Commits in quarantine.
     #[prost(uint64, tag = "2")]
-    pub(crate) quarantined: u64,
+    pub quarantined: u64,
     #[prost(message, optional, tag = "3")]
-    pub(crate) last_run: Option<GcRun>,
+    pub last_run: Option<GcRun>,
     /// Bytes of tree files that were deleted since the packs were last shrunk.
     #[prost(uint64, tag = "4")]
-    pub(crate) freed_tree_bytes: u64,
+    pub freed_tree_bytes: u64,
 }
 
 /// Records that a commit has expired.
 #[derive(Clone, Copy, PartialEq, Message)]
-pub(crate) struct Expiry {
+pub struct Expiry {
     #[prost(int64, tag = "1")]
-    pub(crate) since: i64,
+    pub since: i64,
     /// Whether its quarantine is over, so that its tree may be gone.
     #[prost(bool, tag = "2")]
-    pub(crate) is_final: bool,
+    pub is_final: bool,
     /// Whether a restore found its tree missing, which does not prove that it was collected.
     #[prost(bool, tag = "3")]
-    pub(crate) is_presumed: bool,
+    pub is_presumed: bool,
 }
 
 /// Records that a file is about to be deleted.
 #[derive(Clone, Copy, PartialEq, Message)]
-pub(crate) struct Condemnation {
+pub struct Condemnation {
     /// The deadline of the deletion, set once it has begun.
     #[prost(int64, optional, tag = "1")]
-    pub(crate) deleted_by: Option<i64>,
+    pub deleted_by: Option<i64>,
 }
 
 impl Condemnation {
     /// The deadline of a deletion that is known to have ended. Writers need not wait for it, nor trust a clock.
-    pub(crate) const ENDED: i64 = 0;
+    pub const ENDED: i64 = 0;
 }
 
 #[derive(Clone, Copy, PartialEq, Message)]
-pub(crate) struct Deadline {
+pub struct Deadline {
     #[prost(int64, tag = "1")]
-    pub(crate) time: i64,
+    pub time: i64,
 }
 
 /// Changes with every change of a pull request, so that the expiry of branches need not read them all for each branch.
 #[derive(Clone, Copy, PartialEq, Message)]
-pub(crate) struct PullsRevision {
+pub struct PullsRevision {
     #[prost(fixed64, tag = "1")]
     pub(crate) stamp: u64,
 }
 
 /// A deleted repository that may have used the data of others.
 #[derive(Clone, PartialEq, Message)]
-pub(crate) struct FormerBorrower {
+pub struct FormerBorrower {
     #[prost(int64, tag = "1")]
-    pub(crate) created: i64,
+    pub created: i64,
     #[prost(int64, tag = "2")]
-    pub(crate) deleted: i64,
+    pub deleted: i64,
     /// The addresses that it may have used begin with one of these.
     #[prost(string, repeated, tag = "3")]
-    pub(crate) prefixes: Vec<String>,
+    pub prefixes: Vec<String>,
 }
 
 /// The period in which rows may have named a file.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Message)]
-pub(crate) struct UsePeriod {
+pub struct UsePeriod {
     /// `None` if it is unknown.
     #[prost(int64, optional, tag = "1")]
     pub(crate) from: Option<i64>,
@@ -147,12 +147,12 @@ pub(crate) struct UsePeriod {
 
 /// Records that the name of a table's file is taken.
 #[derive(Clone, PartialEq, Message)]
-pub(crate) struct TableClaim {
+pub struct TableClaim {
     #[prost(int64, tag = "1")]
-    pub(crate) time: i64,
+    pub time: i64,
     /// Empty if the writer is unknown.
     #[prost(bytes = "vec", tag = "2")]
-    pub(crate) writer: Vec<u8>,
+    pub writer: Vec<u8>,
 }
 
 impl Row for TableClaim {

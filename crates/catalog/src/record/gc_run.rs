@@ -14,7 +14,7 @@ use super::value::Row;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, prost::Enumeration)]
 #[repr(i32)]
-pub(crate) enum GcPhase {
+pub enum GcPhase {
     Marking = 0,
     Deleting = 1,
     Paused = 2,
@@ -25,7 +25,7 @@ pub(crate) enum GcPhase {
 /// How far a deletion of all data is.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, prost::Enumeration)]
 #[repr(i32)]
-pub(crate) enum DeletionState {
+pub enum DeletionState {
     /// It was cancelled, has failed, or is from an earlier release. It goes on only when it is requested again.
     Stopped = 0,
     Running = 1,
@@ -33,69 +33,69 @@ pub(crate) enum DeletionState {
 }
 
 #[derive(Clone, PartialEq, Message)]
-pub(crate) struct GcRun {
+pub struct GcRun {
     #[prost(string, tag = "1")]
-    pub(crate) repository: String,
+    pub repository: String,
     #[prost(int64, tag = "2")]
-    pub(crate) quarantine_seconds: i64,
+    pub quarantine_seconds: i64,
     #[prost(uint32, optional, tag = "3")]
-    pub(crate) deletes_per_second: Option<u32>,
+    pub deletes_per_second: Option<u32>,
     #[prost(bool, tag = "4")]
-    pub(crate) full: bool,
+    pub full: bool,
     /// The locations in which it deletes data.
     #[prost(string, repeated, tag = "5")]
-    pub(crate) places: Vec<String>,
+    pub places: Vec<String>,
     /// The fence: a number that identifies the run holding the lease.
     #[prost(fixed64, tag = "6")]
-    pub(crate) holder: u64,
+    pub holder: u64,
     #[prost(int64, tag = "7")]
-    pub(crate) leased_until: i64,
+    pub leased_until: i64,
     #[prost(bool, tag = "8")]
-    pub(crate) is_pause_requested: bool,
+    pub is_pause_requested: bool,
     #[prost(enumeration = "GcPhase", tag = "9")]
-    pub(crate) phase: i32,
+    pub phase: i32,
     #[prost(string, optional, tag = "10")]
-    pub(crate) note: Option<String>,
+    pub note: Option<String>,
     #[prost(int64, tag = "11")]
-    pub(crate) started: i64,
+    pub started: i64,
     #[prost(uint64, tag = "12")]
-    pub(crate) files_read: u64,
+    pub files_read: u64,
     #[prost(uint64, tag = "13")]
-    pub(crate) deleted_commits: u64,
+    pub deleted_commits: u64,
     #[prost(uint64, tag = "14")]
-    pub(crate) deleted_objects: u64,
+    pub deleted_objects: u64,
     #[prost(uint64, tag = "15")]
-    pub(crate) deleted_files: u64,
+    pub deleted_files: u64,
     #[prost(uint64, tag = "16")]
-    pub(crate) deleted_bytes: u64,
+    pub deleted_bytes: u64,
     /// For a deletion of all data: whether it may have begun. Until then, the repository may come back.
     #[prost(bool, optional, tag = "17")]
-    pub(crate) is_irrevocable: Option<bool>,
+    pub is_irrevocable: Option<bool>,
     /// The number of idle branches that it has deleted, and the names of the first few.
     #[prost(uint64, tag = "18")]
-    pub(crate) expired_branches: u64,
+    pub expired_branches: u64,
     #[prost(string, repeated, tag = "19")]
-    pub(crate) first_expired_branches: Vec<String>,
+    pub first_expired_branches: Vec<String>,
     /// Why an idle branch could not be deleted.
     #[prost(string, optional, tag = "20")]
-    pub(crate) expiry_failure: Option<String>,
+    pub expiry_failure: Option<String>,
     /// The number of runs that have begun.
     #[prost(uint64, tag = "21")]
-    pub(crate) runs: u64,
+    pub runs: u64,
     /// Who has started it, unless a schedule or an earlier release has.
     #[prost(message, optional, tag = "22")]
-    pub(crate) caller: Option<JobCaller>,
+    pub caller: Option<JobCaller>,
     /// For a deletion of all data: the end of its lease.
     #[prost(int64, tag = "23")]
-    pub(crate) deleting_until: i64,
+    pub deleting_until: i64,
     #[prost(enumeration = "DeletionState", tag = "24")]
-    pub(crate) deletion_state: i32,
+    pub deletion_state: i32,
     /// The number of runs before the last one that has deleted something.
     #[prost(uint64, tag = "25")]
-    pub(crate) runs_before_progress: u64,
+    pub runs_before_progress: u64,
     /// What the current run waits for, in words for people.
     #[prost(string, optional, tag = "26")]
-    pub(crate) waits_for: Option<String>,
+    pub waits_for: Option<String>,
 }
 
 impl Row for GcRun {
@@ -104,27 +104,27 @@ impl Row for GcRun {
 
 impl GcRun {
     /// Returns whether it is the deletion of all of a repository's data.
-    pub(crate) fn deletes_all(&self) -> bool {
+    pub fn deletes_all(&self) -> bool {
         self.is_irrevocable.is_some()
     }
 
-    pub(crate) fn note_progress(&mut self) {
+    pub fn note_progress(&mut self) {
         self.runs_before_progress = self.runs.saturating_sub(1);
     }
 }
 
-pub(crate) fn key(repository: &RepositoryId) -> Bytes {
+pub fn key(repository: &RepositoryId) -> Bytes {
     key::key(Table::GcRun, &[repository.as_bytes()])
 }
 
-pub(crate) fn deletion_key(repository: &RepositoryId) -> Bytes {
+pub fn deletion_key(repository: &RepositoryId) -> Bytes {
     key::key(Table::GcRun, &[repository.as_bytes(), b"d"])
 }
 
-pub(crate) fn is_deletion_key(key: &[u8]) -> bool {
+pub fn is_deletion_key(key: &[u8]) -> bool {
     key::rest(key, Table::GcRun, &[]).is_some_and(|rest| rest.len() > size_of::<RepositoryId>())
 }
 
-pub(crate) fn range() -> KeyRange {
+pub fn range() -> KeyRange {
     KeyRange::prefix(&key::key(Table::GcRun, &[]))
 }

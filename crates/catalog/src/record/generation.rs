@@ -1,6 +1,6 @@
 //! Generations of request records: `q | fe` → the current one; `q | ff | number (8) | principal | 00 | request id` → a record.
 //!
-//! The records of generation 0 have their [plain keys](super::request). A principal is UTF-8, which has neither `fe` nor `ff`.
+//! The records of generation 0 have their [plain keys](crate::record::request). A principal is UTF-8, which has neither `fe` nor `ff`.
 
 use braid_kv::KeyRange;
 use bytes::Bytes;
@@ -15,18 +15,18 @@ const NUMBERED: u8 = 0xff;
 
 /// The generation that takes new records. A store without this row has the default.
 #[derive(Clone, Copy, PartialEq, Message)]
-pub(crate) struct Generation {
+pub struct Generation {
     #[prost(uint64, tag = "1")]
-    pub(crate) number: u64,
+    pub number: u64,
     /// Whether the next one is about to begin.
     #[prost(bool, tag = "2")]
-    pub(crate) is_closing: bool,
+    pub is_closing: bool,
     /// When this step was taken, in Unix seconds.
     #[prost(int64, tag = "3")]
-    pub(crate) since: i64,
+    pub since: i64,
     /// The read timestamp of the transaction that took it.
     #[prost(uint64, tag = "4")]
-    pub(crate) stamp: u64,
+    pub stamp: u64,
 }
 
 impl Row for Generation {
@@ -35,7 +35,7 @@ impl Row for Generation {
 
 impl Generation {
     /// Returns the step after this one.
-    pub(crate) fn next(self) -> Self {
+    pub fn next(self) -> Self {
         Self { number: self.number + u64::from(self.is_closing), is_closing: !self.is_closing, ..self }
     }
 
@@ -45,7 +45,7 @@ impl Generation {
     }
 }
 
-pub(crate) fn key() -> Bytes {
+pub fn key() -> Bytes {
     Bytes::from_static(&[Table::Request as u8, CURRENT])
 }
 
@@ -63,7 +63,7 @@ pub(crate) fn record_key(number: u64, plain: &Bytes) -> Bytes {
 }
 
 /// Returns the ranges of all generations before a number above 0. A lagging replica may have brought back rows of any.
-pub(crate) fn ranges_before(number: u64) -> [KeyRange; 2] {
+pub fn ranges_before(number: u64) -> [KeyRange; 2] {
     let start = |number: u64| key::key(Table::Request, &[&[NUMBERED], &number.to_be_bytes()]);
     [request::range(), KeyRange::new(start(0), start(number))]
 }

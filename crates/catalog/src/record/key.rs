@@ -5,7 +5,7 @@ use bytes::{BufMut, Bytes, BytesMut};
 /// The first byte of every key of one table.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 #[repr(u8)]
-pub(crate) enum Table {
+pub enum Table {
     Backup = b'B',
     Erased = b'D',
     Visit = b'E',
@@ -45,7 +45,7 @@ pub(crate) enum Table {
 }
 
 /// Builds the key `table | fields` by concatenation.
-pub(crate) fn key(table: Table, fields: &[&[u8]]) -> Bytes {
+pub fn key(table: Table, fields: &[&[u8]]) -> Bytes {
     let length = fields.iter().map(|field| field.len()).sum::<usize>() + 1;
     let mut key = BytesMut::with_capacity(length);
     key.put_u8(table as u8);
@@ -56,12 +56,12 @@ pub(crate) fn key(table: Table, fields: &[&[u8]]) -> Bytes {
 }
 
 /// Replaces the repository id or the staging token that follows the table tag of a key.
-pub(crate) fn with_owner(key: &[u8], owner: &[u8; 16]) -> Bytes {
+pub fn with_owner(key: &[u8], owner: &[u8; 16]) -> Bytes {
     [&key[..1], &owner[..], &key[1 + owner.len()..]].concat().into()
 }
 
 /// Returns the part of a key after the table tag and `prefix`.
-pub(crate) fn rest<'a>(key: &'a [u8], table: Table, prefix: &[u8]) -> Option<&'a [u8]> {
+pub fn rest<'a>(key: &'a [u8], table: Table, prefix: &[u8]) -> Option<&'a [u8]> {
     key.strip_prefix(&[table as u8])?.strip_prefix(prefix)
 }
 

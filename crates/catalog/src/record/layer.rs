@@ -56,7 +56,7 @@ impl Layer {
     }
 
     /// Returns its tree, if it is a graft or a delta.
-    pub(crate) fn tree(&self) -> Option<MetarangeId> {
+    pub fn tree(&self) -> Option<MetarangeId> {
         match self {
             Self::Grafted { tree, .. } | Self::Delta { tree, .. } => Some(*tree),
             Self::Staged(_) | Self::Moved { .. } | Self::Moves(_) | Self::Erased(_) => None,
@@ -64,7 +64,7 @@ impl Layer {
     }
 
     /// Returns the number of directories that it moves.
-    pub(crate) fn moves(&self) -> usize {
+    pub fn moves(&self) -> usize {
         match self {
             Self::Moves(moves) => moves.count(),
             other => usize::from(matches!(other, Self::Moved { .. })),
@@ -82,7 +82,7 @@ impl Layer {
         moves.with(from, to).map(Self::Moves)
     }
 
-    pub(crate) fn is_delta(&self) -> bool {
+    pub fn is_delta(&self) -> bool {
         matches!(self, Self::Delta { .. })
     }
 }
@@ -95,7 +95,7 @@ pub struct SealedLayer {
     /// The layer.
     pub layer: Layer,
     /// Who made its changes, apart from the stagers that are stored under its token.
-    pub(crate) stagers: Vec<Stager>,
+    pub stagers: Vec<Stager>,
 }
 
 impl SealedLayer {

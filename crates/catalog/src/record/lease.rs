@@ -15,22 +15,22 @@ const WHAT: &str = "lease record";
 
 /// The identity of a process as a lease holder.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) struct Holder(pub(crate) [u8; 16]);
+pub struct Holder(pub [u8; 16]);
 
 impl Holder {
-    pub(crate) fn random(random: &dyn Random) -> Self {
+    pub fn random(random: &dyn Random) -> Self {
         Self(random.bytes())
     }
 }
 
 /// The most recent grant of a lease.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) struct LeaseRecord {
-    pub(crate) holder: Holder,
+pub struct LeaseRecord {
+    pub holder: Holder,
     /// The fencing number: greater than that of the previous run.
-    pub(crate) fence: u64,
+    pub fence: u64,
     /// The time from which others may take it.
-    pub(crate) expires: Time,
+    pub expires: Time,
 }
 
 #[derive(Clone, PartialEq, Message)]
@@ -44,12 +44,12 @@ struct StoredLease {
 }
 
 impl LeaseRecord {
-    pub(crate) fn encode(&self) -> Bytes {
+    pub fn encode(&self) -> Bytes {
         let (holder, expires) = (self.holder.0.to_vec(), Some(self.expires.into()));
         value::encode(&StoredLease { holder, fence: self.fence, expires })
     }
 
-    pub(crate) fn decode(bytes: &[u8]) -> Result<Self> {
+    pub fn decode(bytes: &[u8]) -> Result<Self> {
         let stored: StoredLease = value::decode(bytes, WHAT)?;
         let holder = stored.holder.try_into().map(Holder);
         Ok(Self {
@@ -61,22 +61,22 @@ impl LeaseRecord {
 }
 
 /// Returns the key of a task's lease.
-pub(crate) fn key(task: &str) -> Bytes {
+pub fn key(task: &str) -> Bytes {
     key::key(Table::Lease, &[task.as_bytes()])
 }
 
 /// Returns the key of a task's lease for one repository.
-pub(crate) fn repository_key(task: &str, repository: &RepositoryId) -> Bytes {
+pub fn repository_key(task: &str, repository: &RepositoryId) -> Bytes {
     key::key(Table::Lease, &[task.as_bytes(), &[0], repository.as_bytes()])
 }
 
 /// Returns the name of the task in the key of a lease.
-pub(crate) fn task_of(key: &[u8]) -> &str {
+pub fn task_of(key: &[u8]) -> &str {
     let name = key::rest(key, Table::Lease, &[]).and_then(|rest| rest.split(|byte| *byte == 0).next());
     name.and_then(|name| str::from_utf8(name).ok()).unwrap_or_default()
 }
 
 /// Returns the key range of all leases.
-pub(crate) fn range() -> KeyRange {
+pub fn range() -> KeyRange {
     KeyRange::prefix(&key::key(Table::Lease, &[]))
 }

@@ -1,5 +1,5 @@
 //! Change log of staged entries whose token is gone: `p | repository id | branch | 00 | stamp | token | lane | n` → the row as it was
-//! under the [token](super::path_change).
+//! under the [token](crate::record::path_change).
 //!
 //! The stamp, lane and number are big endian, so a scan returns a branch's changes in stamp order, and those
 //! of one transaction in number order. Branch names contain no NUL, so one branch's key is never a prefix of
@@ -18,22 +18,22 @@ const WHAT: &str = "moved change record";
 
 /// The branch whose change log a row is moved to.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) struct Owner {
-    pub(crate) repository: RepositoryId,
-    pub(crate) branch: BranchName,
+pub struct Owner {
+    pub repository: RepositoryId,
+    pub branch: BranchName,
 }
 
 /// A change's position under its token.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) struct Origin {
-    pub(crate) token: StagingToken,
-    pub(crate) lane: u16,
-    pub(crate) number: u64,
+pub struct Origin {
+    pub token: StagingToken,
+    pub lane: u16,
+    pub number: u64,
 }
 
 impl Owner {
     /// Parses the owner from a branch's key.
-    pub(crate) fn of_branch(key: &[u8]) -> Result<Self> {
+    pub fn of_branch(key: &[u8]) -> Result<Self> {
         let id = key::rest(key, Table::Branch, &[])
             .and_then(|rest| rest.get(..16))
             .and_then(RepositoryId::from_slice);
@@ -42,7 +42,7 @@ impl Owner {
     }
 
     /// Returns the key of a row with this stamp.
-    pub(crate) fn key(&self, stamp: Timestamp, origin: Origin) -> Bytes {
+    pub fn key(&self, stamp: Timestamp, origin: Origin) -> Bytes {
         let (repository, branch) = (self.repository.as_bytes(), self.branch.as_str().as_bytes());
         key::key(Table::PathChange, &[repository, branch, &[0], &origin.fields(stamp)])
     }
@@ -90,6 +90,6 @@ impl Origin {
 }
 
 /// Returns the key range of a repository's moved rows, ordered by branch and stamp.
-pub(crate) fn range(repository: &RepositoryId) -> KeyRange {
+pub fn range(repository: &RepositoryId) -> KeyRange {
     KeyRange::prefix(&key::key(Table::PathChange, &[repository.as_bytes()]))
 }

@@ -56,7 +56,7 @@ impl Moves {
     }
 
     /// Returns all old and new names, in order.
-    pub(crate) fn iter(&self) -> impl Iterator<Item = Renamed<'_>> {
+    pub fn iter(&self) -> impl Iterator<Item = Renamed<'_>> {
         (0..self.0.ends.len()).map(|index| self.at(index))
     }
 

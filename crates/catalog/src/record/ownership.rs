@@ -9,32 +9,32 @@ use super::value::Row;
 
 /// The default is that of an installation that was never backed up or restored.
 #[derive(Clone, PartialEq, Message)]
-pub(crate) struct Ownership {
+pub struct Ownership {
     /// The id that it writes into owner files: random after a restore or a take-over from a copy, otherwise 0.
     #[prost(fixed64, tag = "1")]
-    pub(crate) id: u64,
+    pub id: u64,
     /// Whether it was restored or replaced, and has not taken over since.
     #[prost(bool, tag = "2")]
-    pub(crate) is_standby: bool,
+    pub is_standby: bool,
     /// Whether another installation has taken over from it.
     #[prost(bool, tag = "3")]
-    pub(crate) is_replaced: bool,
+    pub is_replaced: bool,
     /// When it last became the primary by a take-over, in Unix seconds; otherwise 0.
     #[prost(int64, tag = "4")]
-    pub(crate) since: i64,
+    pub since: i64,
     /// The default storage locations of the servers that made its backups. They look for a take-over there.
     #[prost(string, repeated, tag = "5")]
-    pub(crate) storages: Vec<String>,
+    pub storages: Vec<String>,
     /// Distinguishes its page tokens from those of its original. It is 0 unless data format 4 or later made the restore.
     #[prost(fixed64, tag = "6")]
-    pub(crate) token_salt: u64,
+    pub token_salt: u64,
     /// Set from when a copy of its key-value store was noticed until it takes over.
     #[prost(message, optional, tag = "7")]
-    pub(crate) copied: Option<Copied>,
+    pub copied: Option<Copied>,
 }
 
 impl Ownership {
-    pub(crate) fn add_storage(&mut self, location: &str) {
+    pub fn add_storage(&mut self, location: &str) {
         if !self.storages.iter().any(|known| known == location) {
             self.storages.push(location.to_owned());
         }
@@ -43,16 +43,16 @@ impl Ownership {
 
 /// What an installation knows of a [copy](crate::guards::copies).
 #[derive(Clone, PartialEq, Message)]
-pub(crate) struct Copied {
+pub struct Copied {
     /// The owner id that both have.
     #[prost(fixed64, tag = "1")]
-    pub(crate) id: u64,
+    pub id: u64,
     /// Where both look for tokens.
     #[prost(string, tag = "2")]
-    pub(crate) location: String,
+    pub location: String,
     /// Whether the other may have deleted files, or served events, that this one knows nothing of.
     #[prost(bool, tag = "3")]
-    pub(crate) is_behind: bool,
+    pub is_behind: bool,
 }
 
 impl Row for Ownership {
@@ -62,11 +62,11 @@ impl Row for Ownership {
 
 /// A repository that two installations know, so that its storage namespace must have an owner file.
 #[derive(Clone, PartialEq, Message)]
-pub(crate) struct SharedRepository {
+pub struct SharedRepository {
     #[prost(string, tag = "1")]
-    pub(crate) name: String,
+    pub name: String,
     #[prost(bytes = "vec", tag = "2")]
-    pub(crate) id: Vec<u8>,
+    pub id: Vec<u8>,
 }
 
 impl Row for SharedRepository {
@@ -77,6 +77,6 @@ pub(crate) fn key() -> Bytes {
     key::key(Table::Ownership, &[])
 }
 
-pub(crate) fn shared_key(namespace: &str) -> Bytes {
+pub fn shared_key(namespace: &str) -> Bytes {
     key::key(Table::Ownership, &[namespace.as_bytes()])
 }

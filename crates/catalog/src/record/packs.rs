@@ -12,25 +12,25 @@ const FORMAT: u8 = 2;
 
 /// The packs of a repository; none by default.
 #[derive(Clone, PartialEq, Message)]
-pub(crate) struct PacksRecord {
+pub struct PacksRecord {
     #[prost(message, required, tag = "1")]
-    pub(crate) manifest: Manifest,
+    pub manifest: Manifest,
     /// The timestamp of a snapshot whose commits are all packed.
     #[prost(uint64, optional, tag = "2")]
-    pub(crate) complete_at: Option<u64>,
+    pub complete_at: Option<u64>,
     /// Number of ref changes in the feed at that time.
     #[prost(uint64, tag = "3")]
-    pub(crate) ref_changes: u64,
+    pub ref_changes: u64,
 }
 
-pub(crate) fn key(repository: &RepositoryId) -> Bytes {
+pub fn key(repository: &RepositoryId) -> Bytes {
     key::key(Table::Packs, &[repository.as_bytes()])
 }
 
-pub(crate) fn encode(record: &PacksRecord) -> Bytes {
+pub fn encode(record: &PacksRecord) -> Bytes {
     value::encode_as(FORMAT, record)
 }
 
-pub(crate) fn decode(row: Option<Bytes>) -> Result<PacksRecord> {
+pub fn decode(row: Option<Bytes>) -> Result<PacksRecord> {
     row.map_or_else(|| Ok(PacksRecord::default()), |row| value::decode_up_to(FORMAT, &row, "record of packs"))
 }

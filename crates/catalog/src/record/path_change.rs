@@ -31,7 +31,7 @@ const ROW_BYTES: usize = 256 << 10;
 
 /// The state of a path according to the staged layers.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) enum PathState {
+pub enum PathState {
     /// A layer puts this value.
     Put(Value),
     /// A layer deletes the path, or a prefix that contains it.
@@ -56,26 +56,26 @@ pub(crate) enum PathState {
 
 /// One change of one path.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) struct PathChange {
+pub struct PathChange {
     /// The transaction's read timestamp.
     pub(crate) stamp: Timestamp,
     /// The time of the change, by the process's clock.
-    pub(crate) time: Time,
+    pub time: Time,
     /// The request that made the change.
-    pub(crate) by: RequestContext,
-    pub(crate) path: Bytes,
-    pub(crate) old: PathState,
-    pub(crate) new: PathState,
+    pub by: RequestContext,
+    pub path: Bytes,
+    pub old: PathState,
+    pub new: PathState,
 }
 
 /// One row of the log.
 #[derive(Clone, PartialEq, Message)]
-pub(crate) struct LogRow {
+pub struct LogRow {
     /// The stamp of its changes.
     #[prost(fixed64, tag = "1")]
-    pub(crate) stamp: u64,
+    pub stamp: u64,
     #[prost(message, required, tag = "2")]
-    pub(crate) summary: PendingChanges,
+    pub summary: PendingChanges,
     /// A random number by which the writer knows its transaction, or 0.
     #[prost(fixed64, tag = "3")]
     pub(crate) nonce: u64,
@@ -107,7 +107,7 @@ struct StoredChange {
     new: Option<StoredState>,
 }
 
-/// Either a staged entry as [`staged`] encodes it, or the tree with the deltas above it.
+/// Either a staged entry as [`staged`](crate::record::staged) encodes it, or the tree with the deltas above it.
 #[derive(Clone, PartialEq, Message)]
 struct StoredState {
     #[prost(bytes = "bytes", tag = "1")]
@@ -217,7 +217,7 @@ impl LogRow {
         Self { stamp: changes[0].stamp.into(), summary, nonce, changes: value::compress(&message).into() }
     }
 
-    pub(crate) fn unpack(&self) -> Result<Vec<PathChange>> {
+    pub fn unpack(&self) -> Result<Vec<PathChange>> {
         let StoredChanges { changes } = value::expand(&self.changes, WHAT)?;
         changes.into_iter().map(|change| change.into_change(self.stamp)).collect()
     }
@@ -226,14 +226,14 @@ impl LogRow {
         value::encode_as(FORMAT, self)
     }
 
-    pub(crate) fn decode(row: &[u8]) -> Result<Self> {
+    pub fn decode(row: &[u8]) -> Result<Self> {
         let decoded: Self = value::decode_up_to(FORMAT, row, WHAT)?;
         if decoded.summary.count > 0 { Ok(decoded) } else { Err(value::corrupt(WHAT, "it has no changes")) }
     }
 }
 
 /// Returns the changes in a row of any format.
-pub(crate) fn decode(row: &[u8]) -> Result<Vec<PathChange>> {
+pub fn decode(row: &[u8]) -> Result<Vec<PathChange>> {
     if row.first().is_some_and(|format| *format > SINGLE_FORMAT) {
         return LogRow::decode(row)?.unpack();
     }
@@ -243,27 +243,27 @@ pub(crate) fn decode(row: &[u8]) -> Result<Vec<PathChange>> {
 }
 
 /// Encodes a change as releases before data format 6 did.
-#[cfg(test)]
-pub(crate) fn encode_single(change: &PathChange) -> Bytes {
+#[cfg(any(test, feature = "testing"))]
+pub fn encode_single(change: &PathChange) -> Bytes {
     value::encode_as(SINGLE_FORMAT, &StoredChange { stamp: change.stamp.into(), ..change.into() })
 }
 
-pub(crate) fn key(token: &StagingToken, lane: u16, number: u64) -> Bytes {
+pub fn key(token: &StagingToken, lane: u16, number: u64) -> Bytes {
     key::key(Table::Staging, &[token.as_bytes(), &[CHANGE], &lane.to_be_bytes(), &number.to_be_bytes()])
 }
 
 /// Returns the key range of a lane's rows that begin at these numbers.
-pub(crate) fn lane_range(token: &StagingToken, lane: u16, numbers: std::ops::Range<u64>) -> KeyRange {
+pub fn lane_range(token: &StagingToken, lane: u16, numbers: std::ops::Range<u64>) -> KeyRange {
     KeyRange::new(key(token, lane, numbers.start), key(token, lane, numbers.end))
 }
 
 /// Returns the key range of a token's changes, ordered by lane and number.
-#[cfg(test)]
+#[cfg(any(test, feature = "testing"))]
 pub(crate) fn range(token: &StagingToken) -> KeyRange {
     KeyRange::prefix(&key::key(Table::Staging, &[token.as_bytes(), &[CHANGE]]))
 }
 
-/// Parses the lane and number from a key built by [`key()`].
+/// Parses the lane and number from a key built by [`key()`](crate::record::key).
 pub(crate) fn parse_key(token: &StagingToken, key: &[u8]) -> Result<(u16, u64)> {
     let fields =
         key::rest(key, Table::Staging, token.as_bytes()).and_then(|rest| rest.strip_prefix(&[CHANGE]));

@@ -1,8 +1,8 @@
 //! Staged changes that are not in the feed yet: `y | repository id | stamp | token | lane | n` → their branch
 //! and their number.
 //!
-//! A row covers consecutive changes in a [token's log](super::path_change), and is written in their transaction. A lane that the feed
-//! [watches](super::feed::WatchedLane) needs none.
+//! A row covers consecutive changes in a [token's log](crate::record::path_change), and is written in their transaction. A lane that the feed
+//! [watches](crate::record::feed::WatchedLane) needs none.
 
 use braid_kv::{KeyRange, Timestamp};
 use braid_types::{RepositoryId, Result};
@@ -14,22 +14,22 @@ use super::moved_change::Origin;
 use super::value::Row;
 
 #[derive(Clone, PartialEq, Message)]
-pub(crate) struct PendingChanges {
+pub struct PendingChanges {
     #[prost(string, tag = "1")]
-    pub(crate) branch: String,
+    pub branch: String,
     #[prost(uint64, tag = "2")]
-    pub(crate) layer: u64,
+    pub layer: u64,
     #[prost(uint64, tag = "3")]
-    pub(crate) count: u64,
+    pub count: u64,
     /// The size of the changes, uncompressed.
     #[prost(uint64, tag = "4")]
-    pub(crate) bytes: u64,
+    pub bytes: u64,
     /// Whether one row of the log has them all, as it does since data format 6.
     #[prost(bool, tag = "5")]
-    pub(crate) is_one_row: bool,
+    pub is_one_row: bool,
     /// Whether the feed must watch the lane for the changes after these.
     #[prost(bool, tag = "6")]
-    pub(crate) starts_watch: bool,
+    pub starts_watch: bool,
 }
 
 impl Row for PendingChanges {
@@ -40,16 +40,16 @@ pub(crate) fn key(repository: &RepositoryId, stamp: Timestamp, first: Origin) ->
     key::key(Table::PendingChanges, &[repository.as_bytes(), &first.fields(stamp)])
 }
 
-pub(crate) fn parse_key(repository: &RepositoryId, key: &[u8]) -> Result<(Timestamp, Origin)> {
+pub fn parse_key(repository: &RepositoryId, key: &[u8]) -> Result<(Timestamp, Origin)> {
     Origin::parse(key::rest(key, Table::PendingChanges, repository.as_bytes()))
 }
 
-pub(crate) fn range(repository: &RepositoryId) -> KeyRange {
+pub fn range(repository: &RepositoryId) -> KeyRange {
     KeyRange::prefix(&key::key(Table::PendingChanges, &[repository.as_bytes()]))
 }
 
 /// Returns the key range of the rows with this stamp or a later one.
-pub(crate) fn since(repository: &RepositoryId, stamp: Timestamp) -> KeyRange {
+pub fn since(repository: &RepositoryId, stamp: Timestamp) -> KeyRange {
     range(repository)
         .after(&key::key(Table::PendingChanges, &[repository.as_bytes(), &u64::from(stamp).to_be_bytes()]))
 }

@@ -22,18 +22,18 @@ const METARANGE: u8 = b'm';
 
 /// The files of one publish that still have to be copied.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) struct PendingCopy {
+pub struct PendingCopy {
     /// The storage namespace that the files are in.
-    pub(crate) namespace: String,
+    pub namespace: String,
     /// The publish time.
-    pub(crate) published: Time,
+    pub published: Time,
     /// The commits that were published with them.
-    pub(crate) commits: Vec<CommitId>,
-    pub(crate) files: Vec<FileId>,
+    pub commits: Vec<CommitId>,
+    pub files: Vec<FileId>,
     /// `None` in format 2, where only the key has it.
-    pub(crate) repository: Option<RepositoryId>,
+    pub repository: Option<RepositoryId>,
     /// Whether one of the files was in neither store.
-    pub(crate) is_lost: bool,
+    pub is_lost: bool,
 }
 
 /// The stamp at which scans of the queue begin.
@@ -71,7 +71,7 @@ impl PendingCopy {
         key::key(Table::PendingCopy, &[repository.as_bytes(), &seconds, &random])
     }
 
-    pub(crate) fn encode(&self) -> Bytes {
+    pub fn encode(&self) -> Bytes {
         let file = |file: &FileId| match file {
             FileId::Range(id) => [&[RANGE], &id.as_bytes()[..]].concat(),
             FileId::Metarange(id) => [&[METARANGE], &id.as_bytes()[..]].concat(),
@@ -86,7 +86,7 @@ impl PendingCopy {
         })
     }
 
-    pub(crate) fn decode(bytes: &[u8]) -> Result<Self> {
+    pub fn decode(bytes: &[u8]) -> Result<Self> {
         let stored: StoredPendingCopy = value::decode(bytes, WHAT)?;
         let file = |bytes: &Vec<u8>| {
             let (kind, id) = bytes.split_first()?;
@@ -114,7 +114,7 @@ pub(crate) fn floor_key() -> Bytes {
 }
 
 /// Returns the key of a new row in the queue.
-pub(crate) fn queue_key(stamp: Timestamp, random: [u8; 8]) -> Bytes {
+pub fn queue_key(stamp: Timestamp, random: [u8; 8]) -> Bytes {
     key::key(Table::PendingCopy, &[&QUEUE, &u64::from(stamp).to_be_bytes(), &random])
 }
 
@@ -133,7 +133,7 @@ fn queue_end() -> Bytes {
 }
 
 /// Returns the key range of the rows outside the queue: of one repository, or of all.
-pub(crate) fn range(repository: Option<&RepositoryId>) -> KeyRange {
+pub fn range(repository: Option<&RepositoryId>) -> KeyRange {
     let repository = repository.map(|id| &id.as_bytes()[..]).unwrap_or_default();
     let rows = KeyRange::prefix(&key::key(Table::PendingCopy, &[repository]));
     if repository.is_empty() { rows.after(&queue_end()) } else { rows }

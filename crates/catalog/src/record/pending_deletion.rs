@@ -24,7 +24,7 @@ const FENCE: u8 = b'f';
 /// The pending deletions of one kind, in the order of their times.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 #[repr(u8)]
-pub(crate) enum Queue {
+pub enum Queue {
     Tokens = b'T',
     Fences = b'F',
 }
@@ -35,23 +35,23 @@ impl Queue {
     }
 
     /// Returns the key range of the rows with these times, in Unix seconds.
-    pub(crate) fn range(self, seconds: RangeInclusive<i64>) -> KeyRange {
+    pub fn range(self, seconds: RangeInclusive<i64>) -> KeyRange {
         KeyRange::new(self.key(*seconds.start(), &[]), self.key(seconds.end().saturating_add(1), &[]))
     }
 }
 
 /// The times before which a process has found each [`Queue`] empty, in Unix seconds.
 #[derive(Debug, Clone, Copy, Default)]
-pub(crate) struct SearchStart {
-    pub(crate) tokens: i64,
-    pub(crate) fences: i64,
+pub struct SearchStart {
+    pub tokens: i64,
+    pub fences: i64,
     /// When it last searched them from their beginning.
-    pub(crate) last_full_search: i64,
+    pub last_full_search: i64,
 }
 
 /// Unreferenced data that awaits deletion.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum PendingDeletion {
+pub enum PendingDeletion {
     /// A staging token whose entries must be destroyed.
     Token(StagingToken),
     /// A staging token of which only the fence is left: it outlives every writer that saw it open.
@@ -64,14 +64,14 @@ pub(crate) enum PendingDeletion {
 
 /// The record of a dropped staging token.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) struct DroppedToken {
+pub struct DroppedToken {
     /// The time of the drop.
-    pub(crate) at: Time,
+    pub at: Time,
     /// The key of the branch that it belonged to; `None` if the change log is deleted with its repository.
-    pub(crate) branch: Option<Bytes>,
+    pub branch: Option<Bytes>,
     /// Whether its content is destroyed as a range, or deleted by a transaction. `None` before that is decided, and in the
     /// rows of earlier releases.
-    pub(crate) is_destroyed: Option<bool>,
+    pub is_destroyed: Option<bool>,
 }
 
 #[derive(Clone, PartialEq, Message)]
@@ -87,11 +87,11 @@ struct StoredDropped {
 
 impl DroppedToken {
     /// Creates the record for a token dropped from the branch with this key.
-    pub(crate) fn of(branch: &Bytes, at: Time) -> Self {
+    pub fn of(branch: &Bytes, at: Time) -> Self {
         Self { at, branch: Some(branch.clone()), is_destroyed: None }
     }
 
-    pub(crate) fn encode(&self) -> Bytes {
+    pub fn encode(&self) -> Bytes {
         value::encode(&StoredDropped {
             at: Some(self.at.into()),
             branch: self.branch.clone().unwrap_or_default(),
@@ -99,7 +99,7 @@ impl DroppedToken {
         })
     }
 
-    pub(crate) fn decode(bytes: &[u8]) -> Result<Self> {
+    pub fn decode(bytes: &[u8]) -> Result<Self> {
         let stored: StoredDropped = value::decode(bytes, WHAT)?;
         let some = |bytes: Bytes| Some(bytes).filter(|bytes| !bytes.is_empty());
         Ok(Self {
@@ -111,7 +111,7 @@ impl DroppedToken {
 }
 
 impl PendingDeletion {
-    pub(crate) fn key(&self) -> Bytes {
+    pub fn key(&self) -> Bytes {
         match self {
             Self::Token(token) => key::key(Table::PendingDeletion, &[&[TOKEN], token.as_bytes()]),
             Self::Fence(token) => key::key(Table::PendingDeletion, &[&[FENCE], token.as_bytes()]),
@@ -130,18 +130,18 @@ impl PendingDeletion {
     }
 
     /// Writes its row under the [dated key](Self::dated_key).
-    pub(crate) fn schedule(&self, txn: &mut dyn Transaction, record: &DroppedToken) {
+    pub fn schedule(&self, txn: &mut dyn Transaction, record: &DroppedToken) {
         txn.put(self.dated_key(record.at), record.encode());
     }
 
-    pub(crate) fn token(&self) -> Option<StagingToken> {
+    pub fn token(&self) -> Option<StagingToken> {
         match self {
             Self::Token(token) | Self::Fence(token) => Some(*token),
             Self::Repository(_) | Self::Restore(_) => None,
         }
     }
 
-    pub(crate) fn parse_key(key: &[u8]) -> Result<Self> {
+    pub fn parse_key(key: &[u8]) -> Result<Self> {
         let after_time = |rest: &[u8]| StagingToken::from_slice(rest.get(size_of::<i64>()..)?);
         let parsed = match key::rest(key, Table::PendingDeletion, &[]).and_then(<[u8]>::split_first) {
             Some((&TOKEN, id)) => StagingToken::from_slice(id).map(Self::Token),
@@ -156,17 +156,17 @@ impl PendingDeletion {
     }
 }
 
-pub(crate) fn encode(at: Time) -> Bytes {
+pub fn encode(at: Time) -> Bytes {
     value::encode(&StoredDropped { at: Some(at.into()), ..StoredDropped::default() })
 }
 
-pub(crate) fn decode(bytes: &[u8]) -> Result<Time> {
+pub fn decode(bytes: &[u8]) -> Result<Time> {
     let stored: StoredDropped = value::decode(bytes, WHAT)?;
     Ok(value::time(stored.at))
 }
 
 /// Returns the key range of the pending deletions that are in no [`Queue`]. Their kinds are lower-case letters.
-pub(crate) fn undated_range() -> KeyRange {
+pub fn undated_range() -> KeyRange {
     let all = KeyRange::prefix(&key::key(Table::PendingDeletion, &[]));
     KeyRange::new(key::key(Table::PendingDeletion, &[b"a"]), all.end)
 }

@@ -23,7 +23,7 @@ const WHAT: &str = "ref change record";
 /// The kind of a ref change.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, prost::Enumeration)]
 #[repr(i32)]
-pub(crate) enum RefEvent {
+pub enum RefEvent {
     RepositoryCreated = 1,
     RepositoryDeleted = 2,
     BranchCreated = 3,
@@ -58,42 +58,42 @@ impl RefEvent {
 
 /// The details of a ref change. A change of the whole repository carries the repository's name.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) struct RefMove {
-    pub(crate) event: RefEvent,
-    pub(crate) name: String,
+pub struct RefMove {
+    pub event: RefEvent,
+    pub name: String,
     /// The commit before.
-    pub(crate) old: Option<CommitId>,
+    pub old: Option<CommitId>,
     /// The commit after.
-    pub(crate) new: Option<CommitId>,
+    pub new: Option<CommitId>,
     /// The layer that was pushed, if any.
-    pub(crate) layer: Option<Layer>,
+    pub layer: Option<Layer>,
     /// The number of that layer, or of the last one that a commit included.
-    pub(crate) layer_number: Option<u64>,
+    pub layer_number: Option<u64>,
     /// All attributes, if they changed.
-    pub(crate) attributes: BTreeMap<String, String>,
+    pub attributes: BTreeMap<String, String>,
     /// The ref that was merged, if the commit does not have it as a parent.
-    pub(crate) squashed: Option<String>,
+    pub squashed: Option<String>,
     /// Set, instead of `layer_number`, for a commit that left changes of its layers uncommitted.
-    pub(crate) committed_paths: Option<CommittedPaths>,
+    pub committed_paths: Option<CommittedPaths>,
 }
 
 /// What a commit of some paths included.
 #[derive(Clone, PartialEq, Eq, Message)]
-pub(crate) struct CommittedPaths {
+pub struct CommittedPaths {
     /// The number of the last layer that it took changes from.
     #[prost(uint64, tag = "1")]
-    pub(crate) layer: u64,
+    pub layer: u64,
     /// Names of objects and directories. The empty name is everything.
     #[prost(string, repeated, tag = "2")]
-    pub(crate) paths: Vec<String>,
+    pub paths: Vec<String>,
     /// What it left out among those.
     #[prost(message, optional, tag = "3")]
-    pub(crate) unwritable: Option<UnwritablePaths>,
+    pub unwritable: Option<UnwritablePaths>,
 }
 
 /// The places with changes that a committer may not make.
 #[derive(Clone, PartialEq, Eq, Message)]
-pub(crate) struct UnwritablePaths {
+pub struct UnwritablePaths {
     #[prost(string, repeated, tag = "1")]
     pub(crate) prefixes: Vec<String>,
     #[prost(string, repeated, tag = "2")]
@@ -101,19 +101,19 @@ pub(crate) struct UnwritablePaths {
 }
 
 impl UnwritablePaths {
-    pub(crate) fn to_set(&self) -> PathSet {
+    pub fn to_set(&self) -> PathSet {
         PathSet::exactly(&self.prefixes, &self.objects)
     }
 }
 
 /// One change of one ref.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) struct RefChange {
+pub struct RefChange {
     /// The time of the change, by the process's clock.
-    pub(crate) time: Time,
+    pub time: Time,
     /// The request that made the change.
-    pub(crate) by: RequestContext,
-    pub(crate) what: RefMove,
+    pub by: RequestContext,
+    pub what: RefMove,
 }
 
 #[derive(Clone, PartialEq, Message)]
@@ -143,7 +143,7 @@ struct StoredRefChange {
 }
 
 impl RefMove {
-    pub(crate) fn new(
+    pub fn new(
         event: RefEvent,
         name: impl Into<String>,
         old: Option<CommitId>,
@@ -187,7 +187,7 @@ impl RefChange {
         })
     }
 
-    pub(crate) fn decode(bytes: &[u8]) -> Result<Self> {
+    pub fn decode(bytes: &[u8]) -> Result<Self> {
         let stored: StoredRefChange = value::decode(bytes, WHAT)?;
         let event = RefEvent::try_from(stored.event);
         let commit = |bytes: &[u8]| match bytes {
@@ -218,17 +218,17 @@ pub(crate) fn key(repository: &RepositoryId, stamp: Timestamp, place: u16, rando
 }
 
 /// Returns the key range of a repository's ref changes, ordered by stamp.
-pub(crate) fn range(repository: &RepositoryId) -> KeyRange {
+pub fn range(repository: &RepositoryId) -> KeyRange {
     KeyRange::prefix(&key::key(Table::RefChange, &[repository.as_bytes()]))
 }
 
 /// Returns the key range of the changes with this stamp or a later one.
-pub(crate) fn since(repository: &RepositoryId, stamp: Timestamp) -> KeyRange {
+pub fn since(repository: &RepositoryId, stamp: Timestamp) -> KeyRange {
     KeyRange::new(key(repository, stamp, 0, [0; 6]), range(repository).end)
 }
 
 /// Parses the stamp from a key.
-pub(crate) fn stamp(repository: &RepositoryId, key: &[u8]) -> Result<Timestamp> {
+pub fn stamp(repository: &RepositoryId, key: &[u8]) -> Result<Timestamp> {
     let stamp = key::rest(key, Table::RefChange, repository.as_bytes()).and_then(<[u8]>::first_chunk);
     stamp
         .map(|stamp| u64::from_be_bytes(*stamp).into())

@@ -101,7 +101,7 @@ pub struct ReflogEntry {
 
 /// The date of an entry. The dates of one ref never decrease.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) struct ReflogDate {
+pub struct ReflogDate {
     /// Counts how often the ref's entries have gone back in time, because a clock was wrong.
     pub(crate) era: u32,
     pub(crate) time: Time,
@@ -118,8 +118,8 @@ pub(crate) struct BranchRemains {
 
 /// An entry as it is stored.
 #[derive(Debug, Clone, PartialEq)]
-pub(crate) struct ReflogRecord {
-    pub(crate) entry: ReflogEntry,
+pub struct ReflogRecord {
+    pub entry: ReflogEntry,
     pub(crate) era: u32,
     /// Only the deletion of a branch has them, and only among the entries of its ref.
     pub(crate) remains: Option<BranchRemains>,
@@ -151,7 +151,7 @@ struct StoredEntry {
 
 /// The time from which every move is recorded.
 #[derive(Clone, PartialEq, Message)]
-pub(crate) struct ReflogStart {
+pub struct ReflogStart {
     #[prost(message, optional, tag = "1")]
     time: Option<StoredTime>,
 }
@@ -165,7 +165,7 @@ impl ReflogStart {
         Self { time: Some(time.into()) }
     }
 
-    pub(crate) fn since(&self) -> Time {
+    pub fn since(&self) -> Time {
         value::time(self.time)
     }
 }
@@ -192,7 +192,7 @@ impl ReflogRecord {
     }
 
     /// Returns the key among the entries of its ref, given that among those of the repository.
-    pub(crate) fn key_by_ref(&self, repository: &RepositoryId, by_time: &[u8]) -> Result<Bytes> {
+    pub fn key_by_ref(&self, repository: &RepositoryId, by_time: &[u8]) -> Result<Bytes> {
         let position = order_in_repository(by_time).get(..POSITION_BYTES);
         let position = position.ok_or_else(|| value::corrupt(WHAT, "its key is malformed"))?;
         Ok(ref_key(repository, &self.entry.name, self.era, position))
@@ -214,7 +214,7 @@ impl ReflogRecord {
         })
     }
 
-    pub(crate) fn decode(row: &[u8]) -> Result<Self> {
+    pub fn decode(row: &[u8]) -> Result<Self> {
         let stored: StoredEntry = value::decode(row, WHAT)?;
         let commit = |id: Option<Vec<u8>>| id.map(|id| value::commit_id(&id, WHAT)).transpose();
         let action = ReflogAction::try_from(stored.action);
@@ -251,22 +251,22 @@ pub(crate) fn store_start_key() -> Bytes {
 }
 
 /// Returns the key of the time at which a repository's reflog begins.
-pub(crate) fn start_key(repository: &RepositoryId) -> Bytes {
+pub fn start_key(repository: &RepositoryId) -> Bytes {
     key::key(Table::Reflog, &[repository.as_bytes(), &[START]])
 }
 
 /// Returns the key range of all rows of a repository.
-pub(crate) fn range(repository: &RepositoryId) -> KeyRange {
+pub fn range(repository: &RepositoryId) -> KeyRange {
     KeyRange::prefix(&key::key(Table::Reflog, &[repository.as_bytes()]))
 }
 
 /// Returns the key range of a repository's entries, ordered by ref.
-pub(crate) fn all_refs_range(repository: &RepositoryId) -> KeyRange {
+pub fn all_refs_range(repository: &RepositoryId) -> KeyRange {
     KeyRange::prefix(&key::key(Table::Reflog, &[repository.as_bytes(), &[BY_REF]]))
 }
 
 /// Returns the key range of a ref's entries, newest first.
-pub(crate) fn ref_range(repository: &RepositoryId, name: &str) -> KeyRange {
+pub fn ref_range(repository: &RepositoryId, name: &str) -> KeyRange {
     KeyRange::prefix(&key::key(Table::Reflog, &[repository.as_bytes(), &[BY_REF], name.as_bytes(), &[0]]))
 }
 
@@ -279,7 +279,7 @@ pub(crate) fn ref_range_until(repository: &RepositoryId, name: &str, date: Reflo
 }
 
 /// Parses the name from a key in [`all_refs_range`].
-pub(crate) fn parse_name<'k>(repository: &RepositoryId, key: &'k [u8]) -> Result<&'k str> {
+pub fn parse_name<'k>(repository: &RepositoryId, key: &'k [u8]) -> Result<&'k str> {
     let rest =
         key::rest(key, Table::Reflog, repository.as_bytes()).and_then(|rest| rest.strip_prefix(&[BY_REF]));
     let name = rest.and_then(|rest| rest.split(|byte| *byte == 0).next());
@@ -288,10 +288,10 @@ pub(crate) fn parse_name<'k>(repository: &RepositoryId, key: &'k [u8]) -> Result
 }
 
 /// One of the key ranges that hold a repository's entries, each newest first.
-pub(crate) struct Shard(Bytes);
+pub struct Shard(Bytes);
 
 impl Shard {
-    pub(crate) fn all(repository: &RepositoryId) -> Vec<Self> {
+    pub fn all(repository: &RepositoryId) -> Vec<Self> {
         let prefix = |shard| key::key(Table::Reflog, &[repository.as_bytes(), &[BY_TIME, shard]]);
         (0..SHARDS).map(prefix).map(Self).collect()
     }
@@ -301,12 +301,12 @@ impl Shard {
     }
 
     /// Returns the range of the entries that are later than `time`.
-    pub(crate) fn after(&self, time: Time) -> KeyRange {
+    pub fn after(&self, time: Time) -> KeyRange {
         KeyRange::new(self.0.clone(), self.until(time).start)
     }
 
     /// Returns the range of the entries that are not later than `time`.
-    pub(crate) fn until(&self, time: Time) -> KeyRange {
+    pub fn until(&self, time: Time) -> KeyRange {
         KeyRange::new([&self.0[..], &time_bytes(time)].concat(), self.range().end)
     }
 

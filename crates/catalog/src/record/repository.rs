@@ -135,11 +135,11 @@ struct StoredRepository {
 
 impl RepositoryRecord {
     /// Returns the fence of the repository's state.
-    pub(crate) fn fence(&self) -> Fence {
+    pub fn fence(&self) -> Fence {
         Fence::new(key::key(Table::RepositoryFence, &[self.id.as_bytes()]), self.fence_lanes)
     }
 
-    pub(crate) fn encode(&self) -> Bytes {
+    pub fn encode(&self) -> Bytes {
         let stored = StoredRepository {
             id: self.id.as_bytes().to_vec(),
             storage_namespace: self.storage_namespace.to_string(),
@@ -164,7 +164,7 @@ impl RepositoryRecord {
         value::encode_as(FORMAT, &stored)
     }
 
-    pub(crate) fn decode(name: RepositoryName, bytes: &[u8]) -> Result<Self> {
+    pub fn decode(name: RepositoryName, bytes: &[u8]) -> Result<Self> {
         let stored: StoredRepository = value::decode_up_to(FORMAT, bytes, WHAT)?;
         let fence_lanes = u16::try_from(stored.fence_lanes).ok().filter(|&lanes| lanes > 0);
         Ok(Self {
@@ -196,7 +196,7 @@ impl RepositoryRecord {
     }
 }
 
-pub(crate) fn key(name: &RepositoryName) -> Bytes {
+pub fn key(name: &RepositoryName) -> Bytes {
     key_of(name.as_str())
 }
 
@@ -206,21 +206,21 @@ pub(crate) fn key_of(name: &str) -> Bytes {
 }
 
 /// Returns the key range of the repositories whose names begin with `prefix`.
-pub(crate) fn range(prefix: &str) -> KeyRange {
+pub fn range(prefix: &str) -> KeyRange {
     KeyRange::prefix(&key::key(Table::Repository, &[prefix.as_bytes()]))
 }
 
-pub(crate) fn parse_key(key: &[u8]) -> Result<RepositoryName> {
+pub fn parse_key(key: &[u8]) -> Result<RepositoryName> {
     let name = key::rest(key, Table::Repository, &[]).and_then(|name| std::str::from_utf8(name).ok());
     RepositoryName::new(name.ok_or_else(|| value::corrupt(WHAT, "its key is malformed"))?)
 }
 
 /// Returns the key that claims a storage namespace. Its value is the holder's id.
-pub(crate) fn namespace_key(namespace: &str) -> Bytes {
+pub fn namespace_key(namespace: &str) -> Bytes {
     key::key(Table::Namespace, &[namespace.as_bytes()])
 }
 
 /// Returns the key range of a deleted repository's fence stripes.
-pub(crate) fn fence_range(id: &RepositoryId) -> KeyRange {
+pub fn fence_range(id: &RepositoryId) -> KeyRange {
     KeyRange::prefix(&key::key(Table::RepositoryFence, &[id.as_bytes()]))
 }

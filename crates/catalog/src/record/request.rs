@@ -22,7 +22,7 @@ const WHAT: &str = "request record";
 
 /// The stored result of a completed request.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) enum Answer {
+pub enum Answer {
     /// Success, without a value.
     Done,
     /// The commit that it created.
@@ -46,7 +46,7 @@ pub(crate) enum Answer {
 
 impl Answer {
     /// Returns the result of a request that creates or names one commit.
-    pub(crate) fn commit(&self) -> Result<CommitId> {
+    pub fn commit(&self) -> Result<CommitId> {
         match self {
             Self::Commit(id) => Ok(*id),
             _ => Err(value::corrupt(WHAT, "it names no commit")),
@@ -54,7 +54,7 @@ impl Answer {
     }
 
     /// Returns the result of a request that creates a pull request.
-    pub(crate) fn pull(&self) -> Result<PullId> {
+    pub fn pull(&self) -> Result<PullId> {
         match self {
             Self::Pull(id) => Ok(*id),
             _ => Err(value::corrupt(WHAT, "it names no pull request")),
@@ -62,7 +62,7 @@ impl Answer {
     }
 
     /// Returns the result of a request that creates a comment.
-    pub(crate) fn comment(&self) -> Result<[u8; 12]> {
+    pub fn comment(&self) -> Result<[u8; 12]> {
         match self {
             Self::Comment(id) => Ok(*id),
             _ => Err(value::corrupt(WHAT, "it names no comment")),
@@ -164,7 +164,7 @@ pub(crate) fn key_under(token: &StagingToken, principal: &str, request: &Request
     staged::note_key(token, &format!("\0{principal}\0{request}"))
 }
 
-/// Returns the key range of the request records of [generation](super::generation) 0.
+/// Returns the key range of the request records of [generation](crate::record::generation) 0.
 pub(crate) fn range() -> KeyRange {
     KeyRange::new(key::key(Table::Request, &[]), super::generation::key())
 }

@@ -16,7 +16,7 @@ const WHAT: &str = "repository setting";
 /// A kind of setting. The discriminant is the last byte of its key.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 #[repr(u8)]
-pub(crate) enum Setting {
+pub enum Setting {
     /// Required checks.
     Checks = b'c',
     /// The rules by which idle branches expire. They have their own row, so that no other setting can replace them.
@@ -126,20 +126,20 @@ struct StoredExpiryRule {
     days: u32,
 }
 
-pub(crate) fn encode_branch_expiry(expiry: &BranchExpiry) -> Bytes {
+pub fn encode_branch_expiry(expiry: &BranchExpiry) -> Bytes {
     let stored =
         |rule: &BranchExpiryRule| StoredExpiryRule { pattern: rule.pattern.clone(), days: rule.days };
     value::encode(&StoredBranchExpiry { rules: expiry.rules.iter().map(stored).collect() })
 }
 
-pub(crate) fn decode_branch_expiry(bytes: &[u8]) -> Result<BranchExpiry> {
+pub fn decode_branch_expiry(bytes: &[u8]) -> Result<BranchExpiry> {
     let rules = value::decode::<StoredBranchExpiry>(bytes, WHAT)?.rules.into_iter();
     Ok(BranchExpiry {
         rules: rules.map(|StoredExpiryRule { pattern, days }| BranchExpiryRule { pattern, days }).collect(),
     })
 }
 
-pub(crate) fn encode_metadata(metadata: &BTreeMap<String, String>) -> Bytes {
+pub fn encode_metadata(metadata: &BTreeMap<String, String>) -> Bytes {
     value::encode(&StoredMetadata { metadata: metadata.clone() })
 }
 
@@ -149,16 +149,16 @@ pub(crate) fn decode_metadata(bytes: &[u8]) -> Result<BTreeMap<String, String>> 
 
 impl RetentionRules {
     /// Returns the longest period, in days.
-    pub(crate) fn longest_days(&self) -> u32 {
+    pub fn longest_days(&self) -> u32 {
         self.branches.values().copied().fold(self.default_days, u32::max)
     }
 
-    pub(crate) fn encode(&self) -> Bytes {
+    pub fn encode(&self) -> Bytes {
         let branches = self.branches.iter().map(|(branch, days)| (branch.to_string(), *days)).collect();
         value::encode(&StoredRetention { default_days: self.default_days, branches })
     }
 
-    pub(crate) fn decode(bytes: &[u8]) -> Result<Self> {
+    pub fn decode(bytes: &[u8]) -> Result<Self> {
         let stored: StoredRetention = value::decode(bytes, WHAT)?;
         let named = |(name, days)| Ok((BranchName::new(name)?, days));
         let branches = stored.branches.into_iter().map(named).collect::<Result<_>>()?;
@@ -166,12 +166,12 @@ impl RetentionRules {
     }
 }
 
-pub(crate) fn key(repository: &RepositoryId, setting: Setting) -> Bytes {
+pub fn key(repository: &RepositoryId, setting: Setting) -> Bytes {
     key::key(Table::Setting, &[repository.as_bytes(), &[setting as u8]])
 }
 
 /// Returns the key range of a repository's settings.
-pub(crate) fn range(repository: &RepositoryId) -> KeyRange {
+pub fn range(repository: &RepositoryId) -> KeyRange {
     KeyRange::prefix(&key::key(Table::Setting, &[repository.as_bytes()]))
 }
 

@@ -1,7 +1,7 @@
 //! Staged entries: `s | token | 0 | lane` → fence stripe; `s | token | 1 | path` → entry or tombstone.
 //!
-//! Beside them, `s | token | 2 | …` is the [change log](super::path_change), and `s | token | 3 | …` has the [stagers](super::stager).
-//! The [notes on uploads](super::upload::note) and [results of requests](super::request) under `s | token | ff` stay as long as the fence.
+//! Beside them, `s | token | 2 | …` is the [change log](crate::record::path_change), and `s | token | 3 | …` has the [stagers](crate::record::stager).
+//! The [notes on uploads](crate::record::upload::note) and [results of requests](crate::record::request) under `s | token | ff` stay as long as the fence.
 //!
 //! An entry is kept in the form that ranges hold, so that folding copies bytes and decodes nothing.
 
@@ -21,7 +21,7 @@ const TOMBSTONE: u8 = 0;
 const PUT: u8 = 1;
 
 /// Encodes a put.
-pub(crate) fn encode_put(value: &Value) -> Bytes {
+pub fn encode_put(value: &Value) -> Bytes {
     let framed = value.as_bytes();
     let mut bytes = BytesMut::with_capacity(framed.len() + 1);
     bytes.put_u8(PUT);
@@ -30,12 +30,12 @@ pub(crate) fn encode_put(value: &Value) -> Bytes {
 }
 
 /// Encodes a delete.
-pub(crate) fn encode_tombstone() -> Bytes {
+pub fn encode_tombstone() -> Bytes {
     Bytes::from_static(&[TOMBSTONE])
 }
 
 /// Decodes a staged entry: the value that was put, or `None` for a tombstone.
-pub(crate) fn decode(bytes: &Bytes) -> Result<Option<Value>> {
+pub fn decode(bytes: &Bytes) -> Result<Option<Value>> {
     match bytes.first() {
         Some(&TOMBSTONE) if bytes.len() == 1 => Ok(None),
         Some(&PUT) => match Value::from_bytes(bytes.slice(1..)) {
@@ -50,24 +50,24 @@ pub(crate) fn decode(bytes: &Bytes) -> Result<Option<Value>> {
     }
 }
 
-pub(crate) fn key(token: &StagingToken, path: &[u8]) -> Bytes {
+pub fn key(token: &StagingToken, path: &[u8]) -> Bytes {
     key::key(Table::Staging, &[token.as_bytes(), &[ENTRY], path])
 }
 
 /// Returns the key range of a token's staged entries.
-pub(crate) fn range(token: &StagingToken) -> KeyRange {
+pub fn range(token: &StagingToken) -> KeyRange {
     KeyRange::prefix(&key(token, &[]))
 }
 
 /// Returns the key range of a token's staged entries from the path `from` up to, but excluding, `until`, if
 /// given.
-pub(crate) fn range_between(token: &StagingToken, from: &[u8], until: Option<&[u8]>) -> KeyRange {
+pub fn range_between(token: &StagingToken, from: &[u8], until: Option<&[u8]>) -> KeyRange {
     let end = until.map_or_else(|| range(token).end, |until| key(token, until));
     KeyRange::new(key(token, from), end)
 }
 
-/// Parses the path from a key built by [`key()`].
-pub(crate) fn parse_key(token: &StagingToken, key: &Bytes) -> Result<Bytes> {
+/// Parses the path from a key built by [`key()`](crate::record::key).
+pub fn parse_key(token: &StagingToken, key: &Bytes) -> Result<Bytes> {
     let path = key::rest(key, Table::Staging, token.as_bytes()).and_then(|rest| rest.strip_prefix(&[ENTRY]));
     let path = path.ok_or_else(|| value::corrupt(WHAT, "its key is malformed"))?;
     Ok(key.slice_ref(path))
@@ -79,12 +79,12 @@ pub(crate) fn fence_prefix(token: &StagingToken) -> Bytes {
 }
 
 /// Returns the key range of a token's fence.
-pub(crate) fn fence_range(token: &StagingToken) -> KeyRange {
+pub fn fence_range(token: &StagingToken) -> KeyRange {
     KeyRange::prefix(&fence_prefix(token))
 }
 
 /// Returns the key range of everything under a token.
-pub(crate) fn whole_range(token: &StagingToken) -> KeyRange {
+pub fn whole_range(token: &StagingToken) -> KeyRange {
     KeyRange::prefix(&key::key(Table::Staging, &[token.as_bytes()]))
 }
 
@@ -94,7 +94,7 @@ pub(super) fn note_key(token: &StagingToken, name: &str) -> Bytes {
 }
 
 /// Returns the key range of everything under a token except its fence and its notes.
-pub(crate) fn content_range(token: &StagingToken) -> KeyRange {
+pub fn content_range(token: &StagingToken) -> KeyRange {
     KeyRange::new(fence_range(token).end, note_key(token, ""))
 }
 

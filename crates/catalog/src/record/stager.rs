@@ -1,6 +1,6 @@
 //! Who has staged the changes of a layer: `s | token | 3 | lane | n` → a user, and a directory that has its changes.
 //!
-//! A row has the lane and the number of the [change](super::path_change) that it was written with. A layer without a token, and one
+//! A row has the lane and the number of the [change](crate::record::path_change) that it was written with. A layer without a token, and one
 //! that has replaced others, has its stagers in the branch's record.
 
 use std::collections::BTreeMap;
@@ -18,9 +18,9 @@ const STAGER: u8 = 3;
 
 /// A user who has uncommitted changes.
 #[derive(Clone, PartialEq, Eq, Message)]
-pub(crate) struct Stager {
+pub struct Stager {
     #[prost(string, tag = "1")]
-    pub(crate) user: String,
+    pub user: String,
     /// It contains all of those changes, and is empty or ends in `/`.
     #[prost(string, tag = "2")]
     pub(crate) directory: String,

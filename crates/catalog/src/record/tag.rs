@@ -18,7 +18,7 @@ struct StoredTag {
     lease_suspension: Option<u64>,
 }
 
-pub(crate) fn encode(commit: &CommitId) -> Bytes {
+pub fn encode(commit: &CommitId) -> Bytes {
     value::encode(&StoredTag { commit: commit.as_bytes().to_vec(), lease_suspension: None })
 }
 
@@ -32,26 +32,26 @@ pub(crate) fn decode_suspension(bytes: &[u8]) -> Result<Option<u64>> {
     value::decode(bytes, WHAT).map(|stored: StoredTag| stored.lease_suspension)
 }
 
-pub(crate) fn decode(bytes: &[u8]) -> Result<CommitId> {
+pub fn decode(bytes: &[u8]) -> Result<CommitId> {
     let stored: StoredTag = value::decode(bytes, WHAT)?;
     value::commit_id(&stored.commit, WHAT)
 }
 
-pub(crate) fn key(repository: &RepositoryId, name: &TagName) -> Bytes {
+pub fn key(repository: &RepositoryId, name: &TagName) -> Bytes {
     key_of(repository, name.as_str())
 }
 
 /// Returns the key for a tag of this name, which need not be valid.
-pub(crate) fn key_of(repository: &RepositoryId, name: &str) -> Bytes {
+pub fn key_of(repository: &RepositoryId, name: &str) -> Bytes {
     key::key(Table::Tag, &[repository.as_bytes(), name.as_bytes()])
 }
 
 /// Returns the key range of a repository's tags whose names begin with `prefix`.
-pub(crate) fn range(repository: &RepositoryId, prefix: &str) -> KeyRange {
+pub fn range(repository: &RepositoryId, prefix: &str) -> KeyRange {
     KeyRange::prefix(&key::key(Table::Tag, &[repository.as_bytes(), prefix.as_bytes()]))
 }
 
-pub(crate) fn parse_key(repository: &RepositoryId, key: &[u8]) -> Result<TagName> {
+pub fn parse_key(repository: &RepositoryId, key: &[u8]) -> Result<TagName> {
     let name =
         key::rest(key, Table::Tag, repository.as_bytes()).and_then(|name| std::str::from_utf8(name).ok());
     TagName::new(name.ok_or_else(|| value::corrupt(WHAT, "its key is malformed"))?)

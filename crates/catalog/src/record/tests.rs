@@ -8,9 +8,16 @@ use braid_types::{
 use bytes::Bytes;
 use proptest::prelude::*;
 
+use super::branch;
 use super::request::{Answer, RequestRecord};
-use super::*;
 use crate::model::protection::Protection;
+use crate::record::branch::{BranchOrigin, BranchRecord, OpenLayer};
+use crate::record::layer::{Layer, SealedLayer};
+use crate::record::moves::Moves;
+use crate::record::repository::{self, CheckState, HookMode, RepositoryRecord, RepositoryState};
+use crate::record::{
+    commit, lease, moved_change, path_change, pending_deletion, ref_change, reflog, request, staged, tag,
+};
 
 fn id16() -> impl Strategy<Value = [u8; 16]> {
     any::<[u8; 16]>()
@@ -152,8 +159,8 @@ proptest! {
     }
 }
 
-fn by() -> crate::RequestContext {
-    crate::RequestContext {
+fn by() -> crate::model::request_context::RequestContext {
+    crate::model::request_context::RequestContext {
         principal: "somebody".into(),
         request: RequestId::new("r").unwrap(),
         user_id: None,
@@ -163,7 +170,7 @@ fn by() -> crate::RequestContext {
 
 #[test]
 fn changes_of_paths_round_trip_and_lie_by_lane_and_number() {
-    use path_change::{LogRow, PathChange, PathState};
+    use crate::record::path_change::{LogRow, PathChange, PathState};
     let put = PathState::Put(Value::framed(b"identity", b"data"));
     let tree = PathState::Committed { tree: Some(MetarangeId::from_bytes([2; 32])), at: None };
     for (old, new) in [
@@ -190,7 +197,7 @@ fn changes_of_paths_round_trip_and_lie_by_lane_and_number() {
 
 #[test]
 fn changes_of_refs_round_trip_and_lie_by_stamp() {
-    use ref_change::{RefChange, RefEvent, RefMove};
+    use crate::record::ref_change::{RefChange, RefEvent, RefMove};
     let (old, new) = (Some(CommitId::from_bytes([1; 32])), None);
     let side = BranchName::new("side").unwrap();
     let moved = Layer::Moved { from: PathPrefix::new("a/").unwrap(), to: PathPrefix::new("b/").unwrap() };

@@ -112,7 +112,7 @@ impl UploadRecord {
         })
     }
 
-    pub(crate) fn decode(bytes: &[u8]) -> Result<Self> {
+    pub fn decode(bytes: &[u8]) -> Result<Self> {
         let stored: StoredUpload = value::decode(bytes, WHAT)?;
         let completed = stored.completed.map(|completed| CompletedUpload {
             etag: completed.etag,
@@ -141,7 +141,7 @@ impl UploadPlace {
         )
     }
 
-    pub(crate) fn parse_key(key: &[u8]) -> Result<Self> {
+    pub fn parse_key(key: &[u8]) -> Result<Self> {
         let parsed = || {
             let (repository, rest) = key::rest(key, Table::Upload, &[])?.split_first_chunk::<16>()?;
             let (branch, rest) = std::str::from_utf8(rest).ok()?.split_once('\0')?;
@@ -158,7 +158,7 @@ impl UploadPlace {
 }
 
 /// Returns the key range of a repository's uploads.
-pub(crate) fn range_in(repository: &RepositoryId) -> KeyRange {
+pub fn range_in(repository: &RepositoryId) -> KeyRange {
     KeyRange::prefix(&key::key(Table::Upload, &[repository.as_bytes()]))
 }
 

@@ -12,7 +12,7 @@ const FORMAT: u8 = 1;
 const EXPANDED_BYTES: usize = 64 << 20;
 
 /// A record whose in-memory type is also its stored message.
-pub(crate) trait Row: Message + Default {
+pub trait Row: Message + Default {
     /// Its name in errors.
     const WHAT: &str;
     /// The format byte that it is written with. Rows with a lower one have the same message.
@@ -28,12 +28,12 @@ pub(crate) trait Row: Message + Default {
 }
 
 /// Encodes `message` as a value.
-pub(crate) fn encode(message: &impl Message) -> Bytes {
+pub fn encode(message: &impl Message) -> Bytes {
     encode_as(FORMAT, message)
 }
 
 /// Encodes `message` with a format byte specific to its kind.
-pub(crate) fn encode_as(format: u8, message: &impl Message) -> Bytes {
+pub fn encode_as(format: u8, message: &impl Message) -> Bytes {
     let mut value = BytesMut::with_capacity(message.encoded_len() + 1);
     value.put_u8(format);
     message.encode(&mut value).expect("a growing buffer has room");
@@ -41,12 +41,12 @@ pub(crate) fn encode_as(format: u8, message: &impl Message) -> Bytes {
 }
 
 /// Decodes the message in `value`. `what` names the record in errors.
-pub(crate) fn decode<M: Message + Default>(value: &[u8], what: &str) -> Result<M> {
+pub fn decode<M: Message + Default>(value: &[u8], what: &str) -> Result<M> {
     decode_up_to(FORMAT, value, what)
 }
 
 /// Decodes the message in `value`, accepting all formats up to `newest`.
-pub(crate) fn decode_up_to<M: Message + Default>(newest: u8, value: &[u8], what: &str) -> Result<M> {
+pub fn decode_up_to<M: Message + Default>(newest: u8, value: &[u8], what: &str) -> Result<M> {
     match value.split_first() {
         Some((format, message)) if (FORMAT..=newest).contains(format) => {
             M::decode(message).map_err(|error| corrupt(what, &error.to_string()))
@@ -80,13 +80,13 @@ pub(crate) fn expand<M: Message + Default>(compressed: &[u8], what: &str) -> Res
 }
 
 /// Returns the error for a corrupt record.
-pub(crate) fn corrupt(what: &str, reason: &str) -> Error {
+pub fn corrupt(what: &str, reason: &str) -> Error {
     Error::new(Code::Corrupt, what, format!("the stored {what} cannot be read: {reason}"))
 }
 
 /// A point in time as it is stored.
 #[derive(Clone, Copy, PartialEq, Message)]
-pub(crate) struct StoredTime {
+pub struct StoredTime {
     #[prost(int64, tag = "1")]
     seconds: i64,
     #[prost(uint32, tag = "2")]
@@ -106,17 +106,17 @@ impl From<StoredTime> for Time {
 }
 
 /// Decodes a time field that every writer sets.
-pub(crate) fn time(field: Option<StoredTime>) -> Time {
+pub fn time(field: Option<StoredTime>) -> Time {
     field.map(Time::from).unwrap_or_default()
 }
 
 /// Encodes an optional tree; the empty tree has no bytes.
-pub(crate) fn tree_bytes(tree: Option<MetarangeId>) -> Vec<u8> {
+pub fn tree_bytes(tree: Option<MetarangeId>) -> Vec<u8> {
     tree.map(|id| id.as_bytes().to_vec()).unwrap_or_default()
 }
 
 /// Decodes a field written by [`tree_bytes`].
-pub(crate) fn tree(bytes: &[u8], what: &str) -> Result<Option<MetarangeId>> {
+pub fn tree(bytes: &[u8], what: &str) -> Result<Option<MetarangeId>> {
     if bytes.is_empty() {
         return Ok(None);
     }
@@ -124,7 +124,7 @@ pub(crate) fn tree(bytes: &[u8], what: &str) -> Result<Option<MetarangeId>> {
 }
 
 /// Decodes a commit id field.
-pub(crate) fn commit_id(bytes: &[u8], what: &str) -> Result<CommitId> {
+pub fn commit_id(bytes: &[u8], what: &str) -> Result<CommitId> {
     CommitId::from_slice(bytes).ok_or_else(|| corrupt(what, "a commit id must be 32 bytes"))
 }
 
@@ -134,4 +134,4 @@ pub(super) fn token(bytes: &[u8], what: &str) -> Result<StagingToken> {
 }
 
 /// Metadata as it is stored.
-pub(crate) type StoredMap = BTreeMap<String, String>;
+pub type StoredMap = BTreeMap<String, String>;

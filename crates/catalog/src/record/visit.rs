@@ -10,23 +10,23 @@ use super::key::{self, Table};
 use super::value::Row;
 
 #[derive(Clone, PartialEq, Message)]
-pub(crate) struct VisitRecord {
+pub struct VisitRecord {
     /// In Unix seconds.
     #[prost(int64, tag = "1")]
-    pub(crate) due: i64,
+    pub due: i64,
     /// Tells a new mark from one that a visit has seen.
     #[prost(fixed64, tag = "2")]
-    pub(crate) nonce: u64,
+    pub nonce: u64,
     /// Of the round: the key of the repository.
     #[prost(bytes = "bytes", tag = "3")]
-    pub(crate) last: Bytes,
+    pub last: Bytes,
 }
 
 impl Row for VisitRecord {
     const WHAT: &str = "record of a visit";
 }
 
-pub(crate) fn round_key(task: &str) -> Bytes {
+pub fn round_key(task: &str) -> Bytes {
     key::key(Table::Visit, &[task.as_bytes(), &[0]])
 }
 

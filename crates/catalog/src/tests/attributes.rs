@@ -2,34 +2,18 @@
 
 use std::collections::BTreeMap;
 
+use braid_search::Query;
 use braid_tree::Strategy;
-use braid_types::{AttributeEdit, Code, DiffMode, limits};
+use braid_types::{Code, DiffMode, limits};
 
-use super::lake::{Lake, branch, delete, expr, path, put, repo};
 use crate::operation::read::stat::stat_object;
 use crate::operation::refs::attributes::{edit_ref_attributes, get_ref_attributes};
 use crate::operation::refs::branches::delete_branch;
+use crate::operation::staging::stage::StagedOperation;
+use crate::operation::staging::stage::condition::Condition;
 use crate::scope::SystemScope;
-use crate::{Condition, Query, StagedOperation};
-
-pub(super) fn pairs(text: &str) -> BTreeMap<String, String> {
-    text.split(' ')
-        .filter_map(|pair| pair.split_once('='))
-        .map(|(key, value)| (key.into(), value.into()))
-        .collect()
-}
-
-/// Builds an edit that sets each `name=value` and removes each bare name.
-fn change(text: &str) -> AttributeEdit {
-    AttributeEdit {
-        set: pairs(text),
-        remove: text.split(' ').filter(|word| !word.contains('=')).map(Into::into).collect(),
-    }
-}
-
-pub(super) fn edit(at: &str, text: &str) -> StagedOperation {
-    StagedOperation::Edit { path: path(at), edit: change(text), marker: None, condition: Condition::Always }
-}
+use crate::testing::attributes::{change, edit, pairs};
+use crate::testing::lake::{Lake, branch, delete, expr, path, put, repo};
 
 async fn attributes(lake: &Lake, at: &str) -> BTreeMap<String, String> {
     stat_object(&lake.catalog, &SystemScope, &repo(), &expr(at), &path("a")).await.unwrap().entry.metadata

@@ -7,9 +7,10 @@ use futures::future::join_all;
 use tokio::sync::Notify;
 
 use super::conditions::operation;
-use super::lake::*;
+use crate::catalog::Catalog;
+use crate::operation::staging::apply::ApplyRequest;
 use crate::scope::SystemScope;
-use crate::*;
+use crate::testing::lake::*;
 
 const WRITERS: usize = 64;
 

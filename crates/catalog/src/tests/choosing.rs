@@ -1,14 +1,16 @@
 //! Conflicts that strategies and choices resolve.
 
-use braid_tree::Strategy;
-use braid_types::{Code, PathPattern, limits};
+use braid_tree::{Side as MergeSide, Strategy};
+use braid_types::{Code, limits};
 
-use super::lake::*;
 use crate::operation::heads::conflicts::{
     list_cherry_pick_conflicts, list_merge_conflicts, list_revert_conflicts,
 };
+use crate::operation::heads::merge::MergeRequest;
+use crate::operation::heads::pick::PickRequest;
 use crate::scope::SystemScope;
-use crate::*;
+use crate::testing::choosing::{choices, listed};
+use crate::testing::lake::*;
 
 /// `main` and `side` both changed `a/1`, `a/2` and `b`, and `side` also `c`.
 async fn conflicting() -> Lake {
@@ -25,19 +27,6 @@ async fn conflicting() -> Lake {
         lake.commit(on).await;
     }
     lake
-}
-
-pub(super) fn choices(choices: &[(&str, MergeSide)]) -> Choices {
-    let choice = |(pattern, side): &(&str, MergeSide)| (PathPattern::new(*pattern).unwrap(), *side);
-    Choices::new(choices.iter().map(choice).collect())
-}
-
-pub(super) async fn listed(mut conflicts: MergeConflicts) -> Vec<String> {
-    let mut paths = Vec::new();
-    while let Some(conflict) = conflicts.next().await.unwrap() {
-        paths.push(conflict.path.to_string());
-    }
-    paths
 }
 
 #[tokio::test]

@@ -2,82 +2,19 @@
 
 use std::time::Duration;
 
-use braid_types::{Code, Reason, ResetScope};
+use braid_types::{Code, Reason};
 use futures::future::join;
-use tokio::sync::watch;
 
-use super::backend::Backend;
 use super::commit_sets;
-use super::lake::*;
-use super::world::World;
-use crate::operation::heads::commit_job::{cancel_commit_job, get_commit_job, resume_commit_job};
+use crate::model::request_context::RequestContext;
+use crate::operation::heads::commit::CommitRequest;
+use crate::operation::heads::commit_job::{cancel_commit_job, resume_commit_job};
+use crate::operation::heads::commit_paths::CommitPaths;
 use crate::operation::layers::flatten::fold_if_needed;
-use crate::operation::refs::repositories::delete_repository;
-use crate::record::commit_job;
 use crate::scope::SystemScope;
-use crate::view::scan_all;
-use crate::*;
-
-impl Lake {
-    /// Another process, which makes a job of a fold that is held up, and waits for it at most this many seconds.
-    pub(super) fn with_jobs(&self, wait: u64) -> Self {
-        let settings = Settings {
-            commit_job_after: Duration::from_millis(200),
-            commit_job_wait: Duration::from_secs(wait),
-            ..(*self.catalog.settings).clone()
-        };
-        Self { catalog: Catalog::new(self.catalog.parts.clone(), settings), world: self.world.clone() }
-    }
-
-    /// Makes reads and writes of ranges wait until the result is dropped.
-    pub(super) fn hold_ranges(&self) -> watch::Sender<()> {
-        let (held, gate) = watch::channel(());
-        *self.world.ranges.gate.lock() = Some(gate);
-        held
-    }
-
-    pub(super) async fn until_job(&self, is_running: bool) {
-        while self.job().await.is_some() != is_running {
-            tokio::time::sleep(Duration::from_millis(2)).await;
-        }
-    }
-
-    async fn job(&self) -> Option<CommitJob> {
-        get_commit_job(&self.catalog, &repo(), &branch("main")).await.unwrap()
-    }
-
-    /// Starts a job whose request gives up at once. It waits until the result is dropped; later reads do not.
-    pub(super) async fn leave_job(&self, by: &RequestContext) -> watch::Sender<()> {
-        let held = self.hold_ranges();
-        let left = self
-            .with_jobs(0)
-            .catalog
-            .commit(&SystemScope, &repo(), &self.commit_request("main", "m"), by)
-            .await;
-        assert_eq!(left.unwrap_err().reason(), Some(Reason::CommitRunning));
-        *self.world.ranges.gate.lock() = None;
-        held
-    }
-
-    async fn job_rows(&self) -> usize {
-        let snapshot = self.catalog.snapshot().await.unwrap();
-        scan_all(&snapshot, commit_job::range(None), |_, _| Ok(())).await.unwrap().len()
-    }
-}
-
-/// A branch with the committed `a` and `c`, and the uncommitted `b`.
-async fn changed() -> Lake {
-    changed_on(Backend::chosen()).await
-}
-
-async fn changed_on(backend: Backend) -> Lake {
-    let lake = Lake::over(World::on(backend).await).await;
-    lake.stage("main", &[put("a", "1"), put("c", "1")]).await.unwrap();
-    lake.commit("main").await;
-    assert_eq!(lake.job_rows().await, 0);
-    lake.put("main", "b", "1").await;
-    lake.with_jobs(600)
-}
+use crate::testing::backend::Backend;
+use crate::testing::commit_jobs::{changed, changed_on};
+use crate::testing::lake::*;
 
 #[tokio::test]
 async fn every_kind_of_commit_lands_after_its_snapshot_has_expired() {
@@ -198,18 +135,6 @@ async fn another_node_finishes_the_job_of_a_silent_one_and_removes_its_row_later
         assert_eq!(lake.job_rows().await, rows);
         lake.world.clock.advance(Duration::from_secs(3600));
     }
-}
-
-#[tokio::test]
-async fn a_job_ends_with_its_changes_and_its_row_goes_with_its_repository() {
-    let lake = changed().await;
-    let _stuck = lake.leave_job(&lake.by()).await;
-    lake.reset("main", ResetScope::All).await;
-    lake.until_job(false).await;
-    assert_eq!(lake.content("main").await.len(), 2);
-    delete_repository(&lake.catalog, &repo(), &lake.by()).await.unwrap();
-    lake.clean_up().await;
-    assert_eq!(lake.job_rows().await, 0);
 }
 
 #[tokio::test]

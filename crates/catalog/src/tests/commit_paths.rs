@@ -1,27 +1,10 @@
 //! Commits of only some paths.
 
-use braid_types::{Code, CommitId, EventKind, Random, Result, SeededRandom};
+use braid_tree::Strategy;
+use braid_types::{Code, DiffMode, Random, SeededRandom};
 
-use super::lake::*;
 use crate::scope::SystemScope;
-use crate::*;
-
-impl Lake {
-    pub(super) fn paths_request(&self, paths: &[&str]) -> CommitPaths {
-        let paths = paths.iter().map(|name| prefix(name)).collect();
-        CommitPaths { commit: self.commit_request("main", "some"), paths }
-    }
-
-    pub(super) async fn commit_paths(&self, paths: &[&str]) -> Result<CommitId> {
-        self.catalog.commit_paths(&SystemScope, &repo(), &self.paths_request(paths), &self.by()).await
-    }
-
-    async fn put_all(&self, paths: &[&str]) {
-        for at in paths {
-            self.put("main", at, "1").await;
-        }
-    }
-}
+use crate::testing::lake::*;
 
 #[tokio::test]
 async fn only_the_named_objects_and_directories_are_committed() {
@@ -133,33 +116,6 @@ async fn a_crash_at_any_step_commits_all_named_paths_or_none() {
             return;
         }
     }
-}
-
-#[tokio::test]
-async fn each_change_in_the_feed_names_the_commit_that_included_it() {
-    let lake = Lake::with_layers().await;
-    lake.put_all(&["d/1", "d/2"]).await;
-    let first = lake.commit("main").await;
-    lake.put_all(&["a", "b", "c"]).await;
-    lake.rename("main", "d/", "e/").await;
-    let (some, other) = (lake.commit_paths(&["b", "e"]).await.unwrap(), lake.restarted());
-    lake.world.interrupt_optimistic(move || async move { other.put("main", "a", "2").await });
-    let more = lake.commit_paths(&["a"]).await.unwrap();
-    let commits = async || -> Vec<_> {
-        lake.events().await.iter().filter(|event| !event.path.is_empty()).map(|event| event.commit).collect()
-    };
-    assert_eq!(commits().await, [Some(first), Some(first), Some(more), Some(some), None, None, None]);
-    // More commits than are read at once.
-    for number in 0..20 {
-        lake.put("main", "z", &number.to_string()).await;
-        lake.commit_paths(&["z"]).await.unwrap();
-    }
-    let rest = lake.commit("main").await;
-    assert_eq!(commits().await[4..7], [Some(rest); 3]);
-    let mut told = lake.events().await;
-    told.retain(|event| event.kind == EventKind::BranchCommitted);
-    let told: Vec<_> = told.iter().map(|event| (event.commit.unwrap(), event.layer.is_some())).collect();
-    assert_eq!((&told[..3], told[23]), (&[(first, true), (some, false), (more, false)][..], (rest, true)));
 }
 
 #[tokio::test]

@@ -4,13 +4,16 @@ use braid_tree::Strategy;
 use braid_types::{BranchName, Code, CommitId, RepositoryName, Result, TagName, limits};
 
 use super::conditions::operation;
-use super::lake::*;
+use crate::model::branch_address::BranchAddress;
+use crate::operation::heads::commit::CommitRequest;
+use crate::operation::heads::commit_set::{SetAction, SetMember};
 use crate::operation::heads::tags::get_tag;
 use crate::operation::read::stat::get_commit_at;
 use crate::operation::refs::branches::get_branch;
-use crate::operation::refs::repositories::create_repository;
+use crate::operation::refs::repositories::{CreateRepository, create_repository};
+use crate::operation::staging::apply::ApplyRequest;
 use crate::scope::SystemScope;
-use crate::*;
+use crate::testing::lake::*;
 
 pub(super) fn member(action: SetAction) -> SetMember {
     SetMember { repository: repo(), action }

@@ -1,44 +1,13 @@
 //! Committing trees as they are.
 
-use braid_types::{Code, CommitId, MetarangeId, Result};
+use braid_types::{Code, MetarangeId, ResetScope};
 
-use super::lake::*;
-use crate::features::exchange::dump::start_dump;
+use crate::model::protection::Protection;
 use crate::operation::read::stat::get_commit_at;
 use crate::operation::refs::settings::set_branch_protection;
 use crate::scope::SystemScope;
-use crate::*;
-
-/// `main` with `a`, and the tree of `side`, which has `b` beside it.
-async fn two_trees() -> (Lake, MetarangeId) {
-    let lake = Lake::new().await;
-    lake.put("main", "a", "1").await;
-    lake.commit("main").await;
-    lake.branch("side", "main").await;
-    lake.put("side", "b", "1").await;
-    lake.commit("side").await;
-    let tree = tree_of(&lake, "side").await;
-    (lake, tree)
-}
-
-async fn tree_of(lake: &Lake, at: &str) -> MetarangeId {
-    get_commit_at(&lake.catalog, &SystemScope, &repo(), &expr(at)).await.unwrap().1.metarange.unwrap()
-}
-
-fn commit_of(tree: MetarangeId) -> CommitTree {
-    CommitTree {
-        branch: branch("main"),
-        tree,
-        text: CommitText {
-            metadata: [("k".to_owned(), "v".to_owned())].into(),
-            ..CommitText::new("ada", "as it is")
-        },
-    }
-}
-
-async fn commit_tree(lake: &Lake, tree: MetarangeId) -> Result<CommitId> {
-    lake.catalog.commit_tree(&SystemScope, &repo(), &commit_of(tree), &lake.by()).await
-}
+use crate::testing::commit_trees::{commit_of, commit_tree, two_trees};
+use crate::testing::lake::*;
 
 #[tokio::test]
 async fn a_tree_is_committed_as_it_is() {
@@ -80,23 +49,6 @@ async fn a_tree_is_committed_onto_a_clean_branch_that_takes_commits() {
     set_branch_protection(&lake.catalog, &repo(), &protection, None, &lake.by()).await.unwrap();
     assert_eq!(commit_tree(&lake, tree).await.unwrap_err().code(), Code::ProtectedBranch);
     assert_eq!(lake.branch_head("main").await, before);
-}
-
-#[tokio::test]
-async fn a_tree_without_objects_does_not_empty_a_branch() {
-    let (lake, _) = two_trees().await;
-    let mut dump = start_dump(&lake.catalog, &repo()).await.unwrap();
-    let empty = loop {
-        if let Some(DumpEvent::Done(dumped)) = dump.next().await.unwrap() {
-            break dumped.manifest.tags;
-        }
-    };
-    let error = commit_tree(&lake, empty).await.unwrap_err();
-    assert_eq!((error.code(), error.subject()), (Code::InvalidArgument, empty.to_hex().as_str()));
-    assert_eq!(lake.content("main").await, content([("a", "1")]));
-    lake.delete("main", "a").await;
-    lake.commit("main").await;
-    commit_tree(&lake, empty).await.unwrap();
 }
 
 #[tokio::test]

@@ -1,9 +1,10 @@
-use braid_types::{Code, Time};
+use braid_types::{Code, DiffMode, Time};
 
-use super::lake::*;
+use crate::model::commit_text::CommitText;
+use crate::operation::heads::commit::CommitRequest;
 use crate::operation::read::stat::get_commit_at;
 use crate::scope::SystemScope;
-use crate::*;
+use crate::testing::lake::*;
 
 #[tokio::test]
 async fn a_commit_has_what_was_staged_and_leaves_the_branch_clean() {

@@ -7,7 +7,7 @@ use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use braid_tree::Strategy;
 use braid_types::{Code, Error};
 
-use super::lake::*;
+use crate::testing::lake::*;
 
 /// Returns whether an error is expected after a lost race on a busy branch.
 fn is_expected(error: &Error) -> bool {

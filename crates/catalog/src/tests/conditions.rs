@@ -2,11 +2,16 @@
 
 use braid_types::{Code, RepositoryName};
 
-use super::lake::*;
+use crate::model::branch_address::BranchAddress;
 use crate::operation::refs::branches::delete_branch;
-use crate::operation::refs::repositories::{create_repository, delete_repository, get_repository};
+use crate::operation::refs::repositories::{
+    CreateRepository, create_repository, delete_repository, get_repository,
+};
+use crate::operation::staging::apply::{ApplyOperation, ApplyRequest, Precondition};
+use crate::operation::staging::stage::condition::Condition;
+use crate::operation::staging::stage::{Applied, StagedOperation};
 use crate::scope::SystemScope;
-use crate::*;
+use crate::testing::lake::*;
 
 fn put_if_etag(at: &str, etag: &str, content: &str) -> StagedOperation {
     StagedOperation::Put { path: path(at), entry: entry(content), condition: Condition::IfEtag(etag.into()) }

@@ -5,13 +5,16 @@ use std::collections::BTreeMap;
 use braid_types::{Code, Entry, TagName, limits};
 
 use super::conditions::{absent, on, operation};
-use super::lake::*;
+use crate::model::protection::Protection;
 use crate::operation::heads::tags::{create_tag, delete_tag};
 use crate::operation::read::stat::stat_object;
 use crate::operation::refs::branches::delete_branch;
 use crate::operation::refs::settings::set_branch_protection;
+use crate::operation::staging::apply::{ApplyRequest, Precondition};
+use crate::operation::staging::stage::condition::Condition;
+use crate::operation::staging::stage::{Applied, CopySource, StagedOperation};
 use crate::scope::SystemScope;
-use crate::*;
+use crate::testing::lake::*;
 
 /// A copy from `source` at a reference, or on the branch of the copy if it is empty.
 pub(super) fn copy(reference: &str, source: &str, to: &str) -> StagedOperation {

@@ -3,16 +3,17 @@
 use std::sync::atomic::Ordering;
 
 use braid_policy::PathFilter;
+use braid_types::{ResetScope, Result};
 
-use super::lake::*;
 use crate::operation::read::diff::diff_branch;
 use crate::operation::read::du::measure_usage;
-use crate::operation::read::list_objects::list_objects;
+use crate::operation::read::list_objects::{ListRequest, Listing, list_objects};
 use crate::operation::read::stat::{load_created_commit, stat_many};
 use crate::operation::refs::branches::delete_branch;
 use crate::operation::refs::repositories::check_upload;
 use crate::scope::SystemScope;
-use crate::{ListRequest, Listing, PageRequest, ResetScope};
+use crate::testing::lake::*;
+use crate::transaction::page::PageRequest;
 
 struct Cost {
     gets: u64,
@@ -223,7 +224,8 @@ async fn uncommitted_differences_by_directory_read_only_what_is_staged() {
     let lake = filled().await;
     lake.put("main", "050", "2").await;
     lake.put("main", "d/1", "2").await;
-    let query = crate::DiffQuery { delimiter: "/".into(), ..Default::default() };
+    let query =
+        crate::operation::read::differences::DiffQuery { delimiter: "/".into(), ..Default::default() };
     take(&lake);
     let differences =
         diff_branch(&lake.catalog, &SystemScope, &PathFilter::ALL, &repo(), &branch("main"), &query)

@@ -1,18 +1,20 @@
 //! Crashes between any two store calls: nothing is lost, and the next process continues.
 
-use braid_types::{Code, Error};
+use braid_tree::Strategy;
+use braid_types::{Code, Error, ResetScope, Result};
 
 use super::commit_sets::{commit, merge, tag};
 use super::conditions::{absent, operation};
-use super::lake::*;
-use crate::maintenance::clean_up::clean_up;
+use crate::model::request_context::RequestContext;
 use crate::operation::layers::flatten::flatten_layers;
 use crate::operation::read::stat::{get_commit_at, stat_object};
-use crate::operation::refs::branches::delete_branch;
 use crate::operation::refs::repositories::get_repository;
+use crate::operation::staging::apply::ApplyRequest;
+use crate::operation::staging::stage::Applied;
 use crate::operation::structure::reset::reset_changes;
 use crate::scope::SystemScope;
-use crate::*;
+use crate::testing::crash::{Change, Structural, used, used_lake};
+use crate::testing::lake::*;
 
 /// Returns whether the caller must assume that the change may have happened.
 fn may_have_happened(result: &Result<(), Error>) -> bool {
@@ -20,22 +22,6 @@ fn may_have_happened(result: &Result<(), Error>) -> bool {
         Ok(()) => true,
         Err(error) => error.may_have_happened(),
     }
-}
-
-/// `main` with committed, sealed and staged content.
-async fn used() -> (Lake, Content) {
-    used_lake(Lake::new().await).await
-}
-
-async fn used_lake(lake: Lake) -> (Lake, Content) {
-    let committed: Vec<_> = (0..30).map(|number| put(&format!("{number:02}"), "0")).collect();
-    lake.stage("main", &committed).await.unwrap();
-    lake.commit("main").await;
-    lake.put("main", "sealed", "1").await;
-    lake.seal("main").await;
-    lake.stage("main", &[put("05", "1"), delete("06"), put("staged", "1")]).await.unwrap();
-    let expected = lake.content("main").await;
-    (lake, expected)
 }
 
 #[tokio::test]
@@ -247,36 +233,7 @@ async fn an_apply_may_die_at_every_step() {
     assert!(died > 5, "an apply has more than {died} steps");
 }
 
-/// A structural change and its expected effect on the branch.
-struct Structural {
-    change: Change,
-    expected: Content,
-}
-
-#[derive(Clone, Copy, Debug)]
-enum Change {
-    Move,
-    Erase,
-    Reset,
-}
-
 impl Structural {
-    async fn new(lake: &Lake, change: Change) -> Self {
-        let mut expected = lake.content("main").await;
-        let committed = lake.content("main@").await;
-        let under: Vec<String> = expected.keys().filter(|path| path.starts_with("d/")).cloned().collect();
-        for path in under {
-            let value = expected.remove(&path).unwrap();
-            if let Change::Move = change {
-                expected.insert(format!("e{}", &path[1..]), value);
-            }
-        }
-        if let Change::Reset = change {
-            expected.extend(committed.into_iter().filter(|(path, _)| path.starts_with("d/")));
-        }
-        Self { change, expected }
-    }
-
     async fn run(&self, lake: &Lake, by: &RequestContext) -> Result<(), Error> {
         let (directory, main) = (prefix("d/"), branch("main"));
         match self.change {
@@ -376,33 +333,6 @@ async fn flattening_may_die_at_every_step() {
         died += 1;
     }
     assert!(died > 10, "flattening has more than {died} steps");
-}
-
-#[tokio::test]
-async fn a_clean_up_may_die_at_every_step_and_destroys_only_what_was_dropped() {
-    for steps in 1.. {
-        let (lake, expected) = used().await;
-        lake.commit("main").await;
-        lake.branch("gone", "main").await;
-        lake.put("gone", "x", "1").await;
-        delete_branch(&lake.catalog, &SystemScope, &repo(), &branch("gone"), &lake.by()).await.unwrap();
-        lake.put("main", "staged-again", "1").await;
-        lake.world.clock.advance(Settings::default().destroy_delay);
-        lake.world.fuse.set(steps);
-        let answer = clean_up(&lake.catalog).await;
-        let burnt = lake.world.fuse.is_burnt();
-        let next = lake.restarted();
-        let mut with_staged = expected.clone();
-        with_staged.extend(content([("staged-again", "1")]));
-        assert_eq!(next.content("main").await, with_staged);
-        next.world.clock.advance(Settings::default().lease_lifetime);
-        next.clean_up().await;
-        assert_eq!(next.clean_up().await.tokens, 0, "nothing dropped is left");
-        if !burnt {
-            assert_eq!(answer.unwrap().unwrap().tokens, 4, "three layers of main and one of gone");
-            break;
-        }
-    }
 }
 
 #[tokio::test]

@@ -1,59 +1,14 @@
 //! Which commits are durable while some files are only in the fast store.
 
-use std::sync::atomic::Ordering;
-
 use braid_tree::Strategy;
-use braid_types::{MetarangeId, Time};
+use braid_types::Time;
 
-use super::lake::*;
-use crate::features::preview::prepare_preview;
-use crate::maintenance::copies::copy_committed;
-use crate::operation::read::stat::get_commit_at;
+use crate::operation::durable_copies::copy_committed;
+use crate::operation::heads::merge::MergeRequest;
+use crate::operation::heads::pick::PickRequest;
 use crate::scope::SystemScope;
-use crate::*;
-
-impl Lake {
-    async fn is_durable(&self, at: &str) -> bool {
-        is_durable(&self.catalog, &SystemScope, &repo(), &expr(at)).await.unwrap()
-    }
-
-    async fn top_of(&self, at: &str) -> MetarangeId {
-        get_commit_at(&self.catalog, &SystemScope, &repo(), &expr(at)).await.unwrap().1.metarange.unwrap()
-    }
-
-    /// Sets whether later commits write to the fast store. Those that do not leave no pending copy.
-    fn write_fast(&self, is_fast: bool) {
-        self.world.ranges.is_fast.store(is_fast, Ordering::SeqCst);
-    }
-
-    async fn commit_tree_of(&self, at: &str, on: &str) {
-        let request = CommitTree {
-            branch: branch(on),
-            tree: self.top_of(at).await,
-            text: dated(Time::from_seconds(1)),
-        };
-        self.catalog.commit_tree(&SystemScope, &repo(), &request, &self.by()).await.unwrap();
-    }
-}
-
-fn dated(time: Time) -> CommitText {
-    CommitText { time: Some(time), ..CommitText::new("tester", "dated") }
-}
-
-/// Returns a lake in which `main` is durable, and `job` has a further commit that is not.
-async fn with_pending_job(has_tiny_trees: bool) -> Lake {
-    let mut world = super::world::World::new().await;
-    world.has_tiny_trees = has_tiny_trees;
-    let lake = Lake::over(world).await;
-    lake.fill("main", "m/", 60).await;
-    lake.commit("main").await;
-    lake.branch("job", "main").await;
-    lake.put("job", "z", "1").await;
-    lake.write_fast(true);
-    lake.commit("job").await;
-    lake.write_fast(false);
-    lake
-}
+use crate::testing::durability::{dated, with_pending_job};
+use crate::testing::lake::*;
 
 #[tokio::test]
 async fn a_commit_is_durable_only_with_its_files_whatever_its_date() {
@@ -114,23 +69,5 @@ async fn a_loss_concerns_only_the_commits_that_lack_a_file() {
     assert_eq!(copy_committed(&lake.catalog,).await.unwrap().unwrap().lost.len(), 1);
     for (name, is_durable) in [("job", false), ("tree", false), ("range", true), ("main", true)] {
         assert_eq!(lake.is_durable(name).await, is_durable, "{name}");
-    }
-}
-
-#[tokio::test]
-async fn the_files_of_a_preview_are_made_durable() {
-    let lake = with_pending_job(false).await;
-    copy_committed(&lake.catalog).await.unwrap();
-    lake.put("main", "a", "1").await;
-    lake.commit("main").await;
-    lake.write_fast(true);
-    let merge = Preview::Merge(lake.merge_request("job", "main", Strategy::Refuse));
-    let preview =
-        prepare_preview(&lake.catalog, &SystemScope, &repo(), merge, &lake.by()).await.unwrap().to_hex();
-    lake.commit_tree_of(&preview, "main").await;
-    for is_copied in [false, true] {
-        assert_eq!(lake.is_durable(&preview).await, is_copied);
-        assert_eq!(lake.is_durable("main").await, is_copied);
-        copy_committed(&lake.catalog).await.unwrap();
     }
 }

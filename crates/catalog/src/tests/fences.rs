@@ -1,11 +1,8 @@
 //! Interleavings that the fence prevents, step by step.
 
 use braid_kv::Outcome;
-use braid_tree::Value;
 use braid_types::Code;
 
-use super::lake::*;
-use crate::BranchAddress;
 use crate::operation::heads::head_update::HeadUpdate;
 use crate::operation::heads::plan::{Plan, StepContext};
 use crate::operation::heads::publish::{Completion, PublishOutcome};
@@ -13,30 +10,11 @@ use crate::operation::heads::tree_files::Uploads;
 use crate::operation::layers::seal::seal_branch;
 use crate::operation::refs::branches::delete_branch;
 use crate::operation::refs::repositories::get_repository;
-use crate::operation::staging::stage::staging::begin_staging;
-use crate::operation::staging::stage::{Ahead, Step};
 use crate::operation::structure::reset::reset_changes;
-use crate::record::path_change::PathState;
 use crate::record::request::Answer;
 use crate::scope::SystemScope;
-use crate::transaction::attempt::Attempt;
-
-/// A writer that has passed the fence and is about to commit `a = late`.
-pub(super) async fn paused_writer(lake: &Lake, on: &str) -> Box<dyn braid_kv::Transaction> {
-    let at = BranchAddress::new(&repo(), &branch(on));
-    let begin =
-        async || begin_staging(&lake.catalog, std::slice::from_ref(&at), &Ahead::default()).await.unwrap();
-    let mut staging = match begin().await {
-        Attempt::Done(staging) => staging,
-        // The hint belongs to an earlier branch of the same name.
-        Attempt::LostRace(_) => begin().await.into_result().unwrap(),
-    };
-    let (path, old) = (bytes::Bytes::from_static(b"a"), PathState::Committed { tree: None, at: None });
-    let new = PathState::Put(Value::of(&entry("late")));
-    staging.step(&lake.catalog, Step { on: 0, path, old, new }, &lake.by());
-    staging.pass(0).await.unwrap();
-    staging.txn.into_transaction()
-}
+use crate::testing::fences::paused_writer;
+use crate::testing::lake::*;
 
 #[tokio::test]
 async fn a_paused_writer_cannot_commit_into_a_layer_that_was_sealed_and_folded() {
@@ -124,7 +102,7 @@ async fn published_after(lake: &Lake, on: &str, meanwhile: impl AsyncFnOnce(&Lak
     let context = StepContext {
         repository: &repository,
         by: &by,
-        kind: crate::ChangeKind::Merge,
+        kind: crate::ports::checker::ChangeKind::Merge,
         scope: &SystemScope,
         guard: None,
         expected: None,
@@ -149,7 +127,7 @@ pub(super) async fn committed_after(
     let context = StepContext {
         repository: &repository,
         by: &by,
-        kind: crate::ChangeKind::Commit,
+        kind: crate::ports::checker::ChangeKind::Commit,
         scope: &SystemScope,
         guard: None,
         expected: None,

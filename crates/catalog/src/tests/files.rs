@@ -6,14 +6,14 @@ use std::sync::atomic::Ordering;
 use braid_policy::PathFilter;
 use braid_types::{Code, FilePath, Reason, RenameMode, Result};
 
-use super::lake::*;
-use crate::features::feed::replacements::has_had_only;
-use crate::operation::read::files::{count_files, list_directory, stat_file};
+use crate::model::branch_address::BranchAddress;
+use crate::model::file_rules::{FileChange, FileOperation};
+use crate::model::request_context::RequestContext;
+use crate::operation::read::files::{FileCounts, count_files, list_directory, stat_file};
 use crate::operation::refs::repositories::get_repository;
+use crate::operation::staging::apply::{ApplyOperation, ApplyRequest};
 use crate::scope::SystemScope;
-use crate::{
-    ApplyOperation, ApplyRequest, BranchAddress, FileChange, FileCounts, FileOperation, RequestContext,
-};
+use crate::testing::lake::*;
 
 fn file(text: &str) -> FilePath {
     FilePath::new(text).unwrap()
@@ -388,23 +388,9 @@ async fn a_file_does_not_replace_a_directory_that_gets_an_entry_through_a_new_la
     lake.apply_names("d/1").await.unwrap();
     let rival = lake.restarted();
     lake.world.interrupt(move || async move {
-        super::many_writers::widen(&rival, 64).await;
+        crate::testing::many_writers::widen(&rival, 64).await;
         rival.apply_names("d/2").await.unwrap();
     });
     lake.apply_names("-d/1 d").await.unwrap_err();
     assert_eq!(lake.paths().await, "d/1 d/2");
-}
-
-#[tokio::test]
-async fn many_other_changes_do_not_hide_whether_a_file_was_replaced() {
-    let lake = Lake::new().await;
-    let since = lake.catalog.now();
-    for (at, content) in [("kept", "1"), ("replaced", "0"), ("replaced", "1")] {
-        lake.put("main", at, content).await;
-    }
-    lake.fill("main", "busy/", 10_100).await;
-    for (at, expected) in [("kept", true), ("replaced", false)] {
-        let found = has_had_only(&lake.catalog, &repo(), &expr("main"), &path(at), &entry("1"), since).await;
-        assert_eq!(found.unwrap(), expected, "{at}");
-    }
 }

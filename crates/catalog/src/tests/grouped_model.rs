@@ -3,10 +3,12 @@
 use futures::future::join_all;
 use proptest::prelude::*;
 
-use super::backend::Backend;
 use super::conditions::on;
-use super::lake::*;
-use crate::{Applied, ApplyOperation, Condition, Precondition, StagedOperation};
+use crate::operation::staging::apply::{ApplyOperation, Precondition};
+use crate::operation::staging::stage::condition::Condition;
+use crate::operation::staging::stage::{Applied, StagedOperation};
+use crate::testing::backend::Backend;
+use crate::testing::lake::*;
 
 const BRANCHES: [&str; 2] = ["main", "side"];
 

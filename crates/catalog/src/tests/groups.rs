@@ -2,14 +2,14 @@
 
 use std::sync::atomic::Ordering;
 
-use braid_types::{Code, Error};
+use braid_types::{Code, Error, Result};
 use futures::future::join_all;
 
 use super::changes::told;
-use super::lake::*;
 use crate::operation::refs::repositories::get_repository;
+use crate::operation::staging::stage::{Applied, StagedChange, StagedOperation};
 use crate::scope::SystemScope;
-use crate::*;
+use crate::testing::lake::*;
 
 impl Lake {
     /// Stages each job as a separate, concurrent request, and returns the results in order.
@@ -17,11 +17,6 @@ impl Lake {
         let each = join_all(jobs.iter().map(|job| self.stage("main", job)));
         // All of them are queued before anything else runs, however many there are.
         tokio::task::unconstrained(each).await
-    }
-
-    /// Returns the number of transactions since the last call.
-    pub(super) fn commits(&self) -> u64 {
-        self.world.counters.commits.swap(0, Ordering::Relaxed)
     }
 }
 

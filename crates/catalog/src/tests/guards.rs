@@ -2,12 +2,13 @@
 
 use braid_types::CommitId;
 
-use super::lake::*;
+use crate::model::request_context::RequestContext;
+use crate::operation::heads::commit::CommitRequest;
 use crate::operation::read::stat::get_commit_at;
 use crate::operation::refs::repositories::get_repository;
 use crate::record;
 use crate::scope::SystemScope;
-use crate::*;
+use crate::testing::lake::*;
 
 impl Lake {
     /// Commits even if nothing changed.

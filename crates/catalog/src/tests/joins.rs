@@ -7,32 +7,15 @@ use braid_types::{Reason, ResetScope};
 use tokio::sync::watch;
 
 use super::fences::committed_after;
-use super::lake::*;
+use crate::operation::heads::commit::CommitRequest;
 use crate::operation::heads::publish::PublishOutcome;
 use crate::operation::layers::compact::compact_layers;
 use crate::operation::layers::flatten::fold_if_needed;
-use crate::operation::layers::join::join_layers;
 use crate::operation::refs::repositories::get_repository;
 use crate::record::Layer;
 use crate::scope::SystemScope;
-use crate::*;
-
-/// `main` with this many committed directories `a0/` and so on, which do not count as small.
-async fn directories(count: usize) -> Lake {
-    let lake = Lake::with_layers().await;
-    for at in 0..count {
-        lake.fill("main", &format!("a{at}/"), 2).await;
-    }
-    lake.commit("main").await;
-    lake
-}
-
-/// Moves the directory `a{from}/` to the next name, and so on up to `a{to}/`.
-async fn chain(lake: &Lake, from: usize, to: usize) {
-    for at in from..to {
-        lake.rename("main", &format!("a{at}/"), &format!("a{}/", at + 1)).await;
-    }
-}
+use crate::testing::joins::{chain, directories, paths};
+use crate::testing::lake::*;
 
 /// Waits until a fold is held up, and lets all later reads pass.
 async fn hold_only_the_fold(lake: &Lake, held: &watch::Sender<()>) {
@@ -40,10 +23,6 @@ async fn hold_only_the_fold(lake: &Lake, held: &watch::Sender<()>) {
         tokio::time::sleep(Duration::from_millis(2)).await;
     }
     *lake.world.ranges.gate.lock() = None;
-}
-
-async fn paths(lake: &Lake, at: &str) -> Vec<String> {
-    lake.content(at).await.into_keys().collect()
 }
 
 #[tokio::test]
@@ -184,27 +163,4 @@ async fn a_compaction_puts_no_delta_above_a_joined_layer_and_takes_no_layer_of_a
             !compact_layers(&lake.catalog, &repository, &branch("main"), record, &snapshot).await.unwrap()
         );
     }
-}
-
-#[tokio::test]
-async fn a_join_may_die_at_every_step_and_only_unpublished_rows_are_cleaned_up() {
-    let at = BranchAddress::new(&repo(), &branch("main"));
-    let mut destroyed = 0;
-    for steps in 1.. {
-        let lake = directories(1).await;
-        lake.world.clock.advance(Settings::default().destroy_delay);
-        lake.clean_up().await;
-        chain(&lake, 0, 2).await;
-        lake.world.fuse.set(steps);
-        let joined = join_layers(&lake.catalog, &at, 0).await;
-        let next = lake.restarted();
-        next.world.clock.advance(2 * Settings::default().fence_delay);
-        destroyed += next.clean_up().await.tokens;
-        assert_eq!(paths(&next, "main").await, ["a2/00", "a2/01"], "after {steps} steps");
-        if joined.is_ok() {
-            assert_eq!(next.record_of("main").await.sealed.len(), 1);
-            break;
-        }
-    }
-    assert!(destroyed > 0);
 }

@@ -7,17 +7,17 @@ use std::time::Duration;
 use braid_boxed::boxed;
 use braid_policy::PathFilter;
 use braid_tree::{FileId, Metarange, RangeStore, Table, TreeError, TreeId, open_tree};
-use braid_types::{Code, ManualClock, MetarangeId, RangeId};
+use braid_types::{Code, ManualClock, MetarangeId, RangeId, ResetScope, Result};
 use bytes::Bytes;
 
-use super::lake::*;
 use crate::operation::layers::fold::fold_layers;
 use crate::operation::read::diff::diff_branch;
+use crate::operation::read::differences::DiffQuery;
 use crate::operation::read::du::measure_usage;
 use crate::operation::refs::repositories::get_repository;
 use crate::operation::structure::graft::graft_tree;
 use crate::scope::SystemScope;
-use crate::*;
+use crate::testing::lake::*;
 
 /// Bounds the reads at the edges of `b/`, which has over 300 ranges. An index and its blocks count separately.
 const EDGE_READS: u64 = 30;
@@ -134,7 +134,7 @@ impl RangeStore for SlowRanges {
 }
 
 /// Folds the layers that `main` has before `meanwhile`. Returns the tree, and the number of waits for ranges.
-async fn fold_slowly(lake: &Lake, meanwhile: impl Future<Output = ()>) -> braid_types::Result<(TreeId, u64)> {
+async fn fold_slowly(lake: &Lake, meanwhile: impl Future<Output = ()>) -> Result<(TreeId, u64)> {
     lake.seal("main").await;
     let (repository, record) = (get_repository(&lake.catalog, &repo()).await?, lake.record_of("main").await);
     let (inner, clock) = (lake.catalog.ranges(&repository).await?, lake.world.clock.clone());

@@ -1,93 +1,19 @@
 //! Merges within a memory budget.
 
-use braid_memory_budget::Budget;
-use braid_tree::LISTED_CONFLICTS;
-use braid_types::{Code, Error, PathPattern};
+use braid_tree::{LISTED_CONFLICTS, Side as MergeSide, Strategy};
+use braid_types::{Code, PathPattern};
 use futures::future::join_all;
 
-use super::backend::Backend;
-use super::lake::{Lake, expr, put, repo};
-use crate::features::preview::prepare_preview;
-use crate::operation::heads::conflicts::{list_merge_conflicts, list_ref_conflicts};
+use crate::model::choices::Choices;
+use crate::operation::heads::conflicts::list_ref_conflicts;
+use crate::operation::heads::merge::MergeRequest;
 use crate::scope::SystemScope;
-use crate::{Choices, MergeRequest, MergeSide, Preview, Strategy};
-
-/// With it, a merge of more than about 20 KiB is large.
-const TINY_BUDGET: u64 = 2 << 20;
-
-fn within(lake: &Lake, bytes: u64) -> (Lake, &'static Budget) {
-    let budget: &Budget = Box::leak(Box::new(Budget::new(bytes, None)));
-    let lake = lake.restarted_with(|settings| {
-        settings.merge_budget = budget;
-        settings.compute_threads = 0;
-    });
-    (lake, budget)
-}
-
-fn used(budget: &Budget) -> u64 {
-    budget.pools().iter().map(|pool| pool.usage().used).sum()
-}
-
-/// Commits `count` files, whose names are their numbers followed by `suffix`.
-async fn write_all(lake: &Lake, on: &str, count: usize, suffix: &str, text: &str) {
-    let puts: Vec<_> = (0..count).map(|number| put(&format!("{number:04}{suffix}"), text)).collect();
-    for puts in puts.chunks(500) {
-        lake.stage(on, puts).await.unwrap();
-    }
-    lake.commit(on).await;
-}
-
-/// Makes `main` and `side` add the same paths with different content.
-async fn diverge(lake: &Lake, count: usize, suffix: &str) {
-    lake.branch("side", "main").await;
-    write_all(lake, "main", count, suffix, "ours").await;
-    write_all(lake, "side", count, suffix, "theirs").await;
-}
+use crate::testing::lake::{Lake, expr, repo};
+use crate::testing::merge_memory::{TINY_BUDGET, assert_names_budget, diverge, used, within};
 
 /// Returns a repository with ranges of the usual size.
 async fn with_large_ranges() -> Lake {
     Lake::new().await.restarted_with(|settings| settings.tree_format = None)
-}
-
-fn assert_names_budget(error: &Error, code: Code) {
-    assert!(error.code() == code && error.message().contains("--memory-budget"), "{error}");
-}
-
-#[tokio::test(start_paused = true)]
-async fn without_memory_large_work_is_refused_and_a_small_merge_does_not_wait() {
-    // Only the store in memory works with a paused clock.
-    if !matches!(Backend::chosen(), Backend::Memory) {
-        return;
-    }
-    let (lake, budget) = within(&Lake::new().await, TINY_BUDGET);
-    diverge(&lake, 200, "").await;
-    let request = lake.merge_request("side", "main", Strategy::SourceWins);
-    let all = budget.merges.try_reserve(u64::MAX).unwrap();
-    lake.branch("small", "main").await;
-    lake.edit("small", &["0001=1"]).await;
-    lake.edit("main", &["0002=1"]).await;
-    let head = lake.merge("small", "main").await;
-    assert_eq!(budget.merges.usage().waits + budget.small_merges.usage().waits, 0);
-
-    let catalog = &lake.catalog;
-    for error in [
-        catalog.merge(&SystemScope, &repo(), &request, &lake.by()).await.err(),
-        prepare_preview(catalog, &SystemScope, &repo(), Preview::Merge(request.clone()), &lake.by())
-            .await
-            .err(),
-        list_merge_conflicts(catalog, &SystemScope, &repo(), &request).await.err(),
-        catalog.revert(&SystemScope, &repo(), &lake.pick_request("main", "main~2"), &lake.by()).await.err(),
-        catalog
-            .cherry_pick(&SystemScope, &repo(), &lake.pick_request("main", "side"), &lake.by())
-            .await
-            .err(),
-    ] {
-        assert_names_budget(&error.unwrap(), Code::Busy);
-    }
-    assert_eq!(lake.branch_head("main").await, head);
-    drop(all);
-    catalog.merge(&SystemScope, &repo(), &request, &lake.by()).await.unwrap();
-    assert_eq!(used(budget), 0);
 }
 
 #[tokio::test]

@@ -1,12 +1,14 @@
 use braid_tree::Strategy;
-use braid_types::Code;
+use braid_types::{Code, DiffMode};
 
-use super::lake::*;
 use crate::operation::heads::conflicts::list_ref_conflicts;
+use crate::operation::heads::merge::MergeRequest;
+use crate::operation::heads::pick::PickRequest;
 use crate::operation::history::merge_base::get_merge_base;
 use crate::operation::read::stat::get_commit_at;
 use crate::scope::SystemScope;
-use crate::*;
+use crate::testing::lake::*;
+use crate::view::Object;
 
 /// `main` and `side` diverge at a commit with a, b, c; `side` changed a, deleted b, added s; `main` added m.
 async fn parted() -> Lake {

@@ -3,16 +3,17 @@
 use std::collections::BTreeMap;
 
 use braid_tree::Strategy as Merging;
-use braid_types::Code;
+use braid_types::{Code, ResetScope};
 use proptest::prelude::*;
 
-use super::backend::Backend;
-use super::lake::*;
+use crate::operation::heads::pick::PickRequest;
 use crate::operation::history::merge_base::get_merge_base;
 use crate::operation::read::stat::get_commit_at;
+use crate::operation::staging::stage::Applied;
 use crate::operation::structure::reset::reset_changes;
 use crate::scope::SystemScope;
-use crate::{Applied, PickRequest, ResetScope};
+use crate::testing::backend::Backend;
+use crate::testing::lake::*;
 
 const BRANCHES: [&str; 3] = ["main", "b1", "b2"];
 /// Directories, subdirectories, and prefixes that are not directories.

@@ -3,80 +3,22 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use braid_boxed::boxed;
 use braid_tree::Strategy;
-use braid_types::{Code, CommitId, Entry, Result};
-use parking_lot::Mutex;
+use braid_types::Code;
 
-use super::lake::*;
 use super::tables::{DELTA, diverged};
+use crate::model::commit_text::CommitText;
+use crate::operation::heads::commit::CommitRequest;
+use crate::operation::heads::commit_set::{SetAction, SetMember};
+use crate::operation::heads::merge::MergeRequest;
 use crate::operation::refs::settings::update_repository_metadata;
 use crate::scope::SystemScope;
-use crate::*;
-
-#[derive(Default)]
-pub(super) struct Recorder {
-    calls: Mutex<Vec<String>>,
-}
+use crate::testing::lake::*;
+use crate::testing::observer::{Recorder, told};
 
 impl Recorder {
     pub(super) fn take(&self) -> Vec<String> {
         std::mem::take(&mut *self.calls.lock())
-    }
-}
-
-impl Observer for Recorder {
-    fn asked(&self, event: &Observed<'_>) {
-        let source = event.source.map(|source| format!(" of {source}")).unwrap_or_default();
-        self.calls.lock().push(format!(
-            "? {}{source} to {}/{}",
-            event.change.name(),
-            event.repository,
-            event.branch
-        ));
-    }
-
-    fn made(&self, event: &Observed<'_>, commit: CommitId) {
-        self.calls.lock().push(told(event.change.name(), commit));
-    }
-}
-
-#[boxed]
-impl TableStore for Recorder {
-    async fn merge_delta(&self, _: &TableMerge<'_>, directory: &str) -> Result<Option<TableOutcome>> {
-        self.calls.lock().push(format!("combine {directory}"));
-        Ok(Some(TableOutcome::one_sided(Vec::new())))
-    }
-
-    async fn merge_entries(
-        &self,
-        _: &TableMerge<'_>,
-        _: &str,
-        _: [Option<Entry>; 3],
-    ) -> Result<TableOutcome> {
-        unreachable!("there is no Iceberg table")
-    }
-
-    async fn new_erased_need(
-        &self,
-        table: &str,
-        _: [&CommitFiles; 2],
-        _: braid_types::integrity::StorageHistory,
-    ) -> Result<Option<(String, braid_types::erasure::Tombstone)>> {
-        self.calls.lock().push(format!("erased need {table}"));
-        Ok(None)
-    }
-
-    async fn references(&self, _: &str, _: &TableFile) -> Result<Option<Vec<TableFile>>> {
-        unreachable!("no GC runs")
-    }
-
-    async fn garbage(&self, _: &str) -> Result<TableGarbage> {
-        unreachable!("no GC runs")
-    }
-
-    async fn set_garbage(&self, _: &str, _: &TableGarbage) -> Result<()> {
-        unreachable!("no GC runs")
     }
 }
 
@@ -86,10 +28,6 @@ impl Lake {
         lake.catalog = lake.catalog_with(|parts| parts.observer = Some(recorder.clone()));
         (lake, recorder)
     }
-}
-
-fn told(change: &str, commit: CommitId) -> String {
-    format!("! {change} {}", commit.to_hex())
 }
 
 #[tokio::test]

@@ -5,16 +5,17 @@ use std::time::Duration;
 
 use braid_types::{Code, Result, TagName};
 
-use super::backend::Backend;
-use super::lake::*;
-use super::world::World;
+use crate::catalog::Catalog;
 use crate::context::opened_refs::OpenedRefs;
 use crate::operation::heads::tags::{create_tag, delete_tag};
 use crate::operation::read::stat::stat_object;
 use crate::operation::refs::branches::delete_branch;
-use crate::operation::refs::repositories::{create_repository, delete_repository};
+use crate::operation::refs::repositories::{CreateRepository, create_repository, delete_repository};
 use crate::scope::SystemScope;
-use crate::{Catalog, CreateRepository, Object};
+use crate::testing::backend::Backend;
+use crate::testing::lake::*;
+use crate::testing::world::World;
+use crate::view::Object;
 
 /// A lake whose `main` has committed `a`, and a reader that knows nothing of the lake's writes.
 async fn lake_and_reader() -> (Lake, Catalog) {

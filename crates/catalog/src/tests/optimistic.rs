@@ -5,10 +5,10 @@ use std::time::Duration;
 
 use braid_types::{Code, ResetScope};
 
-use super::lake::*;
 use crate::operation::refs::branches::delete_branch;
 use crate::operation::refs::default_branch::set_default_branch;
 use crate::scope::SystemScope;
+use crate::testing::lake::*;
 
 fn locked(lake: &Lake) -> u64 {
     lake.world.counters.exclusive.swap(0, Ordering::SeqCst)

@@ -7,14 +7,13 @@ use std::sync::atomic::Ordering;
 use braid_types::{CommitId, PackProgress, Result};
 use futures::TryStreamExt;
 
-use super::lake::{Lake, expr, path, repo};
-use super::world::World;
-use crate::LogRequest;
-use crate::operation::history::log::open_log;
+use crate::operation::history::log::{LogRequest, open_log};
 use crate::operation::history::merge_base::get_merge_base;
 use crate::operation::history::pack::{pack_commits, pack_due};
 use crate::ports::storage::Folder;
 use crate::scope::SystemScope;
+use crate::testing::lake::{Lake, expr, path, repo};
+use crate::testing::world::World;
 
 async fn new_lake() -> Lake {
     let mut world = World::new().await;

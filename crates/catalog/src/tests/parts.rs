@@ -5,17 +5,21 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
 use braid_boxed::boxed;
-use braid_tree::Strategy;
+use braid_tree::{Side as MergeSide, Strategy};
 use braid_types::{Code, CommitId, DiffMode, Error, ManualClock, PathPattern, Result};
 use bytes::Bytes;
 use futures::future::LocalBoxFuture;
 use parking_lot::Mutex;
 
-use super::lake::*;
-use super::world::World;
+use crate::catalog::Catalog;
+use crate::model::choices::Choices;
+use crate::operation::heads::merge::MergeRequest;
 use crate::operation::parts::{compute_part, is_diff};
+use crate::operation::staging::stage::StagedOperation;
+use crate::ports::part_workers::PartWorkers;
 use crate::scope::SystemScope;
-use crate::{Catalog, Choices, MergeRequest, MergeSide, PartWorkers, StagedOperation};
+use crate::testing::lake::*;
+use crate::testing::world::World;
 
 /// Other processes on the same stores, of which some fail.
 pub(super) struct Helpers {

@@ -4,60 +4,19 @@ use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use braid_tree::Strategy;
-use braid_types::{Code, CommitId, Error, RequestId};
+use braid_types::{Code, CommitId, DiffMode, Error, RequestId, Result};
 use futures::FutureExt;
 use futures::future::join_all;
 use tokio::sync::oneshot;
 
-use super::backend::Backend;
-use super::lake::*;
-use super::world::World;
-use crate::operation::history::log::open_log;
+use crate::model::branch_address::BranchAddress;
+use crate::model::request_context::RequestContext;
+use crate::operation::heads::commit::CommitRequest;
 use crate::operation::read::stat::get_commit_at;
 use crate::scope::SystemScope;
-use crate::*;
-
-impl Lake {
-    /// Branches `s0`, `s1`… at `main`, each with a commit of its own that adds a path of its name.
-    pub(super) async fn sides(&self, count: usize) -> Vec<String> {
-        let names: Vec<_> = (0..count).map(|number| format!("s{number}")).collect();
-        for name in &names {
-            self.branch(name, "main").await;
-            self.put(name, name, "1").await;
-            self.commit(name).await;
-        }
-        names
-    }
-
-    /// Merges all of them into `main` at once.
-    pub(super) async fn merge_at_once(&self, sources: &[String]) -> Vec<Result<CommitId, Error>> {
-        let merge = |source: &String| {
-            let (request, by) = (self.merge_request(source, "main", Strategy::Refuse), self.by());
-            async move { self.catalog.merge(&SystemScope, &repo(), &request, &by).await }
-        };
-        // All of them are queued before anything else runs.
-        tokio::task::unconstrained(join_all(sources.iter().map(merge))).await
-    }
-
-    /// The commits from `main` back to its first one, by first parents.
-    pub(super) async fn first_parents(&self) -> Vec<CommitId> {
-        let log = LogRequest {
-            start: expr("main"),
-            first_parent: true,
-            since: None,
-            stop_at: None,
-            after: None,
-            paths: Vec::new(),
-            prefixes: Vec::new(),
-        };
-        let mut history = open_log(&self.catalog, &SystemScope, &repo(), log).await.unwrap();
-        let mut commits = Vec::new();
-        while let Some((id, _)) = history.next().await.unwrap() {
-            commits.push(id);
-        }
-        commits
-    }
-}
+use crate::testing::backend::Backend;
+use crate::testing::lake::*;
+use crate::testing::world::World;
 
 #[tokio::test]
 async fn every_merge_of_a_chain_is_its_own_commit_on_top_of_the_one_before() {

@@ -3,22 +3,24 @@
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
+use braid_tree::Strategy;
 use braid_types::{Code, Commit, CommitId, Result};
 use bytes::Bytes;
 use futures::TryStreamExt;
 
-use super::backend::Backend;
-use super::lake::*;
-use super::world::World;
-use crate::operation::history::log::open_log;
+use crate::operation::heads::commit::CommitRequest;
+use crate::operation::heads::merge::MergeRequest;
+use crate::operation::history::log::{LogRequest, open_log};
 use crate::operation::history::pack::pack_commits;
 use crate::operation::read::stat::{get_commit_at, load_created_commit, resolve_ref};
 use crate::operation::refs::branches::delete_branch;
 use crate::operation::refs::repositories::get_repository;
 use crate::record::{self, commit};
 use crate::scope::SystemScope;
+use crate::testing::backend::Backend;
+use crate::testing::lake::*;
+use crate::testing::world::World;
 use crate::view::scan_all;
-use crate::{CommitRequest, LogRequest, MergeRequest, Strategy};
 
 /// The reads of a request that walks some hundred commits, including those of its refs.
 const FEW_READS: u64 = 20;

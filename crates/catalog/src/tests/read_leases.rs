@@ -7,65 +7,22 @@ use braid_policy::PathFilter;
 use braid_types::{Code, TagName};
 use tokio::time::{Instant, sleep, timeout};
 
-use super::backend::Backend;
-use super::lake::*;
-use super::refs_dump::{dumped, made_again, request, restored};
-use super::scopes::ClientScope;
-use super::world::World;
-use crate::operation::heads::tags::{create_tag, delete_tag, get_tag};
-use crate::operation::read::list_objects::list_objects;
+use crate::operation::heads::tags::{delete_tag, get_tag};
+use crate::operation::read::list_objects::{ListRequest, list_objects};
 use crate::operation::read::stat::{open_object_lookup, stat_object};
 use crate::operation::refs::repositories::{check_own_upload, delete_repository, get_repository};
 use crate::operation::refs::settings::set_read_only;
-use crate::scope::SystemScope;
-use crate::transaction::attempt::finish;
-use crate::{Catalog, ListRequest, PageRequest, RepositoryRecord, Scope, Settings, StreamSnapshot, record};
-
-const LEASE: Duration = Duration::from_secs(1);
-
-/// Returns another process, which holds leases and waits for them.
-pub(super) fn leasing(lake: &Lake) -> Lake {
-    let Lake { catalog, world } = lake.restarted();
-    let settings = Settings { read_lease: LEASE, compute_threads: 0, ..(*catalog.settings).clone() };
-    Lake { catalog: Catalog::new(catalog.parts.clone(), settings), world }
-}
-
-/// Returns a lake with `a` and `b` in a commit, which has the tag `v1`, and the id of that commit.
-async fn committed() -> (Lake, String) {
-    // The other stores need a running clock.
-    let lake = leasing(&Lake::over(World::on(Backend::Memory).await).await);
-    lake.stage("main", &[put("a", "1"), put("b", "1")]).await.unwrap();
-    let id = lake.commit("main").await.to_hex();
-    tag(&lake, "v1").await;
-    (lake, id)
-}
-
-async fn tag(lake: &Lake, name: &str) {
-    create_tag(&lake.catalog, &SystemScope, &repo(), &TagName::new(name).unwrap(), &expr("main"), &lake.by())
-        .await
-        .unwrap();
-}
-
-async fn read(lake: &Lake, at: &str) -> Result<(), Code> {
-    stat_object(&lake.catalog, &SystemScope, &repo(), &expr(at), &path("a"))
-        .await
-        .map(drop)
-        .map_err(|error| error.code())
-}
+use crate::scope::{Scope, StreamSnapshot, SystemScope};
+use crate::testing::lake::*;
+use crate::testing::read_leases::{LEASE, committed, leasing, read, rewrite_row, tag};
+use crate::testing::scopes::ClientScope;
+use crate::transaction::page::PageRequest;
 
 /// Returns the number of requests for rows that one read makes.
 async fn gets(lake: &Lake, at: &str) -> u64 {
     lake.world.counters.gets.store(0, Ordering::Relaxed);
     read(lake, at).await.unwrap();
     lake.world.counters.gets.load(Ordering::Relaxed)
-}
-
-async fn rewrite_row(lake: &Lake, change: impl FnOnce(&mut RepositoryRecord)) {
-    let mut row = get_repository(&lake.catalog, &repo()).await.unwrap();
-    change(&mut row);
-    let mut txn = lake.catalog.begin().await.unwrap();
-    txn.put(record::repository::key(&repo()), row.encode());
-    assert!(finish(txn, "test").await.unwrap().is_done());
 }
 
 #[tokio::test(start_paused = true)]
@@ -158,27 +115,6 @@ async fn a_stream_reads_no_branch_in_the_snapshot_of_a_lease() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn no_process_reads_a_deleted_repository_even_if_its_suspension_was_lost() {
-    for is_lost in [false, true] {
-        let (lake, id) = committed().await;
-        let (reader, refs) = (leasing(&lake), ["main", "v1", &id]);
-        let reads = async {
-            sleep(LEASE * 9 / 10).await;
-            if is_lost {
-                rewrite_row(&reader, |row| row.lease_suspension = None).await;
-            }
-            for at in refs {
-                read(&reader, at).await.unwrap();
-            }
-        };
-        tokio::join!(made_again(&lake), reads);
-        for (at, code) in refs.into_iter().zip([Code::ObjectNotFound, Code::RefNotFound, Code::RefNotFound]) {
-            assert_eq!(read(&reader, at).await, Err(code), "{at}");
-        }
-    }
-}
-
-#[tokio::test(start_paused = true)]
 async fn a_repeated_deletion_waits_again_unless_it_has_completed() {
     let (lake, id) = committed().await;
     let (reader, name, by) = (leasing(&lake), repo(), lake.by());
@@ -191,17 +127,6 @@ async fn a_repeated_deletion_waits_again_unless_it_has_completed() {
     delete_repository(&lake.catalog, &name, &by).await.unwrap();
     assert_eq!(began.elapsed(), Duration::ZERO);
     assert_eq!(get_repository(&successor.catalog, &name).await.unwrap().lease_suspension, None);
-}
-
-#[tokio::test(start_paused = true)]
-async fn a_deletion_that_waits_spares_a_new_repository_with_the_name() {
-    let (lake, _) = committed().await;
-    let late = async {
-        sleep(LEASE / 2).await;
-        delete_repository(&leasing(&lake).catalog, &repo(), &lake.by()).await
-    };
-    assert_eq!(tokio::join!(made_again(&lake), late).1.unwrap_err().code(), Code::RepositoryNotFound);
-    assert_eq!(get_repository(&lake.catalog, &repo()).await.unwrap().lease_suspension, None);
 }
 
 #[tokio::test(start_paused = true)]
@@ -222,19 +147,6 @@ async fn a_leased_read_of_a_branch_skips_the_repository_row() {
     // This process does not wait for leases.
     delete_repository(&lake.restarted().catalog, &repo(), &lake.by()).await.unwrap();
     assert_eq!(read(&lake, "main").await, Ok(()));
-}
-
-#[tokio::test(start_paused = true)]
-async fn a_restore_into_an_empty_repository_is_seen_at_once() {
-    let (lake, _) = committed().await;
-    dumped(&lake).await;
-    made_again(&lake).await;
-    let (reader, first) = (leasing(&lake), lake.branch_head("main").await.to_hex());
-    for at in ["main", &first] {
-        assert_eq!(read(&reader, at).await, Err(Code::ObjectNotFound));
-    }
-    restored(&lake, request(None)).await.unwrap();
-    assert_eq!([read(&reader, "main").await, read(&reader, &first).await], [Ok(()), Err(Code::RefNotFound)]);
 }
 
 #[tokio::test(start_paused = true)]

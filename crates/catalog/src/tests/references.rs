@@ -1,20 +1,23 @@
 use braid_policy::PathFilter;
 use braid_types::{Code, CommitId, RefExpression, RepositoryName, TagName};
 
-use super::lake::*;
+use crate::model::request_context::RequestContext;
 use crate::operation::heads::tags::{create_tag, delete_tag};
-use crate::operation::history::log::open_log;
+use crate::operation::history::log::{LogRequest, open_log};
 use crate::operation::read::diff::diff_branch;
-use crate::operation::read::list_objects::list_objects;
+use crate::operation::read::differences::{Changed, DiffQuery};
+use crate::operation::read::list_objects::{ListRequest, Listing, list_objects};
 use crate::operation::read::stat::{get_commit_at, resolve_ref, stat_object};
 use crate::operation::refs::branches::creation::create_branch;
 use crate::operation::refs::branches::{delete_branch, get_branch, list_branches};
 use crate::operation::refs::repositories::{
-    create_repository, delete_repository, get_repository, list_repositories,
+    CreateRepository, create_repository, delete_repository, get_repository, list_repositories,
 };
 use crate::record;
+use crate::record::repository::RepositoryRecord;
 use crate::scope::SystemScope;
-use crate::*;
+use crate::testing::lake::*;
+use crate::transaction::page::{Page, PageRequest};
 
 fn tag(name: &str) -> TagName {
     TagName::new(name).unwrap()
@@ -73,38 +76,6 @@ async fn a_page_token_of_a_state_no_longer_held_is_named() {
     let request = PageRequest { token: first.next_token, size: 1, unpinned: false };
     let error = list_branches(&lake.catalog, &repo(), "", &request).await.unwrap_err();
     assert_eq!(error.code(), Code::SnapshotExpired);
-}
-
-#[tokio::test]
-async fn a_namespace_and_a_name_are_taken_once_and_free_after_deletion() {
-    let lake = Lake::new().await;
-    let create = |name: &str, namespace: &str| CreateRepository {
-        name: RepositoryName::new(name).unwrap(),
-        storage_namespace: namespace.into(),
-        default_branch: branch("main"),
-    };
-    let error = create_repository(&lake.catalog, create("lake", "mem://x"), &lake.by()).await.unwrap_err();
-    assert_eq!(error.code(), Code::RepositoryExists);
-    let error =
-        create_repository(&lake.catalog, create("other", "mem://lake"), &lake.by()).await.unwrap_err();
-    assert_eq!(error.code(), Code::NamespaceInUse);
-
-    lake.put("main", "a", "1").await;
-    delete_repository(&lake.catalog, &repo(), &lake.by()).await.unwrap();
-    let error = get_repository(&lake.catalog, &repo()).await.unwrap_err();
-    assert_eq!(error.code(), Code::RepositoryNotFound);
-    assert_eq!(lake.stage("main", &[put("b", "1")]).await.unwrap_err().code(), Code::RepositoryNotFound);
-    create_repository(&lake.catalog, create("lake", "mem://lake"), &lake.by()).await.unwrap();
-    assert!(lake.content("main").await.is_empty(), "the new repository has nothing of the old one");
-
-    let report = lake.clean_up().await;
-    assert_eq!((report.repositories, report.tokens), (1, 0));
-    lake.world.clock.advance(std::time::Duration::from_secs(3600));
-    let report = lake.clean_up().await;
-    assert_eq!((report.repositories, report.tokens), (0, 1));
-    assert!(lake.content("main").await.is_empty());
-    lake.put("main", "b", "2").await;
-    assert_eq!(lake.get("main", "b").await.as_deref(), Some("2"));
 }
 
 /// Deletes the repository and creates another of the same name elsewhere.

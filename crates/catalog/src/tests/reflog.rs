@@ -1,136 +1,29 @@
 //! The reflog: what it records, restoring a branch from it, and reading as of a time.
 
-use std::sync::Arc;
-use std::sync::atomic::Ordering;
 use std::time::Duration;
 
-use braid_boxed::boxed;
-use braid_types::{
-    AttributeEdit, BranchName, Code, CommitId, Error, ManualClock, Result, TagName, Time, limits,
-};
+use braid_types::{AttributeEdit, Code, RefKind};
 
-use super::attributes::pairs;
 use super::commit_sets;
-use super::lake::*;
-use super::read_leases::leasing;
-use super::refs_dump::{dumped, made_again, request, restored};
-use super::world::World;
-use crate::features::exchange::restore::from_backup::restore_from_backup;
-use crate::maintenance::clean_up::clean_up;
-use crate::maintenance::upgrade::begin_reflog;
-use crate::operation::heads::tags::{create_tag, delete_tag};
-use crate::operation::read::stat::{load_created_commit, resolve_ref};
+use crate::model::protection::Protection;
+use crate::operation::read::stat::load_created_commit;
 use crate::operation::refs::attributes::{edit_ref_attributes, get_ref_attributes};
 use crate::operation::refs::branches::creation::{make_branch, restore_branch};
-use crate::operation::refs::branches::{ExpiryCondition, delete_branch, expire_branch, list_branches};
-use crate::operation::refs::reflog::list_reflog;
+use crate::operation::refs::branches::expire_branch;
+use crate::operation::refs::reflog::ReflogFilter;
 use crate::operation::refs::repositories::get_repository;
-use crate::operation::refs::settings::{set_branch_protection, set_retention};
-use crate::record::reflog;
+use crate::operation::refs::settings::set_branch_protection;
+use crate::record::reflog::ReflogEntry;
 use crate::scope::SystemScope;
-use crate::transaction::attempt::finish;
+use crate::testing::attributes::pairs;
+use crate::testing::lake::*;
+use crate::testing::read_leases::leasing;
+use crate::testing::reflog::{DAY, Holds, MINUTE, assert_refused};
 use crate::transaction::reflog::load_reflog_start;
-use crate::transaction::write::Write;
-use crate::view::scan_all;
-use crate::*;
-
-const MINUTE: Duration = Duration::from_secs(60);
-const DAY: Duration = Duration::from_secs(24 * 3600);
-
-impl Lake {
-    /// Commits a new version of the object `a`.
-    async fn commit_version(&self, on: &str, version: &str) -> CommitId {
-        self.put(on, "a", version).await;
-        self.commit(on).await
-    }
-
-    pub(super) async fn move_back(&self, on: &str, to: &str) {
-        self.catalog.hard_reset(&SystemScope, &repo(), &branch(on), &expr(to), &self.by()).await.unwrap();
-    }
-
-    pub(super) async fn remove_branch(&self, name: &str) -> Option<CommitId> {
-        delete_branch(&self.catalog, &SystemScope, &repo(), &branch(name), &self.by()).await.unwrap()
-    }
-
-    pub(super) async fn restore_branch(&self, name: &str) -> Result<CommitId> {
-        Ok(restore_branch(&self.catalog, &SystemScope, &repo(), &branch(name), &self.by()).await?.head)
-    }
-
-    pub(super) async fn tag_for_a_moment(&self, name: &str, at: &str) {
-        let name = TagName::new(name).unwrap();
-        let tag =
-            create_tag(&self.catalog, &SystemScope, &repo(), &name, &expr(at), &self.by()).await.unwrap();
-        assert_eq!(
-            delete_tag(&self.catalog, &SystemScope, &repo(), &name, &self.by()).await,
-            Ok(Some(tag.commit))
-        );
-    }
-
-    /// Removes all entries, as if an earlier release had made the moves.
-    pub(super) async fn forget_moves(&self) {
-        self.remove_rows(self.reflog_keys().await).await;
-    }
-
-    async fn reflog_keys(&self) -> Vec<bytes::Bytes> {
-        let range = reflog::range(&get_repository(&self.catalog, &repo()).await.unwrap().id);
-        scan_all(&self.catalog.snapshot().await.unwrap(), range, |key, _| Ok(key.clone())).await.unwrap()
-    }
-
-    async fn remove_rows(&self, keys: Vec<bytes::Bytes>) {
-        let mut txn = self.catalog.begin().await.unwrap();
-        keys.into_iter().for_each(|key| txn.delete(key));
-        assert!(finish(txn, "test").await.unwrap().is_done());
-    }
-
-    /// Lists entries in pages of two.
-    async fn listed(&self, filter: ReflogFilter<'_>) -> Result<Vec<ReflogEntry>> {
-        let mut page = PageRequest { size: 2, ..PageRequest::default() };
-        let mut entries = Vec::new();
-        loop {
-            let found = list_reflog(&self.catalog, &repo(), filter, &page).await?;
-            assert!(found.next_token.is_empty() || found.items.len() == 2);
-            entries.extend(found.items);
-            if found.next_token.is_empty() {
-                return Ok(entries);
-            }
-            page.token = found.next_token;
-        }
-    }
-
-    async fn entries(&self, name: Option<&str>) -> Vec<ReflogEntry> {
-        self.listed(ReflogFilter { name, accepts: &|_| true }).await.unwrap()
-    }
-
-    /// Returns a time between the last change and the next.
-    fn moment(&self) -> Time {
-        self.world.clock.advance(MINUTE);
-        let moment = self.catalog.now();
-        self.world.clock.advance(MINUTE);
-        moment
-    }
-
-    async fn as_of(&self, name: &str, time: Time) -> Result<CommitId> {
-        Ok(resolve_ref(&self.catalog, &SystemScope, &repo(), &expr(&format!("{name}@{{{time}}}")))
-            .await?
-            .commit)
-    }
-
-    /// Another process, whose clock stands at `time`.
-    fn at_time(&self, time: Time) -> Self {
-        let catalog =
-            self.catalog_with(|parts| parts.kv = self.world.kv_with(Arc::new(ManualClock::at(time))));
-        Self { catalog, world: self.world.clone() }
-    }
-}
+use crate::upgrade::begin_reflog;
 
 fn lines(entries: &[ReflogEntry]) -> Vec<String> {
     entries.iter().map(|entry| format!("{} {}", entry.action.name(), entry.name)).collect()
-}
-
-#[track_caller]
-fn assert_refused(result: Result<CommitId>, reason: &str) {
-    let error = result.unwrap_err();
-    assert!(error.code() == Code::InvalidArgument && error.message().contains(reason), "{error}");
 }
 
 #[tokio::test]
@@ -203,32 +96,6 @@ async fn a_restored_branch_has_its_last_head_and_its_attributes() {
 }
 
 #[tokio::test]
-async fn restoring_a_branch_passes_the_checks_of_creating_it() {
-    let (lake, judge) = super::checks::judge::Judge::of(Lake::new().await);
-    lake.side("main-2", "bad").await;
-    lake.remove_branch("main-2").await;
-    lake.guard().await;
-    let refusal = lake.restore_branch("main-2").await.unwrap_err();
-    assert_eq!(refusal.reason(), Some(braid_types::Reason::CheckFailed));
-    assert_eq!(judge.seen(), ["pre-create-branch"]);
-}
-
-pub(super) struct Holds(pub(super) bool);
-
-#[boxed]
-impl ExpiryCondition for Holds {
-    async fn check(
-        &self,
-        _: &mut Write,
-        _: &RepositoryRecord,
-        name: &BranchName,
-        _: &BranchRecord,
-    ) -> Result<()> {
-        if self.0 { Ok(()) } else { Err(Error::new(Code::PreconditionFailed, name.as_str(), "it is in use")) }
-    }
-}
-
-#[tokio::test]
 async fn only_a_clean_and_unprotected_branch_expires() {
     let lake = Lake::new().await;
     for name in ["idle", "dirty", "guarded"] {
@@ -249,38 +116,6 @@ async fn only_a_clean_and_unprotected_branch_expires() {
     }
     assert_eq!(lines(&lake.entries(Some("idle")).await), ["expire idle", "create idle"]);
     lake.restore_branch("idle").await.unwrap();
-}
-
-#[tokio::test]
-async fn a_list_of_branches_has_their_last_activity_without_a_read_for_each() {
-    let lake = Lake::new().await;
-    lake.commit_version("main", "1").await;
-    let committed = lake.catalog.now();
-    lake.moment();
-    lake.branch("side", "main").await;
-    let created = lake.catalog.now();
-    lake.moment();
-    lake.put("side", "b", "1").await;
-    lake.seal("side").await;
-    // A process reads the salt of page tokens once.
-    lake.catalog.role_lease.token_salt().await.unwrap();
-    let activity = async || {
-        lake.world.counters.gets.store(0, Ordering::Relaxed);
-        let page = list_branches(&lake.catalog, &repo(), "", &PageRequest::default()).await.unwrap();
-        let times: Vec<_> = page.items.iter().map(|branch| branch.last_activity.unwrap()).collect();
-        (times, lake.world.counters.gets.load(Ordering::Relaxed))
-    };
-    let (times, reads) = activity().await;
-    assert_eq!(times, [committed, created]);
-
-    dumped(&lake).await;
-    made_again(&lake).await;
-    restored(&lake, request(None)).await.unwrap();
-    assert_eq!(
-        activity().await,
-        (vec![committed.whole_seconds(); 2], reads + 1),
-        "a dump has only the commits' dates"
-    );
 }
 
 #[tokio::test]
@@ -389,52 +224,4 @@ async fn entries_keep_their_order_whatever_the_clocks_say() {
             assert_eq!(lake.as_of("main", before).await, Ok(first));
         }
     }
-}
-
-#[tokio::test]
-async fn old_entries_are_removed_unless_a_rule_needs_them() {
-    let lake = Lake::new().await;
-    let head = lake.commit_version("main", "1").await;
-    let early = lake.moment();
-    let rules =
-        RetentionRules { default_days: 1, branches: [(branch("main"), 2 * limits::REFLOG_DAYS)].into() };
-    set_retention(&lake.catalog, &repo(), Some(&rules), &lake.by()).await.unwrap();
-    lake.world.clock.advance(DAY * 2 * limits::REFLOG_DAYS);
-    let late = lake.moment();
-    lake.commit_version("main", "2").await;
-    lake.clean_up().await;
-    assert_eq!(lake.as_of("main", early).await, Ok(head));
-
-    set_retention(&lake.catalog, &repo(), None, &lake.by()).await.unwrap();
-    clean_up(&lake.at_time(late.plus(DAY * 2 * limits::REFLOG_DAYS)).catalog).await.unwrap_err();
-    assert_eq!(lake.entries(None).await.len(), 3, "a wrong clock removes nothing");
-    lake.clean_up().await;
-    assert_eq!(lake.reflog_keys().await.len(), 3, "the start, and the two rows of the last commit");
-    assert_refused(lake.as_of("main", early).await, "before the reflog");
-    assert_eq!(lake.as_of("main", late).await, Ok(head));
-}
-
-#[tokio::test]
-async fn the_reflog_is_restored_from_a_backup_but_not_from_a_dump_and_goes_with_its_repository() {
-    let lake = Lake::new().await;
-    let head = lake.commit_version("main", "1").await;
-    let early = lake.moment();
-    lake.commit_version("main", "2").await;
-    let original = get_repository(&lake.catalog, &repo()).await.unwrap();
-
-    let world = World::new().await;
-    let other = Lake { catalog: world.catalog(), world };
-    other.world.clock.advance(DAY);
-    restore_from_backup(&other.catalog, &lake.catalog, &original, repo()).await.unwrap();
-    assert_eq!(other.entries(None).await, lake.entries(None).await);
-    assert_eq!(other.as_of("main", early).await, Ok(head));
-
-    dumped(&lake).await;
-    made_again(&lake).await;
-    restored(&lake, request(None)).await.unwrap();
-    assert_eq!(lake.entries(Some("main")).await, []);
-    assert_refused(lake.as_of("main", early).await, "before the reflog");
-    lake.clean_up().await;
-    let snapshot = lake.catalog.snapshot().await.unwrap();
-    assert_eq!(scan_all(&snapshot, reflog::range(&original.id), |_, _| Ok(())).await, Ok(vec![]));
 }

@@ -1,54 +1,14 @@
 //! Equal content at a new address: the address that was acknowledged stays.
 
-use braid_types::{AddressType, AttributeEdit, Code, Entry, EventKind};
+use braid_tree::Strategy;
+use braid_types::{AddressType, Code, Entry, ResetScope};
 
-use super::lake::*;
 use crate::operation::read::stat::stat_object;
+use crate::operation::staging::stage::StagedOperation;
+use crate::operation::staging::stage::condition::Condition;
 use crate::scope::SystemScope;
-use crate::*;
-
-const IMPORTED: &str = "s3://theirs/a";
-
-/// Writes the same content to `a` each time.
-async fn write(lake: &Lake, on: &str, address: &str) {
-    let address_type = if address.contains("://") { AddressType::Full } else { AddressType::Relative };
-    let entry = Entry { address: address.to_owned(), address_type, ..entry("same") };
-    lake.stage(on, &[StagedOperation::Put { path: path("a"), entry, condition: Condition::Always }])
-        .await
-        .unwrap();
-}
-
-async fn stat(lake: &Lake, at: &str) -> Entry {
-    stat_object(&lake.catalog, &SystemScope, &repo(), &expr(at), &path("a")).await.unwrap().entry
-}
-
-async fn lake_with(address: &str) -> Lake {
-    let lake = Lake::new().await;
-    write(&lake, "main", address).await;
-    lake.commit("main").await;
-    lake.branch("side", "main").await;
-    lake
-}
-
-#[tokio::test]
-async fn an_upload_over_an_import_is_committed_merged_and_announced() {
-    let lake = lake_with(IMPORTED).await;
-    write(&lake, "side", "data/own").await;
-    lake.commit("side").await;
-    assert!(lake.diff("main", "side", DiffMode::ThreeDot).await.is_empty());
-    let edit = AttributeEdit { set: [("label".into(), "cat".into())].into(), remove: Vec::new() };
-    let label = StagedOperation::Edit { path: path("a"), edit, marker: None, condition: Condition::Always };
-    lake.branch("plain", "main").await;
-    lake.stage("main", &[label]).await.unwrap();
-    lake.commit("main").await;
-    for into in ["main", "plain"] {
-        lake.merge("side", into).await;
-        assert_eq!(stat(&lake, &format!("{into}@")).await.address, "data/own");
-        let last = lake.events().await.pop().unwrap();
-        assert_eq!((last.kind, last.new.unwrap().address), (EventKind::ObjectChanged, "data/own".into()));
-    }
-    assert_eq!(stat(&lake, "main").await.metadata["label"], "cat");
-}
+use crate::testing::lake::*;
+use crate::testing::relocations::{IMPORTED, lake_with, stat, write};
 
 #[tokio::test]
 async fn a_repair_is_nothing_to_commit_and_stays_through_resets_and_merges() {

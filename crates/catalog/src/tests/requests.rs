@@ -3,26 +3,20 @@
 use std::sync::atomic::Ordering;
 
 use braid_tree::Strategy;
-use braid_types::{AttributeEdit, Code, RequestId};
+use braid_types::{AttributeEdit, Code, ResetScope};
 
-use super::lake::*;
-use crate::features::pulls::reviews::report_status;
+use crate::model::commit_text::CommitText;
+use crate::model::request_context::RequestContext;
+use crate::operation::heads::commit::CommitRequest;
 use crate::operation::refs::attributes::edit_ref_attributes;
 use crate::operation::refs::branches::creation::create_branch;
 use crate::operation::refs::branches::{delete_branch, get_branch};
 use crate::operation::refs::settings::{set_read_only, update_repository_metadata};
+use crate::operation::staging::stage::Applied;
 use crate::operation::structure::reset::reset_changes;
 use crate::scope::SystemScope;
-use crate::*;
-
-fn by(id: &str) -> RequestContext {
-    RequestContext {
-        principal: "tester".into(),
-        request: RequestId::new(id).unwrap(),
-        user_id: None,
-        id_use: None,
-    }
-}
+use crate::testing::lake::*;
+use crate::testing::requests::by;
 
 #[tokio::test]
 async fn a_retried_put_does_not_undo_what_came_after() {
@@ -146,18 +140,6 @@ async fn a_commit_that_differs_in_anything_is_another_request() {
 }
 
 #[tokio::test]
-async fn results_expire() {
-    // The clock of a test does not move the time of a cluster.
-    let lake = super::request_generations::in_memory().await;
-    lake.catalog.stage(&SystemScope, &repo(), &branch("main"), &[put("a", "1")], &by("r")).await.unwrap();
-    for _ in 0..5 {
-        lake.clean_up().await;
-        lake.world.clock.advance(2 * Settings::default().request_lifetime);
-    }
-    lake.catalog.stage(&SystemScope, &repo(), &branch("main"), &[put("b", "1")], &by("r")).await.unwrap();
-}
-
-#[tokio::test]
 async fn two_attempts_of_one_request_at_once_do_it_once() {
     let lake = Lake::new().await;
     let other = lake.restarted();
@@ -176,27 +158,10 @@ async fn two_attempts_of_one_request_at_once_do_it_once() {
 }
 
 #[tokio::test]
-async fn a_write_is_replayed_in_a_read_only_repository_and_a_refused_one_stores_no_result() {
-    let lake = Lake::new().await;
-    let (earlier, later) = (lake.by(), lake.by());
-    let report = async |by| {
-        report_status(&lake.catalog, &SystemScope, &repo(), &expr("main"), ["ci", "success", ""], by).await
-    };
-    let first = report(&earlier).await.unwrap();
-    lake.put("main", "a", "1").await;
-    let second = lake.commit("main").await;
-    set_read_only(&lake.catalog, &repo(), true, &lake.by()).await.unwrap();
-    assert_eq!(report(&earlier).await.unwrap(), first);
-    assert_eq!(report(&later).await.unwrap_err().code(), Code::ReadOnly);
-    set_read_only(&lake.catalog, &repo(), false, &lake.by()).await.unwrap();
-    assert_eq!(report(&later).await.unwrap(), second);
-}
-
-#[tokio::test]
 async fn retried_edits_and_resets_succeed_after_the_repository_became_read_only() {
     let lake = Lake::new().await;
     lake.put("main", "a", "1").await;
-    let edit = AttributeEdit { set: super::attributes::pairs("k=v"), remove: Vec::new() };
+    let edit = AttributeEdit { set: crate::testing::attributes::pairs("k=v"), remove: Vec::new() };
     for _ in 0..2 {
         let attributes =
             edit_ref_attributes(&lake.catalog, &SystemScope, &repo(), &expr("main"), &edit, &by("r1")).await;

@@ -2,15 +2,18 @@
 
 use braid_policy::PathFilter;
 use braid_tree::Usage;
-use braid_types::{Code, PathPrefix};
+use braid_types::{Code, DiffMode, PathPrefix};
 use proptest::prelude::*;
 
-use super::backend::Backend;
-use super::lake::*;
-use crate::operation::read::diff::{diff_branch, diff_refs, list_diff};
+use crate::catalog::Catalog;
+use crate::operation::heads::commit::CommitRequest;
+use crate::operation::read::diff::{DiffRequest, diff_branch, diff_refs, list_diff};
+use crate::operation::read::differences::DiffQuery;
 use crate::operation::read::du::{measure_usage, measure_usage_by_directory};
 use crate::scope::SystemScope;
-use crate::{Catalog, CommitRequest, DiffMode, DiffQuery, DiffRequest, PageRequest};
+use crate::testing::backend::Backend;
+use crate::testing::lake::*;
+use crate::transaction::page::PageRequest;
 
 const PATHS: [&str; 12] =
     ["a", "a.b", "a/b/c", "a/b/d", "a/c", "a/c/", "b/a", "b/a/a", "b/b", "c", "c/c/c/c", "d/é"];

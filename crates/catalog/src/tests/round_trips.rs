@@ -7,13 +7,16 @@ use braid_tree::{PageFormat, TreeFormat};
 use braid_types::DiffMode;
 use tokio::time::Instant;
 
-use super::backend::Backend;
-use super::lake::*;
-use super::observer::Recorder;
-use super::world::{ROUND_TRIP, RemoteRanges, World};
-use crate::operation::read::diff::list_diff;
+use crate::catalog::Catalog;
+use crate::operation::read::diff::{DiffRequest, list_diff};
+use crate::operation::read::differences::DiffQuery;
 use crate::scope::SystemScope;
-use crate::{Catalog, DiffQuery, DiffRequest, PageRequest};
+use crate::testing::backend::Backend;
+use crate::testing::lake::*;
+use crate::testing::observer::Recorder;
+use crate::testing::world::World;
+use crate::testing::world::remote_ranges::{ROUND_TRIP, RemoteRanges};
+use crate::transaction::page::PageRequest;
 
 const MOST_ROUND_TRIPS: u128 = 7;
 

@@ -1,21 +1,31 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use braid_types::{Code, limits};
+use braid_tree::Strategy;
+use braid_types::{Code, ResetScope, limits};
 
-use super::lake::*;
-use crate::operation::history::log::open_log;
+use crate::model::branch_address::BranchAddress;
+use crate::model::protection::Protection;
+use crate::operation::history::log::{LogRequest, open_log};
 use crate::operation::refs::branches::creation::make_branch;
 use crate::operation::refs::branches::{delete_branch, list_branches};
 use crate::operation::refs::default_branch::set_default_branch;
-use crate::operation::refs::repositories::{create_repository, delete_repository, get_repository};
+use crate::operation::refs::repositories::{
+    CreateRepository, create_repository, delete_repository, get_repository,
+};
 use crate::operation::refs::settings::{
     get_repository_metadata, get_retention, set_branch_protection, set_read_only, set_retention,
     update_repository_metadata,
 };
+use crate::operation::staging::apply::{ApplyOperation, ApplyRequest, Precondition};
+use crate::operation::staging::stage::condition::Condition;
 use crate::operation::structure::reset::reset_changes;
+use crate::record;
+use crate::record::repository::RepositoryState;
+use crate::record::setting::RetentionRules;
 use crate::scope::SystemScope;
-use crate::*;
+use crate::testing::lake::*;
+use crate::transaction::page::{Names, PageRequest};
 
 fn rules(patterns: &[&str]) -> Protection {
     Protection::new(patterns.iter().map(ToString::to_string).collect()).unwrap()

@@ -1,10 +1,11 @@
 //! Paths that many transactions read at once.
 
-use super::backend::Backend;
 use super::copies::copy;
-use super::lake::*;
-use super::many_writers::{nodes, write};
-use crate::*;
+use crate::model::branch_address::BranchAddress;
+use crate::operation::staging::stage::StagedOperation;
+use crate::testing::backend::Backend;
+use crate::testing::lake::*;
+use crate::testing::many_writers::{nodes, write};
 
 /// Returns two processes with lanes of their own, on a branch with the object `x`.
 async fn two() -> [Lake; 2] {

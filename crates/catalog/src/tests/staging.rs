@@ -1,11 +1,13 @@
 use braid_policy::PathFilter;
-use braid_types::{Code, ObjectPath, PathPrefix};
+use braid_types::{Code, ObjectPath, PathPrefix, ResetScope};
 
-use super::lake::*;
-use crate::operation::read::list_objects::{list_objects, open_object_cursor};
+use crate::operation::read::list_objects::{ListRequest, Listing, list_objects, open_object_cursor};
+use crate::operation::staging::stage::condition::Condition;
+use crate::operation::staging::stage::{Applied, StagedOperation};
 use crate::operation::structure::reset::reset_changes;
 use crate::scope::SystemScope;
-use crate::*;
+use crate::testing::lake::*;
+use crate::transaction::page::PageRequest;
 
 #[tokio::test]
 async fn what_is_staged_is_seen_on_the_branch_and_nowhere_else() {

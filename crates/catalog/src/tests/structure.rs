@@ -1,14 +1,16 @@
 //! Moving, deleting and resetting whole directories, and moving single objects.
 
 use braid_policy::PathFilter;
-use braid_types::Code;
+use braid_types::{Code, ResetScope};
 
-use super::lake::*;
-use crate::operation::read::list_objects::list_objects;
+use crate::operation::read::list_objects::{ListRequest, Listing, list_objects};
 use crate::operation::read::stat::get_commit_at;
+use crate::operation::staging::stage::condition::Condition;
+use crate::operation::staging::stage::{Applied, StagedOperation};
 use crate::operation::structure::reset::reset_changes;
 use crate::scope::SystemScope;
-use crate::*;
+use crate::testing::lake::*;
+use crate::transaction::page::PageRequest;
 
 /// `main` with a committed directory `a/` of 50, and one object beside it.
 async fn filled() -> Lake {

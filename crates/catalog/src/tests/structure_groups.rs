@@ -3,78 +3,24 @@
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
-use braid_types::{Code, EventKind, Random, Result, SeededRandom};
+use braid_types::{Code, Random, SeededRandom};
 use futures::FutureExt;
 use futures::future::{join, join_all};
-use tokio::task::unconstrained;
 
-use super::backend::Backend;
-use super::lake::*;
-use super::world::World;
 use crate::operation::layers::flatten::wait_for_branch_to_flatten;
 use crate::operation::refs::repositories::delete_repository;
-use crate::scope::SystemScope;
-use crate::*;
-
-/// A move, or a deletion if it has no destination.
-struct Change {
-    from: String,
-    to: String,
-    by: RequestContext,
-}
+use crate::testing::backend::Backend;
+use crate::testing::lake::*;
+use crate::testing::structure_groups::{Change, LARGE, SMALL, apply, directories, moves_by_layer};
+use crate::testing::world::World;
 
 impl Lake {
-    fn directory_change(&self, from: &str, to: &str) -> Change {
-        Change { from: from.into(), to: to.into(), by: self.by() }
-    }
-
-    /// Returns the moves of the directories `FROM0/` and so on to `TO0/`.
-    fn moves(&self, from: &str, to: &str, count: usize) -> Vec<Change> {
-        (0..count).map(|at| self.directory_change(&format!("{from}{at}/"), &format!("{to}{at}/"))).collect()
-    }
-
-    /// Queues all changes before anything else runs. Returns whether each changed anything.
-    async fn change_at_once(&self, changes: &[Change]) -> Vec<Result<bool, Code>> {
-        let each = changes.iter().map(async |Change { from, to, by }| {
-            let result = match to.as_str() {
-                "" => self.catalog.delete_prefix(&repo(), &branch("main"), &prefix(from), by).await,
-                _ => self
-                    .catalog
-                    .move_directory(&SystemScope, &repo(), &move_directory("main", from, to, false), by)
-                    .await
-                    .map(|()| true),
-            };
-            result.map_err(|error| error.code())
-        });
-        unconstrained(join_all(each)).await
-    }
-
-    async fn change_all(&self, changes: &[Change]) {
-        assert_eq!(self.change_at_once(changes).await, vec![Ok(true); changes.len()]);
-    }
-
     /// Gives each change a transaction, and so a layer, of its own.
     async fn change_in_turn(&self, changes: &[Change]) {
         for change in changes.chunks(1) {
             self.change_all(change).await;
         }
     }
-}
-
-const SMALL: usize = 1;
-const LARGE: usize = 2;
-
-/// `main` with committed directories `a0/` and so on, of these sizes.
-async fn directories(sizes: &[usize], is_optimistic: bool) -> Lake {
-    let mut world = World::new().await;
-    (world.small_directory, world.is_optimistic) = (SMALL, is_optimistic);
-    let lake = Lake::over(world).await;
-    for (at, size) in sizes.iter().enumerate() {
-        lake.fill("main", &format!("a{at}/"), *size).await;
-    }
-    lake.commit("main").await;
-    lake.commits();
-    lake
 }
 
 #[tokio::test]
@@ -165,55 +111,6 @@ async fn a_group_that_crashes_at_any_step_is_done_once_by_its_retries() {
     }
 }
 
-/// Applies a change to plain content, in which it must be possible.
-fn apply(content: &mut Content, from: &str, to: &str) {
-    assert!(to.is_empty() || !content.keys().any(|path| path.starts_with(to)), "'{to}' is taken");
-    let taken: Vec<_> = content.extract_if(.., |path, _| path.starts_with(from)).collect();
-    assert!(!taken.is_empty(), "'{from}' is empty");
-    if !to.is_empty() {
-        content.extend(taken.into_iter().map(|(path, value)| (path.replacen(from, to, 1), value)));
-    }
-}
-
-#[tokio::test]
-async fn random_groups_of_two_nodes_equal_their_requests_in_the_order_of_the_feed() {
-    for seed in 0..Backend::cases(20) {
-        let (lake, random): (_, &dyn Random) =
-            (directories(&[SMALL, LARGE], seed % 2 == 0).await, &SeededRandom::new(seed.into()));
-        let pick =
-            |names: &[&'static str]| names[usize::from(u8::from_be_bytes(random.bytes())) % names.len()];
-        let (other, names) = (lake.restarted(), ["", "a0/", "a1/", "a0/x/", "b/", "b/x/", "c/"]);
-        for round in 0..3 {
-            for at in 0..3 {
-                lake.put("main", &format!("{}{round}-{at}", pick(&names)), "2").await;
-            }
-            let (mut model, seen) = (lake.content("main").await, lake.events().await.len());
-            let changes: Vec<_> =
-                (0..16).map(|_| lake.directory_change(pick(&names[1..]), pick(&names))).collect();
-            let results = join(lake.change_at_once(&changes[..8]), other.change_at_once(&changes[8..])).await;
-            let done =
-                changes.iter().zip([results.0, results.1].concat()).filter(|(_, result)| *result == Ok(true));
-            let mut done: Vec<_> = done.map(|(change, _)| change).collect();
-            for events in lake.events().await[seen..].chunk_by(|one, next| one.request_id == next.request_id)
-            {
-                let at = done.iter().position(|change| change.by.request.as_str() == events[0].request_id);
-                let Change { from, to, .. } = done.remove(at.expect("only acknowledged changes have events"));
-                for event in events.iter().filter(|event| event.kind == EventKind::ObjectDeleted) {
-                    assert_eq!(event.old.as_ref().map(|old| &old.checksum), model.get(&event.path));
-                }
-                apply(&mut model, from, to);
-            }
-            assert!(done.is_empty(), "seed {seed}: a change has no event");
-            assert_eq!(lake.content("main").await, model, "seed {seed}");
-        }
-    }
-}
-
-/// Returns the number of moves in each layer of `main`.
-async fn moves_by_layer(lake: &Lake) -> Vec<usize> {
-    lake.record_of("main").await.sealed.iter().map(|sealed| sealed.layer.moves()).collect()
-}
-
 #[tokio::test]
 async fn moves_share_a_layer_only_within_their_transaction() {
     let lake = directories(&[LARGE; 3], true).await;
@@ -221,23 +118,6 @@ async fn moves_share_a_layer_only_within_their_transaction() {
     lake.change_all(&[lake.directory_change("c0/", "d/"), lake.directory_change("d/", "e/")]).await;
     lake.change_all(&[lake.directory_change("c1/", "f/")]).await;
     assert_eq!(moves_by_layer(&lake).await, [3, 1, 1, 1]);
-}
-
-#[tokio::test]
-async fn a_shared_layer_keeps_the_event_and_the_writer_of_each_move() {
-    let lake = directories(&[LARGE; 3], true).await;
-    let seen = lake.events().await.len();
-    let mut moves = lake.moves("a", "b", 3);
-    moves[1].by.principal = "second mover".to_owned();
-    lake.change_all(&moves).await;
-    assert_eq!(moves_by_layer(&lake).await, [3]);
-    let events = lake.events().await.split_off(seen);
-    let events: Vec<_> = events.iter().map(|event| (event.kind, &*event.source, &*event.path)).collect();
-    let moved = EventKind::DirectoryMoved;
-    assert_eq!(events, [(moved, "a0/", "b0/"), (moved, "a1/", "b1/"), (moved, "a2/", "b2/")]);
-    let stagers = lake.record_of("main").await.sealed.remove(0).stagers;
-    assert_eq!(stagers.iter().filter(|stager| stager.user == "second mover").count(), 1);
-    assert_eq!(stagers.len(), 2);
 }
 
 #[tokio::test]

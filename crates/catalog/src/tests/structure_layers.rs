@@ -1,17 +1,22 @@
 //! Structural layers of a branch: their logging, rejection and folding.
 
 use braid_policy::PathFilter;
-use braid_types::Code;
+use braid_tree::Strategy;
+use braid_types::{Code, DiffMode, ResetScope};
 use futures::FutureExt;
 
-use super::lake::*;
+use crate::operation::heads::pick::PickRequest;
 use crate::operation::layers::flatten::{fold_if_needed, wait_for_branch_to_flatten};
 use crate::operation::read::files::stat_file;
 use crate::operation::refs::repositories::delete_repository;
+use crate::operation::staging::stage::condition::Condition;
+use crate::operation::staging::stage::{Applied, StagedOperation};
 use crate::operation::structure::graft::graft_tree;
+use crate::record::layer::Layer;
 use crate::record::ref_change::RefEvent;
 use crate::scope::SystemScope;
-use crate::*;
+use crate::testing::lake::*;
+use crate::testing::structure_layers::layers;
 
 /// `main` with a committed directory `a/` of 5 entries, which does not count as small.
 async fn layered() -> Lake {
@@ -19,10 +24,6 @@ async fn layered() -> Lake {
     lake.fill("main", "a/", 5).await;
     lake.commit("main").await;
     lake
-}
-
-async fn layers(lake: &Lake) -> Vec<Layer> {
-    lake.record_of("main").await.sealed.into_iter().map(|sealed| sealed.layer).collect()
 }
 
 #[tokio::test]
@@ -193,32 +194,6 @@ async fn a_read_that_skips_many_deletions_has_them_folded() {
         assert_eq!(rows_read().await, 0);
         assert_eq!((lake.content("main").await.len(), lake.uncommitted("main").await.len()), (10, 590));
     }
-}
-
-#[tokio::test]
-async fn a_layer_with_very_many_entries_is_folded() {
-    let lake = Lake::new().await;
-    let catalog = Catalog::new(
-        lake.catalog.parts.clone(),
-        Settings { fold_entries: 200, ..(*lake.catalog.settings).clone() },
-    );
-    let lake = Lake { catalog, world: lake.world.clone() };
-    lake.fill("main", "a/", 150).await;
-    assert!(!fold_if_needed(&lake.catalog, &repo(), &branch("main")).await.unwrap());
-    lake.fill("main", "b/", 60).await;
-    let next = wait_for_branch_to_flatten(&lake.catalog).await;
-    assert!(fold_if_needed(&lake.catalog, &next.repository, &next.branch).await.unwrap());
-    assert!(matches!(&layers(&lake).await[..], [Layer::Grafted { .. }]));
-    assert_eq!(lake.content("main").await.len(), 210);
-    // A layer that a move sealed counts too.
-    lake.fill("main", "c/", 250).await;
-    lake.rename("main", "c/", "d/").await;
-    assert!(fold_if_needed(&lake.catalog, &repo(), &branch("main")).await.unwrap());
-    assert!(matches!(&layers(&lake).await[..], [Layer::Grafted { .. }]));
-    lake.world.clock.advance(Settings::default().destroy_delay);
-    assert_eq!(lake.clean_up().await.tokens, 2);
-    assert_eq!(lake.content("main").await.len(), 460);
-    assert_eq!(lake.commit("main").await, lake.branch_head("main").await);
 }
 
 #[tokio::test]

@@ -3,20 +3,21 @@
 use std::time::Duration;
 
 use braid_kv::Outcome;
-use braid_types::Code;
+use braid_types::{Code, ResetScope};
 use futures::future::join;
 
-use super::backend::Backend;
-use super::fences::{committed_after, paused_writer};
-use super::lake::*;
+use super::fences::committed_after;
 use crate::operation::heads::publish::PublishOutcome;
 use crate::operation::layers::flatten::publish_flat;
 use crate::operation::layers::fold::fold_layers;
 use crate::operation::refs::repositories::get_repository;
 use crate::operation::structure::graft::graft_tree;
+use crate::record::layer::Layer;
 use crate::scope::SystemScope;
+use crate::testing::backend::Backend;
+use crate::testing::fences::paused_writer;
+use crate::testing::lake::*;
 use crate::transaction::branch_state::lock_branch;
-use crate::*;
 
 /// `main` with committed directories `a/` and `b/` of `count` each.
 async fn two(count: usize) -> Lake {

@@ -2,10 +2,10 @@
 
 use std::sync::atomic::Ordering;
 
-use super::lake::*;
-use crate::DirectoryFormat::{self, Delta, Other};
 use crate::operation::read::stat::open_object_lookup;
+use crate::operation::read::table_directories::DirectoryFormat::{self, Delta, Other};
 use crate::scope::SystemScope;
+use crate::testing::lake::*;
 
 async fn tables_around(lake: &Lake, paths: &[&str]) -> Vec<(String, DirectoryFormat)> {
     let lookup = open_object_lookup(&lake.catalog, &SystemScope, &repo(), &expr("main"), &[]).await.unwrap();

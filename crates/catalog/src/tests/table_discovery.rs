@@ -2,8 +2,8 @@
 
 use std::sync::Arc;
 
-use super::lake::*;
-use super::observer::Recorder;
+use crate::testing::lake::*;
+use crate::testing::observer::Recorder;
 
 /// Returns a lake whose branches `main` and `job` have the table `t/` among many ranges.
 async fn lake() -> (Lake, Arc<Recorder>) {

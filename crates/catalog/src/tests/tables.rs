@@ -1,12 +1,14 @@
 //! Tables that both sides of a merge changed.
 
-use braid_types::{Code, PathPattern};
+use braid_tree::{Side as MergeSide, Strategy};
+use braid_types::{Code, PathPattern, Result};
 
-use super::choosing::{choices, listed};
-use super::lake::*;
 use crate::operation::heads::conflicts::list_merge_conflicts;
+use crate::operation::heads::merge::MergeRequest;
+use crate::operation::heads::pick::PickRequest;
 use crate::scope::SystemScope;
-use crate::*;
+use crate::testing::choosing::{choices, listed};
+use crate::testing::lake::*;
 
 /// Files of the base, and those that `main` and `side` write.
 type Files = [&'static [&'static str]; 3];

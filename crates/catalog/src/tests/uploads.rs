@@ -1,43 +1,10 @@
-use std::collections::BTreeMap;
-use std::time::Duration;
-
 use braid_policy::PathFilter;
-use braid_types::{Code, RepositoryId, Time};
+use braid_types::{Code, Time};
 
-use super::lake::*;
-use crate::maintenance::clean_up::clean_up;
-use crate::operation::refs::repositories::{delete_repository, get_repository};
-use crate::operation::refs::uploads::{
-    get_upload, list_uploads, list_uploads_before, put_upload, remove_upload,
-};
-use crate::*;
-
-pub(super) fn record(started: Time) -> UploadRecord {
-    UploadRecord {
-        namespace: "mem://lake".to_owned(),
-        address: "data/1".to_owned(),
-        content_type: "text/plain".to_owned(),
-        metadata: BTreeMap::new(),
-        started,
-        checksums: bytes::Bytes::new(),
-        completed: None,
-    }
-}
-
-async fn id(lake: &Lake) -> RepositoryId {
-    get_repository(&lake.catalog, &repo()).await.unwrap().id
-}
-
-async fn begin(lake: &Lake, on: &str, at: &str, upload: &str) -> UploadPlace {
-    let place = UploadPlace {
-        repository: id(lake).await,
-        branch: branch(on),
-        path: path(at),
-        upload: upload.to_owned(),
-    };
-    put_upload(&lake.catalog, &place, &record(lake.catalog.now())).await.unwrap();
-    place
-}
+use crate::operation::refs::uploads::{ListUploads, get_upload, list_uploads, put_upload, remove_upload};
+use crate::record::upload::{CompletedUpload, UploadRecord};
+use crate::testing::lake::*;
+use crate::testing::uploads::{begin, id, record};
 
 async fn listed(lake: &Lake, prefix: &str, after: Option<(&str, Option<&str>)>, limit: usize) -> Vec<String> {
     let after = after.map(|(path, id)| (path.to_owned(), id.map(str::to_owned)));
@@ -79,17 +46,4 @@ async fn a_completed_upload_is_found_but_not_listed() {
     assert!(listed(&lake, "", None, 10).await.is_empty());
     remove_upload(&lake.catalog, &place).await.unwrap();
     assert_eq!(get_upload(&lake.catalog, &place).await.unwrap_err().code(), Code::UploadNotFound);
-}
-
-#[tokio::test]
-async fn old_uploads_are_found_whatever_became_of_their_repository() {
-    let lake = Lake::new().await;
-    let old = begin(&lake, "main", "old", "1").await;
-    lake.world.clock.advance(Duration::from_secs(10));
-    let between = lake.catalog.now();
-    begin(&lake, "main", "new", "2").await;
-    delete_repository(&lake.catalog, &repo(), &lake.by()).await.unwrap();
-    clean_up(&lake.catalog).await.unwrap();
-    let found = list_uploads_before(&lake.catalog, between).await.unwrap();
-    assert_eq!(found.into_iter().map(|(place, _)| place).collect::<Vec<_>>(), [old]);
 }

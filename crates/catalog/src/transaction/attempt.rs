@@ -14,7 +14,7 @@ const BACKOFF: Backoff =
 /// Outcome of an attempt that did not fail.
 #[derive(Debug)]
 #[must_use]
-pub(crate) enum Attempt<T> {
+pub enum Attempt<T> {
     /// The operation completed, now or earlier.
     Done(T),
     /// The operation had no effect: another transaction committed first.
@@ -22,19 +22,19 @@ pub(crate) enum Attempt<T> {
 }
 
 impl<T> Attempt<T> {
-    pub(crate) fn map<U>(self, made: impl FnOnce(T) -> U) -> Attempt<U> {
+    pub fn map<U>(self, made: impl FnOnce(T) -> U) -> Attempt<U> {
         match self {
             Self::Done(value) => Attempt::Done(made(value)),
             Self::LostRace(lost) => Attempt::LostRace(lost),
         }
     }
 
-    pub(crate) fn is_done(&self) -> bool {
+    pub fn is_done(&self) -> bool {
         matches!(self, Self::Done(_))
     }
 
     /// Converts the outcome to a result, for callers that do not retry.
-    pub(crate) fn into_result(self) -> Result<T> {
+    pub fn into_result(self) -> Result<T> {
         match self {
             Self::Done(value) => Ok(value),
             Self::LostRace(lost) => Err(lost),
@@ -43,7 +43,7 @@ impl<T> Attempt<T> {
 }
 
 /// Treats an unknown outcome as a lost race. For idempotent operations only.
-pub(crate) fn repeatable<T>(attempt: Result<Attempt<T>>) -> Result<Attempt<T>> {
+pub fn repeatable<T>(attempt: Result<Attempt<T>>) -> Result<Attempt<T>> {
     match attempt {
         Err(unknown) if unknown.code() == Code::OutcomeUnknown => Ok(Attempt::LostRace(unknown)),
         attempt => attempt,
@@ -54,7 +54,7 @@ pub(crate) fn repeatable<T>(attempt: Result<Attempt<T>>) -> Result<Attempt<T>> {
 ///
 /// # Errors
 /// The error of a failed attempt, or the last conflict after too many lost races.
-pub(crate) async fn retry<T, F>(context: &Context, attempt: impl Fn() -> F) -> Result<T>
+pub async fn retry<T, F>(context: &Context, attempt: impl Fn() -> F) -> Result<T>
 where
     F: Future<Output = Result<Attempt<T>>>,
 {
@@ -71,7 +71,7 @@ where
 ///
 /// # Errors
 /// [`Code::OutcomeUnknown`] when it may have been committed; any other error when it was not.
-pub(crate) async fn finish(txn: Box<dyn Transaction>, subject: &str) -> Result<Attempt<()>> {
+pub async fn finish(txn: Box<dyn Transaction>, subject: &str) -> Result<Attempt<()>> {
     Ok(finish_at(txn, subject).await?.map(|_| ()))
 }
 
@@ -98,18 +98,18 @@ pub(crate) fn attempt_of(outcome: Outcome, subject: &str) -> Result<Attempt<Time
 
 /// Retry state of one operation.
 #[derive(Debug)]
-pub(crate) struct Attempts {
+pub struct Attempts {
     left: u32,
     made: u32,
 }
 
 impl Attempts {
-    pub(crate) fn new(context: &Context) -> Self {
+    pub fn new(context: &Context) -> Self {
         Self { left: context.settings.attempts, made: 0 }
     }
 
     /// Backs off after a lost race, or returns `lost` if no attempts are left.
-    pub(crate) async fn again(&mut self, context: &Context, lost: Error) -> Result<()> {
+    pub async fn again(&mut self, context: &Context, lost: Error) -> Result<()> {
         if self.left == 0 {
             return Err(lost);
         }
@@ -123,7 +123,7 @@ impl Attempts {
 }
 
 /// Returns the error for a lost race.
-pub(crate) fn lost_race(subject: &str) -> Error {
+pub fn lost_race(subject: &str) -> Error {
     Error::new(
         Code::Conflict,
         subject,

@@ -3,7 +3,7 @@
 //! A process has a *home*, a pair of lanes that it keeps from one open layer to the next. If it meets another writer there,
 //! it moves to an unused pair, and widens the fence if those are scarce.
 //!
-//! Widening only raises the number in the branch's record. Whoever [takes the fence](super::whole_fence) also takes the record, so no holder
+//! Widening only raises the number in the branch's record. Whoever [takes the fence](crate::transaction::whole_fence) also takes the record, so no holder
 //! misses a lane, and writers in the old lanes go on. A fence never narrows, but that of the next layer may be narrower.
 
 use std::collections::BTreeSet;

@@ -31,7 +31,7 @@ pub(crate) async fn is_empty(reads: &dyn Reads, open: &OpenLayer) -> Result<bool
 
 /// Returns whether a branch has no uncommitted changes. Reliable only in a transaction that holds the open
 /// layer's fence.
-pub(crate) async fn is_clean(reads: &dyn Reads, record: &BranchRecord) -> Result<bool> {
+pub async fn is_clean(reads: &dyn Reads, record: &BranchRecord) -> Result<bool> {
     Ok(record.sealed.is_empty() && is_empty(reads, &record.open).await?)
 }
 

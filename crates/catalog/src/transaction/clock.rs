@@ -19,7 +19,7 @@ const FALLBACKS: usize = 3;
 ///
 /// An end that lies further ahead was written by a wrong clock, and is ignored. It could stop a task for years. The
 /// exception is `i64::MAX`, which means forever, as for a stopped webhook.
-pub(crate) fn is_waiting(until: i64, now: i64, longest: Duration) -> bool {
+pub fn is_waiting(until: i64, now: i64, longest: Duration) -> bool {
     let latest = now.saturating_add_unsigned(longest.as_secs()).saturating_add(2 * CLOCK_SKEW);
     until == i64::MAX || (now < until && until <= latest)
 }
@@ -50,7 +50,7 @@ impl Context {
     /// Returns the object store's time if that of a cluster is too far ahead of it. A cluster's time cannot be set back, so what
     /// destroys nothing must go on. Otherwise it [checks](Context::check_time) the time.
     #[boxed]
-    pub(crate) async fn earlier_time_of_bucket(&self, time: Time) -> Result<Option<Time>> {
+    pub async fn earlier_time_of_bucket(&self, time: Time) -> Result<Option<Time>> {
         let of_store = self.time_to_compare(time).await?;
         match self.compare_time(time, of_store) {
             Err(_) if self.parts.kv.is_remote() && of_store < Some(time) => Ok(of_store),
@@ -72,7 +72,7 @@ impl Context {
     }
 
     /// Checks a time against the store of one namespace, even if it was confirmed before.
-    pub(crate) async fn check_time_in(&self, namespace: &str, time: Time) -> Result<()> {
+    pub async fn check_time_in(&self, namespace: &str, time: Time) -> Result<()> {
         self.compare_time(time, self.parts.storage.now(namespace, self.random()).await?)
     }
 

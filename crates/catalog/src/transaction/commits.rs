@@ -85,7 +85,7 @@ pub(crate) async fn load_prepared(
 
 impl Context {
     /// Loads a single commit. A walk needs [`RepositoryCommits`].
-    pub(crate) async fn load_commit(
+    pub async fn load_commit(
         &self,
         reads: &dyn Reads,
         repository: &RepositoryRecord,

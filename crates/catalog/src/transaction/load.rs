@@ -15,7 +15,7 @@ use crate::record::{self, BranchRecord, RepositoryRecord, RepositoryState, Row};
 use crate::view::{Reads, scan_all};
 
 /// Loads a repository by name.
-pub(crate) async fn load_repository(reads: &dyn Reads, name: &RepositoryName) -> Result<RepositoryRecord> {
+pub async fn load_repository(reads: &dyn Reads, name: &RepositoryName) -> Result<RepositoryRecord> {
     decode_repository(name, reads.get(&record::repository::key(name)).await?)
 }
 
@@ -29,10 +29,7 @@ pub(crate) async fn load_metadata(
 }
 
 /// Loads a repository by name, even if its data is being deleted.
-pub(crate) async fn load_any_repository(
-    reads: &dyn Reads,
-    name: &RepositoryName,
-) -> Result<RepositoryRecord> {
+pub async fn load_any_repository(reads: &dyn Reads, name: &RepositoryName) -> Result<RepositoryRecord> {
     let row = reads.get(&record::repository::key(name)).await?;
     RepositoryRecord::decode(name.clone(), &row.ok_or_else(|| no_repository(name))?)
 }
@@ -48,12 +45,12 @@ fn decode_repository(name: &RepositoryName, row: Option<Bytes>) -> Result<Reposi
 }
 
 /// Returns the error for a missing repository.
-pub(crate) fn no_repository(name: &RepositoryName) -> Error {
+pub fn no_repository(name: &RepositoryName) -> Error {
     Error::new(Code::RepositoryNotFound, name.as_str(), format!("there is no repository '{name}'"))
 }
 
 /// Loads a repository by name, for writing.
-pub(crate) async fn load_writable(
+pub async fn load_writable(
     context: &Context,
     reads: &dyn Reads,
     name: &RepositoryName,
@@ -89,7 +86,7 @@ pub(crate) async fn check_active(context: &Context, repository: &RepositoryRecor
 }
 
 /// Loads a branch by name.
-pub(crate) async fn load_branch(
+pub async fn load_branch(
     reads: &dyn Reads,
     repository: &RepositoryRecord,
     name: &BranchName,
@@ -168,7 +165,7 @@ pub(crate) fn no_branch(repository: &RepositoryRecord, name: &BranchName) -> Err
 }
 
 /// Loads all repositories, ordered by name.
-pub(crate) async fn load_repositories(reads: &dyn Reads) -> Result<Vec<RepositoryRecord>> {
+pub async fn load_repositories(reads: &dyn Reads) -> Result<Vec<RepositoryRecord>> {
     scan_all(reads, record::repository::range(""), |key, row| {
         RepositoryRecord::decode(record::repository::parse_key(key)?, row)
     })
@@ -176,39 +173,33 @@ pub(crate) async fn load_repositories(reads: &dyn Reads) -> Result<Vec<Repositor
 }
 
 /// Loads the record under a key, if there is one.
-pub(crate) async fn load_row<R: Row>(reads: &dyn Reads, key: &[u8]) -> Result<Option<R>> {
+pub async fn load_row<R: Row>(reads: &dyn Reads, key: &[u8]) -> Result<Option<R>> {
     reads.get(key).await?.map(|row| R::from_row(&row)).transpose()
 }
 
 /// Reloads exactly this repository, not a later one of the same name.
-pub(crate) async fn reload_repository(
-    reads: &dyn Reads,
-    repository: &RepositoryRecord,
-) -> Result<RepositoryRecord> {
+pub async fn reload_repository(reads: &dyn Reads, repository: &RepositoryRecord) -> Result<RepositoryRecord> {
     let current = load_repository(reads, &repository.name).await?;
     if current.id == repository.id { Ok(current) } else { Err(no_repository(&repository.name)) }
 }
 
 /// Loads the first record in a range, if there is one.
-pub(crate) async fn load_first<R: Row>(reads: &dyn Reads, range: &KeyRange) -> Result<Option<R>> {
+pub async fn load_first<R: Row>(reads: &dyn Reads, range: &KeyRange) -> Result<Option<R>> {
     reads.scan(range, ScanOptions::first(1)).await?.first().map(|(_, row)| R::from_row(row)).transpose()
 }
 
-pub(crate) async fn load_feed_head(reads: &dyn Reads, repository: &RepositoryId) -> Result<FeedHead> {
+pub async fn load_feed_head(reads: &dyn Reads, repository: &RepositoryId) -> Result<FeedHead> {
     Ok(load_row(reads, &FeedKey::Head.key(repository, "", 0)).await?.unwrap_or_default())
 }
 
 /// Returns the key range of the queued copies, without the rows that were deleted long ago.
-pub(crate) async fn copy_queue(reads: &dyn Reads) -> Result<KeyRange> {
+pub async fn copy_queue(reads: &dyn Reads) -> Result<KeyRange> {
     let floor: QueueFloor = load_row(reads, &pending_copy::floor_key()).await?.unwrap_or_default();
     Ok(pending_copy::queue(floor.stamp.into()))
 }
 
 /// Loads what is not durable of a repository, with the keys of its rows.
-pub(crate) async fn load_pending_copies(
-    reads: &dyn Reads,
-    id: &RepositoryId,
-) -> Result<Vec<(Bytes, PendingCopy)>> {
+pub async fn load_pending_copies(reads: &dyn Reads, id: &RepositoryId) -> Result<Vec<(Bytes, PendingCopy)>> {
     let decode = |key: &Bytes, row: &Bytes| Ok((key.clone(), PendingCopy::decode(row)?));
     let mut all = scan_all(reads, copy_queue(reads).await?, decode).await?;
     all.retain(|(_, pending)| pending.repository == Some(*id));
@@ -217,7 +208,7 @@ pub(crate) async fn load_pending_copies(
 }
 
 /// Loads all branches of a repository, ordered by name.
-pub(crate) async fn load_all_branches(
+pub async fn load_all_branches(
     reads: &dyn Reads,
     id: &RepositoryId,
 ) -> Result<Vec<(BranchName, BranchRecord)>> {

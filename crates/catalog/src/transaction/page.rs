@@ -22,7 +22,7 @@ pub struct PageRequest {
 
 impl PageRequest {
     /// Returns the maximum number of items in the page.
-    pub(crate) fn limit(&self) -> usize {
+    pub fn limit(&self) -> usize {
         match self.size {
             0 => limits::PAGE_ITEMS,
             size => size.min(limits::PAGE_ITEMS),
@@ -57,8 +57,8 @@ pub struct Page<T> {
 }
 
 /// The start position and the snapshot of a page.
-pub(crate) struct PageStart {
-    pub(crate) snapshot: Arc<dyn Snapshot>,
+pub struct PageStart {
+    pub snapshot: Arc<dyn Snapshot>,
     /// The last key of the previous page.
     pub(crate) after: Option<Vec<u8>>,
     scope: [u8; 8],
@@ -97,7 +97,7 @@ impl PagePosition {
 
 impl PageStart {
     /// Opens the snapshot that a page is read from. `scope` is that of [`PagePosition::of`].
-    pub(crate) async fn open(context: &Context, request: &PageRequest, scope: &[&str]) -> Result<Self> {
+    pub async fn open(context: &Context, request: &PageRequest, scope: &[&str]) -> Result<Self> {
         let mut position = PagePosition::of(context, request, scope).await?;
         let snapshot = context.or_newest(position.pinned.take()).await?;
         Ok(position.start_in(snapshot))
@@ -105,7 +105,7 @@ impl PageStart {
 
     /// Returns the part of `all` that the page is read from. A first page starts after the key `name`, if a
     /// name was given.
-    pub(crate) fn range(&self, all: KeyRange, after: &str, name: impl FnOnce(&str) -> Bytes) -> KeyRange {
+    pub fn range(&self, all: KeyRange, after: &str, name: impl FnOnce(&str) -> Bytes) -> KeyRange {
         match &self.after {
             Some(key) => all.after(key),
             None if after.is_empty() => all,
@@ -114,7 +114,7 @@ impl PageStart {
     }
 
     /// Returns the token of the page that starts after `key`. Keeps this page's snapshot readable.
-    pub(crate) fn token_after(&self, key: &[u8]) -> String {
+    pub fn token_after(&self, key: &[u8]) -> String {
         if !self.unpinned {
             self.snapshot.pin();
         }

@@ -1,7 +1,7 @@
 //! Writing the [reflog], and the time from which it is complete.
 //!
 //! Releases before data format 5 wrote no entries. In a store that one of them has used, the reflog counts as complete only from
-//! [its upgrade](crate::maintenance::upgrade::begin_reflog) on.
+//! [its upgrade](crate::begin_reflog) on.
 
 use braid_kv::{KeyRange, ScanOptions};
 use braid_types::{CLOCK_SKEW, RefKind, RepositoryId, Result, Time};
@@ -123,7 +123,7 @@ pub(crate) async fn load_newest_date(
 
 /// The part of a repository's past in which the reflog has every move.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum ReflogSpan {
+pub enum ReflogSpan {
     /// The part from this time on.
     Since(Time),
     /// All of it.
@@ -131,7 +131,7 @@ pub(crate) enum ReflogSpan {
 }
 
 impl ReflogSpan {
-    pub(crate) async fn load(reads: &dyn Reads, repository: &RepositoryRecord) -> Result<Self> {
+    pub async fn load(reads: &dyn Reads, repository: &RepositoryRecord) -> Result<Self> {
         let rows = reads.get_many(&[reflog::store_start_key(), reflog::start_key(&repository.id)]).await?;
         let since = |row: &Option<Bytes>| {
             row.as_ref().map(|row| ReflogStart::from_row(row).map(|start| start.since())).transpose()
@@ -146,7 +146,7 @@ impl ReflogSpan {
 }
 
 /// Loads the time from which a repository's reflog is complete.
-pub(crate) async fn load_reflog_start(reads: &dyn Reads, repository: &RepositoryRecord) -> Result<Time> {
+pub async fn load_reflog_start(reads: &dyn Reads, repository: &RepositoryRecord) -> Result<Time> {
     Ok(match ReflogSpan::load(reads, repository).await? {
         ReflogSpan::Since(start) => start,
         ReflogSpan::Whole => repository.created,
@@ -154,6 +154,6 @@ pub(crate) async fn load_reflog_start(reads: &dyn Reads, repository: &Repository
 }
 
 /// Returns the row that makes a repository's reflog begin at `time`.
-pub(crate) fn start_row(repository: &RepositoryId, time: Time) -> (Bytes, Bytes) {
+pub fn start_row(repository: &RepositoryId, time: Time) -> (Bytes, Bytes) {
     (reflog::start_key(repository), ReflogStart::at(time).to_row())
 }

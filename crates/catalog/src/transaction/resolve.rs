@@ -24,7 +24,7 @@ pub struct Resolved {
     /// Whether `@`, `$` or neither was given.
     pub view: RefView,
     /// The branch, if the expression is a branch without a time, `~` and `^`.
-    pub(crate) branch: Option<(BranchName, BranchRecord)>,
+    pub branch: Option<(BranchName, BranchRecord)>,
     /// Whether the base is a commit that was prepared for checks.
     pub(crate) is_prepared: bool,
     /// The name that reaches the commit directly, if the base does not: it had a time, was a shortened id, or a part of a tag's name.
@@ -33,7 +33,7 @@ pub struct Resolved {
 
 impl Resolved {
     /// Rejects an expression that names uncommitted state.
-    pub(crate) fn committed(self, expression: &RefExpression) -> Result<Self> {
+    pub fn committed(self, expression: &RefExpression) -> Result<Self> {
         if self.view == RefView::Staged {
             let message = format!("'{expression}' names uncommitted changes; a commit is needed here");
             return Err(Error::new(Code::InvalidArgument, expression.text(), message));
@@ -42,7 +42,7 @@ impl Resolved {
     }
 
     /// Like [`committed`](Self::committed), for a commit that a ref or another commit is to refer to.
-    pub(crate) fn published(self, expression: &RefExpression) -> Result<Self> {
+    pub fn published(self, expression: &RefExpression) -> Result<Self> {
         if self.is_prepared {
             let message =
                 format!("'{expression}' was prepared for checks and has not landed: it can only be read");
@@ -52,7 +52,7 @@ impl Resolved {
     }
 
     /// Returns the branch whose staged entries an object read sees.
-    pub(crate) fn staged_branch(&self) -> Option<&BranchRecord> {
+    pub fn staged_branch(&self) -> Option<&BranchRecord> {
         match self.view {
             RefView::Committed => None,
             RefView::Unspecified | RefView::Staged => self.branch.as_ref().map(|(_, record)| record),

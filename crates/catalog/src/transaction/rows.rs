@@ -8,7 +8,7 @@ use crate::context::Context;
 
 impl Context {
     /// Writes rows, or deletes those without a value.
-    pub(crate) async fn write_rows(&self, rows: Vec<(Bytes, Option<Bytes>)>) -> Result<()> {
+    pub async fn write_rows(&self, rows: Vec<(Bytes, Option<Bytes>)>) -> Result<()> {
         for rows in rows.chunks(1000) {
             let write = || async {
                 let mut txn = self.begin().await?;

@@ -1,6 +1,6 @@
 //! Taking all lanes of a branch's fence.
 //!
-//! The number of lanes is in the branch's record, and [can grow](super::branch_lanes) at any time. A transaction that
+//! The number of lanes is in the branch's record, and [can grow](crate::transaction::branch_lanes) at any time. A transaction that
 //! took the lanes without the record would miss the writers in new ones.
 
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -20,20 +20,20 @@ use crate::transaction::write::{Request, Write};
 
 /// The fence of a branch whose record a transaction has taken.
 #[must_use = "the lanes are not taken yet"]
-pub(crate) struct WholeFence<'a> {
+pub struct WholeFence<'a> {
     txn: &'a mut dyn Transaction,
     fence: Fence,
 }
 
 /// Takes a branch's fence together with its record, which has this key. `txn` must have read `open` from that record.
-pub(crate) fn whole_fence(txn: &mut dyn Transaction, key: Bytes, open: OpenLayer) -> WholeFence<'_> {
+pub fn whole_fence(txn: &mut dyn Transaction, key: Bytes, open: OpenLayer) -> WholeFence<'_> {
     txn.lock(key);
     WholeFence { txn, fence: open.fence() }
 }
 
 impl WholeFence<'_> {
     /// Waits for the locks of the lanes. The transaction must hold the lock of the record.
-    pub(crate) async fn lock(self, wait: Duration) -> Result<Held> {
+    pub async fn lock(self, wait: Duration) -> Result<Held> {
         Ok(self.fence.exclusive(self.txn, wait).await?)
     }
 
@@ -51,7 +51,7 @@ impl WholeFence<'_> {
 }
 
 /// Reads a branch's record, and locks it and then its fence.
-pub(crate) async fn hold_branch(
+pub async fn hold_branch(
     context: &Context,
     txn: &mut dyn Transaction,
     repository: &RepositoryRecord,

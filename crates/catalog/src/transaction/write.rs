@@ -16,7 +16,7 @@
 //! An installation that is on standby or was [replaced](crate::primary::role_lease) begins, commits and acknowledges no write.
 
 mod reads;
-mod request;
+pub(crate) mod request;
 
 use std::ops::{Deref, DerefMut};
 use std::sync::Arc;
@@ -33,19 +33,18 @@ use crate::record::request::Answer;
 use crate::record::{self, RepositoryRecord};
 use crate::transaction::attempt::{Attempt, attempt_of, retry};
 use crate::transaction::load::load_writable;
-
 pub(crate) use reads::TransactionState;
 pub(crate) use request::{Request, log_move, log_ref};
 
 /// A transaction on behalf of one or more requests. Dropping it rolls it back.
-pub(crate) struct Write {
+pub struct Write {
     txn: Box<dyn Transaction>,
     mode: Mode,
     lease: Arc<RoleLease>,
 }
 
 /// What an attempt finds when it begins.
-pub(crate) enum Opened {
+pub enum Opened {
     /// The request has already completed with this result.
     Completed(Answer),
     /// The request has not completed, and this repository accepts writes.
@@ -54,16 +53,17 @@ pub(crate) enum Opened {
 
 /// Decides and writes in one attempt, and returns the result to store. The request is a parameter because its
 /// type tells the compiler that the future may borrow anything that lives for `'a`.
-type Change<'a> = dyn for<'w> Fn(&'w mut Write, &'w Request<'a>) -> BoxFuture<'w, Result<Answer>> + Sync + 'a;
+pub(crate) type Change<'a> =
+    dyn for<'w> Fn(&'w mut Write, &'w Request<'a>) -> BoxFuture<'w, Result<Answer>> + Sync + 'a;
 
 /// A [`Change`] of a repository that accepts writes.
-type RepositoryChange<'a> = dyn for<'w> Fn(&'w mut Write, &'w Request<'a>, RepositoryRecord) -> BoxFuture<'w, Result<Answer>>
+pub(crate) type RepositoryChange<'a> = dyn for<'w> Fn(&'w mut Write, &'w Request<'a>, RepositoryRecord) -> BoxFuture<'w, Result<Answer>>
     + Sync
     + 'a;
 
 impl Context {
     /// Begins a write. Only a pessimistic one can wait for locks.
-    pub(crate) async fn begin_write(&self, mode: Mode) -> Result<Write> {
+    pub async fn begin_write(&self, mode: Mode) -> Result<Write> {
         self.role_lease.check().await?;
         let txn = self.results.transaction(self.parts.kv.begin(mode).await?);
         Ok(Write { txn, mode, lease: Arc::clone(&self.role_lease) })
@@ -97,7 +97,7 @@ impl Context {
 
     /// Begins a write, and reads what [`Request::open`] needs in one round trip. If this process knows the repository, that also has
     /// the `rows` which are predicted from its record.
-    pub(crate) async fn begin_request(
+    pub async fn begin_request(
         &self,
         mode: Mode,
         request: &Request<'_>,
@@ -114,7 +114,7 @@ impl Context {
 
     /// Applies a request to a repository at most once, retrying lost races, and returns its result. An error
     /// about an unknown outcome names `subject`.
-    pub(crate) fn write<'a>(
+    pub fn write<'a>(
         &'a self,
         request: &'a Request<'a>,
         repository: &'a RepositoryName,
@@ -133,7 +133,7 @@ impl Context {
     }
 
     /// Like [`write`](Context::write), for the changes that a read-only repository allows. Loads no repository.
-    pub(crate) fn write_even_if_read_only<'a>(
+    pub fn write_even_if_read_only<'a>(
         &'a self,
         request: &'a Request<'a>,
         subject: &'a str,
@@ -153,12 +153,7 @@ impl Context {
 impl Request<'_> {
     /// Returns the stored result, or else the repository. The result comes first, so that a retry succeeds even
     /// if the repository has since become read-only.
-    pub(crate) async fn open(
-        &self,
-        context: &Context,
-        txn: &Write,
-        repository: &RepositoryName,
-    ) -> Result<Opened> {
+    pub async fn open(&self, context: &Context, txn: &Write, repository: &RepositoryName) -> Result<Opened> {
         Ok(match self.replay(context, txn).await? {
             Some(answer) => Opened::Completed(answer),
             None => Opened::Writable(load_writable(context, txn, repository).await?),
@@ -166,7 +161,7 @@ impl Request<'_> {
     }
 
     /// Stores the result and commits.
-    pub(crate) async fn finish(
+    pub async fn finish(
         &self,
         context: &Context,
         mut txn: Write,
@@ -195,7 +190,7 @@ impl Write {
     }
 
     /// Commits, with the errors of [`finish`](crate::transaction::attempt::finish).
-    pub(crate) async fn finish(self, subject: &str) -> Result<Attempt<()>> {
+    pub async fn finish(self, subject: &str) -> Result<Attempt<()>> {
         Ok(self.finish_with_conflict(subject).await?.0)
     }
 
@@ -216,7 +211,7 @@ impl Write {
         Ok((attempt, key))
     }
 
-    #[cfg(test)]
+    #[cfg(any(test, feature = "testing"))]
     pub(crate) fn into_transaction(self) -> Box<dyn Transaction> {
         self.txn
     }

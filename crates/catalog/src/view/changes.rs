@@ -43,7 +43,7 @@ pub(super) fn compared_changes(view: View, snapshot: Arc<dyn Snapshot>, piece: P
 
 impl View {
     /// Returns the changes that its layers make within `bounds`. Some may be no-ops.
-    pub(crate) fn changes_within(&self, snapshot: &Arc<dyn Snapshot>, bounds: &Bounds) -> Changes {
+    pub fn changes_within(&self, snapshot: &Arc<dyn Snapshot>, bounds: &Bounds) -> Changes {
         let pieces = self.stack.pieces().into_iter().filter_map(|piece| piece.within(bounds));
         let streams = pieces.map(|piece| match piece.lies_on(self.stack.base) {
             true => staged_changes(snapshot, &self.ranges, &piece),

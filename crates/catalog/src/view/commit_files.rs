@@ -13,10 +13,10 @@ use super::Object;
 /// The objects of one commit.
 #[derive(Clone)]
 pub struct CommitFiles {
-    pub(crate) ranges: Arc<dyn RangeStore>,
-    pub(crate) pool: Pool,
-    pub(crate) tree: TreeId,
-    pub(crate) namespace: Arc<str>,
+    pub ranges: Arc<dyn RangeStore>,
+    pub pool: Pool,
+    pub tree: TreeId,
+    pub namespace: Arc<str>,
 }
 
 /// The objects that differ between two commits, in order.
@@ -120,7 +120,7 @@ impl CommitDiff {
     }
 
     /// Goes on at a path.
-    pub(crate) fn seek(&mut self, path: &str) {
+    pub fn seek(&mut self, path: &str) {
         self.diff.seek(path.as_bytes());
     }
 

@@ -12,7 +12,7 @@ use futures::stream::BoxStream;
 
 /// A reader of one state of the store.
 #[boxed]
-pub(crate) trait Reads: Send + Sync {
+pub trait Reads: Send + Sync {
     async fn get(&self, key: &[u8]) -> Result<Option<Bytes>, KvError>;
     async fn get_many(&self, keys: &[Bytes]) -> Result<Vec<Option<Bytes>>, KvError>;
     async fn scan(&self, range: &KeyRange, options: ScanOptions) -> Result<Vec<(Bytes, Bytes)>, KvError>;
@@ -52,10 +52,7 @@ impl_reads!(Box<dyn Transaction>);
 const PAGE: usize = 1_000;
 
 /// Returns all rows of a range, read page by page.
-pub(crate) fn scan_rows(
-    reads: &dyn Reads,
-    mut range: KeyRange,
-) -> BoxStream<'_, Result<(Bytes, Bytes), KvError>> {
+pub fn scan_rows(reads: &dyn Reads, mut range: KeyRange) -> BoxStream<'_, Result<(Bytes, Bytes), KvError>> {
     Box::pin(async_stream::try_stream! {
         loop {
             let page = reads.scan(&range, ScanOptions::first(PAGE)).await?;
@@ -70,7 +67,7 @@ pub(crate) fn scan_rows(
 }
 
 /// Applies `decode` to each key and value of a range, and returns the results.
-pub(crate) async fn scan_all<T>(
+pub async fn scan_all<T>(
     reads: &dyn Reads,
     range: KeyRange,
     decode: impl Fn(&Bytes, &Bytes) -> Result<T, Error>,

@@ -11,7 +11,7 @@ use crate::view::Reads;
 
 /// A snapshot with changed rows on top of it. Rows cannot be deleted.
 #[derive(Clone)]
-pub(crate) struct SnapshotOverlay {
+pub struct SnapshotOverlay {
     snapshot: Arc<dyn Snapshot>,
     rows: Arc<BTreeMap<Bytes, Bytes>>,
 }
@@ -22,12 +22,12 @@ impl SnapshotOverlay {
     }
 
     /// Returns the underlying snapshot.
-    pub(crate) fn snapshot(&self) -> &Arc<dyn Snapshot> {
+    pub fn snapshot(&self) -> &Arc<dyn Snapshot> {
         &self.snapshot
     }
 
     /// Puts a row, replacing any previous value.
-    pub(crate) fn put(&mut self, key: Bytes, value: Bytes) {
+    pub fn put(&mut self, key: Bytes, value: Bytes) {
         Arc::make_mut(&mut self.rows).insert(key, value);
     }
 

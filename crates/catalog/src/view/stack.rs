@@ -21,10 +21,10 @@ use crate::record::{BranchRecord, Layer};
 
 /// Layers, the newest first, over a tree. Cheap to clone.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) struct Stack {
+pub struct Stack {
     layers: Arc<[Layer]>,
     /// The tree below all layers. It differs from the branch's if a layer covers all paths.
-    pub(crate) base: TreeId,
+    pub base: TreeId,
 }
 
 /// The places in which one path is looked up.
@@ -88,7 +88,7 @@ impl Stack {
     }
 
     /// Returns whether the stack has no layers.
-    pub(crate) fn is_plain_tree(&self) -> bool {
+    pub fn is_plain_tree(&self) -> bool {
         self.layers.is_empty()
     }
 

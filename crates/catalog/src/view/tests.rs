@@ -14,8 +14,10 @@ use bytes::Bytes;
 use futures::{StreamExt, stream};
 use proptest::prelude::*;
 
-use super::*;
-use crate::record::Layer;
+use crate::record::{Layer, staged};
+use crate::view::View;
+use crate::view::fold_plan::FoldPlan;
+use crate::view::stack::Stack;
 
 /// Test content: each path maps to a number that becomes the entry's size.
 type Content = BTreeMap<String, u64>;

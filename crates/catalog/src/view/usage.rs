@@ -4,10 +4,8 @@ use std::sync::Arc;
 
 use braid_kv::Snapshot;
 use braid_policy::{Coverage, PathFilter};
-use braid_tree::Wanted;
-use braid_tree::{Bounds, Change, Pending, Usage, count_between, prefix_end, usage_between};
-use braid_types::PathPrefix;
-use braid_types::Result;
+use braid_tree::{Bounds, Change, Pending, Usage, Wanted, count_between, prefix_end, usage_between};
+use braid_types::{PathPrefix, Result};
 use futures::{StreamExt, TryStreamExt};
 
 use super::path_interval::PathInterval;
@@ -56,7 +54,7 @@ impl View {
     }
 
     /// Counts the visible paths under a prefix.
-    pub(crate) async fn count(&self, snapshot: &Arc<dyn Snapshot>, prefix: &[u8]) -> Result<u64> {
+    pub async fn count(&self, snapshot: &Arc<dyn Snapshot>, prefix: &[u8]) -> Result<u64> {
         Ok(self.sum_up(snapshot, prefix, Measure::Count).await?.entries)
     }
 

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use anyhow::{Context, ensure};
 use braid_auth::installation::{Occupant, Restore, needs_other_key};
 use braid_boxed::boxed;
-use braid_catalog::adopt_backup;
+use braid_feature_admin::adopt_backup;
 use braid_kv::Kv;
 use braid_metadata::{Metadata, Settings, find_holder_of_namespaces};
 use tempfile::TempDir;

@@ -6,7 +6,8 @@ use anyhow::Context;
 use braid_audit::Target;
 use braid_auth::installation;
 use braid_boxed::boxed;
-use braid_catalog::{check_vacancy, get_repository, restore_from_backup};
+use braid_catalog::get_repository;
+use braid_feature_exchange::{check_vacancy, restore_from_backup};
 use braid_metadata::{Metadata, adopt_erasures, honour_erasures};
 use braid_types::RepositoryName;
 

@@ -1,7 +1,7 @@
 //! A small repository for the pages: tables, pictures, a protected branch with checks, and a pull request to review.
 
 use braid_gateway::{BoundService, add_samples};
-use braid_metadata::{BeginUpload, Service};
+use braid_metadata::{BeginUpload, ReviewRequests, Service};
 use braid_types::{Code, Error, ObjectPath, RepositoryName, content_type};
 use braid_wire::{
     CommitBranch, CreateBranch, CreatePullRequest, CreateRepository, CreateTag, Merge, MergeStrategy,

@@ -5,7 +5,7 @@ use std::collections::HashMap;
 use axum::Json;
 use axum::response::{IntoResponse, Response};
 use braid_auth::basic_credentials;
-use braid_metadata::{LogIn, Service};
+use braid_metadata::{AccessRequests, LogIn, Service};
 use braid_types::{Code, Error, Result};
 use braid_wire::{ExchangeToken, Login};
 use http::header::{AUTHORIZATION, CACHE_CONTROL};

@@ -4,7 +4,9 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
-use braid_metadata::{DropNamespace, GetNamespace, ListTables, NAMESPACE_LOCATION, Service, WriteNamespace};
+use braid_metadata::{
+    DropNamespace, GetNamespace, ListTables, NAMESPACE_LOCATION, Service, TablesRequests, WriteNamespace,
+};
 use braid_tables::{Kind, Namespace, TableName};
 use braid_types::{Code, Error, Result};
 use serde::Deserialize;

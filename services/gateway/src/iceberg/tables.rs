@@ -2,6 +2,7 @@
 
 use braid_metadata::{
     CommitTables, CreateTable, DropTable, GetTable, LoadedTable, RenameTable, Service, TableSource,
+    TablesRequests,
 };
 use braid_tables::iceberg::{Commit, NewTable, NewView, canonical_uri};
 use braid_tables::{Kind, Namespace, TableName};

@@ -3,7 +3,7 @@
 use axum::Json;
 use axum::extract::Extension;
 use axum::response::IntoResponse;
-use braid_metadata::Service;
+use braid_metadata::{ReviewRequests, Service};
 use braid_types::{BranchName, RefExpression, RepositoryName};
 use braid_wire::{CheckResult, CheckRun, GetCheckRun, ListCheckRuns};
 use http::StatusCode;

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use axum::Json;
 use axum::extract::Extension;
-use braid_metadata::Service;
+use braid_metadata::{ReviewRequests, Service};
 use braid_types::{CommitId, ObjectPath, PathPrefix, RefExpression, RepositoryName, Time};
 use braid_wire::{CommitBranch, CommitTree, GetCommit, HeadChange, Log, Publish};
 use futures::{StreamExt, TryStreamExt};

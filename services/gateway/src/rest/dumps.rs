@@ -2,7 +2,7 @@
 
 use axum::Json;
 use axum::extract::{Extension, State};
-use braid_metadata::Service;
+use braid_metadata::{ExchangeRequests, Service};
 use braid_types::{Code, Error, MetarangeId, RepositoryName, Time};
 use braid_wire::{DumpEvent, DumpRefs, GetRepository, RefsManifest, RestoreEvent, RestoreRefs};
 use futures::TryStreamExt;

@@ -5,7 +5,7 @@ use std::convert::Infallible;
 use axum::extract::Extension;
 use axum::response::sse::{self, Sse};
 use axum::response::{IntoResponse, Response};
-use braid_metadata::Service;
+use braid_metadata::{FeedRequests, Service};
 use braid_types::{Error, EventFilter, EventKind, RepositoryName};
 use braid_wire::{Event, Watch, cloud_event};
 use futures::{StreamExt, TryStreamExt, stream};

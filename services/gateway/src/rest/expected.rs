@@ -2,7 +2,7 @@
 
 use axum::Json;
 use axum::extract::Extension;
-use braid_metadata::Service;
+use braid_metadata::{ReviewRequests, Service};
 use braid_types::{BranchName, CommitId, RepositoryName};
 use braid_wire::{ExpectedState, GetChangesDigest};
 use serde::Serialize;

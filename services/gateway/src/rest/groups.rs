@@ -2,7 +2,7 @@
 
 use axum::Json;
 use axum::extract::Extension;
-use braid_metadata::Service;
+use braid_metadata::{AccessRequests, Service};
 use braid_wire::{
     AddGroupMember, CreateGroup, DeleteGroup, GetAccess, GetGroup, Group, ListGroupMembers, ListGroups,
     RemoveGroupMember, Subject,

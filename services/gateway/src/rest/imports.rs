@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use axum::Json;
 use axum::extract::{Extension, State};
-use braid_metadata::Service;
+use braid_metadata::{ExchangeRequests, Service};
 use braid_types::{BranchName, ImportId, RefExpression, RepositoryName};
 use braid_wire::{
     CancelImport, GetCommit, GetImport, Import, ImportCommit, ImportSource, ImportSourceKind, ImportStatus,

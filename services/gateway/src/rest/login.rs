@@ -3,7 +3,7 @@
 use axum::Json;
 use axum::extract::State;
 use axum::response::{AppendHeaders, IntoResponse, Response};
-use braid_metadata::{FinishBrowserLogin, LogIn, Service, StartBrowserLogin};
+use braid_metadata::{AccessRequests, FinishBrowserLogin, LogIn, Service, StartBrowserLogin};
 use braid_wire::{ExchangeToken, Login};
 use http::header::{CACHE_CONTROL, LOCATION, SET_COOKIE};
 use http::{HeaderMap, StatusCode};

@@ -6,7 +6,7 @@ use axum::Json;
 use axum::body::Bytes;
 use axum::extract::Extension;
 use axum::response::{IntoResponse, Response};
-use braid_metadata::Service;
+use braid_metadata::{ReviewRequests, Service};
 use braid_types::{BranchName, Code, Error, RefExpression, RepositoryName};
 use braid_wire::{CherryPick, FindMergeBase, HeadChange, Merge, MergeStrategy, Publish, Revert};
 use http::StatusCode;

@@ -2,7 +2,7 @@
 
 use axum::Json;
 use axum::extract::Extension;
-use braid_metadata::Service;
+use braid_metadata::{AccessRequests, Service};
 use braid_types::text_file::text_of;
 use braid_wire::{
     AttachPolicy, CreatePolicy, DeletePolicy, DetachPolicy, GetAccess, GetPolicy, ListPolicies, Policy,

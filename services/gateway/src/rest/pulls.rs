@@ -2,7 +2,7 @@
 
 use axum::Json;
 use axum::extract::Extension;
-use braid_metadata::Service;
+use braid_metadata::{ReviewRequests, Service};
 use braid_types::{BranchName, PullId, RepositoryName};
 use braid_wire::{
     CreatePullRequest, GetPullRequest, HeadChange, ListPullRequests, MergePullRequest, MergeStrategy,

@@ -2,7 +2,7 @@
 
 use axum::Json;
 use axum::extract::Extension;
-use braid_metadata::{GetOwnUser, Service};
+use braid_metadata::{AccessRequests, GetOwnUser, Service};
 use braid_wire::{
     CreateAccessKey, CreateUser, DeleteAccessKey, DeleteUser, GetAccessKey, GetUser, ListAccessKeys,
     ListUsers, User,

@@ -4,7 +4,8 @@ use std::net::IpAddr;
 use std::sync::Arc;
 
 use braid_metadata::{
-    DataError, FileAccess, OpenTableFile, Service, TableGrant, TableObject, table_key_secret, table_signer,
+    DataError, FileAccess, OpenTableFile, Service, TableGrant, TableObject, TablesRequests, table_key_secret,
+    table_signer,
 };
 use braid_objects::{ByteRange, MAX_PAGE, ObjectError, Source};
 use braid_s3_server::protocol::{

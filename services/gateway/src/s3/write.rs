@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use braid_metadata::{BeginUpload, FileAddress, PendingUpload, Service, Staging};
+use braid_metadata::{BeginUpload, FileAddress, FilesRequests, PendingUpload, Service, Staging};
 use braid_s3_server::protocol::{etag, put_output};
 use braid_types::{BranchName, Code, FilePath};
 use braid_wire::{GetBranch, UploadTarget};

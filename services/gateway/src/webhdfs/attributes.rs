@@ -3,7 +3,7 @@
 use axum::response::IntoResponse;
 use base64::Engine;
 use base64::engine::general_purpose::{STANDARD, STANDARD_PAD_INDIFFERENT, URL_SAFE_NO_PAD};
-use braid_metadata::{EditFile, Service};
+use braid_metadata::{EditFile, FilesRequests, Service};
 use braid_types::{AttributeEdit, Code, Error};
 use serde_json::json;
 

@@ -5,7 +5,7 @@
 //! cookie with its version, which only requests for that path carry.
 
 use axum::response::Response;
-use braid_metadata::Service;
+use braid_metadata::{Service, name_version};
 use braid_wire::FileStatus;
 use http::header::{CONTENT_TYPE, COOKIE, SET_COOKIE, USER_AGENT};
 use http::request::Parts;
@@ -58,7 +58,7 @@ impl Call {
         // Who may only list gets the status all the same.
         let data = self.service.call(Service::read_object, asked.clone()).await.ok()?;
         status.size = data.object.entry.size;
-        Some(self.service.service.version_of(&asked, &data))
+        Some(name_version(&self.service.service, &asked, &data))
     }
 
     /// Makes fsspec send this version with its next reads of the path, or none.

@@ -2,7 +2,7 @@
 
 use axum::body::Body;
 use axum::response::{IntoResponse, Response};
-use braid_metadata::{Batches, Service};
+use braid_metadata::{Batches, FilesRequests, Service};
 use braid_types::{Error, Time};
 use braid_wire::{FileStatus, GetFileStatus, ListDirectory};
 use futures::{StreamExt, TryStreamExt, stream};

@@ -1,6 +1,6 @@
 //! What a path of the file system names: `/REPOSITORY/REF/PATH`.
 
-use braid_metadata::{FileAddress, Service};
+use braid_metadata::{FileAddress, FilesRequests, Service};
 use braid_types::{BranchName, Code, Error, FilePath, ObjectPath, RefExpression, RepositoryName};
 use braid_wire::{GetFileStatus, StatObject};
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, percent_decode_str, utf8_percent_encode};

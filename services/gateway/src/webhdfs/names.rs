@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use axum::response::IntoResponse;
-use braid_metadata::{FileAddress, Service};
+use braid_metadata::{FileAddress, FilesRequests, Service};
 use braid_types::{Code, Error, Reason, RenameMode};
 use braid_wire::{DeletePath, MakeDirectory, RenamePath};
 

@@ -10,7 +10,7 @@ use std::ops::Range;
 
 use axum::body::Body;
 use axum::response::IntoResponse;
-use braid_metadata::{ObjectData, ReadVersion, ReopenFile, Service, UrlForm};
+use braid_metadata::{FilesRequests, ObjectData, ReadVersion, ReopenFile, Service, UrlForm, name_version};
 use braid_objects::{ByteStream, ObjectError};
 use braid_types::Error;
 use bytes::Bytes;
@@ -93,7 +93,7 @@ impl Call {
                 return self.redirect(url);
             }
             return self.redirect(
-                self.second_step(&[("version", &self.service.service.version_of(&asked, &data))])?,
+                self.second_step(&[("version", &name_version(&self.service.service, &asked, &data))])?,
             );
         };
         let data = self.service.call(Service::read_version, ReadVersion(asked, version.to_owned())).await?;

@@ -2,7 +2,7 @@
 
 use axum::Json;
 use axum::response::IntoResponse;
-use braid_metadata::Service;
+use braid_metadata::{FilesRequests, Service};
 use braid_types::{Code, Error, Time};
 use braid_wire::{CountFiles, FileStatus, GetFileStatus, GetRepository};
 use serde::Serialize;

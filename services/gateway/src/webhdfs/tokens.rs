@@ -5,7 +5,7 @@ use std::time::Duration;
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use braid_auth::Principal;
-use braid_metadata::Service;
+use braid_metadata::{AccessRequests, Service};
 use braid_tls::Peer;
 use braid_types::hadoop_token::{HadoopToken, bearer_of};
 use braid_types::{CLOCK_SKEW, Code, Error, Time};

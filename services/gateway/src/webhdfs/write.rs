@@ -4,7 +4,7 @@ use std::io;
 
 use axum::body::{Body, HttpBody};
 use axum::response::IntoResponse;
-use braid_metadata::{FileAddress, Rewrite, Service, WriteFile};
+use braid_metadata::{FileAddress, FilesRequests, Rewrite, Service, WriteFile, rewrite_file, write_file};
 use braid_objects::Source;
 use braid_types::{Code, Error};
 use futures::TryStreamExt;
@@ -44,9 +44,7 @@ impl Call {
             self.service.call(Service::check_write_file, request).await?;
             return self.redirect(self.second_step(&[])?);
         }
-        self.service
-            .service
-            .write_file(&self.service.caller, request, source(body))
+        write_file(&self.service.service, &self.service.caller, request, source(body))
             .await
             .map_err(failed_write)?;
         Ok(StatusCode::CREATED.into_response())
@@ -80,7 +78,7 @@ impl Call {
     }
 
     async fn rewrite(&self, at: FileAddress, how: Rewrite) -> Result<(), Error> {
-        let rewritten = self.service.service.rewrite_file(&self.service.caller, at, how, MODIFIED).await;
+        let rewritten = rewrite_file(&self.service.service, &self.service.caller, at, how, MODIFIED).await;
         rewritten.map_err(|error| match error.code() {
             Code::PreconditionFailed if !error.may_have_happened() => self.location.error(
                 error.code(),

@@ -2,6 +2,7 @@
 
 use axum::Router;
 use braid_auth::basic_credentials;
+use braid_metadata::ReviewRequests;
 use braid_objects::S3Credentials;
 use braid_objects::testing::{sdk_client, serve_router};
 use serde_json::{Value, json};

@@ -3,10 +3,9 @@
 use std::time::Duration;
 
 use braid_catalog::{copy_committed, measure_copy_backlog};
+use braid_service::Service;
+use braid_service::extend::{count, jittered};
 use tokio::sync::Notify;
-
-use crate::service::Service;
-use crate::service::periodic::{count, jittered};
 
 /// Runs until it is dropped.
 pub(crate) async fn run(service: &Service) {

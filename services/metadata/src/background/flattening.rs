@@ -9,11 +9,10 @@ use std::time::Duration;
 
 use braid_catalog::{BranchAddress, fold_if_needed, wait_for_branch_to_flatten};
 use braid_memory_budget::budget;
+use braid_service::Service;
 use futures::stream::FuturesUnordered;
 use futures::{FutureExt, StreamExt};
 use tokio_util::sync::CancellationToken;
-
-use crate::service::Service;
 
 /// Pause after a failure, to relieve the stores.
 const AFTER_FAILURE: Duration = Duration::from_secs(1);

@@ -5,23 +5,20 @@ use std::time::Duration;
 
 use braid_boxed::boxed;
 use braid_catalog::{InstallationRole, read_role, shares_storage};
+use braid_service::Service;
 use tokio::time::{sleep, timeout};
 use tokio_util::sync::CancellationToken;
-
-use crate::service::Service;
 
 /// Longest delay of a start. A server must also start while the object store is away.
 const FIRST_LOOK: Duration = Duration::from_secs(2);
 
-impl Service {
-    /// Leaves earlier copies behind and learns the role, before the first request. Background tasks repeat what fails, and report it.
-    #[boxed]
-    pub async fn find_role(&self) {
-        _ = timeout(FIRST_LOOK, async {
-            tokio::join!(braid_catalog::watch_copies(&self.catalog,), read_role(&self.catalog,))
-        })
-        .await;
-    }
+/// Leaves earlier copies behind and learns the role, before the first request. Background tasks repeat what fails, and report it.
+#[boxed]
+pub async fn find_role(service: &Service) {
+    _ = timeout(FIRST_LOOK, async {
+        tokio::join!(braid_catalog::watch_copies(&service.catalog), read_role(&service.catalog))
+    })
+    .await;
 }
 
 /// Follows the installation's role and reports it in the log and in metrics, until `stop`.

@@ -4,9 +4,16 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use braid_catalog::{
-    collect_garbage, copy_leftovers, pack_due, release_leases, resume_commit_job, seal_feeds,
-};
+use braid_catalog::{copy_leftovers, pack_due, release_leases, resume_commit_job};
+use braid_feature_access::expire_tokens;
+use braid_feature_admin::{follow_schedule, report_backups, resume_backup, seal_audit_log};
+use braid_feature_erasure::{adopt_erasures_on_standby, load_erasures, resume_erasures};
+use braid_feature_exchange::resume_imports;
+use braid_feature_feed::{get_webhook_sender, resume_webhooks, seal_feeds};
+use braid_feature_gc::{collect_garbage, resume_collections};
+use braid_feature_review::resume_hooks;
+use braid_service::extend::{count, end_old_multiparts, jittered, may_block};
+use braid_service::{Service, Settings};
 use braid_types::Result;
 use futures::future::{BoxFuture, join_all};
 use futures::stream::FuturesUnordered;
@@ -14,21 +21,6 @@ use futures::{FutureExt, StreamExt, TryFutureExt};
 use tokio_util::sync::CancellationToken;
 
 use super::{durable_copies, storage_watch};
-use crate::access::tokens::expire_tokens;
-use crate::features::audit::segments::seal_audit_log;
-use crate::features::backups::runner::{follow_schedule, report_backups, resume_backup};
-use crate::features::checks::due::resume_hooks;
-use crate::features::erasure::adoption::{adopt_erasures_on_standby, load_erasures};
-use crate::features::erasure::run::resume_erasures;
-use crate::features::exchange::imports::runner::resume_imports;
-use crate::features::feed::webhooks::resume_webhooks;
-use crate::features::feed::webhooks::sender::get_webhook_sender;
-use crate::features::gc::runner::resume_collections;
-use crate::service::Service;
-use crate::service::blocking::may_block;
-use crate::service::periodic::{count, jittered};
-use crate::settings::Settings;
-use crate::uploads::multipart::end_old_multiparts;
 
 /// Timeout for releasing leases at shutdown.
 const RELEASE: Duration = Duration::from_secs(2);
@@ -181,7 +173,7 @@ pub(crate) async fn run(service: Arc<Service>, stop: CancellationToken) {
 }
 
 async fn clean_up(service: &Service) -> Result<Option<bool>> {
-    let Some(report) = braid_catalog::clean_up(&service.catalog).await? else { return Ok(Some(false)) };
+    let Some(report) = braid_feature_admin::clean_up(&service.catalog).await? else { return Ok(Some(false)) };
     tracing::debug!(?report, "cleaned up");
     if let Err(error) = copy_leftovers(&service.catalog).await {
         tracing::warn!(%error, "committed data is not durable yet; the next run tries again");
@@ -196,8 +188,8 @@ mod tests {
     use braid_types::{BranchName, RepositoryName, RequestId};
 
     use super::*;
-    use crate::Metadata;
     use crate::installation::{Installation, metadata};
+    use crate::startup::Metadata;
 
     async fn commits(kv: &dyn Kv) -> usize {
         let snapshot = kv.snapshot().await.unwrap();

@@ -2,12 +2,9 @@
 
 use std::time::Duration;
 
+use braid_service::Service;
+use braid_service::extend::{canonical, check_conditions, count};
 use braid_types::Result;
-
-use crate::service::Service;
-use crate::service::periodic::count;
-use crate::storage::behaviour::check_conditions;
-use crate::storage::namespaces::canonical;
 
 const INTERVAL: Duration = Duration::from_secs(3600);
 

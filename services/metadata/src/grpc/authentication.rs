@@ -31,11 +31,11 @@ pub(super) const ANONYMOUS_MESSAGE_BYTES: usize = 1 << 20;
 /// Wraps the services in [`Authenticated`].
 #[derive(Clone)]
 pub(crate) struct AuthenticationLayer {
-    service: Arc<crate::Service>,
+    service: Arc<braid_service::Service>,
 }
 
 impl AuthenticationLayer {
-    pub(crate) fn new(service: Arc<crate::Service>) -> Self {
+    pub(crate) fn new(service: Arc<braid_service::Service>) -> Self {
         Self { service }
     }
 }
@@ -52,7 +52,7 @@ impl<S> Layer<S> for AuthenticationLayer {
 #[derive(Clone)]
 pub(crate) struct Authenticated<S> {
     inner: S,
-    service: Arc<crate::Service>,
+    service: Arc<braid_service::Service>,
 }
 
 impl<S> Service<Request<Body>> for Authenticated<S>

@@ -1,6 +1,8 @@
 //! Responses with one result for each item of the request. They cannot be paged, and may be too large for a
 //! stock client.
 
+use braid_service::Caller;
+use braid_service::extend::{MessageSize, STOCK_MESSAGE_BYTES};
 use braid_types::{Code, Error};
 use braid_wire::proto::{self, apply_result, link_answer};
 use braid_wire::status_from_error;
@@ -9,7 +11,6 @@ use tonic::Response;
 use tonic::metadata::MetadataValue;
 
 use super::render::Answer;
-use crate::service::caller::{Caller, MessageSize, STOCK_MESSAGE_BYTES};
 
 /// The header of a response that was abridged.
 const ABRIDGED: &str = "braid-abridged";

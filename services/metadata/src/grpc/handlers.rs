@@ -1,12 +1,21 @@
 //! The gRPC handlers. Each parses its request, calls the service's method, and renders the response.
 
+use braid_feature_access::AccessRequests;
+use braid_feature_admin::AdminRequests;
+use braid_feature_erasure::ErasureRequests;
+use braid_feature_exchange::ExchangeRequests;
+use braid_feature_feed::FeedRequests;
+use braid_feature_files::FilesRequests;
+use braid_feature_gc::GcRequests;
+use braid_feature_review::ReviewRequests;
+use braid_feature_tables::TablesRequests;
+use braid_service::Service;
 use braid_wire::{rpc, with_requests};
 
 use super::batch_responses::check_size;
 use super::parse::{link_each, parse, stat_batch, write};
 use super::render::{batches, fitted, message, messages, stat_results};
 use super::router::{Method, streaming, unary};
-use crate::service::Service;
 
 macro_rules! handler {
     (@parse Write) => { write };

@@ -14,7 +14,7 @@ use tower::Service;
 
 use super::router::Router;
 
-/// The services of a [`Metadata`](crate::Metadata). The caller authenticates the user and must put the
+/// The services of a [`Metadata`](crate::startup::Metadata). The caller authenticates the user and must put the
 /// [`Principal`] in the request's extensions. Requests from the network have only the extensions that a
 /// server in this process added.
 #[derive(Debug, Clone)]

@@ -1,18 +1,13 @@
 //! Conversion of a gRPC request to its caller and its typed request.
 
 use braid_auth::Principal;
+use braid_service::Caller;
+use braid_service::extend::{Deadline, LinkEach, Lookup, MessageSize, Remote, StatBatch, check_count};
 use braid_types::{Code, Error};
 use braid_wire::{Mutation, proto};
 use http::HeaderMap;
 use http::header::USER_AGENT;
 use tonic::Request;
-
-use crate::operation::lookups::{Lookup, StatBatch};
-use crate::service::caller::{Caller, MessageSize, Remote};
-use crate::service::deadline::Deadline;
-use crate::service::requests::{GetServerInfo, LinkEach, ListCoordinators, ListGrants, ListWorkers, WhoAmI};
-use crate::service::requests::{ListBackups, StartBackup, TakeOver};
-use crate::uploads::check_count;
 
 /// The header of a caller that takes messages of [`proto::MAX_MESSAGE_BYTES`].
 const ACCEPT_LARGE: &str = "braid-accept-large";
@@ -96,26 +91,3 @@ fn caller(headers: HeaderMap, mut extensions: http::Extensions) -> Caller {
         ..caller
     }
 }
-
-macro_rules! without_fields {
-    ($($request:ident = $message:ident),*) => {$(
-        impl TryFrom<proto::$message> for $request {
-            type Error = Error;
-
-            fn try_from(_: proto::$message) -> Result<Self, Error> {
-                Ok(Self)
-            }
-        }
-    )*};
-}
-
-without_fields!(
-    GetServerInfo = GetServerInfoRequest,
-    WhoAmI = WhoAmIRequest,
-    ListGrants = ListGrantsRequest,
-    ListWorkers = ListWorkersRequest,
-    ListCoordinators = ListCoordinatorsRequest,
-    StartBackup = StartBackupRequest,
-    ListBackups = ListBackupsRequest,
-    TakeOver = TakeOverRequest
-);

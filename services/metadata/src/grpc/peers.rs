@@ -1,6 +1,6 @@
 //! The port on which other nodes and gateways forward changes of the busy branches that this process owns.
 //!
-//! A forwarded change does not pass [`call`](crate::call) again: its origin has checked, admitted and logged it, and cancels it at
+//! A forwarded change does not pass `call` again: its origin has checked, admitted and logged it, and cancels it at
 //! its deadline. So this port serves only processes that have the installation's key.
 
 use std::time::Duration;
@@ -13,7 +13,7 @@ use tokio::net::TcpListener;
 use tonic::{Request, Response, Status};
 
 use super::ServeError;
-use crate::service::Metadata;
+use crate::startup::Metadata;
 
 /// Interval of probes, by which the changes of a vanished origin are dropped.
 const PROBE_INTERVAL: Duration = Duration::from_secs(10);
@@ -30,7 +30,7 @@ impl PeerService for Owner {
 
 impl Metadata {
     /// Returns the server for the other nodes and gateways, which ends when this service shuts down. Without
-    /// [`Settings::peers`](crate::Settings::peers), it ends at once.
+    /// [`Settings::peers`](braid_service::Settings::peers), it ends at once.
     pub fn serve_peers(&self, listener: TcpListener) -> BoxFuture<'static, Result<(), ServeError>> {
         let settings = self.service.settings.peers.clone();
         let draining = self.service.shutdown.draining.clone();
@@ -55,7 +55,7 @@ mod tests {
     use super::*;
     use crate::installation::{Installation, metadata};
     use crate::startup::peers::RemotePeers;
-    use crate::{PeerSettings, Settings};
+    use braid_service::{PeerSettings, Settings};
 
     /// Serves the port, and returns the address that it publishes.
     async fn served(key: InstallationKey) -> String {

@@ -1,5 +1,7 @@
 //! Conversion of the service's responses to those of gRPC.
 
+use braid_service::extend::{Found, StatResults};
+use braid_service::{Batches, Caller, Messages};
 use braid_wire::{proto, status_from_error};
 use futures::stream::{self, BoxStream};
 use futures::{FutureExt, StreamExt, TryStreamExt};
@@ -7,9 +9,6 @@ use prost::Message;
 use tonic::{Response, Status};
 
 use super::batch_responses::{Abridge, abridge_to_fit};
-use crate::call::stream::{Batches, Messages};
-use crate::operation::lookups::{Found, StatResults};
-use crate::service::caller::Caller;
 
 /// The result of a call.
 pub(super) type Answer<T> = Result<Response<T>, Status>;

@@ -11,6 +11,7 @@ use std::sync::Arc;
 use std::task::{Context, Poll};
 
 use braid_catalog::StreamSnapshot;
+use braid_service::{Caller, Reply, Service};
 use braid_types::{Code, Error};
 use braid_wire::proto::{MAX_MESSAGE_BYTES, SNAPSHOT};
 use braid_wire::{rpc, status_from_error};
@@ -26,9 +27,6 @@ use tonic::{Request, Status};
 
 use super::authentication::{ANONYMOUS_MESSAGE_BYTES, LOGIN};
 use super::render::{Answer, Answers, with_warning};
-use crate::call::Reply;
-use crate::service::Service;
-use crate::service::caller::Caller;
 
 /// A method of the contract.
 pub(super) struct Method {

@@ -5,6 +5,7 @@ use std::pin::pin;
 use std::time::Duration;
 
 use braid_meters::GrpcCalls;
+use braid_service::extend::Shutdown;
 use braid_types::flow_control::{CALLS_PER_CONNECTION, CONNECTION_WINDOW, STREAM_WINDOW};
 use braid_wire::proto::{MAX_HEADER_BYTES, public_descriptors};
 use futures::future::BoxFuture;
@@ -21,7 +22,7 @@ use super::handlers::methods;
 use super::in_process::InProcess;
 use super::router::Router;
 use crate::background;
-use crate::service::{Metadata, Shutdown};
+use crate::startup::Metadata;
 
 /// Interval and timeout of keepalive probes on idle connections, so that work for vanished clients stops.
 const PROBE_INTERVAL: Duration = Duration::from_secs(30);
@@ -51,7 +52,7 @@ impl Metadata {
     /// Serves on `listener` until `shutdown` completes; also runs the background tasks of a node.
     ///
     /// Shutdown is graceful: the port closes, the health service reports it, streams end with `unavailable`,
-    /// and other calls have [`Settings::drain`](crate::Settings::drain) to finish. Remaining calls are then
+    /// and other calls have [`Settings::drain`](braid_service::Settings::drain) to finish. Remaining calls are then
     /// interrupted; a transaction that is already committing continues in the store.
     pub fn serve<'a>(
         self,

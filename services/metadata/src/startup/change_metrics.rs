@@ -45,7 +45,8 @@ mod tests {
 
     use super::*;
     use crate::installation::{Installation, metadata};
-    use crate::{Metadata, Settings};
+    use crate::startup::Metadata;
+    use braid_service::Settings;
 
     /// Recorded counts, by name and change.
     #[derive(Clone, Default)]

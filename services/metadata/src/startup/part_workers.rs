@@ -4,12 +4,13 @@ use std::sync::Arc;
 
 use braid_boxed::boxed;
 use braid_cache::Workers;
-use braid_catalog::{Catalog, GcStore, PartWorkers, compute_task};
+use braid_catalog::{Catalog, PartWorkers};
+use braid_feature_gc::{GcStore, compute_task};
+use braid_service::extend::may_block;
 use braid_types::Result;
 use bytes::Bytes;
 
-use crate::service::Metadata;
-use crate::service::blocking::may_block;
+use crate::startup::Metadata;
 
 /// Number of parts of a large tree per worker, so that a slow or lost worker delays little.
 const PARTS_PER_WORKER: usize = 2;

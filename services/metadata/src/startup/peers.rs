@@ -6,13 +6,12 @@ use braid_boxed::boxed;
 use braid_catalog::Peers;
 use braid_memory_cache::{Cache, CacheBuilder};
 use braid_peers::PeerChannel;
+use braid_service::PeerSettings;
 use braid_types::{Code, Error, Result};
 use braid_wire::proto::peer_service_client::PeerServiceClient;
 use braid_wire::proto::{ForwardRequest, MAX_MESSAGE_BYTES};
 use braid_wire::{Call, error_from_status};
 use bytes::Bytes;
-
-use crate::settings::PeerSettings;
 
 pub(crate) struct RemotePeers {
     settings: PeerSettings,

@@ -2,10 +2,10 @@
 
 use braid_boxed::boxed;
 use braid_catalog::{ImportStore, RepositoryRecord, Storage};
+use braid_service::extend::end_old_multiparts;
 use braid_types::Error;
 
-use crate::Metadata;
-use crate::uploads::multipart::end_old_multiparts;
+use crate::startup::Metadata;
 
 #[boxed]
 impl Metadata {

@@ -6,7 +6,7 @@ use braid_client::{
     DeletePolicy, DeleteSecret, GetAccess, GetPolicy, Grant, RemoveGrant, RemoveGroupMember, SetSecret,
     Subject, UpdatePolicy, Warnings,
 };
-use braid_metadata::{Caller, GetPolicyHolders, OwnLoss, RightsChange, Settings};
+use braid_metadata::{AccessRequests, Caller, GetPolicyHolders, OwnLoss, RightsChange, Settings};
 use braid_policy::{Document, Rights};
 use braid_types::{Code, Reason};
 

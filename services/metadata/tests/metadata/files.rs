@@ -6,13 +6,15 @@ use braid_client::{
     CountFiles, CreateFile, DeletePath, FileCounts, GetFileStatus, Link, ListDirectory, MakeDirectory,
     PrepareAppend, PresignFile, RenamePath,
 };
+use braid_metadata::{
+    Caller, FileAddress, FilesRequests, Rewrite, Settings, WriteFile, rewrite_file, write_file,
+};
 use braid_objects::{Counted, SingleStore};
 use braid_types::{Code, FilePath, Reason, RenameMode};
 use bytes::Bytes;
 use futures::TryStreamExt;
 
 use super::support::*;
-use braid_metadata::{Caller, FileAddress, Rewrite, Settings, WriteFile};
 
 fn file(text: &str) -> FilePath {
     FilePath::new(text).unwrap()
@@ -113,10 +115,10 @@ async fn only_the_new_bytes_of_a_large_file_pass_through_and_markers_share_one_w
         (metadata(&installation, Settings::default()).await.service(), Caller::new(ada()));
     let at = FileAddress { repository: lake(), branch: main_branch(), path: file("f") };
     let request = WriteFile { at: at.clone(), overwrite: false, parents: false, attributes: [].into() };
-    service.write_file(&caller, request, Bytes::from(vec![1; 5 << 20]).into()).await.unwrap();
+    write_file(&service, &caller, request, Bytes::from(vec![1; 5 << 20]).into()).await.unwrap();
 
     let before = counters.counts();
-    service.rewrite_file(&caller, at, Rewrite::Append(Bytes::from("new").into()), "").await.unwrap();
+    rewrite_file(&service, &caller, at, Rewrite::Append(Bytes::from("new").into()), "").await.unwrap();
     let cost = counters.counts().since(&before);
     assert_eq!((cost.read, cost.written), (0, 3));
 

@@ -3,11 +3,12 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use braid_catalog::{SystemScope, start_import};
+use braid_catalog::SystemScope;
 use braid_client::{
     Client, Grant, Import, ImportCommit, ImportSource, ImportSourceKind, ImportStatus, StartImport,
     StartInventoryImport,
 };
+use braid_feature_exchange::start_import;
 use braid_metadata::Settings;
 use braid_objects::{InternalKey, LocalBuckets, LocalStore, PutOptions, SingleStore, StorageUri, StoreSet};
 use braid_types::{Code, ImportId, SystemClock};
@@ -183,7 +184,7 @@ async fn a_node_takes_over_what_nobody_does() {
     let catalog = metadata(&node.installation, Settings::default()).await;
     let source =
         braid_catalog::ImportSource::Prefix { uri: "s3://theirs/raw/".into(), destination: prefix("a/") };
-    let request = braid_catalog::ImportRequest {
+    let request = braid_feature_exchange::ImportRequest {
         branch: main_branch(),
         sources: vec![source],
         commit: None,

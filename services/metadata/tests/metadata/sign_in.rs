@@ -3,10 +3,10 @@
 use std::num::NonZeroU32;
 
 use braid_client::{BindGroup, CreateGroup, GroupBinding, ListGroupBindings, UnbindGroup};
+use braid_metadata::{AccessRequests, Caller, LoadSettings, LogIn, Settings};
 use braid_types::Reason;
 
 use super::support::*;
-use braid_metadata::{Caller, LoadSettings, LogIn, Settings};
 
 fn with_issuers(names: &[&str]) -> Settings {
     let issuer = |name: &&str| {

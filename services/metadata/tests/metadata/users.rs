@@ -4,7 +4,7 @@ use braid_client::{
     ListTokens, ListUsers, RemoveGrant, ResumeUser, RevokeAllTokens, RevokeToken, SignOut, Subject,
     SuspendUser, TemporaryCredentials, Warnings, Watch,
 };
-use braid_metadata::{Settings, convert_access};
+use braid_metadata::{AccessRequests, Settings, convert_access};
 use braid_types::{Code, WatchFrom};
 use futures::TryStreamExt;
 

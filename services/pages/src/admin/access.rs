@@ -1,7 +1,7 @@
 //! The roles and policies of a user or a group.
 
 use askama::Template;
-use braid_metadata::{RightsChange, Service};
+use braid_metadata::{AccessRequests, RightsChange, Service};
 use braid_policy::{Action, Resource, Role};
 use braid_types::Result;
 use braid_wire::{

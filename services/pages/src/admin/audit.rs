@@ -6,7 +6,7 @@ mod subjects;
 use std::time::Duration;
 
 use askama::Template;
-use braid_metadata::Service;
+use braid_metadata::{AdminRequests, Service};
 use braid_types::{Result, Time};
 use braid_wire::{AuditRecord, ReadAudit};
 use futures::TryStreamExt;

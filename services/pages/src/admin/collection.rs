@@ -3,7 +3,7 @@
 mod rules;
 
 use askama::Template;
-use braid_metadata::Service;
+use braid_metadata::{GcRequests, Service};
 use braid_policy::Action;
 use braid_types::{Code, Error, Garbage, GcOptions, GcShare, GcState, GcStatus, Reason, Result};
 use braid_wire::{GcPlan, GetGcStatus, GetRepository, PauseGc, PlanGc, RefShare, StartGc};

@@ -1,7 +1,7 @@
 //! Deleting a repository. Its data stays in the bucket.
 
 use askama::Template;
-use braid_metadata::Service;
+use braid_metadata::{GcRequests, ReviewRequests, Service};
 use braid_policy::{Action, Resource};
 use braid_types::Result;
 use braid_wire::{

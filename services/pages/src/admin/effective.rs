@@ -1,7 +1,7 @@
 //! All that a user may do, and where each part comes from.
 
 use askama::Template;
-use braid_metadata::Service;
+use braid_metadata::{AccessRequests, Service};
 use braid_policy::{Action, Resource};
 use braid_types::Result;
 use braid_wire::{Access, GetAccess, Grant, Subject};

@@ -7,7 +7,7 @@ pub(crate) mod rules;
 pub(crate) mod start;
 
 use askama::Template;
-use braid_metadata::Service;
+use braid_metadata::{ErasureRequests, Service};
 use braid_policy::{Action, EVERY_REF, Resource};
 use braid_types::Result;
 use braid_wire::{Erasure, ListErasures};

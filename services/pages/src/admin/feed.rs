@@ -1,7 +1,7 @@
 //! The change feed of a repository. The page asks for what follows its position every few seconds.
 
 use askama::Template;
-use braid_metadata::Service;
+use braid_metadata::{FeedRequests, Service};
 use braid_preview::one_line;
 use braid_types::{EventKind, Position, Result, WatchFrom};
 use braid_wire::{Event, Watch};

@@ -1,7 +1,7 @@
 //! The roles that users and groups have on one repository, for its admins.
 
 use askama::Template;
-use braid_metadata::{RightsChange, Service};
+use braid_metadata::{AccessRequests, RightsChange, Service};
 use braid_policy::Action;
 use braid_wire::{AddGrant, Grant, ListRepositoryGrants, RemoveGrant, Subject, SubjectGrant};
 

@@ -1,7 +1,7 @@
 //! Groups, their members, and the claims that lead into them.
 
 use askama::Template;
-use braid_metadata::{RightsChange, Service};
+use braid_metadata::{AccessRequests, RightsChange, Service};
 use braid_policy::{Action, Resource};
 use braid_types::Time;
 use braid_wire::{

@@ -1,7 +1,7 @@
 //! The background jobs of all kinds.
 
 use askama::Template;
-use braid_metadata::Service;
+use braid_metadata::{AdminRequests, Service};
 use braid_types::{Code, Error, Reason, Result};
 use braid_wire::{CancelJob, Job, ListJobs};
 

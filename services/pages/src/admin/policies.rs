@@ -1,7 +1,7 @@
 //! Policies: listing, creating, editing and deleting them.
 
 use askama::Template;
-use braid_metadata::{GetPolicyHolders, RightsChange, Service};
+use braid_metadata::{AccessRequests, GetPolicyHolders, RightsChange, Service};
 use braid_policy::{Action, Document, Resource};
 use braid_types::{Code, Error, Reason, Result, Time};
 use braid_wire::{CreatePolicy, DeletePolicy, GetPolicy, ListPolicies, Policy, UpdatePolicy};

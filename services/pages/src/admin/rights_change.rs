@@ -1,7 +1,7 @@
 //! Changes that take rights away. A user is asked before one of them ends the user's own administration.
 
 use axum::response::Response;
-use braid_metadata::{OwnLoss, RightsChange, Service};
+use braid_metadata::{AccessRequests, OwnLoss, RightsChange, Service};
 use braid_types::Result;
 
 use super::access::describe_subject;

@@ -1,7 +1,7 @@
 //! The secrets and hosts of a repository's hooks and checks. No page ever has a secret's value.
 
 use askama::Template;
-use braid_metadata::Service;
+use braid_metadata::{ReviewRequests, Service};
 use braid_policy::Action;
 use braid_types::Result;
 use braid_wire::{DeleteSecret, ListSecrets, Repository, SecretInfo, Secrets, SetSecret};

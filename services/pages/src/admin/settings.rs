@@ -4,7 +4,7 @@ use std::fmt::Debug;
 
 use askama::Template;
 use axum::response::Response;
-use braid_metadata::Service;
+use braid_metadata::{GcRequests, ReviewRequests, Service};
 use braid_policy::Action;
 use braid_types::{Code, Result};
 use braid_wire::{

@@ -1,7 +1,7 @@
 //! The sessions and tokens of a user.
 
 use askama::Template;
-use braid_metadata::Service;
+use braid_metadata::{AccessRequests, Service};
 use braid_policy::{Action, Resource};
 use braid_types::Result;
 use braid_wire::{ListTokens, TokenInfo};

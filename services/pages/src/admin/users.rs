@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use askama::Template;
-use braid_metadata::Service;
+use braid_metadata::{AccessRequests, Service};
 use braid_policy::{Action, Resource};
 use braid_types::Result;
 use braid_wire::{

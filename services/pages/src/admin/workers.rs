@@ -1,7 +1,7 @@
 //! The workers and their caches.
 
 use askama::Template;
-use braid_metadata::{ListWorkers, Service};
+use braid_metadata::{AdminRequests, ListWorkers, Service};
 use braid_policy::{Action, Resource};
 use braid_wire::{ClusterWorker, SetWorkerDraining, WorkerState};
 

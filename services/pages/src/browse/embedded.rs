@@ -2,7 +2,7 @@
 
 use axum::body::Body;
 use axum::response::{IntoResponse, Response};
-use braid_metadata::{ObjectData, Service};
+use braid_metadata::{ObjectData, Service, TablesRequests};
 use braid_preview::Kind;
 use braid_s3_server::protocol::forbid_scripts;
 use braid_types::Result;

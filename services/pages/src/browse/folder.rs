@@ -8,7 +8,7 @@ mod order;
 use std::time::Duration;
 
 use askama::Template;
-use braid_metadata::Service;
+use braid_metadata::{Service, TablesRequests};
 use braid_policy::Action;
 use braid_preview::{Kind, one_line};
 use braid_types::{Code, ObjectPath, PathPrefix, Result};

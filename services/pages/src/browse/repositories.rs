@@ -1,7 +1,7 @@
 //! The list of repositories, and creating one.
 
 use askama::Template;
-use braid_metadata::Service;
+use braid_metadata::{AdminRequests, Service};
 use braid_policy::{Action, Resource};
 use braid_types::{RepositoryName, Result};
 use braid_wire::{CreateRepository, ListJobs, ListRepositories, Repository};

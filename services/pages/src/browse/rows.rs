@@ -1,7 +1,7 @@
 //! A page of the rows of a file, a table, or a folder of such files.
 
 use askama::Template;
-use braid_metadata::{ReadRows, Service};
+use braid_metadata::{ReadRows, Service, TablesRequests};
 use braid_preview::{Kind, Table};
 use braid_tables::delta::{LOG, LogFile};
 use braid_types::{Code, PathPrefix, Result};

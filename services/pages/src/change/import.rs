@@ -1,7 +1,7 @@
 //! Imports from a bucket, with their progress.
 
 use askama::Template;
-use braid_metadata::Service;
+use braid_metadata::{ExchangeRequests, Service, TablesRequests};
 use braid_policy::Action;
 use braid_wire::{
     CancelImport, GetUsage, Import, ImportCommit, ImportSource, ImportSourceKind, ImportStatus, ListImports,

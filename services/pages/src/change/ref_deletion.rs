@@ -1,6 +1,6 @@
 //! Deleting a branch or a tag. The form's state is the commit that the list has shown for it.
 
-use braid_metadata::{ListOpenPulls, Service};
+use braid_metadata::{ListOpenPulls, ReviewRequests, Service};
 use braid_policy::{Action, Resource};
 use braid_types::{BranchName, CommitId, Result, TagName};
 use braid_wire::{ChangesDigest, DeleteBranch, DeleteTag, GetBranch, GetTag, PullRequest};

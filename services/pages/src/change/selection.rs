@@ -1,6 +1,6 @@
 //! The objects and folders that a user has selected in a folder, as they are now.
 
-use braid_metadata::Service;
+use braid_metadata::{Service, TablesRequests};
 use braid_policy::{Action, Resource};
 use braid_types::{BranchName, Code, Error, ObjectPath, PathPrefix, RefExpression, Result, limits};
 use braid_wire::{GetUsage, Removal, StatObject, Usage};

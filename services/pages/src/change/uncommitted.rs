@@ -2,7 +2,7 @@
 //! its forms take nothing else.
 
 use askama::Template;
-use braid_metadata::Service;
+use braid_metadata::{ReviewRequests, Service};
 use braid_policy::Action;
 use braid_types::{BranchName, CommitId, DiffMode, PathPrefix, Result};
 use braid_wire::{

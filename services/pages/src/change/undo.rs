@@ -1,7 +1,7 @@
 //! Reverts and rollbacks. Their page shows what would change on a branch, and its form acts only on that branch at that head.
 
 use askama::Template;
-use braid_metadata::Service;
+use braid_metadata::{ReviewRequests, Service};
 use braid_policy::Action;
 use braid_types::{BranchName, Code, CommitId, Error, RefExpression, Result};
 use braid_wire::{

@@ -2,7 +2,7 @@
 //! request.
 
 use askama::Template;
-use braid_metadata::Service;
+use braid_metadata::{ReviewRequests, Service};
 use braid_policy::{Action, Resource};
 use braid_preview::one_line;
 use braid_types::{Code, CommitId, DiffMode, PathPrefix, PrefixChanges, RefExpression, Result, View, limits};

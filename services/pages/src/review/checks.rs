@@ -1,7 +1,7 @@
 //! Runs of checks with their logs, and the verdicts on a commit.
 
 use askama::Template;
-use braid_metadata::{ListPullsOfRuns, Service};
+use braid_metadata::{ListPullsOfRuns, ReviewRequests, Service};
 use braid_policy::Action;
 use braid_types::{PullId, RefExpression, Result};
 use braid_wire::{CheckRun, CommitStatus, GetCheckRun, ListCheckRuns, ListStatuses, TryChecks};

@@ -1,7 +1,7 @@
 //! Comparing two refs, and going on to a merge or a pull request.
 
 use askama::Template;
-use braid_metadata::{CheckRule, Service, parse_stored_required};
+use braid_metadata::{CheckRule, ReviewRequests, Service, parse_stored_required};
 use braid_policy::Action;
 use braid_types::{BranchName, DiffMode, PathPrefix, Result, View};
 use braid_wire::GetChecks;

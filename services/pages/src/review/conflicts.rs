@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use askama::Template;
-use braid_metadata::{Service, UnitPatterns};
+use braid_metadata::{ReviewRequests, Service, UnitPatterns};
 use braid_policy::Action;
 use braid_preview::one_line;
 use braid_types::{Code, DiffMode, Error, PathPattern, RefExpression, Result};

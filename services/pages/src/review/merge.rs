@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use askama::Template;
-use braid_metadata::Service;
+use braid_metadata::{ReviewRequests, Service};
 use braid_types::{
     BranchName, Code, CommitId, MOVES_KEY, PathPattern, PullId, RefExpression, Result, TABLES_KEY,
 };

@@ -1,7 +1,7 @@
 //! What a merge with its choices of sides would add, change and remove on the destination.
 
 use askama::Template;
-use braid_metadata::Service;
+use braid_metadata::{ReviewRequests, Service};
 use braid_types::{Code, Reason, Result};
 use braid_wire::{CommitInfo, GetPullRequest, Preview};
 

@@ -7,7 +7,7 @@ mod required;
 mod scope;
 
 use askama::Template;
-use braid_metadata::Service;
+use braid_metadata::{ReviewRequests, Service};
 use braid_policy::Action;
 use braid_types::{CommitId, RefExpression, Result};
 use braid_wire::{
@@ -15,7 +15,6 @@ use braid_wire::{
     PullRequestStatus,
 };
 
-pub(crate) use self::buttons::change;
 use self::buttons::state_of;
 use self::conversation::{Post, posts};
 use self::required::RequiredChecks;
@@ -28,6 +27,8 @@ use super::pulls;
 use crate::link::Link;
 use crate::problem::in_words;
 use crate::visit::{Answer, Visit, when_allowed};
+
+pub(crate) use self::buttons::change;
 
 #[derive(Template)]
 #[template(path = "pull.html")]

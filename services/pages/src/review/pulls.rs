@@ -1,7 +1,7 @@
 //! The list of pull requests, and opening one.
 
 use askama::Template;
-use braid_metadata::{ListOpenPulls, Service};
+use braid_metadata::{ListOpenPulls, ReviewRequests, Service};
 use braid_policy::Action;
 use braid_types::{BranchName, PullId, Result};
 use braid_wire::{

@@ -4,7 +4,7 @@ mod key;
 mod sheet;
 
 use askama::Template;
-use braid_metadata::Service;
+use braid_metadata::{Service, TablesRequests};
 use braid_types::{Code, DiffMode, Error, RefExpression, Result};
 use braid_wire::{ColumnDiff, ColumnSummary, DiffRows, RowDiff};
 use futures::TryStreamExt;

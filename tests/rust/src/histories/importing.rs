@@ -5,8 +5,10 @@ use std::time::Duration;
 
 use braid_boxed::boxed;
 use braid_catalog::{
-    BranchAddress, Catalog, CommitText, ImportRequest, ImportSource, ImportState, ImportStore, Importable,
-    RequestContext, SystemScope, cancel_import, find_imports_to_run, get_import, run_import, start_import,
+    BranchAddress, Catalog, CommitText, ImportSource, ImportStore, Importable, RequestContext, SystemScope,
+};
+use braid_feature_exchange::{
+    ImportRequest, ImportState, cancel_import, find_imports_to_run, get_import, run_import, start_import,
 };
 use braid_history_checker::{Answer, IMPORTED, Source};
 use braid_types::{Error, ImportId, Result, Time};

@@ -67,10 +67,11 @@ impl Client {
         for _ in 0..ATTEMPTS {
             if let Some(node) = self.node().await {
                 let list = ListRequest::default();
+                let visible = PathFilter::ALL;
                 let told = tokio::select! {
                     biased;
                     () = node.dead.cancelled() => None,
-                    told = list_objects(&node.catalog, &SystemScope, &PathFilter::ALL, &repository, &reference, &list, &request) => Some(told),
+                    told = list_objects(&node.catalog, &SystemScope, &visible, &repository, &reference, &list, &request) => Some(told),
                 };
                 match told {
                     Some(Err(error)) if error.is_retryable() => failed = error,

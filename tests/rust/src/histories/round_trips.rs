@@ -3,10 +3,11 @@
 use std::time::Duration;
 
 use braid_catalog::{
-    Catalog, Choices, CommitRequest, CommitText, CreatePull, LogRequest, MergeRequest, RequestContext,
-    Strategy, SystemScope, UpdatePull, check_upload, create_pull, create_tag, delete_tag, list_first_changes,
-    load_created_commit, open_log, resolve_ref, update_pull,
+    Catalog, Choices, CommitRequest, CommitText, LogRequest, MergeRequest, RequestContext, Strategy,
+    SystemScope, check_upload, create_tag, delete_tag, list_first_changes, load_created_commit, open_log,
+    resolve_ref,
 };
+use braid_feature_review::{CreatePull, UpdatePull, create_pull, update_pull};
 use braid_history_checker::{Answer, Ask, Of, To, Write};
 use braid_policy::PathFilter;
 use braid_tikv::testing::{Call, Effect, Filter, TestCluster};

@@ -8,8 +8,8 @@ use std::time::Duration;
 
 use braid_catalog::{
     Choices, CommitRequest, CommitText, Condition, MergeRequest, StagedOperation, Strategy, SystemScope,
-    clean_up,
 };
+use braid_feature_admin::clean_up;
 use braid_objects::PutOptions;
 use braid_types::{AddressType, ChecksumSource, Code, CommitId, Entry, Error, SeededRandom};
 use futures::future::join_all;

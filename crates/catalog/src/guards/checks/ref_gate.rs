@@ -15,7 +15,7 @@ use crate::transaction::write::Write;
 /// The checks of one request.
 pub(crate) struct RefGate<'a> {
     context: &'a Context,
-    scope: &'a dyn Scope,
+    pub scope: &'a dyn Scope,
     kind: ChangeKind,
     name: &'a str,
     source: &'a str,

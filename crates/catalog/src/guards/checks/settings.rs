@@ -16,7 +16,7 @@ use crate::transaction::load::{load_feed_head, load_repository, load_row};
 use crate::transaction::write::Request;
 
 /// Changes settings, and returns whether they are to be stored.
-type Edit<'a> = dyn Fn(&mut CheckSettings) -> Result<bool> + Send + Sync + 'a;
+pub(crate) type Edit<'a> = dyn Fn(&mut CheckSettings) -> Result<bool> + Send + Sync + 'a;
 
 /// Turns on the hooks of a repository that gets its first, on behalf of the request that brings it.
 pub(crate) async fn turn_hooks_on(
@@ -37,7 +37,7 @@ pub(crate) async fn turn_hooks_on(
     retry(context, attempt).await.map(drop)
 }
 
-pub(crate) async fn try_edit_checks(
+pub async fn try_edit_checks(
     context: &Context,
     name: &RepositoryName,
     edit: &Edit<'_>,

@@ -1,5 +1,4 @@
 //! The calls that delete or replace files, once the guard has allowed it.
-
 #![expect(clippy::disallowed_methods, reason = "only the deletion guard creates a permit")]
 
 use braid_boxed::boxed;
@@ -11,7 +10,7 @@ use crate::ports::data_store::DataStore;
 use crate::ports::storage::Folder;
 use crate::ports::table_store::{TableGarbage, TableStore};
 
-/// Permission to delete or replace one batch of files in one namespace. See [`DeletionGuard`](super::DeletionGuard).
+/// Permission to delete or replace one batch of files in one namespace. See [`DeletionGuard`](crate::guards::deletion::DeletionGuard).
 pub struct Permit<'a> {
     context: &'a Context,
     namespace: &'a str,
@@ -29,30 +28,22 @@ impl<'a> Permit<'a> {
     }
 
     /// Deletes objects by their keys or addresses, and the fast copies of the trees among them. A failure has its key as the subject.
-    pub(crate) async fn delete_objects(
-        &self,
-        store: &dyn DataStore,
-        keys: Vec<String>,
-    ) -> Result<Deletions<Error>> {
+    pub async fn delete_objects(&self, store: &dyn DataStore, keys: Vec<String>) -> Result<Deletions<Error>> {
         store.delete(self.namespace, keys).await
     }
 
     /// Deletes the files that say whose namespace this is.
-    pub(crate) async fn release(&self, store: &dyn DataStore) -> Result<Deletions<Error>> {
+    pub async fn release(&self, store: &dyn DataStore) -> Result<Deletions<Error>> {
         store.release(self.namespace).await
     }
 
     /// Makes a dump the namespace's latest.
-    pub(crate) async fn replace_dump(&self, manifest: &RefsManifest) -> Result<()> {
+    pub async fn replace_dump(&self, manifest: &RefsManifest) -> Result<()> {
         self.context.parts.storage.put_refs_manifest(self.namespace, manifest).await
     }
 
     /// Replaces the list of the files that no table reaches.
-    pub(crate) async fn replace_table_garbage(
-        &self,
-        tables: &dyn TableStore,
-        garbage: &TableGarbage,
-    ) -> Result<()> {
+    pub async fn replace_table_garbage(&self, tables: &dyn TableStore, garbage: &TableGarbage) -> Result<()> {
         tables.set_garbage(self.namespace, garbage).await
     }
 }

@@ -29,12 +29,7 @@ fn key(repository: &RepositoryRecord, folder: Folder, name: &str) -> Bytes {
 }
 
 /// Returns the row that retires a file. Write it in the transaction that stops naming the file.
-pub(crate) fn retirement(
-    repository: &RepositoryRecord,
-    folder: Folder,
-    name: &str,
-    now: Time,
-) -> (Bytes, Bytes) {
+pub fn retirement(repository: &RepositoryRecord, folder: Folder, name: &str, now: Time) -> (Bytes, Bytes) {
     (key(repository, folder, name), UsePeriod { from: None, until: Some(now.seconds) }.to_row())
 }
 
@@ -62,7 +57,7 @@ pub(crate) async fn record_first_use(
 
 /// Retires the files `unused`, and deletes all retired files of the folder that no backup needs.
 #[boxed]
-pub(crate) async fn retire_files(
+pub async fn retire_files(
     context: &Context,
     repository: &RepositoryRecord,
     folder: Folder,
@@ -100,7 +95,7 @@ pub(crate) async fn retire_files(
 }
 
 /// Deletes the retired files whose last backup has gone.
-pub(crate) async fn delete_retired_files(context: &Context, repository: &RepositoryRecord) -> Result<()> {
+pub async fn delete_retired_files(context: &Context, repository: &RepositoryRecord) -> Result<()> {
     retire_files(context, repository, Folder::Packs, Vec::new()).await?;
     retire_files(context, repository, Folder::Events, Vec::new()).await
 }

@@ -84,7 +84,7 @@ pub(crate) struct Restructure {
 }
 
 #[derive(Clone, PartialEq, Oneof)]
-pub(crate) enum Change {
+pub enum Change {
     #[prost(message, tag = "2")]
     Move(Move),
     /// Delete all under this prefix.
@@ -95,7 +95,7 @@ pub(crate) enum Change {
 }
 
 #[derive(Clone, PartialEq, Message)]
-pub(crate) struct Move {
+pub struct Move {
     #[prost(string, tag = "1")]
     pub(crate) source: String,
     #[prost(string, tag = "2")]
@@ -106,7 +106,7 @@ pub(crate) struct Move {
 
 /// A rename or a deletion under the rules of a file system.
 #[derive(Clone, PartialEq, Message)]
-pub(crate) struct Files {
+pub struct Files {
     #[prost(bytes = "vec", tag = "1")]
     pub(crate) repository_id: Vec<u8>,
     #[prost(string, tag = "2")]
@@ -230,7 +230,7 @@ impl Outcome for () {
 }
 
 impl Call {
-    pub(super) fn new(at: &BranchAddress, term: u64, by: Option<&RequestContext>, work: Work) -> Self {
+    pub(crate) fn new(at: &BranchAddress, term: u64, by: Option<&RequestContext>, work: Work) -> Self {
         let caller = by.cloned().map(|RequestContext { principal, request, user_id, .. }| Caller {
             principal,
             request: request.to_string(),
@@ -309,8 +309,8 @@ impl Refusal {
 
 #[cfg(test)]
 mod tests {
-    use super::super::elsewhere;
     use super::*;
+    use crate::operation::forwarding::elsewhere;
 
     fn passed_on(error: Error) -> Forwarded<bool> {
         Reply::read(Reply::write(Err(error), Vec::new())).0

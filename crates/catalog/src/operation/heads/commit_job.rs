@@ -15,6 +15,7 @@ use braid_types::{BranchName, Code, Error, LayerId, Reason, RepositoryName, Resu
 use bytes::Bytes;
 use tokio::time::{Instant, sleep};
 
+pub(crate) use self::folding::Folding;
 use self::run::Run;
 use crate::context::Context;
 use crate::guards::ownership::is_standby;
@@ -25,8 +26,6 @@ use crate::record::{RepositoryRecord, Row};
 use crate::transaction::attempt::{Attempt, finish, repeatable, retry};
 use crate::transaction::load::{load_branch, load_repository, load_row};
 use crate::view::Reads;
-
-pub(super) use self::folding::Folding;
 
 /// Time between two reads of a job by a request that waits for it.
 const POLL: Duration = Duration::from_millis(100);

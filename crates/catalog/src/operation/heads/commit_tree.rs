@@ -33,7 +33,7 @@ pub struct CommitTree {
 
 /// Such a request in the queue of its branch.
 #[derive(Debug)]
-pub(crate) struct TreeUpdate {
+pub struct TreeUpdate {
     request: CommitTree,
     /// The commits that have the tree, if they were searched before the request was queued, and their repository.
     origins: Option<(RepositoryId, Vec<CommitId>)>,
@@ -42,11 +42,7 @@ pub(crate) struct TreeUpdate {
 impl TreeUpdate {
     /// Searches the tree's origins now, because the branch's queue would wait for that. After an error, planning searches again.
     #[boxed]
-    pub(crate) async fn prepare(
-        context: &Context,
-        repository: &RepositoryName,
-        request: &CommitTree,
-    ) -> Self {
+    pub async fn prepare(context: &Context, repository: &RepositoryName, request: &CommitTree) -> Self {
         let search = async {
             let snapshot = context.snapshot().await.ok()?;
             let repository = load_repository(&snapshot, repository).await.ok().filter(needs_writers)?;

@@ -12,7 +12,7 @@ use crate::ports::checker::ChangeKind;
 
 /// An update of a ref, as a step of a plan.
 #[boxed]
-pub(crate) trait HeadUpdate: fmt::Debug + Send + Sync {
+pub trait HeadUpdate: fmt::Debug + Send + Sync {
     /// Returns the branch whose head moves, if any.
     fn branch(&self) -> Option<&BranchName>;
 

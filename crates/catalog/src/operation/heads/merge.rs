@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use braid_boxed::boxed;
-use braid_packs::{Link, LinkKind};
+use braid_packs::{Link, LinkKind, STRATEGY_KEY};
 use braid_policy::PathFilter;
 use braid_tree::{Strategy, TreeId};
 use braid_types::{
@@ -17,7 +17,7 @@ use crate::graph::Commits;
 use crate::guards::gc::refuse_expired;
 use crate::guards::resolution::{resolve, resolve_source};
 use crate::model::choices::Choices;
-use crate::model::commit_text::{CommitText, LINKS_KEY, STRATEGY_KEY};
+use crate::model::commit_text::{CommitText, LINKS_KEY};
 use crate::model::table::{asks_to_combine, check_table_options};
 use crate::operation::history::merge_base::{BaseBuilder, MergeBase, no_base};
 use crate::operation::merge::Merger;
@@ -230,7 +230,7 @@ impl MergeRequest {
 }
 
 /// Returns the strategy's name in commit metadata.
-pub(crate) fn strategy_name(strategy: Strategy) -> &'static str {
+pub fn strategy_name(strategy: Strategy) -> &'static str {
     match strategy {
         Strategy::Refuse => "default",
         Strategy::SourceWins => "source-wins",
@@ -239,7 +239,7 @@ pub(crate) fn strategy_name(strategy: Strategy) -> &'static str {
 }
 
 /// Rejects a merge of a branch into itself.
-pub(crate) fn refuse_same_branch(source: &RefExpression, destination: &BranchName) -> Result<()> {
+pub fn refuse_same_branch(source: &RefExpression, destination: &BranchName) -> Result<()> {
     if source.base() != destination.as_str() || !source.is_at_head() {
         return Ok(());
     }

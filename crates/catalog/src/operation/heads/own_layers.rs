@@ -1,4 +1,4 @@
-//! The fold of the layers that a plan commits. A long one goes on as a [job](super::commit_job).
+//! The fold of the layers that a plan commits. A long one goes on as a [job](crate::operation::heads::commit_job).
 
 use std::sync::Arc;
 use std::time::Duration;

@@ -50,7 +50,7 @@ pub struct PickRequest {
 
 /// A revert or a cherry-pick.
 #[derive(Debug)]
-pub(crate) struct Pick {
+pub struct Pick {
     request: PickRequest,
     direction: Direction,
     /// The picked commit. Resolved only once, because the expression may name the branch that is about to
@@ -59,11 +59,11 @@ pub(crate) struct Pick {
 }
 
 impl Pick {
-    pub(crate) fn revert(request: PickRequest) -> Self {
+    pub fn revert(request: PickRequest) -> Self {
         Self { request, direction: Direction::Revert, commit: OnceLock::new() }
     }
 
-    pub(crate) fn cherry_pick(request: PickRequest) -> Self {
+    pub fn cherry_pick(request: PickRequest) -> Self {
         Self { request, direction: Direction::CherryPick, commit: OnceLock::new() }
     }
 

@@ -2,7 +2,7 @@
 //!
 //! | word | meaning |
 //! |---|---|
-//! | step | one [`HeadUpdate`](super::head_update::HeadUpdate): each sees what the steps before it left |
+//! | step | one [`HeadUpdate`](crate::operation::heads::head_update::HeadUpdate): each sees what the steps before it left |
 //! | course | what is to become of one branch: from the record that was found to the one that is planned |
 //! | foreign | of a course: readers of the branch see something else after it, so it needs the fence and a clean branch |
 //!
@@ -43,9 +43,9 @@ use crate::view::snapshot_overlay::SnapshotOverlay;
 const FAR_WALKS: u32 = 16;
 
 /// Updates that are published together.
-pub(crate) struct Plan<'a> {
-    pub(crate) context: &'a Context,
-    pub(crate) draft: SnapshotOverlay,
+pub struct Plan<'a> {
+    pub context: &'a Context,
+    pub draft: SnapshotOverlay,
     /// Limits which of the branches' own layers are visible.
     pub(super) cut: Cut,
     /// The seal of the plan's only branch.
@@ -61,7 +61,7 @@ pub(crate) struct Plan<'a> {
     /// The cached ancestors of a branch's head.
     known: Option<KnownAncestors>,
     /// Other rows that change with the plan, by key, which is also the lock order.
-    pub(crate) rows: BTreeMap<Bytes, PlannedRow>,
+    pub rows: BTreeMap<Bytes, PlannedRow>,
     /// Entries for the change log, in order.
     pub(crate) log: Vec<PlannedMove>,
     /// What the checks of its steps leave behind.
@@ -98,7 +98,7 @@ pub(crate) struct PlannedTag {
 }
 
 /// A row that changes in the publishing transaction, such as that of an import that the plan ends.
-pub(crate) struct PlannedRow {
+pub struct PlannedRow {
     /// The subject of errors.
     pub(crate) subject: String,
     change: Box<RowChange>,
@@ -108,7 +108,7 @@ pub(crate) struct PlannedRow {
 type RowChange = dyn Fn(Option<&Bytes>) -> Option<Bytes> + Send + Sync;
 
 impl PlannedRow {
-    pub(crate) fn new(
+    pub fn new(
         subject: String,
         change: impl Fn(Option<&Bytes>) -> Option<Bytes> + Send + Sync + 'static,
     ) -> Self {
@@ -132,11 +132,11 @@ pub(crate) struct PlannedMove {
 
 /// The request and the repository of a step.
 #[derive(Clone, Copy)]
-pub(crate) struct StepContext<'a> {
-    pub(crate) repository: &'a RepositoryRecord,
+pub struct StepContext<'a> {
+    pub repository: &'a RepositoryRecord,
     pub(crate) by: &'a RequestContext,
     pub(crate) kind: ChangeKind,
-    pub(crate) scope: &'a dyn Scope,
+    pub scope: &'a dyn Scope,
     /// The limits on what the step changes. They are those of the scope, unless the step has lifted them.
     pub(crate) guard: Option<&'a dyn ChangeGuard>,
     pub(crate) expected: Option<&'a Expected>,
@@ -144,7 +144,7 @@ pub(crate) struct StepContext<'a> {
 
 /// The effect of a step on readers of a branch.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum ReaderView {
+pub enum ReaderView {
     /// The branch's own layers are folded into its base: readers see the same content.
     Unchanged,
     /// Readers see different content.
@@ -235,7 +235,7 @@ impl<'a> Plan<'a> {
     ///
     /// # Errors
     /// [`Code::DirtyBranch`](braid_types::Code::DirtyBranch).
-    pub(crate) async fn clean_branch(
+    pub async fn clean_branch(
         &mut self,
         repository: &RepositoryRecord,
         name: &BranchName,
@@ -301,12 +301,12 @@ impl<'a> Plan<'a> {
     }
 
     /// Returns the range store of a repository, including the ranges that this plan writes.
-    pub(crate) async fn ranges(&self, repository: &RepositoryRecord) -> Result<Arc<dyn RangeStore>> {
+    pub async fn ranges(&self, repository: &RepositoryRecord) -> Result<Arc<dyn RangeStore>> {
         self.uploads.ranges(self.context, repository).await
     }
 
     /// Moves a branch to a new commit whose first parent is its head.
-    pub(crate) async fn advance(
+    pub async fn advance(
         &mut self,
         step: StepContext<'_>,
         name: &BranchName,

@@ -6,6 +6,7 @@
 use std::sync::Arc;
 
 use braid_boxed::boxed;
+use braid_packs::STRATEGY_KEY;
 use braid_policy::PathFilter;
 use braid_tree::{RangeStore, Strategy, TreeId, has_prefixes, lookup};
 use braid_types::{
@@ -20,7 +21,7 @@ use crate::graph::Commits;
 use crate::guards::gc::refuse_expired;
 use crate::guards::resolution::resolve_source;
 use crate::model::choices::Choices;
-use crate::model::commit_text::{CommitText, STRATEGY_KEY};
+use crate::model::commit_text::CommitText;
 use crate::model::path_set::PathSet;
 use crate::model::table::DELTA_LOG;
 use crate::model::unit::{UNIT_FORMATS, UnitPatterns, directories_around};

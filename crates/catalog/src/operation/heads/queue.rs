@@ -42,19 +42,18 @@ use crate::ports::observer::Observer;
 use crate::scope::Scope;
 use branch_queue::{BranchQueue, QueueSlot};
 use request::HeadRequest;
-use under_way::InFlight;
-
 pub(crate) use request::Step;
+use under_way::InFlight;
 
 /// The queues of all branches in this process. Cheap to clone.
 #[derive(Clone)]
-pub(crate) struct BranchQueues {
+pub struct BranchQueues {
     context: Context,
     queues: Cache<BranchAddress, Arc<BranchQueue>>,
 }
 
 impl BranchQueues {
-    pub(crate) fn new(context: Context) -> Self {
+    pub fn new(context: Context) -> Self {
         let idle = Duration::from_secs(600);
         let queues = CacheBuilder::new(10_000).time_to_idle(idle).build();
         Self { context, queues }
@@ -72,7 +71,7 @@ impl BranchQueues {
     ///
     /// # Errors
     /// [`Code::Busy`] if the branch's queue is full.
-    pub(crate) async fn update(
+    pub async fn update(
         &self,
         scope: &dyn Scope,
         repository: &RepositoryName,

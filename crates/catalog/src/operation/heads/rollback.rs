@@ -39,14 +39,14 @@ pub struct RollbackRequest {
 
 /// A rollback, as a step of a plan.
 #[derive(Debug)]
-pub(crate) struct Rollback {
+pub struct Rollback {
     request: RollbackRequest,
     /// Resolved only once, because the expression may name the branch that is about to move.
     target: OnceLock<CommitId>,
 }
 
 impl Rollback {
-    pub(crate) fn new(request: RollbackRequest) -> Self {
+    pub fn new(request: RollbackRequest) -> Self {
         Self { request, target: OnceLock::new() }
     }
 

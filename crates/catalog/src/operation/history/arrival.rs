@@ -6,7 +6,7 @@
 use std::cmp::Reverse;
 
 use braid_boxed::boxed;
-use braid_packs::{Extent, Packs, PathSpan, Position, PrefixRow, Touch, version_of};
+use braid_packs::{Extent, Packs, PathSpan, Position, PrefixRow, STRATEGY_KEY, Touch, version_of};
 use braid_tree::{RangeStore, Record, key_after, lookup};
 use braid_types::{Code, Commit, CommitId, Entry, IdentityHasher, RefExpression, Result, Time, inline};
 use bytes::Bytes;
@@ -16,7 +16,7 @@ use crate::context::Context;
 use crate::graph::Commits;
 use crate::guards::gc::is_collected;
 use crate::guards::packed::open_packs;
-use crate::model::commit_text::{ORIGIN_KEY, STRATEGY_KEY};
+use crate::model::commit_text::ORIGIN_KEY;
 use crate::operation::history::witness_trees::load_witness_trees;
 use crate::ports::data_store::DataStore;
 use crate::record::RepositoryRecord;

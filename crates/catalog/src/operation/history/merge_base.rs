@@ -7,6 +7,7 @@ mod virtual_base;
 use braid_boxed::boxed;
 use braid_types::{Code, CommitId, Error, RefExpression, RepositoryName, Result};
 
+pub(crate) use self::virtual_base::{BaseBuilder, BaseRules, MergeBase, Settlement, is_disputed};
 use crate::context::Context;
 use crate::graph::Fork;
 use crate::guards::packed::{find_fork, find_merge_base};
@@ -15,8 +16,6 @@ use crate::record::{RepositoryRecord, RepositoryState};
 use crate::scope::Scope;
 use crate::transaction::load::load_repository;
 use crate::view::Reads;
-
-pub(crate) use self::virtual_base::{BaseBuilder, BaseRules, MergeBase, Settlement, is_disputed};
 
 /// Returns the commits that two expressions name, and a best common ancestor of them.
 ///
@@ -39,7 +38,7 @@ pub async fn get_merge_base(
 }
 
 /// Returns the fork of two commits that share history.
-pub(crate) async fn find_shared_fork(
+pub async fn find_shared_fork(
     context: &Context,
     reads: &dyn Reads,
     repository: &RepositoryRecord,
@@ -52,7 +51,7 @@ pub(crate) async fn find_shared_fork(
 }
 
 /// Returns a builder of bases for a request that changes nothing.
-pub(crate) async fn create_base_builder<'a>(
+pub async fn create_base_builder<'a>(
     context: &'a Context,
     reads: &'a dyn Reads,
     repository: &'a RepositoryRecord,

@@ -54,7 +54,7 @@ pub fn pack_commits(
 }
 
 /// Like [`pack_commits`](pack_commits). Afterwards the packs need no tree of these commits, nor of any in quarantine.
-pub(crate) fn pack_before_expiry(
+pub fn pack_before_expiry(
     context: &Context,
     name: RepositoryName,
     rebuild: bool,
@@ -85,7 +85,7 @@ pub async fn pack_due(context: &Context) -> Result<bool> {
 
 /// Rewrites the packs without the entries that only these collected commits have. Returns `false` if another
 /// builder came first.
-pub(crate) async fn shrink_packs(
+pub async fn shrink_packs(
     context: &Context,
     repository: &RepositoryRecord,
     collected: &HashSet<CommitId>,

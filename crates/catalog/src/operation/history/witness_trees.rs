@@ -11,14 +11,11 @@ use bytes::Bytes;
 use crate::context::Context;
 use crate::record::RepositoryRecord;
 
-pub(crate) struct WitnessTrees(pub(crate) Arc<dyn RangeStore>);
+pub struct WitnessTrees(pub Arc<dyn RangeStore>);
 
 struct Reader(TreeCursor);
 
-pub(crate) async fn load_witness_trees(
-    context: &Context,
-    repository: &RepositoryRecord,
-) -> Result<WitnessTrees> {
+pub async fn load_witness_trees(context: &Context, repository: &RepositoryRecord) -> Result<WitnessTrees> {
     context.ranges(repository).await.map(WitnessTrees)
 }
 

@@ -58,7 +58,7 @@ pub(super) async fn prefers_deltas(
 /// Replaces the staged layers among the sealed ones of `branch`, which `snapshot` has. Stops at layers that the
 /// branch has lost, and returns whether it replaced any.
 #[boxed]
-pub(crate) async fn compact_layers(
+pub async fn compact_layers(
     context: &Context,
     repository: &RepositoryRecord,
     name: &BranchName,

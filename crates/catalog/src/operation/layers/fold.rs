@@ -16,8 +16,8 @@ use crate::view::{FoldPlan, View};
 
 /// The result of folding a branch's sealed layers.
 #[derive(Debug, Clone, Copy)]
-pub(crate) struct FoldedLayers {
-    pub(crate) tree: TreeId,
+pub struct FoldedLayers {
+    pub tree: TreeId,
     /// Whether the fold itself showed that the content differs from the branch's base. If not, only a diff can tell.
     pub(crate) is_known_to_differ: bool,
 }
@@ -28,7 +28,7 @@ pub(crate) struct FoldedLayers {
 /// [`braid_types::Code::InvalidPath`] names a path that moves made too long. [`braid_types::Code::SnapshotExpired`] means
 /// that the branch has lost a layer.
 #[boxed]
-pub(crate) async fn fold_layers(
+pub async fn fold_layers(
     context: &Context,
     ranges: &Arc<dyn RangeStore>,
     repository: &RepositoryRecord,

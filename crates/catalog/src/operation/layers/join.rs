@@ -76,7 +76,7 @@ pub(crate) async fn make_room(context: &Context, at: &BranchAddress) -> bool {
 
 /// Joins layers above those of the commit job, or above the `spared` oldest ones if there is no job.
 #[boxed]
-pub(crate) async fn join_layers(context: &Context, at: &BranchAddress, spared: usize) -> Result<bool> {
+pub async fn join_layers(context: &Context, at: &BranchAddress, spared: usize) -> Result<bool> {
     let name = &at.branch;
     let snapshot = context.snapshot().await?;
     let repository = load_writable(context, &snapshot, &at.repository).await?;

@@ -15,7 +15,7 @@ use crate::transaction::whole_fence::hold_branch;
 
 /// Seals the open layer of a branch if anything is staged in it. Afterwards, everything that was acknowledged
 /// before the call is in a sealed layer or in the base.
-pub(crate) async fn seal_branch(
+pub async fn seal_branch(
     context: &Context,
     repository: &RepositoryRecord,
     branch: &BranchName,
@@ -81,6 +81,6 @@ pub(crate) fn seal_open_layer(
     record
 }
 
-pub(crate) fn create_sealed_layer(context: &Context, layer: Layer) -> SealedLayer {
+pub fn create_sealed_layer(context: &Context, layer: Layer) -> SealedLayer {
     SealedLayer::new(LayerId::random(context.random()), layer)
 }

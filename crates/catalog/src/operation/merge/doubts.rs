@@ -1,7 +1,7 @@
 //! The doubts of a merge: paths at which the plain three-way result may not be what the user wants.
 //!
 //! A doubt is a guess. Nothing in the trees tells a move from a copy and a deletion, or a rewrite from unrelated changes. So a
-//! doubt only refuses a merge or warns of it, as [`Rules::overrules_doubt`](super::sides::Rules::overrules_doubt) decides.
+//! doubt only refuses a merge or warns of it, as [`Rules::overrules_doubt`](crate::operation::merge::sides::Rules::overrules_doubt) decides.
 
 pub(super) mod hidden_directories;
 pub(super) mod moves;

@@ -10,8 +10,8 @@ use braid_boxed::boxed;
 use braid_tree::Conflict;
 use braid_types::Result;
 
-pub(super) use self::changes::Dispute;
-pub(super) use self::search::{Unit, UnitSearch};
+pub(crate) use self::changes::Dispute;
+pub(crate) use self::search::{Unit, UnitSearch};
 use super::sides::{MergeSite, Rules, Sides};
 use super::tables::TableDecisions;
 use crate::ports::table_merge::FirstParents;

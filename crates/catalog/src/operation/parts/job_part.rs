@@ -10,7 +10,7 @@ use crate::operation::parts::find_able_workers;
 ///
 /// The tags follow those of the tasks for trees. A process refuses a tag that it does not know.
 #[derive(Clone, PartialEq, prost::Oneof)]
-pub(crate) enum JobPart {
+pub enum JobPart {
     #[prost(bytes = "bytes", tag = "11")]
     Gc(Bytes),
     #[prost(bytes = "bytes", tag = "12")]
@@ -25,18 +25,18 @@ struct JobPartMessage {
 
 impl JobPart {
     /// Returns `None` for any other task.
-    pub(crate) fn of_task(task: &Bytes) -> Option<Self> {
+    pub fn of_task(task: &Bytes) -> Option<Self> {
         JobPartMessage::decode(task.clone()).ok()?.part
     }
 }
 
 /// Returns how many parts of a job the workers should have at once; 0 without workers.
-pub(crate) fn count_worker_slots(context: &Context) -> usize {
+pub fn count_worker_slots(context: &Context) -> usize {
     context.part_workers().map_or(0, |workers| workers.parts())
 }
 
 /// Has a worker compute a part. Returns `None` if none did, and the caller then computes it itself.
-pub(crate) async fn compute_on_worker(context: &Context, part: JobPart) -> Option<Bytes> {
+pub async fn compute_on_worker(context: &Context, part: JobPart) -> Option<Bytes> {
     let task = JobPartMessage { part: Some(part) }.encode_to_vec();
     find_able_workers(context)?.compute(task.into()).await.ok()
 }

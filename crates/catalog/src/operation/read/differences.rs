@@ -4,15 +4,13 @@ use std::sync::Arc;
 
 use braid_kv::Snapshot;
 use braid_policy::{Coverage, PathFilter, PathScan};
-use braid_tree::DirectoryQuery;
-use braid_tree::{Difference, DifferenceKind, DirectoryDiff, Record};
+use braid_tree::{Difference, DifferenceKind, DirectoryDiff, DirectoryQuery, Record};
 use braid_types::{ObjectPath, PathPrefix, PrefixChanges, Result};
 use bytes::Bytes;
 
 use super::staged_diff::StagedDiff;
 use crate::operation::parts::diff::DiffTrees;
-use crate::view::Object;
-use crate::view::{Stack, View};
+use crate::view::{Object, Stack, View};
 
 /// Filter and grouping of a diff.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]

@@ -1,7 +1,7 @@
 //! Opening a ref for a read of its objects, in at most one round trip if this process has read it before.
 //!
 //! Under a [lease](crate::context::read_lease), a full commit id or a tag needs no request, and a branch needs no repository row.
-//! The row of a branch always comes from a state that was read after the reader arrived. Readers of a [clean one](super::clean_branch) share that.
+//! The row of a branch always comes from a state that was read after the reader arrived. Readers of a [clean one](crate::operation::read::clean_branch) share that.
 //!
 //! A local store has no round trips to save. There, a ref whose rows are unchanged is [not decoded again](crate::context::opened_refs).
 
@@ -178,7 +178,7 @@ pub(super) async fn open_streamed_ref(
 }
 
 /// Returns the view for object reads at `reference`.
-pub(crate) async fn open_view(
+pub async fn open_view(
     context: &Context,
     scope: &dyn Scope,
     snapshot: &Arc<dyn Snapshot>,

@@ -46,7 +46,7 @@ pub struct BranchInfo {
 
 /// A condition for [expiring](expire_branch) a branch.
 #[boxed]
-pub(crate) trait ExpiryCondition: Sync {
+pub trait ExpiryCondition: Sync {
     /// Runs in the deleting transaction, which holds the branch's row and fence. An error keeps the branch.
     async fn check(
         &self,
@@ -122,7 +122,7 @@ pub async fn delete_branch(
 /// # Errors
 /// [`Code::ProtectedBranch`], [`Code::DirtyBranch`] and the error of the condition.
 #[boxed]
-pub(crate) async fn expire_branch(
+pub async fn expire_branch(
     context: &Context,
     repository: &RepositoryName,
     name: &BranchName,

@@ -86,11 +86,7 @@ pub async fn create_repository(
 
 /// Rejects a namespace whose folders another repository uses, by Express data or fast copies. Returns the keys that
 /// such repositories would have.
-pub(crate) async fn refuse_overlap(
-    context: &Context,
-    reads: &dyn Reads,
-    namespace: &str,
-) -> Result<Vec<Bytes>> {
+pub async fn refuse_overlap(context: &Context, reads: &dyn Reads, namespace: &str) -> Result<Vec<Bytes>> {
     let mut keys = Vec::new();
     for other in context.parts.storage.overlapping(namespace)? {
         let key = record::repository::namespace_key(&other);
@@ -106,7 +102,7 @@ pub(crate) async fn refuse_overlap(
 }
 
 /// Returns the record of a new repository with the default settings.
-pub(crate) fn build_repository_record(
+pub fn build_repository_record(
     context: &Context,
     id: RepositoryId,
     name: RepositoryName,
@@ -418,7 +414,7 @@ pub struct DeleteIf {
 }
 
 /// Refuses to delete a read-only repository, or its data, without `force`.
-pub(crate) fn refuse_read_only(repository: &RepositoryRecord, force: bool) -> Result<()> {
+pub fn refuse_read_only(repository: &RepositoryRecord, force: bool) -> Result<()> {
     if force || repository.state != RepositoryState::ReadOnly {
         return Ok(());
     }
@@ -441,7 +437,7 @@ async fn require_emptied(reads: &dyn Reads, repository: &RepositoryRecord) -> Re
 }
 
 /// Rejects a repository name or a storage namespace that is already in use.
-pub(crate) async fn refuse_taken(reads: &dyn Reads, name: &RepositoryName, namespace: &str) -> Result<()> {
+pub async fn refuse_taken(reads: &dyn Reads, name: &RepositoryName, namespace: &str) -> Result<()> {
     if reads.get(&record::repository::key(name)).await?.is_some() {
         let message = format!("repository '{name}' already exists");
         return Err(Error::new(Code::RepositoryExists, name.as_str(), message));
@@ -468,7 +464,7 @@ async fn refuse_inside_files(reads: &dyn Reads, namespace: &str) -> Result<()> {
     Ok(())
 }
 
-pub(crate) fn check_namespace(namespace: &str) -> Result<()> {
+pub fn check_namespace(namespace: &str) -> Result<()> {
     if namespace.is_empty() || namespace.len() > limits::STORAGE_NAMESPACE_BYTES {
         let message = format!(
             "a storage namespace must have 1 to {} bytes, not {}",

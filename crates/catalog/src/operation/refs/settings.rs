@@ -293,12 +293,7 @@ fn store_retention(
 }
 
 /// Logs the change of a setting. Locks the repository, so that the row cannot outlive it.
-pub(crate) fn log_setting(
-    context: &Context,
-    txn: &mut Write,
-    repository: &RepositoryRecord,
-    request: &Request<'_>,
-) {
+pub fn log_setting(context: &Context, txn: &mut Write, repository: &RepositoryRecord, request: &Request<'_>) {
     txn.lock(record::repository::key(&repository.name));
     log_change(context, txn, repository, request);
 }
@@ -337,7 +332,7 @@ fn refuse_other_revision(record: &RepositoryRecord, expected: Option<&str>) -> R
 }
 
 /// Returns the error for a setting that is not what a request expects. `what` is a plural.
-pub(crate) fn changed_meanwhile(name: &RepositoryName, what: &str) -> Error {
+pub fn changed_meanwhile(name: &RepositoryName, what: &str) -> Error {
     let message = format!("the {what} of repository '{name}' have changed since they were read");
     Error::new(Code::PreconditionFailed, name.as_str(), message).with_reason(Reason::RevisionChanged)
 }

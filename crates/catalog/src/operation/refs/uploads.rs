@@ -129,7 +129,7 @@ async fn read_upload(context: &Context, reads: &dyn Reads, name: UploadName<'_>)
     Ok(FoundUpload { repository, place, record, has_branch: rows[1].is_some() })
 }
 
-/// Refuses what [`check_upload`](crate::operation::refs::repositories::check_upload) would have when the upload was found. It reads only to word a refusal.
+/// Refuses what [`check_upload`](crate::check_upload) would have when the upload was found. It reads only to word a refusal.
 #[boxed]
 pub async fn check_destination(
     context: &Context,

@@ -1,6 +1,6 @@
 //! Staging of puts and deletes in open layers. Each job goes through load, [mod@decide], write and commit.
 
-mod condition;
+pub(crate) mod condition;
 mod decide;
 mod file_names;
 mod files;
@@ -28,8 +28,7 @@ use crate::model::request_context::RequestContext;
 use crate::record::RepositoryRecord;
 use crate::record::upload::note;
 use crate::scope::Scope;
-
-pub use condition::Condition;
+pub(crate) use condition::Condition;
 pub(crate) use decide::Step;
 pub(crate) use group::GroupCommits;
 pub(crate) use job::{Job, OnBranch, PathCondition};
@@ -59,7 +58,7 @@ pub enum StagedOperation {
         checksums: Bytes,
         /// The time until which the upload can be linked; the same in each link of it. `None` if no caller can link it again.
         expires: Option<Time>,
-        /// The token that was [open](crate::operation::refs::repositories::check_upload_to_layer) when the upload was issued; the same in each link of it.
+        /// The token that was [open](crate::check_upload_to_layer) when the upload was issued; the same in each link of it.
         issued_under: Option<StagingToken>,
         /// Whether it may be linked again once the path has no object.
         restores: bool,

@@ -15,17 +15,17 @@ use crate::view::View;
 
 /// The state of a branch that a change is decided on.
 #[derive(Clone)]
-pub(crate) struct BranchSnapshot<'a> {
-    pub(crate) context: &'a Context,
-    pub(crate) repository: RepositoryRecord,
-    pub(crate) branch: BranchRecord,
-    pub(crate) view: View,
-    pub(crate) snapshot: Arc<dyn Snapshot>,
+pub struct BranchSnapshot<'a> {
+    pub context: &'a Context,
+    pub repository: RepositoryRecord,
+    pub branch: BranchRecord,
+    pub view: View,
+    pub snapshot: Arc<dyn Snapshot>,
 }
 
 /// The effect of a structural change on the branch.
 #[derive(Debug)]
-pub(crate) enum Decision {
+pub enum Decision {
     /// Nothing changes.
     Nothing,
     /// Sets or removes these paths.
@@ -38,7 +38,7 @@ pub(crate) enum Decision {
 
 /// A change of a branch's structure.
 #[boxed]
-pub(crate) trait StructuralChange: Send + Sync {
+pub trait StructuralChange: Send + Sync {
     /// Decides what to do. Writes nothing; may be called again on another state.
     async fn decide(&self, scene: &BranchSnapshot<'_>) -> Result<Decision>;
 

@@ -28,8 +28,8 @@ struct Graft<'a> {
 }
 
 /// Gives directories and objects the content of the branch's head. None of them is in another.
-struct Restoration<'a> {
-    scope: &'a dyn Scope,
+pub(crate) struct Restoration<'a> {
+    pub scope: &'a dyn Scope,
     branch: &'a BranchName,
     prefixes: &'a [PathPrefix],
     objects: &'a [ObjectPath],
@@ -132,7 +132,7 @@ impl StructuralChange for Graft<'_> {
 }
 
 /// Returns the layer for a graft. Grafting the empty tree empties the prefix.
-pub(crate) fn layer(prefix: &PathPrefix, tree: TreeId) -> Layer {
+pub fn layer(prefix: &PathPrefix, tree: TreeId) -> Layer {
     match tree {
         Some(tree) => Layer::Grafted { prefix: prefix.clone(), tree },
         None => Layer::Erased(prefix.clone()),

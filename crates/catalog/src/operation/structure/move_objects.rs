@@ -80,7 +80,7 @@ impl MoveDirectory {
 }
 
 /// Rejects a prefix that is not a directory name.
-pub(crate) fn check_directory(prefix: &PathPrefix) -> Result<()> {
+pub fn check_directory(prefix: &PathPrefix) -> Result<()> {
     if prefix.as_str().ends_with('/') {
         return Ok(());
     }

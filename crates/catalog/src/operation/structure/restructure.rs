@@ -59,7 +59,7 @@ struct Group<'a> {
 }
 
 /// Applies a change to a branch in a transaction of its own. Returns whether anything changed.
-pub(crate) async fn restructure(
+pub async fn restructure(
     context: &Context,
     repository: &RepositoryName,
     branch: &BranchName,
@@ -100,7 +100,7 @@ pub(super) async fn restructure_all(
 }
 
 /// Reads the newest state of a branch.
-pub(crate) async fn read_newest_branch<'a>(
+pub async fn read_newest_branch<'a>(
     context: &'a Context,
     repository: &RepositoryName,
     branch: &BranchName,

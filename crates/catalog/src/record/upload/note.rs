@@ -15,8 +15,8 @@ use bytes::Bytes;
 use prost::Message;
 
 use crate::record::key::{self, Table};
-use crate::record::value::Row;
-use crate::record::{staged, value};
+use crate::record::staged;
+use crate::record::value::{self, Row};
 
 const WHAT: &str = "note on an upload";
 const LINKED: u8 = 0;

@@ -3,50 +3,13 @@
 use std::sync::atomic::Ordering;
 
 use braid_policy::PathFilter;
+use braid_tree::Strategy;
+use braid_types::DiffMode;
 
-use crate::features::checks::trees::merge_base_files;
-use crate::operation::history::log::list_commits_between;
 use crate::operation::read::diff::diff_lookups;
-use crate::operation::refs::repositories::get_repository;
 use crate::scope::SystemScope;
-use crate::tests::lake::*;
-use crate::{DiffMode, Strategy};
-
-/// Each job adds a file among many, and is merged into `staging` and into `main`. `staging` then deletes those files.
-async fn promoted(jobs: usize) -> Lake {
-    let lake = Lake::new().await;
-    lake.fill("main", "f", 60).await;
-    let root = lake.commit("main").await.to_hex();
-    lake.branch("staging", "main").await;
-    let files: Vec<_> = (0..jobs).map(|job| format!("f{:02}-{job}", job % 60)).collect();
-    for file in &files {
-        lake.branch(file, &root).await;
-        lake.edit(file, &[&format!("{file}=1")]).await;
-        lake.merge(file, "staging").await;
-        lake.merge(file, "main").await;
-    }
-    lake.edit("staging", &files.iter().map(String::as_str).collect::<Vec<_>>()).await;
-    lake
-}
-
-#[tokio::test]
-async fn deletions_arrive_although_each_base_lacks_one_of_the_files() {
-    for is_packed in [false, true] {
-        let lake = promoted(2).await;
-        let lake = if is_packed { lake.packed().await } else { lake };
-        assert_eq!(lake.diff("main", "staging", DiffMode::ThreeDot).await, ["-f00-0", "-f01-1"]);
-        let repository = get_repository(&lake.catalog, &repo()).await.unwrap();
-        let [main, staging] = [lake.branch_head("main").await, lake.branch_head("staging").await];
-        let base = merge_base_files(&lake.catalog, &repository, main, staging).await.unwrap();
-        assert_eq!(base.usage("").await.unwrap().entries, 62);
-        assert_eq!(
-            list_commits_between(&lake.catalog, &repository, [main, staging], 9).await.unwrap().len(),
-            3
-        );
-        lake.merge("staging", "main").await;
-        assert_eq!(lake.restarted().content("main").await, lake.content("staging").await);
-    }
-}
+use crate::testing::lake::*;
+use crate::testing::merge_history::bases::promoted;
 
 #[tokio::test]
 async fn a_path_about_which_the_bases_disagree_conflicts_unless_the_sides_agree() {

@@ -4,16 +4,16 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use braid_test_inputs::{is_full_run, number, short_or_full};
-use braid_types::SeededRandom;
+use braid_tree::Strategy;
+use braid_types::{Result, SeededRandom};
 
-use super::Dice;
-use crate::Strategy;
 use crate::operation::refs::repositories::get_repository;
 use crate::scope::SystemScope;
-use crate::tests::backend::Backend;
-use crate::tests::lake::*;
-use crate::tests::observer::Recorder;
-use crate::tests::world::RemoteRanges;
+use crate::testing::backend::Backend;
+use crate::testing::lake::*;
+use crate::testing::merge_history::Dice;
+use crate::testing::observer::Recorder;
+use crate::testing::world::remote_ranges::RemoteRanges;
 
 /// Number of files in a directory of many ranges.
 const FILES: usize = 70;
@@ -121,8 +121,8 @@ async fn a_rollback_asks_about_the_tables_in_a_gap() {
     let (mut lake, recorder) = (Lake::new().await, Arc::new(Recorder::default()));
     lake.catalog = lake.catalog_with(|parts| parts.tables = Some(recorder.clone()));
     let roll_back = async |target: &str| {
-        let text = crate::CommitText::new("tester", "");
-        let request = crate::RollbackRequest {
+        let text = crate::model::commit_text::CommitText::new("tester", "");
+        let request = crate::operation::heads::rollback::RollbackRequest {
             branch: branch("main"),
             target: expr(target),
             text,

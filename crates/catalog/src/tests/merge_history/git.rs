@@ -8,12 +8,14 @@ use std::process::{Command, Stdio};
 use std::time::Duration;
 
 use braid_test_inputs::number;
-use braid_types::{Code, CommitId, Result, SeededRandom};
+use braid_tree::Strategy;
+use braid_types::{Code, CommitId, DiffMode, Result, SeededRandom};
 
-use super::Dice;
+use crate::operation::heads::merge::MergeRequest;
+use crate::operation::heads::pick::PickRequest;
 use crate::scope::SystemScope;
-use crate::tests::lake::*;
-use crate::{DiffMode, MergeRequest, PickRequest, Strategy};
+use crate::testing::lake::*;
+use crate::testing::merge_history::Dice;
 
 const LONG_LIVED: [&str; 3] = ["main", "staging", "dev"];
 const STEPS: usize = 70;

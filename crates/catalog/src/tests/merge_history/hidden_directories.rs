@@ -1,9 +1,11 @@
 //! Merges of a file with a directory of its name.
 
+use braid_tree::{Side as MergeSide, Strategy};
+
+use crate::operation::heads::merge::MergeRequest;
 use crate::scope::SystemScope;
-use crate::tests::choosing::choices;
-use crate::tests::lake::*;
-use crate::{MergeRequest, MergeSide, Strategy};
+use crate::testing::choosing::choices;
+use crate::testing::lake::*;
 
 const FILE: [&str; 1] = ["sales"];
 const DIRECTORY: [&str; 2] = ["sales/1", "sales/a/2"];

@@ -1,11 +1,11 @@
 //! Merging again after a squash or a cherry-pick.
 
-use braid_types::Code;
+use braid_tree::Strategy;
+use braid_types::{Code, DiffMode};
 
 use crate::operation::read::stat::load_created_commit;
 use crate::scope::SystemScope;
-use crate::tests::lake::*;
-use crate::{DiffMode, Strategy};
+use crate::testing::lake::*;
 
 /// `job` has added two files in two commits.
 async fn with_job() -> Lake {

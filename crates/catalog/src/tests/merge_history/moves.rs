@@ -3,15 +3,18 @@
 use std::collections::BTreeMap;
 
 use braid_policy::{Action, Rights};
+use braid_tree::{Side as MergeSide, Strategy};
 use braid_types::{Code, CommitId, Entry, MOVES_KEY, SeededRandom, Time, inline};
 
-use super::Dice;
+use crate::operation::heads::merge::MergeRequest;
 use crate::operation::merge::warnings::load_merge_warnings;
 use crate::operation::read::stat::load_created_commit;
+use crate::operation::staging::stage::StagedOperation;
+use crate::operation::staging::stage::condition::Condition;
 use crate::scope::SystemScope;
-use crate::tests::choosing::choices;
-use crate::tests::lake::*;
-use crate::{Condition, MergeRequest, MergeSide, StagedOperation, Strategy};
+use crate::testing::choosing::choices;
+use crate::testing::lake::*;
+use crate::testing::merge_history::Dice;
 
 /// The branch `tidy` has moved `raw/` to `bronze/`.
 async fn tidied() -> Lake {

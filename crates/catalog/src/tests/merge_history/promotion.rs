@@ -1,64 +1,12 @@
 //! Promoting one directory.
 
-use braid_types::{Code, CommitId, Result};
+use braid_tree::Strategy;
+use braid_types::Code;
 
-use crate::features::preview::prepare_preview;
-use crate::operation::read::stat::load_created_commit;
+use crate::operation::heads::promote::PromoteRequest;
 use crate::scope::SystemScope;
-use crate::tests::lake::*;
-use crate::{CommitText, Preview, PromoteRequest, Strategy};
-
-fn request(source: &str, at: &str) -> PromoteRequest {
-    let text = CommitText::new("tester", "");
-    PromoteRequest {
-        source: expr(source),
-        destination: branch("main"),
-        path: path(at),
-        text,
-        allow_empty: false,
-    }
-}
-
-impl Lake {
-    /// Promotes a path to `main`.
-    pub(in crate::tests) async fn promote(&self, source: &str, at: &str) -> Result<CommitId> {
-        self.catalog.promote(&SystemScope, &repo(), &request(source, at), &self.by()).await
-    }
-}
-
-/// Both branches have changed `t/` and something else.
-async fn diverged() -> Lake {
-    let lake = Lake::new().await;
-    lake.edit("main", &["t/old=0", "t/both=0", "t2/a=0"]).await;
-    lake.branch("job", "main").await;
-    lake.edit("main", &["t/own=1", "t/both=1", "u=1"]).await;
-    lake.edit("job", &["t/old", "t/both=2", "t/sub/new=2", "t2/a=2"]).await;
-    lake
-}
-
-#[tokio::test]
-async fn the_destination_gets_exactly_the_directory_of_the_source_in_one_commit() {
-    for at in ["t", "t/"] {
-        let lake = diverged().await;
-        let head = lake.branch_head("main").await;
-        let preview = prepare_preview(
-            &lake.catalog,
-            &SystemScope,
-            &repo(),
-            Preview::Promote(request("job", at)),
-            &lake.by(),
-        )
-        .await
-        .unwrap();
-        let made = lake.promote("job", at).await.unwrap();
-        assert_eq!(lake.files("main").await, ["t/both=2", "t/sub/new=2", "t2/a=0", "u=1"]);
-        assert_eq!(lake.content(&preview.to_hex()).await, lake.content("main").await);
-        assert_eq!(load_created_commit(&lake.catalog, &repo(), made).await.unwrap().parents, [head]);
-        assert_eq!(lake.promote("job", at).await.unwrap_err().code(), Code::NothingToMerge);
-        lake.merge("job", "main").await;
-        assert_eq!(lake.files("main").await, ["t/both=2", "t/sub/new=2", "t2/a=2", "u=1"]);
-    }
-}
+use crate::testing::lake::*;
+use crate::testing::merge_history::promotion::{diverged, request};
 
 #[tokio::test]
 async fn a_promoted_file_that_the_source_deletes_does_not_stay_unnoticed() {

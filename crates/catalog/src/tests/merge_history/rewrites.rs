@@ -1,9 +1,11 @@
 //! Two rewrites of one partition.
 
+use braid_tree::{Side as MergeSide, Strategy};
+
+use crate::operation::heads::merge::MergeRequest;
 use crate::scope::SystemScope;
-use crate::tests::choosing::choices;
-use crate::tests::lake::*;
-use crate::{MergeRequest, MergeSide, Strategy};
+use crate::testing::choosing::choices;
+use crate::testing::lake::*;
 
 async fn diverged(base: &[&str], ours: &[&str], theirs: &[&str]) -> Lake {
     let lake = Lake::new().await;

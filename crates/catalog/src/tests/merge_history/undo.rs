@@ -4,54 +4,16 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use braid_test_inputs::{number, short_or_full};
+use braid_tree::Strategy;
 use braid_types::{Code, CommitId, SeededRandom};
 
-use super::Dice;
-use crate::operation::read::stat::load_created_commit;
+use crate::operation::heads::merge::MergeRequest;
+use crate::operation::heads::pick::PickRequest;
 use crate::scope::SystemScope;
-use crate::tests::backend::Backend;
-use crate::tests::lake::*;
-use crate::{CommitText, MergeRequest, PickRequest, RollbackRequest, Strategy};
-
-/// The ways to take a branch back to an earlier commit.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(in crate::tests) enum Undo {
-    Revert,
-    Reset,
-    Rollback,
-}
-
-impl Undo {
-    pub(in crate::tests) const ALL: [Self; 3] = [Self::Revert, Self::Reset, Self::Rollback];
-}
-
-impl Lake {
-    /// Takes a branch back. Reverts cannot reach a commit that a reset has dropped, so a rollback does.
-    pub(in crate::tests) async fn undo(&self, how: Undo, on: &str, to: CommitId) {
-        self.world.clock.advance(Duration::from_secs(1));
-        let (mut line, mut next) = (Vec::new(), Some(self.branch_head(on).await));
-        while let Some(id) = next.filter(|id| *id != to) {
-            line.push(id);
-            next = load_created_commit(&self.catalog, &repo(), id).await.unwrap().parents.first().copied();
-        }
-        match how {
-            Undo::Reset => self.move_back(on, &to.to_hex()).await,
-            Undo::Revert if next.is_some() => {
-                for id in line {
-                    let request = self.pick_request(on, &id.to_hex());
-                    let request = PickRequest { allow_empty: true, parent_number: 1, ..request };
-                    self.catalog.revert(&SystemScope, &repo(), &request, &self.by()).await.unwrap();
-                }
-            }
-            _ => {
-                let (target, text) = (expr(&to.to_hex()), CommitText::new("tester", ""));
-                let request =
-                    RollbackRequest { branch: branch(on), target, text, strategy: Strategy::Refuse };
-                self.catalog.rollback(&SystemScope, &repo(), &request, &self.by()).await.unwrap();
-            }
-        }
-    }
-}
+use crate::testing::backend::Backend;
+use crate::testing::lake::*;
+use crate::testing::merge_history::Dice;
+use crate::testing::merge_history::undo::Undo;
 
 /// Returns a lake whose `job` has added two files, and the head of `main`.
 async fn loaded() -> (Lake, CommitId) {

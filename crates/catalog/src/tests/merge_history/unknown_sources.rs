@@ -3,12 +3,13 @@
 use std::time::Duration;
 
 use braid_packs::Link;
+use braid_tree::Strategy;
 use braid_types::CommitId;
 
+use crate::operation::heads::pick::PickRequest;
 use crate::operation::read::stat::load_created_commit;
 use crate::scope::SystemScope;
-use crate::tests::lake::*;
-use crate::{PickRequest, Strategy};
+use crate::testing::lake::*;
 
 /// `job` has added two files, and `main` has a squash of that. Returns the squash.
 async fn squashed() -> (Lake, CommitId) {

@@ -4,17 +4,18 @@ use std::cmp::Reverse;
 use std::collections::{BTreeSet, HashMap};
 use std::sync::Arc;
 
+use braid_tree::Strategy;
 use braid_types::{Code, Commit, CommitId, Random, SeededRandom};
 use futures::TryStreamExt;
 
 use super::{log, log_of, new_lake, pack};
 use crate::operation::history::blame::blame;
 use crate::operation::history::containing::find_commits_containing;
+use crate::operation::history::log::LogRequest;
 use crate::operation::history::merge_base::get_merge_base;
 use crate::operation::read::stat::get_commit_at;
 use crate::scope::SystemScope;
-use crate::tests::lake::{Content, Lake, expr, prefix, repo};
-use crate::{LogRequest, Strategy};
+use crate::testing::lake::{Content, Lake, expr, prefix, repo};
 
 const BRANCHES: [&str; 3] = ["main", "one", "two"];
 const PATHS: [&str; 6] = ["a", "d/a", "d/b", "d/c", "d0", "e/a"];

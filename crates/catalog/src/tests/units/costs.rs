@@ -2,7 +2,8 @@
 
 use std::sync::atomic::Ordering;
 
-use super::*;
+use crate::testing::lake::*;
+use crate::testing::units::{LANCE, forked, lake};
 
 /// Returns a lake with large folders wherever a log could be, in which both sides have added a file to `d/`.
 async fn with_lookalikes(files: usize) -> Lake {

@@ -1,11 +1,13 @@
 //! Random changes to tables among many ranges, judged by a model that compares whole directories.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
+use braid_tree::Strategy;
 use braid_types::SeededRandom;
 
-use super::*;
-use crate::tests::merge_history::Dice;
+use crate::testing::lake::*;
+use crate::testing::merge_history::Dice;
+use crate::testing::units::{FORMATS, lake};
 
 /// A directory for each of the [`FORMATS`], and two that are no units.
 const DIRECTORIES: [&str; 7] = ["a/h/", "a/i/", "l/", "p/q/r/", "z.zarr/", "a/plain/", "m/"];

@@ -1,7 +1,7 @@
 //! Reading the commits of a long walk in batches.
 //!
 //! A walk learns of a commit only from its child, which would cost a round trip for each. So after a few reads, each further one also
-//! fetches the commits that are [guessed](super::guesses) to follow. Their rows wait here, and are verified and cached only when the walk
+//! fetches the commits that are [guessed](crate::transaction::commits::guesses) to follow. Their rows wait here, and are verified and cached only when the walk
 //! asks for them. A wrong guess therefore changes no result, and evicts nothing from the cache.
 
 use std::collections::{HashMap, HashSet, VecDeque};

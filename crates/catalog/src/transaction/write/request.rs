@@ -17,19 +17,19 @@ use crate::view::Reads;
 
 /// A request with the fingerprint of its content.
 #[derive(Debug)]
-pub(crate) struct Request<'a> {
+pub struct Request<'a> {
     by: &'a RequestContext,
     fingerprint: [u8; 32],
 }
 
 impl RequestContext {
     /// Creates the request for `operation` with these arguments.
-    pub(crate) fn of<'a>(&'a self, operation: &str, arguments: &[&str]) -> Request<'a> {
+    pub fn of<'a>(&'a self, operation: &str, arguments: &[&str]) -> Request<'a> {
         self.with(IdentityHasher::new().string(operation).strings(arguments))
     }
 
     /// Creates the request whose content was fed to `hasher`.
-    pub(crate) fn with(&self, hasher: IdentityHasher) -> Request<'_> {
+    pub fn with(&self, hasher: IdentityHasher) -> Request<'_> {
         self.with_fingerprint(hasher.finish())
     }
 
@@ -69,7 +69,7 @@ impl Request<'_> {
     ///
     /// # Errors
     /// [`Code::RequestIdReused`] if its id was used for another request.
-    pub(crate) async fn replay(&self, context: &Context, reads: &dyn Reads) -> Result<Option<Answer>> {
+    pub async fn replay(&self, context: &Context, reads: &dyn Reads) -> Result<Option<Answer>> {
         let answer = self.replayed(context, self.by.read_result(reads).await?.as_ref())?;
         if answer.is_some() {
             context.confirm_outcome().await?;
@@ -97,7 +97,7 @@ impl Request<'_> {
 
     /// Writes the result in the transaction that does the work. The put conflicts with any other attempt of
     /// the same request, so the work is done once. Returns the row.
-    pub(crate) fn record(&self, context: &Context, txn: &mut Write, answer: Answer) -> Bytes {
+    pub fn record(&self, context: &Context, txn: &mut Write, answer: Answer) -> Bytes {
         let row = self.encode_result(context, answer);
         context.results.put(&mut **txn, &self.key(), row.clone());
         row
@@ -111,7 +111,7 @@ impl Request<'_> {
 
     /// Writes the request's ref change to the repository's change log, in the same transaction. Call it after
     /// the transaction's last read.
-    pub(crate) fn log(&self, context: &Context, txn: &mut Write, repository: &RepositoryId, what: RefMove) {
+    pub fn log(&self, context: &Context, txn: &mut Write, repository: &RepositoryId, what: RefMove) {
         let change = RefChange { time: context.now(), by: self.by.clone(), what };
         log_ref(context, txn, repository, 0, &change);
     }

@@ -1,5 +1,6 @@
 use std::time::Duration;
 
+use braid_metadata::GcRequests;
 use braid_types::{GcOptions, GcState, GcStatus};
 use braid_wire::{GetGcStatus, StartGc};
 use serde_json::Value::Null;

@@ -1,4 +1,4 @@
-use braid_metadata::{GetNamespace, ListTables, Warehouse};
+use braid_metadata::{GetNamespace, ListTables, TablesRequests, Warehouse};
 use braid_tables::testing::new_table;
 use braid_tables::{ENTRIES, Namespace, TableChange};
 use braid_types::{DiffMode, PathPrefix, RefExpression};

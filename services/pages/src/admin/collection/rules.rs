@@ -1,6 +1,6 @@
 //! The rules that decide what a GC run takes for garbage.
 
-use braid_metadata::Service;
+use braid_metadata::{GcRequests, Service};
 use braid_types::{Code, Result};
 use braid_wire::{BranchExpiry, GetBranchExpiry, GetRetention, Retention};
 

@@ -3,7 +3,7 @@
 use askama::Template;
 use axum::body::Body;
 use axum::response::IntoResponse;
-use braid_metadata::Service;
+use braid_metadata::{AdminRequests, ErasureRequests, Service};
 use braid_types::{ErasureId, Result};
 use braid_wire::{
     ApproveErasure, CancelJob, Erasure, GetErasure, GetErasureReceipt, ReadErasure, VerifyErasure,

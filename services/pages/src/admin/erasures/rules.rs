@@ -1,7 +1,7 @@
 //! A repository's legal holds, and whether its erasures need an approval.
 
 use askama::Template;
-use braid_metadata::Service;
+use braid_metadata::{ErasureRequests, Service};
 use braid_policy::Action;
 use braid_preview::one_line;
 use braid_types::{Code, Result};

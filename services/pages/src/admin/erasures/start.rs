@@ -1,7 +1,7 @@
 //! The way to a new erasure: the form, the plan, and its confirmation.
 
 use askama::Template;
-use braid_metadata::Service;
+use braid_metadata::{ErasureRequests, Service};
 use braid_types::RequestId;
 use braid_wire::{PlanErasure, StartErasure};
 

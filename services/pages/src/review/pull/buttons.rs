@@ -1,6 +1,6 @@
 //! What the buttons of a pull request do, except for its merge.
 
-use braid_metadata::Service;
+use braid_metadata::{ReviewRequests, Service};
 use braid_types::{Error, PullId, Result};
 use braid_wire::{
     AddComment, ApprovePullRequest, DeleteComment, GetPullRequest, PullRequest, PullRequestStatus,

@@ -1,7 +1,7 @@
 //! The list of a pull request's commits.
 
 use askama::Template;
-use braid_metadata::Service;
+use braid_metadata::{ReviewRequests, Service};
 use braid_policy::Action;
 use braid_types::{CommitId, Result};
 use braid_wire::{ListPullRequestCommits, PullRequest, PullRequestCommits};

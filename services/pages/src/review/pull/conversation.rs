@@ -1,6 +1,6 @@
 //! The description of a pull request, and its comments.
 
-use braid_metadata::Service;
+use braid_metadata::{ReviewRequests, Service};
 use braid_types::Result;
 use braid_wire::{Comment, ListComments, PullRequest};
 

@@ -1,7 +1,7 @@
 //! The checks that the merge of a pull request must pass, each with its state.
 
 use askama::Template;
-use braid_metadata::Service;
+use braid_metadata::{ReviewRequests, Service};
 use braid_policy::Action;
 use braid_types::{CommitId, Result};
 use braid_wire::{ListPullRequestChecks, PullRequest, PullRequestCheck};

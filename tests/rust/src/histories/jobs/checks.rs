@@ -4,9 +4,10 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use braid_catalog::{
-    FsckEvent, FsckRequest, ImportState, JobFilter, ListRequest, Listing, SystemScope, get_import, list_jobs,
-    load_created_commit, open_object_cursor, resolve_ref, start_fsck,
+    ListRequest, Listing, SystemScope, load_created_commit, open_object_cursor, resolve_ref,
 };
+use braid_feature_admin::{FsckEvent, FsckRequest, JobFilter, list_jobs, start_fsck};
+use braid_feature_exchange::{ImportState, get_import};
 use braid_policy::PathFilter;
 use braid_types::Result;
 use tokio::time::{Instant, sleep};

@@ -7,7 +7,7 @@ use std::time::Duration;
 use braid_auth::installation::{Occupant, Restore, claim};
 use braid_auth::{Keys, MasterKey};
 use braid_cache::{CacheOptions, RangeMemory, Worker, Workers};
-use braid_catalog::adopt_backup;
+use braid_feature_admin::adopt_backup;
 use braid_kv::{KeyRange, Kv, Mode, Outcome, ScanOptions};
 use braid_kv_tikv::{TestPlace, TikvSettings};
 use braid_metadata::{CatalogSettings, Metadata, Parts, Settings};

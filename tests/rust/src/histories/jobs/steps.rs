@@ -7,11 +7,12 @@ use std::time::Duration;
 use braid_auth::NewKey;
 use braid_catalog::{
     BranchExpiry, BranchExpiryRule, Choices, CommitRequest, CommitText, Condition, CreateRepository,
-    ImportRequest, ImportSource, MergeRequest, RequestContext, RetentionRules, StagedOperation, SystemScope,
-    create_branch, create_repository, delete_branch, get_gc_status, get_repository, list_backups,
-    register_upload, set_branch_expiry, set_retention, start_gc, start_import,
+    ImportSource, MergeRequest, RequestContext, RetentionRules, StagedOperation, SystemScope, create_branch,
+    create_repository, delete_branch, get_repository, list_backups, register_upload, set_retention,
 };
-use braid_metadata::{Caller, StartBackup, TakeOver};
+use braid_feature_exchange::{ImportRequest, start_import};
+use braid_feature_gc::{get_gc_status, set_branch_expiry, start_gc};
+use braid_metadata::{AdminRequests, Caller, ErasureRequests, StartBackup, TakeOver};
 use braid_policy::Grant;
 use braid_tree::Strategy;
 use braid_types::{

@@ -34,7 +34,7 @@ pub(super) struct HeadRequest {
     /// of a single update.
     pub(super) is_set: bool,
     pub(super) by: RequestContext,
-    pub(super) scope: OwnedScope,
+    pub scope: OwnedScope,
     fingerprint: [u8; 32],
     answer: oneshot::Sender<RequestResult>,
     is_observed: bool,

@@ -16,7 +16,7 @@ use crate::operation::held_files::{HeldFiles, TreeFile, overlay};
 
 /// Temporary trees over the trees of a repository. Clones share them.
 #[derive(Clone)]
-pub(crate) struct Scratch {
+pub struct Scratch {
     stored: Arc<dyn RangeStore>,
     held: Arc<Mutex<Held>>,
     most_bytes: u64,
@@ -79,7 +79,7 @@ impl Scratch {
     }
 
     /// Returns the store that reads the temporary trees that exist now, and writes for good.
-    pub(crate) fn reader(&self) -> Arc<dyn RangeStore> {
+    pub fn reader(&self) -> Arc<dyn RangeStore> {
         match self.is_unused() {
             true => Arc::clone(&self.stored),
             false => overlay(Arc::new(ScratchStore { scratch: self.clone(), is_holding: false })),

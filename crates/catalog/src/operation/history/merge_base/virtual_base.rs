@@ -43,7 +43,7 @@ const NO_ENTRY: &[u8] = &[0xff];
 
 /// The base of a merge.
 #[derive(Debug, Clone, Default)]
-pub(crate) struct MergeBase {
+pub struct MergeBase {
     pub(crate) tree: TreeId,
     /// The commit of that tree, or the one into which the other bases were merged.
     pub(crate) commit: Option<CommitId>,
@@ -65,7 +65,7 @@ impl MergeBase {
 
 /// What a merge of two bases does beyond comparing paths.
 #[derive(Default)]
-pub(crate) struct Settlement {
+pub struct Settlement {
     /// The conflicts that are resolved.
     pub(crate) choices: Choices,
     /// The values whose addresses the merged tree gets where it has their data.
@@ -78,7 +78,7 @@ pub(crate) struct Settlement {
 
 /// Applies the rules of tables, erasures, cherry-picks and squashes to the merge of two bases.
 #[boxed]
-pub(crate) trait BaseRules: Sync {
+pub trait BaseRules: Sync {
     /// The trees and the commits are those of the destination and of the source.
     async fn settle(
         &self,
@@ -89,11 +89,11 @@ pub(crate) trait BaseRules: Sync {
 }
 
 /// Makes the base of one merge or diff.
-pub(crate) struct BaseBuilder<'a> {
+pub struct BaseBuilder<'a> {
     pub(crate) context: &'a Context,
     pub(crate) reads: &'a dyn Reads,
     pub(crate) repository: &'a RepositoryRecord,
-    pub(crate) scratch: Scratch,
+    pub scratch: Scratch,
     pub(crate) memory: Arc<MergeMemory>,
     /// Counts the merges. Each has a value of its own for its disputes, so that two of them never agree.
     merges: AtomicU32,
@@ -131,12 +131,12 @@ impl<'a> BaseBuilder<'a> {
     ///
     /// # Errors
     /// [`Code::LimitExceeded`] if the bases exceed the memory budget, and [`Code::DataNotFound`] if one has expired.
-    pub(crate) async fn base(&self, fork: Fork, rules: Option<&dyn BaseRules>) -> Result<MergeBase> {
+    pub async fn base(&self, fork: Fork, rules: Option<&dyn BaseRules>) -> Result<MergeBase> {
         self.combine(fork, rules, &[]).await
     }
 
     /// Returns a tree without disputes, for readers: each disputed path has what the destination has.
-    pub(crate) async fn readable(&self, base: &MergeBase, destination: TreeId) -> Result<TreeId> {
+    pub async fn readable(&self, base: &MergeBase, destination: TreeId) -> Result<TreeId> {
         let ranges = self.scratch.reader();
         let mut changes = BTreeMap::new();
         for path in &base.disputed {

@@ -22,7 +22,7 @@ use crate::transaction::attempt::{Attempt, repeatable, retry};
 /// Packs the commits that are not packed, and adds the relocations that earlier releases have left out. The change feed must
 /// have caught up, because it counts the changes of refs.
 #[boxed]
-pub(crate) async fn complete_packs(context: &Context, repository: &RepositoryRecord) -> Result<()> {
+pub async fn complete_packs(context: &Context, repository: &RepositoryRecord) -> Result<()> {
     let packer = Packer {
         context: context.clone(),
         repository: repository.clone(),

@@ -38,7 +38,7 @@ pub(super) struct Witnesses<'a> {
 
 /// Returns the trees that the packs need of commits with such a fate.
 #[boxed]
-pub(crate) async fn find_trees_of_witnesses(
+pub async fn find_trees_of_witnesses(
     context: &Context,
     repository: &RepositoryRecord,
     is_wanted: fn(Fate) -> bool,

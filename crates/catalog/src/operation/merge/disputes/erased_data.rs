@@ -18,13 +18,13 @@ use crate::record::RepositoryRecord;
 
 /// Tells which records of one repository have erased data.
 #[derive(Debug, Clone, Default)]
-pub(crate) struct ErasedRecords {
+pub struct ErasedRecords {
     erased: Arc<ErasedData>,
     namespace: Arc<str>,
 }
 
 impl ErasedRecords {
-    pub(crate) fn of(context: &Context, repository: &RepositoryRecord) -> Self {
+    pub fn of(context: &Context, repository: &RepositoryRecord) -> Self {
         let (erased, namespace) = (context.parts.storage.erased_data(), &repository.storage_namespace);
         if erased.concerns(namespace) {
             Self { erased, namespace: Arc::clone(namespace) }
@@ -33,7 +33,7 @@ impl ErasedRecords {
         }
     }
 
-    pub(crate) fn is_empty(&self) -> bool {
+    pub fn is_empty(&self) -> bool {
         self.erased.is_empty()
     }
 

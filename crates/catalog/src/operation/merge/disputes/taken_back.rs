@@ -40,7 +40,7 @@ struct Finder<'a> {
 impl Merger<'_> {
     /// Returns the paths that one side changed back after a cherry-pick or a squash, with that commit.
     #[boxed]
-    pub(in crate::operation::merge) async fn find_taken_back(
+    pub(crate) async fn find_taken_back(
         &self,
         site: MergeSite<'_>,
         trees: Trees,

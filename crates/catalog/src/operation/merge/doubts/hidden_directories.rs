@@ -14,7 +14,7 @@ use crate::ports::table_merge::Trees;
 
 /// Adds the doubts about those of the names that only the merge would give to both a file and a directory.
 #[boxed]
-pub(in crate::operation::merge) async fn doubt_hidden_directories(
+pub(crate) async fn doubt_hidden_directories(
     site: MergeSite<'_>,
     trees: Trees,
     rules: Rules<'_>,

@@ -11,14 +11,14 @@ mod targets;
 use std::collections::BTreeMap;
 
 use braid_boxed::boxed;
-use braid_tree::{Difference, PathProbe, Side, TreeId};
+use braid_tree::{Difference, PathProbe, Side, Span, TreeId};
 use braid_types::Result;
 use braid_types::partition::{Rewrite, is_data_file, parent_of};
 use bytes::Bytes;
 
 use self::targets::Origin;
 use super::Doubts;
-use crate::operation::merge::scan::changed_ranges::{Reading, Span, directories_of, end_of, meets};
+use crate::operation::merge::scan::changed_ranges::{Reading, directories_of, end_of, meets};
 use crate::operation::merge::sides::MergeSite;
 use crate::ports::table_merge::Trees;
 

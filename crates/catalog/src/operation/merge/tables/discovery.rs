@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use braid_tree::{Difference, NameClashes, Side, Strategy, has_prefixes, key_after, lookup};
+use braid_tree::{Difference, NameClashes, Side, Span, Strategy, has_prefixes, key_after, lookup};
 use braid_types::Result;
 use braid_types::partition::{is_data_file, parent_of};
 use bytes::Bytes;
@@ -11,7 +11,7 @@ use futures::future::try_join_all;
 use crate::model::table::{DELTA_LOG, Table, possible_logs};
 use crate::model::unit::directories_around;
 use crate::operation::merge::scan::changed_ranges::{
-    ChangedRanges, Reading, Searches, Span, end_of, is_of_table, meets,
+    ChangedRanges, Reading, Searches, end_of, is_of_table, meets,
 };
 use crate::operation::merge::scan::diff_pair::DiffPair;
 use crate::operation::merge::sides::Rules;

@@ -6,14 +6,14 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use braid_boxed::boxed;
-use braid_tree::{Cursor, Side, Wanted, has_prefixes, key_after};
+use braid_tree::{Cursor, Side, Span, Wanted, has_prefixes, key_after};
 use braid_types::Result;
 use bytes::Bytes;
 use futures::try_join;
 
 use crate::model::table::DELTA_LOG;
 use crate::model::unit::{Log, UNIT_FORMATS, UnitFormat, UnitPatterns, directories_around};
-use crate::operation::merge::scan::changed_ranges::{Reading, Span, end_of, joined, meets};
+use crate::operation::merge::scan::changed_ranges::{Reading, end_of, joined, meets};
 use crate::ports::table_merge::{MergedTree, TableMerge};
 
 /// Number of candidates whose logs are sought together, which bounds memory.

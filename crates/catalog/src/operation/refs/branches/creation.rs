@@ -187,11 +187,7 @@ async fn prepare_branch(
 }
 
 /// Returns the record of a new branch without staged changes, whose head has the tree `base`.
-pub(crate) fn build_branch_record(
-    context: &Context,
-    head: CommitId,
-    base: Option<MetarangeId>,
-) -> BranchRecord {
+pub fn build_branch_record(context: &Context, head: CommitId, base: Option<MetarangeId>) -> BranchRecord {
     BranchRecord {
         incarnation: Incarnation::random(context.random()),
         head,

@@ -32,7 +32,7 @@ impl GroupCommits {
         Self { context, queues: GroupQueues::new() }
     }
 
-    /// Runs a job: in a group if it is on a single branch, alone if it is on several or has [names](super::file_names) to check.
+    /// Runs a job: in a group if it is on a single branch, alone if it is on several or has [names](crate::operation::staging::stage::file_names) to check.
     pub(crate) async fn run_job(&self, scope: &dyn Scope, mut job: Job) -> JobResult {
         place_sources(&self.context, scope, &mut job).await?;
         if job.branches.len() > 1 || !job.file_names.is_empty() {

@@ -7,11 +7,10 @@ use braid_types::Result;
 use bytes::Bytes;
 use futures::{StreamExt, TryStreamExt, stream};
 
-use super::StagedOperation;
 use super::job::Job;
 use super::sources::Source;
 use super::staging::StagingBranch;
-use super::table_entries;
+use super::{StagedOperation, table_entries};
 use crate::context::Context;
 use crate::record::path_change::PathState;
 use crate::record::{BranchRecord, staged};

@@ -45,7 +45,7 @@ pub(crate) struct Staging {
     new_stagers: NewStagers,
     /// A moment before the transaction began.
     began: Moment,
-    /// The results that are [kept in this process](super::local_results).
+    /// The results that are [kept in this process](crate::operation::staging::stage::local_results).
     local_results: Vec<(LocalResult, Bytes)>,
     /// What tells its rows in the change log from those of others, if there are such results.
     nonce: u64,
@@ -268,7 +268,7 @@ impl Staging {
         })
     }
 
-    /// Returns the [shared paths](super::shared_paths) that the transaction would write, by the index of their branch.
+    /// Returns the [shared paths](crate::operation::staging::stage::shared_paths) that the transaction would write, by the index of their branch.
     fn written_shared_paths(&self) -> BTreeMap<usize, Vec<Bytes>> {
         let mut shared: BTreeMap<_, Vec<_>> = BTreeMap::new();
         for (index, (branch, rows)) in self.branches.iter().zip(&self.log).enumerate() {

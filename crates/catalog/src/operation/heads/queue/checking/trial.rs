@@ -18,7 +18,7 @@ use crate::transaction::attempt::{Attempts, lost_race};
 
 impl BranchQueues {
     /// Returns the change that checks with these settings would see; `None` if it has none.
-    pub(crate) async fn prepare_trial(
+    pub async fn prepare_trial(
         &self,
         scope: &dyn Scope,
         repository: &RepositoryName,
@@ -31,7 +31,7 @@ impl BranchQueues {
     }
 
     /// Returns the prepared commit of a change.
-    pub(crate) async fn preview(
+    pub async fn preview(
         &self,
         scope: &dyn Scope,
         repository: &RepositoryName,

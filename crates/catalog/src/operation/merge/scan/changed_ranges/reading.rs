@@ -9,12 +9,12 @@ use std::collections::HashMap;
 use std::sync::Arc;
 
 use braid_boxed::boxed;
-use braid_tree::{Diff, Fetches, Passes, Pool, RangeDescriptor, RangeStore, Side, Spanning, key_after};
+use braid_tree::{Diff, Fetches, Passes, Pool, RangeDescriptor, RangeStore, Side, Span, Spanning, key_after};
 use braid_types::{RangeId, Result};
 use bytes::Bytes;
 use futures::{StreamExt, TryFutureExt, TryStreamExt, stream};
 
-use super::{ChangedRanges, Span, end_of, first_met, joined, meets, span_of, stretches};
+use super::{ChangedRanges, end_of, first_met, joined, meets, span_of, stretches};
 use crate::context::merge_memory::{MergeMemory, record_bytes};
 use crate::model::table::possible_logs;
 use crate::ports::table_merge::Trees;

@@ -1,0 +1,39 @@
+//! Fixtures that the tests of this crate share with those of the features above it.
+#![allow(missing_docs, async_fn_in_trait, clippy::unwrap_used, reason = "this is code of tests")]
+
+pub mod attributes;
+pub mod backend;
+pub mod changes;
+pub mod choosing;
+pub mod commit_jobs;
+pub mod commit_paths;
+pub mod commit_trees;
+pub mod copied_stores;
+pub mod crash;
+pub mod deltas;
+pub mod durability;
+pub mod fences;
+pub mod groups;
+pub mod joins;
+pub mod lake;
+pub mod leases;
+pub mod many_writers;
+pub mod merge_history;
+pub mod merge_memory;
+pub mod observer;
+pub mod queue;
+pub mod read_leases;
+pub mod reflog;
+pub mod relocations;
+pub mod requests;
+pub mod scopes;
+pub mod search;
+pub mod shared_tasks;
+pub mod structure_groups;
+pub mod structure_layers;
+pub mod units;
+pub mod unstored_results;
+pub mod uploads;
+pub mod world;
+pub mod writers;
+pub mod wrong_clock;

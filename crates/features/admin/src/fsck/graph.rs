@@ -1,0 +1,110 @@
+//! Checks of commits: records, parents and generations.
+
+use std::collections::{HashMap, HashSet};
+use std::sync::Arc;
+
+use braid_catalog::extend::{find_generation_fault, is_collected};
+use braid_kv::Snapshot;
+use braid_types::{Commit, CommitId, Result};
+
+use super::records::Stored;
+use super::{COMMITS_PER_REPORT, FaultPlace, Fsck, FsckEvent};
+
+/// Commits that are to be checked, each once.
+pub(super) struct Graph {
+    history: bool,
+    waiting: Vec<CommitId>,
+    met: HashSet<CommitId>,
+    /// For waiting commits that a ref points at, its name.
+    names: HashMap<CommitId, String>,
+}
+
+impl Graph {
+    /// With `history`, parents are checked as well.
+    pub(super) fn new(history: bool) -> Self {
+        Self { history, waiting: Vec::new(), met: HashSet::new(), names: HashMap::new() }
+    }
+
+    pub(super) fn add(&mut self, commit: CommitId) {
+        if self.met.insert(commit) {
+            self.waiting.push(commit);
+        }
+    }
+
+    pub(super) fn add_named(&mut self, commit: CommitId, name: &str) {
+        if !self.met.contains(&commit) {
+            self.names.insert(commit, name.to_owned());
+            self.add(commit);
+        }
+    }
+
+    pub(super) fn take(&mut self) -> Option<CommitId> {
+        self.waiting.pop()
+    }
+}
+
+impl Fsck {
+    pub(super) async fn check_commit(&mut self, id: CommitId) -> Result<()> {
+        let snapshot = self.records.context.snapshot().await?;
+        let name = self.graph.names.remove(&id).unwrap_or_else(|| id.to_hex());
+        match self.records.commit(&snapshot, &id).await? {
+            Stored::Sound(commit) => {
+                if !is_collected(&snapshot, &self.records.repository, &id).await? {
+                    self.trees.add(commit.metarange, &name);
+                    self.commits.push(id);
+                }
+                self.check_parents(&snapshot, id, &commit).await?;
+            }
+            Stored::Damaged(what) => self.tell_of(FaultPlace::Commit(id), what),
+            Stored::Missing => self.tell_of(FaultPlace::Commit(id), "it is missing".to_owned()),
+        }
+        self.progress.commits += 1;
+        if self.progress.commits.is_multiple_of(COMMITS_PER_REPORT) {
+            self.found.push_back(FsckEvent::Progress(self.progress));
+        }
+        Ok(())
+    }
+
+    async fn check_parents(
+        &mut self,
+        snapshot: &Arc<dyn Snapshot>,
+        id: CommitId,
+        commit: &Commit,
+    ) -> Result<()> {
+        let mut highest = Some(0);
+        for parent in &commit.parents {
+            let found = self.check_parent(snapshot, id, *parent).await?;
+            highest = highest.zip(found).map(|(highest, generation)| highest.max(generation));
+        }
+        if let Some(what) = highest.and_then(|highest| find_generation_fault(commit, highest)) {
+            self.tell_of(FaultPlace::Commit(id), what);
+        }
+        Ok(())
+    }
+
+    /// Returns the generation of a parent, if it exists and is intact.
+    async fn check_parent(
+        &mut self,
+        snapshot: &Arc<dyn Snapshot>,
+        child: CommitId,
+        parent: CommitId,
+    ) -> Result<Option<u32>> {
+        match self.records.commit(snapshot, &parent).await? {
+            Stored::Sound(commit) => {
+                if self.graph.history {
+                    self.graph.add(parent);
+                }
+                Ok(Some(commit.generation))
+            }
+            // It is reported when it is checked itself.
+            Stored::Damaged(_) => {
+                self.graph.add(parent);
+                Ok(None)
+            }
+            Stored::Missing => {
+                self.tell_of(FaultPlace::Commit(child), format!("its parent '{parent}' is missing"));
+                Ok(None)
+            }
+        }
+    }
+}

@@ -1,0 +1,3 @@
+mod backups;
+mod idle_branches;
+mod reuse;

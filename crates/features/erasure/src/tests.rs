@@ -1,0 +1,3 @@
+mod erasure;
+mod jobs;
+mod model;

@@ -1,0 +1,7 @@
+mod checks;
+mod commit_trees;
+mod feed;
+mod imports;
+mod read_leases;
+mod reflog;
+mod refs_dump;

@@ -1,0 +1,171 @@
+//! Garbage collection.
+
+use braid_audit::{AuditLog, Priority, Record};
+use braid_auth::Principal;
+use braid_catalog::{BranchExpiry, BranchExpiryRule, RequestContext};
+use braid_policy::{Action, Resource, Rights};
+use braid_service::extend::{ended, record, warn_of_versions};
+use braid_service::{Caller, Reply, Service, call};
+use braid_types::{Error, GcPlan, RefKind, RepositoryName};
+use braid_wire as wire;
+use futures::{Stream, TryStreamExt};
+
+use crate::idle_branches::IdleBranch;
+use crate::plan::{GcPlanOptions, GcPlanReport};
+use crate::ref_shares::RefShare;
+use crate::runner::spawn_collection;
+
+/// Starts a garbage collection.
+pub(crate) async fn start_gc(
+    service: &Service,
+    caller: &Caller,
+    request: wire::StartGc,
+    by: RequestContext,
+) -> Result<braid_types::GcStatus, Error> {
+    crate::control::start_gc(&service.catalog, caller, &request.repository, &request.options, &by).await?;
+    spawn_collection(service, request.repository.clone());
+    warn_of_versions(service, caller, &request.repository).await;
+    crate::control::get_gc_status(&service.catalog, &request.repository).await
+}
+
+/// Returns the state of the latest garbage collection.
+pub(crate) async fn get_gc_status(
+    service: &Service,
+    caller: &Caller,
+    request: wire::GetGcStatus,
+) -> Result<braid_types::GcStatus, Error> {
+    warn_of_versions(service, caller, &request.repository).await;
+    crate::control::get_gc_status(&service.catalog, &request.repository).await
+}
+
+/// Pauses a garbage collection.
+pub(crate) async fn pause_gc(
+    service: &Service,
+    _: &Caller,
+    request: wire::PauseGc,
+    by: RequestContext,
+) -> Result<braid_types::GcStatus, Error> {
+    crate::control::pause_gc(&service.catalog, &request.repository, &by).await?;
+    crate::control::get_gc_status(&service.catalog, &request.repository).await
+}
+
+/// Restores the expired commits whose data is still there.
+pub(crate) async fn undo_gc(
+    service: &Service,
+    _: &Caller,
+    request: wire::UndoGc,
+) -> Result<wire::RestoredCommits, Error> {
+    Ok(wire::RestoredCommits {
+        commits: crate::control::undo_gc(&service.catalog, &request.repository).await?,
+    })
+}
+
+/// Returns the rules by which idle branches expire.
+pub(crate) async fn get_branch_expiry(
+    service: &Service,
+    _: &Caller,
+    request: wire::GetBranchExpiry,
+) -> Result<wire::BranchExpiry, Error> {
+    let rules = crate::idle_branches::get_branch_expiry(&service.catalog, &request.repository)
+        .await?
+        .rules
+        .into_iter();
+    let rules: Vec<_> = rules.map(|rule| wire::BranchExpiryRule::new(rule.pattern, rule.days)).collect();
+    Ok(wire::BranchExpiry::new(rules))
+}
+
+/// Replaces the rules by which idle branches expire.
+pub(crate) fn set_branch_expiry<'a>(
+    service: &'a Service,
+    caller: &'a Caller,
+    request: wire::SetBranchExpiry,
+) -> Reply<'a, wire::BranchExpiry> {
+    let texts: Vec<_> = request.rules.iter().map(|rule| format!("{}={}", rule.pattern, rule.days)).collect();
+    let call = call!(SET_BRANCH_EXPIRY, request.repository).about(texts.join(" "));
+    let handle = move |request: wire::SetBranchExpiry, by: RequestContext| async move {
+        let rule = |rule: &wire::BranchExpiryRule| BranchExpiryRule {
+            pattern: rule.pattern.clone(),
+            days: rule.days,
+        };
+        let expiry = BranchExpiry { rules: request.rules.iter().map(rule).collect() };
+        let expected =
+            request.expected.map(|seen| BranchExpiry { rules: seen.rules.iter().map(rule).collect() });
+        crate::idle_branches::set_branch_expiry(
+            &service.catalog,
+            &request.repository,
+            &expiry,
+            expected.as_ref(),
+            &by,
+        )
+        .await?;
+        Ok(wire::BranchExpiry::new(request.rules))
+    };
+    service.write(caller, call, request, handle)
+}
+
+/// Records that a collection has deleted an idle branch.
+pub(super) fn audit_expiry(
+    log: &AuditLog,
+    repository: &RepositoryName,
+    branch: &IdleBranch,
+    by: &RequestContext,
+) {
+    let deletion = Action::DeleteBranch.on(Resource::Ref(repository.as_str(), branch.name.as_str()));
+    let expiry = Record {
+        request_id: by.request.to_string(),
+        detail: format!("idle at commit {} since {}", branch.head, branch.idle_since.whole_seconds()),
+        ..record(&Principal::in_process(&by.principal, Rights::new([])), "gc.expire_branch", &[deletion])
+    };
+    log.add(ended(expiry, None), Priority::High);
+}
+
+/// Maximum number of refs whose shares a plan has.
+const REF_SHARES: usize = 100;
+/// Maximum number of idle branches that a plan names.
+const IDLE_BRANCHES: usize = 1000;
+
+/// Computes what a garbage collection would delete.
+pub(crate) async fn plan_gc(
+    service: &Service,
+    caller: &Caller,
+    request: wire::PlanGc,
+) -> Result<impl Stream<Item = Result<wire::GcPlan, Error>> + Send + use<>, Error> {
+    warn_of_versions(service, caller, &request.repository).await;
+    let options = GcPlanOptions { full: request.full, by_ref: request.by_ref };
+    let reports = crate::plan::plan_gc(
+        &service.catalog,
+        request.repository.clone(),
+        options,
+        service.namespaces.clone(),
+    );
+    let rights = caller.principal.rights.clone();
+    Ok(reports.map_ok(move |report| shown(report, &request.repository, &rights)))
+}
+
+/// Converts a report, without the refs that the caller may not list.
+fn shown(report: GcPlanReport, repository: &RepositoryName, rights: &Rights) -> wire::GcPlan {
+    let may_list = |kind, name: &str| {
+        let action = if kind == RefKind::Tag { Action::ListTags } else { Action::ListBranches };
+        rights.allows(&action.on(Resource::Ref(repository.as_str(), name)))
+    };
+    let shares = report.by_ref.into_iter().filter(|share| may_list(share.kind, &share.name));
+    let share = |RefShare { name, kind, objects, bytes }| wire::RefShare::new(name, kind, objects, bytes);
+    let by_ref = shares.take(REF_SHARES).map(share).collect();
+    let idle_branch_count = report.idle_branches.len() as u64;
+    let branches =
+        report.idle_branches.into_iter().filter(|branch| may_list(RefKind::Branch, branch.name.as_str()));
+    let branch = |IdleBranch { name, head, idle_since }| wire::IdleBranch::new(name, head, idle_since);
+    let idle_branches = branches.take(IDLE_BRANCHES).map(branch).collect();
+    let GcPlan { files_read, total, uncommitted, by_commit, by_prefix } = report.plan;
+    wire::GcPlan {
+        files_read,
+        total,
+        uncommitted,
+        by_commit,
+        by_prefix,
+        by_ref,
+        idle_branches,
+        idle_branch_count,
+        is_held: report.is_held,
+    }
+}

@@ -1,0 +1,11 @@
+mod checks;
+mod cliffs;
+mod durability;
+mod hook_files;
+mod merge_history;
+mod merge_memory;
+mod pulls;
+mod reflog;
+mod requests;
+mod units;
+mod writers;

@@ -1,0 +1,17 @@
+//! A checker that reads the prepared tree, and a repository that it guards.
+
+use braid_catalog::testing::lake::*;
+use easy_ext::ext;
+
+use crate::testing::checks::judge::LakeWithJudge;
+
+#[ext(LakeWithJudgeTests)]
+pub(crate) impl Lake {
+    async fn named_sides(&self, names: impl IntoIterator<Item = String>) -> Vec<String> {
+        let names: Vec<_> = names.into_iter().collect();
+        for name in &names {
+            self.side(name, name).await;
+        }
+        names
+    }
+}

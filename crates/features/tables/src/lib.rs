@@ -1,0 +1,49 @@
+//! Tables: the files of the Iceberg catalog, keys for them, and what the catalog needs for merges, checks and collections.
+//!
+//! A table or a view is one entry, whose address is its current metadata file. All its files are in one *folder* of the storage
+//! namespace, whichever branch wrote them, and never change.
+
+pub(crate) mod access;
+mod added_files;
+mod claims;
+mod commit_tree;
+pub(crate) mod commits;
+mod contents;
+pub(crate) mod creation;
+mod erased_files;
+mod erased_needs;
+pub(crate) mod files;
+mod folder;
+mod lost_files;
+mod merging;
+pub(crate) mod messages;
+mod named_files;
+pub(crate) mod namespaces;
+mod new_files;
+mod object;
+mod permissions;
+mod reach;
+pub(crate) mod reads;
+mod registration;
+mod requests;
+mod rows;
+mod store;
+pub(crate) mod usage;
+
+pub use access::{TABLE_KEY_PREFIX, TableGrant, TableKeys, table_key_secret, table_signer};
+pub use claims::{KEY_BYTES, is_recent_claim};
+pub use commit_tree::CommitTree;
+pub use contents::is_table;
+pub use erased_files::spellings;
+pub use files::{TableFiles, get_table_files, kind_of};
+pub use folder::TableFolder;
+pub use lost_files::{LostFiles, lost_from};
+pub use messages::{
+    CommitTables, CreateTable, DropNamespace, DropTable, FileAccess, GetNamespace, GetTable, ListTables,
+    LoadedTable, NAMESPACE_LOCATION, OpenTableFile, RenameTable, TableSource, Warehouse, WriteNamespace,
+};
+pub use named_files::{MANIFESTS, READ_AT_ONCE, Scope};
+pub use object::TableObject;
+pub use requests::TablesRequests;
+pub use rows::decoder::Decoders;
+pub use rows::page::ReadRows;

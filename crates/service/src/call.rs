@@ -1,0 +1,653 @@
+//! What every request passes: the check of its permissions, the audit log, its span, deadline, request id and retries.
+//! A write is acknowledged only once all that it has read is durable.
+
+pub mod audit;
+pub(crate) mod detached;
+mod revocation;
+pub(crate) mod stream;
+pub(crate) mod table;
+pub(crate) mod visible_page;
+pub(crate) mod weight;
+
+use std::hash::{DefaultHasher, Hash, Hasher};
+use std::sync::Arc;
+use std::time::Duration;
+
+use braid_auth::{Freshness, Principal};
+use braid_catalog::{IdUse, LocalResult, RequestContext, check_writable, recall_open_token};
+use braid_policy::{OwnedPermission, Permission};
+use braid_shares::{Slot, Tenant};
+use braid_types::{BranchName, Error, RepositoryName, RequestId};
+use braid_wire::rpc::{Kind, Properties, TimeLimit};
+use braid_wire::{Call as Effect, RequestIds, Retries, RetryPolicy};
+use futures::future::BoxFuture;
+use futures::{FutureExt, Stream, StreamExt, TryFutureExt};
+use parking_lot::Mutex;
+use tracing::{Instrument, Span};
+
+use self::revocation::{recheck, revoked};
+use crate::call::audit::Entry;
+use crate::call::stream::{Batches, Limits, Messages, batches, limited};
+use crate::call::weight::Weigh;
+use crate::permissions::{Permissions, authorize, missing, refusal, to_look_up, user_id};
+use crate::service::Service;
+use crate::service::blocking::may_block;
+use crate::service::caller::Caller;
+use crate::service::deadline::Deadline;
+use crate::service::outcome::{interrupted, report, stopping, too_late};
+
+/// The retries for a [patient](Caller::is_patient) caller.
+const PATIENCE: RetryPolicy = RetryPolicy {
+    attempts: 50,
+    first_delay: Duration::from_millis(20),
+    longest_delay: Duration::from_secs(1),
+};
+
+/// The result of a request, to be awaited. Dropping it stops the work; only a transaction that is already
+/// committing continues, in the store.
+pub type Reply<'a, T> = BoxFuture<'a, Result<T, Error>>;
+
+/// Makes one attempt. Its argument says whether another may follow.
+type Attempt<'a, T> = Box<dyn FnMut(bool) -> Reply<'a, T> + Send + 'a>;
+
+/// The attempts of a request. The response stays inside, so that the code that runs them does not depend on its type.
+trait Attempts: Send {
+    fn attempt(&mut self, may_repeat: bool) -> Reply<'_, ()>;
+}
+
+struct WithResponse<'a, T> {
+    attempt: Attempt<'a, T>,
+    response: Option<T>,
+}
+
+impl<T: Send> Attempts for WithResponse<'_, T> {
+    fn attempt(&mut self, may_repeat: bool) -> Reply<'_, ()> {
+        Box::pin(async move {
+            self.response = Some((self.attempt)(may_repeat).await?);
+            Ok(())
+        })
+    }
+}
+
+/// Creates a [`Call`] from its row in the table of requests, and its repository. A request without an RPC gives a name instead.
+#[macro_export]
+macro_rules! call {
+    ($rpc:ident $(, $repository:expr)?) => {
+        call!(braid_wire::rpc::$rpc.name $(, $repository)?).with_properties(braid_wire::rpc::$rpc.properties)
+    };
+    ($name:expr, $repository:expr) => {
+        $crate::extend::Call::new($name, tracing::info_span!(
+            $name,
+            repository = %$repository,
+            request_id = tracing::field::Empty,
+            trace_id = tracing::field::Empty,
+            code = tracing::field::Empty,
+            otel.kind = "server"
+        ))
+    };
+    ($name:expr) => {
+        $crate::extend::Call::new($name, tracing::info_span!(
+            $name,
+            trace_id = tracing::field::Empty,
+            code = tracing::field::Empty,
+            otel.kind = "server"
+        ))
+    };
+}
+pub(crate) use call;
+
+/// How a request is run.
+pub struct Call {
+    pub name: &'static str,
+    span: Span,
+    /// That of one attempt of a caller in this process. A gRPC client sends its own deadline.
+    time_limit: TimeLimit,
+    effect: Effect,
+    is_idempotent: bool,
+    is_scan: bool,
+    is_cpu_bound: bool,
+    is_revocable: bool,
+    /// Whether its success says that a write has happened, which it may only have read.
+    must_confirm: bool,
+    /// For a sign-in: what stands for the user in its rate.
+    applicant: Option<u64>,
+    /// For the audit log.
+    request_id: Option<RequestId>,
+    detail: String,
+    /// The repository in whose log it belongs, although its permissions name none.
+    concerned: Option<RepositoryName>,
+    /// The path that it is about, although its permissions name none; otherwise empty.
+    path: String,
+    /// Takes the audit entry of a stream that was opened.
+    stream_entry: Option<Arc<Mutex<Option<Entry>>>>,
+}
+
+/// A request whose permissions have been checked.
+struct Checked {
+    call: Call,
+    clearance: Clearance,
+    tenant: Tenant,
+}
+
+#[expect(clippy::large_enum_variant, reason = "nearly all are decided; a box would cost each an allocation")]
+enum Clearance {
+    /// Whether the request may run, and its entry in the audit log.
+    Decided(Result<Option<Entry>, Error>),
+    /// The request needs these permissions, and one of them depends on a ref that must be looked up.
+    Open(Vec<OwnedPermission>),
+}
+
+impl Call {
+    pub fn new(name: &'static str, span: Span) -> Self {
+        let (request_id, detail, concerned, path, stream_entry) = Default::default();
+        Self {
+            name,
+            span,
+            time_limit: TimeLimit::Short,
+            effect: Effect::Read,
+            is_idempotent: true,
+            is_scan: false,
+            is_cpu_bound: false,
+            is_revocable: false,
+            must_confirm: false,
+            applicant: None,
+            request_id,
+            detail,
+            concerned,
+            path,
+            stream_entry,
+        }
+    }
+
+    /// Applies what the table of requests says.
+    pub fn with_properties(self, Properties { kind, time_limit }: Properties) -> Self {
+        let (effect, is_idempotent) = (kind.effect(), kind != Kind::WriteOnce);
+        Self { time_limit, effect, is_idempotent, must_confirm: effect == Effect::Write, ..self }
+    }
+
+    /// Marks a read whose answer acknowledges a write, as the state of a job does.
+    pub fn acknowledging(self) -> Self {
+        Self { must_confirm: true, ..self }
+    }
+
+    /// Adds to the audit log what the request's permissions do not say.
+    pub fn about(self, detail: String) -> Self {
+        Self { detail, ..self }
+    }
+
+    /// Puts the request into the audit log of a repository.
+    pub fn concerning(self, concerned: Option<RepositoryName>) -> Self {
+        Self { concerned, ..self }
+    }
+
+    /// Names a path in the audit log, for a request whose permissions are on the whole repository.
+    pub fn at_path(self, path: String) -> Self {
+        Self { path, ..self }
+    }
+
+    /// Marks a read of many entries.
+    pub fn scan(self) -> Self {
+        Self { is_scan: true, ..self }
+    }
+
+    /// Marks a request that computes for long stretches, and so leaves the async threads.
+    pub fn cpu_bound(self) -> Self {
+        Self { is_cpu_bound: true, ..self }
+    }
+
+    /// Marks a request that may wait for minutes before it has its effect. It ends if its caller loses access meanwhile.
+    pub fn revocable(self) -> Self {
+        Self { is_revocable: true, ..self }
+    }
+
+    /// Marks a sign-in. It has no user yet, so its rate is that of its address and of the credentials that it presents.
+    pub fn signing_in(self, caller: &Caller, presented: &str) -> Self {
+        let mut hasher = DefaultHasher::new();
+        (caller.principal.rights.address(), presented).hash(&mut hasher);
+        // Users must be able to sign in while the store takes no writes.
+        Self { applicant: Some(hasher.finish()), must_confirm: false, ..self }
+    }
+
+    /// Forbids retries.
+    pub fn unrepeated(self) -> Self {
+        Self { is_idempotent: false, ..self }
+    }
+
+    /// Marks a write that has no request id, and so is never retried.
+    pub fn once(self) -> Self {
+        Self { effect: Effect::Write, must_confirm: self.applicant.is_none(), ..self.unrepeated() }
+    }
+
+    /// Allows a request without an RPC the time for work that grows with the branch.
+    pub fn long(self) -> Self {
+        Self { time_limit: TimeLimit::Long, ..self }
+    }
+}
+
+fn tenant(principal: &Principal, needed: &[Permission<'_>]) -> Tenant {
+    Tenant::new(&principal.user, needed.iter().find_map(|needed| needed.resource.repository()))
+}
+
+impl Service {
+    /// Handles a request that can be repeated without harm.
+    pub fn read<'a, R, T, F>(
+        &'a self,
+        caller: &'a Caller,
+        call: Call,
+        request: R,
+        handle: impl Fn(R) -> F + Send + 'a,
+    ) -> Reply<'a, T>
+    where
+        R: Permissions + Clone + Send + 'a,
+        T: Send + 'a,
+        F: Future<Output = Result<T, Error>> + Send + 'a,
+    {
+        let checked = self.clear(&caller.principal, call, &request.permissions());
+        let mut request = Some(request);
+        let attempt = move |may_repeat: bool| {
+            let request = if may_repeat { request.clone() } else { request.take() };
+            handle(request.expect("no attempt follows the last")).boxed()
+        };
+        self.respond(caller, checked, Box::new(attempt))
+    }
+
+    /// Handles a write, under the caller's request id or a new one.
+    pub fn write<'a, R, T, F>(
+        &'a self,
+        caller: &'a Caller,
+        call: Call,
+        request: R,
+        handle: impl Fn(R, RequestContext) -> F + Send + 'a,
+    ) -> Reply<'a, T>
+    where
+        R: Permissions + Clone + Send + 'a,
+        T: Send + 'a,
+        F: Future<Output = Result<T, Error>> + Send + 'a,
+    {
+        let (call, by) = self.as_write(caller, call);
+        self.read(caller, call.acknowledging(), request, move |request| handle(request, by.clone()))
+    }
+
+    /// Like [`write`](Service::write), for the frequent changes of objects and refs. Their operations in the catalog either commit, or
+    /// confirm what they have read. A second confirmation would cost a busy cluster another round trip.
+    pub fn write_self_confirming<'a, R, T, F>(
+        &'a self,
+        caller: &'a Caller,
+        call: Call,
+        request: R,
+        handle: impl Fn(R, RequestContext) -> F + Send + 'a,
+    ) -> Reply<'a, T>
+    where
+        R: Permissions + Clone + Send + 'a,
+        T: Send + 'a,
+        F: Future<Output = Result<T, Error>> + Send + 'a,
+    {
+        let (call, by) = self.as_write(caller, call);
+        self.read(caller, Call { must_confirm: false, ..call }, request, move |request| {
+            handle(request, by.clone())
+        })
+    }
+
+    fn as_write(&self, caller: &Caller, call: Call) -> (Call, RequestContext) {
+        let by = self.request_context(caller, caller.request_id.clone());
+        call.span.record("request_id", by.request.as_str());
+        (Call { effect: Effect::Write, request_id: Some(by.request.clone()), ..call }, by)
+    }
+
+    /// Handles a write that has no request id, and so is never retried.
+    pub fn change<'a, R, T, F>(
+        &'a self,
+        caller: &'a Caller,
+        call: Call,
+        request: R,
+        handle: impl Fn(R) -> F + Send + 'a,
+    ) -> Reply<'a, T>
+    where
+        R: Permissions + Clone + Send + 'a,
+        T: Send + 'a,
+        F: Future<Output = Result<T, Error>> + Send + 'a,
+    {
+        self.read(caller, call.once(), request, handle)
+    }
+
+    /// Handles a request about users, keys or rights. It is judged by the caller's rights as they are now, not as cached.
+    pub fn manage<'a, R, T, F>(
+        &'a self,
+        caller: &'a Caller,
+        call: Call,
+        request: R,
+        handle: impl Fn(R, Principal) -> F + Send + 'a,
+    ) -> Reply<'a, T>
+    where
+        R: Permissions + Clone + Send + 'a,
+        T: Send + 'a,
+        F: Future<Output = Result<T, Error>> + Send + 'a,
+    {
+        Box::pin(async move {
+            let current = self.refreshed(caller, call.name).await?;
+            let principal = current.principal.clone();
+            self.read(&current, call, request, move |request| handle(request, principal.clone())).await
+        })
+    }
+
+    /// Returns the caller with its rights as they are now.
+    pub fn refreshed<'a>(&'a self, caller: &'a Caller, operation: &'static str) -> Reply<'a, Caller> {
+        Box::pin(async move {
+            let principal =
+                self.keys.refresh(&caller.principal, Freshness::Latest).await.map_err(Error::from);
+            let principal = principal
+                .inspect_err(|error| self.audit_refusal(&caller.principal, operation, &[], error))?;
+            Ok(Caller { principal, ..caller.clone() })
+        })
+    }
+
+    /// Handles a read whose items are streamed.
+    pub fn stream<'a, R, I, S, F>(
+        &'a self,
+        caller: &'a Caller,
+        call: Call,
+        request: R,
+        open: impl Fn(R) -> F + Send + 'a,
+    ) -> Reply<'a, Batches<I>>
+    where
+        R: Permissions + Clone + Send + 'static,
+        I: Weigh + Send + 'static,
+        S: Stream<Item = Result<I, Error>> + Send + 'static,
+        F: Future<Output = Result<S, Error>> + Send + 'a,
+    {
+        self.stream_messages(caller, call, request, move |request| open(request).map_ok(batches))
+    }
+
+    /// Like [`stream`](Service::stream), for items that each fill a message.
+    pub fn stream_messages<'a, R, M, S, F>(
+        &'a self,
+        caller: &'a Caller,
+        call: Call,
+        request: R,
+        open: impl Fn(R) -> F + Send + 'a,
+    ) -> Reply<'a, Messages<M>>
+    where
+        R: Permissions + Clone + Send + 'static,
+        M: Send + 'static,
+        S: Stream<Item = Result<M, Error>> + Send + 'static,
+        F: Future<Output = Result<S, Error>> + Send + 'a,
+    {
+        let (call, mut limits) = self.stream_limits(caller, call, Effect::Read);
+        limits.scan = call
+            .is_scan
+            .then(|| (Arc::clone(&self.admission), tenant(&caller.principal, &request.permissions())));
+        let asked = request.clone();
+        limits.recheck = Some(recheck(
+            &self.keys,
+            &caller.principal,
+            Box::new(move |principal| authorize(principal, &asked.permissions())),
+        ));
+        Box::pin(async move {
+            limits.reserve_memory().await?;
+            let messages =
+                self.read(caller, call, request, move |request| open(request).map_ok(S::boxed)).await?;
+            Ok(limited(messages, limits))
+        })
+    }
+
+    /// Handles a write that streams its progress. The work advances as the response is read, so it stops when
+    /// the stream ends.
+    pub fn write_with_progress<'a, R, I, S, F>(
+        &'a self,
+        caller: &'a Caller,
+        call: Call,
+        request: R,
+        open: impl Fn(R, RequestContext) -> F + Send + 'a,
+    ) -> Reply<'a, Batches<I>>
+    where
+        R: Permissions + Clone + Send + 'a,
+        I: Weigh + Send + 'static,
+        S: Stream<Item = Result<I, Error>> + Send + 'static,
+        F: Future<Output = Result<S, Error>> + Send + 'a,
+    {
+        let (call, limits) = self.stream_limits(caller, call, Effect::Write);
+        let open = move |request, by| open(request, by).map_ok(|items| batches(items).boxed());
+        self.write(caller, call, request, open).map_ok(move |messages| limited(messages, limits)).boxed()
+    }
+
+    /// Returns the author of a write, with this request id or a new one.
+    pub fn request_context(&self, caller: &Caller, id: Option<RequestId>) -> RequestContext {
+        let id_use = match &id {
+            Some(id) => RequestIds::is_single_use(id).then(|| IdUse::OneRequest(RequestIds::find_token(id))),
+            None => Some(IdUse::ThisProcess(LocalResult::default())),
+        };
+        let request = id.unwrap_or_else(|| self.request_ids.next(&*self.random));
+        RequestContext {
+            principal: caller.principal.user.clone(),
+            request,
+            user_id: user_id(&caller.principal),
+            id_use,
+        }
+    }
+
+    /// Tells a gRPC client how to begin the ids of its next changes of objects on a branch, so that they cost the store less.
+    pub(crate) fn suggest_ids(&self, caller: &Caller, repository: &RepositoryName, branch: &BranchName) {
+        if caller.remote.is_some()
+            && let Some(token) = recall_open_token(&self.catalog, repository, branch)
+        {
+            caller.warnings.suggest_id_prefix(&RequestIds::suggest_prefix(&token));
+        }
+    }
+
+    /// Refuses a caller that lacks one of the permissions. No request is handled without this check.
+    fn clear(&self, principal: &Principal, call: Call, needed: &[Permission<'_>]) -> Checked {
+        let lacking = missing(principal, needed);
+        let clearance = match to_look_up(principal, needed, lacking) {
+            Some(_) => Clearance::Open(needed.iter().map(Into::into).collect()),
+            None => Clearance::Decided(self.decide(principal, &call, needed, lacking)),
+        };
+        let tenant = tenant(principal, needed);
+        Checked { call, clearance, tenant }
+    }
+
+    /// Refuses a caller that is `lacking` a permission, or else begins the request's entry in the audit log.
+    fn decide(
+        &self,
+        principal: &Principal,
+        call: &Call,
+        needed: &[Permission<'_>],
+        lacking: Option<&Permission<'_>>,
+    ) -> Result<Option<Entry>, Error> {
+        self.require(principal, call.name, lacking.copied().as_slice())?;
+        Ok(self.audit_entry(principal, (call.name, call.effect), needed, |record| {
+            record.request_id = call.request_id.as_ref().map(RequestId::to_string).unwrap_or_default();
+            record.detail.clone_from(&call.detail);
+            if let Some(repository) = &call.concerned {
+                record.targets.iter_mut().for_each(|target| target.repository = repository.to_string());
+            }
+            if !call.path.is_empty() {
+                record
+                    .targets
+                    .iter_mut()
+                    .for_each(|target| *target = audit::narrow_to_path(target, &call.path));
+            }
+        }))
+    }
+
+    fn decide_by_refs<'a>(
+        &'a self,
+        principal: &'a Principal,
+        call: &'a Call,
+        needed: Vec<OwnedPermission>,
+    ) -> Reply<'a, Option<Entry>> {
+        Box::pin(async move {
+            let needed: Vec<_> = needed.iter().map(OwnedPermission::get).collect();
+            self.look_up_refs(principal, &needed).await?;
+            self.decide(principal, call, &needed, missing(principal, &needed))
+        })
+    }
+
+    /// Refuses a caller that lacks one of the permissions, and records that.
+    pub fn require(
+        &self,
+        principal: &Principal,
+        operation: &str,
+        needed: &[Permission<'_>],
+    ) -> Result<(), Error> {
+        let Some(missing) = missing(principal, needed) else { return Ok(()) };
+        let error = refusal(principal, missing);
+        self.audit_refusal(principal, operation, &[*missing], &error);
+        Err(error)
+    }
+
+    /// Runs a request and returns its response. This is compiled once for each type of response.
+    fn respond<'a, T: Send + 'a>(
+        &'a self,
+        caller: &'a Caller,
+        checked: Checked,
+        attempt: Attempt<'a, T>,
+    ) -> Reply<'a, T> {
+        Box::pin(async move {
+            let mut attempts = WithResponse { attempt, response: None };
+            self.run(caller, checked, &mut attempts).await?;
+            Ok(attempts.response.expect("an attempt has succeeded"))
+        })
+    }
+
+    /// Runs a request in its span.
+    fn run<'a>(
+        &'a self,
+        caller: &'a Caller,
+        checked: Checked,
+        attempts: &'a mut dyn Attempts,
+    ) -> Reply<'a, ()> {
+        let Checked { call, clearance, tenant } = checked;
+        let span = call.span.clone();
+        if let Some(remote) = &caller.remote {
+            braid_trace_context::extract(&span, &remote.headers);
+        }
+        let work = async move {
+            let clearance = match clearance {
+                Clearance::Decided(decided) => decided,
+                Clearance::Open(needed) => self.decide_by_refs(&caller.principal, &call, needed).await,
+            };
+            let entry = clearance.inspect_err(|error| report(&call.span, error))?;
+            let _slot = match self.admit(caller, &call, tenant).await {
+                Ok(slot) => slot,
+                Err(error) => {
+                    entry.into_iter().for_each(Entry::discard);
+                    report(&call.span, &error);
+                    return Err(error);
+                }
+            };
+            let flushes_audit = entry.as_ref().is_some_and(Entry::start);
+            let result = self.attempts(caller, &call, attempts, flushes_audit).await;
+            match (entry, &call.stream_entry) {
+                (entry, Some(slot)) if result.is_ok() => *slot.lock() = entry,
+                (Some(entry), _) => entry.end(result.as_ref().err()),
+                (None, _) => {}
+            }
+            match &result {
+                Ok(()) if braid_trace_context::is_success_reported() => drop(call.span.record("code", "ok")),
+                Ok(()) => {}
+                Err(error) => report(&call.span, error),
+            }
+            result
+        };
+        tenant.scope(work.instrument(span)).boxed()
+    }
+
+    /// Waits until a request may begin.
+    async fn admit(&self, caller: &Caller, call: &Call, tenant: Tenant) -> Result<Slot, Error> {
+        let (deadline, api) =
+            caller.remote.as_ref().map_or((Deadline::NONE, "http"), |remote| (remote.deadline, "grpc"));
+        let mut retries = None;
+        let slot = loop {
+            let error = tokio::select! {
+                biased;
+                slot = self.admission.admit(tenant, call.applicant, call.is_scan) => match slot {
+                    Ok(slot) => break slot,
+                    Err(shed) => shed.report(api),
+                },
+                () = deadline.passed() => return Err(too_late()),
+            };
+            if !caller.is_patient {
+                return Err(error);
+            }
+            retries
+                .get_or_insert_with(|| Retries::new(PATIENCE, Arc::clone(&self.random)))
+                .after(error)
+                .await?;
+        };
+        if deadline.has_passed() { Err(too_late()) } else { Ok(slot) }
+    }
+
+    fn flush_audit(&self) -> Reply<'_, ()> {
+        self.audit.flush().boxed()
+    }
+
+    /// Makes attempts until one succeeds, its error is final, or the service halts. With `flushes_audit`, each first
+    /// waits until the audit log is written.
+    async fn attempts(
+        &self,
+        caller: &Caller,
+        call: &Call,
+        attempts: &mut dyn Attempts,
+        flushes_audit: bool,
+    ) -> Result<(), Error> {
+        let (may_repeat, mut retries) = (call.is_idempotent && caller.remote.is_none(), None);
+        loop {
+            let deadline = caller
+                .remote
+                .as_ref()
+                .map_or_else(|| Deadline::after(call.time_limit.duration()), |remote| remote.deadline);
+            let attempt = async {
+                if flushes_audit {
+                    self.flush_audit().await?;
+                }
+                if self.may_lack_tombstones() {
+                    self.follow_erasures().await?;
+                }
+                let attempt = attempts.attempt(may_repeat);
+                let result = if call.is_cpu_bound { may_block(attempt).await } else { attempt.await };
+                result?;
+                if call.must_confirm {
+                    self.catalog.confirm_durable().await.map_err(|error| interrupted(call.effect, error))?;
+                }
+                Ok::<_, Error>(())
+            };
+            let error = tokio::select! {
+                biased;
+                result = attempt => match result {
+                    Ok(()) => return Ok(()),
+                    Err(error) => error,
+                },
+                () = deadline.passed() => interrupted(call.effect, too_late()),
+                () = self.shutdown.halted.cancelled() => return Err(interrupted(call.effect, stopping())),
+                error = revoked(&self.keys, &caller.principal), if call.is_revocable => return Err(interrupted(call.effect, error)),
+            };
+            if !may_repeat {
+                return Err(error);
+            }
+            let policy = if caller.is_patient { PATIENCE } else { RetryPolicy::default() };
+            let new = || Retries::new(policy, Arc::clone(&self.random));
+            retries.get_or_insert_with(new).after(error).await?;
+        }
+    }
+
+    /// Prepares a stream, which ends at the caller's deadline, or when the service drains.
+    fn stream_limits(&self, caller: &Caller, call: Call, effect: Effect) -> (Call, Limits) {
+        let limits = Limits {
+            effect,
+            deadline: caller.remote.as_ref().map_or(Deadline::NONE, |remote| remote.deadline),
+            draining: self.shutdown.draining.clone(),
+            span: call.span.clone(),
+            entry: Arc::default(),
+            recheck: None,
+
+            scan: None,
+            memory: None,
+        };
+        (Call { stream_entry: Some(Arc::clone(&limits.entry)), ..call }, limits)
+    }
+
+    /// Refuses on a standby, if another installation has taken over, or if that cannot be ruled out.
+    pub fn check_writable(&self) -> Reply<'_, ()> {
+        check_writable(&self.catalog)
+    }
+}

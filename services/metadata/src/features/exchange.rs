@@ -1,4 +1,0 @@
-//! Imports, dumps and restores.
-
-pub(crate) mod dumps;
-pub(crate) mod imports;
