@@ -5,7 +5,7 @@ from pathlib import Path
 
 from braid.v1._content_types import BY_EXTENSION
 
-RUST = Path(__file__).parents[3] / "crates/types/src/content_type.rs"
+RUST = Path(__file__).parents[3] / "crates/core/types/src/content_type.rs"
 ODD_NAMES = [
     *["A.JSON", "photo.JPeG", "a.csv.gz", "a.tar.gz", "part.snappy.parquet", "a.csv.unknown", "a.CSV.GZ"],
     *[".json", "deep/.json", "..json", ".a.json", "a.", "json", "b.json/README", "a.csv "],

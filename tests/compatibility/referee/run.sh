@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Has other programs read the tables that crates/sstable writes, and crates/sstable read those that others wrote:
+# Has other programs read the tables that crates/storage/sstable writes, and crates/storage/sstable read those that others wrote:
 #   1. its ignored tests, on sample files of lakeFS and RocksDB;
 #   2. RocksDB's sst_dump and ldb, on our tables;
 #   3. the pebble that lakeFS pins, on our tables;

@@ -12,7 +12,7 @@ import (
 	"time"
 )
 
-// Peer is the program that has the cluster and Braid's client of it: crates/tikv/examples/tikv-peer.
+// Peer is the program that has the cluster and Braid's client of it: crates/storage/tikv/examples/tikv-peer.
 type peer struct {
 	t        *testing.T
 	pd       string

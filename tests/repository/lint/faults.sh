@@ -41,7 +41,7 @@ expect passes proto 'lint: proto'
 echo 0123456789012345678901234567890123456789 >>tests/compatibility/releases.txt
 expect fails proto 'not in the history'
 
-sed -i 's/^license.workspace = true/license = "GPL-3.0-only"/' crates/types/Cargo.toml
+sed -i 's/^license.workspace = true/license = "GPL-3.0-only"/' crates/core/types/Cargo.toml
 expect fails dependencies 'error[rejected]'
 sed -i '/"syn@2"/d' deny.toml
 expect fails dependencies 'error[duplicate]'

@@ -129,7 +129,7 @@ fn the_gateway_opens_no_object_store() {
 #[test]
 fn what_decides_by_time_cannot_read_the_wall_clock() {
     for folder in
-        ["crates/catalog", "crates/auth", "crates/audit", "crates/gc", "crates/kv-tikv", "services/metadata"]
+        ["crates/core/catalog", "crates/core/auth", "crates/engines/audit", "crates/engines/gc", "crates/storage/kv-tikv", "services/metadata"]
     {
         assert_never_names(&format!("{folder}/src"), &["SystemClock"]);
     }

@@ -96,7 +96,7 @@ fn the_page_of_limits_has_the_limits_of_the_code() {
         assert!(row.contains(value), "{name} is {value}: {row}");
     }
 
-    let source = text("crates/types/src/limits.rs");
+    let source = text("crates/core/types/src/limits.rs");
     let defined = source.lines().filter_map(|line| line.strip_prefix("pub const ")?.split(':').next());
     let known: BTreeSet<&str> = listed.iter().map(|(name, ..)| *name).chain(UNLISTED).collect();
     assert_eq!(
@@ -138,7 +138,7 @@ fn variables_of(folder: &Path) -> BTreeSet<String> {
 
 #[test]
 fn the_page_of_settings_has_every_variable_and_no_other() {
-    let sources = ["crates/cli/src", "crates/client/src", "services/braid/src"];
+    let sources = ["crates/command-line/cli/src", "crates/client/src", "services/braid/src"];
     let read: BTreeSet<String> = sources.iter().flat_map(|source| variables_of(&file(source))).collect();
     assert!(read.len() > 15, "{read:?}");
     assert_eq!(variables(&page("reference/configuration.md")), read);

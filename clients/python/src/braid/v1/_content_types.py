@@ -1,4 +1,4 @@
-"""Content types by extension, generated from crates/types by clients/python/generate."""
+"""Content types by extension, generated from crates/core/types by clients/python/generate."""
 
 BY_EXTENSION = {
     "csv": "text/csv",

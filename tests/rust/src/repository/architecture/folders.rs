@@ -81,7 +81,7 @@ impl Layout {
 
 #[test]
 fn folders_of_the_catalog_form_no_cycle() {
-    Layout::read("crates/catalog/src").check(&["maintenance"]);
+    Layout::read("crates/core/catalog/src").check(&["maintenance"]);
 }
 
 #[test]
