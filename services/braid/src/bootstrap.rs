@@ -15,9 +15,9 @@ use braid_auth::{Keys, MasterKey};
 use braid_kv::{Embedded, EmbeddedSettings, Kv, KvError, Timestamp};
 use braid_kv_postgres::{Postgres, PostgresSettings};
 use braid_kv_tikv::{Tikv, TikvSettings};
-use braid_memory_budget::{CacheKind, budget};
 use braid_metadata::{Metadata, Settings, spread_layout};
 use braid_objects::{LocalStore, StoreSet};
+use braid_resources::memory_budget::{CacheKind, budget};
 use braid_types::{Clock, Random, SystemClock, SystemRandom};
 use tokio_util::sync::CancellationToken;
 

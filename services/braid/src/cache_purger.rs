@@ -8,7 +8,7 @@ use std::time::Duration;
 use braid_boxed::boxed;
 use braid_cache::{DataWorkers, Purger, TombstonePages, Workers};
 use braid_coordinator::{Coordinators, Worker};
-use braid_peers::InstallationKey;
+use braid_tls::peers::InstallationKey;
 use braid_worker::purge_data_caches;
 use tokio::time::{sleep, timeout};
 

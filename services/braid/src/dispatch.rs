@@ -15,11 +15,11 @@ use axum::http::header::{AUTHORIZATION, CONTENT_LENGTH, CONTENT_TYPE, RETRY_AFTE
 use axum::http::{HeaderMap, Method, Request, Response, StatusCode, Uri};
 use axum::response::IntoResponse;
 use braid_gateway::{Gateway, S3Gateway, presigned_by, serves_path, signer, unavailable};
-use braid_memory_budget::{Exhausted, budget};
 use braid_metadata::LoadSettings;
 use braid_pages::Pages;
+use braid_resources::memory_budget::{Exhausted, budget};
+use braid_resources::shares::{Capacity, Slots};
 use braid_s3_server::{NeverReplace, RelayEndpoint, S3Endpoint};
-use braid_shares::{Capacity, Slots};
 use braid_types::relay;
 use futures::FutureExt;
 use futures::future::BoxFuture;

@@ -28,8 +28,8 @@ pub struct ForwardingConfig {
     pub forward_advertise: Option<String>,
 }
 
-fn address(text: &str) -> Result<String, braid_peers::InvalidAddress> {
-    braid_peers::check_address("node", text).map(|()| text.to_owned())
+fn address(text: &str) -> Result<String, braid_tls::peers::InvalidAddress> {
+    braid_tls::peers::check_address("node", text).map(|()| text.to_owned())
 }
 
 /// Returns the settings for forwarding, and the port if others can reach this process.

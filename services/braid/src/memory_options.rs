@@ -2,7 +2,7 @@
 
 use std::path::{Path, PathBuf};
 
-use braid_memory_budget::{Budget, budget};
+use braid_resources::memory_budget::{Budget, budget};
 use braid_types::parse_size;
 use clap::Args;
 

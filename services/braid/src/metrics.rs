@@ -29,7 +29,7 @@ const BATCH: [f64; 7] = [1.0, 2.0, 4.0, 16.0, 64.0, 256.0, 1024.0];
 pub(crate) async fn page() -> Option<String> {
     let mut page = meters()?.render();
     let mut read = Samples::of_sources().await;
-    braid_memory_budget::budget().read(&mut read).await;
+    braid_resources::memory_budget::budget().read(&mut read).await;
     process::read(&mut read);
     read.write_to(&mut page);
     Some(page)

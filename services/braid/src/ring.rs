@@ -5,7 +5,7 @@ use std::sync::Arc;
 use braid_auth::MasterKey;
 use braid_cache::{DataWorkers, GrantKeys, WorkerPlace, Workers};
 use braid_coordinator::{Coordinators, Ring};
-use braid_peers::InstallationKey;
+use braid_tls::peers::InstallationKey;
 use braid_worker::{WorkerConnector, follow_data_caches};
 use tokio_util::sync::CancellationToken;
 

@@ -4,7 +4,7 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
-use braid_peers::{InstallationKey, InvalidAddress};
+use braid_tls::peers::{InstallationKey, InvalidAddress};
 use braid_types::{Clock, Random};
 use openraft::{Raft, RaftMetrics};
 use tokio::sync::{Mutex, RwLock, watch};

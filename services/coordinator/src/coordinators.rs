@@ -4,7 +4,7 @@ use std::collections::VecDeque;
 use std::sync::Arc;
 use std::time::Duration;
 
-use braid_peers::{InstallationKey, InvalidAddress, PeerChannel, check_address};
+use braid_tls::peers::{InstallationKey, InvalidAddress, PeerChannel, check_address};
 use dashmap::DashMap;
 use parking_lot::Mutex;
 use tokio::time::timeout;

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use braid_peers::PeerChannel;
+use braid_tls::peers::PeerChannel;
 use braid_wire::proto;
 use braid_wire::proto::append_entries_response::Outcome;
 use braid_wire::proto::consensus_service_client::ConsensusServiceClient;

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use async_stream::try_stream;
-use braid_peers::check_address;
+use braid_tls::peers::check_address;
 use braid_wire::proto::coordinator_service_server::CoordinatorService;
 use braid_wire::proto::{
     AddCoordinatorRequest, AddCoordinatorResponse, BeatRequest, BeatResponse, LeaveRequest, LeaveResponse,

@@ -6,7 +6,7 @@ use std::time::Duration;
 use braid_boxed::boxed;
 use braid_cache::{TreeFile, Worker, Workers};
 use braid_objects::ByteRange;
-use braid_peers::{InstallationKey, InvalidAddress, PeerChannel};
+use braid_tls::peers::{InstallationKey, InvalidAddress, PeerChannel};
 use braid_tree::Value;
 use braid_types::{Code, Error};
 use braid_wire::WorkerFigures;

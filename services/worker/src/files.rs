@@ -8,9 +8,9 @@ use braid_cache::{
     CacheOptions, CopyState, FileCache, FileCacheFigures, RangeCache, RangeMemory, TreeFile, Use, Worker,
     Workers,
 };
-use braid_memory_budget::{CacheKind, budget};
-use braid_memory_cache::Cache;
 use braid_objects::{ByteRange, StorageUri, Stores};
+use braid_resources::memory_budget::{CacheKind, budget};
+use braid_resources::memory_cache::Cache;
 use braid_tree::{FileId, TreeError, Value, lookup};
 use braid_types::{Code, Error, MetarangeId};
 use bytes::Bytes;

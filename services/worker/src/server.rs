@@ -7,7 +7,7 @@ use braid_boxed::boxed;
 use braid_cache::{FileCache, FileCacheFigures};
 use braid_meters::GrpcCalls;
 use braid_objects::Stores;
-use braid_peers::InstallationKey;
+use braid_tls::peers::InstallationKey;
 use braid_tree::FileId;
 use braid_wire::proto::data_cache_service_server::DataCacheServiceServer;
 use braid_wire::proto::worker_service_server::{WorkerService, WorkerServiceServer};
@@ -15,14 +15,12 @@ use braid_wire::proto::{
     self, ComputePartRequest, FindRecordRequest, FindRecordResponse, GetFiguresRequest, KeepFileRequest,
     KeepFileResponse, MAX_MESSAGE_BYTES, ReadFileRequest, ReadFileResponse,
 };
-use futures::future::BoxFuture;
-use futures::future::OptionFuture;
+use futures::future::{BoxFuture, OptionFuture};
 use tokio::net::TcpListener;
 use tokio::time::timeout;
 use tokio_util::sync::CancellationToken;
 use tonic::codec::CompressionEncoding::Gzip;
-use tonic::transport;
-use tonic::{Request, Response, Status};
+use tonic::{Request, Response, Status, transport};
 
 use crate::computing::{self, ComputedPart, Computer};
 use crate::convert::{figures_to_wire, file_from_wire, part_from_wire};

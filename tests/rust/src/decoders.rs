@@ -5,7 +5,7 @@ use std::time::Duration;
 use braid_checks::ChildMemory;
 use braid_decoders::{CheckpointReader, DecoderPool, Ended, Step};
 use braid_preview::{Blob, Contents, DataFile, DiffJob, FromDecoder, Job, RowSet};
-use braid_shares::Tenant;
+use braid_resources::shares::Tenant;
 use braid_tables::delta::{Checkpoints, write_checkpoint};
 use braid_tables::is_in_files;
 use braid_types::{Code, Error, Result};

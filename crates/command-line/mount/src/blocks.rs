@@ -4,7 +4,7 @@ use std::ops::Range;
 use std::sync::{Arc, Once};
 
 use braid_client::Object;
-use braid_memory_cache::{AsyncCache, CacheBuilder};
+use braid_resources::memory_cache::{AsyncCache, CacheBuilder};
 use braid_types::{CommitId, Error, IdentityHasher, Result};
 use bytes::Bytes;
 use tokio::sync::Semaphore;

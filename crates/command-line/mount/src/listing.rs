@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use braid_client::Object;
-use braid_memory_cache::{AsyncCache, CacheBuilder};
+use braid_resources::memory_cache::{AsyncCache, CacheBuilder};
 use braid_types::{CommitId, Error, Result};
 
 use crate::directories::{Directories, Status};

@@ -21,9 +21,9 @@ use braid_boxed::boxed;
 use braid_files::FileStore;
 use braid_gc::Partition;
 use braid_kv::{Kv, LanePool, Mode, Prefetch, Snapshot, Timestamp, Transaction};
-use braid_memory_budget::{Budget, CacheKind, budget};
-use braid_memory_cache::{AsyncCache, Cache, CacheBuilder};
 use braid_packs::{PackCache, Sizes};
+use braid_resources::memory_budget::{Budget, CacheKind, budget};
+use braid_resources::memory_cache::{AsyncCache, Cache, CacheBuilder};
 use braid_search::Index;
 use braid_tree::{Pool, RangeStore, TreeFormat, Value};
 use braid_types::{

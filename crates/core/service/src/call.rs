@@ -16,7 +16,7 @@ use std::time::Duration;
 use braid_auth::{Freshness, Principal};
 use braid_catalog::{IdUse, LocalResult, RequestContext, check_writable, recall_open_token};
 use braid_policy::{OwnedPermission, Permission};
-use braid_shares::{Slot, Tenant};
+use braid_resources::shares::{Slot, Tenant};
 use braid_types::{BranchName, Error, RepositoryName, RequestId};
 use braid_wire::rpc::{Kind, Properties, TimeLimit};
 use braid_wire::{Call as Effect, RequestIds, Retries, RetryPolicy};

@@ -6,8 +6,8 @@ use std::time::Duration;
 use braid_checks::HookSettings;
 use braid_objects::StorageUri;
 use braid_oidc::IssuerConfig;
-use braid_peers::InstallationKey;
 use braid_tls::ServerTls;
+use braid_tls::peers::InstallationKey;
 use ipnet::IpNet;
 
 /// How the nodes and gateways of a cluster reach each other.

@@ -3,8 +3,8 @@
 //! The framing is lakeFS's: `varint(len) identity varint(len) data`, with zigzag varints. Bytes after the
 //! data are ignored. In a range the data is an entry; in a metarange it is a range's descriptor.
 
-use braid_encoding::varint;
 use braid_types::Entry;
+use braid_types::encoding::varint;
 use bytes::Bytes;
 
 use crate::{EntryView, stored_entry};

@@ -9,6 +9,7 @@ mod data_format;
 mod deletions;
 mod diff;
 mod duration;
+pub mod encoding;
 mod entry;
 pub mod erasure;
 mod error;

@@ -141,7 +141,7 @@ impl<'a> Fields<'a> {
     }
 
     fn take_long_varint(&mut self) -> Result<u64, DecodeError> {
-        braid_encoding::varint::take(&mut self.rest).map_err(|_| "a number is cut short or too large")
+        crate::encoding::varint::take(&mut self.rest).map_err(|_| "a number is cut short or too large")
     }
 }
 

@@ -5,7 +5,7 @@
 use std::time::Duration;
 
 use braid_boxed::boxed;
-use braid_memory_budget::{Exhausted, Reservation, budget};
+use braid_resources::memory_budget::{Exhausted, Reservation, budget};
 
 /// What a child reserves at its start.
 const START_BYTES: u64 = 16 << 20;

@@ -1,6 +1,6 @@
 //! What hooks are told, under lakeFS's names.
 
-use braid_shares::Tenant;
+use braid_resources::shares::Tenant;
 use braid_types::{Commit, CommitId, Time};
 use serde_json::{Value, json};
 

@@ -6,7 +6,7 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use braid_boxed::boxed;
-use braid_shares::{Capacity, Slots};
+use braid_resources::shares::{Capacity, Slots};
 use serde_json::Value;
 
 use crate::child_memory::ChildMemory;

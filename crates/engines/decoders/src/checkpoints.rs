@@ -1,8 +1,8 @@
 //! Delta's checkpoints, read by decoder processes.
 
 use braid_boxed::boxed;
-use braid_memory_cache::{Cache, CacheBuilder};
 use braid_preview::{Contents, for_each_action};
+use braid_resources::memory_cache::{Cache, CacheBuilder};
 use braid_tables::delta::{Checkpoints, EachStored, UriFilter, page_bytes};
 use braid_types::Result;
 use bytes::Bytes;

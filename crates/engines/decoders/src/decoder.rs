@@ -6,8 +6,8 @@ use std::process::Stdio;
 
 use braid_boxed::boxed;
 use braid_checks::{ChildMemory, Outgrown};
-use braid_memory_budget::budget;
 use braid_preview::{BATCH_LIMIT_BYTES, DECODER_ARGUMENT, FromDecoder, ToDecoder};
+use braid_resources::memory_budget::budget;
 use bytes::Bytes;
 use tokio::io::{AsyncBufReadExt, AsyncReadExt, AsyncWriteExt, BufReader};
 use tokio::process::{Child, ChildStdin, ChildStdout, Command};

@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use braid_checks::ChildMemory;
 use braid_preview::{Job, ToDecoder};
-use braid_shares::Tenant;
+use braid_resources::shares::Tenant;
 use braid_types::{Code, Error, Result};
 use parking_lot::Mutex;
 use tokio_util::task::AbortOnDropHandle;

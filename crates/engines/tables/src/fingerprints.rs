@@ -2,7 +2,7 @@
 
 use std::collections::HashMap;
 
-use braid_memory_budget::Budget;
+use braid_resources::memory_budget::Budget;
 use braid_types::Result;
 use xxhash_rust::xxh3::xxh3_128;
 

@@ -1,6 +1,6 @@
 //! The memory that reading a table takes from the budget of the process.
 
-use braid_memory_budget::{Budget, Reservation};
+use braid_resources::memory_budget::{Budget, Reservation};
 use braid_types::Result;
 
 use crate::error::out_of_memory;

@@ -7,9 +7,9 @@
 use std::collections::{HashMap, HashSet};
 use std::sync::{Arc, Weak};
 
+use braid_resources::shares::{Capacity, Slot, Slots, Tenant};
 use braid_service::Service;
 use braid_service::extend::stopping;
-use braid_shares::{Capacity, Slot, Slots, Tenant};
 use braid_types::{ErasureId, Result, Time};
 use parking_lot::Mutex;
 

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use braid_catalog::extend::Context;
 use braid_gc::Progress;
-use braid_memory_budget::{Pool, Reservation, budget};
+use braid_resources::memory_budget::{Pool, Reservation, budget};
 use braid_types::Result;
 
 /// The ranges that are read ahead, the blocks of the runs that are merged, and the file that is written.

@@ -6,9 +6,9 @@ use std::sync::Arc;
 
 use braid_cache::{StoredData, VerifiedBytes};
 use braid_decoders::CheckpointReader;
-use braid_memory_budget::{CacheKind, budget};
-use braid_memory_cache::{Cache, CacheBuilder};
 use braid_objects::PutOptions;
+use braid_resources::memory_budget::{CacheKind, budget};
+use braid_resources::memory_cache::{Cache, CacheBuilder};
 use braid_service::Service;
 use braid_service::extend::{
     Addresses, Location, Namespaces, recorded_in, store_error, upload_address_type, whole_address,

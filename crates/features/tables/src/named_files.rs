@@ -9,7 +9,7 @@ use std::time::Duration;
 
 use braid_boxed::boxed;
 use braid_cache::StoredData;
-use braid_memory_cache::{AsyncCache, CacheBuilder};
+use braid_resources::memory_cache::{AsyncCache, CacheBuilder};
 use braid_service::extend::Location;
 use braid_tables::iceberg::{self, Metadata, TableMetadata, canonical_uri};
 use braid_tables::{FILE_BYTES, Kind};

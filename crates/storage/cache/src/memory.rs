@@ -5,7 +5,7 @@ use std::fmt;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, OnceLock};
 
-use braid_memory_budget::{CacheKind, budget};
+use braid_resources::memory_budget::{CacheKind, budget};
 use braid_single_flight::Flights;
 use braid_tree::{DataBlock, KeptChanges, Metarange, Passes, Table, TableIndex, TreeError, open_range};
 use braid_types::RangeId;

@@ -9,7 +9,7 @@ use std::os::unix::fs::FileExt;
 use std::sync::Arc;
 
 use braid_boxed::boxed;
-use braid_memory_budget::{Budget, Exhausted, Reservation, budget};
+use braid_resources::memory_budget::{Budget, Exhausted, Reservation, budget};
 use bytes::Bytes;
 
 use crate::ObjectError;

@@ -4,8 +4,8 @@ use std::sync::Arc;
 
 use braid_boxed::boxed;
 use braid_files::{FileStore, Footer};
-use braid_memory_budget::{CacheKind, budget};
-use braid_memory_cache::{AsyncCache, CacheBuilder};
+use braid_resources::memory_budget::{CacheKind, budget};
+use braid_resources::memory_cache::{AsyncCache, CacheBuilder};
 use braid_types::{Code, Error, Result};
 use bytes::Bytes;
 use futures::future::{join, join_all, try_join};

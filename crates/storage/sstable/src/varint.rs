@@ -14,7 +14,7 @@ pub(crate) fn put(out: &mut Vec<u8>, mut value: u64) {
 /// exceeds 64 bits or is not the shortest encoding.
 pub(crate) fn take(bytes: &[u8]) -> Option<(u64, usize)> {
     let mut rest = bytes;
-    let value = braid_encoding::varint::take(&mut rest).ok()?;
+    let value = braid_types::encoding::varint::take(&mut rest).ok()?;
     let length = bytes.len() - rest.len();
     let is_shortest = length == 1 || bytes[length - 1] != 0;
     is_shortest.then_some((value, length))

@@ -5,6 +5,7 @@ mod client_certificate;
 mod connection;
 mod derived;
 mod holder;
+pub mod peers;
 mod pem;
 mod reloading;
 mod server;

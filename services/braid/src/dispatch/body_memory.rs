@@ -4,8 +4,8 @@ use std::sync::{Arc, OnceLock};
 
 use axum::body::{Body, HttpBody};
 use axum::http::{Method, Request, Version};
-use braid_memory_budget::{Exhausted, Pool, Reservation};
-use braid_shares::Tenant;
+use braid_resources::memory_budget::{Exhausted, Pool, Reservation};
+use braid_resources::shares::Tenant;
 use futures::TryStreamExt;
 
 use super::Destination;
@@ -135,7 +135,7 @@ impl BodyMemory {
 #[cfg(test)]
 mod tests {
     use axum::body::to_bytes;
-    use braid_memory_budget::Budget;
+    use braid_resources::memory_budget::Budget;
 
     use super::*;
 

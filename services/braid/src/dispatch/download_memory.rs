@@ -3,7 +3,7 @@
 use axum::body::{Body, HttpBody};
 use axum::http::Response;
 use axum::http::header::{CONTENT_LENGTH, CONTENT_TYPE};
-use braid_memory_budget::{Exhausted, Pool};
+use braid_resources::memory_budget::{Exhausted, Pool};
 use futures::TryStreamExt;
 
 use super::Destination;
@@ -46,7 +46,7 @@ fn download_length(response: &Response<Body>, destination: Destination) -> Optio
 #[cfg(test)]
 mod tests {
     use axum::body::to_bytes;
-    use braid_memory_budget::Budget;
+    use braid_resources::memory_budget::Budget;
 
     use super::*;
 

@@ -2,7 +2,7 @@
 
 use axum::http::HeaderMap;
 use axum::http::header::{AUTHORIZATION, COOKIE};
-use braid_shares::Tenant;
+use braid_resources::shares::Tenant;
 
 /// Returns a tenant for the credentials that a request presents, in its headers or as the key that presigned its URL.
 ///

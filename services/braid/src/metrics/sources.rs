@@ -4,8 +4,8 @@ use braid_auth::Keys;
 use braid_boxed::boxed;
 use braid_cache::{RangeMemory, Workers};
 use braid_coordinator::Observer;
-use braid_memory_budget::Budget;
 use braid_objects::StoreSet;
+use braid_resources::memory_budget::Budget;
 use braid_types::{Clock, SystemClock};
 use braid_worker::WorkerServer;
 

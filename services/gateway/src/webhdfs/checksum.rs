@@ -5,8 +5,8 @@
 use std::sync::Arc;
 
 use axum::body::Body;
-use braid_memory_cache::Cache;
 use braid_metadata::{ObjectData, Service};
+use braid_resources::memory_cache::Cache;
 use braid_types::{Entry, Error};
 use futures::{TryStreamExt, stream};
 use md5::{Digest, Md5};

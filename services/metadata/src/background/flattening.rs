@@ -8,7 +8,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use braid_catalog::{BranchAddress, fold_if_needed, wait_for_branch_to_flatten};
-use braid_memory_budget::budget;
+use braid_resources::memory_budget::budget;
 use braid_service::Service;
 use futures::stream::FuturesUnordered;
 use futures::{FutureExt, StreamExt};

@@ -48,14 +48,14 @@ impl Metadata {
 #[cfg(test)]
 mod tests {
     use braid_catalog::Peers;
-    use braid_peers::InstallationKey;
+    use braid_service::{PeerSettings, Settings};
+    use braid_tls::peers::InstallationKey;
     use braid_types::Code;
     use bytes::Bytes;
 
     use super::*;
     use crate::installation::{Installation, metadata};
     use crate::startup::peers::RemotePeers;
-    use braid_service::{PeerSettings, Settings};
 
     /// Serves the port, and returns the address that it publishes.
     async fn served(key: InstallationKey) -> String {

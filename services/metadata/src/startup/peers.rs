@@ -4,9 +4,9 @@ use std::time::Duration;
 
 use braid_boxed::boxed;
 use braid_catalog::Peers;
-use braid_memory_cache::{Cache, CacheBuilder};
-use braid_peers::PeerChannel;
+use braid_resources::memory_cache::{Cache, CacheBuilder};
 use braid_service::PeerSettings;
+use braid_tls::peers::PeerChannel;
 use braid_types::{Code, Error, Result};
 use braid_wire::proto::peer_service_client::PeerServiceClient;
 use braid_wire::proto::{ForwardRequest, MAX_MESSAGE_BYTES};

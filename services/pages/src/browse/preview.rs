@@ -1,11 +1,11 @@
 //! What is shown of an object's data.
 
 use askama::Template;
-use braid_memory_budget::{Reservation, budget};
 use braid_metadata::{ObjectData, Service};
 use braid_preview::{
     Column, Compression, CsvOptions, Kind, Notebook, PDF_BYTES, Part, Prose, Resolve, Table, Target,
 };
+use braid_resources::memory_budget::{Reservation, budget};
 use braid_tables::TableSummary;
 use braid_types::{Code, Error, ObjectPath, RefExpression, Result};
 use braid_wire::StatObject;

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use braid_boxed::boxed;
 use braid_cache::{Block, Blocks, DataObject, DataWorker, TombstonePages, WarmedBlocks};
-use braid_peers::{InstallationKey, InvalidAddress, PeerChannel};
+use braid_tls::peers::{InstallationKey, InvalidAddress, PeerChannel};
 use braid_types::{Code, Error};
 use braid_wire::proto::data_cache_service_client::DataCacheServiceClient;
 use braid_wire::proto::{

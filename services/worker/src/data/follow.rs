@@ -10,7 +10,7 @@ use std::time::Duration;
 
 use braid_boxed::boxed;
 use braid_cache::{DataMember, DataWorkers, Workers};
-use braid_peers::InstallationKey;
+use braid_tls::peers::InstallationKey;
 use braid_types::{Code, Error};
 use braid_wire::proto::WatchDataCacheResponse;
 use tokio::sync::watch;

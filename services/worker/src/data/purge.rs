@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use braid_boxed::boxed;
 use braid_cache::TombstonePages;
-use braid_peers::InstallationKey;
+use braid_tls::peers::InstallationKey;
 use futures::future::join_all;
 use tokio::time::{Instant, sleep};
 

@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use braid_cache::{Block, DataCache, DataWorker, SyncProgress, WarmedBlocks};
-use braid_peers::InstallationKey;
+use braid_tls::peers::InstallationKey;
 use braid_wire::proto::data_cache_service_server::DataCacheService;
 use braid_wire::proto::{
     ReadBlocksRequest, ReadBlocksResponse, SetDataPeersRequest, SetDataPeersResponse, SyncTombstonesRequest,

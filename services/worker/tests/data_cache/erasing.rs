@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use braid_boxed::boxed;
 use braid_cache::{Block, Blocks, DataCache, DataObject, DataWorker, Reading, TombstonePages, WarmedBlocks};
-use braid_peers::InstallationKey;
+use braid_tls::peers::InstallationKey;
 use braid_types::erasure::{DataId, ErasedData, Tombstone};
 use braid_types::{ErasureId, Error, Reason, Time};
 use braid_wire::proto::SetDataPeersRequest;

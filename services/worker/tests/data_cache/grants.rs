@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use braid_cache::{GrantKeys, InvalidGrant};
-use braid_peers::InstallationKey;
+use braid_tls::peers::InstallationKey;
 use braid_types::Clock;
 use braid_wire::proto::ReadBlocksRequest;
 use braid_wire::proto::data_cache_service_client::DataCacheServiceClient;

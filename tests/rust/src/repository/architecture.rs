@@ -128,9 +128,14 @@ fn the_gateway_opens_no_object_store() {
 /// No constructor of theirs takes a clock, and clippy forbids `SystemTime::now`.
 #[test]
 fn what_decides_by_time_cannot_read_the_wall_clock() {
-    for folder in
-        ["crates/core/catalog", "crates/core/auth", "crates/engines/audit", "crates/engines/gc", "crates/storage/kv-tikv", "services/metadata"]
-    {
+    for folder in [
+        "crates/core/catalog",
+        "crates/core/auth",
+        "crates/engines/audit",
+        "crates/engines/gc",
+        "crates/storage/kv-tikv",
+        "services/metadata",
+    ] {
         assert_never_names(&format!("{folder}/src"), &["SystemClock"]);
     }
 }

@@ -11,7 +11,8 @@ use crate::lake::{history, listing};
 const PRICES: &str = "id,price\n1,10\n2,20\n3,30\n";
 const NEW_PRICES: &str = "id,price\n1,10\n2,25\n4,40\n";
 const LAKES: &[u8] = include_bytes!("../../../../services/gateway/src/samples/lakes.parquet");
-const OTHER_TABLE: &[u8] = include_bytes!("../../../../crates/engines/preview/src/tests/fixtures/parsed.parquet");
+const OTHER_TABLE: &[u8] =
+    include_bytes!("../../../../crates/engines/preview/src/tests/fixtures/parsed.parquet");
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn local_changes_are_shown_by_rows_and_stay_local() {

@@ -8,7 +8,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use braid_kv::KeyRange;
-use braid_memory_cache::{Cache, CacheBuilder};
+use braid_resources::memory_cache::{Cache, CacheBuilder};
 use braid_types::{BranchName, RepositoryId, RepositoryName, Time};
 use bytes::Bytes;
 use parking_lot::Mutex;

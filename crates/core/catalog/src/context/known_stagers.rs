@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use braid_memory_cache::{Cache, CacheBuilder};
+use braid_resources::memory_cache::{Cache, CacheBuilder};
 use braid_types::StagingToken;
 
 use crate::record::stager::Stager;

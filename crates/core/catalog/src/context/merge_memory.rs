@@ -5,7 +5,7 @@
 //! pool of listings, as the metadata of tables does, and never wait.
 
 use braid_boxed::boxed;
-use braid_memory_budget::{Budget, Reservation};
+use braid_resources::memory_budget::{Budget, Reservation};
 use braid_tree::{Pool, RangeDescriptor, RangeStore, TreeId, Unshared};
 use braid_types::{Code, Error, Result};
 use futures::future::try_join_all;

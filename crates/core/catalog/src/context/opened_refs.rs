@@ -8,7 +8,7 @@ use std::sync::Arc;
 
 use braid_boxed::boxed;
 use braid_kv::{KeyRange, KvError, ScanOptions};
-use braid_memory_budget::budget;
+use braid_resources::memory_budget::budget;
 use braid_types::{CommitId, RepositoryName};
 use bytes::Bytes;
 use parking_lot::Mutex;

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use braid_memory_cache::{Cache, CacheBuilder};
+use braid_resources::memory_cache::{Cache, CacheBuilder};
 use parking_lot::Mutex;
 use tokio::sync::{oneshot, watch};
 use tokio::time::Instant;

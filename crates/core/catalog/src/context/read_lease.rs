@@ -9,8 +9,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use braid_kv::{Snapshot, Timestamp};
-use braid_memory_budget::budget;
-use braid_memory_cache::{Cache, CacheBuilder};
+use braid_resources::memory_budget::budget;
+use braid_resources::memory_cache::{Cache, CacheBuilder};
 use braid_tree::TreeId;
 use braid_types::{CommitId, RefExpression, RefKind, RepositoryName, Result, Time};
 use parking_lot::Mutex;

@@ -4,7 +4,7 @@ use std::collections::{HashMap, HashSet};
 use std::sync::Arc;
 
 use braid_kv::Timestamp;
-use braid_memory_cache::Cache;
+use braid_resources::memory_cache::Cache;
 use braid_types::{Event, RepositoryId, Result};
 use parking_lot::Mutex;
 use tokio::sync::{Notify, watch};

@@ -5,7 +5,7 @@
 //! within one process, and a slow or failing job delays no other.
 
 use braid_boxed::boxed;
-use braid_memory_budget::budget;
+use braid_resources::memory_budget::budget;
 use braid_types::{RepositoryId, Result};
 use futures::future::join_all;
 use parking_lot::Mutex;

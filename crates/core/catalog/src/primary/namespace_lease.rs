@@ -9,7 +9,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use braid_boxed::boxed;
-use braid_memory_cache::Cache;
+use braid_resources::memory_cache::Cache;
 use braid_types::{Clock, Code, Error, Result};
 use tokio::time::timeout;
 

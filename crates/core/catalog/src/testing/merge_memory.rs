@@ -1,6 +1,6 @@
 //! Merges within a memory budget.
 
-use braid_memory_budget::Budget;
+use braid_resources::memory_budget::Budget;
 use braid_types::{Code, Error};
 
 use super::lake::{Lake, put};

@@ -7,7 +7,7 @@ use std::collections::VecDeque;
 use std::sync::Arc;
 use std::time::Duration;
 
-use braid_memory_cache::{Cache, CacheBuilder};
+use braid_resources::memory_cache::{Cache, CacheBuilder};
 use braid_types::{BranchName, Code, Error, Result, limits};
 use futures::future::BoxFuture;
 use parking_lot::Mutex;

@@ -4,7 +4,7 @@ use std::panic::AssertUnwindSafe;
 use std::pin::Pin;
 use std::task::{Context, Poll, ready};
 
-use braid_shares::Tenant;
+use braid_resources::shares::Tenant;
 use braid_types::{Code, Error};
 use futures::FutureExt;
 use tokio::runtime::Handle;

@@ -9,8 +9,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use braid_catalog::PageRequest;
-use braid_memory_budget::{Reservation, budget};
-use braid_shares::Tenant;
+use braid_resources::memory_budget::{Reservation, budget};
+use braid_resources::shares::Tenant;
 use braid_types::Error;
 use braid_wire::{Call, Page};
 use futures::future::{BoxFuture, Either, OptionFuture, select};

@@ -4,8 +4,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use braid_cache::DataError;
-use braid_memory_budget::{Reservation, budget};
 use braid_objects::{ObjectError, PartBuffer, PartPlace, Source};
+use braid_resources::memory_budget::{Reservation, budget};
 use braid_retry::retry;
 use braid_types::{Code, Error, Random, RetryPolicy};
 use bytes::Bytes;

@@ -6,8 +6,8 @@ mod rates;
 
 use std::time::Duration;
 
-use braid_memory_budget::budget;
-use braid_shares::{Slot, Tenant};
+use braid_resources::memory_budget::budget;
+use braid_resources::shares::{Slot, Tenant};
 use braid_types::{Code, Error, Reason};
 use tokio::time::Instant;
 

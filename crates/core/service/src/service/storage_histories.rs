@@ -4,8 +4,8 @@ use std::time::Duration;
 
 use braid_boxed::boxed;
 use braid_catalog::{get_repository, get_repository_metadata};
-use braid_memory_cache::{AsyncCache, CacheBuilder};
 use braid_objects::StorageMap;
+use braid_resources::memory_cache::{AsyncCache, CacheBuilder};
 use braid_types::integrity::{Recorded, StorageHistory};
 use braid_types::{Entry, Error, RepositoryName};
 use futures::future::try_join;

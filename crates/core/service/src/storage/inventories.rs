@@ -12,7 +12,7 @@ use braid_catalog::{
 use braid_decoders::{DecoderPool, Step};
 use braid_objects::{ByteRange, MAX_PAGE, ObjectError, ObjectStore};
 use braid_preview::{Contents, for_each_record};
-use braid_shares::Tenant;
+use braid_resources::shares::Tenant;
 use braid_tables::inventory::{Manifest, Object, ReadSpan, Row, VerifiedFile, read_csv};
 use braid_types::{Code, Error, PathPrefix, Result};
 use bytes::Bytes;

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use braid_memory_cache::{AsyncCache, Cache, CacheBuilder};
+use braid_resources::memory_cache::{AsyncCache, Cache, CacheBuilder};
 use braid_types::{Entry, Error, RepositoryId};
 
 /// How long the result of a probe is used. A bucket's default encryption, and with it its kind of ETags, can change.

@@ -2,8 +2,8 @@
 
 use std::collections::BTreeSet;
 
-use braid_encoding::DecodeError;
-use braid_encoding::thrift::{LIST, Reader, STRUCT};
+use braid_types::encoding::DecodeError;
+use braid_types::encoding::thrift::{LIST, Reader, STRUCT};
 
 /// The ids of the row groups in a footer, of the columns in a row group, and of the keys of a column.
 const ROW_GROUPS: i16 = 4;

@@ -3,8 +3,8 @@
 
 use std::ops::Range;
 
-use braid_encoding::DecodeError;
-use braid_encoding::thrift::{LIST, Reader, STRUCT};
+use braid_types::encoding::DecodeError;
+use braid_types::encoding::thrift::{LIST, Reader, STRUCT};
 
 /// The ids of the fields that lead to it: row groups, columns, their metadata.
 const FOREIGN_FIELD: [i16; 4] = [4, 1, 3, 15];

@@ -1,7 +1,7 @@
 //! Values and their binary encoding.
 
-use braid_encoding::varint;
 use braid_types::Result;
+use braid_types::encoding::varint;
 
 use super::{Schema, malformed};
 

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, HashMap, HashSet};
 
 use braid_boxed::boxed;
-use braid_memory_budget::Budget;
+use braid_resources::memory_budget::Budget;
 use braid_types::{AddressType, ChecksumSource, Entry, Result, Time};
 use bytes::Bytes;
 

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Bound::{Excluded, Included};
 
 use braid_boxed::boxed;
-use braid_memory_budget::Budget;
+use braid_resources::memory_budget::Budget;
 use braid_types::{Entry, Result};
 use bytes::Bytes;
 

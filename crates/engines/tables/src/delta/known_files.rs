@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, HashMap};
 
-use braid_memory_budget::Budget;
+use braid_resources::memory_budget::Budget;
 use braid_types::Result;
 use serde_json::{Value, json};
 

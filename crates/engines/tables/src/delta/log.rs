@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
 
 use braid_boxed::boxed;
-use braid_memory_budget::{Budget, budget};
+use braid_resources::memory_budget::{Budget, budget};
 use braid_types::{Entry, Result};
 use bytes::Bytes;
 use futures::future::try_join_all;

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use braid_boxed::boxed;
-use braid_memory_budget::Budget;
+use braid_resources::memory_budget::Budget;
 use braid_types::Result;
 use serde_json::Value;
 use xxhash_rust::xxh3::xxh3_64;

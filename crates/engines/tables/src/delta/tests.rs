@@ -12,7 +12,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
 use braid_boxed::boxed;
-use braid_memory_budget::{Budget, budget};
+use braid_resources::memory_budget::{Budget, budget};
 use braid_types::{AddressType, ChecksumSource, Entry, Result, SeededRandom, Time};
 use bytes::Bytes;
 use futures::FutureExt;

@@ -3,7 +3,7 @@
 use std::collections::{HashMap, HashSet};
 
 use braid_boxed::boxed;
-use braid_memory_budget::{Budget, Reservation, budget};
+use braid_resources::memory_budget::{Budget, Reservation, budget};
 use braid_types::Result;
 use bytes::Bytes;
 use futures::future::try_join_all;

@@ -2,7 +2,7 @@
 
 use std::sync::LazyLock;
 
-use braid_memory_budget::{Reservation, budget};
+use braid_resources::memory_budget::{Reservation, budget};
 use tokio::sync::{Semaphore, SemaphorePermit};
 
 /// Estimates for a task that lists, and for one that sorts or merges.

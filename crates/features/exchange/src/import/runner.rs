@@ -5,8 +5,8 @@ use std::sync::Arc;
 
 use braid_catalog::extend::is_standby;
 use braid_catalog::{Catalog, ImportStore, OwnedScope, Scope, SystemScope};
+use braid_resources::shares::{Capacity, Slots, Tenant};
 use braid_service::Service;
-use braid_shares::{Capacity, Slots, Tenant};
 use braid_types::{ImportId, RepositoryName, Result};
 use parking_lot::Mutex;
 

@@ -5,7 +5,7 @@ use std::io::{self, Write};
 use std::os::unix::fs::FileExt;
 use std::path::{Path, PathBuf};
 
-use braid_memory_budget::{CacheKind, budget};
+use braid_resources::memory_budget::{CacheKind, budget};
 
 use super::files::{Files, ReadFile, WriteFile};
 use super::sweep::shards;

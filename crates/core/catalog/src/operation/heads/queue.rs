@@ -30,7 +30,7 @@ mod under_way;
 use std::sync::Arc;
 use std::time::Duration;
 
-use braid_memory_cache::{Cache, CacheBuilder};
+use braid_resources::memory_cache::{Cache, CacheBuilder};
 use braid_types::{Code, CommitId, Error, IdentityHasher, RepositoryName, Result};
 
 use super::head_update::HeadUpdate;

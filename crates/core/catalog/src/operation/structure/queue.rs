@@ -6,7 +6,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use braid_memory_cache::Cache;
+use braid_resources::memory_cache::Cache;
 use braid_types::{LayerId, Result, limits};
 use futures::future::BoxFuture;
 use tokio::time::Instant;

@@ -129,7 +129,7 @@ mod long {
     #[tokio::test]
     async fn the_number_of_bases_is_limited_by_memory_alone() {
         let lake = promoted(600).await;
-        let budget = Box::leak(Box::new(braid_memory_budget::Budget::new(256 << 10, None)));
+        let budget = Box::leak(Box::new(braid_resources::memory_budget::Budget::new(256 << 10, None)));
         let small = lake.restarted_with(|settings| settings.merge_budget = budget);
         let error = small.try_merge("staging", "main", Strategy::Refuse).await.unwrap_err();
         assert!(

@@ -2,7 +2,7 @@
 
 use std::ops::RangeInclusive;
 
-use braid_shares::{Capacity, QueueFull, Slot, Slots, Tenant, Turn};
+use braid_resources::shares::{Capacity, QueueFull, Slot, Slots, Tenant, Turn};
 
 use super::Shed;
 

@@ -2,7 +2,7 @@ use std::num::NonZeroU32;
 use std::sync::Arc;
 use std::time::Duration;
 
-use braid_shares::Tenant;
+use braid_resources::shares::Tenant;
 use futures::FutureExt;
 use futures::future::join_all;
 use tokio::time::{Instant, sleep};

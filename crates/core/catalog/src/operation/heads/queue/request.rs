@@ -1,6 +1,6 @@
 //! Queued requests: one update, or a set of updates that is published atomically.
 
-use braid_shares::Tenant;
+use braid_resources::shares::Tenant;
 use braid_types::{CommitId, Error, IdentityHasher, RepositoryName, Result};
 use bytes::Bytes;
 use tokio::sync::oneshot;

@@ -7,7 +7,7 @@ use std::collections::{HashMap, HashSet};
 use std::sync::Arc;
 
 use braid_boxed::boxed;
-use braid_memory_budget::{Reservation, budget};
+use braid_resources::memory_budget::{Reservation, budget};
 use braid_tree::{FileId, RangeStore, TreeError, TreeId};
 use braid_types::{Code, Error};
 use parking_lot::Mutex;

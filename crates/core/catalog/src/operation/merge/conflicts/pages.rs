@@ -4,7 +4,7 @@ use std::collections::VecDeque;
 use std::sync::Arc;
 
 use braid_boxed::boxed;
-use braid_shares::Tenant;
+use braid_resources::shares::Tenant;
 use braid_tree::{Conflict, Conflicts, Pool, RangeStore};
 use braid_types::Result;
 use bytes::Bytes;

@@ -9,7 +9,7 @@ use futures::executor::block_on;
 use futures::future::join3;
 use futures::{FutureExt, StreamExt, TryStreamExt, stream};
 
-use crate::{AsyncCache, Cache, CacheBuilder};
+use crate::memory_cache::{AsyncCache, Cache, CacheBuilder};
 
 fn async_cache() -> AsyncCache<String, u32, char> {
     CacheBuilder::new(10).build_async()

@@ -1,6 +1,6 @@
 use futures::FutureExt;
 
-use crate::{Capacity, Slots, Tenant};
+use crate::shares::{Capacity, Slots, Tenant};
 
 fn user(name: &str) -> Tenant {
     Tenant::new(name, None)

@@ -10,7 +10,7 @@ use std::time::Duration;
 use futures::future::BoxFuture;
 use moka::policy::EvictionPolicy;
 
-use crate::erased::{Key, Lookup, Prehashed, Value};
+use crate::memory_cache::erased::{Key, Lookup, Prehashed, Value};
 
 /// The value or the error of a load.
 type Loaded = Result<Value, Value>;

@@ -3,7 +3,7 @@
 use std::collections::HashMap;
 use std::hash::Hash;
 
-use crate::Tenant;
+use crate::shares::Tenant;
 
 /// How many slots there are.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

@@ -5,9 +5,9 @@ use std::time::Duration;
 
 use moka::policy::EvictionPolicy;
 
-use crate::backend::Settings;
-use crate::erased::Types;
-use crate::{AsyncCache, Cache};
+use crate::memory_cache::backend::Settings;
+use crate::memory_cache::erased::Types;
+use crate::memory_cache::{AsyncCache, Cache};
 
 /// Builds a [`Cache`] or an [`AsyncCache`].
 #[must_use]

@@ -3,7 +3,7 @@
 use std::path::{Path, PathBuf};
 use std::sync::OnceLock;
 
-use crate::{CacheKind, Pool};
+use crate::memory_budget::{CacheKind, Pool};
 
 /// The budget of a process that installs none, such as a test.
 const DEFAULT_BYTES: u64 = 64 << 30;

@@ -5,9 +5,9 @@ use std::convert::Infallible;
 use std::hash::Hash;
 use std::sync::Arc;
 
-use crate::CacheBuilder;
-use crate::backend::Backend;
-use crate::erased::{Borrowed, Key, Types, Value};
+use crate::memory_cache::CacheBuilder;
+use crate::memory_cache::backend::Backend;
+use crate::memory_cache::erased::{Borrowed, Key, Types, Value};
 
 /// A bounded cache whose loads can fail with `E`. Clones share their entries.
 #[derive(Clone)]

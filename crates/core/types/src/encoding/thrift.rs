@@ -2,7 +2,7 @@
 //!
 //! Every field and every item of a list takes at least one byte, so the size of the input bounds the time.
 
-use crate::{DecodeError, varint};
+use crate::encoding::{DecodeError, varint};
 
 /// The type of a field that is true. It has no further bytes.
 pub const TRUE: u8 = 1;

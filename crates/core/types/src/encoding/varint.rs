@@ -1,6 +1,6 @@
 //! LEB128 varints: seven bits in each byte, the least significant first.
 
-use crate::DecodeError;
+use crate::encoding::DecodeError;
 
 const MAX_BYTES: usize = 10;
 

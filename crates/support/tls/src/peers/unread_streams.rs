@@ -11,7 +11,7 @@ use tokio::net::TcpListener;
 use tonic::body::Body;
 use tower::{ServiceExt, service_fn};
 
-use crate::InstallationKey;
+use crate::peers::InstallationKey;
 
 const LARGE: usize = 2 * STREAM_WINDOW as usize;
 

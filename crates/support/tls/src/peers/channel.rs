@@ -6,7 +6,6 @@ use std::sync::Arc;
 use std::task::{Context, Poll};
 use std::time::Duration;
 
-use braid_tls::{DerivedTls, HandshakeError};
 use futures::TryFutureExt;
 use futures::future::MapErr;
 use hyper_util::rt::TokioIo;
@@ -19,6 +18,8 @@ use tonic::body::Body;
 use tonic::transport::channel::ResponseFuture;
 use tonic::transport::{self, Channel, Endpoint, Uri};
 use tower::Service;
+
+use crate::{DerivedTls, HandshakeError};
 
 const CONNECT_TIMEOUT: Duration = Duration::from_millis(500);
 
@@ -118,7 +119,7 @@ mod tests {
     use tower::{ServiceExt, service_fn};
 
     use super::*;
-    use crate::InstallationKey;
+    use crate::peers::InstallationKey;
 
     async fn listen() -> (TcpListener, String) {
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();

@@ -4,8 +4,8 @@ use std::borrow::Borrow;
 use std::hash::Hash;
 use std::sync::Arc;
 
-use crate::backend::AsyncBackend;
-use crate::erased::{Borrowed, Key, Types, Value};
+use crate::memory_cache::backend::AsyncBackend;
+use crate::memory_cache::erased::{Borrowed, Key, Types, Value};
 
 /// A bounded cache whose loads are futures and can fail with `E`. Clones share their entries.
 #[derive(Clone)]

@@ -11,8 +11,8 @@ use parking_lot::Mutex;
 use tokio::sync::oneshot;
 use tokio::time::Instant;
 
-use crate::Tenant;
-use crate::ledger::{Capacity, Ledger};
+use crate::shares::Tenant;
+use crate::shares::ledger::{Capacity, Ledger};
 
 /// A tenant's requests that have waited this long are shed if they may be, except for its newest `SHORT_QUEUE`.
 const TARGET_WAIT: Duration = Duration::from_secs(1);

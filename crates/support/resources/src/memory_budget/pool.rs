@@ -4,8 +4,9 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
 use braid_boxed::boxed;
-use braid_shares::{Capacity, Slot, Slots, Tenant};
 use braid_types::{Code, Error, Reason};
+
+use crate::shares::{Capacity, Slot, Slots, Tenant};
 
 /// Bytes of one slot.
 const UNIT: u64 = 1 << 10;

@@ -2,15 +2,15 @@
 
 use std::io;
 
-use braid_tls::{Connection, DerivedTls};
 use braid_types::flow_control::{CONNECTION_WINDOW, STREAM_WINDOW};
 use futures::Stream;
 use tokio::net::TcpListener;
 use tonic::transport::Server;
 use tracing::{debug_span, field};
 
-use crate::address::{InvalidAddress, closely_watched, endpoint};
-use crate::channel::PeerChannel;
+use crate::peers::address::{InvalidAddress, closely_watched, endpoint};
+use crate::peers::channel::PeerChannel;
+use crate::{Connection, DerivedTls};
 
 /// A key known only to processes that have the installation's master key. All its connections use mutual TLS. Cheap to clone.
 #[derive(Debug, Clone)]
@@ -41,7 +41,7 @@ impl InstallationKey {
 
     /// Returns the connections for a [`server`](Self::server). Only those of processes with the key yield any request.
     pub fn incoming(&self, listener: TcpListener) -> impl Stream<Item = io::Result<Connection>> + use<> {
-        braid_tls::incoming(listener, Some(self.0.server().clone()))
+        crate::incoming(listener, Some(self.0.server().clone()))
     }
 
     /// Creates a server for processes of the installation.
