@@ -7,7 +7,7 @@ pub use crate::graph::links::undone_commits;
 pub use crate::guards::backup_list::{
     SUBJECT, can_resume_backup, find_backups, is_safely_leased, is_silent, load_backups,
 };
-pub use crate::guards::checks::settings::try_edit_checks;
+pub use crate::guards::checks::try_edit_checks;
 pub use crate::guards::checks::{LEASE, load_checks, store_rows};
 pub use crate::guards::copies::{forget_birthmarks, part_from_copies};
 pub use crate::guards::deletion::retired::{delete_retired_files, retire_files, retirement};
@@ -88,7 +88,7 @@ pub use crate::operation::read::files::{
 pub use crate::operation::read::list_objects::{ObjectCursor, open_object_cursor_in};
 pub use crate::operation::read::open::open_view;
 pub use crate::operation::read::table_directories::DirectoryFormat;
-pub use crate::operation::refs::branches::creation::build_branch_record;
+pub use crate::operation::refs::branches::build_branch_record;
 pub use crate::operation::refs::branches::{ExpiryCondition, expire_branch};
 pub use crate::operation::refs::repositories::{
     build_repository_record, check_namespace, get_writable_repository, refuse_overlap, refuse_read_only,
@@ -154,7 +154,7 @@ pub use crate::transaction::load::{
 pub use crate::transaction::page::PageStart;
 pub use crate::transaction::reflog::{ReflogSpan, load_reflog_start, start_row};
 pub use crate::transaction::whole_fence::{hold_branch, whole_fence};
-pub use crate::transaction::write::request::Request;
+pub use crate::transaction::write::Request;
 pub use crate::transaction::write::{Opened, Write};
 pub use crate::view::View;
 pub use crate::view::commit_files::{CommitDiff, CommitFiles};

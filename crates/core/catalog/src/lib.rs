@@ -103,8 +103,8 @@ pub use operation::read::stat::{
 };
 pub use operation::read::warm::warm_ranges;
 pub use operation::refs::attributes::{edit_ref_attributes, get_ref_attributes};
-pub use operation::refs::branches::creation::{create_branch, make_branch, restore_branch};
 pub use operation::refs::branches::{BranchInfo, delete_branch, get_branch, list_branches};
+pub use operation::refs::branches::{create_branch, make_branch, restore_branch};
 pub use operation::refs::default_branch::set_default_branch;
 pub use operation::refs::reflog::{ReflogFilter, list_reflog};
 pub use operation::refs::repositories::{

@@ -1,24 +1,28 @@
 //! Conversions between catalog and wire types.
 
-pub(crate) mod list_options;
-pub(crate) mod objects;
-pub(crate) mod stored_items;
-
 use std::collections::BTreeMap;
+use std::ops::Range;
+use std::sync::Arc;
 
 use braid_catalog::{
-    BranchInfo, Choices, CommitRequest, CommitText, DiffQuery, MergeConflict, MergeRequest, Names,
-    PageRequest, PickRequest, PromoteRequest, RepositoryRecord, RepositoryState, RequestContext,
-    RetentionRules, RollbackRequest, SetAction, SetMember, Side, TagInfo,
+    BranchInfo, Changed, Choices, CommitRequest, CommitText, DiffQuery, DiffRequest, Differences,
+    ListingView, MergeConflict, MergeRequest, Names, Object, PageRequest, PickRequest, PromoteRequest,
+    RepositoryRecord, RepositoryState, RequestContext, RetentionRules, RollbackRequest, SetAction, SetMember,
+    Side, StoredChange, StoredListings, TagInfo,
 };
-use braid_tree::{DifferenceKind, Side as MergeSide, Strategy, Usage};
-use braid_types::erasure::ErasedData;
-use braid_types::{Commit, CommitId, Error, PathPrefix, Time};
-use braid_wire as wire;
+use braid_policy::{PathFilter, PathScan};
+use braid_tree::{DifferenceKind, EntryView, Side as MergeSide, Strategy, Usage};
+use braid_types::erasure::{DataRef, ErasedData, Tombstone};
+use braid_types::{Commit, CommitId, Entry, Error, ObjectPath, PathPrefix, RepositoryName, Time, inline};
+use braid_wire::{
+    self as wire, DiffItemEncoder, EncodedDiffItem, EncodedListItem, ListItemEncoder, ListItemView,
+    ListItems, ObjectView,
+};
+use futures::Stream;
 
-pub(crate) use self::objects::{
-    Conversion, entry, object, object_for, object_summary, object_with_tombstone, object_without_generation,
-};
+use crate::permissions::Sight;
+use crate::service::caller::{Caller, MessageSize};
+use crate::storage::namespaces::Namespaces;
 
 pub fn page_request(size: Option<u32>, token: Option<String>) -> PageRequest {
     PageRequest { token: token.unwrap_or_default(), size: wire::page_items(size), unpinned: false }
@@ -241,5 +245,247 @@ pub fn rollback(asked: wire::Rollback, committer: &str) -> RollbackRequest {
         target: asked.reference,
         text: commit_text(committer, asked.message.unwrap_or_default(), asked.metadata, None),
         strategy: strategy(asked.strategy),
+    }
+}
+
+// Work that a caller of a list or a diff can do without.
+
+/// The options of one call.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct ListOptions {
+    omits_generations: bool,
+    pages_by_name: bool,
+    pub(crate) message_size: MessageSize,
+}
+
+impl ListOptions {
+    pub(crate) fn of(caller: &Caller) -> Self {
+        let Caller { omits_generations, pages_by_name, .. } = *caller;
+        Self { omits_generations, pages_by_name, message_size: caller.message_size() }
+    }
+
+    pub(crate) fn page_request(self, size: Option<u32>, token: Option<String>) -> PageRequest {
+        PageRequest { unpinned: self.pages_by_name, ..page_request(size, token) }
+    }
+
+    pub(crate) fn diff_request(self, asked: wire::ListDiff) -> (RepositoryName, DiffRequest, PageRequest) {
+        let query = diff_query(asked.prefix, asked.delimiter, asked.after);
+        let diff = DiffRequest { left: asked.left, right: asked.right, mode: asked.mode, query };
+        (asked.repository, diff, self.page_request(asked.page_size, asked.page_token))
+    }
+
+    pub(crate) fn list_items(
+        self,
+        stored: StoredListings,
+        readable: PathFilter,
+        erased: Arc<ErasedData>,
+    ) -> StoredItems {
+        StoredItems { stored, readable, erased, omits_generations: self.omits_generations }
+    }
+
+    pub(crate) fn diff_item(self, changed: Changed, sight: &Sight, erased: &ErasedData) -> wire::DiffItem {
+        match changed {
+            Changed::Path(side) => {
+                wire::DiffItem::Entry(diff_entry(side, |object| sight.shown(self.object(object, erased))))
+            }
+            Changed::CommonPrefix(changes) => wire::DiffItem::CommonPrefix(changes),
+        }
+    }
+
+    fn object(self, object: braid_catalog::Object, erased: &ErasedData) -> wire::Object {
+        match self.omits_generations {
+            true => object_without_generation(object, erased),
+            false => self::object(object, erased),
+        }
+    }
+}
+
+// Entries as callers see them. Each conversion needs the erased data, because the address of an inline object is its content.
+
+pub(crate) type Conversion = fn(Object, &ErasedData) -> wire::Object;
+
+/// Converts an entry of the repository with this storage namespace. Its generation is that of the stored entry.
+pub fn entry(path: ObjectPath, entry: Entry, namespace: &str, erased: &ErasedData) -> wire::Object {
+    hide_erased(wire::Object::resolved(path, entry, namespace), namespace, erased)
+}
+
+/// Converts an object for callers, with its full address.
+pub fn object(object: Object, erased: &ErasedData) -> wire::Object {
+    entry(object.path, object.entry, &object.namespace, erased)
+}
+
+/// As [`object`], with generation 0, which saves a hash.
+pub(crate) fn object_without_generation(object: Object, erased: &ErasedData) -> wire::Object {
+    let Object { path, entry, namespace } = object;
+    hide_erased(wire::Object::without_generation(path, entry, &namespace), &namespace, erased)
+}
+
+/// As [`object`], for a caller that has looked for the tombstone itself.
+pub(crate) fn object_with_tombstone(object: Object, tombstone: Option<Tombstone>) -> wire::Object {
+    hide(wire::Object::resolved(object.path, object.entry, &object.namespace), tombstone)
+}
+
+/// Summarizes an object. That of a missing one has generation 0.
+pub(crate) fn object_summary(found: Option<Object>, erased: &ErasedData) -> wire::ObjectSummary {
+    match found {
+        Some(found) => object(found, erased).into(),
+        None => wire::ObjectSummary::default(),
+    }
+}
+
+/// Returns the conversion of an object that a caller has looked up.
+pub(crate) fn object_for(caller: &Caller) -> Conversion {
+    if caller.ignores_generations { object_without_generation } else { object }
+}
+
+/// Replaces the address of erased data with that of its tombstone.
+pub fn hide_erased(object: wire::Object, namespace: &str, erased: &ErasedData) -> wire::Object {
+    let tombstone = erased.find(DataRef::of(namespace, &object.entry));
+    hide(object, tombstone)
+}
+
+fn hide(mut object: wire::Object, tombstone: Option<Tombstone>) -> wire::Object {
+    if let Some(tombstone) = tombstone {
+        object.entry.address = tombstone.address();
+    }
+    object
+}
+
+// The items of listings and diffs, converted from their stored form one at a time.
+
+#[derive(Debug)]
+pub(crate) struct StoredItems {
+    pub(crate) stored: StoredListings,
+    /// The paths whose inline content may be shown.
+    pub(crate) readable: PathFilter,
+    pub(crate) erased: Arc<ErasedData>,
+    pub(crate) omits_generations: bool,
+}
+
+impl StoredItems {
+    pub(crate) fn encode(&self) -> Result<Vec<EncodedListItem>, Error> {
+        let (mut encoder, mut items) = (ListItemEncoder::default(), Vec::with_capacity(self.count()));
+        self.visit(0..self.count(), &mut |item| {
+            items.push(match item {
+                ListItemView::Object(object) => encoder.object(object),
+                ListItemView::CommonPrefix(prefix) => EncodedListItem::common_prefix((*prefix).to_owned()),
+            });
+        })?;
+        Ok(items)
+    }
+}
+
+impl ListItems for StoredItems {
+    fn count(&self) -> usize {
+        self.stored.count()
+    }
+
+    fn visit(&self, positions: Range<usize>, visit: &mut dyn FnMut(&ListItemView<'_>)) -> Result<(), Error> {
+        let mut viewer = Viewer::new(&self.readable, self.omits_generations);
+        let mut buffer = Vec::new();
+        for position in positions {
+            let (path, entry, namespace) = match self.stored.view(position, &mut buffer)? {
+                ListingView::Object { path, entry, namespace } => (path, entry, namespace),
+                ListingView::CommonPrefix(prefix) => {
+                    visit(&ListItemView::CommonPrefix(&prefix));
+                    continue;
+                }
+            };
+            visit(&ListItemView::Object(viewer.object(&path, &entry, namespace, &self.erased)));
+        }
+        Ok(())
+    }
+}
+
+/// Streams the items of a diff. Inline content is shown only for `readable` paths.
+pub(crate) fn encode_diff(
+    mut differences: Differences,
+    readable: &PathFilter,
+    namespaces: Arc<Namespaces>,
+    omits_generations: bool,
+) -> impl Stream<Item = Result<EncodedDiffItem, Error>> + Send + use<> {
+    let mut viewers = [(); 2].map(|()| Viewer::new(readable, omits_generations));
+    let mut encoder = DiffItemEncoder::default();
+    async_stream::try_stream! {
+        while let Some(change) = differences.next_stored().await? {
+            let erased = namespaces.erased();
+            yield encode_change(change, differences.namespace(), &erased, &mut viewers, &mut encoder)?;
+        }
+    }
+}
+
+fn encode_change(
+    change: StoredChange,
+    namespace: &str,
+    erased: &ErasedData,
+    viewers: &mut [Viewer; 2],
+    encoder: &mut DiffItemEncoder,
+) -> Result<EncodedDiffItem, Error> {
+    let found = match change {
+        StoredChange::Path(found) => found,
+        StoredChange::CommonPrefix(changes) => return Ok(EncodedDiffItem::common_prefix(changes)),
+    };
+    let (path, mut sides) = (ObjectPath::text_of_key(&found.key), [None, None]);
+    for ((side, viewer), record) in sides.iter_mut().zip(viewers).zip([&found.left, &found.right]) {
+        if let Some(record) = record {
+            *side = Some(viewer.object(&path, &record.entry_view()?, namespace, erased));
+        }
+    }
+    Ok(encoder.entry(&path, diff_kind(found.kind), &sides, found.conflict))
+}
+
+/// Shows stored entries as objects, in the order of their paths. It reuses its buffers.
+struct Viewer {
+    readable: PathScan,
+    omits_generations: bool,
+    resolved: String,
+    /// The entry whose generation was computed last.
+    owned: Option<Entry>,
+}
+
+impl Viewer {
+    fn new(readable: &PathFilter, omits_generations: bool) -> Self {
+        Self { readable: readable.scan(), omits_generations, resolved: String::new(), owned: None }
+    }
+
+    #[inline]
+    fn object<'a>(
+        &'a mut self,
+        path: &'a str,
+        entry: &EntryView<'a>,
+        namespace: &str,
+        erased: &ErasedData,
+    ) -> ObjectView<'a> {
+        self.resolved.clear();
+        let EntryView { address_type, address, size, checksum, .. } = *entry;
+        if let Some(tombstone) = erased.find(DataRef { namespace, address_type, address, size, checksum }) {
+            self.resolved.push_str(&tombstone.address());
+        } else if entry.address.starts_with(inline::PREFIX) && !self.readable.test(path.as_bytes()).is_member
+        {
+            self.resolved.push_str(inline::WITHHELD);
+        } else {
+            self.resolved.extend(entry.address_type.resolve(namespace, entry.address));
+        }
+        let generation = if self.omits_generations { 0 } else { self.generation(entry) };
+        let mut object = ObjectView {
+            path,
+            physical_address: &self.resolved,
+            size: entry.size,
+            checksum: entry.checksum,
+            content_type: entry.content_type,
+            metadata: BTreeMap::new(),
+            mtime: entry.mtime,
+            generation,
+        };
+        if !entry.metadata.is_empty() {
+            object.metadata.extend(entry.metadata.iter());
+        }
+        object
+    }
+
+    fn generation(&mut self, entry: &EntryView<'_>) -> u64 {
+        let owned = self.owned.get_or_insert_with(|| entry.to_entry());
+        entry.copy_to(owned);
+        owned.generation()
     }
 }

@@ -32,7 +32,7 @@ pub use service::requests::{
     UploadedParts, WhoAmI, WithChecksums,
 };
 pub use settings::{AuditSettings, LoadSettings, PeerSettings, Schedule, Settings};
-pub use sign_in::issuers::prepare_issuers;
+pub use sign_in::prepare_issuers;
 pub use storage::namespaces::{MARKER, holder_named_in};
 pub use uploads::multipart::open::OpenMultipartUpload;
 pub use uploads::pending::{PendingUpload, Staging};

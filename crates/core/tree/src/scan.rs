@@ -1,23 +1,20 @@
 //! A concurrent scan of the intervals in which trees differ.
 
-mod kept;
-
 use std::collections::VecDeque;
+use std::ops::Range;
 use std::sync::Arc;
 use std::vec;
 
 use bytes::Bytes;
 use futures::future::{self, BoxFuture, FutureExt, try_join_all};
 
-use self::kept::KeptScan;
-pub(crate) use self::kept::LookAtChanges;
 use crate::fetch_ahead::{Backlog, Fetches};
 use crate::intervals::{ChangedIntervals, Gaps, Interval};
 use crate::limits::Limits;
 use crate::opener::Opener;
 use crate::run::{Bounds, Opened, Run};
 use crate::window::Window;
-use crate::{Metarange, Pool, RangeStore, TreeError, TreeId, open_tree};
+use crate::{Difference, KeptChanges, Metarange, Pool, RangeStore, TreeError, TreeId, open_tree};
 
 /// After this many results of one interval, the next intervals are begun and polled, so that they are read while the caller works.
 const RESULTS_BETWEEN_POLLS: usize = 256;
@@ -341,4 +338,48 @@ fn search<const K: usize, L: Look<K>>(
     let after = Bounds { from: Some(cut.clone()), until: bounds.until };
     let rest = async move { pool.run(move || look.look(runs(opened, &after))).await };
     Ok(Searched { found, rest: Some((cut, rest.boxed())) })
+}
+
+// The results of a scan of two trees, from the changes that were kept of the fold between them.
+
+/// Number of results that are made at a time. A caller may take only a few.
+const BATCH: usize = 128;
+
+/// A search that needs nothing but the two records of each path.
+pub(crate) trait LookAtChanges: Look<2> {
+    /// Returns what [`look`](Look::look) finds at a path whose stored records differ.
+    fn look_at(&self, change: Difference) -> Option<Self::Found>;
+}
+
+/// A position in kept changes. `L` is a search that finds `T`.
+struct KeptScan<L, T> {
+    changes: Arc<KeptChanges>,
+    /// The indices of the changes that are left.
+    rest: Range<usize>,
+    look_at: fn(&L, Difference) -> Option<T>,
+}
+
+impl<L: LookAtChanges> KeptScan<L, L::Found> {
+    fn new(changes: Arc<KeptChanges>, bounds: &Bounds) -> Self {
+        Self { rest: changes.within(bounds), changes, look_at: L::look_at }
+    }
+}
+
+impl<L, T> KeptScan<L, T> {
+    fn restart(&mut self, bounds: &Bounds) {
+        self.rest = self.changes.within(bounds);
+    }
+
+    /// Returns the next results; none at the end.
+    fn next_batch(&mut self, look: &L) -> Vec<T> {
+        let Self { changes, rest, look_at } = self;
+        let mut found = Vec::with_capacity(rest.len().min(BATCH));
+        found.extend(rest.filter_map(|index| look_at(look, changes.difference(index))).take(BATCH));
+        found
+    }
+
+    /// Returns the key of the first change that is left.
+    fn next_key(&self) -> Option<Bytes> {
+        self.rest.clone().next().map(|index| self.changes.key(index))
+    }
 }

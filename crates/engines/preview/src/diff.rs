@@ -1,17 +1,14 @@
 //! The lines in which two texts differ.
 
-mod inline;
-mod look_alikes;
-
 use std::ops::Range;
 use std::time::{Duration, Instant};
 
+use icu_normalizer::ComposingNormalizerBorrowed;
 use similar::{Algorithm, DiffTag, capture_diff_slices_deadline, group_diff_ops};
 
-pub(crate) use self::inline::excerpts;
-pub use self::inline::{Span, changed_words};
-pub(crate) use self::look_alikes::hidden_change;
+use crate::html::is_hidden;
 use crate::sentences::Sentences;
+use crate::table::cell;
 use crate::text::{MIXED, common_end, line_end, lines};
 
 /// Maximum number of lines in a diff.
@@ -122,7 +119,7 @@ impl Hunks<'_> {
             kind: LineKind::Same,
             old: Some(old + 1),
             new: Some(new + 1),
-            spans: inline::context(self.old[old].0),
+            spans: context(self.old[old].0),
             end: None,
         };
         let lines: Vec<_> = old.zip(new).take(self.room).map(line).collect();
@@ -133,7 +130,7 @@ impl Hunks<'_> {
     /// Returns the removed lines and then the added ones. If not all fit, both kinds share the room.
     fn changed(&mut self, old: Range<usize>, new: Range<usize>) -> Vec<Line> {
         let share = |other: usize| self.room.div_ceil(2).max(self.room.saturating_sub(other));
-        let line = |kind, old, new, text| Line { kind, old, new, spans: inline::whole(text), end: None };
+        let line = |kind, old, new, text| Line { kind, old, new, spans: whole(text), end: None };
         let removed = old.clone().take(share(new.len()));
         let mut removed: Vec<_> =
             removed.map(|at| line(LineKind::Removed, Some(at + 1), None, self.old[at].0)).collect();
@@ -143,7 +140,7 @@ impl Hunks<'_> {
         let (before, after) = (&self.old[old], &self.new[new]);
         for (left, right) in partners(&before[..removed.len()], &after[..added.len()]) {
             let ((old, old_end), (new, new_end)) = (before[left], after[right]);
-            [removed[left].spans, added[right].spans] = inline::marked(old, new, self.deadline);
+            [removed[left].spans, added[right].spans] = marked(old, new, self.deadline);
             if let Some((number, change)) = added[right].new.zip(hidden_change(old, new)) {
                 self.look_alikes.add(&format!("Line {number} may look as before, but {change}."));
             }
@@ -169,7 +166,7 @@ fn partners(old: &[Split<'_>], new: &[Split<'_>]) -> Vec<(usize, usize)> {
     let (mut pairs, mut next) = (Vec::new(), 0);
     for (at, (text, _)) in old.iter().enumerate() {
         let last = (at + new.len() - old.len()).min(next + PARTNERS);
-        let shared = |other: &usize| inline::common_ends(text, new[*other].0).iter().sum::<usize>();
+        let shared = |other: &usize| common_ends(text, new[*other].0).iter().sum::<usize>();
         let best = (next..=last).rev().max_by_key(shared).unwrap_or(next);
         pairs.push((at, best));
         next = best + 1;
@@ -177,8 +174,189 @@ fn partners(old: &[Split<'_>], new: &[Split<'_>]) -> Vec<(usize, usize)> {
     pairs
 }
 
+// The words in which two versions of a line differ. A long line is shortened around them.
+
+/// A line of this size is shown whole, and so is a changed part of a longer one.
+const WHOLE_BYTES: usize = 1024;
+/// What is kept at each end of an unchanged part.
+const CONTEXT_BYTES: usize = 80;
+/// When this much of a line is shown, the rest is left out.
+const LINE_BYTES: usize = 4096;
+/// Maximum distance from the first change to the last at which the words between them are compared.
+const COMPARED_BYTES: usize = 256 << 10;
+/// Longer words are compared in pieces.
+const WORD_CHARACTERS: usize = 32;
+
+/// A part of a line.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum Span {
+    /// Text without a mark.
+    Plain(String),
+    /// Text that the other version of the line lacks.
+    Marked(String),
+    /// This many unchanged characters are left out.
+    Skipped(usize),
+    /// This many characters are left out, among them changed ones.
+    Cut(usize),
+}
+
+/// Returns a line that did not change.
+fn context(line: &str) -> Vec<Span> {
+    shortened(&[(line, false)])
+}
+
+/// Returns a line that has no other version.
+fn whole(line: &str) -> Vec<Span> {
+    ends(line, WHOLE_BYTES / 2, Span::Plain, Span::Cut)
+}
+
+/// Returns both versions of a line. After the deadline, marks can cover more than has changed.
+fn marked(old: &str, new: &str, deadline: Instant) -> [Vec<Span>; 2] {
+    let [start, end] = common_words(old, new);
+    let words = [old, new].map(|line| words(&line[start..line.len() - end]));
+    let operations = capture_diff_slices_deadline(Algorithm::Myers, &words[0], &words[1], Some(deadline));
+    [(0, old), (1, new)].map(|(side, line)| {
+        let middle = operations.iter().map(|operation| {
+            let range = if side == 0 { operation.old_range() } else { operation.new_range() };
+            (words[side][range].iter().map(|word| word.len()).sum(), operation.tag() != DiffTag::Equal)
+        });
+        let lengths: Vec<_> = [(start, false)].into_iter().chain(middle).chain([(end, false)]).collect();
+        let (mut parts, mut rest) = (Vec::new(), line);
+        for run in lengths.chunk_by(|one, next| one.1 == next.1) {
+            let (part, behind) = rest.split_at(run.iter().map(|(length, _)| length).sum());
+            parts.push((part, run[0].1));
+            rest = behind;
+        }
+        shortened(&parts)
+    })
+}
+
+/// Returns two values, marked from their first different word to their last.
+pub fn changed_words(old: &str, new: &str) -> [Vec<Span>; 2] {
+    let [start, end] = common_words(old, new);
+    [old, new].map(|value| {
+        let end = value.len() - end;
+        shortened(&[(&value[..start], false), (&value[start..end], true), (&value[end..], false)])
+    })
+}
+
+/// Cuts two values to the size of a cell, so that their first difference stays in view.
+pub(crate) fn excerpts(old: &str, new: &str) -> [String; 2] {
+    let [same, _] = common_ends(old, new);
+    let is_in_view = old == new || old.len().max(new.len()) <= WHOLE_BYTES || same <= CONTEXT_BYTES;
+    if is_in_view {
+        return [old, new].map(cell);
+    }
+    let start = old.floor_char_boundary(same - CONTEXT_BYTES);
+    [old, new].map(|value| format!("…{}", cell(&value[start..])))
+}
+
+/// Returns the sizes of the common prefix and of the common suffix behind it.
+fn common_ends(old: &str, new: &str) -> [usize; 2] {
+    let size = |(old, new): (char, char)| (old == new).then_some(old.len_utf8());
+    let start: usize = old.chars().zip(new.chars()).map_while(size).sum();
+    [start, old[start..].chars().rev().zip(new[start..].chars().rev()).map_while(size).sum()]
+}
+
+/// Returns [`common_ends`] that do not reach into a word.
+fn common_words(old: &str, new: &str) -> [usize; 2] {
+    let [start, end] = common_ends(old, new);
+    [start - word_bytes(old[..start].chars().rev()), end - word_bytes(old[old.len() - end..].chars())]
+}
+
+fn word_bytes(characters: impl Iterator<Item = char>) -> usize {
+    characters
+        .take(WORD_CHARACTERS)
+        .take_while(|character| character.is_alphanumeric())
+        .map(char::len_utf8)
+        .sum()
+}
+
+fn words(mut text: &str) -> Vec<&str> {
+    if text.len() > COMPARED_BYTES {
+        return vec![text];
+    }
+    let mut words = Vec::new();
+    while let Some(first) = text.chars().next() {
+        let (word, rest) = text.split_at(word_bytes(text.chars()).max(first.len_utf8()));
+        words.push(word);
+        text = rest;
+    }
+    words
+}
+
+/// Takes the parts of a line, each with whether it has changed.
+fn shortened(parts: &[(&str, bool)]) -> Vec<Span> {
+    let is_long = parts.iter().map(|(text, _)| text.len()).sum::<usize>() > WHOLE_BYTES;
+    let (mut spans, mut shown) = (Vec::new(), 0);
+    for (at, (text, is_changed)) in parts.iter().enumerate().filter(|(_, (text, _))| !text.is_empty()) {
+        if shown > LINE_BYTES {
+            spans.push(Span::Cut(parts[at..].iter().map(|(text, _)| text.chars().count()).sum()));
+            break;
+        }
+        let kept = if is_long && !is_changed { CONTEXT_BYTES } else { WHOLE_BYTES / 2 };
+        spans.extend(if *is_changed {
+            ends(text, kept, Span::Marked, Span::Cut)
+        } else {
+            ends(text, kept, Span::Plain, Span::Skipped)
+        });
+        shown += text.len().min(2 * kept);
+    }
+    spans
+}
+
+/// Keeps `kept` bytes at each end of a text.
+fn ends(text: &str, kept: usize, shown: fn(String) -> Span, gap: fn(usize) -> Span) -> Vec<Span> {
+    if text.len() <= 2 * kept {
+        return vec![shown(text.to_owned())];
+    }
+    let [start, end] = [kept, text.len() - kept].map(|at| text.floor_char_boundary(at));
+    vec![
+        shown(text[..start].to_owned()),
+        gap(text[start..end].chars().count()),
+        shown(text[end..].to_owned()),
+    ]
+}
+
+// Texts that differ although they look the same, as after a paste from a web page or a save on macOS.
+
+/// The most code points that are named for each text.
+const CODE_POINTS: usize = 4;
+
+/// If two texts differ only in normalisation, kinds of spaces and invisible characters, returns a clause that tells them apart.
+pub(crate) fn hidden_change(old: &str, new: &str) -> Option<String> {
+    if old == new || !appearance(old).eq(appearance(new)) {
+        return None;
+    }
+    let [start, end] = common_ends(old, new);
+    let [old, new] = [old, new].map(|text| code_points(&text[start..text.len() - end]));
+    Some(format!("{old} became {new}"))
+}
+
+fn appearance(text: &str) -> impl Iterator<Item = char> {
+    let visible = text.chars().filter(|character| !is_invisible(*character));
+    let spaced = visible.map(|character| if character.is_whitespace() { ' ' } else { character });
+    const { &ComposingNormalizerBorrowed::new_nfkc() }.normalize_iter(spaced)
+}
+
+/// Returns whether a character takes no space. Some of these are part of ordinary text, so HTML does not mark them as hidden:
+/// the soft hyphen, joiners, invisible operators, shaping controls and variation selectors.
+fn is_invisible(character: char) -> bool {
+    let is_unmarked = matches!(character, '\u{ad}' | '\u{200c}' | '\u{200d}' | '\u{2061}'..='\u{2065}' | '\u{206a}'..='\u{206f}' | '\u{fe00}'..='\u{fe0f}');
+    is_unmarked || (is_hidden(character) && !character.is_whitespace())
+}
+
+fn code_points(text: &str) -> String {
+    let mut all = text.chars().map(|character| format!("U+{:04X}", u32::from(character)));
+    let mut named: Vec<_> = all.by_ref().take(CODE_POINTS).collect();
+    named.extend(all.next().map(|_| "…".to_owned()));
+    if named.is_empty() { "nothing".to_owned() } else { named.join(" ") }
+}
+
 #[cfg(test)]
 mod tests {
+    use std::time::Duration;
+
     use proptest::prelude::*;
 
     use super::*;
@@ -232,6 +410,58 @@ mod tests {
             let [before, after] = [&old, &new].map(|text| crate::decode(text.as_bytes(), false, None).unwrap());
             let is_silent = diff(&before.text, &after.text).hunks.is_empty() && before.changes(&after).is_empty();
             prop_assert_eq!(is_silent, old == new);
+        }
+    }
+
+    fn patiently(old: &str, new: &str) -> [Vec<Span>; 2] {
+        marked(old, new, Instant::now() + Duration::from_secs(3600))
+    }
+
+    #[test]
+    fn changes_far_apart_are_each_marked() {
+        let gap = " x ".repeat(1000);
+        let [_, new] = patiently(&["10", "20", "30"].join(&gap), &["11", "21", "31"].join(&gap));
+        let marks: Vec<_> =
+            new.into_iter().filter(|span| matches!(span, Span::Marked(_) | Span::Cut(_))).collect();
+        assert_eq!(marks, ["11", "21", "31"].map(|text| Span::Marked(text.to_owned())));
+    }
+
+    #[test]
+    fn excerpts_keep_the_difference() {
+        let start = "é".repeat(3000);
+        let [old, new] = excerpts(&format!("{start}safe"), &format!("{start}toxic"));
+        assert!(old.ends_with("ésafe") && new.ends_with("étoxic") && new.starts_with('…'));
+    }
+
+    proptest! {
+        #[test]
+        fn spans_hold_the_line_and_unmarked_text_is_common(old in "[aäö, ]{0,30}", new in "[aäö, ]{0,30}") {
+            let joined = |spans: &[Span], with_marks: bool| -> String {
+                spans.iter().map(|span| match span {
+                    Span::Plain(text) => text.as_str(),
+                    Span::Marked(text) if with_marks => text.as_str(),
+                    _ => "",
+                }).collect()
+            };
+            let [before, after] = patiently(&old, &new);
+            prop_assert_eq!([joined(&before, true), joined(&after, true)], [old, new]);
+            prop_assert_eq!(joined(&before, false), joined(&after, false));
+        }
+    }
+
+    #[test]
+    fn only_changes_that_cannot_be_seen_are_spelled_out() {
+        for (old, new, clause) in [
+            ("New York", "New\u{a0}York", Some("U+0020 became U+00A0")),
+            ("café", "cafe\u{301}", Some("U+00E9 became U+0065 U+0301")),
+            ("a\u{200b}b", "ab", Some("U+200B became nothing")),
+            ("a\u{61c}b", "a\u{200d}b", Some("U+061C became U+200D")),
+            ("a\u{2028}b", "ab", None),
+            ("café", "cafe", None),
+            ("東京", "大阪", None),
+            ("same", "same", None),
+        ] {
+            assert_eq!(hidden_change(old, new).as_deref(), clause, "{old:?}");
         }
     }
 }

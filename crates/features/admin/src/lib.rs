@@ -11,7 +11,7 @@ mod requests;
 #[cfg(test)]
 mod tests;
 
-pub use audit::segments::{SealedHour, maintain_audit_files, seal_audit_log};
+pub use audit::{SealedHour, maintain_audit_files, seal_audit_log};
 pub use backups::removal::remove_backup;
 pub use backups::restore_check::{
     BackupFault, CheckScope, CheckTotals, check_restored, check_restored_audit_log, find_holder_of_namespaces,

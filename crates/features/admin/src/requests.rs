@@ -12,7 +12,7 @@ requests! {
     read_audit(request: wire::ReadAudit) -> Batches<wire::AuditRecord> = audit::read_audit,
         stream(call!(READ_AUDIT).scan());
 
-    verify_audit(request: wire::VerifyAudit) -> Batches<wire::AuditReport> = audit::verification::verify_audit,
+    verify_audit(request: wire::VerifyAudit) -> Batches<wire::AuditReport> = audit::verify_audit,
         stream(call!(VERIFY_AUDIT).scan().cpu_bound());
 
     start_backup(request: StartBackup) -> wire::Backup = backups::handlers::start_backup,

@@ -20,12 +20,12 @@ requests! {
     get_erasure_receipt(request: wire::GetErasureReceipt) -> Batches<wire::ReceiptPart> = handlers::get_erasure_receipt,
         stream(call!(GET_ERASURE_RECEIPT, request.repository).acknowledging().cpu_bound());
 
-    get_erasure_rules(request: wire::GetErasureRules) -> wire::ErasureRules = handlers::rules::get_erasure_rules,
+    get_erasure_rules(request: wire::GetErasureRules) -> wire::ErasureRules = handlers::get_erasure_rules,
         read(call!(GET_ERASURE_RULES, request.repository));
-    set_erasure_approval(request: wire::SetErasureApproval) -> wire::ErasureRules = handlers::rules::set_erasure_approval,
+    set_erasure_approval(request: wire::SetErasureApproval) -> wire::ErasureRules = handlers::set_erasure_approval,
         change(call!(SET_ERASURE_APPROVAL, request.repository).about(if request.needs_approval { "on" } else { "off" }.to_owned()));
-    add_legal_hold(request: wire::AddLegalHold) -> wire::ErasureRules = handlers::rules::add_legal_hold,
+    add_legal_hold(request: wire::AddLegalHold) -> wire::ErasureRules = handlers::add_legal_hold,
         change(call!(ADD_LEGAL_HOLD, request.repository).at_path(request.path.clone()));
-    release_legal_hold(request: wire::ReleaseLegalHold) -> wire::ErasureRules = handlers::rules::release_legal_hold,
+    release_legal_hold(request: wire::ReleaseLegalHold) -> wire::ErasureRules = handlers::release_legal_hold,
         change(call!(RELEASE_LEGAL_HOLD, request.repository).at_path(request.path.clone()));
 }

@@ -10,7 +10,7 @@ pub mod testing;
 #[cfg(test)]
 mod tests;
 
-pub use dump::handlers::inspect_namespace;
+pub use dump::inspect_namespace;
 pub use dump::start_dump;
 pub use import::record::{self, ImportRecord, ImportState};
 pub use import::run::find_imports_to_run;

@@ -8,9 +8,9 @@ use crate::{dump, import};
 requests! {
     trait ExchangeRequests;
 
-    dump_refs(request: wire::DumpRefs) -> Batches<wire::DumpEvent> = dump::handlers::dump_refs,
+    dump_refs(request: wire::DumpRefs) -> Batches<wire::DumpEvent> = dump::dump_refs,
         stream(call!(DUMP_REFS, request.repository));
-    restore_refs(request: wire::RestoreRefs) -> Batches<wire::RestoreEvent> = dump::handlers::restore_refs;
+    restore_refs(request: wire::RestoreRefs) -> Batches<wire::RestoreEvent> = dump::restore_refs;
 
     start_import(request: wire::StartImport) -> wire::Import = import::handlers::start_import;
     start_prefix_import(request: wire::StartImport) -> wire::Import = import::handlers::start_prefix_import;

@@ -56,8 +56,8 @@ requests! {
     read_pdf(request: wire::StatObject) -> Bytes = rows::handlers::read_pdf,
         read(call!("grpc.row.read_pdf", request.repository).unrepeated().cpu_bound());
 
-    get_usage(request: wire::GetUsage) -> wire::Usage = usage::handlers::get_usage,
+    get_usage(request: wire::GetUsage) -> wire::Usage = usage::get_usage,
         read(call!(GET_USAGE, request.repository).scan());
-    stream_usage(request: wire::StreamUsage) -> Batches<wire::PrefixUsage> = usage::handlers::stream_usage,
+    stream_usage(request: wire::StreamUsage) -> Batches<wire::PrefixUsage> = usage::stream_usage,
         stream(call!(STREAM_USAGE, request.repository).scan());
 }

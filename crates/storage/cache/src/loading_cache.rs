@@ -128,7 +128,7 @@ where
 
 /// Hides `moka` from the crates that hold a cache, which would otherwise each compile the code that drops it.
 ///
-/// Unlike `braid-memory-cache`, this keeps the types of keys and values, because every read of a tree uses it.
+/// Unlike the caches of `braid-resources`, this keeps the types of keys and values, because every read of a tree uses it.
 trait Entries<K, V>: Send + Sync {
     fn find(&self, key: &K) -> Option<V>;
     fn put(&self, key: K, value: V);

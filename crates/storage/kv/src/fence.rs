@@ -14,16 +14,16 @@
 //! The sequence numbers of a lane have no gaps: a number either belongs to a committed transaction or is
 //! assigned again.
 
-mod lanes;
-mod stripe;
+use std::collections::BTreeSet;
+use std::sync::Arc;
+use std::time::Duration;
 
-pub use lanes::{LaneGuard, LanePool};
-pub use stripe::Stripe;
+use braid_boxed::boxed;
+use bytes::{Buf, BufMut, Bytes, BytesMut};
+use parking_lot::Mutex;
+use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 
 use crate::{KeyRange, KvError, ScanOptions, Snapshot, Transaction};
-use braid_boxed::boxed;
-use bytes::{BufMut, Bytes, BytesMut};
-use std::time::Duration;
 
 /// A fence, whose stripes have the keys `prefix | lane as u16, big endian`. It has no other state and need
 /// not be created: a missing stripe is open and has assigned no number.
@@ -242,6 +242,215 @@ impl Held {
                 true => txn.put(self.fence.key(lane), stripe.encode()),
                 false => txn.lock(self.fence.key(lane)),
             }
+        }
+    }
+}
+
+// Assignment of lanes to the transactions of this process.
+
+/// This process's pool of the lanes of one fence. A lane serves one transaction at a time, so that
+/// transactions of this process never conflict over a stripe. Clones share the lanes.
+///
+/// Transactions in sequence alternate between the pool's *home* lane and the next one: the lane that was used last may
+/// still have the lock of its commit, and any other may be another process's.
+#[derive(Clone, Debug)]
+pub struct LanePool {
+    lanes: u16,
+    permits: Arc<Semaphore>,
+    state: Arc<Mutex<State>>,
+}
+
+#[derive(Debug)]
+struct State {
+    free: BTreeSet<u16>,
+    home: u16,
+    last_used: Option<u16>,
+}
+
+/// A lane, held until dropped.
+#[derive(Debug)]
+pub struct LaneGuard {
+    lane: u16,
+    state: Arc<Mutex<State>>,
+    // Dropped after `drop` has returned the lane, so that the next holder of the permit finds one.
+    _permit: OwnedSemaphorePermit,
+}
+
+impl LanePool {
+    /// Creates a pool of the lanes `0..lanes` with the home `home % lanes`. Processes that share a fence should have
+    /// different homes.
+    ///
+    /// # Panics
+    /// If `lanes` is 0.
+    pub fn new(lanes: u16, home: u16) -> Self {
+        assert!(lanes > 0, "a fence has at least one lane");
+        let state = Arc::new(Mutex::new(State { free: (0..lanes).collect(), home, last_used: None }));
+        Self { lanes, permits: Arc::new(Semaphore::new(usize::from(lanes))), state }
+    }
+
+    /// Waits for a lane. Callers are served in order of arrival.
+    #[boxed]
+    pub async fn acquire(&self) -> LaneGuard {
+        let permit = Arc::clone(&self.permits).acquire_owned().await.expect("the semaphore is never closed");
+        let State { free, home, last_used } = &mut *self.state.lock();
+        let home = *home % self.lanes;
+        let rested =
+            free.range(home..).chain(free.range(..home)).copied().find(|lane| Some(*lane) != *last_used);
+        let lane = rested.or(*last_used).expect("a permit stands for a free lane");
+        free.remove(&lane);
+        LaneGuard { lane, state: Arc::clone(&self.state), _permit: permit }
+    }
+
+    /// Returns the home as it was given, which may be beyond the lanes.
+    pub fn home(&self) -> u16 {
+        self.state.lock().home
+    }
+
+    /// Changes the home, after a conflict with another process.
+    pub fn move_to(&self, home: u16) {
+        self.state.lock().home = home;
+    }
+}
+
+impl LaneGuard {
+    /// Returns the lane held.
+    pub fn lane(&self) -> u16 {
+        self.lane
+    }
+}
+
+impl Drop for LaneGuard {
+    fn drop(&mut self) {
+        let mut state = self.state.lock();
+        state.free.insert(self.lane);
+        state.last_used = Some(self.lane);
+    }
+}
+
+// The stored form of a stripe: `version (1) | flags (1: sealed, 2: watched) | next (8, big endian) | ignored (8)`.
+
+const VERSION: u8 = 1;
+const LENGTH: usize = 18;
+const SEALED: u8 = 1;
+const WATCHED: u8 = 2;
+
+/// The value of a lane's key. The default represents a missing key.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct Stripe {
+    /// Whether writers are rejected.
+    pub sealed: bool,
+    /// Whether a reader follows the lane's numbers, so that its writers need not tell of each. Whoever clears it writes the stripe,
+    /// and so conflicts with the writers that rely on it.
+    pub is_watched: bool,
+    /// The number for the next writer.
+    pub next: u64,
+}
+
+impl Stripe {
+    /// Decodes what is stored under a lane's key.
+    ///
+    /// # Errors
+    /// [`FenceError::Unreadable`].
+    pub fn read(key: &Bytes, value: Option<Bytes>) -> Result<Self, FenceError> {
+        match value {
+            None => Ok(Self::default()),
+            Some(value) => Self::decode(&value).ok_or_else(|| FenceError::Unreadable { key: key.clone() }),
+        }
+    }
+
+    /// Returns the stored form.
+    pub fn encode(self) -> Bytes {
+        let mut out = BytesMut::with_capacity(LENGTH);
+        out.put_u8(VERSION);
+        out.put_u8(u8::from(self.sealed) * SEALED + u8::from(self.is_watched) * WATCHED);
+        out.put_u64(self.next);
+        out.put_u64(0);
+        out.freeze()
+    }
+
+    /// Decodes a stripe; `None` if the bytes are not a stripe of this version.
+    fn decode(mut bytes: &[u8]) -> Option<Self> {
+        if bytes.len() != LENGTH || bytes.get_u8() != VERSION {
+            return None;
+        }
+        let flags = bytes.get_u8();
+        let stripe =
+            Self { sealed: flags & SEALED != 0, is_watched: flags & WATCHED != 0, next: bytes.get_u64() };
+        (flags <= SEALED | WATCHED).then_some(stripe)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use futures::FutureExt;
+    use proptest::prelude::*;
+
+    use super::*;
+
+    #[tokio::test]
+    async fn a_lane_is_held_by_one_at_a_time() {
+        let pool = LanePool::new(2, 1);
+        let (first, second) = (pool.acquire().await, pool.acquire().await);
+        assert_eq!((first.lane(), second.lane()), (1, 0));
+
+        let mut third = Box::pin(pool.acquire());
+        assert!(third.as_mut().now_or_never().is_none());
+        drop(first);
+        assert_eq!(third.await.lane(), 1);
+    }
+
+    #[tokio::test]
+    async fn waiters_are_served_in_order() {
+        let pool = LanePool::new(1, 0);
+        let held = pool.acquire().await;
+        let mut early = Box::pin(pool.acquire());
+        let mut late = Box::pin(pool.acquire());
+        assert!(early.as_mut().now_or_never().is_none());
+        assert!(late.as_mut().now_or_never().is_none());
+        drop(held);
+        assert!(late.as_mut().now_or_never().is_none());
+        drop(early.await);
+        late.await;
+    }
+
+    #[tokio::test]
+    async fn transactions_in_sequence_stay_at_home_even_after_a_burst() {
+        let pool = LanePool::new(8, 2);
+        drop(futures::future::join_all((0..8).map(|_| pool.acquire())).await);
+        for lane in [2, 3, 2, 3] {
+            assert_eq!(pool.acquire().await.lane(), lane);
+        }
+        pool.move_to(14);
+        for lane in [6, 7, 6] {
+            assert_eq!(pool.acquire().await.lane(), lane);
+        }
+    }
+
+    #[test]
+    fn the_stored_form_is_fixed() {
+        let stripe = Stripe { sealed: true, is_watched: false, next: 0x0102 };
+        assert_eq!(&stripe.encode()[..], b"\x01\x01\0\0\0\0\0\0\x01\x02\0\0\0\0\0\0\0\0");
+        let with_a_counter_at_the_end = b"\x01\x01\0\0\0\0\0\0\x01\x02\0\0\0\0\0\0\0\x03";
+        assert_eq!(Stripe::decode(with_a_counter_at_the_end), Some(stripe));
+        assert_eq!(Stripe { is_watched: true, ..Stripe::default() }.encode()[1], 2);
+    }
+
+    #[test]
+    fn other_versions_and_torn_values_are_refused() {
+        let good = Stripe::default().encode();
+        assert_eq!(Stripe::decode(&good[..17]), None);
+        for (at, byte) in [(0, 2), (1, 4)] {
+            let mut bad = good.to_vec();
+            bad[at] = byte;
+            assert_eq!(Stripe::decode(&bad), None, "byte {at} = {byte}");
+        }
+    }
+
+    proptest! {
+        #[test]
+        fn encoding_round_trips(sealed: bool, is_watched: bool, next: u64) {
+            let stripe = Stripe { sealed, is_watched, next };
+            prop_assert_eq!(Stripe::decode(&stripe.encode()), Some(stripe));
         }
     }
 }

@@ -1,21 +1,21 @@
 //! Garbage collection: its state, what it would free, and starting or pausing it.
 
-mod rules;
-
 use askama::Template;
 use braid_metadata::{GcRequests, Service};
 use braid_policy::Action;
 use braid_types::{Code, Error, Garbage, GcOptions, GcShare, GcState, GcStatus, Reason, Result};
-use braid_wire::{GcPlan, GetGcStatus, GetRepository, PauseGc, PlanGc, RefShare, StartGc};
+use braid_wire::{
+    BranchExpiry, GcPlan, GetBranchExpiry, GetGcStatus, GetRepository, GetRetention, PauseGc, PlanGc,
+    RefShare, Retention, StartGc,
+};
 use futures::TryStreamExt;
 
-use self::rules::Rules;
 use crate::confirm::Question;
 use crate::fields::invalid;
 use crate::format::{When, counted, size};
 use crate::link::Link;
 use crate::shown_state::digest_of;
-use crate::visit::{Answer, Visit, redirect, when_allowed, within};
+use crate::visit::{Answer, Visit, redirect, unless, when_allowed, within};
 
 /// Number of folders, and of refs, that a plan names.
 const SHARES: usize = 20;
@@ -164,4 +164,39 @@ fn compose_question(status: &GcStatus, rules: &Rules, back: &Link) -> Question {
     };
     let text = format!("{due} New garbage goes into quarantine. {}", rules.describe().join(" "));
     Question::new("Start a GC run?".to_owned(), text, "Start GC run", back)
+}
+
+// The rules that decide what a GC run takes for garbage.
+
+#[derive(Debug)]
+struct Rules {
+    /// `None` if all commits are kept.
+    retention: Option<Retention>,
+    expiry: BranchExpiry,
+}
+
+impl Rules {
+    async fn read(visit: &Visit) -> Result<Self> {
+        let repository = visit.repository().clone();
+        let expiry = visit.call(Service::get_branch_expiry, GetBranchExpiry::new(repository.clone())).await?;
+        let retention = visit.call(Service::get_retention, GetRetention { repository }).await;
+        Ok(Self { retention: unless(Code::SettingNotFound, retention)?, expiry })
+    }
+
+    /// Returns a sentence for each rule.
+    fn describe(&self) -> Vec<String> {
+        let days = |count: u32| counted(count.into(), "day");
+        let mut sentences = vec![match &self.retention {
+            Some(retention) => format!("Commits are kept for {}.", days(retention.default_days)),
+            None => "All commits are kept.".to_owned(),
+        }];
+        for rule in self.retention.iter().flat_map(|retention| &retention.branches) {
+            sentences.push(format!("Those of {} are kept for {}.", rule.branch, days(rule.days)));
+        }
+        for rule in &self.expiry.rules {
+            let (pattern, idle) = (&rule.pattern, days(rule.days));
+            sentences.push(format!("Branches named {pattern} are deleted after {idle} without activity."));
+        }
+        sentences
+    }
 }

@@ -1,11 +1,9 @@
 //! `pr`: pull requests.
 
-mod review;
-
 use braid_client::{
-    ApprovePullRequest, Client, CommitInfo, CompareRefs, CreatePullRequest, HeadChange, ListApprovals,
-    ListConflicts, Merge, MergePullRequest, Publish, PullRequest, PullRequestFilter, PullRequestStatus,
-    UpdatePullRequest,
+    AddComment, ApprovePullRequest, Client, CommitInfo, CompareRefs, CreatePullRequest, DeleteComment,
+    HeadChange, ListApprovals, ListComments, ListConflicts, ListPullRequestChecks, ListPullRequestCommits,
+    Merge, MergePullRequest, Publish, PullRequest, PullRequestFilter, PullRequestStatus, UpdatePullRequest,
 };
 use braid_types::{Code, CommitId, Error, RefExpression, RepositoryName};
 use clap::{Args, Subcommand, ValueEnum};
@@ -15,7 +13,7 @@ use super::combining::note_combined;
 use super::commit::expected::{CommitName, Expectation};
 use super::conflicts::failed;
 use super::diff::{Diff, Listing};
-use super::merge::options::{MergeFields, MergeOptions};
+use super::merge::{MergeFields, MergeOptions};
 use super::show::expression;
 use super::unmatched::{can_miss_unnoticed, note_unused_choices};
 use crate::address::{
@@ -25,7 +23,7 @@ use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::session::Session;
 use crate::text::ShortId;
-use crate::view::{ApprovalLine, PullLine, PullView};
+use crate::view::{ApprovalLine, CommentView, CommitLine, DeletedView, PullCheckLine, PullLine, PullView};
 
 /// Arguments of `pr`.
 #[derive(Debug, Args)]
@@ -101,7 +99,7 @@ all checks without merging, use `braid check run --pr`.")]
     #[command(after_help = "Examples:
   braid pr comment braid://lake/12 -m 'Why is run 12 missing?'
   braid pr comment braid://lake/12 --delete 06hcaklq3n1g5o8tb2m0")]
-    Comment(review::Commenting),
+    Comment(Commenting),
     /// List the comments on a pull request, oldest first
     #[command(after_help = "Example:
   braid pr comments braid://lake/12")]
@@ -197,10 +195,10 @@ impl Pr {
             Action::List { repository, status } => list(&repository, status.into(), session).await,
             Action::Show { pull_request } => show(&pull_request, session).await,
             Action::Diff { pull_request, listing } => Box::pin(diff(pull_request, listing, session)).await,
-            Action::Commits { pull_request } => Box::pin(review::commits(pull_request, session)).await,
-            Action::Checks { pull_request } => Box::pin(review::checks(pull_request, session)).await,
+            Action::Commits { pull_request } => Box::pin(commits(pull_request, session)).await,
+            Action::Checks { pull_request } => Box::pin(checks(pull_request, session)).await,
             Action::Comment(commenting) => Box::pin(commenting.run(session)).await,
-            Action::Comments { pull_request } => Box::pin(review::comments(pull_request, session)).await,
+            Action::Comments { pull_request } => Box::pin(comments(pull_request, session)).await,
             Action::Edit { pull_request, title, description } => {
                 update(UpdatePullRequest { title, description, ..nothing(pull_request) }, session).await
             }
@@ -280,7 +278,7 @@ async fn proposal(
 async fn diff(at: PullAddress, listing: Listing, session: Session<'_>) -> Result<Exit, Failure> {
     let (client, repository) = (&session.client, at.repository);
     let pull = client.get_pull_request(&repository, at.reference).await?;
-    let closed = Box::pin(review::heads_at_closing(client, &repository, &pull)).await?;
+    let closed = Box::pin(heads_at_closing(client, &repository, &pull)).await?;
     let (reference, changed) = match (pull.merged_commit_id, closed) {
         (Some(merged), _) => {
             session.console.note(format_args!("it was merged in commit {}", ShortId(&merged)));
@@ -418,4 +416,90 @@ async fn conflicts_of(merge: &MergePullRequest, session: &Session<'_>) -> Result
         choices: merge.choices.clone(),
     };
     Ok(ListConflicts::Merge(merge))
+}
+
+// The commits, checks and comments of a pull request.
+
+#[derive(Debug, Args)]
+struct Commenting {
+    /// braid://repository/number, or its id in place of the number
+    pull_request: PullAddress,
+
+    /// Text of the comment, in Markdown
+    #[arg(long, short, allow_hyphen_values = true, required_unless_present = "delete")]
+    message: Option<String>,
+
+    /// Delete this comment instead
+    #[arg(long, value_name = "ID", allow_hyphen_values = true, conflicts_with = "message")]
+    delete: Option<String>,
+}
+
+impl Commenting {
+    async fn run(self, session: Session<'_>) -> Result<Exit, Failure> {
+        let (repository, pull) = (self.pull_request.repository, self.pull_request.reference);
+        if let Some(id) = self.delete {
+            session.client.delete_comment(DeleteComment::new(repository, pull, id.clone())).await?;
+            session.console.report(&DeletedView { deleted: id }).await?;
+        } else {
+            let request = AddComment::new(repository, pull, self.message.unwrap_or_default());
+            let comment = session.client.add_comment(request).await?;
+            session.console.report(&CommentView::from(comment)).await?;
+        }
+        Ok(Exit::Done)
+    }
+}
+
+async fn comments(at: PullAddress, session: Session<'_>) -> Result<Exit, Failure> {
+    let mut comments = session.client.comments(ListComments::new(at.repository, at.reference));
+    while let Some(comment) = comments.next().await {
+        session.console.show(&CommentView::from(comment?)).await?;
+    }
+    Ok(Exit::Done)
+}
+
+async fn commits(at: PullAddress, session: Session<'_>) -> Result<Exit, Failure> {
+    let request = ListPullRequestCommits::new(at.repository.clone(), at.reference);
+    let found = session.client.list_pull_request_commits(request).await?;
+    if found.is_unrecorded {
+        session
+            .console
+            .note("its commits were not recorded when it was closed, so these are the present ones");
+    }
+    if found.has_more {
+        let (repository, head) = (at.repository, found.source_commit_id);
+        session.console.note(format_args!(
+            "older commits are left out: `braid log braid://{repository}/{head}` has them"
+        ));
+    }
+    for commit in found.commits {
+        session.console.show(&CommitLine::from(commit)).await?;
+    }
+    Ok(Exit::Done)
+}
+
+async fn checks(at: PullAddress, session: Session<'_>) -> Result<Exit, Failure> {
+    let request = ListPullRequestChecks::new(at.repository, at.reference);
+    let found = session.client.list_pull_request_checks(request).await?;
+    if found.checks.is_empty() {
+        session.console.note("its destination requires no check");
+    }
+    for check in found.checks {
+        session.console.show(&PullCheckLine::new(check, found.source_commit_id)).await?;
+    }
+    Ok(Exit::Done)
+}
+
+/// Returns the heads of the destination and of the source when a pull request was closed; `None` if it is not closed, or the
+/// server does not know them.
+async fn heads_at_closing(
+    client: &Client,
+    repository: &RepositoryName,
+    pull: &PullRequest,
+) -> Result<Option<[CommitId; 2]>, Error> {
+    if pull.status != PullRequestStatus::Closed {
+        return Ok(None);
+    }
+    let found =
+        client.list_pull_request_commits(ListPullRequestCommits::new(repository.clone(), pull.id)).await?;
+    Ok((!found.is_unrecorded).then_some([found.destination_commit_id, found.source_commit_id]))
 }

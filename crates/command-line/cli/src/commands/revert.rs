@@ -4,7 +4,7 @@ use braid_client::{ListConflicts, Revert as RevertRequest};
 use clap::Args;
 
 use super::conflicts::conflict_help;
-use super::merge::options::{MergeFields, MergeOptions};
+use super::merge::{MergeFields, MergeOptions};
 use crate::arguments::Picked;
 use crate::exit::Exit;
 use crate::failure::Failure;

@@ -1,19 +1,15 @@
 //! Erasures and their outcomes.
 
-mod plan;
-mod rules;
-mod verdict;
-
 use std::fmt;
 
-use braid_client::Erasure;
+use braid_client::{
+    Erasure, ErasureFinding, ErasureId, ErasureObject, ErasureRef, ErasureRemnant, ErasureReport,
+    ErasureRules, LegalHold,
+};
 use serde::Serialize;
 
-pub(crate) use self::plan::ErasurePlan;
-use self::plan::write_remnants;
-pub(crate) use self::rules::{ErasureApprovalView, HoldLine, ReleasedHoldView};
-pub(crate) use self::verdict::ErasureVerdict;
-use crate::text::{Count, Plain};
+use crate::exit::Exit;
+use crate::text::{Count, Plain, Size};
 
 /// Returns what a verdict other than "complete" means.
 fn remaining(verdict: Option<&str>) -> &'static str {
@@ -162,5 +158,325 @@ impl fmt::Display for ErasureOutcome<'_> {
             _ => "has started",
         };
         write!(f, "erasure {} {outcome}", self.erasure.id)
+    }
+}
+
+// What an erasure covers, and what it leaves.
+
+/// The number of items in each list of a shortened plan.
+const SHORT_LIST: usize = 20;
+
+/// A plan, or what a receipt lists.
+#[derive(Default, Serialize)]
+pub(crate) struct ErasurePlan {
+    pub(crate) digest: String,
+    files: u64,
+    bytes: u64,
+    repositories: Vec<String>,
+    pub(crate) needs_approval: bool,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) legal_hold: Option<String>,
+    content_remains: bool,
+    verdict: Option<String>,
+    objects: Vec<ObjectLine>,
+    refs: Vec<RefLine>,
+    remnants: Vec<RemnantLine>,
+}
+
+impl ErasurePlan {
+    pub(crate) fn add(&mut self, report: ErasureReport) {
+        self.objects.extend(report.object.map(ObjectLine::from));
+        self.refs.extend(report.reference.map(RefLine::from));
+        self.remnants.extend(report.remnant.map(RemnantLine::from));
+        if let Some(summary) = report.summary {
+            self.digest = summary.plan_digest;
+            self.files = summary.files;
+            self.bytes = summary.bytes;
+            self.repositories = summary.repositories;
+            self.needs_approval = summary.needs_approval;
+            self.legal_hold = summary.legal_hold;
+            self.content_remains = summary.content_remains;
+            self.verdict = Some(summary.verdict).filter(|verdict| !verdict.is_empty());
+        }
+    }
+
+    /// Returns a text such as `3 object versions (2 files, 1.0 KiB) in lake, pond`.
+    pub(crate) fn totals(&self) -> String {
+        let objects = Count(self.objects.len() as u64, "object version");
+        let repositories = self.repositories.join(", ");
+        format!("{objects} ({}, {}) in {}", Count(self.files, "file"), Size(self.bytes), Plain(&repositories))
+    }
+
+    /// Objects that the user has not named have their own list, so that shortening never hides all of them.
+    fn write_objects_and_refs(&self, f: &mut fmt::Formatter<'_>, rest_in: Option<&str>) -> fmt::Result {
+        let (selected, others): (Vec<_>, Vec<_>) =
+            self.objects.iter().partition(|object| object.relation == "selected");
+        write_list(f, "selected", &selected, rest_in)?;
+        write_list(f, "the same data, by a move, copy or link", &others, rest_in)?;
+        write_list(f, "refs", &self.refs, rest_in)
+    }
+}
+
+fn write_remnants<'a>(
+    f: &mut fmt::Formatter<'_>,
+    remnants: impl Iterator<Item = &'a RemnantLine>,
+    rest_in: Option<&str>,
+) -> fmt::Result {
+    let (with_content, others): (Vec<_>, Vec<_>) = remnants.partition(|remnant| remnant.has_content);
+    write_list(f, "not covered", &others, rest_in)?;
+    let (unknown, known): (Vec<_>, Vec<_>) = with_content.into_iter().partition(|remnant| remnant.is_unknown);
+    write_list(f, "content that may remain", &unknown, rest_in)?;
+    write_list(f, "content that remains", &known, rest_in)
+}
+
+/// Writes a list under its title. With `rest_in`, a long one is shortened and names that command.
+fn write_list(
+    f: &mut fmt::Formatter<'_>,
+    title: &str,
+    items: &[impl fmt::Display],
+    rest_in: Option<&str>,
+) -> fmt::Result {
+    if items.is_empty() {
+        return Ok(());
+    }
+    writeln!(f, "{title}:")?;
+    for (index, item) in items.iter().enumerate() {
+        if let Some(command) = rest_in.filter(|_| index == SHORT_LIST) {
+            return writeln!(f, "  and {} more, which {command} lists", items.len() - index);
+        }
+        writeln!(f, "  {}", Plain(&item.to_string()))?;
+    }
+    Ok(())
+}
+
+#[derive(Serialize)]
+struct ObjectLine {
+    repository: String,
+    path: String,
+    address: String,
+    size: u64,
+    checksum: String,
+    relation: String,
+    storage: String,
+    refs: Vec<String>,
+    erased_by: Option<String>,
+}
+
+impl From<ErasureObject> for ObjectLine {
+    fn from(object: ErasureObject) -> Self {
+        let ErasureObject {
+            repository,
+            path,
+            address,
+            size,
+            checksum,
+            relation,
+            storage,
+            refs,
+            erased_by,
+            ..
+        } = object;
+        let erased_by = erased_by.map(|id| id.to_hex());
+        Self { repository, path, address, size, checksum, relation, storage, refs, erased_by }
+    }
+}
+
+impl fmt::Display for ObjectLine {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let path = if self.path.is_empty() { "(no path)" } else { &self.path };
+        // Files of tables have no checksum, and share one path.
+        let version =
+            if self.checksum.is_empty() || self.path.is_empty() { &self.address } else { &self.checksum };
+        write!(f, "{}  {path}  {}  {version}  ", self.repository, Size(self.size))?;
+        match self.refs.is_empty() {
+            true => f.write_str("only in history")?,
+            false => write!(f, "on {}", self.refs.join(", "))?,
+        }
+        if self.storage != "upload" {
+            write!(f, "  ({})", self.storage)?;
+        }
+        self.erased_by.iter().try_for_each(|id| write!(f, "  (already erased by {id})"))
+    }
+}
+
+#[derive(Serialize)]
+struct RefLine {
+    repository: String,
+    name: String,
+    kind: String,
+    objects: u64,
+}
+
+impl From<ErasureRef> for RefLine {
+    fn from(ErasureRef { repository, name, kind, objects, .. }: ErasureRef) -> Self {
+        Self { repository, name, kind, objects }
+    }
+}
+
+impl fmt::Display for RefLine {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{}  {} {}  {}", self.repository, self.kind, self.name, Count(self.objects, "object"))
+    }
+}
+
+#[derive(Serialize)]
+struct RemnantLine {
+    kind: String,
+    subject: String,
+    what: String,
+    has_content: bool,
+    is_unknown: bool,
+}
+
+impl From<ErasureRemnant> for RemnantLine {
+    fn from(ErasureRemnant { kind, subject, what, has_content, is_unknown, .. }: ErasureRemnant) -> Self {
+        Self { kind, subject, what, has_content, is_unknown }
+    }
+}
+
+impl fmt::Display for RemnantLine {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let space = if self.subject.is_empty() { "" } else { " " };
+        write!(f, "{}{space}{}: {}", self.kind, self.subject, self.what)
+    }
+}
+
+// Legal holds, and whether erasures need an approval.
+
+/// A legal hold, on one line.
+#[derive(Serialize)]
+pub(crate) struct HoldLine {
+    path: String,
+    reason: String,
+    user: String,
+    created_at: Option<String>,
+}
+
+impl From<LegalHold> for HoldLine {
+    fn from(LegalHold { path, reason, user, created_at, .. }: LegalHold) -> Self {
+        Self { path, reason, user, created_at: created_at.map(|time| time.whole_seconds().to_string()) }
+    }
+}
+
+impl fmt::Display for HoldLine {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let time = self.created_at.as_deref().unwrap_or("-");
+        write!(f, "{time}  {}  {}  {}", Plain(&self.user), held(&self.path), Plain(&self.reason))
+    }
+}
+
+/// A hold that was released.
+#[derive(Serialize)]
+pub(crate) struct ReleasedHoldView {
+    pub(crate) released: String,
+}
+
+impl fmt::Display for ReleasedHoldView {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "released the hold on {}", held(&self.released))
+    }
+}
+
+fn held(path: &str) -> Plain<'_> {
+    Plain(if path.is_empty() { "the whole repository" } else { path })
+}
+
+/// Whether erasures need an approval.
+#[derive(Serialize)]
+pub(crate) struct ErasureApprovalView {
+    needs_approval: bool,
+    waiver_requested_by: Option<String>,
+}
+
+impl From<ErasureRules> for ErasureApprovalView {
+    fn from(ErasureRules { needs_approval, waiver_requested_by, .. }: ErasureRules) -> Self {
+        Self { needs_approval, waiver_requested_by }
+    }
+}
+
+impl fmt::Display for ErasureApprovalView {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match (self.needs_approval, &self.waiver_requested_by) {
+            (false, _) => f.write_str("approval: off"),
+            (true, None) => f.write_str("approval: on"),
+            (true, Some(user)) => {
+                write!(f, "approval: on, until a user other than '{}' turns it off too", Plain(user))
+            }
+        }
+    }
+}
+
+// The result of verifying a receipt.
+
+/// What a verification has found.
+#[derive(Default, Serialize)]
+pub(crate) struct ErasureVerdict {
+    id: String,
+    faults: u64,
+    /// `None` if a fault leaves it in doubt.
+    content_remains: Option<bool>,
+    /// `None` after a fault, and for a receipt of release 0.5 that lists no content.
+    verdict: Option<String>,
+    findings: Vec<Finding>,
+    remnants: Vec<RemnantLine>,
+}
+
+#[derive(Serialize)]
+struct Finding {
+    is_fault: bool,
+    subject: String,
+    what: String,
+}
+
+impl ErasureVerdict {
+    pub(crate) fn new(id: ErasureId) -> Self {
+        Self { id: id.to_hex(), ..Self::default() }
+    }
+
+    /// Returns the verdict on a file that is not worth checking against the bucket.
+    pub(crate) fn faulty(id: ErasureId, file: &str, what: &str) -> Self {
+        let finding = Finding { is_fault: true, subject: file.to_owned(), what: what.to_owned() };
+        Self { faults: 1, findings: vec![finding], ..Self::new(id) }
+    }
+
+    pub(crate) fn add(&mut self, report: ErasureReport) {
+        if let Some(ErasureFinding { is_fault, subject, what, .. }) = report.finding {
+            self.faults += u64::from(is_fault);
+            self.findings.push(Finding { is_fault, subject, what });
+        }
+        self.remnants.extend(report.remnant.map(RemnantLine::from));
+        if let Some(summary) = report.summary {
+            self.content_remains =
+                Some(summary.content_remains).filter(|remains| *remains || self.faults == 0);
+            self.verdict = Some(summary.verdict).filter(|verdict| !verdict.is_empty() && self.faults == 0);
+        }
+    }
+
+    pub(crate) fn exit(&self) -> Exit {
+        match (self.faults, self.content_remains) {
+            (0, Some(false)) => Exit::Done,
+            (0, _) => Exit::Partial,
+            _ => Exit::Faulty,
+        }
+    }
+}
+
+impl fmt::Display for ErasureVerdict {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        for Finding { is_fault, subject, what } in &self.findings {
+            writeln!(f, "{}: {}: {}", if *is_fault { "fault" } else { "note" }, Plain(subject), Plain(what))?;
+        }
+        write_remnants(f, self.remnants.iter().filter(|remnant| remnant.has_content), None)?;
+        self.verdict.iter().try_for_each(|verdict| writeln!(f, "verdict: {}", Plain(verdict)))?;
+        match self.exit() {
+            Exit::Done if self.verdict.is_none() => {
+                write!(f, "receipt {} is valid, and lists no content that remains", self.id)
+            }
+            Exit::Done => write!(f, "receipt {} is valid, and no content remains", self.id),
+            Exit::Partial => {
+                write!(f, "receipt {} is valid, but {}", self.id, remaining(self.verdict.as_deref()))
+            }
+            _ => write!(f, "receipt {} has {}", self.id, Count(self.faults, "fault")),
+        }
     }
 }

@@ -11,18 +11,20 @@
 //! Attempts in the same step or in adjacent ones see each other's results, and conflict on a key. The clean-up takes a step
 //! only once no transaction follows the one before the current, so a process may know the step a little late.
 //!
-//! Operations know only a result's plain key. The catalog's snapshots and transactions [translate](reader) it.
-
-mod reader;
+//! Operations know only a result's plain key. The catalog's snapshots and transactions translate it.
 
 use std::borrow::Cow;
+use std::ops::Deref;
 use std::sync::Arc;
+use std::time::Duration;
 
-use braid_kv::{Kv, KvError, Prefetch, Snapshot, Timestamp, Transaction};
+use braid_kv::{
+    Fetched, KeyRange, Kv, KvError, KvRead, Outcome, Prefetch, ScanOptions, Snapshot, Timestamp, Transaction,
+};
 use bytes::Bytes;
+use futures::future::BoxFuture;
 use parking_lot::RwLock;
 
-use self::reader::Reader;
 use crate::record::Row;
 use crate::record::generation::{self, Generation, is_plain, record_key};
 use crate::view::Reads;
@@ -115,4 +117,91 @@ fn stored_keys(keys: &[Bytes], newest: u64) -> (Vec<Bytes>, Vec<usize>) {
         results.push(index);
     }
     (stored, results)
+}
+
+// Snapshots and transactions that look for the result of a request in its generations.
+//
+// All other calls return the store's own future, so that they cost no allocation.
+
+type Reply<'a, T> = BoxFuture<'a, Result<T, KvError>>;
+
+struct Reader<R> {
+    inner: R,
+    results: Arc<RequestResults>,
+}
+
+impl<R: Reads + Deref<Target: KvRead>> KvRead for Reader<R> {
+    fn timestamp(&self) -> Timestamp {
+        self.inner.timestamp()
+    }
+
+    fn is_remote(&self) -> bool {
+        self.inner.is_remote()
+    }
+
+    fn get<'a>(&'a self, key: &'a [u8]) -> Reply<'a, Option<Bytes>> {
+        if !is_plain(key) {
+            return self.inner.get(key);
+        }
+        Box::pin(async move { Ok(self.get_many(&[Bytes::copy_from_slice(key)]).await?.pop().flatten()) })
+    }
+
+    fn get_many<'a>(&'a self, keys: &'a [Bytes]) -> Reply<'a, Vec<Option<Bytes>>> {
+        if !keys.iter().any(|key| is_plain(key)) {
+            return self.inner.get_many(keys);
+        }
+        Box::pin(self.results.get_many(&self.inner, self.timestamp(), keys))
+    }
+
+    fn scan<'a>(&'a self, range: &'a KeyRange, options: ScanOptions) -> Reply<'a, Vec<(Bytes, Bytes)>> {
+        self.inner.scan(range, options)
+    }
+
+    fn fetch<'a>(&'a self, rows: &'a Prefetch) -> Reply<'a, Fetched> {
+        if rows.keys.iter().any(|key| is_plain(key)) {
+            Box::pin(rows.fetch_apart(self))
+        } else {
+            self.inner.fetch(rows)
+        }
+    }
+}
+
+impl Snapshot for Reader<Arc<dyn Snapshot>> {
+    fn pin(&self) {
+        self.inner.pin();
+    }
+}
+
+impl Transaction for Reader<Box<dyn Transaction>> {
+    fn put(&mut self, key: Bytes, value: Bytes) {
+        self.inner.put(key, value);
+    }
+
+    fn delete(&mut self, key: Bytes) {
+        self.inner.delete(key);
+    }
+
+    fn insert(&mut self, key: Bytes, value: Bytes) {
+        self.inner.insert(key, value);
+    }
+
+    fn lock(&mut self, key: Bytes) {
+        self.inner.lock(key);
+    }
+
+    fn lock_for_update<'a>(&'a mut self, key: &'a [u8], wait: Duration) -> Reply<'a, Option<Bytes>> {
+        self.inner.lock_for_update(key, wait)
+    }
+
+    fn lock_all_for_update<'a>(
+        &'a mut self,
+        keys: &'a [Bytes],
+        wait: Duration,
+    ) -> Reply<'a, Vec<Option<Bytes>>> {
+        self.inner.lock_all_for_update(keys, wait)
+    }
+
+    fn commit<'a>(self: Box<Self>) -> BoxFuture<'a, Outcome> {
+        self.inner.commit()
+    }
 }

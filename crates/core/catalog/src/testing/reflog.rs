@@ -8,8 +8,7 @@ use braid_types::{BranchName, Code, CommitId, Error, ManualClock, Result, TagNam
 
 use crate::operation::heads::tags::{create_tag, delete_tag};
 use crate::operation::read::stat::resolve_ref;
-use crate::operation::refs::branches::creation::restore_branch;
-use crate::operation::refs::branches::{ExpiryCondition, delete_branch};
+use crate::operation::refs::branches::{ExpiryCondition, delete_branch, restore_branch};
 use crate::operation::refs::reflog::{ReflogFilter, list_reflog};
 use crate::operation::refs::repositories::get_repository;
 use crate::record::branch::BranchRecord;

@@ -4,8 +4,7 @@ use braid_types::{Code, TagName};
 
 use crate::operation::heads::tags::create_tag;
 use crate::operation::read::stat::get_commit_at;
-use crate::operation::refs::branches::creation::create_branch;
-use crate::operation::refs::branches::delete_branch;
+use crate::operation::refs::branches::{create_branch, delete_branch};
 use crate::operation::refs::repositories::delete_repository;
 use crate::scope::SystemScope;
 use crate::testing::lake::*;

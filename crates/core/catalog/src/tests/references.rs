@@ -8,8 +8,7 @@ use crate::operation::read::diff::diff_branch;
 use crate::operation::read::differences::{Changed, DiffQuery};
 use crate::operation::read::list_objects::{ListRequest, Listing, list_objects};
 use crate::operation::read::stat::{get_commit_at, resolve_ref, stat_object};
-use crate::operation::refs::branches::creation::create_branch;
-use crate::operation::refs::branches::{delete_branch, get_branch, list_branches};
+use crate::operation::refs::branches::{create_branch, delete_branch, get_branch, list_branches};
 use crate::operation::refs::repositories::{
     CreateRepository, create_repository, delete_repository, get_repository, list_repositories,
 };

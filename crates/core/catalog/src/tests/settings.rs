@@ -7,8 +7,7 @@ use braid_types::{Code, ResetScope, limits};
 use crate::model::branch_address::BranchAddress;
 use crate::model::protection::Protection;
 use crate::operation::history::log::{LogRequest, open_log};
-use crate::operation::refs::branches::creation::make_branch;
-use crate::operation::refs::branches::{delete_branch, list_branches};
+use crate::operation::refs::branches::{delete_branch, list_branches, make_branch};
 use crate::operation::refs::default_branch::set_default_branch;
 use crate::operation::refs::repositories::{
     CreateRepository, create_repository, delete_repository, get_repository,

@@ -14,9 +14,7 @@ use futures::{Stream, StreamExt, TryStreamExt};
 
 use crate::call::stream::{items_of, size_limited_page};
 use crate::call::{Reply, call};
-use crate::convert;
-use crate::convert::list_options::ListOptions;
-use crate::convert::stored_items::encode_diff;
+use crate::convert::{self, ListOptions, encode_diff};
 use crate::operation::left_out::{TakenHead, warn_of_uncommitted};
 use crate::operation::merge_warnings::load_merge_commit;
 use crate::operation::unwritable::{explain_unwritable, warn_of_unwritable};

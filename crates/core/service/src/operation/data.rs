@@ -11,8 +11,7 @@ use futures::{StreamExt, TryStreamExt, stream};
 
 use super::objects::list_request;
 use crate::call::{Reply, call};
-use crate::convert;
-use crate::convert::list_options::ListOptions;
+use crate::convert::{self, ListOptions};
 use crate::data::cached_urls::open_cached_urls;
 use crate::data::downloads::{READ_AHEAD, prepare_downloads};
 use crate::data::{BucketLocation, ObjectData, TreeFile};

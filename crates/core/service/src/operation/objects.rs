@@ -13,8 +13,7 @@ use futures::{Stream, StreamExt, TryStreamExt, stream};
 
 use crate::call::stream::{MESSAGE_BYTES, MESSAGE_ITEMS, Messages, items_of, size_limited_page};
 use crate::call::{Reply, call};
-use crate::convert;
-use crate::convert::list_options::ListOptions;
+use crate::convert::{self, ListOptions};
 use crate::data::downloads::{sign_download, stream_download_urls};
 use crate::permissions::Sight;
 use crate::service::Service;

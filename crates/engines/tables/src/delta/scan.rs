@@ -1,7 +1,5 @@
 //! The files and columns that a reader of rows needs.
 
-mod reader_features;
-
 use std::collections::BTreeMap;
 
 use braid_types::Result;
@@ -36,7 +34,7 @@ impl State {
     /// Returns its columns and data files. Fails if its readers need a feature that is not known here.
     pub fn scan(&self) -> Result<Scan> {
         let definition = &self.definition;
-        reader_features::check(&definition.protocol)?;
+        check(&definition.protocol)?;
         Ok(Scan {
             fields: children(&definition.schema(), Mapping::of(definition)),
             files: self.files.values().map(data_file).collect::<Result<_>>()?,
@@ -108,6 +106,52 @@ fn settings(Definition { protocol, metadata }: &Definition) -> BTreeMap<String, 
     properties.chain(parts.map(|(name, value)| (name.to_owned(), value.to_string()))).collect()
 }
 
+// The features of Delta's protocol under which the rows of a table are read correctly.
+
+const HIGHEST_READER_VERSION: u64 = 3;
+
+/// Each also stands for its earlier name, which ends in `-preview`.
+const UNDERSTOOD: [&str; 8] = [
+    "columnMapping",
+    "deletionVectors",
+    "timestampNtz",
+    "typeWidening",
+    "v2Checkpoint",
+    "vacuumProtocolCheck",
+    "variantShredding",
+    "variantType",
+];
+
+/// These ask nothing of a reader, although some writers list them for readers too.
+const OF_WRITERS: [&str; 11] = [
+    "allowColumnDefaults",
+    "appendOnly",
+    "changeDataFeed",
+    "checkConstraints",
+    "clustering",
+    "domainMetadata",
+    "generatedColumns",
+    "identityColumns",
+    "inCommitTimestamp",
+    "invariants",
+    "rowTracking",
+];
+
+/// Refuses a protocol under which Braid could misread rows.
+fn check(protocol: &Value) -> Result<()> {
+    if protocol["minReaderVersion"].as_u64().is_none_or(|version| version > HIGHEST_READER_VERSION) {
+        return Err(invalid("its protocol has a version that this version of Braid does not know"));
+    }
+    let is_known = |name: &str| {
+        UNDERSTOOD.contains(&name.strip_suffix("-preview").unwrap_or(name)) || OF_WRITERS.contains(&name)
+    };
+    let mut needed = protocol["readerFeatures"].as_array().into_iter().flatten().filter_map(Value::as_str);
+    match needed.find(|name| !is_known(name)) {
+        Some(name) => Err(invalid(format_args!("it has the feature '{name:.64}', which Braid cannot read"))),
+        None => Ok(()),
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use serde_json::json;
@@ -147,5 +191,18 @@ mod tests {
         assert!(state.scan().is_ok());
         state.definition.protocol["readerFeatures"] = json!(["future"]);
         assert!(state.scan().unwrap_err().message().contains("'future'"));
+    }
+
+    #[test]
+    fn features_are_understood_under_their_earlier_names_too() {
+        let with = |name: &str| check(&json!({"minReaderVersion": 3, "readerFeatures": [name]})).is_ok();
+        for name in
+            ["variantShredding", "variantShredding-preview", "variantType-preview", "typeWidening-preview"]
+        {
+            assert!(with(name), "{name}");
+        }
+        // The newest versions of such a table are in a catalog, and not in its log.
+        assert!(!with("catalogManaged") && !with("catalogOwned-preview"));
+        assert!(check(&json!({"minReaderVersion": 4})).is_err());
     }
 }

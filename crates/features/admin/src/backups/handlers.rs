@@ -8,7 +8,7 @@ use braid_service::{Caller, Service, StartBackup, TakeOver};
 use braid_types::{Code, Error, Time};
 use braid_wire as wire;
 
-use crate::audit::segments::take_over_audit_log;
+use crate::audit::take_over_audit_log;
 use crate::backups::removal::remove_backup;
 use crate::backups::runner::{begin_backup, is_in_lost_storage};
 use crate::backups::{forget_backup, record_stored_backups};

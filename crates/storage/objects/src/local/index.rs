@@ -1,12 +1,14 @@
 //! The index of objects and their content, in one redb database.
 
-mod scrub;
-
+use std::io;
 use std::sync::Arc;
 
 use bytes::Bytes;
 use parking_lot::{Mutex, RwLock};
-use redb::{Database, ReadableDatabase, ReadableTable, Table, TableDefinition};
+use redb::{
+    Database, Key, ReadOnlyTable, ReadableDatabase, ReadableTable, Table, TableDefinition, Value,
+    WriteTransaction,
+};
 
 use super::error::OpenError;
 use super::files::Files;
@@ -86,7 +88,7 @@ impl Index {
     /// Opens the index. Also returns the number of times it has been opened, including this one.
     pub(super) fn open(files: Arc<dyn Files>) -> Result<(Self, u64), OpenError> {
         let database = files.open_index(PATH)?;
-        scrub::remove_copy(&*files)?;
+        remove_copy(&*files)?;
         let boot = count_opening(&database).map_err(|error| OpenError::Write(Box::new(error)))?;
         let newest = Snapshot::of(&database).map_err(|error| OpenError::Write(Box::new(error)))?;
         Ok((
@@ -266,4 +268,80 @@ impl Snapshot {
     pub(super) fn names(&self, file: FileId) -> Result<bool, redb::Error> {
         Ok(self.files.get((file.boot, file.number))?.is_some())
     }
+}
+
+// Removal of deleted content from the index's file.
+//
+// redb leaves old values in freed pages and in the unused parts of live ones, so the rows are copied to a new file, which then
+// replaces the old one. Reads go on meanwhile, and writes wait.
+
+const COPY_PATH: &str = "index.redb.new";
+
+impl Index {
+    /// Makes sure that the file holds no content of deleted or replaced objects. It is rewritten only if it may.
+    pub(super) fn scrub(&self) -> Result<(), redb::Error> {
+        let mut is_name_durable = self.writing.lock();
+        if self.read(|snapshot| counter(&snapshot.counters, CLEAN_BATCH))? != self.batches()? {
+            // The copy must not keep a full disk full. If it stays, the next start or scrub removes it.
+            let copy = self.replace_file().inspect_err(|_| drop(remove_copy(&*self.files)))?;
+            *is_name_durable = false;
+            let replaced = self.open.write().replace(copy);
+            drop(replaced);
+        }
+        self.sync_name(&mut is_name_durable)
+    }
+
+    /// Makes the latest replacement of the file durable. Before that, a crash would lose all commits to the new file.
+    fn sync_name(&self, is_name_durable: &mut bool) -> Result<(), redb::Error> {
+        if !*is_name_durable {
+            self.files.sync_dir("").map_err(redb::Error::Io)?;
+            *is_name_durable = true;
+        }
+        Ok(())
+    }
+
+    /// The copy stays open, so that its lock keeps other processes out.
+    fn replace_file(&self) -> Result<Open, redb::Error> {
+        remove_copy(&*self.files).map_err(redb::Error::Io)?;
+        let database = self.files.create_index(COPY_PATH)?;
+        self.read(|snapshot| copy_tables(snapshot, &database))?;
+        let newest = Snapshot::of(&database)?;
+        self.files.rename(COPY_PATH, PATH).map_err(redb::Error::Io)?;
+        Ok(Open { database, newest })
+    }
+}
+
+/// Removes what an interrupted scrub has left.
+fn remove_copy(files: &dyn Files) -> io::Result<()> {
+    match files.remove(COPY_PATH) {
+        Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(()),
+        removed => removed,
+    }
+}
+
+fn copy_tables(snapshot: &Snapshot, database: &Database) -> Result<(), redb::Error> {
+    let Snapshot { objects, uploads, parts, files, small, counters } = snapshot;
+    let mut transaction = database.begin_write()?;
+    transaction.set_quick_repair(true);
+    copy_table(objects, &transaction, OBJECTS)?;
+    copy_table(uploads, &transaction, UPLOADS)?;
+    copy_table(parts, &transaction, PARTS)?;
+    copy_table(files, &transaction, FILES)?;
+    copy_table(small, &transaction, SMALL)?;
+    copy_table(counters, &transaction, COUNTERS)?;
+    transaction.open_table(COUNTERS)?.insert(CLEAN_BATCH, counter(counters, BATCH)?)?;
+    Ok(transaction.commit()?)
+}
+
+fn copy_table<K: Key + 'static, V: Value + 'static>(
+    source: &ReadOnlyTable<K, V>,
+    transaction: &WriteTransaction,
+    definition: TableDefinition<K, V>,
+) -> Result<(), redb::Error> {
+    let mut target = transaction.open_table(definition)?;
+    for row in source.iter()? {
+        let (key, value) = row?;
+        target.insert(key.value(), value.value())?;
+    }
+    Ok(())
 }

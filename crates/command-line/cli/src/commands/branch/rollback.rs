@@ -7,7 +7,7 @@ use clap::Args;
 use crate::address::{BranchAddress, NamedRef};
 use crate::arguments::{Pair, map, pair};
 use crate::commands::conflicts::Strategy;
-use crate::commands::merge::landing::{Landing, show_result};
+use crate::commands::merge::{Landing, show_result};
 use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::session::Session;

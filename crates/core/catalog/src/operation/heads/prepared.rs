@@ -7,7 +7,7 @@ use braid_types::Result;
 use super::plan::Plan;
 use super::publish::acquire_lanes;
 use crate::context::Context;
-use crate::guards::checks::settings::turn_hooks_on;
+use crate::guards::checks::turn_hooks_on;
 use crate::guards::gc::{Admission, admit_trees, release_deleted};
 use crate::guards::hook_files::has_hook_files;
 use crate::record::check::{CheckKey, CheckedRepository, PreparedCommit, checked_key};

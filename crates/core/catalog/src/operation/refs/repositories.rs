@@ -18,7 +18,7 @@ use crate::guards::reuse::note_deletion;
 use crate::jobs::deleting::{refuse_running_deletion, refuse_running_erasure};
 use crate::model::protection::{DirectChange, Protection};
 use crate::model::request_context::RequestContext;
-use crate::operation::refs::branches::creation::build_branch_record;
+use crate::operation::refs::branches::build_branch_record;
 use crate::ports::repository_access::RepositoryAccess;
 use crate::record::gc::{Deadline, GcKey};
 use crate::record::gc_run::{self, DeletionState, GcRun};
