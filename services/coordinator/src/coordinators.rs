@@ -14,7 +14,7 @@ use tonic::{Code, Response, Status};
 const TIMEOUT: Duration = Duration::from_secs(2);
 
 /// Maximum number of redirects to another leader in one call.
-const MOST_REFERRALS: usize = 3;
+const MAX_REFERRALS: usize = 3;
 
 /// Metadata key under which a follower names the leader.
 const LEADER: &str = "braid-leader";
@@ -129,7 +129,7 @@ impl Coordinators {
             if !may_pass(reason.code()) {
                 return Err(AskError::Refused { address, reason });
             }
-            if let Some(leader) = leader_in(&reason).filter(|_| referrals < MOST_REFERRALS) {
+            if let Some(leader) = leader_in(&reason).filter(|_| referrals < MAX_REFERRALS) {
                 referrals += 1;
                 next.push_front(leader);
             }

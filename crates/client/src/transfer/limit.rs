@@ -25,7 +25,7 @@ const LARGE_KIB: u32 = 2 << 10;
 const MULTIPART_KIB: u32 = 16 << 10;
 
 /// No machine has ports for more connections to one store.
-const MOST_FILES: usize = 1 << 16;
+const MAX_FILES: usize = 1 << 16;
 
 /// Descriptors that a transfer can have open: its folder, its file twice, its connection, and a connection that was opened for it
 /// while another one became idle.
@@ -57,7 +57,7 @@ impl TransferLimit {
     /// Creates a limit of `most_files` files of any size, or else of 256 files and 32 MiB, to which no file adds more than 2 MiB.
     /// It is lowered to fit a process that may have only `open_files` descriptors.
     pub fn new(most_files: Option<NonZeroUsize>, open_files: Option<u64>) -> Self {
-        let chosen = most_files.map(|most| most.get().min(MOST_FILES));
+        let chosen = most_files.map(|most| most.get().min(MAX_FILES));
         let fitting = open_files.map_or(u64::MAX, |all| all.saturating_sub(OTHER_DESCRIPTORS));
         let fitting = usize::try_from(fitting / DESCRIPTORS_PER_FILE).unwrap_or(usize::MAX).max(1);
         let most_files = chosen.unwrap_or(SMALL_FILES).min(fitting);
@@ -144,7 +144,7 @@ mod tests {
             assert_eq!([1, 1 << 30].map(|size| admitted(&limit, size)), [most; 2]);
             assert!(limit.admit_multipart().now_or_never().is_some());
         }
-        assert_eq!(TransferLimit::new(Some(NonZeroUsize::MAX), None).most_files(), MOST_FILES);
+        assert_eq!(TransferLimit::new(Some(NonZeroUsize::MAX), None).most_files(), MAX_FILES);
     }
 
     #[test]

@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use braid_client::{DiffRows, ReadOptions, RowDiff, RowSource};
 use braid_preview::api::{
-    DEFAULT_EXAMPLES, DEFAULT_SECONDS, MOST_MEMORY, PASSES, check_for_parquet, complete, format_name,
+    DEFAULT_EXAMPLES, DEFAULT_SECONDS, MAX_MEMORY, PASSES, check_for_parquet, complete, format_name,
     format_of, unknown_format,
 };
 use braid_preview::{Blob, DataFile, DiffJob, Format, FromDecoder, Job, Kind, Parent, RowSet, run_job};
@@ -52,7 +52,7 @@ pub(crate) async fn compare(request: &DiffRows, versions: Versions, seed: u64) -
         after: rows_of(request, &versions, 1)?,
         key: request.key.clone(),
         examples: request.examples.unwrap_or(DEFAULT_EXAMPLES) as usize,
-        memory_bytes: MOST_MEMORY,
+        memory_bytes: MAX_MEMORY,
         max_passes: PASSES,
         seed,
         ..DiffJob::default()

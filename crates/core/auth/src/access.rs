@@ -13,14 +13,14 @@ use braid_policy::{BUILT_IN_GROUPS, Grant, built_in_policies};
 use braid_types::{Code, Error, Reason, RepositoryName, Time};
 
 pub use self::change::AccessChange;
-pub(crate) use self::change::{MOST_LINKS, NAME_BYTES, save_user};
+pub(crate) use self::change::{MAX_LINKS, NAME_BYTES, save_user};
 pub(crate) use self::revision::Edit;
 use crate::cache::Grants;
 use crate::loader::{Known, Loader, Named, find, load_user};
 use crate::record::{
     self, Link, StoredGrant, StoredGroup, StoredPolicy, StoredRevision, StoredRights, StoredUser,
 };
-use crate::users::{MOST_LISTED, Part, Span, User};
+use crate::users::{MAX_LISTED, Part, Span, User};
 use crate::{AuthError, Keys};
 
 /// Who is given a policy or a grant.
@@ -235,7 +235,7 @@ async fn find_subjects(
     for (empty, is_group) in [(record::group(""), true), (record::user(""), false)] {
         let mut rest = KeyRange::prefix(&empty);
         loop {
-            let page = txn.scan(&rest, ScanOptions::first(MOST_LISTED)).await?;
+            let page = txn.scan(&rest, ScanOptions::first(MAX_LISTED)).await?;
             let Some((last, _)) = page.last() else { break };
             rest = rest.after(last);
             for (key, value) in &page {
@@ -263,13 +263,13 @@ async fn names(
     key: impl Fn(&str) -> bytes::Bytes,
 ) -> Result<Vec<String>, AuthError> {
     let range = KeyRange::prefix(&key(span.prefix)).after(&key(span.after));
-    let rows = txn.scan(&range, ScanOptions::first(span.limit.min(MOST_LISTED) + 1).keys_only()).await?;
+    let rows = txn.scan(&range, ScanOptions::first(span.limit.min(MAX_LISTED) + 1).keys_only()).await?;
     rows.iter().map(|(row, _)| record::name_after(&key(""), row)).collect()
 }
 
 /// Cuts names to a page. Returns whether there were more.
 fn cut(names: &mut Vec<String>, span: Span<'_>) -> bool {
-    let (limit, count) = (span.limit.min(MOST_LISTED), names.len());
+    let (limit, count) = (span.limit.min(MAX_LISTED), names.len());
     names.truncate(limit);
     count > limit
 }

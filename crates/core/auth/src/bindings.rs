@@ -10,10 +10,10 @@ use braid_kv::{KeyRange, ScanOptions, Transaction};
 use braid_types::{Code, Error};
 use bytes::Bytes;
 
-use crate::access::{Edit, MOST_LINKS, NAME_BYTES, load, save_user};
+use crate::access::{Edit, MAX_LINKS, NAME_BYTES, load, save_user};
 use crate::loader::{Known, find_users};
 use crate::record::{self, Link, StoredBinding, StoredBindings, StoredFirstIssuer, StoredGroup, StoredNames};
-use crate::users::MOST_LISTED;
+use crate::users::MAX_LISTED;
 use crate::{AuthError, Keys};
 
 /// Maximum length of a bound claim, in bytes.
@@ -171,8 +171,8 @@ impl Edit for Bind<'_> {
         if bindings.iter().any(|known| known.issuer == *issuer && known.claim == *claim) {
             return Ok(());
         }
-        if bindings.len() >= MOST_LINKS {
-            let message = format!("group '{}' has {MOST_LINKS} bindings, which is the limit", self.group);
+        if bindings.len() >= MAX_LINKS {
+            let message = format!("group '{}' has {MAX_LINKS} bindings, which is the limit", self.group);
             return Err(Error::new(Code::LimitExceeded, self.group, message).into());
         }
         bindings.push(StoredBinding { issuer: issuer.clone(), claim: claim.clone(), is_by_name: false });
@@ -221,7 +221,7 @@ async fn remove_unbound_members(
     let (empty, mut removed) = (record::member(group, ""), Vec::new());
     let mut rest = KeyRange::prefix(&empty);
     loop {
-        let page = txn.scan(&rest, ScanOptions::first(MOST_LISTED).keys_only()).await?;
+        let page = txn.scan(&rest, ScanOptions::first(MAX_LISTED).keys_only()).await?;
         let Some((last, _)) = page.last() else { return Ok(removed) };
         rest = rest.after(last);
         let names =

@@ -6,7 +6,7 @@ use bytes::Bytes;
 
 use crate::access::{Edit, save_user};
 use crate::record::{self, StoredRights, StoredUser};
-use crate::{AuthError, Keys, MOST_LISTED};
+use crate::{AuthError, Keys, MAX_LISTED};
 
 impl Keys {
     /// Gives the role admin to the users who had full access by default, and returns their names. Only an upgrade may call it.
@@ -33,7 +33,7 @@ impl Edit for ConvertPage {
     const KEEPS_ADMINISTRATOR: bool = false;
 
     async fn write(&self, _: &Keys, txn: &mut dyn Transaction) -> Result<Self::Outcome, AuthError> {
-        let (page, mut names) = (txn.scan(&self.0, ScanOptions::first(MOST_LISTED)).await?, Vec::new());
+        let (page, mut names) = (txn.scan(&self.0, ScanOptions::first(MAX_LISTED)).await?, Vec::new());
         for (key, value) in &page {
             let name = record::parse_user(key)?;
             let before = StoredUser::decode_value(&name, value)?;
@@ -45,7 +45,7 @@ impl Edit for ConvertPage {
             }
         }
         txn.delete(Bytes::from_static(record::ROLES_REQUIRED));
-        let last = page.last().filter(|_| page.len() == MOST_LISTED);
+        let last = page.last().filter(|_| page.len() == MAX_LISTED);
         Ok((names, last.map(|(key, _)| self.0.clone().after(key))))
     }
 }
@@ -58,12 +58,12 @@ mod tests {
     #[tokio::test]
     async fn only_the_upgrade_gives_access_to_a_user_who_was_never_given_any() {
         let (installation, keys, _) = Installation::with_users().await;
-        let old_names: Vec<_> = (0..=MOST_LISTED).map(|number| format!("old-{number:04}")).collect();
+        let old_names: Vec<_> = (0..=MAX_LISTED).map(|number| format!("old-{number:04}")).collect();
         for name in &old_names {
             installation.put(record::user(name), StoredUser::new(keys.store_time()).encode_value()).await;
         }
         keys.create_user("new", &[]).await.unwrap();
-        let old = keys.create_key_of(&old_names[MOST_LISTED], None).await.unwrap();
+        let old = keys.create_key_of(&old_names[MAX_LISTED], None).await.unwrap();
         let new = keys.create_key_of("new", None).await.unwrap();
         assert!(!reads(&owner(&keys, &old).await.unwrap()));
 

@@ -9,7 +9,7 @@ use braid_boxed::boxed;
 use braid_kv::Transaction;
 use braid_types::{Code, Error, Reason, Time};
 
-use crate::access::{Edit, MOST_LINKS, save_user};
+use crate::access::{Edit, MAX_LINKS, save_user};
 use crate::bindings::claimed_groups;
 use crate::cache::Account;
 use crate::identities::{IndexUsers, users_of};
@@ -288,8 +288,8 @@ pub(crate) fn set_claimed_groups(name: &str, user: &mut StoredUser, claimed: Vec
         }
     }
     // To leave a group out could lift a deny.
-    if user.groups.len() > MOST_LINKS {
-        let message = format!("user '{name}' would be in more than {MOST_LINKS} groups");
+    if user.groups.len() > MAX_LINKS {
+        let message = format!("user '{name}' would be in more than {MAX_LINKS} groups");
         return Err(Error::new(Code::Unauthenticated, name, message).with_reason(Reason::TokenRefused));
     }
     Ok(())

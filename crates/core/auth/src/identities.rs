@@ -15,7 +15,7 @@ use crate::external::set_claimed_groups;
 use crate::loader::{Users, find_users, load_user};
 use crate::record::{self, Link, StoredNames, StoredUser};
 use crate::tokens::end_all_tokens;
-use crate::users::{MOST_LISTED, remove_user};
+use crate::users::{MAX_LISTED, remove_user};
 use crate::{AuthError, Keys};
 
 /// Maximum number of identities that one transaction indexes.
@@ -45,7 +45,7 @@ impl Keys {
 pub(crate) async fn all_identities(txn: &dyn Transaction) -> Result<BTreeMap<String, Users>, AuthError> {
     let (mut rest, mut all) = (record::user_range(""), BTreeMap::<String, Users>::new());
     loop {
-        let page = txn.scan(&rest, ScanOptions::first(MOST_LISTED)).await?;
+        let page = txn.scan(&rest, ScanOptions::first(MAX_LISTED)).await?;
         let Some((last, _)) = page.last() else { return Ok(all) };
         rest = rest.after(last);
         for (key, value) in &page {
@@ -62,7 +62,7 @@ pub(crate) async fn all_identities(txn: &dyn Transaction) -> Result<BTreeMap<Str
 pub(crate) async fn index_users(txn: &mut dyn Transaction) -> Result<bool, AuthError> {
     let all: Vec<_> = all_identities(txn).await?.into_iter().collect();
     let mut written = 0;
-    for part in all.chunks(MOST_LISTED) {
+    for part in all.chunks(MAX_LISTED) {
         let keys: Vec<Bytes> = part.iter().map(|(identity, _)| record::identity(identity)).collect();
         let values = txn.get_many(&keys).await?;
         for (((_, users), key), value) in part.iter().zip(keys).zip(values) {

@@ -13,7 +13,7 @@ use bytes::Bytes;
 use crate::change::{Change, carry_out};
 use crate::record::{self, KEPT_ANSWERS};
 use crate::seal::Sealer;
-use crate::{AuthError, Keys, MOST_LISTED};
+use crate::{AuthError, Keys, MAX_LISTED};
 
 /// Maximum size of an answer that can be kept.
 pub const MAX_KEPT_ANSWER_BYTES: usize = 1 << 20;
@@ -95,7 +95,7 @@ impl Keys {
         let (mut rest, now) = (KeyRange::prefix(KEPT_ANSWERS), self.clock.now());
         loop {
             let rows =
-                self.kv.snapshot().await?.scan(&rest, ScanOptions::first(MOST_LISTED).keys_only()).await?;
+                self.kv.snapshot().await?.scan(&rest, ScanOptions::first(MAX_LISTED).keys_only()).await?;
             let Some((last, _)) = rows.last() else { return Ok(()) };
             rest = rest.after(last);
             let expired: Vec<_> =
@@ -119,7 +119,7 @@ impl Change for KeepAnswer<'_> {
 
     async fn attempt(&self, txn: &mut dyn Transaction, _again: bool) -> Result<(), AuthError> {
         let own = KeyRange::prefix(&rows_of(self.user));
-        let rows = txn.scan(&own, ScanOptions::first(MOST_LISTED).keys_only()).await?;
+        let rows = txn.scan(&own, ScanOptions::first(MAX_LISTED).keys_only()).await?;
         for (oldest, _) in rows.into_iter().rev().skip(MAX_PER_USER - 1) {
             txn.delete(oldest);
         }

@@ -55,4 +55,4 @@ pub use server_bindings::{Bindable, BindingChange, FileDigest, Scope, ServerBind
 pub use signatures::{PublicKey, Signer};
 pub use tokens::{Session, TemporaryCredentials, TokenInfo};
 pub use upgrade::Upgraded;
-pub use users::{KeyInfo, MOST_LISTED, Part, Span, User};
+pub use users::{KeyInfo, MAX_LISTED, Part, Span, User};

@@ -18,7 +18,7 @@ use crate::{AuthError, Keys, record};
 
 const FORMAT: u8 = 1;
 /// More than there will ever be.
-const MOST_PURPOSES: usize = 1000;
+const MAX_PURPOSES: usize = 1000;
 
 /// A private key.
 pub struct Signer {
@@ -142,7 +142,7 @@ impl Change for EnsureSigner<'_> {
 
 /// Seals all signing keys under the master key that `txn` uses. One that was changed stays as it is, and prevents no rotation.
 pub(crate) async fn reseal_signers(ring: &KeyRing, txn: &mut dyn Transaction) -> Result<(), AuthError> {
-    for (key, row) in txn.scan(&KeyRange::prefix(record::SIGNERS), ScanOptions::first(MOST_PURPOSES)).await? {
+    for (key, row) in txn.scan(&KeyRange::prefix(record::SIGNERS), ScanOptions::first(MAX_PURPOSES)).await? {
         let purpose = record::name_after(record::SIGNERS, &key)?;
         if let Some(seed) = open(ring, &purpose, &row) {
             put(ring, txn, &purpose, &seed).await?;

@@ -47,7 +47,7 @@ const MAX_LIFETIME: Duration = Duration::from_secs(7 * 24 * 3600);
 const STATE_LIFETIME: Duration = Duration::from_secs(600);
 
 /// Maximum number of times that credentials are narrowed.
-const MOST_SCOPES: usize = 4;
+const MAX_SCOPES: usize = 4;
 
 /// Number of bytes that tell the ids of one second apart.
 const ID_BYTES: usize = 6;
@@ -216,8 +216,8 @@ impl Keys {
         if scope.role > Role::Writer {
             return Err(invalid("role", "a token has the role reader or writer".to_owned()));
         }
-        if maker.scopes.len() >= MOST_SCOPES {
-            return Err(invalid("token", format!("a token can be narrowed {MOST_SCOPES} times")));
+        if maker.scopes.len() >= MAX_SCOPES {
+            return Err(invalid("token", format!("a token can be narrowed {MAX_SCOPES} times")));
         }
         let now = self.clock.now().whole_seconds();
         let limit = maker.expires.map_or(now.plus(MAX_LIFETIME), |end| end.min(now.plus(MAX_LIFETIME)));

@@ -9,7 +9,7 @@ use braid_policy::Grant;
 use braid_types::{Code, Error, Time};
 use bytes::Bytes;
 
-use crate::access::{Edit, MOST_LINKS};
+use crate::access::{Edit, MAX_LINKS};
 use crate::change::{Change, carry_out};
 use crate::identities::unindex;
 use crate::keys::{Keys, check_new_user};
@@ -17,10 +17,10 @@ use crate::record::{self, StoredGrant, StoredKey, StoredRights, StoredUser};
 use crate::{AuthError, NewKey, last_use, loader};
 
 /// Maximum number of users or keys per page.
-pub const MOST_LISTED: usize = 1000;
+pub const MAX_LISTED: usize = 1000;
 
 /// Maximum number of keys per user.
-const MOST_KEYS: usize = 100;
+const MAX_KEYS: usize = 100;
 
 /// A user of the service.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -61,7 +61,7 @@ pub struct Span<'a> {
     pub prefix: &'a str,
     /// Only names after it.
     pub after: &'a str,
-    /// Maximum number of items, capped at [`MOST_LISTED`].
+    /// Maximum number of items, capped at [`MAX_LISTED`].
     pub limit: usize,
 }
 
@@ -82,11 +82,11 @@ impl Keys {
     #[boxed]
     pub async fn create_user(&self, name: &str, grants: &[Grant]) -> Result<User, AuthError> {
         check_new_user(name)?;
-        if grants.len() > MOST_LINKS {
+        if grants.len() > MAX_LINKS {
             return Err(Error::new(
                 Code::LimitExceeded,
                 name,
-                format!("a user can have {MOST_LINKS} grants"),
+                format!("a user can have {MAX_LINKS} grants"),
             )
             .into());
         }
@@ -205,7 +205,7 @@ impl Keys {
     }
 
     async fn rows(&self, range: &braid_kv::KeyRange, limit: usize) -> Result<Vec<(Bytes, Bytes)>, AuthError> {
-        let options = ScanOptions::first(limit.min(MOST_LISTED) + 1);
+        let options = ScanOptions::first(limit.min(MAX_LISTED) + 1);
         Ok(self.kv.snapshot().await?.scan(range, options).await?)
     }
 }
@@ -222,7 +222,7 @@ fn part<T>(
     limit: usize,
     read: impl Fn(&[u8], &[u8]) -> Result<T, AuthError>,
 ) -> Result<Part<T>, AuthError> {
-    let limit = limit.min(MOST_LISTED);
+    let limit = limit.min(MAX_LISTED);
     let more = rows.len() > limit;
     rows.truncate(limit);
     let items = rows.iter().map(|(key, value)| read(key, value)).collect::<Result<_, _>>()?;
@@ -236,7 +236,7 @@ pub(crate) async fn keys_of(
 ) -> Result<Vec<(String, StoredKey)>, AuthError> {
     // Keys that are created without a server are not counted against the limit.
     let rows =
-        txn.scan(&record::owned_range(user, ""), ScanOptions::first(100 * MOST_KEYS).keys_only()).await?;
+        txn.scan(&record::owned_range(user, ""), ScanOptions::first(100 * MAX_KEYS).keys_only()).await?;
     let ids = rows.iter().map(|(row, _)| record::parse_owned(user, row)).collect::<Result<Vec<_>, _>>()?;
     let values = txn.get_many(&ids.iter().map(|id| record::key(id)).collect::<Vec<_>>()).await?;
     let found = ids.into_iter().zip(values).filter_map(|(id, value)| Some((id, value?)));
@@ -312,8 +312,8 @@ impl Change for CreateKey<'_> {
         // A concurrent deletion of the user would leave the key without an owner.
         txn.lock(record::user(self.user));
         let owned = record::owned_range(self.user, "");
-        if txn.scan(&owned, ScanOptions::first(MOST_KEYS)).await?.len() == MOST_KEYS {
-            return Err(AuthError::TooManyKeys { user: self.user.to_owned(), limit: MOST_KEYS });
+        if txn.scan(&owned, ScanOptions::first(MAX_KEYS)).await?.len() == MAX_KEYS {
+            return Err(AuthError::TooManyKeys { user: self.user.to_owned(), limit: MAX_KEYS });
         }
         self.keys.put(txn, self.user, self.key, self.expires).await
     }

@@ -20,7 +20,7 @@ use braid_wire::{
 };
 use futures::Stream;
 
-use crate::permissions::Sight;
+use crate::permissions::PathVisibility;
 use crate::service::caller::{Caller, MessageSize};
 use crate::storage::namespaces::Namespaces;
 
@@ -283,10 +283,10 @@ impl ListOptions {
         StoredItems { stored, readable, erased, omits_generations: self.omits_generations }
     }
 
-    pub(crate) fn diff_item(self, changed: Changed, sight: &Sight, erased: &ErasedData) -> wire::DiffItem {
+    pub(crate) fn diff_item(self, changed: Changed, visibility: &PathVisibility, erased: &ErasedData) -> wire::DiffItem {
         match changed {
             Changed::Path(side) => {
-                wire::DiffItem::Entry(diff_entry(side, |object| sight.shown(self.object(object, erased))))
+                wire::DiffItem::Entry(diff_entry(side, |object| visibility.shown(self.object(object, erased))))
             }
             Changed::CommonPrefix(changes) => wire::DiffItem::CommonPrefix(changes),
         }

@@ -28,7 +28,7 @@ pub use crate::permissions::needs::{Name, Permissions};
 pub use crate::permissions::of_erasure_requests::to_erase;
 pub use crate::permissions::of_requests::{everywhere, storage};
 pub use crate::permissions::of_row_requests::{is_folder, to_read};
-pub use crate::permissions::paths::{Sight, VisibleEvents, withhold};
+pub use crate::permissions::paths::{PathVisibility, VisibleEvents, withhold};
 pub use crate::permissions::{authorize, explained, missing, to_move_hooks};
 pub use crate::service::admission::Admission;
 pub use crate::service::admission::lag::probe_of;

@@ -20,7 +20,7 @@ pub(crate) use creators::{is_creator, user_id};
 pub(crate) use needs::Permissions;
 
 pub(crate) use of_requests::{everywhere, storage};
-pub(crate) use paths::Sight;
+pub(crate) use paths::PathVisibility;
 pub(crate) use ref_facts::{begin_transaction, to_look_up};
 
 /// Returns the first of the permissions that a caller lacks.

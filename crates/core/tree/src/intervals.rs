@@ -305,7 +305,7 @@ const FEW_RANGES: usize = 2;
 
 /// For each range that was read for its gaps, this many later ones are fetched ahead, up to a limit.
 const FETCHED_PER_READ: usize = 4;
-const MOST_FETCHED: usize = 32;
+const MAX_FETCHED: usize = 32;
 
 /// Where ranges are read to find their gaps.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -429,7 +429,7 @@ impl Splitter {
             return Ok(());
         }
         self.open.retain(|opened| spanning.contains(&Some(&opened.range)));
-        let later = heads.spanning_ahead((FETCHED_PER_READ * self.read).min(MOST_FETCHED));
+        let later = heads.spanning_ahead((FETCHED_PER_READ * self.read).min(MAX_FETCHED));
         let mut fetches = Fetches::default();
         for range in ranges.iter().filter_map(|own| own.last()).chain(later) {
             fetches.add(store, range, Passes::One);

@@ -250,7 +250,7 @@ impl Base {
 // Where key ranges and parts are cut, and which files a part gets. Nothing here does I/O.
 
 /// Maximum number of files of a part. A restore and the next backup read them all.
-const MOST_FILES: usize = 6;
+const MAX_FILES: usize = 6;
 
 /// The sizes at which new parts and indexes end.
 #[derive(Clone, Copy)]
@@ -294,7 +294,7 @@ fn reuse(earlier: &[Changes], rows: &[Row]) -> (usize, Changes) {
     // Replaced and deleted rows may add half to what a part stores.
     let is_worthwhile = |(kept, changes): &(usize, Changes)| {
         let stored: usize = earlier[..*kept].iter().chain([changes]).map(Changes::size).sum();
-        changes.is_empty() || (*kept < MOST_FILES && stored <= part::size(rows) * 3 / 2)
+        changes.is_empty() || (*kept < MAX_FILES && stored <= part::size(rows) * 3 / 2)
     };
     let choices = [earlier.len(), earlier.len().min(1)];
     choices.into_iter().map(on_top_of).find(is_worthwhile).unwrap_or_else(|| on_top_of(0))

@@ -9,7 +9,7 @@ use url::Url;
 use crate::host::{Request, Response};
 use crate::runner::Job;
 
-const MOST_REDIRECTS: usize = 10;
+const MAX_REDIRECTS: usize = 10;
 
 /// Which redirects are followed. Any other is the response.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -46,7 +46,7 @@ pub(crate) async fn send(
     mut request: Request,
     redirects: Redirects,
 ) -> Result<Response, String> {
-    for step in 0..=MOST_REDIRECTS {
+    for step in 0..=MAX_REDIRECTS {
         let response = job.host.send(request.clone()).await;
         let response =
             response.map_err(|error| if step == 0 { error } else { format!("after a redirect: {error}") })?;
@@ -57,7 +57,7 @@ pub(crate) async fn send(
             _ => return Ok(response),
         }
     }
-    Err(format!("the endpoint has redirected more than {MOST_REDIRECTS} times"))
+    Err(format!("the endpoint has redirected more than {MAX_REDIRECTS} times"))
 }
 
 fn redirected(mut request: Request, status: u16, location: &str) -> Result<Request, String> {

@@ -15,7 +15,7 @@ use tokio_util::task::AbortOnDropHandle;
 use crate::decoder::{Decoder, Process};
 
 /// Number of processes that wait, and how long each does. They reserve no memory, so they must be few and small.
-const MOST_IDLE: usize = 2;
+const MAX_IDLE: usize = 2;
 const IDLE_TIME: Duration = Duration::from_secs(10);
 
 /// Returns the program of this process. The link stays valid when an upgrade replaces its file.
@@ -102,7 +102,7 @@ impl DecoderPool {
                 idle.lock().retain(|idle| idle.process.child.id() != Some(id));
             }
         });
-        if idle.len() == MOST_IDLE {
+        if idle.len() == MAX_IDLE {
             idle.remove(0);
         }
         idle.push(Idle { process, user: Tenant::current().user, _expiry: AbortOnDropHandle::new(expiry) });

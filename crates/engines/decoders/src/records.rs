@@ -16,7 +16,7 @@ use crate::pool::DecoderPool;
 /// this is generous, and the time that passes does not count.
 const CPU_SECONDS: u64 = 20;
 const CPU_SECONDS_PER_MIB: u64 = 10;
-const MOST_CPU_SECONDS: u64 = 3600;
+const MAX_CPU_SECONDS: u64 = 3600;
 /// Maximum size of one read.
 const READ_BYTES: u64 = 8 << 20;
 
@@ -45,7 +45,7 @@ impl DecoderPool {
         size: u64,
         page_bytes: u64,
     ) -> Result<Records<'p>> {
-        let seconds = (CPU_SECONDS + (size >> 20) * CPU_SECONDS_PER_MIB).min(MOST_CPU_SECONDS);
+        let seconds = (CPU_SECONDS + (size >> 20) * CPU_SECONDS_PER_MIB).min(MAX_CPU_SECONDS);
         let memory = ChildMemory::reserve_beside(page_bytes).await?;
         let decoder = self.start(Job::Records { contents, size }, seconds, memory)?;
         Ok(Records { pool: self, decoder: Some(decoder), size })

@@ -22,7 +22,7 @@ const PLAN_LIFETIME: i64 = 24 * 3600;
 const LISTED_PER_WRITTEN: u64 = 32;
 
 /// A page of due objects ends with the shard in which it has read this many rows, since forgetting it writes them again.
-const MOST_SCANNED_ROWS: u64 = 10_000_000;
+const MAX_SCANNED_ROWS: u64 = 10_000_000;
 
 /// A file or an object that can be deleted.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -99,7 +99,7 @@ impl Ledger {
             if shard < from.shard {
                 continue;
             }
-            if scanned >= MOST_SCANNED_ROWS {
+            if scanned >= MAX_SCANNED_ROWS {
                 return Ok((due, Some(DuePosition { shard, key: Vec::new() })));
             }
             scanned += run.rows;

@@ -10,7 +10,7 @@ pub const DEFAULT_EXAMPLES: u64 = 20;
 /// The time of a comparison, unless a request says otherwise.
 pub const DEFAULT_SECONDS: u32 = 600;
 /// The most memory that a comparison plans with.
-pub const MOST_MEMORY: u64 = 320 << 20;
+pub const MAX_MEMORY: u64 = 320 << 20;
 /// The most passes that a comparison takes if its memory is too little for one.
 pub const PASSES: u32 = 64;
 

@@ -1,6 +1,6 @@
 //! The permissions of a store from before data format 6.
 
-use braid_auth::{AccessChange, MOST_LISTED, Span};
+use braid_auth::{AccessChange, MAX_LISTED, Span};
 use braid_boxed::boxed;
 use braid_catalog::get_repository;
 use braid_service::Service;
@@ -36,7 +36,7 @@ async fn delete_groups_of_absent_hooks(service: &Service, report: &(dyn Fn(Strin
     loop {
         let page = service
             .keys
-            .groups(Span { prefix: HOOKS_GROUP_PREFIX, after: &after, limit: MOST_LISTED })
+            .groups(Span { prefix: HOOKS_GROUP_PREFIX, after: &after, limit: MAX_LISTED })
             .await?;
         for group in page.items {
             after = group.name;

@@ -17,7 +17,7 @@ use futures::{Stream, StreamExt, TryStreamExt};
 
 /// Pieces in flight for each worker, and for all of them.
 const PIECES_PER_WORKER: usize = 16;
-const MOST_PIECES: usize = 512;
+const MAX_PIECES: usize = 512;
 
 /// A step of warming.
 enum Step {
@@ -64,7 +64,7 @@ fn warm(
     let workers = Arc::clone(&urls.workers);
     let mut totals = WarmDataProgress { limit_bytes: workers.limit_bytes(), ..WarmDataProgress::default() };
     let first = stream::once(ready(Ok(totals.clone())));
-    let in_flight = (workers.names().len() * PIECES_PER_WORKER).clamp(1, MOST_PIECES);
+    let in_flight = (workers.names().len() * PIECES_PER_WORKER).clamp(1, MAX_PIECES);
     let steps = listed.map_ok(move |listing| steps(&urls, &namespaces.erased(), listing)).try_flatten();
     let mut done =
         steps.map_ok(move |step| take(Arc::clone(&workers), step)).try_buffer_unordered(in_flight).boxed();

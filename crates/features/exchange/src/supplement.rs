@@ -16,7 +16,7 @@ use futures::TryStreamExt;
 use prost::Message;
 
 /// Number of bytes that are asked for of the file.
-const MOST_BYTES: u64 = 1 << 32;
+const MAX_BYTES: u64 = 1 << 32;
 
 /// Commits are keyed by their hexadecimal ids, and times are Unix seconds.
 #[derive(Clone, PartialEq, Message)]
@@ -161,7 +161,7 @@ impl Supplement {
         if !store.list().await?.contains(&name) {
             return Ok(Self::without_hooks());
         }
-        let file = store.read(&name, 0..MOST_BYTES).await?;
+        let file = store.read(&name, 0..MAX_BYTES).await?;
         match file.split_last_chunk() {
             Some((row, sum)) if checksum(row) == *sum => Self::from_row(row),
             _ => Err(damaged(

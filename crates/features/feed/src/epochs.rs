@@ -12,7 +12,7 @@ use braid_types::{Position, RepositoryId};
 
 /// Bounds on the number of values from which a new feed number is drawn.
 const FEWEST_CHOICES: u32 = 1 << 20;
-const MOST_CHOICES: u32 = 1 << 26;
+const MAX_CHOICES: u32 = 1 << 26;
 /// Every restart of a database is a lineage, so its steps are small enough for positions to stay ordered through thousands.
 const LINEAGE_CHOICES: u32 = 1 << 16;
 
@@ -60,7 +60,7 @@ impl Epochs {
     /// Adds an epoch. Its number is random, because one backup can be restored several times. It is also greater
     /// than the last one while there is room, so that positions stay ordered.
     pub(super) fn begin(&mut self, start: u64, random: u32) {
-        let choices = ((u32::MAX - self.feed_of(u64::MAX)) / 4).clamp(FEWEST_CHOICES, MOST_CHOICES);
+        let choices = ((u32::MAX - self.feed_of(u64::MAX)) / 4).clamp(FEWEST_CHOICES, MAX_CHOICES);
         self.begin_within(start, random, choices);
     }
 

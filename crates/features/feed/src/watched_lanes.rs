@@ -16,7 +16,7 @@ use bytes::Bytes;
 const IDLE_SECONDS: i64 = 10;
 
 /// Beyond this number, lanes count as idle sooner, so that the head stays small.
-const MOST_LANES: usize = 4096;
+const MAX_LANES: usize = 4096;
 
 /// Bounds of the number of changes that are read from a lane at once.
 const SMALLEST_PAGE: u64 = 16;
@@ -117,7 +117,7 @@ pub(super) fn release_finished(
     for (lane, (key, stripe)) in lanes.into_iter().zip(stripes) {
         // A stripe without the mark has been removed with its fence.
         let is_open = stripe.is_watched && !stripe.sealed;
-        if stripe.next > lane.next || (is_open && kept.len() < MOST_LANES && !is_idle(&lane, now)) {
+        if stripe.next > lane.next || (is_open && kept.len() < MAX_LANES && !is_idle(&lane, now)) {
             kept.push(lane);
         } else if is_open {
             txn.put(key, Stripe { is_watched: false, ..stripe }.encode());

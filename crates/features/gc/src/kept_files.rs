@@ -9,7 +9,7 @@ use braid_types::Result;
 use crate::job::Job;
 
 /// Number of addresses that fit into memory. With more, all objects stay.
-const MOST_ADDRESSES: usize = 1_000_000;
+const MAX_ADDRESSES: usize = 1_000_000;
 
 #[derive(Default)]
 pub(super) struct KeptFiles {
@@ -29,7 +29,7 @@ impl KeptFiles {
     }
 
     fn has_all_objects(&self) -> bool {
-        self.addresses.len() >= MOST_ADDRESSES
+        self.addresses.len() >= MAX_ADDRESSES
     }
 
     /// Keeps what a file names. The sweep goes from the top down, so it calls this for each of those that are due in turn.

@@ -18,8 +18,8 @@ use crate::roots::Roots;
 
 const PAGE_ROWS: usize = 1_000;
 /// A scan that needs more snapshots, which last a day together, or more seals cannot keep up with the writers.
-const MOST_SNAPSHOTS: u32 = 144;
-const MOST_SEALS: u32 = 4;
+const MAX_SNAPSHOTS: u32 = 144;
+const MAX_SEALS: u32 = 4;
 
 struct StagedLayer {
     token: StagingToken,
@@ -98,7 +98,7 @@ impl<'a> StagedScan<'a> {
     async fn renew(&mut self) -> Result<()> {
         self.snapshots += 1;
         self.seals += u32::from(self.has_read_open_layer);
-        if self.snapshots > MOST_SNAPSHOTS || self.seals > MOST_SEALS {
+        if self.snapshots > MAX_SNAPSHOTS || self.seals > MAX_SEALS {
             let name = self.repository.name.as_str();
             let message = format!(
                 "changes are staged in repository '{name}' faster than garbage collection can read them: commit them, or run it at a quieter time"

@@ -7,7 +7,7 @@ use braid_catalog::{
     get_commit_at, get_repository, load_created_commit,
 };
 use braid_service::extend::{
-    Permissions, Sight, TakenHead, convert, warn_of_merge, warn_of_uncommitted, warn_of_unwritable,
+    Permissions, PathVisibility, TakenHead, convert, warn_of_merge, warn_of_uncommitted, warn_of_unwritable,
 };
 use braid_service::{Caller, Reply, Service};
 use braid_types::{Code, CommitId, Error, RepositoryName, Result};
@@ -155,16 +155,16 @@ pub(crate) async fn compare_refs(
     caller: &Caller,
     wire::CompareRefs { repository, source, destination, two_dot, .. }: wire::CompareRefs,
 ) -> Result<wire::Comparison, Error> {
-    let sight = Sight::new(&caller.principal.rights, &repository, &[source.base(), destination.base()], "");
+    let visibility = PathVisibility::new(&caller.principal.rights, &repository, &[source.base(), destination.base()], "");
     let onto = get_commit_at(&service.catalog, caller, &repository, &destination).await?.0;
     let head = get_commit_at(&service.catalog, caller, &repository, &source).await?.0;
-    let has_hidden_changes = !sight.is_all() && {
+    let has_hidden_changes = !visibility.is_all() && {
         let repository = get_repository(&service.catalog, &repository).await?;
         let files = match two_dot {
             true => ChangedFiles::between(&service.catalog, &repository, [Some(onto), Some(head)]).await?,
             false => open_proposed_files(service, &repository, onto, head).await?,
         };
-        !files.are_shown_by(&sight, None).await?
+        !files.are_shown_by(&visibility, None).await?
     };
     Ok(wire::Comparison::new(head, onto, has_hidden_changes))
 }
@@ -175,7 +175,7 @@ pub(crate) async fn get_changes_digest(
     caller: &Caller,
     wire::GetChangesDigest { repository, branch, paths, limit, .. }: wire::GetChangesDigest,
 ) -> Result<wire::ChangesDigest, Error> {
-    let visible = Sight::new(&caller.principal.rights, &repository, &[branch.as_str()], "").visible;
+    let visible = PathVisibility::new(&caller.principal.rights, &repository, &[branch.as_str()], "").visible;
     let limit = limit.map_or(u64::MAX, u64::from);
     let found =
         digest_changes(&service.catalog, caller, &visible, &repository, &branch, &paths, limit).await?;

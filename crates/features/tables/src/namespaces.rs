@@ -26,7 +26,7 @@ impl Directory {
 
 fn visible(caller: &Caller, GetNamespace { warehouse, namespace }: &GetNamespace) -> Result<PathFilter> {
     Ok(caller
-        .sight(&warehouse.repository, &warehouse.reference, &PathPrefix::new(namespace.path().as_str())?)
+        .visibility(&warehouse.repository, &warehouse.reference, &PathPrefix::new(namespace.path().as_str())?)
         .visible)
 }
 

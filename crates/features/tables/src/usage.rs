@@ -74,20 +74,20 @@ pub(crate) async fn get_usage(
     caller: &Caller,
     request: wire::GetUsage,
 ) -> Result<wire::Usage, Error> {
-    let sight = caller.sight(&request.repository, &request.reference, &request.prefix);
+    let visibility = caller.visibility(&request.repository, &request.reference, &request.prefix);
     let tables = measure_tables(
         service,
         caller,
         &request.repository,
         &request.reference,
         &request.prefix,
-        &sight.visible,
+        &visibility.visible,
     )
     .await?;
     let usage = measure_usage(
         &service.catalog,
         caller,
-        &sight.visible,
+        &visibility.visible,
         &request.repository,
         &request.reference,
         &request.prefix,
@@ -102,7 +102,7 @@ pub(crate) async fn stream_usage(
     caller: &Caller,
     request: wire::StreamUsage,
 ) -> Result<impl Stream<Item = Result<wire::PrefixUsage, Error>> + Send + use<>, Error> {
-    let sight = caller.sight(&request.repository, &request.reference, &request.prefix);
+    let visibility = caller.visibility(&request.repository, &request.reference, &request.prefix);
     let delimiter = request.delimiter.unwrap_or_default();
     let tables = measure_tables(
         service,
@@ -110,13 +110,13 @@ pub(crate) async fn stream_usage(
         &request.repository,
         &request.reference,
         &request.prefix,
-        &sight.visible,
+        &visibility.visible,
     )
     .await?;
     let usages = measure_usage_by_directory(
         &service.catalog,
         caller,
-        &sight.visible,
+        &visibility.visible,
         &request.repository,
         &request.reference,
         &request.prefix,

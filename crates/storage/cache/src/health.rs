@@ -6,7 +6,7 @@ use parking_lot::Mutex;
 use tokio::time::{Instant, sleep_until};
 
 /// Number of consecutive failures after which the store is skipped.
-const MOST_FAILURES: u32 = 3;
+const MAX_FAILURES: u32 = 3;
 
 /// Time for which the store is skipped before one request probes it.
 const REST: Duration = Duration::from_secs(10);
@@ -73,7 +73,7 @@ impl Health {
     pub(crate) fn failed(&self) {
         let mut state = self.0.lock();
         state.failures += 1;
-        if state.failures >= MOST_FAILURES {
+        if state.failures >= MAX_FAILURES {
             state.rests_until = Some(Instant::now() + REST);
         }
     }
@@ -118,7 +118,7 @@ mod tests {
     async fn only_an_overdue_request_counts_when_it_is_cancelled() {
         let health = Health::default();
         for (waited, is_good) in [(REST / 2, true), (REST, false)] {
-            let requests: Vec<_> = (0..MOST_FAILURES).map(|_| health.watch(REST)).collect();
+            let requests: Vec<_> = (0..MAX_FAILURES).map(|_| health.watch(REST)).collect();
             tokio::time::advance(waited).await;
             drop(requests);
             assert_eq!(health.is_good(), is_good);

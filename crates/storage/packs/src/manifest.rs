@@ -12,7 +12,7 @@ use prost::Message;
 use xxhash_rust::xxh3::xxh3_64;
 
 /// Number of bytes that are asked for of a manifest's file.
-const MOST_BYTES: u64 = 1 << 30;
+const MAX_BYTES: u64 = 1 << 30;
 
 /// The files that make up one version of a repository's packs.
 #[derive(Clone, PartialEq, Message)]
@@ -169,7 +169,7 @@ impl Manifest {
         let mut found = Vec::new();
         for name in store.list().await?.into_iter().filter(|name| name.starts_with("manifests/")) {
             let check = |file| Self::decode(file).ok().filter(|manifest| manifest.name() == name).ok_or(());
-            found.extend(read_checked(store, &name, 0..MOST_BYTES, check).await?);
+            found.extend(read_checked(store, &name, 0..MAX_BYTES, check).await?);
         }
         found.sort_unstable_by_key(|manifest| Reverse(manifest.version));
         Ok(found)

@@ -7,7 +7,7 @@ use super::status::BLOCK_BYTES;
 use super::{Answer, Call, json_response};
 
 /// Most blocks in a response: 16 TiB, more than an object of S3 holds.
-const MOST_BLOCKS: usize = 1 << 17;
+const MAX_BLOCKS: usize = 1 << 17;
 
 const NO_RACK: &str = "default-rack";
 
@@ -23,7 +23,7 @@ impl Call {
         let starts = (offset / BLOCK_BYTES..end.div_ceil(BLOCK_BYTES))
             .filter(|_| offset < size)
             .map(|index| index * BLOCK_BYTES);
-        let blocks = starts.take(MOST_BLOCKS).map(|start| {
+        let blocks = starts.take(MAX_BLOCKS).map(|start| {
             let host = |CacheHost { host, port, zone, .. }| {
                 (host, port, format!("/{}", zone.as_deref().unwrap_or(NO_RACK)))
             };

@@ -19,11 +19,11 @@ const AFTER_FAILURE: Duration = Duration::from_secs(1);
 
 /// One fold may run for each such part of the memory budget, up to a maximum.
 const BUDGET_PER_FOLD: u64 = 1 << 30;
-const MOST_FOLDS: u64 = 4;
+const MAX_FOLDS: u64 = 4;
 
 /// Folds the branches that this node has seen, until `stop`.
 pub(crate) async fn run(service: Arc<Service>, stop: CancellationToken) {
-    let at_once = (budget().bytes() / BUDGET_PER_FOLD).clamp(1, MOST_FOLDS) as usize;
+    let at_once = (budget().bytes() / BUDGET_PER_FOLD).clamp(1, MAX_FOLDS) as usize;
     let folds =
         fold_each(at_once, || wait_for_branch_to_flatten(&service.catalog), |at| flatten(&service, at));
     stop.run_until_cancelled(folds).await;

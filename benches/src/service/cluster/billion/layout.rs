@@ -11,7 +11,7 @@ use crate::data::{self, PARTS_A_DAY};
 const MILLION: usize = 1_000_000;
 const BILLION: usize = 1000 * MILLION;
 /// Above this, the years in paths get a fifth digit.
-const MOST_OBJECTS: usize = 25 * BILLION;
+const MAX_OBJECTS: usize = 25 * BILLION;
 const TABLES: usize = 10;
 
 /// Number of directories that are changed: the first and the middle one of each table.
@@ -61,7 +61,7 @@ impl FromStr for Layout {
     fn from_str(size: &str) -> anyhow::Result<Self> {
         let in_unit = |(suffix, unit)| size.strip_suffix(suffix)?.parse::<usize>().ok()?.checked_mul(unit);
         let objects = [('M', MILLION), ('B', BILLION)].into_iter().find_map(in_unit);
-        let objects = objects.filter(|objects| (MILLION..=MOST_OBJECTS).contains(objects));
+        let objects = objects.filter(|objects| (MILLION..=MAX_OBJECTS).contains(objects));
         Ok(Self {
             objects: objects.with_context(|| format!("'{size}' is not a size from 1M to 25B"))?,
             is_moved: false,
@@ -90,7 +90,7 @@ mod tests {
 
     #[test]
     fn kept_paths_ascend_and_surround_the_changes() {
-        for layout in [MILLION, MOST_OBJECTS].map(|objects| Layout { objects, is_moved: false }) {
+        for layout in [MILLION, MAX_OBJECTS].map(|objects| Layout { objects, is_moved: false }) {
             let ends: Vec<_> =
                 layout.kept().map(|kept| [layout.path(kept.start), layout.path(kept.end - 1)]).collect();
             assert!(ends.as_flattened().is_sorted());

@@ -13,7 +13,7 @@ use crate::record::{self, Link, StoredGrant, StoredGroup, StoredPolicy, StoredRi
 use crate::{AuthError, Keys};
 
 /// Maximum number of groups, of policies and of grants of one user or group.
-pub(crate) const MOST_LINKS: usize = 1000;
+pub(crate) const MAX_LINKS: usize = 1000;
 
 pub(crate) const NAME_BYTES: usize = 255;
 const DESCRIPTION_BYTES: usize = 4096;
@@ -226,10 +226,10 @@ fn set<T: PartialEq>(
     match (list.iter().position(|other| *other == item), is_given) {
         (Some(_), true) => {}
         (Some(index), false) => drop(list.remove(index)),
-        (None, true) if list.len() < MOST_LINKS => list.push(item),
+        (None, true) if list.len() < MAX_LINKS => list.push(item),
         (None, true) => {
             let message =
-                format!("{kind} '{name}' cannot get the {what}: it has {MOST_LINKS}, which is the limit");
+                format!("{kind} '{name}' cannot get the {what}: it has {MAX_LINKS}, which is the limit");
             return Err(Error::new(Code::LimitExceeded, name, message));
         }
         (None, false) => {
@@ -315,7 +315,7 @@ mod tests {
             grant.is_delegated = is_delegated;
             set_grant(&mut all, grant, true, &group, "role").is_ok()
         };
-        assert_eq!((0..=MOST_LINKS).filter(|number| give("sandbox", *number, true)).count(), MOST_LINKS);
-        assert!(give("ledger", 0, true) && give("sandbox", MOST_LINKS, false));
+        assert_eq!((0..=MAX_LINKS).filter(|number| give("sandbox", *number, true)).count(), MAX_LINKS);
+        assert!(give("ledger", 0, true) && give("sandbox", MAX_LINKS, false));
     }
 }

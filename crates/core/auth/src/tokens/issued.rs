@@ -13,7 +13,7 @@ use crate::change::{Change, carry_out};
 use crate::loader::load_user;
 use crate::record::{self, StoredGrant, StoredRevocations, StoredToken};
 use crate::users::keys_of;
-use crate::{AuthError, Freshness, Keys, MOST_LISTED, Part, Principal, Span};
+use crate::{AuthError, Freshness, Keys, MAX_LISTED, Part, Principal, Span};
 
 /// Time for which a row outlasts its token, so that a revocation also holds on a node whose clock is behind.
 const MARGIN: Duration = Duration::from_secs(3600);
@@ -93,9 +93,9 @@ impl Keys {
         };
         let mut rest =
             KeyRange::prefix(&record::token(user, span.prefix)).after(&record::token(user, span.after));
-        let (limit, mut items) = (span.limit.min(MOST_LISTED), Vec::new());
+        let (limit, mut items) = (span.limit.min(MAX_LISTED), Vec::new());
         while items.len() <= limit {
-            let page = txn.scan(&rest, ScanOptions::first(MOST_LISTED)).await?;
+            let page = txn.scan(&rest, ScanOptions::first(MAX_LISTED)).await?;
             let Some((last, _)) = page.last() else { break };
             rest = rest.after(last);
             let (mut found, mut ancestors) = (Vec::new(), Vec::new());
@@ -131,7 +131,7 @@ impl Keys {
         let mut rest = record::expired_range(now.minus(MARGIN));
         loop {
             let mut txn = self.reads().await?;
-            let rows = txn.scan(&rest, ScanOptions::first(MOST_LISTED).keys_only()).await?;
+            let rows = txn.scan(&rest, ScanOptions::first(MAX_LISTED).keys_only()).await?;
             let Some((last, _)) = rows.last() else { return Ok(()) };
             rest = rest.after(last);
             for (key, _) in rows {

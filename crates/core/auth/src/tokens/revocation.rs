@@ -16,7 +16,7 @@ use crate::access::Edit;
 use crate::cache::Account;
 use crate::loader::{find_user, load_user};
 use crate::record::{self, StoredRevocations, StoredToken, StoredUser};
-use crate::{AuthError, Keys, MOST_LISTED, Principal};
+use crate::{AuthError, Keys, MAX_LISTED, Principal};
 
 const REVOKED: &str = "the session or token was revoked, or its user has signed out";
 
@@ -128,7 +128,7 @@ pub(crate) async fn end_tokens_on(
 ) -> Result<bool, AuthError> {
     let (mut rest, mut has_ended) = (record::token_range(), false);
     loop {
-        let page = txn.scan(&rest, ScanOptions::first(MOST_LISTED)).await?;
+        let page = txn.scan(&rest, ScanOptions::first(MAX_LISTED)).await?;
         let Some((last, _)) = page.last() else { return Ok(has_ended) };
         rest = rest.after(last);
         for (key, value) in &page {

@@ -71,11 +71,11 @@ async fn the_keys_of_a_user_go_with_the_user() {
 async fn keys_of_a_user_are_bounded() {
     let keys = keys().await;
     keys.create_user("ada", &[]).await.unwrap();
-    for _ in 0..MOST_KEYS {
+    for _ in 0..MAX_KEYS {
         keys.create_key_of("ada", None).await.unwrap();
     }
     let error = keys.create_key_of("ada", None).await.unwrap_err();
-    assert_eq!(error, AuthError::TooManyKeys { user: "ada".into(), limit: MOST_KEYS });
+    assert_eq!(error, AuthError::TooManyKeys { user: "ada".into(), limit: MAX_KEYS });
 }
 
 #[tokio::test]

@@ -26,7 +26,7 @@ pub(crate) const NEARLY_FULL: usize = limits::LAYERS * 3 / 4;
 
 /// Number of uncommitted moves up to which further ones share layers. Each cuts listings into more intervals, so a fold cannot wait
 /// beyond half of that.
-pub(crate) const MOST_MOVES: usize = 512;
+pub(crate) const MAX_MOVES: usize = 512;
 
 /// How soon a process folds a branch that has many layers, unless another has done it by then.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -42,7 +42,7 @@ impl Urgency {
     pub(crate) fn of(record: &BranchRecord, fold_layers: usize) -> Option<Self> {
         // Each staged layer costs every reader a read of the store. A move costs it none.
         let is_urgent = record.sealed.len() > NEARLY_FULL
-            || record.moves() > MOST_MOVES / 2
+            || record.moves() > MAX_MOVES / 2
             || sealed_tokens(&record.sealed).count() > fold_layers;
         record.has_many_layers(fold_layers).then_some(if is_urgent { Self::Now } else { Self::Soon })
     }

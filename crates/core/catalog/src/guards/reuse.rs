@@ -24,7 +24,7 @@ use crate::record::gc::{self, Deadline, FormerBorrower, GcKey, NO_REPOSITORY};
 use crate::record::{RepositoryRecord, Row};
 
 /// Maximum number of prefixes in the row of a deleted repository. One that has more counts as having used everything.
-const MOST_PREFIXES: usize = 100;
+const MAX_PREFIXES: usize = 100;
 
 /// Notes trees in the transaction that begins or ends their use.
 pub fn note_uncommitted_trees(txn: &mut dyn Transaction, repository: &RepositoryId, trees: &[MetarangeId]) {
@@ -84,7 +84,7 @@ async fn borrowed_prefixes(txn: &mut dyn Transaction, id: &RepositoryId) -> Resu
     let mut rest = GcKey::Borrowed.range(id);
     let mut prefixes = Vec::new();
     while let Some((key, _)) = txn.scan(&rest, ScanOptions::first(1)).await?.pop() {
-        if prefixes.len() == MOST_PREFIXES {
+        if prefixes.len() == MAX_PREFIXES {
             return Ok(everything());
         }
         let borrowed = String::from_utf8_lossy(gc::subject(&key)?);

@@ -17,7 +17,7 @@ use crate::jobs::tasks::{Task, take_lease_for};
 
 /// Bounds of the number of jobs that a process does at once for one task. Its memory decides within them.
 const FEWEST_SLOTS: u64 = 2;
-const MOST_SLOTS: u64 = 4;
+const MAX_SLOTS: u64 = 4;
 
 /// The work of a task on one repository.
 #[boxed]
@@ -37,7 +37,7 @@ pub trait Job: Send + Sync {
 /// The failure of one job. The others are still done.
 pub async fn share_jobs<J: Job>(context: &Context, task: Task, jobs: &[J]) -> Result<bool> {
     let (queue, mut slots) = (Mutex::new(jobs.iter()), Vec::new());
-    for slot in 0..budget().scale_cache(MOST_SLOTS).max(FEWEST_SLOTS) {
+    for slot in 0..budget().scale_cache(MAX_SLOTS).max(FEWEST_SLOTS) {
         if let Some(reserved) = context.reservations.reserve(task.name(), Resource::Slot(slot)) {
             slots.push(drain(context, task, &queue, reserved));
         }

@@ -12,7 +12,7 @@ use super::table::Table;
 pub const UNITS_KEY: &str = ".braid.merge.units";
 
 /// Maximum number of those patterns.
-const MOST_PATTERNS: usize = 64;
+const MAX_PATTERNS: usize = 64;
 
 /// The pattern of the top of a repository, which no wildcard matches.
 const TOP: &str = "/";
@@ -113,8 +113,8 @@ impl UnitPatterns {
         let texts: Vec<String> = serde_json::from_str(value).map_err(|_| {
             invalid(&format!("must be a JSON array of patterns, such as [\"**/*.zarr\"], not '{value:.64}'"))
         })?;
-        if texts.len() > MOST_PATTERNS {
-            return Err(invalid(&format!("has {} patterns, and the limit is {MOST_PATTERNS}", texts.len())));
+        if texts.len() > MAX_PATTERNS {
+            return Err(invalid(&format!("has {} patterns, and the limit is {MAX_PATTERNS}", texts.len())));
         }
         texts.iter().map(|text| directory_pattern(text)).collect::<Result<_>>().map(Self)
     }
@@ -218,7 +218,7 @@ mod tests {
 
     #[test]
     fn only_a_short_list_of_patterns_that_can_match_is_taken() {
-        let long = serde_json::json!(vec!["a"; MOST_PATTERNS + 1]).to_string();
+        let long = serde_json::json!(vec!["a"; MAX_PATTERNS + 1]).to_string();
         for wrong in
             ["", "*.zarr", "[1]", r#"[""]"#, r#"["/a"]"#, r#"["./a"]"#, r#"["a//"]"#, r#"["a\\"]"#, &long]
         {

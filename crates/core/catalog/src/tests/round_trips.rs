@@ -18,7 +18,7 @@ use crate::testing::world::World;
 use crate::testing::world::remote_ranges::{ROUND_TRIP, RemoteRanges};
 use crate::transaction::page::PageRequest;
 
-const MOST_ROUND_TRIPS: u128 = 7;
+const MAX_ROUND_TRIPS: u128 = 7;
 
 /// Every range has this many paths.
 const RANGE_PATHS: usize = 4;
@@ -81,7 +81,7 @@ impl Lakes {
         let round_trips = begun.elapsed().as_millis() / ROUND_TRIP.as_millis();
         println!("{what} in {} ranges: {round_trips} round trips", self.ranges);
         assert!(
-            (2..=MOST_ROUND_TRIPS).contains(&round_trips),
+            (2..=MAX_ROUND_TRIPS).contains(&round_trips),
             "{what} in {} ranges: {round_trips}",
             self.ranges
         );

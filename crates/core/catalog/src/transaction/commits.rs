@@ -112,9 +112,9 @@ impl Context {
 
 /// The rows of a first scan, and the most of a later one.
 const FIRST_ROWS: usize = 128;
-const MOST_ROWS: usize = 1_024;
+const MAX_ROWS: usize = 1_024;
 /// Number of reflog entries that are remembered.
-const ENTRIES: usize = 16 * MOST_ROWS;
+const ENTRIES: usize = 16 * MAX_ROWS;
 /// Numbers of reads in a row without a guess, after which all commits are scanned, and after which packs are opened.
 const SCAN_AFTER: u32 = 2;
 const PACKS_AFTER: u32 = 4;
@@ -184,7 +184,7 @@ impl Guesses {
             let Some((head, key)) = self.replaced.get(&id) else {
                 let until = child_made_at.map(|second| Time::from_seconds(second.saturating_add(1)));
                 let place = last_entry.cloned().map(Place::Before).or(until.map(Place::Until));
-                return Need(place.map(|place| (place, rows.min(MOST_ROWS))));
+                return Need(place.map(|place| (place, rows.min(MAX_ROWS))));
             };
             (id, last_entry) = (*head, Some(key));
         }
@@ -228,7 +228,7 @@ impl Scan {
     async fn go_on(&mut self, source: &RepositoryCommits<'_>, most_rows: usize) -> Vec<(CommitId, Bytes)> {
         let (range, bytes_before, limit) = match std::mem::replace(self, Self::Ended) {
             Self::NotBegun => (commit::range(&source.repository), 0, most_rows.min(2 * FIRST_ROWS)),
-            Self::GoingOn(rest, bytes) => (rest, bytes, most_rows.min(MOST_ROWS)),
+            Self::GoingOn(rest, bytes) => (rest, bytes, most_rows.min(MAX_ROWS)),
             Self::Ended => return Vec::new(),
         };
         let rows = scan(source, range.clone(), limit).await;

@@ -21,9 +21,9 @@ pub(crate) const LEAST_PART: u64 = 5 << 20;
 const WRITTEN_PART: usize = 8 << 20;
 /// A piece up to this size reserves no memory. A store may keep several of them while it waits for more.
 const SMALL_PIECE: u64 = 256 << 10;
-/// Size of a copied part, unless a piece would then have more than `MOST_COPIES`.
+/// Size of a copied part, unless a piece would then have more than `MAX_COPIES`.
 const COPIED_PART: u64 = 256 << 20;
-const MOST_COPIES: u64 = 2000;
+const MAX_COPIES: u64 = 2000;
 const COPIES_AT_ONCE: usize = 8;
 /// Retries of each request to the store.
 const RETRIES: RetryPolicy = RetryPolicy {
@@ -182,7 +182,7 @@ impl<'a> Composition<'a> {
     }
 
     async fn copy(&mut self, data: &ObjectData, start: u64, end: u64) -> Result<(), DataError> {
-        let count = (end - start).div_ceil(COPIED_PART).min(MOST_COPIES);
+        let count = (end - start).div_ceil(COPIED_PART).min(MAX_COPIES);
         let each = (end - start).div_ceil(count);
         let Self { to, random, .. } = *self;
         let mut copies = Vec::new();

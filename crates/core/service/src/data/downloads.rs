@@ -21,7 +21,7 @@ use crate::call::stream::items_of;
 use crate::convert;
 use crate::data::CachedUrls;
 use crate::data::cached_urls::open_cached_urls;
-use crate::permissions::{Sight, authorize};
+use crate::permissions::{PathVisibility, authorize};
 use crate::service::Service;
 use crate::service::caller::Caller;
 use crate::service::storage_histories::recorded_in;
@@ -91,10 +91,10 @@ pub(crate) async fn stream_download_urls(
     asked: StreamDownloads,
     caller: &Caller,
 ) -> Result<impl Stream<Item = Result<Download, Error>> + Send + use<>, Error> {
-    let sight = caller.sight(&asked.repository, &asked.reference, &asked.prefix);
+    let visibility = caller.visibility(&asked.repository, &asked.reference, &asked.prefix);
     let downloads = prepare_downloads(service, caller, &asked.repository, caller.accepts_inline)
         .await?
-        .checking(caller, &asked.repository, &asked.reference, &sight);
+        .checking(caller, &asked.repository, &asked.reference, &visibility);
     let downloads = Arc::new(downloads);
     let list = ListRequest {
         prefix: asked.prefix,
@@ -103,7 +103,7 @@ pub(crate) async fn stream_download_urls(
         arrival: None,
     };
     let listed =
-        stream_listing(service, caller, &asked.repository, &asked.reference, &list, sight.visible).await?;
+        stream_listing(service, caller, &asked.repository, &asked.reference, &list, visibility.visible).await?;
     let made = listed.try_filter_map(async |listing| Ok(object(listing))).map_ok(move |object| {
         let downloads = Arc::clone(&downloads);
         async move { downloads.listed(object).await }
@@ -159,9 +159,9 @@ impl Downloads {
         caller: &Caller,
         repository: &RepositoryName,
         reference: &RefExpression,
-        sight: &Sight,
+        visibility: &PathVisibility,
     ) -> Self {
-        let reader = (!sight.readable.is_all())
+        let reader = (!visibility.readable.is_all())
             .then(|| (caller.principal.clone(), repository.clone(), reference.clone()));
         Self { reader, ..self }
     }

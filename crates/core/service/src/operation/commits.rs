@@ -18,7 +18,7 @@ use crate::convert::{self, ListOptions, encode_diff};
 use crate::operation::left_out::{TakenHead, warn_of_uncommitted};
 use crate::operation::merge_warnings::load_merge_commit;
 use crate::operation::unwritable::{explain_unwritable, warn_of_unwritable};
-use crate::permissions::{Permissions, Sight};
+use crate::permissions::{Permissions, PathVisibility};
 use crate::service::Service;
 use crate::service::caller::Caller;
 use crate::storage::namespaces::Namespaces;
@@ -118,7 +118,7 @@ pub(crate) async fn diff(
     request: wire::Diff,
 ) -> Result<impl Stream<Item = Result<wire::EncodedDiffItem, Error>> + Send + use<>, Error> {
     let refs = [&request.left, &request.right];
-    let sight = sight_of_refs(caller, &request.repository, refs, request.mode, &request.prefix);
+    let visibility = visibility_of_refs(caller, &request.repository, refs, request.mode, &request.prefix);
     let heads = match request.after {
         None => TakenHead::of_diff(&request.repository, [&request.left, &request.right], &request.prefix),
         Some(_) => Vec::new(),
@@ -134,11 +134,11 @@ pub(crate) async fn diff(
         service,
         caller,
         heads,
-        diff_refs(&service.catalog, caller, &sight.visible, &request.repository, &diff),
+        diff_refs(&service.catalog, caller, &visibility.visible, &request.repository, &diff),
     )
     .await?;
     caller.warnings.add_all(&differences.warnings);
-    Ok(encode_diff(differences, &sight.readable, Arc::clone(&service.namespaces), caller.omits_generations))
+    Ok(encode_diff(differences, &visibility.readable, Arc::clone(&service.namespaces), caller.omits_generations))
 }
 
 /// Lists a page of the differences between two refs.
@@ -150,12 +150,12 @@ pub(crate) fn list_diff<'a>(
     let call = call!(LIST_DIFF, request.repository).scan();
     let options = ListOptions::of(caller);
     service.read(caller, call, request, move |request: wire::ListDiff| {
-        let (sight, heads) = (sight_of_diff(caller, &request), heads_of_page(&request));
+        let (visibility, heads) = (visibility_of_diff(caller, &request), heads_of_page(&request));
         warn_of_uncommitted(
             service,
             caller,
             heads,
-            Box::pin(read_diff_page(service, caller, request, options, sight)),
+            Box::pin(read_diff_page(service, caller, request, options, visibility)),
         )
     })
 }
@@ -166,7 +166,7 @@ pub(crate) async fn list_diff_summaries(
     caller: &Caller,
     request: wire::ListDiff,
 ) -> Result<wire::Page<wire::DiffSummary>, Error> {
-    let visible = sight_of_diff(caller, &request).visible;
+    let visible = visibility_of_diff(caller, &request).visible;
     let heads = heads_of_page(&request);
     let (repository, diff, page) = ListOptions::of(caller).diff_request(request);
     let (page, warnings) = warn_of_uncommitted(
@@ -187,12 +187,12 @@ pub(crate) async fn diff_branch(
     request: wire::DiffBranch,
 ) -> Result<impl Stream<Item = Result<wire::EncodedDiffItem, Error>> + Send + use<>, Error> {
     let (repository, branch) = (&request.repository, &request.branch);
-    let sight = Sight::new(&caller.principal.rights, repository, &[branch.as_str()], request.prefix.as_str());
+    let visibility = PathVisibility::new(&caller.principal.rights, repository, &[branch.as_str()], request.prefix.as_str());
     let query = convert::diff_query(request.prefix, request.delimiter, request.after);
     let differences =
-        braid_catalog::diff_branch(&service.catalog, caller, &sight.visible, repository, branch, &query)
+        braid_catalog::diff_branch(&service.catalog, caller, &visibility.visible, repository, branch, &query)
             .await?;
-    Ok(encode_diff(differences, &sight.readable, Arc::clone(&service.namespaces), caller.omits_generations))
+    Ok(encode_diff(differences, &visibility.readable, Arc::clone(&service.namespaces), caller.omits_generations))
 }
 
 /// Merges a ref into a branch.
@@ -236,12 +236,12 @@ pub(crate) async fn list_merge_conflicts(
     caller: &Caller,
     request: wire::ListMergeConflicts,
 ) -> Result<impl Stream<Item = Result<wire::MergeConflict, Error>> + Send + use<>, Error> {
-    let sight = sight_of_conflicts(caller, &request)?;
+    let visibility = visibility_of_conflicts(caller, &request)?;
     let destination = RefExpression::parse(request.destination.as_str())?;
     let found =
         list_ref_conflicts(&service.catalog, caller, &request.repository, &request.source, &destination)
             .await?;
-    Ok(conflicts(found, sight, Arc::clone(&service.namespaces)))
+    Ok(conflicts(found, visibility, Arc::clone(&service.namespaces)))
 }
 
 /// Streams the paths on which a merge, a cherry-pick or a revert would conflict.
@@ -250,7 +250,7 @@ pub(crate) async fn list_conflicts(
     caller: &Caller,
     request: wire::ListConflicts,
 ) -> Result<impl Stream<Item = Result<wire::MergeConflict, Error>> + Send + use<>, Error> {
-    let sight = sight_of_conflicts(caller, &request)?;
+    let visibility = visibility_of_conflicts(caller, &request)?;
     // Nothing is committed, so the committer does not matter.
     let nobody = "";
     let found = match request {
@@ -270,7 +270,7 @@ pub(crate) async fn list_conflicts(
             list_revert_conflicts(&service.catalog, caller, &repository, &pick).await?
         }
     };
-    Ok(conflicts(found, sight, Arc::clone(&service.namespaces)))
+    Ok(conflicts(found, visibility, Arc::clone(&service.namespaces)))
 }
 
 /// Creates a commit that undoes another.
@@ -364,16 +364,16 @@ async fn read_diff_page(
     caller: &Caller,
     asked: wire::ListDiff,
     options: ListOptions,
-    sight: Sight,
+    visibility: PathVisibility,
 ) -> Result<wire::Page<wire::DiffItem>, Error> {
     let (repository, diff, request) = options.diff_request(asked);
-    let (catalog, repository, diff, sight) = (&service.catalog, &repository, &diff, &sight);
+    let (catalog, repository, diff, visibility) = (&service.catalog, &repository, &diff, &visibility);
     let read = |request| async move {
         let (page, warnings) =
-            braid_catalog::list_diff(catalog, caller, &sight.visible, repository, diff, &request).await?;
+            braid_catalog::list_diff(catalog, caller, &visibility.visible, repository, diff, &request).await?;
         caller.warnings.add_all(&warnings);
         let erased = service.namespaces.erased();
-        convert::page(page, |changed| Ok(options.diff_item(changed, sight, &erased)))
+        convert::page(page, |changed| Ok(options.diff_item(changed, visibility, &erased)))
     };
     size_limited_page(options.message_size, request, read).await
 }
@@ -415,40 +415,40 @@ fn heads_of_page(request: &wire::ListDiff) -> Vec<TakenHead> {
     TakenHead::of_diff(&request.repository, [&request.left, &request.right], &request.prefix)
 }
 
-fn sight_of_diff(caller: &Caller, request: &wire::ListDiff) -> Sight {
-    sight_of_refs(caller, &request.repository, [&request.left, &request.right], request.mode, &request.prefix)
+fn visibility_of_diff(caller: &Caller, request: &wire::ListDiff) -> PathVisibility {
+    visibility_of_refs(caller, &request.repository, [&request.left, &request.right], request.mode, &request.prefix)
 }
 
-/// A sight is valid only below its prefix. A three-dot diff warns of what its merge would do anywhere, so it needs that of all paths.
-fn sight_of_refs(
+/// A visibility is valid only below its prefix. A three-dot diff warns of what its merge would do anywhere, so it needs that of all paths.
+fn visibility_of_refs(
     caller: &Caller,
     repository: &RepositoryName,
     refs: [&RefExpression; 2],
     mode: DiffMode,
     prefix: &PathPrefix,
-) -> Sight {
+) -> PathVisibility {
     let prefix = if mode == DiffMode::TwoDot { prefix.as_str() } else { "" };
-    Sight::new(&caller.principal.rights, repository, &refs.map(RefExpression::base), prefix)
+    PathVisibility::new(&caller.principal.rights, repository, &refs.map(RefExpression::base), prefix)
 }
 
 /// Returns what the caller may see at all refs that a request names.
-fn sight_of_conflicts(caller: &Caller, request: &impl Permissions) -> Result<Sight, Error> {
+fn visibility_of_conflicts(caller: &Caller, request: &impl Permissions) -> Result<PathVisibility, Error> {
     let refs: Vec<&str> =
         request.permissions().iter().filter_map(|needed| needed.resource.reference()).collect();
-    Ok(Sight::new(&caller.principal.rights, &request.repository().parse()?, &refs, ""))
+    Ok(PathVisibility::new(&caller.principal.rights, &request.repository().parse()?, &refs, ""))
 }
 
 fn conflicts(
     found: MergeConflicts,
-    sight: Sight,
+    visibility: PathVisibility,
     namespaces: Arc<Namespaces>,
 ) -> impl Stream<Item = Result<wire::MergeConflict, Error>> + Send {
     let all = items_of(found, async |mut found| Ok(found.next().await?.map(|conflict| (conflict, found))));
     let all = all.map_ok(move |conflict| convert::conflict(conflict, &namespaces.erased()));
     all.try_filter_map(move |wire::MergeConflict { path, base, source, destination }| {
         let [base, source, destination] =
-            [base, source, destination].map(|side| side.map(|object| sight.shown(object)));
-        let is_visible = sight.visible.contains(path.as_str());
+            [base, source, destination].map(|side| side.map(|object| visibility.shown(object)));
+        let is_visible = visibility.visible.contains(path.as_str());
         std::future::ready(Ok(is_visible.then_some(wire::MergeConflict { path, base, source, destination })))
     })
 }

@@ -73,19 +73,19 @@ pub(crate) fn list_downloads<'a>(
     let call = call!(LIST_OBJECTS, request.0.repository).scan();
     let arrival = Some(service.catalog.note_arrival());
     let handle = move |ListDownloads(request)| async move {
-        let sight = caller.sight(&request.repository, &request.reference, &request.prefix);
+        let visibility = caller.visibility(&request.repository, &request.reference, &request.prefix);
         let downloads = &prepare_downloads(service, caller, &request.repository, false).await?.checking(
             caller,
             &request.repository,
             &request.reference,
-            &sight,
+            &visibility,
         );
         let list = list_request(request.prefix, request.delimiter, request.after, arrival);
         let page = ListOptions::of(caller).page_request(request.page_size, request.page_token);
         let page = list_objects(
             &service.catalog,
             caller,
-            &sight.visible,
+            &visibility.visible,
             &request.repository,
             &request.reference,
             &list,

@@ -18,11 +18,11 @@ pub(crate) async fn blame(
     caller: &Caller,
     request: wire::Blame,
 ) -> Result<impl Stream<Item = Result<wire::BlameLine, Error>> + Send + use<>, Error> {
-    let sight = caller.sight(&request.repository, &request.reference, &request.prefix);
+    let visibility = caller.visibility(&request.repository, &request.reference, &request.prefix);
     let lines =
         braid_catalog::blame(&service.catalog, caller, request.repository, request.reference, request.prefix);
     Ok(lines
-        .try_filter(move |line| std::future::ready(sight.visible.contains(line.path.as_str())))
+        .try_filter(move |line| std::future::ready(visibility.visible.contains(line.path.as_str())))
         .map_ok(blame_line))
 }
 

@@ -17,7 +17,7 @@ use braid_wire::Promote;
 use futures::FutureExt;
 use futures::future::{BoxFuture, Either, join_all, select};
 
-use crate::permissions::Sight;
+use crate::permissions::PathVisibility;
 use crate::service::Service;
 use crate::service::caller::Caller;
 
@@ -153,8 +153,8 @@ pub async fn warn_of_uncommitted<T>(
 pub async fn describe_left_out(service: &Service, caller: &Caller, heads: Vec<TakenHead>) -> Vec<String> {
     let lookups = heads.into_iter().map(|head| async move {
         let TakenHead { repository, branch, prefix, .. } = &head;
-        let sight = Sight::new(&caller.principal.rights, repository, &[branch.as_str()], prefix.as_str());
-        let visible = sight.visible;
+        let visibility = PathVisibility::new(&caller.principal.rights, repository, &[branch.as_str()], prefix.as_str());
+        let visible = visibility.visible;
         head.warning(
             &list_first_changes(
                 &service.catalog,

@@ -15,7 +15,7 @@ use crate::call::stream::{MESSAGE_BYTES, MESSAGE_ITEMS, Messages, items_of, size
 use crate::call::{Reply, call};
 use crate::convert::{self, ListOptions};
 use crate::data::downloads::{sign_download, stream_download_urls};
-use crate::permissions::Sight;
+use crate::permissions::PathVisibility;
 use crate::service::Service;
 use crate::service::caller::Caller;
 use crate::uploads::apply::apply_all;
@@ -83,8 +83,8 @@ pub(crate) fn list_objects<'a>(
     let arrival = Some(service.catalog.note_arrival());
     let options = ListOptions::of(caller);
     service.read(caller, call, request, move |request: wire::ListObjects| {
-        let sight = caller.sight(&request.repository, &request.reference, &request.prefix);
-        read_object_page(service, caller, request, options, sight, arrival)
+        let visibility = caller.visibility(&request.repository, &request.reference, &request.prefix);
+        read_object_page(service, caller, request, options, visibility, arrival)
     })
 }
 
@@ -98,14 +98,14 @@ pub(crate) fn list_objects_in_place<'a>(
     let arrival = Some(service.catalog.note_arrival());
     let options = ListOptions::of(caller);
     let handle = move |request: wire::ListObjects| async move {
-        let sight = caller.sight(&request.repository, &request.reference, &request.prefix);
+        let visibility = caller.visibility(&request.repository, &request.reference, &request.prefix);
         let list = list_request(request.prefix, request.delimiter, request.after, arrival);
         let page =
             PageRequest { unpinned: true, ..convert::page_request(request.page_size, request.page_token) };
         let (stored, next_token) = list_stored_objects(
             &service.catalog,
             caller,
-            &sight.visible,
+            &visibility.visible,
             &request.repository,
             &request.reference,
             &list,
@@ -113,7 +113,7 @@ pub(crate) fn list_objects_in_place<'a>(
         )
         .await?;
         Ok(wire::ListPage {
-            items: Box::new(options.list_items(stored, sight.readable, service.namespaces.erased())),
+            items: Box::new(options.list_items(stored, visibility.readable, service.namespaces.erased())),
             has_more: !next_token.is_empty(),
         })
     };
@@ -130,18 +130,18 @@ pub(crate) fn stream_objects<'a>(
     let arrival = Some(service.catalog.note_arrival());
     let options = ListOptions::of(caller);
     let open = move |request: wire::StreamObjects| async move {
-        let sight = caller.sight(&request.repository, &request.reference, &request.prefix);
+        let visibility = caller.visibility(&request.repository, &request.reference, &request.prefix);
         let list = list_request(request.prefix, request.delimiter, request.after, arrival);
         let cursor = open_object_cursor(
             &service.catalog,
             caller,
-            &sight.visible,
+            &visibility.visible,
             &request.repository,
             &request.reference,
             &list,
         )
         .await?;
-        let start = (cursor, sight.readable, Arc::clone(&service.namespaces));
+        let start = (cursor, visibility.readable, Arc::clone(&service.namespaces));
         let pages = items_of(start, move |(mut cursor, readable, namespaces)| async move {
             let stored = cursor.next_stored(MESSAGE_ITEMS).await?;
             let items = options.list_items(stored, readable.clone(), namespaces.erased());
@@ -289,12 +289,12 @@ async fn read_object_page(
     caller: &Caller,
     asked: wire::ListObjects,
     options: ListOptions,
-    sight: Sight,
+    visibility: PathVisibility,
     arrival: Option<Arrival>,
 ) -> Result<wire::Page<wire::EncodedListItem>, Error> {
     let list = list_request(asked.prefix, asked.delimiter, asked.after, arrival);
     let request = options.page_request(asked.page_size, asked.page_token);
-    let (catalog, Sight { visible, readable }) = (&service.catalog, &sight);
+    let (catalog, PathVisibility { visible, readable }) = (&service.catalog, &visibility);
     let (repository, reference, list) = (&asked.repository, &asked.reference, &list);
     let read = |request| async move {
         let (stored, next_token) =

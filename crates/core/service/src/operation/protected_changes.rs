@@ -7,7 +7,7 @@ use braid_types::{BranchName, PathPrefix, RepositoryName, Result};
 use futures::future::try_join_all;
 
 use super::unmatched_branches::{LOOKUPS, pass_on};
-use crate::permissions::Sight;
+use crate::permissions::PathVisibility;
 use crate::service::Service;
 use crate::service::caller::Caller;
 
@@ -80,7 +80,7 @@ async fn describe_protected(
     repository: &RepositoryName,
     branch: &BranchName,
 ) -> Result<Option<String>> {
-    let visible = Sight::new(&caller.principal.rights, repository, &[branch.as_str()], "").visible;
+    let visible = PathVisibility::new(&caller.principal.rights, repository, &[branch.as_str()], "").visible;
     let changes =
         list_first_changes(&service.catalog, &visible, repository, branch, &PathPrefix::default(), false, 1)
             .await?;

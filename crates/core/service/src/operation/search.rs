@@ -12,7 +12,7 @@ use futures::{StreamExt, TryStreamExt, stream};
 use crate::call::stream::size_limited_page;
 use crate::convert;
 use crate::data::downloads::{Downloads, READ_AHEAD, prepare_downloads};
-use crate::permissions::Sight;
+use crate::permissions::PathVisibility;
 use crate::service::Service;
 use crate::service::caller::Caller;
 
@@ -30,14 +30,14 @@ async fn search_page(
     asked: wire::Search,
     caller: &Caller,
 ) -> Result<wire::SearchResults, Error> {
-    let sight = &caller.sight(&asked.repository, &asked.reference, &asked.prefix);
+    let visibility = &caller.visibility(&asked.repository, &asked.reference, &asked.prefix);
     let downloads = if asked.presign {
         let downloads = prepare_downloads(service, caller, &asked.repository, false).await?;
-        Some(downloads.checking(caller, &asked.repository, &asked.reference, sight))
+        Some(downloads.checking(caller, &asked.repository, &asked.reference, visibility))
     } else {
         None
     };
-    let (catalog, visible, downloads) = (&service.catalog, &sight.visible, downloads.as_ref());
+    let (catalog, visible, downloads) = (&service.catalog, &visibility.visible, downloads.as_ref());
     let (query, refusal) = Query::parse_search(&asked.query)?;
     let refusal = refusal.filter(|_| asked.page_token.is_none());
     let (request, total) = (
@@ -51,7 +51,7 @@ async fn search_page(
         total.store(count.unwrap_or_default(), Ordering::Relaxed);
         let erased = &service.namespaces.erased();
         let hits = stream::iter(page.items)
-            .map(|object| hit(object, sight, erased, downloads))
+            .map(|object| hit(object, visibility, erased, downloads))
             .buffered(READ_AHEAD)
             .try_collect()
             .await?;
@@ -75,13 +75,13 @@ async fn search_page(
 
 async fn hit(
     object: braid_catalog::Object,
-    sight: &Sight,
+    visibility: &PathVisibility,
     erased: &ErasedData,
     downloads: Option<&Downloads>,
 ) -> Result<wire::SearchHit, Error> {
     let Some(downloads) = downloads else {
         return Ok(wire::SearchHit {
-            object: sight.shown(convert::object(object, erased)),
+            object: visibility.shown(convert::object(object, erased)),
             url: None,
             expires_at: None,
         });

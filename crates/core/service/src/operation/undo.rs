@@ -15,7 +15,7 @@ use futures::future::try_join_all;
 use crate::convert;
 use crate::operation::left_out::{TakenHead, warn_of_uncommitted};
 use crate::operation::merge_warnings::load_merge_commit;
-use crate::permissions::Sight;
+use crate::permissions::PathVisibility;
 use crate::service::Service;
 use crate::service::caller::Caller;
 
@@ -120,11 +120,11 @@ pub(super) async fn warn_of_erased_needs(
 ) {
     match find_erased_needs(&service.catalog, repository, branch).await {
         Ok(needs) => {
-            let sight = Sight::new(&caller.principal.rights, repository, &[branch.as_str()], "");
+            let visibility = PathVisibility::new(&caller.principal.rights, repository, &[branch.as_str()], "");
             let Some(need) = needs.first() else { return };
             caller.warnings.add(&format!(
                     "on branch '{branch}', {}, so it cannot be read or merged: `braid fsck {repository}` lists all such tables",
-                    need.describe(&sight.visible)
+                    need.describe(&visibility.visible)
                 ));
         }
         Err(error) => {

@@ -15,14 +15,14 @@ use crate::service::caller::Caller;
 
 /// What a caller may see of some refs.
 #[derive(Debug, Clone)]
-pub struct Sight {
+pub struct PathVisibility {
     /// The paths whose names and metadata it may see.
     pub visible: PathFilter,
     /// The paths whose content it may see.
     pub readable: PathFilter,
 }
 
-impl Sight {
+impl PathVisibility {
     /// Returns what may be seen below `prefix` at all of these refs.
     pub fn new(rights: &Rights, repository: &RepositoryName, refs: &[&str], prefix: &str) -> Self {
         let paths = |action| {
@@ -161,7 +161,7 @@ pub struct VisibleEvents {
     rights: Rights,
     repository: RepositoryName,
     /// The ref of the last event, and what may be seen of it.
-    last: Option<(String, Option<Sight>)>,
+    last: Option<(String, Option<PathVisibility>)>,
 }
 
 impl VisibleEvents {
@@ -181,9 +181,9 @@ impl VisibleEvents {
         if is_general || is_restore || self.rights.is_full() {
             return Some(event);
         }
-        let sight =
-            self.sight(if event.kind == CommitAttributesChanged { EVERY_REF } else { &event.reference })?;
-        let (visible, path, source) = (&sight.visible, &event.path, &event.source);
+        let visibility =
+            self.visibility(if event.kind == CommitAttributesChanged { EVERY_REF } else { &event.reference })?;
+        let (visible, path, source) = (&visibility.visible, &event.path, &event.source);
         let covered = |directory| visible.coverage(directory);
         match event.kind {
             DirectoryMoved => match (covered(source), covered(path)) {
@@ -203,19 +203,19 @@ impl VisibleEvents {
                 }
             }
             _ => (path.is_empty() || visible.contains(path))
-                .then(|| event.map(|object| Some(sight.shown(object)))),
+                .then(|| event.map(|object| Some(visibility.shown(object)))),
         }
     }
 
-    fn sight(&mut self, reference: &str) -> Option<&Sight> {
+    fn visibility(&mut self, reference: &str) -> Option<&PathVisibility> {
         self.last.take_if(|(last, _)| last != reference);
         let (rights, repository) = (&self.rights, &self.repository);
-        let (_, sight) = self.last.get_or_insert_with(|| {
+        let (_, visibility) = self.last.get_or_insert_with(|| {
             let is_watched =
                 rights.allows(&Action::WatchEvents.on(Resource::Ref(repository.as_str(), reference)));
-            (reference.to_owned(), is_watched.then(|| Sight::new(rights, repository, &[reference], "")))
+            (reference.to_owned(), is_watched.then(|| PathVisibility::new(rights, repository, &[reference], "")))
         });
-        sight.as_ref()
+        visibility.as_ref()
     }
 }
 
@@ -225,13 +225,13 @@ fn incomplete(event: Event) -> Event {
 
 impl Caller {
     /// Returns what the caller may see below a prefix at a ref.
-    pub fn sight(
+    pub fn visibility(
         &self,
         repository: &RepositoryName,
         reference: &RefExpression,
         prefix: &PathPrefix,
-    ) -> Sight {
-        Sight::new(&self.principal.rights, repository, &[reference.base()], prefix.as_str())
+    ) -> PathVisibility {
+        PathVisibility::new(&self.principal.rights, repository, &[reference.base()], prefix.as_str())
     }
 
     /// Returns an object that the caller has changed, without inline content that it may not read.

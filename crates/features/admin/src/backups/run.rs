@@ -23,7 +23,7 @@ use crate::backups::records::{open_resumed_snapshot, save_backup, try_backup_ste
 use crate::backups::runner::open_backup_store;
 
 /// Maximum number of key ranges that are written at the same time.
-const MOST_LANES: u64 = 32;
+const MAX_LANES: u64 = 32;
 /// Shortest time between two updates of the record's totals.
 const PROGRESS_INTERVAL: Duration = Duration::from_secs(1);
 
@@ -91,7 +91,7 @@ impl Run {
     #[boxed]
     async fn write_incremental(&mut self, snapshot: Arc<dyn Snapshot>) -> Result<()> {
         let pool = &budget().streams;
-        let lanes = (pool.usage().limit / 2 / LANE_BYTES).clamp(1, MOST_LANES);
+        let lanes = (pool.usage().limit / 2 / LANE_BYTES).clamp(1, MAX_LANES);
         let _memory = self.repeat(|| async { Ok(pool.reserve(lanes * LANE_BYTES).await?) }).await?;
         let plan = Plan {
             snapshot,

@@ -14,7 +14,7 @@ use super::path_interval::{Mapping, PathInterval};
 /// Maximum number of times that groups are divided again.
 const LEVELS: usize = 4;
 /// Maximum number of groups into which one is divided.
-const MOST_GROUPS: usize = 64;
+const MAX_GROUPS: usize = 64;
 /// Maximum length of a probe's address in bytes: that of S3's keys.
 const LONGEST_PROBE: usize = 1024;
 
@@ -61,7 +61,7 @@ impl<'a> Prober<'a> {
     async fn divide(&self, mut rest: Group) -> Result<Vec<Group>> {
         let Some(length) = self.distinguishing_length(&rest).await? else { return Ok(vec![rest]) };
         let mut groups = Vec::new();
-        while groups.len() < MOST_GROUPS {
+        while groups.len() < MAX_GROUPS {
             let later = rest.beyond(length);
             let Some(next) = self.first_path(&later).await? else {
                 rest.shared = length;

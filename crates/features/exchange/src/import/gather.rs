@@ -19,14 +19,14 @@ use futures::{Stream, StreamExt, TryStreamExt, stream};
 use super::intervals::Page;
 use super::listing::Lister;
 use super::path_interval::{Mapping, PathInterval};
-use super::prefixes::{MOST_OVERLAP, Prefix, Prefixes};
+use super::prefixes::{MAX_OVERLAP, Prefix, Prefixes};
 use super::record::ImportRecord;
 
 /// Number of pages buffered for one source, however many there are.
 const LEAST_PAGES: usize = 16;
 
-/// Number of objects that the pages of all listings have together, if more than [`MOST_OVERLAP`] are merged at once.
-const CROWDED_OBJECTS: usize = MOST_OVERLAP * 1000;
+/// Number of objects that the pages of all listings have together, if more than [`MAX_OVERLAP`] are merged at once.
+const CROWDED_OBJECTS: usize = MAX_OVERLAP * 1000;
 
 /// Number of concurrent object lookups and listing starts.
 const LOOKS: usize = 16;
@@ -112,7 +112,7 @@ pub(super) async fn gather(
 /// Shares the pages that may be buffered among the listings that are open at once, of which `looks` are not needed yet.
 fn choose_lister(store: &Arc<dyn ImportStore>, prefixes: &Prefixes, looks: usize, ahead: usize) -> Lister {
     let overlap = prefixes.overlap();
-    if overlap > MOST_OVERLAP {
+    if overlap > MAX_OVERLAP {
         return Lister::new(Arc::clone(store), 1, CROWDED_OBJECTS / overlap);
     }
     let open = prefixes.0.len().clamp(1, overlap + looks);

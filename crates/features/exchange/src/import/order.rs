@@ -13,7 +13,7 @@ use braid_types::{Code, Error, Result};
 use futures::future::try_join_all;
 
 /// Maximum number of objects that are sorted for one import. Each takes about 200 bytes of memory.
-const MOST_SORTED: usize = 5_000_000;
+const MAX_SORTED: usize = 5_000_000;
 /// Number of objects in a page of a sorted listing.
 const PAGE: usize = 1000;
 
@@ -39,9 +39,9 @@ impl OrderedStore {
         for source in sources {
             let ImportSource::Prefix { uri, .. } = source else { continue };
             sorted.append(&mut inner.list_all(uri).await?);
-            if sorted.len() > MOST_SORTED {
+            if sorted.len() > MAX_SORTED {
                 let message = format!(
-                    "the store of '{uri}' does not list in order, so an import can have at most {MOST_SORTED} \
+                    "the store of '{uri}' does not list in order, so an import can have at most {MAX_SORTED} \
                      objects: import its directories one by one"
                 );
                 return Err(Error::new(Code::LimitExceeded, uri, message));

@@ -15,7 +15,7 @@ use super::builder::{Builder, BuiltInterval, Input};
 use super::cuts::Prober;
 use super::fragment::{Fragment, merge_cuts};
 use super::path_interval::PathInterval;
-use super::prefixes::{MOST_OVERLAP, Prefixes};
+use super::prefixes::{MAX_OVERLAP, Prefixes};
 use super::progress::Progress;
 use super::task::{IntervalWork, Work};
 
@@ -70,7 +70,7 @@ impl Pass<'_> {
         }
         let can_seek = record.sources.iter().all(|source| store.can_seek(source.uri()));
         // Each task and each probe would have to ask all prefixes that overlap.
-        let is_crowded = Prefixes::of(&record.sources, &PathInterval::default()).overlap() > MOST_OVERLAP;
+        let is_crowded = Prefixes::of(&record.sources, &PathInterval::default()).overlap() > MAX_OVERLAP;
         if can_seek && !is_crowded { count_worker_slots(context) * LISTINGS_PER_SLOT } else { 0 }
     }
 

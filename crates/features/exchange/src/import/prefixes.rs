@@ -6,7 +6,7 @@ use super::gather::map_source;
 use super::path_interval::{AddressInterval, Mapping, PathInterval};
 
 /// Maximum [overlap](Prefixes::overlap) at which each listing can hold whole pages.
-pub(super) const MOST_OVERLAP: usize = 64;
+pub(super) const MAX_OVERLAP: usize = 64;
 
 /// What one prefix has in an interval.
 pub(super) struct Prefix {

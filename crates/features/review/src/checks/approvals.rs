@@ -6,7 +6,7 @@ use braid_catalog::{get_branch, get_repository, load_created_commit};
 use braid_checks::{Approvers, Rule};
 use braid_policy::{Action, Resource};
 use braid_service::Service;
-use braid_service::extend::Sight;
+use braid_service::extend::PathVisibility;
 use braid_types::{Code, CommitId, Error, RepositoryName, Result};
 use tokio::sync::OnceCell;
 
@@ -156,9 +156,9 @@ impl<'a> Proposal<'a> {
         } else if wanted.is_some_and(Approvers::are_anyone) && !may(Action::WritePullRequest) {
             return Ok(Some("a reader must be named in the check's users or groups"));
         }
-        let sight = Sight::new(&rights, self.repository, &[self.source, self.destination], "");
+        let visibility = PathVisibility::new(&rights, self.repository, &[self.source, self.destination], "");
         let paths = wanted.and_then(|wanted| wanted.paths.as_ref());
-        if !self.files.are_shown_by(&sight, paths).await? {
+        if !self.files.are_shown_by(&visibility, paths).await? {
             return Ok(Some(UNSEEN));
         }
         let is_own =

@@ -4,7 +4,7 @@ use braid_catalog::extend::CommitFiles;
 use braid_catalog::{Catalog, RepositoryRecord};
 use braid_checks::Paths;
 use braid_service::Service;
-use braid_service::extend::Sight;
+use braid_service::extend::PathVisibility;
 use braid_types::{CommitId, Result};
 
 use crate::checks::trees::{merge_base_files, open_commit_files};
@@ -27,8 +27,8 @@ impl ChangedFiles {
     }
 
     /// Returns whether every path that changes, or every one among `paths`, may be listed and read.
-    pub(crate) async fn are_shown_by(&self, sight: &Sight, paths: Option<&Paths>) -> Result<bool> {
-        let shown = sight.visible.clone().and(&sight.readable);
+    pub(crate) async fn are_shown_by(&self, visibility: &PathVisibility, paths: Option<&Paths>) -> Result<bool> {
+        let shown = visibility.visible.clone().and(&visibility.readable);
         let selects = |path: &str| paths.is_none_or(|paths| paths.contains(path));
         for prefix in paths.map_or_else(|| vec![""], Paths::prefixes) {
             if self.before.changes_outside(&self.after, &shown, (prefix, &selects)).await? {

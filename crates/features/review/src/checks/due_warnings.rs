@@ -4,7 +4,7 @@ use braid_catalog::PageRequest;
 use braid_catalog::extend::CheckRun;
 use braid_checks::{Action, Hook};
 use braid_service::Warnings;
-use braid_service::extend::Sight;
+use braid_service::extend::PathVisibility;
 use braid_types::{Code, Result};
 
 use super::identity::ScriptFile;
@@ -35,7 +35,7 @@ impl Run<'_> {
                         .add(&format!("{hook} will fail after this merge, so it exports nothing: {refusal}"));
                 }
                 _ if step.hook.is_script()
-                    && !Sight::new(&self.principal.rights, repository, &[branch], "").is_all() =>
+                    && !PathVisibility::new(&self.principal.rights, repository, &[branch], "").is_all() =>
                 {
                     warnings.add(&format!(
                         "{hook} runs after this merge with your permissions, which do not cover all of '{branch}', so an export can \

@@ -10,7 +10,7 @@ use braid_checks::{Host, Request, Response};
 use braid_feature_feed::{get_webhook_sender, unanswered};
 use braid_policy::{Action, Coverage, Resource, Rights};
 use braid_service::HookChain;
-use braid_service::extend::Sight;
+use braid_service::extend::PathVisibility;
 use braid_types::{Clock, Error, Random, RefExpression, RepositoryName};
 use bytes::Bytes;
 use futures::stream::BoxStream;
@@ -68,7 +68,7 @@ fn refs_in(url: &str) -> Vec<String> {
 pub(crate) fn reads_all_of(rights: &Rights, refs: &[String]) -> bool {
     refs.iter().filter_map(|name| name.split_once('/')).all(|(repository, reference)| {
         RepositoryName::new(repository)
-            .is_ok_and(|repository| Sight::new(rights, &repository, &[reference], "").is_all())
+            .is_ok_and(|repository| PathVisibility::new(rights, &repository, &[reference], "").is_all())
     })
 }
 
@@ -221,8 +221,8 @@ impl<'a> HookHost<'a> {
     /// Returns whether the user who makes the change may be told what a required check makes of the response to a call.
     async fn shows_user_no_more(&self, route: Option<&str>) -> Result<bool, Error> {
         let Run { change, principal, service, event, .. } = self.run;
-        let sight = Sight::new(&principal.rights, &change.repository.name, &[&change.name], "");
-        if sight.is_all() {
+        let visibility = PathVisibility::new(&principal.rights, &change.repository.name, &[&change.name], "");
+        if visibility.is_all() {
             return Ok(true);
         }
         let (Some((path, query)), Some([base, prepared])) =
@@ -234,13 +234,13 @@ impl<'a> HookHost<'a> {
             let files =
                 ChangedFiles::between(&service.catalog, &change.repository, [Some(base), Some(prepared)])
                     .await?;
-            return files.are_shown_by(&sight, None).await;
+            return files.are_shown_by(&visibility, None).await;
         }
         let is_of_object = [base, prepared]
             .iter()
             .any(|id| matches!(path.strip_prefix(&format!("refs/{id}/objects")), Some("" | "/stat")));
         let object = form_urlencoded::parse(query.as_bytes()).find(|(name, _)| name == "path");
-        Ok(is_of_object && object.is_some_and(|(_, path)| sight.readable.contains(&path)))
+        Ok(is_of_object && object.is_some_and(|(_, path)| visibility.readable.contains(&path)))
     }
 }
 

@@ -3,7 +3,7 @@
 use braid_catalog::extend::{ChangeKind, CheckResult, Phase};
 use braid_catalog::{Object, SystemScope, get_branch, get_merge_base, load_created_commit, resolve_ref};
 use braid_checks::{Outcome, Paths, RequiredCheck, Rule};
-use braid_service::extend::Sight;
+use braid_service::extend::PathVisibility;
 use braid_types::{Attribute, CommitId, RefExpression, RefKind, Result, upload_branch};
 use futures::future::try_join_all;
 
@@ -124,7 +124,7 @@ impl Run<'_> {
     }
 
     pub(super) fn violations(&self) -> Violations {
-        Violations::new(Sight::new(
+        Violations::new(PathVisibility::new(
             &self.principal.rights,
             &self.change.repository.name,
             &[&self.change.name],

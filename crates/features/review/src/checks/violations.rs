@@ -1,7 +1,7 @@
 //! The paths that break a required check, as far as the user may see them.
 
 use braid_checks::{Log, Outcome};
-use braid_service::extend::Sight;
+use braid_service::extend::PathVisibility;
 use braid_types::Result;
 
 use super::run::failed;
@@ -11,13 +11,13 @@ const NAMED: usize = 3;
 const LOGGED: usize = 100;
 
 pub(super) struct Violations {
-    sight: Sight,
+    visibility: PathVisibility,
     lines: Vec<String>,
 }
 
 impl Violations {
-    pub(super) fn new(sight: Sight) -> Self {
-        Self { sight, lines: Vec::new() }
+    pub(super) fn new(visibility: PathVisibility) -> Self {
+        Self { visibility, lines: Vec::new() }
     }
 
     /// Adds a path with what has happened to it.
@@ -25,7 +25,7 @@ impl Violations {
         if self.is_full() {
             return;
         }
-        self.lines.push(match self.sight.visible.contains(path) {
+        self.lines.push(match self.visibility.visible.contains(path) {
             true => format!("'{path}' {what}"),
             false => "a path that the user may not list".to_owned(),
         });
@@ -36,7 +36,7 @@ impl Violations {
         let is_readable = [path]
             .into_iter()
             .chain(other)
-            .all(|path| self.sight.readable.contains(path) && self.sight.visible.contains(path));
+            .all(|path| self.visibility.readable.contains(path) && self.visibility.visible.contains(path));
         match other {
             _ if !is_readable => self.add(path, "does not fit"),
             Some(other) if other == path => {
@@ -52,7 +52,7 @@ impl Violations {
         match found {
             Ok(found) => return Ok(Some(found)),
             Err(error) if error.is_retryable() => return Err(error),
-            Err(error) if self.sight.readable.contains(path) => {
+            Err(error) if self.visibility.readable.contains(path) => {
                 self.add(path, &format!("cannot be judged: {error}"));
             }
             Err(_) => self.add(path, "cannot be judged"),

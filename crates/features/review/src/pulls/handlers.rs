@@ -11,7 +11,7 @@ use braid_boxed::boxed;
 use braid_catalog::{Page, RequestContext, get_branch, get_repository};
 use braid_policy::{Action, Resource};
 use braid_service::extend::{
-    Sight, TakenHead, authorize, convert, describe_left_out, is_creator, load_new_commit, naming_left_out,
+    PathVisibility, TakenHead, authorize, convert, describe_left_out, is_creator, load_new_commit, naming_left_out,
     size_limited_page, warn_of_merge, warn_of_uncommitted,
 };
 use braid_service::{Caller, Reply, Service, call};
@@ -188,13 +188,13 @@ async fn check_editor(
         return Ok(());
     }
     let pull = get_pull(&service.catalog, repository, id).await?;
-    let sight = sight_of_pull(caller, repository, &pull);
-    if sight.is_all() || is_creator(&caller.principal, pull.creator()) {
+    let visibility = visibility_of_pull(caller, repository, &pull);
+    if visibility.is_all() || is_creator(&caller.principal, pull.creator()) {
         return Ok(());
     }
     let is_shown = match open_proposal(service, repository, &pull).await {
         Err(deleted) if deleted.code() == Code::BranchNotFound => false,
-        proposed => proposed?.1.are_shown_by(&sight, None).await?,
+        proposed => proposed?.1.are_shown_by(&visibility, None).await?,
     };
     if is_shown {
         return Ok(());
@@ -223,8 +223,8 @@ pub(super) async fn open_proposal(
 }
 
 /// Returns what a caller may see of both branches of a pull request.
-pub(super) fn sight_of_pull(caller: &Caller, repository: &RepositoryName, pull: &PullRecord) -> Sight {
-    Sight::new(&caller.principal.rights, repository, &[pull.source.as_str(), pull.destination.as_str()], "")
+pub(super) fn visibility_of_pull(caller: &Caller, repository: &RepositoryName, pull: &PullRecord) -> PathVisibility {
+    PathVisibility::new(&caller.principal.rights, repository, &[pull.source.as_str(), pull.destination.as_str()], "")
 }
 
 /// Refuses a caller who may not do this on both branches of a pull request.

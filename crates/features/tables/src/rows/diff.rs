@@ -5,11 +5,11 @@ use std::sync::Arc;
 use braid_boxed::boxed;
 use braid_catalog::ObjectLookup;
 use braid_catalog::extend::{DiffLookups, diff_lookups};
-use braid_preview::api::{DEFAULT_EXAMPLES, DEFAULT_SECONDS, MOST_MEMORY, PASSES, complete};
+use braid_preview::api::{DEFAULT_EXAMPLES, DEFAULT_SECONDS, MAX_MEMORY, PASSES, complete};
 use braid_preview::{DiffJob, FromDecoder, Job};
 use braid_resources::memory_budget::budget;
 use braid_resources::shares::Tenant;
-use braid_service::extend::{Sight, TakenHead, may_block, warn_of_uncommitted};
+use braid_service::extend::{PathVisibility, TakenHead, may_block, warn_of_uncommitted};
 use braid_service::{Batches, Caller, Service};
 use braid_types::{Code, Error, Result};
 use braid_wire::{DiffRows, RowDiff, RowDiffProgress};
@@ -77,9 +77,9 @@ impl RowComparison {
         if seconds > MAX_SECONDS {
             return Err(invalid("max_seconds", format!("a diff takes at most {MAX_SECONDS} seconds")));
         }
-        let sight =
-            Sight::new(&caller.principal.rights, &repository, &[left.base(), right.base()], path.as_str());
-        let visible = sight.visible;
+        let visibility =
+            PathVisibility::new(&caller.principal.rights, &repository, &[left.base(), right.base()], path.as_str());
+        let visible = visibility.visible;
         let heads =
             TakenHead::of_diff(&repository, [&left, &right], &path).into_iter().map(TakenHead::whole_name);
         let opening =
@@ -97,7 +97,7 @@ impl RowComparison {
             key,
             examples: examples as usize,
             // Two long diffs leave a third of the pool to previews, scripts and the diff of another user.
-            memory_bytes: (budget().scripts.usage().limit / 3).clamp(LEAST_MEMORY, MOST_MEMORY),
+            memory_bytes: (budget().scripts.usage().limit / 3).clamp(LEAST_MEMORY, MAX_MEMORY),
             max_passes: PASSES,
             seed: u64::from_be_bytes(service.random.bytes()),
             ..DiffJob::default()

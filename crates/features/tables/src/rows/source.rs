@@ -10,7 +10,7 @@ use braid_policy::PathFilter;
 use braid_preview::api::{check_for_parquet, format_of, unknown_format};
 use braid_preview::{Format, Kind};
 use braid_resources::memory_budget::{Reservation, budget};
-use braid_service::extend::{Sight, is_folder};
+use braid_service::extend::{PathVisibility, is_folder};
 use braid_service::{Caller, Service};
 use braid_tables::delta::{Checkpoints, Difference, FileAction, LOG, Log, Tree};
 use braid_tables::scan::{FileRef, Scan, read_alike};
@@ -64,8 +64,8 @@ pub(super) async fn open_row_source(
     (path, options): (PathPrefix, ReadOptions),
     (caller, refs): (&Caller, &[&str]),
 ) -> Result<Source> {
-    let [sight, everywhere] =
-        [path.as_str(), ""].map(|prefix| Sight::new(&caller.principal.rights, repository, refs, prefix));
+    let [visibility, everywhere] =
+        [path.as_str(), ""].map(|prefix| PathVisibility::new(&caller.principal.rights, repository, refs, prefix));
     let reader = Reader {
         stores: Arc::clone(&service.stores),
         namespaces: Arc::clone(&service.namespaces),
@@ -74,9 +74,9 @@ pub(super) async fn open_row_source(
         history: service.storage_history(repository).await?,
     };
     Ok(Source {
-        is_restricted: is_folder(path.as_str()) && !sight.is_all(),
+        is_restricted: is_folder(path.as_str()) && !visibility.is_all(),
 
-        readable: sight.visible.and(&sight.readable),
+        readable: visibility.visible.and(&visibility.readable),
         decoders: Arc::clone(get_decoders(service)),
         memory: budget().streams.reserve(FILE_MEMORY).await?,
         visible: everywhere.visible,

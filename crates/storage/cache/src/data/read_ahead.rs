@@ -5,7 +5,7 @@ use std::ops::Range;
 use super::object::{EXTENT_BLOCKS, PIECE_BLOCKS};
 
 /// No piece begins while more blocks than this wait for the reader.
-const MOST_AHEAD: u64 = 3 * PIECE_BLOCKS;
+const MAX_AHEAD: u64 = 3 * PIECE_BLOCKS;
 
 /// The progress of one read. Pieces grow with what the reader has taken, so one that hangs up wastes little.
 #[derive(Debug)]
@@ -26,7 +26,7 @@ impl ReadAhead {
 
     /// Returns the piece to begin now, if any. It is within one extent.
     pub(super) fn piece(&self) -> Option<Range<u64>> {
-        if self.rest.is_empty() || self.begun - self.taken > (self.taken + self.credit).min(MOST_AHEAD) {
+        if self.rest.is_empty() || self.begun - self.taken > (self.taken + self.credit).min(MAX_AHEAD) {
             return None;
         }
         let first = self.rest.start;
@@ -58,7 +58,7 @@ mod tests {
                 plan.begin(piece.end - piece.start);
                 pieces.push((piece.start, piece.end - piece.start));
             }
-            assert!((1..=MOST_AHEAD + PIECE_BLOCKS).contains(&(plan.begun - plan.taken)));
+            assert!((1..=MAX_AHEAD + PIECE_BLOCKS).contains(&(plan.begun - plan.taken)));
             plan.take();
         }
         pieces

@@ -14,7 +14,7 @@ use s3s::{S3Request, S3Response, S3Result, s3_error};
 use super::{Operations, only_ordinary};
 
 /// Maximum number of an object's tags.
-const MOST_TAGS: usize = 10;
+const MAX_TAGS: usize = 10;
 
 /// Tags by bucket, and by the key of an object or the id of an upload.
 #[derive(Default)]
@@ -44,8 +44,8 @@ pub(super) fn parse(header: Option<&str>) -> S3Result<Vec<Tag>> {
 }
 
 fn checked(tags: Vec<Tag>) -> S3Result<Vec<Tag>> {
-    if tags.len() > MOST_TAGS {
-        return Err(s3_error!(InvalidTag, "an object has at most {MOST_TAGS} tags"));
+    if tags.len() > MAX_TAGS {
+        return Err(s3_error!(InvalidTag, "an object has at most {MAX_TAGS} tags"));
     }
     if tags.iter().enumerate().any(|(at, tag)| tags[..at].iter().any(|earlier| earlier.key == tag.key)) {
         return Err(s3_error!(InvalidTag, "two tags have the same key"));

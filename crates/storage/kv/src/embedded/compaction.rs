@@ -15,7 +15,7 @@ use redb::{Database, ReadableDatabase, StorageBackend};
 use std::{io, ops::Bound, sync::Arc};
 
 /// A file is compacted when it has this many times the bytes of its rows. A new one can have four times as many.
-const MOST_BYTES_PER_LIVE_BYTE: u64 = 5;
+const MAX_BYTES_PER_LIVE_BYTE: u64 = 5;
 
 /// The folder of the store's file and its copy.
 pub(super) trait Folder: Send {
@@ -160,7 +160,7 @@ impl Compactor {
             return false;
         }
         self.next_look = tally.changed + 1;
-        self.folder.length().saturating_sub(self.settings.spare_bytes) > MOST_BYTES_PER_LIVE_BYTE * tally.live
+        self.folder.length().saturating_sub(self.settings.spare_bytes) > MAX_BYTES_PER_LIVE_BYTE * tally.live
     }
 
     fn begin(&self) -> Result<FileCopy, redb::Error> {

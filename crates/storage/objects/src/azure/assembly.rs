@@ -13,7 +13,7 @@ use serde::Deserialize;
 use super::blob::{header, quoted};
 use super::container::{Container, unless_absent};
 use super::error::parse_xml;
-use super::write::{MOST_BLOCKS, Write, block_id};
+use super::write::{MAX_BLOCKS, Write, block_id};
 use crate::{ByteStream, MAX_PART_NUMBER, ObjectError, ObjectMeta, PutResult};
 
 /// The size of a copied block, unless a blob would then have too many.
@@ -57,7 +57,7 @@ impl Piece {
 /// Cuts pieces into blocks. Each piece may end with a short one.
 fn blocks_of(pieces: &[Piece]) -> Vec<Piece> {
     let total: u64 = pieces.iter().map(Piece::len).sum();
-    let size = COPIED_BYTES.max(total.div_ceil(MOST_BLOCKS - u64::from(MAX_PART_NUMBER)));
+    let size = COPIED_BYTES.max(total.div_ceil(MAX_BLOCKS - u64::from(MAX_PART_NUMBER)));
     let mut blocks = Vec::new();
     for piece in pieces {
         for index in 0..piece.len().div_ceil(size) {
@@ -192,7 +192,7 @@ mod tests {
     fn the_largest_upload_has_no_more_blocks_and_no_larger_ones_than_azure_takes() {
         let part = Piece { blob: String::new(), write_tag: String::new(), range: 0..5000 << 20 };
         let blocks = blocks_of(&vec![part; MAX_PART_NUMBER.into()]);
-        assert!(blocks.len() as u64 <= MOST_BLOCKS && blocks.iter().all(|block| block.len() <= 4000 << 20));
+        assert!(blocks.len() as u64 <= MAX_BLOCKS && blocks.iter().all(|block| block.len() <= 4000 << 20));
         assert_eq!(blocks.iter().map(Piece::len).sum::<u64>(), 50_000_000 << 20);
     }
 }

@@ -18,7 +18,7 @@ use crate::s3::check_advance;
 use crate::{MAX_PAGE, ObjectError, ObjectMeta, Page};
 
 /// The most blobs in one response.
-const MOST_RESULTS: usize = 5000;
+const MAX_RESULTS: usize = 5000;
 
 #[derive(Deserialize)]
 #[serde(rename_all = "PascalCase")]
@@ -167,20 +167,20 @@ impl Container {
                 check_advance(prefix, after, next.as_deref())?;
                 return Ok(Page { items, next });
             }
-            request = self.listing(prefix, "metadata", MOST_RESULTS).query("marker", &marker);
+            request = self.listing(prefix, "metadata", MAX_RESULTS).query("marker", &marker);
         }
     }
 
     /// Returns all that has this prefix, with the kinds and details that `include` names.
     pub(super) async fn all_blobs(&self, prefix: &str, include: &str) -> Result<Vec<Blob>, ObjectError> {
-        let (mut request, mut marker) = (self.listing(prefix, include, MOST_RESULTS), String::new());
+        let (mut request, mut marker) = (self.listing(prefix, include, MAX_RESULTS), String::new());
         let mut all = Vec::new();
         loop {
             all.append(&mut self.next_page(prefix, &request, &mut marker).await?);
             if marker.is_empty() {
                 return Ok(all);
             }
-            request = self.listing(prefix, include, MOST_RESULTS).query("marker", &marker);
+            request = self.listing(prefix, include, MAX_RESULTS).query("marker", &marker);
         }
     }
 

@@ -15,7 +15,7 @@ use super::error::malformed;
 use crate::{ByteStream, ObjectError, PartBuffer, PutResult};
 
 /// The most blocks that a blob can have.
-pub(super) const MOST_BLOCKS: u64 = 50_000;
+pub(super) const MAX_BLOCKS: u64 = 50_000;
 /// The size of a block, unless a stream of known length needs larger ones.
 const BLOCK_BYTES: u64 = 8 << 20;
 
@@ -76,7 +76,7 @@ struct Blocks<'a> {
 
 impl Blocks<'_> {
     async fn put(&mut self, block: Bytes) -> Result<(), ObjectError> {
-        if self.ids.len() as u64 == MOST_BLOCKS {
+        if self.ids.len() as u64 == MAX_BLOCKS {
             let rule = "a stream of unknown length can have at most 390 GiB: give its length, or send parts";
             return Err(ObjectError::InvalidRequest { key: self.blob.to_owned(), rule: rule.to_owned() });
         }
@@ -108,7 +108,7 @@ impl Container {
         length: Option<u64>,
     ) -> Result<PutResult, ObjectError> {
         let block_bytes =
-            length.map_or(BLOCK_BYTES, |length| BLOCK_BYTES.max(length.div_ceil(MOST_BLOCKS)).min(length));
+            length.map_or(BLOCK_BYTES, |length| BLOCK_BYTES.max(length.div_ceil(MAX_BLOCKS)).min(length));
         let mut buffer =
             PartBuffer::new(write.blob, usize::try_from(block_bytes.max(1)).unwrap_or(usize::MAX));
         let mut blocks = Blocks {

@@ -6,7 +6,7 @@
 use bytes::Bytes;
 
 /// Content up to this size, in bytes, is stored in the index.
-pub(super) const MOST_BYTES: usize = 4 << 10;
+pub(super) const MAX_BYTES: usize = 4 << 10;
 
 pub(super) fn stored(content: &[u8]) -> Vec<u8> {
     [content, &crc32c::crc32c(content).to_le_bytes()].concat()
@@ -24,7 +24,7 @@ mod tests {
 
     #[test]
     fn content_reads_back_and_every_flipped_bit_is_found() {
-        for content in [&b""[..], b"x", &[7; MOST_BYTES]] {
+        for content in [&b""[..], b"x", &[7; MAX_BYTES]] {
             let mut form = stored(content);
             assert_eq!(read(&form).unwrap(), content);
             for bit in 0..8 * form.len() {

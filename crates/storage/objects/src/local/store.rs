@@ -50,7 +50,7 @@ impl LocalStore {
     /// # Errors
     /// [`OpenError`] if the disk fails, or another process has the store open.
     pub fn open(root: &Path, clock: Arc<dyn Clock>) -> Result<Arc<Self>, OpenError> {
-        Self::open_in(Arc::new(DiskFiles::open(root)?), clock, small::MOST_BYTES)
+        Self::open_in(Arc::new(DiskFiles::open(root)?), clock, small::MAX_BYTES)
     }
 
     /// Like [`Self::open`], but gives small objects files too. They take longer to write, and deleting one leaves none of its
@@ -67,7 +67,7 @@ impl LocalStore {
     /// # Errors
     /// [`OpenError`] if no thread can be started.
     pub fn in_memory(clock: Arc<dyn Clock>) -> Result<Arc<Self>, OpenError> {
-        Self::open_in(Arc::new(InMemory::default()), clock, small::MOST_BYTES)
+        Self::open_in(Arc::new(InMemory::default()), clock, small::MAX_BYTES)
     }
 
     /// Opens the store on `files`. The content of objects of at most `small` bytes is stored in the index.

@@ -25,13 +25,13 @@ use crate::{
 };
 
 /// Maximum size of one PUT in S3.
-const MOST_IN_ONE_PUT: u64 = 5 << 30;
+const MAX_IN_ONE_PUT: u64 = 5 << 30;
 
 /// Content up to this size is buffered, so that a failed request can be retried. It is the part size of most S3 clients.
 const BUFFERED: u64 = 8 << 20;
 
 /// Maximum number of times an upload is aborted to remove all its parts.
-const MOST_ABORTS: usize = 3;
+const MAX_ABORTS: usize = 3;
 
 impl S3Bucket {
     /// Writes content of known length in one request. No object is created unless all of it arrives.
@@ -90,7 +90,7 @@ impl Transfers for S3Bucket {
     async fn write(&self, key: &str, source: Source, options: PutOptions) -> Result<PutResult, ObjectError> {
         check_key(key)?;
         match source.length() {
-            Some(length) if (BUFFERED + 1..=MOST_IN_ONE_PUT).contains(&length) => {
+            Some(length) if (BUFFERED + 1..=MAX_IN_ONE_PUT).contains(&length) => {
                 self.put_streamed(key, source, length, options).await
             }
             _ => gather::write(self, key, source, options).await,
@@ -212,7 +212,7 @@ impl Transfers for S3Bucket {
     /// Parts in flight may be stored after their upload was aborted. They would cost money and could not be
     /// found.
     async fn abort_upload(&self, key: &str, upload: &str) -> Result<(), ObjectError> {
-        for _ in 0..MOST_ABORTS {
+        for _ in 0..MAX_ABORTS {
             let request = self.client().await.abort_multipart_upload().bucket(&self.bucket).key(key);
             match request.upload_id(upload).send().await.map_err(|error| request_error(key, error)) {
                 Ok(_) => {}

@@ -19,7 +19,7 @@ use super::{build_response, mark_opaque, report_failure};
 use crate::protocol::printable;
 
 /// What S3 takes in one request. A URL without a length would otherwise have no limit on other stores.
-const MOST_BYTES: u64 = 5 << 30;
+const MAX_BYTES: u64 = 5 << 30;
 
 /// What an upload writes.
 pub(super) enum Target<'a> {
@@ -86,8 +86,8 @@ fn check_length(headers: &HeaderMap, granted: Option<u64>) -> S3Result<u64> {
         (Some(length), Some(granted)) if length != granted => {
             Err(refuse!(AccessDenied, "the URL is for {granted} bytes, not {length}"))
         }
-        (Some(length), _) if length > MOST_BYTES => {
-            Err(refuse!(EntityTooLarge, "one request takes at most {MOST_BYTES} bytes: upload in parts"))
+        (Some(length), _) if length > MAX_BYTES => {
+            Err(refuse!(EntityTooLarge, "one request takes at most {MAX_BYTES} bytes: upload in parts"))
         }
         (Some(length), _) => Ok(length),
     }

@@ -7,7 +7,7 @@ use crate::stored_block::BlockSealer;
 use crate::{Compression, DataBlock, checksum, decode_block};
 
 /// Upper bound on decompressed size. Snappy's is limited by the payload, and Zstandard's by this constant.
-const MOST_BYTES: usize = 16 << 20;
+const MAX_BYTES: usize = 16 << 20;
 
 /// Checks the bytes as a compression type and a payload, and then the payload as contents to compress.
 pub fn any_stored_block(bytes: &[u8]) {
@@ -15,7 +15,7 @@ pub fn any_stored_block(bytes: &[u8]) {
     let checksum = checksum::masked(payload, compression_type).to_le_bytes();
     let stored = [payload, &[compression_type], &checksum].concat();
     if let Ok(contents) = decode_block(&stored.into(), 0) {
-        assert!(contents.len() <= MOST_BYTES.max(22 * payload.len()), "a block of {} bytes", contents.len());
+        assert!(contents.len() <= MAX_BYTES.max(22 * payload.len()), "a block of {} bytes", contents.len());
         read_block(contents);
     }
     for compression in [Compression::None, Compression::Snappy, Compression::Zstd { level: 1 }] {

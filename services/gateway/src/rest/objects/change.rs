@@ -20,7 +20,7 @@ use crate::rest::query::Query;
 use crate::rest::route::Segments;
 
 /// Maximum number of paths that one request may delete.
-const MOST_PATHS: usize = 1000;
+const MAX_PATHS: usize = 1000;
 
 /// Delete an object.
 ///
@@ -82,9 +82,9 @@ pub(crate) async fn delete_many(
     JsonBody(asked): JsonBody<PathList>,
 ) -> Result<Json<ObjectErrorList>, ApiError> {
     let (repository, branch) = branch_on(segments)?;
-    if asked.paths.len() > MOST_PATHS {
+    if asked.paths.len() > MAX_PATHS {
         let count = asked.paths.len();
-        return Err(ApiError::bad_request(format!("too many paths ({count}): the limit is {MOST_PATHS}")));
+        return Err(ApiError::bad_request(format!("too many paths ({count}): the limit is {MAX_PATHS}")));
     }
     let (mut paths, mut errors) = (Vec::new(), Vec::new());
     // The empty path holds nothing, so it counts as deleted. Hadoop's clients send it for the root of a

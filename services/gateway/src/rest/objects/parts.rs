@@ -28,7 +28,7 @@ use crate::rest::route::Segments;
 use crate::rest::view::{ObjectStats, Shown};
 
 /// Maximum number of parts in an upload.
-const MOST_PARTS: u32 = 10_000;
+const MAX_PARTS: u32 = 10_000;
 
 /// Number of URLs requested at once.
 const URLS_AT_ONCE: usize = 1000;
@@ -65,8 +65,8 @@ pub(crate) async fn create(
         ));
     }
     let parts = query.text("parts")?.unwrap_or("0");
-    let parts: u32 = parts.parse().ok().filter(|parts| *parts <= MOST_PARTS).ok_or_else(|| {
-        let rule = format!("it must be a number from 0 to {MOST_PARTS}");
+    let parts: u32 = parts.parse().ok().filter(|parts| *parts <= MAX_PARTS).ok_or_else(|| {
+        let rule = format!("it must be a number from 0 to {MAX_PARTS}");
         ApiError::bad_request(format!("query parameter 'parts' is '{parts}'; {rule}"))
     })?;
     let request = CreateMultipartUpload {
@@ -162,9 +162,9 @@ pub(crate) async fn presign(
 
 /// Parses a part number from a path segment.
 pub(super) fn part_number(segment: &str) -> Result<u16, ApiError> {
-    let number = segment.parse().ok().filter(|number| (1..=MOST_PARTS).contains(&u32::from(*number)));
+    let number = segment.parse().ok().filter(|number| (1..=MAX_PARTS).contains(&u32::from(*number)));
     number.ok_or_else(|| {
-        ApiError::bad_request(format!("invalid part number '{segment}': it must be 1 to {MOST_PARTS}"))
+        ApiError::bad_request(format!("invalid part number '{segment}': it must be 1 to {MAX_PARTS}"))
     })
 }
 
@@ -250,6 +250,6 @@ mod tests {
         let operation = <__path_create as utoipa::Path>::operation();
         let described = serde_json::to_value(operation.parameters).unwrap();
         let parts = described.as_array().unwrap().iter().find(|one| one["name"] == "parts").unwrap();
-        assert_eq!(parts["schema"]["maximum"], MOST_PARTS);
+        assert_eq!(parts["schema"]["maximum"], MAX_PARTS);
     }
 }

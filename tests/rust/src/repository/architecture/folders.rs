@@ -7,7 +7,7 @@ use braid_test_inputs::{file, text};
 
 use super::uses::{is_within, uses};
 
-const MOST_TOP_LEVEL_MODULES: usize = 15;
+const MAX_TOP_LEVEL_MODULES: usize = 15;
 
 struct Layout {
     /// In the order of their table.
@@ -71,7 +71,7 @@ impl Layout {
             assert!(is_listed, "ARCHITECTURE.md has no folder for '{module}'");
         }
         let top_level = self.sources.keys().filter(|module| !module.contains('/') && *module != "lib");
-        assert!(top_level.count() <= MOST_TOP_LEVEL_MODULES);
+        assert!(top_level.count() <= MAX_TOP_LEVEL_MODULES);
         let after_the_core = self.folders.iter().skip_while(|folder| !is_within(folder, "features"));
         let others: Vec<_> = after_the_core.filter(|folder| !is_within(folder, "features")).collect();
         assert_eq!(others, users_of_features, "the core must come before all features");

@@ -29,7 +29,7 @@ const LEAST_BYTES: usize = 256 << 10;
 /// The unit in which sizes are counted, in bytes.
 const UNIT: usize = 4 << 10;
 /// Maximum number of files published before they are durable: their names share one row.
-const MOST_PENDING: usize = 4096;
+const MAX_PENDING: usize = 4096;
 
 type Stores = HashMap<(RepositoryId, u64), Arc<UploadStore>>;
 
@@ -68,7 +68,7 @@ impl Uploads {
             store.finish().await?;
             if let Some(namespace) = &store.namespace {
                 let written = store.written();
-                if written.len() > MOST_PENDING {
+                if written.len() > MAX_PENDING {
                     context.parts.storage.make_durable(namespace, &written).await?;
                     store.durable.store(written.len(), Ordering::Relaxed);
                 }

@@ -207,7 +207,7 @@ impl Touches<'_> {
 // path.
 
 /// Number of packed changes in a directory above which a walk finds the first commits faster.
-const MOST_CHANGES: u64 = 2_000_000;
+const MAX_CHANGES: u64 = 2_000_000;
 
 /// The classification of a commit by packs.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -299,7 +299,7 @@ async fn find_packed_candidates(
         }
     }
     let Some(packs) = open_packs(context, reads, repository, &spans).await? else { return Ok(None) };
-    if has_all_trees && spans.iter().map(|span| packs.least_changes(span)).sum::<u64>() > MOST_CHANGES {
+    if has_all_trees && spans.iter().map(|span| packs.least_changes(span)).sum::<u64>() > MAX_CHANGES {
         return Ok(None);
     }
     let graph = packs.graph();

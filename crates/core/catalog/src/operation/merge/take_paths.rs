@@ -18,7 +18,7 @@ use crate::model::path_set::PathSet;
 use crate::record::RepositoryRecord;
 
 /// If more ranges than this differ for each interval of paths, only those at the edges are read.
-const MOST_READ: usize = 16;
+const MAX_READ: usize = 16;
 
 type Records = BoxStream<'static, Result<Record, TreeError>>;
 
@@ -46,7 +46,7 @@ pub(crate) async fn take_paths(
     }
     let [old, new] = unshared_ranges(&**ranges, onto, from).await?.map(|unshared| within(&unshared, paths));
     let format = context.tree_format(repository)?;
-    if addresses == Addresses::Taken && old.len() + new.len() > MOST_READ * paths.intervals().len() {
+    if addresses == Addresses::Taken && old.len() + new.len() > MAX_READ * paths.intervals().len() {
         let parts: Vec<_> = paths.intervals().iter().map(|bounds| (bounds.clone(), from)).collect();
         return Ok(splice(ranges, context.pool(), &format, onto, &parts).await?.tree);
     }

@@ -25,7 +25,7 @@ const READ_AT_ONCE: usize = 16;
 /// Number of entries that a touched range keeps for the work of writing one. Most of its blocks are copied.
 const KEPT_AS_ONE: u64 = 4;
 /// The most work that is expected of one staged row. Smaller commits are not searched for scattered changes.
-const MOST_WORK_OF_ROW: u64 = 400;
+const MAX_WORK_OF_ROW: u64 = 400;
 
 /// A lane of a staged layer, with the number of rows in its change log.
 #[derive(Debug, Clone, Copy)]
@@ -48,7 +48,7 @@ pub(super) async fn fold_cuts(
     let rows: u64 = lanes.iter().map(|lane| lane.rows).sum();
     let mut work: Vec<(Bytes, u64)> = view.copied_ranges().try_collect().await?;
     // Finding the touched ranges takes a scan of the changes, which is saved where it cannot add a part.
-    if (branch.has_deltas() || rows.saturating_mul(MOST_WORK_OF_ROW) >= least)
+    if (branch.has_deltas() || rows.saturating_mul(MAX_WORK_OF_ROW) >= least)
         && (rows + total(&work)) / least < parts as u64
         && open_tree(&*view.ranges, view.stack.base).await?.count() / KEPT_AS_ONE >= least
     {

@@ -13,7 +13,7 @@ use braid_types::{BranchName, Code, Error, Reason, Result, limits};
 use bytes::Bytes;
 
 use super::change::{BranchSnapshot, Decision, StructuralChange};
-use crate::context::fold_queue::{MOST_MOVES, Urgency};
+use crate::context::fold_queue::{MAX_MOVES, Urgency};
 use crate::context::known_stagers::NewStagers;
 use crate::model::branch_address::BranchAddress;
 use crate::model::request_context::RequestContext;
@@ -118,7 +118,7 @@ impl<'a> Draft<'a> {
     /// Returns the layer that does the work of the newest one and of `layers`. Layers of earlier transactions never change.
     fn shared_layer(&self, layers: &[Layer]) -> Option<Layer> {
         let branch = &self.scene.branch;
-        let may_share = self.pushed > 0 && branch.moves() < MOST_MOVES;
+        let may_share = self.pushed > 0 && branch.moves() < MAX_MOVES;
         match (branch.sealed.last(), layers) {
             (Some(newest), [layer]) if may_share => newest.layer.followed_by(layer),
             _ => None,

@@ -9,7 +9,7 @@ use braid_service::{Caller, Service};
 use braid_types::{Code, CommitId, Error, RepositoryName, Result};
 use braid_wire::{CheckResult, CheckRun, ListPullRequestChecks, PullRequestCheck, PullRequestChecks};
 
-use super::{authorize_branches, sight_of_pull};
+use super::{authorize_branches, visibility_of_pull};
 use crate::checks::changed_files::open_proposed_files;
 use crate::checks::handlers::visible_run;
 use crate::checks::settings::get_checks;
@@ -81,8 +81,8 @@ async fn evaluate_required_checks(
         is_planned: false,
         is_promotion: false,
     };
-    let sight = sight_of_pull(caller, name, pull);
-    let sees_all = sight.is_all() || files.are_shown_by(&sight, None).await?;
+    let visibility = visibility_of_pull(caller, name, pull);
+    let sees_all = visibility.is_all() || files.are_shown_by(&visibility, None).await?;
     let mut states = Vec::new();
     for check in required {
         states.push(if !sees_all && has_hidden_paths(caller, name, pull, check) {

@@ -8,7 +8,7 @@ use braid_service::{Caller, Reply, Service, call};
 use braid_types::{Code, CommitId, Error, PullId, Reason, RepositoryName, Time};
 use braid_wire as wire;
 
-use super::sight_of_pull;
+use super::visibility_of_pull;
 use crate::checks::settings::get_checks;
 use crate::checks::{Proposal, get_shared_checks};
 use crate::pulls::get_pull;
@@ -128,15 +128,15 @@ async fn build_approval(
     if named.is_some_and(|named| named != head) {
         return Ok(approval);
     }
-    let sight = sight_of_pull(caller, repository, &pull);
-    approval.saw_all = files.are_shown_by(&sight, None).await?;
+    let visibility = visibility_of_pull(caller, repository, &pull);
+    approval.saw_all = files.are_shown_by(&visibility, None).await?;
     if !approval.saw_all {
         let checks = get_shared_checks(service)
             .required(&get_checks(&service.catalog, repository).await?.required.document)?;
         for check in checks.iter().filter(|check| check.guards(pull.destination.as_str())) {
             if let Rule::Approvals { approvers: Approvers { paths: Some(paths), .. }, .. } = &check.rule
                 && files.include(paths).await?
-                && files.are_shown_by(&sight, Some(paths)).await?
+                && files.are_shown_by(&visibility, Some(paths)).await?
             {
                 approval.saw_checks.push(check.name.clone());
             }
