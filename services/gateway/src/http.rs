@@ -254,9 +254,9 @@ where
                     return (front.render_error)(error);
                 }
                 // A sign-in that another site asks for would give the browser that site's session.
-                if matches!(access, Access::Open) && crate::session::is_forged(&request) {
+                if matches!(access, Access::Open) && session::is_forged(&request) {
                     let message = "the request was sent by a page of another site";
-                    return (front.render_error)(braid_types::Error::new(
+                    return (front.render_error)(Error::new(
                         braid_types::Code::PermissionDenied,
                         "origin",
                         message,

@@ -86,11 +86,11 @@ impl Verification<'_> {
     async fn compare_refs(&self) -> Result<(BTreeMap<BranchName, CommitId>, bool)> {
         let (name, names) = (self.name(), Names { hidden: true, ..Names::from("") });
         let branches =
-            all_pages(|page| Box::pin(async move { list_branches(&self.catalog, name, names, &page).await }));
+            all_pages(|page| Box::pin(async move { list_branches(self.catalog, name, names, &page).await }));
         let branches: BTreeMap<_, _> =
             branches.await?.into_iter().map(|branch| (branch.name, branch.head)).collect();
         let tags =
-            all_pages(|page| Box::pin(async move { list_tags(&self.catalog, name, names, &page).await }));
+            all_pages(|page| Box::pin(async move { list_tags(self.catalog, name, names, &page).await }));
         let tags: BTreeMap<_, _> = tags.await?.into_iter().map(|tag| (tag.name, tag.commit)).collect();
         let is_same = branches == self.contents.outline.branches && tags == self.contents.outline.tags;
         Ok((branches, is_same))
@@ -104,7 +104,7 @@ impl Verification<'_> {
             let list =
                 ListRequest { prefix: PathPrefix::new("")?, delimiter: String::new(), after, arrival: None };
             let page = list_objects(
-                &self.catalog,
+                self.catalog,
                 &SystemScope,
                 &PathFilter::ALL,
                 self.name(),

@@ -83,12 +83,9 @@ impl Keys {
     pub async fn create_user(&self, name: &str, grants: &[Grant]) -> Result<User, AuthError> {
         check_new_user(name)?;
         if grants.len() > MAX_LINKS {
-            return Err(Error::new(
-                Code::LimitExceeded,
-                name,
-                format!("a user can have {MAX_LINKS} grants"),
-            )
-            .into());
+            return Err(
+                Error::new(Code::LimitExceeded, name, format!("a user can have {MAX_LINKS} grants")).into()
+            );
         }
         let user = self.new_user(StoredRights {
             policies: Vec::new(),

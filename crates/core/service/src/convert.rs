@@ -110,10 +110,7 @@ pub fn usage(usage: Usage) -> wire::Usage {
     wire::Usage { objects: usage.entries, bytes: usage.data_bytes }
 }
 
-pub(crate) fn diff_entry(
-    side: Side,
-    object: impl Fn(braid_catalog::Object) -> wire::Object,
-) -> wire::DiffEntry {
+pub(crate) fn diff_entry(side: Side, object: impl Fn(Object) -> wire::Object) -> wire::DiffEntry {
     wire::DiffEntry {
         path: side.path,
         kind: diff_kind(side.kind),
@@ -283,16 +280,21 @@ impl ListOptions {
         StoredItems { stored, readable, erased, omits_generations: self.omits_generations }
     }
 
-    pub(crate) fn diff_item(self, changed: Changed, visibility: &PathVisibility, erased: &ErasedData) -> wire::DiffItem {
+    pub(crate) fn diff_item(
+        self,
+        changed: Changed,
+        visibility: &PathVisibility,
+        erased: &ErasedData,
+    ) -> wire::DiffItem {
         match changed {
-            Changed::Path(side) => {
-                wire::DiffItem::Entry(diff_entry(side, |object| visibility.shown(self.object(object, erased))))
-            }
+            Changed::Path(side) => wire::DiffItem::Entry(diff_entry(side, |object| {
+                visibility.shown(self.object(object, erased))
+            })),
             Changed::CommonPrefix(changes) => wire::DiffItem::CommonPrefix(changes),
         }
     }
 
-    fn object(self, object: braid_catalog::Object, erased: &ErasedData) -> wire::Object {
+    fn object(self, object: Object, erased: &ErasedData) -> wire::Object {
         match self.omits_generations {
             true => object_without_generation(object, erased),
             false => self::object(object, erased),

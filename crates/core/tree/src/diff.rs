@@ -10,7 +10,7 @@ use crate::record::same_content;
 use crate::run::{Bounds, Recorder, Run, skip_equal, skip_equal_records};
 use crate::scan::{Look, LookAtChanges, Scan};
 use crate::value::data;
-use crate::{DifferenceKind, EntryView, Pool, RangeStore, Record, TreeError, TreeId, key_after, prefix_end};
+use crate::{EntryView, Pool, RangeStore, Record, TreeError, TreeId, key_after, prefix_end};
 
 /// The kind of a difference, seen from left to right.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]

@@ -26,8 +26,7 @@ use crate::opener::Opener;
 use crate::run::{Bounds, Opened, Recorder, Run};
 use crate::three_way::{BASE, DEST, Outcome, SOURCE, Sides, in_order, keeps_dest, takes_source, three_way};
 use crate::{
-    Change, Conflict, Folded, Metarange, Pool, RangeStore, Record, Summary, TreeError, TreeFormat, TreeId,
-    open_tree,
+    Change, Folded, Metarange, Pool, RangeStore, Record, Summary, TreeError, TreeFormat, TreeId, open_tree,
 };
 
 /// A merge stops at this number of conflicts, which bounds its memory.

@@ -7,7 +7,7 @@ use braid_catalog::{
     get_commit_at, get_repository, load_created_commit,
 };
 use braid_service::extend::{
-    Permissions, PathVisibility, TakenHead, convert, warn_of_merge, warn_of_uncommitted, warn_of_unwritable,
+    PathVisibility, Permissions, TakenHead, convert, warn_of_merge, warn_of_uncommitted, warn_of_unwritable,
 };
 use braid_service::{Caller, Reply, Service};
 use braid_types::{Code, CommitId, Error, RepositoryName, Result};
@@ -155,7 +155,8 @@ pub(crate) async fn compare_refs(
     caller: &Caller,
     wire::CompareRefs { repository, source, destination, two_dot, .. }: wire::CompareRefs,
 ) -> Result<wire::Comparison, Error> {
-    let visibility = PathVisibility::new(&caller.principal.rights, &repository, &[source.base(), destination.base()], "");
+    let visibility =
+        PathVisibility::new(&caller.principal.rights, &repository, &[source.base(), destination.base()], "");
     let onto = get_commit_at(&service.catalog, caller, &repository, &destination).await?.0;
     let head = get_commit_at(&service.catalog, caller, &repository, &source).await?.0;
     let has_hidden_changes = !visibility.is_all() && {

@@ -48,7 +48,7 @@ pub(crate) async fn measure_tables(
     };
     let list = ListRequest { prefix, delimiter: String::new(), after: String::new(), arrival: None };
     let mut cursor =
-        open_object_cursor(&service.catalog, caller, &visible, repository, reference, &list).await?;
+        open_object_cursor(&service.catalog, caller, visible, repository, reference, &list).await?;
     let mut tables = Vec::new();
     loop {
         let items = cursor.next_items(PAGE).await?;
@@ -73,7 +73,7 @@ pub(crate) async fn get_usage(
     service: &Service,
     caller: &Caller,
     request: wire::GetUsage,
-) -> Result<wire::Usage, Error> {
+) -> Result<Usage, Error> {
     let visibility = caller.visibility(&request.repository, &request.reference, &request.prefix);
     let tables = measure_tables(
         service,

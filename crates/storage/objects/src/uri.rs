@@ -288,7 +288,7 @@ fn check_place(container: &str, prefix: &str) -> Result<(), &'static str> {
 
 #[cfg(test)]
 mod tests {
-    use super::{StorageUri, join_address, respell, split_address, split_source};
+    use super::{join_address, respell, split_address, split_source};
     use crate::StorageUri;
 
     fn parse(text: &str) -> StorageUri {

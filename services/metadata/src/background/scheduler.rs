@@ -54,21 +54,21 @@ const TASKS: [Task; 9] = [
         interval: |settings| settings.clean_up_interval,
         kind: Kind::Shared,
         steps: &[
-            ("schedule", |service| follow_schedule(&service).map(|()| Ok(None)).boxed()),
-            ("collections", |service| done(resume_collections(&service))),
+            ("schedule", |service| follow_schedule(service).map(|()| Ok(None)).boxed()),
+            ("collections", |service| done(resume_collections(service))),
             ("clean_up", |service| clean_up(service).boxed()),
             ("key_uses", |service| done(service.keys.save_last_uses().err_into())),
-            ("old_tokens", |service| done(expire_tokens(&service))),
+            ("old_tokens", |service| done(expire_tokens(service))),
             ("old_audit_records", |service| done(service.expire_audit())),
-            ("old_uploads", |service| done(end_old_multiparts(&service))),
+            ("old_uploads", |service| done(end_old_multiparts(service))),
         ],
     },
     Task {
         interval: |settings| settings.clean_up_interval,
         kind: Kind::Upkeep,
         steps: &[
-            ("erasures", |service| adopt_erasures_on_standby(&service).map_ok(|()| None).boxed()),
-            ("audit", |service| seal_audit_log(&service).boxed()),
+            ("erasures", |service| adopt_erasures_on_standby(service).map_ok(|()| None).boxed()),
+            ("audit", |service| seal_audit_log(service).boxed()),
         ],
     },
     Task {
@@ -90,8 +90,8 @@ const TASKS: [Task; 9] = [
         interval: |settings| settings.import_interval,
         kind: Kind::Resuming,
         steps: &[
-            ("imports", |service| done(resume_imports(&service))),
-            ("backups", |service| resume_backup(&service).map_ok(|()| None).boxed()),
+            ("imports", |service| done(resume_imports(service))),
+            ("backups", |service| resume_backup(service).map_ok(|()| None).boxed()),
         ],
     },
     Task {
@@ -102,14 +102,14 @@ const TASKS: [Task; 9] = [
     Task {
         interval: |settings| settings.import_interval,
         kind: Kind::Resuming,
-        steps: &[("erasures", |service| done(resume_erasures(&service)))],
+        steps: &[("erasures", |service| done(resume_erasures(service)))],
     },
     Task {
         interval: |settings| settings.webhook_interval,
         kind: Kind::Resuming,
         steps: &[
-            ("webhooks", |service| done(resume_webhooks(&service))),
-            ("hooks", |service| done(resume_hooks(&service))),
+            ("webhooks", |service| done(resume_webhooks(service))),
+            ("hooks", |service| done(resume_hooks(service))),
         ],
     },
 ];

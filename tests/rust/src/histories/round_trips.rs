@@ -85,10 +85,10 @@ async fn tags_and_pulls(world: &World, catalog: &Catalog, side: &str) -> [(&'sta
     let close =
         async { drop(update_pull(catalog, lake, pull.unwrap(), &close, &by("close")).await.unwrap()) };
     let create = async {
-        drop(create_tag(catalog, &SystemScope, lake, &tag, &reference(TRUNK), &by("tag")).await.unwrap())
+        drop(create_tag(catalog, &SystemScope, lake, &tag, &reference(TRUNK), &by("tag")).await.unwrap());
     };
     let delete = async {
-        assert!(delete_tag(catalog, &SystemScope, lake, &tag, &by("untag")).await.unwrap().is_some())
+        assert!(delete_tag(catalog, &SystemScope, lake, &tag, &by("untag")).await.unwrap().is_some());
     };
     [
         ("open a pull request", opened),
@@ -248,7 +248,7 @@ async fn cold_walks(behind: usize) -> [u128; 3] {
     };
     let ancestor = reference(&format!("{TRUNK}~{behind}"));
     let resolve = async {
-        drop(resolve_ref(&resolving.catalog, &SystemScope, &at.repository, &ancestor).await.unwrap())
+        drop(resolve_ref(&resolving.catalog, &SystemScope, &at.repository, &ancestor).await.unwrap());
     };
     let (log, resolve) = (count(&world, Box::pin(log)).await, count(&world, resolve).await);
     let counted = [count(&world, Box::pin(merge_and_answer(&merging.catalog, "side"))).await, log, resolve];

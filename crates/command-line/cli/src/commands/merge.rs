@@ -67,7 +67,7 @@ pub struct Merge {
     allow_empty: bool,
 }
 
-fn path(text: &str) -> Result<ObjectPath, braid_types::Error> {
+fn path(text: &str) -> Result<ObjectPath, Error> {
     ObjectPath::new(text)
 }
 

@@ -107,7 +107,7 @@ async fn a_short_walk_reads_only_its_commits() {
     let lake = lake().await;
     lake.add_empty_commits("main", 30, "m").await;
     let ancestor = async |cold: &Lake| {
-        drop(resolve_ref(&cold.catalog, &SystemScope, &repo(), &expr("main~6")).await.unwrap())
+        drop(resolve_ref(&cold.catalog, &SystemScope, &repo(), &expr("main~6")).await.unwrap());
     };
     // The repository, the branch and six commits.
     assert_eq!(lake.cold_reads(ancestor).await, [8, 0, 0]);

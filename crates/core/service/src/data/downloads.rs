@@ -103,7 +103,8 @@ pub(crate) async fn stream_download_urls(
         arrival: None,
     };
     let listed =
-        stream_listing(service, caller, &asked.repository, &asked.reference, &list, visibility.visible).await?;
+        stream_listing(service, caller, &asked.repository, &asked.reference, &list, visibility.visible)
+            .await?;
     let made = listed.try_filter_map(async |listing| Ok(object(listing))).map_ok(move |object| {
         let downloads = Arc::clone(&downloads);
         async move { downloads.listed(object).await }

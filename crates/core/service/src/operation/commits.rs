@@ -18,7 +18,7 @@ use crate::convert::{self, ListOptions, encode_diff};
 use crate::operation::left_out::{TakenHead, warn_of_uncommitted};
 use crate::operation::merge_warnings::load_merge_commit;
 use crate::operation::unwritable::{explain_unwritable, warn_of_unwritable};
-use crate::permissions::{Permissions, PathVisibility};
+use crate::permissions::{PathVisibility, Permissions};
 use crate::service::Service;
 use crate::service::caller::Caller;
 use crate::storage::namespaces::Namespaces;
@@ -138,7 +138,12 @@ pub(crate) async fn diff(
     )
     .await?;
     caller.warnings.add_all(&differences.warnings);
-    Ok(encode_diff(differences, &visibility.readable, Arc::clone(&service.namespaces), caller.omits_generations))
+    Ok(encode_diff(
+        differences,
+        &visibility.readable,
+        Arc::clone(&service.namespaces),
+        caller.omits_generations,
+    ))
 }
 
 /// Lists a page of the differences between two refs.
@@ -187,12 +192,22 @@ pub(crate) async fn diff_branch(
     request: wire::DiffBranch,
 ) -> Result<impl Stream<Item = Result<wire::EncodedDiffItem, Error>> + Send + use<>, Error> {
     let (repository, branch) = (&request.repository, &request.branch);
-    let visibility = PathVisibility::new(&caller.principal.rights, repository, &[branch.as_str()], request.prefix.as_str());
+    let visibility = PathVisibility::new(
+        &caller.principal.rights,
+        repository,
+        &[branch.as_str()],
+        request.prefix.as_str(),
+    );
     let query = convert::diff_query(request.prefix, request.delimiter, request.after);
     let differences =
         braid_catalog::diff_branch(&service.catalog, caller, &visibility.visible, repository, branch, &query)
             .await?;
-    Ok(encode_diff(differences, &visibility.readable, Arc::clone(&service.namespaces), caller.omits_generations))
+    Ok(encode_diff(
+        differences,
+        &visibility.readable,
+        Arc::clone(&service.namespaces),
+        caller.omits_generations,
+    ))
 }
 
 /// Merges a ref into a branch.
@@ -370,7 +385,8 @@ async fn read_diff_page(
     let (catalog, repository, diff, visibility) = (&service.catalog, &repository, &diff, &visibility);
     let read = |request| async move {
         let (page, warnings) =
-            braid_catalog::list_diff(catalog, caller, &visibility.visible, repository, diff, &request).await?;
+            braid_catalog::list_diff(catalog, caller, &visibility.visible, repository, diff, &request)
+                .await?;
         caller.warnings.add_all(&warnings);
         let erased = service.namespaces.erased();
         convert::page(page, |changed| Ok(options.diff_item(changed, visibility, &erased)))
@@ -416,7 +432,13 @@ fn heads_of_page(request: &wire::ListDiff) -> Vec<TakenHead> {
 }
 
 fn visibility_of_diff(caller: &Caller, request: &wire::ListDiff) -> PathVisibility {
-    visibility_of_refs(caller, &request.repository, [&request.left, &request.right], request.mode, &request.prefix)
+    visibility_of_refs(
+        caller,
+        &request.repository,
+        [&request.left, &request.right],
+        request.mode,
+        &request.prefix,
+    )
 }
 
 /// A visibility is valid only below its prefix. A three-dot diff warns of what its merge would do anywhere, so it needs that of all paths.

@@ -153,7 +153,8 @@ pub async fn warn_of_uncommitted<T>(
 pub async fn describe_left_out(service: &Service, caller: &Caller, heads: Vec<TakenHead>) -> Vec<String> {
     let lookups = heads.into_iter().map(|head| async move {
         let TakenHead { repository, branch, prefix, .. } = &head;
-        let visibility = PathVisibility::new(&caller.principal.rights, repository, &[branch.as_str()], prefix.as_str());
+        let visibility =
+            PathVisibility::new(&caller.principal.rights, repository, &[branch.as_str()], prefix.as_str());
         let visible = visibility.visible;
         head.warning(
             &list_first_changes(

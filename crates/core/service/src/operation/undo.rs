@@ -120,7 +120,8 @@ pub(super) async fn warn_of_erased_needs(
 ) {
     match find_erased_needs(&service.catalog, repository, branch).await {
         Ok(needs) => {
-            let visibility = PathVisibility::new(&caller.principal.rights, repository, &[branch.as_str()], "");
+            let visibility =
+                PathVisibility::new(&caller.principal.rights, repository, &[branch.as_str()], "");
             let Some(need) = needs.first() else { return };
             caller.warnings.add(&format!(
                     "on branch '{branch}', {}, so it cannot be read or merged: `braid fsck {repository}` lists all such tables",

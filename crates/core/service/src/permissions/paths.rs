@@ -181,8 +181,11 @@ impl VisibleEvents {
         if is_general || is_restore || self.rights.is_full() {
             return Some(event);
         }
-        let visibility =
-            self.visibility(if event.kind == CommitAttributesChanged { EVERY_REF } else { &event.reference })?;
+        let visibility = self.visibility(if event.kind == CommitAttributesChanged {
+            EVERY_REF
+        } else {
+            &event.reference
+        })?;
         let (visible, path, source) = (&visibility.visible, &event.path, &event.source);
         let covered = |directory| visible.coverage(directory);
         match event.kind {
@@ -213,7 +216,10 @@ impl VisibleEvents {
         let (_, visibility) = self.last.get_or_insert_with(|| {
             let is_watched =
                 rights.allows(&Action::WatchEvents.on(Resource::Ref(repository.as_str(), reference)));
-            (reference.to_owned(), is_watched.then(|| PathVisibility::new(rights, repository, &[reference], "")))
+            (
+                reference.to_owned(),
+                is_watched.then(|| PathVisibility::new(rights, repository, &[reference], "")),
+            )
         });
         visibility.as_ref()
     }

@@ -268,7 +268,7 @@ impl<'a> Overlap<'a> {
         side.read(&own, &mut |manifest, listed| {
             for found in manifest.numbered(listed) {
                 let (file, numbers) = found?;
-                let reach = self::reach(&file, numbers);
+                let reach = reach(&file, numbers);
                 let scope = Scope::of_deletes(side.table, manifest, listed, &file);
                 self.changed_deletes
                     .entry(scope)

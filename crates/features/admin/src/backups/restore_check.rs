@@ -93,7 +93,7 @@ async fn check_restored_data(
                 lost(fault.address, fault.what);
             } else if let Some((kind, _)) = kind_of(&entry) {
                 for uri in
-                    table_files.search(get_table_files(&service), namespace, kind, &entry.address).await?
+                    table_files.search(get_table_files(service), namespace, kind, &entry.address).await?
                 {
                     lost(uri, lost_from(&path));
                 }

@@ -167,10 +167,10 @@ pub(crate) async fn read_import(
     let record = crate::import::get_import(&service.catalog, repository, id).await?;
     match record.state {
         ImportState::Finished { commit: Some(commit), .. } => {
-            drop(load_new_commit(service, caller, repository, commit).await)
+            drop(load_new_commit(service, caller, repository, commit).await);
         }
         ImportState::Finished { tree, .. } => {
-            note_hook_files_in(&service.catalog, caller, repository, tree).await
+            note_hook_files_in(&service.catalog, caller, repository, tree).await;
         }
         _ => {}
     }

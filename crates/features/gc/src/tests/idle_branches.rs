@@ -109,7 +109,7 @@ async fn a_pull_request_that_loses_the_race_with_an_expiry_is_refused() {
         collector.start(DAY).await;
         // Later steps of a collection would also write the repository's row.
         let pause = |_: &crate::idle_branches::IdleBranch, _: &braid_catalog::RequestContext| {
-            collector.lake.world.fuse.set(0)
+            collector.lake.world.fuse.set(0);
         };
         let _ = run_gc(&collector.lake.catalog, &repo(), &*collector, &pause).await;
         collector.lake.world.fuse.off();

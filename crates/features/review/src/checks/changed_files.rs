@@ -27,7 +27,11 @@ impl ChangedFiles {
     }
 
     /// Returns whether every path that changes, or every one among `paths`, may be listed and read.
-    pub(crate) async fn are_shown_by(&self, visibility: &PathVisibility, paths: Option<&Paths>) -> Result<bool> {
+    pub(crate) async fn are_shown_by(
+        &self,
+        visibility: &PathVisibility,
+        paths: Option<&Paths>,
+    ) -> Result<bool> {
         let shown = visibility.visible.clone().and(&visibility.readable);
         let selects = |path: &str| paths.is_none_or(|paths| paths.contains(path));
         for prefix in paths.map_or_else(|| vec![""], Paths::prefixes) {

@@ -11,8 +11,8 @@ use braid_boxed::boxed;
 use braid_catalog::{Page, RequestContext, get_branch, get_repository};
 use braid_policy::{Action, Resource};
 use braid_service::extend::{
-    PathVisibility, TakenHead, authorize, convert, describe_left_out, is_creator, load_new_commit, naming_left_out,
-    size_limited_page, warn_of_merge, warn_of_uncommitted,
+    PathVisibility, TakenHead, authorize, convert, describe_left_out, is_creator, load_new_commit,
+    naming_left_out, size_limited_page, warn_of_merge, warn_of_uncommitted,
 };
 use braid_service::{Caller, Reply, Service, call};
 use braid_types::{Code, CommitId, Error, PullId, Reason, RepositoryName};
@@ -223,8 +223,17 @@ pub(super) async fn open_proposal(
 }
 
 /// Returns what a caller may see of both branches of a pull request.
-pub(super) fn visibility_of_pull(caller: &Caller, repository: &RepositoryName, pull: &PullRecord) -> PathVisibility {
-    PathVisibility::new(&caller.principal.rights, repository, &[pull.source.as_str(), pull.destination.as_str()], "")
+pub(super) fn visibility_of_pull(
+    caller: &Caller,
+    repository: &RepositoryName,
+    pull: &PullRecord,
+) -> PathVisibility {
+    PathVisibility::new(
+        &caller.principal.rights,
+        repository,
+        &[pull.source.as_str(), pull.destination.as_str()],
+        "",
+    )
 }
 
 /// Refuses a caller who may not do this on both branches of a pull request.

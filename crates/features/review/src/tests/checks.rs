@@ -189,7 +189,7 @@ async fn a_commit_does_not_land_after_it_was_forbidden_during_its_checks() {
             let main = Protection::new(vec!["main".into()]).unwrap();
             match code {
                 Code::ReadOnly => {
-                    drop(set_read_only(&lake.catalog, &repo(), true, &lake.by()).await.unwrap())
+                    drop(set_read_only(&lake.catalog, &repo(), true, &lake.by()).await.unwrap());
                 }
                 _ => set_branch_protection(&lake.catalog, &repo(), &main, None, &lake.by()).await.unwrap(),
             }

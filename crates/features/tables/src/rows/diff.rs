@@ -77,8 +77,12 @@ impl RowComparison {
         if seconds > MAX_SECONDS {
             return Err(invalid("max_seconds", format!("a diff takes at most {MAX_SECONDS} seconds")));
         }
-        let visibility =
-            PathVisibility::new(&caller.principal.rights, &repository, &[left.base(), right.base()], path.as_str());
+        let visibility = PathVisibility::new(
+            &caller.principal.rights,
+            &repository,
+            &[left.base(), right.base()],
+            path.as_str(),
+        );
         let visible = visibility.visible;
         let heads =
             TakenHead::of_diff(&repository, [&left, &right], &path).into_iter().map(TakenHead::whole_name);

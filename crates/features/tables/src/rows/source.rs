@@ -64,8 +64,8 @@ pub(super) async fn open_row_source(
     (path, options): (PathPrefix, ReadOptions),
     (caller, refs): (&Caller, &[&str]),
 ) -> Result<Source> {
-    let [visibility, everywhere] =
-        [path.as_str(), ""].map(|prefix| PathVisibility::new(&caller.principal.rights, repository, refs, prefix));
+    let [visibility, everywhere] = [path.as_str(), ""]
+        .map(|prefix| PathVisibility::new(&caller.principal.rights, repository, refs, prefix));
     let reader = Reader {
         stores: Arc::clone(&service.stores),
         namespaces: Arc::clone(&service.namespaces),

@@ -68,12 +68,12 @@ pub(super) struct Tables<'t> {
 /// The tables in a snapshot.
 #[derive(Debug)]
 pub(super) struct Snapshot {
-    pub(super) objects: redb::ReadOnlyTable<(&'static str, &'static str), &'static [u8]>,
-    pub(super) uploads: redb::ReadOnlyTable<(&'static str, &'static str, &'static str), &'static [u8]>,
-    pub(super) parts: redb::ReadOnlyTable<(&'static str, u16), &'static [u8]>,
-    pub(super) files: redb::ReadOnlyTable<(u64, u64), ()>,
-    pub(super) small: redb::ReadOnlyTable<(&'static str, &'static str), &'static [u8]>,
-    counters: redb::ReadOnlyTable<&'static str, u64>,
+    pub(super) objects: ReadOnlyTable<(&'static str, &'static str), &'static [u8]>,
+    pub(super) uploads: ReadOnlyTable<(&'static str, &'static str, &'static str), &'static [u8]>,
+    pub(super) parts: ReadOnlyTable<(&'static str, u16), &'static [u8]>,
+    pub(super) files: ReadOnlyTable<(u64, u64), ()>,
+    pub(super) small: ReadOnlyTable<(&'static str, &'static str), &'static [u8]>,
+    counters: ReadOnlyTable<&'static str, u64>,
 }
 
 /// A write that failed.

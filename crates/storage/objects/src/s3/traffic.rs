@@ -284,7 +284,7 @@ fn has_failed(answer: &Answer) -> bool {
 }
 
 /// Guard that decrements the in-flight gauge, even if the request is cancelled.
-struct InFlightGuard<'t>(&'t metrics::Gauge);
+struct InFlightGuard<'t>(&'t Gauge);
 
 impl Drop for InFlightGuard<'_> {
     fn drop(&mut self) {

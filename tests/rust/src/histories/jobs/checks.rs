@@ -46,7 +46,7 @@ impl User {
         let (listed, tree) = insist!(self, |node, _by| {
             let catalog = node.metadata.catalog();
             let listed = open_object_cursor(
-                &catalog,
+                catalog,
                 &SystemScope,
                 &PathFilter::ALL,
                 &lake(),
@@ -56,8 +56,8 @@ impl User {
             .await?
             .next_items(100)
             .await?;
-            let head = resolve_ref(&catalog, &SystemScope, &lake(), &reference(MAIN)).await?.commit;
-            Ok((listed, load_created_commit(&catalog, &lake(), head).await?.metarange))
+            let head = resolve_ref(catalog, &SystemScope, &lake(), &reference(MAIN)).await?.commit;
+            Ok((listed, load_created_commit(catalog, &lake(), head).await?.metarange))
         })?;
         let found = listed.into_iter().filter_map(|item| match item {
             Listing::Object(object) => Some((object.path.to_string(), object.entry.address)),

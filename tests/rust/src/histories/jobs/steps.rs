@@ -195,7 +195,7 @@ impl User {
         let address = format!("data/{}/{}", xid::encode(self.random.random()), xid::encode(id));
         insist!(self, |node, _by| {
             let catalog = node.metadata.catalog();
-            register_upload(&catalog, &get_repository(&catalog, &lake()).await?, &address).await
+            register_upload(catalog, &get_repository(catalog, &lake()).await?, &address).await
         })
         .unwrap();
         let checksum =

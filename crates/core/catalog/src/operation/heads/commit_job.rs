@@ -422,7 +422,7 @@ impl Run {
             // This run stays, because it knows which files are written.
             let Some(pause) = pause_after(failures, &error) else { return Err(error) };
             self.lease.save(&self.context, &|job| job.failure = Some((&error).into())).await.ok();
-            tokio::time::sleep(pause).await;
+            sleep(pause).await;
         }
     }
 
@@ -469,7 +469,7 @@ impl Run {
     async fn publish(&self, mut epoch: u64, tree: TreeId) -> Result<bool> {
         loop {
             match self.try_publish(&mut epoch, tree).await {
-                Err(error) if error.is_retryable() => tokio::time::sleep(HEARTBEAT).await,
+                Err(error) if error.is_retryable() => sleep(HEARTBEAT).await,
                 result => return result,
             }
         }

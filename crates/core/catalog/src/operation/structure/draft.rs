@@ -221,7 +221,7 @@ impl<'a> Draft<'a> {
         let done = self.txn.finish(name.as_str()).await?;
         if done.is_done() {
             context.hints().stagers.note(self.new_stagers);
-            note_new_layers(&context, &repository, name, self.urgency_before, &branch);
+            note_new_layers(context, &repository, name, self.urgency_before, &branch);
             context.tails.wake(&repository.id);
         }
         Ok(done)

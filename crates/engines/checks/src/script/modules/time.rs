@@ -45,11 +45,11 @@ fn format(lua: &Lua, Whole(time): Whole, layout: &str, zone: Option<String>) -> 
     };
     let local =
         Offset::UTC.to_datetime(Timestamp::from_second(second + i64::from(offset)).map_err(Error::runtime)?);
-    Ok(self::parts(layout).into_iter().map(|part| part.format(local, offset, &abbreviation)).collect())
+    Ok(parts(layout).into_iter().map(|part| part.format(local, offset, &abbreviation)).collect())
 }
 
 fn parse(lua: &Lua, layout: &str, text: &str) -> Result<Whole> {
-    let time = nanoseconds(&self::parts(layout), text)
+    let time = nanoseconds(&parts(layout), text)
         .ok_or_else(|| Error::runtime(format!("'{text}' is not a time with the layout '{layout}'")))?;
     // lakeFS wraps around, so that its scripts can validate `9999-12-31`, or a time without a date.
     if !follows_lakefs(lua) && i64::try_from(time).is_err() {
