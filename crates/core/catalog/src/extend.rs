@@ -115,6 +115,7 @@ pub use crate::record::check::{
 };
 pub use crate::record::commit_job::{self, JobRecord};
 pub use crate::record::erasure::{self, ErasedKey, ErasureRules, LegalHold, fields};
+pub use crate::record::fate::{DumpSection, dumped_ranges, removed_ranges, restored_ranges};
 pub use crate::record::feed::{
     ConsumerRecord, DeadLetterRecord, Epoch, FeedHead, FeedKey, LayerEnd, SegmentRecord, WatchedLane,
     batch_size,

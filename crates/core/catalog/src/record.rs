@@ -2,6 +2,7 @@
 //!
 //! Every key is `table tag | fields`, so that byte order is the order of the fields, and every value starts with a
 //! format byte. Keys are built and parsed, and values encoded and decoded, only in the kind's own file.
+//! Each kind states its [`fate`] in a deletion, a restore and a dump where its tag is declared.
 //!
 //! | tag | record | file |
 //! |---|---|---|
@@ -11,19 +12,19 @@
 //! | `R` | the reflog: where branches and tags have been | [`reflog`] |
 //! | `E` | repositories that background tasks are to visit | [`visit`] |
 //! | `H`, `K` | checks: prepared commits, runs, approvals, comments, statuses | [`check`] |
-//! | `I` | what an import has built | `import::progress` |
+//! | `I` | what an import has built | in its feature |
 //! | `J` | the latest long commit of a branch | [`commit_job`] |
 //! | `T` | the owner of a busy branch | [`branch_owner`] |
 //! | `M` | note on an upload: that it was linked; the checksums of a part | [`upload::note`] |
 //! | `b` | branch, with its layers | [`branch`], [`layer`], [`moves`] |
 //! | `c` | commit | [`commit`] |
 //! | `d` | committed files that are not durable yet | [`pending_copy`] |
-//! | `e` | the change feed of a repository, and its consumers | [`feed`], `features::feed::segment_intent` |
+//! | `e` | the change feed of a repository, and its consumers | [`feed`] |
 //! | `f` | the fence of a repository's state | [`repository`] |
 //! | `g` | what garbage collections know of a repository | [`gc`] |
-//! | `h` | webhook | `webhooks::record` |
+//! | `h` | webhook | in its feature |
 //! | `i` | staging token, or whole repository, to clean up; a restore under way | [`pending_deletion`] |
-//! | `j` | import of objects | `import::record` |
+//! | `j` | import of objects | in its feature |
 //! | `k` | the packs of a repository | [`packs`] |
 //! | `l` | lease of a background task | [`lease`] |
 //! | `m` | upload in parts that is under way | [`upload`] |
@@ -36,7 +37,7 @@
 //! | `s` | change log of the staged entries (`2`) | [`path_change`] |
 //! | `s` | notes that the uploads issued under a token were linked (`ff`) | [`upload::note`] |
 //! | `t` | tag | [`tag`] |
-//! | `u` | pull request | `pulls::record` |
+//! | `u` | pull request | in its feature |
 //! | `w` | change log of a repository's refs | [`ref_change`] |
 //! | `x` | a running garbage collection | [`gc_run`] |
 //! | `y` | staged changes that are not in the feed yet | [`pending_changes`] |
@@ -50,6 +51,7 @@ pub mod check;
 pub mod commit;
 pub mod commit_job;
 pub mod erasure;
+pub mod fate;
 pub mod feed;
 pub mod gc;
 pub mod gc_run;

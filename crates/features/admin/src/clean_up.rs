@@ -12,12 +12,11 @@ mod tokens;
 
 use braid_boxed::boxed;
 use braid_catalog::extend::{
-    BranchRecord, Context, DroppedToken, Job, Lease, PendingDeletion, Task, finish, record, share_jobs,
+    BranchRecord, Context, DroppedToken, Job, Lease, PendingDeletion, Task, finish, record, removed_ranges,
+    share_jobs,
 };
 use braid_catalog::load_backup_records;
-use braid_feature_exchange::{clean_up_restore, import};
-use braid_feature_feed::webhooks;
-use braid_feature_review::pulls;
+use braid_feature_exchange::clean_up_restore;
 use braid_kv::{KeyRange, ScanOptions, Transaction};
 use braid_types::{RepositoryId, Result, Time};
 use bytes::Bytes;
@@ -141,31 +140,7 @@ impl Cleaner<'_> {
         }
         self.commit(txn).await?;
         // Remove these after the branches: while a branch exists, rows may be added.
-        for range in [
-            record::tag::range(id, ""),
-            record::commit::range(id),
-            record::repository::fence_range(id),
-            KeyRange::prefix(&record::packs::key(id)),
-            KeyRange::prefix(&record::gc_run::key(id)),
-            record::gc::range(id),
-            record::setting::range(id),
-            import::record::range(Some(id)),
-            import::progress::range(id),
-            record::commit_job::range(Some(id)),
-            pulls::record::range(id, ""),
-            record::attributes::range(id),
-            record::erasure::ErasedKey::Running.range(id.as_bytes()),
-            webhooks::record::range(Some(id)),
-            record::check::range(id),
-            KeyRange::prefix(&record::check::checked_key(id)),
-            record::ref_change::range(id),
-            record::reflog::range(id),
-            record::pending_changes::range(id),
-            record::feed::range(id),
-            record::moved_change::range(id),
-            KeyRange::prefix(&record::lease::repository_key(Task::Events.name(), id)),
-            KeyRange::prefix(&record::lease::repository_key(Task::Packs.name(), id)),
-        ] {
+        for range in [removed_ranges(id), Task::removed_lease_ranges(id)].concat() {
             self.remove_rows(&range, |_, _| Ok(())).await?;
         }
         self.forget(PendingDeletion::Repository(*id)).await

@@ -5,8 +5,8 @@
 use std::collections::BTreeMap;
 
 use braid_catalog::extend::{
-    CheckKey, CheckState, CheckedRepository, Expiry, GcKey, HookMode, Reads, Row, attributes, check, gc,
-    scan_all, scan_rows, setting,
+    CheckState, CheckedRepository, DumpSection, Expiry, GcKey, HookMode, Reads, Row, check, dumped_ranges,
+    gc, scan_all, scan_rows,
 };
 use braid_catalog::{RefsManifest, RepositoryRecord};
 use braid_files::{FileStore, damaged};
@@ -17,6 +17,9 @@ use prost::Message;
 
 /// Number of bytes that are asked for of the file.
 const MAX_BYTES: u64 = 1 << 32;
+
+/// Length of the table's tag and the repository's id, with which each kept row's key begins in the store.
+const PREFIX_BYTES: usize = 1 + size_of::<RepositoryId>();
 
 /// Commits are keyed by their hexadecimal ids, and times are Unix seconds.
 #[derive(Clone, PartialEq, Message)]
@@ -72,22 +75,39 @@ impl Supplement {
                 collected.insert(hex::encode(gc::subject::<&[u8]>(&key)?), since);
             }
         }
-        let kept = |key: &Bytes, value: &Bytes| {
-            Ok(KeptRow { key: key.slice(1 + size_of::<RepositoryId>()..), value: value.clone() })
-        };
-        Ok(Self {
+        let mut supplement = Self {
             default_branch: Some(repository.default_branch.to_string()),
             protected: repository.protection.patterns().to_vec(),
             inline_limit: repository.options.inline_limit,
             event_retention_days: repository.options.event_retention_days,
-            settings: scan_all(reads, setting::range(id), kept).await?,
-            attributes: scan_all(reads, attributes::range(id), kept).await?,
-            script_authors: scan_all(reads, CheckKey::ScriptAuthor.range(id, &[]), kept).await?,
             collected,
             checks_revision: repository.checks.revision,
             hooks: repository.checks.hooks.into(),
             ..Self::default()
-        })
+        };
+        let kept =
+            |key: &Bytes, value: &Bytes| Ok(KeptRow { key: key.slice(PREFIX_BYTES..), value: value.clone() });
+        for (section, range) in dumped_ranges(id) {
+            let rows = scan_all(reads, range, kept).await?;
+            supplement.section_mut(section).extend(rows);
+        }
+        Ok(supplement)
+    }
+
+    fn section(&self, section: DumpSection) -> &[KeptRow] {
+        match section {
+            DumpSection::Settings => &self.settings,
+            DumpSection::Attributes => &self.attributes,
+            DumpSection::ScriptAuthors => &self.script_authors,
+        }
+    }
+
+    fn section_mut(&mut self, section: DumpSection) -> &mut Vec<KeptRow> {
+        match section {
+            DumpSection::Settings => &mut self.settings,
+            DumpSection::Attributes => &mut self.attributes,
+            DumpSection::ScriptAuthors => &mut self.script_authors,
+        }
     }
 
     /// Turns hooks on, under a random `revision`.
@@ -128,16 +148,12 @@ impl Supplement {
     /// Returns the rows of settings, attributes and the authors of scripts for a repository.
     pub(super) fn rows(&self, repository: &RepositoryRecord) -> Vec<(Bytes, Bytes)> {
         let id = &repository.id;
-        let tables = [
-            (setting::range(id), &self.settings),
-            (attributes::range(id), &self.attributes),
-            (check::range(id), &self.script_authors),
-        ];
+        let mut sections = dumped_ranges(id);
+        sections.dedup_by_key(|(section, _)| *section);
         let mut rows = Vec::new();
-        for (range, kept) in tables {
-            rows.extend(
-                kept.iter().map(|row| ([&range.start[..], &row.key].concat().into(), row.value.clone())),
-            );
+        for (section, range) in sections {
+            let (prefix, kept) = (&range.start[..PREFIX_BYTES], self.section(section));
+            rows.extend(kept.iter().map(|row| ([prefix, &row.key[..]].concat().into(), row.value.clone())));
         }
         if self.checks_revision > 0 {
             let (name, runs_hooks) = (repository.name.to_string(), self.hooks() == HookMode::On);

@@ -6,6 +6,7 @@
 use std::time::Duration;
 
 use braid_boxed::boxed;
+use braid_kv::KeyRange;
 use braid_types::{Error, RepositoryId, Result, Time};
 use bytes::Bytes;
 
@@ -50,6 +51,13 @@ impl Task {
             Self::Events => "events",
             Self::Collections => "collections",
         }
+    }
+
+    /// Returns the key ranges of the leases that are removed with a repository: those of all shared tasks but the clean-up, which
+    /// works under its own.
+    pub fn removed_lease_ranges(repository: &RepositoryId) -> Vec<KeyRange> {
+        let tasks = Self::SHARED.into_iter().rev().filter(|task| *task != Self::CleanUp);
+        tasks.map(|task| KeyRange::prefix(&lease::repository_key(task.name(), repository))).collect()
     }
 }
 

@@ -7,41 +7,43 @@ use braid_types::{CommitId, IdentityHasher, Random, RepositoryId, Time, xid};
 use bytes::Bytes;
 use prost::Message;
 
+use super::fate::row_kinds;
 use super::job_caller::JobCaller;
 use super::key::{self, Table};
 use super::value::Row;
 use crate::model::creator::Creator;
 
-/// A kind of record, with the fields of its key.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-#[repr(u8)]
-pub enum CheckKey {
-    /// `pull request id` → its number.
-    PullById = b'I',
-    /// `number` → the id of that pull request.
-    PullByNumber = b'N',
-    /// `pull request id | user` → [`Approval`].
-    Approval = b'a',
-    /// `branch | 0 | run id` → nothing.
-    BranchRun = b'b',
-    /// `commit id | run id` → nothing.
-    CommitRun = b'c',
-    /// `run id` → [`RunLogs`].
-    Logs = b'l',
-    /// `pull request id | comment id` → [`Comment`].
-    Comment = b'm',
-    /// [`due_key`] → [`DueHooks`].
-    DueHooks = b'n',
-    /// `commit id` → [`PreparedCommit`].
-    Prepared = b'p',
-    /// `run id` → [`CheckRun`].
-    Run = b'r',
-    /// `commit id | name | 0 | user` → [`CommitStatus`].
-    Status = b's',
-    /// `branch` → [`CheckTurns`].
-    Turns = b't',
-    /// `SHA-256 of an address | time | user` → [`ScriptAuthor`].
-    ScriptAuthor = b'w',
+row_kinds! {
+    /// A kind of record, with the fields of its key.
+    #[derive(Debug, Clone, Copy, PartialEq, Eq)]
+    pub enum CheckKey {
+        /// `pull request id` → its number.
+        PullById = b'I' => { deletion: Removed, restore: Copied, dump: Omitted },
+        /// `number` → the id of that pull request.
+        PullByNumber = b'N' => { deletion: Removed, restore: Copied, dump: Omitted },
+        /// `pull request id | user` → [`Approval`].
+        Approval = b'a' => { deletion: Removed, restore: Copied, dump: Omitted },
+        /// `branch | 0 | run id` → nothing.
+        BranchRun = b'b' => { deletion: Removed, restore: Copied, dump: Omitted },
+        /// `commit id | run id` → nothing.
+        CommitRun = b'c' => { deletion: Removed, restore: Copied, dump: Omitted },
+        /// `run id` → [`RunLogs`].
+        Logs = b'l' => { deletion: Removed, restore: Copied, dump: Omitted },
+        /// `pull request id | comment id` → [`Comment`].
+        Comment = b'm' => { deletion: Removed, restore: Copied, dump: Omitted },
+        /// [`due_key`] → [`DueHooks`].
+        DueHooks = b'n' => { deletion: Removed, restore: Omitted, dump: Omitted },
+        /// `commit id` → [`PreparedCommit`].
+        Prepared = b'p' => { deletion: Removed, restore: Omitted, dump: Omitted },
+        /// `run id` → [`CheckRun`].
+        Run = b'r' => { deletion: Removed, restore: Copied, dump: Omitted },
+        /// `commit id | name | 0 | user` → [`CommitStatus`].
+        Status = b's' => { deletion: Removed, restore: Copied, dump: Omitted },
+        /// `branch` → [`CheckTurns`].
+        Turns = b't' => { deletion: Removed, restore: Omitted, dump: Omitted },
+        /// `SHA-256 of an address | time | user` → [`ScriptAuthor`].
+        ScriptAuthor = b'w' => { deletion: Removed, restore: Copied, dump: Supplement(ScriptAuthors) },
+    }
 }
 
 impl CheckKey {

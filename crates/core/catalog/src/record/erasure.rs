@@ -7,27 +7,29 @@ use braid_types::{ErasureId, RepositoryId, RepositoryName, Result};
 use bytes::Bytes;
 use prost::Message;
 
+use super::fate::row_kinds;
 use super::key::{self, Table};
 use super::{Row, value};
 
-/// A kind of row under `D`.
-#[derive(Debug, Clone, Copy)]
-#[repr(u8)]
-pub enum ErasedKey {
-    /// `id of the source | id of the copy` → the copy.
-    Copy = b'c',
-    /// `name | 0 | repository id` → the row of a deleted repository, whose erasures stay.
-    Former = b'f',
-    /// `id of the copy | id of the source` → the source.
-    Original = b'o',
-    /// `repository id | erasure id` → nothing, while that erasure runs.
-    Running = b'r',
-    /// `erasure id | hash of the value` → ids of erased data.
-    Tombstones = b't',
-    /// Changes with the tombstones.
-    Version = b'v',
-    /// `name` → when a worker with this name was last seen to cache data.
-    Worker = b'w',
+row_kinds! {
+    /// A kind of row under `D`.
+    #[derive(Debug, Clone, Copy)]
+    pub enum ErasedKey {
+        /// `id of the source | id of the copy` → the copy.
+        Copy = b'c' => { deletion: Kept, restore: Omitted, dump: Omitted },
+        /// `name | 0 | repository id` → the row of a deleted repository, whose erasures stay.
+        Former = b'f' => { deletion: Kept, restore: Omitted, dump: Omitted },
+        /// `id of the copy | id of the source` → the source.
+        Original = b'o' => { deletion: Kept, restore: Omitted, dump: Omitted },
+        /// `repository id | erasure id` → nothing, while that erasure runs.
+        Running = b'r' => { deletion: Removed, restore: Omitted, dump: Omitted },
+        /// `erasure id | hash of the value` → ids of erased data.
+        Tombstones = b't' => { deletion: Kept, restore: Omitted, dump: Omitted },
+        /// Changes with the tombstones.
+        Version = b'v' => { deletion: Unowned, restore: Omitted, dump: Omitted },
+        /// `name` → when a worker with this name was last seen to cache data.
+        Worker = b'w' => { deletion: Unowned, restore: Omitted, dump: Omitted },
+    }
 }
 
 impl ErasedKey {

@@ -7,30 +7,32 @@ use braid_types::{RepositoryId, Result};
 use bytes::Bytes;
 use prost::Message;
 
+use super::fate::row_kinds;
 use super::key::{self, Table};
 use super::moved_change::Origin;
 use super::ref_change::CommittedPaths;
 use super::value::{self, Row};
 use crate::model::creator::Creator;
 
-/// A kind of row. Kinds without a name use an empty one; kinds without a number use 0.
-#[derive(Debug, Clone, Copy)]
-#[repr(u8)]
-pub enum FeedKey {
-    /// The offset after its last event → [`Batch`].
-    Batch = b'b',
-    /// Name → [`ConsumerRecord`].
-    Consumer = b'c',
-    /// Webhook and number → [`DeadLetterRecord`].
-    DeadLetter = b'd',
-    /// [`FeedHead`].
-    Head = b'h',
-    /// The [`SegmentRecord`] whose file is being written.
-    Intent = b'i',
-    /// Branch and offset → [`LayerEnd`].
-    LayerEnd = b'l',
-    /// The offset after its last event → [`SegmentRecord`].
-    Segment = b's',
+row_kinds! {
+    /// A kind of row. Kinds without a name use an empty one; kinds without a number use 0.
+    #[derive(Debug, Clone, Copy)]
+    pub enum FeedKey {
+        /// The offset after its last event → [`Batch`].
+        Batch = b'b' => { deletion: Removed, restore: Omitted, dump: Omitted },
+        /// Name → [`ConsumerRecord`].
+        Consumer = b'c' => { deletion: Removed, restore: Omitted, dump: Omitted },
+        /// Webhook and number → [`DeadLetterRecord`].
+        DeadLetter = b'd' => { deletion: Removed, restore: Omitted, dump: Omitted },
+        /// [`FeedHead`].
+        Head = b'h' => { deletion: Removed, restore: Omitted, dump: Omitted },
+        /// The [`SegmentRecord`] whose file is being written.
+        Intent = b'i' => { deletion: Removed, restore: Omitted, dump: Omitted },
+        /// Branch and offset → [`LayerEnd`].
+        LayerEnd = b'l' => { deletion: Removed, restore: Omitted, dump: Omitted },
+        /// The offset after its last event → [`SegmentRecord`].
+        Segment = b's' => { deletion: Removed, restore: Omitted, dump: Omitted },
+    }
 }
 
 impl FeedKey {

@@ -6,43 +6,47 @@ use braid_types::{RepositoryId, Result};
 use bytes::Bytes;
 use prost::Message;
 
+use super::fate::row_kinds;
 use super::gc_run::GcRun;
 use super::key::{self, Table};
 use super::value::{self, Row};
 
-/// A kind of row. Rows `i` are ignored: they stood for `BorrowedComplete` even after a partial read.
-#[derive(Debug, Clone, Copy)]
-#[repr(u8)]
-pub enum GcKey {
-    /// Id of a deleted repository → [`FormerBorrower`]. These rows belong to [`NO_REPOSITORY`].
-    FormerBorrower = b'd',
-    /// Commit id → [`Expiry`].
-    Expiry = b'e',
-    /// File id → [`Condemnation`], while files are being deleted.
-    Condemnation = b'f',
-    /// External address prefix that the repository may refer to → [`Deadline`] until which a link or an import may have
-    /// begun to use it.
-    Borrowed = b'h',
-    /// Present once the `Borrowed` rows cover the repository's whole history.
-    BorrowedComplete = b'j',
-    /// Id of a tree without a commit, and a unique number → nothing. The next mark removes it.
-    UncommittedTree = b'l',
-    /// Present if the storage namespace had a dump when the repository was created.
-    Predecessor = b'o',
-    /// Partition with uploads → [`Deadline`] after which it receives no more.
-    Partition = b'p',
-    /// [`PullsRevision`].
-    PullsRevision = b'q',
-    /// Name of a table's folder → [`Deadline`] until which garbage in it may have been registered again.
-    RevivedTable = b'r',
-    /// [`GcRecord`].
-    State = b's',
-    /// Key of a table's file in the storage namespace → [`TableClaim`].
-    TableClaim = b't',
-    /// Key of a pack or a feed segment in the storage namespace → [`UsePeriod`].
-    UsePeriod = b'u',
-    /// [`Deadline`] by which the repository was restored.
-    Restored = b'v',
+row_kinds! {
+    /// A kind of row. Rows `i` are ignored: they stood for `BorrowedComplete` even after a partial read.
+    #[derive(Debug, Clone, Copy)]
+    pub enum GcKey {
+        /// Id of a deleted repository → [`FormerBorrower`]. These rows belong to [`NO_REPOSITORY`].
+        FormerBorrower = b'd' => { deletion: Unowned, restore: Omitted, dump: Omitted },
+        /// Commit id → [`Expiry`].
+        /// `Supplement::of` dumps the final ones.
+        Expiry = b'e' => { deletion: Removed, restore: Copied, dump: Special },
+        /// File id → [`Condemnation`], while files are being deleted.
+        Condemnation = b'f' => { deletion: Removed, restore: Omitted, dump: Omitted },
+        /// External address prefix that the repository may refer to → [`Deadline`] until which a link or an import may have
+        /// begun to use it.
+        Borrowed = b'h' => { deletion: Removed, restore: Copied, dump: Omitted },
+        /// Present once the `Borrowed` rows cover the repository's whole history.
+        BorrowedComplete = b'j' => { deletion: Removed, restore: Omitted, dump: Omitted },
+        /// Id of a tree without a commit, and a unique number → nothing. The next mark removes it.
+        UncommittedTree = b'l' => { deletion: Removed, restore: Omitted, dump: Omitted },
+        /// Present if the storage namespace had a dump when the repository was created.
+        Predecessor = b'o' => { deletion: Removed, restore: Copied, dump: Omitted },
+        /// Partition with uploads → [`Deadline`] after which it receives no more.
+        Partition = b'p' => { deletion: Removed, restore: Copied, dump: Omitted },
+        /// [`PullsRevision`].
+        PullsRevision = b'q' => { deletion: Removed, restore: Omitted, dump: Omitted },
+        /// Name of a table's folder → [`Deadline`] until which garbage in it may have been registered again.
+        RevivedTable = b'r' => { deletion: Removed, restore: Omitted, dump: Omitted },
+        /// [`GcRecord`].
+        State = b's' => { deletion: Removed, restore: Omitted, dump: Omitted },
+        /// Key of a table's file in the storage namespace → [`TableClaim`].
+        TableClaim = b't' => { deletion: Removed, restore: Copied, dump: Omitted },
+        /// Key of a pack or a feed segment in the storage namespace → [`UsePeriod`].
+        UsePeriod = b'u' => { deletion: Removed, restore: Omitted, dump: Omitted },
+        /// [`Deadline`] by which the repository was restored.
+        /// `note_restore` writes it.
+        Restored = b'v' => { deletion: Removed, restore: Special, dump: Omitted },
+    }
 }
 
 /// The owner of rows that outlive their repository.

@@ -7,28 +7,30 @@ use braid_types::{BranchName, RepositoryId, Result};
 use bytes::Bytes;
 use prost::Message;
 
+use super::fate::row_kinds;
 use super::key::{self, Table};
 use super::value::{self, StoredMap};
 use crate::model::branch_expiry::{BranchExpiry, BranchExpiryRule};
 
 const WHAT: &str = "repository setting";
 
-/// A kind of setting. The discriminant is the last byte of its key.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-#[repr(u8)]
-pub enum Setting {
-    /// Required checks.
-    Checks = b'c',
-    /// The rules by which idle branches expire. They have their own row, so that no other setting can replace them.
-    BranchExpiry = b'e',
-    /// Where a repository was migrated from, and whether that has finished.
-    Migration = b'l',
-    /// User-defined keys and values.
-    Metadata = b'm',
-    /// Retention rules for commits.
-    Retention = b'r',
-    /// Legal holds, and whether erasures need an approval.
-    ErasureRules = b'x',
+row_kinds! {
+    /// A kind of setting. The discriminant is the last byte of its key.
+    #[derive(Debug, Clone, Copy, PartialEq, Eq)]
+    pub enum Setting {
+        /// Required checks.
+        Checks = b'c' => { deletion: Removed, restore: Copied, dump: Supplement(Settings) },
+        /// The rules by which idle branches expire. They have their own row, so that no other setting can replace them.
+        BranchExpiry = b'e' => { deletion: Removed, restore: Copied, dump: Supplement(Settings) },
+        /// Where a repository was migrated from, and whether that has finished.
+        Migration = b'l' => { deletion: Removed, restore: Copied, dump: Supplement(Settings) },
+        /// User-defined keys and values.
+        Metadata = b'm' => { deletion: Removed, restore: Copied, dump: Supplement(Settings) },
+        /// Retention rules for commits.
+        Retention = b'r' => { deletion: Removed, restore: Copied, dump: Supplement(Settings) },
+        /// Legal holds, and whether erasures need an approval.
+        ErasureRules = b'x' => { deletion: Removed, restore: Copied, dump: Supplement(Settings) },
+    }
 }
 
 /// Retention periods for commits that no branch needs.

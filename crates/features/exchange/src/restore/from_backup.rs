@@ -6,11 +6,10 @@
 use braid_boxed::boxed;
 use braid_catalog::RepositoryRecord;
 use braid_catalog::extend::{
-    Attempt, CheckKey, CheckedRepository, Context, GcKey, Layer, PacksRecord, ReflogSpan, Row, check,
-    load_all_branches, load_packs, load_repository, load_row, packs, record, refuse_overlap, refuse_taken,
-    repeatable, retry, scan_all, staged, start_row, with_owner,
+    Attempt, CheckedRepository, Context, Layer, PacksRecord, ReflogSpan, Row, check, load_all_branches,
+    load_packs, load_repository, load_row, packs, record, refuse_overlap, refuse_taken, repeatable,
+    restored_ranges, retry, scan_all, staged, start_row, with_owner,
 };
-use braid_feature_review::pulls;
 use braid_kv::{KeyRange, Mode, ScanOptions, Stripe};
 use braid_types::{Incarnation, LayerId, RepositoryId, RepositoryName, Result, StagingToken};
 use bytes::Bytes;
@@ -63,7 +62,7 @@ pub async fn restore_from_backup(
 impl Transfer<'_> {
     async fn run(&self) -> Result<()> {
         self.hidden.begin().await?;
-        for range in unchanged_ranges(&self.original.id) {
+        for range in restored_ranges(&self.original.id) {
             self.copy_rows(range, self.hidden.repository.id.as_bytes()).await?;
         }
         self.copy_without_feed_offsets().await?;
@@ -162,28 +161,4 @@ impl Transfer<'_> {
         self.hidden.insert(&mut txn).await?;
         repeatable(txn.finish(repository.name.as_str()).await)
     }
-}
-
-/// Returns the rows of a repository whose values are restored as they are.
-fn unchanged_ranges(id: &RepositoryId) -> Vec<KeyRange> {
-    use CheckKey::{Approval, BranchRun, Comment, CommitRun, Logs, Run, ScriptAuthor, Status};
-    let mut ranges = vec![
-        record::commit::range(id),
-        record::tag::range(id, ""),
-        record::setting::range(id),
-        pulls::record::range(id, ""),
-        CheckKey::PullById.range(id, &[]),
-        CheckKey::PullByNumber.range(id, &[]),
-        record::attributes::range(id),
-        record::reflog::range(id),
-    ];
-    ranges.extend(
-        [GcKey::Expiry, GcKey::Borrowed, GcKey::Partition, GcKey::Predecessor, GcKey::TableClaim]
-            .map(|kind| kind.range(id)),
-    );
-    ranges.extend(
-        [Approval, BranchRun, Comment, CommitRun, Logs, Run, ScriptAuthor, Status]
-            .map(|kind| kind.range(id, &[])),
-    );
-    ranges
 }
