@@ -11,7 +11,7 @@ use braid_catalog::{
     diff_branch, get_repository, get_repository_metadata, get_retention, list_reflog,
 };
 use braid_feature_exchange::begin_rehearsal;
-use braid_feature_review::{PullFilter, list_pulls};
+use braid_feature_review::{PullRequestFilter, list_pulls};
 use braid_policy::PathFilter;
 use braid_types::{BranchName, Code, IdentityHasher, RepositoryName, Result};
 
@@ -81,7 +81,7 @@ async fn digest_settings(catalog: &Catalog, name: &RepositoryName) -> Result<BTr
         rules => Some(rules?),
     };
     let pulls = all_pages(|page| {
-        Box::pin(async move { list_pulls(catalog, name, PullFilter::All, "", &page).await })
+        Box::pin(async move { list_pulls(catalog, name, PullRequestFilter::All, "", &page).await })
     });
     // Their numbers are given in the background.
     let pulls = Vec::from_iter(

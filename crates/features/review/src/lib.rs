@@ -10,6 +10,7 @@ pub mod testing;
 #[cfg(test)]
 mod tests;
 
+pub use braid_wire::PullRequestFilter;
 pub use checks::due::resume_hooks;
 pub use checks::host::RestApi;
 pub use checks::settings::set_checks;
@@ -20,5 +21,5 @@ pub use pulls::handlers::branches::ListOpenPulls;
 pub use pulls::handlers::of_runs::ListPullsOfRuns;
 pub use pulls::numbers::complete_pull_numbers;
 pub use pulls::record::{self, PullRecord, PullState};
-pub use pulls::{CreatePull, PullFilter, UpdatePull, create_pull, get_pull, list_pulls, update_pull};
+pub use pulls::{create_pull, get_pull, list_pulls, update_pull};
 pub use requests::ReviewRequests;

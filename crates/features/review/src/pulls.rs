@@ -24,6 +24,7 @@ use braid_kv::{Mode, Prefetch, ScanOptions};
 use braid_types::{
     BranchName, Code, CommitId, Error, IdentityHasher, PullId, RefExpression, RepositoryName, Result, limits,
 };
+use braid_wire::{CreatePullRequest, PullRequestFilter, PullRequestStatus, UpdatePullRequest};
 
 use self::record::{PullRecord, PullState};
 use crate::pulls::numbers::number_by_age;
@@ -32,58 +33,20 @@ pub(crate) use merge::MergePull;
 /// Number of pull requests read in one scan; each may have a long description.
 const BATCH: usize = 100;
 
-/// A request to create a pull request.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct CreatePull {
-    /// The title; not blank, and at most [`limits::PULL_TITLE_BYTES`].
-    pub title: String,
-    /// The description; at most [`limits::PULL_DESCRIPTION_BYTES`].
-    pub description: String,
-    /// The author.
-    pub author: String,
-    /// The branch to merge.
-    pub source: BranchName,
-    /// The branch to merge into.
-    pub destination: BranchName,
-}
-
-/// Changes to a pull request.
-#[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub struct UpdatePull {
-    /// The new title.
-    pub title: Option<String>,
-    /// The new description.
-    pub description: Option<String>,
-    /// The new state: open or closed.
-    pub open: Option<bool>,
-}
-
-/// A filter for listing pull requests.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
-pub enum PullFilter {
-    /// All.
-    #[default]
-    All,
-    /// Those that can be merged.
-    Open,
-    /// Those that were closed or merged.
-    Closed,
-}
-
-/// Creates a pull request.
+/// Creates a pull request, whose author is the user in `by`.
 ///
 /// # Errors
 /// [`Code::BranchNotFound`], [`Code::SameBranch`], [`Code::LimitExceeded`].
 #[boxed]
 pub async fn create_pull(
     context: &Context,
-    repository: &RepositoryName,
-    create: &CreatePull,
+    create: &CreatePullRequest,
     by: &RequestContext,
 ) -> Result<PullRecord> {
-    create.check()?;
-    let request = by.with(create.identity(repository));
-    let made = create.record(context, by);
+    check_texts(Some(&create.title), &create.description)?;
+    refuse_same_branch(&RefExpression::parse(create.source.as_str())?, &create.destination)?;
+    let (repository, request) = (&create.repository, by.with(identify_creation(create, &by.principal)));
+    let made = build_record(context, create, by);
     let rows = |known: &RepositoryRecord| {
         Prefetch::keys([&create.source, &create.destination].map(|name| branch::key(&known.id, name)))
             .scans([(record::range(&known.id, ""), 1)])
@@ -128,12 +91,12 @@ pub async fn get_pull(context: &Context, repository: &RepositoryName, id: PullId
 pub async fn list_pulls(
     context: &Context,
     repository: &RepositoryName,
-    filter: PullFilter,
+    filter: PullRequestFilter,
     names: impl Into<Names<'_>> + Send,
     page: &PageRequest,
 ) -> Result<Page<PullRecord>> {
     let (names, limit) = (names.into(), page.limit());
-    let scope = ["pull requests", repository.as_str(), names.prefix, filter.name()];
+    let scope = ["pull requests", repository.as_str(), names.prefix, name_filter(filter)];
     let start = PageStart::open(context, page, &scope).await?;
     let repository = load_repository(&start.snapshot, repository).await?;
     let all = record::range(&repository.id, names.prefix);
@@ -146,7 +109,7 @@ pub async fn list_pulls(
         range = range.after(last);
         for (key, row) in &rows {
             let record = PullRecord::decode(record::parse_key(&repository.id, key)?, row)?;
-            if filter.takes(record.state) {
+            if passes_filter(record.state, filter) {
                 items.push(PullRecord { description: String::new(), ..record });
             }
         }
@@ -164,17 +127,18 @@ pub async fn list_pulls(
 /// Edits, closes or reopens a pull request, and returns its new state.
 ///
 /// # Errors
-/// [`Code::PullRequestNotOpen`] if it was merged, [`Code::PullRequestNotFound`], [`Code::LimitExceeded`].
+/// [`Code::PullRequestNotOpen`] if it was merged, [`Code::PullRequestNotFound`], [`Code::LimitExceeded`], and
+/// [`Code::InvalidArgument`] for the status merged.
 #[boxed]
 pub async fn update_pull(
     context: &Context,
-    repository: &RepositoryName,
-    id: PullId,
-    update: &UpdatePull,
+    update: &UpdatePullRequest,
     by: &RequestContext,
 ) -> Result<PullRecord> {
+    let (repository, id) = (&update.repository, update.id);
+    let open = update.status.map(is_open).transpose()?;
     check_texts(update.title.as_deref(), update.description.as_deref().unwrap_or_default())?;
-    let request = by.with(update.identity(repository, id));
+    let request = by.with(identify_update(update, open));
     let rows = |known: &RepositoryRecord| numbers::rows_of(&known.id, id);
     retry(context, || async {
         let mut txn = context.begin_request(Mode::Optimistic, &request, repository, rows).await?;
@@ -184,7 +148,7 @@ pub async fn update_pull(
         };
         let found = load_pull(&txn, &repository, id).await?;
         let was_open = found.state == PullState::Open;
-        let mut changed = update.apply(found, context)?;
+        let mut changed = apply_update(context, found, update)?;
         if changed.state == PullState::Open {
             (changed.source_head, changed.destination_head) = (None, None);
         } else if was_open {
@@ -210,73 +174,77 @@ async fn finish_pull(
     request.finish(context, txn, answer, repository.name.as_str()).await
 }
 
-impl CreatePull {
-    fn check(&self) -> Result<()> {
-        check_texts(Some(&self.title), &self.description)?;
-        refuse_same_branch(&RefExpression::parse(self.source.as_str())?, &self.destination)
-    }
+/// Returns the fingerprint by which a retry of a creation is recognized.
+fn identify_creation(create: &CreatePullRequest, author: &str) -> IdentityHasher {
+    let CreatePullRequest { repository, title, description, source, destination } = create;
+    let names = ["create pull request", repository.as_str(), source.as_str(), destination.as_str()];
+    IdentityHasher::new().strings(&names).strings(&[title.as_str(), description.as_str(), author])
+}
 
-    fn identity(&self, repository: &RepositoryName) -> IdentityHasher {
-        let names =
-            ["create pull request", repository.as_str(), self.source.as_str(), self.destination.as_str()];
-        IdentityHasher::new().strings(&names).strings(&[&self.title, &self.description, &self.author])
+fn build_record(context: &Context, create: &CreatePullRequest, by: &RequestContext) -> PullRecord {
+    PullRecord {
+        id: PullId::new(context.now(), context.random()),
+        number: None,
+        title: create.title.clone(),
+        description: create.description.clone(),
+        author: by.principal.clone(),
+        author_id: by.user_number(),
+        source: create.source.clone(),
+        destination: create.destination.clone(),
+        created: context.now(),
+        state: PullState::Open,
+        source_head: None,
+        destination_head: None,
     }
+}
 
-    fn record(&self, context: &Context, by: &RequestContext) -> PullRecord {
-        PullRecord {
-            id: PullId::new(context.now(), context.random()),
-            number: None,
-            title: self.title.clone(),
-            description: self.description.clone(),
-            author: self.author.clone(),
-            author_id: by.user_number(),
-            source: self.source.clone(),
-            destination: self.destination.clone(),
-            created: context.now(),
-            state: PullState::Open,
-            source_head: None,
-            destination_head: None,
+/// Returns the fingerprint by which a retry of an update is recognized. `open` stands for its status.
+fn identify_update(update: &UpdatePullRequest, open: Option<bool>) -> IdentityHasher {
+    let UpdatePullRequest { repository, id, title, description, .. } = update;
+    let hasher =
+        IdentityHasher::new().strings(&["update pull request", repository.as_str(), &id.to_string()]);
+    hasher.strings(title.as_slice()).strings(description.as_slice()).int64(open.map_or(-1, i64::from))
+}
+
+/// Returns the updated pull request.
+fn apply_update(context: &Context, found: PullRecord, update: &UpdatePullRequest) -> Result<PullRecord> {
+    let state = match (found.state, update.status) {
+        (PullState::Merged { .. }, _) => return Err(not_open(&found)),
+        (PullState::Open, Some(PullRequestStatus::Closed)) => PullState::Closed { at: context.now() },
+        (PullState::Closed { .. }, Some(PullRequestStatus::Open)) => PullState::Open,
+        (state, _) => state,
+    };
+    let title = update.title.clone().unwrap_or(found.title);
+    let description = update.description.clone().unwrap_or(found.description);
+    Ok(PullRecord { title, description, state, ..found })
+}
+
+/// Returns whether a requested status means open.
+fn is_open(status: PullRequestStatus) -> Result<bool> {
+    match status {
+        PullRequestStatus::Open => Ok(true),
+        PullRequestStatus::Closed => Ok(false),
+        PullRequestStatus::Merged => {
+            let message = "invalid pull request status 'merged': merge the pull request instead";
+            Err(Error::new(Code::InvalidArgument, "status", message))
         }
     }
 }
 
-impl UpdatePull {
-    fn identity(&self, repository: &RepositoryName, id: PullId) -> IdentityHasher {
-        let hasher =
-            IdentityHasher::new().strings(&["update pull request", repository.as_str(), &id.to_string()]);
-        let hasher = hasher.strings(self.title.as_slice()).strings(self.description.as_slice());
-        hasher.int64(self.open.map_or(-1, i64::from))
-    }
-
-    /// Returns the updated pull request.
-    fn apply(&self, found: PullRecord, context: &Context) -> Result<PullRecord> {
-        let state = match (found.state, self.open) {
-            (PullState::Merged { .. }, _) => return Err(not_open(&found)),
-            (PullState::Open, Some(false)) => PullState::Closed { at: context.now() },
-            (PullState::Closed { .. }, Some(true)) => PullState::Open,
-            (state, _) => state,
-        };
-        let title = self.title.clone().unwrap_or(found.title);
-        let description = self.description.clone().unwrap_or(found.description);
-        Ok(PullRecord { title, description, state, ..found })
+fn passes_filter(state: PullState, filter: PullRequestFilter) -> bool {
+    match filter {
+        PullRequestFilter::All => true,
+        PullRequestFilter::Open => state == PullState::Open,
+        PullRequestFilter::Closed => state != PullState::Open,
     }
 }
 
-impl PullFilter {
-    fn takes(self, state: PullState) -> bool {
-        match self {
-            Self::All => true,
-            Self::Open => state == PullState::Open,
-            Self::Closed => state != PullState::Open,
-        }
-    }
-
-    fn name(self) -> &'static str {
-        match self {
-            Self::All => "all",
-            Self::Open => "open",
-            Self::Closed => "closed",
-        }
+/// Returns the name that binds a page token to its filter.
+fn name_filter(filter: PullRequestFilter) -> &'static str {
+    match filter {
+        PullRequestFilter::All => "all",
+        PullRequestFilter::Open => "open",
+        PullRequestFilter::Closed => "closed",
     }
 }
 

@@ -7,11 +7,12 @@ use braid_catalog::{
     SystemScope, check_upload, create_tag, delete_tag, list_first_changes, load_created_commit, open_log,
     resolve_ref,
 };
-use braid_feature_review::{CreatePull, UpdatePull, create_pull, update_pull};
+use braid_feature_review::{create_pull, update_pull};
 use braid_history_checker::{Answer, Ask, Of, To, Write};
 use braid_policy::PathFilter;
 use braid_tikv::testing::{Call, Effect, Filter, TestCluster};
 use braid_types::{PathPrefix, RefExpression, RequestId, TagName};
+use braid_wire::{CreatePullRequest, PullRequestStatus, UpdatePullRequest};
 use tokio::time::Instant;
 
 use super::asks::TRUNK;
@@ -72,18 +73,19 @@ async fn merge_and_answer(catalog: &Catalog, source: &str) {
 async fn tags_and_pulls(world: &World, catalog: &Catalog, side: &str) -> [(&'static str, u128); 4] {
     let (at, tag) = (branch_at(TRUNK), TagName::new(format!("tag-{side}")).unwrap());
     let (lake, by) = (&at.repository, |what: &str| by(&format!("{what}-{side}")));
-    let create = CreatePull {
+    let create = CreatePullRequest {
+        repository: lake.clone(),
         title: "Load".to_owned(),
         description: String::new(),
-        author: "ada".to_owned(),
         source: branch_at(side).branch,
         destination: at.branch.clone(),
     };
-    let (mut pull, close) = (None, UpdatePull { open: Some(false), ..UpdatePull::default() });
-    let open = async { pull = Some(create_pull(catalog, lake, &create, &by("open")).await.unwrap().id) };
+    let mut pull = None;
+    let open = async { pull = Some(create_pull(catalog, &create, &by("open")).await.unwrap().id) };
     let opened = count(world, open).await;
-    let close =
-        async { drop(update_pull(catalog, lake, pull.unwrap(), &close, &by("close")).await.unwrap()) };
+    let (id, status) = (pull.unwrap(), Some(PullRequestStatus::Closed));
+    let update = UpdatePullRequest { repository: lake.clone(), id, title: None, description: None, status };
+    let close = async { drop(update_pull(catalog, &update, &by("close")).await.unwrap()) };
     let create = async {
         drop(create_tag(catalog, &SystemScope, lake, &tag, &reference(TRUNK), &by("tag")).await.unwrap());
     };

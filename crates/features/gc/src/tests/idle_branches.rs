@@ -5,8 +5,9 @@ use std::sync::Arc;
 use braid_catalog::testing::lake::{Lake, branch, repo};
 use braid_catalog::{Protection, RetentionRules, set_branch_protection, set_default_branch, set_retention};
 use braid_feature_feed::testing::feed::LakeWithFeed;
-use braid_feature_review::{CreatePull, UpdatePull, create_pull, update_pull};
+use braid_feature_review::{create_pull, update_pull};
 use braid_types::{Code, EventKind};
+use braid_wire::{CreatePullRequest, PullRequestStatus, UpdatePullRequest};
 
 use crate::control::{find_collections_to_run, get_gc_status};
 use crate::idle_branches::{get_branch_expiry, set_branch_expiry};
@@ -16,14 +17,14 @@ use crate::testing::bucket::DAY;
 use crate::testing::idle_branches::{exists, rule, with_idle};
 
 async fn open_pull(lake: &Lake, source: &str, destination: &str) -> braid_types::Result<braid_types::PullId> {
-    let create = CreatePull {
+    let create = CreatePullRequest {
+        repository: repo(),
         title: "Title".into(),
         description: String::new(),
-        author: "ada".into(),
         source: branch(source),
         destination: branch(destination),
     };
-    Ok(create_pull(&lake.catalog, &repo(), &create, &lake.by()).await?.id)
+    Ok(create_pull(&lake.catalog, &create, &lake.by()).await?.id)
 }
 
 async fn protect(lake: &Lake, name: &str) {
@@ -38,9 +39,10 @@ async fn only_branches_that_nothing_uses_expire() {
     let lake = &bucket.lake;
     protect(lake, "protected").await;
     open_pull(lake, "source", "destination").await.unwrap();
-    let close = UpdatePull { open: Some(false), ..UpdatePull::default() };
     let closed = open_pull(lake, "closed", "destination").await.unwrap();
-    update_pull(&lake.catalog, &repo(), closed, &close, &lake.by()).await.unwrap();
+    let status = Some(PullRequestStatus::Closed);
+    let close = UpdatePullRequest { repository: repo(), id: closed, title: None, description: None, status };
+    update_pull(&lake.catalog, &close, &lake.by()).await.unwrap();
     lake.put("dirty", "a", "1").await;
     lake.put("moved", "a", "1").await;
     lake.commit("moved").await;

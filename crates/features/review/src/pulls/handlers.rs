@@ -16,7 +16,7 @@ use braid_service::extend::{
 };
 use braid_service::{Caller, Reply, Service, call};
 use braid_types::{Code, CommitId, Error, PullId, Reason, RepositoryName};
-use braid_wire::{self as wire, PullRequestFilter, PullRequestStatus};
+use braid_wire::{self as wire, PullRequestStatus};
 
 use crate::checks::ChangedFiles;
 use crate::checks::changed_files::open_proposed_files;
@@ -24,7 +24,7 @@ use crate::pulls::handlers::branches::{show_with_obstacles, warn_of_twin};
 use crate::pulls::merge::MergePull;
 use crate::pulls::numbers::complete_pull_numbers;
 use crate::pulls::record::{PullRecord, PullState};
-use crate::pulls::{CreatePull, PullFilter, UpdatePull, create_pull, get_pull, list_pulls, update_pull};
+use crate::pulls::{create_pull, get_pull, list_pulls, update_pull};
 
 /// Opens a pull request.
 pub(crate) async fn create_pull_request(
@@ -33,15 +33,8 @@ pub(crate) async fn create_pull_request(
     request: wire::CreatePullRequest,
     by: RequestContext,
 ) -> Result<wire::PullRequest, Error> {
-    let create = CreatePull {
-        title: request.title,
-        description: request.description,
-        author: by.principal.clone(),
-        source: request.source,
-        destination: request.destination,
-    };
-    let head = TakenHead::branch(&request.repository, create.source.clone(), "pull request");
-    let creating = create_pull(&service.catalog, &request.repository, &create, &by);
+    let head = TakenHead::branch(&request.repository, request.source.clone(), "pull request");
+    let creating = create_pull(&service.catalog, &request, &by);
     let made = warn_of_uncommitted(service, caller, [head], creating).await?;
     warn_of_twin(service, caller, &request.repository, &made).await;
     Ok(show_pull(service, caller, &request.repository, made).await)
@@ -63,7 +56,7 @@ pub(crate) async fn list_pull_requests(
     caller: &Caller,
     request: wire::ListPullRequests,
 ) -> Result<wire::Page<wire::PullRequest>, Error> {
-    let (repository, filter) = (&request.repository, filter(request.filter));
+    let (repository, filter) = (&request.repository, request.filter);
     let names = convert::names(&request.prefix, request.after.as_deref());
     let read = |page| async move {
         let mut page = list_pulls(&service.catalog, repository, filter, names, &page).await?;
@@ -87,12 +80,7 @@ pub(crate) async fn update_pull_request(
     by: RequestContext,
 ) -> Result<wire::PullRequest, Error> {
     Box::pin(check_editor(service, caller, &request.repository, request.id)).await?;
-    let update = UpdatePull {
-        title: request.title,
-        description: request.description,
-        open: request.status.map(is_open).transpose()?,
-    };
-    let pull = update_pull(&service.catalog, &request.repository, request.id, &update, &by).await?;
+    let pull = update_pull(&service.catalog, &request, &by).await?;
     Ok(show_pull(service, caller, &request.repository, pull).await)
 }
 
@@ -245,26 +233,6 @@ pub(super) fn authorize_branches(
 ) -> Result<(), Error> {
     let branches = [pull.source.as_str(), pull.destination.as_str()];
     authorize(&caller.principal, &branches.map(|name| action.on(Resource::Ref(repository.as_str(), name))))
-}
-
-fn filter(filter: PullRequestFilter) -> PullFilter {
-    match filter {
-        PullRequestFilter::All => PullFilter::All,
-        PullRequestFilter::Open => PullFilter::Open,
-        PullRequestFilter::Closed => PullFilter::Closed,
-    }
-}
-
-/// Returns whether a requested status means open.
-fn is_open(status: PullRequestStatus) -> Result<bool, Error> {
-    match status {
-        PullRequestStatus::Open => Ok(true),
-        PullRequestStatus::Closed => Ok(false),
-        PullRequestStatus::Merged => {
-            let message = "invalid pull request status 'merged': merge the pull request instead";
-            Err(Error::new(Code::InvalidArgument, "status", message))
-        }
-    }
 }
 
 fn shown(record: PullRecord) -> wire::PullRequest {

@@ -4,13 +4,14 @@ use std::time::Duration;
 
 use braid_catalog::extend::transaction;
 use braid_catalog::testing::lake::*;
-use braid_catalog::{Choices, CommitText, SystemScope, get_repository};
+use braid_catalog::{Choices, CommitText, RequestContext, SystemScope, get_repository};
 use braid_tree::Strategy;
 use braid_types::{CommitId, PullId, Result};
+use braid_wire::{CreatePullRequest, UpdatePullRequest};
 
+use crate::pulls::create_pull;
 use crate::pulls::merge::{MergePull, merge_pull};
 use crate::pulls::record::{self, PullRecord};
-use crate::pulls::{CreatePull, create_pull};
 
 /// A lake whose branch `side` has a path that `main` lacks.
 pub async fn proposed() -> (Lake, PullRecord) {
@@ -24,11 +25,11 @@ pub async fn proposed() -> (Lake, PullRecord) {
     (lake, made)
 }
 
-pub fn creation(source: &str, destination: &str) -> CreatePull {
-    CreatePull {
+pub fn creation(source: &str, destination: &str) -> CreatePullRequest {
+    CreatePullRequest {
+        repository: repo(),
         title: "b".into(),
         description: "what main lacks".into(),
-        author: "ada".into(),
         source: branch(source),
         destination: branch(destination),
     }
@@ -36,7 +37,13 @@ pub fn creation(source: &str, destination: &str) -> CreatePull {
 
 pub async fn create(lake: &Lake, source: &str, destination: &str) -> Result<PullRecord> {
     lake.world.clock.advance(Duration::from_secs(1));
-    create_pull(&lake.catalog, &repo(), &creation(source, destination), &lake.by()).await
+    let by = RequestContext { principal: "ada".into(), ..lake.by() };
+    create_pull(&lake.catalog, &creation(source, destination), &by).await
+}
+
+/// Returns an update that changes nothing.
+pub fn updating(id: PullId) -> UpdatePullRequest {
+    UpdatePullRequest { repository: repo(), id, title: None, description: None, status: None }
 }
 
 pub fn merging(id: PullId) -> MergePull {

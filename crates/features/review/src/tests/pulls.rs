@@ -9,30 +9,32 @@ use braid_catalog::{
 };
 use braid_tree::Strategy;
 use braid_types::{Code, PullId, Result, limits};
+use braid_wire::{CreatePullRequest, PullRequestFilter, PullRequestStatus, UpdatePullRequest};
 
 use crate::pulls::comments::{add_comment, delete_comment, list_comments};
 use crate::pulls::merge::{MergePull, merge_pull};
 use crate::pulls::numbers::complete_pull_numbers;
 use crate::pulls::record::{PullRecord, PullState};
 use crate::pulls::reviews::{Review, approve_pull, list_approvals};
-use crate::pulls::{CreatePull, PullFilter, UpdatePull, create_pull, get_pull, list_pulls, update_pull};
+use crate::pulls::{create_pull, get_pull, list_pulls, update_pull};
 use crate::testing::pulls::{
-    create, create_without_numbers, creation, merge, merging, proposed, write_without_number,
+    create, create_without_numbers, creation, merge, merging, proposed, updating, write_without_number,
 };
 
-async fn update(lake: &Lake, id: PullId, update: UpdatePull) -> Result<PullRecord> {
-    update_pull(&lake.catalog, &repo(), id, &update, &lake.by()).await
+async fn update(lake: &Lake, update: UpdatePullRequest) -> Result<PullRecord> {
+    update_pull(&lake.catalog, &update, &lake.by()).await
 }
 
 async fn set_open(lake: &Lake, id: PullId, open: bool) -> Result<PullRecord> {
-    update(lake, id, UpdatePull { open: Some(open), ..UpdatePull::default() }).await
+    let status = if open { PullRequestStatus::Open } else { PullRequestStatus::Closed };
+    update(lake, UpdatePullRequest { status: Some(status), ..updating(id) }).await
 }
 
 async fn state(lake: &Lake, id: PullId) -> PullState {
     get_pull(&lake.catalog, &repo(), id).await.unwrap().state
 }
 
-async fn listed(lake: &Lake, filter: PullFilter) -> Vec<PullId> {
+async fn listed(lake: &Lake, filter: PullRequestFilter) -> Vec<PullId> {
     let page = list_pulls(&lake.catalog, &repo(), filter, "", &PageRequest::default()).await.unwrap();
     page.items.into_iter().map(|record| record.id).collect()
 }
@@ -43,8 +45,8 @@ async fn a_pull_request_is_edited_closed_opened_and_merged() {
     assert_eq!(get_pull(&lake.catalog, &repo(), made.id).await.unwrap(), made);
     assert_eq!((made.author.as_str(), made.state), ("ada", PullState::Open));
 
-    let edit = UpdatePull { title: Some("c".into()), ..UpdatePull::default() };
-    let edited = update(&lake, made.id, edit).await.unwrap();
+    let edit = UpdatePullRequest { title: Some("c".into()), ..updating(made.id) };
+    let edited = update(&lake, edit).await.unwrap();
     assert_eq!(edited, PullRecord { title: "c".into(), ..made.clone() });
     let at = lake.catalog.now();
     assert_eq!(set_open(&lake, made.id, false).await.unwrap().state, PullState::Closed { at });
@@ -70,10 +72,10 @@ async fn what_was_merged_cannot_be_changed_any_more() {
     let (lake, made) = proposed().await;
     let commit = merge(&lake, made.id).await.unwrap();
     let before = get_pull(&lake.catalog, &repo(), made.id).await.unwrap();
-    let title = UpdatePull { title: Some("c".into()), ..UpdatePull::default() };
-    let open = |open| UpdatePull { open: Some(open), ..UpdatePull::default() };
-    for change in [title, open(true), open(false)] {
-        let error = update(&lake, made.id, change).await.unwrap_err();
+    let title = UpdatePullRequest { title: Some("c".into()), ..updating(made.id) };
+    let set = |status| UpdatePullRequest { status: Some(status), ..updating(made.id) };
+    for change in [title, set(PullRequestStatus::Open), set(PullRequestStatus::Closed)] {
+        let error = update(&lake, change).await.unwrap_err();
         assert_eq!(error.code(), Code::PullRequestNotOpen);
         assert!(error.message().contains(&format!("'{}'", &commit.to_hex()[..12])), "{error}");
     }
@@ -97,12 +99,16 @@ async fn pull_requests_that_cannot_be_are_refused() {
         ("description", "b".to_owned(), long(limits::PULL_DESCRIPTION_BYTES)),
     ];
     for (what, title, description) in texts {
-        let create =
-            CreatePull { title: title.clone(), description: description.clone(), ..creation("side", "main") };
-        let error = create_pull(&lake.catalog, &repo(), &create, &lake.by()).await.unwrap_err();
+        let create = CreatePullRequest {
+            title: title.clone(),
+            description: description.clone(),
+            ..creation("side", "main")
+        };
+        let error = create_pull(&lake.catalog, &create, &lake.by()).await.unwrap_err();
         assert_eq!((error.code(), error.subject()), (Code::LimitExceeded, what));
-        let change = UpdatePull { title: Some(title), description: Some(description), open: None };
-        let error = update(&lake, made.id, change).await.unwrap_err();
+        let change =
+            UpdatePullRequest { title: Some(title), description: Some(description), ..updating(made.id) };
+        let error = update(&lake, change).await.unwrap_err();
         assert_eq!((error.code(), error.subject()), (Code::LimitExceeded, what));
     }
     let unknown = PullId::from_bytes([7; 12]);
@@ -127,24 +133,24 @@ async fn lists_have_the_newest_first_and_those_that_are_wanted() {
     }
     merge(&lake, ids[0]).await.unwrap();
     set_open(&lake, ids[2], false).await.unwrap();
-    assert_eq!(listed(&lake, PullFilter::All).await, ids);
-    assert_eq!(listed(&lake, PullFilter::Closed).await, [ids[0], ids[2]]);
+    assert_eq!(listed(&lake, PullRequestFilter::All).await, ids);
+    assert_eq!(listed(&lake, PullRequestFilter::Closed).await, [ids[0], ids[2]]);
     let mut open = ids.clone();
     open.remove(2);
     open.remove(0);
-    assert_eq!(listed(&lake, PullFilter::Open).await, open);
+    assert_eq!(listed(&lake, PullRequestFilter::Open).await, open);
 
     let mut seen = Vec::new();
     let mut page = PageRequest { size: 50, ..PageRequest::default() };
     loop {
-        let found = list_pulls(&lake.catalog, &repo(), PullFilter::Open, "", &page).await.unwrap();
+        let found = list_pulls(&lake.catalog, &repo(), PullRequestFilter::Open, "", &page).await.unwrap();
         assert!(found.items.iter().all(|record| record.description.is_empty() && record.title == "b"));
         seen.extend(found.items.into_iter().map(|record| record.id));
         page.token = found.next_token;
         if page.token.is_empty() {
             break;
         }
-        let other = list_pulls(&lake.catalog, &repo(), PullFilter::All, "", &page).await.unwrap_err();
+        let other = list_pulls(&lake.catalog, &repo(), PullRequestFilter::All, "", &page).await.unwrap_err();
         assert_eq!(other.code(), Code::InvalidPageToken);
     }
     assert_eq!(seen, open);
@@ -152,9 +158,10 @@ async fn lists_have_the_newest_first_and_those_that_are_wanted() {
     let after = ids[9].to_string();
     let names = Names { after: &after, ..Names::default() };
     let page = PageRequest { size: 1, ..PageRequest::default() };
-    let found = list_pulls(&lake.catalog, &repo(), PullFilter::All, names, &page).await.unwrap();
+    let found = list_pulls(&lake.catalog, &repo(), PullRequestFilter::All, names, &page).await.unwrap();
     assert_eq!(found.items[0].id, ids[10]);
-    let found = list_pulls(&lake.catalog, &repo(), PullFilter::All, after.as_str(), &page).await.unwrap();
+    let found =
+        list_pulls(&lake.catalog, &repo(), PullRequestFilter::All, after.as_str(), &page).await.unwrap();
     assert_eq!((found.items.len(), found.items[0].id), (1, ids[9]));
     assert_eq!(found.next_token, "");
 }
@@ -210,8 +217,8 @@ async fn one_that_is_edited_while_its_merge_is_under_way_keeps_the_edit() {
     let (lake, made) = proposed().await;
     let other = lake.restarted();
     lake.world.interrupt_begin(move || async move {
-        let edit = UpdatePull { title: Some("c".into()), ..UpdatePull::default() };
-        update(&other, made.id, edit).await.unwrap();
+        let edit = UpdatePullRequest { title: Some("c".into()), ..updating(made.id) };
+        update(&other, edit).await.unwrap();
     });
     let commit = merge(&lake, made.id).await.unwrap();
     let found = get_pull(&lake.catalog, &repo(), made.id).await.unwrap();
@@ -223,19 +230,19 @@ async fn one_that_is_edited_while_its_merge_is_under_way_keeps_the_edit() {
 async fn retries_are_answered_as_the_first_time() {
     let (lake, _) = proposed().await;
     let (by, asked) = (lake.by(), creation("side", "main"));
-    let made = create_pull(&lake.catalog, &repo(), &asked, &by).await.unwrap();
+    let made = create_pull(&lake.catalog, &asked, &by).await.unwrap();
     lake.world.clock.advance(Duration::from_secs(1));
-    assert_eq!(create_pull(&lake.catalog, &repo(), &asked, &by).await.unwrap(), made);
-    assert_eq!(listed(&lake, PullFilter::All).await.len(), 2);
-    let other = CreatePull { title: "other".into(), ..asked };
-    let error = create_pull(&lake.catalog, &repo(), &other, &by).await.unwrap_err();
+    assert_eq!(create_pull(&lake.catalog, &asked, &by).await.unwrap(), made);
+    assert_eq!(listed(&lake, PullRequestFilter::All).await.len(), 2);
+    let other = CreatePullRequest { title: "other".into(), ..asked };
+    let error = create_pull(&lake.catalog, &other, &by).await.unwrap_err();
     assert_eq!(error.code(), Code::RequestIdReused);
 
     let by = lake.by();
-    let close = UpdatePull { open: Some(false), ..UpdatePull::default() };
-    update_pull(&lake.catalog, &repo(), made.id, &close, &by).await.unwrap();
+    let close = UpdatePullRequest { status: Some(PullRequestStatus::Closed), ..updating(made.id) };
+    update_pull(&lake.catalog, &close, &by).await.unwrap();
     let opened = set_open(&lake, made.id, true).await.unwrap();
-    assert_eq!(update_pull(&lake.catalog, &repo(), made.id, &close, &by).await.unwrap(), opened);
+    assert_eq!(update_pull(&lake.catalog, &close, &by).await.unwrap(), opened);
 
     let by = lake.by();
     let commit = merge_pull(&lake.catalog, &SystemScope, &repo(), &merging(made.id), &by).await.unwrap();
@@ -316,8 +323,9 @@ fn number(number: u32) -> PullId {
 }
 
 async fn numbers(lake: &Lake) -> Vec<Option<u32>> {
-    let page =
-        list_pulls(&lake.catalog, &repo(), PullFilter::All, "", &PageRequest::default()).await.unwrap();
+    let page = list_pulls(&lake.catalog, &repo(), PullRequestFilter::All, "", &PageRequest::default())
+        .await
+        .unwrap();
     page.items.into_iter().rev().map(|record| record.number).collect()
 }
 
@@ -361,7 +369,7 @@ async fn a_number_and_an_id_reach_the_same_rows() {
     set_open(&lake, one, true).await.unwrap();
     let commit = merge(&lake, one).await.unwrap();
     assert_eq!(state(&lake, made.id).await, PullState::Merged { at: catalog.now(), commit });
-    assert_eq!(listed(&lake, PullFilter::All).await, [made.id]);
+    assert_eq!(listed(&lake, PullRequestFilter::All).await, [made.id]);
 }
 
 #[tokio::test]

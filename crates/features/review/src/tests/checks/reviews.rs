@@ -12,10 +12,11 @@ use braid_tree::Strategy;
 use braid_types::{Code, PullId, RepositoryName, Result};
 use parking_lot::Mutex;
 
+use crate::pulls::create_pull;
 use crate::pulls::merge::{MergePull, merge_pull};
 use crate::pulls::reviews::{Review, approve_pull, list_approvals, load_reviews, report_status};
-use crate::pulls::{CreatePull, create_pull};
 use crate::testing::checks::judge::LakeWithJudge;
+use crate::testing::pulls::creation;
 
 /// Passes a merge that has an approval and no failed status. It can lose either right after it has confirmed them.
 struct Reviewer {
@@ -89,10 +90,8 @@ async fn approved(loses: Option<Loss>) -> (Lake, PullId) {
     lake.guard().await;
     let reviewer = Reviewer { lake: lake.restarted(), loses: Mutex::new(loses) };
     lake.catalog = lake.catalog_checked_by(Arc::new(reviewer));
-    let (title, description, author) = ("a".to_owned(), String::new(), "ada".to_owned());
-    let create =
-        CreatePull { title, description, author, source: branch("side"), destination: branch("main") };
-    let id = create_pull(&lake.catalog, &repo(), &create, &lake.by()).await.unwrap().id;
+    let by = RequestContext { principal: "ada".into(), ..lake.by() };
+    let id = create_pull(&lake.catalog, &creation("side", "main"), &by).await.unwrap().id;
     let approval = Approval { commit: lake.branch_head("side").await.to_hex(), ..Approval::default() };
     approve_pull(&lake.catalog, &repo(), id, None, &Review::Approve(approval), &lake.by()).await.unwrap();
     (lake, id)
