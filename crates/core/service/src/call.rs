@@ -2,6 +2,7 @@
 //! A write is acknowledged only once all that it has read is durable.
 
 pub mod audit;
+mod description;
 pub(crate) mod detached;
 mod revocation;
 pub(crate) mod stream;
@@ -9,7 +10,6 @@ pub(crate) mod table;
 pub(crate) mod visible_page;
 pub(crate) mod weight;
 
-use std::hash::{DefaultHasher, Hash, Hasher};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -18,13 +18,12 @@ use braid_catalog::{IdUse, LocalResult, RequestContext, check_writable, recall_o
 use braid_policy::{OwnedPermission, Permission};
 use braid_resources::shares::{Slot, Tenant};
 use braid_types::{BranchName, Error, RepositoryName, RequestId};
-use braid_wire::rpc::{Kind, Properties, TimeLimit};
 use braid_wire::{Call as Effect, RequestIds, Retries, RetryPolicy};
 use futures::future::BoxFuture;
 use futures::{FutureExt, Stream, StreamExt, TryFutureExt};
-use parking_lot::Mutex;
-use tracing::{Instrument, Span};
+use tracing::Instrument;
 
+pub use self::description::Call;
 use self::revocation::{recheck, revoked};
 use crate::call::audit::Entry;
 use crate::call::stream::{Batches, Limits, Messages, batches, limited};
@@ -96,32 +95,6 @@ macro_rules! call {
 }
 pub(crate) use call;
 
-/// How a request is run.
-pub struct Call {
-    pub name: &'static str,
-    span: Span,
-    /// That of one attempt of a caller in this process. A gRPC client sends its own deadline.
-    time_limit: TimeLimit,
-    effect: Effect,
-    is_idempotent: bool,
-    is_scan: bool,
-    is_cpu_bound: bool,
-    is_revocable: bool,
-    /// Whether its success says that a write has happened, which it may only have read.
-    must_confirm: bool,
-    /// For a sign-in: what stands for the user in its rate.
-    applicant: Option<u64>,
-    /// For the audit log.
-    request_id: Option<RequestId>,
-    detail: String,
-    /// The repository in whose log it belongs, although its permissions name none.
-    concerned: Option<RepositoryName>,
-    /// The path that it is about, although its permissions name none; otherwise empty.
-    path: String,
-    /// Takes the audit entry of a stream that was opened.
-    stream_entry: Option<Arc<Mutex<Option<Entry>>>>,
-}
-
 /// A request whose permissions have been checked.
 struct Checked {
     call: Call,
@@ -135,93 +108,6 @@ enum Clearance {
     Decided(Result<Option<Entry>, Error>),
     /// The request needs these permissions, and one of them depends on a ref that must be looked up.
     Open(Vec<OwnedPermission>),
-}
-
-impl Call {
-    pub fn new(name: &'static str, span: Span) -> Self {
-        let (request_id, detail, concerned, path, stream_entry) = Default::default();
-        Self {
-            name,
-            span,
-            time_limit: TimeLimit::Short,
-            effect: Effect::Read,
-            is_idempotent: true,
-            is_scan: false,
-            is_cpu_bound: false,
-            is_revocable: false,
-            must_confirm: false,
-            applicant: None,
-            request_id,
-            detail,
-            concerned,
-            path,
-            stream_entry,
-        }
-    }
-
-    /// Applies what the table of requests says.
-    pub fn with_properties(self, Properties { kind, time_limit }: Properties) -> Self {
-        let (effect, is_idempotent) = (kind.effect(), kind != Kind::WriteOnce);
-        Self { time_limit, effect, is_idempotent, must_confirm: effect == Effect::Write, ..self }
-    }
-
-    /// Marks a read whose answer acknowledges a write, as the state of a job does.
-    pub fn acknowledging(self) -> Self {
-        Self { must_confirm: true, ..self }
-    }
-
-    /// Adds to the audit log what the request's permissions do not say.
-    pub fn about(self, detail: String) -> Self {
-        Self { detail, ..self }
-    }
-
-    /// Puts the request into the audit log of a repository.
-    pub fn concerning(self, concerned: Option<RepositoryName>) -> Self {
-        Self { concerned, ..self }
-    }
-
-    /// Names a path in the audit log, for a request whose permissions are on the whole repository.
-    pub fn at_path(self, path: String) -> Self {
-        Self { path, ..self }
-    }
-
-    /// Marks a read of many entries.
-    pub fn scan(self) -> Self {
-        Self { is_scan: true, ..self }
-    }
-
-    /// Marks a request that computes for long stretches, and so leaves the async threads.
-    pub fn cpu_bound(self) -> Self {
-        Self { is_cpu_bound: true, ..self }
-    }
-
-    /// Marks a request that may wait for minutes before it has its effect. It ends if its caller loses access meanwhile.
-    pub fn revocable(self) -> Self {
-        Self { is_revocable: true, ..self }
-    }
-
-    /// Marks a sign-in. It has no user yet, so its rate is that of its address and of the credentials that it presents.
-    pub fn signing_in(self, caller: &Caller, presented: &str) -> Self {
-        let mut hasher = DefaultHasher::new();
-        (caller.principal.rights.address(), presented).hash(&mut hasher);
-        // Users must be able to sign in while the store takes no writes.
-        Self { applicant: Some(hasher.finish()), must_confirm: false, ..self }
-    }
-
-    /// Forbids retries.
-    pub fn unrepeated(self) -> Self {
-        Self { is_idempotent: false, ..self }
-    }
-
-    /// Marks a write that has no request id, and so is never retried.
-    pub fn once(self) -> Self {
-        Self { effect: Effect::Write, must_confirm: self.applicant.is_none(), ..self.unrepeated() }
-    }
-
-    /// Allows a request without an RPC the time for work that grows with the branch.
-    pub fn long(self) -> Self {
-        Self { time_limit: TimeLimit::Long, ..self }
-    }
 }
 
 fn tenant(principal: &Principal, needed: &[Permission<'_>]) -> Tenant {
@@ -456,16 +342,7 @@ impl Service {
         self.require(principal, call.name, lacking.copied().as_slice())?;
         Ok(self.audit_entry(principal, (call.name, call.effect), needed, |record| {
             record.request_id = call.request_id.as_ref().map(RequestId::to_string).unwrap_or_default();
-            record.detail.clone_from(&call.detail);
-            if let Some(repository) = &call.concerned {
-                record.targets.iter_mut().for_each(|target| target.repository = repository.to_string());
-            }
-            if !call.path.is_empty() {
-                record
-                    .targets
-                    .iter_mut()
-                    .for_each(|target| *target = audit::narrow_to_path(target, &call.path));
-            }
+            call.audit.add_to(record);
         }))
     }
 
