@@ -111,7 +111,7 @@ pub use crate::record::branch::{self, BranchRecord, sealed_tokens, widest_fence}
 pub use crate::record::check::{
     self, Approval, CheckKey, CheckResult, CheckRun, CheckedRepository, Comment, CommitStatus, DueHooks,
     HookAuthor, HookUser, PreparedCommit, RUN_ID_BYTES, RequiredChecks, RunLogs, ScriptAuthor, checked_key,
-    new_run_id, range,
+    new_run_id,
 };
 pub use crate::record::commit_job::{self, JobRecord};
 pub use crate::record::erasure::{self, ErasedKey, ErasureRules, LegalHold, fields};

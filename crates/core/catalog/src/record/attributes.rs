@@ -2,7 +2,6 @@
 
 use std::collections::BTreeMap;
 
-use braid_kv::KeyRange;
 use braid_types::{BranchName, CommitId, RepositoryId};
 use bytes::Bytes;
 use prost::Message;
@@ -26,8 +25,4 @@ pub(crate) fn branch_key(repository: &RepositoryId, name: &BranchName) -> Bytes 
 
 pub(crate) fn commit_key(repository: &RepositoryId, id: &CommitId) -> Bytes {
     key::key(Table::Attributes, &[repository.as_bytes(), b"c", id.as_bytes()])
-}
-
-pub fn range(repository: &RepositoryId) -> KeyRange {
-    KeyRange::prefix(&key::key(Table::Attributes, &[repository.as_bytes()]))
 }

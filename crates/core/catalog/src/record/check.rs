@@ -57,11 +57,6 @@ impl CheckKey {
     }
 }
 
-/// Returns the range of all of a repository's records.
-pub fn range(repository: &RepositoryId) -> KeyRange {
-    KeyRange::prefix(&key::key(Table::Check, &[repository.as_bytes()]))
-}
-
 pub fn checked_key(repository: &RepositoryId) -> Bytes {
     key::key(Table::CheckedRepository, &[repository.as_bytes()])
 }

@@ -53,11 +53,6 @@ impl FeedKey {
     }
 }
 
-/// Returns the key range of all rows of a repository.
-pub fn range(repository: &RepositoryId) -> KeyRange {
-    KeyRange::prefix(&key::key(Table::Feed, &[repository.as_bytes()]))
-}
-
 #[derive(Clone, PartialEq, Message)]
 pub struct FeedHead {
     /// The offset of the next event.

@@ -68,11 +68,6 @@ pub fn subject<'a, T: TryFrom<&'a [u8]>>(key: &'a [u8]) -> Result<T> {
     subject.ok_or_else(|| value::corrupt(GcRecord::WHAT, "its key is malformed"))
 }
 
-/// Returns the key range of all rows of a repository.
-pub fn range(repository: &RepositoryId) -> KeyRange {
-    KeyRange::prefix(&key::key(Table::Gc, &[repository.as_bytes()]))
-}
-
 #[derive(Clone, PartialEq, Message)]
 pub struct GcRecord {
     #[prost(message, required, tag = "1")]

@@ -219,8 +219,3 @@ pub fn parse_key(key: &[u8]) -> Result<RepositoryName> {
 pub fn namespace_key(namespace: &str) -> Bytes {
     key::key(Table::Namespace, &[namespace.as_bytes()])
 }
-
-/// Returns the key range of a deleted repository's fence stripes.
-pub fn fence_range(id: &RepositoryId) -> KeyRange {
-    KeyRange::prefix(&key::key(Table::RepositoryFence, &[id.as_bytes()]))
-}

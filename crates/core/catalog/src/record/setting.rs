@@ -2,7 +2,6 @@
 
 use std::collections::BTreeMap;
 
-use braid_kv::KeyRange;
 use braid_types::{BranchName, RepositoryId, Result};
 use bytes::Bytes;
 use prost::Message;
@@ -170,11 +169,6 @@ impl RetentionRules {
 
 pub fn key(repository: &RepositoryId, setting: Setting) -> Bytes {
     key::key(Table::Setting, &[repository.as_bytes(), &[setting as u8]])
-}
-
-/// Returns the key range of a repository's settings.
-pub fn range(repository: &RepositoryId) -> KeyRange {
-    KeyRange::prefix(&key::key(Table::Setting, &[repository.as_bytes()]))
 }
 
 #[cfg(test)]
