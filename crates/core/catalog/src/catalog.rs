@@ -1,4 +1,4 @@
-//! The public API of the crate.
+//! The [`Catalog`]: the operations that wait in the queues of branches.
 
 use std::ops::Deref;
 use std::sync::Arc;
@@ -44,6 +44,7 @@ use crate::scope::Scope;
 /// no queue are functions that take a [`Context`], which a catalog dereferences to.
 #[derive(Clone)]
 pub struct Catalog {
+    /// The shared state that the functions of this crate take.
     pub context: Context,
     /// Queues of head updates.
     pub heads: BranchQueues,
@@ -347,7 +348,7 @@ impl Catalog {
         Box::pin(self.heads.prepare_trial(scope, repository, Box::new(commit.clone()), settings, by)).await
     }
 
-    /// The same for a merge.
+    /// Prepares a merge for a trial of checks, and changes no ref. Returns `None` if the destination has no checks.
     #[boxed]
     pub async fn try_merge(
         &self,

@@ -274,7 +274,9 @@ type SeenLeases = std::collections::HashMap<Bytes, (u64, Time, tokio::time::Inst
 /// The stores, settings and caches that all operations share. It knows nothing of any caller. Cheap to clone.
 #[derive(Clone)]
 pub struct Context {
+    /// The stores and the other dependencies that the catalog was made with.
     pub parts: Components,
+    /// The limits and time spans that the catalog was made with.
     pub settings: Arc<Settings>,
     lanes: Cache<[u8; 16], LanePool>,
     /// This process's pool for the open layer that it last wrote on each branch.
@@ -282,17 +284,20 @@ pub struct Context {
     /// The keys of staged paths over which this process has lost a race while it only read them.
     pub(crate) contended_reads: Cache<Bytes, ()>,
     commits: Cache<(RepositoryId, CommitId), Arc<Commit>>,
+    /// The cache of what has been read from packs.
     pub packs: PackCache,
     /// For each object, the last head at which its arrival was searched, and the result.
     pub(crate) arrivals: Cache<ObjectKey, (CommitId, Time)>,
     /// What the first page of a three-dot diff has decided about the merge of two commits.
     pub(crate) previews: Cache<(RepositoryId, [CommitId; 2]), Arc<BaseChanges>>,
+    /// The ends of the feeds that readers in this process follow.
     pub tails: Tails,
     pub(crate) indexes: AsyncCache<RangeId, Arc<Index>, Error>,
     /// The filter files of erasures, by storage namespace and name. They share the budget of search indexes.
     pub filters: Cache<(Arc<str>, String), Bytes>,
     /// The partitions that this process has registered.
     pub(crate) partitions: Cache<(RepositoryId, Partition), ()>,
+    /// Where this process's next search for pending deletions begins.
     pub deletion_search: Arc<Mutex<SearchStart>>,
     pub(crate) results: Arc<RequestResults>,
     pub(crate) reservations: Reservations,
@@ -300,9 +305,11 @@ pub struct Context {
     /// The last time that the object store confirmed.
     pub(crate) confirmed_time: Arc<Mutex<Option<Time>>>,
     pub(crate) seen_leases: Arc<Mutex<SeenLeases>>,
+    /// The last confirmed role of this installation, and how long it may be trusted.
     pub role_lease: Arc<RoleLease>,
     pub(crate) own_tokens: Arc<tokio::sync::Mutex<OwnTokens>>,
     pub(crate) namespace_leases: NamespaceLeases,
+    /// The resolved refs that readers may use without asking the store.
     pub read_leases: ReadLeases,
     pub(crate) owners: Owners,
     pub(crate) opened_refs: Arc<OpenedRefs>,
@@ -310,7 +317,7 @@ pub struct Context {
     hints: Hints,
     holder: Holder,
     pool: Pool,
-    /// The same threads, as far as one merge has memory for them.
+    /// The threads of `pool`, as far as one merge has memory for them.
     pub(crate) merge_pool: Pool,
 
     /// The checks of repositories, by revision.
@@ -454,6 +461,7 @@ impl Context {
         self.clock.standing_for().is_some()
     }
 
+    /// Returns the source of all random ids, which tests replace.
     pub fn random(&self) -> &dyn Random {
         &*self.parts.random
     }

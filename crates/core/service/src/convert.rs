@@ -24,6 +24,7 @@ use crate::permissions::PathVisibility;
 use crate::service::caller::{Caller, MessageSize};
 use crate::storage::namespaces::Namespaces;
 
+/// Converts the size and the token of a page. The size gets the default and the limit of the API.
 pub fn page_request(size: Option<u32>, token: Option<String>) -> PageRequest {
     PageRequest { token: token.unwrap_or_default(), size: wire::page_items(size), unpinned: false }
 }
@@ -33,6 +34,7 @@ pub fn names<'a>(prefix: &'a str, after: Option<&'a str>) -> Names<'a> {
     Names { prefix, after: after.unwrap_or_default(), hidden: false }
 }
 
+/// Converts a page, each of its items by `item`. The last page gets no token.
 pub fn page<T, U>(
     page: braid_catalog::Page<T>,
     item: impl Fn(T) -> Result<U, Error>,
@@ -41,6 +43,7 @@ pub fn page<T, U>(
     Ok(wire::Page { items, next_page_token: Some(page.next_token).filter(|token| !token.is_empty()) })
 }
 
+/// Converts a repository's record. One that is not active is shown as read-only.
 pub fn repository(record: RepositoryRecord) -> wire::Repository {
     wire::Repository {
         name: record.name,
@@ -72,10 +75,12 @@ pub(crate) fn tag(info: TagInfo) -> wire::Tag {
     wire::Tag { name: info.name, commit_id: info.commit }
 }
 
+/// Returns a commit with its id, as callers see it.
 pub fn commit(id: CommitId, commit: &Commit) -> wire::CommitInfo {
     wire::CommitInfo { id, commit: commit.clone() }
 }
 
+/// Converts the way in which a merge resolves conflicts.
 pub fn strategy(strategy: wire::MergeStrategy) -> Strategy {
     match strategy {
         wire::MergeStrategy::Refuse => Strategy::Refuse,
@@ -106,6 +111,7 @@ pub(crate) fn diff_query(
     DiffQuery { prefix, delimiter: delimiter.unwrap_or_default(), after }
 }
 
+/// Converts a count of entries and of their data's bytes.
 pub fn usage(usage: Usage) -> wire::Usage {
     wire::Usage { objects: usage.entries, bytes: usage.data_bytes }
 }
@@ -156,6 +162,7 @@ pub(crate) fn commit_request(asked: wire::CommitBranch, by: &RequestContext) -> 
     }
 }
 
+/// Converts a request for a merge whose commit `committer` makes.
 pub fn merge_request(asked: wire::Merge, committer: &str) -> MergeRequest {
     MergeRequest {
         source: asked.source,
@@ -168,6 +175,7 @@ pub fn merge_request(asked: wire::Merge, committer: &str) -> MergeRequest {
     }
 }
 
+/// Converts a request for a promotion whose commit `committer` makes.
 pub fn promote(asked: wire::Promote, committer: &str) -> PromoteRequest {
     PromoteRequest {
         source: asked.source,
@@ -236,6 +244,7 @@ pub fn revert(asked: wire::Revert, committer: &str) -> PickRequest {
     cherry_pick(pick, committer)
 }
 
+/// Converts a request for a rollback whose commit `committer` makes.
 pub fn rollback(asked: wire::Rollback, committer: &str) -> RollbackRequest {
     RollbackRequest {
         branch: asked.branch,
@@ -245,9 +254,7 @@ pub fn rollback(asked: wire::Rollback, committer: &str) -> RollbackRequest {
     }
 }
 
-// Work that a caller of a list or a diff can do without.
-
-/// The options of one call.
+/// The work that the caller of one list or diff can do without.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct ListOptions {
     omits_generations: bool,
@@ -322,7 +329,7 @@ pub(crate) fn object_without_generation(object: Object, erased: &ErasedData) -> 
     hide_erased(wire::Object::without_generation(path, entry, &namespace), &namespace, erased)
 }
 
-/// As [`object`], for a caller that has looked for the tombstone itself.
+/// Converts an object for a caller that has looked for its erasure marker itself.
 pub(crate) fn object_with_tombstone(object: Object, tombstone: Option<Tombstone>) -> wire::Object {
     hide(wire::Object::resolved(object.path, object.entry, &object.namespace), tombstone)
 }
@@ -340,7 +347,7 @@ pub(crate) fn object_for(caller: &Caller) -> Conversion {
     if caller.ignores_generations { object_without_generation } else { object }
 }
 
-/// Replaces the address of erased data with that of its tombstone.
+/// Replaces the address of erased data with that of its erasure marker.
 pub fn hide_erased(object: wire::Object, namespace: &str, erased: &ErasedData) -> wire::Object {
     let tombstone = erased.find(DataRef::of(namespace, &object.entry));
     hide(object, tombstone)

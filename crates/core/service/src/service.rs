@@ -60,34 +60,57 @@ impl Deref for Service {
 
 /// What a [`Service`] is made of.
 pub struct State {
+    /// The repositories, with their refs, commits and staged changes.
     pub catalog: Catalog,
+    /// Authenticates callers, and gives their rights.
     pub keys: Arc<Keys>,
+    /// Receives the record of each request.
     pub audit: Arc<AuditLog>,
+    /// Decides whether a request runs, waits or is refused under load.
     pub admission: Arc<Admission>,
+    /// What each feature keeps between requests.
     pub features: FeatureStates,
 
+    /// The OpenID Connect issuers whose tokens are accepted.
     pub issuers: Issuers,
     /// Set once the store is known to be prepared for them.
     pub issuers_prepared: OnceCell<()>,
+    /// The storage namespaces of the repositories.
     pub namespaces: Arc<Namespaces>,
+    /// The other nodes; `None` if this one belongs to no cluster.
     pub cluster: Option<Arc<dyn Cluster>>,
+    /// Signs and checks the proofs that upload addresses were issued.
     pub intents: Intents,
+    /// The storage namespaces in which new objects are known to get their MD5 as their ETag, or not to.
     pub etag_probes: EtagProbes,
+    /// What each repository knows about copies of its storage.
     pub storage_histories: StorageHistories,
+    /// How current this process's set of erased data is.
     pub tombstones: LoadedTombstones,
+    /// Copies inline objects to the object store, for callers that need a URL.
     pub inline_copies: InlineCopies,
+    /// The data that new empty objects of each repository share.
     pub markers: Markers,
+    /// Makes the addresses of new uploads.
     pub addresses: Addresses,
+    /// The location under which a repository gets its storage namespace if it names none.
     pub default_prefix: StorageUri,
+    /// Opens the object store of a URI.
     pub stores: Arc<dyn Stores>,
+    /// Tells the calls in flight that the service is stopping.
     pub shutdown: Shutdown,
+    /// Makes the ids of requests that come without one.
     pub request_ids: RequestIds,
+    /// The source of all times that the service records, which tests replace.
     pub clock: Arc<dyn Clock>,
+    /// The source of all random values, which tests replace.
     pub random: Arc<dyn Random>,
+    /// The limits and options that the service was started with.
     pub settings: Settings,
 }
 
 impl Service {
+    /// Creates the service that owns this state.
     pub fn new(state: State) -> Self {
         Self { state: Box::new(state) }
     }

@@ -133,7 +133,7 @@ pub struct LoadSettings {
     pub max_requests: usize,
     /// Maximum requests a second of one user.
     pub user_rate: Option<NonZeroU32>,
-    /// The same for one repository.
+    /// Maximum requests a second for one repository.
     pub repository_rate: Option<NonZeroU32>,
 }
 

@@ -20,7 +20,7 @@ use crate::call::{Reply, audit};
 use crate::service::Service;
 use crate::service::caller::Caller;
 
-// Who a caller is, for every protocol.
+// Authentication, for every protocol.
 
 const OPERATION: &str = "auth.authenticate";
 
@@ -125,6 +125,7 @@ impl Service {
         Some(address)
     }
 
+    /// Gives an authenticated principal the address of its request, or records in the audit log that `key_id` was refused.
     pub fn authenticated(
         &self,
         principal: Result<Principal, Error>,
@@ -290,12 +291,14 @@ fn report_upgrade(service: &Service, upgraded: &Upgraded) {
     }
 }
 
+/// Converts a binding for callers, who see the name of its issuer if that is configured.
 pub fn show_binding(service: &Service, binding: &Binding) -> wire::GroupBinding {
     let issuer =
         service.issuers.find(&binding.issuer).map_or(binding.issuer.as_str(), braid_oidc::Issuer::name);
     wire::GroupBinding::new(issuer, binding.claim.as_str())
 }
 
+/// Returns a binding in words, such as `claim 'admins' of okta`.
 pub fn described(binding: &wire::GroupBinding) -> String {
     format!("claim '{}' of {}", binding.claim, binding.issuer)
 }

@@ -1,4 +1,20 @@
 //! Uploads: an address for the data, proof that it was issued, and the link that stages the uploaded data.
+//!
+//! A client that writes to the bucket itself takes these steps, whose requests are in [`handlers`]:
+//!
+//! 1. [`issue_uploads`] chooses an address, presigns its URL, and signs an [`intent`] for it.
+//! 2. The client writes the data, and sends a link with that intent.
+//! 3. [`check_link`] checks the intent, and [`uploaded`] compares the link with the object in the store.
+//! 4. [`link_all`] gives the resulting operations to the catalog, which stages them.
+//!
+//! Data that passes through this process, as that of a put by S3 does, takes these:
+//!
+//! 1. [`handlers::begin_upload`] gets an address from [`written::issue_ticket`], and returns a [`PendingUpload`](pending::PendingUpload).
+//! 2. The protocol writes the data through that.
+//! 3. [`Service::finish_upload`] turns it into a [`WrittenUpload`](written::WrittenUpload), which [`written::link_written`] stages.
+//!
+//! Uploads in parts are in [`multipart`], those without a URL in [`direct`], and those that are staged together with other changes in
+//! [`apply`]. [`copies`] and [`foreign_links`] stage data that exists already.
 
 pub(crate) mod apply;
 pub(crate) mod caches;
@@ -347,7 +363,7 @@ pub(crate) fn check_link(
     check_link_with(service, repository, branch, link, None)
 }
 
-/// The same, with the `unsigned` intent of data that this process has written in place of the link's.
+/// Checks a link without the object store. For data that this process has written, the `unsigned` intent replaces the link's.
 fn check_link_with(
     service: &Service,
     repository: &RepositoryRecord,
@@ -407,6 +423,7 @@ fn describe_linked_object(service: &Service, change: &StagedChange) -> Object {
         .expect("a link is a put")
 }
 
+/// Returns the object that a put or a link stages, as callers see it; `None` for any other operation.
 pub fn describe_staged_object(
     service: &Service,
     operation: StagedOperation,
@@ -545,6 +562,7 @@ fn check_inline(repository: &RepositoryRecord, link: &Link, data: &[u8]) -> Resu
     Ok(())
 }
 
+/// Returns the error for a link that does not match its intent or its data.
 pub fn mismatch(path: &str, reason: &str) -> Error {
     Error::new(Code::UploadMismatch, path, format!("'{path}' cannot be linked: {reason}"))
 }
@@ -554,6 +572,7 @@ pub(crate) fn check_new_path(path: &ObjectPath) -> Result<(), Error> {
     ObjectPath::new(path.as_str()).map(drop)
 }
 
+/// Refuses a call that has none, or more than `most`, of the items that the plural `what` names.
 pub fn check_count(what: &str, count: usize, most: usize) -> Result<(), Error> {
     if (1..=most).contains(&count) {
         return Ok(());

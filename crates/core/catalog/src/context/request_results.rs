@@ -119,7 +119,7 @@ fn stored_keys(keys: &[Bytes], newest: u64) -> (Vec<Bytes>, Vec<usize>) {
     (stored, results)
 }
 
-// Snapshots and transactions that look for the result of a request in its generations.
+// The wrappers below make snapshots and transactions look for the result of a request in its generations.
 //
 // All other calls return the store's own future, so that they cost no allocation.
 

@@ -14,18 +14,22 @@ use tokio::sync::{Notify, watch};
 pub struct Newest {
     /// The offset after them.
     pub end: u64,
+    /// The events in the order of their offsets, of which the last is at `end - 1`.
     pub events: Vec<Event>,
 }
 
+/// What the follower of a feed last saw: its newest events, or the error of reading them.
 pub type Followed = Result<Arc<Newest>>;
 
 /// The end of one feed, which a task follows as long as there are readers.
 pub struct Tail {
+    /// Tells the waiting readers what the follower last saw.
     pub newest: watch::Sender<Followed>,
+    /// Wakes the follower when this process changes the repository.
     pub written: Notify,
 }
 
-/// Cheap to clone.
+/// The ends of the feeds that this process follows, by repository. Cheap to clone.
 #[derive(Clone)]
 pub struct Tails {
     followed: Arc<Mutex<HashMap<RepositoryId, Arc<Tail>>>>,

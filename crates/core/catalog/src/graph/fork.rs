@@ -38,7 +38,7 @@ pub struct Fork {
     pub(crate) picks: Vec<SharedPick>,
     /// The squashes of the destination and of the source that `bases` do not account for.
     pub(crate) beyond_bases: [Squashes; 2],
-    /// Those that `common_ancestors` do not account for.
+    /// The squashes of the destination and of the source that `common_ancestors` do not account for.
     pub(crate) beyond_ancestors: [Squashes; 2],
     /// Whether the destination, and whether the source, has a link that the other lacks.
     pub(crate) has_links: [bool; 2],
@@ -114,7 +114,8 @@ impl Search<'_> {
         if fork.bases != fork.common_ancestors && !self.drop_squashed(&mut fork.bases).await? {
             return Ok(None);
         }
-        // What follows depends on whose own a commit is. The source of a squash that both sides have is neither side's.
+        // Tracing picks and missing sources needs to know which side each commit belongs to. The source of a squash that both
+        // sides have belongs to neither, so the walk is repeated with those sources covered.
         let picks = painted.sides.iter().flat_map(|side| side.linked(LinkKind::Pick)).count();
         if picks + painted.missing.len() > 0 {
             for (_, source) in painted.common.linked(LinkKind::Squash) {

@@ -133,6 +133,7 @@ fn found_as(record: &BackupRecord, stored: &BackupRecord) -> BackupRecord {
     }
 }
 
+/// The subject of errors about backups.
 pub const SUBJECT: &str = "backup";
 
 /// Seconds without a heartbeat after which the process of a backup counts as lost.
@@ -192,6 +193,7 @@ pub fn is_safely_leased(context: &Context, backup: &BackupRecord) -> bool {
     backup.is_running(context.now().plus(context.settings.lease_lifetime / 4))
 }
 
+/// Returns whether the process of a backup counts as lost: its heartbeat is too old, or its run is known to be over.
 pub fn is_silent(context: &Context, backup: &BackupRecord) -> bool {
     let silence = Duration::from_secs(SILENCE.unsigned_abs());
     backup.heartbeat.is_some_and(|heartbeat| {

@@ -1,4 +1,4 @@
-//! What operations do for checks: reading a repository's settings, and storing runs.
+//! What operations do for checks: reading and editing a repository's settings, storing runs, and checking the changes of refs.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -51,6 +51,7 @@ pub(crate) async fn store_runs(context: &Context, checked: &[Checked]) -> Result
     Ok(())
 }
 
+/// Writes and deletes rows of checks in one transaction, unless the repository is gone.
 pub async fn store_rows(context: &Context, repository: &RepositoryRecord, rows: &Rows) -> Result<()> {
     retry(context, || async {
         let mut txn = context.begin().await?;
@@ -203,6 +204,9 @@ pub(crate) async fn turn_hooks_on(
     retry(context, attempt).await.map(drop)
 }
 
+/// Makes one attempt to apply `edit` to a repository's checks, and returns the repository as it then is.
+///
+/// With `has_result`, a request that has already completed changes nothing.
 pub async fn try_edit_checks(
     context: &Context,
     name: &RepositoryName,

@@ -32,7 +32,7 @@ pub enum FileUsage {
     Unreferenced,
     /// Like `Unreferenced`, but they go because of their age. An example is an abandoned upload.
     Expired,
-    /// An erasure has published their tombstones. No backup keeps them, because a restore honours the erasure.
+    /// An erasure has published their erasure markers. No backup keeps them, because a restore honours the erasure.
     Erased,
     /// Refs, staged changes or other rows may have named them in this period, so a backup of that time needs them.
     Referenced {
@@ -68,6 +68,7 @@ pub struct DeletionGuard<'a> {
 
 /// What one backup keeps.
 pub struct Hold {
+    /// The name of the backup.
     pub backup: String,
     started: i64,
     /// The backup does not need what was garbage by this time.

@@ -64,14 +64,14 @@ pub async fn add_tombstones(context: &Context, tombstone: Tombstone, ids: &[Data
     Ok(())
 }
 
-/// Returns a number that grows with the tombstones. It is 0 while there are none.
+/// Returns a number that grows with the erasure markers. It is 0 while there are none.
 #[boxed]
 pub async fn read_erasure_markers_version(context: &Context) -> Result<u64> {
     let version = load_row::<Version>(&context.snapshot().await?, &ErasedKey::Version.key(&[], &[])).await?;
     Ok(version.unwrap_or_default().number)
 }
 
-/// Loads all tombstones.
+/// Loads all erasure markers.
 #[boxed]
 pub async fn load_erased_data(context: &Context) -> Result<ErasedData> {
     let decode = |key: &Bytes, row: &Bytes| {

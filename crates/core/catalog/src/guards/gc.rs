@@ -35,6 +35,7 @@ const LINK_SECONDS: i64 = 3600;
 /// Number of files that are looked for concurrently.
 const LOOKS_AT_ONCE: usize = 32;
 
+/// Returns the record of a commit's expiry; `None` if the commit has not expired.
 pub async fn load_expiry(
     reads: &dyn Reads,
     repository: &RepositoryRecord,
@@ -97,6 +98,7 @@ pub fn overlap(left: &str, right: &str) -> bool {
     left.starts_with(right) || right.starts_with(left)
 }
 
+/// Returns the error for a request that must wait until a collection has stopped deleting.
 pub fn deleting(repository: &str) -> Error {
     let message = format!(
         "garbage collection is deleting in repository '{repository}': wait for it, or run `braid gc pause {repository}`"
@@ -106,6 +108,7 @@ pub fn deleting(repository: &str) -> Error {
 
 /// Whether trees that were written can be published.
 pub enum Admission {
+    /// The trees may be published.
     Granted,
     /// The trees must be rebuilt and rewritten, after calling [`release_deleted`] on these rows.
     Outdated(Vec<Bytes>),

@@ -21,6 +21,7 @@ const PAGE_ROWS: usize = 256;
 /// The source or the result of a copy.
 #[derive(Clone, PartialEq, Message)]
 pub struct CopiedData {
+    /// The storage namespace against which the address is resolved.
     #[prost(string, tag = "1")]
     pub namespace: String,
     /// Without the bytes of inline data.

@@ -11,14 +11,17 @@ use crate::record::setting::{self, Setting};
 use crate::transaction::load::load_row;
 use crate::view::Reads;
 
+/// Returns the key of the setting that has a repository's [`ErasureRules`].
 pub fn rules_key(repository: &RepositoryRecord) -> Bytes {
     setting::key(&repository.id, Setting::ErasureRules)
 }
 
+/// Loads a repository's rules for erasures, with its legal holds. A repository without the setting has the default.
 pub async fn load_rules(reads: &dyn Reads, repository: &RepositoryRecord) -> Result<ErasureRules> {
     Ok(load_row(reads, &rules_key(repository)).await?.unwrap_or_default())
 }
 
+/// Returns whether a repository has at least one legal hold.
 pub async fn is_held(reads: &dyn Reads, repository: &RepositoryRecord) -> Result<bool> {
     Ok(!load_rules(reads, repository).await?.holds.is_empty())
 }

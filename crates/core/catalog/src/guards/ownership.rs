@@ -16,6 +16,7 @@ use crate::transaction::attempt::{Attempt, finish, repeatable, retry};
 use crate::transaction::load::{load_any_repository, load_row, reload_repository};
 use crate::view::Reads;
 
+/// Loads what tells this installation from its copies. A store without the row has the default.
 pub async fn load_ownership(reads: &dyn Reads) -> Result<Ownership> {
     Ok(load_row(reads, &ownership::key()).await?.unwrap_or_default())
 }

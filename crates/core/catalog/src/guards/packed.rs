@@ -19,6 +19,7 @@ use crate::transaction::commits::RepositoryCommits;
 use crate::transaction::load::reload_repository;
 use crate::view::Reads;
 
+/// Loads the manifest of a repository's packs, which is empty if nothing was packed.
 pub async fn load_packs(reads: &dyn Reads, repository: &RepositoryRecord) -> Result<PacksRecord> {
     packs::decode(reads.get(&packs::key(&repository.id)).await?)
 }

@@ -13,6 +13,7 @@ use crate::transaction::load::reload_repository;
 /// Size in bytes of the largest object that S3 takes in one request.
 const MAX_COPY_BYTES: u64 = 5 << 30;
 
+/// Returns whether a tree's id names a root above pages, and not one flat metarange.
 pub fn is_paged(tree: &MetarangeId) -> bool {
     MetarangeKind::of(tree).is_root()
 }

@@ -56,6 +56,7 @@ pub(crate) async fn resolve_source(
 pub enum Annotation {
     /// It lets a commit land, so no name of it may be in doubt.
     Status,
+    /// An edit of the attributes of a branch or a commit.
     Attributes,
 }
 

@@ -9,6 +9,7 @@ const RUNS: u64 = 3;
 /// Number of further objects that the error names.
 const NAMED: usize = 4;
 
+/// The errors of the objects that one run could not delete.
 #[derive(Debug, Default)]
 pub struct FailedDeletions(Vec<Error>);
 
@@ -20,6 +21,7 @@ impl FailedDeletions {
         self.0.len() < MOST
     }
 
+    /// Returns whether no deletion has failed.
     pub fn is_empty(&self) -> bool {
         self.0.is_empty()
     }

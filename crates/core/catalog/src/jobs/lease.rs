@@ -43,6 +43,7 @@ pub trait JobRow: JobBytes + Clone + Send + Sync + 'static {
         true
     }
 
+    /// Returns the number that identifies the run which has the lease.
     fn fence(&self) -> u64;
 
     /// Changes the fence for a new run by `holder`. No other run has the number `unique`.
@@ -53,8 +54,10 @@ pub trait JobRow: JobBytes + Clone + Send + Sync + 'static {
         0
     }
 
+    /// Returns the time at which the lease ends unless it is renewed.
     fn leased_until(&self) -> Time;
 
+    /// Sets the end of the lease. `now` is for rows that also record a heartbeat.
     fn set_leased_until(&mut self, until: Time, now: Time);
 
     /// Returns the error of a run that has lost the job.
@@ -78,8 +81,10 @@ pub trait JobRow: JobBytes + Clone + Send + Sync + 'static {
 
 /// How the row of a job is stored.
 pub trait JobBytes: Sized {
+    /// Decodes the job from the key and the value of its row.
     fn read(key: &[u8], row: &[u8]) -> Result<Self>;
 
+    /// Encodes the job as the value of its row.
     fn write(&self) -> Bytes;
 }
 
@@ -164,14 +169,17 @@ impl<R: JobRow> Lease<R> {
         context.abandoned_runs.add(self.key.clone(), run, self.lifetime(context));
     }
 
+    /// Returns the key of the job's row.
     pub fn key(&self) -> &Bytes {
         &self.key
     }
 
+    /// Returns the number that identifies this run in the job's row.
     pub fn fence(&self) -> u64 {
         self.fence
     }
 
+    /// Returns the error with which this run ends once it has lost the job.
     pub fn lost(&self) -> Error {
         R::lost(&self.key)
     }
@@ -205,6 +213,7 @@ impl<R: JobRow> Lease<R> {
             .map_or(Duration::ZERO, |until| until.saturating_duration_since(Instant::now()))
     }
 
+    /// Returns [`JobRow::runs_since_progress`] of the row as it was last stored.
     pub fn runs_since_progress(&self) -> u64 {
         self.term.lock().runs_since_progress
     }
@@ -214,6 +223,7 @@ impl<R: JobRow> Lease<R> {
         context.is_clock_standing() && self.term.lock().asked.elapsed() >= interval
     }
 
+    /// Returns the time without a renewal after which another run may begin.
     pub fn lifetime(&self, context: &Context) -> Duration {
         R::lifetime(&self.key, &context.settings)
     }

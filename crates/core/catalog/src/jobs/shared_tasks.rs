@@ -22,6 +22,7 @@ const MAX_SLOTS: u64 = 4;
 /// The work of a task on one repository.
 #[boxed]
 pub trait Job: Send + Sync {
+    /// Returns the repository that the job works on.
     fn repository(&self) -> RepositoryId;
 
     /// Does what is safe without the lease, and returns whether work is left.

@@ -42,6 +42,7 @@ impl Task {
     /// The tasks that processes [share](crate::jobs::shared_tasks) by repository.
     pub const SHARED: [Self; 3] = [Self::CleanUp, Self::Packs, Self::Events];
 
+    /// Returns the name that the task has in the keys of its rows.
     pub fn name(self) -> &'static str {
         match self {
             Self::CleanUp => "clean-up",

@@ -21,13 +21,14 @@ use crate::view::scan_all;
 
 /// Number of repositories by which a run advances the round.
 const ROUND: usize = 16;
-/// The same among the repositories that have checks.
+/// Number of repositories by which a run advances the round of those that have checks.
 const CHECKED_ROUND: usize = 64;
 /// Number of repositories that are marked in one transaction.
 const MARKED: usize = 1000;
 
 /// A repository to visit.
 pub struct Visit {
+    /// The repository's record, as it was when the visit was found.
     pub repository: RepositoryRecord,
     /// Whether its mark is due. Otherwise the round has come to it.
     pub is_due: bool,

@@ -31,6 +31,7 @@ impl ImportSource {
         }
     }
 
+    /// Returns the URI of the prefix or the object in its store.
     pub fn uri(&self) -> &str {
         match self {
             Self::Prefix { uri, .. } | Self::Object { uri, .. } => uri,

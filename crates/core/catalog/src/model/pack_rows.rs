@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use braid_types::{Code, Error, Result};
 
+/// The key in a repository's metadata that chooses the rows of its packs: `prefixes`, the default, or `paths`.
 pub const PACKS_KEY: &str = ".braid.packs";
 
 /// Returns whether the metadata of a repository allows one row for a large directory.

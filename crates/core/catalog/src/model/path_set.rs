@@ -40,6 +40,7 @@ impl PathSet {
         &self.0
     }
 
+    /// Returns whether `path` lies in one of the set's intervals.
     pub fn contains(&self, path: &str) -> bool {
         self.interval_of(path).is_some()
     }

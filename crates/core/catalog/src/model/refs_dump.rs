@@ -22,18 +22,21 @@ pub struct RefsManifest {
     pub tags: MetarangeId,
 }
 
+/// The labels that lakeFS expects on the files of a dump's commits.
 pub const COMMITS: Labels = Labels {
     entity: "commit",
     schema_name: "io.treeverse.lakefs.graveler.CommitData",
     schema_definition: include_str!("refs_dump/commit_data.json"),
 };
 
+/// The labels that lakeFS expects on the files of a dump's branches.
 pub const BRANCHES: Labels = Labels {
     entity: "branch",
     schema_name: "io.treeverse.lakefs.graveler.BranchData",
     schema_definition: include_str!("refs_dump/branch_data.json"),
 };
 
+/// The labels that lakeFS expects on the files of a dump's tags.
 pub const TAGS: Labels = Labels {
     entity: "tag",
     schema_name: "io.treeverse.lakefs.graveler.TagData",

@@ -47,9 +47,9 @@ const DECLINED: &str = "\0declined";
 pub(crate) enum Route {
     /// Only in this process, which is its origin.
     Here,
-    /// Also at an owner. If there is one, it leaves the queue with the error [`elsewhere`].
+    /// In this process, unless the branch has another owner. Then it leaves the queue with the error [`elsewhere`].
     Anywhere,
-    /// In this process, while it is the owner. After that it leaves the queue in the same way.
+    /// In this process, while it is the owner. After that it leaves the queue with the error [`elsewhere`].
     Forwarded(Term),
 }
 

@@ -241,6 +241,7 @@ pub(crate) struct Checked {
 }
 
 impl Change {
+    /// Describes a change of the ref `name` from `before` to `after`, for the checks that run before it. It has no source yet.
     pub fn new(
         kind: ChangeKind,
         (repository, settings): (&RepositoryRecord, Arc<CheckSettings>),
@@ -349,6 +350,7 @@ pub fn run_keys(repository: &RepositoryId, run: &CheckRun) -> Vec<Bytes> {
     keys
 }
 
+/// Returns the rows that store a run: the run itself, its entries in the indexes, and its logs apart.
 pub fn run_rows(repository: &RepositoryId, mut run: CheckRun) -> Rows {
     let logs =
         RunLogs { logs: run.results.iter_mut().map(|result| std::mem::take(&mut result.log)).collect() };

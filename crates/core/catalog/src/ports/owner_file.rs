@@ -31,16 +31,19 @@ pub trait OwnerStore: Send + Sync {
 /// The installation that a file names.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct NamespaceOwner {
+    /// The installation's [owner id](crate::extend::Ownership::id).
     pub id: u64,
     /// The location in which its servers look for the next take-over; empty if that is unknown.
     pub storage: String,
 }
 
 impl NamespaceOwner {
+    /// Returns the content of an owner file: the id, the location and a checksum.
     pub fn encode(&self) -> Bytes {
         with_checksum(&[&self.id.to_be_bytes()[..], self.storage.as_bytes()].concat())
     }
 
+    /// Parses the content of an owner file; `None` if it is damaged.
     pub fn decode(file: &[u8]) -> Option<Self> {
         let (id, rest) = file.split_first_chunk::<8>()?;
         let storage = String::from_utf8(rest[..rest.len().saturating_sub(8)].to_vec()).ok()?;
@@ -94,6 +97,7 @@ impl<'a> OwnerFile<'a> {
         Err(self.unusable("is empty or damaged"))
     }
 
+    /// Replaces the file with one that names `owner`.
     pub async fn write(&self, owner: &NamespaceOwner) -> Result<()> {
         self.write_bytes(owner.encode()).await
     }

@@ -96,10 +96,12 @@ impl BackupRecord {
     }
 }
 
+/// Returns the key of the backup with this name.
 pub fn key(name: &str) -> Bytes {
     key::key(Table::Backup, &[name.as_bytes()])
 }
 
+/// Returns the key range of all backups, ordered by name.
 pub fn range() -> KeyRange {
     KeyRange::prefix(&key(""))
 }

@@ -161,6 +161,7 @@ impl BranchRecord {
         self.hot_paths.iter().any(|hot| hot.is_shared && hot.path == path)
     }
 
+    /// Returns whether any sealed layer is a delta.
     pub fn has_deltas(&self) -> bool {
         self.sealed.iter().any(|sealed| sealed.layer.is_delta())
     }
@@ -171,6 +172,7 @@ impl BranchRecord {
         above_rows.any(|sealed| sealed.layer.is_delta())
     }
 
+    /// Encodes the record as the value of its row.
     pub fn encode(&self) -> Bytes {
         debug_assert!(!self.has_rows_below_delta(), "a staged layer is below a delta");
         let stored = StoredBranch {
@@ -191,6 +193,7 @@ impl BranchRecord {
         value::encode_as(FORMAT, &stored)
     }
 
+    /// Decodes the value of a branch's row. Fails if it is corrupt or has a newer format.
     pub fn decode(bytes: &[u8]) -> Result<Self> {
         let stored: StoredBranch = value::decode_up_to(FORMAT, bytes, WHAT)?;
         let lanes = u16::try_from(stored.open_lanes).ok().filter(|&lanes| lanes > 0);
@@ -220,6 +223,7 @@ pub fn sealed_tokens(sealed: &[SealedLayer]) -> impl Iterator<Item = StagingToke
     sealed.iter().filter_map(|sealed| sealed.layer.token())
 }
 
+/// Returns the key of a branch's record.
 pub fn key(repository: &RepositoryId, name: &BranchName) -> Bytes {
     key_of(repository, name.as_str())
 }
@@ -234,6 +238,7 @@ pub fn range(repository: &RepositoryId, prefix: &str) -> KeyRange {
     KeyRange::prefix(&key::key(Table::Branch, &[repository.as_bytes(), prefix.as_bytes()]))
 }
 
+/// Parses the branch's name from the key of its record.
 pub fn parse_key(repository: &RepositoryId, key: &[u8]) -> Result<BranchName> {
     let name =
         key::rest(key, Table::Branch, repository.as_bytes()).and_then(|name| std::str::from_utf8(name).ok());

@@ -47,6 +47,7 @@ row_kinds! {
 }
 
 impl CheckKey {
+    /// Returns the key of a record of this kind. The fields are joined without a separator.
     pub fn key(self, repository: &RepositoryId, fields: &[&[u8]]) -> Bytes {
         key::key(Table::Check, &[repository.as_bytes(), &[self as u8], &fields.concat()])
     }
@@ -57,10 +58,12 @@ impl CheckKey {
     }
 }
 
+/// Returns the key of a repository's [`CheckedRepository`].
 pub fn checked_key(repository: &RepositoryId) -> Bytes {
     key::key(Table::CheckedRepository, &[repository.as_bytes()])
 }
 
+/// Returns the key range of every [`CheckedRepository`].
 pub fn checked_range() -> KeyRange {
     KeyRange::prefix(&key::key(Table::CheckedRepository, &[]))
 }
@@ -79,6 +82,7 @@ pub fn new_run_id(now: Time, random: &dyn Random) -> String {
     run_id_at(now, random.bytes())
 }
 
+/// Returns the id of a run that began at `time`. Later runs have lower ids, and `random` tells apart those of one millisecond.
 pub fn run_id_at(time: Time, random: [u8; 6]) -> String {
     let millis = time.since(Time::default()).as_millis() as u64;
     let mut id = [0; 12];
@@ -111,8 +115,10 @@ impl RequiredChecks {
     }
 }
 
+/// A repository that has or had checks, and how far the hooks after its changes have run.
 #[derive(Clone, PartialEq, Message)]
 pub struct CheckedRepository {
+    /// The name of the repository.
     #[prost(string, tag = "1")]
     pub name: String,
     /// The offset in the feed before which all hooks have run.
@@ -121,9 +127,10 @@ pub struct CheckedRepository {
     /// The run that has the lease of those hooks.
     #[prost(fixed64, tag = "3")]
     pub holder: u64,
-    /// In Unix seconds, like the next.
+    /// The end of that lease, in Unix seconds.
     #[prost(int64, tag = "4")]
     pub leased_until: i64,
+    /// When its expired records of checks are next removed, in Unix seconds.
     #[prost(int64, tag = "5")]
     pub next_clean_up: i64,
     /// Whether hooks are on.
@@ -234,8 +241,10 @@ pub struct CheckResult {
     pub cannot_quote_data: bool,
 }
 
+/// The output of a run, which is stored apart so that lists of runs need not read it.
 #[derive(Clone, PartialEq, Message)]
 pub struct RunLogs {
+    /// The log of each of the run's results, in their order.
     #[prost(string, repeated, tag = "1")]
     pub logs: Vec<String>,
 }
@@ -285,10 +294,13 @@ pub struct HookAuthor {
 /// What the hooks after a change need besides its event. It is deleted when they have run.
 #[derive(Clone, PartialEq, Message)]
 pub struct DueHooks {
+    /// The name of the kind of change, such as `merge`.
     #[prost(string, tag = "1")]
     pub kind: String,
+    /// The source of the change, as the request named it; empty if it had none.
     #[prost(string, tag = "2")]
     pub source: String,
+    /// On whose behalf the hooks run.
     #[prost(message, optional, tag = "3")]
     pub user: Option<HookUser>,
 }

@@ -50,6 +50,7 @@ struct StoredLineage {
     made_at: Option<i64>,
 }
 
+/// Encodes a commit as the value of its row, without the time at which it was made here.
 pub fn encode(commit: &Commit) -> Bytes {
     encode_made_at(commit, None)
 }
@@ -102,6 +103,7 @@ pub fn decode(id: &CommitId, bytes: &[u8]) -> Result<Commit> {
     Ok(commit)
 }
 
+/// Returns the key of a commit's row.
 pub fn key(repository: &RepositoryId, id: &CommitId) -> Bytes {
     key::key(Table::Commit, &[repository.as_bytes(), id.as_bytes()])
 }
@@ -124,6 +126,7 @@ pub(crate) fn prefix_range(repository: &RepositoryId, prefix: &str) -> Option<Ke
     Some(KeyRange::new(first, last))
 }
 
+/// Parses the commit's id from the key of its row.
 pub fn parse_key(repository: &RepositoryId, key: &[u8]) -> Result<CommitId> {
     let id = key::rest(key, Table::Commit, repository.as_bytes()).and_then(CommitId::from_slice);
     id.ok_or_else(|| value::corrupt(WHAT, "its key is malformed"))

@@ -11,12 +11,16 @@ use super::BranchRecord;
 use super::key::{self, Table};
 use super::value::Row;
 
+/// The progress, the lease and the outcome of a branch's latest commit job.
 #[derive(Clone, PartialEq, Message)]
 pub struct JobRecord {
+    /// A random number that tells the job from others of its branch.
     #[prost(fixed64, tag = "1")]
     pub id: u64,
+    /// The name of the repository.
     #[prost(string, tag = "2")]
     pub repository: String,
+    /// The name of the branch whose layers it folds.
     #[prost(string, tag = "3")]
     pub branch: String,
     /// The id of the newest layer that it folds, which its result also gets.
@@ -28,19 +32,25 @@ pub struct JobRecord {
     /// The user whose request started it.
     #[prost(string, tag = "5")]
     pub user: String,
+    /// The id of the request that started it.
     #[prost(string, tag = "6")]
     pub request: String,
+    /// When it began, in Unix seconds.
     #[prost(int64, tag = "7")]
     pub started: i64,
     /// The number of the run that holds the lease, counted from 1.
     #[prost(uint32, tag = "8")]
     pub run: u32,
+    /// The end of the current run's lease, in Unix seconds.
     #[prost(int64, tag = "9")]
     pub leased_until: i64,
+    /// The number of tree files that the fold has written so far.
     #[prost(uint64, tag = "10")]
     pub files_written: u64,
+    /// The number of parts of the fold that workers have computed so far.
     #[prost(uint64, tag = "11")]
     pub worker_parts: u64,
+    /// When it ended, in Unix seconds; `None` while it runs.
     #[prost(int64, optional, tag = "12")]
     pub ended: Option<i64>,
     /// The error that ended it, or else the last transient one.
@@ -56,6 +66,7 @@ impl Row for JobRecord {
 }
 
 impl JobRecord {
+    /// Returns whether the job has not ended, even if no run has its lease.
     pub fn is_running(&self) -> bool {
         self.ended.is_none()
     }
@@ -90,6 +101,7 @@ impl From<Failure> for Error {
     }
 }
 
+/// Returns the key of a branch's latest job.
 pub fn key(repository: &RepositoryId, branch: &BranchName) -> Bytes {
     key::key(Table::CommitJob, &[repository.as_bytes(), branch.as_str().as_bytes()])
 }

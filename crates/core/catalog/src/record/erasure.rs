@@ -33,10 +33,12 @@ row_kinds! {
 }
 
 impl ErasedKey {
+    /// Returns the key of a row of this kind, which ends with these two fields.
     pub fn key(self, first: &[u8], second: &[u8]) -> Bytes {
         key::key(Table::Erased, &[&[self as u8], first, second])
     }
 
+    /// Returns the key range of the rows of this kind whose fields begin with `first`.
     pub fn range(self, first: &[u8]) -> KeyRange {
         KeyRange::prefix(&self.key(first, &[]))
     }
@@ -53,6 +55,7 @@ pub fn former_prefix(name: &RepositoryName) -> Bytes {
     ErasedKey::Former.key(name.as_str().as_bytes(), &[0])
 }
 
+/// Returns the key of an erasure's job.
 pub fn key(repository: &RepositoryId, id: &ErasureId) -> Bytes {
     key::key(Table::Erasure, &[repository.as_bytes(), id.as_bytes()])
 }

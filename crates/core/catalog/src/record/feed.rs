@@ -36,6 +36,7 @@ row_kinds! {
 }
 
 impl FeedKey {
+    /// Returns the key of the row of this kind with this name and number.
     pub fn key(self, repository: &RepositoryId, name: &str, number: u64) -> Bytes {
         key::key(
             Table::Feed,
@@ -48,11 +49,13 @@ impl FeedKey {
         KeyRange::new(self.key(repository, name, number + 1), self.key(repository, name, u64::MAX))
     }
 
+    /// Returns the key range of a repository's rows of this kind.
     pub fn range(self, repository: &RepositoryId) -> KeyRange {
         KeyRange::prefix(&key::key(Table::Feed, &[repository.as_bytes(), &[self as u8]]))
     }
 }
 
+/// The end of a feed, and the positions in the queues from which it grows.
 #[derive(Clone, PartialEq, Message)]
 pub struct FeedHead {
     /// The offset of the next event.
@@ -73,6 +76,7 @@ pub struct FeedHead {
     /// The [lineage](braid_kv::Kv::lineage) of the store in which the last epoch is valid.
     #[prost(fixed32, tag = "6")]
     pub lineage: u32,
+    /// The lanes whose change logs the feed reads directly.
     #[prost(message, repeated, tag = "7")]
     pub watched: Vec<WatchedLane>,
 }
@@ -80,8 +84,10 @@ pub struct FeedHead {
 /// A lane of a staging token whose [change log](crate::record::path_change) is a queue of the feed.
 #[derive(Clone, PartialEq, Message)]
 pub struct WatchedLane {
+    /// The bytes of the staging token.
     #[prost(bytes = "vec", tag = "1")]
     pub token: Vec<u8>,
+    /// The number of the lane, which fits 16 bits.
     #[prost(uint32, tag = "2")]
     pub lane: u32,
     /// The number of its first change that is not in the feed.
@@ -115,15 +121,19 @@ pub struct Epoch {
     pub start: u64,
 }
 
+/// A file in the storage namespace that has consecutive events of a feed.
 #[derive(Clone, PartialEq, Message)]
 pub struct SegmentRecord {
+    /// The offset of its first event.
     #[prost(uint64, tag = "1")]
     pub first: u64,
+    /// The offset after its last event.
     #[prost(uint64, tag = "2")]
     pub end: u64,
     /// Time of its newest event, in Unix seconds.
     #[prost(int64, tag = "3")]
     pub time: i64,
+    /// The place of the file's footer, which a reader loads first.
     #[prost(message, required, tag = "4")]
     pub footer: Part,
 }
@@ -131,8 +141,10 @@ pub struct SegmentRecord {
 /// Records that a branch's layers, up to a given one, were committed or dropped.
 #[derive(Clone, PartialEq, Message)]
 pub struct LayerEnd {
+    /// The offset of the event that ended the layers.
     #[prost(uint64, tag = "1")]
     pub offset: u64,
+    /// The number of the last layer that was ended; `u64::MAX` if all were dropped.
     #[prost(uint64, tag = "2")]
     pub layer: u64,
     /// Empty if they were dropped.
@@ -143,10 +155,13 @@ pub struct LayerEnd {
     pub only: Option<CommittedPaths>,
 }
 
+/// A named reader of a feed, whose position the server keeps.
 #[derive(Clone, PartialEq, Message)]
 pub struct ConsumerRecord {
+    /// Its name, which is unique in the repository.
     #[prost(string, tag = "1")]
     pub name: String,
+    /// The position that it has stored, in the form that clients see.
     #[prost(string, tag = "2")]
     pub position: String,
     /// The user who created it; empty if release `c70d8e5` or an earlier one wrote the row.
@@ -164,16 +179,22 @@ impl ConsumerRecord {
     }
 }
 
+/// An event that a webhook has given up delivering.
 #[derive(Clone, PartialEq, Message)]
 pub struct DeadLetterRecord {
+    /// The number in its key, which orders the dead letters of its webhook.
     #[prost(uint64, tag = "1")]
     pub number: u64,
+    /// The id of the event.
     #[prost(string, tag = "2")]
     pub id: String,
+    /// When delivery was abandoned, in Unix seconds.
     #[prost(int64, tag = "3")]
     pub time: i64,
+    /// The error of the last attempt.
     #[prost(string, optional, tag = "4")]
     pub error: Option<String>,
+    /// The event as CloudEvents JSON.
     #[prost(string, tag = "5")]
     pub body: String,
 }

@@ -53,10 +53,12 @@ row_kinds! {
 pub const NO_REPOSITORY: RepositoryId = RepositoryId::from_bytes([0; 16]);
 
 impl GcKey {
+    /// Returns the key of the row of this kind about `subject`, which is empty for the kinds that have one row.
     pub fn key(self, repository: &RepositoryId, subject: &[u8]) -> Bytes {
         key::key(Table::Gc, &[repository.as_bytes(), &[self as u8], subject])
     }
 
+    /// Returns the key range of a repository's rows of this kind.
     pub fn range(self, repository: &RepositoryId) -> KeyRange {
         KeyRange::prefix(&self.key(repository, &[]))
     }
@@ -68,13 +70,16 @@ pub fn subject<'a, T: TryFrom<&'a [u8]>>(key: &'a [u8]) -> Result<T> {
     subject.ok_or_else(|| value::corrupt(GcRecord::WHAT, "its key is malformed"))
 }
 
+/// What the collections of a repository keep from one run to the next.
 #[derive(Clone, PartialEq, Message)]
 pub struct GcRecord {
+    /// The manifest that names the files of the current version of the repository's ledger.
     #[prost(message, required, tag = "1")]
     pub ledger: Manifest,
     /// Commits in quarantine.
     #[prost(uint64, tag = "2")]
     pub quarantined: u64,
+    /// The last collection that has ended.
     #[prost(message, optional, tag = "3")]
     pub last_run: Option<GcRun>,
     /// Bytes of tree files that were deleted since the packs were last shrunk.
@@ -85,6 +90,7 @@ pub struct GcRecord {
 /// Records that a commit has expired.
 #[derive(Clone, Copy, PartialEq, Message)]
 pub struct Expiry {
+    /// When the commit expired, in Unix seconds.
     #[prost(int64, tag = "1")]
     pub since: i64,
     /// Whether its quarantine is over, so that its tree may be gone.
@@ -108,8 +114,10 @@ impl Condemnation {
     pub const ENDED: i64 = 0;
 }
 
+/// A point in time, whose meaning the row's [`GcKey`] gives.
 #[derive(Clone, Copy, PartialEq, Message)]
 pub struct Deadline {
+    /// In Unix seconds.
     #[prost(int64, tag = "1")]
     pub time: i64,
 }
@@ -124,8 +132,10 @@ pub struct PullsRevision {
 /// A deleted repository that may have used the data of others.
 #[derive(Clone, PartialEq, Message)]
 pub struct FormerBorrower {
+    /// When the repository was created, in Unix seconds.
     #[prost(int64, tag = "1")]
     pub created: i64,
+    /// When the repository was deleted, in Unix seconds.
     #[prost(int64, tag = "2")]
     pub deleted: i64,
     /// The addresses that it may have used begin with one of these.
@@ -147,6 +157,7 @@ pub struct UsePeriod {
 /// Records that the name of a table's file is taken.
 #[derive(Clone, PartialEq, Message)]
 pub struct TableClaim {
+    /// When the name was claimed, in Unix seconds.
     #[prost(int64, tag = "1")]
     pub time: i64,
     /// Empty if the writer is unknown.

@@ -16,6 +16,7 @@ const NUMBERED: u8 = 0xff;
 /// The generation that takes new records. A store without this row has the default.
 #[derive(Clone, Copy, PartialEq, Message)]
 pub struct Generation {
+    /// The number in the keys of its records, counted from 0.
     #[prost(uint64, tag = "1")]
     pub number: u64,
     /// Whether the next one is about to begin.
@@ -45,6 +46,7 @@ impl Generation {
     }
 }
 
+/// Returns the key of the current [`Generation`].
 pub fn key() -> Bytes {
     Bytes::from_static(&[Table::Request as u8, CURRENT])
 }

@@ -82,6 +82,7 @@ impl Layer {
         moves.with(from, to).map(Self::Moves)
     }
 
+    /// Returns whether this is a [`Layer::Delta`], whose changes are in tree files.
     pub fn is_delta(&self) -> bool {
         matches!(self, Self::Delta { .. })
     }

@@ -18,6 +18,7 @@ const WHAT: &str = "lease record";
 pub struct Holder(pub [u8; 16]);
 
 impl Holder {
+    /// Draws the identity of a new process.
     pub fn random(random: &dyn Random) -> Self {
         Self(random.bytes())
     }
@@ -26,6 +27,7 @@ impl Holder {
 /// The most recent grant of a lease.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct LeaseRecord {
+    /// The process that has the lease, or had it last.
     pub holder: Holder,
     /// The fencing number: greater than that of the previous run.
     pub fence: u64,
@@ -44,11 +46,13 @@ struct StoredLease {
 }
 
 impl LeaseRecord {
+    /// Encodes the lease as the value of its row.
     pub fn encode(&self) -> Bytes {
         let (holder, expires) = (self.holder.0.to_vec(), Some(self.expires.into()));
         value::encode(&StoredLease { holder, fence: self.fence, expires })
     }
 
+    /// Decodes the value of a lease's row. Fails if it is corrupt or has a newer format.
     pub fn decode(bytes: &[u8]) -> Result<Self> {
         let stored: StoredLease = value::decode(bytes, WHAT)?;
         let holder = stored.holder.try_into().map(Holder);

@@ -19,15 +19,20 @@ const WHAT: &str = "moved change record";
 /// The branch whose change log a row is moved to.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Owner {
+    /// The repository of the branch.
     pub repository: RepositoryId,
+    /// The name of the branch.
     pub branch: BranchName,
 }
 
 /// A change's position under its token.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Origin {
+    /// The staging token whose log has the change.
     pub token: StagingToken,
+    /// The lane of the token's fence in which the change was written.
     pub lane: u16,
+    /// The number of the change in that lane.
     pub number: u64,
 }
 

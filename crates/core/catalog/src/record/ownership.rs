@@ -7,7 +7,7 @@ use prost::Message;
 use super::key::{self, Table};
 use super::value::Row;
 
-/// The default is that of an installation that was never backed up or restored.
+/// What tells an installation from its copies. The default is that of one that was never backed up or restored.
 #[derive(Clone, PartialEq, Message)]
 pub struct Ownership {
     /// The id that it writes into owner files: random after a restore or a take-over from a copy, otherwise 0.
@@ -34,6 +34,7 @@ pub struct Ownership {
 }
 
 impl Ownership {
+    /// Adds a location to `storages`, unless it is there.
     pub fn add_storage(&mut self, location: &str) {
         if !self.storages.iter().any(|known| known == location) {
             self.storages.push(location.to_owned());
@@ -63,8 +64,10 @@ impl Row for Ownership {
 /// A repository that two installations know, so that its storage namespace must have an owner file.
 #[derive(Clone, PartialEq, Message)]
 pub struct SharedRepository {
+    /// The name of the repository.
     #[prost(string, tag = "1")]
     pub name: String,
+    /// The bytes of its id.
     #[prost(bytes = "vec", tag = "2")]
     pub id: Vec<u8>,
 }
@@ -77,6 +80,7 @@ pub(crate) fn key() -> Bytes {
     key::key(Table::Ownership, &[])
 }
 
+/// Returns the key of the [`SharedRepository`] in a storage namespace.
 pub fn shared_key(namespace: &str) -> Bytes {
     key::key(Table::Ownership, &[namespace.as_bytes()])
 }

@@ -63,8 +63,11 @@ pub struct PathChange {
     pub time: Time,
     /// The request that made the change.
     pub by: RequestContext,
+    /// The path of the object, as it was named on its branch then.
     pub path: Bytes,
+    /// What the path held before the change.
     pub old: PathState,
+    /// What the path holds after the change.
     pub new: PathState,
 }
 
@@ -74,6 +77,7 @@ pub struct LogRow {
     /// The stamp of its changes.
     #[prost(fixed64, tag = "1")]
     pub stamp: u64,
+    /// The branch, the layer, the number and the size of its changes.
     #[prost(message, required, tag = "2")]
     pub summary: PendingChanges,
     /// A random number by which the writer knows its transaction, or 0.
@@ -217,6 +221,7 @@ impl LogRow {
         Self { stamp: changes[0].stamp.into(), summary, nonce, changes: value::compress(&message).into() }
     }
 
+    /// Decompresses and decodes the row's changes, in their order.
     pub fn unpack(&self) -> Result<Vec<PathChange>> {
         let StoredChanges { changes } = value::expand(&self.changes, WHAT)?;
         changes.into_iter().map(|change| change.into_change(self.stamp)).collect()
@@ -226,6 +231,7 @@ impl LogRow {
         value::encode_as(FORMAT, self)
     }
 
+    /// Decodes a row, and leaves its changes compressed. A row without changes is corrupt.
     pub fn decode(row: &[u8]) -> Result<Self> {
         let decoded: Self = value::decode_up_to(FORMAT, row, WHAT)?;
         if decoded.summary.count > 0 { Ok(decoded) } else { Err(value::corrupt(WHAT, "it has no changes")) }
@@ -248,6 +254,7 @@ pub fn encode_single(change: &PathChange) -> Bytes {
     value::encode_as(SINGLE_FORMAT, &StoredChange { stamp: change.stamp.into(), ..change.into() })
 }
 
+/// Returns the key of the row whose first change has this number in a lane.
 pub fn key(token: &StagingToken, lane: u16, number: u64) -> Bytes {
     key::key(Table::Staging, &[token.as_bytes(), &[CHANGE], &lane.to_be_bytes(), &number.to_be_bytes()])
 }
@@ -263,7 +270,7 @@ pub(crate) fn range(token: &StagingToken) -> KeyRange {
     KeyRange::prefix(&key::key(Table::Staging, &[token.as_bytes(), &[CHANGE]]))
 }
 
-/// Parses the lane and number from a key built by [`key()`](crate::record::key).
+/// Parses the lane and number from a key built by [`key()`].
 pub(crate) fn parse_key(token: &StagingToken, key: &[u8]) -> Result<(u16, u64)> {
     let fields =
         key::rest(key, Table::Staging, token.as_bytes()).and_then(|rest| rest.strip_prefix(&[CHANGE]));

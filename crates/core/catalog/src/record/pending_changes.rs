@@ -13,12 +13,16 @@ use super::key::{self, Table};
 use super::moved_change::Origin;
 use super::value::Row;
 
+/// The summary of consecutive changes in a token's log.
 #[derive(Clone, PartialEq, Message)]
 pub struct PendingChanges {
+    /// The name of the branch on which they were staged.
     #[prost(string, tag = "1")]
     pub branch: String,
+    /// The number of the layer in which they were staged.
     #[prost(uint64, tag = "2")]
     pub layer: u64,
+    /// The number of changes.
     #[prost(uint64, tag = "3")]
     pub count: u64,
     /// The size of the changes, uncompressed.
@@ -40,10 +44,12 @@ pub(crate) fn key(repository: &RepositoryId, stamp: Timestamp, first: Origin) ->
     key::key(Table::PendingChanges, &[repository.as_bytes(), &first.fields(stamp)])
 }
 
+/// Parses from a key the stamp of the changes and the position of the first.
 pub fn parse_key(repository: &RepositoryId, key: &[u8]) -> Result<(Timestamp, Origin)> {
     Origin::parse(key::rest(key, Table::PendingChanges, repository.as_bytes()))
 }
 
+/// Returns the key range of a repository's pending changes, ordered by stamp.
 pub fn range(repository: &RepositoryId) -> KeyRange {
     KeyRange::prefix(&key::key(Table::PendingChanges, &[repository.as_bytes()]))
 }

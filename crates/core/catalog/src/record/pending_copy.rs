@@ -29,6 +29,7 @@ pub struct PendingCopy {
     pub published: Time,
     /// The commits that were published with them.
     pub commits: Vec<CommitId>,
+    /// The ranges and metaranges that are to be copied.
     pub files: Vec<FileId>,
     /// `None` in format 2, where only the key has it.
     pub repository: Option<RepositoryId>,
@@ -71,6 +72,7 @@ impl PendingCopy {
         key::key(Table::PendingCopy, &[repository.as_bytes(), &seconds, &random])
     }
 
+    /// Encodes the record as the value of its row.
     pub fn encode(&self) -> Bytes {
         let file = |file: &FileId| match file {
             FileId::Range(id) => [&[RANGE], &id.as_bytes()[..]].concat(),
@@ -86,6 +88,7 @@ impl PendingCopy {
         })
     }
 
+    /// Decodes the value of a row. Fails if it is corrupt or has a newer format.
     pub fn decode(bytes: &[u8]) -> Result<Self> {
         let stored: StoredPendingCopy = value::decode(bytes, WHAT)?;
         let file = |bytes: &Vec<u8>| {

@@ -25,7 +25,9 @@ const FENCE: u8 = b'f';
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 #[repr(u8)]
 pub enum Queue {
+    /// Dropped staging tokens, whose entries must be destroyed.
     Tokens = b'T',
+    /// Staging tokens of which only the fence is left.
     Fences = b'F',
 }
 
@@ -43,7 +45,9 @@ impl Queue {
 /// The times before which a process has found each [`Queue`] empty, in Unix seconds.
 #[derive(Debug, Clone, Copy, Default)]
 pub struct SearchStart {
+    /// The time before which [`Queue::Tokens`] was empty.
     pub tokens: i64,
+    /// The time before which [`Queue::Fences`] was empty.
     pub fences: i64,
     /// When it last searched them from their beginning.
     pub last_full_search: i64,
@@ -91,6 +95,7 @@ impl DroppedToken {
         Self { at, branch: Some(branch.clone()), is_destroyed: None }
     }
 
+    /// Encodes the record as the value of its row.
     pub fn encode(&self) -> Bytes {
         value::encode(&StoredDropped {
             at: Some(self.at.into()),
@@ -99,6 +104,7 @@ impl DroppedToken {
         })
     }
 
+    /// Decodes the value of a token's or a fence's row.
     pub fn decode(bytes: &[u8]) -> Result<Self> {
         let stored: StoredDropped = value::decode(bytes, WHAT)?;
         let some = |bytes: Bytes| Some(bytes).filter(|bytes| !bytes.is_empty());
@@ -111,6 +117,7 @@ impl DroppedToken {
 }
 
 impl PendingDeletion {
+    /// Returns the key without a time, which is in no [`Queue`].
     pub fn key(&self) -> Bytes {
         match self {
             Self::Token(token) => key::key(Table::PendingDeletion, &[&[TOKEN], token.as_bytes()]),
@@ -134,6 +141,7 @@ impl PendingDeletion {
         txn.put(self.dated_key(record.at), record.encode());
     }
 
+    /// Returns the staging token that is to be deleted; `None` for a repository.
     pub fn token(&self) -> Option<StagingToken> {
         match self {
             Self::Token(token) | Self::Fence(token) => Some(*token),
@@ -141,6 +149,7 @@ impl PendingDeletion {
         }
     }
 
+    /// Parses a key, with or without the time of a [`Queue`].
     pub fn parse_key(key: &[u8]) -> Result<Self> {
         let after_time = |rest: &[u8]| StagingToken::from_slice(rest.get(size_of::<i64>()..)?);
         let parsed = match key::rest(key, Table::PendingDeletion, &[]).and_then(<[u8]>::split_first) {
@@ -156,10 +165,12 @@ impl PendingDeletion {
     }
 }
 
+/// Encodes a row that has only a time, such as that of a repository's deletion.
 pub fn encode(at: Time) -> Bytes {
     value::encode(&StoredDropped { at: Some(at.into()), ..StoredDropped::default() })
 }
 
+/// Decodes the time from the row of any pending deletion.
 pub fn decode(bytes: &[u8]) -> Result<Time> {
     let stored: StoredDropped = value::decode(bytes, WHAT)?;
     Ok(value::time(stored.at))

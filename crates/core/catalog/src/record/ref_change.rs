@@ -24,21 +24,29 @@ const WHAT: &str = "ref change record";
 #[derive(Debug, Clone, Copy, PartialEq, Eq, prost::Enumeration)]
 #[repr(i32)]
 pub enum RefEvent {
+    /// The repository was created.
     RepositoryCreated = 1,
+    /// The repository was deleted.
     RepositoryDeleted = 2,
+    /// A branch was created.
     BranchCreated = 3,
     /// The head moved: a commit, merge, revert or cherry-pick, or a hard reset.
     BranchMoved = 4,
     /// All uncommitted changes were dropped.
     BranchReset = 5,
+    /// A branch was deleted.
     BranchDeleted = 6,
+    /// A tag was created.
     TagCreated = 7,
+    /// A tag was deleted.
     TagDeleted = 8,
     /// A structural layer was pushed: a directory move, a prefix deletion or a graft.
     BranchRestructured = 9,
     /// A setting of the repository changed.
     RepositoryChanged = 10,
+    /// The attributes of a branch were edited.
     BranchAttributesChanged = 11,
+    /// The attributes of a commit were edited.
     CommitAttributesChanged = 12,
 }
 
@@ -59,7 +67,9 @@ impl RefEvent {
 /// The details of a ref change. A change of the whole repository carries the repository's name.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct RefMove {
+    /// What has happened.
     pub event: RefEvent,
+    /// The name of the branch, the tag or the repository that it has happened to.
     pub name: String,
     /// The commit before.
     pub old: Option<CommitId>,
@@ -101,6 +111,7 @@ pub struct UnwritablePaths {
 }
 
 impl UnwritablePaths {
+    /// Returns the set of these objects and of all paths under these prefixes.
     pub fn to_set(&self) -> PathSet {
         PathSet::exactly(&self.prefixes, &self.objects)
     }
@@ -113,6 +124,7 @@ pub struct RefChange {
     pub time: Time,
     /// The request that made the change.
     pub by: RequestContext,
+    /// The ref, and what has happened to it.
     pub what: RefMove,
 }
 
@@ -143,6 +155,7 @@ struct StoredRefChange {
 }
 
 impl RefMove {
+    /// Describes a move of the ref `name` from `old` to `new`, without a layer or any other detail.
     pub fn new(
         event: RefEvent,
         name: impl Into<String>,
@@ -187,6 +200,7 @@ impl RefChange {
         })
     }
 
+    /// Decodes the value of a row. Fails if it is corrupt or has a newer format.
     pub fn decode(bytes: &[u8]) -> Result<Self> {
         let stored: StoredRefChange = value::decode(bytes, WHAT)?;
         let event = RefEvent::try_from(stored.event);

@@ -119,6 +119,7 @@ pub(crate) struct BranchRemains {
 /// An entry as it is stored.
 #[derive(Debug, Clone, PartialEq)]
 pub struct ReflogRecord {
+    /// The part that readers of the reflog see.
     pub entry: ReflogEntry,
     pub(crate) era: u32,
     /// Only the deletion of a branch has them, and only among the entries of its ref.
@@ -165,6 +166,7 @@ impl ReflogStart {
         Self { time: Some(time.into()) }
     }
 
+    /// Returns the time from which the reflog has every move.
     pub fn since(&self) -> Time {
         value::time(self.time)
     }
@@ -214,6 +216,7 @@ impl ReflogRecord {
         })
     }
 
+    /// Decodes the value of an entry's row. Fails if it is corrupt or has a newer format.
     pub fn decode(row: &[u8]) -> Result<Self> {
         let stored: StoredEntry = value::decode(row, WHAT)?;
         let commit = |id: Option<Vec<u8>>| id.map(|id| value::commit_id(&id, WHAT)).transpose();
@@ -291,6 +294,7 @@ pub fn parse_name<'k>(repository: &RepositoryId, key: &'k [u8]) -> Result<&'k st
 pub struct Shard(Bytes);
 
 impl Shard {
+    /// Returns all shards of a repository. A reader merges them to get the entries of all refs by time.
     pub fn all(repository: &RepositoryId) -> Vec<Self> {
         let prefix = |shard| key::key(Table::Reflog, &[repository.as_bytes(), &[BY_TIME, shard]]);
         (0..SHARDS).map(prefix).map(Self).collect()

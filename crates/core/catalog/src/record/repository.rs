@@ -139,6 +139,7 @@ impl RepositoryRecord {
         Fence::new(key::key(Table::RepositoryFence, &[self.id.as_bytes()]), self.fence_lanes)
     }
 
+    /// Encodes the record as the value of its row. The name is only in the key.
     pub fn encode(&self) -> Bytes {
         let stored = StoredRepository {
             id: self.id.as_bytes().to_vec(),
@@ -164,6 +165,7 @@ impl RepositoryRecord {
         value::encode_as(FORMAT, &stored)
     }
 
+    /// Decodes the value of the row of the repository `name`. Fails if it is corrupt or has a newer format.
     pub fn decode(name: RepositoryName, bytes: &[u8]) -> Result<Self> {
         let stored: StoredRepository = value::decode_up_to(FORMAT, bytes, WHAT)?;
         let fence_lanes = u16::try_from(stored.fence_lanes).ok().filter(|&lanes| lanes > 0);
@@ -196,6 +198,7 @@ impl RepositoryRecord {
     }
 }
 
+/// Returns the key of a repository's record.
 pub fn key(name: &RepositoryName) -> Bytes {
     key_of(name.as_str())
 }
@@ -210,6 +213,7 @@ pub fn range(prefix: &str) -> KeyRange {
     KeyRange::prefix(&key::key(Table::Repository, &[prefix.as_bytes()]))
 }
 
+/// Parses the repository's name from the key of its record.
 pub fn parse_key(key: &[u8]) -> Result<RepositoryName> {
     let name = key::rest(key, Table::Repository, &[]).and_then(|name| std::str::from_utf8(name).ok());
     RepositoryName::new(name.ok_or_else(|| value::corrupt(WHAT, "its key is malformed"))?)

@@ -127,12 +127,14 @@ struct StoredExpiryRule {
     days: u32,
 }
 
+/// Encodes the rules for idle branches as the value of their setting.
 pub fn encode_branch_expiry(expiry: &BranchExpiry) -> Bytes {
     let stored =
         |rule: &BranchExpiryRule| StoredExpiryRule { pattern: rule.pattern.clone(), days: rule.days };
     value::encode(&StoredBranchExpiry { rules: expiry.rules.iter().map(stored).collect() })
 }
 
+/// Decodes the setting that has the rules for idle branches.
 pub fn decode_branch_expiry(bytes: &[u8]) -> Result<BranchExpiry> {
     let rules = value::decode::<StoredBranchExpiry>(bytes, WHAT)?.rules.into_iter();
     Ok(BranchExpiry {
@@ -140,6 +142,7 @@ pub fn decode_branch_expiry(bytes: &[u8]) -> Result<BranchExpiry> {
     })
 }
 
+/// Encodes a repository's metadata as the value of its setting.
 pub fn encode_metadata(metadata: &BTreeMap<String, String>) -> Bytes {
     value::encode(&StoredMetadata { metadata: metadata.clone() })
 }
@@ -154,11 +157,13 @@ impl RetentionRules {
         self.branches.values().copied().fold(self.default_days, u32::max)
     }
 
+    /// Encodes the rules as the value of their setting.
     pub fn encode(&self) -> Bytes {
         let branches = self.branches.iter().map(|(branch, days)| (branch.to_string(), *days)).collect();
         value::encode(&StoredRetention { default_days: self.default_days, branches })
     }
 
+    /// Decodes the value of the setting. Fails if it is corrupt or names an invalid branch.
     pub fn decode(bytes: &[u8]) -> Result<Self> {
         let stored: StoredRetention = value::decode(bytes, WHAT)?;
         let named = |(name, days)| Ok((BranchName::new(name)?, days));
@@ -167,6 +172,7 @@ impl RetentionRules {
     }
 }
 
+/// Returns the key of one of a repository's settings.
 pub fn key(repository: &RepositoryId, setting: Setting) -> Bytes {
     key::key(Table::Setting, &[repository.as_bytes(), &[setting as u8]])
 }

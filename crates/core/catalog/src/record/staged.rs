@@ -50,6 +50,7 @@ pub fn decode(bytes: &Bytes) -> Result<Option<Value>> {
     }
 }
 
+/// Returns the key of the entry that is staged at `path` under a token.
 pub fn key(token: &StagingToken, path: &[u8]) -> Bytes {
     key::key(Table::Staging, &[token.as_bytes(), &[ENTRY], path])
 }
@@ -66,7 +67,7 @@ pub fn range_between(token: &StagingToken, from: &[u8], until: Option<&[u8]>) ->
     KeyRange::new(key(token, from), end)
 }
 
-/// Parses the path from a key built by [`key()`](crate::record::key).
+/// Parses the path from a key built by [`key()`].
 pub fn parse_key(token: &StagingToken, key: &Bytes) -> Result<Bytes> {
     let path = key::rest(key, Table::Staging, token.as_bytes()).and_then(|rest| rest.strip_prefix(&[ENTRY]));
     let path = path.ok_or_else(|| value::corrupt(WHAT, "its key is malformed"))?;

@@ -19,6 +19,7 @@ const STAGER: u8 = 3;
 /// A user who has uncommitted changes.
 #[derive(Clone, PartialEq, Eq, Message)]
 pub struct Stager {
+    /// The name of the user.
     #[prost(string, tag = "1")]
     pub user: String,
     /// It contains all of those changes, and is empty or ends in `/`.

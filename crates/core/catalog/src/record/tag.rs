@@ -18,6 +18,7 @@ struct StoredTag {
     lease_suspension: Option<u64>,
 }
 
+/// Encodes the row of a tag that names this commit.
 pub fn encode(commit: &CommitId) -> Bytes {
     value::encode(&StoredTag { commit: commit.as_bytes().to_vec(), lease_suspension: None })
 }
@@ -32,11 +33,13 @@ pub(crate) fn decode_suspension(bytes: &[u8]) -> Result<Option<u64>> {
     value::decode(bytes, WHAT).map(|stored: StoredTag| stored.lease_suspension)
 }
 
+/// Decodes the commit that a tag's row names.
 pub fn decode(bytes: &[u8]) -> Result<CommitId> {
     let stored: StoredTag = value::decode(bytes, WHAT)?;
     value::commit_id(&stored.commit, WHAT)
 }
 
+/// Returns the key of a tag's row.
 pub fn key(repository: &RepositoryId, name: &TagName) -> Bytes {
     key_of(repository, name.as_str())
 }
@@ -51,6 +54,7 @@ pub fn range(repository: &RepositoryId, prefix: &str) -> KeyRange {
     KeyRange::prefix(&key::key(Table::Tag, &[repository.as_bytes(), prefix.as_bytes()]))
 }
 
+/// Parses the tag's name from the key of its row.
 pub fn parse_key(repository: &RepositoryId, key: &[u8]) -> Result<TagName> {
     let name =
         key::rest(key, Table::Tag, repository.as_bytes()).and_then(|name| std::str::from_utf8(name).ok());

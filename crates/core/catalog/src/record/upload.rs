@@ -112,6 +112,7 @@ impl UploadRecord {
         })
     }
 
+    /// Decodes the value of an upload's row. Fails if it is corrupt or has a newer format.
     pub fn decode(bytes: &[u8]) -> Result<Self> {
         let stored: StoredUpload = value::decode(bytes, WHAT)?;
         let completed = stored.completed.map(|completed| CompletedUpload {
@@ -141,6 +142,7 @@ impl UploadPlace {
         )
     }
 
+    /// Parses the repository, the branch, the path and the upload's id from the key of its row.
     pub fn parse_key(key: &[u8]) -> Result<Self> {
         let parsed = || {
             let (repository, rest) = key::rest(key, Table::Upload, &[])?.split_first_chunk::<16>()?;

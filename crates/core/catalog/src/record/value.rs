@@ -18,10 +18,12 @@ pub trait Row: Message + Default {
     /// The format byte that it is written with. Rows with a lower one have the same message.
     const FORMAT: u8 = FORMAT;
 
+    /// Encodes the record as the value of its row: the format byte, then the message.
     fn to_row(&self) -> Bytes {
         encode_as(Self::FORMAT, self)
     }
 
+    /// Decodes the value of a row. Fails if it is corrupt or has a newer format.
     fn from_row(row: &[u8]) -> Result<Self> {
         decode_up_to(Self::FORMAT, row, Self::WHAT)
     }

@@ -9,6 +9,7 @@ use prost::Message;
 use super::key::{self, Table};
 use super::value::Row;
 
+/// The mark that a task is to visit a repository, or the position of the task's round.
 #[derive(Clone, PartialEq, Message)]
 pub struct VisitRecord {
     /// In Unix seconds.
@@ -26,6 +27,7 @@ impl Row for VisitRecord {
     const WHAT: &str = "record of a visit";
 }
 
+/// Returns the key of the row that says which repository a task visited last in its round.
 pub fn round_key(task: &str) -> Bytes {
     key::key(Table::Visit, &[task.as_bytes(), &[0]])
 }

@@ -22,6 +22,7 @@ pub enum Attempt<T> {
 }
 
 impl<T> Attempt<T> {
+    /// Converts the value of a finished attempt. A lost race stays as it is.
     pub fn map<U>(self, made: impl FnOnce(T) -> U) -> Attempt<U> {
         match self {
             Self::Done(value) => Attempt::Done(made(value)),
@@ -29,6 +30,7 @@ impl<T> Attempt<T> {
         }
     }
 
+    /// Returns whether the attempt has finished, and not lost a race.
     pub fn is_done(&self) -> bool {
         matches!(self, Self::Done(_))
     }
@@ -104,6 +106,7 @@ pub struct Attempts {
 }
 
 impl Attempts {
+    /// Begins an operation that has as many attempts as the settings allow.
     pub fn new(context: &Context) -> Self {
         Self { left: context.settings.attempts, made: 0 }
     }

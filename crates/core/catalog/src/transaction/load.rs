@@ -188,6 +188,7 @@ pub async fn load_first<R: Row>(reads: &dyn Reads, range: &KeyRange) -> Result<O
     reads.scan(range, ScanOptions::first(1)).await?.first().map(|(_, row)| R::from_row(row)).transpose()
 }
 
+/// Loads the head of a repository's feed. A feed without events has the default.
 pub async fn load_feed_head(reads: &dyn Reads, repository: &RepositoryId) -> Result<FeedHead> {
     Ok(load_row(reads, &FeedKey::Head.key(repository, "", 0)).await?.unwrap_or_default())
 }

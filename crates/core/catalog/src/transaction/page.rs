@@ -58,6 +58,7 @@ pub struct Page<T> {
 
 /// The start position and the snapshot of a page.
 pub struct PageStart {
+    /// The state of the store from which the page is read.
     pub snapshot: Arc<dyn Snapshot>,
     /// The last key of the previous page.
     pub(crate) after: Option<Vec<u8>>,

@@ -131,6 +131,7 @@ pub enum ReflogSpan {
 }
 
 impl ReflogSpan {
+    /// Loads the span from the times at which the store and the repository began their reflogs.
     pub async fn load(reads: &dyn Reads, repository: &RepositoryRecord) -> Result<Self> {
         let rows = reads.get_many(&[reflog::store_start_key(), reflog::start_key(&repository.id)]).await?;
         let since = |row: &Option<Bytes>| {

@@ -272,7 +272,7 @@ impl Snapshot for TransactionState {
     fn pin(&self) {}
 }
 
-// Idempotent write requests.
+// Write requests are idempotent.
 //
 // A request stores its result in the write that does its work. A lost race starts the next
 // attempt. An unknown outcome ends the attempts, and is resolved when the caller retries with the same request id.

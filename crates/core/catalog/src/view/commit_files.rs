@@ -13,9 +13,13 @@ use super::Object;
 /// The objects of one commit.
 #[derive(Clone)]
 pub struct CommitFiles {
+    /// The store of the repository's tree files.
     pub ranges: Arc<dyn RangeStore>,
+    /// The threads on which trees are decoded and compared.
     pub pool: Pool,
+    /// The tree of the commit.
     pub tree: TreeId,
+    /// The storage namespace against which relative addresses are resolved.
     pub namespace: Arc<str>,
 }
 

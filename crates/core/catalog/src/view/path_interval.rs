@@ -17,7 +17,7 @@ pub(crate) struct PathInterval {
     hi: Option<Bytes>,
     /// Staged layers, newest first, each with the prefix that replaces `at` there.
     staged: Vec<(StagingToken, Bytes)>,
-    /// The same for deltas, which are below all staged layers.
+    /// Deltas, which are below all staged layers, each with the prefix that replaces `at` there.
     deltas: Vec<(MetarangeId, Bytes)>,
     /// The tree below them, if any, with the prefix that replaces `at` there.
     bottom: Option<(TreeId, Bytes)>,

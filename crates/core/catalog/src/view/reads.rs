@@ -13,8 +13,11 @@ use futures::stream::BoxStream;
 /// A reader of one state of the store.
 #[boxed]
 pub trait Reads: Send + Sync {
+    /// Returns the value of a key; `None` if there is no such row.
     async fn get(&self, key: &[u8]) -> Result<Option<Bytes>, KvError>;
+    /// Returns the value of each key, in the order of the keys.
     async fn get_many(&self, keys: &[Bytes]) -> Result<Vec<Option<Bytes>>, KvError>;
+    /// Returns the keys and values in a range, in the order and up to the limit of `options`.
     async fn scan(&self, range: &KeyRange, options: ScanOptions) -> Result<Vec<(Bytes, Bytes)>, KvError>;
 }
 

@@ -32,7 +32,7 @@ pub struct Stack {
 pub(crate) struct Trace {
     /// Staged layers that may mention it, the newest first, and the path's name there.
     pub(crate) staged: Vec<(StagingToken, Bytes)>,
-    /// The same for deltas, which are below all staged layers.
+    /// Deltas that may mention it, and the path's name there. They are below all staged layers.
     deltas: Vec<(MetarangeId, Bytes)>,
     /// The tree to use if none of them does, and the path's name there; `None` if the path is then absent.
     bottom: Option<(TreeId, Bytes)>,

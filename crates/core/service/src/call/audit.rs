@@ -183,6 +183,7 @@ impl Entry {
         self.record = None;
     }
 
+    /// Adds the record to the audit log with the request's result, at most once. A quiet one is added only if it was refused.
     pub fn add(&mut self, error: Option<&Error>) {
         let Some(record) = self.record.take().map(|record| ended(record, error)) else { return };
         if !self.is_quiet || record.is_refused() {

@@ -15,6 +15,7 @@ pub trait Weigh {
     /// Whether a message waits a little for more items.
     const LINGERS: bool = true;
 
+    /// Returns about how many bytes the item adds to a message.
     fn weight(&self) -> usize;
 }
 

@@ -28,11 +28,12 @@ pub enum UrlForm {
 /// Makes URLs of workers, without asking one.
 #[derive(Clone)]
 pub struct CachedUrls {
+    /// The workers that cache data, and at which the URLs point.
     pub workers: Arc<DataWorkers>,
     pub(crate) clock: Arc<dyn Clock>,
     pub(crate) lifetime: Duration,
     pub(crate) stores: Arc<dyn Stores>,
-    /// That of the repository which is read.
+    /// The storage history of the repository that is read.
     pub(crate) history: StorageHistory,
 }
 

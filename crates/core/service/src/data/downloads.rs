@@ -210,7 +210,7 @@ impl Downloads {
         })
     }
 
-    /// Returns the tombstone of erased data. Fails if a URL would return other bytes than the object's.
+    /// Returns the erasure marker of erased data. Fails if a URL would return other bytes than the object's.
     async fn check(&self, object: &braid_catalog::Object) -> Result<Option<Tombstone>, Error> {
         let tombstone = self.tombstone(object).await?;
         if let (None, Some(history)) = (&tombstone, self.history)
@@ -237,7 +237,7 @@ impl Downloads {
         })
     }
 
-    /// Returns the tombstone of the data that the object's URL would return.
+    /// Returns the erasure marker of the data that the object's URL would return.
     async fn tombstone(&self, object: &braid_catalog::Object) -> Result<Option<Tombstone>, Error> {
         let erased = self.namespaces.erased();
         let data = DataRef::of(&object.namespace, &object.entry);
@@ -265,7 +265,7 @@ impl Downloads {
         Ok(erased.find(DataRef { size: file.size, checksum: file.store_etag(), ..data }))
     }
 
-    /// Returns the download of an object that has no tombstone.
+    /// Returns the download of an object that has no erasure marker.
     async fn with_url(&self, object: braid_catalog::Object) -> Result<Download, Error> {
         let (url, expires_at) = self.url(&object).await?.unwrap_or_default();
         Ok(Download { object: convert::object_with_tombstone(object, None), url, expires_at, origin: None })

@@ -68,6 +68,7 @@ impl ObjectData {
         }
     }
 
+    /// Returns the storage namespace of the repository that the object was read from.
     pub fn namespace(&self) -> &str {
         &self.namespace
     }

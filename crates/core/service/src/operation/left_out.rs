@@ -49,6 +49,7 @@ impl TakenHead {
         Some(Self::branch(repository, branch, result))
     }
 
+    /// Describes a request that takes all of a branch's last commit. `result` is the word for what it makes, such as "tag".
     pub fn branch(repository: &RepositoryName, branch: BranchName, result: &'static str) -> Self {
         Self {
             repository: repository.clone(),
@@ -75,6 +76,7 @@ impl TakenHead {
         [(left, false), (right, true)].into_iter().filter_map(of_side).collect()
     }
 
+    /// Describes the path that a promotion takes from its source; `None` unless the source may be the bare name of a branch.
     pub fn of_promotion(request: &Promote) -> Option<Self> {
         let head = Self::of(&request.repository, &request.source, "merge")?;
         Some(Self { prefix: PathPrefix::new(request.path.as_str()).ok()?, ..head }.whole_name())

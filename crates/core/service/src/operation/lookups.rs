@@ -19,6 +19,7 @@ const PARALLEL: usize = 64;
 
 /// The two forms of gRPC's `StatObjects`.
 pub enum StatBatch {
+    /// Asks for the summaries of the objects at some paths.
     Summaries(wire::StatObjects),
     /// Each is a lookup at the same ref, or the reason why it could not be parsed.
     Lookups(Vec<Result<Lookup, Error>>),
@@ -26,17 +27,25 @@ pub enum StatBatch {
 
 /// The response to each form.
 pub enum StatResults {
+    /// The summaries of the objects that exist.
     Summaries(Vec<wire::ObjectSummary>),
+    /// The result of each lookup, in the order of the request.
     Lookups(Vec<Result<Found, Error>>),
 }
 
+/// One item of a batch of lookups.
 pub struct Lookup {
+    /// The object to look up.
     pub object: wire::StatObject,
+    /// Whether the caller also wants a URL for its data.
     pub with_url: bool,
 }
 
+/// What a lookup has found.
 pub enum Found {
+    /// The object alone.
     Object(wire::Object),
+    /// The object with the way to its data.
     Download(wire::Download),
 }
 

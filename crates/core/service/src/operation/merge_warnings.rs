@@ -22,6 +22,7 @@ pub(super) async fn load_merge_commit(
     Ok(commit)
 }
 
+/// Adds the warnings about a merge commit to the response, as far as the caller may list their paths.
 pub async fn warn_of_merge(
     service: &Service,
     caller: &Caller,

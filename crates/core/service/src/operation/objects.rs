@@ -324,6 +324,7 @@ async fn delete_paths(
     Ok(applied.into_iter().map(|applied| applied != Applied::Missing).collect())
 }
 
+/// Builds the catalog's request for a listing. Without a delimiter it is recursive, and without `after` it begins at the prefix.
 pub fn list_request(
     prefix: PathPrefix,
     delimiter: Option<String>,

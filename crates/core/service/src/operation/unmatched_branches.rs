@@ -31,6 +31,7 @@ pub(crate) async fn warn_of_branches(
     );
 }
 
+/// Returns a warning for each of the first [`LOOKUPS`] patterns that certainly matches no branch, if the caller may know that.
 pub async fn describe_unmatched_branches(
     service: &Service,
     caller: &Caller,
@@ -70,6 +71,7 @@ pub async fn describe_unmatched_branch(
     Ok(is_unmatched.then(|| format!("no branch of '{repository}' matches '{text}' now")))
 }
 
+/// Adds the first few warnings to a response, and then one that counts the rest.
 pub fn pass_on(response: &Warnings, warnings: &[String]) {
     warnings.iter().take(SHOWN).for_each(|warning| response.add(warning));
     if warnings.len() > SHOWN {

@@ -6,6 +6,7 @@ use braid_types::{BranchName, ObjectPath, PathPrefix, RefExpression, RepositoryN
 
 /// A request that states what it needs. There is no default, and the service handles no other request.
 pub trait Permissions {
+    /// Returns the permissions of which the caller must have all.
     fn permissions(&self) -> Vec<Permission<'_>>;
 
     /// Returns the first repository that the request names; empty if there is none.
@@ -17,6 +18,7 @@ pub trait Permissions {
 
 /// A name in a resource.
 pub trait Name {
+    /// Returns the text that the patterns of policies are matched against.
     fn name(&self) -> &str;
 }
 

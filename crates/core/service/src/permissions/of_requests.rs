@@ -220,7 +220,7 @@ impl Permissions for wire::SetBranchExpiry {
     }
 }
 
-/// Some stores resolve `.` and `..` in keys, so a URI with them can be anywhere.
+/// Returns the resource that a storage URI names. Some stores resolve `.` and `..` in keys, so a URI with them can be anywhere.
 pub fn storage(uri: &str, is_prefix: bool) -> Resource<'_> {
     match has_dot_segment(uri) {
         true => Resource::StoragePrefix(""),

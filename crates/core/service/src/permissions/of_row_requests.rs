@@ -11,6 +11,7 @@ pub fn is_folder(path: &str) -> bool {
     path.is_empty() || path.ends_with('/')
 }
 
+/// Returns what it takes to read the rows at `path`: reading the object, or listing and reading all in a folder.
 pub fn to_read<'a>(
     repository: &'a RepositoryName,
     reference: &'a RefExpression,

@@ -165,6 +165,7 @@ pub struct VisibleEvents {
 }
 
 impl VisibleEvents {
+    /// Creates the filter for one reader of a repository's feed.
     pub fn new(rights: Rights, repository: RepositoryName) -> Self {
         Self { rights, repository, last: None }
     }

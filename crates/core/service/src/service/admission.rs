@@ -54,6 +54,7 @@ impl Shed {
     }
 }
 
+/// Limits the requests in flight, and the rates of users and repositories.
 pub struct Admission {
     requests: Pool,
     /// Requests that read many entries. Few of them use up the processor or the key-value store.
@@ -64,6 +65,7 @@ pub struct Admission {
 }
 
 impl Admission {
+    /// Sizes the limits by the settings, the cores and the memory budget. `probe` measures how slow the store is.
     pub fn new(settings: LoadSettings, probe: Probe) -> Self {
         let (cores, most) =
             (std::thread::available_parallelism().map_or(1, usize::from), settings.max_requests);

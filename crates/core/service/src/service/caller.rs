@@ -35,7 +35,7 @@ pub struct Caller {
     pub accepts_inline: bool,
     /// Whether objects in lists and diffs may have generation 0, which saves a hash of each.
     pub omits_generations: bool,
-    /// The same for single objects that it looks up or reads.
+    /// Whether single objects that the caller looks up or reads may have generation 0.
     pub ignores_generations: bool,
     /// Whether a list is continued with `after`, so that no snapshot is kept for the token of a full page.
     pub pages_by_name: bool,
@@ -60,13 +60,16 @@ pub struct Caller {
 pub struct HookChain {
     /// Their number.
     pub depth: u32,
+    /// Whose permissions limit the last of them, and all that it triggers.
     pub limits: HookLimits,
 }
 
 /// A gRPC client. It has its own deadline, and retries by itself.
 #[derive(Debug, Clone)]
 pub struct Remote {
+    /// The time after which the client no longer waits.
     pub deadline: Deadline,
+    /// How large a message the client accepts.
     pub message_size: MessageSize,
     /// They may name a trace.
     pub headers: HeaderMap,
@@ -142,6 +145,7 @@ impl Caller {
         Self { expected: vec![Expected { head, source: None, changes }], ..self.detach() }
     }
 
+    /// Returns how large a message the caller accepts. A caller in this process has no limit of gRPC.
     pub fn message_size(&self) -> MessageSize {
         self.remote.as_ref().map_or(MessageSize::InProcess, |remote| remote.message_size)
     }
@@ -173,10 +177,12 @@ impl Warnings {
         self.pending.lock().id_prefix = HeaderValue::from_str(prefix).ok();
     }
 
+    /// Returns the snapshot that the response's stream reads, if one was noted.
     pub fn stream_snapshot(&self) -> Option<StreamSnapshot> {
         self.pending.lock().stream
     }
 
+    /// Notes the snapshot that the response's stream reads, for its headers.
     pub fn set_stream_snapshot(&self, snapshot: StreamSnapshot) {
         self.pending.lock().stream = Some(snapshot);
     }

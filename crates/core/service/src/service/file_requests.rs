@@ -52,7 +52,7 @@ pub enum Rewrite {
     Truncate(u64),
 }
 
-/// Reads the version of a file that [`Service::version_of`](crate::Service::version_of) has named, whatever its path holds now.
+/// Reads the version of a file that `name_version` of the feature for files has named, whatever its path holds now.
 #[derive(Debug, Clone)]
 pub struct ReadVersion(pub wire::StatObject, pub String);
 

@@ -44,8 +44,11 @@ pub struct PolicyHolders {
 /// Gives a role, or takes it away.
 #[derive(Debug, Clone)]
 pub struct ChangeGrant {
+    /// Whose grants change.
     pub subject: Subject,
+    /// What the subject may do, and where.
     pub grant: Grant,
+    /// Whether the grant is given, and not revoked.
     pub is_given: bool,
     /// Whether it rests on a permission on the grant's repository, instead of one on the subject.
     pub is_delegated: bool,

@@ -16,6 +16,7 @@ use crate::service::Service;
 const LIFETIME: Duration = Duration::from_secs(10);
 const REPOSITORIES: u64 = 10_000;
 
+/// The [`StorageHistory`] of each repository, cached for ten seconds.
 pub struct StorageHistories(AsyncCache<RepositoryName, StorageHistory, Error>);
 
 impl Default for StorageHistories {

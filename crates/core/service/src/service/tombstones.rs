@@ -1,6 +1,6 @@
 //! Keeping this process's set of erased data current.
 //!
-//! Whoever adds tombstones raises the revision of permissions afterwards. Authentication reads that anyway, so a request needs no
+//! Whoever adds erasure markers raises the revision of permissions afterwards. Authentication reads that anyway, so a request needs no
 //! further read to know that the set is current.
 
 use std::sync::Arc;
@@ -14,6 +14,7 @@ use tokio::sync::Mutex;
 
 use crate::service::Service;
 
+/// Tells whether this process has loaded all erasure markers.
 #[derive(Default)]
 pub struct LoadedTombstones {
     /// The first revision of permissions that the set may not cover.
@@ -30,7 +31,7 @@ impl Service {
 
 #[boxed]
 impl Service {
-    /// Loads the tombstones if they have changed, and passes them on to the workers.
+    /// Loads the erasure markers if they have changed, and passes them on to the workers.
     pub async fn follow_erasures(&self) -> Result<()> {
         let revision = self.keys.known_revision();
         let stored = read_erasure_markers_version(&self.catalog).await?;
@@ -48,7 +49,7 @@ impl Service {
         Ok(())
     }
 
-    /// Stores those of the tombstones that are new, and returns whether there were any. This process obeys them at once, and all others
+    /// Stores those of the erasure markers that are new, and returns whether there were any. This process obeys them at once, and all others
     /// after the [delay](braid_auth::Keys::revision_delay).
     pub async fn publish_tombstones(&self, erasures: Vec<(Tombstone, Vec<DataId>)>) -> Result<bool> {
         self.follow_erasures().await?;

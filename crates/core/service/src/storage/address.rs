@@ -35,6 +35,7 @@ struct Batch {
 }
 
 impl Addresses {
+    /// Creates a generator, which draws its first batch when it is first used.
     pub fn new(random: Arc<dyn Random>) -> Self {
         Self { random, batch: Mutex::new(None) }
     }

@@ -12,13 +12,14 @@ use crate::storage::store_error::store_error;
 const DAY_SECONDS: i64 = 24 * 3600;
 const KEPT_DAYS: i64 = MAX_PRESIGN_TTL.as_secs().cast_signed() / DAY_SECONDS + 1;
 
-/// Cheap to clone.
+/// Writes the copies of inline objects, and deletes the folders of past days. Cheap to clone.
 #[derive(Clone)]
 pub struct InlineCopies {
     clock: Arc<dyn Clock>,
 }
 
 impl InlineCopies {
+    /// Takes the clock whose date chooses the folder of a copy.
     pub fn new(clock: Arc<dyn Clock>) -> Self {
         Self { clock }
     }

@@ -62,6 +62,7 @@ pub struct Namespace {
     durability: Durability,
     /// Location of uploads, if not this namespace.
     pub(crate) data: Option<DataPlace>,
+    /// Finds out how the namespace's bucket behaves, by writing to it.
     pub prober: Prober,
 }
 
@@ -74,15 +75,19 @@ pub(crate) struct DataPlace {
 
 /// Location of an object's data.
 pub struct Location {
+    /// The store of the bucket that has the data.
     pub store: Arc<dyn ObjectStore>,
+    /// The key of the data in that bucket.
     pub key: String,
 }
 
 impl Namespaces {
+    /// Returns the buckets that a restore has replaced, with their replacements.
     pub fn storage_map(&self) -> &braid_objects::StorageMap {
         self.stores.storage_map()
     }
 
+    /// Creates the set without opening any namespace. `installation` is the id that it writes into their markers.
     pub fn new(
         stores: Arc<dyn Stores>,
         range_memory: Arc<RangeMemory>,
@@ -456,6 +461,7 @@ pub fn has_dot_segment(address: &str) -> bool {
     address.split(['/', '\\']).any(|part| part == "." || part == "..")
 }
 
+/// Returns the full URI of an upload's address, which may be relative to its storage namespace.
 pub fn whole_address(namespace: &str, address: &str) -> String {
     upload_address_type(address).resolve(namespace, address).concat()
 }

@@ -80,7 +80,7 @@ fn find_known_repositories(service: &Service, steps: &[ApplyStep]) -> Option<Rep
     Some(known)
 }
 
-/// The same under the file system's rule for names.
+/// Applies uploads, deletes and copies in one transaction, under the file system's rule for names.
 pub async fn apply_all_files(
     service: &Service,
     caller: &Caller,

@@ -32,7 +32,7 @@ pub(crate) async fn create_direct_upload(
     Ok(upload)
 }
 
-/// Returns the intent of an address, if [`Service::create_direct_upload`] has issued it for this repository.
+/// Returns the intent of an address, if [`create_direct_upload`] has issued it for this repository.
 pub(crate) async fn find_intent(
     service: &Service,
     _: &Caller,

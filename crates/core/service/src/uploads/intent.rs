@@ -88,6 +88,7 @@ pub struct Intents {
 }
 
 impl Intents {
+    /// Takes the keys that sign and check intents. All nodes must have the same.
     pub fn new(keys: impl Into<DerivedKeys>) -> Self {
         Self { keys: keys.into() }
     }
@@ -157,6 +158,7 @@ impl Intents {
     }
 }
 
+/// Returns the HMAC-SHA256 of `body`, ready to be finalized or verified.
 pub fn mac(key: &[u8; 32], body: &[u8]) -> Hmac<Sha256> {
     Hmac::<Sha256>::new_from_slice(key).expect("HMAC takes a key of any length").chain_update(body)
 }

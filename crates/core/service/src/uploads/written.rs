@@ -26,6 +26,7 @@ pub(crate) struct Ticket {
 /// A request to stage data that this process has written.
 #[derive(Debug, Clone)]
 pub struct WrittenUpload {
+    /// The link, with the repository and the branch on which it is staged.
     pub request: LinkUpload,
     /// `None` for inline data, which is in the link.
     pub(crate) intent: Option<Intent>,

@@ -76,24 +76,28 @@ pub(crate) struct Merge {
 
 #[derive(Clone, PartialEq, Message)]
 pub(crate) struct Restructure {
-    /// That of the request, under which its result is stored.
+    /// The fingerprint of the request, under which its result is stored.
     #[prost(bytes = "vec", tag = "1")]
     pub(crate) fingerprint: Vec<u8>,
     #[prost(oneof = "Change", tags = "2, 3, 4")]
     pub(crate) change: Option<Change>,
 }
 
+/// A structural change, as it is sent to the owner of its branch.
 #[derive(Clone, PartialEq, Oneof)]
 pub enum Change {
+    /// Move a directory.
     #[prost(message, tag = "2")]
     Move(Move),
     /// Delete all under this prefix.
     #[prost(string, tag = "3")]
     Erase(String),
+    /// Rename or delete under the rules of a file system.
     #[prost(message, tag = "4")]
     Files(Files),
 }
 
+/// The move of a directory from one prefix to another.
 #[derive(Clone, PartialEq, Message)]
 pub struct Move {
     #[prost(string, tag = "1")]

@@ -31,7 +31,7 @@ pub struct CommitTree {
     pub text: CommitText,
 }
 
-/// Such a request in the queue of its branch.
+/// A [`CommitTree`] in the queue of its branch.
 #[derive(Debug)]
 pub struct TreeUpdate {
     request: CommitTree,

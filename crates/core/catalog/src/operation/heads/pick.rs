@@ -59,10 +59,12 @@ pub struct Pick {
 }
 
 impl Pick {
+    /// Returns the update that undoes the request's commit.
     pub fn revert(request: PickRequest) -> Self {
         Self { request, direction: Direction::Revert, commit: OnceLock::new() }
     }
 
+    /// Returns the update that applies the changes of the request's commit.
     pub fn cherry_pick(request: PickRequest) -> Self {
         Self { request, direction: Direction::CherryPick, commit: OnceLock::new() }
     }

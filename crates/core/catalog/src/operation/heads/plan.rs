@@ -44,7 +44,9 @@ const FAR_WALKS: u32 = 16;
 
 /// Updates that are published together.
 pub struct Plan<'a> {
+    /// The stores and caches with which the updates are planned.
     pub context: &'a Context,
+    /// The snapshot that the plan began with, under the rows that its updates have changed so far.
     pub draft: SnapshotOverlay,
     /// Limits which of the branches' own layers are visible.
     pub(super) cut: Cut,
@@ -108,6 +110,7 @@ pub struct PlannedRow {
 type RowChange = dyn Fn(Option<&Bytes>) -> Option<Bytes> + Send + Sync;
 
 impl PlannedRow {
+    /// Creates a change of a row. `change` maps the current row to the new one, or to `None` if the plan was based on another.
     pub fn new(
         subject: String,
         change: impl Fn(Option<&Bytes>) -> Option<Bytes> + Send + Sync + 'static,
@@ -133,9 +136,11 @@ pub(crate) struct PlannedMove {
 /// The request and the repository of a step.
 #[derive(Clone, Copy)]
 pub struct StepContext<'a> {
+    /// The repository of the branch that the step updates.
     pub repository: &'a RepositoryRecord,
     pub(crate) by: &'a RequestContext,
     pub(crate) kind: ChangeKind,
+    /// The scope of the request that the step belongs to.
     pub scope: &'a dyn Scope,
     /// The limits on what the step changes. They are those of the scope, unless the step has lifted them.
     pub(crate) guard: Option<&'a dyn ChangeGuard>,

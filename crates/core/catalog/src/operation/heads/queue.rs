@@ -53,6 +53,7 @@ pub struct BranchQueues {
 }
 
 impl BranchQueues {
+    /// Creates the set without any queue. A branch's queue is dropped after ten idle minutes.
     pub fn new(context: Context) -> Self {
         let idle = Duration::from_secs(600);
         let queues = CacheBuilder::new(10_000).time_to_idle(idle).build();

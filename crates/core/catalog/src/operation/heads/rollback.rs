@@ -46,6 +46,7 @@ pub struct Rollback {
 }
 
 impl Rollback {
+    /// Creates the step. Its target is resolved when it is first planned.
     pub fn new(request: RollbackRequest) -> Self {
         Self { request, target: OnceLock::new() }
     }

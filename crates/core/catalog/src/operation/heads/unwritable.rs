@@ -79,7 +79,7 @@ fn too_scattered(branch: &BranchName) -> Error {
     Error::new(Code::LimitExceeded, branch.as_str(), message)
 }
 
-/// Returns the uncommitted changes of a branch that this catalog's caller, `user`, may not make; `None` if there are none.
+/// Returns the uncommitted changes of a branch that `user`, the caller of `scope`, may not make; `None` if there are none.
 #[boxed]
 pub async fn find_unwritable_changes(
     context: &Context,

@@ -11,10 +11,12 @@ use bytes::Bytes;
 use crate::context::Context;
 use crate::record::RepositoryRecord;
 
+/// Lets packs read the trees in a range store, to expand their prefix rows.
 pub struct WitnessTrees(pub Arc<dyn RangeStore>);
 
 struct Reader(TreeCursor);
 
+/// Opens a repository's trees for its packs to read.
 pub async fn load_witness_trees(context: &Context, repository: &RepositoryRecord) -> Result<WitnessTrees> {
     context.ranges(repository).await.map(WitnessTrees)
 }

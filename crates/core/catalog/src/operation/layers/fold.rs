@@ -17,6 +17,7 @@ use crate::view::{FoldPlan, View};
 /// The result of folding a branch's sealed layers.
 #[derive(Debug, Clone, Copy)]
 pub struct FoldedLayers {
+    /// The tree that has the branch's base with the layers applied.
     pub tree: TreeId,
     /// Whether the fold itself showed that the content differs from the branch's base. If not, only a diff can tell.
     pub(crate) is_known_to_differ: bool,

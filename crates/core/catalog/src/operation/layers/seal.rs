@@ -81,6 +81,7 @@ pub(crate) fn seal_open_layer(
     record
 }
 
+/// Gives a layer a new random id, so that it can join a branch's sealed layers.
 pub fn create_sealed_layer(context: &Context, layer: Layer) -> SealedLayer {
     SealedLayer::new(LayerId::random(context.random()), layer)
 }

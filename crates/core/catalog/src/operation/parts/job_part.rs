@@ -11,8 +11,10 @@ use crate::operation::parts::find_able_workers;
 /// The tags follow those of the tasks for trees. A process refuses a tag that it does not know.
 #[derive(Clone, PartialEq, prost::Oneof)]
 pub enum JobPart {
+    /// An encoded part of a garbage collection.
     #[prost(bytes = "bytes", tag = "11")]
     Gc(Bytes),
+    /// An encoded part of an import.
     #[prost(bytes = "bytes", tag = "12")]
     Import(Bytes),
 }

@@ -1,4 +1,4 @@
-//! Reading, listing and deleting branches.
+//! Creating, reading, listing, deleting and restoring branches.
 
 use braid_boxed::boxed;
 use braid_kv::{KeyRange, Prefetch, ScanOptions};

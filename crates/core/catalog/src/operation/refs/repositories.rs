@@ -464,6 +464,7 @@ async fn refuse_inside_files(reads: &dyn Reads, namespace: &str) -> Result<()> {
     Ok(())
 }
 
+/// Refuses a malformed storage namespace, such as one that is empty or too long.
 pub fn check_namespace(namespace: &str) -> Result<()> {
     if namespace.is_empty() || namespace.len() > limits::STORAGE_NAMESPACE_BYTES {
         let message = format!(

@@ -168,7 +168,8 @@ pub async fn update_repository_metadata(
     swap_repository_metadata(context, name, &BTreeMap::new(), set, remove, by).await
 }
 
-/// Does the same if the keys of `expected` have those values now. A key that does not exist counts as empty.
+/// Sets and removes keys of a repository's metadata if the keys of `expected` have those values now. A key that does not exist counts
+/// as empty.
 ///
 /// # Errors
 /// [`Code::PreconditionFailed`] if a value differs.
@@ -246,7 +247,7 @@ pub async fn set_retention(
         .map(drop)
 }
 
-/// Does the same if the present rules are `expected`.
+/// Replaces a repository's retention rules if the present ones are `expected`.
 ///
 /// # Errors
 /// [`Code::PreconditionFailed`] if they are not.

@@ -47,7 +47,7 @@ struct Branches {
 }
 
 impl ApplyRequest {
-    /// Converts the request to a job.
+    /// Converts the request to a batch.
     pub(crate) fn job(&self, by: &RequestContext) -> Result<Job> {
         let mut branches = Branches::default();
         let preconditions = self.preconditions.iter().map(|precondition| OnBranch {

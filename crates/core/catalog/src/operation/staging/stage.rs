@@ -1,4 +1,4 @@
-//! Staging of puts and deletes in open layers. Each job goes through load, [mod@decide], write and commit.
+//! Staging of puts and deletes in open layers. Each write batch goes through load, [mod@decide], write and commit.
 
 pub(crate) mod condition;
 mod decide;

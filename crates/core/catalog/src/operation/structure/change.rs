@@ -16,10 +16,15 @@ use crate::view::View;
 /// The state of a branch that a change is decided on.
 #[derive(Clone)]
 pub struct BranchSnapshot<'a> {
+    /// The stores and caches through which the change reads.
     pub context: &'a Context,
+    /// The repository of the branch.
     pub repository: RepositoryRecord,
+    /// The branch's record before the change.
     pub branch: BranchRecord,
+    /// The branch's content before the change.
     pub view: View,
+    /// The state of the store from which `view` is read.
     pub snapshot: Arc<dyn Snapshot>,
 }
 

@@ -1,4 +1,4 @@
-//! Multipart uploads.
+//! The handlers of multipart uploads.
 
 use braid_catalog::RequestContext;
 use braid_policy::Action;

@@ -93,6 +93,7 @@ pub struct BaseBuilder<'a> {
     pub(crate) context: &'a Context,
     pub(crate) reads: &'a dyn Reads,
     pub(crate) repository: &'a RepositoryRecord,
+    /// Holds the temporary trees of the bases that were merged.
     pub scratch: Scratch,
     pub(crate) memory: Arc<MergeMemory>,
     /// Counts the merges. Each has a value of its own for its disputes, so that two of them never agree.

@@ -23,13 +23,13 @@ use crate::operation::merge::sides::MergeSite;
 /// The paths that are asked about.
 #[derive(Clone, Copy)]
 pub(crate) enum Among<'a> {
-    /// Those in which two trees differ.
+    /// The paths in which two trees differ.
     Differences([TreeId; 2]),
-    /// Those in ascending spans that do not overlap.
+    /// The paths in ascending spans that do not overlap.
     Spans(&'a [PathSpan]),
 }
 
-/// Those of the paths asked about that a commit changed. `None` if that is unknown.
+/// The paths that a commit changed, among those that were asked about. `None` if that is unknown.
 pub(crate) type ChangedPaths = Option<Vec<String>>;
 
 /// A commit with one parent.

@@ -24,6 +24,7 @@ pub struct ErasedRecords {
 }
 
 impl ErasedRecords {
+    /// Takes this process's current set of erased data, if any of it can concern the repository.
     pub fn of(context: &Context, repository: &RepositoryRecord) -> Self {
         let (erased, namespace) = (context.parts.storage.erased_data(), &repository.storage_namespace);
         if erased.concerns(namespace) {
@@ -33,6 +34,7 @@ impl ErasedRecords {
         }
     }
 
+    /// Returns whether no record of the repository can have erased data.
     pub fn is_empty(&self) -> bool {
         self.erased.is_empty()
     }

@@ -63,7 +63,7 @@ pub(crate) struct MoveSearch<'a> {
     /// The files that the other side changed, and the directories to which it added one, until the mover is asked for them.
     files: Vec<Origin>,
     directories: BTreeMap<Bytes, Bytes>,
-    /// Those that the mover lacks. A directory may have no added file, if it is around a removed one.
+    /// The files and directories that the mover lacks. A directory may have no added file, if it is around a removed one.
     removed: Vec<Origin>,
     emptied: BTreeMap<Bytes, Option<Bytes>>,
     /// Whether the other side has removed a file where the mover has changes.

@@ -1,4 +1,4 @@
-//! Computation of a job's effects from the state of its paths, without I/O.
+//! Computation of a batch's effects from the state of its paths, without I/O.
 
 use std::collections::HashMap;
 
@@ -25,24 +25,24 @@ pub(crate) struct Step {
     pub(crate) new: PathState,
 }
 
-/// The effects of a job.
+/// The effects of a batch.
 #[derive(Debug, Default)]
 pub(super) struct Decision {
     /// The outcome of each operation.
     pub(super) applied: Vec<Applied>,
     /// The changes, in the order of the operations.
     pub(super) steps: Vec<Step>,
-    /// Branches and paths that the job depends on but might not write.
+    /// Branches and paths that the batch depends on but might not write.
     pub(super) relied: Vec<(usize, Bytes)>,
     /// The notes on the uploads that are linked, with their keys.
     pub(super) notes: Vec<(Bytes, Bytes)>,
-    /// Whether one of them takes the place of the job's result.
+    /// Whether one of them takes the place of the batch's result.
     pub(super) is_noted: bool,
     /// Total size of the entries copied so far, in bytes.
     copied_bytes: usize,
 }
 
-/// A job that is being decided. Its own changes overlay the path states.
+/// A batch that is being decided. Its own changes overlay the path states.
 struct Deciding<'a> {
     path_states: &'a [PathStates],
     job: &'a Job,
@@ -53,7 +53,7 @@ struct Deciding<'a> {
     decision: Decision,
 }
 
-/// Decides `job`. Preconditions see the state before the job; each operation's condition sees the effects of
+/// Decides `job`. Preconditions see the state before the batch; each operation's condition sees the effects of
 /// earlier operations. `committed` holds the copy sources that are not staged, and `notes` those of its uploads that were linked before.
 ///
 /// # Errors

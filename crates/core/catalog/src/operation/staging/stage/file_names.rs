@@ -1,6 +1,6 @@
 //! Transactions of objects under the [rule for names](crate::model::file_rules): nothing that they write hides a directory or is hidden.
 //!
-//! The rule holds for their result, so one transaction can replace a directory with a file. Such a job is not grouped with others.
+//! The rule holds for their result, so one transaction can replace a directory with a file. Such a batch is not grouped with others.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 use std::sync::Arc;
@@ -24,7 +24,7 @@ use crate::view::View;
 /// Number of directories that are looked for concurrently.
 const AT_ONCE: usize = 32;
 
-/// What a job leaves on one branch.
+/// What a batch leaves on one branch.
 #[derive(Debug, Default)]
 pub(crate) struct FileNames {
     /// The files and markers that it writes, each with its name.
@@ -32,11 +32,11 @@ pub(crate) struct FileNames {
     deleted: BTreeSet<String>,
 }
 
-/// For each branch, the directories that keep an entry, among those that the job asks for.
+/// For each branch, the directories that keep an entry, among those that the batch asks for.
 pub(super) type KeptDirectories = BTreeMap<usize, HashSet<String>>;
 
 impl Job {
-    /// Holds the job to the rule. A path that no file can have is refused, except as a copy of another such path.
+    /// Holds the batch to the rule. A path that no file can have is refused, except as a copy of another such path.
     pub(crate) fn with_file_names(mut self) -> Result<Self> {
         for placed in &self.operations {
             let names = self.file_names.entry(placed.on).or_default();
@@ -163,7 +163,7 @@ impl FileNames {
     }
 }
 
-/// Looks for the directories around the paths that a job writes, and for those of their own names.
+/// Looks for the directories around the paths that a batch writes, and for those of their own names.
 pub(super) async fn read_kept_directories(
     context: &Context,
     mut staging: Staging,

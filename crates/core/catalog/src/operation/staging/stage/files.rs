@@ -1,4 +1,4 @@
-//! Jobs under the [rules of a file system](crate::model::file_rules). Each is on one branch.
+//! Write batches under the [rules of a file system](crate::model::file_rules). Each is on one branch.
 
 use std::collections::HashSet;
 use std::sync::Arc;
@@ -17,7 +17,7 @@ use crate::record::path_change::PathState;
 use crate::transaction::write::TransactionState;
 use crate::view::View;
 
-/// Returns the directories that exist among those that the jobs ask for.
+/// Returns the directories that exist among those that the batches ask for.
 pub(super) async fn read_directories(
     context: &Context,
     mut staging: Staging,
@@ -39,7 +39,7 @@ pub(super) async fn read_directories(
     Ok((staging, directories))
 }
 
-/// Decides a change of files on top of the jobs before it.
+/// Decides a change of files on top of the batches before it.
 pub(super) fn decide_file(
     file: &FileChange,
     states: &PathStates,
@@ -48,7 +48,7 @@ pub(super) fn decide_file(
     file.decide(&Existing { object: &|path| states.current(path).cloned(), directories })
 }
 
-/// Adds the writes and claims of an effect to a job's decision.
+/// Adds the writes and claims of an effect to a batch's decision.
 pub(super) fn add_effect(decision: &mut Decision, effect: Effect, states: &PathStates) {
     let Effect::Entries { writes, claims } = effect else { return };
     decision.relied.extend(claims.into_iter().map(|name| (0, Bytes::from(name))));

@@ -1,6 +1,6 @@
 //! [Group commit](crate::transaction::group_queue) of changes to staged entries.
 //!
-//! Jobs are decided on top of each other in arrival order, and each gets its own result. An unknown outcome applies to
+//! Write batches are decided on top of each other in arrival order, and each gets its own result. An unknown outcome applies to
 //! the whole group.
 
 use std::collections::BTreeMap;
@@ -20,7 +20,7 @@ use crate::transaction::group_queue::{GroupQueues, Grouped};
 /// Estimated size of a moved or copied entry, which is unknown until it is read.
 const MOVED_ENTRY_BYTES: usize = 200;
 
-/// The job queues of all branches. Cheap to clone.
+/// The batch queues of all branches. Cheap to clone.
 #[derive(Clone)]
 pub(crate) struct GroupCommits {
     context: Context,
@@ -32,7 +32,8 @@ impl GroupCommits {
         Self { context, queues: GroupQueues::new() }
     }
 
-    /// Runs a job: in a group if it is on a single branch, alone if it is on several or has [names](crate::operation::staging::stage::file_names) to check.
+    /// Runs a batch: in a group if it is on a single branch, alone if it is on several or has
+    /// [names](crate::operation::staging::stage::file_names) to check.
     pub(crate) async fn run_job(&self, scope: &dyn Scope, mut job: Job) -> JobResult {
         place_sources(&self.context, scope, &mut job).await?;
         if job.branches.len() > 1 || !job.file_names.is_empty() {
@@ -42,7 +43,7 @@ impl GroupCommits {
         self.queues.run(&self.context, &at, job).await
     }
 
-    /// Runs single-branch jobs independently, and returns the results in order. Jobs of the same branch are
+    /// Runs single-branch batches independently, and returns the results in order. Batches of the same branch are
     /// queued together, so that they can share a transaction.
     pub(crate) async fn run_together(&self, scope: &dyn Scope, jobs: Vec<Job>) -> Vec<JobResult> {
         let mut ended: Vec<Option<JobResult>> = std::iter::repeat_with(|| None).take(jobs.len()).collect();
@@ -90,7 +91,7 @@ impl Grouped for Job {
     }
 }
 
-/// Estimates the bytes that a job writes for its paths and entries.
+/// Estimates the bytes that a batch writes for its paths and entries.
 fn weight(job: &Job) -> usize {
     let pairs = |metadata: &BTreeMap<String, String>| -> usize {
         metadata.iter().map(|(key, value)| key.len() + value.len()).sum()

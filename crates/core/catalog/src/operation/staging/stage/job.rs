@@ -1,4 +1,4 @@
-//! Jobs: the operations and preconditions of one request, applied atomically.
+//! Write batches: the operations and preconditions of one request, applied atomically.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -17,7 +17,7 @@ use crate::record::request::Answer;
 use crate::record::upload::note::LinkNote;
 use crate::transaction::write::Request;
 
-/// One operation of a job, on one of its branches.
+/// One operation of a batch, on one of its branches.
 #[derive(Debug)]
 pub(crate) struct OnBranch<T> {
     /// Index of the branch.
@@ -25,14 +25,14 @@ pub(crate) struct OnBranch<T> {
     pub(crate) what: T,
 }
 
-/// A condition on a path that the job need not write.
+/// A condition on a path that the batch need not write.
 #[derive(Debug)]
 pub(crate) struct PathCondition {
     pub(crate) path: ObjectPath,
     pub(crate) condition: Condition,
 }
 
-/// One request.
+/// The operations and preconditions of one request, which are applied atomically.
 #[derive(Debug)]
 pub(crate) struct Job {
     pub(crate) branches: Vec<BranchAddress>,
@@ -52,7 +52,7 @@ pub(crate) struct Job {
 }
 
 impl Job {
-    /// Returns the indexes of the branches that the job writes to.
+    /// Returns the indexes of the branches that the batch writes to.
     pub(super) fn written(&self) -> BTreeSet<usize> {
         self.operations.iter().map(|operation| operation.on).chain(self.file.as_ref().map(|_| 0)).collect()
     }
@@ -72,7 +72,7 @@ impl Job {
         self.operations.len() + self.file.as_ref().map_or(0, |file| file.operation.names().len())
     }
 
-    /// Creates a job with a change of files, and the link of the file that it creates. Its result is [`Applied::Missing`] if there was
+    /// Creates a batch with a change of files, and the link of the file that it creates. Its result is [`Applied::Missing`] if there was
     /// nothing to change, and [`Applied::Put`] otherwise. It has no result, and no effect, if it must move or remove a directory.
     pub(crate) fn on_files(
         at: BranchAddress,
@@ -102,7 +102,7 @@ impl Job {
         self.fingerprint
     }
 
-    /// Creates a job with operations on one branch.
+    /// Creates a batch with operations on one branch.
     ///
     /// # Errors
     /// [`Code::LimitExceeded`] names the limit.
@@ -142,7 +142,7 @@ impl Job {
         })
     }
 
-    /// Creates a job with operations and preconditions on any of `branches`.
+    /// Creates a batch with operations and preconditions on any of `branches`.
     ///
     /// # Errors
     /// [`Code::LimitExceeded`] names the limit.
@@ -228,7 +228,7 @@ impl Job {
         self.sources.get(&index).copied().unwrap_or(Source::Staged(self.operations[index].on))
     }
 
-    /// Converts the job's result to its stored form.
+    /// Converts the batch's result to its stored form.
     pub(super) fn answer(applied: &[Applied]) -> Answer {
         let existed = applied.iter().map(|applied| *applied != Applied::Missing).collect();
         let copied = |applied: &Applied| match applied {
@@ -239,10 +239,10 @@ impl Job {
         if copies.is_empty() { Answer::Existed(existed) } else { Answer::Copied { existed, copies } }
     }
 
-    /// Rebuilds the job's result from its stored form.
+    /// Rebuilds the batch's result from its stored form.
     ///
     /// # Errors
-    /// [`Code::Corrupt`] if the stored result does not match this job.
+    /// [`Code::Corrupt`] if the stored result does not match this batch.
     pub(super) fn replayed(&self, answer: &Answer) -> Result<Vec<Applied>> {
         let (existed, copies) = match answer {
             Answer::Existed(existed) => (&existed[..], &[][..]),
@@ -271,7 +271,7 @@ impl Job {
         self.operations.iter().enumerate().map(&mut one).collect()
     }
 
-    /// Formats a path for messages, with its branch if the job has several.
+    /// Formats a path for messages, with its branch if the batch has several.
     pub(super) fn place(&self, on: usize, path: &ObjectPath) -> String {
         match self.branches.len() {
             1 => format!("'{path}'"),

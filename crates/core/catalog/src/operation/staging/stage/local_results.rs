@@ -1,8 +1,8 @@
-//! Jobs without a client's id, whose results are not stored.
+//! Write batches without a client's id, whose results are not stored.
 //!
-//! Only this process retries such a job. Before a commit, it notes the result and the first row that the transaction adds to the change
+//! Only this process retries such a batch. Before a commit, it notes the result and the first row that the transaction adds to the change
 //! log. If the outcome stays unknown, the retry reads that row. If the row is missing, it marks the lane's stripe, so that the
-//! transaction can no longer commit, and only then runs the job again.
+//! transaction can no longer commit, and only then runs the batch again.
 
 use braid_boxed::boxed;
 use braid_types::{Code, Error, Result};
@@ -17,7 +17,7 @@ use crate::record::branch::widest_fence;
 use crate::record::path_change::{self, LogRow};
 use crate::transaction::attempt::{Attempt, finish, repeatable, retry};
 
-/// Runs jobs on these branches, except those that an earlier attempt of this process has completed.
+/// Runs batches on these branches, except those that an earlier attempt of this process has completed.
 pub(super) async fn run_jobs(context: &Context, branches: &[BranchAddress], jobs: &[&Job]) -> Vec<JobResult> {
     let (mut claims, mut recalled, mut open) =
         (Vec::new(), Vec::with_capacity(jobs.len()), Vec::with_capacity(jobs.len()));
@@ -34,7 +34,7 @@ pub(super) async fn run_jobs(context: &Context, branches: &[BranchAddress], jobs
     recalled.into_iter().filter_map(|result| result.or_else(|| ended.next())).collect()
 }
 
-/// Claims a job. Returns `None` if no earlier attempt has committed or ever will.
+/// Claims a batch. Returns `None` if no earlier attempt has committed or ever will.
 async fn recall_local_result(
     context: &Context,
     job: &Job,

@@ -96,7 +96,7 @@ pub(super) async fn read_path_states(
     Ok((path_states, rows))
 }
 
-/// Returns the jobs' read set for each branch.
+/// Returns the batches' read set for each branch.
 pub(super) fn asked(branches: usize, jobs: &[&Job]) -> Vec<ReadSet> {
     let mut asked: Vec<ReadSet> = std::iter::repeat_with(ReadSet::default).take(branches).collect();
     for job in jobs {

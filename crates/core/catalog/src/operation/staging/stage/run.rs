@@ -1,4 +1,4 @@
-//! Execution of several jobs in one transaction, each with its own result.
+//! Execution of several batches in one transaction, each with its own result.
 
 use std::collections::{HashMap, HashSet};
 
@@ -25,10 +25,10 @@ use crate::transaction::attempt::{Attempt, Attempts};
 use crate::transaction::load::no_repository;
 use crate::view::add_directories;
 
-/// The result of one job.
+/// The result of one batch.
 pub(super) type JobResult = Result<Vec<Applied>>;
 
-/// A transaction in which jobs are applied in order.
+/// A transaction in which batches are applied in order.
 struct Running<'a> {
     context: &'a Context,
     staging: Staging,
@@ -41,7 +41,7 @@ struct Running<'a> {
     writes: bool,
 }
 
-/// Runs jobs on these branches until each has a result.
+/// Runs batches on these branches until each has a result.
 pub(super) async fn run_attempts(
     context: &Context,
     branches: &[BranchAddress],
@@ -61,7 +61,7 @@ pub(super) async fn run_attempts(
     }
 }
 
-/// Handles the jobs of a failed transaction. One job may have caused a rejection, so each is retried
+/// Handles the batches of a failed transaction. One batch may have caused a rejection, so each is retried
 /// alone.
 async fn run_each(
     context: &Context,
@@ -80,7 +80,7 @@ async fn run_each(
     ended
 }
 
-/// Returns the stored result of a job that completed before the current failure arose: its branch may be
+/// Returns the stored result of a batch that completed before the current failure arose: its branch may be
 /// gone.
 async fn load_stored_result(context: &Context, job: &Job, failed: &Error) -> Option<JobResult> {
     if !matches!(failed.code(), Code::RepositoryNotFound | Code::BranchNotFound | Code::ReadOnly) {
@@ -99,7 +99,7 @@ async fn load_stored_result(context: &Context, job: &Job, failed: &Error) -> Opt
     }
 }
 
-/// Makes one attempt to run all jobs in one transaction. After a lost race, no job was applied.
+/// Makes one attempt to run all batches in one transaction. After a lost race, no batch was applied.
 async fn try_jobs(
     context: &Context,
     branches: &[BranchAddress],
@@ -147,7 +147,7 @@ async fn try_jobs(
 }
 
 impl Running<'_> {
-    /// Decides a job on top of the previous ones and applies it. A rejected job has no effect.
+    /// Decides a batch on top of the previous ones and applies it. A rejected batch has no effect.
     fn job(&mut self, job: &Job, committed: &Committed) -> JobResult {
         let request = job.request();
         if let Some(answer) =
@@ -218,7 +218,7 @@ impl Running<'_> {
             Some(local) if has_steps => {
                 self.staging.keep_result(local, request.encode_result(self.context, answer));
             }
-            // A job without changes can simply run again.
+            // A batch without changes can simply run again.
             Some(_) => {}
             None if decision.is_noted => {}
             None => self.store_result(job, answer),
@@ -227,7 +227,7 @@ impl Running<'_> {
         Ok(decision.applied)
     }
 
-    /// Stores a result [under the token](crate::record::request) that the job's id names, or else among all others. Only an open token
+    /// Stores a result [under the token](crate::record::request) that the batch's id names, or else among all others. Only an open token
     /// is sure to outlive it. A change of files may go on as one of a directory, which does not look there.
     fn store_result(&mut self, job: &Job, answer: Answer) {
         let (request, named) = (job.request(), job.by().named_token());

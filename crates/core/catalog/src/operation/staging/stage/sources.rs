@@ -23,7 +23,7 @@ use crate::transaction::load::load_repository;
 use crate::transaction::resolve::{Resolved, look_up};
 use crate::view::View;
 
-/// Maximum number of ranges read concurrently for the copies of one job.
+/// Maximum number of ranges read concurrently for the copies of one batch.
 const PARALLEL_LOOKUPS: usize = 16;
 
 /// The location of a copy's source.
@@ -35,12 +35,12 @@ pub(crate) enum Source {
     Committed,
 }
 
-/// The committed sources of a job, as its transaction sees them.
+/// The committed sources of a batch, as its transaction sees them.
 #[derive(Debug, Default)]
 pub(super) struct Committed {
     /// By the index of the operation.
     values: HashMap<usize, Result<Option<Value>>>,
-    /// Keys of the refs that the job depends on. A concurrent update of one conflicts with the job.
+    /// Keys of the refs that the batch depends on. A concurrent update of one conflicts with the batch.
     refs: Vec<Bytes>,
 }
 
@@ -56,14 +56,14 @@ impl Committed {
         self.values.get(&index).expect("every committed source was read").clone()
     }
 
-    /// Returns the keys of the refs that the job depends on.
+    /// Returns the keys of the refs that the batch depends on.
     pub(super) fn refs(&self) -> &[Bytes] {
         &self.refs
     }
 }
 
 /// Finds the source refs that name branches with their staged changes, and adds those branches to the
-/// job, so that their lanes are taken before its transaction begins. Unknown refs are left for the
+/// batch, so that their lanes are taken before its transaction begins. Unknown refs are left for the
 /// transaction to reject, since the request may already have completed.
 ///
 /// # Errors
@@ -127,7 +127,7 @@ fn pin(job: &mut Job, copies: &[usize], commit: CommitId) -> Result<Source> {
     Ok(Source::Committed)
 }
 
-/// Returns the source location for a ref, and adds its branch, if any, to the job.
+/// Returns the source location for a ref, and adds its branch, if any, to the batch.
 fn place(job: &mut Job, beside: &BranchAddress, resolved: &Resolved) -> Result<Source> {
     let (Some((branch, _)), true) = (&resolved.branch, resolved.staged_branch().is_some()) else {
         return Ok(Source::Committed);
@@ -147,7 +147,7 @@ fn place(job: &mut Job, beside: &BranchAddress, resolved: &Resolved) -> Result<S
     Ok(Source::Staged(job.branches.len() - 1))
 }
 
-/// Reads the committed sources of a job in its transaction.
+/// Reads the committed sources of a batch in its transaction.
 pub(super) async fn read_committed(context: &Context, staging: &Staging, job: &Job) -> Committed {
     let mut found = Committed::default();
     let mut commits: BTreeMap<(usize, &str), Vec<(usize, &ObjectPath)>> = BTreeMap::new();

@@ -200,7 +200,7 @@ impl Staging {
         }
     }
 
-    /// Keeps the result of a job with changes in this process, instead of storing it.
+    /// Keeps the result of a batch with changes in this process, instead of storing it.
     pub(super) fn keep_result(&mut self, local: &LocalResult, row: Bytes) {
         self.local_results.push((local.clone(), row));
     }

@@ -29,11 +29,11 @@ type Parts = HashMap<RangeId, Vec<Span>>;
 /// The source's ranges that the searches need, beyond those that are contested or have entries of the Iceberg catalog.
 #[derive(Debug, Clone, Copy, Default)]
 pub(crate) struct Searches {
-    /// All of them.
+    /// All ranges that the source has changed.
     pub(crate) all: bool,
-    /// Those in which it may have replaced objects.
+    /// The ranges in which the source may have replaced objects.
     pub(crate) replaced: bool,
-    /// Those that it has added in a gap, if they begin or end with a file that a table would have.
+    /// The ranges that the source has added in a gap, if they begin or end with a file that a table would have.
     pub(crate) new_tables: bool,
 }
 
