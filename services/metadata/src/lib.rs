@@ -1,4 +1,11 @@
-//! The metadata service: one typed [`Service`](braid_service::Service) over the catalog, and gRPC over that.
+//! The metadata service, which joins the core and all features into one typed [`Service`](braid_service::Service), and serves it
+//! by gRPC.
+//!
+//! `startup.rs` creates the service, and connects the features to the catalog's ports. `grpc.rs` has the server. `background.rs`
+//! starts a node's background tasks, and `background/scheduler.rs` lists the periodic ones. The handlers of requests are not here:
+//! `braid-service` and each feature name theirs in a `requests.rs`.
+//!
+//! Tests that need private items are in `src/tests/`. Black-box tests of the whole service are in `tests/`.
 
 mod background;
 mod grpc;

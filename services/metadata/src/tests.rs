@@ -1,3 +1,5 @@
+//! Tests that need the whole service and its private items.
+
 mod audit_segments;
 mod backups;
 mod call;

@@ -249,6 +249,7 @@ async fn change_policy(
     }
 }
 
+/// Parses the name of an action of a policy, such as `ReadObject`. An unknown name is an invalid argument.
 pub fn action(name: &str) -> Result<Action, Error> {
     Action::from_name(name).ok_or_else(|| {
         let message = format!(

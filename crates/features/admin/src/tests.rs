@@ -1,3 +1,5 @@
+//! The tests of this crate, and those of the core and of other features that need a clean-up, a backup or `fsck`.
+
 mod checks;
 mod clean_up;
 mod commit_jobs;

@@ -87,7 +87,7 @@ pub async fn adopt_erasures(service: &Service, namespace: &str) -> Result<()> {
     service.follow_erasures().await
 }
 
-/// Like [`adopt_erasures`](adopt_erasures), and waits until all processes obey them. Call it before a restored repository
+/// Like [`adopt_erasures`], and waits until all processes obey them. Call it before a restored repository
 /// appears.
 #[boxed]
 pub async fn honour_erasures(service: &Service, namespace: &str) -> Result<()> {

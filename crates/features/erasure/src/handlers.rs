@@ -1,4 +1,4 @@
-//! The requests that plan, start, approve and show erasures.
+//! The handlers that plan, start, approve and show erasures, and those for legal holds.
 
 use braid_auth::{Freshness, Principal};
 use braid_boxed::boxed;

@@ -226,7 +226,7 @@ impl Planner<'_> {
         repeated.filter(|version| is_readable(version)).cloned().collect()
     }
 
-    /// Returns the paths of a plan by repository, by which the catalog checks the rules.
+    /// Returns the paths of a plan by repository, which are checked against the rules of each.
     pub(super) async fn erased_paths<'p>(&self, plan: &'p Plan) -> Result<Vec<ErasedPaths<'p>>> {
         let mut all = Vec::new();
         for (name, namespace) in &plan.namespaces {

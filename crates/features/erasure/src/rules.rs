@@ -26,7 +26,7 @@ pub struct ErasedPaths<'a> {
     pub unowned: Option<&'a str>,
 }
 
-/// A hold covers a directory even if its path lacks the slash, and a table of the catalog also by its name or its namespace.
+/// A hold covers a directory even if its path lacks the slash, and a table of the Iceberg catalog also by its name or its namespace.
 fn find_hold<'a>(rules: &'a ErasureRules, path: &str) -> Option<(&'a String, &'a LegalHold)> {
     let around = directories(path).flat_map(|directory| [directory, directory.trim_end_matches('/')]);
     let table = path.strip_prefix(TABLE_ENTRIES).unwrap_or_default().replace('/', ".");

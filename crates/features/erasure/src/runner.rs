@@ -31,6 +31,7 @@ pub struct Erasures {
 }
 
 impl Erasures {
+    /// Creates the runner of a process, with no erasure running yet.
     pub fn new(service: Weak<Service>) -> Self {
         let slots = || Slots::new(Capacity::of_tasks(2));
         Self {
@@ -43,7 +44,7 @@ impl Erasures {
         }
     }
 
-    /// Returns the service, for work that outlives the call of its method.
+    /// Returns the service, for work that outlives the request that started it.
     pub fn service(&self) -> Result<Arc<Service>> {
         self.service.upgrade().ok_or_else(stopping)
     }
@@ -53,6 +54,7 @@ impl Erasures {
     }
 }
 
+/// Returns the runner of this process's erasures.
 pub fn get_erasure_runner(service: &Service) -> &Arc<Erasures> {
     service.features.get()
 }

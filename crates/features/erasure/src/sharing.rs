@@ -27,7 +27,7 @@ pub(crate) struct Sharing {
     pub duplicates: BTreeSet<DataVersion>,
     /// Other data from which selected data was copied, directly or not, with its storage namespace.
     pub originals: BTreeMap<DataId, (String, DataVersion)>,
-    /// The other copies of those originals, likewise. Each has the checksum of its original.
+    /// The other copies of the `originals`, with their storage namespaces. Each has the checksum of its original.
     pub siblings: BTreeMap<DataId, (String, DataVersion)>,
     /// All checksums that entries have for the address and size of a selected imported file. Some may be those of a file that it replaced.
     pub imported_checksums: HashMap<(String, u64), BTreeSet<String>>,

@@ -1,3 +1,5 @@
+//! The tests of erasures.
+
 mod erasure;
 mod jobs;
 mod model;

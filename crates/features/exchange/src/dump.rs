@@ -310,7 +310,7 @@ impl Dump {
     }
 }
 
-// Dumping a repository's refs and commits, and restoring them.
+// The handlers of the requests that dump and restore a repository's refs.
 
 /// Validates and converts a restore request.
 ///

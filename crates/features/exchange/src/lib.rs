@@ -1,4 +1,16 @@
-//! Imports, dumps and restores.
+//! Moving content into and out of repositories without copying data: imports of objects that are already in a bucket, dumps of
+//! refs in lakeFS's format, and restores from a dump, a backup or a running lakeFS.
+//!
+//! * **Rows:** `import/record.rs` has the row of an import, and `import/progress.rs` what its runs have built. `restore/hidden.rs`
+//!   keeps restored rows out of sight until they are published. `supplement.rs` has what Braid adds to a dump.
+//! * **Requests:** `requests.rs` names their handlers, which are in `import/handlers.rs` and `dump.rs`.
+//! * **Rules:** `import.rs`, `dump.rs` and `restore.rs` each begin with the words and the steps of their part.
+//! * **Jobs:** `import/runner.rs` starts imports in the background, `import/run.rs` executes one, and workers compute
+//!   `import/task.rs`.
+//! * **Tests** are in `tests/`, and the fixtures that other crates share in `testing/`.
+//!
+//! The core calls this crate only through the step that `import/publish.rs` puts into a branch's queue. Imports list buckets
+//! through the catalog's `ports/import_store.rs`.
 
 pub(crate) mod dump;
 pub mod import;

@@ -1,3 +1,5 @@
+//! The tests of imports, dumps and restores, and of how other parts behave after them.
+
 mod checks;
 mod commit_trees;
 mod feed;

@@ -1,4 +1,4 @@
-//! Named consumers: positions that the catalog keeps.
+//! Named consumers, whose positions in a feed are stored on the server.
 
 use braid_boxed::boxed;
 use braid_catalog::extend::{

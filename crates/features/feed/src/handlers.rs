@@ -1,4 +1,4 @@
-//! The change feed of a repository, its named consumers and its webhooks.
+//! The handlers of the requests about a repository's change feed, its named consumers and its webhooks.
 
 use std::sync::Arc;
 

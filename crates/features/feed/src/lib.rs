@@ -1,7 +1,18 @@
-//! The change feed: one ordered stream of events for each repository.
+//! The change feed: one ordered stream of events for each repository, with its named consumers and its webhooks.
 //!
 //! Writers queue each change in its own transaction, and never wait for each other to get a number. Any node *sequences*: one transaction takes
 //! changes out of the queues and appends them to the feed. The holder of a lease *seals* older events into segments in the object store.
+//!
+//! * **Rows:** `queues.rs` reads the queued changes, and `read.rs` the stored events. `consumers.rs` and `webhooks/record.rs` have
+//!   the rows of consumers and webhooks.
+//! * **Requests:** `requests.rs` names their handlers, which are in `handlers.rs` and `webhooks/handlers.rs`. `watch.rs` streams
+//!   events to a reader.
+//! * **Rules:** `sequence.rs` decides the order of events, `events.rs` and `details.rs` their content, and `epochs.rs` which
+//!   positions stay valid after a restore.
+//! * **Jobs:** `seal.rs` writes and expires segments, and `webhooks/delivery.rs` delivers a webhook.
+//! * **Tests** are in `tests/`, and the fixtures that other crates share in `testing/`.
+//!
+//! The core never calls this crate: it only writes the queued changes.
 
 pub(crate) mod consumers;
 mod details;

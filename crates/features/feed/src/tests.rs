@@ -1,3 +1,5 @@
+//! The tests of the feed, and those of the core that read its events.
+
 mod commit_paths;
 mod dropped_tokens;
 mod feed;

@@ -95,7 +95,7 @@ pub fn name_version(service: &Service, asked: &wire::StatObject, data: &ObjectDa
     service.intents.seal(&purpose(asked), serde_json::to_vec(&version).expect("texts and numbers are JSON"))
 }
 
-/// Returns the error that [`write_file`](Service::write_file) would have now.
+/// Returns the error that [`write_file`] would have now.
 pub(crate) async fn check_write_file(service: &Service, _: &Caller, request: WriteFile) -> Result<(), Error> {
     let FileAddress { repository, branch, .. } = &request.at;
     let marker = located(String::new(), 0, String::new(), Time::default());

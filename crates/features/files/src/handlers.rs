@@ -1,4 +1,4 @@
-//! A ref as a file system: its names. [`file_data`](crate::content) has the content of files.
+//! The handlers for the names in a ref as a file system. `content.rs` has those for the content of files.
 
 use std::sync::Arc;
 

@@ -1,4 +1,4 @@
-//! Garbage collection.
+//! The handlers of the requests about collections and the expiry of branches.
 
 use braid_audit::{AuditLog, Priority, Record};
 use braid_auth::Principal;

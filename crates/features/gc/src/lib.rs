@@ -1,9 +1,22 @@
-//! Garbage collection.
+//! Garbage collection, which deletes the files that a repository no longer needs. This crate also deletes all data of a repository
+//! on request (`repository_data.rs`), and old versions in the key-value store (`garbage.rs`).
 //!
 //! A run *expires* the idle branches and the commits that the rules no longer keep, then *marks*: it updates the ledger, which
 //! condemns unreferenced objects. Objects condemned for a whole quarantine are then *swept*: the run
 //! announces the sweep, passes a *barrier* after which every writer obeys the guards,
 //! marks again, and deletes what is still condemned. Each step is idempotent.
+//!
+//! * **Rows:** `control.rs` writes the record of a collection, and `job.rs` its lease and its progress. The catalog defines that
+//!   record, because writers read it.
+//! * **Requests:** `requests.rs` names their handlers, which are in `handlers.rs` and `repository_data/handlers.rs`.
+//! * **Rules:** `retention.rs` and `idle_branches.rs` decide what expires. `roots.rs`, `borrowers.rs`, `imported_files.rs`,
+//!   `latest_dump.rs` and `table_files.rs` decide what stays.
+//! * **Jobs:** `schedule.rs` and `runner.rs` start collections. `run.rs` has their steps in order, among them `mark.rs`,
+//!   `barrier.rs` and `sweep.rs`.
+//! * **Tests** are in `tests/`, and the fixtures that other crates share in `testing/`.
+//!
+//! The core never starts a collection. Its writers protect their data through the catalog's `guards/gc.rs`, `guards/reuse.rs` and
+//! `guards/used_branches.rs`, and a sweep asks `guards/deletion.rs` before it deletes.
 
 mod barrier;
 mod borrowers;

@@ -70,7 +70,7 @@ impl<'a> StagedScan<'a> {
         Ok(())
     }
 
-    /// Does so for some entries. Returns `false` at the end.
+    /// Calls `visit` with the address of each entry in the next page of staged rows. Returns `false` once all layers are read.
     #[boxed]
     pub(super) async fn visit_page(&mut self, visit: &mut (dyn FnMut(&str) + Send)) -> Result<bool> {
         let Some(layer) = self.layers.pop() else { return Ok(false) };

@@ -1,3 +1,5 @@
+//! The tests of collections, and of how other parts behave during and after them.
+
 mod arrivals;
 mod backups;
 mod beside;

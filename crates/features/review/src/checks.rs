@@ -57,6 +57,7 @@ pub(crate) use self::review_rules::ReviewedChange;
 pub struct Checks {
     service: Weak<Service>,
     runner: Option<Runner>,
+    /// The REST API that scripts call. It is set once, after the service is created.
     pub api: OnceLock<Weak<dyn RestApi>>,
     /// By storage namespace, address and checksum.
     files: Cache<[String; 3], Bytes>,
@@ -83,6 +84,7 @@ pub fn get_shared_checks(service: &Service) -> &Arc<Checks> {
 }
 
 impl Checks {
+    /// Creates the shared state, with empty caches. Without `settings`, it has no runner for hooks and scripts.
     pub fn new(service: Weak<Service>, settings: Option<HookSettings>) -> Self {
         let capacity = budget().cache_bytes(CacheKind::Checks) / 3;
         let weight = |bytes: usize| bytes + 1024;

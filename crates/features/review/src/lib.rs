@@ -1,4 +1,17 @@
 //! Review of changes: pull requests, required checks, hooks and their secrets, and the previews of changes.
+//!
+//! * **Rows:** `pulls/record.rs`, `pulls/numbers.rs`, `pulls/comments.rs` and `pulls/reviews.rs` have those of pull requests.
+//!   `checks/settings.rs` and `checks/stored_runs.rs` reach the settings and the runs of checks, which the catalog defines.
+//! * **Requests:** `requests.rs` names their handlers, which are in `pulls/handlers.rs` and its folder, `checks/handlers.rs`,
+//!   `secrets.rs` and, for previews, `publish.rs`.
+//! * **Rules:** `checks/required.rs` runs required checks, `checks/approvals.rs` decides whether an approval counts, and
+//!   `checks/actions.rs` which hooks run. `checks/identity.rs` and `checks/clearance.rs` decide what a script may do.
+//!   `pulls/merge.rs` merges a pull request.
+//! * **Jobs:** `checks/due.rs` and `checks/due_hooks.rs` run the hooks that follow a change.
+//! * **Tests** are in `tests/`, and the fixtures that other crates share in `testing/`.
+//!
+//! The core calls this crate through the catalog's `ports/checker.rs`, which `checks.rs` implements, and through the step that
+//! `pulls/merge.rs` puts into a branch's queue. The catalog's `guards/checks.rs` reads the settings and stores the runs.
 
 mod checks;
 mod publish;

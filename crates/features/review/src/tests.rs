@@ -1,3 +1,5 @@
+//! The tests of checks and pull requests, and those of the core that need them or a preview.
+
 mod checks;
 mod cliffs;
 mod durability;

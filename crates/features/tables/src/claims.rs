@@ -74,6 +74,7 @@ pub(crate) async fn find_claimed_table_files(
     Ok(own)
 }
 
+/// Returns whether a claim is still within the grace time in which its writer may commit the file.
 pub fn is_recent_claim(context: &Context, claim: &TableClaim, now: Time) -> bool {
     now < Time::from_seconds(claim.time).plus(context.settings.table_grace.max(SHORTEST_WRITE))
 }

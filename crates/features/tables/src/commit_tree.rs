@@ -9,9 +9,13 @@ use bytes::Bytes;
 
 use crate::files::TableFiles;
 
+/// The files of one commit, as a [`Tree`] in which Delta logs are read.
 pub struct CommitTree<'a> {
+    /// The commit whose entries are listed.
     pub commit: &'a CommitFiles,
+    /// Reads the content of those entries.
     pub files: &'a TableFiles,
+    /// What the repository knows about copies of its storage, for checking the content that is read.
     pub history: StorageHistory,
 }
 

@@ -24,7 +24,7 @@ impl iceberg::Files for Stored<'_> {
     }
 }
 
-/// Returns whether an object is a table of the catalog, and not a view.
+/// Returns whether an object is a table of the Iceberg catalog, and not a view.
 pub fn is_table(object: &Object) -> bool {
     object.path.as_str().starts_with(ENTRIES)
         && kind_of(&object.entry).is_some_and(|(kind, _)| kind == Kind::Table)
@@ -69,6 +69,7 @@ impl TableFiles {
         iceberg::scan(&files, table_in(&version), other.as_ref().map(table_in), most_files).await
     }
 
+    /// Returns the number of rows in the version of an Iceberg table that an object names.
     pub async fn rows(&self, table: &Object) -> Result<u64> {
         let version = self.metadata(&table.namespace, Kind::Table, &table.entry).await?;
         let files = Stored { files: self, namespace: &table.namespace };

@@ -34,12 +34,13 @@ pub struct TableFiles {
     /// By URI. Files never change.
     pub(super) cached: Cache<String, Bytes>,
     pub(super) names: NameCaches,
+    /// Reads the checkpoints of Delta logs.
     pub checkpoints: CheckpointReader,
     /// The sizes of versions of tables, by the URIs of their metadata files, and those of their erased files.
     pub(super) sizes: Cache<String, Size>,
 }
 
-/// Returns what an entry is, and its folder, if the catalog wrote it. Users choose content types, but not addresses.
+/// Returns what an entry is, and its folder, if the Iceberg catalog wrote it. Users choose content types, but not addresses.
 pub fn kind_of(entry: &Entry) -> Option<(Kind, TableFolder)> {
     Kind::of(entry)
         .zip(TableFolder::of_key(&entry.address))
@@ -70,6 +71,7 @@ impl TableFiles {
         self.namespaces.open(namespace)?.prober.require_conditions(&namespace).await
     }
 
+    /// Creates the reader and writer of tables' files, with empty caches that are sized by the memory budget.
     pub fn new(namespaces: Arc<Namespaces>, clock: Arc<dyn Clock>, random: Arc<dyn Random>) -> Self {
         let weight = |uri: &String, file: &Bytes| uri.len() + file.len() + 128;
         let bytes = budget().cache_bytes(CacheKind::TableFiles);
@@ -170,7 +172,7 @@ impl TableFiles {
             return Metadata::parse(kind, &file);
         }
         let file = self.fetch_recorded(namespace, &recorded).await?.bytes;
-        // The catalog computed this checksum, so it is an MD5 even where the store's ETags are not.
+        // The Iceberg catalog computed this checksum, so it is an MD5 even where the store's ETags are not.
         if checksum(&file) != entry.checksum {
             let message = format!("the metadata file '{}' is damaged", entry.address);
             return Err(Error::new(Code::Corrupt, &entry.address, message));

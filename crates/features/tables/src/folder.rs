@@ -34,10 +34,12 @@ impl TableFolder {
         Self([Folder::Tables.key(), name].concat())
     }
 
+    /// Returns the folder's own name, without the directory that holds the folders of all tables.
     pub fn name(&self) -> &str {
         &self.0[Folder::Tables.key().len()..]
     }
 
+    /// Returns the folder's URI in a storage namespace.
     pub fn uri(&self, namespace: &str) -> String {
         whole_address(namespace, &self.0)
     }

@@ -1,7 +1,18 @@
-//! Tables: the files of the Iceberg catalog, keys for them, and what the catalog needs for merges, checks and collections.
+//! Tables: the Iceberg catalog, keys for the files of its tables, and previews and diffs of rows.
 //!
 //! A table or a view is one entry, whose address is its current metadata file. All its files are in one *folder* of the storage
 //! namespace, whichever branch wrote them, and never change.
+//!
+//! * **Rows:** `claims.rs` writes the claims on the names of files. Tables, views and namespaces are entries of a branch.
+//! * **Requests:** `requests.rs` names their handlers, such as those in `reads.rs`, `creation.rs`, `commits.rs`, `namespaces.rs`
+//!   and `rows/handlers.rs`. `messages.rs` has the requests of the Iceberg catalog.
+//! * **Rules:** `permissions.rs` says what each request needs, `reach.rs` which files a user may read, and `new_files.rs` which
+//!   files a commit may add. `rows.rs` explains how rows are read.
+//! * **Jobs:** none runs in the background.
+//! * **Tests** of single algorithms are beside their code. Others use the whole service, or its Iceberg REST API.
+//!
+//! The core calls this crate in merges through the catalog's `ports/table_store.rs`, which `store.rs` implements. Collections use
+//! the same port.
 
 pub(crate) mod access;
 mod added_files;

@@ -22,8 +22,9 @@ use crate::files::TableFiles;
 /// The most manifests in [`Scope::Recent`], and their total size.
 const SEARCHED_MANIFESTS: usize = 100;
 const SEARCHED_BYTES: u64 = 16 << 20;
-/// The most files in a set, and the most manifests among them.
+/// The most files in a set.
 const FILES: usize = 10_000_000;
+/// The most manifests that one version of a table may name.
 pub const MANIFESTS: usize = 500_000;
 /// Number of files that are read concurrently.
 pub const READ_AT_ONCE: usize = 16;
@@ -89,6 +90,7 @@ impl NameCaches {
 }
 
 impl FileSet<'_> {
+    /// Returns whether the set has the file with this URI.
     pub fn contains(&self, uri: &str) -> bool {
         self.digests.binary_search(&self.caches.digest(uri)).is_ok()
     }

@@ -1,4 +1,4 @@
-//! What the catalog asks about tables in merges and collections.
+//! The catalog's port for tables, through which merges and collections read and write their files.
 //!
 //! Parsing manifests and checkpoints takes long, so merges leave the async threads here. A collection does so as a whole.
 

@@ -1,4 +1,4 @@
-//! What Iceberg tables add to the usage under a prefix. Their data files are in no tree.
+//! The storage usage under a prefix, and what Iceberg tables add to it. Their data files are in no tree.
 
 use braid_boxed::boxed;
 use braid_catalog::extend::{DirectoryUsages, PrefixUsage, measure_usage, measure_usage_by_directory};
@@ -65,8 +65,6 @@ pub(crate) async fn measure_tables(
         }
     }
 }
-
-// The storage usage under a prefix, of objects and of tables.
 
 /// Returns the storage usage under a prefix.
 pub(crate) async fn get_usage(

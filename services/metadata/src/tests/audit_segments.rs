@@ -1,3 +1,5 @@
+//! Sealing the audit log into files, and how those expire and are backed up.
+
 use std::time::Duration;
 
 use braid_audit::{Priority, Record, sealed_before};

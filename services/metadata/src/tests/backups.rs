@@ -1,3 +1,5 @@
+//! Backups as background jobs: lost nodes, ended leases, deletions and the schedule.
+
 use std::sync::Arc;
 use std::time::Duration;
 

@@ -1,3 +1,5 @@
+//! The deadlines, interruptions and retries of calls.
+
 use std::future::{pending, ready};
 use std::sync::Arc;
 use std::time::Duration;

@@ -1,3 +1,5 @@
+//! Audit records expire only by a clock that the object store confirms.
+
 use std::sync::Arc;
 use std::time::Duration;
 

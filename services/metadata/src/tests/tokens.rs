@@ -1,3 +1,5 @@
+//! Revoked tokens are forgotten only by a clock that the object store confirms.
+
 use std::sync::Arc;
 use std::time::Duration;
 

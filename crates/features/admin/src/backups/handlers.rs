@@ -1,4 +1,4 @@
-//! Backups of the whole installation.
+//! The handlers of the requests about backups and take-overs.
 
 use braid_catalog::BackupRecord;
 use braid_catalog::extend::is_standby;

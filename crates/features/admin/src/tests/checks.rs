@@ -1,4 +1,4 @@
-//! The check stage: what checks see, what lands, and what they cost.
+//! What a change that was checked or refused leaves behind.
 
 use std::time::Duration;
 

@@ -1,4 +1,4 @@
-//! Commits whose fold outlives its request or its node.
+//! The end of a commit job, and the removal of its row.
 
 use braid_catalog::delete_repository;
 use braid_catalog::testing::commit_jobs::changed;

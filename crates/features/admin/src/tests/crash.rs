@@ -1,4 +1,4 @@
-//! Crashes between any two store calls: nothing is lost, and the next process continues.
+//! A clean-up that crashes between any two store calls destroys only what was dropped.
 
 use braid_catalog::testing::crash::used;
 use braid_catalog::testing::lake::*;

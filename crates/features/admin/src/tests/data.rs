@@ -1,4 +1,4 @@
-//! Deletion of the data in a repository's storage namespace.
+//! How backups and restores affect the deletion of a repository's data.
 
 use braid_catalog::testing::lake::*;
 use braid_catalog::testing::scopes::ClientScope;

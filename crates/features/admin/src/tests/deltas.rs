@@ -1,4 +1,4 @@
-//! Deltas: when they are made, what they cost, and who sees them.
+//! Deltas of scattered uploads, and how `fsck` checks them.
 
 use std::sync::atomic::Ordering;
 

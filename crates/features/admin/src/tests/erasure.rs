@@ -1,1 +1,3 @@
+//! Erasures in the list of jobs.
+
 mod jobs;

@@ -1,4 +1,4 @@
-//! The change feed: its events and their order.
+//! The change feed while staging tokens and repositories are removed.
 
 mod dropped_tokens;
 mod model;

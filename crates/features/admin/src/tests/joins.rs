@@ -1,4 +1,4 @@
-//! Changes of directories on a branch whose fold takes long.
+//! The clean-up after a join that has crashed.
 
 use braid_catalog::extend::join_layers;
 use braid_catalog::testing::joins::{chain, directories, paths};

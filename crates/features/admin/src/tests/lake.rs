@@ -1,4 +1,4 @@
-//! The test repository `lake`, with shorthand calls that assert their results.
+//! Shorthand calls that run the clean-up on the test repository `lake`.
 
 use braid_catalog::extend::{Job as _, Lease};
 use braid_catalog::testing::lake::Lake;

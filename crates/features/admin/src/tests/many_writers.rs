@@ -1,4 +1,4 @@
-//! Many processes write to one branch, whose fence grows and shrinks.
+//! A branch's fence shrinks when it is hardly used.
 
 use braid_catalog::Settings;
 use braid_catalog::testing::fences::paused_writer;

@@ -1,4 +1,4 @@
-//! Pull requests.
+//! Pull requests and their numbers are removed with their repository.
 
 use braid_catalog::testing::lake::*;
 use braid_catalog::{SystemScope, create_tag, delete_branch, delete_repository, get_repository};

@@ -1,3 +1,5 @@
+//! A repository's name and storage namespace are free again after its deletion.
+
 use braid_catalog::testing::lake::*;
 use braid_catalog::{CreateRepository, create_repository, delete_repository, get_repository};
 use braid_types::{Code, RepositoryName};

@@ -1,4 +1,4 @@
-//! The reflog: what it records, restoring a branch from it, and reading as of a time.
+//! The reflog in clean-ups, backups and dumps.
 
 use braid_catalog::extend::{reflog, scan_all};
 use braid_catalog::testing::lake::*;

@@ -1,4 +1,4 @@
-//! Dumps of references, and restoring them.
+//! A dump is restored with the same ids.
 
 mod dying;
 mod oddities;

@@ -1,4 +1,4 @@
-//! Retries with the same request id do the work once and return the first result.
+//! The stored results of requests expire.
 
 use braid_catalog::testing::lake::*;
 use braid_catalog::testing::requests::by;

@@ -1,4 +1,4 @@
-//! Structural layers of a branch: their logging, rejection and folding.
+//! Folding a structural layer with very many entries.
 
 use braid_catalog::extend::Layer;
 use braid_catalog::testing::lake::*;

@@ -1,4 +1,4 @@
-//! Staged changes take effect once without a stored result: those without a client's id, and links under an id for one request.
+//! Retries of staged changes after the clean-up has removed their layer or their log.
 
 use braid_catalog::extend::scan_all;
 use braid_catalog::testing::lake::*;

@@ -1,3 +1,5 @@
+//! Old uploads are found whatever became of their repository.
+
 use std::time::Duration;
 
 use braid_catalog::testing::lake::*;

@@ -174,7 +174,7 @@ impl Branches<'_> {
             .collect())
     }
 
-    /// Returns what the tables of the catalog keep of the planned files.
+    /// Returns what the tables of the Iceberg catalog keep of the planned files.
     pub(super) async fn remnants_in_manifests(&self, planned: &[DataVersion]) -> Result<Vec<Remnant>> {
         let (sought, mut remnants) = (addresses_of(planned), Vec::new());
         for table in self.tables_ever_reaching(&sought).await? {

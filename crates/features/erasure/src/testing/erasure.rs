@@ -1,4 +1,4 @@
-//! Erasures: what a plan finds, and what that costs.
+//! A helper that loads the repository in which a test's erasure begins.
 
 use braid_catalog::testing::lake::{Lake, repo};
 use braid_catalog::{RepositoryRecord, get_repository};

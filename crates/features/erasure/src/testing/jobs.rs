@@ -1,4 +1,4 @@
-//! The states of an erasure, and the rules that guard its beginning.
+//! Helpers that request and approve an erasure, and set a repository's rules for erasures.
 
 use braid_catalog::Catalog;
 use braid_catalog::extend::{ErasureRules, LegalHold};

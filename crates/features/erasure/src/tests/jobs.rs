@@ -1,4 +1,4 @@
-//! The states of an erasure, and the rules that guard its beginning.
+//! Legal holds and approvals guard the beginning of an erasure.
 
 use braid_catalog::testing::lake::Lake;
 use braid_types::{Code, Reason};

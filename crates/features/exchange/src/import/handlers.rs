@@ -1,4 +1,4 @@
-//! Imports of objects that are already in a bucket.
+//! The handlers of the requests about imports.
 
 use braid_catalog::{CommitText, ImportSource, RequestContext, note_hook_files_in};
 use braid_policy::{Action, Resource};

@@ -105,6 +105,7 @@ impl ImportRecord {
     }
 }
 
+/// Returns the key of an import's row.
 pub fn key(repository: &RepositoryId, id: &ImportId) -> Bytes {
     key::key(Table::Import, &[repository.as_bytes(), id.as_bytes()])
 }

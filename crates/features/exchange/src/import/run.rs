@@ -52,7 +52,7 @@ impl JobRow for ImportRecord {
         self.is_running()
     }
 
-    /// It counts the runs.
+    /// Returns the number of the latest run. Each run gets the next one.
     fn fence(&self) -> u64 {
         self.lease.map_or(0, |lease| lease.fence)
     }

@@ -45,6 +45,7 @@ pub async fn resume_imports(service: &Service) -> Result<()> {
 }
 
 impl Imports {
+    /// Creates a runner whose imports list their sources in `store`.
     pub fn new(store: Arc<dyn ImportStore>) -> Self {
         Self { store, places: Slots::new(Capacity::of_tasks(AT_ONCE)), spawned: Arc::default() }
     }

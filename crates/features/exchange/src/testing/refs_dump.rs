@@ -1,4 +1,4 @@
-//! Dumps of references, and restoring them.
+//! Helpers that dump a repository's refs and restore them.
 
 pub mod of_lakefs;
 

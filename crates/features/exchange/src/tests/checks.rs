@@ -1,1 +1,3 @@
+//! Checks in restored repositories.
+
 mod hooks;

@@ -1,4 +1,4 @@
-//! Committing trees as they are.
+//! A tree without objects does not empty a branch.
 
 use braid_catalog::testing::commit_trees::{commit_tree, two_trees};
 use braid_catalog::testing::lake::*;

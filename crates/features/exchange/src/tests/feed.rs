@@ -1,1 +1,3 @@
+//! The change feed of restored repositories.
+
 mod watched_lanes;

@@ -1,4 +1,4 @@
-//! Reads under a lease: what they save, and what they never show.
+//! Reads under a lease while their repository is deleted or restored.
 
 use braid_catalog::testing::lake::*;
 use braid_catalog::testing::read_leases::{LEASE, committed, leasing, read, rewrite_row};

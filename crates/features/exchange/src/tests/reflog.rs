@@ -1,4 +1,4 @@
-//! The reflog: what it records, restoring a branch from it, and reading as of a time.
+//! The last activity of branches in a listing, and its cost.
 
 use std::sync::atomic::Ordering;
 

@@ -1,4 +1,4 @@
-//! The feed gets the change log of a staging token before that is removed.
+//! A helper that returns the id of the test repository.
 
 use braid_catalog::get_repository;
 use braid_catalog::testing::lake::{Lake, repo};

@@ -1,4 +1,4 @@
-//! The change feed: its events and their order.
+//! Helpers that watch the feed of the test repository and count its rows.
 
 use std::time::Duration;
 

@@ -1,4 +1,4 @@
-//! Background tasks that are leased by repository.
+//! Helpers that tell whether background tasks have sealed and packed a repository.
 
 use braid_catalog::extend::{FeedKey, record};
 use braid_catalog::testing::lake::*;

@@ -1,4 +1,4 @@
-//! Lanes that the feed watches, whose writers queue nothing.
+//! A repository whose lanes the feed watches, and helpers that inspect it.
 
 use braid_catalog::extend::load_feed_head;
 use braid_catalog::get_repository;

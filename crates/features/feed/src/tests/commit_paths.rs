@@ -1,4 +1,4 @@
-//! Commits of only some paths.
+//! The events of commits of only some paths.
 
 use braid_catalog::testing::lake::*;
 use braid_types::EventKind;

@@ -1,4 +1,4 @@
-//! The feed gets the change log of a staging token before that is removed.
+//! Reading the change logs that earlier releases have written.
 
 use braid_catalog::extend::{
     Origin, Owner, PendingChanges, Row, finish, path_change, pending_changes, scan_all,

@@ -1,4 +1,4 @@
-//! A branch as a file system.
+//! The feed tells whether a file was replaced.
 
 use braid_catalog::testing::lake::*;
 

@@ -1,4 +1,4 @@
-//! Many processes write to one branch, whose fence grows and shrinks.
+//! No write is lost while a branch's fence grows.
 
 use braid_catalog::testing::backend::Backend;
 use braid_catalog::testing::lake::*;

@@ -1,4 +1,4 @@
-//! Background tasks that are leased by repository.
+//! Sequencing and sealing as background tasks, with slow repositories and crashes.
 
 use std::sync::atomic::Ordering;
 use std::time::Duration;

@@ -1,4 +1,4 @@
-//! Staged changes take effect once without a stored result: those without a client's id, and links under an id for one request.
+//! A retried change without a stored result appears in the feed once.
 
 use braid_catalog::testing::lake::*;
 use braid_catalog::testing::unstored_results::send;

@@ -1,4 +1,4 @@
-//! Squash merges, and the commits of working copies.
+//! The events of squash merges, and of the commits of working copies.
 
 use braid_catalog::testing::lake::{Lake, repo};
 use braid_catalog::{MergeRequest, SystemScope};

@@ -1,4 +1,4 @@
-//! A node whose clock is a year ahead deletes nothing, and holds up no other node.
+//! A node whose clock is far ahead deletes no events.
 
 use braid_catalog::testing::lake::Lake;
 use braid_catalog::testing::wrong_clock::{ahead, assert_refused};

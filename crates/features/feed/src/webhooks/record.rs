@@ -7,6 +7,7 @@ use braid_types::{ConsumerName, EventFilter, PathPrefix, RepositoryId, Result, W
 use bytes::Bytes;
 use prost::Message;
 
+/// The row of a webhook: its settings, the progress of its delivery, and its lease.
 #[derive(Clone, PartialEq, Message)]
 pub struct WebhookRecord {
     #[prost(string, tag = "1")]
@@ -29,12 +30,15 @@ pub struct WebhookRecord {
     /// The position at which delivery resumes.
     #[prost(string, tag = "9")]
     pub from: String,
+    /// The last error of the delivery, if it has one.
     #[prost(string, optional, tag = "10")]
     pub error: Option<String>,
+    /// The number of events that are stored as dead letters.
     #[prost(uint64, tag = "11")]
     pub dead_letters: u64,
     #[prost(uint64, tag = "12")]
     pub(crate) last_dead_letter: u64,
+    /// The unique number of the run that took the lease last, which fences earlier runs.
     #[prost(fixed64, tag = "13")]
     pub holder: u64,
     /// In Unix seconds.
@@ -43,6 +47,7 @@ pub struct WebhookRecord {
     /// On whose behalf it is delivered; empty if it is older than rights.
     #[prost(string, tag = "15")]
     pub author: String,
+    /// The id of the user that `author` names.
     #[prost(fixed64, tag = "16")]
     pub author_id: u64,
     /// In Unix seconds.
@@ -65,6 +70,7 @@ impl WebhookRecord {
     }
 }
 
+/// Returns the key of a webhook's row.
 pub fn key(repository: &RepositoryId, name: &ConsumerName) -> Bytes {
     key::key(Table::Webhook, &[repository.as_bytes(), name.as_str().as_bytes()])
 }

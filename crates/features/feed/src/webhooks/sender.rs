@@ -37,11 +37,13 @@ impl From<String> for Failure {
     }
 }
 
+/// Signs events and sends them to the endpoints of webhooks. All deliveries of a process share one sender.
 pub struct WebhookSender {
     hosts: Vec<String>,
     keys: DerivedKeys,
     http: OnceLock<Result<Client, String>>,
     pub(super) clock: Arc<dyn Clock>,
+    /// The tasks that deliver webhooks in this process.
     pub deliveries: TaskTracker,
 }
 
@@ -51,6 +53,7 @@ pub fn get_webhook_sender(service: &Service) -> &Arc<WebhookSender> {
 }
 
 impl WebhookSender {
+    /// Creates a sender. `hosts` are the server's allowed hosts for webhooks, and the signing secrets are derived from `keys`.
     pub fn new(hosts: Vec<String>, keys: DerivedKeys, clock: Arc<dyn Clock>) -> Self {
         Self { hosts, keys, http: OnceLock::new(), clock, deliveries: TaskTracker::new() }
     }
@@ -160,7 +163,7 @@ fn names_host_of(name: &str, url: &Url) -> bool {
     name.eq_ignore_ascii_case(url.authority()) || name.eq_ignore_ascii_case(&with_port)
 }
 
-/// The same key signs upload intents, but none of them begins with this prefix.
+/// Derives the signing key of one webhook. `key` also signs upload intents, but none of them begins with this prefix.
 fn key_of(key: &[u8; 32], webhook: &str) -> [u8; 32] {
     digest(key, &format!("webhook secret {webhook}"))
 }
@@ -178,6 +181,7 @@ fn http_client() -> Result<Client, String> {
     builder().build().or_else(|_| builder().tls_certs_only([]).build()).map_err(|error| root_cause(&error))
 }
 
+/// Returns why an HTTP request got no response, without its URL. For an unknown certificate authority, it adds the remedy.
 pub fn unanswered(error: reqwest::Error) -> String {
     match root_cause(&error.without_url()) {
         cause if cause.contains("UnknownIssuer") => {

@@ -69,7 +69,7 @@ impl Bucket {
         (bucket, old)
     }
 
-    /// The same with a third commit, which deletes `a`.
+    /// Returns the bucket of `with_history`, with a third commit that deletes `a`.
     pub async fn with_garbage() -> (Arc<Self>, String) {
         let (bucket, old) = Self::with_history().await;
         bucket.lake.delete("main", "a").await;

@@ -1,4 +1,4 @@
-//! Deletion of the data in a repository's storage namespace.
+//! An object store in memory, and helpers that delete a repository's data from it.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;

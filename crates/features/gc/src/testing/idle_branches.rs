@@ -1,4 +1,4 @@
-//! The expiry of idle branches.
+//! A repository with idle branches, and rules by which they expire.
 
 use std::sync::Arc;
 

@@ -1,4 +1,4 @@
-//! What collections leave to backups, and to another installation.
+//! The schedule of collections, and the packs of a collection that is stopped at any step.
 
 use braid_catalog::extend::{GcKey, load_packs};
 use braid_catalog::testing::lake::repo;

@@ -1,4 +1,4 @@
-//! A repository whose objects have data, and collections over it.
+//! Shorthand calls that plan a collection and import an object in the fixture `Bucket`.
 
 use std::sync::Arc;
 

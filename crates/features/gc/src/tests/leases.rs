@@ -1,4 +1,4 @@
-//! Background tasks under leases: one node does them, and one that lost its lease does nothing more.
+//! One node does a leased task until it releases the lease or dies.
 
 use braid_catalog::extend::{Task, take_lease};
 use braid_catalog::release_leases;

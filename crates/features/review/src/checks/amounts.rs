@@ -20,7 +20,7 @@ use super::violations::Violations;
 
 const UNJUDGED: &str = "the check cannot count what is in these tables";
 
-/// The catalog's tables under a prefix, before and after. `_tables/sales/orders/` also selects the table `sales.orders`.
+/// The Iceberg catalog's tables under a prefix, before and after. `_tables/sales/orders/` also selects the table `sales.orders`.
 struct Tables<'a> {
     prefix: &'a str,
     /// `None` if no table can be under the prefix.

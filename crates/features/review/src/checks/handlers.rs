@@ -1,4 +1,4 @@
-//! The settings of checks, their runs, and trials.
+//! The handlers of the requests about the settings of checks, their runs, and trials.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;

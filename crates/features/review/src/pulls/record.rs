@@ -99,6 +99,7 @@ impl PullRecord {
         self.number.map_or_else(|| self.id.to_string(), |number| format!("#{number}"))
     }
 
+    /// Returns the value of the pull request's row.
     pub fn encode(&self) -> Bytes {
         let (closed, merged) = match &self.state {
             PullState::Open => (None, Vec::new()),
@@ -120,6 +121,7 @@ impl PullRecord {
         })
     }
 
+    /// Reads the value of a pull request's row. The id comes from the row's key.
     pub fn decode(id: PullId, bytes: &[u8]) -> Result<Self> {
         let stored: StoredPull = value::decode(bytes, WHAT)?;
         let state = match (stored.closed, &stored.merged[..]) {
@@ -146,6 +148,7 @@ impl PullRecord {
     }
 }
 
+/// Returns the key of a pull request's row.
 pub fn key(repository: &RepositoryId, id: PullId) -> Bytes {
     key_of(repository, &id.to_string())
 }
@@ -160,6 +163,7 @@ pub fn range(repository: &RepositoryId, prefix: &str) -> KeyRange {
     KeyRange::prefix(&key_of(repository, prefix))
 }
 
+/// Returns the id in the key of a pull request's row. A malformed key is reported as corruption.
 pub fn parse_key(repository: &RepositoryId, key: &[u8]) -> Result<PullId> {
     let text = key::rest(key, Table::Pull, repository.as_bytes()).and_then(|id| std::str::from_utf8(id).ok());
     text.and_then(|id| id.parse().ok()).ok_or_else(|| value::corrupt(WHAT, "its key is malformed"))

@@ -1,4 +1,4 @@
-//! Pull requests.
+//! Helpers that create and merge pull requests.
 
 use std::time::Duration;
 

@@ -1,4 +1,4 @@
-//! Which commits are durable while some files are only in the fast store.
+//! The files of a preview are made durable.
 
 use braid_catalog::testing::durability::with_pending_job;
 use braid_catalog::testing::lake::*;

@@ -1,2 +1,4 @@
+//! Merges whose result depends on the history of their branches.
+
 mod bases;
 mod promotion;

@@ -1,4 +1,4 @@
-//! The reflog: what it records, restoring a branch from it, and reading as of a time.
+//! Restoring a branch from the reflog passes the checks of creating it.
 
 use braid_catalog::testing::lake::*;
 

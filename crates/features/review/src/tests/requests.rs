@@ -1,4 +1,4 @@
-//! Retries with the same request id do the work once and return the first result.
+//! Retries of writes in a read-only repository, and of writes that were refused.
 
 use braid_catalog::testing::lake::*;
 use braid_catalog::{SystemScope, set_read_only};

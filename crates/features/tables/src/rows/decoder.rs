@@ -89,6 +89,7 @@ pub(crate) fn get_decoders(service: &Service) -> &Arc<Decoders> {
 }
 
 impl Decoders {
+    /// Creates the shared state for jobs that take their decoders from `pool`.
     pub fn new(pool: DecoderPool) -> Self {
         let [pages, short_diffs, long_diffs] = [Capacity::of_tasks(AT_ONCE); 3].map(Slots::new);
         let listings = Slots::new(Capacity::of_tasks(LISTINGS));

@@ -1,4 +1,4 @@
-//! The rows of files, folders and tables.
+//! The handlers of the requests for the rows of files, folders and tables.
 
 use braid_preview::Table;
 use braid_service::{Caller, Service};

@@ -1,4 +1,4 @@
-//! The states of an erasure, and the rules that guard its beginning.
+//! Cancelling an erasure, and what an unfinished one keeps.
 
 use std::time::Duration;
 

@@ -1,4 +1,4 @@
-//! A feed that goes on after restores and fail-overs.
+//! The feed after a take-over, or after a move of the key-value store.
 
 use braid_catalog::testing::lake::repo;
 use braid_catalog::{Folder, get_repository};

@@ -1,4 +1,4 @@
-//! The expiry of idle branches.
+//! Restoring a branch that has expired.
 
 use std::time::Duration;
 

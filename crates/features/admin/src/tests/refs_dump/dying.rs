@@ -1,4 +1,4 @@
-//! Interrupted restores and dumps, and concurrent writers.
+//! The clean-up after restores that were interrupted or have failed.
 
 use std::time::Duration;
 

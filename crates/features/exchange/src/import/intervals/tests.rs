@@ -1,3 +1,5 @@
+//! Tests of how a listing is split into intervals.
+
 use std::collections::BTreeSet;
 use std::ops::Bound::{Excluded, Included, Unbounded};
 

@@ -127,6 +127,7 @@ impl ImportRecord {
         value::encode(&stored)
     }
 
+    /// Reads the value of an import's row. The id comes from the row's key.
     pub fn decode(id: ImportId, bytes: &[u8]) -> Result<Self> {
         let stored: StoredImport = value::decode(bytes, WHAT)?;
         let state = stored.state()?;

@@ -1,4 +1,4 @@
-//! When hooks are on, and the hooks after changes.
+//! Whether hooks are on after a dump without settings is restored.
 
 use braid_catalog::Folder;
 use braid_catalog::extend::HookMode;

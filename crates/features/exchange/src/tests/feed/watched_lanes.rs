@@ -1,4 +1,4 @@
-//! Lanes that the feed watches, whose writers queue nothing.
+//! The feed of a restored repository gets the writes to lanes that its original watched.
 
 use braid_catalog::get_repository;
 use braid_catalog::testing::lake::{Lake, repo};

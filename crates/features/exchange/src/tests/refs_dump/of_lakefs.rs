@@ -1,9 +1,4 @@
-//! A dump that lakeFS 1.84.0 wrote, and the trees of its commits.
-//!
-//! ```text
-//! created ── first ────────── merge   main, v1
-//!              └──── side ─────┘       side
-//! ```
+//! Opening a repository that lakeFS has dumped.
 
 use std::collections::BTreeMap;
 

@@ -1,4 +1,4 @@
-//! Comments on pull requests.
+//! The handlers of the requests about comments on pull requests.
 
 use braid_catalog::RequestContext;
 use braid_catalog::extend::Comment;

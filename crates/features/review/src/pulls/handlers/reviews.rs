@@ -119,7 +119,7 @@ async fn build_approval(
         address: principal.rights.address().map(|address| address.to_string()).unwrap_or_default(),
         ..Approval::default()
     };
-    // The catalog refuses it, unless it has the result of an earlier attempt.
+    // The operation refuses it, unless it has the result of an earlier attempt.
     if pull.state != PullState::Open {
         return Ok(approval);
     }

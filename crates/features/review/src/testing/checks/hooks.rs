@@ -1,4 +1,4 @@
-//! When hooks are on, and the hooks after changes.
+//! The path of a hook file, and a helper that turns hooks on or off.
 
 use braid_catalog::extend::HookMode;
 use braid_catalog::testing::lake::*;

@@ -1,4 +1,4 @@
-//! A checker that reads the prepared tree, and a repository that it guards.
+//! A helper for tests of checks that sets up several side branches.
 
 use braid_catalog::testing::lake::*;
 use easy_ext::ext;
