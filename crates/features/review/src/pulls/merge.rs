@@ -136,7 +136,7 @@ impl HeadUpdate for PullStep {
 /// Merges an open pull request and returns the merge commit.
 ///
 /// # Errors
-/// Those of [`merge`](Self::merge); [`Code::PullRequestNotOpen`](braid_types::Code::PullRequestNotOpen),
+/// Those of [`Catalog::merge`]; [`Code::PullRequestNotOpen`](braid_types::Code::PullRequestNotOpen),
 /// [`Code::PullRequestNotFound`](braid_types::Code::PullRequestNotFound),
 /// [`Code::BranchNotFound`](braid_types::Code::BranchNotFound) if a branch of it was deleted.
 #[boxed]
@@ -151,7 +151,7 @@ pub(crate) async fn merge_pull(
     catalog.heads.update(scope, repository, Box::new(step), by).await
 }
 
-/// Like [`try_merge`](Self::try_merge), for a pull request.
+/// Like [`Catalog::try_merge`], for a pull request.
 #[boxed]
 pub(crate) async fn try_merge_pull(
     catalog: &Catalog,
