@@ -1,24 +1,13 @@
-//! Checks of the tables in `docs/internals/crates.md` against the crates' actual dependencies.
+//! The rules of `docs/internals/crates.md` that Cargo and the compiler cannot check.
 
-mod folders;
-mod uses;
-
-use std::collections::{BTreeMap, BTreeSet};
+use std::path::Path;
 
 use braid_test_inputs::{file, text};
-use cargo_metadata::{DependencyKind, Metadata, MetadataCommand, Package};
+use cargo_metadata::{DependencyKind, Metadata, MetadataCommand};
 
-type Table = BTreeMap<String, BTreeSet<String>>;
-
-/// Crates that may depend on anything, since they contain no product code.
-const FREE: [&str; 6] = [
-    "braid-tikv-mock",
-    "braid-tests",
-    "braid-test-inputs",
-    "braid-history-checker",
-    "braid-history",
-    "braid-benches",
-];
+/// Each feature may use those before it.
+const FEATURES: [&str; 9] =
+    ["access", "tables", "feed", "files", "review", "erasure", "exchange", "gc", "admin"];
 
 fn metadata() -> Metadata {
     let manifest = file("Cargo.toml");
@@ -30,74 +19,82 @@ fn metadata() -> Metadata {
         .unwrap()
 }
 
-fn page() -> String {
-    text("docs/internals/crates.md")
+/// Returns the dependencies within the workspace, without those of tests, as the folders of the user and of the used crate.
+fn list_dependencies() -> Vec<(String, String)> {
+    let (metadata, mut found) = (metadata(), Vec::new());
+    let root = &metadata.workspace_root;
+    for package in &metadata.packages {
+        let user = package.manifest_path.parent().unwrap().strip_prefix(root).unwrap();
+        let normal = package.dependencies.iter().filter(|used| used.kind == DependencyKind::Normal);
+        for used in normal.filter_map(|used| used.path.as_ref()) {
+            found.push((user.to_string(), used.strip_prefix(root).unwrap().to_string()));
+        }
+    }
+    found
 }
 
-/// Returns the backticked words of a cell.
-fn quoted(cell: &str) -> BTreeSet<String> {
-    cell.split('`').skip(1).step_by(2).map(str::to_owned).collect()
-}
-
-/// Parses the table whose header begins with `header` into a map from column `name` to column `list`.
-fn table(page: &str, header: &str, name: usize, list: usize) -> Table {
-    let rows = page.lines().skip_while(|line| !line.starts_with(header)).skip(2);
-    let rows = rows.take_while(|line| line.starts_with('|'));
-    rows.map(|row| {
-        let cells: Vec<&str> = row.split('|').collect();
-        let name = quoted(cells[name]).into_iter().next().expect("a row names what it is about");
-        (name, quoted(cells[list]))
-    })
-    .collect()
-}
-
-fn product_crates(metadata: &Metadata) -> Vec<&Package> {
-    metadata.packages.iter().filter(|package| !FREE.contains(&package.name.as_str())).collect()
-}
-
-fn normal_dependencies(package: &Package) -> BTreeSet<String> {
-    let normal = package.dependencies.iter().filter(|dependency| dependency.kind == DependencyKind::Normal);
-    normal.map(|dependency| dependency.name.clone()).collect()
-}
-
-#[test]
-fn crates_use_exactly_what_the_map_says() {
-    let metadata = metadata();
-    let names: BTreeSet<String> = metadata.packages.iter().map(|package| package.name.to_string()).collect();
-    let real: Table = product_crates(&metadata)
-        .into_iter()
-        .map(|package| {
-            let used = normal_dependencies(package).intersection(&names).cloned().collect();
-            (package.name.to_string(), used)
-        })
-        .collect();
-    let mapped = table(&page(), "| folder | package", 2, 4);
-    assert_eq!(real, mapped);
+/// Checks that no crate in the folders `users` depends on a crate in the folders `forbidden`.
+fn assert_never_uses(users: &[&str], forbidden: &[&str]) {
+    let is_in =
+        |path: &str, folders: &[&str]| folders.iter().any(|folder| Path::new(path).starts_with(folder));
+    for (user, used) in list_dependencies() {
+        assert!(!(is_in(&user, users) && is_in(&used, forbidden)), "{user} must not use {used}");
+    }
 }
 
 #[test]
 fn crates_lie_where_the_map_says() {
-    let metadata = metadata();
-    let root = file(".").canonicalize().unwrap();
-    let mapped = table(&page(), "| folder | package", 2, 1);
-    for package in product_crates(&metadata) {
-        let folder = package.manifest_path.parent().unwrap().as_std_path().canonicalize().unwrap();
-        let path = folder.strip_prefix(&root).unwrap().display().to_string();
-        assert_eq!(mapped[package.name.as_str()], BTreeSet::from([path]));
+    let (metadata, page) = (metadata(), text("docs/internals/crates.md"));
+    for package in &metadata.packages {
+        let folder = package.manifest_path.parent().unwrap().strip_prefix(&metadata.workspace_root).unwrap();
+        let row = format!("| `{folder}` | `{}` |", package.name);
+        assert!(page.contains(&row), "crates.md lacks the row {row}");
     }
 }
 
 #[test]
-fn restricted_libraries_are_used_only_where_the_map_says() {
-    let metadata = metadata();
-    for (library, allowed) in table(&page(), "| library | crates", 1, 2) {
-        let users: BTreeSet<String> = product_crates(&metadata)
-            .into_iter()
-            .filter(|package| normal_dependencies(package).contains(&library))
-            .map(|package| package.name.to_string())
-            .collect();
-        assert_eq!(users, allowed, "who uses '{library}'");
+fn the_core_and_the_libraries_use_no_feature_server_or_client() {
+    assert_never_uses(
+        &["crates/core", "crates/storage", "crates/engines", "crates/support", "crates/wire"],
+        &["crates/features", "services", "crates/client", "crates/command-line"],
+    );
+}
+
+#[test]
+fn features_use_only_those_before_them() {
+    let rank = |folder: &str| {
+        let name = folder.strip_prefix("crates/features/")?;
+        Some(FEATURES.iter().position(|feature| *feature == name).expect("FEATURES has every feature"))
+    };
+    for (user, used) in list_dependencies() {
+        if let (Some(user_rank), Some(used_rank)) = (rank(&user), rank(&used)) {
+            assert!(used_rank < user_rank, "{user} must not use {used}");
+        }
     }
+    assert_never_uses(&["crates/features"], &["services"]);
+}
+
+#[test]
+fn clients_do_not_use_the_server() {
+    assert_never_uses(
+        &["crates/client", "crates/command-line", "benches/load"],
+        &[
+            "crates/core/auth",
+            "crates/core/catalog",
+            "crates/core/service",
+            "crates/features",
+            "crates/storage",
+            "services",
+        ],
+    );
+}
+
+#[test]
+fn protocols_reach_the_catalog_only_through_the_service() {
+    assert_never_uses(
+        &["services/gateway", "services/pages"],
+        &["crates/core/catalog", "crates/storage/kv", "crates/client"],
+    );
 }
 
 /// Checks that the code in a folder, without its tests, has none of these words.
@@ -119,7 +116,7 @@ fn assert_never_names(folder: &str, names: &[&str]) {
     }
 }
 
-/// The gateway uses `braid-objects` for the S3 protocol, so the table cannot tell.
+/// The gateway uses `braid-objects` for the S3 protocol, so its manifest cannot tell.
 #[test]
 fn the_gateway_opens_no_object_store() {
     assert_never_names("services/gateway/src", &["Stores", "ObjectStore", "S3Buckets"]);
@@ -129,14 +126,16 @@ fn the_gateway_opens_no_object_store() {
 #[test]
 fn what_decides_by_time_cannot_read_the_wall_clock() {
     for folder in [
-        "crates/core/catalog",
-        "crates/core/auth",
-        "crates/engines/audit",
-        "crates/engines/gc",
-        "crates/storage/kv-tikv",
-        "services/metadata",
+        "crates/core/auth/src",
+        "crates/core/catalog/src",
+        "crates/core/service/src",
+        "crates/engines/audit/src",
+        "crates/engines/gc/src",
+        "crates/features",
+        "crates/storage/kv-tikv/src",
+        "services/metadata/src",
     ] {
-        assert_never_names(&format!("{folder}/src"), &["SystemClock"]);
+        assert_never_names(folder, &["SystemClock"]);
     }
 }
 

@@ -16,6 +16,9 @@ type Names = BTreeSet<String>;
 /// The files, folders and modules of tests, whose doubles may leave out what they like.
 const OF_TESTS: [&str; 2] = ["tests", "testing"];
 
+/// These traits are public for the features, but are no ports: one change may build on another and still differ from it.
+const CHANGES: [&str; 2] = ["HeadUpdate", "StructuralChange"];
+
 struct Port {
     name: String,
     methods: Names,
@@ -66,7 +69,7 @@ impl Visit<'_> for Finder {
             TraitItem::Fn(method) => Some(method.sig.ident.to_string()),
             _ => None,
         });
-        if matches!(item.vis, Visibility::Public(_)) {
+        if matches!(item.vis, Visibility::Public(_)) && !CHANGES.iter().any(|name| item.ident == name) {
             self.ports.push(Port { name: item.ident.to_string(), methods: methods.collect() });
         }
     }
