@@ -14,7 +14,7 @@ for switch in ${BATCH_COMMANDS:-off on}; do
   tools/cargo test --workspace --lib -- --include-ignored tikv::tests::conformance:: tikv::tests::transfers::
   # These take no other setting.
   BRAID_TEST_PD="${PD%%\?*}?batch-commands=$switch" tools/test --crate tikv -- tests::splits:: tests::misplaced_keys:: follows_the_clock
-  BRAID_TEST_KV=tikv tools/test --crate catalog -- tests:: --skip ::tests::
+  BRAID_TEST_KV=tikv tests/harness/catalog-tests
   tools/cargo test --workspace --test all -- process::backups:: process::cluster:: process::demo_on_nodes:: process::workers::
   tools/cargo test --workspace --lib -- --ignored keys_of_this_run_are_removed
 done
