@@ -21,7 +21,7 @@ demo: ## the main workflow, end to end, on this checkout's files
 release: ## builds target/release/braid, the binary that ships
 	@tools/binary --release braid
 
-test: ## the first tier of the Rust tests; CRATE=metadata takes one crate, FILTER=merge the tests of both tiers with that in their name
+test: ## the first tier of the Rust tests; CRATE=feature-review takes one crate, FILTER=merge the tests of both tiers with that in their name
 	@tools/test $(if $(CRATE),--crate $(CRATE)) $(if $(FILTER),-- $(FILTER))
 
 test-long: ## the second tier of the Rust tests; it takes CRATE too
