@@ -301,5 +301,5 @@ pub async fn run_import(
     id: ImportId,
     store: &Arc<dyn ImportStore>,
 ) -> Result<bool> {
-    run::run_import(&catalog.context, &catalog.heads, scope, repository, id, store).await
+    run::run_import(catalog, scope, repository, id, store).await
 }

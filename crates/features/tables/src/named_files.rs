@@ -23,9 +23,9 @@ use crate::files::TableFiles;
 const SEARCHED_MANIFESTS: usize = 100;
 const SEARCHED_BYTES: u64 = 16 << 20;
 /// The most files in a set.
-const FILES: usize = 10_000_000;
+const MAX_FILES: usize = 10_000_000;
 /// The most manifests that one version of a table may name.
-pub const MANIFESTS: usize = 500_000;
+pub const MAX_MANIFESTS: usize = 500_000;
 /// Number of files that are read concurrently.
 pub const READ_AT_ONCE: usize = 16;
 /// A set is built again after this time, because a manifest that was lost may have been restored.
@@ -98,7 +98,7 @@ impl FileSet<'_> {
 
 pub(super) fn too_many_files(version: &str) -> Error {
     let message = format!(
-        "'{version}' names more than {FILES} files or {MANIFESTS} manifests: compact the table and expire its snapshots"
+        "'{version}' names more than {MAX_FILES} files or {MAX_MANIFESTS} manifests: compact the table and expire its snapshots"
     );
     Error::new(Code::LimitExceeded, version, message)
 }
@@ -107,7 +107,7 @@ pub(super) fn too_many_files(version: &str) -> Error {
 fn compact(digests: &mut Vec<u64>, version: &str) -> Result<()> {
     digests.sort();
     digests.dedup();
-    if digests.len() > FILES { Err(too_many_files(version)) } else { Ok(()) }
+    if digests.len() > MAX_FILES { Err(too_many_files(version)) } else { Ok(()) }
 }
 
 /// Returns the manifests that are searched, with their sizes. Writers put the newest first.
@@ -175,7 +175,7 @@ impl TableFiles {
             let reads: Vec<_> = lists.iter().map(|list| self.manifests_in(namespace, table, list)).collect();
             let listed = try_join_all(reads).await?;
             manifests.extend(listed.into_iter().flatten().filter(|(uri, _)| seen.insert(digest(uri))));
-            if manifests.len() > MANIFESTS {
+            if manifests.len() > MAX_MANIFESTS {
                 return Err(too_many_files(version));
             }
         }
@@ -193,7 +193,7 @@ impl TableFiles {
             for found in try_join_all(reads).await?.into_iter().flatten() {
                 digests.extend_from_slice(&found);
             }
-            if digests.len() > 2 * FILES {
+            if digests.len() > 2 * MAX_FILES {
                 compact(digests, version)?;
             }
         }

@@ -9,11 +9,11 @@ use std::time::Duration;
 
 use braid_boxed::boxed;
 use braid_catalog::extend::{
-    BranchQueues, Context, Holder, JobBytes, JobRow, Lease, LeaseRecord, check_run, confirm_caller, finish,
-    gc_run, load_job_rows, load_repositories, load_repository, load_writable, no_repository, note_borrowed,
+    Context, Holder, JobBytes, JobRow, Lease, LeaseRecord, check_run, confirm_caller, finish, gc_run,
+    load_job_rows, load_repositories, load_repository, load_writable, no_repository, note_borrowed,
     note_end_of_use, note_uncommitted_trees, refuse_deleted_places,
 };
-use braid_catalog::{ImportStore, JobAction, JobCaller, RepositoryRecord, Scope, Settings};
+use braid_catalog::{Catalog, ImportStore, JobAction, JobCaller, RepositoryRecord, Scope, Settings};
 use braid_types::{
     Code, Error, IdentityHasher, ImportId, RepositoryId, RepositoryName, RequestId, Result, Time,
 };
@@ -131,20 +131,20 @@ impl Claim {
 
 /// Runs an import, unless it has ended or another node is running it. Returns whether it ran.
 pub(crate) async fn run_import(
-    context: &Context,
-    queues: &BranchQueues,
+    catalog: &Catalog,
     scope: &dyn Scope,
     repository: &RepositoryName,
     id: ImportId,
     store: &Arc<dyn ImportStore>,
 ) -> Result<bool> {
+    let context = &catalog.context;
     let repository = load_repository(&context.snapshot().await?, repository).await?;
     let Some((lease, record)) = Lease::take(context, record::key(&repository.id, &id)).await? else {
         return Ok(false);
     };
     let claim = Claim { lease, repository: repository.id, id };
     let found = AtomicU64::new(record.objects);
-    let work = Box::pin(perform_import(context, queues, scope, &repository, &record, &claim, store, &found));
+    let work = Box::pin(perform_import(catalog, scope, &repository, &record, &claim, store, &found));
     let beat = || import_heartbeat(context, &repository, &record, &claim, &found);
     let error = match claim.lease.while_held(context.settings.import_beat, work, beat).await {
         Err(error) if error.code() != Code::ImportOver => error,
@@ -211,8 +211,7 @@ async fn forget_import(context: &Context, repository: &RepositoryId, record: &Im
 }
 
 async fn perform_import(
-    context: &Context,
-    queues: &BranchQueues,
+    catalog: &Catalog,
     scope: &dyn Scope,
     repository: &RepositoryRecord,
     record: &ImportRecord,
@@ -220,6 +219,7 @@ async fn perform_import(
     store: &Arc<dyn ImportStore>,
     found: &AtomicU64,
 ) -> Result<()> {
+    let (context, queues) = (&catalog.context, &catalog.heads);
     check_run(claim.lease.runs_since_progress(), "import")?;
     wait_for_collections(context, repository, record, claim).await?;
     let listed = gather_import(context, repository, record, claim, store, found).await?;

@@ -215,6 +215,7 @@ async fn diff_branch_in(
     Ok(build_differences(visible, compared, repository, &directory_query(query)))
 }
 
+#[expect(clippy::too_many_arguments, reason = "a page and a stream differ in the last two")]
 async fn diff_in(
     context: &Context,
     scope: &dyn Scope,
