@@ -2,7 +2,7 @@
 
 mod body_memory;
 mod download_memory;
-mod front_door;
+mod proxy_config;
 mod sender;
 
 use std::convert::Infallible;
@@ -28,7 +28,7 @@ use tower::Service;
 use tracing::{Instrument, Span};
 
 use self::body_memory::BodyMemory;
-pub(crate) use self::front_door::FrontDoor;
+pub(crate) use self::proxy_config::ProxyConfig;
 use crate::http::{HEALTH_PATH, READY_PATH};
 use crate::{http_span, metrics};
 
@@ -101,7 +101,7 @@ pub(crate) struct Dispatch {
     store: Option<Arc<ServedStore>>,
     gateway: Option<GatewaySlot>,
     relay: Option<Arc<RelayEndpoint>>,
-    front_door: Arc<FrontDoor>,
+    proxy_config: Arc<ProxyConfig>,
     /// Whether it serves metrics and readiness.
     monitors: bool,
     /// A slot for each request to the gateway whose response has not begun.
@@ -116,7 +116,7 @@ impl Dispatch {
             store: store.map(Arc::new),
             gateway,
             relay: None,
-            front_door: Arc::default(),
+            proxy_config: Arc::default(),
             monitors: true,
             room: Slots::new(Capacity::of_tasks(0)),
         }
@@ -124,8 +124,8 @@ impl Dispatch {
     }
 
     /// Sets the addresses at which the port is reached.
-    pub(crate) fn behind(self, front_door: FrontDoor) -> Self {
-        Self { front_door: Arc::new(front_door), ..self }
+    pub(crate) fn behind(self, proxy_config: ProxyConfig) -> Self {
+        Self { proxy_config: Arc::new(proxy_config), ..self }
     }
 
     /// Serves the URLs of a relay.
@@ -223,7 +223,7 @@ impl Dispatch {
     }
 
     fn api(&self, mut request: Request<Body>) -> Answer {
-        self.front_door.introduce(&mut request);
+        self.proxy_config.add_origin(&mut request);
         match self.protocols() {
             Some(protocols) => Box::pin(protocols.routes.clone().call(request).map(answered)),
             None if self.gateway.is_none() => at_once(StatusCode::NOT_FOUND),
@@ -232,7 +232,7 @@ impl Dispatch {
     }
 
     fn pages(&self, mut request: Request<Body>) -> Answer {
-        self.front_door.introduce(&mut request);
+        self.proxy_config.add_origin(&mut request);
         match self.protocols().map(|protocols| protocols.pages.clone()) {
             Some(pages) => Box::pin(async move { pages.answer(request).await }),
             None => at_once(braid_pages::unavailable("the server is starting")),
@@ -243,7 +243,7 @@ impl Dispatch {
         forget_other_credentials(&mut request);
         let Some(protocols) = self.protocols() else { return at_once(StatusCode::SERVICE_UNAVAILABLE) };
         if !protocols.s3.has_host(request.headers()) {
-            self.front_door.restore_public_host(&mut request);
+            self.proxy_config.restore_public_host(&mut request);
         }
         Box::pin(protocols.s3.clone().call(request).map(answered))
     }
@@ -253,7 +253,7 @@ impl Dispatch {
         forget_other_credentials(&mut request);
         // Only the gateway's own service presigns URLs for the store beside it, each for a new object.
         if self.gateway.is_some() && presigned_by(request.uri()).is_some() {
-            self.front_door.restore_store_host(&mut request);
+            self.proxy_config.restore_store_host(&mut request);
             request.extensions_mut().insert(NeverReplace);
         }
         Box::pin(store.endpoint.clone().call(request).map(answered))

@@ -41,11 +41,11 @@ type Rows = Vec<(Bytes, Bytes)>;
 pub(crate) struct MoveCommand {
     /// Data folder, PostgreSQL or TiKV that has the installation
     #[arg(long, value_name = "DIR|URI", value_parser = Discreet(place))]
-    from: Place,
+    from: KvLocation,
 
     /// Data folder, PostgreSQL or TiKV that is empty, or that an installation has moved away from
     #[arg(long, value_name = "DIR|URI", value_parser = Discreet(place), required_unless_present = "cancel")]
-    to: Option<Place>,
+    to: Option<KvLocation>,
 
     /// Undo a move that has not finished, so that servers can open the old store again
     #[arg(long, conflicts_with = "to")]
@@ -56,22 +56,23 @@ pub(crate) struct MoveCommand {
 }
 
 #[derive(Debug, Clone)]
-enum Place {
+enum KvLocation {
     Folder(PathBuf),
     Cluster(KvUri),
 }
 
 /// A mistyped address must not become a folder.
-fn place(text: &str) -> Result<Place, String> {
+fn place(text: &str) -> Result<KvLocation, String> {
     match text.contains([':', '@', '=']) && !text.starts_with(['.', '/']) {
-        true => {
-            text.parse().map(Place::Cluster).map_err(|error| format!("{error}; begin a folder with './'"))
-        }
-        false => crate::values::path(text.into()).map(Place::Folder).map_err(str::to_owned),
+        true => text
+            .parse()
+            .map(KvLocation::Cluster)
+            .map_err(|error| format!("{error}; begin a folder with './'")),
+        false => crate::values::path(text.into()).map(KvLocation::Folder).map_err(str::to_owned),
     }
 }
 
-impl Place {
+impl KvLocation {
     fn open_target(&self, master: MasterKey) -> anyhow::Result<Bootstrap> {
         match self {
             Self::Folder(path) => {
@@ -108,15 +109,15 @@ impl Side {
 #[boxed]
 impl MoveCommand {
     pub(crate) async fn run(self) -> anyhow::Result<()> {
-        if let (Place::Folder(from), Some(Place::Folder(to))) = (&self.from, &self.to) {
+        if let (KvLocation::Folder(from), Some(KvLocation::Folder(to))) = (&self.from, &self.to) {
             ensure!(
                 !from.exists() || from.canonicalize().ok() != to.canonicalize().ok(),
                 "--from and --to are the same store"
             );
         }
         let (data, kv) = match self.from.clone() {
-            Place::Folder(path) => (path, None),
-            Place::Cluster(uri) => (PathBuf::new(), Some(uri)),
+            KvLocation::Folder(path) => (path, None),
+            KvLocation::Cluster(uri) => (PathBuf::new(), Some(uri)),
         };
         let bootstrap = Store { data, kv, master_key: self.master_key }.open("kv.move")?;
         ensure!(bootstrap.has_store().await?, "{} holds no installation", self.from.name());
@@ -127,7 +128,7 @@ impl MoveCommand {
         };
         source.store.kv.close().await;
         done?;
-        if let (Place::Folder(path), Some(_)) = (&self.from, &self.to) {
+        if let (KvLocation::Folder(path), Some(_)) = (&self.from, &self.to) {
             println!(
                 "Keep '{}': it still has any master key and any objects that were stored in it.",
                 path.display()
@@ -146,7 +147,7 @@ async fn cancel(source: &Side) -> anyhow::Result<()> {
 }
 
 #[boxed]
-async fn move_to(source: &Side, to: &Place) -> anyhow::Result<()> {
+async fn move_to(source: &Side, to: &KvLocation) -> anyhow::Result<()> {
     let checked = installation::check(&*source.store.kv.snapshot().await?, &source.store.home).await;
     match checked {
         Ok(())

@@ -21,7 +21,7 @@ use tokio_util::sync::CancellationToken;
 use crate::bootstrap::{Bootstrap, OpenKv};
 use crate::config::{AccessConfig, KvConfig, ServerConfig};
 use crate::data_folder::DataFolder;
-use crate::dispatch::{Dispatch, FrontDoor, GatewaySlot};
+use crate::dispatch::{Dispatch, GatewaySlot, ProxyConfig};
 use crate::first_start::{self, Start};
 use crate::http::{self, Addresses, Ports};
 use crate::kv_uri::KvUri;
@@ -114,7 +114,7 @@ impl Server {
         let readiness = Arc::new(Readiness::new(storage, stop.clone()));
         metrics::read_from(&readiness);
         let gateway = config.gateway.then(GatewaySlot::default);
-        let front_door = FrontDoor::new(
+        let proxy_config = ProxyConfig::new(
             config.public_url.as_deref(),
             local.as_ref().map(|local| local.endpoint.as_str()),
             config.access.trusted_proxies.clone(),
@@ -125,7 +125,7 @@ impl Server {
         let dispatch = dispatch(&readiness, local, gateway.clone())
             .with_relay(relay)
             .limited(config.operation.load)
-            .behind(front_door);
+            .behind(proxy_config);
         tokio::spawn(metrics::keep_up(http_stop.clone()));
         let http = spawn_http(http, dispatch, http_stop.clone(), stop.clone());
 

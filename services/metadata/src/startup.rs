@@ -25,8 +25,8 @@ use braid_kv::Kv;
 use braid_objects::{MAX_PRESIGN_TTL, StorageUri, Stores};
 use braid_oidc::Issuers;
 use braid_service::extend::{
-    Addresses, Admission, EtagProbes, FeatureStates, InlineCopies, Intents, LoadedTombstones, Markers,
-    Namespaces, Shutdown, State, StorageHistories, probe_of,
+    AddressGenerator, Admission, EmptyObjects, EtagProbes, FeatureStates, InlineCopies, IntentSigner,
+    LoadedErasureMarkers, Namespaces, ServiceState, Shutdown, StorageHistories, build_probe,
 };
 use braid_service::{Cluster, Service, Settings};
 use braid_types::{Code, Error, Random};
@@ -74,7 +74,7 @@ impl Metadata {
             parts.intent_key.clone(),
             Arc::clone(&clock),
         ));
-        let intents = Intents::new(parts.intent_key);
+        let intents = IntentSigner::new(parts.intent_key);
         let namespaces = Arc::new(Namespaces::new(
             Arc::clone(&parts.stores),
             parts.range_memory,
@@ -83,7 +83,7 @@ impl Metadata {
             DecoderPool::new(settings.hooks.as_ref().and_then(|hooks| hooks.program.clone())),
         ));
         let audit = AuditLog::new(Arc::clone(&parts.kv), Arc::clone(&parts.random));
-        let admission = Admission::new(settings.load, probe_of(Arc::clone(&parts.kv)));
+        let admission = Admission::new(settings.load, build_probe(Arc::clone(&parts.kv)));
         let tables =
             Arc::new(TableFiles::new(namespaces.clone(), Arc::clone(&clock), Arc::clone(&parts.random)));
         let issuers = Issuers::new(&settings.issuers, &clock)?;
@@ -133,7 +133,7 @@ impl Metadata {
                 .with(Arc::new(Erasures::new(service.clone())))
                 .with(tables)
                 .with(webhooks);
-            Service::new(State {
+            Service::new(ServiceState {
                 features,
 
                 keys: parts.keys,
@@ -146,11 +146,11 @@ impl Metadata {
                 namespaces,
                 etag_probes: EtagProbes::default(),
                 storage_histories: StorageHistories::default(),
-                tombstones: LoadedTombstones::default(),
+                erasure_markers: LoadedErasureMarkers::default(),
                 intents,
                 inline_copies: InlineCopies::new(Arc::clone(&clock)),
-                markers: Markers::default(),
-                addresses: Addresses::new(Arc::clone(&parts.random)),
+                markers: EmptyObjects::default(),
+                addresses: AddressGenerator::new(Arc::clone(&parts.random)),
                 default_prefix,
                 stores: parts.stores,
                 shutdown: Shutdown::default(),

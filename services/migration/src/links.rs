@@ -7,7 +7,8 @@ use std::collections::BTreeSet;
 
 use braid_boxed::boxed;
 use braid_catalog::{
-    Changed, DiffQuery, DiffRequest, ListRequest, Listing, Object, SystemScope, diff_refs, open_object_cursor,
+    DiffCursorItem, DiffQuery, DiffRequest, ListRequest, Listing, Object, SystemScope, diff_refs,
+    open_object_cursor,
 };
 use braid_objects::{ObjectError, StorageUri, split_address};
 use braid_policy::PathFilter;
@@ -67,7 +68,7 @@ pub(crate) async fn refuse_unreadable(
         let (left, right) = (left.clone(), RefExpression::parse(&head.to_hex())?);
         let request = DiffRequest { left, right, mode: DiffMode::TwoDot, query: DiffQuery::default() };
         let mut differences = diff_refs(catalog, &SystemScope, &PathFilter::ALL, name, &request).await?;
-        while let Some(Changed::Path(side)) = differences.next().await? {
+        while let Some(DiffCursorItem::Path(side)) = differences.next().await? {
             if let Some(object) =
                 side.right.filter(|object| decode_as_lakefs(&object.entry.address).is_some())
             {

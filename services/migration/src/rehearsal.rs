@@ -7,8 +7,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use braid_boxed::boxed;
 use braid_catalog::{
-    Catalog, Changed, DiffQuery, Migration as Record, Names, ReflogFilter, Rehearsal, SystemScope,
-    diff_branch, get_repository, get_repository_metadata, get_retention, list_reflog,
+    Catalog, DiffCursorItem, DiffQuery, Migration as Record, NameFilter, ReflogFilter, Rehearsal,
+    SystemScope, diff_branch, get_repository, get_repository_metadata, get_retention, list_reflog,
 };
 use braid_feature_exchange::begin_rehearsal;
 use braid_feature_review::{PullRequestFilter, list_pulls};
@@ -123,7 +123,7 @@ async fn name_moves(catalog: &Catalog, name: &RepositoryName) -> Result<Vec<Stri
 
 #[boxed]
 async fn list_branches(catalog: &Catalog, name: &RepositoryName) -> Result<Vec<BranchName>> {
-    let names = Names { hidden: true, ..Names::from("") };
+    let names = NameFilter { hidden: true, ..NameFilter::from("") };
     let branches = all_pages(|page| {
         Box::pin(async move { braid_catalog::list_branches(catalog, name, names, &page).await })
     });
@@ -141,7 +141,7 @@ async fn read_uncommitted(
     let mut differences =
         diff_branch(catalog, &SystemScope, &PathFilter::ALL, name, branch, &DiffQuery::default()).await?;
     let mut found = Uncommitted::default();
-    while let Some(Changed::Path(side)) = differences.next().await? {
+    while let Some(DiffCursorItem::Path(side)) = differences.next().await? {
         let entry = side.right.map(|object| object.entry);
         let hasher = IdentityHasher::new().bytes(&found.digest).string(side.path.as_str());
         found.digest = hasher.string(&format!("{entry:?}")).finish().to_vec();

@@ -4,7 +4,8 @@ use std::collections::BTreeMap;
 
 use braid_boxed::boxed;
 use braid_catalog::{
-    Catalog, ListRequest, Listing, Names, PageRequest, SystemScope, list_branches, list_objects, list_tags,
+    Catalog, ListRequest, Listing, NameFilter, PageRequest, SystemScope, list_branches, list_objects,
+    list_tags,
 };
 use braid_objects::{ByteRange, StorageUri, Stores, join_address, split_address};
 use braid_policy::PathFilter;
@@ -84,7 +85,7 @@ impl Verification<'_> {
 
     /// Returns the branches of the copy, and whether all its refs are those of the outline.
     async fn compare_refs(&self) -> Result<(BTreeMap<BranchName, CommitId>, bool)> {
-        let (name, names) = (self.name(), Names { hidden: true, ..Names::from("") });
+        let (name, names) = (self.name(), NameFilter { hidden: true, ..NameFilter::from("") });
         let branches =
             all_pages(|page| Box::pin(async move { list_branches(self.catalog, name, names, &page).await }));
         let branches: BTreeMap<_, _> =

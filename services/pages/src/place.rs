@@ -13,7 +13,7 @@ use crate::link::Link;
 use crate::visit::{Visit, when_allowed};
 
 /// A ref of a repository.
-pub(crate) struct Place<'a> {
+pub(crate) struct RepositoryRef<'a> {
     pub(crate) visit: &'a Visit,
     pub(crate) repository: Repository,
     pub(crate) reference: RefExpression,
@@ -63,7 +63,7 @@ pub(crate) struct CommitLine {
 
 impl Visit {
     /// Returns the place that the parameter `key` names, or else the default branch.
-    pub(crate) async fn place_of(&self, key: &str) -> Result<Place<'_>> {
+    pub(crate) async fn place_of(&self, key: &str) -> Result<RepositoryRef<'_>> {
         let name = self.repository();
         let repository =
             self.call(Service::get_repository, GetRepository { repository: name.clone() }).await?;
@@ -90,7 +90,7 @@ impl Visit {
             RefKind::Branch => Some(BranchName::new(reference.base())?),
             _ => self.query.optional("branch")?,
         };
-        Ok(Place {
+        Ok(RepositoryRef {
             visit: self,
             origin,
             repository,
@@ -103,7 +103,7 @@ impl Visit {
         })
     }
 
-    pub(crate) async fn place(&self) -> Result<Place<'_>> {
+    pub(crate) async fn place(&self) -> Result<RepositoryRef<'_>> {
         self.place_of("ref").await
     }
 
@@ -187,7 +187,7 @@ impl Visit {
     }
 }
 
-impl Place<'_> {
+impl RepositoryRef<'_> {
     /// Returns the address of a page at this ref.
     pub(crate) fn link(&self, page: &str, path: &str) -> Link {
         let link = self.visit.link(page).with("ref", &self.reference).with("path", path);

@@ -2,7 +2,7 @@
 
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
-use braid_types::integrity::{Crc, Found, Recorded, Verdict, is_directory_bucket, looks_like_md5};
+use braid_types::integrity::{Crc, ObservedObject, Recorded, Verdict, is_directory_bucket, looks_like_md5};
 use braid_types::{Entry, Time};
 use http::HeaderMap;
 use reqwest::{Response, Url};
@@ -45,10 +45,10 @@ pub(super) fn stored_crc(headers: &HeaderMap) -> Option<Crc> {
 }
 
 /// Returns what a response says of an entry's object. The caller checks its size.
-pub(super) fn found_in(response: &Response, entry: &Entry) -> Found {
+pub(super) fn found_in(response: &Response, entry: &Entry) -> ObservedObject {
     let md5 = blob_md5(response.headers()).filter(|_| looks_like_md5(&entry.checksum));
     let modified = response.headers().get(http::header::LAST_MODIFIED).and_then(|value| value.to_str().ok());
-    Found {
+    ObservedObject {
         size: entry.size,
         etag: md5.or_else(|| etag(response.headers())).unwrap_or_default(),
         has_opaque_etag: !tags_are_md5(response.url(), response.headers()),
@@ -63,7 +63,7 @@ pub(super) fn recorded_as_copy(entry: &Entry) -> Recorded {
 }
 
 /// Returns whether the MD5 of a download can change the verdict on it.
-pub(super) fn needs_md5(recorded: &Recorded, found: &Found, crc: Option<&Crc>) -> bool {
+pub(super) fn needs_md5(recorded: &Recorded, found: &ObservedObject, crc: Option<&Crc>) -> bool {
     match recorded.judge(found) {
         Verdict::Same => recorded.needs_md5(found, crc.is_some()),
         // The server may say that the storage is no copy, and then the MD5 decides.
@@ -157,7 +157,7 @@ mod tests {
                 is_own: false,
                 copied_until: Some(i64::MAX),
             };
-            let found = Found { size: 3, etag: etag.to_owned(), has_opaque_etag, modified: None };
+            let found = ObservedObject { size: 3, etag: etag.to_owned(), has_opaque_etag, modified: None };
             assert_eq!(needs_md5(&recorded, &found, crc), expected, "{checksum} {found:?} {crc:?}");
         }
     }

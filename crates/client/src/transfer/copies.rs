@@ -4,7 +4,7 @@
 use std::collections::HashSet;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
-use braid_types::integrity::{Found, Recorded, StorageHistory, Verdict};
+use braid_types::integrity::{ObservedObject, Recorded, StorageHistory, Verdict};
 use braid_types::{ChecksumSource, Error, RefExpression, RepositoryName};
 use braid_wire::{Download, GetDownloadUrl, Object, rpc};
 
@@ -37,7 +37,7 @@ impl AcceptedCopies {
 
 /// Judges a response, and with `md5` all its data. An import must have the recorded ETag whenever it was written, so its time is
 /// taken out of `found`.
-pub(super) fn judge_as_client(recorded: &Recorded, found: &mut Found, md5: Option<&str>) -> Verdict {
+pub(super) fn judge_as_client(recorded: &Recorded, found: &mut ObservedObject, md5: Option<&str>) -> Verdict {
     found.modified = found.modified.filter(|_| recorded.is_own || recorded.copied_until.is_some());
     md5.map_or_else(|| recorded.judge(found), |md5| recorded.judge_whole(found, md5))
 }
@@ -48,7 +48,7 @@ impl Client {
         &self,
         (repository, reference): (&RepositoryName, &RefExpression),
         object: &Object,
-        mut found: Found,
+        mut found: ObservedObject,
         md5: Option<&str>,
     ) -> Result<Verdict, Error> {
         let version = [object.entry.address.clone(), object.entry.checksum.clone(), found.etag.clone()];

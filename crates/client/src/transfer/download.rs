@@ -3,7 +3,7 @@
 use std::borrow::Cow;
 use std::time::Duration;
 
-use braid_types::integrity::{Crc, Found, Verdict};
+use braid_types::integrity::{Crc, ObservedObject, Verdict};
 use braid_types::{Code, Error, ObjectPath, RefExpression, RepositoryName, inline};
 use braid_wire::{CACHED_DOWNLOAD, Download, Object};
 use bytes::Bytes;
@@ -212,7 +212,7 @@ fn too_long(path: &str, size: u64) -> Refusal {
     Refusal::Final(Error::new(Code::Corrupt, path, message))
 }
 
-pub(super) fn mismatch(Object { path, entry, .. }: &Object, found: &Found, advice: &str) -> Error {
+pub(super) fn mismatch(Object { path, entry, .. }: &Object, found: &ObservedObject, advice: &str) -> Error {
     let message = format!(
         "the data of '{path}' does not match its entry (checksum '{}', ETag '{}'): it was damaged or replaced at '{}'{advice}",
         entry.checksum, found.etag, entry.address
@@ -234,7 +234,7 @@ struct Writing<'a, W> {
     written: u64,
     hasher: Option<Md5>,
     stored: Option<Crc>,
-    answer: Option<Found>,
+    answer: Option<ObservedObject>,
 }
 
 impl<'a, W: AsyncWrite + Unpin> Writing<'a, W> {
@@ -329,7 +329,7 @@ impl<'a, W: AsyncWrite + Unpin> Writing<'a, W> {
         self.hasher.clone().map(|hasher| hex::encode(hasher.finalize()))
     }
 
-    fn found(&self) -> &Found {
+    fn found(&self) -> &ObservedObject {
         self.answer.as_ref().expect("the store has answered before all has come")
     }
 

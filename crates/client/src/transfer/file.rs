@@ -10,7 +10,7 @@ use std::os::unix::fs::FileExt;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
-use braid_types::integrity::{Crc, Found, Verdict};
+use braid_types::integrity::{Crc, ObservedObject, Verdict};
 use braid_types::{Code, Error, RefExpression, RepositoryName};
 use braid_wire::{CACHED_DOWNLOAD, Download};
 use bytes::Bytes;
@@ -132,7 +132,7 @@ struct Assembly<'a> {
     at: (&'a RepositoryName, &'a RefExpression),
     download: Download,
     /// What the first response said.
-    found: Found,
+    found: ObservedObject,
     /// The store's CRC, before the first byte.
     crc: Option<Crc>,
     file: Arc<File>,

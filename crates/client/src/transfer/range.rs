@@ -3,7 +3,7 @@
 use std::borrow::Cow;
 use std::ops::Range;
 
-use braid_types::integrity::{Found, Verdict};
+use braid_types::integrity::{ObservedObject, Verdict};
 use braid_types::{Code, Error, RefExpression, RepositoryName, inline, second_read};
 use braid_wire::{CACHED_DOWNLOAD, Download};
 use bytes::Bytes;
@@ -18,7 +18,7 @@ use super::store::{Next, Refusal};
 use crate::client::Client;
 
 /// A range as one response had it, with what that said of the object.
-type Part = (Bytes, Found);
+type Part = (Bytes, ObservedObject);
 
 impl Client {
     /// Fetches a range of the data of `download`, and requests a new URL if the current one is no longer usable.

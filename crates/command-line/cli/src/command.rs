@@ -2,17 +2,13 @@
 
 use clap::{Parser, Subcommand};
 
-use crate::commands::attr::{self};
 use crate::commands::backup::BackupAction;
-use crate::commands::consumer::{self};
-use crate::commands::find::{self};
-use crate::commands::watch::{self};
-use crate::commands::webhook::{self};
 use crate::commands::{
-    admin, apply, audit, blame, branch, can_i, cat, check, checkout, cherry_pick, clone, commit, commit_set,
-    completion, contains, cp, diff, du, dump, erase, fsck, gc, get, grant, group, import, info, init, job,
-    log, login, ls, merge, merge_base, mount, mv, pack, policy, pr, pull, put, reflog, repo, reset, restore,
-    revert, rm, secret, show, stat, status, table, tag, token, user, warm, whoami,
+    admin, apply, attr, audit, blame, branch, can_i, cat, check, checkout, cherry_pick, clone, commit,
+    commit_set, completion, consumer, contains, cp, diff, du, dump, erase, find, fsck, gc, get, grant, group,
+    import, info, init, job, log, login, ls, merge, merge_base, mount, mv, pack, policy, pr, pull, put,
+    reflog, repo, reset, restore, revert, rm, secret, show, stat, status, table, tag, token, user, warm,
+    watch, webhook, whoami,
 };
 use crate::exit::Exit;
 use crate::failure::Failure;

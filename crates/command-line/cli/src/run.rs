@@ -15,8 +15,7 @@ use crate::io::Io;
 use crate::on_interrupt::OnInterrupt;
 use crate::options::{GlobalOptions, OutputFormat};
 use crate::session::Session;
-use crate::settings::config_and_session;
-use crate::settings::{cache_folder, client_config};
+use crate::settings::{cache_folder, client_config, config_and_session};
 
 /// Runs `command` and returns its exit code. Failures are printed on `io`'s standard error. Leaves no partial
 /// local state behind, even after an interrupt. Must be called within a Tokio runtime with time and I/O.

@@ -1,14 +1,12 @@
 //! Shared state of a command.
 
-use std::path::Path;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use braid_client::Client;
 use braid_types::text_file::text_of;
 use braid_types::{Clock, Random};
-use tokio::io::AsyncRead;
-use tokio::io::AsyncReadExt;
+use tokio::io::{AsyncRead, AsyncReadExt};
 
 use crate::console::Console;
 use crate::failure::Failure;

@@ -9,7 +9,7 @@ use serde_json::Value;
 use crate::io::Environment;
 use crate::options::GlobalOptions;
 use crate::settings::client_config;
-use crate::transfer::{Found, Selection, walk};
+use crate::transfer::{Selection, WalkedEntry, walk};
 
 /// Runs `check` on each case of a kind, with a folder that has its files.
 fn for_each_case(kind: &str, check: fn(&Value, &Path)) {
@@ -82,10 +82,10 @@ fn files_are_ignored_as_in_all_clients() {
         let (mut kept, mut faults) = (Vec::new(), String::new());
         for found in walk(folder, &Selection { ignore_files: true, ..Selection::default() }) {
             match found {
-                Found::File(path, _) if path.ends_with("ignore") => {}
-                Found::File(path, _) => kept.push(path),
-                Found::Skipped { .. } => {}
-                Found::Unfit { reason, .. } => faults += &reason,
+                WalkedEntry::File(path, _) if path.ends_with("ignore") => {}
+                WalkedEntry::File(path, _) => kept.push(path),
+                WalkedEntry::Skipped { .. } => {}
+                WalkedEntry::Unfit { reason, .. } => faults += &reason,
             }
         }
         kept.sort();

@@ -9,9 +9,10 @@ use bytes::Bytes;
 
 use crate::change::{Change, carry_out};
 use crate::key_ring::KeyRing;
+use crate::record;
 use crate::record::secrets::{self, StoredSecret};
 use crate::server_bindings::{load_bindings, save_bindings};
-use crate::{AuthError, Keys, Secret, record};
+use crate::{AuthError, Keys, Secret};
 
 /// Maximum number of a repository's secrets, and the sizes of a name and of a value.
 const SECRETS: usize = 100;

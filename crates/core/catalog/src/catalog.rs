@@ -13,9 +13,9 @@ use crate::model::branch_address::BranchAddress;
 use crate::model::file_rules::FileChange;
 use crate::model::protection::DirectChange;
 use crate::model::request_context::RequestContext;
-use crate::operation::forwarding::message::{Call, Outcome, Reply, SentCommit, Work};
+use crate::operation::forwarding::message::{ForwardedCall, Outcome, Reply, SentCommit, Work};
 use crate::operation::forwarding::sent_commits::pick_commits_to_send;
-use crate::operation::forwarding::{declined, elsewhere};
+use crate::operation::forwarding::{build_declined_error, build_other_owner_error};
 use crate::operation::heads::commit::CommitRequest;
 use crate::operation::heads::commit_paths::CommitPaths;
 use crate::operation::heads::commit_set::SetMember;
@@ -27,13 +27,13 @@ use crate::operation::heads::promote::PromoteRequest;
 use crate::operation::heads::queue::BranchQueues;
 use crate::operation::heads::rollback::{Rollback, RollbackRequest};
 use crate::operation::staging::apply::ApplyRequest;
-use crate::operation::staging::stage::{Applied, GroupCommits, Job, StagedChange, StagedOperation};
+use crate::operation::staging::stage::{Applied, GroupCommits, StagedChange, StagedOperation, WriteBatch};
 use crate::operation::structure::erase::Erase;
 use crate::operation::structure::files::ChangeFiles;
 use crate::operation::structure::move_objects::{MoveDirectory, check_apart, check_directory};
 use crate::operation::structure::queue::StructureQueues;
 use crate::operation::structure::restructure::read_newest_branch;
-use crate::ports::checker::{Change, CheckSettings};
+use crate::ports::checker::{CheckSettings, ProposedChange};
 use crate::record::RepositoryRecord;
 use crate::record::branch_owner::{self, Term};
 use crate::scope::Scope;
@@ -145,9 +145,9 @@ impl Catalog {
         by: &RequestContext,
     ) -> Result<bool> {
         let at = BranchAddress::new(&repository.name, branch);
-        let job = Job::on_files(at.clone(), repository.id, change.clone(), link, by)?;
-        let request = by.with_fingerprint(job.fingerprint());
-        let existed = match self.staging.run_job(scope, job).await?.first() {
+        let batch = WriteBatch::on_files(at.clone(), repository.id, change.clone(), link, by)?;
+        let request = by.with_fingerprint(batch.fingerprint());
+        let existed = match self.staging.run_batch(scope, batch).await?.first() {
             Some(applied) => *applied != Applied::Missing,
             None => {
                 let change = ChangeFiles::new(repository.id, branch.clone(), change.clone());
@@ -344,7 +344,7 @@ impl Catalog {
         commit: &CommitRequest,
         settings: &Arc<CheckSettings>,
         by: &RequestContext,
-    ) -> Result<Option<Change>> {
+    ) -> Result<Option<ProposedChange>> {
         Box::pin(self.heads.prepare_trial(scope, repository, Box::new(commit.clone()), settings, by)).await
     }
 
@@ -357,7 +357,7 @@ impl Catalog {
         merge: &MergeRequest,
         settings: &Arc<CheckSettings>,
         by: &RequestContext,
-    ) -> Result<Option<Change>> {
+    ) -> Result<Option<ProposedChange>> {
         Box::pin(self.heads.prepare_trial(scope, repository, Box::new(merge.clone()), settings, by)).await
     }
 }
@@ -441,7 +441,7 @@ impl Catalog {
         request: &ApplyRequest,
         by: &RequestContext,
     ) -> Result<Vec<Applied>> {
-        self.run_apply(scope, request, request.job(by)?).await
+        self.run_apply(scope, request, request.batch(by)?).await
     }
 
     /// Like [`apply`](Self::apply), but refuses a result in which a written path hides a directory or is below a file.
@@ -452,11 +452,16 @@ impl Catalog {
         request: &ApplyRequest,
         by: &RequestContext,
     ) -> Result<Vec<Applied>> {
-        self.run_apply(scope, request, request.job(by)?.with_file_names()?).await
+        self.run_apply(scope, request, request.batch(by)?.with_file_names()?).await
     }
 
-    async fn run_apply(&self, scope: &dyn Scope, request: &ApplyRequest, job: Job) -> Result<Vec<Applied>> {
-        let applied = self.staging.run_job(scope, job).await?;
+    async fn run_apply(
+        &self,
+        scope: &dyn Scope,
+        request: &ApplyRequest,
+        batch: WriteBatch,
+    ) -> Result<Vec<Applied>> {
+        let applied = self.staging.run_batch(scope, batch).await?;
         if let Some(write) = request.operations.iter().find(|write| writes_hook_file(&write.operation)) {
             note_written_hook_files(self, scope, &write.at.repository);
         }
@@ -509,7 +514,7 @@ impl Catalog {
     }
 
     async fn serve_call(&self, message: Bytes) -> Result<(Vec<u8>, Vec<SentCommit>)> {
-        let mut call = Call::read(message)?;
+        let mut call = ForwardedCall::read(message)?;
         let at = call.branch()?;
         let ownership = self.context.owners.of(&at);
         if !ownership.is_own(call.term) {
@@ -517,12 +522,12 @@ impl Catalog {
             drop(ownership.election.lock().await);
         }
         if !ownership.is_own(call.term) {
-            return Err(elsewhere());
+            return Err(build_other_owner_error());
         }
         let _serving = ownership.owner.subscribe();
         let term = Term { key: branch_owner::key(&at), number: call.term };
         let mut commits = Vec::new();
-        let result = match call.work.take().ok_or_else(declined)? {
+        let result = match call.work.take().ok_or_else(build_declined_error)? {
             Work::Merge(merge) => {
                 self.heads.merge_forwarded(&at, *merge, &call.by()?, term).await.map(|made| {
                     commits = pick_commits_to_send(&self.context, &at.repository, made);

@@ -40,7 +40,7 @@ use crate::context::owners::Owners;
 use crate::context::read_lease::ReadLeases;
 use crate::context::request_results::RequestResults;
 use crate::context::reservations::Reservations;
-use crate::context::tails::Tails;
+use crate::context::tails::FeedTails;
 use crate::model::branch_address::BranchAddress;
 use crate::ports::callers::Callers;
 use crate::ports::checker::{CheckSettings, Checker};
@@ -52,7 +52,7 @@ use crate::ports::table_store::TableStore;
 use crate::primary::namespace_lease::NamespaceLeases;
 use crate::primary::own_tokens::OwnTokens;
 use crate::primary::role_lease::RoleLease;
-use crate::record::lease::Holder;
+use crate::record::lease::LeaseHolder;
 use crate::record::pending_deletion::SearchStart;
 use crate::record::{OpenLayer, RepositoryRecord};
 use crate::scope::{Checkers, Scope};
@@ -291,7 +291,7 @@ pub struct Context {
     /// What the first page of a three-dot diff has decided about the merge of two commits.
     pub(crate) previews: Cache<(RepositoryId, [CommitId; 2]), Arc<BaseChanges>>,
     /// The ends of the feeds that readers in this process follow.
-    pub tails: Tails,
+    pub tails: FeedTails,
     pub(crate) indexes: AsyncCache<RangeId, Arc<Index>, Error>,
     /// The filter files of erasures, by storage namespace and name. They share the budget of search indexes.
     pub filters: Cache<(Arc<str>, String), Bytes>,
@@ -315,7 +315,7 @@ pub struct Context {
     pub(crate) opened_refs: Arc<OpenedRefs>,
     clock: Arc<dyn Clock>,
     hints: Hints,
-    holder: Holder,
+    holder: LeaseHolder,
     pool: Pool,
     /// The threads of `pool`, as far as one merge has memory for them.
     pub(crate) merge_pool: Pool,
@@ -346,7 +346,7 @@ impl Context {
                 .time_to_idle(idle)
                 .lru()
                 .build(),
-            tails: Tails::default(),
+            tails: FeedTails::default(),
             filters: CacheBuilder::new(index_bytes / 8).weigher(|_, file: &Bytes| file.len() + 256).build(),
             indexes: CacheBuilder::new(index_bytes / 8 * 7)
                 .weigher(|_, index: &Arc<Index>| index.bytes())
@@ -379,7 +379,7 @@ impl Context {
             owners: Owners::new(),
             opened_refs: Arc::new(OpenedRefs::new()),
             clock: parts.kv.clock(),
-            holder: Holder::random(&*parts.random),
+            holder: LeaseHolder::random(&*parts.random),
             hints: Hints::new(settings.fold_layers),
             merge_pool: merge_memory::merge_pool(&pool, settings.merge_budget),
             pool,
@@ -494,7 +494,7 @@ impl Context {
     }
 
     /// Returns this process's identity as a lease holder.
-    pub fn holder(&self) -> Holder {
+    pub fn holder(&self) -> LeaseHolder {
         self.holder
     }
 

@@ -21,10 +21,10 @@ use braid_boxed::boxed;
 use braid_types::{Commit, CommitId, Result};
 
 pub(crate) use ancestry::{Ancestry, rank};
-pub(crate) use between::between;
-pub(crate) use fork::{Fork, Search, SharedPick, Squashes, UndoneMerge};
+pub(crate) use between::find_commits_between;
+pub(crate) use fork::{Fork, ForkSearch, SharedPick, Squashes, UndoneMerge};
 pub(crate) use known_ancestors::KnownAncestors;
-pub(crate) use links::undone_commits;
+pub(crate) use links::find_undone_commits;
 pub(crate) use merge_base::{merge_base, merge_base_while};
 pub(crate) use walk::Walk;
 

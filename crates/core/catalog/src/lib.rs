@@ -35,9 +35,9 @@ pub use context::shared_reads::Arrival;
 pub use context::{Components, Settings};
 pub use guards::backup_list::{list_backups, load_backup_records};
 pub use guards::copies::{outdate_copies, watch_copies};
-pub use guards::deletion::permit::Permit;
+pub use guards::deletion::permit::DeletionPermit;
 pub use guards::deletion::{FileUsage, guard_namespace};
-pub use guards::erased_data::{add_tombstones, load_erased_data, read_erasure_markers_version};
+pub use guards::erased_data::{add_erasure_markers, load_erased_data, read_erasure_markers_version};
 pub use guards::gc::{announce_link, register_upload};
 pub use guards::hook_files::{HOOK_FILES_WARNING, note_hook_files_in};
 pub use guards::known_copies::note_copies;
@@ -50,7 +50,7 @@ pub use model::branch_expiry::{BranchExpiry, BranchExpiryRule};
 pub use model::choices::Choices;
 pub use model::commit_text::CommitText;
 pub use model::creator::{Creator, UserId};
-pub use model::expected::{ChangeDigest, Expected};
+pub use model::expected::{ChangeDigest, ExpectedBranchState};
 pub use model::file_rules::{FileChange, FileGuard, FileOperation};
 pub use model::import_source::ImportSource;
 pub use model::local_result::LocalResult;
@@ -90,7 +90,9 @@ pub use operation::parts::compute_part;
 pub use operation::read::diff::{
     DiffRequest, diff_branch, diff_refs, list_diff, list_diff_summaries, list_first_changes,
 };
-pub use operation::read::differences::{ChangeSummary, Changed, DiffQuery, Differences, Side, StoredChange};
+pub use operation::read::differences::{
+    ChangeSummary, DiffCursorItem, DiffQuery, Differences, DifferingPath, StoredChange,
+};
 pub use operation::read::erased_needs::{find_erased_needs, may_have_erased_data};
 pub use operation::read::files::{DirectoryCursor, FileCounts};
 pub use operation::read::list_objects::{
@@ -153,7 +155,7 @@ pub use record::repository::{RepositoryRecord, RepositoryState};
 pub use record::setting::{Migration, Rehearsal, RetentionRules, VerifiedCopy};
 pub use record::upload::{CompletedUpload, UploadPlace, UploadRecord};
 pub use scope::{Checkers, OwnedScope, Scope, StreamSnapshot, SystemScope};
-pub use transaction::page::{Names, Page, PageRequest};
-pub use transaction::resolve::Resolved;
+pub use transaction::page::{NameFilter, Page, PageRequest};
+pub use transaction::resolve::ResolvedExpression;
 pub use upgrade::{begin_reflog, check_upgrade, convert_repositories, convert_role};
 pub use view::Object;

@@ -9,7 +9,7 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 
-use crate::model::expected::Expected;
+use crate::model::expected::ExpectedBranchState;
 use crate::model::restriction::ChangeGuard;
 use crate::ports::checker::Checker;
 
@@ -22,7 +22,7 @@ pub trait Scope: Any + Send + Sync {
     fn clone_guard(&self) -> Option<Arc<dyn ChangeGuard>>;
 
     /// Returns the state on which each step of a change of refs must land. It is empty if no step expects anything.
-    fn expected(&self) -> &[Expected];
+    fn expected(&self) -> &[ExpectedBranchState];
 
     /// Returns what runs the checks of the caller's changes. Without it, a change that has checks fails.
     fn choose_checker(&self, checkers: Option<&dyn Checkers>) -> Option<Arc<dyn Checker>>;
@@ -72,7 +72,7 @@ impl Scope for SystemScope {
         None
     }
 
-    fn expected(&self) -> &[Expected] {
+    fn expected(&self) -> &[ExpectedBranchState] {
         &[]
     }
 
@@ -91,7 +91,7 @@ pub struct OwnedScope {
     /// The limits on refs and paths.
     pub guard: Option<Arc<dyn ChangeGuard>>,
     /// The state that each step expects.
-    pub expected: Vec<Expected>,
+    pub expected: Vec<ExpectedBranchState>,
     /// What runs the checks.
     pub checker: Option<Arc<dyn Checker>>,
     /// What a new job stores of its caller.
@@ -114,7 +114,7 @@ impl Scope for OwnedScope {
         self.guard.clone()
     }
 
-    fn expected(&self) -> &[Expected] {
+    fn expected(&self) -> &[ExpectedBranchState] {
         &self.expected
     }
 

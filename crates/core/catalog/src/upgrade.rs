@@ -11,7 +11,7 @@ use crate::context::Context;
 use crate::guards::ownership::load_ownership;
 use crate::record::reflog::{self, ReflogStart};
 use crate::record::{self, RepositoryRecord, Row, ownership};
-use crate::transaction::attempt::{finish, repeatable, retry};
+use crate::transaction::attempt::{finish, repeat_if_unknown, retry};
 use crate::view::Reads;
 
 const SUBJECT: &str = "upgrade";
@@ -39,7 +39,7 @@ pub async fn convert_role(context: &Context) -> Result<()> {
         if txn.get(&ownership::key()).await?.as_ref() != Some(&converted) {
             txn.put(ownership::key(), converted);
         }
-        repeatable(finish(txn, SUBJECT).await)
+        repeat_if_unknown(finish(txn, SUBJECT).await)
     })
     .await
 }
@@ -68,7 +68,7 @@ pub async fn convert_repositories(context: &Context) -> Result<usize> {
                     Err(error) => tracing::warn!(?key, %error, "a damaged repository stays as it is"),
                 }
             }
-            repeatable(finish(txn, SUBJECT).await)
+            repeat_if_unknown(finish(txn, SUBJECT).await)
         })
         .await?;
     }
@@ -83,7 +83,7 @@ pub async fn begin_reflog(context: &Context) -> Result<()> {
         if let Some(start) = choose_reflog_start(context, &txn).await? {
             txn.put(reflog::store_start_key(), ReflogStart::at(start).to_row());
         }
-        repeatable(finish(txn, SUBJECT).await)
+        repeat_if_unknown(finish(txn, SUBJECT).await)
     })
     .await
 }

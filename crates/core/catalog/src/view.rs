@@ -30,7 +30,7 @@ pub(crate) use composed::Composed;
 pub(crate) use directories::{add_directories, first_under};
 pub(crate) use fold_plan::FoldPlan;
 pub(crate) use layers::{FIRST_PAGE, Layers, Staged};
-pub(crate) use lookup::value_in;
+pub(crate) use lookup::look_up_value;
 pub(crate) use overlay::DeletionAlarm;
 pub(crate) use path_interval::{LayerInterval, PathInterval};
 pub(crate) use reads::{Reads, impl_reads, scan_all, scan_rows};
@@ -113,7 +113,7 @@ impl View {
                 return Ok((staged::decode(&newest)?.map(record), true));
             }
         }
-        Ok((value_in(&*self.ranges, path, &trace.below_staged(path)).await?.map(record), false))
+        Ok((look_up_value(&*self.ranges, path, &trace.below_staged(path)).await?.map(record), false))
     }
 
     /// Returns a cursor over all visible entries, in path order.

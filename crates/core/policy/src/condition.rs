@@ -2,9 +2,8 @@
 
 use std::net::IpAddr;
 
-use ipnet::IpNet;
-
 use braid_types::CommitId;
+use ipnet::IpNet;
 
 use crate::glob::{Coverage, Glob};
 use crate::resource::{EVERY_REF, Query};

@@ -11,8 +11,7 @@ use ipnet::IpNet;
 use serde::de::IgnoredAny;
 use serde::{Deserialize, Serialize};
 
-use crate::action::Action;
-use crate::action::Actions;
+use crate::action::{Action, Actions};
 use crate::condition::{Condition, Field};
 use crate::glob::{Coverage, Glob, literal, pattern};
 use crate::resource::{BRANCH, GROUP, OBJECT, POLICY, REPOSITORY, STORAGE, TAG, USER};

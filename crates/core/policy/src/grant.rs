@@ -6,8 +6,8 @@ use std::sync::Arc;
 
 use braid_types::{Code, Error, PathPrefix, RepositoryName, TagName, limits};
 
-use crate::action::Action::{self, *};
-use crate::action::Actions;
+use crate::action::Action::*;
+use crate::action::{Action, Actions};
 use crate::condition::{Condition, Field};
 use crate::glob::{Coverage, Glob, literal};
 use crate::resource::{BRANCH, EVERY_REF, OBJECT, Permission, Resource, TAG, USER};

@@ -24,16 +24,18 @@ use futures::{FutureExt, Stream, StreamExt, TryFutureExt};
 use tracing::Instrument;
 
 pub use self::description::Call;
-use self::revocation::{recheck, revoked};
-use crate::call::audit::Entry;
-use crate::call::stream::{Batches, Limits, Messages, batches, limited};
+use self::revocation::{recheck, wait_until_revoked};
+use crate::call::audit::PendingAuditRecord;
+use crate::call::stream::{Batches, Messages, StreamLimits, batches, limit_stream};
 use crate::call::weight::Weigh;
-use crate::permissions::{Permissions, authorize, missing, refusal, to_look_up, user_id};
+use crate::permissions::{
+    Permissions, authorize, build_refusal, find_missing_permission, to_look_up, user_id,
+};
 use crate::service::Service;
 use crate::service::blocking::may_block;
 use crate::service::caller::Caller;
 use crate::service::deadline::Deadline;
-use crate::service::outcome::{interrupted, report, stopping, too_late};
+use crate::service::outcome::{build_deadline_error, build_shutdown_error, interrupted, report};
 
 /// The retries for a [patient](Caller::is_patient) caller.
 const PATIENCE: RetryPolicy = RetryPolicy {
@@ -96,7 +98,7 @@ macro_rules! call {
 pub(crate) use call;
 
 /// A request whose permissions have been checked.
-struct Checked {
+struct AuthorizedRequest {
     call: Call,
     clearance: Clearance,
     tenant: Tenant,
@@ -105,7 +107,7 @@ struct Checked {
 #[expect(clippy::large_enum_variant, reason = "nearly all are decided; a box would cost each an allocation")]
 enum Clearance {
     /// Whether the request may run, and its entry in the audit log.
-    Decided(Result<Option<Entry>, Error>),
+    Decided(Result<Option<PendingAuditRecord>, Error>),
     /// The request needs these permissions, and one of them depends on a ref that must be looked up.
     Open(Vec<OwnedPermission>),
 }
@@ -272,7 +274,7 @@ impl Service {
             limits.reserve_memory().await?;
             let messages =
                 self.read(caller, call, request, move |request| open(request).map_ok(S::boxed)).await?;
-            Ok(limited(messages, limits))
+            Ok(limit_stream(messages, limits))
         })
     }
 
@@ -293,7 +295,7 @@ impl Service {
     {
         let (call, limits) = self.stream_limits(caller, call, Effect::Write);
         let open = move |request, by| open(request, by).map_ok(|items| batches(items).boxed());
-        self.write(caller, call, request, open).map_ok(move |messages| limited(messages, limits)).boxed()
+        self.write(caller, call, request, open).map_ok(move |messages| limit_stream(messages, limits)).boxed()
     }
 
     /// Returns the author of a write, with this request id or a new one.
@@ -321,14 +323,14 @@ impl Service {
     }
 
     /// Refuses a caller that lacks one of the permissions. No request is handled without this check.
-    fn clear(&self, principal: &Principal, call: Call, needed: &[Permission<'_>]) -> Checked {
-        let lacking = missing(principal, needed);
+    fn clear(&self, principal: &Principal, call: Call, needed: &[Permission<'_>]) -> AuthorizedRequest {
+        let lacking = find_missing_permission(principal, needed);
         let clearance = match to_look_up(principal, needed, lacking) {
             Some(_) => Clearance::Open(needed.iter().map(Into::into).collect()),
             None => Clearance::Decided(self.decide(principal, &call, needed, lacking)),
         };
         let tenant = tenant(principal, needed);
-        Checked { call, clearance, tenant }
+        AuthorizedRequest { call, clearance, tenant }
     }
 
     /// Refuses a caller that is `lacking` a permission, or else begins the request's entry in the audit log.
@@ -338,7 +340,7 @@ impl Service {
         call: &Call,
         needed: &[Permission<'_>],
         lacking: Option<&Permission<'_>>,
-    ) -> Result<Option<Entry>, Error> {
+    ) -> Result<Option<PendingAuditRecord>, Error> {
         self.require(principal, call.name, lacking.copied().as_slice())?;
         Ok(self.audit_entry(principal, (call.name, call.effect), needed, |record| {
             record.request_id = call.request_id.as_ref().map(RequestId::to_string).unwrap_or_default();
@@ -351,11 +353,11 @@ impl Service {
         principal: &'a Principal,
         call: &'a Call,
         needed: Vec<OwnedPermission>,
-    ) -> Reply<'a, Option<Entry>> {
+    ) -> Reply<'a, Option<PendingAuditRecord>> {
         Box::pin(async move {
             let needed: Vec<_> = needed.iter().map(OwnedPermission::get).collect();
             self.look_up_refs(principal, &needed).await?;
-            self.decide(principal, call, &needed, missing(principal, &needed))
+            self.decide(principal, call, &needed, find_missing_permission(principal, &needed))
         })
     }
 
@@ -366,8 +368,8 @@ impl Service {
         operation: &str,
         needed: &[Permission<'_>],
     ) -> Result<(), Error> {
-        let Some(missing) = missing(principal, needed) else { return Ok(()) };
-        let error = refusal(principal, missing);
+        let Some(missing) = find_missing_permission(principal, needed) else { return Ok(()) };
+        let error = build_refusal(principal, missing);
         self.audit_refusal(principal, operation, &[*missing], &error);
         Err(error)
     }
@@ -376,7 +378,7 @@ impl Service {
     fn respond<'a, T: Send + 'a>(
         &'a self,
         caller: &'a Caller,
-        checked: Checked,
+        checked: AuthorizedRequest,
         attempt: Attempt<'a, T>,
     ) -> Reply<'a, T> {
         Box::pin(async move {
@@ -390,10 +392,10 @@ impl Service {
     fn run<'a>(
         &'a self,
         caller: &'a Caller,
-        checked: Checked,
+        checked: AuthorizedRequest,
         attempts: &'a mut dyn Attempts,
     ) -> Reply<'a, ()> {
-        let Checked { call, clearance, tenant } = checked;
+        let AuthorizedRequest { call, clearance, tenant } = checked;
         let span = call.span.clone();
         if let Some(remote) = &caller.remote {
             braid_trace_context::extract(&span, &remote.headers);
@@ -407,12 +409,12 @@ impl Service {
             let _slot = match self.admit(caller, &call, tenant).await {
                 Ok(slot) => slot,
                 Err(error) => {
-                    entry.into_iter().for_each(Entry::discard);
+                    entry.into_iter().for_each(PendingAuditRecord::discard);
                     report(&call.span, &error);
                     return Err(error);
                 }
             };
-            let flushes_audit = entry.as_ref().is_some_and(Entry::start);
+            let flushes_audit = entry.as_ref().is_some_and(PendingAuditRecord::start);
             let result = self.attempts(caller, &call, attempts, flushes_audit).await;
             match (entry, &call.stream_entry) {
                 (entry, Some(slot)) if result.is_ok() => *slot.lock() = entry,
@@ -441,7 +443,7 @@ impl Service {
                     Ok(slot) => break slot,
                     Err(shed) => shed.report(api),
                 },
-                () = deadline.passed() => return Err(too_late()),
+                () = deadline.passed() => return Err(build_deadline_error()),
             };
             if !caller.is_patient {
                 return Err(error);
@@ -451,7 +453,7 @@ impl Service {
                 .after(error)
                 .await?;
         };
-        if deadline.has_passed() { Err(too_late()) } else { Ok(slot) }
+        if deadline.has_passed() { Err(build_deadline_error()) } else { Ok(slot) }
     }
 
     fn flush_audit(&self) -> Reply<'_, ()> {
@@ -477,7 +479,7 @@ impl Service {
                 if flushes_audit {
                     self.flush_audit().await?;
                 }
-                if self.may_lack_tombstones() {
+                if self.may_lack_erasure_markers() {
                     self.follow_erasures().await?;
                 }
                 let attempt = attempts.attempt(may_repeat);
@@ -494,9 +496,9 @@ impl Service {
                     Ok(()) => return Ok(()),
                     Err(error) => error,
                 },
-                () = deadline.passed() => interrupted(call.effect, too_late()),
-                () = self.shutdown.halted.cancelled() => return Err(interrupted(call.effect, stopping())),
-                error = revoked(&self.keys, &caller.principal), if call.is_revocable => return Err(interrupted(call.effect, error)),
+                () = deadline.passed() => interrupted(call.effect, build_deadline_error()),
+                () = self.shutdown.halted.cancelled() => return Err(interrupted(call.effect, build_shutdown_error())),
+                error = wait_until_revoked(&self.keys, &caller.principal), if call.is_revocable => return Err(interrupted(call.effect, error)),
             };
             if !may_repeat {
                 return Err(error);
@@ -508,8 +510,8 @@ impl Service {
     }
 
     /// Prepares a stream, which ends at the caller's deadline, or when the service drains.
-    fn stream_limits(&self, caller: &Caller, call: Call, effect: Effect) -> (Call, Limits) {
-        let limits = Limits {
+    fn stream_limits(&self, caller: &Caller, call: Call, effect: Effect) -> (Call, StreamLimits) {
+        let limits = StreamLimits {
             effect,
             deadline: caller.remote.as_ref().map_or(Deadline::NONE, |remote| remote.deadline),
             draining: self.shutdown.draining.clone(),

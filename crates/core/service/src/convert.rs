@@ -5,10 +5,10 @@ use std::ops::Range;
 use std::sync::Arc;
 
 use braid_catalog::{
-    BranchInfo, Changed, Choices, CommitRequest, CommitText, DiffQuery, DiffRequest, Differences,
-    ListingView, MergeConflict, MergeRequest, Names, Object, PageRequest, PickRequest, PromoteRequest,
-    RepositoryRecord, RepositoryState, RequestContext, RetentionRules, RollbackRequest, SetAction, SetMember,
-    Side, StoredChange, StoredListings, TagInfo,
+    BranchInfo, Choices, CommitRequest, CommitText, DiffCursorItem, DiffQuery, DiffRequest, Differences,
+    DifferingPath, ListingView, MergeConflict, MergeRequest, NameFilter, Object, Page, PageRequest,
+    PickRequest, PromoteRequest, RepositoryRecord, RepositoryState, RequestContext, RetentionRules,
+    RollbackRequest, SetAction, SetMember, StoredChange, StoredListings, TagInfo,
 };
 use braid_policy::{PathFilter, PathScan};
 use braid_tree::{DifferenceKind, EntryView, Side as MergeSide, Strategy, Usage};
@@ -30,15 +30,12 @@ pub fn page_request(size: Option<u32>, token: Option<String>) -> PageRequest {
 }
 
 /// Returns the name filter of a listing.
-pub fn names<'a>(prefix: &'a str, after: Option<&'a str>) -> Names<'a> {
-    Names { prefix, after: after.unwrap_or_default(), hidden: false }
+pub fn names<'a>(prefix: &'a str, after: Option<&'a str>) -> NameFilter<'a> {
+    NameFilter { prefix, after: after.unwrap_or_default(), hidden: false }
 }
 
 /// Converts a page, each of its items by `item`. The last page gets no token.
-pub fn page<T, U>(
-    page: braid_catalog::Page<T>,
-    item: impl Fn(T) -> Result<U, Error>,
-) -> Result<wire::Page<U>, Error> {
+pub fn page<T, U>(page: Page<T>, item: impl Fn(T) -> Result<U, Error>) -> Result<wire::Page<U>, Error> {
     let items = page.items.into_iter().map(item).collect::<Result<_, _>>()?;
     Ok(wire::Page { items, next_page_token: Some(page.next_token).filter(|token| !token.is_empty()) })
 }
@@ -116,7 +113,7 @@ pub fn usage(usage: Usage) -> wire::Usage {
     wire::Usage { objects: usage.entries, bytes: usage.data_bytes }
 }
 
-pub(crate) fn diff_entry(side: Side, object: impl Fn(Object) -> wire::Object) -> wire::DiffEntry {
+pub(crate) fn diff_entry(side: DifferingPath, object: impl Fn(Object) -> wire::Object) -> wire::DiffEntry {
     wire::DiffEntry {
         path: side.path,
         kind: diff_kind(side.kind),
@@ -289,15 +286,15 @@ impl ListOptions {
 
     pub(crate) fn diff_item(
         self,
-        changed: Changed,
+        changed: DiffCursorItem,
         visibility: &PathVisibility,
         erased: &ErasedData,
     ) -> wire::DiffItem {
         match changed {
-            Changed::Path(side) => wire::DiffItem::Entry(diff_entry(side, |object| {
+            DiffCursorItem::Path(side) => wire::DiffItem::Entry(diff_entry(side, |object| {
                 visibility.shown(self.object(object, erased))
             })),
-            Changed::CommonPrefix(changes) => wire::DiffItem::CommonPrefix(changes),
+            DiffCursorItem::CommonPrefix(changes) => wire::DiffItem::CommonPrefix(changes),
         }
     }
 
@@ -330,7 +327,7 @@ pub(crate) fn object_without_generation(object: Object, erased: &ErasedData) -> 
 }
 
 /// Converts an object for a caller that has looked for its erasure marker itself.
-pub(crate) fn object_with_tombstone(object: Object, tombstone: Option<Tombstone>) -> wire::Object {
+pub(crate) fn object_with_erasure_marker(object: Object, tombstone: Option<Tombstone>) -> wire::Object {
     hide(wire::Object::resolved(object.path, object.entry, &object.namespace), tombstone)
 }
 

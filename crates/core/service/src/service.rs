@@ -8,13 +8,13 @@ pub(crate) mod blocking;
 pub(crate) mod caller;
 pub(crate) mod cluster;
 pub(crate) mod deadline;
+pub(crate) mod erasure_markers;
 pub(crate) mod features;
 pub(crate) mod file_requests;
 pub(crate) mod outcome;
 pub(crate) mod periodic;
 pub(crate) mod requests;
 pub(crate) mod storage_histories;
-pub(crate) mod tombstones;
 
 use std::borrow::Borrow;
 use std::ops::Deref;
@@ -32,34 +32,34 @@ use tokio_util::sync::CancellationToken;
 
 use self::admission::Admission;
 use self::cluster::Cluster;
+use self::erasure_markers::LoadedErasureMarkers;
 use self::features::FeatureStates;
 use self::storage_histories::StorageHistories;
-use self::tombstones::LoadedTombstones;
 use crate::settings::Settings;
-use crate::storage::address::Addresses;
+use crate::storage::address::AddressGenerator;
 use crate::storage::inline_copies::InlineCopies;
 use crate::storage::namespaces::Namespaces;
-use crate::uploads::caches::{EtagProbes, Markers};
-use crate::uploads::intent::Intents;
+use crate::uploads::caches::{EmptyObjects, EtagProbes};
+use crate::uploads::intent::IntentSigner;
 
 /// All that callers can ask of a node. gRPC, REST and S3 parse a request, call its method here, and render the
 /// response.
 pub struct Service {
     /// Nearly every future and handler holds the service, and rustc proves `Send` and `Sync` anew for each, through all
     /// the types inside. A trait object ends that proof here.
-    state: Box<dyn Borrow<State> + Send + Sync>,
+    state: Box<dyn Borrow<ServiceState> + Send + Sync>,
 }
 
 impl Deref for Service {
-    type Target = State;
+    type Target = ServiceState;
 
-    fn deref(&self) -> &State {
+    fn deref(&self) -> &ServiceState {
         (*self.state).borrow()
     }
 }
 
 /// What a [`Service`] is made of.
-pub struct State {
+pub struct ServiceState {
     /// The repositories, with their refs, commits and staged changes.
     pub catalog: Catalog,
     /// Authenticates callers, and gives their rights.
@@ -80,19 +80,19 @@ pub struct State {
     /// The other nodes; `None` if this one belongs to no cluster.
     pub cluster: Option<Arc<dyn Cluster>>,
     /// Signs and checks the proofs that upload addresses were issued.
-    pub intents: Intents,
+    pub intents: IntentSigner,
     /// The storage namespaces in which new objects are known to get their MD5 as their ETag, or not to.
     pub etag_probes: EtagProbes,
     /// What each repository knows about copies of its storage.
     pub storage_histories: StorageHistories,
     /// How current this process's set of erased data is.
-    pub tombstones: LoadedTombstones,
+    pub erasure_markers: LoadedErasureMarkers,
     /// Copies inline objects to the object store, for callers that need a URL.
     pub inline_copies: InlineCopies,
     /// The data that new empty objects of each repository share.
-    pub markers: Markers,
+    pub markers: EmptyObjects,
     /// Makes the addresses of new uploads.
-    pub addresses: Addresses,
+    pub addresses: AddressGenerator,
     /// The location under which a repository gets its storage namespace if it names none.
     pub default_prefix: StorageUri,
     /// Opens the object store of a URI.
@@ -111,7 +111,7 @@ pub struct State {
 
 impl Service {
     /// Creates the service that owns this state.
-    pub fn new(state: State) -> Self {
+    pub fn new(state: ServiceState) -> Self {
         Self { state: Box::new(state) }
     }
 }

@@ -261,7 +261,7 @@ pub fn audit_membership(
     };
     let mut record = audit::record(by, operation, &[action.on(Resource::Group(&change.group))]);
     record.detail = detail;
-    service.audit.add(audit::ended(record, None), Priority::High);
+    service.audit.add(audit::add_result(record, None), Priority::High);
 }
 
 fn report_upgrade(service: &Service, upgraded: &Upgraded) {
@@ -280,8 +280,8 @@ fn report_upgrade(service: &Service, upgraded: &Upgraded) {
         }
         let needed = [Action::AddGroupMember.on(Resource::Group(group))];
         let mut record = audit::record(&Principal::anonymous(), "access.bind_group", &needed);
-        record.detail = format!("{}, by the upgrade", described(&shown));
-        service.audit.add(audit::ended(record, None), Priority::High);
+        record.detail = format!("{}, by the upgrade", describe_binding(&shown));
+        service.audit.add(audit::add_result(record, None), Priority::High);
     }
     for users in &upgraded.duplicates {
         tracing::warn!(
@@ -299,7 +299,7 @@ pub fn show_binding(service: &Service, binding: &Binding) -> wire::GroupBinding 
 }
 
 /// Returns a binding in words, such as `claim 'admins' of okta`.
-pub fn described(binding: &wire::GroupBinding) -> String {
+pub fn describe_binding(binding: &wire::GroupBinding) -> String {
     format!("claim '{}' of {}", binding.claim, binding.issuer)
 }
 

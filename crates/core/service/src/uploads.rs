@@ -4,12 +4,12 @@
 //!
 //! 1. [`issue_uploads`] chooses an address, presigns its URL, and signs an [`intent`] for it.
 //! 2. The client writes the data, and sends a link with that intent.
-//! 3. [`check_link`] checks the intent, and [`uploaded`] compares the link with the object in the store.
+//! 3. [`check_link`] checks the intent, and [`verify_uploaded_data`] compares the link with the object in the store.
 //! 4. [`link_all`] gives the resulting operations to the catalog, which stages them.
 //!
 //! Data that passes through this process, as that of a put by S3 does, takes these:
 //!
-//! 1. [`handlers::begin_upload`] gets an address from [`written::issue_ticket`], and returns a [`PendingUpload`](pending::PendingUpload).
+//! 1. [`handlers::begin_upload`] gets an address from [`written::issue_own_address`], and returns a [`PendingUpload`](pending::PendingUpload).
 //! 2. The protocol writes the data through that.
 //! 3. [`Service::finish_upload`] turns it into a [`WrittenUpload`](written::WrittenUpload), which [`written::link_written`] stages.
 //!
@@ -53,10 +53,10 @@ use md5::{Digest, Md5};
 use crate::convert;
 use crate::service::Service;
 use crate::service::caller::Caller;
-use crate::storage::namespaces::{Location, Namespace, upload_address_type, whole_address};
+use crate::storage::namespaces::{DataLocation, Namespace, resolve_upload_address, upload_address_type};
 use crate::storage::store_error::store_error;
 use crate::uploads::erased::refuse_erased_upload;
-use crate::uploads::intent::{Intent, Place};
+use crate::uploads::intent::{BranchPath, Intent};
 use crate::uploads::write_once::{complete_write_once, etags_are_md5, presign_write_once, wants_write_once};
 
 /// Maximum number of concurrent HEAD requests to the object store for one call.
@@ -64,7 +64,7 @@ pub(crate) const PARALLEL_HEADS: usize = 64;
 
 /// The way an upload's data reaches the object store.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Route {
+pub(crate) enum UploadRoute {
     /// By a URL with headers that restrict the content and forbid overwriting.
     Url,
     /// By a URL that requires no headers.
@@ -74,19 +74,19 @@ pub(crate) enum Route {
 }
 
 /// A link with a verified intent.
-pub(crate) struct Checked {
+pub(crate) struct CheckedLink {
     link: Link,
     address: String,
-    data: Data,
+    data: LinkedData,
     /// The end of the intent's life. Inline data has none: to send it again is a new write.
     expires: Option<Time>,
     issued_under: Option<StagingToken>,
     checksums: Bytes,
 }
 
-enum Data {
+enum LinkedData {
     /// In the store, with the multipart upload of a write-once URL.
-    Stored(Location, Option<Box<UploadPlace>>),
+    Stored(DataLocation, Option<Box<UploadPlace>>),
     /// Inline in the address, with its modification time.
     Inline(Time),
 }
@@ -97,14 +97,14 @@ pub(crate) async fn issue_uploads(
     repository: &RepositoryName,
     branch: &BranchName,
     targets: Vec<UploadTarget>,
-    route: Route,
+    route: UploadRoute,
     accepts_inline: bool,
 ) -> Result<Vec<Upload>, Error> {
     check_count("uploads", targets.len(), limits::PAGE_ITEMS)?;
     for target in &targets {
         check_target(service, target)?;
     }
-    let is_bare = route == Route::BareUrl;
+    let is_bare = route == UploadRoute::BareUrl;
     let setting = async { Ok::<_, Error>(is_bare && wants_write_once(service, repository).await?) };
     let (record, setting) = join(check_upload_to_layer(&service.catalog, repository, branch), setting).await;
     let (record, token) = record?;
@@ -129,7 +129,7 @@ async fn issue_upload(
     (branch, token): (&BranchName, StagingToken),
     namespace: &Namespace,
     target: UploadTarget,
-    route: Route,
+    route: UploadRoute,
     write_once: bool,
 ) -> Result<Upload, Error> {
     let address = choose_address(service, repository, namespace).await?;
@@ -140,7 +140,7 @@ async fn issue_upload(
     } else {
         (presign_upload(service, namespace, &address, &target, route).await?, None)
     };
-    let physical_address = whole_address(&repository.storage_namespace, &address);
+    let physical_address = resolve_upload_address(&repository.storage_namespace, &address);
     let intent = service.intents.sign(&Intent {
         upload,
         token: Some(token),
@@ -164,7 +164,7 @@ fn build_intent(
     address: String,
 ) -> Intent {
     Intent {
-        place: Place { repository: repository.id, branch: branch.clone(), path: target.path.clone() },
+        place: BranchPath { repository: repository.id, branch: branch.clone(), path: target.path.clone() },
         address,
         content_type: target.content_type.clone(),
         expires: service.clock.now().plus(service.settings.intent_ttl).whole_seconds(),
@@ -201,11 +201,11 @@ async fn presign_upload(
     namespace: &Namespace,
     address: &str,
     target: &UploadTarget,
-    route: Route,
+    route: UploadRoute,
 ) -> Result<Presigned, Error> {
     let options = match route {
-        Route::Direct => return Ok(Presigned::default()),
-        Route::Url => {
+        UploadRoute::Direct => return Ok(Presigned::default()),
+        UploadRoute::Url => {
             namespace.require_conditions_for_uploads().await?;
             PresignPutOptions {
                 content_type: Some(target.content_type.clone()).filter(|kind| !kind.is_empty()),
@@ -214,7 +214,7 @@ async fn presign_upload(
                 if_absent: true,
             }
         }
-        Route::BareUrl => {
+        UploadRoute::BareUrl => {
             // Such a URL is not that of a part, so only the bucket's conditions keep it from replacing linked data.
             if namespace.store.abilities().urls_only_create {
                 namespace.require_conditions_for_uploads().await?;
@@ -256,11 +256,11 @@ pub(crate) async fn link_all(
     by: &RequestContext,
 ) -> Result<Vec<Object>, Error> {
     check_count("links", links.len(), limits::TRANSACTION_OPERATIONS)?;
-    let check = |record: &RepositoryRecord| -> Result<Vec<Checked>, Error> {
+    let check = |record: &RepositoryRecord| -> Result<Vec<CheckedLink>, Error> {
         links.iter().map(|link| check_link(service, record, branch, link.clone())).collect()
     };
     let (record, checked) = check_in(service, repository, Some(by), check).await?;
-    let operations = stream::iter(checked).map(move |checked| uploaded(service, checked));
+    let operations = stream::iter(checked).map(move |checked| verify_uploaded_data(service, checked));
     let operations: Vec<StagedOperation> = operations.buffered(PARALLEL_HEADS).try_collect().await?;
     service.catalog.stage_in(caller, &record, branch, &operations, by).await?;
     Ok(operations
@@ -277,7 +277,7 @@ pub async fn link_operation(
 ) -> Result<(Arc<RepositoryRecord>, StagedOperation), Error> {
     let check = |record: &RepositoryRecord| check_link(service, record, &branch, link.clone());
     let (record, checked) = check_in(service, &repository, by, check).await?;
-    Ok((record, uploaded(service, checked).await?))
+    Ok((record, verify_uploaded_data(service, checked).await?))
 }
 
 /// Stages uploads independently. Results are in the same order.
@@ -359,7 +359,7 @@ pub(crate) fn check_link(
     repository: &RepositoryRecord,
     branch: &BranchName,
     link: Link,
-) -> Result<Checked, Error> {
+) -> Result<CheckedLink, Error> {
     check_link_with(service, repository, branch, link, None)
 }
 
@@ -370,17 +370,17 @@ fn check_link_with(
     branch: &BranchName,
     link: Link,
     unsigned: Option<&Intent>,
-) -> Result<Checked, Error> {
+) -> Result<CheckedLink, Error> {
     check_new_path(&link.path)?;
     let (address, data, expires, issued_under) = match inline::data(&link.intent) {
         Some(data) => {
             check_inline(repository, &link, &data)?;
-            (link.intent.clone(), Data::Inline(service.clock.now().whole_seconds()), None, None)
+            (link.intent.clone(), LinkedData::Inline(service.clock.now().whole_seconds()), None, None)
         }
         None => check_intent(service, repository, branch, &link, unsigned)?,
     };
     condition(&link)?;
-    let checked = Checked { link, address, data, expires, issued_under, checksums: Bytes::new() };
+    let checked = CheckedLink { link, address, data, expires, issued_under, checksums: Bytes::new() };
     let mut entry = checked.entry(Time::default());
     if entry.checksum.is_empty() {
         // The store tells it later, and no check of an upload's entry depends on it.
@@ -397,8 +397,8 @@ fn check_intent(
     branch: &BranchName,
     link: &Link,
     unsigned: Option<&Intent>,
-) -> Result<(String, Data, Option<Time>, Option<StagingToken>), Error> {
-    let place = Place { repository: repository.id, branch: branch.clone(), path: link.path.clone() };
+) -> Result<(String, LinkedData, Option<Time>, Option<StagingToken>), Error> {
+    let place = BranchPath { repository: repository.id, branch: branch.clone(), path: link.path.clone() };
     let intent = match unsigned {
         Some(intent) => intent.check(&place, service.clock.now()).map(|()| intent.clone())?,
         None => service.intents.check(&link.intent, &place, service.clock.now())?,
@@ -412,9 +412,9 @@ fn check_intent(
     }
     let namespace = service.namespaces.open(&repository.storage_namespace)?;
     let location = service.namespaces.locate_upload(&namespace, &intent.address)?;
-    let Place { repository, branch, path } = place;
+    let BranchPath { repository, branch, path } = place;
     let upload = intent.upload.map(|upload| Box::new(UploadPlace { repository, branch, path, upload }));
-    Ok((intent.address, Data::Stored(location, upload), Some(intent.expires), intent.token))
+    Ok((intent.address, LinkedData::Stored(location, upload), Some(intent.expires), intent.token))
 }
 
 /// Returns the object that a link stages.
@@ -441,7 +441,7 @@ pub fn describe_staged_object(
     }
 }
 
-impl Checked {
+impl CheckedLink {
     fn into_put(self, mtime: Time) -> Result<StagedOperation, Error> {
         let (entry, condition) = (self.entry(mtime), condition(&self.link)?);
         let Self { link, checksums, expires, issued_under, .. } = self;
@@ -471,11 +471,14 @@ impl Checked {
 }
 
 /// Verifies the uploaded data and returns the operation that stages it.
-pub(crate) async fn uploaded(service: &Service, mut checked: Checked) -> Result<StagedOperation, Error> {
+pub(crate) async fn verify_uploaded_data(
+    service: &Service,
+    mut checked: CheckedLink,
+) -> Result<StagedOperation, Error> {
     let path = checked.link.path.as_str();
     let (location, upload) = match &checked.data {
-        Data::Stored(location, upload) => (location, upload),
-        &Data::Inline(mtime) => return checked.into_put(mtime),
+        LinkedData::Stored(location, upload) => (location, upload),
+        &LinkedData::Inline(mtime) => return checked.into_put(mtime),
     };
     if let Some(upload) = upload {
         Box::pin(complete_write_once(service, location, upload, &checked.link)).await?;
@@ -483,7 +486,7 @@ pub(crate) async fn uploaded(service: &Service, mut checked: Checked) -> Result<
     let meta = match location.store.head(&location.key).await {
         Ok(meta) => meta,
         Err(ObjectError::NotFound { .. }) => {
-            return Err(mismatch(path, "nothing was uploaded for it"));
+            return Err(build_mismatch_error(path, "nothing was uploaded for it"));
         }
         Err(error) => return Err(store_error(&error, path)),
     };
@@ -534,12 +537,12 @@ pub(crate) fn write_condition(
 fn compare(link: &Link, meta: &ObjectMeta) -> Result<(), Error> {
     if meta.size != link.size {
         let reason = format!("the object store holds {} bytes, the link says {}", meta.size, link.size);
-        return Err(mismatch(link.path.as_str(), &reason));
+        return Err(build_mismatch_error(link.path.as_str(), &reason));
     }
     if !is_etag_of(&meta.etag, &link.checksum) {
         let reason =
             format!("the object store's entity tag is '{}', the link's '{}'", meta.etag, link.checksum);
-        return Err(mismatch(link.path.as_str(), &reason));
+        return Err(build_mismatch_error(link.path.as_str(), &reason));
     }
     Ok(())
 }
@@ -557,13 +560,13 @@ fn check_inline(repository: &RepositoryRecord, link: &Link, data: &[u8]) -> Resu
         ));
     }
     if link.size != size || link.checksum != hex::encode(Md5::digest(data)) {
-        return Err(mismatch(path, "size and MD5 do not match the inline data"));
+        return Err(build_mismatch_error(path, "size and MD5 do not match the inline data"));
     }
     Ok(())
 }
 
 /// Returns the error for a link that does not match its intent or its data.
-pub fn mismatch(path: &str, reason: &str) -> Error {
+pub fn build_mismatch_error(path: &str, reason: &str) -> Error {
     Error::new(Code::UploadMismatch, path, format!("'{path}' cannot be linked: {reason}"))
 }
 

@@ -16,12 +16,12 @@ use crate::{Difference, DifferenceKind, Record, Value};
 #[derive(Debug)]
 pub struct KeptChanges {
     bytes: Bytes,
-    places: Vec<Place>,
+    places: Vec<ChangeOffsets>,
 }
 
 /// The offsets of a change in a buffer: its key, its old value and its new value follow each other. A missing value is empty.
 #[derive(Debug, Clone, Copy)]
-struct Place {
+struct ChangeOffsets {
     key: usize,
     old: usize,
     new: usize,
@@ -46,7 +46,7 @@ impl KeptChanges {
 
     /// Returns a change. Its two records may have the same content.
     pub(crate) fn difference(&self, index: usize) -> Difference {
-        let Place { old, new, end, .. } = self.places[index];
+        let ChangeOffsets { old, new, end, .. } = self.places[index];
         let key = self.key(index);
         let [left, right] = [old..new, new..end].map(|span| {
             (!span.is_empty()).then(|| {
@@ -73,7 +73,7 @@ pub(crate) struct ChangeLog {
 #[derive(Debug, Default)]
 struct Noted {
     bytes: Vec<u8>,
-    places: Vec<Place>,
+    places: Vec<ChangeOffsets>,
 }
 
 impl Noted {
@@ -104,7 +104,7 @@ impl ChangeLog {
         let mut places = Vec::with_capacity(units.iter().map(|unit| unit.places.len()).sum());
         for unit in units {
             let start = bytes.len();
-            places.extend(unit.places.iter().map(|at| Place {
+            places.extend(unit.places.iter().map(|at| ChangeOffsets {
                 key: start + at.key,
                 old: start + at.old,
                 new: start + at.new,
@@ -117,7 +117,7 @@ impl ChangeLog {
 
     /// Counts the memory of a change, and returns whether it fits.
     fn admits(&self, bytes: usize) -> bool {
-        let bytes = (bytes + size_of::<Place>()) as u64;
+        let bytes = (bytes + size_of::<ChangeOffsets>()) as u64;
         self.bytes.fetch_add(bytes, Ordering::Relaxed) + bytes <= self.most_bytes
     }
 }
@@ -153,7 +153,7 @@ impl UnitLog {
             bytes.extend_from_slice(part);
             bytes.len() - part.len()
         });
-        places.push(Place { key, old, new, end: bytes.len() });
+        places.push(ChangeOffsets { key, old, new, end: bytes.len() });
     }
 
     /// Hands the unit's changes to the log.

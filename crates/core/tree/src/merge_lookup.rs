@@ -8,7 +8,6 @@ use bytes::Bytes;
 use crate::merge_entries::merge_entries;
 use crate::merge_markers::drops_marker;
 use crate::record::same_content;
-
 use crate::{Difference, RangeStore, Record, TreeCursor, TreeError, TreeId};
 
 /// Compares individual paths of a merge's source with the base and the destination.

@@ -5,10 +5,9 @@
 
 use std::any::Any;
 use std::collections::VecDeque;
-use std::fmt;
 use std::panic::{self, AssertUnwindSafe};
 use std::sync::Arc;
-use std::thread;
+use std::{fmt, thread};
 
 use futures::channel::oneshot;
 use parking_lot::{Condvar, Mutex};

@@ -40,7 +40,7 @@ pub struct Recorded {
 
 /// What a response of the store says of the whole object.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Found {
+pub struct ObservedObject {
     /// The size in bytes.
     pub size: u64,
     /// The ETag without quotes; empty if there is none.
@@ -91,7 +91,7 @@ impl Recorded {
     }
 
     /// Judges a response by its headers.
-    pub fn judge(&self, found: &Found) -> Verdict {
+    pub fn judge(&self, found: &ObservedObject) -> Verdict {
         if found.size != self.size {
             return Verdict::Other;
         }
@@ -121,7 +121,7 @@ impl Recorded {
     }
 
     /// Judges all bytes of an object by their MD5, in hexadecimal, and by the headers that they came with.
-    pub fn judge_whole(&self, found: &Found, md5: &str) -> Verdict {
+    pub fn judge_whole(&self, found: &ObservedObject, md5: &str) -> Verdict {
         if md5.eq_ignore_ascii_case(&self.checksum) {
             return Verdict::Same;
         }
@@ -129,7 +129,7 @@ impl Recorded {
     }
 
     /// Returns whether the recorded checksum must be the MD5 of the data.
-    pub fn has_md5(&self, found: &Found) -> bool {
+    pub fn has_md5(&self, found: &ObservedObject) -> bool {
         // The checksum of an upload is the store's ETag or the MD5. If it is not the first, it is the second.
         let is_no_etag = || {
             (self.is_own || self.is_in_directory_bucket())
@@ -144,12 +144,12 @@ impl Recorded {
 
     /// Returns whether a read of the whole object must compute its MD5. It need not if the ETag is the checksum and the
     /// store's own checksum is compared.
-    pub fn needs_md5(&self, found: &Found, has_store_checksum: bool) -> bool {
+    pub fn needs_md5(&self, found: &ObservedObject, has_store_checksum: bool) -> bool {
         self.has_md5(found) && !(has_store_checksum && is_etag_of(&found.etag, &self.checksum))
     }
 
     /// Returns whether a shared cache may keep what a response has, going by its headers.
-    pub fn may_cache(&self, found: &Found) -> bool {
+    pub fn may_cache(&self, found: &ObservedObject) -> bool {
         match self.judge(found) {
             // Caches tell data apart by its checksum, and two links can claim the same one.
             Verdict::Same => is_etag_of(&found.etag, &self.checksum),
@@ -159,7 +159,7 @@ impl Recorded {
     }
 
     /// Returns advice for an error message if the object would be read in storage that is known to be a copy, and else nothing.
-    pub fn advice(&self, found: &Found) -> &'static str {
+    pub fn advice(&self, found: &ObservedObject) -> &'static str {
         let copy = Self { copied_until: Some(i64::MAX), ..self.clone() };
         if self.is_own && !self.may_be_a_copy(found) && copy.judge(found) == Verdict::Unproven {
             "; if the bucket was copied or encrypted anew, run 'braid repo options REPOSITORY --storage-copied-at now'"
@@ -173,7 +173,7 @@ impl Recorded {
         self.is_own && address::upload_name(&self.address).is_some()
     }
 
-    fn is_opaque(&self, found: &Found) -> bool {
+    fn is_opaque(&self, found: &ObservedObject) -> bool {
         found.has_opaque_etag || self.is_in_directory_bucket()
     }
 
@@ -182,12 +182,12 @@ impl Recorded {
         self.address.split('/').nth(2).is_some_and(is_directory_bucket)
     }
 
-    fn may_be_a_copy(&self, found: &Found) -> bool {
+    fn may_be_a_copy(&self, found: &ObservedObject) -> bool {
         self.copied_until.is_some() && found.modified <= self.copied_until
     }
 
     /// Judges an object in the repository's own storage whose ETag is not the recorded checksum.
-    fn judge_upload(&self, found: &Found) -> Verdict {
+    fn judge_upload(&self, found: &ObservedObject) -> Verdict {
         if !looks_like_md5(&self.checksum) {
             let is_etag = self.is_upload_of_braid() || looks_like_etag(&self.checksum);
             return if is_etag || self.was_replaced(found) { Verdict::Other } else { Verdict::Unproven };
@@ -199,7 +199,7 @@ impl Recorded {
 
     /// Returns whether an object whose ETag is not the recorded checksum was written after its entry was made. The checksum
     /// counts as an earlier ETag of the store, whatever its form, unless the store shows that it is none.
-    fn was_replaced(&self, found: &Found) -> bool {
+    fn was_replaced(&self, found: &ObservedObject) -> bool {
         match found.modified {
             None => !self.is_own,
             Some(_) if self.is_claimed(found) => false,
@@ -215,7 +215,7 @@ impl Recorded {
 
     /// Returns whether the store gives S3's ETags, and so did not give the checksum. It is then the claim of a link, whose time
     /// is the caller's too and proves nothing.
-    fn is_claimed(&self, found: &Found) -> bool {
+    fn is_claimed(&self, found: &ObservedObject) -> bool {
         looks_like_etag(&found.etag) && !looks_like_etag(&self.checksum)
     }
 }

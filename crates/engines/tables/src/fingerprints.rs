@@ -6,7 +6,7 @@ use braid_resources::memory_budget::Budget;
 use braid_types::Result;
 use xxhash_rust::xxh3::xxh3_128;
 
-use crate::memory::Held;
+use crate::memory::FileListMemory;
 
 /// Stands for a name. It has no alignment, so a small value beside it needs no padding.
 type Fingerprint = [u8; 16];
@@ -15,7 +15,7 @@ type Fingerprint = [u8; 16];
 pub(crate) struct Fingerprints<T> {
     budget: &'static Budget,
     values: HashMap<Fingerprint, T>,
-    memory: Held,
+    memory: FileListMemory,
     /// The number of values for which memory is held.
     room: usize,
 }
@@ -26,7 +26,7 @@ fn fingerprint(name: &str) -> Fingerprint {
 
 impl<T> Fingerprints<T> {
     pub(crate) fn new(budget: &'static Budget) -> Self {
-        Self { budget, values: HashMap::new(), memory: Held::default(), room: 0 }
+        Self { budget, values: HashMap::new(), memory: FileListMemory::default(), room: 0 }
     }
 
     /// Returns whether the name is new.

@@ -10,13 +10,13 @@ const STEP_BYTES: u64 = 64 << 10;
 
 /// The memory of what is kept about a table's files. It counts as a listing does.
 #[derive(Debug, Default)]
-pub(crate) struct Held {
+pub(crate) struct FileListMemory {
     reservation: Option<Reservation>,
     reserved: u64,
     bytes: u64,
 }
 
-impl Held {
+impl FileListMemory {
     /// Counts more bytes.
     ///
     /// # Errors
@@ -73,9 +73,9 @@ mod tests {
     fn only_a_table_that_would_fit_later_is_worth_a_retry() {
         let budget = Budget::new(256 << 20, None);
         let limit = budget.streams.usage().limit as usize;
-        let mut large = Held::default();
+        let mut large = FileListMemory::default();
         large.add(&budget, limit - (128 << 10)).unwrap();
-        assert_eq!(Held::default().add(&budget, 256 << 10).unwrap_err().code(), Code::Busy);
+        assert_eq!(FileListMemory::default().add(&budget, 256 << 10).unwrap_err().code(), Code::Busy);
         let error = large.add(&budget, 256 << 10).unwrap_err();
         assert!(
             crate::is_out_of_memory(&error)

@@ -3,7 +3,9 @@
 use braid_auth::{AccessChange, Principal, Subject};
 use braid_catalog::{PageRequest, get_repository, list_repositories};
 use braid_policy::{Action, Coverage, Grant, Resource};
-use braid_service::extend::{Call, ChangeGrant, Permissions, authorize, convert, explained, missing};
+use braid_service::extend::{
+    Call, ChangeGrant, Permissions, authorize, convert, explain_refusal, find_missing_permission,
+};
 use braid_service::{Batches, Caller, ListGrants, Reply, Service, call};
 use braid_types::{Code, Error, RepositoryName};
 use braid_wire as wire;
@@ -97,7 +99,7 @@ fn change_grant<'a>(
         change.is_delegated = is_delegated(&current.principal, &change);
         let mut about = role(&change.grant);
         if change.is_delegated {
-            about = format!("{}: {about}", described(&subject(change.subject.clone())));
+            about = format!("{}: {about}", format_subject(&subject(change.subject.clone())));
         }
         let call = call.about(about).concerning(repository_of(&change.grant));
         let handle = move |change: ChangeGrant| async move {
@@ -154,11 +156,11 @@ async fn matches_nothing(service: &Service, caller: &Caller, grant: &Grant) -> b
 /// subject wins. A pattern would reach other repositories.
 fn is_delegated(principal: &Principal, change: &ChangeGrant) -> bool {
     let (needed, delegated) = (change.permissions(), ChangeGrant { is_delegated: true, ..change.clone() });
-    let is_not_given = missing(principal, &needed)
+    let is_not_given = find_missing_permission(principal, &needed)
         .is_some_and(|lacking| !principal.rights.explain(lacking).iter().any(|found| found.is_deny));
     is_not_given
         && repository_of(&change.grant).is_some()
-        && missing(principal, &delegated.permissions()).is_none()
+        && find_missing_permission(principal, &delegated.permissions()).is_none()
 }
 
 /// Returns what is to be stored for an allowed request.
@@ -172,8 +174,9 @@ fn access_change(caller: &Principal, change: &ChangeGrant) -> Result<AccessChang
         return Ok(AccessChange::Grant(subject, given));
     }
     // Otherwise a second user would get round a deny.
-    authorize(caller, &given.permissions())
-        .map_err(|refusal| explained("the admin of a repository can give only what it has", &refusal))?;
+    authorize(caller, &given.permissions()).map_err(|refusal| {
+        explain_refusal("the admin of a repository can give only what it has", &refusal)
+    })?;
     Ok(AccessChange::DelegatedGrant(subject, given))
 }
 
@@ -213,14 +216,14 @@ pub(crate) fn role(given: &wire::Grant) -> String {
     grant(given).map(|grant| format!("role {grant}")).unwrap_or_default()
 }
 
-pub(super) fn described(subject: &Subject) -> String {
+pub(super) fn format_subject(subject: &Subject) -> String {
     match subject {
         Subject::User(name) => Resource::User(name).to_string(),
         Subject::Group(name) => Resource::Group(name).to_string(),
     }
 }
 
-pub(super) fn shown_grant(grant: Grant) -> wire::Grant {
+pub(super) fn render_grant(grant: Grant) -> wire::Grant {
     wire::Grant::new(grant.role.name(), grant.repository, grant.reference, grant.path)
 }
 
@@ -229,5 +232,5 @@ fn shown((subject, grant): (Subject, Grant)) -> wire::SubjectGrant {
         Subject::User(name) => wire::Subject::User(name),
         Subject::Group(name) => wire::Subject::Group(name),
     };
-    wire::SubjectGrant::new(subject, shown_grant(grant))
+    wire::SubjectGrant::new(subject, render_grant(grant))
 }

@@ -2,12 +2,12 @@
 
 use braid_auth::{AccessChange, Group, Policy, Principal, Subject};
 use braid_policy::{Action, Coverage, Document, Resource};
-use braid_service::extend::fitting;
+use braid_service::extend::count_fitting_items;
 use braid_service::{Caller, GetPolicyHolders, PolicyHolders, Reply, Service};
 use braid_types::{Code, Error};
 use braid_wire as wire;
 
-use crate::grants::shown_grant;
+use crate::grants::render_grant;
 use crate::users::{span, user};
 
 /// Creates a group.
@@ -40,7 +40,7 @@ pub(crate) async fn list_groups(
 ) -> Result<wire::Groups, Error> {
     let part = service.keys.groups(span(&request.prefix, &request.after, request.page_size)).await?;
     let mut groups: Vec<_> = part.items.into_iter().map(group).collect();
-    let rest = groups.split_off(fitting(&groups, caller.message_size()));
+    let rest = groups.split_off(count_fitting_items(&groups, caller.message_size()));
     Ok(wire::Groups::new(groups, part.more || !rest.is_empty()))
 }
 
@@ -157,7 +157,7 @@ pub(crate) async fn list_policies(
 ) -> Result<wire::Policies, Error> {
     let part = service.keys.policies(span(&request.prefix, &request.after, request.page_size)).await?;
     let mut policies: Vec<_> = part.items.into_iter().map(policy).collect();
-    let rest = policies.split_off(fitting(&policies, caller.message_size()));
+    let rest = policies.split_off(count_fitting_items(&policies, caller.message_size()));
     Ok(wire::Policies::new(policies, part.more || !rest.is_empty()))
 }
 
@@ -202,7 +202,7 @@ pub(crate) async fn get_access(
     let access = service.keys.access(&subject(request.subject), request.effective).await?;
     let groups: Vec<_> = access.groups.into_iter().map(group).collect();
     let policies: Vec<_> = access.policies.into_iter().map(policy).collect();
-    let grants: Vec<_> = access.grants.into_iter().map(shown_grant).collect();
+    let grants: Vec<_> = access.grants.into_iter().map(render_grant).collect();
     let mut shown = wire::Access::new(access.origin, groups, policies, grants);
     shown.suspended = access.is_suspended;
     shown.subject_id = format!("{:016x}", access.id);
@@ -216,7 +216,7 @@ pub(crate) async fn check_access(
     request: wire::CheckAccess,
     principal: Principal,
 ) -> Result<wire::AccessDecision, Error> {
-    let action = action(&request.action)?;
+    let action = parse_action_name(&request.action)?;
     let resource = action.resource(&request.resource).map_err(|expected| {
         Error::new(Code::InvalidArgument, &request.resource, format!("{} takes {expected}", action.name()))
     })?;
@@ -250,7 +250,7 @@ async fn change_policy(
 }
 
 /// Parses the name of an action of a policy, such as `ReadObject`. An unknown name is an invalid argument.
-pub fn action(name: &str) -> Result<Action, Error> {
+pub fn parse_action_name(name: &str) -> Result<Action, Error> {
     Action::from_name(name).ok_or_else(|| {
         let message = format!(
             "there is no action '{name}': actions are such as ReadObject, WriteObject or MergeBranch"
@@ -259,7 +259,7 @@ pub fn action(name: &str) -> Result<Action, Error> {
     })
 }
 
-pub(crate) fn statements(json: &str) -> String {
+pub(crate) fn normalize_statements(json: &str) -> String {
     Document::parse(json).map(|document| document.to_json()).unwrap_or_default()
 }
 

@@ -20,7 +20,7 @@ mod tokens;
 mod upgrade;
 mod users;
 
-pub use groups::action;
+pub use groups::parse_action_name;
 pub use login::{BrowserLogin, BrowserRedirect, issuers_for_people};
 pub use own_loss::{OwnLoss, RightsChange};
 pub use requests::AccessRequests;

@@ -171,7 +171,9 @@ pub(crate) fn sign_out<'a>(
     let handle = move |request: wire::SignOut| async move {
         let Some(holder) = service.keys.sign_out(request.token.expose()).await? else { return Ok(false) };
         let holder = service.authenticated(Ok(holder), "", caller.principal.rights.address())?;
-        service.audit.add(audit::ended(audit::record(&holder, "login.sign_out", &[]), None), Priority::High);
+        service
+            .audit
+            .add(audit::add_result(audit::record(&holder, "login.sign_out", &[]), None), Priority::High);
         Ok(true)
     };
     let call = call!(SIGN_OUT).signing_in(caller, request.token.expose());
@@ -209,7 +211,9 @@ fn begin_session<'a>(
     Box::pin(async move {
         let principal = service.authenticated(principal, key_id, caller.principal.rights.address())?;
         let (session, holder) = service.keys.issue_session(&principal).await?;
-        service.audit.add(audit::ended(audit::record(&holder, "login.log_in", &[]), None), Priority::Low);
+        service
+            .audit
+            .add(audit::add_result(audit::record(&holder, "login.log_in", &[]), None), Priority::Low);
         Ok(wire::Login::new(session.token, session.user, session.expires))
     })
 }

@@ -1,6 +1,6 @@
 //! The table of requests: the handler of each, and how it is run.
 
-use braid_service::extend::described;
+use braid_service::extend::describe_binding;
 use braid_service::{
     Batches, FinishBrowserLogin, GetOwnUser, GetPolicyHolders, ListGrants, LogIn, PolicyHolders,
     StartBrowserLogin, call, requests,
@@ -8,7 +8,7 @@ use braid_service::{
 use braid_wire as wire;
 
 use crate::grants::{self, only_repository, role};
-use crate::groups::{self, statements};
+use crate::groups::{self, normalize_statements};
 use crate::login::{self, BrowserLogin, BrowserRedirect};
 use crate::own_loss::{self, OwnLoss, RightsChange};
 use crate::{bindings, tokens, users};
@@ -17,9 +17,9 @@ requests! {
     trait AccessRequests;
 
     bind_group(request: wire::BindGroup) -> () = bindings::bind_group,
-        manage(call!(BIND_GROUP).about(described(&request.binding)));
+        manage(call!(BIND_GROUP).about(describe_binding(&request.binding)));
     unbind_group(request: wire::UnbindGroup) -> () = bindings::unbind_group,
-        manage(call!(UNBIND_GROUP).about(described(&request.binding)));
+        manage(call!(UNBIND_GROUP).about(describe_binding(&request.binding)));
     list_group_bindings(request: wire::ListGroupBindings) -> wire::GroupBindings = bindings::list_group_bindings,
         manage(call!(LIST_GROUP_BINDINGS));
     unbind_user(request: wire::UnbindUser) -> () = bindings::unbind_user,
@@ -48,9 +48,9 @@ requests! {
     list_group_members(request: wire::ListGroupMembers) -> wire::Users = groups::list_group_members,
         manage(call!(LIST_GROUP_MEMBERS));
     create_policy(request: wire::CreatePolicy) -> wire::Policy = groups::create_policy,
-        manage(call!(CREATE_POLICY).about(statements(&request.document)));
+        manage(call!(CREATE_POLICY).about(normalize_statements(&request.document)));
     update_policy(request: wire::UpdatePolicy) -> wire::Policy = groups::update_policy,
-        manage(call!(UPDATE_POLICY).about(statements(&request.document)));
+        manage(call!(UPDATE_POLICY).about(normalize_statements(&request.document)));
     get_policy(request: wire::GetPolicy) -> wire::Policy = groups::get_policy,
         manage(call!(GET_POLICY));
     get_policy_holders(request: GetPolicyHolders) -> PolicyHolders = groups::get_policy_holders,

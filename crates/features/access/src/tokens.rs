@@ -3,12 +3,12 @@
 use std::time::Duration;
 
 use braid_auth::{Principal, TokenInfo};
-use braid_service::extend::fitting;
+use braid_service::extend::count_fitting_items;
 use braid_service::{Caller, Reply, Service, call};
 use braid_types::Error;
 use braid_wire as wire;
 
-use crate::grants::{grant, new_grant, shown_grant, warn_of_blanks};
+use crate::grants::{grant, new_grant, render_grant, warn_of_blanks};
 use crate::users::span;
 
 /// Length of the id of a token. A longer text may be a secret in the wrong place.
@@ -55,7 +55,7 @@ pub(crate) fn list_tokens<'a>(
         let part = service.keys.tokens_of(&request.user, span("", &request.after, request.page_size)).await?;
         let mut tokens: Vec<_> =
             part.items.into_iter().map(|token| shown(token, &request.user, &caller.principal)).collect();
-        let rest = tokens.split_off(fitting(&tokens, caller.message_size()));
+        let rest = tokens.split_off(count_fitting_items(&tokens, caller.message_size()));
         Ok(wire::TokenInfos::new(tokens, part.more || !rest.is_empty()))
     };
     service.manage(caller, call!(LIST_TOKENS), request, handle)
@@ -114,6 +114,6 @@ fn shown(token: TokenInfo, user: &str, caller: &Principal) -> wire::TokenInfo {
         expires_at: token.expires,
         access_key_id: token.key_id,
         parent_id: token.parent_id,
-        scopes: token.scopes.into_iter().map(shown_grant).collect(),
+        scopes: token.scopes.into_iter().map(render_grant).collect(),
     }
 }

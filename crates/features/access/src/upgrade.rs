@@ -7,7 +7,7 @@ use braid_service::Service;
 use braid_service::extend::HOOKS_GROUP_PREFIX;
 use braid_types::{Code, RepositoryName, Result};
 
-use crate::grants::described;
+use crate::grants::format_subject;
 
 /// Converts the permissions of an older data format, and tells `report` of each user or group whose permissions change.
 #[boxed]
@@ -16,7 +16,7 @@ pub async fn convert_access(service: &Service, report: &(dyn Fn(String) + Sync))
         report(format!("user '{name}' had full access without a role, and now has the role admin"));
     }
     for (subject, grant) in service.keys.grants().await? {
-        let held = format!("the role {grant} of {}", described(&subject));
+        let held = format!("the role {grant} of {}", format_subject(&subject));
         if is_absent(service, &grant.repository).await? {
             // It may have outlived its repository, and would then give away the next one of that name.
             service.keys.change_access(&AccessChange::Revoke(subject, grant)).await?;

@@ -4,7 +4,7 @@ use braid_audit::{Expected, Filter, Finding, Record, Segment, Summary, Verificat
 use braid_boxed::boxed;
 use braid_catalog::extend::{awaits_take_over, check_owner, is_standby};
 use braid_catalog::{FileUsage, Folder, get_repository, guard_namespace};
-use braid_feature_access::action;
+use braid_feature_access::parse_action_name;
 use braid_policy::{Action, Resource};
 use braid_service::extend::audit_location;
 use braid_service::{Caller, Service};
@@ -38,7 +38,7 @@ async fn build_audit_filter(
     let wire::ReadAudit { action: name, repository, mut since, .. } = request;
     // No action has a dot in its name, and every operation has one.
     let (operation, name) = if name.contains('.') { (name, String::new()) } else { (String::new(), name) };
-    let named = (!name.is_empty()).then(|| action(&name)).transpose()?;
+    let named = (!name.is_empty()).then(|| parse_action_name(&name)).transpose()?;
     let actions = Action::ALL
         .iter()
         .filter(|one| named.is_some_and(|named| **one == named || one.part_of() == Some(named)))

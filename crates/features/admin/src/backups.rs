@@ -14,9 +14,9 @@ use std::time::Duration;
 
 use braid_boxed::boxed;
 use braid_catalog::extend::{
-    Attempt, Context, DeletionState, Expiry, GcKey, GcRecord, GcRun, Lease, PendingCopy, Row, SUBJECT,
-    backup, copy_queue, find_backups, finish, gc_run, is_waiting, load_backups, load_repositories, load_row,
-    pending_copy, retry, scan_all,
+    Attempt, BACKUP_SUBJECT, CommitExpiry, Context, DeletionState, GcKey, GcRecord, GcRun, Lease,
+    PendingCopy, Row, backup, copy_queue, find_backups, finish, gc_run, is_waiting, load_backups,
+    load_repositories, load_row, pending_copy, retry, scan_all,
 };
 use braid_catalog::{BackupRecord, RepositoryRecord, load_backup_records, pack_commits};
 use braid_feature_gc::release_files;
@@ -42,7 +42,7 @@ pub(crate) async fn is_backup_due(context: &Context, interval: Duration) -> Resu
 /// # Errors
 /// [`Code::PreconditionFailed`] if one is running, or this server's clock is wrong.
 #[boxed]
-pub(crate) async fn begin_backup(
+pub(crate) async fn record_new_backup(
     context: &Context,
     prefix: &str,
     interval: Option<Duration>,
@@ -67,7 +67,7 @@ async fn pack_quarantined(context: &Context, repository: &RepositoryRecord) -> R
         return Ok(());
     }
     let snapshot = context.snapshot().await?;
-    let is_final = |_: &Bytes, row: &Bytes| Ok(Expiry::from_row(row)?.is_final);
+    let is_final = |_: &Bytes, row: &Bytes| Ok(CommitExpiry::from_row(row)?.is_final);
     if scan_all(&snapshot, GcKey::Expiry.range(&repository.id), is_final).await?.contains(&false) {
         let mut packing = Box::pin(pack_commits(context, repository.name.clone(), false));
         while packing.try_next().await?.is_some() {}
@@ -117,7 +117,7 @@ async fn try_begin_backup(
     };
     txn.lock(backup::key(""));
     let lease = Lease::grant(context, &mut *txn, backup::key(&backup.name), &mut backup);
-    let committed = finish(txn, SUBJECT).await;
+    let committed = finish(txn, BACKUP_SUBJECT).await;
     lease.note_grant(context, &committed);
     Ok(committed?.map(|()| Some(backup)))
 }
@@ -189,9 +189,10 @@ async fn list_lease_deletions(context: &Context) -> Result<Vec<(Bytes, Option<By
 pub(super) async fn forget_collections(context: &Context, repository: &RepositoryRecord) -> Result<()> {
     let (snapshot, id) = (context.snapshot().await?, &repository.id);
     let presumed = |key: &Bytes, row: &Bytes| {
-        let expiry = Expiry::from_row(row)?;
-        Ok((!expiry.is_final)
-            .then(|| (key.clone(), Some(Expiry { is_final: true, is_presumed: true, ..expiry }.to_row()))))
+        let expiry = CommitExpiry::from_row(row)?;
+        Ok((!expiry.is_final).then(|| {
+            (key.clone(), Some(CommitExpiry { is_final: true, is_presumed: true, ..expiry }.to_row()))
+        }))
     };
     let mut changes: Vec<_> =
         scan_all(&snapshot, GcKey::Expiry.range(id), presumed).await?.into_iter().flatten().collect();

@@ -12,8 +12,8 @@ mod tokens;
 
 use braid_boxed::boxed;
 use braid_catalog::extend::{
-    BranchRecord, Context, DroppedToken, Job, Lease, PendingDeletion, Task, finish, record, removed_ranges,
-    share_jobs,
+    BackgroundTask, BranchRecord, Context, DroppedToken, Lease, PendingDeletion, RepositoryJob, finish,
+    record, removed_ranges, share_jobs,
 };
 use braid_catalog::load_backup_records;
 use braid_feature_exchange::clean_up_restore;
@@ -22,7 +22,7 @@ use braid_types::{RepositoryId, Result, Time};
 use bytes::Bytes;
 use parking_lot::Mutex;
 
-use self::due::Due;
+use self::due::DueDeletion;
 use crate::clean_up::checks::expire_checks;
 use crate::clean_up::due::find_due_deletions;
 use crate::clean_up::generations::advance_generation;
@@ -56,7 +56,7 @@ pub struct CleanUpReport {
 pub async fn clean_up(context: &Context) -> Result<Option<CleanUpReport>> {
     let report = &Mutex::default();
     let (jobs, read) = find_clean_up_jobs(context, report).await?;
-    let worked = share_jobs(context, Task::CleanUp, &jobs).await;
+    let worked = share_jobs(context, BackgroundTask::CleanUp, &jobs).await;
     let mut report: CleanUpReport = *report.lock();
     let expired = advance_generation(context).await.map(|destroyed| report.generations = destroyed);
     let expired = expired.and(expire_checks(context).await);
@@ -82,12 +82,12 @@ async fn has_running_backup(context: &Context, now: Time) -> Result<bool> {
 /// The deletions that are due in one repository.
 pub(crate) struct CleanUpJob<'a> {
     repository: RepositoryId,
-    due: Vec<Due>,
+    due: Vec<DueDeletion>,
     report: &'a Mutex<CleanUpReport>,
 }
 
 #[boxed]
-impl Job for CleanUpJob<'_> {
+impl RepositoryJob for CleanUpJob<'_> {
     fn repository(&self) -> RepositoryId {
         self.repository
     }
@@ -140,7 +140,7 @@ impl Cleaner<'_> {
         }
         self.commit(txn).await?;
         // Remove these after the branches: while a branch exists, rows may be added.
-        for range in [removed_ranges(id), Task::removed_lease_ranges(id)].concat() {
+        for range in [removed_ranges(id), BackgroundTask::removed_lease_ranges(id)].concat() {
             self.remove_rows(&range, |_, _| Ok(())).await?;
         }
         self.forget(PendingDeletion::Repository(*id)).await

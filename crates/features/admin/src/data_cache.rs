@@ -7,7 +7,7 @@ use std::sync::Arc;
 use braid_cache::{DataObject, DataWorkers, WarmedBlocks};
 use braid_catalog::Listing;
 use braid_policy::PathFilter;
-use braid_service::extend::{CachedUrls, Namespaces, list_request, open_cached_urls, stream_listing};
+use braid_service::extend::{CachedUrls, Namespaces, build_list_request, open_cached_urls, stream_listing};
 use braid_service::{Caller, Service};
 use braid_types::erasure::{DataRef, ErasedData};
 use braid_types::{Code, Error, ObjectPath};
@@ -20,7 +20,7 @@ const PIECES_PER_WORKER: usize = 16;
 const MAX_PIECES: usize = 512;
 
 /// A step of warming.
-enum Step {
+enum WarmingStep {
     /// An object that is never cached.
     Skip,
     Erased(Error),
@@ -28,7 +28,7 @@ enum Step {
 }
 
 /// What a step did.
-enum Done {
+enum WarmingStepResult {
     Skipped,
     Erased(Error),
     Loaded { bytes: u64, is_last: bool, warmed: WarmedBlocks },
@@ -43,7 +43,7 @@ pub(crate) async fn warm_data(
 ) -> Result<impl Stream<Item = Result<WarmDataProgress, Error>> + Send + use<>, Error> {
     let urls = open_cached_urls(service, service.storage_history(&request.repository).await?);
     let urls = urls.filter(|urls| !urls.workers.names().is_empty()).ok_or_else(no_data_cache)?;
-    let list = list_request(request.prefix, None, None, None);
+    let list = build_list_request(request.prefix, None, None, None);
     let listed =
         stream_listing(service, caller, &request.repository, &request.reference, &list, PathFilter::ALL)
             .await?;
@@ -72,7 +72,7 @@ fn warm(
         let mut outcome: Result<(), Error> = Ok(());
         while let Some(step) = done.try_next().await? {
             add(&mut totals, &step);
-            if let Done::Erased(error) = step {
+            if let WarmingStepResult::Erased(error) = step {
                 outcome = outcome.and(Err(error));
             }
             yield totals.clone();
@@ -86,39 +86,39 @@ fn steps(
     urls: &CachedUrls,
     erased: &ErasedData,
     listing: Listing,
-) -> BoxStream<'static, Result<Step, Error>> {
+) -> BoxStream<'static, Result<WarmingStep, Error>> {
     let Listing::Object(object) = listing else { return stream::empty().boxed() };
     if let Err(error) = erased.check(DataRef::of(&object.namespace, &object.entry), object.path.as_str()) {
-        return stream::once(ready(Ok(Step::Erased(error)))).boxed();
+        return stream::once(ready(Ok(WarmingStep::Erased(error)))).boxed();
     }
     let Some(data) = urls.data_object(&object.entry, &object.namespace) else {
-        return stream::once(ready(Ok(Step::Skip))).boxed();
+        return stream::once(ready(Ok(WarmingStep::Skip))).boxed();
     };
     let (pieces, object) = (data.pieces(), Arc::new((object.path, data)));
-    stream::iter(pieces.map(move |piece| Ok(Step::Load(Arc::clone(&object), piece)))).boxed()
+    stream::iter(pieces.map(move |piece| Ok(WarmingStep::Load(Arc::clone(&object), piece)))).boxed()
 }
 
-async fn take(workers: Arc<DataWorkers>, step: Step) -> Result<Done, Error> {
+async fn take(workers: Arc<DataWorkers>, step: WarmingStep) -> Result<WarmingStepResult, Error> {
     let (object, piece) = match step {
-        Step::Skip => return Ok(Done::Skipped),
-        Step::Erased(error) => return Ok(Done::Erased(error)),
-        Step::Load(object, piece) => (object, piece),
+        WarmingStep::Skip => return Ok(WarmingStepResult::Skipped),
+        WarmingStep::Erased(error) => return Ok(WarmingStepResult::Erased(error)),
+        WarmingStep::Load(object, piece) => (object, piece),
     };
     let (path, data) = &*object;
     let span = data.span(&piece);
     let warmed = workers.warm(data, piece).await.map_err(|error| {
         Error::new(error.code(), path.as_str(), format!("the data of '{path}' cannot be cached: {error}"))
     })?;
-    Ok(Done::Loaded { bytes: span.end - span.start, is_last: span.end == data.size, warmed })
+    Ok(WarmingStepResult::Loaded { bytes: span.end - span.start, is_last: span.end == data.size, warmed })
 }
 
-fn add(totals: &mut WarmDataProgress, done: &Done) {
+fn add(totals: &mut WarmDataProgress, done: &WarmingStepResult) {
     match *done {
-        Done::Skipped | Done::Erased(_) => totals.skipped_objects += 1,
-        Done::Loaded { bytes, warmed: WarmedBlocks { are_kept: false, .. }, .. } => {
+        WarmingStepResult::Skipped | WarmingStepResult::Erased(_) => totals.skipped_objects += 1,
+        WarmingStepResult::Loaded { bytes, warmed: WarmedBlocks { are_kept: false, .. }, .. } => {
             totals.unkept_bytes += bytes;
         }
-        Done::Loaded { bytes, is_last, warmed } => {
+        WarmingStepResult::Loaded { bytes, is_last, warmed } => {
             totals.objects += u64::from(is_last);
             totals.bytes += bytes;
             totals.fetched_bytes += warmed.fetched_bytes;

@@ -62,7 +62,7 @@ impl JobState {
 
 /// A job of any kind. What its kind does not record is `None`.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Job {
+pub struct JobOverview {
     /// Its id.
     pub id: JobId,
     /// Its state.
@@ -84,7 +84,7 @@ pub struct Job {
     pub can_cancel: bool,
 }
 
-impl Job {
+impl JobOverview {
     /// Returns who started it.
     pub fn creator(&self) -> Option<Creator<'_>> {
         let time = self.started.map(|time| time.seconds);
@@ -108,7 +108,7 @@ pub struct JobFilter<'a> {
 /// # Errors
 /// [`JobId::not_found`].
 #[boxed]
-pub(crate) async fn get_job(context: &Context, id: &JobId) -> Result<Job> {
+pub(crate) async fn load_job(context: &Context, id: &JobId) -> Result<JobOverview> {
     let snapshot = context.snapshot().await?;
     let (key, repository) = locate(&snapshot, id).await?;
     let job = match (snapshot.get(&key).await?, id, repository) {
@@ -124,7 +124,7 @@ pub(crate) async fn get_job(context: &Context, id: &JobId) -> Result<Job> {
 
 /// Returns jobs, ordered by the text of their ids.
 #[boxed]
-pub async fn list_jobs(context: &Context, filter: JobFilter<'_>) -> Result<Vec<Job>> {
+pub async fn scan_jobs(context: &Context, filter: JobFilter<'_>) -> Result<Vec<JobOverview>> {
     filter.kind.map(id::check_kind).transpose()?;
     let is_selected = |kind: &str| filter.kind.is_none_or(|only| only == kind);
     let snapshot = context.snapshot().await?;
@@ -154,7 +154,7 @@ pub async fn list_jobs(context: &Context, filter: JobFilter<'_>) -> Result<Vec<J
     Ok(jobs)
 }
 
-async fn last_collections(reads: &dyn Reads, repositories: &[RepositoryRecord]) -> Result<Vec<Job>> {
+async fn last_collections(reads: &dyn Reads, repositories: &[RepositoryRecord]) -> Result<Vec<JobOverview>> {
     let mut jobs = Vec::new();
     for repository in repositories {
         let Some(row) = reads.get(&GcKey::State.key(&repository.id, &[])).await? else { continue };

@@ -32,9 +32,9 @@ pub use backups::restore_check::{
 };
 pub use backups::runner::{backup_place, begin_backup, follow_schedule, report_backups, resume_backup};
 pub use backups::store_usage::StoreUsage;
-pub use backups::take_over::{adopt_move, take_over};
+pub use backups::take_over::{adopt_move, take_over_as_primary};
 pub use backups::{adopt_backup, forget_backup, record_stored_backups};
 pub use clean_up::clean_up;
 pub use fsck::{FsckEvent, FsckRequest, start_fsck};
-pub use jobs::{JobFilter, list_jobs};
+pub use jobs::{JobFilter, scan_jobs};
 pub use requests::AdminRequests;

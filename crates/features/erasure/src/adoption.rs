@@ -132,7 +132,7 @@ async fn adopt_records(service: &Service, namespace: &str) -> Result<bool> {
             Err(error) => failure = Some(error),
         }
     }
-    let has_added = !tombstones.is_empty() && service.publish_tombstones(tombstones).await?;
+    let has_added = !tombstones.is_empty() && service.publish_erasure_markers(tombstones).await?;
     get_erasure_runner(service).adopted.lock().extend(adopted);
     if has_added {
         // One that does not answer purges when a node next reaches it.

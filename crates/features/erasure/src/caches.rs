@@ -7,7 +7,7 @@ use braid_boxed::boxed;
 use braid_service::Service;
 use braid_types::{Result, Time};
 
-use crate::remnants::{Remnant, shortened};
+use crate::remnants::{Remnant, shorten_remnants};
 use crate::runner::get_erasure_runner;
 use crate::workers::{list_caching_workers, note_caching_workers};
 
@@ -56,7 +56,7 @@ pub(super) async fn find_remnants_on_workers(
     }
     let what = "This worker did not answer, or has left the cluster. Start it, and it removes its cached data before it serves any. \
                     Then run `braid erase verify`. If it never returns, wipe its disk.";
-    Ok(shortened(silent.iter().map(|name| Remnant::unknown("worker", name, what)).collect()))
+    Ok(shorten_remnants(silent.iter().map(|name| Remnant::unknown("worker", name, what)).collect()))
 }
 
 /// Has the workers remove all erased data, and drops the remnants of those that confirm it.

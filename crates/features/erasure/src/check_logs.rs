@@ -5,7 +5,7 @@
 
 use braid_boxed::boxed;
 use braid_catalog::extend::{
-    CheckKey, CheckResult, CheckRun, Context, Row, RunLogs, check, finish, load_row, repeatable, retry,
+    CheckKey, CheckResult, CheckRun, Context, Row, RunLogs, check, finish, load_row, repeat_if_unknown, retry,
 };
 use braid_catalog::{RepositoryRecord, list_all_repositories};
 use braid_kv::{KeyRange, ScanOptions};
@@ -109,7 +109,7 @@ pub(crate) async fn erase_check_logs(context: &Context, logs: &CheckLogs) -> Res
                 txn.put(run_key.clone(), CheckRun { erased_at: Some(context.now().seconds), ..run }.to_row());
                 stored.iter().for_each(|stored| txn.put(logs_key.clone(), stored.to_row()));
             }
-            repeatable(finish(txn, CheckRun::WHAT).await)
+            repeat_if_unknown(finish(txn, CheckRun::WHAT).await)
         })
         .await?;
     }

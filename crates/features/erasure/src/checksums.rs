@@ -9,7 +9,7 @@ use std::sync::atomic::Ordering;
 use braid_boxed::boxed;
 use braid_objects::ByteRange;
 use braid_packs::DataVersion;
-use braid_service::extend::{source_error, split_address};
+use braid_service::extend::{convert_source_error, split_address};
 use braid_types::integrity::{is_etag_of, looks_like_etag, looks_like_md5};
 use braid_types::{Code, Error, Result};
 use futures::{StreamExt, stream};
@@ -80,7 +80,7 @@ impl Planner<'_> {
         self.progress.fetch_add(1, Ordering::Relaxed);
         let (bucket, key) = split_address(&version.address)?;
         let store = self.service.namespaces.bucket(bucket)?;
-        let failed = |error| source_error(&error, &version.address);
+        let failed = |error| convert_source_error(&error, &version.address);
         let found = store.head(&key).await.map_err(failed)?;
         if found.size != version.size {
             return Ok(Vec::new());

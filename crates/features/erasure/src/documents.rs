@@ -7,7 +7,7 @@ use braid_catalog::Folder;
 use braid_objects::{ObjectError, PutOptions};
 use braid_packs::DataVersion;
 use braid_service::Service;
-use braid_service::extend::{issued_at, store_error};
+use braid_service::extend::{parse_issue_time, store_error};
 use braid_types::erasure::DataId;
 use braid_types::{Code, ErasureId, Error, Result, Time, inline};
 use bytes::Bytes;
@@ -183,7 +183,7 @@ impl Plan {
     pub(super) fn uploaded_since(&self) -> Time {
         self.objects
             .iter()
-            .map(|object| issued_at(&object.address).unwrap_or_default())
+            .map(|object| parse_issue_time(&object.address).unwrap_or_default())
             .min()
             .unwrap_or_default()
     }

@@ -15,7 +15,7 @@ use bytes::Bytes;
 use prost::Message;
 use xxhash_rust::xxh3::{xxh3_64, xxh3_64_with_seed};
 
-use crate::sources::{Source, SourceReader, span_from};
+use crate::sources::{SourceReader, VersionSource, span_from};
 use crate::wanted::hashes_of;
 
 /// A file ends with the scan that reaches this size, so an interrupted search loses little work.
@@ -66,7 +66,7 @@ impl<'a> Filters<'a> {
 #[boxed]
 impl Filters<'_> {
     /// Returns the cursors of the sections that may have one of these sorted hashes.
-    pub(super) async fn candidates(&self, source: &Source<'_>, wanted: &[u32]) -> Result<Vec<Bytes>> {
+    pub(super) async fn candidates(&self, source: &VersionSource<'_>, wanted: &[u32]) -> Result<Vec<Bytes>> {
         let mut cursors = Vec::new();
         let mut next = (!wanted.is_empty()).then(Bytes::new);
         while let Some(cursor) = next {
@@ -80,7 +80,7 @@ impl Filters<'_> {
     }
 
     /// Returns the message of the file that begins at a cursor.
-    async fn file(&self, source: &Source<'_>, cursor: Bytes) -> Result<Bytes> {
+    async fn file(&self, source: &VersionSource<'_>, cursor: Bytes) -> Result<Bytes> {
         let SourceReader { context, repository, .. } = self.reader;
         let name = format!("{}-{:016x}.v1", source.name(repository), xxh3_64(&cursor));
         let key = (Arc::clone(&repository.storage_namespace), name.clone());
@@ -104,7 +104,7 @@ impl Filters<'_> {
         Ok(message)
     }
 
-    async fn build(&self, source: &Source<'_>, cursor: Bytes) -> Result<FilterFile> {
+    async fn build(&self, source: &VersionSource<'_>, cursor: Bytes) -> Result<FilterFile> {
         let namespace = &self.reader.repository.storage_namespace;
         let mut file = FilterFile { sections: Vec::new(), next: Some(cursor) };
         let mut bytes = 0;
@@ -125,7 +125,7 @@ impl Filters<'_> {
     }
 
     /// Deletes the files of all other sources, if any file was added.
-    pub(super) async fn keep_only(&self, sources: &[Source<'_>]) -> Result<()> {
+    pub(super) async fn keep_only(&self, sources: &[VersionSource<'_>]) -> Result<()> {
         let SourceReader { context, repository, .. } = self.reader;
         if !self.has_written.load(Ordering::Relaxed) {
             return Ok(());

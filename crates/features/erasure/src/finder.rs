@@ -14,7 +14,7 @@ use braid_types::integrity::looks_like_etag;
 use braid_types::{RepositoryName, Result, inline, limits};
 use futures::TryStreamExt;
 
-use crate::search::Search;
+use crate::search::VersionSearch;
 use crate::sharing::{AffectedRepository, SharedData, Sharing, check_count, without_content};
 use crate::sources::SourceReader;
 use crate::wanted::WantedData;
@@ -171,7 +171,7 @@ impl<'a> Finder<'a> {
             }
             check_count(elsewhere + objects.len(), limits::ERASED_OBJECTS, "versions of objects")
         };
-        Search { reader: &reader, wanted: &self.wanted, visit: &mut visit }.run().await?;
+        VersionSearch { reader: &reader, wanted: &self.wanted, visit: &mut visit }.run().await?;
         if objects.is_empty() && !is_affected {
             return Ok(());
         }
@@ -201,7 +201,7 @@ impl<'a> Finder<'a> {
                 && matches!(ReflogSpan::load(&snapshot, repository).await?, ReflogSpan::Whole));
         let mut rows = scan_rows(&snapshot, GcKey::Borrowed.range(&repository.id));
         while is_complete && let Some((key, _)) = rows.try_next().await? {
-            let prefix = String::from_utf8_lossy(gc::subject(&key)?).into_owned();
+            let prefix = String::from_utf8_lossy(gc::parse_subject(&key)?).into_owned();
             if self
                 .wanted
                 .addresses

@@ -5,7 +5,7 @@ use braid_boxed::boxed;
 use braid_catalog::extend::{ErasureRules, LegalHold, check_owner};
 use braid_catalog::{OwnedScope, RepositoryRecord, RequestContext};
 use braid_policy::{Action, Resource};
-use braid_service::extend::user_hasher;
+use braid_service::extend::begin_user_digest;
 use braid_service::{Batches, Caller, Reply, Service, call};
 use braid_types::{Code, ErasureId, Error, Reason, RepositoryName, Result, Time, limits};
 use braid_wire as wire;
@@ -13,11 +13,13 @@ use futures::{Stream, stream};
 
 use crate::documents::{Documents, PLAN, Plan, hash_of, to_json};
 use crate::held_paths::check_held_path;
-use crate::job::request_erasure;
+use crate::job::{load_erasure, record_erasure_approval, request_erasure, scan_erasures};
 use crate::planning::{authorize_in, digest, plan_changed};
 use crate::record::{ErasureRecord, ErasureState};
-use crate::reports::{self, Reports, Work, find_erasure_home, of_plan, only, report_progress};
-use crate::rules::{change_erasure_rules, check_erasure};
+use crate::reports::{
+    self, ReportingTask, Reports, find_erasure_home, report_plan, report_progress, single_report,
+};
+use crate::rules::{change_erasure_rules, check_erasure, read_erasure_rules};
 use crate::run::spawn_erasure;
 
 /// Size of the parts in which a receipt is sent.
@@ -33,7 +35,7 @@ pub(crate) fn plan_erasure<'a>(
 ) -> ReportStream<'a> {
     let call = call!(PLAN_ERASURE, request.repository);
     let open = move |request: wire::PlanErasure| {
-        report_progress(service, caller, (request.repository, None), request.selection, Work::plan)
+        report_progress(service, caller, (request.repository, None), request.selection, ReportingTask::plan)
     };
     service.stream(caller, call, request, open)
 }
@@ -47,7 +49,13 @@ pub(crate) fn start_erasure<'a>(
     let reason = &request.reason[..request.reason.floor_char_boundary(limits::ERASURE_REASON_BYTES)];
     let call = call!(START_ERASURE, request.repository).about(format!("reason: {reason}"));
     let open = move |request: wire::StartErasure, by| {
-        report_progress(service, caller, (request.repository.clone(), None), (request, by), Work::start)
+        report_progress(
+            service,
+            caller,
+            (request.repository.clone(), None),
+            (request, by),
+            ReportingTask::start,
+        )
     };
     service.write_with_progress(caller, call, request, open)
 }
@@ -60,7 +68,7 @@ pub(crate) fn approve_erasure<'a>(
 ) -> ReportStream<'a> {
     let call = call!(APPROVE_ERASURE, request.repository).about(format!("erasure {}", request.id));
     let open = move |request: wire::ApproveErasure, _| {
-        report_progress(service, caller, (request.repository, None), request.id, Work::approve)
+        report_progress(service, caller, (request.repository, None), request.id, ReportingTask::approve)
     };
     service.write_with_progress(caller, call, request, open)
 }
@@ -73,7 +81,13 @@ pub(crate) fn read_erasure<'a>(
 ) -> ReportStream<'a> {
     let call = call!(READ_ERASURE, request.repository);
     let open = move |request: wire::ReadErasure| {
-        report_progress(service, caller, (request.repository, Some(request.id)), request.id, Work::read)
+        report_progress(
+            service,
+            caller,
+            (request.repository, Some(request.id)),
+            request.id,
+            ReportingTask::read,
+        )
     };
     service.stream(caller, call, request, open)
 }
@@ -91,7 +105,7 @@ pub(crate) fn verify_erasure<'a>(
             caller,
             (request.repository.clone(), Some(request.id)),
             request,
-            Work::verify,
+            ReportingTask::verify,
         )
     };
     service.stream(caller, call, request, open)
@@ -104,7 +118,7 @@ pub(crate) async fn get_erasure(
     wire::GetErasure { repository, id, .. }: wire::GetErasure,
 ) -> Result<wire::Erasure> {
     let home = find_erasure_home(service, &caller.principal, &repository, Some(id)).await?;
-    Ok(reports::erasure(&repository, id, crate::job::get_erasure(&service.catalog, &home, id).await?))
+    Ok(reports::erasure(&repository, id, load_erasure(&service.catalog, &home, id).await?))
 }
 
 /// Lists a page of a repository's erasures, the newest first. Its token is the id of its last one.
@@ -113,7 +127,7 @@ pub(crate) async fn list_erasures(
     caller: &Caller,
     request: wire::ListErasures,
 ) -> Result<wire::Page<wire::Erasure>> {
-    let mut all = crate::job::list_erasures(
+    let mut all = scan_erasures(
         &service.catalog,
         &find_erasure_home(service, &caller.principal, &request.repository, None).await?,
     )
@@ -151,7 +165,7 @@ pub(super) async fn wait_for_erasure(
     home: &RepositoryRecord,
     id: ErasureId,
 ) -> Result<ErasureRecord> {
-    let record = crate::job::get_erasure(&service.catalog, home, id).await?;
+    let record = load_erasure(&service.catalog, home, id).await?;
     if record.state() == ErasureState::Finished {
         return Ok(record);
     }
@@ -192,7 +206,7 @@ impl Plan {
     }
 }
 
-impl Work {
+impl ReportingTask {
     pub(super) fn documents(&self, id: ErasureId) -> Documents<'_> {
         Documents { service: &self.service, namespace: &self.home.storage_namespace, id }
     }
@@ -201,27 +215,27 @@ impl Work {
         if record.state() == ErasureState::Running {
             spawn_erasure(&self.service, self.home.id, id);
         }
-        only(|report| report.erasure = Some(reports::erasure(&self.home.name, id, record)))
+        single_report(|report| report.erasure = Some(reports::erasure(&self.home.name, id, record)))
     }
 }
 
 #[boxed]
-impl Work {
+impl ReportingTask {
     async fn plan(&self, selection: wire::ErasureSelection) -> Result<Reports> {
         let planner = self.planner();
         let plan = planner.plan(&self.principal, selection.try_into()?).await?;
         let needs_approval =
             check_erasure(&self.service.catalog, &planner.erased_paths(&plan).await?).await?;
-        Ok(of_plan(plan, needs_approval, None))
+        Ok(report_plan(plan, needs_approval, None))
     }
 
     async fn start(&self, asked: (wire::StartErasure, RequestContext)) -> Result<Reports> {
         let (request, by) = asked;
         check_reason(&request.reason)?;
-        let hasher = user_hasher(&self.principal).bytes(self.home.id.as_bytes());
+        let hasher = begin_user_digest(&self.principal).bytes(self.home.id.as_bytes());
         let hash = hasher.strings(&[by.request.as_str(), &request.plan_digest]).finish();
         let id = ErasureId::from_bytes(*hash.first_chunk().expect("a hash has 32 bytes"));
-        match crate::job::get_erasure(&self.service.catalog, &self.home, id).await {
+        match load_erasure(&self.service.catalog, &self.home, id).await {
             Err(error) if error.code() == Code::SettingNotFound => {}
             found => return Ok(self.started(id, found?)),
         }
@@ -264,7 +278,7 @@ impl Work {
 
     async fn approve(&self, id: ErasureId) -> Result<Reports> {
         let catalog = &self.service.catalog;
-        let record = crate::job::get_erasure(catalog, &self.home, id).await?;
+        let record = load_erasure(catalog, &self.home, id).await?;
         if !record.check_approver(id, &self.principal.user)? {
             return Ok(self.started(id, record));
         }
@@ -276,7 +290,7 @@ impl Work {
         let erased = planner.erased_paths(&plan).await?;
         Ok(self.started(
             id,
-            crate::job::approve_erasure(catalog, &self.home, id, &erased, &self.principal.user).await?,
+            record_erasure_approval(catalog, &self.home, id, &erased, &self.principal.user).await?,
         ))
     }
 
@@ -291,7 +305,7 @@ impl Work {
     }
 
     async fn read(&self, id: ErasureId) -> Result<Reports> {
-        let record = crate::job::get_erasure(&self.service.catalog, &self.home, id).await?;
+        let record = load_erasure(&self.service.catalog, &self.home, id).await?;
         self.memory.fit(record.files).await?;
         let documents = self.documents(id);
         let mut plan = match record.state() {
@@ -303,7 +317,7 @@ impl Work {
         plan.count_notes_on_tables();
         let awaits_approval = record.state() == ErasureState::AwaitingApproval;
         let legal_hold = if awaits_approval { self.find_hold(&plan).await? } else { None };
-        Ok(of_plan(plan, awaits_approval, legal_hold))
+        Ok(report_plan(plan, awaits_approval, legal_hold))
     }
 
     /// Describes the legal hold that forbids a plan now. A plan that cannot run for another reason must still be shown.
@@ -329,7 +343,7 @@ pub(crate) async fn get_erasure_rules(
     caller: &Caller,
     wire::GetErasureRules { repository, .. }: wire::GetErasureRules,
 ) -> Result<wire::ErasureRules> {
-    let rules = crate::rules::get_erasure_rules(&service.catalog, &repository).await?;
+    let rules = read_erasure_rules(&service.catalog, &repository).await?;
     if !rules.holds.is_empty() {
         require_sight_of_holds(service, &caller.principal, &repository)?;
     }
@@ -356,7 +370,7 @@ pub(crate) async fn add_legal_hold(
     wire::AddLegalHold { repository, path, reason, allow_unmatched }: wire::AddLegalHold,
 ) -> Result<wire::ErasureRules> {
     check_reason(&reason)?;
-    if !crate::rules::get_erasure_rules(&service.catalog, &repository).await?.holds.contains_key(&path) {
+    if !read_erasure_rules(&service.catalog, &repository).await?.holds.contains_key(&path) {
         check_held_path(&service.catalog, caller, &repository, &path, allow_unmatched).await?;
     }
     let hold =

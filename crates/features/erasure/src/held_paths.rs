@@ -10,7 +10,7 @@ use braid_catalog::{
 };
 use braid_policy::{Action, PathFilter};
 use braid_service::Caller;
-use braid_service::extend::everywhere;
+use braid_service::extend::require_everywhere;
 use braid_types::{BranchName, Code, Error, ObjectPath, PathPrefix, RefExpression, RepositoryName, Result};
 
 use crate::meant_paths::find_meant_path;
@@ -60,7 +60,7 @@ async fn describe_absence(
     repository: &RepositoryName,
     path: &str,
 ) -> String {
-    if caller.principal.rights.allows(&everywhere(Action::ListObjects, repository))
+    if caller.principal.rights.allows(&require_everywhere(Action::ListObjects, repository))
         && let Ok(Ok(Some(meant))) =
             tokio::time::timeout(PATIENCE_FOR_HINT, find_meant_path(catalog, repository, path)).await
     {

@@ -8,9 +8,9 @@ use std::time::Duration;
 
 use braid_boxed::boxed;
 use braid_catalog::extend::{
-    Attempt, Context, ErasedKey, FailedDeletions, Holder, JobRow, Lease, Reads, Row, confirm_caller,
-    describe_job_caller, erasure, fields, finish, load_repository, load_row, pause_after, record, repeatable,
-    retry, rules_key, scan_all, taken_over,
+    Attempt, Context, ErasedKey, FailedDeletions, JobRow, Lease, LeaseHolder, Reads, Row,
+    build_erasure_rules_key, build_taken_over_error, choose_retry_pause, confirm_caller, describe_job_caller,
+    erasure, finish, load_repository, load_row, parse_key_fields, record, repeat_if_unknown, retry, scan_all,
 };
 use braid_catalog::{JobAction, RepositoryRecord, RequestContext, Scope, Settings, get_repository};
 use braid_kv::{KeyRange, Mode, Transaction};
@@ -36,7 +36,7 @@ impl JobRow for ErasureRecord {
         self.runs
     }
 
-    fn begin_run(&mut self, _: Holder, _: u64) {
+    fn begin_run(&mut self, _: LeaseHolder, _: u64) {
         self.runs += 1;
     }
 
@@ -49,7 +49,7 @@ impl JobRow for ErasureRecord {
     }
 
     fn lost(_: &[u8]) -> Error {
-        taken_over("erasure")
+        build_taken_over_error("erasure")
     }
 }
 
@@ -84,7 +84,7 @@ impl ErasureRecord {
 
     fn begin(&mut self, txn: &mut dyn Transaction, erased: &[ErasedPaths<'_>], now: Time) {
         for ErasedPaths { repository, .. } in erased {
-            txn.lock(rules_key(repository));
+            txn.lock(build_erasure_rules_key(repository));
             txn.lock(record::repository::key(&repository.name));
         }
         self.set_state(ErasureState::Running);
@@ -97,7 +97,7 @@ impl ErasureRecord {
 /// # Errors
 /// [`Code::SettingNotFound`].
 #[boxed]
-pub async fn get_erasure(
+pub async fn load_erasure(
     context: &Context,
     repository: &RepositoryRecord,
     id: ErasureId,
@@ -132,12 +132,13 @@ pub(crate) async fn find_repository_of_erasure(
 
 /// Returns the erasures of a repository, the newest first.
 #[boxed]
-pub(crate) async fn list_erasures(
+pub(crate) async fn scan_erasures(
     context: &Context,
     repository: &RepositoryRecord,
 ) -> Result<Vec<(ErasureId, ErasureRecord)>> {
-    let decode =
-        |key: &Bytes, row: &Bytes| Ok((ErasureId::from_bytes(fields(key)?.1), ErasureRecord::from_row(row)?));
+    let decode = |key: &Bytes, row: &Bytes| {
+        Ok((ErasureId::from_bytes(parse_key_fields(key)?.1), ErasureRecord::from_row(row)?))
+    };
     let mut all = scan_all(&context.snapshot().await?, erasure::range(Some(&repository.id)), decode).await?;
     all.sort_by_key(|(_, record)| Reverse(record.requested_at));
     Ok(all)
@@ -177,14 +178,14 @@ pub(crate) async fn request_erasure(
 
 /// Begins an erasure that another user has requested, if that user could still do so.
 #[boxed]
-pub(crate) async fn approve_erasure(
+pub(crate) async fn record_erasure_approval(
     context: &Context,
     repository: &RepositoryRecord,
     id: ErasureId,
     erased: &[ErasedPaths<'_>],
     user: &str,
 ) -> Result<ErasureRecord> {
-    let requester = get_erasure(context, repository, id).await?.requester;
+    let requester = load_erasure(context, repository, id).await?.requester;
     for affected in erased {
         confirm_caller(context, Some(&requester), &affected.repository.name, JobAction::Erase).await?;
     }
@@ -213,22 +214,22 @@ pub async fn cancel_erasure(
 ) -> Result<String> {
     let repository = get_repository(context, name).await?;
     retry(context, || async {
-            let mut txn = context.begin_write(Mode::Optimistic).await?;
-            let mut record = load(&txn, &repository, id).await?;
-            if !record.can_be_cancelled() {
-                let state = if record.is_open() { "has begun" } else { "has ended" };
-                let message = format!("erasure '{id}' {state}, and cannot be cancelled");
-                return Err(Error::new(Code::PreconditionFailed, id.to_hex(), message));
-            }
-            let outcome = match record.erased_at {
-                None => "nothing was erased",
-                Some(_) => "what it has erased stays erased, and it has no receipt: erase the same objects again to finish",
-            };
-            record.set_state(ErasureState::Cancelled);
-            record.error = Some(why.to_owned());
-            store(&mut *txn, &repository.id, &id, &record);
-            Ok(txn.finish(&id.to_hex()).await?.map(|()| outcome.to_owned()))
-        })
+        let mut txn = context.begin_write(Mode::Optimistic).await?;
+        let mut record = load(&txn, &repository, id).await?;
+        if !record.can_be_cancelled() {
+            let state = if record.is_open() { "has begun" } else { "has ended" };
+            let message = format!("erasure '{id}' {state}, and cannot be cancelled");
+            return Err(Error::new(Code::PreconditionFailed, id.to_hex(), message));
+        }
+        let outcome = match record.erased_at {
+            None => "nothing was erased",
+            Some(_) => "what it has erased stays erased, and it has no receipt: erase the same objects again to finish",
+        };
+        record.set_state(ErasureState::Cancelled);
+        record.error = Some(why.to_owned());
+        store(&mut *txn, &repository.id, &id, &record);
+        Ok(txn.finish(&id.to_hex()).await?.map(|()| outcome.to_owned()))
+    })
         .await
 }
 
@@ -250,7 +251,7 @@ pub(crate) async fn adopt_erasure(
         if !stays {
             store(&mut *txn, &repository.id, &id, found);
         }
-        repeatable(finish(txn, ErasureRecord::WHAT).await)
+        repeat_if_unknown(finish(txn, ErasureRecord::WHAT).await)
     })
     .await
 }
@@ -259,7 +260,8 @@ pub(crate) async fn adopt_erasure(
 #[boxed]
 pub(crate) async fn list_running_erasures(context: &Context) -> Result<Vec<(RepositoryId, ErasureId)>> {
     scan_all(&context.snapshot().await?, ErasedKey::Running.range(&[]), |key, _| {
-        fields(key).map(|(repository, id)| (RepositoryId::from_bytes(repository), ErasureId::from_bytes(id)))
+        parse_key_fields(key)
+            .map(|(repository, id)| (RepositoryId::from_bytes(repository), ErasureId::from_bytes(id)))
     })
     .await
 }
@@ -325,7 +327,7 @@ impl ErasureRun {
         let Self { context, lease, .. } = self;
         let ended = lease.while_held(LIFETIME / 5, work, || lease.save(context, &|_| {})).await;
         let Some(ended) = ended.transpose() else { return Ok(false) };
-        let pause = ended.as_ref().err().and_then(|error| pause_after(self.record.runs, error));
+        let pause = ended.as_ref().err().and_then(|error| choose_retry_pause(self.record.runs, error));
         let end = |txn: &mut dyn Transaction, record: &mut ErasureRecord| {
             record.error = ended.as_ref().err().map(ToString::to_string);
             if let Ok(outcome) = &ended {

@@ -56,7 +56,7 @@ pub(crate) mod workers;
 pub use adoption::{
     adopt_all_erasures, adopt_erasures, adopt_erasures_on_standby, honour_erasures, load_erasures,
 };
-pub use job::{ErasureOutcome, cancel_erasure, get_erasure, take_erasure};
+pub use job::{ErasureOutcome, cancel_erasure, load_erasure, take_erasure};
 pub use record::{ErasureRecord, ErasureState};
 pub use requests::ErasureRequests;
 pub use run::resume_erasures;

@@ -7,7 +7,7 @@ use std::collections::BTreeSet;
 use crate::remnants::Remnant;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Place {
+pub(crate) enum ContentLocation {
     /// Uploads, with their noncurrent versions and unfinished parts.
     Uploads,
     /// The buckets to which those are replicated.
@@ -28,7 +28,7 @@ pub(crate) enum Place {
     Workers,
 }
 
-impl Place {
+impl ContentLocation {
     /// With their names in receipts.
     pub(crate) const ALL: [(Self, &str); 9] = [
         (Self::Uploads, "uploads"),
@@ -60,7 +60,7 @@ impl Verdict {
             return Some(Self::Unknown);
         }
         let searched = searched?;
-        Some(if Place::ALL.iter().all(|(_, name)| searched.contains(*name)) {
+        Some(if ContentLocation::ALL.iter().all(|(_, name)| searched.contains(*name)) {
             Self::Complete
         } else {
             Self::Unknown
@@ -82,7 +82,7 @@ mod tests {
 
     #[test]
     fn only_an_answer_of_each_place_without_content_is_complete() {
-        let all: BTreeSet<_> = Place::ALL.iter().map(|(_, name)| (*name).to_owned()).collect();
+        let all: BTreeSet<_> = ContentLocation::ALL.iter().map(|(_, name)| (*name).to_owned()).collect();
         let [note, doubt, content] =
             [Remnant::note, Remnant::unknown, Remnant::content].map(|new| new("", "", ""));
         assert_eq!(Verdict::of(Some(&all), std::slice::from_ref(&note)), Some(Verdict::Complete));

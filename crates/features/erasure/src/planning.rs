@@ -9,7 +9,7 @@ use braid_catalog::{Folder, RepositoryRecord, get_repository, list_all_repositor
 use braid_packs::DataVersion;
 use braid_resources::memory_budget::{Reservation, budget};
 use braid_service::Service;
-use braid_service::extend::{authorize, explained, to_erase};
+use braid_service::extend::{authorize, explain_refusal, list_erasure_permissions};
 use braid_types::erasure::ErasedData;
 use braid_types::{Code, Error, IdentityHasher, Reason, RefKind, RepositoryName, Result, inline};
 use parking_lot::Mutex;
@@ -68,8 +68,8 @@ pub(super) fn plan_changed(what: &str) -> Error {
 
 /// Refuses a caller who may not erase in another repository that shares the data.
 pub(super) fn authorize_in(principal: &Principal, repository: &RepositoryName) -> Result<()> {
-    authorize(principal, &to_erase(repository))
-        .map_err(|refusal| explained(&format!("repository '{repository}' shares the data"), &refusal))
+    authorize(principal, &list_erasure_permissions(repository))
+        .map_err(|refusal| explain_refusal(&format!("repository '{repository}' shares the data"), &refusal))
 }
 
 #[boxed]

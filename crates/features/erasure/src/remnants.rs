@@ -52,7 +52,7 @@ impl Remnant {
 }
 
 /// Keeps the first remnants of each kind, and adds one that stands for the others.
-pub(super) fn shortened(mut remnants: Vec<Remnant>) -> Vec<Remnant> {
+pub(super) fn shorten_remnants(mut remnants: Vec<Remnant>) -> Vec<Remnant> {
     let mut kinds: BTreeMap<String, (usize, Remnant)> = BTreeMap::new();
     remnants.retain(|remnant| {
         let (count, _) = kinds.entry(remnant.kind.clone()).or_insert_with(|| (0, remnant.clone()));
@@ -121,7 +121,7 @@ mod tests {
     fn a_shortened_list_keeps_each_kind_and_never_vanishes_as_a_whole() {
         let many = (0..LISTED + 2)
             .map(|number| Remnant::content("table_statistics", &format!("s3://b/{number}"), ""));
-        let list = shortened(many.chain([Remnant::unknown("table_file", "a", "")]).collect());
+        let list = shorten_remnants(many.chain([Remnant::unknown("table_file", "a", "")]).collect());
         let rest = list.last().unwrap();
         assert_eq!((list.len(), &*list[LISTED].kind), (LISTED + 2, "table_file"));
         assert!(rest.has_content && rest.file().is_none() && rest.what.contains("2 more"));

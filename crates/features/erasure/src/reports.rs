@@ -5,10 +5,10 @@ use std::sync::atomic::{AtomicU64, Ordering};
 
 use braid_auth::Principal;
 use braid_boxed::boxed;
-use braid_catalog::extend::with_ticks;
+use braid_catalog::extend::run_with_ticks;
 use braid_catalog::{RepositoryRecord, get_repository};
 use braid_policy::{Action, Resource};
-use braid_service::extend::{authorize, explained, may_block};
+use braid_service::extend::{authorize, explain_refusal, may_block};
 use braid_service::{Caller, Service};
 use braid_types::{Code, ErasureId, RepositoryName, Result, Time};
 use braid_wire::{self as wire, ErasureReport};
@@ -27,7 +27,7 @@ use crate::runner::get_erasure_runner;
 pub(super) type Reports = Box<dyn Iterator<Item = ErasureReport> + Send>;
 
 /// What the long work of one request has.
-pub(super) struct Work {
+pub(super) struct ReportingTask {
     pub(super) service: Arc<Service>,
     pub(super) principal: Principal,
     pub(super) home: RepositoryRecord,
@@ -35,7 +35,7 @@ pub(super) struct Work {
     pub(super) memory: PlanMemory,
 }
 
-impl Work {
+impl ReportingTask {
     pub(super) fn planner(&self) -> Planner<'_> {
         Planner { service: &self.service, home: &self.home, progress: &self.progress, memory: &self.memory }
     }
@@ -56,7 +56,10 @@ pub(super) async fn find_erasure_home(
         Err(error) if error.code() != Code::RepositoryNotFound => return Err(error),
         _ => {
             authorize(principal, &[Action::ReadAudit.on(Resource::Installation)]).map_err(|refusal| {
-                explained(&format!("the erasure is of a repository '{name}' that was deleted"), &refusal)
+                explain_refusal(
+                    &format!("the erasure is of a repository '{name}' that was deleted"),
+                    &refusal,
+                )
             })?;
         }
     }
@@ -70,10 +73,10 @@ pub(super) async fn report_progress<R: Send + 'static>(
     caller: &Caller,
     (repository, read): (RepositoryName, Option<ErasureId>),
     request: R,
-    handle: for<'w> fn(&'w Work, R) -> BoxFuture<'w, Result<Reports>>,
+    handle: for<'w> fn(&'w ReportingTask, R) -> BoxFuture<'w, Result<Reports>>,
 ) -> Result<BoxStream<'static, Result<ErasureReport>>> {
     let progress = Arc::<AtomicU64>::default();
-    let work = Work {
+    let work = ReportingTask {
         service: get_erasure_runner(service).service()?,
         principal: caller.principal.clone(),
         home: match read {
@@ -97,9 +100,10 @@ fn with_progress(
     work: BoxFuture<'static, Result<Reports>>,
     read: Arc<AtomicU64>,
 ) -> BoxStream<'static, Result<ErasureReport>> {
-    let reports = with_ticks(work).map_ok(move |result| {
+    let reports = run_with_ticks(work).map_ok(move |result| {
         let progress = format!("{} entries read", read.load(Ordering::Relaxed));
-        stream::iter(result.unwrap_or_else(|| only(|report| report.progress = Some(progress)))).map(Ok)
+        stream::iter(result.unwrap_or_else(|| single_report(|report| report.progress = Some(progress))))
+            .map(Ok)
     });
     reports.try_flatten().boxed()
 }
@@ -110,21 +114,21 @@ pub(super) fn report(fill: impl FnOnce(&mut ErasureReport)) -> ErasureReport {
     report
 }
 
-pub(super) fn only(fill: impl FnOnce(&mut ErasureReport)) -> Reports {
+pub(super) fn single_report(fill: impl FnOnce(&mut ErasureReport)) -> Reports {
     Box::new(std::iter::once(report(fill)))
 }
 
-pub(super) fn of_plan(plan: Plan, needs_approval: bool, legal_hold: Option<String>) -> Reports {
-    let mut summary = of_summary(&plan, needs_approval);
+pub(super) fn report_plan(plan: Plan, needs_approval: bool, legal_hold: Option<String>) -> Reports {
+    let mut summary = report_summary(&plan, needs_approval);
     if let Some(totals) = &mut summary.summary {
         totals.legal_hold = legal_hold;
     }
     let objects = plan.objects.into_iter().map(of_object);
     let refs = plan.refs.into_iter().map(of_ref);
-    Box::new(objects.chain(refs).chain(plan.remnants.into_iter().map(of_remnant)).chain([summary]))
+    Box::new(objects.chain(refs).chain(plan.remnants.into_iter().map(report_remnant)).chain([summary]))
 }
 
-pub(super) fn of_summary(plan: &Plan, needs_approval: bool) -> ErasureReport {
+pub(super) fn report_summary(plan: &Plan, needs_approval: bool) -> ErasureReport {
     let files = plan.files();
     let mut summary = wire::ErasureSummary::default();
     summary.plan_digest.clone_from(&plan.digest);
@@ -170,7 +174,7 @@ fn of_ref(planned: PlannedRef) -> ErasureReport {
     report(|report| report.reference = Some(shown))
 }
 
-pub(super) fn of_remnant(remnant: Remnant) -> ErasureReport {
+pub(super) fn report_remnant(remnant: Remnant) -> ErasureReport {
     let shown = wire::ErasureRemnant {
         kind: remnant.kind,
         subject: remnant.subject,

@@ -3,8 +3,8 @@
 use braid_boxed::boxed;
 use braid_catalog::RepositoryRecord;
 use braid_catalog::extend::{
-    Context, ErasureRules, LegalHold, Reads, Row, TABLE_ENTRIES, load_repository, load_rules, load_writable,
-    no_repository, record, retry, rules_key,
+    Context, ErasureRules, LegalHold, Reads, Row, TABLE_ENTRIES, build_erasure_rules_key,
+    build_no_repository_error, load_erasure_rules, load_repository, load_writable, record, retry,
 };
 use braid_kv::Mode;
 use braid_types::{Code, Error, Reason, RepositoryName, Result};
@@ -49,9 +49,9 @@ fn check_holds(rules: &ErasureRules, erased: &ErasedPaths<'_>) -> Result<()> {
 
 /// Returns the rules of a repository.
 #[boxed]
-pub(crate) async fn get_erasure_rules(context: &Context, name: &RepositoryName) -> Result<ErasureRules> {
+pub(crate) async fn read_erasure_rules(context: &Context, name: &RepositoryName) -> Result<ErasureRules> {
     let snapshot = context.snapshot().await?;
-    load_rules(&snapshot, &load_repository(&snapshot, name).await?).await
+    load_erasure_rules(&snapshot, &load_repository(&snapshot, name).await?).await
 }
 
 /// Changes the rules of a repository, even a read-only one, and returns them.
@@ -62,22 +62,22 @@ pub(crate) async fn change_erasure_rules(
     change: &(dyn for<'r> Fn(&'r mut ErasureRules) -> Result<()> + Sync),
 ) -> Result<ErasureRules> {
     retry(context, || async {
-            let mut txn = context.begin_write(Mode::Optimistic).await?;
-            let repository = load_repository(&txn, name).await?;
-            let mut rules = load_rules(&txn, &repository).await?;
-            let holds = rules.holds.len();
-            change(&mut rules)?;
-            if rules.holds.len() > holds && rules.encoded_len() > RULES_BYTES {
-                let message = format!(
-                    "the legal holds of repository '{name}' would take more than {RULES_BYTES} bytes: hold whole directories"
-                );
-                return Err(Error::new(Code::LimitExceeded, name.as_str(), message));
-            }
-            txn.put(rules_key(&repository), rules.to_row());
-            // Deletions of the repository and of idle branches lock or write its row, so they conflict with a new hold.
-            txn.lock(record::repository::key(name));
-            Ok(txn.finish(name.as_str()).await?.map(|()| rules))
-        })
+        let mut txn = context.begin_write(Mode::Optimistic).await?;
+        let repository = load_repository(&txn, name).await?;
+        let mut rules = load_erasure_rules(&txn, &repository).await?;
+        let holds = rules.holds.len();
+        change(&mut rules)?;
+        if rules.holds.len() > holds && rules.encoded_len() > RULES_BYTES {
+            let message = format!(
+                "the legal holds of repository '{name}' would take more than {RULES_BYTES} bytes: hold whole directories"
+            );
+            return Err(Error::new(Code::LimitExceeded, name.as_str(), message));
+        }
+        txn.put(build_erasure_rules_key(&repository), rules.to_row());
+        // Deletions of the repository and of idle branches lock or write its row, so they conflict with a new hold.
+        txn.lock(record::repository::key(name));
+        Ok(txn.finish(name.as_str()).await?.map(|()| rules))
+    })
         .await
 }
 
@@ -97,9 +97,9 @@ pub(super) async fn check_erasure_in(
     for erased in erased {
         let name = &erased.repository.name;
         if load_writable(context, reads, name).await?.id != erased.repository.id {
-            return Err(no_repository(name));
+            return Err(build_no_repository_error(name));
         }
-        let rules = load_rules(reads, &erased.repository).await?;
+        let rules = load_erasure_rules(reads, &erased.repository).await?;
         check_holds(&rules, erased)?;
         needs_approval |= rules.needs_approval;
     }

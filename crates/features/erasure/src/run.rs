@@ -11,7 +11,7 @@ use braid_catalog::{RepositoryRecord, get_repository};
 use braid_policy::Rights;
 use braid_resources::shares::Tenant;
 use braid_service::Service;
-use braid_service::extend::{ended, may_block, narrow_to_path, record, to_erase};
+use braid_service::extend::{add_result, list_erasure_permissions, may_block, narrow_to_path, record};
 use braid_types::erasure::{DataId, SignedReceipt, Tombstone};
 use braid_types::{ErasureId, RepositoryId, Result, Time};
 use bytes::Bytes;
@@ -162,7 +162,7 @@ impl Eraser<'_> {
                 object.version().data(plan.namespace_of(&object.repository)),
             ));
         }
-        self.service.publish_tombstones(vec![(self.tombstone(), ids.into_iter().collect())]).await?;
+        self.service.publish_erasure_markers(vec![(self.tombstone(), ids.into_iter().collect())]).await?;
         for name in plan.namespaces.keys() {
             self.add_audit_record(plan, name)?;
         }
@@ -174,7 +174,8 @@ impl Eraser<'_> {
     /// Records the erasure in the log of one repository, with its paths there. These stay in its trees and in the receipt anyway.
     fn add_audit_record(&self, plan: &Plan, repository: &str) -> Result<()> {
         let requester = Principal::in_process(&self.run.record.requester.user, Rights::new([]));
-        let mut entry = record(&requester, "erasure.erase", &to_erase(&repository.parse()?)[..1]);
+        let mut entry =
+            record(&requester, "erasure.erase", &list_erasure_permissions(&repository.parse()?)[..1]);
         entry.detail = format!("erasure {} of repository '{}'", self.run.id, self.home.name);
         let named =
             plan.objects.iter().filter(|object| object.repository == repository && !object.path.is_empty());
@@ -187,7 +188,7 @@ impl Eraser<'_> {
             entry.targets =
                 paths.iter().take(RECORDED_PATHS).map(|path| narrow_to_path(&whole, path)).collect();
         }
-        self.service.audit.add(ended(entry, None), Priority::High);
+        self.service.audit.add(add_result(entry, None), Priority::High);
         Ok(())
     }
 

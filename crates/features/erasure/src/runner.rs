@@ -2,14 +2,14 @@
 //!
 //! A *plan* lists the objects, and the *remnants* that will stay. The job writes a *record* into each affected storage namespace, which
 //! restores *adopt*. Then it publishes tombstones, deletes the files, and signs a *receipt*. Its *verdict* follows from what each
-//! of the [places](crate::places::Place) has answered.
+//! of the [places](crate::places::ContentLocation) has answered.
 
 use std::collections::{HashMap, HashSet};
 use std::sync::{Arc, Weak};
 
 use braid_resources::shares::{Capacity, Slot, Slots, Tenant};
 use braid_service::Service;
-use braid_service::extend::stopping;
+use braid_service::extend::build_shutdown_error;
 use braid_types::{ErasureId, Result, Time};
 use parking_lot::Mutex;
 
@@ -46,7 +46,7 @@ impl Erasures {
 
     /// Returns the service, for work that outlives the request that started it.
     pub fn service(&self) -> Result<Arc<Service>> {
-        self.service.upgrade().ok_or_else(stopping)
+        self.service.upgrade().ok_or_else(build_shutdown_error)
     }
 
     pub(crate) async fn turn_of(&self, user: &str) -> Slot {

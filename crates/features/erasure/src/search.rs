@@ -8,11 +8,11 @@ use std::sync::Arc;
 
 use braid_boxed::boxed;
 use braid_catalog::extend::{
-    BranchRecord, Layer, View, complete_packs, give_up_packs, load_all_branches, load_feed_head, load_packs,
-    lost_race, scan_rows, staged, upload,
+    BranchRecord, Layer, View, build_lost_race_error, complete_packs, give_up_packs, load_all_branches,
+    load_feed_head, load_packs, scan_rows, staged, upload,
 };
 use braid_catalog::{Folder, UploadPlace, UploadRecord};
-use braid_feature_feed::{catch_up_feed, earliest};
+use braid_feature_feed::{catch_up_feed, find_earliest_offset};
 use braid_files::is_damage;
 use braid_kv::Snapshot;
 use braid_packs::{DataVersion, Manifest, PathSpan};
@@ -23,7 +23,7 @@ use futures::TryStreamExt;
 use futures::future::try_join_all;
 
 use crate::filters::Filters;
-use crate::sources::{Section, Source, SourceReader, cursor_at, span_from};
+use crate::sources::{Section, SourceReader, VersionSource, cursor_at, span_from};
 use crate::wanted::WantedData;
 
 /// Number of events in one source.
@@ -38,7 +38,7 @@ const ATTEMPTS: u32 = 4;
 /// The tree of a layer, and the prefix under which it counts.
 type LayerTree = (MetarangeId, Bytes);
 
-pub(super) struct Search<'a> {
+pub(super) struct VersionSearch<'a> {
     pub(super) reader: &'a SourceReader<'a>,
     pub(super) wanted: &'a WantedData,
     /// Gets each wanted version that is not empty, at least once.
@@ -46,7 +46,7 @@ pub(super) struct Search<'a> {
 }
 
 #[boxed]
-impl Search<'_> {
+impl VersionSearch<'_> {
     pub(super) async fn run(&mut self) -> Result<()> {
         for _ in 1..ATTEMPTS {
             match self.attempt().await {
@@ -66,7 +66,7 @@ impl Search<'_> {
         complete_packs(context, repository).await?;
         let manifest = load_packs(&context.snapshot().await?, repository).await?.manifest;
         if manifest.relocations_from != Some(0) {
-            return Err(lost_race("packs"));
+            return Err(build_lost_race_error("packs"));
         }
         let searched = self.search_sources(&manifest, layers).await;
         if let Err(error) = &searched
@@ -161,39 +161,39 @@ impl Search<'_> {
         let groups = Vec::from_iter(packs.groups_with_paths(&spans).await?);
         for of_file in groups.chunk_by(|one, next| one.0 == next.0) {
             let cursors = of_file.iter().map(|(_, number)| cursor_at(*number as u64)).collect();
-            self.search_sections(&Source::Pack(&packs, &of_file[0].0), cursors).await?;
+            self.search_sections(&VersionSource::Pack(&packs, &of_file[0].0), cursors).await?;
         }
         let added = packs.prefixes().iter().filter(|row| row.change.is_added);
-        let mut sources: Vec<_> = added.map(|row| Source::Directory(&packs, row)).collect();
-        sources.extend(layers.into_iter().map(|(tree, prefix)| Source::Layer(tree, prefix)));
+        let mut sources: Vec<_> = added.map(|row| VersionSource::Directory(&packs, row)).collect();
+        sources.extend(layers.into_iter().map(|(tree, prefix)| VersionSource::Layer(tree, prefix)));
         for source in &sources {
             for span in &spans {
                 self.search_span(source, span).await?;
             }
         }
-        sources.extend(packs.files_with_data().into_iter().map(|name| Source::Pack(&packs, name)));
+        sources.extend(packs.files_with_data().into_iter().map(|name| VersionSource::Pack(&packs, name)));
         for source in self.event_sources().await? {
             sources.push(source);
         }
         self.search_by_filters(&sources).await
     }
 
-    async fn event_sources(&self) -> Result<Vec<Source<'static>>> {
+    async fn event_sources(&self) -> Result<Vec<VersionSource<'static>>> {
         let id = &self.reader.repository.id;
         let snapshot = self.reader.context.snapshot().await?;
         let head = load_feed_head(&snapshot, id).await?;
         let feed = head.epochs.last().map_or(0, |epoch| epoch.feed);
-        let mut start = earliest(&snapshot, id).await?;
+        let mut start = find_earliest_offset(&snapshot, id).await?;
         let mut sources = Vec::new();
         while start < head.end {
             let end = head.end.min((start + 1).next_multiple_of(SOURCE_EVENTS));
-            sources.push(Source::Events(feed, start..end));
+            sources.push(VersionSource::Events(feed, start..end));
             start = end;
         }
         Ok(sources)
     }
 
-    async fn search_by_filters(&mut self, sources: &[Source<'_>]) -> Result<()> {
+    async fn search_by_filters(&mut self, sources: &[VersionSource<'_>]) -> Result<()> {
         let repository = self.reader.repository;
         let filters = Filters::new(self.reader);
         let of_data = self.wanted.hashes(&repository.storage_namespace, false);
@@ -216,7 +216,7 @@ impl Search<'_> {
         Ok(())
     }
 
-    async fn search_sections(&mut self, source: &Source<'_>, cursors: Vec<Bytes>) -> Result<()> {
+    async fn search_sections(&mut self, source: &VersionSource<'_>, cursors: Vec<Bytes>) -> Result<()> {
         let spans: Vec<_> = cursors.into_iter().map(span_from).collect();
         for group in spans.chunks(SECTIONS_AT_ONCE) {
             let reads: Vec<_> = group.iter().map(|span| self.reader.section(source, span)).collect();
@@ -228,7 +228,7 @@ impl Search<'_> {
     }
 
     /// Searches some paths of a directory or a layer.
-    async fn search_span(&mut self, source: &Source<'_>, span: &PathSpan) -> Result<()> {
+    async fn search_span(&mut self, source: &VersionSource<'_>, span: &PathSpan) -> Result<()> {
         let mut next = Some(span.start.clone());
         while let Some(start) = next.take() {
             for section in self.reader.scan(source, &PathSpan { start, end: span.end.clone() }).await? {
@@ -247,7 +247,7 @@ impl Search<'_> {
     }
 }
 
-impl Search<'_> {
+impl VersionSearch<'_> {
     fn offer(&mut self, version: DataVersion) -> Result<()> {
         let is_empty = version.size == 0 && !version.checksum.is_empty();
         if !is_empty && self.wanted.matches(&version) { (self.visit)(version) } else { Ok(()) }

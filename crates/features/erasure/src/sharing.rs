@@ -12,7 +12,7 @@ use braid_types::{Code, Error, RepositoryName, Result, inline, limits};
 
 use crate::finder::Finder;
 use crate::holders::HoldingRef;
-use crate::search::Search;
+use crate::search::VersionSearch;
 use crate::sources::SourceReader;
 use crate::wanted::WantedData;
 
@@ -99,7 +99,7 @@ pub(crate) async fn visit_versions(
     visit: &mut (dyn FnMut(DataVersion) -> Result<()> + Send + Sync + '_),
 ) -> Result<()> {
     let reader = SourceReader { context, repository, ranges: context.ranges(repository).await?, progress };
-    Search { reader: &reader, wanted, visit: &mut |version| visit(version) }.run().await
+    VersionSearch { reader: &reader, wanted, visit: &mut |version| visit(version) }.run().await
 }
 
 /// Finds all that shares the data of some versions of the repository `home`.

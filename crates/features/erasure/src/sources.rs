@@ -20,7 +20,7 @@ const SECTION_PATHS: usize = 1024;
 /// Number of events in a section of the feed.
 const SECTION_EVENTS: u64 = 4096;
 
-pub(super) enum Source<'a> {
+pub(super) enum VersionSource<'a> {
     /// A path pack or a relocation pack. Its cursor is the number of a row group.
     Pack(&'a Packs, &'a str),
     /// A large directory that a commit has added. Its cursor is a path. A later witness has no more paths, and relocation packs
@@ -92,7 +92,7 @@ pub(super) struct SourceReader<'a> {
     pub(super) progress: &'a AtomicU64,
 }
 
-impl Source<'_> {
+impl VersionSource<'_> {
     /// Returns a name that determines its content.
     pub(super) fn name(&self, repository: &RepositoryRecord) -> String {
         let hasher = IdentityHasher::new();
@@ -141,35 +141,40 @@ async fn read_groups(packs: &Packs, name: &str, numbers: Range<u64>) -> Result<V
 
 impl SourceReader<'_> {
     /// Reads the section at the start of `span`. One of a tree ends with that span.
-    pub(super) async fn section(&self, source: &Source<'_>, span: &PathSpan) -> Result<Section> {
+    pub(super) async fn section(&self, source: &VersionSource<'_>, span: &PathSpan) -> Result<Section> {
         Ok(self.read(source, span, Extent::SECTION).await?.remove(0))
     }
 
     /// Reads the [section](Self::section) at the start of `span` and some that follow it, in fewer round trips than one by one.
-    pub(super) async fn scan(&self, source: &Source<'_>, span: &PathSpan) -> Result<Vec<Section>> {
+    pub(super) async fn scan(&self, source: &VersionSource<'_>, span: &PathSpan) -> Result<Vec<Section>> {
         self.read(source, span, Extent::SCAN).await
     }
 
     /// Returns at least one section.
     #[boxed]
-    async fn read(&self, source: &Source<'_>, span: &PathSpan, extent: Extent) -> Result<Vec<Section>> {
+    async fn read(
+        &self,
+        source: &VersionSource<'_>,
+        span: &PathSpan,
+        extent: Extent,
+    ) -> Result<Vec<Section>> {
         let mut of_tree =
             TreeSections { complete: Vec::new(), open: Section::default(), bytes_left: extent.tree_bytes };
         let mut sections = match source {
-            Source::Pack(packs, name) => {
+            VersionSource::Pack(packs, name) => {
                 let first = number_in(&span.start);
                 read_groups(packs, name, first..first + extent.row_groups).await?
             }
-            Source::Directory(packs, row) => {
+            VersionSource::Directory(packs, row) => {
                 let trees = WitnessTrees(Arc::clone(&self.ranges));
                 packs.visit_directory(&trees, row, span, &mut |version| of_tree.push(version)).await?;
                 of_tree.finish()
             }
-            Source::Layer(tree, prefix) => {
+            VersionSource::Layer(tree, prefix) => {
                 self.read_layer(*tree, prefix, span, &mut of_tree).await?;
                 of_tree.finish()
             }
-            Source::Events(_, offsets) => {
+            VersionSource::Events(_, offsets) => {
                 vec![self.read_events(number_in(&span.start).max(offsets.start)..offsets.end).await?]
             }
         };

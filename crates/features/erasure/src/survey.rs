@@ -12,9 +12,9 @@ use braid_types::{Error, Result, ShellWord, inline};
 use crate::caches::find_remnants_on_workers;
 use crate::check_logs::CheckLogs;
 use crate::documents::{Plan, Relation, Storage};
-use crate::places::Place;
+use crate::places::ContentLocation;
 use crate::planning::Planner;
-use crate::remnants::{Remnant, shortened};
+use crate::remnants::{Remnant, shorten_remnants};
 use crate::selection::Selected;
 use crate::sharing::Sharing;
 
@@ -39,7 +39,7 @@ impl Survey<'_> {
     /// Returns the names of the places that have answered, and the remnants.
     pub(super) async fn run(&self) -> Result<(BTreeSet<String>, Vec<Remnant>)> {
         let (mut searched, mut remnants) = (BTreeSet::new(), Vec::new());
-        for (place, name) in Place::ALL {
+        for (place, name) in ContentLocation::ALL {
             match self.ask(place).await {
                 Ok(found) => {
                     searched.insert(name.to_owned());
@@ -60,20 +60,20 @@ impl Survey<'_> {
         Ok((searched, remnants))
     }
 
-    async fn ask(&self, place: Place) -> Result<Vec<Remnant>> {
+    async fn ask(&self, place: ContentLocation) -> Result<Vec<Remnant>> {
         let search = || self.search.map_err(Error::clone);
         match place {
-            Place::Uploads => self.of_uploads(search()?).await,
-            Place::Replicas => self.of_replicas().await,
-            Place::Imports => Ok(self.of_imports()),
-            Place::Entries => Ok(self.of_entries()),
-            Place::Copies => self.of_copies(search()?.1).await,
-            Place::FormerPaths => {
-                self.planner.former_paths(&self.plan.selection, search()?).await.map(shortened)
+            ContentLocation::Uploads => self.of_uploads(search()?).await,
+            ContentLocation::Replicas => self.of_replicas().await,
+            ContentLocation::Imports => Ok(self.of_imports()),
+            ContentLocation::Entries => Ok(self.of_entries()),
+            ContentLocation::Copies => self.of_copies(search()?.1).await,
+            ContentLocation::FormerPaths => {
+                self.planner.former_paths(&self.plan.selection, search()?).await.map(shorten_remnants)
             }
-            Place::Tables => self.of_tables(search()?).await.map(shortened),
-            Place::CheckLogs => self.of_check_logs().await,
-            Place::Workers => {
+            ContentLocation::Tables => self.of_tables(search()?).await.map(shorten_remnants),
+            ContentLocation::CheckLogs => self.of_check_logs().await,
+            ContentLocation::Workers => {
                 find_remnants_on_workers(self.planner.service, self.plan.uploaded_since(), self.is_final)
                     .await
             }

@@ -17,7 +17,7 @@ use crate::handlers::wait_for_erasure;
 use crate::places::Verdict;
 use crate::record::ErasureRecord;
 use crate::remnants::Remnant;
-use crate::reports::{Reports, Work, of_remnant, of_summary, only, report};
+use crate::reports::{ReportingTask, Reports, report, report_remnant, report_summary, single_report};
 use crate::runner::SIGNING_PURPOSE;
 
 #[derive(Default)]
@@ -31,7 +31,7 @@ impl Findings {
 }
 
 #[boxed]
-impl Work {
+impl ReportingTask {
     pub(super) async fn verify(&self, request: wire::VerifyErasure) -> Result<Reports> {
         let erasure = wait_for_erasure(&self.service, &self.home, request.id).await?;
         self.memory.fit(erasure.files).await?;
@@ -42,7 +42,7 @@ impl Work {
                 // Nothing shows that the content is gone.
                 let mut summary = wire::ErasureSummary::default();
                 (summary.verdict, summary.content_remains) = (Verdict::Unknown.name().to_owned(), true);
-                let summary = only(|report| report.summary = Some(summary));
+                let summary = single_report(|report| report.summary = Some(summary));
                 return Ok(Box::new(findings.0.into_iter().chain(summary)));
             }
             plan => plan?,
@@ -64,8 +64,10 @@ impl Work {
         if plan.remnants.iter().any(Remnant::is_worker) {
             purge_workers(&self.service, &mut plan.remnants).await;
         }
-        let summary = of_summary(&plan, false);
-        Ok(Box::new(findings.0.into_iter().chain(plan.remnants.into_iter().map(of_remnant)).chain([summary])))
+        let summary = report_summary(&plan, false);
+        Ok(Box::new(
+            findings.0.into_iter().chain(plan.remnants.into_iter().map(report_remnant)).chain([summary]),
+        ))
     }
 
     /// Returns the plan in the stored receipt. The error is [`Code::Corrupt`] if that cannot be trusted.

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use braid_boxed::boxed;
-use braid_catalog::extend::{Context, ErasedKey, Row, finish, repeatable, retry, scan_all};
+use braid_catalog::extend::{Context, ErasedKey, Row, finish, repeat_if_unknown, retry, scan_all};
 use braid_types::{Result, Time};
 use bytes::Bytes;
 use prost::Message;
@@ -33,7 +33,7 @@ pub(crate) async fn note_caching_workers(context: &Context, names: &[String]) ->
             let worker = CachingWorker { name: name.clone(), seen: context.now().seconds };
             txn.put(ErasedKey::Worker.key(name.as_bytes(), &[]), worker.to_row());
         }
-        repeatable(finish(txn, CachingWorker::WHAT).await)
+        repeat_if_unknown(finish(txn, CachingWorker::WHAT).await)
     })
     .await
 }

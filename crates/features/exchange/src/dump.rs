@@ -17,7 +17,9 @@ use braid_catalog::{
 };
 use braid_feature_erasure::{adopt_erasures, get_erasure_runner, honour_erasures};
 use braid_kv::{KeyRange, ScanOptions, Snapshot};
-use braid_service::extend::{canonical, convert, items_of, manifest_uri, parse, respell_location};
+use braid_service::extend::{
+    convert, format_canonical, manifest_uri, parse_storage_uri, respell_location, stream_items,
+};
 use braid_service::{Batches, Caller, Reply, Service, call};
 use braid_tree::{LabelledReader, LabelledWriter, Labels, RangeStore, Record, TreeFormat};
 use braid_types::{BranchName, Code, CommitId, Error, MetarangeId, RefsProgress, RepositoryName, Result};
@@ -64,7 +66,7 @@ pub struct Dump {
     ranges: Arc<dyn RangeStore>,
     format: TreeFormat,
     /// `None` when all three trees are written.
-    part: Option<Part>,
+    part: Option<DumpTreeWriter>,
     /// The trees that are finished, in the order of the parts.
     finished: Vec<MetarangeId>,
     counts: RefsProgress,
@@ -79,7 +81,7 @@ pub struct Dump {
 }
 
 /// One of the three trees while it is written.
-struct Part {
+struct DumpTreeWriter {
     kind: Kind,
     /// The key of the last record that was read.
     after: Option<Bytes>,
@@ -211,9 +213,9 @@ impl Dump {
         }
     }
 
-    fn begin(&self, kind: Kind) -> Part {
+    fn begin(&self, kind: Kind) -> DumpTreeWriter {
         let writer = LabelledWriter::new(Arc::clone(&self.ranges), self.format, kind.labels());
-        Part { kind, after: None, writer }
+        DumpTreeWriter { kind, after: None, writer }
     }
 
     fn manifest(&self) -> RefsManifest {
@@ -224,7 +226,7 @@ impl Dump {
     }
 
     /// Writes a batch of a part's records, and returns the part to continue with.
-    async fn step(&mut self, mut part: Part) -> Result<Option<Part>> {
+    async fn step(&mut self, mut part: DumpTreeWriter) -> Result<Option<DumpTreeWriter>> {
         let rows = self.snapshot.scan(&self.rows(&part), ScanOptions::first(RECORDS_PER_REPORT)).await?;
         for (key, value) in &rows {
             let record = self.record(part.kind, key, value).await?;
@@ -238,7 +240,7 @@ impl Dump {
         Ok(part.kind.next().map(|kind| self.begin(kind)))
     }
 
-    fn rows(&self, part: &Part) -> KeyRange {
+    fn rows(&self, part: &DumpTreeWriter) -> KeyRange {
         let repository = &self.repository.id;
         let all = match part.kind {
             Kind::Commits => record::commit::range(repository),
@@ -264,12 +266,12 @@ impl Dump {
                 if self.all_commits && !self.supplement.collected.contains_key(&id.to_hex()) {
                     self.paged.extend(commit.metarange.filter(is_paged));
                 }
-                refs_dump::commit_record(&id, &commit)
+                refs_dump::encode_commit_record(&id, &commit)
             }
             Kind::Branches => {
                 let name = record::branch::parse_key(repository, key)?;
                 let branch = BranchRecord::decode(value)?;
-                let record = refs_dump::branch_record(&name, &branch.head);
+                let record = refs_dump::encode_branch_record(&name, &branch.head);
                 self.counts.branches += 1;
                 self.supplement.hidden_branches.extend(branch.hidden.then(|| name.to_string()));
                 self.note_target(&branch.head).await?;
@@ -281,7 +283,7 @@ impl Dump {
                 self.counts.tags += 1;
                 let commit = record::tag::decode(value)?;
                 self.note_target(&commit).await?;
-                Ok(refs_dump::tag_record(&name, &commit))
+                Ok(refs_dump::encode_tag_record(&name, &commit))
             }
         }
     }
@@ -319,7 +321,7 @@ impl Dump {
 fn restore_request(asked: wire::RestoreRefs) -> Result<RestoreRequest> {
     let create = match asked.storage_namespace {
         Some(namespace) => Some(CreateOver {
-            storage_namespace: canonical(&parse(&namespace)?),
+            storage_namespace: format_canonical(&parse_storage_uri(&namespace)?),
             default_branch: asked.default_branch,
             take_over: asked.take_over,
         }),
@@ -398,7 +400,7 @@ fn left_behind(restored: &Restored) -> impl Iterator<Item = String> {
 /// If this installation cannot read there.
 #[braid_boxed::boxed]
 pub async fn inspect_namespace(service: &Service, namespace: &str) -> Result<(String, bool)> {
-    let namespace = canonical(&parse(namespace)?);
+    let namespace = format_canonical(&parse_storage_uri(namespace)?);
     let holder = service.namespaces.holder(&namespace).await?;
     Ok((namespace, holder.is_some_and(|holder| holder != service.keys.installation())))
 }
@@ -415,7 +417,7 @@ pub(crate) async fn dump_refs(
                     "this repository may have inline objects: lakeFS fails to read those, and to list their directories",
                 );
     }
-    Ok(items_of(dump, async |mut dump| {
+    Ok(stream_items(dump, async |mut dump| {
         let event = dump.next().await?;
         Ok(event.map(|event| (dump_event(event, dump.storage_namespace()), dump)))
     }))
@@ -433,7 +435,7 @@ pub(crate) fn restore_refs<'a>(
         let restore = start_restore(&service.catalog, restore_request(request)?, &by).await?;
         honour_erasures(service, restore.storage_namespace()).await?;
         let state = (restore, get_erasure_runner(service).service()?, caller.detach());
-        Ok(items_of(state, async |(mut restore, service, caller)| {
+        Ok(stream_items(state, async |(mut restore, service, caller)| {
             let event = restore.next().await?;
             if let Some(RestoreEvent::Done(done)) = &event {
                 left_behind(done).for_each(|warning| caller.warnings.add(&warning));

@@ -8,7 +8,7 @@
 //! | fragment | a tree with some of the objects: those of an interval, or of a file of an inventory |
 //! | gathered | what the sources hold, as one tree of its own by the new paths |
 //!
-//! An import is requested ([`start_import`]) and then run
+//! An import is requested ([`insert_import`]) and then run
 //! ([`run_import`](run_import)). The sources are listed in parallel into a tree,
 //! which is published in the transaction that ends the import, so it takes effect atomically and once. A
 //! prefix replaces its destination directory; a single object is put at its path. If two sources yield the
@@ -50,8 +50,8 @@ use std::sync::Arc;
 
 use braid_boxed::boxed;
 use braid_catalog::extend::{
-    Answer, Attempt, Context, DirectChange, PageStart, Setting, check_directory, load_branch,
-    load_repository, note_use_of_branches, refuse_alias, repeatable, retry, setting,
+    Attempt, Context, DirectChange, PageStart, Setting, StoredRequestResult, check_directory, load_branch,
+    load_repository, note_use_of_branches, refuse_alias, repeat_if_unknown, retry, setting,
 };
 use braid_catalog::{
     Catalog, CommitText, ImportSource, ImportStore, Page, PageRequest, RequestContext, Scope,
@@ -59,7 +59,7 @@ use braid_catalog::{
 use braid_kv::{Mode, ScanOptions};
 use braid_types::{BranchName, Code, Error, IdentityHasher, ImportId, RepositoryName, Result, limits};
 
-use self::gather::Places;
+use self::gather::ImportDestinations;
 use self::record::{ImportRecord, ImportState};
 
 /// A request to import objects.
@@ -83,7 +83,7 @@ pub struct ImportRequest {
 /// # Errors
 /// [`Code::InvalidArgument`] if a source cannot be imported, [`Code::LimitExceeded`] if there are too many.
 #[boxed]
-pub async fn start_import(
+pub async fn insert_import(
     context: &Context,
     scope: &dyn Scope,
     repository: &RepositoryName,
@@ -121,7 +121,7 @@ pub async fn start_import(
                     record::key(&repository.id, &id),
                     build_import_record(context, scope, id, import, by).encode(),
                 );
-                Ok(Answer::Done)
+                Ok(StoredRequestResult::Done)
             })
         })
         .await?;
@@ -160,7 +160,7 @@ fn build_import_record(
 /// # Errors
 /// [`Code::ImportNotFound`].
 #[boxed]
-pub async fn get_import(
+pub async fn load_import(
     context: &Context,
     repository: &RepositoryName,
     id: ImportId,
@@ -173,7 +173,7 @@ pub async fn get_import(
 
 /// Lists the imports of a repository, in unspecified order. Ended imports are removed after a few days.
 #[boxed]
-pub async fn list_imports(
+pub async fn scan_imports(
     context: &Context,
     repository: &RepositoryName,
     request: &PageRequest,
@@ -198,7 +198,11 @@ pub async fn list_imports(
 /// # Errors
 /// [`Code::ImportOver`] if it has finished or failed.
 #[boxed]
-pub async fn cancel_import(context: &Context, repository: &RepositoryName, id: ImportId) -> Result<()> {
+pub async fn mark_import_cancelled(
+    context: &Context,
+    repository: &RepositoryName,
+    id: ImportId,
+) -> Result<()> {
     retry(context, || async {
         let mut txn = context.begin_write(Mode::Optimistic).await?;
         let repository = load_repository(&txn, repository).await?;
@@ -211,7 +215,7 @@ pub async fn cancel_import(context: &Context, repository: &RepositoryName, id: I
         }
         (record.state, record.updated) = (ImportState::Cancelled, context.now());
         txn.put(key, record.encode());
-        repeatable(txn.finish(&id.to_hex()).await)
+        repeat_if_unknown(txn.finish(&id.to_hex()).await)
     })
     .await
 }
@@ -236,7 +240,7 @@ impl ImportRequest {
             }
         }
         let (count, most) =
-            (Places::of(&self.sources).replaced.len(), limits::UNCOMMITTED_IMPORT_DIRECTORIES);
+            (ImportDestinations::of(&self.sources).replaced.len(), limits::UNCOMMITTED_IMPORT_DIRECTORIES);
         if self.commit.is_none() && count > most {
             return Err(too_many(format!(
                 "an import without a commit can replace at most {most} directories, not {count}: give it a commit message"
@@ -289,7 +293,7 @@ fn over(id: ImportId) -> Error {
 }
 
 /// Runs an import, unless it has ended or another node is running it. Returns whether it ran. The outcome
-/// is stored in [the import](get_import).
+/// is stored in [the import](load_import).
 ///
 /// # Errors
 /// Store errors. After a transient failure the import is left to a later run.

@@ -28,7 +28,7 @@ pub use import::record::{self, ImportRecord, ImportState};
 pub use import::run::find_imports_to_run;
 pub use import::runner::{Imports, resume_imports};
 pub use import::task::compute_import_task;
-pub use import::{ImportRequest, cancel_import, get_import, run_import, start_import};
+pub use import::{ImportRequest, insert_import, load_import, mark_import_cancelled, run_import};
 pub use requests::ExchangeRequests;
 pub use restore::from_backup::{check_vacancy, restore_from_backup};
 pub use restore::from_lakefs::{LakeFsRepository, copy_from_lakefs, discard_copy, finish_copy};

@@ -22,8 +22,8 @@ use std::sync::Arc;
 
 use braid_boxed::boxed;
 use braid_catalog::extend::{
-    Context, HookMode, Request, build_repository_record, check_namespace, find_hook_files, load_all_branches,
-    load_repository, load_writable, refuse_overlap, refuse_taken,
+    Context, HookMode, WriteRequest, build_repository_record, check_namespace, find_hook_files,
+    load_all_branches, load_repository, load_writable, refuse_overlap, refuse_taken,
 };
 use braid_catalog::{Folder, Protection, RefsManifest, RepositoryRecord, RequestContext, shares_storage};
 use braid_types::{
@@ -33,7 +33,7 @@ use braid_types::{
 
 use self::empty::refuse_content;
 use self::hidden::UnpublishedRepository;
-use self::source::Source;
+use self::source::DumpSource;
 use self::unusable::Unusable;
 use crate::supplement::Supplement;
 
@@ -87,7 +87,7 @@ pub struct Restore {
     request: RestoreRequest,
     by: RequestContext,
     hidden: UnpublishedRepository,
-    source: Source,
+    source: DumpSource,
     supplement: Supplement,
     /// The dump has no supplement.
     lacks_settings: bool,
@@ -141,7 +141,7 @@ pub async fn start_restore(
         }
     };
     let namespace = request.namespace(replaces.as_ref());
-    let source = Source::open(context, &namespace, request.manifest).await?;
+    let source = DumpSource::open(context, &namespace, request.manifest).await?;
     let mut supplement =
         Supplement::read(&*context.parts.storage.files(&namespace, Folder::Dumps)?, &source.manifest).await?;
     let lacks_settings = supplement.default_branch.is_none();
@@ -165,7 +165,7 @@ async fn find_completed_restore(
     by: &RequestContext,
 ) -> Result<Restore> {
     let repository = load_repository(&context.snapshot().await?, &request.repository).await?;
-    let source = Source::open(context, &repository.storage_namespace, request.manifest).await?;
+    let source = DumpSource::open(context, &repository.storage_namespace, request.manifest).await?;
     let progress = source.counts();
     let hidden = UnpublishedRepository { context: context.clone(), repository };
     let files = context.parts.storage.files(&hidden.repository.storage_namespace, Folder::Dumps)?;
@@ -185,7 +185,7 @@ async fn build_restored_repository(
     context: &Context,
     request: &RestoreRequest,
     replaces: Option<&RepositoryRecord>,
-    source: &Source,
+    source: &DumpSource,
     supplement: &Supplement,
 ) -> Result<RepositoryRecord> {
     let asked = request.create.as_ref().and_then(|create| create.default_branch.clone());
@@ -216,7 +216,7 @@ impl Restore {
         request: RestoreRequest,
         by: &RequestContext,
         hidden: UnpublishedRepository,
-        source: Source,
+        source: DumpSource,
         supplement: Supplement,
     ) -> Self {
         Self {
@@ -320,7 +320,7 @@ impl Restore {
         Ok(())
     }
 
-    fn asked(&self) -> Request<'_> {
+    fn asked(&self) -> WriteRequest<'_> {
         asked(&self.request, &self.by)
     }
 }
@@ -335,7 +335,7 @@ impl RestoreRequest {
     }
 }
 
-fn asked<'a>(request: &RestoreRequest, by: &'a RequestContext) -> Request<'a> {
+fn asked<'a>(request: &RestoreRequest, by: &'a RequestContext) -> WriteRequest<'a> {
     let manifest =
         request.manifest.map(|dump| [dump.commits, dump.branches, dump.tags].map(|id| id.to_hex()));
     let mut hasher = IdentityHasher::new()

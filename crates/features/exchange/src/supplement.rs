@@ -5,10 +5,10 @@
 use std::collections::BTreeMap;
 
 use braid_catalog::extend::{
-    CheckState, CheckedRepository, DumpSection, Expiry, GcKey, HookMode, Reads, Row, check, dumped_ranges,
-    gc, scan_all, scan_rows,
+    CheckState, CheckedRepository, CommitExpiry, DumpSection, GcKey, HookMode, Reads, Row, check,
+    dumped_ranges, gc, scan_all, scan_rows,
 };
-use braid_catalog::{RefsManifest, RepositoryRecord};
+use braid_catalog::{Folder, RefsManifest, RepositoryRecord};
 use braid_files::{FileStore, damaged};
 use braid_types::{IdentityHasher, RepositoryId, Result};
 use bytes::Bytes;
@@ -71,8 +71,9 @@ impl Supplement {
         let (id, mut collected) = (&repository.id, BTreeMap::new());
         let mut expiries = scan_rows(reads, GcKey::Expiry.range(id));
         while let Some((key, row)) = expiries.try_next().await? {
-            if let Expiry { since, is_final: true, is_presumed: false } = Expiry::from_row(&row)? {
-                collected.insert(hex::encode(gc::subject::<&[u8]>(&key)?), since);
+            if let CommitExpiry { since, is_final: true, is_presumed: false } = CommitExpiry::from_row(&row)?
+            {
+                collected.insert(hex::encode(gc::parse_subject::<&[u8]>(&key)?), since);
             }
         }
         let mut supplement = Self {
@@ -181,7 +182,7 @@ impl Supplement {
         match file.split_last_chunk() {
             Some((row, sum)) if checksum(row) == *sum => Self::from_row(row),
             _ => Err(damaged(
-                &format!("{}{name}", braid_catalog::Folder::Dumps.key()),
+                &format!("{}{name}", Folder::Dumps.key()),
                 "its checksum is wrong; try again, or delete it to restore the dump without its settings",
             )),
         }

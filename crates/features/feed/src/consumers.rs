@@ -2,7 +2,7 @@
 
 use braid_boxed::boxed;
 use braid_catalog::extend::{
-    Answer, ConsumerRecord, Context, FeedKey, Row, load_repository, load_row, scan_all,
+    ConsumerRecord, Context, FeedKey, Row, StoredRequestResult, load_repository, load_row, scan_all,
 };
 use braid_catalog::{RepositoryRecord, RequestContext};
 use braid_types::{Code, Consumer, ConsumerName, Error, Position, RepositoryName, Result};
@@ -13,7 +13,7 @@ use crate::sequence::catch_up_feed;
 /// Stores a consumer's position, or with `None` deletes the consumer. Works in read-only repositories too.
 /// `on_foreign` is the error for a consumer that another user has created, if the caller may not change those.
 #[boxed]
-pub(crate) async fn set_consumer(
+pub(crate) async fn store_consumer(
     context: &Context,
     repository: &RepositoryName,
     name: &ConsumerName,
@@ -48,7 +48,7 @@ pub(crate) async fn set_consumer(
                     None if found.is_some() => txn.delete(key),
                     None => return Err(not_found(&repository, "consumer", name)),
                 }
-                Ok(Answer::Done)
+                Ok(StoredRequestResult::Done)
             })
         })
         .await
@@ -57,7 +57,7 @@ pub(crate) async fn set_consumer(
 
 /// Returns the consumers of a repository, ordered by name.
 #[boxed]
-pub(crate) async fn list_consumers(
+pub(crate) async fn scan_consumers(
     context: &Context,
     repository: &RepositoryRecord,
 ) -> Result<Vec<Consumer>> {

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use braid_catalog::extend::{
-    Context, Layer, PathChange, PathState, PendingChanges, Reads, RefChange, RefEvent, value, value_in,
+    Context, Layer, PathChange, PathState, PendingChanges, Reads, RefChange, RefEvent, look_up_value, value,
 };
 use braid_catalog::{RepositoryRecord, RequestContext};
 use braid_tree::{RangeStore, Record};
@@ -59,7 +59,7 @@ impl EventMaker<'_> {
 
     /// Looks up a path's entry; `None` if its tree is lost, which must not stop the feed.
     async fn entry(&self, path: &Bytes, state: PathState) -> Result<Option<Option<Entry>>> {
-        let value = value_in(&*self.ranges, path, &state).await;
+        let value = look_up_value(&*self.ranges, path, &state).await;
         let record = value.map(|value| value.map(|value| Record { key: path.clone(), value }));
         match record.and_then(|record| record.as_ref().map(Record::entry).transpose()).map_err(Error::from) {
             Err(error) if error.code() == Code::Corrupt => {

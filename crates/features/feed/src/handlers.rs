@@ -5,17 +5,18 @@ use std::sync::Arc;
 use braid_auth::Author;
 use braid_catalog::{Catalog, RepositoryRecord, RequestContext, get_repository};
 use braid_policy::{Action, Resource};
-use braid_service::extend::{Namespaces, VisibleEvents, authorize, explained};
+use braid_service::extend::{Namespaces, VisibleEvents, authorize, explain_refusal};
 use braid_service::{Caller, Service};
 use braid_types::{ConsumerName, Error, ObjectPath, RepositoryName, Result};
 use braid_wire::{self as wire, Event};
 use futures::stream::{self, BoxStream};
 use futures::{Stream, StreamExt, TryStreamExt};
 
+use crate::consumers::{scan_consumers, store_consumer};
 use crate::watch::{WatchRequest, watch_events};
 use crate::webhooks::handlers::{dead_letters, spawn_delivery};
 use crate::webhooks::sender::get_webhook_sender;
-use crate::webhooks::{WebhookAuthor, get_webhook};
+use crate::webhooks::{WebhookAuthor, get_webhook, insert_webhook, remove_webhook, scan_webhooks};
 
 /// Streams the events of a repository.
 pub(crate) async fn watch(
@@ -39,7 +40,7 @@ pub(crate) async fn set_consumer(
     by: RequestContext,
 ) -> Result<(), Error> {
     let on_foreign = foreign_consumer(caller, &request.repository, &request.name);
-    crate::consumers::set_consumer(
+    store_consumer(
         &service.catalog,
         &request.repository,
         &request.name,
@@ -59,15 +60,8 @@ pub(crate) async fn delete_consumer(
     by: RequestContext,
 ) -> Result<(), Error> {
     let on_foreign = foreign_consumer(caller, &request.repository, &request.name);
-    crate::consumers::set_consumer(
-        &service.catalog,
-        &request.repository,
-        &request.name,
-        None,
-        on_foreign.as_ref(),
-        &by,
-    )
-    .await?;
+    store_consumer(&service.catalog, &request.repository, &request.name, None, on_foreign.as_ref(), &by)
+        .await?;
     Ok(())
 }
 
@@ -78,11 +72,8 @@ pub(crate) async fn list_consumers(
     request: wire::ListConsumers,
 ) -> Result<impl Stream<Item = Result<braid_types::Consumer, Error>> + Send + use<>, Error> {
     Ok(stream::iter(
-        crate::consumers::list_consumers(
-            &service.catalog,
-            &get_repository(&service.catalog, &request.repository).await?,
-        )
-        .await?,
+        scan_consumers(&service.catalog, &get_repository(&service.catalog, &request.repository).await?)
+            .await?,
     )
     .map(Ok))
 }
@@ -101,7 +92,7 @@ pub(crate) async fn create_webhook(
         &repository,
         &request.webhook.url,
     )?;
-    crate::webhooks::create_webhook(
+    insert_webhook(
         &service.catalog,
         &repository,
         &request.webhook,
@@ -133,7 +124,7 @@ pub(crate) async fn delete_webhook(
     request: wire::DeleteWebhook,
     by: RequestContext,
 ) -> Result<(), Error> {
-    crate::webhooks::delete_webhook(
+    remove_webhook(
         &service.catalog,
         &get_repository(&service.catalog, &request.repository).await?,
         &request.name,
@@ -150,11 +141,8 @@ pub(crate) async fn list_webhooks(
     request: wire::ListWebhooks,
 ) -> Result<impl Stream<Item = Result<braid_types::WebhookStatus, Error>> + Send + use<>, Error> {
     Ok(stream::iter(
-        crate::webhooks::list_webhooks(
-            &service.catalog,
-            &get_repository(&service.catalog, &request.repository).await?,
-        )
-        .await?,
+        scan_webhooks(&service.catalog, &get_repository(&service.catalog, &request.repository).await?)
+            .await?,
     )
     .map(Ok))
 }
@@ -178,7 +166,7 @@ pub(crate) async fn read_dead_letters(
 fn foreign_consumer(caller: &Caller, repository: &RepositoryName, name: &ConsumerName) -> Option<Error> {
     let needed = Action::WriteConsumer.on(Resource::Repository(repository.as_str()));
     let refusal = authorize(&caller.principal, &[needed]).err()?;
-    Some(explained(&format!("another user has created the consumer '{name}'"), &refusal))
+    Some(explain_refusal(&format!("another user has created the consumer '{name}'"), &refusal))
 }
 
 /// Watches a repository.

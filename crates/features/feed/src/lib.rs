@@ -41,7 +41,7 @@ pub mod webhooks;
 mod working_copies;
 
 pub use dropped_tokens::sequence_dropped;
-pub use read::{earliest, read_events};
+pub use read::{find_earliest_offset, read_events};
 pub use renames::find_renamed_path;
 pub use replacements::has_had_only;
 pub use requests::FeedRequests;
@@ -51,5 +51,5 @@ pub use sequence::catch_up_feed;
 pub use watch::WatchRequest;
 pub use webhooks::handlers::resume_webhooks;
 pub use webhooks::record::{self, WebhookRecord};
-pub use webhooks::sender::{WebhookSender, get_webhook_sender, unanswered};
-pub use webhooks::{create_webhook, find_idle_webhooks, get_webhook};
+pub use webhooks::sender::{WebhookSender, explain_failed_request, get_webhook_sender};
+pub use webhooks::{find_idle_webhooks, get_webhook, insert_webhook};

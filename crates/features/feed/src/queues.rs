@@ -7,8 +7,8 @@
 use std::sync::Arc;
 
 use braid_catalog::extend::{
-    LogRow, Origin, Owner, PathChange, PendingChanges, Reads, RefChange, Row, WatchedLane, lost_race,
-    path_change, pending_changes, ref_change,
+    ChangeLogOwner, ChangeLogPosition, LogRow, PathChange, PendingChanges, Reads, RefChange, Row,
+    WatchedLane, build_lost_race_error, path_change, pending_changes, ref_change,
 };
 use braid_kv::{KeyRange, ScanOptions, Snapshot, Timestamp};
 use braid_types::{BranchName, RepositoryId, Result};
@@ -24,7 +24,7 @@ pub(super) const BATCH_BYTES: u64 = 4 << 20;
 const LANES_AT_ONCE: usize = 32;
 
 /// Sorts by stamp, then staged changes before those of refs, and then by the position in the log.
-type Order = (Timestamp, bool, Option<Origin>);
+type Order = (Timestamp, bool, Option<ChangeLogPosition>);
 
 /// One row of a queue, or of a watched lane.
 pub(super) struct Queued {
@@ -59,7 +59,7 @@ impl Queued {
 
 pub(super) enum QueuedChange {
     Ref(Box<RefChange>),
-    Paths { pending: PendingChanges, first: Origin, changes: Vec<PathChange> },
+    Paths { pending: PendingChanges, first: ChangeLogPosition, changes: Vec<PathChange> },
 }
 
 /// The parts of both queues that are not read yet.
@@ -159,9 +159,12 @@ fn keep_oldest(queued: &mut Vec<Queued>, limit: usize) -> Option<Order> {
 }
 
 /// Returns the positions of the rows that a pending row refers to.
-fn origins(first: Origin, pending: &PendingChanges) -> impl Iterator<Item = Origin> + use<> {
+fn origins(
+    first: ChangeLogPosition,
+    pending: &PendingChanges,
+) -> impl Iterator<Item = ChangeLogPosition> + use<> {
     let rows = if pending.is_one_row { 1 } else { pending.count };
-    (first.number..first.number + rows).map(move |number| Origin { number, ..first })
+    (first.number..first.number + rows).map(move |number| ChangeLogPosition { number, ..first })
 }
 
 /// Decodes the changes of all rows. Those of pending rows are under their token, or where an earlier release has moved them.
@@ -181,14 +184,14 @@ async fn read_changes(reads: &dyn Reads, id: &RepositoryId, queued: &mut [Queued
         }
         let mut rows: Vec<_> = found.by_ref().take(origins(*first, pending).count()).collect();
         if rows.contains(&None) {
-            let owner = Owner { repository: *id, branch: BranchName::new(&pending.branch)? };
+            let owner = ChangeLogOwner { repository: *id, branch: BranchName::new(&pending.branch)? };
             let moved: Vec<_> = origins(*first, pending).map(|at| owner.key(*stamp, at)).collect();
             rows = reads.get_many(&moved).await?;
             keys.extend(moved);
         }
         for row in rows {
             // Destroying a token affects all snapshots, even those from before another process sequenced its changes.
-            changes.extend(path_change::decode(&row.ok_or_else(|| lost_race(&pending.branch))?)?);
+            changes.extend(path_change::decode(&row.ok_or_else(|| build_lost_race_error(&pending.branch))?)?);
         }
     }
     Ok(())

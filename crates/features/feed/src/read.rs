@@ -20,7 +20,7 @@ pub(super) const BATCHES: usize = 64;
 const WINDOW: u64 = 10_000;
 
 /// Returns the offset of the oldest retained event.
-pub async fn earliest(reads: &dyn Reads, id: &RepositoryId) -> Result<u64> {
+pub async fn find_earliest_offset(reads: &dyn Reads, id: &RepositoryId) -> Result<u64> {
     if let Some(segment) = load_first::<SegmentRecord>(reads, &FeedKey::Segment.range(id)).await? {
         return Ok(segment.first);
     }
@@ -90,7 +90,7 @@ pub(super) async fn read_recent_events(
     is_wanted: &(dyn Fn(&Event) -> bool + Sync),
 ) -> Result<(Vec<Event>, bool)> {
     let mut end = catch_up_feed(context, repository).await?;
-    let first = earliest(&context.snapshot().await?, &repository.id).await?;
+    let first = find_earliest_offset(&context.snapshot().await?, &repository.id).await?;
     let days = context.now().since(since).as_secs().div_ceil(24 * 3600);
     let is_retained = first == 0 || days <= repository.options.event_days();
     let oldest = end.saturating_sub(most).max(first);

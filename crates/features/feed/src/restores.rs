@@ -8,7 +8,7 @@ use std::collections::HashSet;
 use braid_boxed::boxed;
 use braid_catalog::extend::{
     Context, FeedHead, FeedKey, Row, SegmentRecord, finish, is_standby, load_feed_head, load_ownership,
-    repeatable, retire_files, retry, scan_all,
+    repeat_if_unknown, retire_files, retry, scan_all,
 };
 use braid_catalog::{Folder, RepositoryRecord};
 use braid_types::{Event, EventKind, RepositoryId, Result};
@@ -100,7 +100,7 @@ async fn edit_feed_head(
         let mut head = load_feed_head(&txn, &repository.id).await?;
         edit(&mut head);
         txn.put(FeedKey::Head.key(&repository.id, "", 0), head.to_row());
-        repeatable(finish(txn, repository.name.as_str()).await)
+        repeat_if_unknown(finish(txn, repository.name.as_str()).await)
     })
     .await
 }

@@ -7,9 +7,9 @@ use std::time::Duration;
 
 use braid_boxed::boxed;
 use braid_catalog::extend::{
-    Context, FeedKey, Job, LayerEnd, Lease, Row, SegmentRecord, Task, Visit, batch_size, end_visit,
-    find_foreign_owner, find_visits, finish, load_first, mark_changed, reload_repository, retire_files,
-    retirement, scan_all, share_jobs,
+    BackgroundTask, Context, FeedKey, LayerEnd, Lease, RepositoryJob, Row, SegmentRecord, Visit, batch_size,
+    build_retirement_row, end_visit, find_foreign_owner, find_visits, finish, load_first, mark_changed,
+    reload_repository, retire_files, scan_all, share_jobs,
 };
 use braid_catalog::{Folder, RepositoryRecord};
 use braid_events::{Batch, Segment, SegmentFormat, encode_segment};
@@ -36,8 +36,8 @@ const DAY_SECONDS: u64 = 24 * 3600;
 #[boxed]
 pub async fn seal_feeds(context: &Context) -> Result<bool> {
     mark_changed(context).await?;
-    let jobs: Vec<_> = find_visits(context, Task::Events).await?.into_iter().map(FeedJob).collect();
-    share_jobs(context, Task::Events, &jobs).await
+    let jobs: Vec<_> = find_visits(context, BackgroundTask::Events).await?.into_iter().map(FeedJob).collect();
+    share_jobs(context, BackgroundTask::Events, &jobs).await
 }
 
 /// Returns when the oldest events in the key-value store are due to be sealed.
@@ -64,7 +64,7 @@ async fn find_expired_segment(
 struct FeedJob(Visit);
 
 #[boxed]
-impl Job for FeedJob {
+impl RepositoryJob for FeedJob {
     fn repository(&self) -> RepositoryId {
         self.0.repository.id
     }
@@ -80,7 +80,7 @@ impl Job for FeedJob {
         {
             return Ok(true);
         }
-        end_visit(context, Task::Events, &self.0, next).await.map(|()| false)
+        end_visit(context, BackgroundTask::Events, &self.0, next).await.map(|()| false)
     }
 
     async fn run(&self, context: &Context, lease: &Lease) -> Result<()> {
@@ -88,7 +88,13 @@ impl Job for FeedJob {
         sealer.catch_up().await?;
         sealer.seal_all(context.settings.segment_age).await?;
         sealer.expire().await?;
-        end_visit(context, Task::Events, &self.0, find_next_seal(context, &self.repository()).await?).await
+        end_visit(
+            context,
+            BackgroundTask::Events,
+            &self.0,
+            find_next_seal(context, &self.repository()).await?,
+        )
+        .await
     }
 }
 
@@ -99,7 +105,7 @@ struct Sealer<'a> {
 }
 
 /// The batches of a segment.
-struct Due {
+struct DueBatches {
     format: SegmentFormat,
     /// The name under which its file was begun. A fail-over since then has changed the epoch.
     name: Option<String>,
@@ -110,7 +116,7 @@ struct Due {
     keys: Vec<Bytes>,
 }
 
-impl Due {
+impl DueBatches {
     fn last_key(&self) -> &Bytes {
         self.keys.last().expect("a segment has a batch")
     }
@@ -145,7 +151,7 @@ impl Sealer<'_> {
 
     /// Seals one segment if one is full, or its first batch has this age.
     async fn seal(&mut self, age: Duration) -> Result<bool> {
-        let Some(Due { format, name, first, rows, mut keys }) = self.due(age).await? else {
+        let Some(DueBatches { format, name, first, rows, mut keys }) = self.due(age).await? else {
             return Ok(false);
         };
         // Only the primary adds files to the folder, which other programs query.
@@ -175,7 +181,7 @@ impl Sealer<'_> {
     }
 
     /// Returns the batches of the next segment, if it is old enough or full.
-    async fn due(&self, age: Duration) -> Result<Option<Due>> {
+    async fn due(&self, age: Duration) -> Result<Option<DueBatches>> {
         let (id, settings, snapshot) =
             (&self.repository.id, &self.context.settings, self.context.snapshot().await?);
         let Some(first) = load_first::<Batch>(&snapshot, &FeedKey::Batch.range(id)).await? else {
@@ -188,7 +194,7 @@ impl Sealer<'_> {
         let name = intent.map(|intent| intent.footer.name).filter(|name| !name.is_empty());
         let is_due = intended_last.is_some() || self.context.now().since(first.time()) >= age;
         let keys = vec![FeedKey::Batch.key(id, "", first.end())];
-        let (mut due, mut bytes) = (Due { format, name, first, rows: Vec::new(), keys }, 0);
+        let (mut due, mut bytes) = (DueBatches { format, name, first, rows: Vec::new(), keys }, 0);
         loop {
             let later = FeedKey::Batch.range(id).after(due.last_key());
             let rows = snapshot.scan(&later, ScanOptions::first(BATCHES)).await?;
@@ -215,7 +221,7 @@ impl Sealer<'_> {
             && self.is_owner().await?
         {
             context.check_time(now).await?;
-            let retired = retirement(self.repository, Folder::Events, &segment.footer.name, now);
+            let retired = build_retirement_row(self.repository, Folder::Events, &segment.footer.name, now);
             self.write(Some(retired), &[FeedKey::Segment.key(id, "", segment.end)]).await?;
             kept_from = Some(segment.end);
         }

@@ -6,8 +6,8 @@ use std::time::Duration;
 
 use braid_catalog::RepositoryRecord;
 use braid_catalog::extend::{
-    Attempt, CommittedPaths, Context, FeedHead, FeedKey, Newest, Reads, Row, Tail, WatchedLane, finish,
-    load_feed_head, lost_race, reload_repository, repeatable, retry,
+    Attempt, CommittedPaths, Context, FeedHead, FeedKey, FeedTail, NewestEvents, Reads, Row, WatchedLane,
+    build_lost_race_error, finish, load_feed_head, reload_repository, repeat_if_unknown, retry,
 };
 use braid_events::Batch;
 use braid_kv::{Snapshot, Timestamp, Transaction};
@@ -37,7 +37,7 @@ const PAUSE_PER_LANE: Duration = Duration::from_micros(100);
 
 /// The result of the last sequencer transaction.
 pub(super) struct Sequenced {
-    pub(super) newest: Newest,
+    pub(super) newest: NewestEvents,
     /// The snapshot that it read.
     pub(super) snapshot: Arc<dyn Snapshot>,
     /// The last stamp that it sequenced, if changes remain. Otherwise the feed ends exactly at the snapshot.
@@ -75,7 +75,7 @@ pub(super) async fn sequence_up_to(
     retry(context, || async {
         match Box::pin(try_sequence(context, repository, transactions)).await {
             Err(lost) if lost.code() == Code::Conflict => Ok(Attempt::LostRace(lost)),
-            attempt => repeatable(attempt),
+            attempt => repeat_if_unknown(attempt),
         }
     })
     .await
@@ -123,7 +123,7 @@ async fn try_sequence(
         };
         context.tails.floors.insert(*id, floor);
         let Some(next) = next? else {
-            let newest = Newest { end: head.end, events: taken.events };
+            let newest = NewestEvents { end: head.end, events: taken.events };
             let watched_lanes = head.watched.len() as u32;
             return Ok(Attempt::Done(Sequenced { newest, snapshot, stopped_at, watched_lanes }));
         };
@@ -138,7 +138,7 @@ async fn take_queued_changes(
     reads: &dyn Reads,
     first: Option<Event>,
     (queued, is_all): (Vec<Queued>, bool),
-) -> Result<Taken> {
+) -> Result<DequeuedEvents> {
     let maker = &EventMaker { context, repository, reads, ranges: context.ranges(repository).await? };
     let make = |queued: Queued| async move {
         let (lane, Queued { stamp, keys, change, .. }) = (queued.lane_after(), queued);
@@ -148,7 +148,7 @@ async fn take_queued_changes(
         };
         (stamp, keys, lane, is_ref, paths, maker.events(change).await)
     };
-    let (mut made, mut taken) = (stream::iter(queued).map(make).buffered(LOOKUPS), Taken::default());
+    let (mut made, mut taken) = (stream::iter(queued).map(make).buffered(LOOKUPS), DequeuedEvents::default());
     taken.events.extend(first);
     while taken.bytes < BATCH_BYTES
         && let Some((stamp, keys, lane, is_ref, paths, events)) = made.next().await
@@ -175,7 +175,7 @@ async fn append_events(
     context: &Context,
     repository: &RepositoryRecord,
     head: &FeedHead,
-    taken: &Taken,
+    taken: &DequeuedEvents,
     floor: Timestamp,
 ) -> Result<Attempt<FeedHead>> {
     let now = context.now();
@@ -190,7 +190,7 @@ async fn append_events(
         watched_lanes::read_stripes(&txn, &lanes)
     )?;
     if current != *head {
-        return Ok(Attempt::LostRace(lost_race(repository.name.as_str())));
+        return Ok(Attempt::LostRace(build_lost_race_error(repository.name.as_str())));
     }
     let mut head =
         FeedHead { watched: watched_lanes::release_finished(&mut *txn, lanes, stripes, now), ..current };
@@ -207,7 +207,7 @@ fn write_events(
     txn: &mut dyn Transaction,
     id: &RepositoryId,
     head: FeedHead,
-    taken: &Taken,
+    taken: &DequeuedEvents,
     floor: Timestamp,
 ) -> FeedHead {
     taken.keys.iter().for_each(|key| txn.delete(key.clone()));
@@ -233,7 +233,7 @@ fn write_events(
 }
 
 /// Keeps sequencing until a tail has no readers left.
-pub(super) async fn follow_tail(context: Context, repository: RepositoryRecord, tail: Arc<Tail>) {
+pub(super) async fn follow_tail(context: Context, repository: RepositoryRecord, tail: Arc<FeedTail>) {
     let (mut silence, mut end) = (Duration::ZERO, 0);
     while !context.tails.retire(&repository.id, &tail) {
         let done = sequence_changes(&context, &repository).await;
@@ -251,7 +251,7 @@ pub(super) async fn follow_tail(context: Context, repository: RepositoryRecord, 
 
 /// Queued rows as events.
 #[derive(Default)]
-struct Taken {
+struct DequeuedEvents {
     events: Vec<Event>,
     /// What the commits of some paths included, by the index of their event.
     committed_paths: BTreeMap<u64, CommittedPaths>,
@@ -265,7 +265,7 @@ struct Taken {
     has_more: bool,
 }
 
-impl Taken {
+impl DequeuedEvents {
     fn is_empty(&self) -> bool {
         self.keys.is_empty() && self.lanes.is_empty() && self.events.is_empty()
     }

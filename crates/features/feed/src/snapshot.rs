@@ -49,13 +49,13 @@ pub(super) async fn open_feed_snapshot(
                 Event { kind: EventKind::ObjectListed, reference: name.to_string(), ..started.clone() };
             let listed = Event { kind: EventKind::BranchListed, commit: Some(branch.head), ..object.clone() };
             let cursor = View::staged(&branch, Arc::clone(&ranges)).cursor(&snapshot);
-            one(listed).chain(listing(cursor, prefix.clone(), object))
+            stream_one_event(listed).chain(listing(cursor, prefix.clone(), object))
         }
     });
-    Ok((newest.end, one(started).chain(listings).chain(one(finished)).boxed()))
+    Ok((newest.end, stream_one_event(started).chain(listings).chain(stream_one_event(finished)).boxed()))
 }
 
-pub(super) fn one(event: Event) -> impl Stream<Item = Result<Vec<Event>>> {
+pub(super) fn stream_one_event(event: Event) -> impl Stream<Item = Result<Vec<Event>>> {
     stream::iter([Ok(vec![event])])
 }
 

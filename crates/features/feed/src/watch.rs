@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use braid_boxed::boxed;
 use braid_catalog::RepositoryRecord;
-use braid_catalog::extend::{Context, Followed};
+use braid_catalog::extend::{Context, FollowedEvents};
 use braid_types::{ConsumerName, Event, EventFilter, EventKind, Position, Result, WatchFrom};
 use futures::StreamExt;
 use futures::stream::{self, BoxStream};
@@ -14,10 +14,10 @@ use tokio::sync::watch::Receiver;
 use crate::consumers::read_consumer_position;
 use crate::details::{Details, PAGE_EVENTS, has_details};
 use crate::epochs::Epochs;
-use crate::read::{check_position, earliest, read_events};
+use crate::read::{check_position, find_earliest_offset, read_events};
 use crate::restores::load_feed_epochs;
 use crate::sequence::{catch_up_feed, follow_tail};
-use crate::snapshot::{one, open_feed_snapshot};
+use crate::snapshot::{open_feed_snapshot, stream_one_event};
 use crate::working_copies::{as_commit, is_wanted};
 
 /// Interval at which an idle watch reports its position, which also serves as a heartbeat.
@@ -57,7 +57,7 @@ pub(crate) async fn watch_events(
     }
     let epochs = load_feed_epochs(context, &repository.id).await?;
     let (position, first) = match start_position(context, &repository, from).await? {
-        Some(position) => (position.clone(), one(checkpoint(context, position)).boxed()),
+        Some(position) => (position.clone(), stream_one_event(checkpoint(context, position)).boxed()),
         None => {
             let (offset, listing) = open_feed_snapshot(context, &repository, &filter, &epochs).await?;
             (epochs.before(offset), listing)
@@ -99,7 +99,7 @@ pub(super) async fn start_position(
                 .await
                 .map(|()| Some(position));
         }
-        WatchFrom::Earliest => earliest(&context.snapshot().await?, &repository.id).await?,
+        WatchFrom::Earliest => find_earliest_offset(&context.snapshot().await?, &repository.id).await?,
         WatchFrom::Latest => catch_up_feed(context, repository).await?,
     };
     Ok(Some(load_feed_epochs(context, &repository.id).await?.before(offset)))
@@ -111,7 +111,7 @@ fn checkpoint(context: &Context, position: Position) -> Event {
 
 enum End {
     At(u64),
-    Followed(Receiver<Followed>),
+    Followed(Receiver<FollowedEvents>),
 }
 
 struct Reader {

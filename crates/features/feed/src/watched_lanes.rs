@@ -7,7 +7,9 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use braid_catalog::extend::{LogRow, Origin, Reads, WatchedLane, lost_race, path_change, widest_fence};
+use braid_catalog::extend::{
+    ChangeLogPosition, LogRow, Reads, WatchedLane, build_lost_race_error, build_widest_fence, path_change,
+};
 use braid_kv::{Prefetch, Snapshot, Stripe, Timestamp, Transaction};
 use braid_types::{Result, Time};
 use bytes::Bytes;
@@ -24,7 +26,7 @@ const LARGEST_PAGE: u64 = 256;
 
 /// The part of a lane that is not read yet.
 pub(super) struct LaneReader {
-    pub(super) next: Origin,
+    pub(super) next: ChangeLogPosition,
     /// No change there has an earlier stamp.
     pub(super) stamp: Timestamp,
     end: u64,
@@ -42,7 +44,7 @@ pub(super) async fn read_stripes(reads: &dyn Reads, lanes: &[WatchedLane]) -> Re
     if lanes.is_empty() {
         return Ok(Vec::new());
     }
-    let key = |lane: &WatchedLane| lane.position().map(|at| widest_fence(at.token).key(at.lane));
+    let key = |lane: &WatchedLane| lane.position().map(|at| build_widest_fence(at.token).key(at.lane));
     let keys = lanes.iter().map(key).collect::<Result<Vec<_>>>()?;
     let rows = reads.get_many(&keys).await?;
     keys.into_iter().zip(rows).map(|(key, row)| Ok((key.clone(), Stripe::read(&key, row)?))).collect()
@@ -67,7 +69,7 @@ pub(super) async fn find_unread(
 pub(super) async fn read_pages(
     snapshot: &Arc<dyn Snapshot>,
     readers: &mut [LaneReader],
-) -> Result<Vec<(Origin, LogRow)>> {
+) -> Result<Vec<(ChangeLogPosition, LogRow)>> {
     let scan = |LaneReader { next, page, .. }: &LaneReader| {
         (path_change::lane_range(&next.token, next.lane, next.number..next.number + page), *page as usize)
     };
@@ -75,7 +77,7 @@ pub(super) async fn read_pages(
     let mut rows = Vec::new();
     for (reader, page) in readers.iter_mut().zip(pages) {
         // Destroying a token affects all snapshots, even those from before another process sequenced its changes.
-        let destroyed = || lost_race("the change log");
+        let destroyed = || build_lost_race_error("the change log");
         if page.is_empty() {
             return Err(destroyed());
         }

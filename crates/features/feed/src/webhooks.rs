@@ -10,9 +10,9 @@ use std::time::Duration;
 
 use braid_boxed::boxed;
 use braid_catalog::extend::{
-    Answer, Context, DeadLetterRecord, FeedKey, Holder, JobRow, Lease, Reads, Row, finish, is_standby,
-    load_first, load_job_rows, load_repository, load_row, reload_repository, repeatable, retry, scan_all,
-    taken_over,
+    Context, DeadLetterRecord, FeedKey, JobRow, Lease, LeaseHolder, Reads, Row, StoredRequestResult,
+    build_taken_over_error, finish, is_standby, load_first, load_job_rows, load_repository, load_row,
+    reload_repository, repeat_if_unknown, retry, scan_all,
 };
 use braid_catalog::{RepositoryRecord, RequestContext, Settings};
 use braid_kv::{ScanOptions, Transaction};
@@ -36,7 +36,7 @@ impl JobRow for WebhookRecord {
         self.holder
     }
 
-    fn begin_run(&mut self, _: Holder, unique: u64) {
+    fn begin_run(&mut self, _: LeaseHolder, unique: u64) {
         self.holder = unique;
     }
 
@@ -49,7 +49,7 @@ impl JobRow for WebhookRecord {
     }
 
     fn lost(_: &[u8]) -> Error {
-        taken_over("delivery of the webhook")
+        build_taken_over_error("delivery of the webhook")
     }
 }
 
@@ -77,7 +77,7 @@ pub struct WebhookHandle {
 
 /// Creates a webhook.
 #[boxed]
-pub async fn create_webhook(
+pub async fn insert_webhook(
     context: &Context,
     repository: &RepositoryRecord,
     webhook: &Webhook,
@@ -135,7 +135,7 @@ pub async fn create_webhook(
                     ));
                 }
                 txn.put(key, record.to_row());
-                Ok(Answer::Done)
+                Ok(StoredRequestResult::Done)
             })
         })
         .await
@@ -144,7 +144,7 @@ pub async fn create_webhook(
 
 /// Deletes a webhook and its dead letters.
 #[boxed]
-pub async fn delete_webhook(
+pub async fn remove_webhook(
     context: &Context,
     repository: &RepositoryRecord,
     name: &ConsumerName,
@@ -166,7 +166,7 @@ pub async fn delete_webhook(
                 {
                     txn.delete(key);
                 }
-                Ok(Answer::Done)
+                Ok(StoredRequestResult::Done)
             })
         })
         .await
@@ -175,7 +175,7 @@ pub async fn delete_webhook(
 
 /// Returns the webhooks of a repository, ordered by name.
 #[boxed]
-pub async fn list_webhooks(context: &Context, repository: &RepositoryRecord) -> Result<Vec<WebhookStatus>> {
+pub async fn scan_webhooks(context: &Context, repository: &RepositoryRecord) -> Result<Vec<WebhookStatus>> {
     let end = catch_up_feed(context, repository).await?;
     scan_all(&context.snapshot().await?, record::range(Some(&repository.id)), |_, row| {
         let record = WebhookRecord::from_row(row)?;
@@ -308,7 +308,7 @@ impl WebhookHandle {
             record.dead_letters -= u64::from(txn.get(&self.letter_key(number)).await?.is_some());
             txn.delete(self.letter_key(number));
             txn.put(self.key(), record.to_row());
-            repeatable(finish(txn, &record.name).await)
+            repeat_if_unknown(finish(txn, &record.name).await)
         })
         .await
     }

@@ -9,8 +9,8 @@ use braid_feature_feed::{find_renamed_path, has_had_only};
 use braid_objects::Source;
 use braid_policy::{Action, Permission, Resource};
 use braid_service::extend::{
-    CopySources, Permissions, WrittenUpload, create_marker, detached, discarding, hide_erased,
-    open_object_data, verify_written_link,
+    CopySources, Permissions, WrittenUpload, create_marker, discard_unless_staged, hide_erased,
+    open_object_data, run_detached, verify_written_link,
 };
 use braid_service::{
     BeginUpload, Caller, FileAddress, ObjectData, PendingUpload, ReadVersion, ReopenFile, Reply, Rewrite,
@@ -66,7 +66,7 @@ pub fn write_file(
     source: Source,
 ) -> Reply<'static, ()> {
     let (service, caller) = (Arc::clone(service), caller.clone());
-    detached(async move {
+    run_detached(async move {
         match source.measured(SMALL_BYTES).await {
             empty if empty.length() == Some(0) => write_empty_file(&service, &caller, request).await,
             source => write_new_file(&service, &caller, request, source).await,
@@ -84,7 +84,7 @@ pub fn rewrite_file(
     outdated: &'static str,
 ) -> Reply<'static, ()> {
     let (service, caller) = (Arc::clone(service), caller.clone());
-    detached(async move { rewrite_content(&service, &caller, &at, how, outdated).await })
+    run_detached(async move { rewrite_content(&service, &caller, &at, how, outdated).await })
 }
 
 /// Names the version of an object that was read, for a day. The name gives no rights.
@@ -158,7 +158,7 @@ async fn write_new_file(
     let staged = service
         .write_self_confirming(caller, call!(CREATE_FILE, request.at.repository), request, stage)
         .await;
-    discarding(staged, location).await
+    discard_unless_staged(staged, location).await
 }
 
 async fn rewrite_content(
@@ -208,7 +208,7 @@ async fn rewrite_content(
     let metadata = entry.metadata.into_iter().filter(|(key, _)| key != outdated).collect();
     let (mut written, location) = upload.into_link(Staging { metadata, ..Staging::default() });
     written.request.link.if_generation = Some(generation);
-    discarding(replace_content(service, caller, at, &written, &parts, begun).await, location).await
+    discard_unless_staged(replace_content(service, caller, at, &written, &parts, begun).await, location).await
 }
 
 /// Stages a file's new content. As in HDFS, it follows a file that was renamed since the write had `begun`.

@@ -10,8 +10,8 @@ use braid_catalog::{
 };
 use braid_policy::{Action, PathFilter, Resource};
 use braid_service::extend::{
-    Namespaces, authorize, create_marker, describe_staged_object, items_of, link_operation, mismatch,
-    to_move_hooks, withhold,
+    Namespaces, authorize, build_mismatch_error, create_marker, describe_staged_object,
+    find_hook_move_permission, link_operation, stream_items, withhold_inline_address,
 };
 use braid_service::{Caller, EditFile, FileAddress, Reply, Service};
 use braid_types::{BranchName, Code, Entry, Error, FilePath, ObjectPath, RefExpression, RepositoryName};
@@ -28,7 +28,8 @@ struct BranchRights(Principal, RepositoryName, BranchName);
 impl FileGuard for BranchRights {
     fn check(&self, action: Action, path: &str, is_prefix: bool) -> Result<(), Error> {
         let resource = if is_prefix { Resource::Prefix } else { Resource::Object };
-        let of_hooks = to_move_hooks(&self.1, path).filter(|_| is_prefix && action == Action::WriteObject);
+        let of_hooks =
+            find_hook_move_permission(&self.1, path).filter(|_| is_prefix && action == Action::WriteObject);
         authorize(&self.0, &[action.on(resource(self.1.as_str(), self.2.as_str(), path))])?;
         authorize(&self.0, of_hooks.as_slice())
     }
@@ -87,7 +88,7 @@ pub(crate) async fn list_directory(
         &after,
     )
     .await?;
-    let pages = items_of(cursor, async |mut cursor| {
+    let pages = stream_items(cursor, async |mut cursor| {
         let entries = cursor.next_entries().await?;
         Ok(if entries.is_empty() { None } else { Some((entries, cursor)) })
     });
@@ -126,7 +127,7 @@ pub(crate) async fn create_file(
 ) -> Result<wire::Object, Error> {
     let path = FilePath::new(link.path.as_str())?;
     if path.as_str() != link.path.as_str() {
-        return Err(mismatch(link.path.as_str(), "the path of a file does not end in '/'"));
+        return Err(build_mismatch_error(link.path.as_str(), "the path of a file does not end in '/'"));
     }
     let create = FileOperation::Create { path, overwrite: !link.if_absent, parents };
     let asked = wire::LinkUpload { repository, branch: branch.clone(), link };
@@ -330,7 +331,7 @@ fn shown(
     let path = ObjectPath::existing(found.path.as_str())?;
     let object = braid_service::extend::entry(path, entry.clone(), &found.namespace, &namespaces.erased());
     let mut shown = status(found);
-    shown.object = Some(withhold(object, |path| readable.contains(path)));
+    shown.object = Some(withhold_inline_address(object, |path| readable.contains(path)));
     Ok(shown)
 }
 

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use braid_catalog::{Condition, Object, RequestContext, StagedOperation, stat_object};
 use braid_service::extend::{
-    CopySources, apply_all_files, detached, link_operation, prepare_downloads, sign_link,
+    CopySources, apply_all_files, link_operation, prepare_downloads, run_detached, sign_link,
 };
 use braid_service::{Caller, FileAddress, ObjectData, Reply, Service, Staging, call};
 use braid_types::{BranchName, Code, Error, FilePath};
@@ -44,7 +44,7 @@ pub(crate) fn prepare_append<'a>(
         let sizes = both.each_ref().map(|data| data.object.entry.size);
         let pieces = both.into_iter().zip(sizes).collect();
         let random = Arc::clone(&service.random);
-        let composed = detached(async move {
+        let composed = run_detached(async move {
             upload
                 .compose(pieces, Bytes::new().into(), random)
                 .await

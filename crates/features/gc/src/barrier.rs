@@ -2,20 +2,20 @@
 
 use braid_catalog::RepositoryRecord;
 use braid_catalog::extend::{
-    Attempt, BranchRecord, Context, finish, record, reload_repository, repeatable, retry, scan_all,
-    whole_fence,
+    Attempt, BranchRecord, Context, finish, record, reload_repository, repeat_if_unknown, retry, scan_all,
+    take_whole_fence,
 };
 use braid_gc::Progress;
 use braid_types::Result;
 use bytes::Bytes;
 use futures::future::try_join_all;
 
-use crate::job::Job;
+use crate::job::LeasedCollection;
 
 /// Number of branches fenced concurrently.
 const AT_ONCE: usize = 16;
 
-impl Job<'_> {
+impl LeasedCollection<'_> {
     /// Ensures that every change decided earlier has either committed or never will, and that every reader sees the
     /// commits that have expired.
     pub(super) async fn barrier(&self, is_deleting_files: bool) -> Result<()> {
@@ -31,7 +31,7 @@ impl Job<'_> {
     }
 
     pub(super) async fn next_epoch(&self, is_deleting_files: bool) -> Result<()> {
-        next_epoch(self.context, &self.repository, Some(self), is_deleting_files).await
+        advance_epoch(self.context, &self.repository, Some(self), is_deleting_files).await
     }
 
     /// Aborts the transactions that are staging on a branch or moving its head.
@@ -39,18 +39,18 @@ impl Job<'_> {
         let (mut txn, wait) = (self.context.begin_exclusive().await?, self.context.settings.lock_wait);
         let Some(row) = txn.lock_for_update(key, wait).await? else { return Ok(Attempt::Done(())) };
         let open = BranchRecord::decode(&row)?.open;
-        whole_fence(&mut *txn, key.clone(), open).lock(wait).await?.keep_open(&mut *txn);
+        take_whole_fence(&mut *txn, key.clone(), open).lock(wait).await?.keep_open(&mut *txn);
         // The lock alone only makes others wait. A write also aborts those that have read the row before, and commit later.
         txn.put(key.clone(), row);
-        repeatable(finish(txn, self.repository.name.as_str()).await)
+        repeat_if_unknown(finish(txn, self.repository.name.as_str()).await)
     }
 }
 
 /// Aborts planned commits and in-flight creations of branches and tags. With a `job`, it checks that one's lease.
-pub(super) async fn next_epoch(
+pub(super) async fn advance_epoch(
     context: &Context,
     repository: &RepositoryRecord,
-    job: Option<&Job<'_>>,
+    job: Option<&LeasedCollection<'_>>,
     is_deleting_files: bool,
 ) -> Result<()> {
     let (name, wait) = (&repository.name, context.settings.lock_wait);
@@ -66,7 +66,7 @@ pub(super) async fn next_epoch(
             key,
             RepositoryRecord { gc_epoch: current.gc_epoch + 1, is_deleting_files, ..current }.encode(),
         );
-        repeatable(finish(txn, name.as_str()).await)
+        repeat_if_unknown(finish(txn, name.as_str()).await)
     })
     .await
 }

@@ -7,8 +7,9 @@
 use std::collections::{HashMap, HashSet};
 
 use braid_catalog::extend::{
-    Context, Deadline, FormerBorrower, GcKey, NO_REPOSITORY, Row, deleting, extend_deadlines, gc, is_gone,
-    load_repositories, load_row, note_borrowed, overlap, scan_all, scan_rows,
+    Context, FormerBorrower, GcDeadline, GcKey, NO_REPOSITORY, Row, build_collection_running_error,
+    extend_deadlines, gc, is_gone, load_repositories, load_row, note_borrowed, prefixes_overlap, scan_all,
+    scan_rows,
 };
 use braid_catalog::{FileUsage, RepositoryRecord, get_repository, guard_namespace};
 use braid_gc::{Address, Pins, Progress, Reuses, TreeReader};
@@ -44,7 +45,7 @@ impl Borrowed {
         places: &[String],
         progress: &dyn Progress,
     ) -> Result<()> {
-        let is_own = |prefix: &str| places.iter().any(|place| overlap(place, prefix));
+        let is_own = |prefix: &str| places.iter().any(|place| prefixes_overlap(place, prefix));
         let repositories = load_repositories(&context.snapshot().await?).await?;
         self.importer = None;
         for other in repositories {
@@ -58,12 +59,12 @@ impl Borrowed {
                 }
             }
             let mut must_read = snapshot.get(&GcKey::BorrowedComplete.key(&other.id, &[])).await?.is_none();
-            let restored: Deadline =
+            let restored: GcDeadline =
                 load_row(&snapshot, &GcKey::Restored.key(&other.id, &[])).await?.unwrap_or_default();
             let mut rows = scan_rows(&snapshot, GcKey::Borrowed.range(&other.id));
             while let Some((key, row)) = rows.try_next().await? {
-                let prefix = String::from_utf8_lossy(gc::subject(&key)?);
-                let deadline = Deadline::from_row(&row)?.time;
+                let prefix = String::from_utf8_lossy(gc::parse_subject(&key)?);
+                let deadline = GcDeadline::from_row(&row)?.time;
                 if is_own(&prefix) {
                     must_read = true;
                     self.reuses.insert(&prefix, deadline.max(restored.time));
@@ -155,7 +156,7 @@ async fn missing(context: &Context, other: &RepositoryRecord, file: FileId) -> R
     let name = &other.name;
     // If the borrower's own collection has just deleted a tree, its successor has not been read.
     if other.is_deleting_files || get_repository(context, name).await?.gc_epoch != other.gc_epoch {
-        return Ok(deleting(name.as_str()));
+        return Ok(build_collection_running_error(name.as_str()));
     }
     let message = format!(
         "{file} is missing: check the repository with `braid fsck {name} --history`, then put the file back or let a collection expire its commit"

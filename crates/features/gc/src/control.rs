@@ -2,9 +2,9 @@
 
 use braid_boxed::boxed;
 use braid_catalog::extend::{
-    Answer, Attempt, Context, DeletionState, Expiry, GcKey, GcPhase, GcRun, JobRow, Request, Row,
-    describe_job_caller, gc_run, is_held, load_job_rows, load_repository, load_row, load_writable, record,
-    refuse_held, retry,
+    Attempt, CommitExpiry, Context, DeletionState, GcKey, GcPhase, GcRun, JobRow, Row, StoredRequestResult,
+    WriteRequest, describe_job_caller, gc_run, has_legal_hold, load_job_rows, load_repository, load_row,
+    load_writable, record, refuse_held, retry,
 };
 use braid_catalog::{RepositoryRecord, RequestContext, Scope};
 use braid_kv::Mode;
@@ -22,7 +22,7 @@ const DEFAULT_QUARANTINE_SECONDS: u64 = 24 * 3600;
 
 /// A job that deletes in a repository's bucket, and needs a run.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub enum Abandoned {
+pub enum AbandonedGcJob {
     /// For [`run_gc`](crate::run::run_gc).
     Collection(RepositoryName),
     /// For [`resume_deletion`](crate::repository_data::deletion::resume_deletion).
@@ -34,7 +34,7 @@ pub enum Abandoned {
 /// # Errors
 /// [`Code::PreconditionFailed`] if one is running, or the repository has a legal hold.
 #[boxed]
-pub async fn start_gc(
+pub async fn insert_gc_run(
     context: &Context,
     scope: &dyn Scope,
     name: &RepositoryName,
@@ -68,7 +68,7 @@ pub async fn start_gc(
 
 /// Asks the running collection to stop after its current step.
 #[boxed]
-pub async fn pause_gc(context: &Context, name: &RepositoryName, by: &RequestContext) -> Result<()> {
+pub async fn set_gc_paused(context: &Context, name: &RepositoryName, by: &RequestContext) -> Result<()> {
     let message = format!("no garbage collection is running in repository '{name}'");
     change_run(context, name, &by.of("pause gc", &[name.as_str()]), &|found| match found {
         Some(run) => Ok(GcRun { is_pause_requested: true, ..run }),
@@ -80,7 +80,7 @@ pub async fn pause_gc(context: &Context, name: &RepositoryName, by: &RequestCont
 async fn change_run(
     context: &Context,
     name: &RepositoryName,
-    request: &Request<'_>,
+    request: &WriteRequest<'_>,
     change: &(dyn Fn(Option<GcRun>) -> Result<GcRun> + Sync),
 ) -> Result<()> {
     context
@@ -90,7 +90,7 @@ async fn change_run(
                 let run = change(load_row(txn, &key).await?)?;
                 txn.put(key, run.to_row());
                 txn.lock(record::repository::key(name));
-                Ok(Answer::Done)
+                Ok(StoredRequestResult::Done)
             })
         })
         .await
@@ -99,11 +99,11 @@ async fn change_run(
 
 /// Returns the state of the running collection, or of the last one.
 #[boxed]
-pub async fn get_gc_status(context: &Context, name: &RepositoryName) -> Result<GcStatus> {
+pub async fn load_gc_status(context: &Context, name: &RepositoryName) -> Result<GcStatus> {
     let snapshot = context.snapshot().await?;
     let repository = load_repository(&snapshot, name).await?;
     let record = load_gc(&snapshot, &repository).await?;
-    let is_held = is_held(&snapshot, &repository).await?;
+    let is_held = has_legal_hold(&snapshot, &repository).await?;
     let run = load_row(&snapshot, &gc_run::key(&repository.id)).await?.or(record.last_run);
     let state = match run.as_ref().map(GcRun::phase) {
         None => GcState::NeverRun,
@@ -139,7 +139,7 @@ pub async fn get_gc_status(context: &Context, name: &RepositoryName) -> Result<G
 
 /// Restores the commits in quarantine and those whose missing trees are back, and returns their number. Unless the rules change, the next collection expires them again.
 #[boxed]
-pub async fn undo_gc(context: &Context, name: &RepositoryName) -> Result<u64> {
+pub async fn undo_expiry(context: &Context, name: &RepositoryName) -> Result<u64> {
     let snapshot = context.snapshot().await?;
     let repository = load_writable(context, &snapshot, name).await?;
     let expired = load_expired(&snapshot, &repository.id).await?;
@@ -162,7 +162,8 @@ async fn try_undo(context: &Context, repository: &RepositoryRecord, keys: &[Byte
     txn.lock(run);
     for (key, row) in keys.iter().zip(txn.get_many(keys).await?) {
         if let Some(row) = row
-            && let Expiry { is_final: false, .. } | Expiry { is_presumed: true, .. } = Expiry::from_row(&row)?
+            && let CommitExpiry { is_final: false, .. } | CommitExpiry { is_presumed: true, .. } =
+                CommitExpiry::from_row(&row)?
         {
             txn.delete(key.clone());
             restored += 1;
@@ -176,15 +177,15 @@ async fn try_undo(context: &Context, repository: &RepositoryRecord, keys: &[Byte
 
 /// Returns the collections and the deletions of data that no process is running.
 #[boxed]
-pub async fn find_collections_to_run(context: &Context) -> Result<Vec<Abandoned>> {
+pub async fn find_collections_to_run(context: &Context) -> Result<Vec<AbandonedGcJob>> {
     let mut found = Vec::new();
     for (key, run) in load_job_rows::<GcRun>(context, gc_run::range()).await? {
         let name = RepositoryName::new(&run.repository)?;
         match run.deletes_all() {
             _ if !run.is_free(&key, context) => {}
-            false => found.push(Abandoned::Collection(name)),
+            false => found.push(AbandonedGcJob::Collection(name)),
             true => found.extend(
-                (run.deletion_state() == DeletionState::Running).then_some(Abandoned::Deletion(name)),
+                (run.deletion_state() == DeletionState::Running).then_some(AbandonedGcJob::Deletion(name)),
             ),
         }
     }

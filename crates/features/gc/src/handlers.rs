@@ -4,14 +4,15 @@ use braid_audit::{AuditLog, Priority, Record};
 use braid_auth::Principal;
 use braid_catalog::{BranchExpiry, BranchExpiryRule, RequestContext};
 use braid_policy::{Action, Resource, Rights};
-use braid_service::extend::{ended, record, warn_of_versions};
+use braid_service::extend::{add_result, record, warn_of_versions};
 use braid_service::{Caller, Reply, Service, call};
 use braid_types::{Error, GcPlan, RefKind, RepositoryName};
 use braid_wire as wire;
 use futures::{Stream, TryStreamExt};
 
-use crate::idle_branches::IdleBranch;
-use crate::plan::{GcPlanOptions, GcPlanReport};
+use crate::control::{insert_gc_run, load_gc_status, set_gc_paused, undo_expiry};
+use crate::idle_branches::{IdleBranch, load_branch_expiry, store_branch_expiry};
+use crate::plan::{GcPlanOptions, GcPlanReport, compute_gc_plan};
 use crate::ref_shares::RefShare;
 use crate::runner::spawn_collection;
 
@@ -22,10 +23,10 @@ pub(crate) async fn start_gc(
     request: wire::StartGc,
     by: RequestContext,
 ) -> Result<braid_types::GcStatus, Error> {
-    crate::control::start_gc(&service.catalog, caller, &request.repository, &request.options, &by).await?;
+    insert_gc_run(&service.catalog, caller, &request.repository, &request.options, &by).await?;
     spawn_collection(service, request.repository.clone());
     warn_of_versions(service, caller, &request.repository).await;
-    crate::control::get_gc_status(&service.catalog, &request.repository).await
+    load_gc_status(&service.catalog, &request.repository).await
 }
 
 /// Returns the state of the latest garbage collection.
@@ -35,7 +36,7 @@ pub(crate) async fn get_gc_status(
     request: wire::GetGcStatus,
 ) -> Result<braid_types::GcStatus, Error> {
     warn_of_versions(service, caller, &request.repository).await;
-    crate::control::get_gc_status(&service.catalog, &request.repository).await
+    load_gc_status(&service.catalog, &request.repository).await
 }
 
 /// Pauses a garbage collection.
@@ -45,8 +46,8 @@ pub(crate) async fn pause_gc(
     request: wire::PauseGc,
     by: RequestContext,
 ) -> Result<braid_types::GcStatus, Error> {
-    crate::control::pause_gc(&service.catalog, &request.repository, &by).await?;
-    crate::control::get_gc_status(&service.catalog, &request.repository).await
+    set_gc_paused(&service.catalog, &request.repository, &by).await?;
+    load_gc_status(&service.catalog, &request.repository).await
 }
 
 /// Restores the expired commits whose data is still there.
@@ -55,9 +56,7 @@ pub(crate) async fn undo_gc(
     _: &Caller,
     request: wire::UndoGc,
 ) -> Result<wire::RestoredCommits, Error> {
-    Ok(wire::RestoredCommits {
-        commits: crate::control::undo_gc(&service.catalog, &request.repository).await?,
-    })
+    Ok(wire::RestoredCommits { commits: undo_expiry(&service.catalog, &request.repository).await? })
 }
 
 /// Returns the rules by which idle branches expire.
@@ -66,10 +65,7 @@ pub(crate) async fn get_branch_expiry(
     _: &Caller,
     request: wire::GetBranchExpiry,
 ) -> Result<wire::BranchExpiry, Error> {
-    let rules = crate::idle_branches::get_branch_expiry(&service.catalog, &request.repository)
-        .await?
-        .rules
-        .into_iter();
+    let rules = load_branch_expiry(&service.catalog, &request.repository).await?.rules.into_iter();
     let rules: Vec<_> = rules.map(|rule| wire::BranchExpiryRule::new(rule.pattern, rule.days)).collect();
     Ok(wire::BranchExpiry::new(rules))
 }
@@ -90,14 +86,7 @@ pub(crate) fn set_branch_expiry<'a>(
         let expiry = BranchExpiry { rules: request.rules.iter().map(rule).collect() };
         let expected =
             request.expected.map(|seen| BranchExpiry { rules: seen.rules.iter().map(rule).collect() });
-        crate::idle_branches::set_branch_expiry(
-            &service.catalog,
-            &request.repository,
-            &expiry,
-            expected.as_ref(),
-            &by,
-        )
-        .await?;
+        store_branch_expiry(&service.catalog, &request.repository, &expiry, expected.as_ref(), &by).await?;
         Ok(wire::BranchExpiry::new(request.rules))
     };
     service.write(caller, call, request, handle)
@@ -116,7 +105,7 @@ pub(super) fn audit_expiry(
         detail: format!("idle at commit {} since {}", branch.head, branch.idle_since.whole_seconds()),
         ..record(&Principal::in_process(&by.principal, Rights::new([])), "gc.expire_branch", &[deletion])
     };
-    log.add(ended(expiry, None), Priority::High);
+    log.add(add_result(expiry, None), Priority::High);
 }
 
 /// Maximum number of refs whose shares a plan has.
@@ -132,12 +121,8 @@ pub(crate) async fn plan_gc(
 ) -> Result<impl Stream<Item = Result<wire::GcPlan, Error>> + Send + use<>, Error> {
     warn_of_versions(service, caller, &request.repository).await;
     let options = GcPlanOptions { full: request.full, by_ref: request.by_ref };
-    let reports = crate::plan::plan_gc(
-        &service.catalog,
-        request.repository.clone(),
-        options,
-        service.namespaces.clone(),
-    );
+    let reports =
+        compute_gc_plan(&service.catalog, request.repository.clone(), options, service.namespaces.clone());
     let rights = caller.principal.rights.clone();
     Ok(reports.map_ok(move |report| shown(report, &request.repository, &rights)))
 }

@@ -8,9 +8,10 @@ use std::sync::Arc;
 
 use braid_boxed::boxed;
 use braid_catalog::extend::{
-    Answer, BranchRecord, Context, ExpiryCondition, GcKey, GcRun, JobBytes, Reads, Setting, Write,
-    changed_meanwhile, expire_branch, is_clean, is_held, load_all_branches, load_reflog_start,
-    load_repository, load_writable, log_setting, record, scan_rows, setting,
+    BranchRecord, Context, ExpiryCondition, GcKey, GcRun, JobBytes, Reads, RequestTransaction, Setting,
+    StoredRequestResult, build_setting_changed_error, expire_branch, has_legal_hold, is_clean,
+    load_all_branches, load_reflog_start, load_repository, load_writable, log_setting, record, scan_rows,
+    setting,
 };
 use braid_catalog::{BranchExpiry, RepositoryRecord, RequestContext};
 use braid_feature_exchange::{ImportRecord, import};
@@ -22,7 +23,7 @@ use bytes::Bytes;
 use futures::TryStreamExt;
 use parking_lot::Mutex;
 
-use crate::job::Job;
+use crate::job::LeasedCollection;
 
 /// Number of expired branches that the status of a collection names.
 const NAMED: usize = 5;
@@ -42,7 +43,7 @@ pub(crate) struct IdleBranch {
 pub(super) type OnExpiry<'a> = &'a (dyn for<'e> Fn(&'e IdleBranch, &'e RequestContext) + Sync);
 
 /// All that decides whether a branch expires, apart from the branch itself.
-struct Judge {
+struct BranchExpiryJudge {
     repository: RepositoryRecord,
     expiry: BranchExpiry,
     /// The time from which all moves of branches are known.
@@ -64,7 +65,7 @@ struct StillIdle<'a> {
     used: Mutex<Option<Arc<UsedBranches>>>,
 }
 
-impl Judge {
+impl BranchExpiryJudge {
     /// Returns `None` if no branch can expire. `known` spares reading pull requests and imports, unless they have changed.
     async fn load(
         context: &Context,
@@ -73,7 +74,7 @@ impl Judge {
         known: Option<Arc<UsedBranches>>,
     ) -> Result<Option<Self>> {
         let expiry = load_expiry(reads, repository).await?;
-        if expiry.rules.is_empty() || is_held(reads, repository).await? {
+        if expiry.rules.is_empty() || has_legal_hold(reads, repository).await? {
             return Ok(None);
         }
         let repository = load_writable(context, reads, &repository.name).await?;
@@ -123,7 +124,7 @@ async fn used_branches(reads: &dyn Reads, repository: &RepositoryRecord) -> Resu
 impl ExpiryCondition for StillIdle<'_> {
     async fn check(
         &self,
-        txn: &mut Write,
+        txn: &mut RequestTransaction,
         repository: &RepositoryRecord,
         name: &BranchName,
         branch: &BranchRecord,
@@ -133,7 +134,7 @@ impl ExpiryCondition for StillIdle<'_> {
         txn.lock_for_update(&key, self.context.settings.lock_wait).await?;
         txn.lock(key);
         let known = self.used.lock().clone();
-        let judge = Judge::load(self.context, &*txn, repository, known).await?;
+        let judge = BranchExpiryJudge::load(self.context, &*txn, repository, known).await?;
         *self.used.lock() = judge.as_ref().map(|judge| Arc::clone(&judge.used));
         match judge.and_then(|judge| judge.idle(name, branch)) {
             Some(_) => Ok(()),
@@ -148,7 +149,7 @@ fn not_idle(name: &BranchName) -> Error {
 
 /// Returns the rules by which a repository's idle branches expire.
 #[boxed]
-pub(crate) async fn get_branch_expiry(context: &Context, name: &RepositoryName) -> Result<BranchExpiry> {
+pub(crate) async fn load_branch_expiry(context: &Context, name: &RepositoryName) -> Result<BranchExpiry> {
     let snapshot = context.snapshot().await?;
     load_expiry(&snapshot, &load_repository(&snapshot, name).await?).await
 }
@@ -159,7 +160,7 @@ pub(crate) async fn get_branch_expiry(context: &Context, name: &RepositoryName) 
 /// [`Code::InvalidArgument`] names a wrong rule. [`Code::PreconditionFailed`] if the moves of branches are not recorded yet,
 /// or if the rules are not the expected ones.
 #[boxed]
-pub async fn set_branch_expiry(
+pub async fn store_branch_expiry(
     context: &Context,
     name: &RepositoryName,
     expiry: &BranchExpiry,
@@ -178,7 +179,7 @@ pub async fn set_branch_expiry(
                 if let Some(expected) = expected
                     && load_expiry(&*txn, &repository).await? != *expected
                 {
-                    return Err(changed_meanwhile(name, "rules for idle branches"));
+                    return Err(build_setting_changed_error(name, "rules for idle branches"));
                 }
                 let key = setting::key(&repository.id, Setting::BranchExpiry);
                 if expiry.rules.is_empty() {
@@ -187,7 +188,7 @@ pub async fn set_branch_expiry(
                     txn.put(key, row.clone());
                 }
                 log_setting(context, txn, &repository, request);
-                Ok(Answer::Done)
+                Ok(StoredRequestResult::Done)
             })
         })
         .await
@@ -201,7 +202,7 @@ pub(super) async fn list_idle_branches(
     repository: &RepositoryRecord,
 ) -> Result<Vec<IdleBranch>> {
     let snapshot = context.snapshot().await?;
-    let Some(judge) = Judge::load(context, &snapshot, repository, None).await? else {
+    let Some(judge) = BranchExpiryJudge::load(context, &snapshot, repository, None).await? else {
         return Ok(Vec::new());
     };
     let mut found = Vec::new();
@@ -215,11 +216,11 @@ pub(super) async fn list_idle_branches(
     Ok(found)
 }
 
-impl Job<'_> {
+impl LeasedCollection<'_> {
     /// Deletes the idle branches. One that cannot be deleted, for example because a hook refuses, does not stop the collection.
     #[boxed]
     pub(super) async fn expire_idle_branches(&self, on_expiry: OnExpiry<'_>) -> Result<()> {
-        let Job { context, repository, .. } = self;
+        let LeasedCollection { context, repository, .. } = self;
         let condition = StillIdle { context, used: Mutex::default() };
         for idle in list_idle_branches(context, repository).await? {
             self.step(0).await?;
@@ -259,16 +260,16 @@ fn count_expired(run: &mut GcRun, name: &BranchName) {
 /// Returns its note, after what it did to idle branches.
 pub(super) fn describe_run(run: &GcRun) -> Option<String> {
     let expired = (run.expired_branches > 0).then(|| {
-            let more = match run.expired_branches - run.first_expired_branches.len() as u64 {
-                0 => String::new(),
-                more => format!(" and {more} more"),
-            };
-            format!(
-                "deleted the idle branches '{}'{more}, which `braid branch restore` brings back for at least {} days",
-                run.first_expired_branches.join("', '"),
-                limits::EXPIRED_BRANCH_DAYS
-            )
-        });
+        let more = match run.expired_branches - run.first_expired_branches.len() as u64 {
+            0 => String::new(),
+            more => format!(" and {more} more"),
+        };
+        format!(
+            "deleted the idle branches '{}'{more}, which `braid branch restore` brings back for at least {} days",
+            run.first_expired_branches.join("', '"),
+            limits::EXPIRED_BRANCH_DAYS
+        )
+    });
     let notes: Vec<_> =
         expired.into_iter().chain(run.expiry_failure.clone()).chain(run.note.clone()).collect();
     (!notes.is_empty()).then(|| notes.join("; "))

@@ -10,15 +10,15 @@ use braid_types::Result;
 
 use crate::borrowers::Borrowed;
 use crate::imported_files::{ImportedAddresses, find_files_of_imports};
-use crate::job::Job;
+use crate::job::LeasedCollection;
 
 /// The garbage that stays.
-pub(super) struct Spared {
+pub(super) struct SparedGarbage {
     pub(super) files: HashSet<FileId>,
     pub(super) objects: ImportedAddresses,
 }
 
-impl Job<'_> {
+impl LeasedCollection<'_> {
     /// `imports` are those of the repository. They and `borrowed` must have been read after the sweep's barrier.
     #[boxed]
     pub(super) async fn spare_imports(
@@ -27,8 +27,8 @@ impl Job<'_> {
         borrowed: &Borrowed,
         ledger: &Ledger,
         cutoff: i64,
-    ) -> Result<Spared> {
-        let mut spared = Spared { files: HashSet::new(), objects: borrowed.imported.clone() };
+    ) -> Result<SparedGarbage> {
+        let mut spared = SparedGarbage { files: HashSet::new(), objects: borrowed.imported.clone() };
         let mut own = ImportedAddresses::default();
         for import in imports.iter().filter(|import| import.is_running()) {
             own.add(&import.sources);

@@ -5,7 +5,7 @@ use std::time::Duration;
 use braid_boxed::boxed;
 use braid_catalog::extend::{
     Context, FailedDeletions, GcKey, GcPhase, GcRecord, GcRun, Lease, Row, confirm_caller, finish, gc_run,
-    is_deleting_here, load_repository, reload_repository, repeatable, retry,
+    is_deleting_here, load_repository, reload_repository, repeat_if_unknown, retry,
 };
 use braid_catalog::{JobAction, RepositoryRecord, RepositoryState};
 use braid_gc::Progress;
@@ -18,7 +18,7 @@ use tokio::time::Instant;
 /// Number of rows written in one transaction.
 pub(super) const BATCH_ROWS: usize = 1_000;
 
-pub(super) struct Job<'a> {
+pub(super) struct LeasedCollection<'a> {
     pub(super) context: &'a Context,
     pub(super) repository: RepositoryRecord,
     pub(super) lease: Lease<GcRun>,
@@ -26,7 +26,7 @@ pub(super) struct Job<'a> {
     pub(super) failures: Mutex<FailedDeletions>,
 }
 
-impl<'a> Job<'a> {
+impl<'a> LeasedCollection<'a> {
     /// Takes the lease; `None` if there is no collection to run, or another process has it.
     pub(super) async fn claim(context: &'a Context, name: &RepositoryName) -> Result<Option<Self>> {
         let repository = load_repository(&context.snapshot().await?, name).await?;
@@ -78,7 +78,7 @@ impl<'a> Job<'a> {
             self.join(&mut txn).await?;
             let rows = txn.get_many(keys).await?;
             let made = change(&mut *txn, rows)?;
-            Ok(repeatable(finish(txn, self.repository.name.as_str()).await)?.map(|()| made))
+            Ok(repeat_if_unknown(finish(txn, self.repository.name.as_str()).await)?.map(|()| made))
         })
         .await?;
         self.lease.note_renewal(asked, &self.run.lock());
@@ -143,7 +143,7 @@ impl<'a> Job<'a> {
 }
 
 #[boxed]
-impl Progress for Job<'_> {
+impl Progress for LeasedCollection<'_> {
     /// Stores the progress once a second, and stops the work if it is paused.
     async fn step(&self, files_read: u64) -> Result<()> {
         self.run.lock().files_read += files_read;

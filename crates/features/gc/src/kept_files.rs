@@ -6,7 +6,7 @@ use braid_gc::{Address, Progress};
 use braid_tree::{FileId, TreeError, visit_entries};
 use braid_types::Result;
 
-use crate::job::Job;
+use crate::job::LeasedCollection;
 
 /// Number of addresses that fit into memory. With more, all objects stay.
 const MAX_ADDRESSES: usize = 1_000_000;
@@ -33,7 +33,7 @@ impl KeptFiles {
     }
 
     /// Keeps what a file names. The sweep goes from the top down, so it calls this for each of those that are due in turn.
-    pub(super) async fn add_contents(&mut self, job: &Job<'_>, file: FileId) -> Result<()> {
+    pub(super) async fn add_contents(&mut self, job: &LeasedCollection<'_>, file: FileId) -> Result<()> {
         let ranges = job.context.ranges(&job.repository).await?;
         let read = async {
             match file {

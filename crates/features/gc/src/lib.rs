@@ -54,9 +54,9 @@ mod worker_tasks;
 
 use braid_catalog::{DataStore, ImportStore};
 
-pub use control::{find_collections_to_run, get_gc_status, pause_gc, start_gc, undo_gc};
+pub use control::{find_collections_to_run, insert_gc_run, load_gc_status, set_gc_paused, undo_expiry};
 pub use garbage::collect_garbage;
-pub use idle_branches::set_branch_expiry;
+pub use idle_branches::store_branch_expiry;
 pub use release::release_files;
 pub use repository_data::deletion::delete_data;
 pub use requests::GcRequests;

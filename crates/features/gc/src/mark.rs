@@ -4,7 +4,7 @@ use std::collections::HashSet;
 use std::sync::Arc;
 
 use braid_catalog::extend::{
-    Context, Deadline, GcKey, GcRecord, Reads, Row, gc, load_row, refuse_overlap, scan_all,
+    Context, GcDeadline, GcKey, GcRecord, Reads, Row, gc, load_row, refuse_overlap, scan_all,
 };
 use braid_catalog::{Folder, RepositoryRecord};
 use braid_gc::{Address, Ledger, Partition, Pins, Progress, Scope, Sources, Update};
@@ -137,7 +137,7 @@ impl<'a> Marker<'a> {
     /// Returns the trees that have been roots without a commit since the previous mark, each with the key of its row.
     async fn noted_trees(&self, roots: &Roots) -> Result<Vec<(Bytes, MetarangeId)>> {
         scan_all(&roots.snapshot, GcKey::UncommittedTree.range(&self.repository.id), |key, _| {
-            let subject: [u8; 40] = gc::subject(key)?;
+            let subject: [u8; 40] = gc::parse_subject(key)?;
             Ok((key.clone(), MetarangeId::from_slice(&subject[..32]).expect("an id has 32 bytes")))
         })
         .await
@@ -146,9 +146,10 @@ impl<'a> Marker<'a> {
     /// Returns the registered partitions that receive no more objects.
     async fn closed_partitions(&self, roots: &Roots, uploading: &[Address]) -> Result<Vec<Partition>> {
         let range = GcKey::Partition.range(&self.repository.id);
-        let all: Vec<(Partition, _)> =
-            scan_all(&roots.snapshot, range, |key, row| Ok((gc::subject(key)?, Deadline::from_row(row)?)))
-                .await?;
+        let all: Vec<(Partition, _)> = scan_all(&roots.snapshot, range, |key, row| {
+            Ok((gc::parse_subject(key)?, GcDeadline::from_row(row)?))
+        })
+        .await?;
         let open: HashSet<_> = uploading.iter().map(|address| address.partition()).collect();
         Ok(all
             .into_iter()

@@ -5,7 +5,7 @@ use std::pin::pin;
 
 use braid_catalog::extend::{
     find_missing_files, find_trees_of_witnesses, load_packs, pack_before_expiry, reload_repository,
-    shrink_packs, with_ticks,
+    run_with_ticks, shrink_packs,
 };
 use braid_files::is_damage;
 use braid_gc::{Progress, with_steps};
@@ -14,14 +14,14 @@ use braid_tree::{FileId, RangeStore, TreeError};
 use braid_types::{CommitId, MetarangeId, Result};
 use futures::TryStreamExt;
 
-use crate::job::Job;
+use crate::job::LeasedCollection;
 use crate::mark::load_gc;
 use crate::roots::load_expired;
 
 /// Packs are shrunk once the deleted trees amount to this fraction of them, which bounds the work per deleted byte.
 const SHRINK_AT_ONE_IN: u64 = 4;
 
-impl Job<'_> {
+impl LeasedCollection<'_> {
     /// Packs all commits, and returns their number.
     pub(super) async fn pack(&self) -> Result<u64> {
         self.pack_before_expiry(HashSet::new()).await
@@ -106,7 +106,7 @@ impl Job<'_> {
         let collected: HashSet<_> =
             expired.filter(|(_, expiry)| expiry.is_final && !expiry.is_presumed).map(|(id, _)| id).collect();
         let (mut shrinking, mut is_done) =
-            (pin!(with_ticks(shrink_packs(self.context, &repository, &collected))), collected.is_empty());
+            (pin!(run_with_ticks(shrink_packs(self.context, &repository, &collected))), collected.is_empty());
         while !is_done && let Some(tick) = shrinking.try_next().await? {
             is_done = tick == Some(true);
             self.step(0).await?;

@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
 use braid_boxed::boxed;
-use braid_catalog::extend::{Context, is_held, load_writable, with_ticks};
+use braid_catalog::extend::{Context, has_legal_hold, load_writable, run_with_ticks};
 use braid_catalog::{FileUsage, Folder, RepositoryRecord, guard_namespace};
 use braid_files::is_damage;
 use braid_gc::{ErasedUploads, Ledger, Manifest, Progress};
@@ -54,7 +54,7 @@ impl Progress for FilesRead {
 }
 
 /// Computes what collections would delete under the current rules. Reports progress; the last report is the result.
-pub(crate) fn plan_gc(
+pub(crate) fn compute_gc_plan(
     context: &Context,
     name: RepositoryName,
     options: GcPlanOptions,
@@ -63,7 +63,7 @@ pub(crate) fn plan_gc(
     let context = context.clone();
     async_stream::try_stream! {
         let read = FilesRead::default();
-        for await report in with_ticks(compute_plan(&context, &name, options, &*store, &read)) {
+        for await report in run_with_ticks(compute_plan(&context, &name, options, &*store, &read)) {
             let mut report = report?.unwrap_or_default();
             report.plan.files_read = read.0.load(Ordering::Relaxed);
             yield report;
@@ -79,7 +79,7 @@ async fn compute_plan(
     read: &FilesRead,
 ) -> Result<GcPlanReport> {
     let repository = load_writable(context, &context.snapshot().await?, name).await?;
-    if is_held(&context.snapshot().await?, &repository).await? {
+    if has_legal_hold(&context.snapshot().await?, &repository).await? {
         return Ok(GcPlanReport { is_held: true, ..GcPlanReport::default() });
     }
     let (mut marker, ledger) = Marker::open(context, &repository, store, read).await?;

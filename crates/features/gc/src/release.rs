@@ -7,16 +7,20 @@ use braid_catalog::extend::{Context, GcKey, reload_repository, scan_all};
 use braid_catalog::{RepositoryRecord, RepositoryState};
 use braid_types::Result;
 
-use crate::barrier::next_epoch;
-use crate::job::Job;
+use crate::barrier::advance_epoch;
+use crate::job::LeasedCollection;
 
 const LATE_DELETION: &str = "a deletion that got no answer, and may still reach the bucket";
 
 /// The epoch advances first, to stop writers that wrote a file before it was deleted.
-async fn release(context: &Context, repository: &RepositoryRecord, job: Option<&Job<'_>>) -> Result<()> {
+async fn release(
+    context: &Context,
+    repository: &RepositoryRecord,
+    job: Option<&LeasedCollection<'_>>,
+) -> Result<()> {
     let snapshot = context.snapshot().await?;
     if reload_repository(&snapshot, repository).await?.is_deleting_files {
-        next_epoch(context, repository, job, false).await?;
+        advance_epoch(context, repository, job, false).await?;
     }
     let rows =
         scan_all(&snapshot, GcKey::Condemnation.range(&repository.id), |key, _| Ok((key.clone(), None)))
@@ -27,7 +31,7 @@ async fn release(context: &Context, repository: &RepositoryRecord, job: Option<&
     }
 }
 
-impl Job<'_> {
+impl LeasedCollection<'_> {
     /// Waits for the deletions of this run first, since a file that is written again has the same name.
     pub(super) async fn release_files(&self) -> Result<()> {
         self.run.lock().waits_for = self.lease.is_deleting().then(|| LATE_DELETION.to_owned());

@@ -1,7 +1,7 @@
 //! The retention policy of a repository, from its rules, its refs and its reflog.
 
 use braid_catalog::extend::{
-    BranchRecord, Reads, ReflogAction, ReflogRecord, ReflogSpan, Shard, record, scan_all, scan_rows,
+    BranchRecord, Reads, ReflogAction, ReflogRecord, ReflogShard, ReflogSpan, record, scan_all, scan_rows,
 };
 use braid_catalog::{ReflogEntry, RepositoryRecord, RetentionRules};
 use braid_gc::{Doubt, FormerHead, Policy};
@@ -39,7 +39,7 @@ impl Cutoffs<'_> {
 }
 
 /// Loads what the rules keep at `now`, in Unix seconds. `branches` must be from the same state as `reads`.
-pub(super) async fn policy(
+pub(super) async fn load_retention_policy(
     reads: &dyn Reads,
     repository: &RepositoryRecord,
     rules: &RetentionRules,
@@ -56,7 +56,7 @@ pub(super) async fn policy(
         doubt: doubt(ReflogSpan::load(reads, repository).await?, &cutoffs),
     };
     let oldest = Time::from_seconds(cutoffs.earliest().min(cutoffs.of_expired_branches()));
-    for shard in Shard::all(&repository.id) {
+    for shard in ReflogShard::all(&repository.id) {
         let mut rows = scan_rows(reads, shard.after(oldest));
         while let Some((_, row)) = rows.try_next().await? {
             add_move(&mut policy, ReflogRecord::decode(&row)?.entry, &cutoffs)?;

@@ -5,9 +5,9 @@ use std::collections::{HashMap, HashSet};
 use std::sync::Arc;
 
 use braid_catalog::extend::{
-    BranchRecord, CheckKey, Context, Expiry, GcKey, PreparedCommit, Reads, Row, Setting, find_missing_files,
-    gc, is_gone, load_all_branches, load_pending_copies, no_repository, record, scan_all, setting,
-    undone_commits,
+    BranchRecord, CheckKey, CommitExpiry, Context, GcKey, PreparedCommit, Reads, Row, Setting,
+    build_no_repository_error, find_missing_files, find_undone_commits, gc, is_gone, load_all_branches,
+    load_pending_copies, record, scan_all, setting,
 };
 use braid_catalog::{RepositoryRecord, RetentionRules, UploadRecord};
 use braid_feature_exchange::{ImportRecord, ImportState, import};
@@ -25,7 +25,7 @@ pub(super) struct Roots {
     pub(super) graph: Graph,
     /// Each commit before its parents.
     links: Vec<(CommitId, Link)>,
-    pub(super) expired: HashMap<CommitId, Expiry>,
+    pub(super) expired: HashMap<CommitId, CommitExpiry>,
     /// Commits that are stored as expired only because their trees were missing, and whose trees are back.
     returned: HashSet<CommitId>,
     pub(super) imports: Vec<ImportRecord>,
@@ -59,9 +59,12 @@ async fn load_prepared_trees(reads: &dyn Reads, id: &RepositoryId, now: i64) -> 
     Ok(trees.await?.into_iter().flatten().collect())
 }
 
-pub(super) async fn load_expired(reads: &dyn Reads, id: &RepositoryId) -> Result<HashMap<CommitId, Expiry>> {
+pub(super) async fn load_expired(
+    reads: &dyn Reads,
+    id: &RepositoryId,
+) -> Result<HashMap<CommitId, CommitExpiry>> {
     let rows = scan_all(reads, GcKey::Expiry.range(id), |key, row| {
-        Ok((CommitId::from_bytes(gc::subject(key)?), Expiry::from_row(row)?))
+        Ok((CommitId::from_bytes(gc::parse_subject(key)?), CommitExpiry::from_row(row)?))
     });
     Ok(rows.await?.into_iter().collect())
 }
@@ -71,7 +74,7 @@ pub(super) async fn find_returned(
     context: &Context,
     reads: &dyn Reads,
     repository: &RepositoryRecord,
-    expired: &HashMap<CommitId, Expiry>,
+    expired: &HashMap<CommitId, CommitExpiry>,
 ) -> Result<HashSet<CommitId>> {
     let mut trees = Vec::new();
     for (id, _) in expired.iter().filter(|(_, expiry)| expiry.is_presumed) {
@@ -90,7 +93,7 @@ impl Roots {
         let (snapshot, id) = (context.snapshot().await?, repository.id);
         // The rows of a deleted repository disappear one by one.
         if is_gone(&snapshot, repository).await? {
-            return Err(no_repository(&repository.name));
+            return Err(build_no_repository_error(&repository.name));
         }
         let commits = scan_all(&snapshot, record::commit::range(&id), |key, row| {
             let id = record::commit::parse_key(&id, key)?;
@@ -162,7 +165,8 @@ impl Roots {
             return Ok(self.graph.keys().copied().collect());
         };
         let rules = RetentionRules::decode(&rules)?;
-        let mut policy = retention::policy(&self.snapshot, repository, &rules, &self.branches, now).await?;
+        let mut policy =
+            retention::load_retention_policy(&self.snapshot, repository, &rules, &self.branches, now).await?;
         policy.pinned.extend(LatestDump::refs(context, repository).await?);
         let mut retained = policy.retained(&self.graph);
         self.add_bases_of_links(&mut retained);
@@ -175,7 +179,7 @@ impl Roots {
             self.links.iter().filter_map(|(id, link)| Some((*id, link.merged()?))).collect();
         add_bases_of_squashes(&self.graph, &squashes, retained);
         let node = |id: &CommitId| self.graph.get(id).map(|node| (node.generation, &node.parents[..]));
-        let undone = undone_commits(&self.links, node);
+        let undone = find_undone_commits(&self.links, node);
         if squashes.extract_if(|id, _| undone.contains(id)).count() > 0 {
             add_bases_of_squashes(&self.graph, &squashes, retained);
         }
@@ -198,12 +202,13 @@ impl Roots {
             .filter(|id| !retained.contains(id) && !self.expired.contains_key(id))
             .copied()
             .collect();
-        self.expired.extend(new.iter().map(|id| (*id, Expiry { since: now, ..Expiry::default() })));
+        self.expired
+            .extend(new.iter().map(|id| (*id, CommitExpiry { since: now, ..CommitExpiry::default() })));
         new
     }
 
     /// Returns the commits quarantined at or before `cutoff`.
-    pub(super) fn quarantined(&self, cutoff: i64) -> Vec<(CommitId, Expiry)> {
+    pub(super) fn quarantined(&self, cutoff: i64) -> Vec<(CommitId, CommitExpiry)> {
         self.expired
             .iter()
             .filter(|(_, expiry)| !expiry.is_final && expiry.since <= cutoff)

@@ -4,8 +4,8 @@ use std::collections::HashSet;
 
 use braid_boxed::boxed;
 use braid_catalog::extend::{
-    Context, DeletionGuard, Expiry, GcKey, GcPhase, GcRun, Row, check_owner, check_run, delete_retired_files,
-    packs, refuse_held, reload_repository,
+    CommitExpiry, Context, DeletionGuard, GcKey, GcPhase, GcRun, Row, check_owner, check_run,
+    delete_retired_files, packs, refuse_held, reload_repository,
 };
 use braid_catalog::{FileUsage, Folder, RequestContext};
 use braid_feature_feed::catch_up_feed;
@@ -16,13 +16,13 @@ use bytes::Bytes;
 
 use crate::GcStore;
 use crate::idle_branches::{IdleBranch, OnExpiry};
-use crate::job::{BATCH_ROWS, Job};
+use crate::job::{BATCH_ROWS, LeasedCollection};
 use crate::mark::Marker;
 use crate::roots::Roots;
 use crate::sweep::{BATCH, Sweep};
 
 /// Runs the collection that was started for a repository, unless another process is running it. Returns
-/// whether it ended here. The outcome is in the [status](crate::get_gc_status). It calls `on_expiry` with each idle
+/// whether it ended here. The outcome is in the [status](crate::load_gc_status). It calls `on_expiry` with each idle
 /// branch that it has deleted, and the request that did it.
 ///
 /// # Errors
@@ -34,7 +34,7 @@ pub(crate) async fn run_gc(
     store: &dyn GcStore,
     on_expiry: &(dyn for<'e> Fn(&'e IdleBranch, &'e RequestContext) + Sync),
 ) -> Result<bool> {
-    let Some(job) = Job::claim(context, name).await? else { return Ok(false) };
+    let Some(job) = LeasedCollection::claim(context, name).await? else { return Ok(false) };
     let ended = Box::pin(run_to_end(&job, store, on_expiry)).await;
     match ended.inspect_err(|_| job.lease.abandon(context))? {
         Some(postponed) => Err(postponed),
@@ -43,7 +43,11 @@ pub(crate) async fn run_gc(
 }
 
 /// Collects, and stores how that has ended. Returns the error for which the rest is left to a later run.
-async fn run_to_end(job: &Job<'_>, store: &dyn GcStore, on_expiry: OnExpiry<'_>) -> Result<Option<Error>> {
+async fn run_to_end(
+    job: &LeasedCollection<'_>,
+    store: &dyn GcStore,
+    on_expiry: OnExpiry<'_>,
+) -> Result<Option<Error>> {
     let context = job.context;
     if job.repository.is_deleting_files {
         job.lease.inherit_deletions(context, &job.repository).await?;
@@ -98,7 +102,7 @@ fn failure_note(error: &Error) -> String {
     }
 }
 
-async fn collect(job: &Job<'_>, store: &dyn GcStore, on_expiry: OnExpiry<'_>) -> Result<()> {
+async fn collect(job: &LeasedCollection<'_>, store: &dyn GcStore, on_expiry: OnExpiry<'_>) -> Result<()> {
     check_run(job.lease.runs_since_progress(), "garbage collection")?;
     job.confirm_caller().await?;
     job.run.lock().set_phase(GcPhase::Marking);
@@ -136,7 +140,7 @@ async fn collect(job: &Job<'_>, store: &dyn GcStore, on_expiry: OnExpiry<'_>) ->
 }
 
 struct Collection<'a> {
-    job: &'a Job<'a>,
+    job: &'a LeasedCollection<'a>,
     marker: Marker<'a>,
     ledger: Ledger,
     /// Anything expired or condemned by this time is deleted.
@@ -144,7 +148,7 @@ struct Collection<'a> {
 }
 
 impl Collection<'_> {
-    fn expiry_row(&self, id: &CommitId, expiry: Option<Expiry>) -> (Bytes, Option<Bytes>) {
+    fn expiry_row(&self, id: &CommitId, expiry: Option<CommitExpiry>) -> (Bytes, Option<Bytes>) {
         (GcKey::Expiry.key(&self.job.repository.id, id.as_bytes()), expiry.as_ref().map(Row::to_row))
     }
 
@@ -172,7 +176,7 @@ impl Collection<'_> {
 
     /// Reads the roots and the retained commits, and takes those out of quarantine.
     async fn read_roots(&self) -> Result<(Roots, HashSet<CommitId>)> {
-        let Job { context, repository, .. } = self.job;
+        let LeasedCollection { context, repository, .. } = self.job;
         let mut roots = Roots::read(context, repository).await?;
         let retained = roots.retained(context, repository, self.marker.now).await?;
         self.job.write(roots.restore(&retained).iter().map(|id| self.expiry_row(id, None)).collect()).await?;
@@ -224,7 +228,7 @@ impl Collection<'_> {
     }
 
     async fn write_expiries(&self, rows: Vec<(Bytes, Option<Bytes>)>) -> Result<()> {
-        let Job { context, repository, .. } = self.job;
+        let LeasedCollection { context, repository, .. } = self.job;
         if repository.gc_epoch == 0 {
             let epoch = reload_repository(&context.snapshot().await?, repository).await?.gc_epoch;
             assert!(epoch > 0, "nobody would see the expiry of a commit in epoch 0");
@@ -233,7 +237,7 @@ impl Collection<'_> {
     }
 
     /// Returns the commits that were quarantined by `cutoff` and whose trees lack a file.
-    async fn find_incomplete(&self, roots: &Roots, cutoff: i64) -> Result<Vec<(CommitId, Expiry)>> {
+    async fn find_incomplete(&self, roots: &Roots, cutoff: i64) -> Result<Vec<(CommitId, CommitExpiry)>> {
         let mut commits = roots.quarantined(cutoff);
         let trees = commits.iter().filter_map(|(id, _)| Some((*id, roots.graph.get(id)?.tree?))).collect();
         let incomplete = self.job.find_incomplete(trees).await?;
@@ -263,7 +267,7 @@ impl Collection<'_> {
     }
 
     /// Packs all commits but these, which are due and have lost files. Their changes count as their children's from now on.
-    async fn pack_without(&self, incomplete: &[(CommitId, Expiry)]) -> Result<u64> {
+    async fn pack_without(&self, incomplete: &[(CommitId, CommitExpiry)]) -> Result<u64> {
         self.make_final(incomplete, 0).await?;
         self.job.pack().await
     }
@@ -312,7 +316,7 @@ impl Collection<'_> {
     }
 
     /// Permanently expires commits, except those that a publish has recreated, if the packs still have `packed` commits.
-    async fn make_final(&self, due: &[(CommitId, Expiry)], packed: u64) -> Result<()> {
+    async fn make_final(&self, due: &[(CommitId, CommitExpiry)], packed: u64) -> Result<()> {
         let packs_key = packs::key(&self.job.repository.id);
         for due in due.chunks(BATCH_ROWS) {
             let keys: Vec<_> =
@@ -324,7 +328,7 @@ impl Collection<'_> {
                 txn.lock(packs_key.clone());
                 for ((key, (_, expiry)), _) in keys.iter().zip(due).zip(rows).filter(|(_, row)| row.is_some())
                 {
-                    txn.put(key.clone(), Expiry { is_final: true, ..*expiry }.to_row());
+                    txn.put(key.clone(), CommitExpiry { is_final: true, ..*expiry }.to_row());
                 }
                 Ok(())
             });

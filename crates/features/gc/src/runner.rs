@@ -7,7 +7,7 @@ use braid_service::Service;
 use braid_service::extend::{count, may_block};
 use braid_types::{Code, Error, GcState, RepositoryName};
 
-use crate::control::{Abandoned, find_collections_to_run, get_gc_status};
+use crate::control::{AbandonedGcJob, find_collections_to_run, load_gc_status};
 use crate::handlers::audit_expiry;
 use crate::idle_branches::IdleBranch;
 use crate::repository_data::deletion::resume_deletion;
@@ -29,7 +29,7 @@ pub(crate) fn spawn_collection(service: &Service, repository: RepositoryName) {
                     .delete_expired(&catalog, &store, &get_repository(&catalog, &repository).await?)
                     .await?;
                 // A failure that a retry cannot fix ends the run, and is only in its status.
-                let status = get_gc_status(&catalog, &repository).await?;
+                let status = load_gc_status(&catalog, &repository).await?;
                 if status.state == GcState::Failed {
                     return Err(Error::new(Code::Internal, "gc", status.note.unwrap_or_default()));
                 }
@@ -49,8 +49,8 @@ pub(crate) fn spawn_collection(service: &Service, repository: RepositoryName) {
 pub async fn resume_collections(service: &Service) -> Result<(), Error> {
     for job in find_collections_to_run(&service.catalog).await? {
         match job {
-            Abandoned::Collection(repository) => spawn_collection(service, repository),
-            Abandoned::Deletion(repository) => spawn_deletion(service, repository),
+            AbandonedGcJob::Collection(repository) => spawn_collection(service, repository),
+            AbandonedGcJob::Deletion(repository) => spawn_deletion(service, repository),
         }
     }
     Ok(())

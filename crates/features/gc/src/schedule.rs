@@ -4,22 +4,23 @@ use std::time::Duration;
 
 use braid_boxed::boxed;
 use braid_catalog::extend::{
-    Context, Setting, Task, awaits_take_over, find_visits, gc_run, is_held, is_waiting, setting, take_lease,
+    BackgroundTask, Context, Setting, awaits_take_over, find_visits, gc_run, has_legal_hold, is_waiting,
+    setting, take_lease,
 };
 use braid_catalog::{RepositoryRecord, RequestContext, SystemScope};
 use braid_types::{GcOptions, RequestId, Result};
 
-use crate::control::start_gc;
+use crate::control::insert_gc_run;
 use crate::mark::load_gc;
 
 /// Advances a round of all repositories. Starts a collection in each that has rules for commits or for idle branches, and had none for `interval`.
 #[boxed]
 pub async fn start_due_collections(context: &Context, interval: Duration) -> Result<()> {
-    if awaits_take_over(context).await? || take_lease(context, Task::Collections).await?.is_none() {
+    if awaits_take_over(context).await? || take_lease(context, BackgroundTask::Collections).await?.is_none() {
         return Ok(());
     }
     let mut result = Ok(());
-    for visit in find_visits(context, Task::Collections).await? {
+    for visit in find_visits(context, BackgroundTask::Collections).await? {
         result = result.and(start_collection_if_due(context, &visit.repository, interval).await);
     }
     result
@@ -34,7 +35,7 @@ async fn start_collection_if_due(
     let rules = [Setting::Retention, Setting::BranchExpiry].map(|rules| setting::key(&repository.id, rules));
     let mut rows = snapshot.get_many(&[&rules[..], &[gc_run::key(&repository.id)]].concat()).await?;
     let is_running = rows.pop().flatten().is_some();
-    if is_running || rows.iter().all(Option::is_none) || is_held(&snapshot, repository).await? {
+    if is_running || rows.iter().all(Option::is_none) || has_legal_hold(&snapshot, repository).await? {
         return Ok(());
     }
     if load_gc(&snapshot, repository)
@@ -48,7 +49,7 @@ async fn start_collection_if_due(
             user_id: None,
             id_use: None,
         };
-        start_gc(context, &SystemScope, &repository.name, &GcOptions::default(), &by).await?;
+        insert_gc_run(context, &SystemScope, &repository.name, &GcOptions::default(), &by).await?;
     }
     Ok(())
 }

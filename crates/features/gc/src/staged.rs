@@ -8,7 +8,7 @@ use std::collections::HashMap;
 
 use braid_boxed::boxed;
 use braid_catalog::RepositoryRecord;
-use braid_catalog::extend::{Context, load_all_branches, seal_branch, sealed_tokens, staged};
+use braid_catalog::extend::{Context, list_sealed_tokens, load_all_branches, seal_branch, staged};
 use braid_gc::Progress;
 use braid_kv::{KeyRange, KvError, KvRead, ScanOptions};
 use braid_tree::Record;
@@ -133,7 +133,7 @@ fn unread_layers(roots: &Roots, unread: &HashMap<StagingToken, Option<KeyRange>>
     let branches = || roots.branches.iter().map(|(_, branch)| branch);
     let open = branches().map(|branch| branch.open.token);
     let open = open.map(|token| StagedLayer { token, is_sealed: false, unread: staged::range(&token) });
-    let sealed = branches().flat_map(|branch| sealed_tokens(&branch.sealed)).filter_map(|token| {
+    let sealed = branches().flat_map(|branch| list_sealed_tokens(&branch.sealed)).filter_map(|token| {
         let unread = unread.get(&token).cloned().unwrap_or_else(|| Some(staged::range(&token)))?;
         Some(StagedLayer { token, is_sealed: true, unread })
     });

@@ -5,7 +5,7 @@ use std::collections::HashSet;
 use std::time::Duration;
 
 use braid_catalog::extend::{Condemnation, DeletionGuard, GcKey, Row, guard_data, is_paged};
-use braid_catalog::{FileUsage, Folder, Permit};
+use braid_catalog::{DeletionPermit, FileUsage, Folder};
 use braid_gc::{Address, Condemned, DuePosition, Ledger, Progress};
 use braid_search::Index;
 use braid_tree::FileId;
@@ -16,7 +16,7 @@ use tokio::time::Instant;
 
 use crate::GcStore;
 use crate::imported_files::ImportedAddresses;
-use crate::job::Job;
+use crate::job::LeasedCollection;
 use crate::kept_files::KeptFiles;
 use crate::memory::wait_for_gc_memory;
 use crate::roots::load_pending;
@@ -28,7 +28,7 @@ const BATCHES_AT_ONCE: usize = 4;
 /// Storing what is gone rewrites parts of the ledger. It is done once a second, but takes at most this part of the time.
 const SAVING_SHARE: u32 = 10;
 
-impl Job<'_> {
+impl LeasedCollection<'_> {
     pub(super) fn guard(&self) -> DeletionGuard<'_> {
         guard_data(self.context, &self.repository)
     }
@@ -44,12 +44,12 @@ impl Job<'_> {
     /// Deletes one batch, on behalf of the collection's caller and within its lease. The run fails at its end if an object is left.
     pub(super) async fn delete(
         &self,
-        permit: &Permit<'_>,
+        permit: &DeletionPermit<'_>,
         store: &dyn GcStore,
         keys: Vec<String>,
     ) -> Result<Deletions<Error>> {
         self.confirm_caller().await?;
-        let Job { context, repository, lease, run, failures } = self;
+        let LeasedCollection { context, repository, lease, run, failures } = self;
         let deletes_per_second = run.lock().deletes_per_second;
         let pace =
             deletes_per_second.map(|rate| tokio::time::sleep(Duration::from_secs(keys.len() as u64) / rate));
@@ -105,7 +105,7 @@ impl Job<'_> {
 }
 
 pub(super) struct Sweep<'a> {
-    pub(super) job: &'a Job<'a>,
+    pub(super) job: &'a LeasedCollection<'a>,
     pub(super) guard: &'a DeletionGuard<'a>,
     pub(super) store: &'a dyn GcStore,
     pub(super) ledger: &'a mut Ledger,
@@ -118,7 +118,7 @@ pub(super) struct Sweep<'a> {
 
 /// What is deleted, but still in the ledger. It is counted when it leaves that, so that a later run cannot count it again.
 #[derive(Default)]
-struct Gone {
+struct DeletedGarbage {
     files: Vec<FileId>,
     file_bytes: u64,
     objects: Vec<Address>,
@@ -127,7 +127,7 @@ struct Gone {
 
 impl Sweep<'_> {
     pub(super) async fn run(mut self, places: &[String]) -> Result<()> {
-        let (mut gone, mut kept) = (Gone::default(), KeptFiles::default());
+        let (mut gone, mut kept) = (DeletedGarbage::default(), KeptFiles::default());
         let ended = self.delete_files(&mut gone, &mut kept).await;
         self.job.lease.withdraw_notice(self.job.context, &self.job.repository).await;
         ended.and(self.forget(gone).await)?;
@@ -137,7 +137,7 @@ impl Sweep<'_> {
         while let Some(from) = position {
             let (mut due, next) = self.ledger.due_objects(&from, self.cutoff, places).await?;
             due.retain(|object| !self.imported.contains(&object.id) && !kept.has_object(&object.id));
-            let mut gone = Gone::default();
+            let mut gone = DeletedGarbage::default();
             let ended = self.delete_objects(&due, &mut gone).await;
             drop(due);
             ended.and(self.forget(gone).await)?;
@@ -146,7 +146,7 @@ impl Sweep<'_> {
         Ok(())
     }
 
-    async fn delete_files(&self, gone: &mut Gone, kept: &mut KeptFiles) -> Result<()> {
+    async fn delete_files(&self, gone: &mut DeletedGarbage, kept: &mut KeptFiles) -> Result<()> {
         let job = self.job;
         let pending = load_pending(&job.context.snapshot().await?, &job.repository.id).await?;
         let mut due = self.ledger.due_files(self.cutoff).await?;
@@ -182,7 +182,7 @@ impl Sweep<'_> {
         Ok(())
     }
 
-    async fn delete_objects(&mut self, due: &[Condemned<String>], gone: &mut Gone) -> Result<()> {
+    async fn delete_objects(&mut self, due: &[Condemned<String>], gone: &mut DeletedGarbage) -> Result<()> {
         let job = self.job;
         let mut save_at = Instant::now() + Duration::from_secs(1);
         for objects in due.chunks(job.within_rate(BATCHES_AT_ONCE * BATCH)) {
@@ -205,7 +205,7 @@ impl Sweep<'_> {
     }
 
     /// Stores the ledger without what is gone, and the counts with it.
-    async fn forget(&mut self, gone: Gone) -> Result<()> {
+    async fn forget(&mut self, gone: DeletedGarbage) -> Result<()> {
         let job = self.job;
         self.ledger.forget_files(&gone.files).await?;
         self.ledger.forget_objects(&gone.objects).await?;

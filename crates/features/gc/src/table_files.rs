@@ -6,8 +6,8 @@
 use std::collections::{HashMap, HashSet};
 
 use braid_catalog::extend::{
-    Context, Deadline, GcKey, GcPhase, Row, TableClaim, TableFile, TableFileKind, TableGarbage, TableStore,
-    load_ownership, scan_all, scan_rows, subject,
+    Context, GcDeadline, GcKey, GcPhase, Row, TableClaim, TableFile, TableFileKind, TableGarbage, TableStore,
+    load_ownership, parse_subject, scan_all, scan_rows,
 };
 use braid_catalog::{FileUsage, Folder, RepositoryRecord};
 use braid_feature_tables::{KEY_BYTES, is_recent_claim};
@@ -18,7 +18,7 @@ use futures::TryStreamExt;
 use futures::future::try_join_all;
 
 use crate::borrowers::tree_reader;
-use crate::job::Job;
+use crate::job::LeasedCollection;
 use crate::mark::Marker;
 use crate::roots::Roots;
 use crate::staged::StagedScan;
@@ -27,7 +27,7 @@ use crate::staged::StagedScan;
 const READ_AT_ONCE: usize = 8;
 
 /// A file in the folder of a table.
-struct Stored {
+struct StoredTableFile {
     key: String,
     size: u64,
     /// Whether a writer may still commit it.
@@ -81,7 +81,7 @@ impl<'a> Reach<'a> {
     }
 
     /// Lists the files that are not older than the repository.
-    async fn list(&self, marker: &Marker<'_>) -> Result<Vec<Stored>> {
+    async fn list(&self, marker: &Marker<'_>) -> Result<Vec<StoredTableFile>> {
         let (place, grace) = (&marker.places[0], self.context.settings.table_grace);
         let (folder, now) = (format!("{place}{}", Folder::Tables.key()), self.context.now());
         let (mut files, mut after) = (Vec::new(), None::<String>);
@@ -91,7 +91,7 @@ impl<'a> Reach<'a> {
             after = Some(last.address.clone());
             for found in page.iter().filter(|found| found.mtime.seconds >= marker.own_since) {
                 let (key, is_young) = (&found.address[place.len()..], now < found.mtime.plus(grace));
-                files.extend(folder_of(key).map(|_| Stored {
+                files.extend(folder_of(key).map(|_| StoredTableFile {
                     key: key.to_owned(),
                     size: found.size,
                     is_young,
@@ -194,7 +194,7 @@ pub(super) async fn measure_table_garbage(
     Ok(garbage.fold((0, 0), |(count, bytes), file| (count + 1, bytes + file.size)))
 }
 
-impl Job<'_> {
+impl LeasedCollection<'_> {
     /// Puts the files that no table reaches into quarantine, and deletes those whose quarantine has ended.
     pub(super) async fn collect_table_files(&self, marker: &Marker<'_>) -> Result<()> {
         let Some(mut reach) = Reach::new(self.context, &self.repository, self) else { return Ok(()) };
@@ -214,8 +214,9 @@ impl Job<'_> {
             true => now,
             false => load_ownership(&self.context.snapshot().await?).await?.since,
         };
-        let since =
-            |file: &Stored| known.get(&file.key).copied().flatten().map_or(now, |time| time.max(earliest));
+        let since = |file: &StoredTableFile| {
+            known.get(&file.key).copied().flatten().map_or(now, |time| time.max(earliest))
+        };
         let mut garbage: TableGarbage =
             files.iter().map(|file| (file.key.clone(), (!file.is_young).then(|| since(file)))).collect();
         self.guard().permit(FileUsage::Unreferenced).await?.replace_table_garbage(tables, &garbage).await?;
@@ -268,7 +269,7 @@ impl Job<'_> {
         let range = GcKey::RevivedTable.range(&self.repository.id);
         let snapshot = self.context.snapshot().await?;
         let revived = scan_all(&snapshot, range, |key, row| {
-            Ok((subject::<Vec<u8>>(key)?, Deadline::from_row(row)?.time))
+            Ok((parse_subject::<Vec<u8>>(key)?, GcDeadline::from_row(row)?.time))
         });
         Ok(revived.await?.into_iter().collect())
     }
@@ -291,7 +292,7 @@ impl Job<'_> {
         let (id, snapshot) = (&self.repository.id, self.context.snapshot().await?);
         let (mut claims, mut changes) = (scan_rows(&snapshot, GcKey::TableClaim.range(id)), Vec::new());
         while let Some((row_key, row)) = claims.try_next().await? {
-            let key = String::from_utf8_lossy(subject(&row_key)?);
+            let key = String::from_utf8_lossy(parse_subject(&row_key)?);
             let is_gone = reach.is_garbage(&key) && !stored.contains_key(&*key);
             reach.reached.remove(&*key);
             if is_gone && !is_recent_claim(self.context, &TableClaim::from_row(&row)?, started) {

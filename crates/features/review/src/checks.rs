@@ -32,19 +32,19 @@ use std::sync::{Arc, OnceLock, Weak};
 
 use braid_auth::{Author, Principal};
 use braid_boxed::boxed;
-use braid_catalog::extend::{Change, HookUser, Phase, Standing, Verdict};
+use braid_catalog::extend::{CheckPhase, CheckVerdict, HookUser, ProposedChange, VerdictStanding};
 use braid_catalog::{Checker, Checkers, Scope};
 use braid_checks::{Action, HookSettings, RequiredCheck, Rule, Runner, parse_stored_required};
 use braid_policy::Rights;
 use braid_resources::memory_budget::{CacheKind, budget};
 use braid_resources::memory_cache::{Cache, CacheBuilder};
-use braid_service::extend::stopping;
+use braid_service::extend::build_shutdown_error;
 use braid_service::{Caller, HookChain, Service, Warnings};
 use braid_types::{Code, Error, RepositoryName, Result};
 use bytes::Bytes;
 use parking_lot::Mutex;
 
-use self::run::Run;
+use self::run::RunningChecks;
 use crate::checks::due::follow_hooks;
 use crate::checks::identity::narrow_to_limits;
 
@@ -133,14 +133,14 @@ impl Checkers for Checks {
 
 impl CallerChecks {
     /// Returns who has triggered the checks. In the background, that is the user as it is now, within the scope of its token.
-    async fn principal(&self, service: &Service, change: &Change) -> Result<Principal> {
+    async fn principal(&self, service: &Service, change: &ProposedChange) -> Result<Principal> {
         let user = &change.by.principal;
         let nobody = || Principal::in_process(user, Rights::new([]));
         let (found, limits) = match &change.phase {
-            Phase::After(HookUser { id: Some(id), limits, .. }) => {
+            CheckPhase::After(HookUser { id: Some(id), limits, .. }) => {
                 (service.keys.author(&Author { user: user.clone(), id: *id, expires: None }).await, limits)
             }
-            Phase::After(HookUser { token: Some(token), limits, .. }) => {
+            CheckPhase::After(HookUser { token: Some(token), limits, .. }) => {
                 (service.keys.caller_of_job(user, token.user_id, &token.credentials).await, limits)
             }
             _ => return Ok(self.principal.clone().unwrap_or_else(nobody)),
@@ -154,32 +154,32 @@ impl CallerChecks {
 
 #[boxed]
 impl Checker for CallerChecks {
-    async fn check(&self, change: &Change) -> Result<Verdict> {
-        let service = self.service.upgrade().ok_or_else(stopping)?;
-        let runner = get_shared_checks(&service).runner.as_ref().ok_or_else(stopping)?;
+    async fn check(&self, change: &ProposedChange) -> Result<CheckVerdict> {
+        let service = self.service.upgrade().ok_or_else(build_shutdown_error)?;
+        let runner = get_shared_checks(&service).runner.as_ref().ok_or_else(build_shutdown_error)?;
         let chain = match &change.phase {
-            Phase::After(user) => HookChain { depth: user.depth, limits: user.limits.clone() },
+            CheckPhase::After(user) => HookChain { depth: user.depth, limits: user.limits.clone() },
             _ => self.chain.clone(),
         };
         let principal = self.principal(&service, change).await?;
-        Run::new(&service, runner, change, principal, chain, self.is_trial)
+        RunningChecks::new(&service, runner, change, principal, chain, self.is_trial)
             .await?
             .verdict(&self.warnings)
             .await
     }
 
-    async fn still_holds(&self, change: &Change) -> Result<Standing> {
-        let service = self.service.upgrade().ok_or_else(stopping)?;
+    async fn still_holds(&self, change: &ProposedChange) -> Result<VerdictStanding> {
+        let service = self.service.upgrade().ok_or_else(build_shutdown_error)?;
         let all = get_shared_checks(&service).required(&change.settings.required.document)?;
         let is_review = |check: &&RequiredCheck| {
             matches!(check.rule, Rule::Approvals { .. } | Rule::Status { .. }) && check.guards(&change.name)
         };
         let reviews: Vec<_> = all.iter().filter(is_review).filter(|_| change.merged.is_some()).collect();
         let (Some(runner), false) = (&get_shared_checks(&service).runner, reviews.is_empty()) else {
-            return Ok(Standing::Final);
+            return Ok(VerdictStanding::Final);
         };
         let principal = self.principal(&service, change).await?;
-        Run::new(&service, runner, change, principal, self.chain.clone(), false)
+        RunningChecks::new(&service, runner, change, principal, self.chain.clone(), false)
             .await?
             .standing(&reviews)
             .await

@@ -3,8 +3,8 @@
 use braid_boxed::boxed;
 use braid_catalog::extend::{HeadUpdate, Pick, Rollback, digest_changes};
 use braid_catalog::{
-    Catalog, Expected, MergeRequest, PickRequest, PromoteRequest, RequestContext, RollbackRequest, Scope,
-    get_commit_at, get_repository, load_created_commit,
+    Catalog, ExpectedBranchState, MergeRequest, PickRequest, PromoteRequest, RequestContext, RollbackRequest,
+    Scope, get_commit_at, get_repository, load_created_commit,
 };
 use braid_service::extend::{
     PathVisibility, Permissions, TakenHead, convert, warn_of_merge, warn_of_uncommitted, warn_of_unwritable,
@@ -185,14 +185,14 @@ pub(crate) async fn get_changes_digest(
 }
 
 fn expecting(caller: &Caller, states: Vec<wire::ExpectedState>) -> Caller {
-    let expected = |state: wire::ExpectedState| Expected {
+    let expected = |state: wire::ExpectedState| ExpectedBranchState {
         head: state.head_commit_id,
         source: state.source_commit_id,
         changes: state.changes_digest,
     };
     let mut expected: Vec<_> = states.into_iter().map(expected).collect();
     // A merge that expects nothing can be passed to the owner of a busy branch.
-    if expected.iter().all(|state| *state == Expected::default()) {
+    if expected.iter().all(|state| *state == ExpectedBranchState::default()) {
         expected.clear();
     }
     Caller { expected, ..caller.clone() }

@@ -16,10 +16,11 @@ pub(crate) mod reviews;
 
 use braid_boxed::boxed;
 use braid_catalog::extend::{
-    Answer, Attempt, Context, Opened, PageStart, Reads, Request, Write, branch, load_branch, load_repository,
-    lost_race, note_use_of_branches, refuse_same_branch, retry,
+    Attempt, AttemptStart, Context, PageStart, Reads, RequestTransaction, StoredRequestResult, WriteRequest,
+    branch, build_lost_race_error, load_branch, load_repository, note_use_of_branches, refuse_same_branch,
+    retry,
 };
-use braid_catalog::{Names, Page, PageRequest, RepositoryRecord, RequestContext};
+use braid_catalog::{NameFilter, Page, PageRequest, RepositoryRecord, RequestContext};
 use braid_kv::{Mode, Prefetch, ScanOptions};
 use braid_types::{
     BranchName, Code, CommitId, Error, IdentityHasher, PullId, RefExpression, RepositoryName, Result, limits,
@@ -54,22 +55,22 @@ pub async fn create_pull(
     retry(context, || async {
         let mut txn = context.begin_request(Mode::Optimistic, &request, repository, rows).await?;
         let repository = match request.open(context, &txn, repository).await? {
-            Opened::Completed(answer) => {
+            AttemptStart::Completed(answer) => {
                 let repository = load_repository(&txn, repository).await?;
                 return load_pull(&txn, &repository, answer.pull()?).await.map(Attempt::Done);
             }
-            Opened::Writable(repository) => repository,
+            AttemptStart::Writable(repository) => repository,
         };
         load_branch(&txn, &repository, &create.source).await?;
         load_branch(&txn, &repository, &create.destination).await?;
-        let number = numbers::assign(&mut txn, &repository.id, made.id).await?;
+        let number = numbers::assign_pull_number(&mut txn, &repository.id, made.id).await?;
         if number.is_none() {
             drop(txn);
             number_by_age(context, &repository).await?;
-            return Ok(Attempt::LostRace(lost_race(repository.name.as_str())));
+            return Ok(Attempt::LostRace(build_lost_race_error(repository.name.as_str())));
         }
         txn.insert(record::key(&repository.id, made.id), made.encode());
-        Ok(finish_pull(context, txn, &repository, &request, Answer::Pull(made.id))
+        Ok(finish_pull(context, txn, &repository, &request, StoredRequestResult::Pull(made.id))
             .await?
             .map(|()| PullRecord { number, ..made.clone() }))
     })
@@ -92,7 +93,7 @@ pub async fn list_pulls(
     context: &Context,
     repository: &RepositoryName,
     filter: PullRequestFilter,
-    names: impl Into<Names<'_>> + Send,
+    names: impl Into<NameFilter<'_>> + Send,
     page: &PageRequest,
 ) -> Result<Page<PullRecord>> {
     let (names, limit) = (names.into(), page.limit());
@@ -142,7 +143,7 @@ pub async fn update_pull(
     let rows = |known: &RepositoryRecord| numbers::rows_of(&known.id, id);
     retry(context, || async {
         let mut txn = context.begin_request(Mode::Optimistic, &request, repository, rows).await?;
-        let Opened::Writable(repository) = request.open(context, &txn, repository).await? else {
+        let AttemptStart::Writable(repository) = request.open(context, &txn, repository).await? else {
             let repository = load_repository(&txn, repository).await?;
             return load_pull(&txn, &repository, id).await.map(Attempt::Done);
         };
@@ -156,7 +157,9 @@ pub async fn update_pull(
             changed.destination_head = head_of(&txn, &repository, &changed.destination).await?;
         }
         txn.put(record::key(&repository.id, changed.id), changed.encode());
-        Ok(finish_pull(context, txn, &repository, &request, Answer::Done).await?.map(|()| changed))
+        Ok(finish_pull(context, txn, &repository, &request, StoredRequestResult::Done)
+            .await?
+            .map(|()| changed))
     })
     .await
 }
@@ -165,10 +168,10 @@ pub async fn update_pull(
 /// it, and so that none of its branches expires meanwhile.
 async fn finish_pull(
     context: &Context,
-    mut txn: Write,
+    mut txn: RequestTransaction,
     repository: &RepositoryRecord,
-    request: &Request<'_>,
-    answer: Answer,
+    request: &WriteRequest<'_>,
+    answer: StoredRequestResult,
 ) -> Result<Attempt<()>> {
     note_use_of_branches(&mut *txn, repository);
     request.finish(context, txn, answer, repository.name.as_str()).await

@@ -8,7 +8,7 @@ use std::net::IpAddr;
 use braid_auth::Principal;
 use braid_catalog::{RepositoryRecord, check_upload, get_repository};
 use braid_policy::{Action, Grant, Permission, Resource};
-use braid_service::extend::whole_address;
+use braid_service::extend::resolve_upload_address;
 use braid_service::{Caller, Reply, Service};
 use braid_tables::TableName;
 use braid_tables::iceberg::{TableMetadata, canonical_uri};
@@ -76,7 +76,10 @@ impl TableGrant {
     }
 
     fn folder(&self, namespace: &str) -> Option<TableFolder> {
-        TableFolder::of_key(&format!("{}/", self.locations[0].strip_prefix(&whole_address(namespace, ""))?))
+        TableFolder::of_key(&format!(
+            "{}/",
+            self.locations[0].strip_prefix(&resolve_upload_address(namespace, ""))?
+        ))
     }
 
     pub(crate) fn permission(&self, is_write: bool) -> Permission<'_> {
@@ -170,7 +173,7 @@ pub(crate) async fn open_table_object(
     if is_write {
         check_upload(&service.catalog, &repository.name, &grant.reference.parse()?).await?;
     }
-    let loaded = grant.version.map(|key| whole_address(namespace, &key));
+    let loaded = grant.version.map(|key| resolve_upload_address(namespace, &key));
     let table = (&repository, &*grant.reference, &*grant.path);
     TableObject::open(
         find_table_reach(service, caller, table, (&folder, loaded), grant.has_outer_paths),

@@ -8,7 +8,7 @@ use std::collections::{BTreeSet, HashMap};
 use braid_boxed::boxed;
 use braid_catalog::note_copies;
 use braid_policy::{Action, Resource};
-use braid_service::extend::{BucketLocation, open_object_data, whole_address};
+use braid_service::extend::{BucketLocation, open_object_data, resolve_upload_address};
 use braid_service::{Caller, ObjectData, Service};
 use braid_tables::Stamp;
 use braid_tables::iceberg::{self, Copies, TableMetadata, canonical_uri};
@@ -17,7 +17,7 @@ use braid_types::{Code, Error, IdentityHasher, ObjectPath, Reason, RefExpression
 use braid_wire::StatObject;
 use futures::future::try_join_all;
 
-use crate::named_files::{READ_AT_ONCE, Scope};
+use crate::named_files::{FileSubset, READ_AT_ONCE};
 use crate::reach::Reach;
 
 /// Maximum number of objects that one commit adds to a table.
@@ -81,13 +81,13 @@ impl<'a> AddedFiles<'a> {
         table: &TableMetadata,
     ) -> Result<()> {
         let (reach, bucket) = (self.reach, self.bucket());
-        let uploads = whole_address(reach.namespace(), "data/");
+        let uploads = resolve_upload_address(reach.namespace(), "data/");
         let is_in = |uri: &str, prefix: &str| canonical_uri(uri).starts_with(prefix) && !table.owns(uri);
         let mut objects: Vec<_> =
             files.extract_if(.., |uri| is_in(uri, &bucket) || is_in(uri, &uploads)).collect();
         // A file that the table has already keeps its name, because delete files may refer to it.
         if let (Some(version), false) = (&reach.loaded, objects.is_empty()) {
-            let named = reach.files.named(reach.namespace(), version, Scope::Current).await?;
+            let named = reach.files.named(reach.namespace(), version, FileSubset::Current).await?;
             objects.retain(|uri| !named.contains(uri));
         }
         if let Some(uri) = objects.iter().find(|uri| is_in(uri, &uploads)) {

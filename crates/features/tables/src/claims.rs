@@ -6,7 +6,7 @@
 use std::time::Duration;
 
 use braid_boxed::boxed;
-use braid_catalog::extend::{Context, GcKey, Row, TableClaim, load_row, repeatable, retry};
+use braid_catalog::extend::{Context, GcKey, Row, TableClaim, load_row, repeat_if_unknown, retry};
 use braid_kv::Mode;
 use braid_types::{RepositoryId, Result, Time};
 
@@ -34,7 +34,7 @@ pub(crate) async fn claim_table_file(
                 TableClaim { time: context.now().seconds, writer: writer.to_vec() }.to_row(),
             );
         }
-        repeatable(txn.finish(key).await)
+        repeat_if_unknown(txn.finish(key).await)
     })
     .await
 }

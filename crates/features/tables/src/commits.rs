@@ -8,14 +8,14 @@ use std::collections::BTreeSet;
 
 use braid_catalog::{Condition, RepositoryRecord, StagedOperation, check_upload, resolve_ref, stat_many};
 use braid_policy::PathFilter;
-use braid_service::extend::whole_address;
+use braid_service::extend::resolve_upload_address;
 use braid_service::{Caller, Service};
 use braid_tables::iceberg::{Commit, Metadata, TableMetadata};
 use braid_tables::{Kind, TableName};
 use braid_types::{BranchName, Code, Entry, Error, ObjectPath, Result};
 use futures::future::try_join_all;
 
-use crate::creation::{refuse_taken, taken};
+use crate::creation::{name_taken_error, refuse_taken};
 use crate::erased_needs::refuse_erased_need;
 use crate::files::{get_table_files, kind_of};
 use crate::folder::{Owner, TableFolder, create_table_folder, find_own_folder};
@@ -23,7 +23,7 @@ use crate::messages::{CommitTables, DropTable, LoadedTable, RenameTable, Warehou
 use crate::namespaces::open_namespace_directory;
 use crate::new_files::admit_table_files;
 use crate::reach::find_table_reach;
-use crate::reads::{Found, find_table, title};
+use crate::reads::{TableEntry, find_table, title};
 
 /// Number of times that a change is applied to a table that others change too.
 pub(super) const ATTEMPTS: usize = 16;
@@ -33,14 +33,14 @@ const SENDS: usize = 3;
 const TABLES: usize = 100;
 
 /// A branch that can be written to.
-pub(super) type Target<'a> = (&'a RepositoryRecord, &'a BranchName);
+pub(super) type WritableBranch<'a> = (&'a RepositoryRecord, &'a BranchName);
 
-pub(super) fn contended(path: &ObjectPath) -> Error {
+pub(super) fn contention_error(path: &ObjectPath) -> Error {
     Error::new(Code::Conflict, path.as_str(), format!("others keep changing '{path}': try again"))
 }
 
 /// The next version of one table.
-struct Next {
+struct NextTableVersion {
     table: LoadedTable,
     put: StagedOperation,
     is_change: bool,
@@ -79,7 +79,7 @@ pub(crate) async fn commit_tables(
             return Ok(tables);
         }
     }
-    Err(contended(&paths[0]))
+    Err(contention_error(&paths[0]))
 }
 
 /// Drops a table or a view.
@@ -98,7 +98,7 @@ pub(crate) async fn drop_table(
             return Ok(());
         }
     }
-    Err(contended(path))
+    Err(contention_error(path))
 }
 
 /// Renames a table or a view.
@@ -112,7 +112,10 @@ pub(crate) async fn rename_table(
         let entry = find_table(service, caller, &from).await?.1.entry;
         if let Some(other) = find_entry_in_namespace(service, caller, &from.warehouse, &to).await? {
             let kind = kind_of(&other).map_or("An object", |(kind, _)| title(kind));
-            return Err(taken(&to, format!("Cannot rename {} to {to}. {kind} already exists", from.name)));
+            return Err(name_taken_error(
+                &to,
+                format!("Cannot rename {} to {to}. {kind} already exists", from.name),
+            ));
         }
         let operations = [
             StagedOperation::Delete {
@@ -125,17 +128,17 @@ pub(crate) async fn rename_table(
             return Ok(());
         }
     }
-    Err(contended(from.name.path()))
+    Err(contention_error(from.name.path()))
 }
 
 /// Writes the version that a commit makes of an entry.
 async fn write_next_version(
     service: &Service,
     caller: &Caller,
-    (request, (repository, branch)): (&CommitTables, Target<'_>),
+    (request, (repository, branch)): (&CommitTables, WritableBranch<'_>),
     (name, commit): &(TableName, Commit),
     entry: Option<Entry>,
-) -> Result<Next> {
+) -> Result<NextTableVersion> {
     let (namespace, stamp) = (&*repository.storage_namespace, get_table_files(service).stamp());
     service.namespaces.open(namespace)?.require_s3_addresses()?;
     let condition = Condition::IfGeneration(entry.as_ref().map_or(0, Entry::generation));
@@ -151,9 +154,9 @@ async fn write_next_version(
         let mut metadata = commit.create(folder.uri(namespace), &stamp)?;
         (write_version(service, owner, &folder, None, &mut metadata).await?, metadata, true)
     } else {
-        let Found { entry, kind, folder } = Found::of(entry, name, Some(request.kind))?;
+        let TableEntry { entry, kind, folder } = TableEntry::of(entry, name, Some(request.kind))?;
         let current = get_table_files(service).metadata(namespace, kind, &entry).await?;
-        match current.commit(&whole_address(namespace, &entry.address), commit, &stamp)? {
+        match current.commit(&resolve_upload_address(namespace, &entry.address), commit, &stamp)? {
             Some(mut next) => (
                 write_version(service, owner, &folder, Some((&entry, &current)), &mut next).await?,
                 next,
@@ -162,8 +165,13 @@ async fn write_next_version(
             None => (entry, current, false),
         }
     };
-    let table = LoadedTable { file: Some(whole_address(namespace, &entry.address)), metadata, keys: None };
-    Ok(Next { table, put: StagedOperation::Put { path: name.path().clone(), entry, condition }, is_change })
+    let table =
+        LoadedTable { file: Some(resolve_upload_address(namespace, &entry.address)), metadata, keys: None };
+    Ok(NextTableVersion {
+        table,
+        put: StagedOperation::Put { path: name.path().clone(), entry, condition },
+        is_change,
+    })
 }
 
 /// Writes the version after `previous`, if the caller may name its new files. Returns its entry.
@@ -177,7 +185,7 @@ async fn write_version(
     let (caller, repository, branch, name) = owner;
     let (namespace, (entry, current)) = (&*repository.storage_namespace, previous.unzip());
     if let Metadata::Table(next) = next {
-        let loaded = entry.map(|entry| whole_address(namespace, &entry.address));
+        let loaded = entry.map(|entry| resolve_upload_address(namespace, &entry.address));
         let table = (repository, branch.as_str(), name.path().as_str());
         let reach = find_table_reach(service, caller, table, (folder, loaded), next.has_outer_paths());
         let empty = TableMetadata::default();
@@ -231,7 +239,7 @@ pub(crate) async fn open_writable_warehouse(
 pub(super) async fn stage_tables(
     service: &Service,
     caller: &Caller,
-    (repository, branch): Target<'_>,
+    (repository, branch): WritableBranch<'_>,
     operations: &[StagedOperation],
 ) -> Result<bool> {
     let by = service.request_context(caller, None);

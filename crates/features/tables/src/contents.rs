@@ -2,7 +2,7 @@
 
 use braid_boxed::boxed;
 use braid_catalog::Object;
-use braid_service::extend::whole_address;
+use braid_service::extend::resolve_upload_address;
 use braid_tables::iceberg::{self, Difference, Metadata, Size, TableMetadata};
 use braid_tables::scan::Scan;
 use braid_tables::{ENTRIES, Kind};
@@ -12,13 +12,13 @@ use bytes::Bytes;
 use crate::files::{TableFiles, kind_of};
 
 /// The files in one storage namespace.
-struct Stored<'a> {
+struct NamespaceFiles<'a> {
     files: &'a TableFiles,
     namespace: &'a str,
 }
 
 #[boxed]
-impl iceberg::Files for Stored<'_> {
+impl iceberg::Files for NamespaceFiles<'_> {
     async fn read(&self, uri: &str) -> Result<Bytes> {
         self.files.read(self.namespace, uri).await
     }
@@ -35,7 +35,7 @@ fn table_in(version: &Metadata) -> &TableMetadata {
 }
 
 fn uri_of(table: &Object) -> String {
-    whole_address(&table.namespace, &table.entry.address)
+    resolve_upload_address(&table.namespace, &table.entry.address)
 }
 
 /// Each object must be one for which [`is_table`] holds.
@@ -45,7 +45,7 @@ impl TableFiles {
     pub async fn difference(&self, old: &Object, new: &Object) -> Result<Difference> {
         let before = self.metadata(&old.namespace, Kind::Table, &old.entry).await?;
         let after = self.metadata(&new.namespace, Kind::Table, &new.entry).await?;
-        let files = Stored { files: self, namespace: &new.namespace };
+        let files = NamespaceFiles { files: self, namespace: &new.namespace };
         let mut difference = iceberg::compare(&files, table_in(&before), table_in(&after)).await?;
         if after.attributes(Some(&old.entry)) != after.attributes(Some(&new.entry)) {
             difference.loss = difference.loss.or(Some("has other attributes"));
@@ -65,14 +65,14 @@ impl TableFiles {
             Some(other) => Some(self.metadata(&other.namespace, Kind::Table, &other.entry).await?),
             None => None,
         };
-        let files = Stored { files: self, namespace: &table.namespace };
+        let files = NamespaceFiles { files: self, namespace: &table.namespace };
         iceberg::scan(&files, table_in(&version), other.as_ref().map(table_in), most_files).await
     }
 
     /// Returns the number of rows in the version of an Iceberg table that an object names.
     pub async fn rows(&self, table: &Object) -> Result<u64> {
         let version = self.metadata(&table.namespace, Kind::Table, &table.entry).await?;
-        let files = Stored { files: self, namespace: &table.namespace };
+        let files = NamespaceFiles { files: self, namespace: &table.namespace };
         iceberg::count_rows(&files, table_in(&version)).await
     }
 
@@ -118,7 +118,7 @@ impl TableFiles {
 
     async fn measure(&self, table: &Object) -> Result<Size> {
         let version = self.metadata(&table.namespace, Kind::Table, &table.entry).await?;
-        let files = Stored { files: self, namespace: &table.namespace };
+        let files = NamespaceFiles { files: self, namespace: &table.namespace };
         let size = iceberg::measure(&files, table_in(&version)).await?;
         self.sizes.insert(uri_of(table), size);
         Ok(size)

@@ -2,22 +2,22 @@
 
 use braid_catalog::{Condition, ImportSource, ImportStore, RepositoryRecord, StagedOperation};
 use braid_policy::Action;
-use braid_service::extend::{storage, whole_address};
+use braid_service::extend::{build_storage_resource, resolve_upload_address};
 use braid_service::{Caller, Service};
 use braid_tables::iceberg::{Metadata, TableMetadata, canonical_uri};
 use braid_tables::{Kind, TableName};
 use braid_types::{Code, Entry, Error, PathPrefix, Result};
 
 use crate::access::issue_table_keys;
-use crate::commits::{contended, find_entry_in_namespace, open_writable_warehouse, stage_tables};
+use crate::commits::{contention_error, find_entry_in_namespace, open_writable_warehouse, stage_tables};
 use crate::erased_needs::refuse_erased_need;
 use crate::files::{get_table_files, kind_of};
 use crate::folder::{TableFolder, create_table_folder};
 use crate::messages::{CreateTable, LoadedTable, TableSource};
 use crate::reads::title;
-use crate::registration::{check_not_collected, unregistered};
+use crate::registration::{cannot_register_error, check_not_collected};
 
-pub(super) fn taken(name: &TableName, message: String) -> Error {
+pub(super) fn name_taken_error(name: &TableName, message: String) -> Error {
     Error::new(Code::DestinationExists, name.path().as_str(), message)
 }
 
@@ -29,7 +29,7 @@ pub(super) fn refuse_taken(name: &TableName, wanted: Kind, entry: Option<&Entry>
         Some(Some((kind, _))) => format!("{} with same name", title(kind)),
         Some(None) => format!("The object '{}'", name.path()),
     };
-    Err(taken(name, format!("{what} already exists: {name}")))
+    Err(name_taken_error(name, format!("{what} already exists: {name}")))
 }
 
 /// Creates, prepares or registers a table or a view.
@@ -83,7 +83,7 @@ async fn add_table(
         None => None,
     };
     let Some(entry) = entry else { return Ok(LoadedTable { file: None, metadata, keys }) };
-    let file = Some(whole_address(namespace, &entry.address));
+    let file = Some(resolve_upload_address(namespace, &entry.address));
     let put = StagedOperation::Put { path: name.path().clone(), entry, condition: Condition::IfAbsent };
     if !stage_tables(service, caller, (&repository, &branch), &[put]).await? {
         refuse_taken(
@@ -91,7 +91,7 @@ async fn add_table(
             kind,
             find_entry_in_namespace(service, caller, &warehouse, &name).await?.as_ref(),
         )?;
-        return Err(contended(name.path()));
+        return Err(contention_error(name.path()));
     }
     // A collection stores its list and its phase before it looks for new entries, so one of the two sees the other.
     if let Some(entry) = existing {
@@ -111,7 +111,7 @@ async fn read_registered_metadata(
     uri: &str,
 ) -> Result<(Metadata, Option<(TableFolder, Entry)>)> {
     let namespace = &*repository.storage_namespace;
-    let key = uri.strip_prefix(&whole_address(namespace, ""));
+    let key = uri.strip_prefix(&resolve_upload_address(namespace, ""));
     let own = key.and_then(|key| Some((key, TableFolder::of_key(key)?)));
     if own.is_none() {
         check_foreign(service, namespace, uri)?;
@@ -128,7 +128,7 @@ async fn read_registered_metadata(
     };
     let metadata = Metadata::parse(kind, &file)?;
     if kind == Kind::Table && metadata.location() != folder.uri(namespace) {
-        return Err(unregistered(uri, "it is not in the location that it names"));
+        return Err(cannot_register_error(uri, "it is not in the location that it names"));
     }
     check_origins(service, caller, namespace, &metadata)?;
     check_not_collected(service, repository, &folder, key, &metadata).await?;
@@ -143,7 +143,7 @@ fn check_origins(service: &Service, caller: &Caller, namespace: &str, metadata: 
         service.require(
             &caller.principal,
             "table.create_table",
-            &[Action::ImportFromStorage.on(storage(&prefix, true))],
+            &[Action::ImportFromStorage.on(build_storage_resource(&prefix, true))],
         )?;
         check_foreign(service, namespace, &prefix)?;
     }

@@ -16,7 +16,7 @@ use crate::named_files::unless_unreadable;
 const SEARCHED_FILES: usize = 200;
 
 /// Returns the addresses that a URI may stand for: itself, and its decoded form if that differs. Writers do not agree on this.
-pub fn spellings(uri: &str) -> Vec<String> {
+pub fn list_uri_spellings(uri: &str) -> Vec<String> {
     let uri = canonical_uri(uri);
     let mut addresses = vec![uri.to_string(), percent_decode_str(&uri).decode_utf8_lossy().into_owned()];
     addresses.dedup();
@@ -29,7 +29,7 @@ impl TableFiles {
         if erased.is_empty() {
             return None;
         }
-        spellings(uri)
+        list_uri_spellings(uri)
             .iter()
             .find_map(|address| erased.find(DataRef { namespace, ..DataRef::at(address, 0, "") }))
     }
@@ -77,6 +77,8 @@ impl TableFiles {
     async fn size_in(&self, namespace: &str, manifest: &str, uri: &str) -> Result<Option<u64>> {
         let files = self.read(namespace, manifest).await.and_then(|file| iceberg::manifest_entries(&file));
         let mut files = unless_unreadable(files)?.into_iter().flatten();
-        Ok(files.find(|file| spellings(&file.uri).iter().any(|address| address == uri)).map(|file| file.size))
+        Ok(files
+            .find(|file| list_uri_spellings(&file.uri).iter().any(|address| address == uri))
+            .map(|file| file.size))
     }
 }

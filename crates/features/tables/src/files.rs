@@ -11,7 +11,8 @@ use braid_resources::memory_budget::{CacheKind, budget};
 use braid_resources::memory_cache::{Cache, CacheBuilder};
 use braid_service::Service;
 use braid_service::extend::{
-    Addresses, Location, Namespaces, recorded_in, store_error, upload_address_type, whole_address,
+    AddressGenerator, DataLocation, Namespaces, read_recorded_integrity, resolve_upload_address, store_error,
+    upload_address_type,
 };
 use braid_tables::iceberg::{Metadata, Size, canonical_uri};
 use braid_tables::{FILE_BYTES, Kind, Stamp};
@@ -28,7 +29,7 @@ use crate::named_files::NameCaches;
 /// The files of all tables.
 pub struct TableFiles {
     pub(super) namespaces: Arc<Namespaces>,
-    addresses: Addresses,
+    addresses: AddressGenerator,
     clock: Arc<dyn Clock>,
     random: Arc<dyn Random>,
     /// By URI. Files never change.
@@ -79,7 +80,7 @@ impl TableFiles {
         let names = NameCaches::new(bytes / 3);
         let sizes = CacheBuilder::new(bytes / 32).weigher(|uri: &String, _: &Size| uri.len() + 128).build();
         let checkpoints = CheckpointReader::new(namespaces.decoders.clone(), bytes / 16);
-        let addresses = Addresses::new(Arc::clone(&random));
+        let addresses = AddressGenerator::new(Arc::clone(&random));
         Self { namespaces, addresses, clock, random, cached, names, checkpoints, sizes }
     }
 
@@ -88,14 +89,14 @@ impl TableFiles {
     }
 
     /// Locates a key in a namespace, or a URI.
-    pub fn locate(&self, namespace: &str, address: &str) -> Result<Location> {
+    pub fn locate(&self, namespace: &str, address: &str) -> Result<DataLocation> {
         self.namespaces.locate_upload(&*self.namespaces.open(namespace)?, &canonical_uri(address))
     }
 
     /// Reads a file that has no entry from the store.
     pub async fn fetch(&self, namespace: &str, address: &str) -> Result<Bytes> {
-        self.refuse_erased_file(namespace, &whole_address(namespace, &canonical_uri(address)))?;
-        let Location { store, key } = self.locate(namespace, address)?;
+        self.refuse_erased_file(namespace, &resolve_upload_address(namespace, &canonical_uri(address)))?;
+        let DataLocation { store, key } = self.locate(namespace, address)?;
         let file =
             StoredData::read_file(store, &key, FILE_BYTES).await.map_err(|error| error.about(address))?;
         file.ok_or_else(|| too_large(address))
@@ -109,7 +110,7 @@ impl TableFiles {
         range: Range<u64>,
     ) -> Result<Bytes> {
         self.refuse_erased_file(namespace, uri)?;
-        let Location { store, key } = self.locate(namespace, uri)?;
+        let DataLocation { store, key } = self.locate(namespace, uri)?;
         let part = (range != (0..size)).then(|| range.into());
         let (found, body) =
             StoredData::stream_file(store, &key, part).await.map_err(|error| error.about(uri))?;
@@ -136,7 +137,7 @@ impl TableFiles {
         if recorded.size > FILE_BYTES {
             return Err(too_large(address));
         }
-        let Location { store, key } = self.locate(namespace, address)?;
+        let DataLocation { store, key } = self.locate(namespace, address)?;
         let data = StoredData::new(store, key, recorded.clone(), address);
         data.read(0..recorded.size).await.map_err(|error| error.about(address))
     }
@@ -153,7 +154,7 @@ impl TableFiles {
         if let Some(data) = inline::data(&entry.address) {
             return Ok(data.into());
         }
-        let recorded = recorded_in(history, self.namespaces.storage_map(), entry, namespace);
+        let recorded = read_recorded_integrity(history, self.namespaces.storage_map(), entry, namespace);
         let key = object_key(&recorded.checksum, &recorded.address);
         if let Some(file) = self.cached.get(&key) {
             return Ok(file);
@@ -184,12 +185,12 @@ impl TableFiles {
     /// Writes a file under a name that is new. Returns its ETag.
     pub(super) async fn write(&self, namespace: &str, address: &str, file: Bytes) -> Result<String> {
         let etag = self.put(namespace, address, &file).await?;
-        self.cached.insert(whole_address(namespace, address), file);
+        self.cached.insert(resolve_upload_address(namespace, address), file);
         Ok(etag)
     }
 
     async fn put(&self, namespace: &str, address: &str, file: &Bytes) -> Result<String> {
-        let Location { store, key } = self.locate(namespace, address)?;
+        let DataLocation { store, key } = self.locate(namespace, address)?;
         let put = store
             .put(&key, file.clone(), PutOptions::default())
             .await
@@ -201,7 +202,7 @@ impl TableFiles {
     pub(super) async fn upload(&self, namespace: &str, file: Bytes) -> Result<Entry> {
         let address = self.namespaces.open(namespace)?.upload_address(self.addresses.fresh(self.clock.now()));
         let checksum = self.put(namespace, &address, &file).await?;
-        self.cached.insert(object_key(&checksum, &whole_address(namespace, &address)), file.clone());
+        self.cached.insert(object_key(&checksum, &resolve_upload_address(namespace, &address)), file.clone());
         Ok(Entry { checksum, ..self.entry(address, &file) })
     }
 

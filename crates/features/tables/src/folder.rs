@@ -4,7 +4,7 @@
 //! nowhere, and its commit names the folder. So a folder's name is signed for the user and the table that it was made for.
 
 use braid_catalog::{Folder, RepositoryRecord};
-use braid_service::extend::{user_hasher, whole_address};
+use braid_service::extend::{begin_user_digest, resolve_upload_address};
 use braid_service::{Caller, Service};
 use braid_tables::{Stamp, TableName};
 use braid_types::BranchName;
@@ -41,7 +41,7 @@ impl TableFolder {
 
     /// Returns the folder's URI in a storage namespace.
     pub fn uri(&self, namespace: &str) -> String {
-        whole_address(namespace, &self.0)
+        resolve_upload_address(namespace, &self.0)
     }
 
     /// Returns a new URI for a copy of a data file.
@@ -94,7 +94,8 @@ fn list_signed_folders(
 ) -> Vec<TableFolder> {
     let (id, random) = (repository.id.to_hex(), hex::encode(random));
     let owner = [id.as_str(), branch.as_str(), name.path().as_str(), &random];
-    let digests = service.intents.digests(PURPOSE, &user_hasher(&caller.principal).strings(&owner).finish());
+    let digests =
+        service.intents.digests(PURPOSE, &begin_user_digest(&caller.principal).strings(&owner).finish());
     digests
         .iter()
         .map(|digest| TableFolder::named(&format!("{random}{}", hex::encode(&digest[..SIGNATURE_BYTES]))))

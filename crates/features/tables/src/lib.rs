@@ -45,15 +45,15 @@ pub use access::{TABLE_KEY_PREFIX, TableGrant, TableKeys, table_key_secret, tabl
 pub use claims::{KEY_BYTES, is_recent_claim};
 pub use commit_tree::CommitTree;
 pub use contents::is_table;
-pub use erased_files::spellings;
+pub use erased_files::list_uri_spellings;
 pub use files::{TableFiles, get_table_files, kind_of};
 pub use folder::TableFolder;
-pub use lost_files::{LostFiles, lost_from};
+pub use lost_files::{LostFiles, describe_lost_file};
 pub use messages::{
     CommitTables, CreateTable, DropNamespace, DropTable, FileAccess, GetNamespace, GetTable, ListTables,
     LoadedTable, NAMESPACE_LOCATION, OpenTableFile, RenameTable, TableSource, Warehouse, WriteNamespace,
 };
-pub use named_files::{MANIFESTS, READ_AT_ONCE, Scope};
+pub use named_files::{FileSubset, MAX_MANIFESTS, READ_AT_ONCE};
 pub use object::TableObject;
 pub use requests::TablesRequests;
 pub use rows::decoder::Decoders;

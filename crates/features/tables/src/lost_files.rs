@@ -5,7 +5,7 @@ use std::collections::HashSet;
 use braid_boxed::boxed;
 use braid_catalog::Folder;
 use braid_objects::ObjectError;
-use braid_service::extend::{Location, whole_address};
+use braid_service::extend::{DataLocation, resolve_upload_address};
 use braid_tables::Kind;
 use braid_tables::iceberg::{self, Metadata};
 use braid_types::Result;
@@ -45,7 +45,7 @@ pub struct LostFiles {
 }
 
 /// Returns what is wrong with a lost file of the table at `path`.
-pub fn lost_from(path: &str) -> String {
+pub fn describe_lost_file(path: &str) -> String {
     format!("this file of table '{path}' is missing or damaged")
 }
 
@@ -59,7 +59,7 @@ impl LostFiles {
         kind: Kind,
         key: &str,
     ) -> Result<Vec<String>> {
-        let uri = whole_address(namespace, key);
+        let uri = resolve_upload_address(namespace, key);
         if !self.followed.insert(&uri) {
             return Ok(Vec::new());
         }
@@ -67,7 +67,7 @@ impl LostFiles {
         let Some(metadata) = unless_unreadable(metadata)? else { return Ok(vec![uri]) };
         let Some(table) = metadata.table() else { return Ok(Vec::new()) };
         // The server can reach more than the table's writers may, so it follows no URI to another place.
-        let folders = whole_address(namespace, Folder::Tables.key());
+        let folders = resolve_upload_address(namespace, Folder::Tables.key());
         let is_within = |uri: &str| table.owns(uri) || uri.starts_with(&folders);
         let mut walk = Walk { search: self, files, namespace, is_within: &is_within, lost: Vec::new() };
         let statistics = table.statistics_files().map(str::to_owned).collect();
@@ -127,7 +127,7 @@ impl Walk<'_> {
 /// Writers differ in whether a URI is percent-encoded.
 #[boxed]
 async fn exists(files: &TableFiles, namespace: &str, uri: &str) -> Result<bool> {
-    let Location { store, key } = files.locate(namespace, uri)?;
+    let DataLocation { store, key } = files.locate(namespace, uri)?;
     let decoded = percent_decode_str(&key).decode_utf8_lossy().into_owned();
     for key in [key, decoded] {
         match store.head(&key).await {

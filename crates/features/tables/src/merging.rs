@@ -2,7 +2,7 @@
 
 use braid_boxed::boxed;
 use braid_catalog::extend::{MergedTree, TableMerge, TableOutcome};
-use braid_service::extend::whole_address;
+use braid_service::extend::resolve_upload_address;
 use braid_tables::delta::{self, Checkpoints, PathChange};
 use braid_tables::iceberg::{self, Merged, MergedVersion, Metadata};
 use braid_tables::{Kind, MergeOptions};
@@ -158,7 +158,7 @@ impl Merging<'_> {
             if base == ours { Ok(None) } else { read(base).await.map(Some) }
         })?;
         let versions = [of_base.as_ref().unwrap_or(&of_ours), &of_ours, &of_theirs];
-        let (stamp, uri) = (self.files.stamp(), whole_address(self.namespace, &ours.address));
+        let (stamp, uri) = (self.files.stamp(), resolve_upload_address(self.namespace, &ours.address));
         let Merged { version, is_combined } =
             iceberg::merge(self, versions, &uri, self.options, &stamp).await?;
         let previous = Entry { metadata: of_ours.merged_attributes(entries)?, ..ours.clone() };

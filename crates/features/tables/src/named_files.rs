@@ -10,7 +10,7 @@ use std::time::Duration;
 use braid_boxed::boxed;
 use braid_cache::StoredData;
 use braid_resources::memory_cache::{AsyncCache, CacheBuilder};
-use braid_service::extend::Location;
+use braid_service::extend::DataLocation;
 use braid_tables::iceberg::{self, Metadata, TableMetadata, canonical_uri};
 use braid_tables::{FILE_BYTES, Kind};
 use braid_types::{Code, Error, Result};
@@ -19,7 +19,7 @@ use futures::future::try_join_all;
 
 use crate::files::TableFiles;
 
-/// The most manifests in [`Scope::Recent`], and their total size.
+/// The most manifests in [`FileSubset::Recent`], and their total size.
 const SEARCHED_MANIFESTS: usize = 100;
 const SEARCHED_BYTES: u64 = 16 << 20;
 /// The most files in a set.
@@ -33,7 +33,7 @@ const SET_LIFETIME: Duration = Duration::from_secs(600);
 
 /// A part of a version's files. Each has the metadata file, the statistics and all manifest lists.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
-pub enum Scope {
+pub enum FileSubset {
     /// The manifests of the current snapshot, and the files in the first of them. Its cost is bounded.
     Recent,
     /// The files of the current snapshot.
@@ -59,15 +59,16 @@ pub(super) struct NameCaches {
     /// By URI.
     manifests: AsyncCache<String, Digests, Error>,
     /// By the URI of the metadata file.
-    versions: AsyncCache<(String, Scope), Digests, Error>,
+    versions: AsyncCache<(String, FileSubset), Digests, Error>,
 }
 
 impl NameCaches {
     pub(super) fn new(bytes: u64) -> Self {
         let weight = |uri: &String, digests: &Digests| uri.len() + 8 * digests.len() + 128;
         // A set that did not fit would be built for each request.
-        let capped =
-            move |(uri, _): &(String, Scope), digests: &Digests| weight(uri, digests).min(bytes as usize / 8);
+        let capped = move |(uri, _): &(String, FileSubset), digests: &Digests| {
+            weight(uri, digests).min(bytes as usize / 8)
+        };
         Self {
             hasher: RandomState::new(),
             manifests: CacheBuilder::new(bytes / 2).weigher(weight).lru().build_async(),
@@ -84,7 +85,7 @@ impl NameCaches {
     }
 
     /// Returns a set if it is in memory.
-    pub(super) async fn known(&self, version: &str, scope: Scope) -> Option<FileSet<'_>> {
+    pub(super) async fn known(&self, version: &str, scope: FileSubset) -> Option<FileSet<'_>> {
         Some(FileSet { caches: self, digests: self.versions.get(&(version.to_owned(), scope)).await? })
     }
 }
@@ -132,7 +133,12 @@ pub(super) fn unless_unreadable<T>(read: Result<T>) -> Result<Option<T>> {
 #[boxed]
 impl TableFiles {
     /// Returns the files that the metadata file `version` names.
-    pub async fn named<'a>(&'a self, namespace: &str, version: &str, scope: Scope) -> Result<FileSet<'a>> {
+    pub async fn named<'a>(
+        &'a self,
+        namespace: &str,
+        version: &str,
+        scope: FileSubset,
+    ) -> Result<FileSet<'a>> {
         let load = async {
             let mut digests = vec![self.names.digest(version)];
             if let Some(table) = self.version(namespace, version).await? {
@@ -158,14 +164,14 @@ impl TableFiles {
         &self,
         at: (&str, &str),
         table: &TableMetadata,
-        scope: Scope,
+        scope: FileSubset,
         digests: &mut Vec<u64>,
     ) -> Result<()> {
         let ((namespace, version), digest) = (at, |uri: &str| self.names.digest(uri));
         digests.extend(table.manifest_lists().chain(table.statistics_files()).map(digest));
         let lists: Vec<_> = match scope {
-            Scope::Recent | Scope::Current => table.current_manifest_list().into_iter().collect(),
-            Scope::WithoutData | Scope::All => {
+            FileSubset::Recent | FileSubset::Current => table.current_manifest_list().into_iter().collect(),
+            FileSubset::WithoutData | FileSubset::All => {
                 digests.extend(table.previous_metadata_files().map(digest));
                 table.manifest_lists().collect()
             }
@@ -182,11 +188,11 @@ impl TableFiles {
         digests.extend(seen);
         manifests.retain(|(uri, _)| table.owns(uri));
         let manifests = match scope {
-            Scope::Recent => searched(&manifests),
-            Scope::Current | Scope::All => {
+            FileSubset::Recent => searched(&manifests),
+            FileSubset::Current | FileSubset::All => {
                 manifests.iter().map(|(uri, _)| (uri.as_str(), FILE_BYTES)).collect()
             }
-            Scope::WithoutData => Vec::new(),
+            FileSubset::WithoutData => Vec::new(),
         };
         for group in manifests.chunks(READ_AT_ONCE) {
             let reads: Vec<_> = group.iter().map(|(uri, size)| self.digests(namespace, uri, *size)).collect();
@@ -230,7 +236,7 @@ impl TableFiles {
         if let Some(file) = self.cached.get(uri) {
             return Ok(file);
         }
-        let Location { store, key } = self.locate(namespace, uri)?;
+        let DataLocation { store, key } = self.locate(namespace, uri)?;
         let file = StoredData::read_file(store, &key, size).await.map_err(|error| error.about(uri))?;
         file.ok_or_else(|| {
             Error::new(Code::LimitExceeded, uri, format!("'{uri}' has more than {size} bytes"))

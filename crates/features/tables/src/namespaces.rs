@@ -9,8 +9,10 @@ use braid_service::{Caller, Service};
 use braid_tables::Namespace;
 use braid_types::{Code, Entry, Error, PathPrefix, Reason, Result};
 
-use crate::commits::{ATTEMPTS, contended, open_writable_warehouse, stage_tables};
-use crate::messages::{DropNamespace, GetNamespace, ListTables, Warehouse, WriteNamespace};
+use crate::commits::{ATTEMPTS, contention_error, open_writable_warehouse, stage_tables};
+use crate::messages::{
+    DropNamespace, GetNamespace, ListTables, NAMESPACE_LOCATION, Warehouse, WriteNamespace,
+};
 
 /// What is in the directory of a namespace.
 pub(super) struct Directory {
@@ -39,7 +41,7 @@ fn no_namespace(namespace: &Namespace) -> Error {
 }
 
 fn warn_of_location(caller: &Caller, properties: &BTreeMap<String, String>) {
-    if properties.contains_key(crate::messages::NAMESPACE_LOCATION) {
+    if properties.contains_key(NAMESPACE_LOCATION) {
         caller.warnings.add("a namespace's location has no effect and is not returned: the catalog chooses the locations of tables");
     }
 }
@@ -106,7 +108,7 @@ pub(crate) async fn update_namespace(
             return Ok(removed);
         }
     }
-    Err(contended(namespace.path()))
+    Err(contention_error(namespace.path()))
 }
 
 /// Drops an empty namespace. If a table is created in it meanwhile, it stays, without its properties.
@@ -132,7 +134,7 @@ pub(crate) async fn drop_namespace(
     if stage_tables(service, caller, (&repository, &branch), &[delete]).await? {
         Ok(())
     } else {
-        Err(contended(path))
+        Err(contention_error(path))
     }
 }
 

@@ -12,8 +12,8 @@ use braid_types::{Code, Error, Result};
 use futures::future::try_join_all;
 
 use crate::added_files::AddedFiles;
-use crate::named_files::{MANIFESTS, READ_AT_ONCE, too_many_files, unless_unreadable};
-use crate::reach::{Reach, Search};
+use crate::named_files::{MAX_MANIFESTS, READ_AT_ONCE, too_many_files, unless_unreadable};
+use crate::reach::{Reach, SearchDepth};
 
 /// Reads the URIs in a manifest or a manifest list.
 type Parser = fn(&[u8]) -> Result<Vec<String>>;
@@ -62,7 +62,7 @@ impl Reach {
         for list in lists {
             let mut manifests = self.uris_in(next, list, iceberg::manifests).await?;
             manifests.retain(|manifest| checked.insert(manifest.clone()));
-            if checked.len() > MANIFESTS {
+            if checked.len() > MAX_MANIFESTS {
                 return Err(too_many_files(&self.path));
             }
             self.require(manifests.clone()).await?;
@@ -99,7 +99,7 @@ impl Reach {
     }
 
     async fn require(&self, uris: Vec<String>) -> Result<()> {
-        let Some(uri) = self.beyond(uris, Search::Full).await?.into_iter().next() else { return Ok(()) };
+        let Some(uri) = self.beyond(uris, SearchDepth::Full).await?.into_iter().next() else { return Ok(()) };
         let message = format!(
             "the commit names '{uri}', which is neither a file of '{}' at '{}' nor a new one that you wrote with its credentials",
             self.path, self.reference

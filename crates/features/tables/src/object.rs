@@ -9,14 +9,14 @@ use braid_objects::{
     ByteRange, ByteStream, MAX_PAGE, ObjectError, ObjectMeta, ObjectStore, Page, PartBuffer, PartPlace,
     PutOptions, Source,
 };
-use braid_service::extend::{Location, abort_upload};
+use braid_service::extend::{DataLocation, abort_upload};
 use braid_types::{Code, Error, Result};
 use bytes::Bytes;
 use futures::TryStreamExt;
 
 use crate::claims::is_table_file_claimed;
 use crate::messages::FileAccess;
-use crate::reach::{Reach, Search};
+use crate::reach::{Reach, SearchDepth};
 
 /// Maximum size of a file that is written in one request to the store.
 const BUFFERED_BYTES: u64 = 8 << 20;
@@ -35,7 +35,7 @@ pub struct TableObject {
 impl TableObject {
     /// Opens a URI in one of the table's locations.
     pub(super) async fn open(reach: Reach, uri: String, access: FileAccess) -> Result<Self> {
-        let Location { store, key } = reach.files.locate(reach.namespace(), &uri)?;
+        let DataLocation { store, key } = reach.files.locate(reach.namespace(), &uri)?;
         let file = Self { store, key, uri, access, reach: Box::new(reach) };
         if access == FileAccess::Read {
             file.check_readable().await?;
@@ -45,7 +45,7 @@ impl TableObject {
 
     async fn check_readable(&self) -> Result<()> {
         let Self { uri, reach, .. } = self;
-        let beyond = reach.beyond(vec![uri.clone()], Search::Quick).await?;
+        let beyond = reach.beyond(vec![uri.clone()], SearchDepth::Quick).await?;
         if beyond.is_empty() {
             return Ok(());
         }
@@ -53,7 +53,7 @@ impl TableObject {
         if reach.files.tombstone(reach.namespace(), uri).is_none() && !self.exists().await? {
             return Err(Error::new(Code::ObjectNotFound, uri, format!("there is no file '{uri}'")));
         }
-        if reach.beyond(beyond, Search::Full).await?.is_empty() {
+        if reach.beyond(beyond, SearchDepth::Full).await?.is_empty() {
             return Ok(());
         }
         let message = format!(
@@ -173,7 +173,7 @@ impl TableObject {
         }
         let uri = |file: &ObjectMeta| format!("{}{}", self.uri, file.key);
         let uris = files.iter().map(uri).collect();
-        let hidden: HashSet<_> = self.reach.beyond(uris, Search::Full).await?.into_iter().collect();
+        let hidden: HashSet<_> = self.reach.beyond(uris, SearchDepth::Full).await?.into_iter().collect();
         files.retain(|file| !hidden.contains(&uri(file)));
         Ok(files)
     }

@@ -1,7 +1,8 @@
 //! The permissions that requests about tables need: those on the paths of their entries.
 
+use braid_catalog::Folder;
 use braid_policy::{Action, Permission, Resource};
-use braid_service::extend::{Name, Permissions, everywhere, storage};
+use braid_service::extend::{Permissions, ResourceName, build_storage_resource, require_everywhere};
 use braid_service::{fixed, needs};
 use braid_tables::TableName;
 
@@ -47,10 +48,10 @@ impl Permissions for CreateTable {
     fn permissions(&self) -> Vec<Permission<'_>> {
         let mut needed = to_change(&self.warehouse, &self.name).to_vec();
         if let TableSource::File(_, uri) = &self.source {
-            needed.push(Action::ImportFromStorage.on(storage(uri, false)));
+            needed.push(Action::ImportFromStorage.on(build_storage_resource(uri, false)));
             // It may be that of any table at any ref.
-            if uri.contains(braid_catalog::Folder::Tables.key()) {
-                needed.push(everywhere(Action::ReadObject, &self.warehouse.repository));
+            if uri.contains(Folder::Tables.key()) {
+                needed.push(require_everywhere(Action::ReadObject, &self.warehouse.repository));
             }
         }
         needed

@@ -9,7 +9,7 @@ use std::sync::Arc;
 use braid_boxed::boxed;
 use braid_catalog::{Catalog, RepositoryRecord, SystemScope, stat_object};
 use braid_policy::Action;
-use braid_service::extend::{everywhere, user_hasher, whole_address};
+use braid_service::extend::{begin_user_digest, require_everywhere, resolve_upload_address};
 use braid_service::{Caller, Service};
 use braid_tables::Kind;
 use braid_tables::iceberg::canonical_uri;
@@ -18,7 +18,7 @@ use braid_types::{ObjectPath, RefExpression, Result};
 use crate::claims::{claim_table_file, find_claimed_table_files};
 use crate::files::{TableFiles, get_table_files, kind_of};
 use crate::folder::TableFolder;
-use crate::named_files::{Scope, unless_unreadable};
+use crate::named_files::{FileSubset, unless_unreadable};
 
 /// Number of earlier versions among which a writer's expiry of snapshots is looked for.
 const EXPIRED_VERSIONS: usize = 8;
@@ -40,7 +40,7 @@ pub(crate) struct Reach {
 
 /// How far to look for a file.
 #[derive(Clone, Copy, PartialEq)]
-pub(super) enum Search {
+pub(super) enum SearchDepth {
     /// With a bounded number of reads.
     Quick,
     Full,
@@ -54,7 +54,7 @@ pub(crate) fn find_table_reach(
     (folder, loaded): (&TableFolder, Option<String>),
     has_outer_paths: bool,
 ) -> Reach {
-    let reads_all = caller.principal.rights.allows(&everywhere(Action::ReadObject, &repository.name));
+    let reads_all = caller.principal.rights.allows(&require_everywhere(Action::ReadObject, &repository.name));
     Reach {
         catalog: service.catalog.clone(),
         files: Arc::clone(get_table_files(service)),
@@ -64,7 +64,7 @@ pub(crate) fn find_table_reach(
         path: path.to_owned(),
         loaded,
         is_limited: has_outer_paths || !reads_all,
-        writer: user_hasher(&caller.principal).strings(&[reference, path]).finish(),
+        writer: begin_user_digest(&caller.principal).strings(&[reference, path]).finish(),
     }
 }
 
@@ -76,17 +76,17 @@ impl Reach {
 
     /// Returns the key in the storage namespace of a URI in the table's folder.
     pub(super) fn key_of(&self, uri: &str) -> Option<String> {
-        let key = canonical_uri(uri).strip_prefix(&whole_address(self.namespace(), ""))?.to_owned();
+        let key = canonical_uri(uri).strip_prefix(&resolve_upload_address(self.namespace(), ""))?.to_owned();
         (TableFolder::of_key(&key)? == self.folder).then_some(key)
     }
 
     /// Returns those of the files that the search does not find to be in reach.
-    pub(super) async fn beyond(&self, mut uris: Vec<String>, search: Search) -> Result<Vec<String>> {
+    pub(super) async fn beyond(&self, mut uris: Vec<String>, search: SearchDepth) -> Result<Vec<String>> {
         if !self.is_limited {
             return Ok(Vec::new());
         }
         let loaded = self.loaded.as_deref();
-        self.remove_named(&mut uris, loaded, Search::Quick).await?;
+        self.remove_named(&mut uris, loaded, SearchDepth::Quick).await?;
         self.remove_written(&mut uris).await?;
         if uris.is_empty() {
             return Ok(uris);
@@ -94,7 +94,7 @@ impl Reach {
         let current = self.current_version().await?;
         self.remove_named(&mut uris, current.as_deref(), search).await?;
         self.remove_named(&mut uris, loaded, search).await?;
-        if let (Some(current), Search::Full, false) = (&current, search, uris.is_empty()) {
+        if let (Some(current), SearchDepth::Full, false) = (&current, search, uris.is_empty()) {
             self.remove_expired(&mut uris, current).await?;
         }
         Ok(uris)
@@ -103,7 +103,7 @@ impl Reach {
     /// Returns whether a bounded search finds a file in the table as it is now.
     pub(super) async fn is_needed(&self, uri: &str) -> Result<bool> {
         let Some(version) = self.current_version().await? else { return Ok(false) };
-        Ok(self.files.named(self.namespace(), &version, Scope::Recent).await?.contains(uri))
+        Ok(self.files.named(self.namespace(), &version, FileSubset::Recent).await?.contains(uri))
     }
 
     /// Records that the user has written the file with this key.
@@ -135,18 +135,18 @@ impl Reach {
         )?;
         let table =
             object.filter(|object| kind_of(&object.entry) == Some((Kind::Table, self.folder.clone())));
-        Ok(table.map(|table| whole_address(self.namespace(), &table.entry.address)))
+        Ok(table.map(|table| resolve_upload_address(self.namespace(), &table.entry.address)))
     }
 
     async fn remove_named(
         &self,
         uris: &mut Vec<String>,
         version: Option<&str>,
-        search: Search,
+        search: SearchDepth,
     ) -> Result<()> {
-        for scope in [Scope::Recent, Scope::Current, Scope::All] {
+        for scope in [FileSubset::Recent, FileSubset::Current, FileSubset::All] {
             let Some(version) = version.filter(|_| !uris.is_empty()) else { break };
-            let named = match scope == Scope::Recent || search == Search::Full {
+            let named = match scope == FileSubset::Recent || search == SearchDepth::Full {
                 true => Some(self.files.named(self.namespace(), version, scope).await?),
                 false => self.files.names.known(version, scope).await,
             };
@@ -170,7 +170,7 @@ impl Reach {
         let own = self.claimed(keys).await?;
         for version in earlier {
             if !uris.is_empty() && self.expiry_key(version).is_some_and(|key| own.contains(&key)) {
-                let named = self.files.named(self.namespace(), version, Scope::WithoutData).await?;
+                let named = self.files.named(self.namespace(), version, FileSubset::WithoutData).await?;
                 uris.retain(|uri| !named.contains(uri));
             }
         }

@@ -1,7 +1,7 @@
 //! Reading the tables and views of the Iceberg catalog. Clients recognise errors by the words of their messages.
 
 use braid_catalog::{Listing, RepositoryRecord, get_repository, stat_object};
-use braid_service::extend::{Permissions, whole_address};
+use braid_service::extend::{Permissions, resolve_upload_address};
 use braid_service::{Caller, Reply, Service, call};
 use braid_tables::{Kind, TableName, TableSummary};
 use braid_types::{Code, Entry, Error, Result};
@@ -14,7 +14,7 @@ use crate::namespaces::list_in_namespace;
 use crate::object::TableObject;
 
 /// The entry of a table or a view.
-pub(super) struct Found {
+pub(super) struct TableEntry {
     pub(super) entry: Entry,
     pub(super) kind: Kind,
     pub(super) folder: TableFolder,
@@ -24,7 +24,7 @@ pub(super) fn title(kind: Kind) -> &'static str {
     if kind == Kind::View { "View" } else { "Table" }
 }
 
-impl Found {
+impl TableEntry {
     /// Checks that an entry is of the kind that is wanted.
     pub(super) fn of(entry: Option<Entry>, name: &TableName, wanted: Option<Kind>) -> Result<Self> {
         let found =
@@ -58,7 +58,7 @@ pub(crate) async fn get_table(service: &Service, caller: &Caller, request: GetTa
 
 /// Returns the metadata of a table or a view, and keys for a table's files.
 pub(crate) async fn load_table(service: &Service, caller: &Caller, request: GetTable) -> Result<LoadedTable> {
-    let (repository, Found { entry, kind, folder }) = find_table(service, caller, &request).await?;
+    let (repository, TableEntry { entry, kind, folder }) = find_table(service, caller, &request).await?;
     let metadata = get_table_files(service).metadata(&repository.storage_namespace, kind, &entry).await?;
     let table = (&request.warehouse, &repository, &request.name);
     let keys = match metadata.table() {
@@ -68,7 +68,7 @@ pub(crate) async fn load_table(service: &Service, caller: &Caller, request: GetT
         None => None,
     };
     Ok(LoadedTable {
-        file: Some(whole_address(&repository.storage_namespace, &entry.address)),
+        file: Some(resolve_upload_address(&repository.storage_namespace, &entry.address)),
         metadata,
         keys,
     })
@@ -89,7 +89,7 @@ pub(super) async fn find_table(
     service: &Service,
     caller: &Caller,
     GetTable { warehouse, name, kind }: &GetTable,
-) -> Result<(RepositoryRecord, Found)> {
+) -> Result<(RepositoryRecord, TableEntry)> {
     let repository = get_repository(&service.catalog, &warehouse.repository).await?;
     let object =
         match stat_object(&service.catalog, caller, &warehouse.repository, &warehouse.reference, name.path())
@@ -99,5 +99,5 @@ pub(super) async fn find_table(
             // The repository may have been replaced between the two reads.
             object => Some(object?).filter(|object| object.namespace == repository.storage_namespace),
         };
-    Ok((repository, Found::of(object.map(|object| object.entry), name, *kind)?))
+    Ok((repository, TableEntry::of(object.map(|object| object.entry), name, *kind)?))
 }

@@ -6,7 +6,7 @@ use braid_boxed::boxed;
 use braid_catalog::RepositoryRecord;
 use braid_catalog::extend::{TableStore, revive_table};
 use braid_service::Service;
-use braid_service::extend::{Location, whole_address};
+use braid_service::extend::{DataLocation, resolve_upload_address};
 use braid_tables::iceberg::{self, Metadata, TableMetadata, canonical_uri};
 use braid_types::{Code, Error, Result};
 use bytes::Bytes;
@@ -14,12 +14,12 @@ use futures::future::try_join_all;
 
 use crate::files::{TableFiles, get_table_files};
 use crate::folder::TableFolder;
-use crate::named_files::{MANIFESTS, READ_AT_ONCE, too_many_files};
+use crate::named_files::{MAX_MANIFESTS, READ_AT_ONCE, too_many_files};
 
 /// Checks the URI of a file.
 type FileCheck<'a> = dyn Fn(&str) -> Result<()> + Sync + 'a;
 
-pub(crate) fn unregistered(uri: &str, reason: &str) -> Error {
+pub(crate) fn cannot_register_error(uri: &str, reason: &str) -> Error {
     Error::new(Code::InvalidArgument, uri, format!("'{uri}' cannot be registered: {reason}"))
 }
 
@@ -33,21 +33,23 @@ pub(crate) async fn check_not_collected(
     metadata: &Metadata,
 ) -> Result<()> {
     let namespace = &*repository.storage_namespace;
-    let uri = whole_address(namespace, key);
+    let uri = resolve_upload_address(namespace, key);
     // A run takes a file off the list only if a table names it again, or after deleting it.
     if !get_table_files(service).garbage(namespace).await?.contains_key(key) {
         return get_table_files(service).fetch_to_register(namespace, &uri, &uri).await.map(drop);
     }
     revive_table(&service.catalog, repository, folder.name()).await?;
     let prefix = folder.uri(namespace) + "/";
-    let Location { store, key } = get_table_files(service).locate(namespace, &prefix)?;
+    let DataLocation { store, key } = get_table_files(service).locate(namespace, &prefix)?;
     let stored = store.list_all(&key).await.map_err(|error| error.about(&prefix))?;
-    let stored: HashSet<_> = stored.into_iter().map(|file| whole_address(namespace, &file.key)).collect();
+    let stored: HashSet<_> =
+        stored.into_iter().map(|file| resolve_upload_address(namespace, &file.key)).collect();
     let check = |file: &str| match canonical_uri(file) {
         file if get_table_files(service).tombstone(namespace, &file).is_some() => Ok(()),
-        file if file.starts_with(&prefix) && !stored.contains(&*file) => {
-            Err(unregistered(&uri, &format!("it is garbage, and its file '{file}' has been deleted")))
-        }
+        file if file.starts_with(&prefix) && !stored.contains(&*file) => Err(cannot_register_error(
+            &uri,
+            &format!("it is garbage, and its file '{file}' has been deleted"),
+        )),
         _ => Ok(()),
     };
     check(&uri)?;
@@ -69,7 +71,7 @@ impl TableFiles {
                 "its file '{file}' is outside of its location and its data path: set 'write.data.path' to a prefix that has \
                  such files, or rewrite them and expire the older snapshots"
             );
-            Err(unregistered(uri, &reason))
+            Err(cannot_register_error(uri, &reason))
         };
         self.check_each_file(namespace, uri, table, &check).await
     }
@@ -77,8 +79,8 @@ impl TableFiles {
     /// Reads a file of the table whose metadata file is `uri`.
     pub(crate) async fn fetch_to_register(&self, namespace: &str, uri: &str, file: &str) -> Result<Bytes> {
         self.fetch(namespace, file).await.map_err(|error| match error.code() {
-            Code::DataNotFound if file == uri => unregistered(uri, "there is no such file"),
-            Code::DataNotFound => unregistered(uri, &format!("its file '{file}' is missing")),
+            Code::DataNotFound if file == uri => cannot_register_error(uri, "there is no such file"),
+            Code::DataNotFound => cannot_register_error(uri, &format!("its file '{file}' is missing")),
             _ => error,
         })
     }
@@ -102,7 +104,7 @@ impl TableFiles {
         for group in lists.chunks(READ_AT_ONCE) {
             for list in read(group).await? {
                 manifests.extend(iceberg::manifests(&list)?);
-                if manifests.len() > MANIFESTS {
+                if manifests.len() > MAX_MANIFESTS {
                     return Err(too_many_files(uri));
                 }
             }

@@ -8,7 +8,7 @@ use braid_catalog::extend::{
     CommitFiles, TableFile, TableFileKind, TableGarbage, TableMerge, TableOutcome, TableStore,
 };
 use braid_objects::{ObjectError, PutOptions};
-use braid_service::extend::{Location, may_block, store_error};
+use braid_service::extend::{DataLocation, may_block, store_error};
 use braid_tables::delta::table_name;
 use braid_tables::iceberg::{self, Metadata};
 use braid_tables::{Kind, Stamp, is_in_files, is_out_of_memory};
@@ -113,7 +113,7 @@ impl TableStore for TableFiles {
     }
 
     async fn garbage(&self, namespace: &str) -> Result<TableGarbage> {
-        let Location { store, key } = self.locate(namespace, GARBAGE)?;
+        let DataLocation { store, key } = self.locate(namespace, GARBAGE)?;
         let file = match store.get(&key, None).await {
             Err(ObjectError::NotFound { .. }) => return Ok(TableGarbage::new()),
             file => file.map_err(|error| store_error(&error, GARBAGE))?,
@@ -130,7 +130,7 @@ impl TableStore for TableFiles {
     }
 
     async fn set_garbage(&self, namespace: &str, garbage: &TableGarbage) -> Result<()> {
-        let Location { store, key } = self.locate(namespace, GARBAGE)?;
+        let DataLocation { store, key } = self.locate(namespace, GARBAGE)?;
         let file = serde_json::to_vec(&StoredGarbage { format: GARBAGE_FORMAT, files: garbage })
             .expect("its keys are text");
         store

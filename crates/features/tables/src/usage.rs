@@ -4,7 +4,7 @@ use braid_boxed::boxed;
 use braid_catalog::extend::{DirectoryUsages, PrefixUsage, measure_usage, measure_usage_by_directory};
 use braid_catalog::{ListRequest, Listing, open_object_cursor};
 use braid_policy::PathFilter;
-use braid_service::extend::{convert, items_of};
+use braid_service::extend::{convert, stream_items};
 use braid_service::{Caller, Service};
 use braid_tables::ENTRIES;
 use braid_types::{Error, PathPrefix, RefExpression, RepositoryName, Result};
@@ -126,7 +126,7 @@ pub(crate) async fn stream_usage(
 }
 
 fn prefixes(usages: DirectoryUsages) -> impl Stream<Item = Result<wire::PrefixUsage, Error>> + Send {
-    let batches = items_of(usages, async |mut usages| {
+    let batches = stream_items(usages, async |mut usages| {
         let items = usages.next_items().await?;
         Ok(if items.is_empty() { None } else { Some((items, usages)) })
     });

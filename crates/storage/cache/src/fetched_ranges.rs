@@ -18,11 +18,11 @@ use crate::memory::KeptFile;
 /// little less than half.
 const RECORD_BYTES_PER_FILE_BYTE: u64 = 2;
 
-type Held = Mutex<HashMap<FileKey, Weak<FetchedRange>>>;
+type HeldRangeMap = Mutex<HashMap<FileKey, Weak<FetchedRange>>>;
 
 /// The held ranges of all storage namespaces.
 pub(crate) struct FetchedRanges {
-    held: Arc<Held>,
+    held: Arc<HeldRangeMap>,
     bytes: Arc<AtomicU64>,
     most_bytes: u64,
 }
@@ -31,7 +31,7 @@ pub(crate) struct FetchedRanges {
 pub(crate) struct FetchedRange {
     key: FileKey,
     file: Flight<KeptFile, TreeError>,
-    held: Arc<Held>,
+    held: Arc<HeldRangeMap>,
     _reserved: Arc<Reserved>,
 }
 

@@ -21,7 +21,7 @@ use foyer::{
 
 use crate::disk_space::{DiskSpace, FreeBytes, free_bytes};
 use crate::error::interrupted;
-use crate::file_reads::{FileCacheFigures, Place};
+use crate::file_reads::{FileCacheFigures, ServingTier};
 use crate::kept_pieces::{CachedPieces, Part, Wanted};
 use crate::open_files::check_open_files;
 use crate::pieces::{PieceName, join, pieces};
@@ -182,7 +182,7 @@ impl FileCache {
         let missing = &pieces[first..=last];
         let wanted = Wanted::Pieces(Arc::clone(index), missing.to_vec());
         let fetched = self.fetch(trees, file, wanted, Use::Lookup).await?;
-        let read = missing.iter().map(|piece| Some((fetched.slice(&piece.span), Place::Store)));
+        let read = missing.iter().map(|piece| Some((fetched.slice(&piece.span), ServingTier::Store)));
         found.splice(first..=last, read);
         Ok(join(&pieces, found.into_iter().flatten().map(|(content, _)| content), span))
     }
@@ -200,7 +200,7 @@ impl FileCache {
         let (flight, is_new) = self.flights.start((file, span), work);
         let part = flight.await;
         if !is_new {
-            self.kept.reads.count(Place::Memory);
+            self.kept.reads.count(ServingTier::Memory);
         }
         part
     }

@@ -4,7 +4,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 
 /// The tier that served a file. For a read of several pieces, the slowest one.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) enum Place {
+pub(crate) enum ServingTier {
     Memory,
     Disk,
     Store,
@@ -38,11 +38,11 @@ pub struct FileCacheFigures {
 }
 
 impl FileReads {
-    pub(crate) fn count(&self, place: Place) {
+    pub(crate) fn count(&self, place: ServingTier) {
         let (counter, from) = match place {
-            Place::Memory => (&self.memory, "memory"),
-            Place::Disk => (&self.disk, "disk"),
-            Place::Store => (&self.store, "store"),
+            ServingTier::Memory => (&self.memory, "memory"),
+            ServingTier::Disk => (&self.disk, "disk"),
+            ServingTier::Store => (&self.store, "store"),
         };
         counter.fetch_add(1, Ordering::Relaxed);
         metrics::counter!("braid_worker_files_total", "from" => from).increment(1);

@@ -13,7 +13,7 @@ use tokio::sync::Semaphore;
 
 use crate::disk_space::DiskSpace;
 use crate::file_cache::Use;
-use crate::file_reads::{FileReads, Place};
+use crate::file_reads::{FileReads, ServingTier};
 use crate::pieces::{Piece, PieceName, check_piece, join, pieces};
 use crate::range_cache::{RangeCache, check_content};
 use crate::turnover::Turnover;
@@ -50,7 +50,7 @@ pub(crate) struct Part {
 }
 
 /// The result of looking up a piece: its content and the tier that held it.
-pub(crate) type Found = Option<(Bytes, Place)>;
+pub(crate) type PieceLookup = Option<(Bytes, ServingTier)>;
 
 /// Pieces of files, by name.
 pub(crate) struct CachedPieces {
@@ -121,11 +121,11 @@ impl CachedPieces {
     pub(crate) fn answer(
         &self,
         pieces: &[Piece],
-        found: impl IntoIterator<Item = (Bytes, Place)>,
+        found: impl IntoIterator<Item = (Bytes, ServingTier)>,
         span: &Range<u64>,
     ) -> Bytes {
         let (contents, places): (Vec<_>, Vec<_>) = found.into_iter().unzip();
-        self.reads.count(places.into_iter().max().unwrap_or(Place::Memory));
+        self.reads.count(places.into_iter().max().unwrap_or(ServingTier::Memory));
         join(pieces, contents, span)
     }
 
@@ -143,7 +143,7 @@ impl CachedPieces {
     }
 
     /// Looks up these pieces of a range in the cache.
-    pub(crate) async fn find(&self, id: &RangeId, index: &TableIndex, pieces: &[Piece]) -> Vec<Found> {
+    pub(crate) async fn find(&self, id: &RangeId, index: &TableIndex, pieces: &[Piece]) -> Vec<PieceLookup> {
         let find = async |piece: &Piece| {
             let (content, place) = self.get(piece.name).await?;
             if self.is_sample(place) {
@@ -154,15 +154,16 @@ impl CachedPieces {
         stream::iter(pieces).map(find).buffered(FOUND_AT_ONCE).collect().await
     }
 
-    async fn get(&self, name: PieceName) -> Found {
+    async fn get(&self, name: PieceName) -> PieceLookup {
         // foyer spawns a task for each miss, which is safe only on the runtime that a disk has.
         if self.disk.is_none() {
-            return self.pieces.memory().get(&name).map(|entry| (entry.value().clone(), Place::Memory));
+            return self.pieces.memory().get(&name).map(|entry| (entry.value().clone(), ServingTier::Memory));
         }
         match self.pieces.get(&name).await {
             Ok(entry) => {
                 let entry = entry?;
-                let place = if entry.source() == Source::Disk { Place::Disk } else { Place::Memory };
+                let place =
+                    if entry.source() == Source::Disk { ServingTier::Disk } else { ServingTier::Memory };
                 Some((entry.value().clone(), place))
             }
             Err(error) => {
@@ -173,8 +174,8 @@ impl CachedPieces {
     }
 
     /// Returns whether to verify a piece that came from `place`.
-    fn is_sample(&self, place: Place) -> bool {
-        place == Place::Disk && self.from_disk.fetch_add(1, Ordering::Relaxed).is_multiple_of(SAMPLE)
+    fn is_sample(&self, place: ServingTier) -> bool {
+        place == ServingTier::Disk && self.from_disk.fetch_add(1, Ordering::Relaxed).is_multiple_of(SAMPLE)
     }
 
     /// Returns the value read from a piece. If the piece is corrupt, evicts it and returns `None`.
@@ -210,7 +211,7 @@ impl CachedPieces {
                 trees.sound_file(file).await?
             }
         };
-        self.reads.count(Place::Store);
+        self.reads.count(ServingTier::Store);
         self.keep(file, &part, used);
         Ok(part)
     }

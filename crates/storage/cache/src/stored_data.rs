@@ -15,7 +15,7 @@ use std::sync::Arc;
 
 use braid_boxed::boxed;
 use braid_objects::{ByteRange, ByteStream, ObjectError, ObjectMeta, ObjectStore, Reading, Transport};
-use braid_types::integrity::{Found, Recorded, Verdict};
+use braid_types::integrity::{ObservedObject, Recorded, Verdict};
 use braid_types::{ChecksumSource, second_read};
 use bytes::Bytes;
 use futures::future::{join, try_join_all};
@@ -212,8 +212,8 @@ impl StoredData {
     }
 }
 
-fn found_in(reading: &Reading, recorded: &Recorded) -> Found {
-    Found {
+fn found_in(reading: &Reading, recorded: &Recorded) -> ObservedObject {
+    ObservedObject {
         size: reading.meta.size,
         etag: reading.meta.etag_for(&recorded.checksum).to_owned(),
         has_opaque_etag: reading.has_opaque_etag,

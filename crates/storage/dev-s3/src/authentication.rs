@@ -14,7 +14,7 @@ use crate::keys::Keys;
 use crate::operation::Operation;
 use crate::sessions::{Mode, Sessions};
 use crate::signature::{Claim, sign};
-use crate::target::{Place, Target, query};
+use crate::target::{RequestedResource, Target, query};
 
 /// The header that carries a session token. URLs use a query parameter.
 const TOKEN_HEADER: &str = "x-amz-s3session-token";
@@ -114,7 +114,7 @@ impl Authentication {
             |name: &str| SIGNATURE_PARAMETERS.iter().any(|known| known.eq_ignore_ascii_case(name));
         let mut parameters = target.parameters.clone();
         parameters.retain(|(name, _)| !is_signature(name));
-        if target.place == Place::Root {
+        if target.place == RequestedResource::Root {
             parameters.push(("x-id".to_owned(), "ListDirectoryBuckets".to_owned()));
         }
         let uri = format!("{}?{}", target.path(), query(parameters.iter()));

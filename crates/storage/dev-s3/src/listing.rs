@@ -14,12 +14,12 @@ const TOKENS: usize = 10_000;
 #[derive(Debug)]
 pub(crate) struct Listings<T> {
     random: Arc<dyn Random>,
-    tokens: Mutex<VecDeque<(String, Place<T>)>>,
+    tokens: Mutex<VecDeque<(String, ListingPosition<T>)>>,
 }
 
 /// The position at which a listing continues.
 #[derive(Debug)]
-struct Place<T> {
+struct ListingPosition<T> {
     /// The query of the listing.
     question: String,
     lines: Arc<[T]>,
@@ -53,7 +53,7 @@ impl<T: Clone> Listings<T> {
         for last in (1..lines.len()).rev() {
             lines.swap(last, self.below(last + 1));
         }
-        self.page(Place { question, lines: lines.into(), from: 0 }, length)
+        self.page(ListingPosition { question, lines: lines.into(), from: 0 }, length)
     }
 
     /// Returns the page for a continuation token. The same token returns the same entries again.
@@ -63,7 +63,7 @@ impl<T: Clone> Listings<T> {
     pub(crate) fn go_on(&self, token: &str, question: &str, length: Length) -> S3Result<Page<T>> {
         let tokens = self.tokens.lock();
         let known = tokens.iter().find(|(known, place)| known == token && place.question == question);
-        let place = known.map(|(_, place)| Place {
+        let place = known.map(|(_, place)| ListingPosition {
             question: place.question.clone(),
             lines: Arc::clone(&place.lines),
             from: place.from,
@@ -74,11 +74,11 @@ impl<T: Clone> Listings<T> {
         Ok(self.page(place, length))
     }
 
-    fn page(&self, place: Place<T>, length: Length) -> Page<T> {
+    fn page(&self, place: ListingPosition<T>, length: Length) -> Page<T> {
         let rest = &place.lines[place.from..];
         let lines = rest[..self.length(rest.len(), length)].to_vec();
         let from = place.from + lines.len();
-        let next = (from < place.lines.len()).then(|| self.remember(Place { from, ..place }));
+        let next = (from < place.lines.len()).then(|| self.remember(ListingPosition { from, ..place }));
         Page { lines, next }
     }
 
@@ -92,7 +92,7 @@ impl<T: Clone> Listings<T> {
         }
     }
 
-    fn remember(&self, place: Place<T>) -> String {
+    fn remember(&self, place: ListingPosition<T>) -> String {
         let token = hex::encode(self.random.bytes::<16>());
         let mut tokens = self.tokens.lock();
         tokens.truncate(TOKENS - 1);

@@ -4,7 +4,7 @@ use http::Method;
 use http::request::Parts;
 use serde::Serialize;
 
-use crate::target::{Place, Target};
+use crate::target::{RequestedResource, Target};
 
 /// An S3 operation, named as in the S3 API.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize)]
@@ -40,10 +40,10 @@ impl Operation {
     /// Returns the operation of a request.
     pub(crate) fn of(request: &Parts, target: &Target) -> Self {
         match &target.place {
-            Place::Root if request.method == Method::GET => Self::ListBuckets,
-            Place::Root => Self::Other,
-            Place::Bucket(_) => Self::of_bucket(&request.method, target),
-            Place::Object(..) => {
+            RequestedResource::Root if request.method == Method::GET => Self::ListBuckets,
+            RequestedResource::Root => Self::Other,
+            RequestedResource::Bucket(_) => Self::of_bucket(&request.method, target),
+            RequestedResource::Object(..) => {
                 Self::of_object(&request.method, target, request.headers.contains_key("x-amz-copy-source"))
             }
         }

@@ -14,7 +14,7 @@ const IN_PATH: &AsciiSet = &IN_QUERY.remove(b'/');
 
 /// The decoded resource that a request names.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) enum Place {
+pub(crate) enum RequestedResource {
     Root,
     Bucket(String),
     Object(String, String),
@@ -23,7 +23,7 @@ pub(crate) enum Place {
 /// The target of a request.
 #[derive(Debug, Clone)]
 pub(crate) struct Target {
-    pub(crate) place: Place,
+    pub(crate) place: RequestedResource,
     pub(crate) kind: BucketKind,
     /// Names and values, decoded, in the order of the URL.
     pub(crate) parameters: Vec<(String, String)>,
@@ -34,14 +34,16 @@ impl Target {
         let path = decode(request.uri.path());
         let path = path.strip_prefix('/').unwrap_or(&path);
         let place = match bucket_of_host(request) {
-            Some(bucket) if path.is_empty() => Place::Bucket(bucket),
-            Some(bucket) => Place::Object(bucket, path.to_owned()),
+            Some(bucket) if path.is_empty() => RequestedResource::Bucket(bucket),
+            Some(bucket) => RequestedResource::Object(bucket, path.to_owned()),
             None => place_of_path(path),
         };
         let kind = match &place {
-            Place::Root if is_signed_for_directories(request) => BucketKind::Directory,
-            Place::Root => BucketKind::Ordinary,
-            Place::Bucket(bucket) | Place::Object(bucket, _) => BucketKind::of(bucket),
+            RequestedResource::Root if is_signed_for_directories(request) => BucketKind::Directory,
+            RequestedResource::Root => BucketKind::Ordinary,
+            RequestedResource::Bucket(bucket) | RequestedResource::Object(bucket, _) => {
+                BucketKind::of(bucket)
+            }
         };
         let parameters = request.uri.query().unwrap_or_default().split('&').filter(|pair| !pair.is_empty());
         let parameters = parameters.map(|pair| pair.split_once('=').unwrap_or((pair, "")));
@@ -62,17 +64,17 @@ impl Target {
     /// Returns the bucket, if the request names one.
     pub(crate) fn bucket(&self) -> Option<&str> {
         match &self.place {
-            Place::Root => None,
-            Place::Bucket(bucket) | Place::Object(bucket, _) => Some(bucket),
+            RequestedResource::Root => None,
+            RequestedResource::Bucket(bucket) | RequestedResource::Object(bucket, _) => Some(bucket),
         }
     }
 
     /// Returns the canonical path, starting with the bucket.
     pub(crate) fn path(&self) -> String {
         match &self.place {
-            Place::Root => "/".to_owned(),
-            Place::Bucket(bucket) => format!("/{bucket}"),
-            Place::Object(bucket, key) => format!("/{bucket}/{}", encode_path(key)),
+            RequestedResource::Root => "/".to_owned(),
+            RequestedResource::Bucket(bucket) => format!("/{bucket}"),
+            RequestedResource::Object(bucket, key) => format!("/{bucket}/{}", encode_path(key)),
         }
     }
 }
@@ -95,12 +97,12 @@ pub(crate) fn decode(text: &str) -> String {
     percent_decode_str(text).decode_utf8_lossy().into_owned()
 }
 
-fn place_of_path(path: &str) -> Place {
+fn place_of_path(path: &str) -> RequestedResource {
     match path.split_once('/') {
-        None if path.is_empty() => Place::Root,
-        None => Place::Bucket(path.to_owned()),
-        Some((bucket, "")) => Place::Bucket(bucket.to_owned()),
-        Some((bucket, key)) => Place::Object(bucket.to_owned(), key.to_owned()),
+        None if path.is_empty() => RequestedResource::Root,
+        None => RequestedResource::Bucket(path.to_owned()),
+        Some((bucket, "")) => RequestedResource::Bucket(bucket.to_owned()),
+        Some((bucket, key)) => RequestedResource::Object(bucket.to_owned(), key.to_owned()),
     }
 }
 
@@ -133,12 +135,12 @@ mod tests {
         let (bucket, key) = ("a--z--x-s3".to_owned(), "dir/b c".to_owned());
         let by_path = target("127.0.0.1:9000", "/a--z--x-s3/dir/b%20c?x=1&flag");
         let by_host = target("a--z--x-s3.localhost:9000", "/dir/b%20c");
-        assert_eq!(by_path.place, Place::Object(bucket.clone(), key));
+        assert_eq!(by_path.place, RequestedResource::Object(bucket.clone(), key));
         assert_eq!(by_path.place, by_host.place);
         assert_eq!(by_host.path(), "/a--z--x-s3/dir/b%20c");
         assert_eq!(by_path.parameter("flag"), Some(""));
-        assert_eq!(target("a--z--x-s3.localhost", "/").place, Place::Bucket(bucket.clone()));
-        assert_eq!(target("localhost", "/a--z--x-s3/").place, Place::Bucket(bucket));
+        assert_eq!(target("a--z--x-s3.localhost", "/").place, RequestedResource::Bucket(bucket.clone()));
+        assert_eq!(target("localhost", "/a--z--x-s3/").place, RequestedResource::Bucket(bucket));
         assert_eq!(target("localhost", "/lake/a").kind, BucketKind::Ordinary);
     }
 

@@ -33,7 +33,7 @@ struct Timeline {
 
 /// What a server has.
 #[derive(Clone, Copy, Debug, Default)]
-pub(crate) struct Found {
+pub(crate) struct ServerHistory {
     history: History,
     /// The last state that it has in common with the history that the process knew.
     common: u64,
@@ -66,13 +66,13 @@ pub(crate) struct Known {
 }
 
 impl Known {
-    pub(crate) fn begin_with(found: &Found) -> Self {
+    pub(crate) fn begin_with(found: &ServerHistory) -> Self {
         Self { history: found.history, timeline: found.timeline, is_open: found.is_open, ..Self::default() }
     }
 
     /// Takes in what a server has. `before` is what was known when it was asked, and `newest` the greatest timestamp seen.
     /// Returns `false`, and changes nothing, if the server is a former primary.
-    pub(crate) fn follow(&mut self, before: &Self, found: &Found, newest: Timestamp) -> bool {
+    pub(crate) fn follow(&mut self, before: &Self, found: &ServerHistory, newest: Timestamp) -> bool {
         let timelines = self.timeline.zip(found.timeline);
         if timelines.is_some_and(|(own, its)| its.system == own.system && its.number < own.number) {
             return false;
@@ -153,9 +153,9 @@ pub(crate) async fn find(
     schema: &str,
     version: u32,
     known: u64,
-) -> Result<Found, KvError> {
+) -> Result<ServerHistory, KvError> {
     if version < schema::VERSION {
-        return Ok(Found { is_open: true, ..Found::default() });
+        return Ok(ServerHistory { is_open: true, ..ServerHistory::default() });
     }
     let statement = format!(
         "select h.began, h.after, h.lineage, h.lost, o.system, o.timeline, \
@@ -174,7 +174,7 @@ pub(crate) async fn find(
         let number = |column: usize| row.try_get::<_, i64>(column).ok();
         let stamp = |column| number(column).map(i64::cast_unsigned);
         let lineage = row.try_get::<_, i32>(2).ok()?.cast_unsigned();
-        Some(Found {
+        Some(ServerHistory {
             history: History { began: stamp(0)?, after: stamp(1)?, lineage, lost: stamp(3)? },
             timeline: number(4).zip(number(5)).map(|(system, number)| Timeline { system, number }),
             common: stamp(6)?,

@@ -16,7 +16,7 @@ const OLDEST_SERVER: i32 = 14;
 const MIGRATION_TIME: Duration = Duration::from_secs(600);
 
 /// What the database has under the name of the schema.
-enum Found {
+enum SchemaState {
     Nothing,
     Schema,
     Store,
@@ -24,7 +24,7 @@ enum Found {
 
 /// Returns whether the schema has Braid's tables.
 pub(crate) async fn exists(database: &Database, connection: &Connection) -> Result<bool, KvError> {
-    Ok(matches!(inspect(database, connection).await?, Found::Store))
+    Ok(matches!(inspect(database, connection).await?, SchemaState::Store))
 }
 
 /// Creates the store if it does not exist.
@@ -34,9 +34,9 @@ pub(crate) async fn create(
     random: &dyn Random,
 ) -> Result<(), KvError> {
     let creation = match inspect(database, connection).await? {
-        Found::Store => return Ok(()),
-        Found::Schema => "",
-        Found::Nothing => "create schema @;",
+        SchemaState::Store => return Ok(()),
+        SchemaState::Schema => "",
+        SchemaState::Nothing => "create schema @;",
     };
     let (schema, id) = (&database.schema, hex::encode(random.bytes::<16>()));
     let statements = format!("{creation}\n{CREATE}\n{SCHEMA}\ninsert into @.head values ({VERSION}, '{id}')")
@@ -99,7 +99,7 @@ async fn change_version_1(database: &Database, statements: &str) -> Result<(), K
     }
 }
 
-async fn inspect(database: &Database, connection: &Connection) -> Result<Found, KvError> {
+async fn inspect(database: &Database, connection: &Connection) -> Result<SchemaState, KvError> {
     let statement = "select current_setting('server_version_num')::int4 / 10000, exists (select from pg_namespace where nspname = $1), \
         exists (select from pg_tables where schemaname = $1 and tablename = 'head')";
     let rows = connection
@@ -116,9 +116,9 @@ async fn inspect(database: &Database, connection: &Connection) -> Result<Found, 
         return Err(KvError::Cluster { cause });
     }
     Ok(match (row.get(1), row.get(2)) {
-        (_, true) => Found::Store,
-        (true, false) => Found::Schema,
-        (false, false) => Found::Nothing,
+        (_, true) => SchemaState::Store,
+        (true, false) => SchemaState::Schema,
+        (false, false) => SchemaState::Nothing,
     })
 }
 

@@ -109,7 +109,7 @@ struct Inner {
 }
 
 /// What a store knows of its files besides their content.
-struct Place {
+struct StoreFileInfo {
     /// The store's name in errors.
     name: String,
     length: Length,
@@ -135,7 +135,7 @@ impl Embedded {
     ) -> Result<Self, KvError> {
         let backends = (file::open(path, random)?, file::open_log(path)?);
         let accepts_loss = file::consent_name(path).exists();
-        let place = Place {
+        let place = StoreFileInfo {
             name: path.display().to_string(),
             length: file::length_of(path),
             folder: Some(Box::new(file::FolderOf::new(path)?)),
@@ -171,14 +171,18 @@ impl Embedded {
         clock: Arc<dyn Clock>,
         random: &dyn Random,
     ) -> Result<Self, KvError> {
-        let place =
-            Place { name: name.to_owned(), length: Box::new(|| 0), folder: None, accepts_loss: false };
+        let place = StoreFileInfo {
+            name: name.to_owned(),
+            length: Box::new(|| 0),
+            folder: None,
+            accepts_loss: false,
+        };
         Self::open_at(backends, place, settings, clock, random)
     }
 
     fn open_at(
         (backend, log): (impl StorageBackend, impl StorageBackend),
-        Place { name, length, folder, accepts_loss }: Place,
+        StoreFileInfo { name, length, folder, accepts_loss }: StoreFileInfo,
         settings: EmbeddedSettings,
         clock: Arc<dyn Clock>,
         random: &dyn Random,

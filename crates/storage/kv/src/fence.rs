@@ -5,8 +5,8 @@
 //!
 //! * a writer passes through one lane ([`Fence::shared`]): it reads the stripe at its snapshot and writes it
 //!   back with the counter advanced. Writers in different lanes never conflict;
-//! * a sealer holds every stripe ([`Fence::exclusive`]) and then **writes or marks** every one ([`Held::seal`]
-//!   or [`Held::keep_open`]). That outlives the hold: a writer that read the stripe before it and commits after
+//! * a sealer holds every stripe ([`Fence::exclusive`]) and then **writes or marks** every one ([`HeldFence::seal`]
+//!   or [`HeldFence::keep_open`]). That outlives the hold: a writer that read the stripe before it and commits after
 //!   it, however late, conflicts; one that reads a sealed stripe afterwards is rejected;
 //! * a sealer that expects no writers only reads the stripes ([`Fence::exclusive_optimistic`]) before it writes or marks
 //!   them. It conflicts with a writer that commits first.
@@ -155,13 +155,17 @@ impl Fence {
 
     /// Takes the fence exclusively in a pessimistic transaction by locking every stripe within `wait`. The
     /// transaction then reads as of the last lock: every writer that passed has either committed and is
-    /// visible, or will conflict once [`Held::seal`] or [`Held::keep_open`] is committed. One of the two must
+    /// visible, or will conflict once [`HeldFence::seal`] or [`HeldFence::keep_open`] is committed. One of the two must
     /// be called.
     ///
     /// # Errors
     /// [`KvError::LockTimeout`] or [`KvError::Deadlock`], as for [`Transaction::lock_for_update`].
     #[boxed]
-    pub async fn exclusive(&self, txn: &mut dyn Transaction, wait: Duration) -> Result<Held, FenceError> {
+    pub async fn exclusive(
+        &self,
+        txn: &mut dyn Transaction,
+        wait: Duration,
+    ) -> Result<HeldFence, FenceError> {
         let keys = self.keys();
         let values = txn.lock_all_for_update(&keys, wait).await?;
         self.held(&keys, values)
@@ -172,7 +176,7 @@ impl Fence {
     /// # Errors
     /// [`FenceError::Unreadable`], or an error of the store.
     #[boxed]
-    pub async fn exclusive_optimistic(&self, txn: &dyn Transaction) -> Result<Held, FenceError> {
+    pub async fn exclusive_optimistic(&self, txn: &dyn Transaction) -> Result<HeldFence, FenceError> {
         let keys = self.keys();
         let values = txn.get_many(&keys).await?;
         self.held(&keys, values)
@@ -182,23 +186,27 @@ impl Fence {
         (0..self.lanes).map(|lane| self.key(lane)).collect()
     }
 
-    fn held(&self, keys: &[Bytes], values: Vec<Option<Bytes>>) -> Result<Held, FenceError> {
+    fn held(&self, keys: &[Bytes], values: Vec<Option<Bytes>>) -> Result<HeldFence, FenceError> {
         let stripes = keys.iter().zip(values).map(|(key, value)| Stripe::read(key, value));
-        Ok(Held { fence: self.clone(), stripes: stripes.collect::<Result<_, _>>()?, advanced: Vec::new() })
+        Ok(HeldFence {
+            fence: self.clone(),
+            stripes: stripes.collect::<Result<_, _>>()?,
+            advanced: Vec::new(),
+        })
     }
 }
 
 /// Every stripe of a fence, held by one transaction.
 #[derive(Debug)]
 #[must_use = "the fence must be sealed or kept open, or a writer that passed it before may still commit"]
-pub struct Held {
+pub struct HeldFence {
     fence: Fence,
     stripes: Vec<Stripe>,
     /// The lanes whose numbers the transaction has taken.
     advanced: Vec<u16>,
 }
 
-impl Held {
+impl HeldFence {
     /// Returns whether any stripe was already sealed.
     pub fn was_sealed(&self) -> bool {
         self.stripes.iter().any(|stripe| stripe.sealed)

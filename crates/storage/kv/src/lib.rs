@@ -32,7 +32,7 @@ pub mod backend {
 pub use ahead::{Fetched, Prefetch};
 pub use embedded::{Embedded, EmbeddedSettings};
 pub use error::{ErrorKind, KvError, Measure};
-pub use fence::{Fence, FenceError, Held, LaneGuard, LanePool, Pass, Stripe};
+pub use fence::{Fence, FenceError, HeldFence, LaneGuard, LanePool, Pass, Stripe};
 pub use key::KeyRange;
 #[cfg(any(test, feature = "testing"))]
 pub use memory::{Memory, MemorySettings};

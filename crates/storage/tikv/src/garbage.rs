@@ -25,7 +25,7 @@ pub(crate) async fn resolve_locks(core: &Core, range: KeyRange, before: Timestam
     while !left.is_empty() {
         // Each step has its own budget: the cluster may have any number of regions.
         let mut budget = core.cleanup_budget("resolve_locks");
-        let Found { part, locks } = find(core, &left, before, &mut budget).await?;
+        let RegionLocks { part, locks } = find(core, &left, before, &mut budget).await?;
         found += locks.len() as u64;
         let last = locks.last().map(|lock| lock.key.clone());
         let full = locks.len() >= LOCKS as usize;
@@ -40,7 +40,7 @@ pub(crate) async fn resolve_locks(core: &Core, range: KeyRange, before: Timestam
 }
 
 /// The first locks in the part of the range within one region.
-struct Found {
+struct RegionLocks {
     part: KeyRange,
     locks: Vec<EncounteredLock>,
 }
@@ -50,7 +50,7 @@ async fn find(
     left: &KeyRange,
     before: Timestamp,
     budget: &mut RetryBudget,
-) -> Result<Found, Error> {
+) -> Result<RegionLocks, Error> {
     loop {
         let region = core.sender.directory().region(&left.start, budget).await?;
         let part = KeyRange { start: left.start.clone(), end: lesser_end(&left.end, &region.end) };
@@ -63,7 +63,7 @@ async fn find(
         };
         match core.sender.send(&region, request, budget, Extras::default()).await {
             Ok(reply) => match read(reply) {
-                Ok(locks) => return Ok(Found { part, locks }),
+                Ok(locks) => return Ok(RegionLocks { part, locks }),
                 Err(failure) => budget.after(failure).await?,
             },
             Err(failure) => budget.after(failure).await?,

@@ -9,7 +9,7 @@ use s3s::access::{S3Access, S3AccessContext};
 use s3s::auth::{S3Auth, SecretKey};
 use s3s::{S3Result, s3_error as refuse};
 
-use super::counting::Found;
+use super::counting::OperationSlot;
 use super::error::s3_error;
 use crate::shared::Shared;
 
@@ -59,7 +59,7 @@ impl S3Access for SignedOnly {
 /// Notes a request's operation. Returns the id of the key that it was signed with, and its session token.
 pub(super) fn signed_with(request: &mut S3AccessContext<'_>) -> S3Result<(String, Option<String>)> {
     let operation = request.s3_op().name().to_owned();
-    if let Some(found) = request.extensions_mut().get::<Found>() {
+    if let Some(found) = request.extensions_mut().get::<OperationSlot>() {
         found.note(operation);
     }
     let Some(credentials) = request.credentials() else {

@@ -12,7 +12,7 @@ use super::address::{WriteAddress, write_address};
 use super::checksums::{self, Kept, Method, set_checksums};
 use super::conditions::Conditions;
 use super::error::{data_error, s3_error, write_error};
-use super::read::{Found, find};
+use super::read::{FoundObject, find};
 use super::write::{Described, begin, stage};
 use super::{LakeS3, metadata, tags};
 use crate::bound_service::BoundService;
@@ -50,7 +50,7 @@ impl LakeS3 {
 }
 
 /// Refuses a copy of an object onto itself that asks for no change, as S3 does: a rename by copy and delete would lose the object.
-fn check_change(input: &CopyObjectInput, source: &Found, at: &WriteAddress) -> S3Result<()> {
+fn check_change(input: &CopyObjectInput, source: &FoundObject, at: &WriteAddress) -> S3Result<()> {
     let is_itself = source.repository == at.repository
         && source.reference.text() == at.branch.as_str()
         && source.data.object.path == at.path;
@@ -84,7 +84,7 @@ fn replaces_tags(input: &CopyObjectInput) -> bool {
 }
 
 /// Returns the checksums of the source, unless the request asks for another: then its data is read.
-async fn checksums_of_copy(input: &CopyObjectInput, source: &Found) -> S3Result<Kept> {
+async fn checksums_of_copy(input: &CopyObjectInput, source: &FoundObject) -> S3Result<Kept> {
     let kept = source.kept()?;
     match checksums::algorithm(input.checksum_algorithm.as_ref()) {
         Some(algorithm) if kept.method != Some(Method { algorithm, is_composite: false }) => {
@@ -98,7 +98,7 @@ async fn checksums_of_copy(input: &CopyObjectInput, source: &Found) -> S3Result<
 async fn copy_data(
     service: &BoundService,
     at: &WriteAddress,
-    source: &Found,
+    source: &FoundObject,
     described: Described,
     kept: &Kept,
 ) -> S3Result<String> {
@@ -111,7 +111,7 @@ async fn copy_data(
 async fn share_data(
     service: &BoundService,
     at: &WriteAddress,
-    source: &Found,
+    source: &FoundObject,
     described: Described,
     kept: &Kept,
 ) -> Result<Entry, Error> {
@@ -163,7 +163,7 @@ pub(super) async fn source(
     service: &BoundService,
     headers: &HeaderMap,
     conditions: &ReadConditions,
-) -> S3Result<Found> {
+) -> S3Result<FoundObject> {
     let source = braid_s3_server::protocol::copy_source(headers)?;
     let (bucket, key) = match &source {
         CopySource::Bucket { bucket, key, version_id }

@@ -39,9 +39,9 @@ pub(super) fn operations() -> Operations {
 
 /// A request extension in which the operation is recorded once it is known.
 #[derive(Debug, Clone, Default)]
-pub(super) struct Found(Arc<OnceLock<String>>);
+pub(super) struct OperationSlot(Arc<OnceLock<String>>);
 
-impl Found {
+impl OperationSlot {
     pub(super) fn note(&self, name: String) {
         self.0.get_or_init(|| name);
     }

@@ -20,7 +20,7 @@ use http::{HeaderMap, Request, Response};
 use tower::Service;
 
 use super::attributes::with_bare_etag;
-use super::counting::{self, Found};
+use super::counting::{self, OperationSlot};
 use super::error::s3_error;
 use super::host;
 use super::signer::signer;
@@ -66,7 +66,7 @@ impl Service<Request<Body>> for S3Gateway {
     }
 
     fn call(&mut self, mut request: Request<Body>) -> Self::Future {
-        let (operations, found) = (self.operations.clone(), Found::default());
+        let (operations, found) = (self.operations.clone(), OperationSlot::default());
         request.extensions_mut().insert(found.clone());
         let warnings = Warnings::default();
         request.extensions_mut().insert(warnings.clone());

@@ -23,7 +23,7 @@ use crate::bound_service::BoundService;
 const UNKNOWN_TYPE: &str = "binary/octet-stream";
 
 /// An object that was found.
-pub(super) struct Found {
+pub(super) struct FoundObject {
     pub(super) data: ObjectData,
     pub(super) key: String,
     pub(super) repository: RepositoryName,
@@ -44,7 +44,7 @@ struct Selected {
 /// but no trait.
 macro_rules! described {
     ($output:ident, $found:expr, $selected:expr) => {{
-        let (found, Selected { range, checksum, parts }): (&Found, Selected) = ($found, $selected);
+        let (found, Selected { range, checksum, parts }): (&FoundObject, Selected) = ($found, $selected);
         let entry = &found.data.object.entry;
         let header = |name| metadata::header(&entry.metadata, name);
         let mut output = $output {
@@ -117,7 +117,7 @@ impl LakeS3 {
 }
 
 /// Finds the object that a key names.
-pub(super) async fn find(service: &BoundService, bucket: &str, key: &str) -> S3Result<Found> {
+pub(super) async fn find(service: &BoundService, bucket: &str, key: &str) -> S3Result<FoundObject> {
     let at = read_address(bucket, key)?;
     let (repository, reference) = (at.repository.clone(), at.reference.clone());
     let data = service
@@ -127,7 +127,7 @@ pub(super) async fn find(service: &BoundService, bucket: &str, key: &str) -> S3R
         )
         .await
         .map_err(|error| s3_error(&error))?;
-    Ok(Found { data, key: key.to_owned(), repository, reference })
+    Ok(FoundObject { data, key: key.to_owned(), repository, reference })
 }
 
 /// Returns the error of a HEAD that was refused. Clients list a directory only after hearing that no object has its name.
@@ -140,7 +140,7 @@ async fn unless_directory(service: &BoundService, bucket: &str, key: &str, refus
     }
 }
 
-impl Found {
+impl FoundObject {
     pub(super) fn check(&self, conditions: &ReadConditions) -> S3Result<()> {
         conditions.check(&self.data.object.entry.checksum, self.data.object.entry.mtime.seconds)
     }

@@ -8,7 +8,7 @@ use braid_wire::{FileStatus, GetFileStatus, ListDirectory};
 use futures::{StreamExt, TryStreamExt, stream};
 use http::header::CONTENT_TYPE;
 
-use super::location::Place;
+use super::location::HdfsTarget;
 use super::status::{Status, directory};
 use super::{Answer, Call};
 
@@ -77,19 +77,19 @@ impl Call {
 
     async fn listing(&self, after: &str) -> Result<Listing, Error> {
         let names = match self.location.place()? {
-            Place::InRef(GetFileStatus { repository, reference, path, .. }) => {
+            HdfsTarget::InRef(GetFileStatus { repository, reference, path, .. }) => {
                 let (prefix, request) =
                     (path.prefix().len(), ListDirectory::new(repository, reference, path, after));
                 return self.begun(self.service.call(Service::list_directory, request).await?, prefix).await;
             }
-            Place::Root => {
+            HdfsTarget::Root => {
                 self.service
                     .repositories("")
                     .map_ok(|found| directory(found.name.to_string(), found.created_at))
                     .try_collect()
                     .await
             }
-            Place::Repository(name) => {
+            HdfsTarget::Repository(name) => {
                 self.service
                     .branches(&name, "")
                     .map_ok(|found| directory(found.name.to_string(), Time::default()))

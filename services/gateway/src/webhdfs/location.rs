@@ -14,7 +14,7 @@ const ESCAPED: &AsciiSet = &NON_ALPHANUMERIC.remove(b'/').remove(b'-').remove(b'
 pub(super) struct Location(FilePath);
 
 /// What is at a location.
-pub(super) enum Place {
+pub(super) enum HdfsTarget {
     /// The directory of all repositories.
     Root,
     /// The directory of a repository's branches.
@@ -45,15 +45,15 @@ impl Location {
         format!("/{}", utf8_percent_encode(self.0.as_str(), ESCAPED))
     }
 
-    pub(super) fn place(&self) -> Result<Place, Error> {
+    pub(super) fn place(&self) -> Result<HdfsTarget, Error> {
         // Nothing exists under a name that no repository or ref can have.
         let missing = |cause: Error| self.error(Code::ObjectNotFound, &format!("does not exist: {cause}"));
         let mut names = self.0.as_str().splitn(3, '/').filter(|name| !name.is_empty());
-        let Some(repository) = names.next() else { return Ok(Place::Root) };
+        let Some(repository) = names.next() else { return Ok(HdfsTarget::Root) };
         let repository = RepositoryName::new(repository).map_err(missing)?;
-        let Some(reference) = names.next() else { return Ok(Place::Repository(repository)) };
+        let Some(reference) = names.next() else { return Ok(HdfsTarget::Repository(repository)) };
         let reference = RefExpression::parse(reference).map_err(missing)?;
-        Ok(Place::InRef(GetFileStatus::new(
+        Ok(HdfsTarget::InRef(GetFileStatus::new(
             repository,
             reference,
             FilePath::new(names.next().unwrap_or_default())?,
@@ -63,7 +63,7 @@ impl Location {
     /// Returns the request for the object of a file.
     pub(super) fn object(&self) -> Result<StatObject, Error> {
         match self.place()? {
-            Place::InRef(GetFileStatus { repository, reference, path, .. }) if !path.is_root() => {
+            HdfsTarget::InRef(GetFileStatus { repository, reference, path, .. }) if !path.is_root() => {
                 Ok(StatObject { repository, reference, path: ObjectPath::existing(path.as_str())? })
             }
             _ => Err(self.error(Code::ObjectNotFound, "is not a file")),
@@ -72,7 +72,7 @@ impl Location {
 
     /// Returns it as a path that can be changed.
     pub(super) fn on_branch(&self) -> Result<FileAddress, Error> {
-        let Place::InRef(GetFileStatus { repository, reference, path, .. }) = self.place()? else {
+        let HdfsTarget::InRef(GetFileStatus { repository, reference, path, .. }) = self.place()? else {
             return Err(self.read_only());
         };
         let branch = BranchName::new(reference.text()).ok().filter(|_| reference.is_plain());
@@ -110,7 +110,7 @@ impl Location {
     /// Returns whether an error says that the ref around this path is missing, which a reader must not take for a missing file.
     /// Hadoop looks for files in `/user` and `/tmp` unasked, so those need not be repositories.
     pub(super) fn is_in_missing_ref(&self, error: &Error) -> bool {
-        let Ok(Place::InRef(at)) = self.place() else { return false };
+        let Ok(HdfsTarget::InRef(at)) = self.place() else { return false };
         let is_of_hadoop =
             error.code() == Code::RepositoryNotFound && matches!(at.repository.as_str(), "user" | "tmp");
         is_missing(error) && error.code() != Code::ObjectNotFound && !at.path.is_root() && !is_of_hadoop
@@ -128,7 +128,7 @@ impl Location {
 impl Call {
     /// Tells a change of a tag or a commit from one of a branch that does not exist.
     pub(super) async fn explain_missing_branch(&self, error: Error) -> Exception {
-        let Ok(Place::InRef(GetFileStatus { repository, reference, .. })) = self.location.place() else {
+        let Ok(HdfsTarget::InRef(GetFileStatus { repository, reference, .. })) = self.location.place() else {
             return error.into();
         };
         match self

@@ -8,7 +8,7 @@ use braid_types::{Code, Error, Reason, RenameMode};
 use braid_wire::{DeletePath, MakeDirectory, RenamePath};
 
 use super::error::{Exception, is_missing};
-use super::location::{Location, Place};
+use super::location::{HdfsTarget, Location};
 use super::status::{DIRECTORY_MODE, MODE};
 use super::{Answer, Call, boolean};
 
@@ -20,7 +20,7 @@ impl Call {
     }
 
     pub(super) async fn make_directory(&self) -> Answer {
-        if !matches!(self.location.place()?, Place::InRef(_)) && self.status().await.is_ok() {
+        if !matches!(self.location.place()?, HdfsTarget::InRef(_)) && self.status().await.is_ok() {
             return Ok(boolean(true));
         }
         let (at, attributes) = (self.location.to_make()?, self.new_attributes(DIRECTORY_MODE)?);

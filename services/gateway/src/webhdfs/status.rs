@@ -8,7 +8,7 @@ use braid_wire::{CountFiles, FileStatus, GetFileStatus, GetRepository};
 use serde::Serialize;
 use serde_json::{Value, json};
 
-use super::location::Place;
+use super::location::HdfsTarget;
 use super::query::invalid;
 use super::{Answer, Call, json_response};
 
@@ -93,19 +93,19 @@ pub(super) fn server_defaults() -> Value {
 impl Call {
     pub(super) async fn status(&self) -> Result<FileStatus, Error> {
         match self.location.place()? {
-            Place::Root => Ok(directory(String::new(), Time::default())),
-            Place::Repository(repository) => {
+            HdfsTarget::Root => Ok(directory(String::new(), Time::default())),
+            HdfsTarget::Repository(repository) => {
                 let found = self.service.call(Service::get_repository, GetRepository { repository }).await?;
                 Ok(directory(String::new(), found.created_at))
             }
-            Place::InRef(request) => self.service.call(Service::get_file_status, request).await,
+            HdfsTarget::InRef(request) => self.service.call(Service::get_file_status, request).await,
         }
     }
 
     /// DistCp asks a WebHDFS source for no checksum, so only this time shows it a merged change of equal length.
     pub(super) async fn file_status(&self) -> Answer {
         let mut found = match self.location.place()? {
-            Place::InRef(request) => {
+            HdfsTarget::InRef(request) => {
                 self.service.call(Service::get_file_status_with_arrival, request).await?
             }
             _ => self.status().await?,
@@ -116,7 +116,8 @@ impl Call {
     }
 
     pub(super) async fn summary(&self, as_quota: bool) -> Answer {
-        let Place::InRef(GetFileStatus { repository, reference, path, .. }) = self.location.place()? else {
+        let HdfsTarget::InRef(GetFileStatus { repository, reference, path, .. }) = self.location.place()?
+        else {
             return Err(self
                 .location
                 .error(Code::Unimplemented, "has no summary: name a branch, a tag or a commit")

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use braid_catalog::{copy_committed, measure_copy_backlog};
 use braid_service::Service;
-use braid_service::extend::{count, jittered};
+use braid_service::extend::{add_jitter, count};
 use tokio::sync::Notify;
 
 /// Runs until it is dropped.
@@ -12,7 +12,7 @@ pub(crate) async fn run(service: &Service) {
     let has_backlog = Notify::new();
     let watch = async {
         loop {
-            tokio::time::sleep(jittered(
+            tokio::time::sleep(add_jitter(
                 service.settings.copy_interval,
                 u16::from_be_bytes(service.random.bytes()),
             ))

@@ -12,7 +12,7 @@ use braid_feature_exchange::resume_imports;
 use braid_feature_feed::{get_webhook_sender, resume_webhooks, seal_feeds};
 use braid_feature_gc::{collect_garbage, resume_collections};
 use braid_feature_review::resume_hooks;
-use braid_service::extend::{count, end_old_multiparts, jittered, may_block};
+use braid_service::extend::{add_jitter, count, end_old_multiparts, may_block};
 use braid_service::{Service, Settings};
 use braid_types::Result;
 use futures::future::{BoxFuture, join_all};
@@ -139,7 +139,7 @@ impl Task {
         let mut runs = FuturesUnordered::new();
         loop {
             let pause =
-                jittered((self.interval)(&service.settings), u16::from_be_bytes(service.random.bytes()));
+                add_jitter((self.interval)(&service.settings), u16::from_be_bytes(service.random.bytes()));
             tokio::select! {
                 biased;
                 Some(()) = runs.next() => {}

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use braid_service::Service;
-use braid_service::extend::{canonical, check_conditions, count};
+use braid_service::extend::{check_conditions, count, format_canonical};
 use braid_types::Result;
 
 const INTERVAL: Duration = Duration::from_secs(3600);
@@ -21,7 +21,7 @@ pub(super) async fn run(service: &Service) {
 }
 
 async fn probe(service: &Service) -> Result<()> {
-    let place = canonical(&service.default_prefix);
+    let place = format_canonical(&service.default_prefix);
     let behaviour = service.namespaces.open(&place)?.prober.refresh().await;
     check_conditions(behaviour.map_err(|error| error.about(&place))?, &place)
 }

@@ -2,7 +2,9 @@
 
 use braid_auth::Principal;
 use braid_service::Caller;
-use braid_service::extend::{Deadline, LinkEach, Lookup, MessageSize, Remote, StatBatch, check_count};
+use braid_service::extend::{
+    BatchedLookup, Deadline, LinkEach, MessageSize, RemoteClient, StatBatch, check_count,
+};
 use braid_types::{Code, Error};
 use braid_wire::{Mutation, proto};
 use http::HeaderMap;
@@ -61,7 +63,7 @@ pub(super) fn stat_batch(request: Request<proto::StatObjectsRequest>) -> Result<
             reference: names.reference.clone(),
             path,
         };
-        Ok(Lookup { object: single.try_into()?, with_url })
+        Ok(BatchedLookup { object: single.try_into()?, with_url })
     };
     Ok((caller, StatBatch::Lookups(lookups.into_iter().map(lookup).collect())))
 }
@@ -87,7 +89,7 @@ fn caller(headers: HeaderMap, mut extensions: http::Extensions) -> Caller {
         accepts_inline: headers.contains_key(proto::ACCEPT_INLINE),
         omits_generations: headers.contains_key(proto::OMIT_GENERATIONS),
         pages_by_name: headers.contains_key(proto::PAGE_BY_NAME),
-        remote: Some(Remote { deadline: Deadline::of(&headers), message_size, headers }),
+        remote: Some(RemoteClient { deadline: Deadline::of(&headers), message_size, headers }),
         ..caller
     }
 }

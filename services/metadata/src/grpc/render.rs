@@ -1,6 +1,6 @@
 //! Conversion of the service's responses to those of gRPC.
 
-use braid_service::extend::{Found, StatResults};
+use braid_service::extend::{LookedUpObject, StatResults};
 use braid_service::{Batches, Caller, Messages};
 use braid_wire::{proto, status_from_error};
 use futures::stream::{self, BoxStream};
@@ -32,8 +32,8 @@ pub(super) fn stat_results(caller: &Caller, results: StatResults) -> Answer<prot
     let mut room = RESULTS_BYTES;
     let results = results.into_iter().map(|found| {
         let result = proto::LookupResult::new(found.map(|found| match found {
-            Found::Object(object) => proto::lookup_result::Result::Object(object.into()),
-            Found::Download(download) => proto::lookup_result::Result::Download(download.into()),
+            LookedUpObject::Object(object) => proto::lookup_result::Result::Object(object.into()),
+            LookedUpObject::Download(download) => proto::lookup_result::Result::Download(download.into()),
         }));
         let Some(left) = room.checked_sub(result.encoded_len()) else {
             return proto::LookupResult::default();

@@ -6,7 +6,8 @@ use braid_audit::{Priority, Record, sealed_before};
 use braid_auth::installation::claim;
 use braid_catalog::{ImportStore, Storage, load_backup_records};
 use braid_feature_admin::{
-    adopt_backup, begin_backup, check_restored_audit_log, maintain_audit_files, remove_backup, take_over,
+    adopt_backup, begin_backup, check_restored_audit_log, maintain_audit_files, remove_backup,
+    take_over_as_primary,
 };
 use braid_objects::{ObjectStore, PutOptions, SingleStore};
 use braid_service::extend::BucketLocation;
@@ -36,7 +37,7 @@ async fn only_a_primary_seals() {
     let (stores, Metadata { service }) = with_record().await;
     adopt_backup(&service.catalog, "restored", 0, 0).await.unwrap();
     assert!(files_later(&stores, &service).await.is_empty());
-    take_over(&service.catalog).await.unwrap();
+    take_over_as_primary(&service.catalog).await.unwrap();
     assert_eq!(files_later(&stores, &service).await.len(), 1);
 }
 

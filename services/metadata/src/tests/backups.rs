@@ -6,7 +6,8 @@ use std::time::Duration;
 use braid_auth::installation::{Upgrade, claim};
 use braid_catalog::{BackupRecord, list_backups};
 use braid_feature_admin::{
-    adopt_backup, begin_backup, follow_schedule, forget_backup, remove_backup, resume_backup, take_over,
+    adopt_backup, begin_backup, follow_schedule, forget_backup, remove_backup, resume_backup,
+    take_over_as_primary,
 };
 use braid_objects::{Failure, Faulty, ObjectStore, Operation, SingleStore};
 use braid_service::{Schedule, Service, Settings};
@@ -106,7 +107,7 @@ async fn the_schedule_keeps_the_shared_files_of_an_expired_backup_and_a_standby_
     adopt_backup(&node.catalog, "restored", 0, 0).await.unwrap();
     remove_backup(&node, &kept).await.unwrap_err();
     assert_eq!(files(&stores, "_backups/").await, stored);
-    take_over(&node.catalog).await.unwrap();
+    take_over_as_primary(&node.catalog).await.unwrap();
     remove_backup(&node, &kept).await.unwrap();
     assert!(files(&stores, "parts/").await.is_empty());
 }

@@ -8,7 +8,7 @@ use braid_auth::Principal;
 use braid_boxed::boxed;
 use braid_kv::{Kv, KvError, Mode, Transaction, forward_kv};
 use braid_policy::Rights;
-use braid_service::extend::{Call, Deadline, MessageSize, Remote};
+use braid_service::extend::{Call, Deadline, MessageSize, RemoteClient};
 use braid_service::{Caller, Service, Settings, call};
 use braid_types::{Code, Error, RequestId};
 use braid_wire::GetRepository;
@@ -30,7 +30,7 @@ fn local() -> Caller {
 fn remote(timeout: &'static str) -> Caller {
     let headers =
         HeaderMap::from_iter([(HeaderName::from_static("grpc-timeout"), HeaderValue::from_static(timeout))]);
-    let remote = Remote { deadline: Deadline::of(&headers), message_size: MessageSize::Stock, headers };
+    let remote = RemoteClient { deadline: Deadline::of(&headers), message_size: MessageSize::Stock, headers };
     Caller { remote: Some(remote), ..local() }
 }
 

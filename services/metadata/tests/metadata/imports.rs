@@ -8,7 +8,7 @@ use braid_client::{
     Client, Grant, Import, ImportCommit, ImportSource, ImportSourceKind, ImportStatus, StartImport,
     StartInventoryImport,
 };
-use braid_feature_exchange::start_import;
+use braid_feature_exchange::insert_import;
 use braid_metadata::Settings;
 use braid_objects::{InternalKey, LocalBuckets, LocalStore, PutOptions, SingleStore, StorageUri, StoreSet};
 use braid_types::{Code, ImportId, SystemClock};
@@ -198,7 +198,7 @@ async fn a_node_takes_over_what_nobody_does() {
         id_use: None,
     };
     let store = catalog.import_store();
-    let id = start_import(catalog.catalog(), &SystemScope, &lake(), &request, store, &by).await.unwrap();
+    let id = insert_import(catalog.catalog(), &SystemScope, &lake(), &request, store, &by).await.unwrap();
     let settings = Settings { import_interval: Duration::from_millis(10), ..Settings::default() };
     let _other = node.installation.start(settings).await;
     let import = client.get_import(&lake(), id).await.unwrap();

@@ -16,7 +16,7 @@ use self::rules::Rules;
 use crate::fields::invalid;
 use crate::format::{When, number, summary};
 use crate::link::Link;
-use crate::place::Place;
+use crate::place::RepositoryRef;
 use crate::visit::{Answer, Pager, ROWS, Visit, when_allowed};
 
 /// What cancelling an erasure does.
@@ -66,7 +66,7 @@ pub(crate) async fn list(visit: &Visit) -> Answer {
 }
 
 /// Returns the form that erases the object at `path`, if the user may use it.
-pub(crate) fn form_link(place: &Place<'_>, path: &str) -> Option<Link> {
+pub(crate) fn form_link(place: &RepositoryRef<'_>, path: &str) -> Option<Link> {
     let is_offered = may_erase(place.visit) && !place.repository.read_only;
     is_offered.then(|| place.visit.link("erase").with("path", path))
 }

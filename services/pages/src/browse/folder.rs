@@ -24,7 +24,7 @@ use super::rows::suggests_table;
 use crate::change::uncommitted;
 use crate::format::{self, When, counted, slot};
 use crate::link::{Link, encoded};
-use crate::place::{Bar, CommitLine, Place};
+use crate::place::{Bar, CommitLine, RepositoryRef};
 use crate::review::log::last_commit;
 use crate::visit::{Answer, Pager, Visit, redirect, unless};
 
@@ -43,7 +43,7 @@ const GRID_PICTURES: usize = 4;
 #[derive(Template)]
 #[template(path = "folder.html")]
 struct Page<'a> {
-    place: &'a Place<'a>,
+    place: &'a RepositoryRef<'a>,
     path: &'a str,
     bar: Bar,
     head: CommitLine,
@@ -160,7 +160,7 @@ fn view(visit: &Visit, rows: &[Row]) -> &'static str {
     }
 }
 
-fn row(place: &Place<'_>, folder: &str, Entry { path, object }: Entry) -> Row {
+fn row(place: &RepositoryRef<'_>, folder: &str, Entry { path, object }: Entry) -> Row {
     let can_open = object.is_none() || place.may_on(Action::ReadObject, &path);
     let is_picture = object.as_ref().is_some_and(|object| {
         matches!(object.kind, Kind::Picture(_)) && object.bytes <= THUMBNAIL_BYTES && !object.is_erased
@@ -189,7 +189,7 @@ fn row(place: &Place<'_>, folder: &str, Entry { path, object }: Entry) -> Row {
     }
 }
 
-async fn add_details(place: &Place<'_>, rows: &mut [Row]) {
+async fn add_details(place: &RepositoryRef<'_>, rows: &mut [Row]) {
     let deadline = Instant::now() + DETAILS;
     let sizes: Vec<_> =
         rows.iter_mut().filter(|row| row.path.ends_with('/')).map(|row| add_size(place, row)).collect();
@@ -198,7 +198,7 @@ async fn add_details(place: &Place<'_>, rows: &mut [Row]) {
     timeout_at(deadline, stream::iter(commits).buffer_unordered(AT_ONCE).count()).await.ok();
 }
 
-async fn add_size(place: &Place<'_>, row: &mut Row) -> Result<()> {
+async fn add_size(place: &RepositoryRef<'_>, row: &mut Row) -> Result<()> {
     let (repository, reference) = (place.repository.name.clone(), place.reference.clone());
     let usage = place
         .visit
@@ -208,12 +208,16 @@ async fn add_size(place: &Place<'_>, row: &mut Row) -> Result<()> {
     Ok(())
 }
 
-async fn add_commit(place: &Place<'_>, row: &mut Row) -> Result<()> {
+async fn add_commit(place: &RepositoryRef<'_>, row: &mut Row) -> Result<()> {
     row.last = last_commit(place, &row.path).await?;
     Ok(())
 }
 
-async fn readme(place: &Place<'_>, folder: &str, listed: &Shown) -> Result<Option<(String, Link, Preview)>> {
+async fn readme(
+    place: &RepositoryRef<'_>,
+    folder: &str,
+    listed: &Shown,
+) -> Result<Option<(String, Link, Preview)>> {
     let paths: Vec<_> = match &listed.readme {
         Some(path) => vec![path.clone()],
         None if listed.is_large => README_SPELLINGS.map(|name| format!("{folder}{name}")).into(),

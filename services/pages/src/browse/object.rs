@@ -14,7 +14,7 @@ use crate::admin::erasures;
 use crate::change::selection::state_of_object;
 use crate::format::{self, When, counted};
 use crate::link::{Link, encoded};
-use crate::place::{Bar, CommitLine, Place, by_id, parent};
+use crate::place::{Bar, CommitLine, RepositoryRef, by_id, parent};
 use crate::read_options::OptionsForm;
 use crate::review::log::last_commit;
 use crate::visit::{Answer, Visit, unless, within};
@@ -22,7 +22,7 @@ use crate::visit::{Answer, Visit, unless, within};
 #[derive(Template)]
 #[template(path = "object.html")]
 struct Page<'a> {
-    place: &'a Place<'a>,
+    place: &'a RepositoryRef<'a>,
     path: &'a str,
     folder: &'a str,
     value: String,
@@ -127,7 +127,7 @@ pub(crate) async fn show(visit: &Visit) -> Answer {
 }
 
 /// Returns whether the place's commit has the object as it is shown.
-async fn is_committed(place: &Place<'_>, shown: &Object) -> Result<bool> {
+async fn is_committed(place: &RepositoryRef<'_>, shown: &Object) -> Result<bool> {
     if place.branch.is_none() {
         return Ok(true);
     }

@@ -16,7 +16,7 @@ use super::rows::Rows;
 use crate::fields::{decoded, invalid};
 use crate::format::{self, counted};
 use crate::link::Link;
-use crate::place::{Place, parent};
+use crate::place::{RepositoryRef, parent};
 use crate::problem::sentence;
 use crate::read_options;
 use crate::visit::{Visit, within};
@@ -209,7 +209,11 @@ pub(crate) async fn compute<T: Send + 'static>(work: impl FnOnce() -> T + Send +
 }
 
 /// Returns the preview of a table or a view of the catalog.
-pub(super) async fn of_table(place: &Place<'_>, summary: TableSummary, is_uncommitted: bool) -> Preview {
+pub(super) async fn of_table(
+    place: &RepositoryRef<'_>,
+    summary: TableSummary,
+    is_uncommitted: bool,
+) -> Preview {
     if !catalog::has_rows(&summary) {
         return Preview::catalog_table(summary);
     }
@@ -222,7 +226,12 @@ pub(super) async fn of_table(place: &Place<'_>, summary: TableSummary, is_uncomm
 }
 
 /// Returns the preview of an object that is read as `kind`. A failure is a message.
-pub(super) async fn of(place: &Place<'_>, data: &ObjectData, kind: Kind, is_uncommitted: bool) -> Preview {
+pub(super) async fn of(
+    place: &RepositoryRef<'_>,
+    data: &ObjectData,
+    kind: Kind,
+    is_uncommitted: bool,
+) -> Preview {
     let failed = |error: Error| Preview::message(&sentence(&error));
     if let Err(erased) = data.refuse_erased() {
         return failed(erased);
@@ -247,7 +256,7 @@ pub(super) async fn of(place: &Place<'_>, data: &ObjectData, kind: Kind, is_unco
     }
 }
 
-async fn make(place: &Place<'_>, data: &ObjectData, kind: Kind) -> Result<Preview> {
+async fn make(place: &RepositoryRef<'_>, data: &ObjectData, kind: Kind) -> Result<Preview> {
     let (path, size) = (data.object.path.as_str(), data.object.entry.size);
     match kind {
         _ if size == 0 => return Ok(Preview::message("The object is empty.")),
@@ -278,7 +287,7 @@ async fn make(place: &Place<'_>, data: &ObjectData, kind: Kind) -> Result<Previe
     Ok(Preview { warnings, ..preview })
 }
 
-async fn notebook(place: &Place<'_>, data: &ObjectData) -> Result<Preview> {
+async fn notebook(place: &RepositoryRef<'_>, data: &ObjectData) -> Result<Preview> {
     let size = data.object.entry.size;
     if size > NOTEBOOK_BYTES {
         return Err(too_large("notebooks", NOTEBOOK_BYTES));
@@ -316,7 +325,7 @@ pub(crate) fn too_large(files: &str, limit: u64) -> Error {
 }
 
 /// Returns what finds the pages for the addresses in the text at a path.
-fn resolver(place: &Place<'_>, path: &str) -> impl Fn(Target, &str) -> Option<String> + use<> {
+fn resolver(place: &RepositoryRef<'_>, path: &str) -> impl Fn(Target, &str) -> Option<String> + use<> {
     let (folder, links) =
         (parent(path).to_owned(), ["", "object", "picture"].map(|page| place.link(page, "")));
     move |target, address| resolve(&links, &folder, target, address)

@@ -10,7 +10,7 @@ use super::preview::Preview;
 use crate::change::uncommitted;
 use crate::format::number;
 use crate::link::Link;
-use crate::place::{Bar, Place, parent};
+use crate::place::{Bar, RepositoryRef, parent};
 use crate::problem::sentence;
 use crate::read_options;
 use crate::visit::{Answer, Visit};
@@ -29,7 +29,7 @@ pub(crate) struct Rows {
 
 impl Rows {
     /// Reads the page that the address names. Further pages stay at the place's commit, unless that lacks the rows.
-    pub(crate) async fn read(place: &Place<'_>, path: &str, is_uncommitted: bool) -> Result<Self> {
+    pub(crate) async fn read(place: &RepositoryRef<'_>, path: &str, is_uncommitted: bool) -> Result<Self> {
         let visit = place.visit;
         let offset = visit.query.number("after")?.unwrap_or(0);
         let asked = ReadRows {

@@ -11,7 +11,7 @@ use crate::change::uncommitted;
 use crate::fields::invalid;
 use crate::format::{self, When, counted};
 use crate::link::Link;
-use crate::place::{Bar, Place};
+use crate::place::{Bar, RepositoryRef};
 use crate::problem::sentence;
 use crate::visit::{Answer, Pager, ROWS, Visit};
 
@@ -20,7 +20,7 @@ const ORDERS: [&str; 5] = ["path", "newest", "oldest", "largest", "smallest"];
 #[derive(Template)]
 #[template(path = "search.html")]
 struct Page<'a> {
-    place: &'a Place<'a>,
+    place: &'a RepositoryRef<'a>,
     path: &'a str,
     bar: Bar,
     query: String,
@@ -95,7 +95,7 @@ pub(super) fn query_for_part(text: &str) -> String {
     }
 }
 
-async fn find(place: &Place<'_>, query: &str, with_total: bool) -> Result<SearchResults> {
+async fn find(place: &RepositoryRef<'_>, query: &str, with_total: bool) -> Result<SearchResults> {
     let fields = &place.visit.query;
     let order: Option<SearchOrder> =
         fields.optional_text("order").map(|order| order.parse().map_err(invalid)).transpose()?;
@@ -115,7 +115,7 @@ async fn find(place: &Place<'_>, query: &str, with_total: bool) -> Result<Search
     by_token.call(Service::search, asked).await
 }
 
-fn row(place: &Place<'_>, SearchHit { object, .. }: SearchHit) -> Row {
+fn row(place: &RepositoryRef<'_>, SearchHit { object, .. }: SearchHit) -> Row {
     let (path, entry) = (object.path.as_str(), &object.entry);
     Row {
         name: one_line(path),

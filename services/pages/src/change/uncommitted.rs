@@ -15,7 +15,7 @@ use crate::confirm::Question;
 use crate::fields::invalid;
 use crate::format::{counted, number};
 use crate::link::Link;
-use crate::place::{Picker, Place};
+use crate::place::{Picker, RepositoryRef};
 use crate::review::changes::{ChangeList, Sides};
 use crate::visit::{Answer, Visit, done};
 
@@ -25,7 +25,7 @@ pub(crate) const DIGESTED: u32 = 10_000;
 #[derive(Template)]
 #[template(path = "uncommitted.html")]
 struct Page<'a> {
-    place: &'a Place<'a>,
+    place: &'a RepositoryRef<'a>,
     picker: Picker,
     /// `None` for a ref that is not a branch.
     changes: Option<ChangeList>,
@@ -59,7 +59,7 @@ pub(crate) fn sides(branch: &BranchName) -> Result<Sides> {
 }
 
 /// Returns whether the place is a branch with uncommitted changes in a folder that the user may see.
-pub(crate) async fn has_any(place: &Place<'_>, folder: &str) -> Result<bool> {
+pub(crate) async fn has_any(place: &RepositoryRef<'_>, folder: &str) -> Result<bool> {
     match &place.branch {
         Some(branch) if place.may_within(Action::ListObjects, folder) => {
             Ok(!sides(branch)?.paths(place.visit, &PathPrefix::new(folder)?, None, 1).await?.is_empty())

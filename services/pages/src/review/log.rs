@@ -12,7 +12,7 @@ use super::ref_labels::{Labels, REFS, RefLabels};
 use crate::change::uncommitted::{self, DIGESTED};
 use crate::format::number;
 use crate::link::Link;
-use crate::place::{Bar, CommitLine, Place};
+use crate::place::{Bar, CommitLine, RepositoryRef};
 use crate::review::commit;
 use crate::visit::{Answer, Pager, ROWS, Visit, when_allowed, within};
 
@@ -53,7 +53,7 @@ pub(crate) fn log_of(visit: &Visit, reference: RefExpression, path: &str, count:
 }
 
 /// Returns the last commit that changed a path; `None` if there is none that the user may see.
-pub(crate) async fn last_commit(place: &Place<'_>, path: &str) -> Result<Option<CommitLine>> {
+pub(crate) async fn last_commit(place: &RepositoryRef<'_>, path: &str) -> Result<Option<CommitLine>> {
     let (visit, asked) = (place.visit, log_of(place.visit, place.reference.clone(), path, 1)?);
     let may = visit.may_on_ref(Action::ReadBranch, place.reference.base())
         && place.may_on(Action::ListObjects, path);
@@ -109,7 +109,7 @@ const SECONDS: u64 = 3;
 
 /// Returns the path that `path` was moved from, and its history. The move is looked for in the `oldest` commit of the path, or
 /// without one among the uncommitted changes. The history is of use without this, so a search that fails finds nothing.
-async fn find(place: &Place<'_>, path: &str, oldest: Option<&CommitInfo>) -> Option<(String, Link)> {
+async fn find(place: &RepositoryRef<'_>, path: &str, oldest: Option<&CommitInfo>) -> Option<(String, Link)> {
     let visit = place.visit;
     if !place.may_within(Action::ListObjects, "") {
         return None;

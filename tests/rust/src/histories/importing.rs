@@ -8,7 +8,8 @@ use braid_catalog::{
     BranchAddress, Catalog, CommitText, ImportSource, ImportStore, Importable, RequestContext, SystemScope,
 };
 use braid_feature_exchange::{
-    ImportRequest, ImportState, cancel_import, find_imports_to_run, get_import, run_import, start_import,
+    ImportRequest, ImportState, find_imports_to_run, insert_import, load_import, mark_import_cancelled,
+    run_import,
 };
 use braid_history_checker::{Answer, IMPORTED, Source};
 use braid_types::{Error, ImportId, Result, Time};
@@ -93,7 +94,7 @@ pub(super) async fn import(
     let sources = sources.iter().map(source).collect();
     let request =
         ImportRequest { branch: at.branch.clone(), sources, commit, allow_empty: true, inventory: None };
-    let id = start_import(catalog, &SystemScope, &at.repository, &request, &Bucket, by).await?;
+    let id = insert_import(catalog, &SystemScope, &at.repository, &request, &Bucket, by).await?;
     let is_patient = id.as_bytes()[0].is_multiple_of(4);
     for _ in 0..LOOKS {
         run(catalog, at, id).await;
@@ -103,7 +104,7 @@ pub(super) async fn import(
         tokio::time::sleep(BETWEEN[usize::from(is_patient)]).await;
     }
     // A finished import cannot be cancelled; its outcome is read next.
-    let _is_over = cancel_import(catalog, &at.repository, id).await;
+    let _is_over = mark_import_cancelled(catalog, &at.repository, id).await;
     ended(catalog, at, id).await?.map_or_else(|| Err(still_running(id)), Ok)
 }
 
@@ -124,7 +125,7 @@ pub(super) async fn run_all(catalog: &Catalog) {
 /// Returns the outcome of an import, if it has finished.
 async fn ended(catalog: &Catalog, at: &BranchAddress, id: ImportId) -> Result<Option<Answer>> {
     let unknown = Error::that_may_have_happened;
-    let import = get_import(catalog, &at.repository, id).await.map_err(unknown)?;
+    let import = load_import(catalog, &at.repository, id).await.map_err(unknown)?;
     Ok(match import.state {
         ImportState::Running => None,
         ImportState::Finished { .. } => Some(Answer::Done),

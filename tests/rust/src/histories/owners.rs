@@ -4,7 +4,7 @@ use std::sync::{Arc, LazyLock};
 use std::time::Duration;
 
 use braid_catalog::{
-    Catalog, ChangeGuard, Expected, FileChange, FileGuard, FileOperation, OwnedScope, PathLimits,
+    Catalog, ChangeGuard, ExpectedBranchState, FileChange, FileGuard, FileOperation, OwnedScope, PathLimits,
     RequestContext,
 };
 use braid_history_checker::{Answer, Ask, MARKER, Of};
@@ -238,7 +238,10 @@ mod long {
     #[tokio::test(start_paused = true)]
     async fn a_merge_with_limits_or_expectations_is_judged_at_its_origin_in_a_turn() {
         let Pair { world: _world, origin, .. } = &Pair::new().await;
-        let expected = Expected { head: Some(CommitId::from_bytes([7; 32])), ..Expected::default() };
+        let expected = ExpectedBranchState {
+            head: Some(CommitId::from_bytes([7; 32])),
+            ..ExpectedBranchState::default()
+        };
         let limited = OwnedScope { guard: Some(Arc::new(Limited)), ..OwnedScope::system() };
         let expecting = OwnedScope { expected: vec![expected], ..OwnedScope::system() };
         let merge_in = async |scope: &OwnedScope, source: &str| {

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use braid_types::integrity::{Crc, Found, Recorded, Verdict};
+use braid_types::integrity::{Crc, ObservedObject, Recorded, Verdict};
 use braid_types::{ChecksumSource, Code, Error, ObjectPath, PathPrefix, RetryPolicy, SystemRandom};
 use braid_wire::{
     CopyObject, ImportSource, ImportSourceKind, MoveDirectory, MoveObject, Retries, StartImport, UploadTarget,
@@ -39,7 +39,7 @@ fn accepts(case: &Value) -> [bool; 3] {
         is_own: case["is_import"] != true,
         copied_until: case["copied_until"].as_i64(),
     };
-    let found = Found {
+    let found = ObservedObject {
         size: 9,
         etag: header("etag").unwrap_or_default().to_owned(),
         has_opaque_etag: header("x-amz-server-side-encryption").is_some(),

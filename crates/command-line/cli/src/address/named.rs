@@ -12,13 +12,13 @@ use crate::failure::Failure;
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Named<R> {
     /// `None` if it is given by its name.
-    place: Option<Box<Place>>,
+    place: Option<Box<RepositoryAndPath>>,
     reference: Box<R>,
 }
 
 /// What an address has beside its ref.
 #[derive(Debug, Clone, PartialEq, Eq)]
-struct Place {
+struct RepositoryAndPath {
     repository: RepositoryName,
     path: PathPrefix,
     typed: String,
@@ -35,7 +35,7 @@ impl<R: ReferencePart> FromStr for Named<R> {
     fn from_str(text: &str) -> Result<Self, AddressError> {
         if text.starts_with(SCHEME) {
             let Address { repository, reference, path } = text.parse()?;
-            let place = Place { repository, path, typed: text.to_owned() };
+            let place = RepositoryAndPath { repository, path, typed: text.to_owned() };
             return Ok(Self { place: Some(Box::new(place)), reference: Box::new(reference) });
         }
         if text.is_empty() {
@@ -65,7 +65,7 @@ impl<R> Named<R> {
     /// Like [`Self::within`], but the address may repeat `path`, which the command works on.
     pub(crate) fn beside(self, repository: &impl Display, path: &PathPrefix) -> Result<R, Failure> {
         let Some(place) = self.place else { return Ok(*self.reference) };
-        let Place { repository: other, path: given, typed } = *place;
+        let RepositoryAndPath { repository: other, path: given, typed } = *place;
         let refusal = if other.as_str() != repository.to_string() {
             format!("'{typed}' is in repository '{other}', but a ref of '{repository}' is needed here")
         } else if given.is_empty() || given == *path {

@@ -1,8 +1,8 @@
 //! `check validate`: reads files as the server would.
 
-use std::io::Read;
+use std::fs;
+use std::io::{self, Read};
 use std::path::{Path, PathBuf};
-use std::{fs, io};
 
 use braid_checks::{
     ACTION_BYTES, ACTIONS_DIRECTORY, Action, Dialect, RequiredCheck, Rule, Source, is_required_document,

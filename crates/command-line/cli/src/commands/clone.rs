@@ -1,9 +1,8 @@
 //! `clone`: creating a working copy of a directory.
 
-use std::fs;
-use std::io;
 use std::path::{Path, PathBuf};
 use std::str::FromStr;
+use std::{fs, io};
 
 use braid_client::{Client, DiffBranch};
 use braid_types::{BranchName, Code, ObjectPath, PathPrefix, RefExpression, RepositoryName, View};

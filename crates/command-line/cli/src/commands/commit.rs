@@ -55,7 +55,7 @@ unless the folder has a `.braidignore`.")]
 pub struct Commit {
     /// braid://repository/branch, or a working copy [default: the one that you are in]
     #[arg(value_name = "BRANCH|FOLDER")]
-    place: Option<Place>,
+    place: Option<CommitTarget>,
 
     /// Commit only the changes at or below these paths
     #[arg(last = true, value_name = "PATH", conflicts_with = "tree", value_parser = NonEmptyStringValueParser::new())]
@@ -99,12 +99,12 @@ pub struct Commit {
 
 /// Location of the changes to commit.
 #[derive(Debug, Clone)]
-enum Place {
+enum CommitTarget {
     Branch(BranchAddress),
     Folder(PathBuf),
 }
 
-impl FromStr for Place {
+impl FromStr for CommitTarget {
     type Err = AddressError;
 
     fn from_str(text: &str) -> Result<Self, AddressError> {
@@ -125,9 +125,9 @@ impl Commit {
             self.paths.clear();
         }
         match self.place.take() {
-            Some(Place::Branch(branch)) if self.dry_run => self.show_branch(branch, session).await,
-            Some(Place::Branch(branch)) => self.commit_branch(branch, session).await,
-            Some(Place::Folder(folder)) => Box::pin(self.commit_folder(Some(&folder), session)).await,
+            Some(CommitTarget::Branch(branch)) if self.dry_run => self.show_branch(branch, session).await,
+            Some(CommitTarget::Branch(branch)) => self.commit_branch(branch, session).await,
+            Some(CommitTarget::Folder(folder)) => Box::pin(self.commit_folder(Some(&folder), session)).await,
             None => Box::pin(self.commit_folder(None, session)).await,
         }
     }

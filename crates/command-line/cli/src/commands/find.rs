@@ -6,7 +6,6 @@ use std::num::NonZeroU32;
 use braid_client::{ListItem, Search, SearchHit};
 use braid_types::SearchOrder;
 use clap::Args;
-
 use futures::TryStreamExt;
 use serde::Serialize;
 

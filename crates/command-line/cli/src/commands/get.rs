@@ -19,8 +19,8 @@ use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::session::Session;
 use crate::transfer::{
-    Fetching, Found, LocalName, Meter, Outcome, OwnFiles, Parallel, Refusal, Selection, Tally, Target,
-    Transferred, fetch_all, fetch_one, is_symlink, is_unchanged, object_paths, refuse_own, surplus_files,
+    Fetching, LocalName, Meter, Outcome, OwnFiles, Parallel, Refusal, Selection, Tally, Target, Transferred,
+    WalkedEntry, fetch_all, fetch_one, is_symlink, is_unchanged, object_paths, refuse_own, surplus_files,
 };
 
 /// Arguments of `get`.
@@ -242,13 +242,15 @@ impl Get {
         let surplus = spawn_blocking(move || surplus_files(&folder, &selection, &objects)).await;
         for found in surplus.map_err(io::Error::other).map_err(Failure::local("list files"))? {
             let outcome = match found {
-                Found::File(path, _) if self.dry_run => Outcome::Deleted { path },
-                Found::File(path, _) => match target.delete(&path) {
+                WalkedEntry::File(path, _) if self.dry_run => Outcome::Deleted { path },
+                WalkedEntry::File(path, _) => match target.delete(&path) {
                     Ok(()) => Outcome::Deleted { path },
                     Err(error) => Outcome::Failed { path, reason: format!("it cannot be deleted: {error}") },
                 },
-                Found::Skipped { path, reason } => Outcome::Skipped { path, reason: reason.to_string() },
-                Found::Unfit { path, reason } => Outcome::Skipped { path, reason },
+                WalkedEntry::Skipped { path, reason } => {
+                    Outcome::Skipped { path, reason: reason.to_string() }
+                }
+                WalkedEntry::Unfit { path, reason } => Outcome::Skipped { path, reason },
             };
             tally.take(outcome, session.console).await?;
         }

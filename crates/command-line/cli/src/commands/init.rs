@@ -35,7 +35,7 @@ interrupt, the same command goes on.")]
 pub struct Init {
     /// braid://repository, which may go on with /branch/directory/; or only the folder [default: the repository with the folder's name]
     #[arg(value_name = "ADDRESS")]
-    place: Option<Place>,
+    place: Option<InitTarget>,
 
     /// Existing folder [default: the current one]
     folder: Option<PathBuf>,
@@ -46,12 +46,12 @@ pub struct Init {
 
 /// The first argument.
 #[derive(Debug, Clone)]
-enum Place {
+enum InitTarget {
     Remote(Remote),
     Folder(PathBuf),
 }
 
-impl FromStr for Place {
+impl FromStr for InitTarget {
     type Err = AddressError;
 
     fn from_str(text: &str) -> Result<Self, AddressError> {
@@ -65,12 +65,14 @@ impl FromStr for Place {
 impl Init {
     pub(crate) async fn run(self, mut session: Session<'_>) -> Result<Exit, Failure> {
         let (remote, typed) = match (self.place, self.folder) {
-            (Some(Place::Folder(_)), Some(_)) => {
+            (Some(InitTarget::Folder(_)), Some(_)) => {
                 let message = "the address comes first: braid init braid://repository FOLDER";
                 return Err(Failure::Usage(message.to_owned()));
             }
-            (Some(Place::Folder(folder)), None) => (None, folder),
-            (Some(Place::Remote(remote)), folder) => (Some(remote), folder.unwrap_or_else(|| ".".into())),
+            (Some(InitTarget::Folder(folder)), None) => (None, folder),
+            (Some(InitTarget::Remote(remote)), folder) => {
+                (Some(remote), folder.unwrap_or_else(|| ".".into()))
+            }
             (None, _) => (None, ".".into()),
         };
         if let Some(Remote::Directory(address)) = &remote {

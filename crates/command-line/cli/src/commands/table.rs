@@ -38,7 +38,7 @@ Delta tables are in no catalog. To find them, name a directory, whose objects ar
         at: RefAddress,
         /// Only this Iceberg namespace and those in it, or the Delta tables in a directory that ends in `/`
         #[arg(value_name = "NAMESPACE|DIRECTORY")]
-        within: Option<Place<Namespace>>,
+        within: Option<TableTarget<Namespace>>,
     },
     /// Show the columns, partitioning and properties of a table or a view
     #[command(after_help = "Examples:
@@ -57,18 +57,18 @@ struct Named {
     /// braid://repository/ref
     at: RefAddress,
     /// NAMESPACE.NAME, or the path of its entry if a name has a dot; for a Delta table, its directory with a final `/`
-    name: Place<TableName>,
+    name: TableTarget<TableName>,
 }
 
 /// A name in the Iceberg catalog, or a directory outside of it.
 #[derive(Debug, Clone)]
-enum Place<T> {
+enum TableTarget<T> {
     Catalog(T),
     /// It is empty or ends in `/`.
     Directory(String),
 }
 
-impl<T: FromStr<Err = Error>> FromStr for Place<T> {
+impl<T: FromStr<Err = Error>> FromStr for TableTarget<T> {
     type Err = String;
 
     fn from_str(text: &str) -> Result<Self, String> {
@@ -85,7 +85,7 @@ impl<T: FromStr<Err = Error>> FromStr for Place<T> {
 
 impl Table {
     pub(crate) async fn run(self, session: Session<'_>) -> Result<Exit, Failure> {
-        use Place::{Catalog, Directory};
+        use TableTarget::{Catalog, Directory};
         match self.action {
             Action::List { at, within: None } => list(at, &Namespace::default(), session).await,
             Action::List { at, within: Some(Catalog(namespace)) } => list(at, &namespace, session).await,

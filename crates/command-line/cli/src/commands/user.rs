@@ -1,7 +1,9 @@
 //! `user`: users and their access keys.
 
-use braid_client::{CreateExpiringAccessKey, CreateUserWithGrants, GetAccess, Subject};
-use braid_client::{ListAccessKeys, ListUsers, RebindUser, ResumeUser, SuspendUser, UnbindUser};
+use braid_client::{
+    CreateExpiringAccessKey, CreateUserWithGrants, GetAccess, ListAccessKeys, ListUsers, RebindUser,
+    ResumeUser, Subject, SuspendUser, UnbindUser,
+};
 use clap::builder::PossibleValuesParser;
 use clap::{Args, Subcommand};
 

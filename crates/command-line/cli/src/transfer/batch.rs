@@ -10,7 +10,7 @@ use tokio::sync::mpsc;
 use tokio::task::spawn_blocking;
 
 use crate::transfer::report::Outcome;
-use crate::transfer::walk::{Found, walk};
+use crate::transfer::walk::{WalkedEntry, walk};
 use crate::transfer::{LocalFile, Omission, Selection};
 
 /// Size in bytes at which a batch is full: none of its files is sent before all have been compared.
@@ -51,17 +51,17 @@ impl Batch {
         self.files.push(Planned { path, file });
     }
 
-    fn add(&mut self, prefix: &PathPrefix, found: Found) {
+    fn add(&mut self, prefix: &PathPrefix, found: WalkedEntry) {
         match found {
-            Found::Skipped { path, reason: Omission::Symlink } => {
+            WalkedEntry::Skipped { path, reason: Omission::Symlink } => {
                 let reason = "it is a symlink: add --follow, or name it in .braidignore".to_owned();
                 self.outcomes.push(Outcome::Failed { path, reason });
             }
-            Found::Skipped { path, reason } => {
+            WalkedEntry::Skipped { path, reason } => {
                 self.outcomes.push(Outcome::Skipped { path, reason: reason.to_string() });
             }
-            Found::Unfit { path, reason } => self.outcomes.push(Outcome::Failed { path, reason }),
-            Found::File(relative, file) => match ObjectPath::new(format!("{prefix}{relative}")) {
+            WalkedEntry::Unfit { path, reason } => self.outcomes.push(Outcome::Failed { path, reason }),
+            WalkedEntry::File(relative, file) => match ObjectPath::new(format!("{prefix}{relative}")) {
                 Ok(path) => self.push(path, file),
                 Err(error) => {
                     self.outcomes.push(Outcome::Failed { path: relative, reason: error.to_string() });
@@ -130,7 +130,7 @@ pub(crate) fn batches_of(files: Vec<(ObjectPath, LocalFile)>) -> impl Iterator<I
 
 /// Walks `folder` on a separate thread, which blocks when the channel is full and ends when the receiver is
 /// dropped.
-fn walk_in_thread(folder: &Path, selection: &Selection) -> mpsc::Receiver<Found> {
+fn walk_in_thread(folder: &Path, selection: &Selection) -> mpsc::Receiver<WalkedEntry> {
     let (sender, receiver) = mpsc::channel(PAGE_ITEMS);
     let found = walk(folder, selection);
     spawn_blocking(move || {
@@ -143,7 +143,7 @@ fn walk_in_thread(folder: &Path, selection: &Selection) -> mpsc::Receiver<Found>
     receiver
 }
 
-async fn next_batch(found: &mut mpsc::Receiver<Found>, prefix: &PathPrefix) -> Option<Batch> {
+async fn next_batch(found: &mut mpsc::Receiver<WalkedEntry>, prefix: &PathPrefix) -> Option<Batch> {
     let mut batch = Batch::default();
     while !batch.is_full() {
         match found.recv().await {
@@ -165,7 +165,7 @@ mod tests {
         let mut batch = Batch::default();
         for (number, &size) in sizes.iter().enumerate() {
             let file = LocalFile { path: PathBuf::new(), size, follow: false };
-            batch.add(&PathPrefix::default(), Found::File(number.to_string(), file));
+            batch.add(&PathPrefix::default(), WalkedEntry::File(number.to_string(), file));
         }
         batch
     }
@@ -193,7 +193,7 @@ mod tests {
         let mut batch = Batch::default();
         for _ in 0..PAGE_ITEMS {
             assert!(!batch.is_full());
-            batch.add(&PathPrefix::default(), Found::Unfit { path: "p".into(), reason: "r".into() });
+            batch.add(&PathPrefix::default(), WalkedEntry::Unfit { path: "p".into(), reason: "r".into() });
         }
         assert!(batch.is_full());
     }

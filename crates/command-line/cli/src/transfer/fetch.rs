@@ -41,7 +41,7 @@ pub(crate) struct Fetching<'a> {
 }
 
 /// The local destination of an object.
-enum Place {
+enum LocalDestination {
     File(LocalName),
     /// A folder, as its path components.
     Folder(Vec<OsString>),
@@ -95,7 +95,7 @@ async fn settle(
     fetching: &Fetching<'_>,
     limit: &TransferLimit,
     target: Option<&Target>,
-    (download, place): (Download, Result<Place, TransferError>),
+    (download, place): (Download, Result<LocalDestination, TransferError>),
 ) -> Result<Outcome, Failure> {
     let path = path_of(&download).to_owned();
     // Also a dry run, and one that would find the file unchanged, name it.
@@ -104,7 +104,7 @@ async fn settle(
     }
     let size = download.object.entry.size;
     let _permit = limit.admit(size).await;
-    if let (true, Some(target), Ok(Place::File(name))) = (fetching.changed, target, &place)
+    if let (true, Some(target), Ok(LocalDestination::File(name))) = (fetching.changed, target, &place)
         && is_unchanged(target, name, &download.object).await
     {
         fetching.meter.compared(size);
@@ -112,10 +112,14 @@ async fn settle(
     }
     let ended = match (place, target.filter(|_| !fetching.dry_run)) {
         (Err(refused), _) => Err(refused),
-        (Ok(Place::Own(owned)), _) => return Ok(Outcome::Skipped { path, reason: owned.to_string() }),
+        (Ok(LocalDestination::Own(owned)), _) => {
+            return Ok(Outcome::Skipped { path, reason: owned.to_string() });
+        }
         (Ok(_), None) => Ok(size),
-        (Ok(Place::File(name)), Some(target)) => Box::pin(fetch_one(fetching, target, name, download)).await,
-        (Ok(Place::Folder(names)), Some(target)) => target.make_folder(names).await.map(|()| 0),
+        (Ok(LocalDestination::File(name)), Some(target)) => {
+            Box::pin(fetch_one(fetching, target, name, download)).await
+        }
+        (Ok(LocalDestination::Folder(names)), Some(target)) => target.make_folder(names).await.map(|()| 0),
     };
     Outcome::of(path, ended)
 }
@@ -166,21 +170,21 @@ fn place(
     (names, own): (&mut Names, &mut OwnFiles),
     relative: Option<&str>,
     object: &Object,
-) -> Result<Place, TransferError> {
+) -> Result<LocalDestination, TransferError> {
     let Some(relative) = relative else {
         return Err(TransferError::file("the server sent a path outside the requested prefix"));
     };
     match own.judge(relative) {
         // This is data that the user will miss, unlike a link file.
         Some(owned) if owned.kind.is_folder() => return Err(TransferError::file(owned)),
-        Some(owned) => return Ok(Place::Own(owned)),
+        Some(owned) => return Ok(LocalDestination::Own(owned)),
         None if is_symlink(&object.entry) => return Err(TransferError::file(Refusal::Symlink)),
         None => {}
     }
     let is_folder = object.entry.size == 0 && (relative.is_empty() || relative.ends_with('/'));
     let place = match is_folder {
-        true => names.accept_folder(relative).map(Place::Folder),
-        false => names.accept(relative).map(Place::File),
+        true => names.accept_folder(relative).map(LocalDestination::Folder),
+        false => names.accept(relative).map(LocalDestination::File),
     };
     place.map_err(TransferError::file)
 }

@@ -4,9 +4,8 @@
 //! matches are reported until the folder has a `.braidignore` at its top.
 
 use std::collections::{BTreeSet, HashSet};
-use std::fmt;
-use std::io;
 use std::path::{Path, PathBuf};
+use std::{fmt, io};
 
 use braid_ignores::{GIT_IGNORE_FILE, HELD_FILE, Ignores};
 use braid_types::limits::PAGE_ITEMS;
@@ -18,11 +17,12 @@ use crate::confirm::confirm;
 use crate::failure::Failure;
 use crate::session::Session;
 use crate::text::{Count, Few, Plain};
-use crate::transfer::held::Held;
+use crate::transfer::held::FolderLists;
 use crate::transfer::ignores::{describe_fault, has_ignore_file, read_ignore_file};
 use crate::transfer::unobeyed::{Match, Unobeyed};
 use crate::transfer::{
-    Found, IGNORE_FILE, LocalFile, OwnFiles, Selection, Sending, Skip, locate, real_path, refuse_own, walk,
+    IGNORE_FILE, LocalFile, OwnFiles, Selection, Sending, Skip, WalkedEntry, locate, real_path, refuse_own,
+    walk,
 };
 
 /// Number of entries that the warning names.
@@ -150,7 +150,7 @@ fn matches(folder: &Path, selection: &Selection) -> Vec<(String, u64)> {
         return Vec::new();
     }
     let matched = walk(folder, selection).filter_map(|found| match found {
-        Found::File(path, file) if patterns.find(&path).is_some() => Some((path, file.size)),
+        WalkedEntry::File(path, file) if patterns.find(&path).is_some() => Some((path, file.size)),
         _ => None,
     });
     matched.collect()
@@ -188,7 +188,7 @@ impl fmt::Display for GitIgnored {
 /// The folder is Braid's own, or a file with rules cannot be used.
 pub fn apply_ignore_files(folder: &Path, files: &mut Vec<PathBuf>) -> Result<Option<String>, String> {
     refuse_own(folder, "upload").map_err(|failure| failure.to_string())?;
-    let (real, mut own, mut held) = (real_path(folder), OwnFiles::below(folder), Held::default());
+    let (real, mut own, mut held) = (real_path(folder), OwnFiles::below(folder), FolderLists::default());
     files.retain(|file| own.judge(&file.to_string_lossy()).is_none());
     let places: Vec<PathBuf> = files.iter().map(|file| real.join(file)).collect();
     for above in places.iter().flat_map(|file| file.ancestors().skip(1)).collect::<BTreeSet<_>>() {

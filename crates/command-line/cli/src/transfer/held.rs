@@ -19,9 +19,9 @@ const NAMED: usize = 5;
 
 /// The lists of some folders. All folders and files are given by their real paths.
 #[derive(Debug, Default)]
-pub(super) struct Held(HashMap<PathBuf, BTreeSet<String>>);
+pub(super) struct FolderLists(HashMap<PathBuf, BTreeSet<String>>);
 
-impl Held {
+impl FolderLists {
     /// Adds the list of `folder`, if it has one.
     pub(super) fn read(&mut self, folder: &Path) -> Result<(), Fault> {
         let paths = read_list(folder)?;

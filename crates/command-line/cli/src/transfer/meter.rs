@@ -11,7 +11,7 @@ use tokio::task::spawn_blocking;
 
 use crate::console::Console;
 use crate::text::{Count, Size};
-use crate::transfer::{Found, Selection, walk};
+use crate::transfer::{Selection, WalkedEntry, walk};
 
 const REDRAWN: Duration = Duration::from_millis(120);
 const OF_KNOWN: &str = "{bar:30} {binary_bytes}/{binary_total_bytes} {binary_bytes_per_sec} {eta} {msg}";
@@ -70,14 +70,14 @@ impl Meter {
         meter
     }
 
-    fn count(&self, found: impl Iterator<Item = Found>) {
+    fn count(&self, found: impl Iterator<Item = WalkedEntry>) {
         let mut files = 0;
         let mut bytes = 0;
         for found in found {
             if self.bar.is_finished() {
                 return;
             }
-            if let Found::File(_, file) = found {
+            if let WalkedEntry::File(_, file) = found {
                 files += 1;
                 bytes += file.size;
             }

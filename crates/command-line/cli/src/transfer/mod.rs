@@ -51,4 +51,4 @@ pub(crate) use target::Target;
 pub(crate) use transferred::Transferred;
 pub(crate) use uncover::is_missing;
 pub(crate) use upload_log::UploadLog;
-pub(crate) use walk::{Found, Omission, Selection, git_bytes, walk};
+pub(crate) use walk::{Omission, Selection, WalkedEntry, git_bytes, walk};

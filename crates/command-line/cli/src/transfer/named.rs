@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 
 use braid_ignores::{Fault, HELD_FILE, Ignores};
 
-use crate::transfer::held::Held;
+use crate::transfer::held::FolderLists;
 use crate::transfer::ignores::{find_project, read_ignore_file};
 use crate::transfer::{IGNORE_FILE, real_path};
 
@@ -17,7 +17,7 @@ struct Rules {
     /// The topmost folder whose ignore file counts.
     top: PathBuf,
     ignores: Ignores,
-    held: Held,
+    held: FolderLists,
 }
 
 impl RulesAbove {
@@ -43,7 +43,7 @@ impl RulesAbove {
 impl Rules {
     fn read(folder: &Path) -> Result<Self, String> {
         let top = find_project(folder).unwrap_or(Path::new("/"));
-        let (mut ignores, mut held) = (Ignores::default(), Held::default());
+        let (mut ignores, mut held) = (Ignores::default(), FolderLists::default());
         for above in folder.ancestors() {
             let describe = |name, fault| {
                 let (Fault::Pattern(reason) | Fault::Unusable(reason)) = fault;

@@ -11,8 +11,8 @@ use std::path::Path;
 use braid_client::{Client, Link, Object, TransferLimit, Upload, UploadOptions};
 use braid_types::{BranchName, Code, Error, ObjectPath, PathPrefix, RepositoryName};
 use futures::future::try_join;
-use futures::stream::FuturesUnordered;
-use futures::{Stream, StreamExt, TryStreamExt, stream};
+use futures::stream::{self, FuturesUnordered};
+use futures::{Stream, StreamExt, TryStreamExt};
 use tokio::sync::mpsc;
 
 use crate::console::Console;

@@ -11,7 +11,8 @@ use braid_types::{Error, PathPrefix, RefExpression, RepositoryName};
 use futures::TryStreamExt;
 
 use crate::transfer::{
-    Filter, Found, IGNORE_FILE, Omission, OwnFiles, Selection, file_name, folders_above, is_of_a_tool, walk,
+    Filter, IGNORE_FILE, Omission, OwnFiles, Selection, WalkedEntry, file_name, folders_above, is_of_a_tool,
+    walk,
 };
 
 /// Returns the paths of the objects under `prefix`, relative to it.
@@ -44,8 +45,8 @@ pub(crate) fn surplus_objects(
     let mut unseen = BTreeSet::new();
     for found in entries.by_ref() {
         match found {
-            Found::File(path, _) => drop(objects.remove(&path)),
-            Found::Skipped { path, .. } | Found::Unfit { path, .. } => drop(unseen.insert(path)),
+            WalkedEntry::File(path, _) => drop(objects.remove(&path)),
+            WalkedEntry::Skipped { path, .. } | WalkedEntry::Unfit { path, .. } => drop(unseen.insert(path)),
         }
     }
     let mut own = OwnFiles::below(folder);
@@ -64,20 +65,25 @@ pub(crate) fn surplus_objects(
 
 /// Returns whether `folder` holds nothing but folders, Braid's own files, and files that are ignored or held back.
 pub(crate) fn has_no_files(folder: &Path, selection: &Selection) -> bool {
-    walk(folder, &Selection { filter: Filter::default(), ..selection.clone() })
-        .all(|found| matches!(found, Found::Skipped { reason: Omission::Own(_) | Omission::Held(_), .. }))
+    walk(folder, &Selection { filter: Filter::default(), ..selection.clone() }).all(|found| {
+        matches!(found, WalkedEntry::Skipped { reason: Omission::Own(_) | Omission::Held(_), .. })
+    })
 }
 
 /// Returns the files of `folder` that are none of `objects`, with Braid's own folders and what cannot be read.
 /// Files of Git are not data, and stay.
-pub(crate) fn surplus_files(folder: &Path, selection: &Selection, objects: &BTreeSet<String>) -> Vec<Found> {
+pub(crate) fn surplus_files(
+    folder: &Path,
+    selection: &Selection,
+    objects: &BTreeSet<String>,
+) -> Vec<WalkedEntry> {
     let surplus = walk(folder, selection).filter(|found| match found {
         // Without its ignore file, the next run would delete what this one spares.
-        Found::File(path, _) if file_name(path) == IGNORE_FILE => false,
-        Found::File(path, _) => !objects.contains(path) && !is_of_a_tool(path),
-        Found::Unfit { path, .. } => !is_of_a_tool(path),
-        Found::Skipped { reason: Omission::Own(owned), .. } => owned.kind.is_folder(),
-        Found::Skipped { .. } => false,
+        WalkedEntry::File(path, _) if file_name(path) == IGNORE_FILE => false,
+        WalkedEntry::File(path, _) => !objects.contains(path) && !is_of_a_tool(path),
+        WalkedEntry::Unfit { path, .. } => !is_of_a_tool(path),
+        WalkedEntry::Skipped { reason: Omission::Own(owned), .. } => owned.kind.is_folder(),
+        WalkedEntry::Skipped { .. } => false,
     });
     surplus.collect()
 }

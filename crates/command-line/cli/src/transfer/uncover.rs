@@ -1,10 +1,9 @@
 //! Changing an ignore file on the disk without letting the files that it left out into the next upload.
 
 use std::collections::HashSet;
-use std::fs;
-use std::io;
 use std::path::Path;
 use std::sync::{Mutex, PoisonError};
+use std::{fs, io};
 
 use braid_ignores::{Fault, Ignores};
 use braid_types::text_file::text_of;

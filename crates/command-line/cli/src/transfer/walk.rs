@@ -9,7 +9,7 @@ use std::path::{Path, PathBuf};
 use braid_ignores::{Fault, HELD_FILE, Ignores};
 use walkdir::{DirEntry, Error, WalkDir};
 
-use crate::transfer::held::Held;
+use crate::transfer::held::FolderLists;
 use crate::transfer::ignores::{describe_fault, read_ignore_file};
 use crate::transfer::own::judge_named;
 use crate::transfer::{Filter, IGNORE_FILE, LocalFile, Owned, judge_entry, real_path};
@@ -27,7 +27,7 @@ pub(crate) struct Selection {
 
 /// An entry of a folder, other than a subfolder that is entered.
 #[derive(Debug, PartialEq, Eq)]
-pub(crate) enum Found {
+pub(crate) enum WalkedEntry {
     /// A file, with its slash-separated path relative to the folder.
     File(String, LocalFile),
     /// An entry that the selection leaves out. Uploads count a symlink as failed, since it may stand for data.
@@ -57,7 +57,7 @@ impl fmt::Display for Omission {
     }
 }
 
-impl Found {
+impl WalkedEntry {
     fn path(&self) -> &str {
         match self {
             Self::File(path, _) | Self::Skipped { path, .. } | Self::Unfit { path, .. } => path,
@@ -75,10 +75,10 @@ pub(crate) struct Walk {
     only: Option<&'static str>,
     entries: walkdir::IntoIter,
     ignores: Ignores,
-    held: Held,
+    held: FolderLists,
     /// Folders whose ignore file cannot be read, with the report of that. It is given in place of the first
     /// selected entry of the folder, and the others are dropped.
-    withheld: BTreeMap<PathBuf, Option<Found>>,
+    withheld: BTreeMap<PathBuf, Option<WalkedEntry>>,
 }
 
 /// Returns all selected entries of `folder` and its subfolders.
@@ -90,7 +90,7 @@ pub(crate) fn walk(folder: &Path, selection: &Selection) -> Walk {
         only: None,
         entries: WalkDir::new(folder).follow_links(selection.follow).into_iter(),
         ignores: Ignores::default(),
-        held: Held::default(),
+        held: FolderLists::default(),
         withheld: BTreeMap::new(),
     }
 }
@@ -101,16 +101,16 @@ pub(crate) fn git_bytes(folder: &Path, selection: &Selection) -> Option<u64> {
         return None;
     }
     let sizes = Walk { only: Some(".git"), ..walk(folder, selection) }.filter_map(|found| match found {
-        Found::File(_, file) => Some(file.size),
+        WalkedEntry::File(_, file) => Some(file.size),
         _ => None,
     });
     sizes.reduce(|sum, size| sum + size)
 }
 
 impl Iterator for Walk {
-    type Item = Found;
+    type Item = WalkedEntry;
 
-    fn next(&mut self) -> Option<Found> {
+    fn next(&mut self) -> Option<WalkedEntry> {
         loop {
             let (path, found) = match self.entries.next()? {
                 Ok(entry) => (self.below(entry.path()), self.visit(&entry)),
@@ -143,7 +143,7 @@ impl Walk {
         path.strip_prefix(&self.root).unwrap_or(path).to_owned()
     }
 
-    fn visit(&mut self, entry: &DirEntry) -> Option<Found> {
+    fn visit(&mut self, entry: &DirEntry) -> Option<WalkedEntry> {
         let (path, is_folder) = (self.below(entry.path()), entry.file_type().is_dir());
         if entry.depth() == 0 {
             return self.enter(path);
@@ -155,7 +155,8 @@ impl Walk {
             if is_folder {
                 self.entries.skip_current_dir();
             }
-            return omission.map(|reason| Found::Skipped { path: shown(&self.root, entry.path()), reason });
+            return omission
+                .map(|reason| WalkedEntry::Skipped { path: shown(&self.root, entry.path()), reason });
         }
         if is_folder { self.enter(path) } else { Some(found(&self.root, entry, self.selection.follow)) }
     }
@@ -169,18 +170,18 @@ impl Walk {
     }
 
     /// Reads the list of files that are held back in a folder; for the root, also those above it. Reports one that cannot be used.
-    fn read_held(&mut self, folder: &Path) -> Option<Found> {
+    fn read_held(&mut self, folder: &Path) -> Option<WalkedEntry> {
         let real = self.real_root.join(folder);
         let count = if real == self.real_root { usize::MAX } else { 1 };
         real.ancestors().take(count).find_map(|at| {
             let reason = describe_fault(&self.held.read(at).err()?);
-            Some(Found::Unfit { path: shown(&self.real_root, &at.join(HELD_FILE)), reason })
+            Some(WalkedEntry::Unfit { path: shown(&self.real_root, &at.join(HELD_FILE)), reason })
         })
     }
 
     /// Reads the ignore file of a folder. Reports an invalid pattern, which may have been meant to exclude
     /// files.
-    fn enter(&mut self, folder: PathBuf) -> Option<Found> {
+    fn enter(&mut self, folder: PathBuf) -> Option<WalkedEntry> {
         if !self.selection.ignore_files {
             return None;
         }
@@ -191,9 +192,9 @@ impl Walk {
         let path = folder.join(IGNORE_FILE).to_string_lossy().into_owned();
         let reason = describe_fault(&fault);
         match fault {
-            Fault::Pattern(_) => Some(Found::Unfit { path, reason }),
+            Fault::Pattern(_) => Some(WalkedEntry::Unfit { path, reason }),
             Fault::Unusable(_) => {
-                self.withheld.insert(folder, Some(Found::Unfit { path, reason }));
+                self.withheld.insert(folder, Some(WalkedEntry::Unfit { path, reason }));
                 None
             }
         }
@@ -202,37 +203,38 @@ impl Walk {
 
 /// Returns whether `found` passes the filter. An unreadable entry may be a folder, so a pattern for its
 /// content excludes it too. The root folder is always selected.
-fn is_selected(filter: &Filter, found: &Found) -> bool {
+fn is_selected(filter: &Filter, found: &WalkedEntry) -> bool {
     let path = found.path();
-    let as_folder = || !matches!(found, Found::Unfit { .. }) || filter.accepts(&format!("{path}/"));
+    let as_folder = || !matches!(found, WalkedEntry::Unfit { .. }) || filter.accepts(&format!("{path}/"));
     path.is_empty() || (filter.accepts(path) && as_folder())
 }
 
-fn found(root: &Path, entry: &DirEntry, follow: bool) -> Found {
+fn found(root: &Path, entry: &DirEntry, follow: bool) -> WalkedEntry {
     let (path, kind) = (shown(root, entry.path()), entry.file_type());
     if kind.is_symlink() {
-        return Found::Skipped { path, reason: Omission::Symlink };
+        return WalkedEntry::Skipped { path, reason: Omission::Symlink };
     }
     if !kind.is_file() {
-        return Found::Unfit { path, reason: format!("it is {}", special(kind)) };
+        return WalkedEntry::Unfit { path, reason: format!("it is {}", special(kind)) };
     }
     let Some(relative) = relative(root, entry.path()) else {
-        return Found::Unfit { path, reason: "its name is not UTF-8".into() };
+        return WalkedEntry::Unfit { path, reason: "its name is not UTF-8".into() };
     };
     match entry.metadata() {
-        Ok(metadata) => {
-            Found::File(relative, LocalFile { path: entry.path().to_owned(), size: metadata.len(), follow })
-        }
+        Ok(metadata) => WalkedEntry::File(
+            relative,
+            LocalFile { path: entry.path().to_owned(), size: metadata.len(), follow },
+        ),
         Err(error) => unreadable(root, &error),
     }
 }
 
-fn unreadable(root: &Path, error: &Error) -> Found {
+fn unreadable(root: &Path, error: &Error) -> WalkedEntry {
     let reason = match error.io_error() {
         Some(cause) => format!("it cannot be read: {cause}"),
         None => "it links back to a parent folder".to_owned(),
     };
-    Found::Unfit { path: shown(root, error.path().unwrap_or(root)), reason }
+    WalkedEntry::Unfit { path: shown(root, error.path().unwrap_or(root)), reason }
 }
 
 fn special(kind: FileType) -> &'static str {

@@ -130,11 +130,11 @@ impl fmt::Display for StatusView {
 /// Result of updating a working copy.
 #[derive(Serialize)]
 pub(crate) struct BroughtView {
-    working_copy: Place,
+    working_copy: WorkingCopyLocation,
 }
 
 #[derive(Serialize)]
-struct Place {
+struct WorkingCopyLocation {
     folder: String,
     source: String,
     repository: String,
@@ -148,7 +148,7 @@ struct Place {
 impl BroughtView {
     pub(crate) fn new(copy: &WorkingCopy, plan: &Plan) -> Self {
         Self {
-            working_copy: Place {
+            working_copy: WorkingCopyLocation {
                 folder: copy.folder.to_string_lossy().into_owned(),
                 source: copy.link.source.to_string(),
                 repository: copy.link.source.repository.to_string(),
@@ -163,7 +163,7 @@ impl BroughtView {
 
 impl fmt::Display for BroughtView {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Place { folder, source, commit_id, deleted, kept, .. } = &self.working_copy;
+        let WorkingCopyLocation { folder, source, commit_id, deleted, kept, .. } = &self.working_copy;
         write!(f, "{} has {} at {}", Plain(folder), Plain(source), ShortId(commit_id))?;
         if *deleted > 0 {
             write!(f, ", {} deleted", Count(*deleted, "file"))?;

@@ -15,11 +15,10 @@ use tokio::task::spawn_blocking;
 
 use crate::failure::Failure;
 use crate::transfer::{Attributes, MODIFIED_KEY, SYMLINK_KEY, file_name};
-use crate::working_copy::WorkingCopy;
 use crate::working_copy::changes::{Change, Changes};
 use crate::working_copy::erased::refuse_renamed;
-use crate::working_copy::remote;
 use crate::working_copy::stamp::Stamp;
+use crate::working_copy::{WorkingCopy, remote};
 
 /// What a commit does with attributes.
 #[derive(Debug, Default)]

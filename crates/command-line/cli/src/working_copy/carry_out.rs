@@ -1,11 +1,10 @@
 //! Applying a plan to a folder.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::fs;
-use std::io;
 use std::path::PathBuf;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
+use std::{fs, io};
 
 use braid_client::{Client, Download, StreamDownloads, TransferLimit};
 use braid_types::{Code, CommitId, Error, ObjectPath, Random, Reason, RefExpression};

@@ -1,10 +1,9 @@
 //! The link file, which marks a folder as a working copy. It is the file of `lakectl local`, so both tools
 //! work on the same folder.
 
-use std::fmt;
-use std::fs;
 use std::io::{self, Write};
 use std::path::{Path, PathBuf};
+use std::{fmt, fs};
 
 use braid_client::Client;
 use braid_types::{CommitId, PathPrefix, Random, RefExpression, RepositoryName};

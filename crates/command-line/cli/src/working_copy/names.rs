@@ -9,7 +9,7 @@ use crate::working_copy::version::Version;
 
 /// The local form of an object.
 #[derive(Debug, PartialEq, Eq)]
-enum Place {
+enum LocalForm {
     /// A file.
     File,
     /// Silently omitted: a directory marker, or the name of a tool's file or of Braid's own.
@@ -19,17 +19,17 @@ enum Place {
 }
 
 /// Returns the local form of the object at `path`, relative to the directory.
-fn place(path: &str, version: &Version, own: &mut OwnFiles) -> Place {
+fn place(path: &str, version: &Version, own: &mut OwnFiles) -> LocalForm {
     let is_marker = path.is_empty() || (path.ends_with('/') && version.size == 0);
     if is_marker || is_of_a_tool(path) {
-        return Place::Nowhere;
+        return LocalForm::Nowhere;
     }
     match LocalName::new(path).map(|_| own.judge(path)) {
-        Ok(Some(owned)) if owned.kind.is_folder() => Place::Unfit(owned.to_string()),
-        Ok(Some(_)) => Place::Nowhere,
-        Ok(None) if version.is_symlink => Place::Unfit(Refusal::Symlink.to_string()),
-        Ok(None) => Place::File,
-        Err(refusal) => Place::Unfit(refusal.to_string()),
+        Ok(Some(owned)) if owned.kind.is_folder() => LocalForm::Unfit(owned.to_string()),
+        Ok(Some(_)) => LocalForm::Nowhere,
+        Ok(None) if version.is_symlink => LocalForm::Unfit(Refusal::Symlink.to_string()),
+        Ok(None) => LocalForm::File,
+        Err(refusal) => LocalForm::Unfit(refusal.to_string()),
     }
 }
 
@@ -41,15 +41,15 @@ pub(crate) fn leave_out(files: &mut Files, folder: &Path, ignores_case: bool) ->
     for (path, version) in files.iter() {
         let reason =
             match (place(path, version, &mut own), folders_above(path).find(|above| taken.contains(above))) {
-                (Place::Nowhere, _) => Some(String::new()),
-                (Place::Unfit(reason), _) => Some(reason),
-                (Place::File, Some(file)) => {
+                (LocalForm::Nowhere, _) => Some(String::new()),
+                (LocalForm::Unfit(reason), _) => Some(reason),
+                (LocalForm::File, Some(file)) => {
                     Some(format!("'{file}' is an object too, and cannot be both a file and a folder"))
                 }
-                (Place::File, None) if ignores_case => spellings.take(path).map(|first| {
+                (LocalForm::File, None) if ignores_case => spellings.take(path).map(|first| {
                     format!("this disk cannot tell it from '{first}', as it ignores letter case")
                 }),
-                (Place::File, None) => None,
+                (LocalForm::File, None) => None,
             };
         match reason {
             Some(reason) => left_out.push((path.clone(), reason)),
@@ -79,7 +79,7 @@ mod tests {
     use super::*;
     use crate::transfer::LINK_FILE;
 
-    fn place(path: &str, size: u64) -> Place {
+    fn place(path: &str, size: u64) -> LocalForm {
         let version = Version { size, checksum: String::new(), modified: 0, erased: None, is_symlink: false };
         super::place(path, &version, &mut OwnFiles::below(tempfile::tempdir().unwrap().path()))
     }
@@ -113,13 +113,13 @@ mod tests {
     #[test]
     fn markers_and_files_of_tools_are_not_missed() {
         for (path, size) in [("", 0), ("a/", 0), (LINK_FILE, 9), ("a/.DS_Store", 9), (".git/config", 9)] {
-            assert_eq!(place(path, size), Place::Nowhere, "{path}");
+            assert_eq!(place(path, size), LocalForm::Nowhere, "{path}");
         }
         for path in ["a/b", ".hidden", ".gitignore", "a.git/b"] {
-            assert!(place(path, 0) == Place::File, "{path}");
+            assert!(place(path, 0) == LocalForm::File, "{path}");
         }
         for path in ["a/", "/a", "../a", "a//b"] {
-            assert!(matches!(place(path, 1), Place::Unfit(_)), "{path}");
+            assert!(matches!(place(path, 1), LocalForm::Unfit(_)), "{path}");
         }
     }
 }

@@ -2,9 +2,8 @@
 //! tells.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::fs;
-use std::io;
 use std::path::{Path, PathBuf};
+use std::{fs, io};
 
 use braid_ignores::{HELD_FILE, Own};
 use braid_types::Time;
@@ -12,7 +11,7 @@ use tokio::task::spawn_blocking;
 
 use crate::failure::Failure;
 use crate::transfer::{
-    Found, IGNORE_FILE, Meter, Omission, Selection, file_name, folders_above, is_of_a_tool, walk,
+    IGNORE_FILE, Meter, Omission, Selection, WalkedEntry, file_name, folders_above, is_of_a_tool, walk,
 };
 use crate::working_copy::changes::{Change, Changes, Compared, compare};
 use crate::working_copy::compare::{Comparer, Likeness, Pair};
@@ -138,9 +137,11 @@ fn list(folder: &Path) -> Scan {
     let mut scan = Scan::default();
     for found in walk(folder, &Selection { ignore_files: true, ..Selection::default() }) {
         match found {
-            Found::File(path, _) | Found::Skipped { path, .. } | Found::Unfit { path, .. }
+            WalkedEntry::File(path, _)
+            | WalkedEntry::Skipped { path, .. }
+            | WalkedEntry::Unfit { path, .. }
                 if is_of_a_tool(&path) => {}
-            Found::Skipped { path, reason: Omission::Own(owned) } => match owned.kind {
+            WalkedEntry::Skipped { path, reason: Omission::Own(owned) } => match owned.kind {
                 Own::Unfinished => scan.leftovers.push(path),
                 kind if kind.is_folder() => {
                     scan.own_folders.insert(path.clone());
@@ -148,22 +149,22 @@ fn list(folder: &Path) -> Scan {
                 }
                 _ => {}
             },
-            Found::Skipped { path, reason: Omission::Held(list) } => {
+            WalkedEntry::Skipped { path, reason: Omission::Held(list) } => {
                 scan.held.entry(list).or_default().insert(path);
             }
-            Found::File(path, file) => match fs::symlink_metadata(&file.path) {
+            WalkedEntry::File(path, file) => match fs::symlink_metadata(&file.path) {
                 Ok(metadata) => drop(scan.files.insert(path, Stamp::of(&metadata))),
                 // It has just been deleted.
                 Err(error) if error.kind() == io::ErrorKind::NotFound => {}
                 Err(error) => scan.unfit.push((path, error.to_string())),
             },
-            Found::Skipped { path, reason: Omission::Symlink } => {
+            WalkedEntry::Skipped { path, reason: Omission::Symlink } => {
                 scan.unfit.push((path, "it is a symlink".to_owned()));
             }
-            Found::Unfit { path, reason } if [IGNORE_FILE, HELD_FILE].contains(&file_name(&path)) => {
+            WalkedEntry::Unfit { path, reason } if [IGNORE_FILE, HELD_FILE].contains(&file_name(&path)) => {
                 scan.faulty_ignore_file = Some((path, reason));
             }
-            Found::Unfit { path, reason } => scan.unfit.push((path, reason)),
+            WalkedEntry::Unfit { path, reason } => scan.unfit.push((path, reason)),
         }
     }
     scan

@@ -1,11 +1,11 @@
 //! `admin`.
 
+use braid_cli::Exit;
 use braid_types::{Code, Error};
 use braid_wire::proto;
 
 use super::lake::{Lake, Reply};
 use super::running::ran;
-use braid_cli::Exit;
 
 fn worker(address: &str, state: proto::WorkerState) -> proto::ClusterWorker {
     proto::ClusterWorker {

@@ -2,11 +2,11 @@
 
 use std::fs;
 
+use braid_cli::Exit;
 use braid_wire::proto;
 
 use super::lake::Lake;
 use super::running::{braid, ran};
-use braid_cli::Exit;
 
 #[tokio::test]
 async fn a_put_or_rm_with_an_etag_is_refused_for_another_object() {

@@ -1,13 +1,11 @@
 //! Parsing of command lines.
 
 use std::any::TypeId;
-
-use braid_types::{BranchName, RefExpression, TagName};
-use clap::{CommandFactory, Parser};
-
 use std::ffi::OsString;
 
 use braid_cli::{Cli, Command, Completed, OutputFormat, complete};
+use braid_types::{BranchName, RefExpression, TagName};
+use clap::{CommandFactory, Parser};
 
 fn all_commands(root: &clap::Command) -> Vec<clap::Command> {
     let below = root.get_subcommands().flat_map(all_commands);

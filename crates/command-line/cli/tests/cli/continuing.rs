@@ -4,13 +4,13 @@ use std::fs;
 use std::path::Path;
 use std::sync::Arc;
 
+use braid_cli::Exit;
 use braid_types::{Code, Error};
 use braid_wire::proto;
 use tempfile::TempDir;
 
 use super::lake::{Lake, Reply};
 use super::running::{Ran, braid, ran};
-use braid_cli::Exit;
 
 fn folder(files: &[(&str, &str)]) -> (TempDir, String) {
     let folder = tempfile::tempdir().unwrap();

@@ -1,11 +1,11 @@
 //! Deleting a repository with its data.
 
+use braid_cli::Exit;
 use braid_types::{Code, Error};
 use braid_wire::proto;
 
 use super::lake::{Lake, Reply};
 use super::running::{braid, ran};
-use braid_cli::Exit;
 
 const DELETE: &[&str] = &["repo", "delete", "lake", "--data"];
 

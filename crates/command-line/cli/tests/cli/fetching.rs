@@ -5,13 +5,13 @@ use std::os::unix::fs::{PermissionsExt, symlink};
 use std::path::Path;
 use std::sync::Arc;
 
+use braid_cli::Exit;
 use braid_types::{Code, Error};
 use braid_wire::proto;
 use tempfile::TempDir;
 
 use super::lake::{Lake, Reply};
 use super::running::{Ran, braid, ran};
-use braid_cli::Exit;
 
 /// Returns every file below `folder` with its text, including hidden ones.
 fn files(folder: &Path) -> Vec<(String, String)> {

@@ -1,11 +1,11 @@
 //! `import`.
 
+use braid_cli::Exit;
 use braid_types::{Code, Error};
 use braid_wire::proto;
 
 use super::lake::{Lake, Reply};
 use super::running::{braid, ran};
-use braid_cli::Exit;
 
 fn import(status: proto::ImportStatus, objects: u64) -> proto::Import {
     proto::Import {

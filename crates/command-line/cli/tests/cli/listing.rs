@@ -1,11 +1,11 @@
 //! `ls` and `rm`.
 
+use braid_cli::Exit;
 use braid_types::{Code, Error};
 use braid_wire::proto;
 
 use super::lake::{Lake, Reply};
 use super::running::{braid, ran};
-use braid_cli::Exit;
 
 async fn lake() -> Lake {
     Lake::start().await.with(&[("a", "12345"), ("d/a", "1"), ("d/b/c", "1"), ("d-x", "1")])

@@ -1,11 +1,11 @@
 //! `mv`.
 
+use braid_cli::Exit;
 use braid_types::{Code, Error};
 use braid_wire::proto;
 
 use super::lake::{Lake, Reply};
 use super::running::ran;
-use braid_cli::Exit;
 
 async fn lake() -> Lake {
     Lake::start().await.with(&[

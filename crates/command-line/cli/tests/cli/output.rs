@@ -1,11 +1,11 @@
 //! The requests that commands send, and their output for the responses.
 
+use braid_cli::Exit;
 use braid_wire::proto;
 use prost_types::Timestamp;
 
 use super::lake::{Lake, Reply};
 use super::running::{braid, ran};
-use braid_cli::Exit;
 
 fn id(digit: char) -> String {
     digit.to_string().repeat(64)

@@ -1,12 +1,12 @@
 //! `pr`.
 
+use braid_cli::{Cli, Exit};
 use braid_types::{Code, Error};
 use braid_wire::proto;
 use clap::Parser;
 
 use super::lake::{Lake, Reply};
 use super::running::ran;
-use braid_cli::{Cli, Exit};
 
 const ID: &str = "55nrd5vrpb7k5sac9p0g";
 

@@ -2,13 +2,13 @@
 
 use std::io;
 
+use braid_cli::{Cli, Exit};
 use braid_types::{Code, Error};
 use braid_wire::proto;
 use clap::{CommandFactory, Parser};
 
 use super::lake::{Lake, Reply};
 use super::running::{braid, ran};
-use braid_cli::{Cli, Exit};
 
 #[tokio::test]
 async fn failures_have_a_message_a_hint_and_for_programs_their_facts() {

@@ -5,6 +5,7 @@ use std::pin::Pin;
 use std::sync::{Arc, Mutex};
 use std::task::{Context, Poll};
 
+use braid_cli::{Cli, Environment, Exit, Io, Terminals, run};
 use braid_types::{ManualClock, SeededRandom, Time};
 use clap::{CommandFactory, Parser};
 use futures::FutureExt;
@@ -12,7 +13,6 @@ use futures::future::BoxFuture;
 use tokio::io::AsyncWrite;
 
 use super::lake::Lake;
-use braid_cli::{Cli, Environment, Exit, Io, Terminals, run};
 
 /// Result of a command.
 #[derive(Debug)]

@@ -7,6 +7,7 @@ use std::os::unix::fs::symlink;
 use std::os::unix::net::UnixListener;
 use std::path::Path;
 
+use braid_cli::Exit;
 use braid_types::{Code, Error};
 use braid_wire::proto;
 use rustix::fs::{CWD, Mode, mkfifoat};
@@ -14,7 +15,6 @@ use tempfile::TempDir;
 
 use super::lake::{Lake, Reply};
 use super::running::{Ran, braid, ran};
-use braid_cli::Exit;
 
 fn folder(files: &[&str]) -> TempDir {
     let folder = tempfile::tempdir().unwrap();

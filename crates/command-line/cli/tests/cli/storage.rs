@@ -1,11 +1,11 @@
 //! `du`, `warm`, `diff --directories` and `fsck`.
 
+use braid_cli::Exit;
 use braid_types::{Code, Error};
 use braid_wire::proto;
 
 use super::lake::{Lake, Reply};
 use super::running::{braid, ran};
-use braid_cli::Exit;
 
 fn usage(prefix: &str, objects: u64, bytes: u64) -> proto::PrefixUsage {
     proto::PrefixUsage { prefix: prefix.into(), usage: Some(proto::Usage { objects, bytes }) }

@@ -1,12 +1,12 @@
 //! `user`.
 
+use braid_cli::{Cli, Exit};
 use braid_types::{Code, Error};
 use braid_wire::proto;
 use clap::Parser;
 
 use super::lake::{Lake, Reply};
 use super::running::{braid, ran};
-use braid_cli::{Cli, Exit};
 
 fn user(name: &str) -> proto::User {
     let created_at = Some(prost_types::Timestamp { seconds: 0, nanos: 0 });

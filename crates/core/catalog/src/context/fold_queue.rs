@@ -15,7 +15,7 @@ use tokio::time::{Instant, timeout_at};
 
 use crate::model::branch_address::BranchAddress;
 use crate::record::BranchRecord;
-use crate::record::branch::sealed_tokens;
+use crate::record::branch::list_sealed_tokens;
 
 /// Maximum number of branches that are due, and of those that are not yet.
 const REMEMBERED: usize = 10_000;
@@ -43,7 +43,7 @@ impl Urgency {
         // Each staged layer costs every reader a read of the store. A move costs it none.
         let is_urgent = record.sealed.len() > NEARLY_FULL
             || record.moves() > MAX_MOVES / 2
-            || sealed_tokens(&record.sealed).count() > fold_layers;
+            || list_sealed_tokens(&record.sealed).count() > fold_layers;
         record.has_many_layers(fold_layers).then_some(if is_urgent { Self::Now } else { Self::Soon })
     }
 }

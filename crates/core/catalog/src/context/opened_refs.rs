@@ -36,7 +36,7 @@ pub(crate) struct Rows {
     values: Vec<Option<Bytes>>,
 }
 
-struct Entry {
+struct CachedRef {
     name: String,
     rows: Rows,
     opened: OpenedRef,
@@ -44,7 +44,7 @@ struct Entry {
 
 /// Each ref has one slot, which it takes from any other. That needs no upkeep, unlike a cache that tracks uses.
 pub(crate) struct OpenedRefs {
-    slots: Vec<Mutex<Option<Arc<Entry>>>>,
+    slots: Vec<Mutex<Option<Arc<CachedRef>>>>,
     hasher: RandomState,
 }
 
@@ -75,11 +75,11 @@ impl OpenedRefs {
     pub(crate) fn keep(&self, name: &str, rows: Rows, opened: OpenedRef) {
         if rows.values.iter().flatten().map(Bytes::len).sum::<usize>() <= ROW_BYTES {
             let slot = self.slot(&opened.repository.name, name);
-            *slot.lock() = Some(Arc::new(Entry { name: name.to_owned(), rows, opened }));
+            *slot.lock() = Some(Arc::new(CachedRef { name: name.to_owned(), rows, opened }));
         }
     }
 
-    fn slot(&self, repository: &RepositoryName, name: &str) -> &Mutex<Option<Arc<Entry>>> {
+    fn slot(&self, repository: &RepositoryName, name: &str) -> &Mutex<Option<Arc<CachedRef>>> {
         &self.slots[self.hasher.hash_one((repository.as_str(), name)) as usize % self.slots.len()]
     }
 }

@@ -20,13 +20,13 @@ const AVOIDED: Duration = Duration::from_secs(30);
 #[derive(Clone)]
 pub(crate) struct Owners {
     /// The branches on which this process has lost a race.
-    branches: Cache<BranchAddress, Arc<Ownership>>,
+    branches: Cache<BranchAddress, Arc<BranchOwnership>>,
     /// When a call to an address last failed.
     failures: Cache<String, Instant>,
 }
 
 /// The ownership of one branch.
-pub(crate) struct Ownership {
+pub(crate) struct BranchOwnership {
     /// Each call that this process serves as the owner has a receiver.
     pub(crate) owner: watch::Sender<Option<Owner>>,
     /// Held while the owner's row is read or changed, so that `owner` never goes back to an earlier term.
@@ -50,9 +50,9 @@ impl Owners {
         }
     }
 
-    pub(crate) fn of(&self, at: &BranchAddress) -> Arc<Ownership> {
+    pub(crate) fn of(&self, at: &BranchAddress) -> Arc<BranchOwnership> {
         self.branches.get_with(at, || {
-            Arc::new(Ownership {
+            Arc::new(BranchOwnership {
                 owner: watch::Sender::new(None),
                 election: tokio::sync::Mutex::default(),
                 turn: Mutex::default(),
@@ -86,7 +86,7 @@ impl Owners {
     }
 }
 
-impl Ownership {
+impl BranchOwnership {
     pub(crate) fn term(&self) -> Option<u64> {
         self.owner.borrow().as_ref().map(|owner| owner.record.term)
     }

@@ -30,7 +30,7 @@ const ABANDONED: Duration = Duration::from_secs(60);
 
 /// What a ref expression has resolved to.
 #[derive(Clone)]
-pub(crate) struct Target {
+pub(crate) struct RefTarget {
     pub(crate) repository: Arc<RepositoryRecord>,
     /// The kind of the expression's base.
     pub(crate) kind: RefKind,
@@ -69,7 +69,7 @@ impl Context {
 
 /// What a reader is told about a ref.
 pub(crate) struct KnownRef {
-    pub(crate) target: Target,
+    pub(crate) target: RefTarget,
     /// The first and the last state in which the target was found.
     pub(crate) found_in: RangeInclusive<Timestamp>,
     /// The state that granted the lease, if this reader may rely on it.
@@ -77,8 +77,8 @@ pub(crate) struct KnownRef {
     pub(crate) reads: Arc<BranchReads>,
 }
 
-struct Entry {
-    target: Target,
+struct LeasedRef {
+    target: RefTarget,
     found_in: RangeInclusive<Timestamp>,
     lease: Option<Lease>,
     reads: Arc<BranchReads>,
@@ -95,7 +95,7 @@ struct Lease {
 /// The refs that one process has read.
 #[derive(Clone)]
 pub struct ReadLeases {
-    entries: Cache<String, Arc<Mutex<Entry>>>,
+    entries: Cache<String, Arc<Mutex<LeasedRef>>>,
     lifetime: Duration,
     begun: BegunReads,
 }
@@ -147,12 +147,12 @@ impl ReadLeases {
     pub(crate) fn note(
         &self,
         key: &str,
-        target: Target,
+        target: RefTarget,
         snapshot: Arc<dyn Snapshot>,
         began: Option<Moment>,
     ) -> bool {
         let at = snapshot.timestamp();
-        let new = || Entry {
+        let new = || LeasedRef {
             target: target.clone(),
             found_in: at..=at,
             lease: None,
@@ -182,7 +182,7 @@ impl ReadLeases {
     }
 }
 
-impl Target {
+impl RefTarget {
     fn is_same(&self, other: &Self) -> bool {
         self.repository.id == other.repository.id && self.kind == other.kind && self.commit == other.commit
     }

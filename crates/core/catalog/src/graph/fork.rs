@@ -11,7 +11,7 @@ use braid_packs::{Graph, Link, LinkKind, Rank};
 use braid_types::{Code, CommitId, Result};
 
 use super::Commits;
-use crate::graph::{rank, undone_commits};
+use crate::graph::{find_undone_commits, rank};
 use crate::model::commit_text::LINKS_KEY;
 
 /// The number of seconds by which a squash may seem older than a commit that it brought, because clocks differ.
@@ -19,7 +19,7 @@ const CLOCK_SKEW_SECONDS: i64 = 60;
 
 /// The source of the commits that a search reads.
 #[derive(Clone, Copy)]
-pub(crate) struct Search<'a> {
+pub(crate) struct ForkSearch<'a> {
     pub(crate) commits: &'a dyn Commits,
     /// These commits are not read one by one.
     pub(crate) packed: Option<&'a Graph>,
@@ -61,7 +61,7 @@ pub(crate) struct Squashes {
 }
 
 /// Whose changes a cherry-pick has.
-enum Origin {
+enum PickOrigin {
     OtherSide,
     /// A third branch, or both sides.
     Elsewhere,
@@ -94,10 +94,10 @@ impl Fork {
     }
 }
 
-impl Search<'_> {
+impl ForkSearch<'_> {
     /// Returns the fork of the destination and the source, each given by its tips. `None` if the search gave up.
     pub(crate) async fn fork(self, tips: [Vec<CommitId>; 2]) -> Result<Option<Fork>> {
-        let mut start = Start { tips: tips.clone(), ..Start::default() };
+        let mut start = WalkStart { tips: tips.clone(), ..WalkStart::default() };
         let Some(by_parents) = paint(self, &start).await? else { return Ok(None) };
         let squashes = |side: usize| by_parents.sides[side].linked(LinkKind::Squash).map(|(id, _)| id);
         let mut fork = Fork {
@@ -129,9 +129,9 @@ impl Search<'_> {
             let mut unknown: Vec<_> = lost.map(|(id, _)| id).collect();
             for (commit, origin) in side.linked(LinkKind::Pick) {
                 match self.trace(origin, &painted.sides[1 - index], &painted.common).await? {
-                    Origin::OtherSide => fork.picks.push(SharedPick { commit, origin }),
-                    Origin::Unknown => unknown.push(commit),
-                    Origin::Elsewhere => {}
+                    PickOrigin::OtherSide => fork.picks.push(SharedPick { commit, origin }),
+                    PickOrigin::Unknown => unknown.push(commit),
+                    PickOrigin::Elsewhere => {}
                 }
             }
             fork.beyond_bases[index] = Squashes::of(&painted, index, unknown.into_iter());
@@ -145,7 +145,7 @@ impl Search<'_> {
         self,
         mut painted: Painted,
         heads: &[Vec<CommitId>; 2],
-        start: &mut Start,
+        start: &mut WalkStart,
     ) -> Result<Option<Painted>> {
         // If one side has all of the other's history by parents, no link can add anything.
         if heads.contains(&painted.bases) {
@@ -186,7 +186,7 @@ impl Search<'_> {
                 continue;
             }
             let tips = [older.to_vec(), newer.to_vec()];
-            let mut start = Start { tips: tips.clone(), ..Start::default() };
+            let mut start = WalkStart { tips: tips.clone(), ..WalkStart::default() };
             let Some(by_parents) = paint(self, &start).await? else { return Ok(false) };
             let Some(painted) = self.follow_squashes(by_parents, &tips, &mut start).await? else {
                 return Ok(false);
@@ -199,22 +199,22 @@ impl Search<'_> {
     }
 
     /// Follows the squashes and cherry-picks from the origin of a cherry-pick. Its link ends once both sides have one of them.
-    async fn trace(self, mut id: CommitId, other: &Side, common: &Side) -> Result<Origin> {
+    async fn trace(self, mut id: CommitId, other: &PaintedSide, common: &PaintedSide) -> Result<PickOrigin> {
         let mut is_shared = false;
         let last = loop {
             if common.commits.contains_key(&id) {
-                return Ok(Origin::Elsewhere);
+                return Ok(PickOrigin::Elsewhere);
             }
             is_shared |= other.commits.contains_key(&id)
                 || other.linked(LinkKind::Pick).any(|(_, origin)| origin == id);
-            let Some(node) = self.find(id).await? else { break Origin::Unknown };
+            let Some(node) = self.find(id).await? else { break PickOrigin::Unknown };
             match node.link {
                 Some(link) if matches!(link.kind, LinkKind::Squash | LinkKind::Pick) => id = link.target,
-                _ if node.parents.len() > 1 => break Origin::Unknown,
-                _ => break Origin::Elsewhere,
+                _ if node.parents.len() > 1 => break PickOrigin::Unknown,
+                _ => break PickOrigin::Elsewhere,
             }
         };
-        Ok(if is_shared { Origin::OtherSide } else { last })
+        Ok(if is_shared { PickOrigin::OtherSide } else { last })
     }
 }
 
@@ -232,7 +232,7 @@ const COVERED: usize = 4;
 
 /// Where a walk begins.
 #[derive(Default)]
-struct Start {
+struct WalkStart {
     /// The tips of the destination and of the source.
     tips: [Vec<CommitId>; 2],
     /// Commits that a base is known to have through a squash.
@@ -247,15 +247,15 @@ struct Painted {
     /// The oldest first.
     bases: Vec<CommitId>,
     /// What only the destination has, and what only the source has.
-    sides: [Side; 2],
-    common: Side,
+    sides: [PaintedSide; 2],
+    common: PaintedSide,
     /// The sources of squashes that the repository does not have.
     missing: HashSet<CommitId>,
 }
 
 /// Commits with the same mark, as far as the walk went.
 #[derive(Default)]
-struct Side {
+struct PaintedSide {
     commits: BTreeMap<CommitId, Node>,
     /// The links that still count. Each commit comes before its parents.
     links: Vec<(CommitId, Link)>,
@@ -284,7 +284,7 @@ struct Frontier {
     floor: Option<u32>,
 }
 
-impl Side {
+impl PaintedSide {
     /// Returns the commits with a link of this kind, and their targets.
     fn linked(&self, kind: LinkKind) -> impl Iterator<Item = (CommitId, CommitId)> {
         self.links.iter().filter(move |(_, link)| link.kind == kind).map(|(id, link)| (*id, link.target))
@@ -297,7 +297,7 @@ impl Side {
 
     fn finish(&mut self, bases: &HashSet<CommitId>) {
         let node = |id: &CommitId| self.commits.get(id).map(|node| (node.rank.0, &node.parents[..]));
-        let undone = undone_commits(&self.links, node);
+        let undone = find_undone_commits(&self.links, node);
         self.links.retain(|(id, _)| !undone.contains(id));
         let merges = self.commits.iter().filter(|(id, node)| {
             node.merged().is_some_and(|source| {
@@ -316,7 +316,7 @@ impl Node {
     }
 }
 
-impl Search<'_> {
+impl ForkSearch<'_> {
     async fn node(self, id: CommitId) -> Result<Node> {
         if let Some(graph) = self.packed
             && let Some(position) = graph.position(&id)
@@ -359,7 +359,7 @@ impl Frontier {
         true
     }
 
-    async fn add(&mut self, search: Search<'_>, id: CommitId, mark: usize) -> Result<()> {
+    async fn add(&mut self, search: ForkSearch<'_>, id: CommitId, mark: usize) -> Result<()> {
         if !self.mark(&id, mark) {
             let node = search.node(id).await?;
             self.order.push(node.rank);
@@ -386,7 +386,7 @@ impl Frontier {
 }
 
 /// Walks down from the tips of the destination and of the source. Returns `None` if that takes too many steps.
-async fn paint(search: Search<'_>, start: &Start) -> Result<Option<Painted>> {
+async fn paint(search: ForkSearch<'_>, start: &WalkStart) -> Result<Option<Painted>> {
     let mut frontier = Frontier { floor: start.floor, ..Frontier::default() };
     for (tips, mark) in start.tips.iter().zip(ONLY).chain([(&start.covered, BOTH | COVERED)]) {
         for tip in tips {
@@ -442,7 +442,7 @@ pub(crate) struct UndoneMerge {
     pub(crate) undo: CommitId,
 }
 
-impl Search<'_> {
+impl ForkSearch<'_> {
     /// Returns one that was undone since the sides last merged. Only the other side's own work counts: a branch that has merely
     /// inherited the merge misses nothing.
     async fn undone_merge(self, painted: &Painted, tips: &[Vec<CommitId>; 2]) -> Result<Option<UndoneMerge>> {
@@ -502,7 +502,7 @@ mod tests {
         let mut with_several = 0;
         for (seed, graph) in (0..).zip(random_graphs(braid_test_inputs::short_or_full(1_000, 10_000))) {
             let (left, right) = graph.pick_two(seed);
-            let search = Search { commits: &graph, packed: None, most_steps: u32::MAX };
+            let search = ForkSearch { commits: &graph, packed: None, most_steps: u32::MAX };
             let fork = search.fork([vec![left], vec![right]]).await.unwrap().unwrap();
             let found: BTreeSet<_> = fork.bases.iter().copied().collect();
             assert_eq!(found, graph.best_common_ancestors(left, right), "graph {seed}: {graph:?}");

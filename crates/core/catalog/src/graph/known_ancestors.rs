@@ -78,7 +78,7 @@ impl KnownAncestors {
     }
 
     /// Returns the only merge base of the head and `other`, in the usual case that `other` is a line of plain commits on an ancestor of
-    /// the head, and that no link has followed that ancestor. All other cases need a [search](crate::graph::fork::Search).
+    /// the head, and that no link has followed that ancestor. All other cases need a [search](crate::graph::fork::ForkSearch).
     pub(crate) async fn only_base(
         &mut self,
         commits: &dyn Commits,

@@ -10,7 +10,7 @@ use braid_types::CommitId;
 
 /// Returns the commits whose links have ended. `links` has each commit before its parents. `node` returns the generation and the
 /// parents of a commit, or `None` where the history is of no interest.
-pub fn undone_commits<'g>(
+pub fn find_undone_commits<'g>(
     links: &[(CommitId, Link)],
     node: impl Fn(&CommitId) -> Option<(u32, &'g [CommitId])>,
 ) -> HashSet<CommitId> {

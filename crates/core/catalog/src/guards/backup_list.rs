@@ -14,7 +14,7 @@ use crate::jobs::lease::JobRow;
 use crate::jobs::standing_clock::has_outwaited;
 use crate::record::Row;
 use crate::record::backup::{self, BackupRecord};
-use crate::record::lease::Holder;
+use crate::record::lease::LeaseHolder;
 use crate::view::{Reads, scan_all};
 
 /// Loads the records of backups, the oldest first.
@@ -134,7 +134,7 @@ fn found_as(record: &BackupRecord, stored: &BackupRecord) -> BackupRecord {
 }
 
 /// The subject of errors about backups.
-pub const SUBJECT: &str = "backup";
+pub const BACKUP_SUBJECT: &str = "backup";
 
 /// Seconds without a heartbeat after which the process of a backup counts as lost.
 const SILENCE: i64 = 30;
@@ -152,7 +152,7 @@ impl JobRow for BackupRecord {
         self.runs
     }
 
-    fn begin_run(&mut self, holder: Holder, _: u64) {
+    fn begin_run(&mut self, holder: LeaseHolder, _: u64) {
         self.writer = holder.0.to_vec();
         self.runs += 1;
     }
@@ -171,13 +171,13 @@ impl JobRow for BackupRecord {
     }
 
     fn is_free(&self, _: &[u8], context: &Context) -> bool {
-        can_resume_backup(context, self) && is_silent(context, self) && is_safely_leased(context, self)
+        can_resume_backup(context, self) && is_backup_silent(context, self) && is_safely_leased(context, self)
     }
 
     fn lost(_: &[u8]) -> Error {
         Error::new(
             Code::PreconditionFailed,
-            SUBJECT,
+            BACKUP_SUBJECT,
             "the backup was cancelled or deleted, or has paused for too long",
         )
     }
@@ -194,7 +194,7 @@ pub fn is_safely_leased(context: &Context, backup: &BackupRecord) -> bool {
 }
 
 /// Returns whether the process of a backup counts as lost: its heartbeat is too old, or its run is known to be over.
-pub fn is_silent(context: &Context, backup: &BackupRecord) -> bool {
+pub fn is_backup_silent(context: &Context, backup: &BackupRecord) -> bool {
     let silence = Duration::from_secs(SILENCE.unsigned_abs());
     backup.heartbeat.is_some_and(|heartbeat| {
         context.now().seconds >= heartbeat + SILENCE

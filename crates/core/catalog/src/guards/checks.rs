@@ -8,19 +8,21 @@ use braid_types::{CommitId, Error, RepositoryName, Result, Time};
 use parking_lot::Mutex;
 
 use crate::context::{Context, Settings};
-use crate::jobs::lease::{JobRow, taken_over};
+use crate::jobs::lease::{JobRow, build_taken_over_error};
 use crate::model::request_context::RequestContext;
-use crate::ports::checker::{Change, ChangeKind, CheckSettings, Checked, Rows, run_rows, write_rows};
+use crate::ports::checker::{
+    ChangeKind, CheckSettings, CheckedChange, ProposedChange, Rows, build_run_rows, write_rows,
+};
 use crate::record::check::{self, CheckedRepository};
-use crate::record::lease::Holder;
+use crate::record::lease::LeaseHolder;
 use crate::record::ref_change::{RefEvent, RefMove};
-use crate::record::request::Answer;
+use crate::record::request::StoredRequestResult;
 use crate::record::setting::{self, Setting};
 use crate::record::{self, CheckState, HookMode, RepositoryRecord, Row};
 use crate::scope::Scope;
-use crate::transaction::attempt::{Attempt, finish, lost_race, repeatable, retry};
+use crate::transaction::attempt::{Attempt, build_lost_race_error, finish, repeat_if_unknown, retry};
 use crate::transaction::load::{load_feed_head, load_repository, load_row, reload_repository};
-use crate::transaction::write::{Request, Write};
+use crate::transaction::write::{RequestTransaction, WriteRequest};
 use crate::view::Reads;
 
 /// Returns the checks of a repository that was read from `reads`. That takes no read if it has none, or they are cached.
@@ -43,21 +45,22 @@ pub async fn load_checks(
 }
 
 /// Stores the runs of a change that is not made with them.
-pub(crate) async fn store_runs(context: &Context, checked: &[Checked]) -> Result<()> {
-    for Checked { change, verdict } in checked {
+pub(crate) async fn store_runs(context: &Context, checked: &[CheckedChange]) -> Result<()> {
+    for CheckedChange { change, verdict } in checked {
         let Some(run) = &verdict.run else { continue };
-        store_rows(context, &change.repository, &run_rows(&change.repository.id, run.clone())).await?;
+        store_check_rows(context, &change.repository, &build_run_rows(&change.repository.id, run.clone()))
+            .await?;
     }
     Ok(())
 }
 
 /// Writes and deletes rows of checks in one transaction, unless the repository is gone.
-pub async fn store_rows(context: &Context, repository: &RepositoryRecord, rows: &Rows) -> Result<()> {
+pub async fn store_check_rows(context: &Context, repository: &RepositoryRecord, rows: &Rows) -> Result<()> {
     retry(context, || async {
         let mut txn = context.begin().await?;
         reload_repository(&txn, repository).await?;
         write_rows(&mut *txn, rows);
-        repeatable(finish(txn, repository.name.as_str()).await)
+        repeat_if_unknown(finish(txn, repository.name.as_str()).await)
     })
     .await
 }
@@ -74,7 +77,7 @@ impl JobRow for CheckedRepository {
         self.holder
     }
 
-    fn begin_run(&mut self, _: Holder, unique: u64) {
+    fn begin_run(&mut self, _: LeaseHolder, unique: u64) {
         self.holder = unique;
     }
 
@@ -87,7 +90,7 @@ impl JobRow for CheckedRepository {
     }
 
     fn lost(_: &[u8]) -> Error {
-        taken_over("run of hooks")
+        build_taken_over_error("run of hooks")
     }
 }
 
@@ -101,8 +104,8 @@ pub(crate) struct RefGate<'a> {
     name: &'a str,
     source: &'a str,
     by: &'a RequestContext,
-    unchecked: Mutex<Option<Box<Change>>>,
-    passed: Mutex<Option<Box<Checked>>>,
+    unchecked: Mutex<Option<Box<ProposedChange>>>,
+    passed: Mutex<Option<Box<CheckedChange>>>,
 }
 
 impl<'a> RefGate<'a> {
@@ -136,7 +139,7 @@ impl<'a> RefGate<'a> {
         Ok(made)
     }
 
-    async fn check(&self, change: Change) -> Result<()> {
+    async fn check(&self, change: ProposedChange) -> Result<()> {
         let checked = change.check(self.context.choose_checker(self.scope).as_deref()).await?;
         if let Some(refusal) = checked.refusal() {
             store_runs(self.context, &[checked]).await?;
@@ -154,7 +157,7 @@ impl<'a> RefGate<'a> {
     /// Adds the verdict on a ref's commits before and after to a transaction. If there is none yet, the attempt must end as lost.
     pub(crate) async fn admit(
         &self,
-        txn: &mut Write,
+        txn: &mut RequestTransaction,
         repository: &RepositoryRecord,
         commits: [Option<CommitId>; 2],
     ) -> Result<Attempt<()>> {
@@ -163,20 +166,20 @@ impl<'a> RefGate<'a> {
             return Ok(Attempt::Done(()));
         };
         if let Some(passed) = &*self.passed.lock()
-            && let Change { repository: checked, before, after, .. } = &passed.change
+            && let ProposedChange { repository: checked, before, after, .. } = &passed.change
             && (checked.id, checked.checks, [*before, *after]) == (repository.id, repository.checks, commits)
         {
             write_rows(&mut **txn, &passed.rows());
             return Ok(Attempt::Done(()));
         }
-        let change = Change::new(self.kind, (repository, settings), self.by, self.name, commits);
+        let change = ProposedChange::new(self.kind, (repository, settings), self.by, self.name, commits);
         // A restored branch has no source but its commit.
         let source = match change.after {
             Some(commit) if self.source.is_empty() => commit.to_hex(),
             _ => self.source.to_owned(),
         };
-        *self.unchecked.lock() = Some(Box::new(Change { source, ..change }));
-        Ok(Attempt::LostRace(lost_race(self.name)))
+        *self.unchecked.lock() = Some(Box::new(ProposedChange { source, ..change }));
+        Ok(Attempt::LostRace(build_lost_race_error(self.name)))
     }
 }
 
@@ -198,7 +201,7 @@ pub(crate) async fn turn_hooks_on(
         Ok(is_new)
     };
     let attempt = || async {
-        repeatable(Box::pin(try_edit_checks(context, &repository.name, &edit, &request, false)).await)
+        repeat_if_unknown(Box::pin(try_edit_checks(context, &repository.name, &edit, &request, false)).await)
     };
     // No other change has hook files, so none needs to be stopped.
     retry(context, attempt).await.map(drop)
@@ -211,7 +214,7 @@ pub async fn try_edit_checks(
     context: &Context,
     name: &RepositoryName,
     edit: &Edit<'_>,
-    request: &Request<'_>,
+    request: &WriteRequest<'_>,
     has_result: bool,
 ) -> Result<Attempt<RepositoryRecord>> {
     let (mut txn, key, wait) = (
@@ -255,7 +258,7 @@ pub async fn try_edit_checks(
         RefMove::new(RefEvent::RepositoryChanged, name.as_str(), None, None),
     );
     if has_result {
-        request.record(context, &mut txn, Answer::Done);
+        request.record(context, &mut txn, StoredRequestResult::Done);
     }
     Ok(txn.finish(name.as_str()).await?.map(|()| {
         context.hints().forget(name);

@@ -31,9 +31,9 @@ use crate::ports::owner_file::OwnerStore;
 use crate::ports::token_files::TokenFiles;
 use crate::primary::own_tokens::{Drawn, Occasion, OwnTokens};
 use crate::record::Row;
-use crate::record::ownership::{Copied, Ownership};
+use crate::record::ownership::{NoticedCopy, Ownership};
 use crate::record::tokens::{self, Token, Tokens};
-use crate::transaction::attempt::{finish, repeatable, retry};
+use crate::transaction::attempt::{finish, repeat_if_unknown, retry};
 use crate::transaction::load::load_row;
 use crate::view::Reads;
 
@@ -45,11 +45,11 @@ const SUBJECT: &str = "installation";
 enum Finding {
     /// No other side is known. The file has the token with this number, or is missing if that is 0.
     Alone(u64),
-    Copied(Copied),
+    Copied(NoticedCopy),
 }
 
 /// The result of a look.
-enum Standing {
+enum CopyStanding {
     /// No other side is known. That counts only from a look after this time, if there is one.
     Alone { look_again_at: Option<Instant> },
     /// The installation deletes nothing until a take-over.
@@ -75,19 +75,19 @@ pub async fn outdate_copies(context: &Context) -> Result<()> {
 #[boxed]
 pub(super) async fn is_alone(context: &Context, occasion: Occasion) -> Result<bool> {
     let mut standing = look_for_copies(context, occasion).await?;
-    if let Standing::Alone { look_again_at: Some(time) } = standing {
+    if let CopyStanding::Alone { look_again_at: Some(time) } = standing {
         sleep_until(time).await;
         standing = look_for_copies(context, Occasion::Watch).await?;
     }
     if occasion == Occasion::Deletion {
         context.role_lease.count_change();
     }
-    Ok(matches!(standing, Standing::Alone { .. }))
+    Ok(matches!(standing, CopyStanding::Alone { .. }))
 }
 
-async fn look_for_copies(context: &Context, occasion: Occasion) -> Result<Standing> {
+async fn look_for_copies(context: &Context, occasion: Occasion) -> Result<CopyStanding> {
     let Some((store, location)) = open_token_store(context) else {
-        return Ok(Standing::Alone { look_again_at: None });
+        return Ok(CopyStanding::Alone { look_again_at: None });
     };
     let late = || Err(Error::new(Code::Unavailable, SUBJECT, "a store did not answer in time"));
     let looked = timeout(LOOK_TIMEOUT, look_in(context, store, location, occasion)).await;
@@ -108,14 +108,14 @@ async fn look_in(
     store: &dyn OwnerStore,
     location: &str,
     occasion: Occasion,
-) -> Result<Standing> {
+) -> Result<CopyStanding> {
     let (own, series) = load_series(context, location).await?;
     if own.is_standby {
-        return Ok(Standing::Waiting);
+        return Ok(CopyStanding::Waiting);
     }
     if let Some(copied) = &own.copied {
         // The process that noticed it may have died before it wrote the mark.
-        return mark(store, copied).await.map(|()| Standing::Waiting);
+        return mark(store, copied).await.map(|()| CopyStanding::Waiting);
     }
     let (began, newest) = (Instant::now(), get_newest_seen_token(context, series.owner).await);
     let files = TokenFiles::new(store, &series.location, series.owner);
@@ -126,7 +126,7 @@ async fn look_in(
             copied.is_behind |= context.own_tokens.lock().await.awaits_answer();
             let (marked, noted) = tokio::join!(mark(store, &copied), note_copy(context, &copied));
             // From now on, writes look for a take-over.
-            return marked.and(noted).and(read_role(context).await).map(|_| Standing::Waiting);
+            return marked.and(noted).and(read_role(context).await).map(|_| CopyStanding::Waiting);
         }
     };
     let mut own_tokens = context.own_tokens.lock().await;
@@ -140,7 +140,7 @@ async fn look_in(
     if is_due {
         publish_token(context, &mut own_tokens, &files, &series, published).await?;
     }
-    Ok(Standing::Alone { look_again_at: own_tokens.answered_at.filter(|time| is_due || *time > began) })
+    Ok(CopyStanding::Alone { look_again_at: own_tokens.answered_at.filter(|time| is_due || *time > began) })
 }
 
 async fn load_series(context: &Context, location: &str) -> Result<(Ownership, Tokens)> {
@@ -167,7 +167,9 @@ async fn examine_tokens(context: &Context, files: &TokenFiles<'_>, series: &Toke
     };
     let is_behind = is_foreign || series.are_from_elsewhere(&context.settings.birthmarks);
     Ok(match is_behind || is_marked {
-        true => Finding::Copied(Copied { id: series.owner, location: series.location.clone(), is_behind }),
+        true => {
+            Finding::Copied(NoticedCopy { id: series.owner, location: series.location.clone(), is_behind })
+        }
         false => Finding::Alone(token.map_or(0, |token| token.number)),
     })
 }
@@ -209,7 +211,7 @@ async fn draw_token(context: &Context, series: &Tokens, published: u64) -> Resul
             stored.birthmarks.clone_from(&context.settings.birthmarks);
         }
         txn.put(tokens::key(), stored.to_row());
-        Ok(repeatable(finish(txn, SUBJECT).await)?.map(|()| Drawn { token, changes }))
+        Ok(repeat_if_unknown(finish(txn, SUBJECT).await)?.map(|()| Drawn { token, changes }))
     })
     .await
 }
@@ -222,19 +224,22 @@ pub async fn forget_birthmarks(context: &Context, birthmarks: &[String]) -> Resu
     };
     let is_copy = series.are_from_elsewhere(birthmarks);
     if is_copy {
-        note_copy(context, &Copied { id: series.owner, location: series.location.clone(), is_behind: true })
-            .await?;
+        note_copy(
+            context,
+            &NoticedCopy { id: series.owner, location: series.location.clone(), is_behind: true },
+        )
+        .await?;
     }
     series.birthmarks.clear();
     context.write_rows(vec![(tokens::key(), Some(series.to_row()))]).await.map(|()| is_copy)
 }
 
 /// Stops all deletions until a take-over, unless one has ended the matter meanwhile.
-async fn note_copy(context: &Context, copied: &Copied) -> Result<()> {
+async fn note_copy(context: &Context, copied: &NoticedCopy) -> Result<()> {
     edit_ownership(context, &|own| {
         if own.id == copied.id {
             let is_behind = copied.is_behind || own.copied.as_ref().is_some_and(|known| known.is_behind);
-            own.copied = Some(Copied { is_behind, ..copied.clone() });
+            own.copied = Some(NoticedCopy { is_behind, ..copied.clone() });
         }
     })
     .await
@@ -266,7 +271,7 @@ async fn mark_copies(context: &Context, store: &dyn OwnerStore, location: &str) 
         Ok(Finding::Alone(_)) => own.copied.filter(|copied| copied.id == own.id),
         Ok(Finding::Copied(copied)) => Some(copied),
         Err(error) if has_moved || error.code() == Code::PreconditionFailed => {
-            Some(Copied { id: own.id, location: series.location.clone(), is_behind: true })
+            Some(NoticedCopy { id: own.id, location: series.location.clone(), is_behind: true })
         }
         Err(error) => return Err(error),
     };
@@ -282,7 +287,7 @@ async fn load_tokens(reads: &dyn Reads, owner: u64, location: &str) -> Result<To
     Ok(stored.filter(|stored| stored.owner == owner).unwrap_or_else(|| Tokens::new(owner, location)))
 }
 
-async fn mark(store: &dyn OwnerStore, copied: &Copied) -> Result<()> {
+async fn mark(store: &dyn OwnerStore, copied: &NoticedCopy) -> Result<()> {
     TokenFiles::new(store, &copied.location, copied.id).mark().await
 }
 

@@ -2,7 +2,7 @@
 //!
 //! A caller first finds files that no ref, staged change or row names any more, and describes them by a [`FileUsage`].
 //! [`DeletionGuard::permit`] then checks the owner of the storage and its copies, the clock, legal holds and all backups. If any of them cannot be
-//! read, the files stay. Only a [`Permit`] deletes: `clippy.toml` forbids the deleting methods of the stores elsewhere.
+//! read, the files stay. Only a [`DeletionPermit`] deletes: `clippy.toml` forbids the deleting methods of the stores elsewhere.
 
 pub(crate) mod permit;
 pub(crate) mod retired;
@@ -11,7 +11,7 @@ use braid_boxed::boxed;
 use braid_types::{CLOCK_SKEW, Code, Error, Result, Time};
 use tokio::sync::OnceCell;
 
-pub(crate) use self::permit::Permit;
+pub(crate) use self::permit::DeletionPermit;
 use crate::context::Context;
 use crate::guards::backup_list::list_kept_backups;
 use crate::guards::legal_holds::refuse_held;
@@ -63,11 +63,11 @@ pub struct DeletionGuard<'a> {
     namespace: &'a str,
     /// The repository whose data the files are, if they are.
     repository: Option<&'a RepositoryRecord>,
-    holds: OnceCell<Vec<Hold>>,
+    holds: OnceCell<Vec<BackupHold>>,
 }
 
 /// What one backup keeps.
-pub struct Hold {
+pub struct BackupHold {
     /// The name of the backup.
     pub backup: String,
     started: i64,
@@ -75,7 +75,7 @@ pub struct Hold {
     pub cutoff: i64,
 }
 
-impl Hold {
+impl BackupHold {
     fn new(backup: BackupRecord, owner_since: i64, now: Time) -> Self {
         // A date in the future does not tell when the backup was made.
         let is_misdated = backup.started > now.seconds + 2 * CLOCK_SKEW;
@@ -107,7 +107,7 @@ impl<'a> DeletionGuard<'a> {
     /// [`Code::PreconditionFailed`] if another installation owns or shares the storage, the clock is wrong, or a legal hold or a backup keeps the
     /// files. Any other error means that one of these could not be checked.
     #[boxed]
-    pub async fn permit(&self, usage: FileUsage) -> Result<Permit<'a>> {
+    pub async fn permit(&self, usage: FileUsage) -> Result<DeletionPermit<'a>> {
         let (context, namespace) = (self.context, self.namespace);
         if usage != FileUsage::Scratch {
             find_objection(context, namespace, Occasion::Deletion).await?.map_or(Ok(()), Err)?;
@@ -120,7 +120,7 @@ impl<'a> DeletionGuard<'a> {
         }
         let needing = self.backups_needing(usage).await?.join(", ");
         if needing.is_empty() {
-            return Ok(Permit::new(context, namespace));
+            return Ok(DeletionPermit::new(context, namespace));
         }
         let message = format!(
             "backups need the data in '{namespace}': delete them first, or keep the data ({needing})"
@@ -138,20 +138,20 @@ impl<'a> DeletionGuard<'a> {
     }
 
     /// Returns the backup that keeps the most garbage.
-    pub async fn oldest_hold(&self) -> Result<Option<&Hold>> {
+    pub async fn oldest_hold(&self) -> Result<Option<&BackupHold>> {
         Ok(self.holds().await?.iter().min_by_key(|hold| hold.cutoff))
     }
 
-    async fn holds(&self) -> Result<&Vec<Hold>> {
+    async fn holds(&self) -> Result<&Vec<BackupHold>> {
         self.holds.get_or_try_init(|| load_holds(self.context)).await
     }
 }
 
 #[boxed]
-async fn load_holds(context: &Context) -> Result<Vec<Hold>> {
+async fn load_holds(context: &Context) -> Result<Vec<BackupHold>> {
     // By a clock that is ahead, a running backup would count as failed.
     let now = context.checked_now().await?;
     let owner_since = load_ownership(&context.snapshot().await?).await?.since;
     let backups = list_kept_backups(context).await?;
-    Ok(backups.into_iter().map(|backup| Hold::new(backup, owner_since, now)).collect())
+    Ok(backups.into_iter().map(|backup| BackupHold::new(backup, owner_since, now)).collect())
 }

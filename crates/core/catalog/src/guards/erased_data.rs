@@ -8,8 +8,8 @@ use prost::Message;
 
 use crate::context::Context;
 use crate::record::Row;
-use crate::record::erasure::{ErasedKey, fields};
-use crate::transaction::attempt::{finish, repeatable, retry};
+use crate::record::erasure::{ErasedKey, parse_key_fields};
+use crate::transaction::attempt::{finish, repeat_if_unknown, retry};
 use crate::transaction::load::load_row;
 use crate::view::scan_all;
 
@@ -19,7 +19,7 @@ const ROW_IDS: usize = 1024;
 const TRANSACTION_IDS: usize = 128 * ROW_IDS;
 
 #[derive(Clone, PartialEq, Message)]
-struct Tombstones {
+struct ErasureMarkersRow {
     /// In Unix seconds.
     #[prost(int64, tag = "1")]
     time: i64,
@@ -28,36 +28,36 @@ struct Tombstones {
     ids: Bytes,
 }
 
-impl Row for Tombstones {
+impl Row for ErasureMarkersRow {
     const WHAT: &str = "list of erased data";
 }
 
 #[derive(Clone, PartialEq, Message)]
-struct Version {
+struct ErasureMarkersVersion {
     #[prost(uint64, tag = "1")]
     number: u64,
 }
 
-impl Row for Version {
+impl Row for ErasureMarkersVersion {
     const WHAT: &str = "version of the erased data";
 }
 
 /// Stores that some data is erased. It is idempotent.
 #[boxed]
-pub async fn add_tombstones(context: &Context, tombstone: Tombstone, ids: &[DataId]) -> Result<()> {
+pub async fn add_erasure_markers(context: &Context, tombstone: Tombstone, ids: &[DataId]) -> Result<()> {
     let version_key = ErasedKey::Version.key(&[], &[]);
     for ids in ids.chunks(TRANSACTION_IDS) {
         retry(context, || async {
             let mut txn = context.begin().await?;
-            let version: Version = load_row(&txn, &version_key).await?.unwrap_or_default();
-            txn.put(version_key.clone(), Version { number: version.number + 1 }.to_row());
+            let version: ErasureMarkersVersion = load_row(&txn, &version_key).await?.unwrap_or_default();
+            txn.put(version_key.clone(), ErasureMarkersVersion { number: version.number + 1 }.to_row());
             for ids in ids.chunks(ROW_IDS) {
                 let ids = ids.iter().flat_map(|id| id.0).collect();
-                let row = Tombstones { time: tombstone.time.seconds, ids }.to_row();
+                let row = ErasureMarkersRow { time: tombstone.time.seconds, ids }.to_row();
                 let hash = IdentityHasher::new().bytes(&row).finish();
-                txn.put(ErasedKey::Tombstones.key(tombstone.erasure.as_bytes(), &hash[..16]), row);
+                txn.put(ErasedKey::ErasureMarkers.key(tombstone.erasure.as_bytes(), &hash[..16]), row);
             }
-            repeatable(finish(txn, Tombstones::WHAT).await)
+            repeat_if_unknown(finish(txn, ErasureMarkersRow::WHAT).await)
         })
         .await?;
     }
@@ -67,7 +67,9 @@ pub async fn add_tombstones(context: &Context, tombstone: Tombstone, ids: &[Data
 /// Returns a number that grows with the erasure markers. It is 0 while there are none.
 #[boxed]
 pub async fn read_erasure_markers_version(context: &Context) -> Result<u64> {
-    let version = load_row::<Version>(&context.snapshot().await?, &ErasedKey::Version.key(&[], &[])).await?;
+    let version =
+        load_row::<ErasureMarkersVersion>(&context.snapshot().await?, &ErasedKey::Version.key(&[], &[]))
+            .await?;
     Ok(version.unwrap_or_default().number)
 }
 
@@ -75,10 +77,14 @@ pub async fn read_erasure_markers_version(context: &Context) -> Result<u64> {
 #[boxed]
 pub async fn load_erased_data(context: &Context) -> Result<ErasedData> {
     let decode = |key: &Bytes, row: &Bytes| {
-        let Tombstones { time, ids } = Tombstones::from_row(row)?;
-        let tombstone =
-            Tombstone { time: Time::from_seconds(time), erasure: ErasureId::from_bytes(fields(key)?.0) };
+        let ErasureMarkersRow { time, ids } = ErasureMarkersRow::from_row(row)?;
+        let tombstone = Tombstone {
+            time: Time::from_seconds(time),
+            erasure: ErasureId::from_bytes(parse_key_fields(key)?.0),
+        };
         Ok((tombstone, ids.as_chunks().0.iter().copied().map(DataId).collect()))
     };
-    Ok(ErasedData::new(scan_all(&context.snapshot().await?, ErasedKey::Tombstones.range(&[]), decode).await?))
+    Ok(ErasedData::new(
+        scan_all(&context.snapshot().await?, ErasedKey::ErasureMarkers.range(&[]), decode).await?,
+    ))
 }

@@ -21,10 +21,10 @@ use crate::guards::reuse::note_uncommitted_trees;
 use crate::jobs::deletion_notice::{get_remaining_notice, refuse_announced_deletions};
 use crate::jobs::lease::is_deleting_here;
 use crate::primary::role_lease::InstallationRole;
-use crate::record::gc::{Condemnation, Deadline, Expiry, GcKey};
+use crate::record::gc::{CommitExpiry, Condemnation, GcDeadline, GcKey};
 use crate::record::gc_run::{self, GcPhase, GcRun};
 use crate::record::{self, RepositoryRecord, RepositoryState, Row};
-use crate::transaction::attempt::{finish, repeatable, retry};
+use crate::transaction::attempt::{finish, repeat_if_unknown, retry};
 use crate::transaction::commits::RepositoryCommits;
 use crate::transaction::load::{load_any_repository, load_repositories, load_row, reload_repository};
 use crate::view::{Reads, scan_all, scan_rows};
@@ -40,7 +40,7 @@ pub async fn load_expiry(
     reads: &dyn Reads,
     repository: &RepositoryRecord,
     id: &CommitId,
-) -> Result<Option<Expiry>> {
+) -> Result<Option<CommitExpiry>> {
     if repository.gc_epoch == 0 {
         return Ok(None);
     }
@@ -58,7 +58,7 @@ pub async fn has_collected(reads: &dyn Reads, repository: &RepositoryRecord) -> 
     while repository.gc_epoch > 0
         && let Some((_, row)) = rows.try_next().await?
     {
-        if Expiry::from_row(&row)?.is_final {
+        if CommitExpiry::from_row(&row)?.is_final {
             return Ok(true);
         }
     }
@@ -94,12 +94,12 @@ pub async fn refuse_expired(reads: &dyn Reads, repository: &RepositoryRecord, id
 }
 
 /// Returns whether some address starts with both prefixes.
-pub fn overlap(left: &str, right: &str) -> bool {
+pub fn prefixes_overlap(left: &str, right: &str) -> bool {
     left.starts_with(right) || right.starts_with(left)
 }
 
 /// Returns the error for a request that must wait until a collection has stopped deleting.
-pub fn deleting(repository: &str) -> Error {
+pub fn build_collection_running_error(repository: &str) -> Error {
     let message = format!(
         "garbage collection is deleting in repository '{repository}': wait for it, or run `braid gc pause {repository}`"
     );
@@ -107,7 +107,7 @@ pub fn deleting(repository: &str) -> Error {
 }
 
 /// Whether trees that were written can be published.
-pub enum Admission {
+pub enum TreeAdmission {
     /// The trees may be published.
     Granted,
     /// The trees must be rebuilt and rewritten, after calling [`release_deleted`] on these rows.
@@ -201,7 +201,7 @@ pub async fn admit_trees(
     current: Option<&Bytes>,
     base: TreeId,
     trees: &[MetarangeId],
-) -> Result<Admission> {
+) -> Result<TreeAdmission> {
     note_uncommitted_trees(txn, &planned.id, trees);
     admit_trees_of_commits(context, txn, planned, current, base, trees).await
 }
@@ -214,32 +214,32 @@ pub(crate) async fn admit_trees_of_commits(
     current: Option<&Bytes>,
     base: TreeId,
     trees: &[MetarangeId],
-) -> Result<Admission> {
+) -> Result<TreeAdmission> {
     let current = current.map(|row| RepositoryRecord::decode(planned.name.clone(), row)).transpose()?;
     if current.is_some_and(|current| current.gc_epoch != planned.gc_epoch) {
-        return Ok(Admission::Outdated(Vec::new()));
+        return Ok(TreeAdmission::Outdated(Vec::new()));
     }
     if context.role_lease.current().await? != InstallationRole::Primary {
         refuse_announced_deletions(context, planned).await?;
     }
     note_pages(context, planned, trees).await?;
     if !planned.is_deleting_files {
-        return Ok(Admission::Granted);
+        return Ok(TreeAdmission::Granted);
     }
     // From the top down: a file that is being deleted cannot be opened.
     let deleted = take_back(txn, planned, trees.iter().map(|tree| (*tree).into()).collect()).await?;
     if !deleted.is_empty() {
-        return Ok(Admission::Outdated(deleted));
+        return Ok(TreeAdmission::Outdated(deleted));
     }
     let store = context.ranges(planned).await?;
     for tree in trees {
         match take_back_below(txn, planned, &*store, *tree, base).await {
             Ok(deleted) if deleted.is_empty() => {}
-            Err(TreeError::Missing { .. }) => return Ok(Admission::Outdated(Vec::new())),
-            deleted => return Ok(Admission::Outdated(deleted?)),
+            Err(TreeError::Missing { .. }) => return Ok(TreeAdmission::Outdated(Vec::new())),
+            deleted => return Ok(TreeAdmission::Outdated(deleted?)),
         }
     }
-    Ok(Admission::Granted)
+    Ok(TreeAdmission::Granted)
 }
 
 /// Allows files whose deletion has finished to be written again. The new epoch stops writers that wrote
@@ -272,7 +272,7 @@ pub async fn release_deleted(
     let mut current = reload_repository(&txn, repository).await?;
     current.gc_epoch += 1;
     txn.put(record::repository::key(&current.name), current.encode());
-    repeatable(finish(txn, current.name.as_str()).await).map(drop)
+    repeat_if_unknown(finish(txn, current.name.as_str()).await).map(drop)
 }
 
 /// Registers the partition of a new upload, so that a collection finds the upload if it is never
@@ -317,7 +317,7 @@ pub async fn revive_table(context: &Context, repository: &RepositoryRecord, fold
     extend_deadlines(context, &[key], context.now().seconds + LINK_SECONDS).await?;
     let run = load_row::<GcRun>(&context.snapshot().await?, &gc_run::key(&repository.id)).await?;
     match run.is_some_and(|run| run.phase() == GcPhase::Deleting) {
-        true => Err(deleting(repository.name.as_str())),
+        true => Err(build_collection_running_error(repository.name.as_str())),
         false => Ok(()),
     }
 }
@@ -327,7 +327,8 @@ pub async fn revive_table(context: &Context, repository: &RepositoryRecord, fold
 pub async fn refuse_alias(context: &Context, prefix: &str) -> Result<()> {
     for alias in context.parts.storage.aliases(prefix) {
         let repositories = load_repositories(&context.snapshot().await?).await?;
-        if repositories.iter().any(|owner| overlap(&format!("{}/", owner.storage_namespace), &alias)) {
+        if repositories.iter().any(|owner| prefixes_overlap(&format!("{}/", owner.storage_namespace), &alias))
+        {
             let message =
                 format!("'{prefix}' has data of a repository that knows it as '{alias}': use that address");
             return Err(Error::new(Code::InvalidArgument, prefix, message));
@@ -352,11 +353,11 @@ pub async fn extend_deadlines(context: &Context, keys: &[Bytes], time: i64) -> R
     retry(context, || async {
         let mut txn = context.begin().await?;
         for (key, row) in keys.iter().zip(txn.get_many(keys).await?) {
-            if row.map(|row| Deadline::from_row(&row)).transpose()?.is_none_or(|found| found.time < time) {
-                txn.put(key.clone(), Deadline { time }.to_row());
+            if row.map(|row| GcDeadline::from_row(&row)).transpose()?.is_none_or(|found| found.time < time) {
+                txn.put(key.clone(), GcDeadline { time }.to_row());
             }
         }
-        repeatable(finish(txn, Deadline::WHAT).await)
+        repeat_if_unknown(finish(txn, GcDeadline::WHAT).await)
     })
     .await
 }
@@ -371,7 +372,7 @@ pub async fn refuse_deleted_places(reads: &dyn Reads, prefixes: &[&str]) -> Resu
 /// check, so at least one side sees the other.
 async fn deletion_in(reads: &dyn Reads, prefixes: &[&str]) -> Result<Option<GcRun>> {
     let runs = scan_all(reads, gc_run::range(), |_, row| GcRun::from_row(row)).await?;
-    let is_met = |place: &String| prefixes.iter().any(|prefix| overlap(place, prefix));
+    let is_met = |place: &String| prefixes.iter().any(|prefix| prefixes_overlap(place, prefix));
     Ok(runs.into_iter().find(|run| run.phase() == GcPhase::Deleting && run.places.iter().any(is_met)))
 }
 
@@ -379,7 +380,7 @@ async fn deletion_in(reads: &dyn Reads, prefixes: &[&str]) -> Result<Option<GcRu
 fn refusal(run: &GcRun, code: Code) -> Error {
     let name = &run.repository;
     match run.is_irrevocable {
-        None => deleting(name),
+        None => build_collection_running_error(name),
         Some(_) => Error::new(
             code,
             name,

@@ -12,8 +12,8 @@ use prost::Message;
 
 use crate::context::Context;
 use crate::record::Row;
-use crate::record::erasure::{ErasedKey, fields};
-use crate::transaction::attempt::{finish, repeatable, retry};
+use crate::record::erasure::{ErasedKey, parse_key_fields};
+use crate::transaction::attempt::{finish, repeat_if_unknown, retry};
 
 /// Number of rows in one request.
 const PAGE_ROWS: usize = 256;
@@ -73,7 +73,7 @@ pub async fn note_copies(context: &Context, sources: &[DataRef<'_>], target: Dat
             if txn.get_many(&keys).await?.contains(&None) {
                 rows.iter().for_each(|(key, row)| txn.put(key.clone(), row.clone()));
             }
-            repeatable(finish(txn, CopiedData::WHAT).await)
+            repeat_if_unknown(finish(txn, CopiedData::WHAT).await)
         })
         .await?;
     }
@@ -95,13 +95,13 @@ pub async fn copy_relatives(
     loop {
         let page = snapshot.scan(&rest, ScanOptions::first(PAGE_ROWS)).await?;
         for (key, row) in &page {
-            let (own, other) = fields(key)?;
+            let (own, other) = parse_key_fields(key)?;
             if ids.contains(&DataId(own)) {
                 found.push((DataId(own), DataId(other), CopiedData::from_row(row)?));
             }
         }
         let Some((key, _)) = page.get(PAGE_ROWS - 1) else { return Ok(found) };
-        let next = ids.range(DataId(fields(key)?.0)..).next().unwrap_or(last);
+        let next = ids.range(DataId(parse_key_fields(key)?.0)..).next().unwrap_or(last);
         rest = KeyRange::new(rest.after(key).start.max(kind.key(&next.0, &[])), rest.end);
     }
 }

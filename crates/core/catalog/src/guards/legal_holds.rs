@@ -12,23 +12,23 @@ use crate::transaction::load::load_row;
 use crate::view::Reads;
 
 /// Returns the key of the setting that has a repository's [`ErasureRules`].
-pub fn rules_key(repository: &RepositoryRecord) -> Bytes {
+pub fn build_erasure_rules_key(repository: &RepositoryRecord) -> Bytes {
     setting::key(&repository.id, Setting::ErasureRules)
 }
 
 /// Loads a repository's rules for erasures, with its legal holds. A repository without the setting has the default.
-pub async fn load_rules(reads: &dyn Reads, repository: &RepositoryRecord) -> Result<ErasureRules> {
-    Ok(load_row(reads, &rules_key(repository)).await?.unwrap_or_default())
+pub async fn load_erasure_rules(reads: &dyn Reads, repository: &RepositoryRecord) -> Result<ErasureRules> {
+    Ok(load_row(reads, &build_erasure_rules_key(repository)).await?.unwrap_or_default())
 }
 
 /// Returns whether a repository has at least one legal hold.
-pub async fn is_held(reads: &dyn Reads, repository: &RepositoryRecord) -> Result<bool> {
-    Ok(!load_rules(reads, repository).await?.holds.is_empty())
+pub async fn has_legal_hold(reads: &dyn Reads, repository: &RepositoryRecord) -> Result<bool> {
+    Ok(!load_erasure_rules(reads, repository).await?.holds.is_empty())
 }
 
 /// Refuses a deletion in a repository with a hold. The error leaves out the hold, which not every such caller may see.
 pub async fn refuse_held(reads: &dyn Reads, repository: &RepositoryRecord) -> Result<()> {
-    if !is_held(reads, repository).await? {
+    if !has_legal_hold(reads, repository).await? {
         return Ok(());
     }
     let name = repository.name.as_str();

@@ -12,7 +12,7 @@ use crate::primary::role_lease::InstallationRole;
 use crate::record::ownership::{self, Ownership, SharedRepository};
 use crate::record::setting::{self, Migration, Setting};
 use crate::record::{self, RepositoryRecord, RepositoryState, Row};
-use crate::transaction::attempt::{Attempt, finish, repeatable, retry};
+use crate::transaction::attempt::{Attempt, finish, repeat_if_unknown, retry};
 use crate::transaction::load::{load_any_repository, load_row, reload_repository};
 use crate::view::Reads;
 
@@ -128,7 +128,7 @@ pub async fn record_dump(context: &Context, repository: &RepositoryRecord) -> Re
             record::repository::key(&repository.name),
             RepositoryRecord { has_dump: true, ..current }.encode(),
         );
-        repeatable(finish(txn, repository.name.as_str()).await)
+        repeat_if_unknown(finish(txn, repository.name.as_str()).await)
     })
     .await
 }
@@ -167,7 +167,7 @@ pub async fn edit_ownership(context: &Context, edit: &(dyn Fn(&mut Ownership) + 
             return Ok(Attempt::Done(()));
         }
         txn.put(ownership::key(), edited.to_row());
-        repeatable(finish(txn, "installation").await)
+        repeat_if_unknown(finish(txn, "installation").await)
     })
     .await
 }

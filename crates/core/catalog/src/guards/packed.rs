@@ -8,13 +8,13 @@ use braid_packs::{Manifest, Packs, PathSpan};
 use braid_types::{Code, CommitId, Error, Result};
 
 use crate::context::Context;
-use crate::graph::{Ancestry, Fork, Search, merge_base, merge_base_while};
+use crate::graph::{Ancestry, Fork, ForkSearch, merge_base, merge_base_while};
 use crate::guards::gc::has_collected;
 use crate::guards::ownership::find_foreign_owner;
 use crate::ports::storage::Folder;
 use crate::record::RepositoryRecord;
 use crate::record::packs::{self, PacksRecord};
-use crate::transaction::attempt::{Attempt, finish, lost_race, repeatable, retry};
+use crate::transaction::attempt::{Attempt, build_lost_race_error, finish, repeat_if_unknown, retry};
 use crate::transaction::commits::RepositoryCommits;
 use crate::transaction::load::reload_repository;
 use crate::view::Reads;
@@ -83,7 +83,7 @@ pub async fn give_up_packs(
 pub async fn drop_all_packs(context: &Context, repository: &RepositoryRecord) -> Result<()> {
     retry(context, || async {
         let found = load_packs(&context.snapshot().await?, repository).await?;
-        repeatable(publish_packs(context, repository, &emptied(&found.manifest)).await)
+        repeat_if_unknown(publish_packs(context, repository, &emptied(&found.manifest)).await)
     })
     .await
 }
@@ -124,14 +124,15 @@ pub async fn find_fork(
     patience: u32,
 ) -> Result<Fork> {
     let commits = RepositoryCommits::new(context, reads, repository);
-    let near = Search { commits: &commits, packed: None, most_steps: patience };
+    let near = ForkSearch { commits: &commits, packed: None, most_steps: patience };
     if let Some(fork) = near.fork(tips.clone()).await? {
         return Ok(fork);
     }
     let packs = open_packs(context, reads, repository, &[]).await.ok().flatten();
     // A rollback that the graph hides would leave a squash standing, and the merge would drop that load.
     let packs = packs.filter(|packs| packs.manifest().has_rollbacks || !packs.graph().has_links());
-    let far = Search { packed: packs.as_ref().map(|packs| &**packs.graph()), most_steps: u32::MAX, ..near };
+    let far =
+        ForkSearch { packed: packs.as_ref().map(|packs| &**packs.graph()), most_steps: u32::MAX, ..near };
     Ok(far.fork(tips).await?.expect("a repository has fewer than 2^32 commits"))
 }
 
@@ -179,7 +180,7 @@ async fn swap(
     record: &PacksRecord,
 ) -> Result<Attempt<()>> {
     if load_packs(&txn, repository).await?.manifest.version + 1 != record.manifest.version {
-        return Ok(Attempt::LostRace(lost_race("packs")));
+        return Ok(Attempt::LostRace(build_lost_race_error("packs")));
     }
     txn.put(packs::key(&repository.id), packs::encode(record));
     finish(txn, "packs").await

@@ -7,7 +7,7 @@ use braid_types::{Code, Error, MetarangeId, Result};
 use crate::context::Context;
 use crate::ports::storage::Folder;
 use crate::record::{self, RepositoryRecord};
-use crate::transaction::attempt::{finish, repeatable, retry};
+use crate::transaction::attempt::{finish, repeat_if_unknown, retry};
 use crate::transaction::load::reload_repository;
 
 /// Size in bytes of the largest object that S3 takes in one request.
@@ -45,7 +45,7 @@ pub async fn note_pages(
             let paged = RepositoryRecord { has_pages: true, format_version: *format_version, ..current };
             txn.put(record::repository::key(name), paged.encode());
         }
-        repeatable(finish(txn, name.as_str()).await)
+        repeat_if_unknown(finish(txn, name.as_str()).await)
     })
     .await
 }

@@ -18,7 +18,7 @@ use crate::model::restriction::{ChangeCheck, ChangeGuard};
 use crate::record::{self, BranchOrigin, BranchRecord, RepositoryRecord};
 use crate::scope::Scope;
 use crate::transaction::load::load_repository;
-use crate::transaction::resolve::{Resolved, may_be_shortened_id};
+use crate::transaction::resolve::{ResolvedExpression, may_be_shortened_id};
 use crate::view::Reads;
 
 /// Maximum number of branches, and of tags, with one prefix whose heads are compared with a commit.
@@ -173,7 +173,7 @@ impl<'a> RefGuard<'a> {
         self,
         user: &str,
         name: &BranchName,
-        source: &Resolved,
+        source: &ResolvedExpression,
         hidden: bool,
     ) -> Option<BranchOrigin> {
         let from = source.branch.as_ref().map(|(name, _)| name.as_str());

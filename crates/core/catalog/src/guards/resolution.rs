@@ -11,7 +11,7 @@ use crate::guards::refs::find_ref_with;
 use crate::model::restriction::ChangeGuard;
 use crate::record::{self, RepositoryRecord};
 use crate::scope::Scope;
-use crate::transaction::resolve::{Resolved, look_up, resolve_name};
+use crate::transaction::resolve::{ResolvedExpression, look_up, resolve_name};
 use crate::view::Reads;
 
 /// The fewest digits at which a ref's name is suspected of standing for a commit. Shorter names, such as the number of a ticket,
@@ -25,7 +25,7 @@ pub async fn resolve(
     reads: &dyn Reads,
     repository: &RepositoryRecord,
     expression: &RefExpression,
-) -> Result<Resolved> {
+) -> Result<ResolvedExpression> {
     let found = look_up(context, reads, repository, expression).await?;
     if let Some(name) = &found.direct_name {
         Resolution { context, scope, reads, repository, expression }
@@ -43,7 +43,7 @@ pub(crate) async fn resolve_source(
     reads: &dyn Reads,
     repository: &RepositoryRecord,
     expression: &RefExpression,
-) -> Result<Resolved> {
+) -> Result<ResolvedExpression> {
     let found = resolve(context, scope, reads, repository, expression).await?;
     Resolution { context, scope, reads, repository, expression }
         .refuse_ambiguous(&found, SUSPECT_DIGITS)
@@ -69,7 +69,7 @@ pub async fn resolve_annotated(
     repository: &RepositoryRecord,
     expression: &RefExpression,
     annotation: Annotation,
-) -> Result<Resolved> {
+) -> Result<ResolvedExpression> {
     let found = look_up(context, reads, repository, expression).await?;
     let resolution = Resolution { context, scope, reads, repository, expression };
     if let Some(name) = &found.direct_name {
@@ -131,7 +131,7 @@ impl Resolution<'_> {
     }
 
     /// Refuses a ref whose name also begins the id of another commit. Whoever created it would decide what the caller meant.
-    async fn refuse_ambiguous(&self, found: &Resolved, digits: usize) -> Result<()> {
+    async fn refuse_ambiguous(&self, found: &ResolvedExpression, digits: usize) -> Result<()> {
         let Self { reads, repository, expression, .. } = *self;
         // Only a ref can have a time, '@' or '$'.
         let may_be_id =

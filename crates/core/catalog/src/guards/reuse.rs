@@ -20,7 +20,7 @@ use braid_gc::Address;
 use braid_kv::{KeyRange, ScanOptions, Transaction};
 use braid_types::{CLOCK_SKEW, MetarangeId, RepositoryId, Result, Time};
 
-use crate::record::gc::{self, Deadline, FormerBorrower, GcKey, NO_REPOSITORY};
+use crate::record::gc::{self, FormerBorrower, GcDeadline, GcKey, NO_REPOSITORY};
 use crate::record::{RepositoryRecord, Row};
 
 /// Maximum number of prefixes in the row of a deleted repository. One that has more counts as having used everything.
@@ -32,7 +32,7 @@ pub fn note_uncommitted_trees(txn: &mut dyn Transaction, repository: &Repository
     let stamp = u64::from(txn.timestamp()).to_be_bytes();
     for tree in trees {
         let key = GcKey::UncommittedTree.key(repository, &[&tree.as_bytes()[..], &stamp].concat());
-        txn.put(key, Deadline::default().to_row());
+        txn.put(key, GcDeadline::default().to_row());
     }
 }
 
@@ -47,7 +47,7 @@ pub async fn note_end_of_use(
         prefixes.iter().map(|prefix| GcKey::Borrowed.key(repository, prefix.as_bytes())).collect();
     for (row, key) in txn.get_many(&keys).await?.into_iter().zip(keys) {
         if let Some(row) = row {
-            txn.put(key, Deadline { time: Deadline::from_row(&row)?.time.max(now.seconds) }.to_row());
+            txn.put(key, GcDeadline { time: GcDeadline::from_row(&row)?.time.max(now.seconds) }.to_row());
         }
     }
     Ok(())
@@ -56,7 +56,7 @@ pub async fn note_end_of_use(
 /// Notes a restore in the transaction that publishes the repository.
 pub fn note_restore(txn: &mut dyn Transaction, repository: &RepositoryId, now: Time) {
     // The clock of a mark that just missed the repository may be ahead of this one.
-    txn.put(GcKey::Restored.key(repository, &[]), Deadline { time: now.seconds + 2 * CLOCK_SKEW }.to_row());
+    txn.put(GcKey::Restored.key(repository, &[]), GcDeadline { time: now.seconds + 2 * CLOCK_SKEW }.to_row());
 }
 
 /// Notes what a repository may have borrowed, in the transaction that deletes it.
@@ -87,7 +87,7 @@ async fn borrowed_prefixes(txn: &mut dyn Transaction, id: &RepositoryId) -> Resu
         if prefixes.len() == MAX_PREFIXES {
             return Ok(everything());
         }
-        let borrowed = String::from_utf8_lossy(gc::subject(&key)?);
+        let borrowed = String::from_utf8_lossy(gc::parse_subject(&key)?);
         let prefix = match Address::parse(&borrowed) {
             Some((place, _)) => format!("{place}data/"),
             None => borrowed.to_string(),

@@ -10,7 +10,7 @@ use bytes::Bytes;
 use futures::Stream;
 
 use crate::context::Context;
-use crate::guards::checks::store_rows;
+use crate::guards::checks::store_check_rows;
 use crate::guards::hook_files::is_hook_path;
 use crate::model::request_context::RequestContext;
 use crate::record::check::{CheckKey, ScriptAuthor};
@@ -26,7 +26,7 @@ pub fn is_script_path(path: &str) -> bool {
 }
 
 /// Returns what stands for one upload of a script, and stays with it through copies, moves and merges.
-pub fn script_data_id(entry: &Entry) -> String {
+pub fn derive_script_data_id(entry: &Entry) -> String {
     match entry.address_type {
         // Data outside the storage namespace can be replaced, and then imported again.
         AddressType::Full => format!("{} {}", entry.address, entry.checksum),
@@ -61,7 +61,7 @@ fn row(
 ) -> (Bytes, Bytes) {
     let millis = now.since(Time::default()).as_millis() as u64;
     // The time is in the key, so that no later write can replace the first row.
-    let fields = [&digest(&script_data_id(entry))[..], &millis.to_be_bytes(), by.principal.as_bytes()];
+    let fields = [&digest(&derive_script_data_id(entry))[..], &millis.to_be_bytes(), by.principal.as_bytes()];
     let user_id = by.user_id.filter(|id| !id.is_scoped).map(|id| id.number);
     let author = ScriptAuthor { user: by.principal.clone(), user_id, has_copied };
     (CheckKey::ScriptAuthor.key(repository, &fields), author.to_row())
@@ -83,17 +83,17 @@ pub fn record_importer<'a>(
                 rows.push((key, Some(row)));
             }
             if rows.len() == BATCH {
-                store_rows(context, repository, &std::mem::take(&mut rows)).await?;
+                store_check_rows(context, repository, &std::mem::take(&mut rows)).await?;
             }
             yield record;
         }
         if !rows.is_empty() {
-            store_rows(context, repository, &rows).await?;
+            store_check_rows(context, repository, &rows).await?;
         }
     }
 }
 
-/// Returns the first user who has put the data with this [id](script_data_id) under the path of a script.
+/// Returns the first user who has put the data with this [id](derive_script_data_id) under the path of a script.
 #[boxed]
 pub async fn find_script_author(
     context: &Context,

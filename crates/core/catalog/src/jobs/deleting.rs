@@ -5,13 +5,13 @@ use std::time::Duration;
 use braid_kv::ScanOptions;
 use braid_types::{Code, Error, RepositoryName, Result, Time};
 
-use super::lease::{JobRow, taken_over};
+use super::lease::{JobRow, build_taken_over_error};
 use crate::context::{Context, Settings};
 use crate::jobs::lease::is_deleting_here;
 use crate::record::RepositoryRecord;
 use crate::record::erasure::ErasedKey;
 use crate::record::gc_run::{self, GcRun};
-use crate::record::lease::Holder;
+use crate::record::lease::LeaseHolder;
 use crate::transaction::load::load_row;
 use crate::view::Reads;
 
@@ -29,7 +29,7 @@ impl JobRow for GcRun {
         self.holder
     }
 
-    fn begin_run(&mut self, _: Holder, unique: u64) {
+    fn begin_run(&mut self, _: LeaseHolder, unique: u64) {
         self.holder = unique;
         self.runs += 1;
         self.note = None;
@@ -50,7 +50,7 @@ impl JobRow for GcRun {
     }
 
     fn lost(key: &[u8]) -> Error {
-        taken_over(if gc_run::is_deletion_key(key) { "deletion" } else { "garbage collection" })
+        build_taken_over_error(if gc_run::is_deletion_key(key) { "deletion" } else { "garbage collection" })
     }
 }
 

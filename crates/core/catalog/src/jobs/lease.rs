@@ -21,9 +21,9 @@ use crate::context::abandoned_runs::AbandonedRun;
 use crate::context::reservations::Resource;
 use crate::context::{Context, Settings};
 use crate::jobs::standing_clock::{end_of_lease, has_outwaited};
-use crate::record::lease::{Holder, LeaseRecord};
+use crate::record::lease::{LeaseHolder, LeaseRecord};
 use crate::record::{RepositoryRecord, Row};
-use crate::transaction::attempt::{Attempt, finish, repeatable, retry};
+use crate::transaction::attempt::{Attempt, finish, repeat_if_unknown, retry};
 use crate::transaction::clock::is_before;
 use crate::view::scan_all;
 
@@ -47,7 +47,7 @@ pub trait JobRow: JobBytes + Clone + Send + Sync + 'static {
     fn fence(&self) -> u64;
 
     /// Changes the fence for a new run by `holder`. No other run has the number `unique`.
-    fn begin_run(&mut self, holder: Holder, unique: u64);
+    fn begin_run(&mut self, holder: LeaseHolder, unique: u64);
 
     /// Returns the number of runs since one has stored progress, that one included. It [limits retries](crate::jobs::retries).
     fn runs_since_progress(&self) -> u64 {
@@ -359,7 +359,7 @@ impl<R: JobRow> Lease<R> {
             let Some(row) = self.renew(context, &mut *txn, time, change).await? else {
                 return Ok(Attempt::Done(None));
             };
-            Ok(repeatable(finish(txn, "job").await)?.map(|()| Some(row)))
+            Ok(repeat_if_unknown(finish(txn, "job").await)?.map(|()| Some(row)))
         });
         Ok(renewed.await?.inspect(|row| self.note_renewal(asked, row)))
     }
@@ -425,6 +425,6 @@ pub fn is_deleting_here(context: &Context, repository: RepositoryId) -> bool {
 }
 
 /// Returns the error of a run that has lost its job, for the kinds that have none of their own.
-pub fn taken_over(job: &str) -> Error {
+pub fn build_taken_over_error(job: &str) -> Error {
     Error::new(Code::Conflict, job, format!("the {job} has ended, or another run has taken it over"))
 }

@@ -18,7 +18,7 @@ const BACKOFF: Backoff =
     Backoff { first: Duration::from_secs(1), longest: Duration::from_secs(30), jitter: (1.0, 1.0) };
 
 /// Returns the pause after the run with this number, counted from 1, has failed; `None` if the job ends with the error.
-pub fn pause_after(run: u64, error: &Error) -> Option<Duration> {
+pub fn choose_retry_pause(run: u64, error: &Error) -> Option<Duration> {
     (is_transient(error) && run < RUNS).then(|| BACKOFF.compute_pause(run as u32, 0))
 }
 
@@ -45,7 +45,7 @@ impl<R: JobRow> Lease<R> {
         error: &Error,
         trouble: &(dyn for<'c> Fn(&'c mut R) + Sync),
     ) -> Result<bool> {
-        let Some(pause) = pause_after(self.runs_since_progress(), error) else { return Ok(false) };
+        let Some(pause) = choose_retry_pause(self.runs_since_progress(), error) else { return Ok(false) };
         let pause = if self.is_deleting() { self.lifetime(context) } else { pause };
         self.release(context, pause, trouble).await.map(|_| true)
     }
@@ -59,7 +59,7 @@ mod tests {
     fn only_transient_errors_are_tried_again_and_not_for_ever() {
         let seconds = |code| -> Vec<u64> {
             let error = Error::new(code, "job", "it failed");
-            (1..20).map_while(|run| pause_after(run, &error)).map(|pause| pause.as_secs()).collect()
+            (1..20).map_while(|run| choose_retry_pause(run, &error)).map(|pause| pause.as_secs()).collect()
         };
         assert_eq!(seconds(Code::Unavailable), [1, 2, 4, 8, 16, 30, 30, 30, 30]);
         assert!(seconds(Code::PermissionDenied).is_empty());

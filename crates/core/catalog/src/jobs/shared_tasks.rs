@@ -13,7 +13,7 @@ use parking_lot::Mutex;
 use crate::context::Context;
 use crate::context::reservations::{Reservation, Resource};
 use crate::jobs::lease::Lease;
-use crate::jobs::tasks::{Task, take_lease_for};
+use crate::jobs::tasks::{BackgroundTask, take_lease_for};
 
 /// Bounds of the number of jobs that a process does at once for one task. Its memory decides within them.
 const FEWEST_SLOTS: u64 = 2;
@@ -21,7 +21,7 @@ const MAX_SLOTS: u64 = 4;
 
 /// The work of a task on one repository.
 #[boxed]
-pub trait Job: Send + Sync {
+pub trait RepositoryJob: Send + Sync {
     /// Returns the repository that the job works on.
     fn repository(&self) -> RepositoryId;
 
@@ -36,7 +36,11 @@ pub trait Job: Send + Sync {
 ///
 /// # Errors
 /// The failure of one job. The others are still done.
-pub async fn share_jobs<J: Job>(context: &Context, task: Task, jobs: &[J]) -> Result<bool> {
+pub async fn share_jobs<J: RepositoryJob>(
+    context: &Context,
+    task: BackgroundTask,
+    jobs: &[J],
+) -> Result<bool> {
     let (queue, mut slots) = (Mutex::new(jobs.iter()), Vec::new());
     for slot in 0..budget().scale_cache(MAX_SLOTS).max(FEWEST_SLOTS) {
         if let Some(reserved) = context.reservations.reserve(task.name(), Resource::Slot(slot)) {
@@ -47,9 +51,9 @@ pub async fn share_jobs<J: Job>(context: &Context, task: Task, jobs: &[J]) -> Re
     Ok(results?.into_iter().filter(|is_done| *is_done).count() == jobs.len())
 }
 
-async fn drain<J: Job>(
+async fn drain<J: RepositoryJob>(
     context: &Context,
-    task: Task,
+    task: BackgroundTask,
     queue: &Mutex<std::slice::Iter<'_, J>>,
     _slot: Reservation<'_>,
 ) -> Vec<Result<bool>> {
@@ -62,7 +66,7 @@ async fn drain<J: Job>(
 
 /// Does a job, unless another run has its repository.
 #[boxed]
-async fn try_job(context: &Context, task: Task, job: &dyn Job) -> Result<bool> {
+async fn try_job(context: &Context, task: BackgroundTask, job: &dyn RepositoryJob) -> Result<bool> {
     let id = job.repository();
     let Some(_reserved) = context.reservations.reserve(task.name(), Resource::Repository(id)) else {
         return Ok(false);

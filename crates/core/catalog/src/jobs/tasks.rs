@@ -10,10 +10,10 @@ use braid_kv::KeyRange;
 use braid_types::{Error, RepositoryId, Result, Time};
 use bytes::Bytes;
 
-use super::lease::{JobBytes, JobRow, Lease, taken_over};
+use super::lease::{JobBytes, JobRow, Lease, build_taken_over_error};
 use crate::context::{Context, Settings};
 use crate::jobs::standing_clock::has_outwaited;
-use crate::record::lease::{self, Holder, LeaseRecord};
+use crate::record::lease::{self, LeaseHolder, LeaseRecord};
 use crate::transaction::attempt::finish;
 use crate::transaction::clock::is_before;
 use crate::view::scan_all;
@@ -23,7 +23,7 @@ const COPIES_LIFETIME: Duration = Duration::from_secs(5);
 
 /// A background task that runs under a lease.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
-pub enum Task {
+pub enum BackgroundTask {
     /// Destroying dropped data.
     CleanUp,
     /// Discarding old versions in the key-value store.
@@ -38,7 +38,7 @@ pub enum Task {
     Collections,
 }
 
-impl Task {
+impl BackgroundTask {
     /// The tasks that processes [share](crate::jobs::shared_tasks) by repository.
     pub const SHARED: [Self; 3] = [Self::CleanUp, Self::Packs, Self::Events];
 
@@ -74,14 +74,18 @@ impl JobBytes for LeaseRecord {
 
 impl JobRow for LeaseRecord {
     fn lifetime(key: &[u8], settings: &Settings) -> Duration {
-        if lease::task_of(key) == Task::Copies.name() { COPIES_LIFETIME } else { settings.lease_lifetime }
+        if lease::task_of(key) == BackgroundTask::Copies.name() {
+            COPIES_LIFETIME
+        } else {
+            settings.lease_lifetime
+        }
     }
 
     fn fence(&self) -> u64 {
         self.fence
     }
 
-    fn begin_run(&mut self, holder: Holder, unique: u64) {
+    fn begin_run(&mut self, holder: LeaseHolder, unique: u64) {
         self.holder = holder;
         self.fence = unique.max(self.fence + 1);
     }
@@ -95,19 +99,19 @@ impl JobRow for LeaseRecord {
     }
 
     fn lost(key: &[u8]) -> Error {
-        taken_over(lease::task_of(key))
+        build_taken_over_error(lease::task_of(key))
     }
 }
 
 /// Takes the lease of a task; `None` while another node has it.
-pub async fn take_lease(context: &Context, task: Task) -> Result<Option<Lease>> {
+pub async fn take_lease(context: &Context, task: BackgroundTask) -> Result<Option<Lease>> {
     take_lease_for(context, task, None).await
 }
 
 /// Takes the lease of a task for one repository, or for all.
 pub async fn take_lease_for(
     context: &Context,
-    task: Task,
+    task: BackgroundTask,
     repository: Option<RepositoryId>,
 ) -> Result<Option<Lease>> {
     let (key, name) = match repository {
@@ -180,7 +184,7 @@ enum Turn {
 /// process does.
 fn next_turn(
     found: Option<LeaseRecord>,
-    holder: Holder,
+    holder: LeaseHolder,
     now: Time,
     lifetime: Duration,
     stands_by: bool,
@@ -199,10 +203,10 @@ fn next_turn(
 mod tests {
     use super::*;
 
-    const ONE: Holder = Holder([1; 16]);
-    const TWO: Holder = Holder([2; 16]);
+    const ONE: LeaseHolder = LeaseHolder([1; 16]);
+    const TWO: LeaseHolder = LeaseHolder([2; 16]);
 
-    fn turn(expires: Option<i64>, holder: Holder, seconds: i64, stands_by: bool) -> Turn {
+    fn turn(expires: Option<i64>, holder: LeaseHolder, seconds: i64, stands_by: bool) -> Turn {
         let found = expires.map(|expires| LeaseRecord {
             holder: ONE,
             fence: 4,

@@ -10,11 +10,11 @@ use braid_types::{Result, Time};
 use bytes::Bytes;
 
 use crate::context::Context;
-use crate::jobs::tasks::Task;
+use crate::jobs::tasks::BackgroundTask;
 use crate::record::check::{self, CheckedRepository};
 use crate::record::visit::{self, VisitRecord};
 use crate::record::{self, RepositoryRecord, RepositoryState, Row};
-use crate::transaction::attempt::{finish, repeatable, retry};
+use crate::transaction::attempt::{finish, repeat_if_unknown, retry};
 use crate::transaction::clock::is_waiting;
 use crate::transaction::load::load_row;
 use crate::view::scan_all;
@@ -42,10 +42,10 @@ pub async fn mark_changed(context: &Context) -> Result<()> {
     for (index, some) in changed.chunks(MARKED).enumerate() {
         let write = || async {
             let (mut txn, mark) = (context.begin().await?, build_visit_mark(context, context.now()));
-            for task in [Task::Events, Task::Packs] {
+            for task in [BackgroundTask::Events, BackgroundTask::Packs] {
                 some.iter().for_each(|id| txn.put(visit::key(task.name(), id), mark.clone()));
             }
-            repeatable(finish(txn, "visits").await)
+            repeat_if_unknown(finish(txn, "visits").await)
         };
         retry(context, write)
             .await
@@ -55,7 +55,7 @@ pub async fn mark_changed(context: &Context) -> Result<()> {
 }
 
 /// Returns the active repositories that a run of `task` is to visit, and advances its round.
-pub async fn find_visits(context: &Context, task: Task) -> Result<Vec<Visit>> {
+pub async fn find_visits(context: &Context, task: BackgroundTask) -> Result<Vec<Visit>> {
     let (mut txn, now, task) = (context.begin().await?, context.now().seconds, task.name());
     let marks = scan_all(&txn, visit::range(task), |key, row| {
         Ok((key.clone(), row.clone(), VisitRecord::from_row(row)?.due))
@@ -106,7 +106,12 @@ pub async fn take_next_repositories(context: &Context, task: &str) -> Result<Vec
 }
 
 /// Ends a visit. The repository is visited next at the time `again`, or when it has changed.
-pub async fn end_visit(context: &Context, task: Task, visit: &Visit, again: Option<Time>) -> Result<()> {
+pub async fn end_visit(
+    context: &Context,
+    task: BackgroundTask,
+    visit: &Visit,
+    again: Option<Time>,
+) -> Result<()> {
     let due = visit.mark.as_deref().map(VisitRecord::from_row).transpose()?.map(|mark| mark.due);
     if due == again.map(|time| time.seconds) {
         return Ok(());

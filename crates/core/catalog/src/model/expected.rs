@@ -4,7 +4,7 @@ use braid_types::{BranchName, Code, CommitId, Error, IdentityHasher, Reason, Res
 
 /// What the caller has seen. A part that is `None` may be anything.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub struct Expected {
+pub struct ExpectedBranchState {
     /// The head of the branch that changes, or the commit of the tag.
     pub head: Option<CommitId>,
     /// The commit that the source names.
@@ -21,7 +21,7 @@ pub struct ChangeDigest {
     state: [u8; 32],
 }
 
-impl Expected {
+impl ExpectedBranchState {
     /// Adds it to a request's identity. A request that expects nothing keeps its identity.
     pub(crate) fn identify(&self, hasher: IdentityHasher) -> IdentityHasher {
         if *self == Self::default() {
@@ -50,7 +50,7 @@ pub(crate) fn check_unmoved(name: &str, found: CommitId, expected: CommitId) -> 
     if found == expected {
         return Ok(());
     }
-    let [found, expected] = told_apart(found, expected);
+    let [found, expected] = format_distinct_commits(found, expected);
     let message = format!(
         "'{name}' is at commit {found}, not at the expected {expected}: review its new commits, and try again"
     );
@@ -66,7 +66,7 @@ pub(crate) fn unexpected_changes(branch: &BranchName) -> Error {
 }
 
 /// Returns two different commits as a message names them: short, unless they would then look the same.
-pub fn told_apart(one: CommitId, other: CommitId) -> [String; 2] {
+pub fn format_distinct_commits(one: CommitId, other: CommitId) -> [String; 2] {
     if one.short() == other.short() { [one.to_hex(), other.to_hex()] } else { [one.short(), other.short()] }
 }
 

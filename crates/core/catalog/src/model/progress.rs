@@ -9,7 +9,7 @@ use futures::{Stream, stream};
 const INTERVAL: Duration = Duration::from_millis(500);
 
 /// Runs `work`. Yields `None` whenever a report is due, and finally the result.
-pub fn with_ticks<T>(work: impl Future<Output = Result<T>>) -> impl Stream<Item = Result<Option<T>>> {
+pub fn run_with_ticks<T>(work: impl Future<Output = Result<T>>) -> impl Stream<Item = Result<Option<T>>> {
     stream::try_unfold(Some(Box::pin(work)), |work| async move {
         let Some(mut work) = work else { return Ok(None) };
         Ok(Some(match tokio::time::timeout(INTERVAL, &mut work).await {

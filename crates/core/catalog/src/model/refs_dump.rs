@@ -85,7 +85,7 @@ struct RefData {
 }
 
 /// Encodes a commit as a dump record.
-pub fn commit_record(id: &CommitId, commit: &Commit) -> Result<Record> {
+pub fn encode_commit_record(id: &CommitId, commit: &Commit) -> Result<Record> {
     let generation = i32::try_from(commit.generation).map_err(|_| {
         let message =
             format!("commit '{}' has generation {}; a dump holds 31 bits", id.short(), commit.generation);
@@ -106,12 +106,12 @@ pub fn commit_record(id: &CommitId, commit: &Commit) -> Result<Record> {
 }
 
 /// Encodes a branch as a dump record.
-pub fn branch_record(name: &BranchName, head: &CommitId) -> Record {
+pub fn encode_branch_record(name: &BranchName, head: &CommitId) -> Record {
     ref_record(name.as_str(), head)
 }
 
 /// Encodes a tag as a dump record.
-pub fn tag_record(name: &TagName, commit: &CommitId) -> Record {
+pub fn encode_tag_record(name: &TagName, commit: &CommitId) -> Record {
     ref_record(name.as_str(), commit)
 }
 
@@ -150,7 +150,7 @@ fn convert_commit(found: &LabelledRecord, data: CommitData) -> Result<Commit> {
     let generation = u32::try_from(data.generation).ok().filter(|&generation| generation > 0);
     let generation = generation.ok_or_else(|| {
         let what = format!("its generation is {}; dumps of lakeFS before 0.61 have none", data.generation);
-        invalid(found, &what)
+        build_invalid_record_error(found, &what)
     })?;
     let parents = data.parents.iter().map(|parent| parse(found, parent));
     Ok(Commit {
@@ -158,7 +158,10 @@ fn convert_commit(found: &LabelledRecord, data: CommitData) -> Result<Commit> {
         metarange: match &data.meta_range_id[..] {
             "" => None,
             // lakeFS takes any text as the `source_metarange` of a commit.
-            id => Some(id.parse().map_err(|_| invalid(found, &format!("its tree {id:?} is no id")))?),
+            id => Some(
+                id.parse()
+                    .map_err(|_| build_invalid_record_error(found, &format!("its tree {id:?} is no id")))?,
+            ),
         },
         time: time(found, data.creation_date.unwrap_or_default())?,
         committer: data.committer,
@@ -175,7 +178,7 @@ fn convert_commit(found: &LabelledRecord, data: CommitData) -> Result<Commit> {
 /// [`Code::Corrupt`], [`Code::InvalidDump`]; they name file and record.
 pub fn read_branch(found: &LabelledRecord) -> Result<(BranchName, CommitId)> {
     let (name, head) = read_ref(found)?;
-    Ok((BranchName::new(name).map_err(|error| invalid(found, error.message()))?, head))
+    Ok((BranchName::new(name).map_err(|error| build_invalid_record_error(found, error.message()))?, head))
 }
 
 /// Decodes a tag and its commit from a dump record.
@@ -184,7 +187,7 @@ pub fn read_branch(found: &LabelledRecord) -> Result<(BranchName, CommitId)> {
 /// As [`read_branch`].
 pub fn read_tag(found: &LabelledRecord) -> Result<(TagName, CommitId)> {
     let (name, commit) = read_ref(found)?;
-    Ok((TagName::new(name).map_err(|error| invalid(found, error.message()))?, commit))
+    Ok((TagName::new(name).map_err(|error| build_invalid_record_error(found, error.message()))?, commit))
 }
 
 /// Decodes a branch or a tag, whose name may be one that only lakeFS allows.
@@ -228,7 +231,7 @@ fn corrupt(found: &LabelledRecord, what: &str) -> Error {
 }
 
 /// Returns the error for a record that cannot be restored.
-pub fn invalid(found: &LabelledRecord, what: &str) -> Error {
+pub fn build_invalid_record_error(found: &LabelledRecord, what: &str) -> Error {
     refusal(Code::InvalidDump, found, what)
 }
 

@@ -13,21 +13,21 @@ pub const DELTA_LOG: &str = "_delta_log/";
 
 /// A Delta table.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Table {
+pub struct DeltaTable {
     /// Its directory, which ends in `/`; empty at the top of a repository.
     pub directory: String,
     /// The directory of its log.
     pub(crate) log: String,
 }
 
-impl Table {
+impl DeltaTable {
     pub(crate) fn delta(directory: &str) -> Self {
         Self { directory: directory.to_owned(), log: format!("{directory}{DELTA_LOG}") }
     }
 
     /// Returns the outermost table of whose log `path` is a part.
     pub(crate) fn of_log_file(path: &str) -> Option<Self> {
-        possible_logs(path).find(|table| table.has_in_log(path))
+        list_possible_logs(path).find(|table| table.has_in_log(path))
     }
 
     pub(crate) fn has_in_log(&self, path: &str) -> bool {
@@ -49,10 +49,10 @@ pub(crate) fn literal_pattern(path: &str) -> String {
 }
 
 /// Returns the tables whose log would be a directory around `path`, the outermost first.
-pub fn possible_logs(path: &str) -> impl Iterator<Item = Table> {
+pub fn list_possible_logs(path: &str) -> impl Iterator<Item = DeltaTable> {
     directories_around(path)
         .filter(|directory| path[directory.len()..].starts_with(DELTA_LOG))
-        .map(Table::delta)
+        .map(DeltaTable::delta)
 }
 
 /// Checks what the metadata of a merge, a revert or a cherry-pick says about tables.
@@ -82,8 +82,9 @@ mod tests {
 
     #[test]
     fn the_pattern_of_a_table_matches_only_its_paths() {
-        let pattern =
-            |path| PathPattern::new(literal_pattern(&Table::of_log_file(path).unwrap().directory)).unwrap();
+        let pattern = |path| {
+            PathPattern::new(literal_pattern(&DeltaTable::of_log_file(path).unwrap().directory)).unwrap()
+        };
         assert!(pattern("_delta_log/1.json").matches("a/b"));
         let odd = pattern(r"a*\?/_delta_log/1.json");
         assert!(odd.matches(r"a*\?/x") && !odd.matches(r"ab\c/x"));

@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 
 use braid_types::{Code, Error, PathPattern, Result};
 
-use super::table::Table;
+use super::table::DeltaTable;
 
 /// The key of a repository's metadata that names further units, as a JSON array of patterns.
 pub const UNITS_KEY: &str = ".braid.merge.units";
@@ -126,7 +126,7 @@ impl UnitPatterns {
             let inside = &path[directory.len()..];
             self.names(directory)
                 || UNIT_FORMATS.iter().any(|format| format.has_in_log(inside))
-                || Table::delta(directory).has_in_log(path)
+                || DeltaTable::delta(directory).has_in_log(path)
         })
     }
 

@@ -11,7 +11,7 @@ pub const WRITERS_KEY: &str = ".braid.writers";
 pub(crate) type Writers = BTreeSet<String>;
 
 /// Returns the committer, and whoever staged a commit's changes or wrote the commits whose content it takes.
-pub fn writers_of(commit: &Commit) -> BTreeSet<String> {
+pub fn list_writers(commit: &Commit) -> BTreeSet<String> {
     let noted = commit.metadata.get(WRITERS_KEY).and_then(|names| serde_json::from_str(names).ok());
     let mut writers: BTreeSet<String> = noted.unwrap_or_default();
     writers.insert(commit.committer.clone());

@@ -11,7 +11,7 @@ use futures::{StreamExt, stream};
 
 use crate::context::Context;
 use crate::jobs::lease::Lease;
-use crate::jobs::tasks::{Task, take_lease};
+use crate::jobs::tasks::{BackgroundTask, take_lease};
 use crate::record::Row;
 use crate::record::pending_copy::{self, PendingCopy, QueueFloor};
 use crate::transaction::attempt::finish;
@@ -57,7 +57,7 @@ pub async fn measure_copy_backlog(context: &Context) -> Result<CopyBacklog> {
     if floor.stamp < kv.settled(reached).into() {
         txn.put(pending_copy::floor_key(), QueueFloor { stamp: reached.into() }.to_row());
         // After a lost race, another process has raised it.
-        let _ = finish(txn, Task::Copies.name()).await?;
+        let _ = finish(txn, BackgroundTask::Copies.name()).await?;
     }
     let pending = rows.iter().map(|(_, row)| PendingCopy::decode(row)).collect::<Result<Vec<_>>>()?;
     Ok(CopyBacklog {
@@ -73,7 +73,7 @@ pub async fn measure_copy_backlog(context: &Context) -> Result<CopyBacklog> {
 /// [`Code::Conflict`] when another node took over meanwhile.
 #[boxed]
 pub async fn copy_committed(context: &Context) -> Result<Option<CopyReport>> {
-    let Some(lease) = take_lease(context, Task::Copies).await? else { return Ok(None) };
+    let Some(lease) = take_lease(context, BackgroundTask::Copies).await? else { return Ok(None) };
     let (mut range, mut report) = (copy_queue(&context.snapshot().await?).await?, CopyReport::default());
     loop {
         let rows = context.snapshot().await?.scan(&range, ScanOptions::first(PAGE)).await?;
@@ -133,7 +133,7 @@ async fn copy_page(
             txn.delete(key);
         }
         lease.check(&mut *txn).await?;
-        finish(txn, Task::Copies.name()).await?.into_result()?;
+        finish(txn, BackgroundTask::Copies.name()).await?.into_result()?;
     }
     Ok(())
 }
@@ -154,7 +154,7 @@ pub async fn copy_leftovers(context: &Context) -> Result<()> {
             Err(_) => {}
         }
         // The next run repeats it after a lost race.
-        let _ = finish(txn, Task::Copies.name()).await?;
+        let _ = finish(txn, BackgroundTask::Copies.name()).await?;
     }
     Ok(())
 }

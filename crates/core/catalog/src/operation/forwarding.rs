@@ -24,7 +24,7 @@ use braid_types::{Code, Error, Result};
 use prost::Message;
 use tokio::time::timeout;
 
-use self::message::{Call, Outcome, Reply, Work};
+use self::message::{ForwardedCall, Outcome, Reply, Work};
 use crate::context::Context;
 use crate::model::branch_address::BranchAddress;
 use crate::model::request_context::RequestContext;
@@ -47,9 +47,9 @@ const DECLINED: &str = "\0declined";
 pub(crate) enum Route {
     /// Only in this process, which is its origin.
     Here,
-    /// In this process, unless the branch has another owner. Then it leaves the queue with the error [`elsewhere`].
+    /// In this process, unless the branch has another owner. Then it leaves the queue with the error [`build_other_owner_error`].
     Anywhere,
-    /// In this process, while it is the owner. After that it leaves the queue with the error [`elsewhere`].
+    /// In this process, while it is the owner. After that it leaves the queue with the error [`build_other_owner_error`].
     Forwarded(Term),
 }
 
@@ -67,12 +67,12 @@ impl Route {
 }
 
 /// Returns the error for a request that belongs to another owner.
-pub(crate) fn elsewhere() -> Error {
+pub(crate) fn build_other_owner_error() -> Error {
     Error::new(Code::Conflict, ELSEWHERE, "the branch has another owner")
 }
 
 /// Returns the error for a forwarded request that only its origin can make.
-pub(crate) fn declined() -> Error {
+pub(crate) fn build_declined_error() -> Error {
     Error::new(Code::Unimplemented, DECLINED, "the request cannot be forwarded")
 }
 
@@ -141,7 +141,7 @@ async fn forward_to_owner<T: Outcome>(
     work: Work,
 ) -> Forwarded<T> {
     let Some(peers) = &context.parts.peers else { return Forwarded::Declined };
-    let call = Call::new(at, owner.term, by, work).encode_to_vec();
+    let call = ForwardedCall::new(at, owner.term, by, work).encode_to_vec();
     let forwarded = match timeout(PATIENCE, peers.call(&owner.address, call.into())).await {
         Ok(Ok(reply)) => {
             let (forwarded, commits) = Reply::read(reply);

@@ -40,7 +40,7 @@ use self::disputes::taken_back::Carrier;
 use self::doubts::Doubts;
 use self::followed_moves::FollowedMoves;
 use self::scan::Findings;
-use self::sides::{Landing, MergeSite, Rules, Sides};
+use self::sides::{Landing, MergeRules, MergeSite, Sides};
 use self::tables::TableDecisions;
 use crate::model::commit_text::{CommitText, EXPIRED_KEY};
 use crate::operation::history::merge_base::{BaseBuilder, MergeBase};
@@ -79,7 +79,7 @@ impl Merger<'_> {
         &self,
         sides: Sides,
         base: &MergeBase,
-        rules: Rules<'_>,
+        rules: MergeRules<'_>,
         landing: Landing<'_>,
         text: &mut CommitText,
     ) -> Result<TreeId> {
@@ -109,7 +109,7 @@ impl Merger<'_> {
         &self,
         mut sides: Sides,
         base: &MergeBase,
-        rules: Rules<'_>,
+        rules: MergeRules<'_>,
         is_base: bool,
     ) -> Result<(Decisions, Trees)> {
         let Trees { base: base_tree, destination, source } = sides.trees;

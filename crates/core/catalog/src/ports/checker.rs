@@ -89,7 +89,7 @@ impl ChangeKind {
 
 /// When checks run.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub enum Phase {
+pub enum CheckPhase {
     /// Before a commit's layers are sealed, with its text. What hooks stage is committed too.
     Prepare(CommitText),
     /// When the change is planned, and can be refused.
@@ -138,9 +138,9 @@ fn may_be_respelled(name: &str) -> bool {
 
 /// A change of one ref.
 #[derive(Debug, Clone)]
-pub struct Change {
+pub struct ProposedChange {
     /// When it is checked.
-    pub phase: Phase,
+    pub phase: CheckPhase,
     /// Its kind.
     pub kind: ChangeKind,
     /// The repository.
@@ -167,7 +167,7 @@ pub struct Change {
 
 /// The result of a change's checks.
 #[derive(Debug, Clone, Default)]
-pub struct Verdict {
+pub struct CheckVerdict {
     /// `None` if no check applied.
     pub run: Option<CheckRun>,
     /// Set if hooks are to run after the change.
@@ -209,7 +209,7 @@ impl Reviews {
 
 /// Whether a verdict that has passed still stands.
 #[derive(Debug, Clone)]
-pub enum Standing {
+pub enum VerdictStanding {
     /// It depends on no approval or status.
     Final,
     /// It stands as long as these stay as they are. The transaction that publishes the change reads them again.
@@ -222,11 +222,11 @@ pub enum Standing {
 #[boxed]
 pub trait Checker: Debug + Send + Sync {
     /// Runs the checks of a change. An error means that there is no verdict.
-    async fn check(&self, change: &Change) -> Result<Verdict>;
+    async fn check(&self, change: &ProposedChange) -> Result<CheckVerdict>;
 
     /// Returns whether what others had said for a change that passed still stands, just before it is published.
-    async fn still_holds(&self, _change: &Change) -> Result<Standing> {
-        Ok(Standing::Final)
+    async fn still_holds(&self, _change: &ProposedChange) -> Result<VerdictStanding> {
+        Ok(VerdictStanding::Final)
     }
 
     /// Says that hooks are due in a repository.
@@ -235,12 +235,12 @@ pub trait Checker: Debug + Send + Sync {
 
 /// A change with its verdict.
 #[derive(Debug, Clone)]
-pub(crate) struct Checked {
-    pub(crate) change: Change,
-    pub(crate) verdict: Verdict,
+pub(crate) struct CheckedChange {
+    pub(crate) change: ProposedChange,
+    pub(crate) verdict: CheckVerdict,
 }
 
-impl Change {
+impl ProposedChange {
     /// Describes a change of the ref `name` from `before` to `after`, for the checks that run before it. It has no source yet.
     pub fn new(
         kind: ChangeKind,
@@ -252,7 +252,7 @@ impl Change {
         let (repository, by, name) = (repository.clone(), by.clone(), name.to_owned());
         let (source, merged, pull) = Default::default();
         Self {
-            phase: Phase::Before,
+            phase: CheckPhase::Before,
             kind,
             repository,
             settings,
@@ -268,16 +268,16 @@ impl Change {
     }
 
     /// Runs its checks. Without a checker the change is not made.
-    pub(crate) async fn check(self, checker: Option<&dyn Checker>) -> Result<Checked> {
+    pub(crate) async fn check(self, checker: Option<&dyn Checker>) -> Result<CheckedChange> {
         let name = self.repository.name.as_str();
         let missing =
             || Error::new(Code::Unavailable, name, format!("this process cannot run the checks of '{name}'"));
         let verdict = checker.ok_or_else(missing)?.check(&self).await?;
-        Ok(Checked { change: self, verdict })
+        Ok(CheckedChange { change: self, verdict })
     }
 }
 
-impl Checked {
+impl CheckedChange {
     /// Returns the error for the caller if a check has failed.
     pub(crate) fn refusal(&self) -> Option<Error> {
         let run = self.verdict.run.as_ref()?;
@@ -309,9 +309,9 @@ impl Checked {
 
     /// Returns what is written together with the change.
     pub(crate) fn rows(&self) -> Rows {
-        let Change { kind, repository, by, name, before, after, source, .. } = &self.change;
+        let ProposedChange { kind, repository, by, name, before, after, source, .. } = &self.change;
         let run = self.verdict.run.clone().map(|run| CheckRun { has_landed: kind.makes_commit(), ..run });
-        let mut rows = run.map(|run| run_rows(&repository.id, run)).unwrap_or_default();
+        let mut rows = run.map(|run| build_run_rows(&repository.id, run)).unwrap_or_default();
         rows.extend(self.verdict.due_hooks.clone().map(|user| {
             let key =
                 check::due_key(&repository.id, [&by.principal, by.request.as_str(), name], [*before, *after]);
@@ -335,7 +335,7 @@ impl Checked {
 }
 
 /// Returns the keys of a run: its own, then those of the indexes.
-pub fn run_keys(repository: &RepositoryId, run: &CheckRun) -> Vec<Bytes> {
+pub fn list_run_keys(repository: &RepositoryId, run: &CheckRun) -> Vec<Bytes> {
     let id = run.id.as_bytes();
     let mut keys = vec![CheckKey::Run.key(repository, &[id])];
     keys.extend(
@@ -351,12 +351,12 @@ pub fn run_keys(repository: &RepositoryId, run: &CheckRun) -> Vec<Bytes> {
 }
 
 /// Returns the rows that store a run: the run itself, its entries in the indexes, and its logs apart.
-pub fn run_rows(repository: &RepositoryId, mut run: CheckRun) -> Rows {
+pub fn build_run_rows(repository: &RepositoryId, mut run: CheckRun) -> Rows {
     let logs =
         RunLogs { logs: run.results.iter_mut().map(|result| std::mem::take(&mut result.log)).collect() };
     // An index has a row of its own, because a store may not keep empty values.
     let values = [run.to_row()].into_iter().chain(std::iter::repeat(RunLogs::default().to_row()));
-    let mut rows: Rows = run_keys(repository, &run).into_iter().zip(values.map(Some)).collect();
+    let mut rows: Rows = list_run_keys(repository, &run).into_iter().zip(values.map(Some)).collect();
     rows.push((CheckKey::Logs.key(repository, &[run.id.as_bytes()]), Some(logs.to_row())));
     rows
 }

@@ -93,7 +93,7 @@ impl OpenLayer {
 }
 
 /// Returns a fence for counting the writes of a layer. It has all possible lanes, because a sealed layer's record does not say how many it had.
-pub fn widest_fence(token: StagingToken) -> Fence {
+pub fn build_widest_fence(token: StagingToken) -> Fence {
     OpenLayer { token, lanes: u16::MAX }.fence()
 }
 
@@ -135,7 +135,7 @@ impl BranchRecord {
 
     /// Returns all staging tokens.
     pub fn tokens(&self) -> Vec<StagingToken> {
-        std::iter::once(self.open.token).chain(sealed_tokens(&self.sealed)).collect()
+        std::iter::once(self.open.token).chain(list_sealed_tokens(&self.sealed)).collect()
     }
 
     /// Returns the trees of its grafts and deltas.
@@ -219,7 +219,7 @@ impl BranchRecord {
 }
 
 /// Returns the staging tokens of sealed layers.
-pub fn sealed_tokens(sealed: &[SealedLayer]) -> impl Iterator<Item = StagingToken> {
+pub fn list_sealed_tokens(sealed: &[SealedLayer]) -> impl Iterator<Item = StagingToken> {
     sealed.iter().filter_map(|sealed| sealed.layer.token())
 }
 

@@ -24,7 +24,7 @@ row_kinds! {
         /// `repository id | erasure id` → nothing, while that erasure runs.
         Running = b'r' => { deletion: Removed, restore: Omitted, dump: Omitted },
         /// `erasure id | hash of the value` → ids of erased data.
-        Tombstones = b't' => { deletion: Kept, restore: Omitted, dump: Omitted },
+        ErasureMarkers = b't' => { deletion: Kept, restore: Omitted, dump: Omitted },
         /// Changes with the tombstones.
         Version = b'v' => { deletion: Unowned, restore: Omitted, dump: Omitted },
         /// `name` → when a worker with this name was last seen to cache data.
@@ -45,7 +45,7 @@ impl ErasedKey {
 }
 
 /// Returns the two fields at the end of a key.
-pub fn fields(key: &[u8]) -> Result<([u8; 16], [u8; 16])> {
+pub fn parse_key_fields(key: &[u8]) -> Result<([u8; 16], [u8; 16])> {
     let fields = key.split_last_chunk().and_then(|(rest, second)| Some((*rest.last_chunk()?, *second)));
     fields.ok_or_else(|| value::corrupt("record of an erasure", "its key is malformed"))
 }

@@ -195,7 +195,7 @@ impl Fate {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::jobs::tasks::Task;
+    use crate::jobs::tasks::BackgroundTask;
 
     const ID: RepositoryId = RepositoryId::from_bytes(*b"0123456789abcdef");
 
@@ -211,7 +211,7 @@ mod tests {
             "w#", "R#", "y#", "e#", "p#",
         ];
         assert_eq!(removed_ranges(&ID), expected.map(range));
-        assert_eq!(Task::removed_lease_ranges(&ID), ["levents\0#", "lpacks\0#"].map(range));
+        assert_eq!(BackgroundTask::removed_lease_ranges(&ID), ["levents\0#", "lpacks\0#"].map(range));
     }
 
     #[test]

@@ -9,7 +9,7 @@ use prost::Message;
 
 use super::fate::row_kinds;
 use super::key::{self, Table};
-use super::moved_change::Origin;
+use super::moved_change::ChangeLogPosition;
 use super::ref_change::CommittedPaths;
 use super::value::{self, Row};
 use crate::model::creator::Creator;
@@ -103,10 +103,10 @@ pub struct WatchedLane {
 
 impl WatchedLane {
     /// Returns the position of its first change that is not in the feed.
-    pub fn position(&self) -> Result<Origin> {
+    pub fn position(&self) -> Result<ChangeLogPosition> {
         let lane =
             self.lane.try_into().map_err(|_| value::corrupt(FeedHead::WHAT, "a lane is out of range"))?;
-        Ok(Origin { token: value::token(&self.token, FeedHead::WHAT)?, lane, number: self.next })
+        Ok(ChangeLogPosition { token: value::token(&self.token, FeedHead::WHAT)?, lane, number: self.next })
     }
 }
 

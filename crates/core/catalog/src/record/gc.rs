@@ -17,12 +17,12 @@ row_kinds! {
     pub enum GcKey {
         /// Id of a deleted repository → [`FormerBorrower`]. These rows belong to [`NO_REPOSITORY`].
         FormerBorrower = b'd' => { deletion: Unowned, restore: Omitted, dump: Omitted },
-        /// Commit id → [`Expiry`].
+        /// Commit id → [`CommitExpiry`].
         /// `Supplement::of` dumps the final ones.
         Expiry = b'e' => { deletion: Removed, restore: Copied, dump: Special },
         /// File id → [`Condemnation`], while files are being deleted.
         Condemnation = b'f' => { deletion: Removed, restore: Omitted, dump: Omitted },
-        /// External address prefix that the repository may refer to → [`Deadline`] until which a link or an import may have
+        /// External address prefix that the repository may refer to → [`GcDeadline`] until which a link or an import may have
         /// begun to use it.
         Borrowed = b'h' => { deletion: Removed, restore: Copied, dump: Omitted },
         /// Present once the `Borrowed` rows cover the repository's whole history.
@@ -31,11 +31,11 @@ row_kinds! {
         UncommittedTree = b'l' => { deletion: Removed, restore: Omitted, dump: Omitted },
         /// Present if the storage namespace had a dump when the repository was created.
         Predecessor = b'o' => { deletion: Removed, restore: Copied, dump: Omitted },
-        /// Partition with uploads → [`Deadline`] after which it receives no more.
+        /// Partition with uploads → [`GcDeadline`] after which it receives no more.
         Partition = b'p' => { deletion: Removed, restore: Copied, dump: Omitted },
         /// [`PullsRevision`].
         PullsRevision = b'q' => { deletion: Removed, restore: Omitted, dump: Omitted },
-        /// Name of a table's folder → [`Deadline`] until which garbage in it may have been registered again.
+        /// Name of a table's folder → [`GcDeadline`] until which garbage in it may have been registered again.
         RevivedTable = b'r' => { deletion: Removed, restore: Omitted, dump: Omitted },
         /// [`GcRecord`].
         State = b's' => { deletion: Removed, restore: Omitted, dump: Omitted },
@@ -43,7 +43,7 @@ row_kinds! {
         TableClaim = b't' => { deletion: Removed, restore: Copied, dump: Omitted },
         /// Key of a pack or a feed segment in the storage namespace → [`UsePeriod`].
         UsePeriod = b'u' => { deletion: Removed, restore: Omitted, dump: Omitted },
-        /// [`Deadline`] by which the repository was restored.
+        /// [`GcDeadline`] by which the repository was restored.
         /// `note_restore` writes it.
         Restored = b'v' => { deletion: Removed, restore: Special, dump: Omitted },
     }
@@ -65,7 +65,7 @@ impl GcKey {
 }
 
 /// Parses the subject of a key.
-pub fn subject<'a, T: TryFrom<&'a [u8]>>(key: &'a [u8]) -> Result<T> {
+pub fn parse_subject<'a, T: TryFrom<&'a [u8]>>(key: &'a [u8]) -> Result<T> {
     let subject = key.get(size_of::<RepositoryId>() + 2..).and_then(|subject| subject.try_into().ok());
     subject.ok_or_else(|| value::corrupt(GcRecord::WHAT, "its key is malformed"))
 }
@@ -89,7 +89,7 @@ pub struct GcRecord {
 
 /// Records that a commit has expired.
 #[derive(Clone, Copy, PartialEq, Message)]
-pub struct Expiry {
+pub struct CommitExpiry {
     /// When the commit expired, in Unix seconds.
     #[prost(int64, tag = "1")]
     pub since: i64,
@@ -116,7 +116,7 @@ impl Condemnation {
 
 /// A point in time, whose meaning the row's [`GcKey`] gives.
 #[derive(Clone, Copy, PartialEq, Message)]
-pub struct Deadline {
+pub struct GcDeadline {
     /// In Unix seconds.
     #[prost(int64, tag = "1")]
     pub time: i64,
@@ -185,7 +185,7 @@ impl Row for GcRecord {
     const WHAT: &str = "record of garbage collections";
 }
 
-impl Row for Expiry {
+impl Row for CommitExpiry {
     const WHAT: &str = "expiry of a commit";
 }
 
@@ -193,6 +193,6 @@ impl Row for Condemnation {
     const WHAT: &str = "condemnation of a file";
 }
 
-impl Row for Deadline {
+impl Row for GcDeadline {
     const WHAT: &str = "deadline";
 }

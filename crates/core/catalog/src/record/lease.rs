@@ -15,9 +15,9 @@ const WHAT: &str = "lease record";
 
 /// The identity of a process as a lease holder.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct Holder(pub [u8; 16]);
+pub struct LeaseHolder(pub [u8; 16]);
 
-impl Holder {
+impl LeaseHolder {
     /// Draws the identity of a new process.
     pub fn random(random: &dyn Random) -> Self {
         Self(random.bytes())
@@ -28,7 +28,7 @@ impl Holder {
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct LeaseRecord {
     /// The process that has the lease, or had it last.
-    pub holder: Holder,
+    pub holder: LeaseHolder,
     /// The fencing number: greater than that of the previous run.
     pub fence: u64,
     /// The time from which others may take it.
@@ -55,7 +55,7 @@ impl LeaseRecord {
     /// Decodes the value of a lease's row. Fails if it is corrupt or has a newer format.
     pub fn decode(bytes: &[u8]) -> Result<Self> {
         let stored: StoredLease = value::decode(bytes, WHAT)?;
-        let holder = stored.holder.try_into().map(Holder);
+        let holder = stored.holder.try_into().map(LeaseHolder);
         Ok(Self {
             holder: holder.map_err(|_| value::corrupt(WHAT, "a holder must be 16 bytes"))?,
             fence: stored.fence,

@@ -18,7 +18,7 @@ const WHAT: &str = "moved change record";
 
 /// The branch whose change log a row is moved to.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Owner {
+pub struct ChangeLogOwner {
     /// The repository of the branch.
     pub repository: RepositoryId,
     /// The name of the branch.
@@ -27,7 +27,7 @@ pub struct Owner {
 
 /// A change's position under its token.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub struct Origin {
+pub struct ChangeLogPosition {
     /// The staging token whose log has the change.
     pub token: StagingToken,
     /// The lane of the token's fence in which the change was written.
@@ -36,7 +36,7 @@ pub struct Origin {
     pub number: u64,
 }
 
-impl Owner {
+impl ChangeLogOwner {
     /// Parses the owner from a branch's key.
     pub fn of_branch(key: &[u8]) -> Result<Self> {
         let id = key::rest(key, Table::Branch, &[])
@@ -47,7 +47,7 @@ impl Owner {
     }
 
     /// Returns the key of a row with this stamp.
-    pub fn key(&self, stamp: Timestamp, origin: Origin) -> Bytes {
+    pub fn key(&self, stamp: Timestamp, origin: ChangeLogPosition) -> Bytes {
         let (repository, branch) = (self.repository.as_bytes(), self.branch.as_str().as_bytes());
         key::key(Table::PathChange, &[repository, branch, &[0], &origin.fields(stamp)])
     }
@@ -59,14 +59,14 @@ impl Owner {
         KeyRange::prefix(&key::key(Table::PathChange, &[repository, branch, &[0]]))
     }
 
-    /// Parses the stamp and the origin from a key built by [`Owner::key`].
+    /// Parses the stamp and the origin from a key built by [`ChangeLogOwner::key`].
     #[cfg(test)]
-    pub(crate) fn parse_key(&self, key: &[u8]) -> Result<(Timestamp, Origin)> {
-        Origin::parse(key.strip_prefix(&self.range().start[..]))
+    pub(crate) fn parse_key(&self, key: &[u8]) -> Result<(Timestamp, ChangeLogPosition)> {
+        ChangeLogPosition::parse(key.strip_prefix(&self.range().start[..]))
     }
 }
 
-impl Origin {
+impl ChangeLogPosition {
     /// Returns the key suffix `stamp | token | lane | n`.
     pub(super) fn fields(self, stamp: Timestamp) -> Vec<u8> {
         [
@@ -83,7 +83,7 @@ impl Origin {
             let (stamp, rest) = fields.split_first_chunk()?;
             let (token, rest) = rest.split_at_checked(16)?;
             let (lane, number) = rest.split_first_chunk()?;
-            let origin = Origin {
+            let origin = ChangeLogPosition {
                 token: StagingToken::from_slice(token)?,
                 lane: u16::from_be_bytes(*lane),
                 number: u64::from_be_bytes(number.try_into().ok()?),

@@ -30,7 +30,7 @@ pub struct Ownership {
     pub token_salt: u64,
     /// Set from when a copy of its key-value store was noticed until it takes over.
     #[prost(message, optional, tag = "7")]
-    pub copied: Option<Copied>,
+    pub copied: Option<NoticedCopy>,
 }
 
 impl Ownership {
@@ -44,7 +44,7 @@ impl Ownership {
 
 /// What an installation knows of a [copy](crate::guards::copies).
 #[derive(Clone, PartialEq, Message)]
-pub struct Copied {
+pub struct NoticedCopy {
     /// The owner id that both have.
     #[prost(fixed64, tag = "1")]
     pub id: u64,

@@ -10,7 +10,7 @@ use bytes::Bytes;
 use prost::Message;
 
 use super::key::{self, Table};
-use super::moved_change::Origin;
+use super::moved_change::ChangeLogPosition;
 use super::value::Row;
 
 /// The summary of consecutive changes in a token's log.
@@ -40,13 +40,13 @@ impl Row for PendingChanges {
     const WHAT: &str = "record of pending changes";
 }
 
-pub(crate) fn key(repository: &RepositoryId, stamp: Timestamp, first: Origin) -> Bytes {
+pub(crate) fn key(repository: &RepositoryId, stamp: Timestamp, first: ChangeLogPosition) -> Bytes {
     key::key(Table::PendingChanges, &[repository.as_bytes(), &first.fields(stamp)])
 }
 
 /// Parses from a key the stamp of the changes and the position of the first.
-pub fn parse_key(repository: &RepositoryId, key: &[u8]) -> Result<(Timestamp, Origin)> {
-    Origin::parse(key::rest(key, Table::PendingChanges, repository.as_bytes()))
+pub fn parse_key(repository: &RepositoryId, key: &[u8]) -> Result<(Timestamp, ChangeLogPosition)> {
+    ChangeLogPosition::parse(key::rest(key, Table::PendingChanges, repository.as_bytes()))
 }
 
 /// Returns the key range of a repository's pending changes, ordered by stamp.

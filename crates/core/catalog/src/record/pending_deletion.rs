@@ -2,7 +2,7 @@
 //! the time at which the token's content was destroyed; `i | u | repository id` → a restore's last heartbeat.
 //! A token's record also holds its branch, and so does a fence's.
 //!
-//! Dropped tokens and fences wait in a [`Queue`] instead: `i | T | time | token` and `i | F | time | token`. The keys without a time
+//! Dropped tokens and fences wait in a [`DeletionQueue`] instead: `i | T | time | token` and `i | F | time | token`. The keys without a time
 //! are for tokens that may still be published, and for the rows from before data format 5.
 
 use std::ops::RangeInclusive;
@@ -24,14 +24,14 @@ const FENCE: u8 = b'f';
 /// The pending deletions of one kind, in the order of their times.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 #[repr(u8)]
-pub enum Queue {
+pub enum DeletionQueue {
     /// Dropped staging tokens, whose entries must be destroyed.
     Tokens = b'T',
     /// Staging tokens of which only the fence is left.
     Fences = b'F',
 }
 
-impl Queue {
+impl DeletionQueue {
     fn key(self, seconds: i64, token: &[u8]) -> Bytes {
         key::key(Table::PendingDeletion, &[&[self as u8], &seconds.max(0).to_be_bytes(), token])
     }
@@ -42,12 +42,12 @@ impl Queue {
     }
 }
 
-/// The times before which a process has found each [`Queue`] empty, in Unix seconds.
+/// The times before which a process has found each [`DeletionQueue`] empty, in Unix seconds.
 #[derive(Debug, Clone, Copy, Default)]
 pub struct SearchStart {
-    /// The time before which [`Queue::Tokens`] was empty.
+    /// The time before which [`DeletionQueue::Tokens`] was empty.
     pub tokens: i64,
-    /// The time before which [`Queue::Fences`] was empty.
+    /// The time before which [`DeletionQueue::Fences`] was empty.
     pub fences: i64,
     /// When it last searched them from their beginning.
     pub last_full_search: i64,
@@ -117,7 +117,7 @@ impl DroppedToken {
 }
 
 impl PendingDeletion {
-    /// Returns the key without a time, which is in no [`Queue`].
+    /// Returns the key without a time, which is in no [`DeletionQueue`].
     pub fn key(&self) -> Bytes {
         match self {
             Self::Token(token) => key::key(Table::PendingDeletion, &[&[TOKEN], token.as_bytes()]),
@@ -127,11 +127,11 @@ impl PendingDeletion {
         }
     }
 
-    /// Returns the key in the [`Queue`] of this kind, if it has one.
+    /// Returns the key in the [`DeletionQueue`] of this kind, if it has one.
     pub(crate) fn dated_key(&self, at: Time) -> Bytes {
         match self {
-            Self::Token(token) => Queue::Tokens.key(at.seconds, token.as_bytes()),
-            Self::Fence(token) => Queue::Fences.key(at.seconds, token.as_bytes()),
+            Self::Token(token) => DeletionQueue::Tokens.key(at.seconds, token.as_bytes()),
+            Self::Fence(token) => DeletionQueue::Fences.key(at.seconds, token.as_bytes()),
             Self::Repository(_) | Self::Restore(_) => self.key(),
         }
     }
@@ -149,7 +149,7 @@ impl PendingDeletion {
         }
     }
 
-    /// Parses a key, with or without the time of a [`Queue`].
+    /// Parses a key, with or without the time of a [`DeletionQueue`].
     pub fn parse_key(key: &[u8]) -> Result<Self> {
         let after_time = |rest: &[u8]| StagingToken::from_slice(rest.get(size_of::<i64>()..)?);
         let parsed = match key::rest(key, Table::PendingDeletion, &[]).and_then(<[u8]>::split_first) {
@@ -157,8 +157,8 @@ impl PendingDeletion {
             Some((&FENCE, id)) => StagingToken::from_slice(id).map(Self::Fence),
             Some((&REPOSITORY, id)) => RepositoryId::from_slice(id).map(Self::Repository),
             Some((&RESTORE, id)) => RepositoryId::from_slice(id).map(Self::Restore),
-            Some((&kind, rest)) if kind == Queue::Tokens as u8 => after_time(rest).map(Self::Token),
-            Some((&kind, rest)) if kind == Queue::Fences as u8 => after_time(rest).map(Self::Fence),
+            Some((&kind, rest)) if kind == DeletionQueue::Tokens as u8 => after_time(rest).map(Self::Token),
+            Some((&kind, rest)) if kind == DeletionQueue::Fences as u8 => after_time(rest).map(Self::Fence),
             _ => None,
         };
         parsed.ok_or_else(|| value::corrupt(WHAT, "its key is malformed"))
@@ -176,7 +176,7 @@ pub fn decode(bytes: &[u8]) -> Result<Time> {
     Ok(value::time(stored.at))
 }
 
-/// Returns the key range of the pending deletions that are in no [`Queue`]. Their kinds are lower-case letters.
+/// Returns the key range of the pending deletions that are in no [`DeletionQueue`]. Their kinds are lower-case letters.
 pub fn undated_range() -> KeyRange {
     let all = KeyRange::prefix(&key::key(Table::PendingDeletion, &[]));
     KeyRange::new(key::key(Table::PendingDeletion, &[b"a"]), all.end)

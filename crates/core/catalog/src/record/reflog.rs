@@ -291,9 +291,9 @@ pub fn parse_name<'k>(repository: &RepositoryId, key: &'k [u8]) -> Result<&'k st
 }
 
 /// One of the key ranges that hold a repository's entries, each newest first.
-pub struct Shard(Bytes);
+pub struct ReflogShard(Bytes);
 
-impl Shard {
+impl ReflogShard {
     /// Returns all shards of a repository. A reader merges them to get the entries of all refs by time.
     pub fn all(repository: &RepositoryId) -> Vec<Self> {
         let prefix = |shard| key::key(Table::Reflog, &[repository.as_bytes(), &[BY_TIME, shard]]);

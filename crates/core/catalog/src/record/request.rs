@@ -22,7 +22,7 @@ const WHAT: &str = "request record";
 
 /// The stored result of a completed request.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub enum Answer {
+pub enum StoredRequestResult {
     /// Success, without a value.
     Done,
     /// The commit that it created.
@@ -44,7 +44,7 @@ pub enum Answer {
     },
 }
 
-impl Answer {
+impl StoredRequestResult {
     /// Returns the result of a request that creates or names one commit.
     pub fn commit(&self) -> Result<CommitId> {
         match self {
@@ -76,7 +76,7 @@ pub(crate) struct RequestRecord {
     /// Hash of the request's content.
     pub(crate) fingerprint: [u8; 32],
     /// The result.
-    pub(crate) answer: Answer,
+    pub(crate) answer: StoredRequestResult,
     /// The time from which its id may name another request.
     pub(crate) expires: Time,
 }
@@ -109,13 +109,15 @@ impl RequestRecord {
             ..StoredRequest::default()
         };
         match &self.answer {
-            Answer::Done => {}
-            Answer::Commit(id) => stored.commit = id.as_bytes().to_vec(),
-            Answer::Commits(ids) => stored.commits = ids.iter().map(|id| id.as_bytes().to_vec()).collect(),
-            Answer::Pull(id) => stored.pull = id.as_bytes().to_vec(),
-            Answer::Comment(id) => stored.comment = id.to_vec(),
-            Answer::Existed(existed) => stored.existed.clone_from(existed),
-            Answer::Copied { existed, copies } => {
+            StoredRequestResult::Done => {}
+            StoredRequestResult::Commit(id) => stored.commit = id.as_bytes().to_vec(),
+            StoredRequestResult::Commits(ids) => {
+                stored.commits = ids.iter().map(|id| id.as_bytes().to_vec()).collect()
+            }
+            StoredRequestResult::Pull(id) => stored.pull = id.as_bytes().to_vec(),
+            StoredRequestResult::Comment(id) => stored.comment = id.to_vec(),
+            StoredRequestResult::Existed(existed) => stored.existed.clone_from(existed),
+            StoredRequestResult::Copied { existed, copies } => {
                 stored.existed.clone_from(existed);
                 stored.copies = copies.iter().map(|value| value.as_bytes().clone()).collect();
             }
@@ -127,23 +129,23 @@ impl RequestRecord {
         let stored: StoredRequest = value::decode(bytes, WHAT)?;
         let fingerprint = stored.fingerprint.try_into();
         let answer = if !stored.commit.is_empty() {
-            Answer::Commit(value::commit_id(&stored.commit, WHAT)?)
+            StoredRequestResult::Commit(value::commit_id(&stored.commit, WHAT)?)
         } else if !stored.commits.is_empty() {
             let ids = stored.commits.iter().map(|id| value::commit_id(id, WHAT));
-            Answer::Commits(ids.collect::<Result<_>>()?)
+            StoredRequestResult::Commits(ids.collect::<Result<_>>()?)
         } else if !stored.copies.is_empty() {
             let values =
                 stored.copies.into_iter().map(Value::from_bytes).collect::<std::result::Result<_, _>>();
             let copies = values.map_err(|_| value::corrupt(WHAT, "a copied entry is malformed"))?;
-            Answer::Copied { existed: stored.existed, copies }
+            StoredRequestResult::Copied { existed: stored.existed, copies }
         } else if let Some(id) = stored.pull.first_chunk() {
-            Answer::Pull(PullId::from_bytes(*id))
+            StoredRequestResult::Pull(PullId::from_bytes(*id))
         } else if let Some(id) = stored.comment.first_chunk() {
-            Answer::Comment(*id)
+            StoredRequestResult::Comment(*id)
         } else if !stored.existed.is_empty() {
-            Answer::Existed(stored.existed)
+            StoredRequestResult::Existed(stored.existed)
         } else {
-            Answer::Done
+            StoredRequestResult::Done
         };
         Ok(Self {
             fingerprint: fingerprint.map_err(|_| value::corrupt(WHAT, "a fingerprint must be 32 bytes"))?,

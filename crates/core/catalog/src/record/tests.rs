@@ -9,7 +9,7 @@ use bytes::Bytes;
 use proptest::prelude::*;
 
 use super::branch;
-use super::request::{Answer, RequestRecord};
+use super::request::{RequestRecord, StoredRequestResult};
 use crate::model::protection::Protection;
 use crate::record::branch::{BranchOrigin, BranchRecord, OpenLayer};
 use crate::record::layer::{Layer, SealedLayer};
@@ -134,14 +134,14 @@ proptest! {
 
     #[test]
     fn requests_round_trip(fingerprint: [u8; 32], commit: [u8; 32], existed: Vec<bool>, expires in time()) {
-        let mut answers = vec![Answer::Done, Answer::Commit(CommitId::from_bytes(commit))];
-        answers.push(Answer::Commits(vec![CommitId::from_bytes(commit), CommitId::from_bytes(fingerprint)]));
-        answers.push(Answer::Comment(*fingerprint.first_chunk().unwrap()));
-        answers.push(Answer::Pull(PullId::from_bytes(*fingerprint.first_chunk().unwrap())));
+        let mut answers = vec![StoredRequestResult::Done, StoredRequestResult::Commit(CommitId::from_bytes(commit))];
+        answers.push(StoredRequestResult::Commits(vec![CommitId::from_bytes(commit), CommitId::from_bytes(fingerprint)]));
+        answers.push(StoredRequestResult::Comment(*fingerprint.first_chunk().unwrap()));
+        answers.push(StoredRequestResult::Pull(PullId::from_bytes(*fingerprint.first_chunk().unwrap())));
         if !existed.is_empty() {
-            answers.push(Answer::Existed(existed.clone()));
+            answers.push(StoredRequestResult::Existed(existed.clone()));
             let copies = vec![Value::framed(&commit, &fingerprint); existed.len()];
-            answers.push(Answer::Copied { existed, copies });
+            answers.push(StoredRequestResult::Copied { existed, copies });
         }
         for answer in answers {
             let record = RequestRecord { fingerprint, answer, expires };
@@ -237,7 +237,7 @@ fn commits_round_trip_and_are_checked_against_their_id() {
 fn leases_round_trip() {
     let random: &dyn braid_types::Random = &braid_types::SeededRandom::new(1);
     let expires = Time { seconds: 9, nanos: 8 };
-    let record = lease::LeaseRecord { holder: lease::Holder::random(random), fence: 7, expires };
+    let record = lease::LeaseRecord { holder: lease::LeaseHolder::random(random), fence: 7, expires };
     assert_eq!(lease::LeaseRecord::decode(&record.encode()).unwrap(), record);
     assert_eq!(lease::LeaseRecord::decode(b"\x01\x0a\x01x").unwrap_err().code(), Code::Corrupt);
     assert_ne!(lease::key("clean-up"), lease::key("garbage"));
@@ -274,9 +274,9 @@ fn moved_changes_are_in_the_order_of_their_stamps_branch_by_branch() {
     let id = RepositoryId::from_bytes([2; 16]);
     let owner = |name: &str| {
         let name = BranchName::new(name).unwrap();
-        moved_change::Owner::of_branch(&branch::key(&id, &name)).unwrap()
+        moved_change::ChangeLogOwner::of_branch(&branch::key(&id, &name)).unwrap()
     };
-    let origin = |token: u8, lane, number| moved_change::Origin {
+    let origin = |token: u8, lane, number| moved_change::ChangeLogPosition {
         token: StagingToken::from_bytes([token; 16]),
         lane,
         number,
@@ -291,7 +291,7 @@ fn moved_changes_are_in_the_order_of_their_stamps_branch_by_branch() {
         assert!(main.range().contains(key) && moved_change::range(&id).contains(key));
         assert!(!owner("main-2").range().contains(key) && !owner("mai").range().contains(key));
     }
-    assert!(moved_change::Owner::of_branch(b"bshort").is_err());
+    assert!(moved_change::ChangeLogOwner::of_branch(b"bshort").is_err());
     assert!(main.parse_key(b"p").is_err());
 }
 

@@ -26,7 +26,7 @@ use crate::operation::layers::flatten::flatten_layers;
 use crate::operation::layers::join::join_layers;
 use crate::operation::layers::seal::seal_branch;
 use crate::operation::read::diff::{DiffRequest, diff_branch, diff_refs};
-use crate::operation::read::differences::{Changed, DiffQuery, Differences};
+use crate::operation::read::differences::{DiffCursorItem, DiffQuery, Differences};
 use crate::operation::read::list_objects::{ListRequest, Listing, open_object_cursor};
 use crate::operation::read::stat::stat_object;
 use crate::operation::refs::branches::{create_branch, get_branch};
@@ -380,10 +380,10 @@ pub async fn lines(mut differences: Differences) -> Vec<String> {
 }
 
 /// A change as `+a`, `-b`, `~c`, `!d` for a conflict, or `d/ +1 -2 ~3 !0` for a common prefix.
-pub fn line(changed: &Changed) -> String {
+pub fn line(changed: &DiffCursorItem) -> String {
     let side = match changed {
-        Changed::Path(side) => side,
-        Changed::CommonPrefix(of) => {
+        DiffCursorItem::Path(side) => side,
+        DiffCursorItem::CommonPrefix(of) => {
             return format!("{} +{} -{} ~{} !{}", of.prefix, of.added, of.removed, of.changed, of.conflicts);
         }
     };

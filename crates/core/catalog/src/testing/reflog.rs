@@ -18,7 +18,7 @@ use crate::scope::SystemScope;
 use crate::testing::lake::*;
 use crate::transaction::attempt::finish;
 use crate::transaction::page::PageRequest;
-use crate::transaction::write::Write;
+use crate::transaction::write::RequestTransaction;
 use crate::view::scan_all;
 
 pub const MINUTE: Duration = Duration::from_secs(60);
@@ -122,7 +122,7 @@ pub struct Holds(pub bool);
 impl ExpiryCondition for Holds {
     async fn check(
         &self,
-        _: &mut Write,
+        _: &mut RequestTransaction,
         _: &RepositoryRecord,
         name: &BranchName,
         _: &BranchRecord,

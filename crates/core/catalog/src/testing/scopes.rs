@@ -7,7 +7,7 @@ use parking_lot::Mutex;
 
 use super::lake::Lake;
 use crate::catalog::Catalog;
-use crate::model::expected::Expected;
+use crate::model::expected::ExpectedBranchState;
 use crate::model::restriction::ChangeGuard;
 use crate::ports::checker::Checker;
 use crate::scope::{Checkers, Scope, StreamSnapshot};
@@ -35,7 +35,7 @@ impl Scope for ClientScope {
         None
     }
 
-    fn expected(&self) -> &[Expected] {
+    fn expected(&self) -> &[ExpectedBranchState] {
         &[]
     }
 

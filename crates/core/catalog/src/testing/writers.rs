@@ -3,7 +3,7 @@
 use braid_types::CommitId;
 
 use crate::model::request_context::RequestContext;
-use crate::model::writers::writers_of;
+use crate::model::writers::list_writers;
 use crate::operation::read::stat::load_created_commit;
 use crate::scope::SystemScope;
 use crate::testing::lake::*;
@@ -23,6 +23,6 @@ impl Lake {
     /// Returns the writers beside the committer.
     pub async fn other_writers(&self, id: CommitId) -> Vec<String> {
         let commit = load_created_commit(&self.catalog, &repo(), id).await.unwrap();
-        writers_of(&commit).into_iter().filter(|user| *user != commit.committer).collect()
+        list_writers(&commit).into_iter().filter(|user| *user != commit.committer).collect()
     }
 }

@@ -3,7 +3,7 @@
 use braid_kv::ScanOptions;
 use braid_types::{ObjectPath, PathPrefix, ResetScope, TagName};
 
-use crate::model::expected::Expected;
+use crate::model::expected::ExpectedBranchState;
 use crate::operation::heads::tags::{create_tag, delete_tag};
 use crate::operation::refs::branches::delete_branch;
 use crate::operation::refs::repositories::get_repository;
@@ -213,7 +213,7 @@ async fn a_tag_or_a_branch_is_deleted_only_at_the_expected_commit() {
     let tagged =
         create_tag(&lake.catalog, &SystemScope, &repo(), &tag, &main, &lake.by()).await.unwrap().commit;
     for (head, is_deleted) in [(braid_types::CommitId::from_bytes([1; 32]), false), (tagged, true)] {
-        let expected = vec![Expected { head: Some(head), ..Expected::default() }];
+        let expected = vec![ExpectedBranchState { head: Some(head), ..ExpectedBranchState::default() }];
         let (catalog, scope) = (&lake.catalog, OwnedScope { expected, ..OwnedScope::system() });
         assert_eq!(delete_tag(catalog, &scope, &repo(), &tag, &lake.by()).await.is_ok(), is_deleted);
         assert_eq!(

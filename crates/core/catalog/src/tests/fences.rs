@@ -4,14 +4,14 @@ use braid_kv::Outcome;
 use braid_types::Code;
 
 use crate::operation::heads::head_update::HeadUpdate;
-use crate::operation::heads::plan::{Plan, StepContext};
+use crate::operation::heads::plan::{PublishPlan, StepContext};
 use crate::operation::heads::publish::{Completion, PublishOutcome};
-use crate::operation::heads::tree_files::Uploads;
+use crate::operation::heads::tree_files::TreeUploads;
 use crate::operation::layers::seal::seal_branch;
 use crate::operation::refs::branches::delete_branch;
 use crate::operation::refs::repositories::get_repository;
 use crate::operation::structure::reset::reset_changes;
-use crate::record::request::Answer;
+use crate::record::request::StoredRequestResult;
 use crate::scope::SystemScope;
 use crate::testing::fences::paused_writer;
 use crate::testing::lake::*;
@@ -96,9 +96,9 @@ async fn writers_go_on_while_a_commit_folds() {
 /// Plans a merge of `side`, which has a commit of its own, into `on`, runs `meanwhile`, and returns the
 /// outcome of publishing.
 async fn published_after(lake: &Lake, on: &str, meanwhile: impl AsyncFnOnce(&Lake)) -> PublishOutcome {
-    let (uploads, by) = (Uploads::default(), lake.by());
+    let (uploads, by) = (TreeUploads::default(), lake.by());
     let repository = get_repository(&lake.catalog, &repo()).await.unwrap();
-    let mut plan = Plan::new(&lake.catalog, lake.catalog.snapshot().await.unwrap(), &uploads);
+    let mut plan = PublishPlan::new(&lake.catalog, lake.catalog.snapshot().await.unwrap(), &uploads);
     let context = StepContext {
         repository: &repository,
         by: &by,
@@ -110,7 +110,8 @@ async fn published_after(lake: &Lake, on: &str, meanwhile: impl AsyncFnOnce(&Lak
     let merge = lake.merge_request("side", on, braid_tree::Strategy::Refuse);
     let made = merge.plan(&mut plan, context).await.unwrap();
     meanwhile(lake).await;
-    let done = Completion { request: by.of("merge", &[]), answer: Answer::Commit(made), term: None };
+    let done =
+        Completion { request: by.of("merge", &[]), answer: StoredRequestResult::Commit(made), term: None };
     plan.try_publish(&[done], false).await.unwrap().into_result().unwrap()
 }
 
@@ -120,10 +121,10 @@ pub(super) async fn committed_after(
     on: &str,
     meanwhile: impl AsyncFnOnce(&Lake),
 ) -> PublishOutcome {
-    let (uploads, by) = (Uploads::default(), lake.by());
+    let (uploads, by) = (TreeUploads::default(), lake.by());
     let repository = get_repository(&lake.catalog, &repo()).await.unwrap();
     lake.seal(on).await;
-    let mut plan = Plan::new(&lake.catalog, lake.catalog.snapshot().await.unwrap(), &uploads);
+    let mut plan = PublishPlan::new(&lake.catalog, lake.catalog.snapshot().await.unwrap(), &uploads);
     let context = StepContext {
         repository: &repository,
         by: &by,
@@ -134,7 +135,8 @@ pub(super) async fn committed_after(
     };
     let made = lake.commit_request(on, "late").plan(&mut plan, context).await.unwrap();
     meanwhile(lake).await;
-    let done = Completion { request: by.of("commit", &[]), answer: Answer::Commit(made), term: None };
+    let done =
+        Completion { request: by.of("commit", &[]), answer: StoredRequestResult::Commit(made), term: None };
     plan.try_publish(&[done], false).await.unwrap().into_result().unwrap()
 }
 

@@ -5,7 +5,7 @@ use crate::model::request_context::RequestContext;
 use crate::operation::heads::tags::{create_tag, delete_tag};
 use crate::operation::history::log::{LogRequest, open_log};
 use crate::operation::read::diff::diff_branch;
-use crate::operation::read::differences::{Changed, DiffQuery};
+use crate::operation::read::differences::{DiffCursorItem, DiffQuery};
 use crate::operation::read::list_objects::{ListRequest, Listing, list_objects};
 use crate::operation::read::stat::{get_commit_at, resolve_ref, stat_object};
 use crate::operation::refs::branches::{create_branch, delete_branch, get_branch, list_branches};
@@ -125,7 +125,7 @@ async fn objects_tell_the_namespace_of_the_state_that_they_are_read_from() {
     lake.put("main", "b", "other").await;
     let (second, namespace, _) = page(token).await;
     assert_eq!((second.as_str(), namespace.as_str()), ("b", "mem://lake"));
-    let Some(Changed::Path(side)) = uncommitted.next().await.unwrap() else { panic!("no path") };
+    let Some(DiffCursorItem::Path(side)) = uncommitted.next().await.unwrap() else { panic!("no path") };
     assert_eq!(&*side.right.unwrap().namespace, "mem://lake");
     let now = stat_object(&lake.catalog, &SystemScope, &repo(), &expr("main"), &path("b")).await.unwrap();
     assert_eq!(&*now.namespace, "mem://elsewhere");

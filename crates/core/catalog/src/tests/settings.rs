@@ -24,7 +24,7 @@ use crate::record::repository::RepositoryState;
 use crate::record::setting::RetentionRules;
 use crate::scope::SystemScope;
 use crate::testing::lake::*;
-use crate::transaction::page::{Names, PageRequest};
+use crate::transaction::page::{NameFilter, PageRequest};
 
 fn rules(patterns: &[&str]) -> Protection {
     Protection::new(patterns.iter().map(ToString::to_string).collect()).unwrap()
@@ -170,23 +170,23 @@ async fn hidden_branches_are_listed_only_to_those_who_ask() {
         let (name, source, by) = (branch(name), expr("main"), lake.by());
         make_branch(&lake.catalog, &SystemScope, &repo(), &name, &source, true, &by).await.unwrap();
     }
-    let list = async |names: Names<'static>, token: &str| {
+    let list = async |names: NameFilter<'static>, token: &str| {
         let request = PageRequest { token: token.into(), size: 2, unpinned: false };
         let page = list_branches(&lake.catalog, &repo(), names, &request).await.unwrap();
         let names: Vec<_> = page.items.iter().map(|branch| branch.name.to_string()).collect();
         (names.join(" "), page.next_token)
     };
-    let (first, token) = list(Names::default(), "").await;
-    let (second, last) = list(Names::default(), &token).await;
+    let (first, token) = list(NameFilter::default(), "").await;
+    let (second, last) = list(NameFilter::default(), &token).await;
     assert_eq!((first.as_str(), second.as_str(), last.as_str()), ("a c", "e main", ""));
-    let (all, _) = list(Names { hidden: true, after: "a", ..Names::default() }, "").await;
+    let (all, _) = list(NameFilter { hidden: true, after: "a", ..NameFilter::default() }, "").await;
     assert_eq!(all, "b c");
     // A hidden branch is a branch like any other.
     lake.put("b", "x", "1").await;
     lake.commit("b").await;
-    let (after, _) = list(Names { hidden: true, ..Names::default() }, "").await;
+    let (after, _) = list(NameFilter { hidden: true, ..NameFilter::default() }, "").await;
     assert_eq!(after, "a b");
-    let (shown, _) = list(Names::default(), "").await;
+    let (shown, _) = list(NameFilter::default(), "").await;
     assert_eq!(shown, "a c", "a commit leaves it hidden");
 }
 
@@ -197,7 +197,7 @@ async fn a_list_begins_after_a_name() {
         lake.branch(name, "main").await;
     }
     let list = async |prefix: &'static str, after: &'static str| {
-        let names = Names { prefix, after, ..Names::default() };
+        let names = NameFilter { prefix, after, ..NameFilter::default() };
         let page = list_branches(&lake.catalog, &repo(), names, &PageRequest::default()).await.unwrap();
         page.items.iter().map(|branch| branch.name.to_string()).collect::<Vec<_>>().join(" ")
     };

@@ -45,7 +45,7 @@ impl<T> Attempt<T> {
 }
 
 /// Treats an unknown outcome as a lost race. For idempotent operations only.
-pub fn repeatable<T>(attempt: Result<Attempt<T>>) -> Result<Attempt<T>> {
+pub fn repeat_if_unknown<T>(attempt: Result<Attempt<T>>) -> Result<Attempt<T>> {
     match attempt {
         Err(unknown) if unknown.code() == Code::OutcomeUnknown => Ok(Attempt::LostRace(unknown)),
         attempt => attempt,
@@ -126,7 +126,7 @@ impl Attempts {
 }
 
 /// Returns the error for a lost race.
-pub fn lost_race(subject: &str) -> Error {
+pub fn build_lost_race_error(subject: &str) -> Error {
     Error::new(
         Code::Conflict,
         subject,

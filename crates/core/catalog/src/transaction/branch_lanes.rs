@@ -11,7 +11,7 @@ use std::ops::Range;
 use std::sync::Arc;
 use std::time::Duration;
 
-use braid_kv::{Held, LanePool, Transaction};
+use braid_kv::{HeldFence, LanePool, Transaction};
 use braid_types::Result;
 use bytes::Bytes;
 use parking_lot::Mutex;
@@ -97,7 +97,7 @@ impl Context {
     pub(crate) fn release_empty_layer(
         &self,
         txn: &mut dyn Transaction,
-        fence: Held,
+        fence: HeldFence,
         key: &Bytes,
         record: &mut BranchRecord,
     ) {

@@ -5,10 +5,10 @@ use braid_types::{BranchName, Code, Error, LayerId, Result, StagingToken};
 use bytes::Bytes;
 
 use crate::context::Context;
-use crate::record::branch::sealed_tokens;
+use crate::record::branch::list_sealed_tokens;
 use crate::record::pending_deletion::{DroppedToken, PendingDeletion};
 use crate::record::{self, BranchRecord, OpenLayer, RepositoryRecord, SealedLayer, staged};
-use crate::transaction::load::no_branch;
+use crate::transaction::load::build_no_branch_error;
 use crate::view::Reads;
 
 /// Reads a branch's record and locks it for update.
@@ -20,7 +20,7 @@ pub(crate) async fn lock_branch(
 ) -> Result<BranchRecord> {
     let key = record::branch::key(&repository.id, name);
     let value = txn.lock_for_update(&key, context.settings.lock_wait).await?;
-    BranchRecord::decode(&value.ok_or_else(|| no_branch(repository, name))?)
+    BranchRecord::decode(&value.ok_or_else(|| build_no_branch_error(repository, name))?)
 }
 
 /// Returns whether an open layer has no staged entries.
@@ -68,7 +68,7 @@ pub(crate) fn depth(record: &BranchRecord, newest: Option<LayerId>) -> Option<us
 }
 
 /// Returns the error for a branch that must have no uncommitted changes.
-pub(crate) fn dirty(branch: &BranchName) -> Error {
+pub(crate) fn build_dirty_branch_error(branch: &BranchName) -> Error {
     let message = format!("branch '{branch}' has uncommitted changes: commit or reset them first");
     Error::new(Code::DirtyBranch, branch.as_str(), message)
 }
@@ -76,7 +76,7 @@ pub(crate) fn dirty(branch: &BranchName) -> Error {
 impl Context {
     /// Schedules the tokens of folded layers for clean-up. `branch` is the branch's key.
     pub(crate) fn drop_layers(&self, txn: &mut dyn Transaction, branch: &Bytes, folded: &[SealedLayer]) {
-        self.drop_tokens(txn, branch, sealed_tokens(folded));
+        self.drop_tokens(txn, branch, list_sealed_tokens(folded));
     }
 
     /// Schedules staging tokens for clean-up. `branch` is the branch's key.

@@ -17,7 +17,7 @@ use crate::context::Context;
 use crate::graph::Commits;
 use crate::ports::storage::Folder;
 use crate::record::check::{CheckKey, PreparedCommit};
-use crate::record::reflog::{ReflogAction, ReflogRecord, Shard};
+use crate::record::reflog::{ReflogAction, ReflogRecord, ReflogShard};
 use crate::record::{RepositoryRecord, commit, packs};
 use crate::transaction::load::load_row;
 use crate::view::Reads;
@@ -133,9 +133,9 @@ struct Guesses {
 }
 
 /// The part of the reflog that the next guess needs, and the number of rows to read in each shard.
-struct Need(Option<(Place, usize)>);
+struct Need(Option<(ReflogPosition, usize)>);
 
-enum Place {
+enum ReflogPosition {
     /// The entries before the one with this key.
     Before(Bytes),
     Until(Time),
@@ -183,7 +183,8 @@ impl Guesses {
             }
             let Some((head, key)) = self.replaced.get(&id) else {
                 let until = child_made_at.map(|second| Time::from_seconds(second.saturating_add(1)));
-                let place = last_entry.cloned().map(Place::Before).or(until.map(Place::Until));
+                let place =
+                    last_entry.cloned().map(ReflogPosition::Before).or(until.map(ReflogPosition::Until));
                 return Need(place.map(|place| (place, rows.min(MAX_ROWS))));
             };
             (id, last_entry) = (*head, Some(key));
@@ -200,7 +201,11 @@ impl Guesses {
     ) -> Vec<(CommitId, Bytes)> {
         let Self { replaced, scan, packed, blind_reads } = self;
         let scanning = async {
-            if *blind_reads < SCAN_AFTER { Vec::new() } else { scan.go_on(source, most_commits).await }
+            if *blind_reads < SCAN_AFTER {
+                Vec::new()
+            } else {
+                scan.read_next_rows(source, most_commits).await
+            }
         };
         let opening = async {
             if *blind_reads >= PACKS_AFTER && matches!(packed, Packed::NotOpened) {
@@ -225,7 +230,11 @@ impl Guesses {
 
 impl Scan {
     /// Reads the next commits in the order of their ids. Ids are hashes, so the last one tells which share of all commits has been read.
-    async fn go_on(&mut self, source: &RepositoryCommits<'_>, most_rows: usize) -> Vec<(CommitId, Bytes)> {
+    async fn read_next_rows(
+        &mut self,
+        source: &RepositoryCommits<'_>,
+        most_rows: usize,
+    ) -> Vec<(CommitId, Bytes)> {
         let (range, bytes_before, limit) = match std::mem::replace(self, Self::Ended) {
             Self::NotBegun => (commit::range(&source.repository), 0, most_rows.min(2 * FIRST_ROWS)),
             Self::GoingOn(rest, bytes) => (rest, bytes, most_rows.min(MAX_ROWS)),
@@ -261,10 +270,10 @@ async fn open_graph(source: &RepositoryCommits<'_>) -> Option<Arc<Graph>> {
 async fn read_reflog(source: &RepositoryCommits<'_>, need: Need) -> Vec<(Bytes, Bytes)> {
     let Need(Some((place, limit))) = need else { return Vec::new() };
     let mut scans = Vec::new();
-    for shard in Shard::all(&source.repository) {
+    for shard in ReflogShard::all(&source.repository) {
         let range = match &place {
-            Place::Before(key) => shard.following(key),
-            Place::Until(time) => shard.until(*time),
+            ReflogPosition::Before(key) => shard.following(key),
+            ReflogPosition::Until(time) => shard.until(*time),
         };
         scans.push(scan(source, range, limit));
     }

@@ -31,11 +31,12 @@ pub(crate) async fn load_metadata(
 /// Loads a repository by name, even if its data is being deleted.
 pub async fn load_any_repository(reads: &dyn Reads, name: &RepositoryName) -> Result<RepositoryRecord> {
     let row = reads.get(&record::repository::key(name)).await?;
-    RepositoryRecord::decode(name.clone(), &row.ok_or_else(|| no_repository(name))?)
+    RepositoryRecord::decode(name.clone(), &row.ok_or_else(|| build_no_repository_error(name))?)
 }
 
 fn decode_repository(name: &RepositoryName, row: Option<Bytes>) -> Result<RepositoryRecord> {
-    let repository = RepositoryRecord::decode(name.clone(), &row.ok_or_else(|| no_repository(name))?)?;
+    let repository =
+        RepositoryRecord::decode(name.clone(), &row.ok_or_else(|| build_no_repository_error(name))?)?;
     if repository.state == RepositoryState::Deleting {
         let message =
             format!("repository '{name}' is being deleted with its data; delete it again to finish that");
@@ -45,7 +46,7 @@ fn decode_repository(name: &RepositoryName, row: Option<Bytes>) -> Result<Reposi
 }
 
 /// Returns the error for a missing repository.
-pub fn no_repository(name: &RepositoryName) -> Error {
+pub fn build_no_repository_error(name: &RepositoryName) -> Error {
     Error::new(Code::RepositoryNotFound, name.as_str(), format!("there is no repository '{name}'"))
 }
 
@@ -155,11 +156,11 @@ pub(crate) fn decode_branch(
     name: &BranchName,
     row: Option<Bytes>,
 ) -> Result<BranchRecord> {
-    BranchRecord::decode(&row.ok_or_else(|| no_branch(repository, name))?)
+    BranchRecord::decode(&row.ok_or_else(|| build_no_branch_error(repository, name))?)
 }
 
 /// Returns the error for a missing branch.
-pub(crate) fn no_branch(repository: &RepositoryRecord, name: &BranchName) -> Error {
+pub(crate) fn build_no_branch_error(repository: &RepositoryRecord, name: &BranchName) -> Error {
     let message = format!("repository '{}' has no branch '{name}'", repository.name);
     Error::new(Code::BranchNotFound, name.as_str(), message)
 }
@@ -180,7 +181,7 @@ pub async fn load_row<R: Row>(reads: &dyn Reads, key: &[u8]) -> Result<Option<R>
 /// Reloads exactly this repository, not a later one of the same name.
 pub async fn reload_repository(reads: &dyn Reads, repository: &RepositoryRecord) -> Result<RepositoryRecord> {
     let current = load_repository(reads, &repository.name).await?;
-    if current.id == repository.id { Ok(current) } else { Err(no_repository(&repository.name)) }
+    if current.id == repository.id { Ok(current) } else { Err(build_no_repository_error(&repository.name)) }
 }
 
 /// Loads the first record in a range, if there is one.

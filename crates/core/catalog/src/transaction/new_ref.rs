@@ -8,10 +8,10 @@ use braid_types::{BranchName, CommitId, RefExpression, RepositoryName, Result};
 
 use crate::context::Context;
 use crate::record;
-use crate::transaction::attempt::{Attempt, lost_race};
+use crate::transaction::attempt::{Attempt, build_lost_race_error};
 use crate::transaction::load::load_repository;
 use crate::transaction::reflog::newest_entry_scan;
-use crate::transaction::write::{Opened, Request, Write};
+use crate::transaction::write::{AttemptStart, RequestTransaction, WriteRequest};
 
 impl Context {
     /// Begins an attempt to create the ref `name` at `source`, and reads its rows in one round trip. Unless the request has completed, the
@@ -19,11 +19,11 @@ impl Context {
     #[boxed]
     pub(crate) async fn begin_new_ref(
         &self,
-        request: &Request<'_>,
+        request: &WriteRequest<'_>,
         repository: &RepositoryName,
         name: &str,
         source: Option<&RefExpression>,
-    ) -> Result<Attempt<(Write, Opened, LaneGuard)>> {
+    ) -> Result<Attempt<(RequestTransaction, AttemptStart, LaneGuard)>> {
         let expected = match self.known_repository(repository) {
             Some(known) => known,
             None => Arc::new(load_repository(&self.snapshot().await?, repository).await?),
@@ -46,10 +46,10 @@ impl Context {
         let rows = Prefetch::keys(keys).scans([newest_entry_scan(id, name)]);
         let mut txn = self.begin_write_with(Mode::Optimistic, rows).await?;
         let opened = request.open(self, &txn, repository).await?;
-        if let Opened::Writable(found) = &opened {
+        if let AttemptStart::Writable(found) = &opened {
             if found.id != expected.id {
                 self.hints().forget(repository);
-                return Ok(Attempt::LostRace(lost_race(repository.as_str())));
+                return Ok(Attempt::LostRace(build_lost_race_error(repository.as_str())));
             }
             found.fence().shared(&mut *txn, lane.lane()).await?;
         }

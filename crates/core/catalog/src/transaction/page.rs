@@ -32,7 +32,7 @@ impl PageRequest {
 
 /// A name filter for a list. A `&str` converts to a filter by prefix.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
-pub struct Names<'a> {
+pub struct NameFilter<'a> {
     /// Only names that begin with it.
     pub prefix: &'a str,
     /// Only names after it, which need not exist. A page token takes precedence.
@@ -41,7 +41,7 @@ pub struct Names<'a> {
     pub hidden: bool,
 }
 
-impl<'a> From<&'a str> for Names<'a> {
+impl<'a> From<&'a str> for NameFilter<'a> {
     fn from(prefix: &'a str) -> Self {
         Self { prefix, after: "", hidden: false }
     }

@@ -4,12 +4,12 @@ use braid_kv::Pass;
 use braid_types::{BranchName, RepositoryId};
 
 use crate::context::known_stagers::{KnownStagers, NewStagers};
-use crate::record::moved_change::Origin;
+use crate::record::moved_change::ChangeLogPosition;
 use crate::record::path_change::{self, LogRow, PathChange};
 use crate::record::pending_changes::{self, PendingChanges};
 use crate::record::{BranchRecord, Row};
 use crate::transaction::stagers::store_stagers;
-use crate::transaction::write::Write;
+use crate::transaction::write::RequestTransaction;
 
 /// The log of a branch's open layer, at the numbers that its fence has given to a transaction.
 pub(crate) struct PathLog<'a> {
@@ -26,9 +26,14 @@ pub(crate) struct PathLog<'a> {
 impl PathLog<'_> {
     /// Logs changes, and queues them for the feed unless that watches the lane. Returns the stagers to note once the transaction has
     /// committed.
-    pub(crate) fn append(self, txn: &mut Write, known: &KnownStagers, changes: &[PathChange]) -> NewStagers {
+    pub(crate) fn append(
+        self,
+        txn: &mut RequestTransaction,
+        known: &KnownStagers,
+        changes: &[PathChange],
+    ) -> NewStagers {
         let Self { repository, name, branch, pass, starts_watch, nonce } = self;
-        let mut first = Origin { token: branch.open.token, lane: pass.lane, number: pass.number };
+        let mut first = ChangeLogPosition { token: branch.open.token, lane: pass.lane, number: pass.number };
         let (mut rest, mut is_watched) = (changes, pass.is_watched);
         while !rest.is_empty() {
             let row = LogRow::pack(name.as_str(), branch.last_layer + 1, nonce, rest);

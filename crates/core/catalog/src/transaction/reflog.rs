@@ -14,7 +14,7 @@ use crate::record::reflog::{
     self, BranchRemains, ReflogAction, ReflogDate, ReflogEntry, ReflogRecord, ReflogStart,
 };
 use crate::record::{BranchRecord, RepositoryRecord, Row};
-use crate::transaction::write::Write;
+use crate::transaction::write::RequestTransaction;
 use crate::view::Reads;
 
 /// The creation, move or deletion of a ref.
@@ -41,7 +41,7 @@ impl LoggedMove {
     pub(crate) fn write_entry(
         &self,
         context: &Context,
-        txn: &mut Write,
+        txn: &mut RequestTransaction,
         repository: &RepositoryId,
         index: u16,
         user: &str,

@@ -19,7 +19,7 @@ use crate::view::Reads;
 
 /// A resolved ref expression.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Resolved {
+pub struct ResolvedExpression {
     /// The commit; for a branch its head.
     pub commit: CommitId,
     /// The kind of the expression's base ref.
@@ -34,7 +34,7 @@ pub struct Resolved {
     pub(crate) direct_name: Option<String>,
 }
 
-impl Resolved {
+impl ResolvedExpression {
     /// Rejects an expression that names uncommitted state.
     pub fn committed(self, expression: &RefExpression) -> Result<Self> {
         if self.view == RefView::Staged {
@@ -71,7 +71,7 @@ pub(crate) async fn look_up(
     reads: &dyn Reads,
     repository: &RepositoryRecord,
     expression: &RefExpression,
-) -> Result<Resolved> {
+) -> Result<ResolvedExpression> {
     let as_of = expression.as_of()?;
     let mut base = match as_of {
         Some(time) => {
@@ -104,7 +104,7 @@ pub(crate) async fn look_up(
     let branch = branch.filter(|_| expression.modifiers().is_empty());
     let is_shortened = kind == RefKind::Commit && CommitId::spelled_by(expression.base()).is_none();
     let direct_name = (as_of.is_some() || is_shortened).then(|| commit.to_hex());
-    Ok(Resolved { commit, kind, view: expression.view(), branch, is_prepared, direct_name })
+    Ok(ResolvedExpression { commit, kind, view: expression.view(), branch, is_prepared, direct_name })
 }
 
 /// Returns whether the base of an expression has the form of a shortened id.
@@ -180,11 +180,11 @@ async fn whole_tag(
     reads: &dyn Reads,
     repository: &RepositoryRecord,
     expression: &RefExpression,
-) -> Result<Resolved> {
+) -> Result<ResolvedExpression> {
     if !expression.is_plain()
         && let Some(commit) = tag(reads, repository, expression.text()).await?
     {
-        return Ok(Resolved {
+        return Ok(ResolvedExpression {
             commit,
             kind: RefKind::Tag,
             view: RefView::Unspecified,

@@ -3,7 +3,7 @@
 use braid_types::Result;
 use bytes::Bytes;
 
-use super::attempt::{finish, repeatable, retry};
+use super::attempt::{finish, repeat_if_unknown, retry};
 use crate::context::Context;
 
 impl Context {
@@ -18,7 +18,7 @@ impl Context {
                         None => txn.delete(key),
                     }
                 }
-                repeatable(finish(txn, "rows").await)
+                repeat_if_unknown(finish(txn, "rows").await)
             };
             retry(self, write).await?;
         }

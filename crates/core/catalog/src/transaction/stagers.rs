@@ -7,16 +7,16 @@ use braid_types::{Result, StagingToken};
 use futures::future::try_join_all;
 
 use crate::context::known_stagers::{KnownStagers, NewStagers};
-use crate::record::branch::sealed_tokens;
+use crate::record::branch::list_sealed_tokens;
 use crate::record::path_change::PathChange;
 use crate::record::stager::{self, Stager};
 use crate::record::{Row, SealedLayer};
-use crate::transaction::write::Write;
+use crate::transaction::write::RequestTransaction;
 use crate::view::{Reads, scan_all};
 
 /// Stores the users of these changes, unless a known row covers them. Returns what it has stored.
 pub(super) fn store_stagers(
-    txn: &mut Write,
+    txn: &mut RequestTransaction,
     known: &KnownStagers,
     token: StagingToken,
     pass: &Pass,
@@ -46,7 +46,7 @@ pub(super) fn store_stagers(
 
 /// Returns who has made the changes of these layers. Those of earlier releases have no stagers.
 pub(crate) async fn load_stagers(reads: &dyn Reads, layers: &[SealedLayer]) -> Result<Vec<Stager>> {
-    let scans: Vec<_> = sealed_tokens(layers)
+    let scans: Vec<_> = list_sealed_tokens(layers)
         .map(|token| scan_all(reads, stager::range(&token), |_, row| Stager::from_row(row)))
         .collect();
     let stored = try_join_all(scans).await?.into_iter().flatten();

@@ -7,7 +7,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use braid_boxed::boxed;
-use braid_kv::{Fence, Held, Mode, Prefetch, Transaction};
+use braid_kv::{Fence, HeldFence, Mode, Prefetch, Transaction};
 use braid_types::{BranchName, RepositoryName, Result};
 use bytes::Bytes;
 
@@ -16,7 +16,7 @@ use crate::model::branch_address::BranchAddress;
 use crate::record::{self, BranchRecord, OpenLayer, RepositoryRecord};
 use crate::transaction::branch_state::lock_branch;
 use crate::transaction::load::load_branch;
-use crate::transaction::write::{Request, Write};
+use crate::transaction::write::{RequestTransaction, WriteRequest};
 
 /// The fence of a branch whose record a transaction has taken.
 #[must_use = "the lanes are not taken yet"]
@@ -26,19 +26,19 @@ pub struct WholeFence<'a> {
 }
 
 /// Takes a branch's fence together with its record, which has this key. `txn` must have read `open` from that record.
-pub fn whole_fence(txn: &mut dyn Transaction, key: Bytes, open: OpenLayer) -> WholeFence<'_> {
+pub fn take_whole_fence(txn: &mut dyn Transaction, key: Bytes, open: OpenLayer) -> WholeFence<'_> {
     txn.lock(key);
     WholeFence { txn, fence: open.fence() }
 }
 
 impl WholeFence<'_> {
     /// Waits for the locks of the lanes. The transaction must hold the lock of the record.
-    pub async fn lock(self, wait: Duration) -> Result<Held> {
+    pub async fn lock(self, wait: Duration) -> Result<HeldFence> {
         Ok(self.fence.exclusive(self.txn, wait).await?)
     }
 
     /// Reads the lanes without locks. The transaction conflicts with a writer that commits first.
-    pub(crate) async fn read(self) -> Result<Held> {
+    pub(crate) async fn read(self) -> Result<HeldFence> {
         Ok(self.fence.exclusive_optimistic(&*self.txn).await?)
     }
 
@@ -56,10 +56,10 @@ pub async fn hold_branch(
     txn: &mut dyn Transaction,
     repository: &RepositoryRecord,
     name: &BranchName,
-) -> Result<(BranchRecord, Held)> {
+) -> Result<(BranchRecord, HeldFence)> {
     let record = lock_branch(context, txn, repository, name).await?;
     let key = record::branch::key(&repository.id, name);
-    let held = whole_fence(txn, key, record.open).lock(context.settings.lock_wait).await?;
+    let held = take_whole_fence(txn, key, record.open).lock(context.settings.lock_wait).await?;
     Ok((record, held))
 }
 
@@ -84,7 +84,7 @@ impl<'a> ExclusiveWrite<'a> {
 
     /// Begins the next attempt. One without locks reads the branch's rows at once.
     #[boxed]
-    pub(crate) async fn begin(&self, request: &Request<'_>) -> Result<Write> {
+    pub(crate) async fn begin(&self, request: &WriteRequest<'_>) -> Result<RequestTransaction> {
         let (context, BranchAddress { repository, branch }) = (self.context, &self.at);
         if self.needs_locks.swap(true, Ordering::Relaxed) {
             return context
@@ -106,16 +106,17 @@ impl<'a> ExclusiveWrite<'a> {
     #[boxed]
     pub(crate) async fn hold(
         &self,
-        txn: &mut Write,
+        txn: &mut RequestTransaction,
         repository: &RepositoryRecord,
-    ) -> Result<(BranchRecord, Held)> {
+    ) -> Result<(BranchRecord, HeldFence)> {
         let name = &self.at.branch;
         if txn.is_pessimistic() {
             return hold_branch(self.context, &mut **txn, repository, name).await;
         }
         let record = load_branch(&*txn, repository, name).await?;
-        let held =
-            whole_fence(&mut **txn, record::branch::key(&repository.id, name), record.open).read().await?;
+        let held = take_whole_fence(&mut **txn, record::branch::key(&repository.id, name), record.open)
+            .read()
+            .await?;
         Ok((record, held))
     }
 }

@@ -2,13 +2,13 @@
 //!
 //! Each [attempt](crate::transaction::attempt) of a request takes the same steps:
 //!
-//! 1. [`Context::begin_write`] begins a [`Write`]. [`Context::begin_request`] also reads its first rows together.
-//! 2. [`Request::open`] finds the result of an earlier attempt, or else loads the repository for writing.
+//! 1. [`Context::begin_write`] begins a [`RequestTransaction`]. [`Context::begin_request`] also reads its first rows together.
+//! 2. [`WriteRequest::open`] finds the result of an earlier attempt, or else loads the repository for writing.
 //! 3. The operation decides and writes.
-//! 4. [`Request::finish`] stores the result and commits.
+//! 4. [`WriteRequest::finish`] stores the result and commits.
 //!
 //! [`Context::write`] takes all of these steps. An operation that holds fences, prefetches rows or batches
-//! requests takes them itself. Request results, ref changes and path changes can be logged only in a `Write`,
+//! requests takes them itself. Request results, ref changes and path changes can be logged only in a `RequestTransaction`,
 //! and only this module can begin or commit one. A rule for all writes therefore belongs here.
 //!
 //! A request that succeeds without a commit of its own calls [`Context::confirm_outcome`], as the replay of a result does.
@@ -32,7 +32,7 @@ use crate::model::request_context::RequestContext;
 use crate::primary::role_lease::RoleLease;
 use crate::record::ref_change::{self, RefChange, RefMove};
 use crate::record::reflog::ReflogDate;
-use crate::record::request::{self, Answer, RequestRecord};
+use crate::record::request::{self, RequestRecord, StoredRequestResult};
 use crate::record::{self, RepositoryRecord};
 use crate::transaction::attempt::{Attempt, attempt_of, retry};
 use crate::transaction::load::load_writable;
@@ -40,48 +40,53 @@ use crate::transaction::reflog::LoggedMove;
 use crate::view::{Reads, impl_reads};
 
 /// A transaction on behalf of one or more requests. Dropping it rolls it back.
-pub struct Write {
+pub struct RequestTransaction {
     txn: Box<dyn Transaction>,
     mode: Mode,
     lease: Arc<RoleLease>,
 }
 
 /// What an attempt finds when it begins.
-pub enum Opened {
+pub enum AttemptStart {
     /// The request has already completed with this result.
-    Completed(Answer),
+    Completed(StoredRequestResult),
     /// The request has not completed, and this repository accepts writes.
     Writable(RepositoryRecord),
 }
 
 /// Decides and writes in one attempt, and returns the result to store. The request is a parameter because its
 /// type tells the compiler that the future may borrow anything that lives for `'a`.
-pub(crate) type Change<'a> =
-    dyn for<'w> Fn(&'w mut Write, &'w Request<'a>) -> BoxFuture<'w, Result<Answer>> + Sync + 'a;
+pub(crate) type WriteAttempt<'a> = dyn for<'w> Fn(&'w mut RequestTransaction, &'w WriteRequest<'a>) -> BoxFuture<'w, Result<StoredRequestResult>>
+    + Sync
+    + 'a;
 
-/// A [`Change`] of a repository that accepts writes.
-pub(crate) type RepositoryChange<'a> = dyn for<'w> Fn(&'w mut Write, &'w Request<'a>, RepositoryRecord) -> BoxFuture<'w, Result<Answer>>
+/// A [`WriteAttempt`] of a repository that accepts writes.
+pub(crate) type RepositoryChange<'a> = dyn for<'w> Fn(
+        &'w mut RequestTransaction,
+        &'w WriteRequest<'a>,
+        RepositoryRecord,
+    ) -> BoxFuture<'w, Result<StoredRequestResult>>
     + Sync
     + 'a;
 
 impl Context {
     /// Begins a write. Only a pessimistic one can wait for locks.
-    pub async fn begin_write(&self, mode: Mode) -> Result<Write> {
+    pub async fn begin_write(&self, mode: Mode) -> Result<RequestTransaction> {
         self.role_lease.check().await?;
         let txn = self.results.transaction(self.parts.kv.begin(mode).await?);
-        Ok(Write { txn, mode, lease: Arc::clone(&self.role_lease) })
+        Ok(RequestTransaction { txn, mode, lease: Arc::clone(&self.role_lease) })
     }
 
     /// Begins a write, and reads rows ahead. On PostgreSQL, that is one statement.
     #[boxed]
-    pub(crate) async fn begin_write_with(&self, mode: Mode, rows: Prefetch) -> Result<Write> {
+    pub(crate) async fn begin_write_with(&self, mode: Mode, rows: Prefetch) -> Result<RequestTransaction> {
         if !self.parts.kv.is_remote() {
             return self.begin_write(mode).await;
         }
         self.role_lease.check().await?;
         let txn = self.parts.kv.begin_expecting(mode, &self.results.predict_stored(&rows)).await?;
         let txn = rows.transaction(self.results.transaction(txn)).await?;
-        Ok(Write { txn, mode, lease: Arc::clone(&self.role_lease) })
+        Ok(RequestTransaction { txn, mode, lease: Arc::clone(&self.role_lease) })
     }
 
     /// Must pass before a write is acknowledged by what was read: its stored result, or a state in which there is nothing to do. A
@@ -98,15 +103,15 @@ impl Context {
         Ok(self.parts.kv.confirm_durable().await?)
     }
 
-    /// Begins a write, and reads what [`Request::open`] needs in one round trip. If this process knows the repository, that also has
+    /// Begins a write, and reads what [`WriteRequest::open`] needs in one round trip. If this process knows the repository, that also has
     /// the `rows` which are predicted from its record.
     pub async fn begin_request(
         &self,
         mode: Mode,
-        request: &Request<'_>,
+        request: &WriteRequest<'_>,
         repository: &RepositoryName,
         rows: impl FnOnce(&RepositoryRecord) -> Prefetch,
-    ) -> Result<Write> {
+    ) -> Result<RequestTransaction> {
         if !self.parts.kv.is_remote() {
             return self.begin_write(mode).await;
         }
@@ -119,17 +124,17 @@ impl Context {
     /// about an unknown outcome names `subject`.
     pub fn write<'a>(
         &'a self,
-        request: &'a Request<'a>,
+        request: &'a WriteRequest<'a>,
         repository: &'a RepositoryName,
         subject: &'a str,
         change: &'a RepositoryChange<'a>,
-    ) -> BoxFuture<'a, Result<Answer>> {
+    ) -> BoxFuture<'a, Result<StoredRequestResult>> {
         Box::pin(retry(self, move || async move {
             let mut txn =
                 self.begin_request(Mode::Optimistic, request, repository, |_| Prefetch::default()).await?;
             let answer = match request.open(self, &txn, repository).await? {
-                Opened::Completed(answer) => return Ok(Attempt::Done(answer)),
-                Opened::Writable(repository) => change(&mut txn, request, repository).await?,
+                AttemptStart::Completed(answer) => return Ok(Attempt::Done(answer)),
+                AttemptStart::Writable(repository) => change(&mut txn, request, repository).await?,
             };
             Ok(request.finish(self, txn, answer.clone(), subject).await?.map(|()| answer))
         }))
@@ -138,10 +143,10 @@ impl Context {
     /// Like [`write`](Context::write), for the changes that a read-only repository allows. Loads no repository.
     pub fn write_even_if_read_only<'a>(
         &'a self,
-        request: &'a Request<'a>,
+        request: &'a WriteRequest<'a>,
         subject: &'a str,
-        change: &'a Change<'a>,
-    ) -> BoxFuture<'a, Result<Answer>> {
+        change: &'a WriteAttempt<'a>,
+    ) -> BoxFuture<'a, Result<StoredRequestResult>> {
         Box::pin(retry(self, move || async move {
             let mut txn = self.begin_write(Mode::Optimistic).await?;
             if let Some(answer) = request.replay(self, &txn).await? {
@@ -153,13 +158,18 @@ impl Context {
     }
 }
 
-impl Request<'_> {
+impl WriteRequest<'_> {
     /// Returns the stored result, or else the repository. The result comes first, so that a retry succeeds even
     /// if the repository has since become read-only.
-    pub async fn open(&self, context: &Context, txn: &Write, repository: &RepositoryName) -> Result<Opened> {
+    pub async fn open(
+        &self,
+        context: &Context,
+        txn: &RequestTransaction,
+        repository: &RepositoryName,
+    ) -> Result<AttemptStart> {
         Ok(match self.replay(context, txn).await? {
-            Some(answer) => Opened::Completed(answer),
-            None => Opened::Writable(load_writable(context, txn, repository).await?),
+            Some(answer) => AttemptStart::Completed(answer),
+            None => AttemptStart::Writable(load_writable(context, txn, repository).await?),
         })
     }
 
@@ -167,8 +177,8 @@ impl Request<'_> {
     pub async fn finish(
         &self,
         context: &Context,
-        mut txn: Write,
-        answer: Answer,
+        mut txn: RequestTransaction,
+        answer: StoredRequestResult,
         subject: &str,
     ) -> Result<Attempt<()>> {
         self.record(context, &mut txn, answer);
@@ -176,7 +186,7 @@ impl Request<'_> {
     }
 }
 
-impl Write {
+impl RequestTransaction {
     /// Returns whether it can wait for locks.
     pub(crate) fn is_pessimistic(&self) -> bool {
         self.mode == Mode::Pessimistic
@@ -220,7 +230,7 @@ impl Write {
     }
 }
 
-impl Deref for Write {
+impl Deref for RequestTransaction {
     type Target = dyn Transaction;
 
     fn deref(&self) -> &Self::Target {
@@ -228,7 +238,7 @@ impl Deref for Write {
     }
 }
 
-impl DerefMut for Write {
+impl DerefMut for RequestTransaction {
     fn deref_mut(&mut self) -> &mut Self::Target {
         &mut *self.txn
     }
@@ -236,10 +246,10 @@ impl DerefMut for Write {
 
 // Reading through a write.
 
-impl_reads!(Write);
+impl_reads!(RequestTransaction);
 
 /// A transaction that has written nothing, as a snapshot for cursors.
-pub(crate) struct TransactionState(pub(crate) Write);
+pub(crate) struct TransactionState(pub(crate) RequestTransaction);
 
 #[boxed]
 impl KvRead for TransactionState {
@@ -279,19 +289,19 @@ impl Snapshot for TransactionState {
 
 /// A request with the fingerprint of its content.
 #[derive(Debug)]
-pub struct Request<'a> {
+pub struct WriteRequest<'a> {
     by: &'a RequestContext,
     fingerprint: [u8; 32],
 }
 
 impl RequestContext {
     /// Creates the request for `operation` with these arguments.
-    pub fn of<'a>(&'a self, operation: &str, arguments: &[&str]) -> Request<'a> {
+    pub fn of<'a>(&'a self, operation: &str, arguments: &[&str]) -> WriteRequest<'a> {
         self.with(IdentityHasher::new().string(operation).strings(arguments))
     }
 
     /// Creates the request whose content was fed to `hasher`.
-    pub fn with(&self, hasher: IdentityHasher) -> Request<'_> {
+    pub fn with(&self, hasher: IdentityHasher) -> WriteRequest<'_> {
         self.with_fingerprint(hasher.finish())
     }
 
@@ -311,12 +321,12 @@ impl RequestContext {
     }
 
     /// Creates the request whose content has this hash.
-    pub(crate) fn with_fingerprint(&self, fingerprint: [u8; 32]) -> Request<'_> {
-        Request { by: self, fingerprint }
+    pub(crate) fn with_fingerprint(&self, fingerprint: [u8; 32]) -> WriteRequest<'_> {
+        WriteRequest { by: self, fingerprint }
     }
 }
 
-impl Request<'_> {
+impl WriteRequest<'_> {
     /// Returns the request's context.
     pub(crate) fn by(&self) -> &RequestContext {
         self.by
@@ -331,7 +341,7 @@ impl Request<'_> {
     ///
     /// # Errors
     /// [`Code::RequestIdReused`] if its id was used for another request.
-    pub async fn replay(&self, context: &Context, reads: &dyn Reads) -> Result<Option<Answer>> {
+    pub async fn replay(&self, context: &Context, reads: &dyn Reads) -> Result<Option<StoredRequestResult>> {
         let answer = self.replayed(context, self.by.read_result(reads).await?.as_ref())?;
         if answer.is_some() {
             context.confirm_outcome().await?;
@@ -341,7 +351,11 @@ impl Request<'_> {
 
     /// Like `replay`, given the stored row. Before the caller returns a result, it must commit or call
     /// [`Context::confirm_outcome`].
-    pub(crate) fn replayed(&self, context: &Context, stored: Option<&Bytes>) -> Result<Option<Answer>> {
+    pub(crate) fn replayed(
+        &self,
+        context: &Context,
+        stored: Option<&Bytes>,
+    ) -> Result<Option<StoredRequestResult>> {
         let Some(bytes) = stored else {
             return Ok(None);
         };
@@ -359,21 +373,32 @@ impl Request<'_> {
 
     /// Writes the result in the transaction that does the work. The put conflicts with any other attempt of
     /// the same request, so the work is done once. Returns the row.
-    pub fn record(&self, context: &Context, txn: &mut Write, answer: Answer) -> Bytes {
+    pub fn record(
+        &self,
+        context: &Context,
+        txn: &mut RequestTransaction,
+        answer: StoredRequestResult,
+    ) -> Bytes {
         let row = self.encode_result(context, answer);
         context.results.put(&mut **txn, &self.key(), row.clone());
         row
     }
 
     /// Returns the row of a result.
-    pub(crate) fn encode_result(&self, context: &Context, answer: Answer) -> Bytes {
+    pub(crate) fn encode_result(&self, context: &Context, answer: StoredRequestResult) -> Bytes {
         let expires = context.now().plus(context.settings.request_lifetime);
         RequestRecord { fingerprint: self.fingerprint, answer, expires }.encode()
     }
 
     /// Writes the request's ref change to the repository's change log, in the same transaction. Call it after
     /// the transaction's last read.
-    pub fn log(&self, context: &Context, txn: &mut Write, repository: &RepositoryId, what: RefMove) {
+    pub fn log(
+        &self,
+        context: &Context,
+        txn: &mut RequestTransaction,
+        repository: &RepositoryId,
+        what: RefMove,
+    ) {
         let change = RefChange { time: context.now(), by: self.by.clone(), what };
         log_ref(context, txn, repository, 0, &change);
     }
@@ -382,7 +407,7 @@ impl Request<'_> {
     pub(crate) fn log_move(
         &self,
         context: &Context,
-        txn: &mut Write,
+        txn: &mut RequestTransaction,
         repository: &RepositoryId,
         moved: LoggedMove,
     ) -> ReflogDate {
@@ -402,7 +427,7 @@ impl Request<'_> {
 /// If the change creates, moves or deletes a ref, which needs [`log_move`].
 pub(crate) fn log_ref(
     context: &Context,
-    txn: &mut Write,
+    txn: &mut RequestTransaction,
     repository: &RepositoryId,
     place: u16,
     change: &RefChange,
@@ -414,7 +439,7 @@ pub(crate) fn log_ref(
 /// Like [`log_ref`], and also writes the entry of the reflog. Returns its date, which the branch's record must keep.
 pub(crate) fn log_move(
     context: &Context,
-    txn: &mut Write,
+    txn: &mut RequestTransaction,
     repository: &RepositoryId,
     place: u16,
     by: &RequestContext,
@@ -428,7 +453,7 @@ pub(crate) fn log_move(
 
 fn write_change(
     context: &Context,
-    txn: &mut Write,
+    txn: &mut RequestTransaction,
     repository: &RepositoryId,
     place: u16,
     change: &RefChange,

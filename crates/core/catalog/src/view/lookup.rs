@@ -6,7 +6,7 @@ use futures::future::{try_join, try_join_all};
 use crate::record::path_change::PathState;
 
 /// Returns the value that a path has in a state. If that names several trees, they are read concurrently.
-pub async fn value_in(
+pub async fn look_up_value(
     ranges: &dyn RangeStore,
     path: &[u8],
     state: &PathState,

@@ -12,7 +12,7 @@ use bytes::Bytes;
 use parking_lot::Mutex;
 
 use crate::record::BranchRecord;
-use crate::record::branch::sealed_tokens;
+use crate::record::branch::list_sealed_tokens;
 
 /// A snapshot of a branch's sealed layers that expires only once the branch has lost one. No other rows may be read through it.
 struct SealedRows {
@@ -29,7 +29,7 @@ pub(crate) struct Renewal {
 
 impl Renewal {
     pub(crate) fn new(kv: &Arc<dyn Kv>, branch_key: Bytes, branch: &BranchRecord) -> Self {
-        Self { kv: Arc::clone(kv), branch_key, tokens: sealed_tokens(&branch.sealed).collect() }
+        Self { kv: Arc::clone(kv), branch_key, tokens: list_sealed_tokens(&branch.sealed).collect() }
     }
 
     /// Returns the rows, beginning with a snapshot that has them.

@@ -2,9 +2,9 @@ use std::sync::Arc;
 
 use proptest::prelude::*;
 
-use crate::Action::{self, *};
+use crate::Action::*;
 use crate::Resource::{self, Installation, Object, Prefix, Ref, Repository};
-use crate::{Grant, Rights};
+use crate::{Action, Grant, Rights};
 
 fn rights(role: &str, repository: &str, reference: &str, path: &str) -> Rights {
     Rights::new([Arc::new(Grant::new(role, repository, reference, path).unwrap().rules("ada"))])

@@ -24,7 +24,7 @@ const TEXT_BYTES: usize = 2048;
 const LAST_WRITE: Duration = Duration::from_secs(2);
 
 /// The record of a request that is under way. If it is dropped, the request was cancelled.
-pub struct Entry {
+pub struct PendingAuditRecord {
     log: Arc<AuditLog>,
     record: Option<Record>,
     is_change: bool,
@@ -77,7 +77,7 @@ pub fn record(principal: &Principal, operation: &str, needed: &[Permission<'_>])
 }
 
 /// Adds the result to a record.
-pub fn ended(mut record: Record, error: Option<&Error>) -> Record {
+pub fn add_result(mut record: Record, error: Option<&Error>) -> Record {
     let code = error.map(|error| if error.may_have_happened() { Code::OutcomeUnknown } else { error.code() });
     code.map_or("ok", Code::name).clone_into(&mut record.result);
     record.has_failed_check = error.and_then(Error::reason) == Some(Reason::CheckFailed);
@@ -99,7 +99,7 @@ impl Service {
         (operation, effect): (&str, Effect),
         needed: &[Permission<'_>],
         details: impl FnOnce(&mut Record),
-    ) -> Option<Entry> {
+    ) -> Option<PendingAuditRecord> {
         let impact = needed.iter().map(|needed| needed.action.impact()).max()?;
         // Such as a request for an upload URL. It changes nothing yet, but it is where a protected branch refuses the upload.
         let is_preparation = impact == Impact::Data && effect == Effect::Read;
@@ -114,7 +114,7 @@ impl Service {
         if impact == Impact::Administration || (is_change && self.settings.audit.sync) {
             record.pair = u64::from_be_bytes(self.random.bytes()).max(1);
         }
-        Some(Entry { log: Arc::clone(&self.audit), record: Some(record), is_change, is_quiet })
+        Some(PendingAuditRecord { log: Arc::clone(&self.audit), record: Some(record), is_change, is_quiet })
     }
 
     /// Records a refused request.
@@ -127,7 +127,7 @@ impl Service {
     ) {
         let is_anonymous = principal.user.is_empty() || error.code() == Code::Unauthenticated;
         let priority = if is_anonymous { Priority::Anonymous } else { Priority::Low };
-        self.audit.add(ended(record(principal, operation, missing), Some(error)), priority);
+        self.audit.add(add_result(record(principal, operation, missing), Some(error)), priority);
     }
 
     /// Writes the records and the last uses of keys that this process holds, and a token for its last changes, within a short time.
@@ -162,7 +162,7 @@ impl Service {
     }
 }
 
-impl Entry {
+impl PendingAuditRecord {
     /// Adds the record of the start, if the request must have one. Returns whether the log must be flushed before it runs.
     pub(crate) fn start(&self) -> bool {
         let ahead = self.record.as_ref().filter(|record| record.pair != 0);
@@ -185,14 +185,14 @@ impl Entry {
 
     /// Adds the record to the audit log with the request's result, at most once. A quiet one is added only if it was refused.
     pub fn add(&mut self, error: Option<&Error>) {
-        let Some(record) = self.record.take().map(|record| ended(record, error)) else { return };
+        let Some(record) = self.record.take().map(|record| add_result(record, error)) else { return };
         if !self.is_quiet || record.is_refused() {
             self.log.add(record, if self.is_change { Priority::High } else { Priority::Low });
         }
     }
 }
 
-impl Drop for Entry {
+impl Drop for PendingAuditRecord {
     fn drop(&mut self) {
         if self.record.is_some() {
             self.add(self.is_change.then(|| Error::new(Code::OutcomeUnknown, "", "")).as_ref());

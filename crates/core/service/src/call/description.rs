@@ -10,7 +10,7 @@ use braid_wire::rpc::{Kind, Properties, TimeLimit};
 use parking_lot::Mutex;
 use tracing::Span;
 
-use crate::call::audit::{Entry, narrow_to_path};
+use crate::call::audit::{PendingAuditRecord, narrow_to_path};
 use crate::service::caller::Caller;
 
 /// How a request is run.
@@ -33,7 +33,7 @@ pub struct Call {
     pub(super) request_id: Option<RequestId>,
     pub(super) audit: AuditDetails,
     /// Takes the audit entry of a stream that was opened.
-    pub(super) stream_entry: Option<Arc<Mutex<Option<Entry>>>>,
+    pub(super) stream_entry: Option<Arc<Mutex<Option<PendingAuditRecord>>>>,
 }
 
 impl Call {

@@ -13,7 +13,7 @@ use tracing::Instrument;
 use super::Reply;
 
 /// Runs a write in the task that awaits it. Only if the reply is dropped early does the rest get a task of its own.
-pub fn detached<T: Send + 'static>(
+pub fn run_detached<T: Send + 'static>(
     write: impl Future<Output = Result<T, Error>> + Send + 'static,
 ) -> Reply<'static, T> {
     let lost = |_| Error::new(Code::Internal, "upload", "the object was not staged").that_may_have_happened();
@@ -64,7 +64,7 @@ mod tests {
             };
             let tenant = Tenant::new("ada", None);
             let abandon = async {
-                let mut reply = detached(write);
+                let mut reply = run_detached(write);
                 assert!(!has_begun || futures::poll!(&mut reply).is_pending());
             };
             tenant.scope(abandon).await;
@@ -75,7 +75,7 @@ mod tests {
 
     #[tokio::test]
     async fn a_write_that_panics_may_have_happened() {
-        let error = detached::<()>(async { panic!("a bug") }).await.unwrap_err();
+        let error = run_detached::<()>(async { panic!("a bug") }).await.unwrap_err();
         assert!(error.may_have_happened());
     }
 }

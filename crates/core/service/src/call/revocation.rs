@@ -16,7 +16,7 @@ const RECHECK_INTERVAL: Duration = Duration::from_secs(1);
 type Authorize = Box<dyn Fn(&Principal) -> Result<(), Error> + Send>;
 
 /// Waits until a caller has lost its credentials or any right.
-pub(super) async fn revoked(keys: &Keys, caller: &Principal) -> Error {
+pub(super) async fn wait_until_revoked(keys: &Keys, caller: &Principal) -> Error {
     loop {
         tokio::time::sleep(RECHECK_INTERVAL).await;
         match with_fewer_rights(keys, caller).await {

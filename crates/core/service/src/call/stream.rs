@@ -21,12 +21,12 @@ use tokio::time::sleep;
 use tokio_util::sync::CancellationToken;
 use tracing::{Instrument, Span};
 
-use crate::call::audit::Entry;
+use crate::call::audit::PendingAuditRecord;
 use crate::call::weight::Weigh;
 use crate::service::admission::Admission;
 use crate::service::caller::MessageSize;
 use crate::service::deadline::Deadline;
-use crate::service::outcome::{interrupted, report, stopping, too_late};
+use crate::service::outcome::{build_deadline_error, build_shutdown_error, interrupted, report};
 
 /// Maximum number of items in one message.
 pub(crate) const MESSAGE_ITEMS: usize = 500;
@@ -47,7 +47,7 @@ pub type Messages<M> = BoxStream<'static, Result<M, Error>>;
 pub type Batches<I> = Messages<Vec<I>>;
 
 /// Returns how many of the first items fit into a page of this size; at least one, if there are any.
-pub fn fitting<I: Weigh>(items: &[I], size: MessageSize) -> usize {
+pub fn count_fitting_items<I: Weigh>(items: &[I], size: MessageSize) -> usize {
     let mut weight = 0;
     let first_beyond = items.iter().position(|item| {
         weight += item.weight();
@@ -57,7 +57,7 @@ pub fn fitting<I: Weigh>(items: &[I], size: MessageSize) -> usize {
 }
 
 /// Returns a page from `read`, shorter than requested if it would be too large.
-pub async fn size_limited_page<I, F>(
+pub async fn read_size_limited_page<I, F>(
     size: MessageSize,
     mut request: PageRequest,
     read: impl Fn(PageRequest) -> F,
@@ -68,7 +68,7 @@ where
 {
     loop {
         let page = read(request.clone()).await?;
-        request.size = fitting(&page.items, size);
+        request.size = count_fitting_items(&page.items, size);
         if request.size == page.items.len() {
             return Ok(page);
         }
@@ -78,7 +78,7 @@ where
 }
 
 /// Streams the items from `next` until it returns none.
-pub fn items_of<S, I, F>(
+pub fn stream_items<S, I, F>(
     source: S,
     next: impl Fn(S) -> F + Send + 'static,
 ) -> impl Stream<Item = Result<I, Error>> + Send
@@ -94,12 +94,12 @@ where
 pub(crate) type Recheck = Box<dyn Fn() -> BoxFuture<'static, Result<(), Error>> + Send>;
 
 /// What ends a stream early, and where its result is recorded.
-pub(crate) struct Limits {
+pub(crate) struct StreamLimits {
     pub(crate) effect: Call,
     pub(crate) deadline: Deadline,
     pub(crate) draining: CancellationToken,
     pub(crate) span: Span,
-    pub(crate) entry: Arc<Mutex<Option<Entry>>>,
+    pub(crate) entry: Arc<Mutex<Option<PendingAuditRecord>>>,
     /// Is asked before each message.
     pub(crate) recheck: Option<Recheck>,
 
@@ -109,7 +109,7 @@ pub(crate) struct Limits {
     pub(crate) memory: Option<Reservation>,
 }
 
-impl Limits {
+impl StreamLimits {
     /// Waits for the memory of a scan. The caller must not hold a slot, which open streams need to finish.
     pub(crate) async fn reserve_memory(&mut self) -> Result<(), Error> {
         if let Some((_, tenant)) = &self.scan {
@@ -121,8 +121,8 @@ impl Limits {
 }
 
 /// Ends a stream at its limits, and records its result.
-pub(crate) fn limited<I: Send + 'static>(mut batches: Messages<I>, limits: Limits) -> Messages<I> {
-    let Limits { effect, deadline, draining, span, entry, recheck, scan, memory } = limits;
+pub(crate) fn limit_stream<I: Send + 'static>(mut batches: Messages<I>, limits: StreamLimits) -> Messages<I> {
+    let StreamLimits { effect, deadline, draining, span, entry, recheck, scan, memory } = limits;
     let entry = entry.lock().take();
     Box::pin(async_stream::stream! {
         let failure = loop {
@@ -162,8 +162,8 @@ async fn next_batch<I>(
 ) -> Option<Result<I, Error>> {
     tokio::select! {
         biased;
-        () = draining.cancelled() => Some(Err(interrupted(kind, stopping()))),
-        () = deadline.passed() => Some(Err(interrupted(kind, too_late()))),
+        () = draining.cancelled() => Some(Err(interrupted(kind, build_shutdown_error()))),
+        () = deadline.passed() => Some(Err(interrupted(kind, build_deadline_error()))),
         next = next => next,
     }
 }
@@ -261,8 +261,8 @@ mod tests {
         }
     }
 
-    fn limits(deadline: Deadline, draining: CancellationToken) -> Limits {
-        Limits {
+    fn limits(deadline: Deadline, draining: CancellationToken) -> StreamLimits {
+        StreamLimits {
             effect: Call::Read,
             deadline,
             draining,
@@ -279,7 +279,7 @@ mod tests {
     async fn a_stream_ends_when_the_service_does() {
         let draining = CancellationToken::new();
         let items = stream::iter([Ok(Item(1))]).chain(stream::pending());
-        let mut answers = limited(batches(items).boxed(), limits(Deadline::NONE, draining.clone()));
+        let mut answers = limit_stream(batches(items).boxed(), limits(Deadline::NONE, draining.clone()));
         assert_eq!(answers.next().await.unwrap().unwrap(), [Item(1)]);
         draining.cancel();
         assert_eq!(answers.next().await.unwrap().unwrap_err().code(), Code::Unavailable);
@@ -290,7 +290,7 @@ mod tests {
     async fn a_stream_ends_at_its_deadline() {
         let (items, deadline) =
             (stream::pending::<Result<Item, Error>>(), Deadline::after(Duration::from_secs(3)));
-        let mut answers = limited(items.boxed(), limits(deadline, CancellationToken::new()));
+        let mut answers = limit_stream(items.boxed(), limits(deadline, CancellationToken::new()));
         assert_eq!(answers.next().await.unwrap().unwrap_err().code(), Code::DeadlineExceeded);
     }
 }

@@ -11,7 +11,7 @@ use braid_wire::{CACHED_DOWNLOAD, CACHED_OPEN};
 
 use super::ObjectData;
 use crate::service::Service;
-use crate::service::storage_histories::recorded_in;
+use crate::service::storage_histories::read_recorded_integrity;
 
 /// How a client reads from a URL.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -41,7 +41,7 @@ impl CachedUrls {
     /// Describes an entry's data to workers, or returns `None` if they do not cache it.
     pub fn data_object(&self, entry: &Entry, namespace: &str) -> Option<DataObject> {
         let map = self.stores.storage_map();
-        let object = DataObject::of(recorded_in(self.history, map, entry, namespace))?;
+        let object = DataObject::of(read_recorded_integrity(self.history, map, entry, namespace))?;
         // Workers do not know which buckets a restore has replaced.
         let address = map.resolve(&object.address).into_owned();
         Some(DataObject { address, ..object })

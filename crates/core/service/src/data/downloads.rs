@@ -16,18 +16,18 @@ use braid_types::{ChecksumSource, Error, ObjectPath, RefExpression, RepositoryNa
 use braid_wire::{DataOrigin, Download, GetDownloadUrl, StreamDownloads};
 use futures::{Stream, TryStreamExt, stream};
 
-use crate::call::audit::{ended, record};
-use crate::call::stream::items_of;
+use crate::call::audit::{add_result, record};
+use crate::call::stream::stream_items;
 use crate::convert;
 use crate::data::CachedUrls;
 use crate::data::cached_urls::open_cached_urls;
 use crate::permissions::{PathVisibility, authorize};
 use crate::service::Service;
 use crate::service::caller::Caller;
-use crate::service::storage_histories::recorded_in;
-use crate::storage::importable::source_error;
+use crate::service::storage_histories::read_recorded_integrity;
+use crate::storage::importable::convert_source_error;
 use crate::storage::inline_copies::InlineCopies;
-use crate::storage::namespaces::{Location, Namespaces};
+use crate::storage::namespaces::{DataLocation, Namespaces};
 use crate::storage::store_error::store_error;
 
 /// The most by which the store's time of an upload may be later than the entry's, which can come from a server's clock.
@@ -65,7 +65,8 @@ pub(crate) async fn sign_download(
     let origin = if asked.with_origin {
         // Not the cached one: a client often asks right after a copy was declared at another node.
         let history = service.load_storage_history(&asked.repository).await?;
-        let recorded = recorded_in(history, service.stores.storage_map(), &object.entry, &object.namespace);
+        let recorded =
+            read_recorded_integrity(history, service.stores.storage_map(), &object.entry, &object.namespace);
         // Where a URL shows another ETag than the entry has, clients judge the data by its time, as they do a copy.
         let shows_etag = service.namespaces.open(&object.namespace)?.store.abilities().urls_show_etag;
         let is_comparable = shows_etag || !recorded.is_own || !looks_like_etag(&recorded.checksum);
@@ -146,7 +147,7 @@ pub async fn stream_listing(
     visible: PathFilter,
 ) -> Result<impl Stream<Item = Result<Listing, Error>> + Send + use<>, Error> {
     let cursor = open_object_cursor(&service.catalog, caller, &visible, repository, reference, list).await?;
-    let pages = items_of(cursor, async |mut cursor| {
+    let pages = stream_items(cursor, async |mut cursor| {
         let items = cursor.next_items(READ_ITEMS).await?;
         Ok(if items.is_empty() { None } else { Some((items, cursor)) })
     });
@@ -191,7 +192,7 @@ impl Downloads {
             Ok(tombstone) => tombstone,
             Err(_) => None,
         };
-        let object = convert::object_with_tombstone(object, tombstone);
+        let object = convert::object_with_erasure_marker(object, tombstone);
         Ok(Download { object, url: String::new(), expires_at: Time::default(), origin: None })
     }
 
@@ -204,7 +205,7 @@ impl Downloads {
         ))];
         authorize(principal, &needed).inspect_err(|error| {
             self.audit.add(
-                ended(record(principal, "object.get_download_url", &needed), Some(error)),
+                add_result(record(principal, "object.get_download_url", &needed), Some(error)),
                 Priority::Low,
             );
         })
@@ -228,11 +229,12 @@ impl Downloads {
         history: StorageHistory,
     ) -> Result<(), Error> {
         let braid_catalog::Object { path, entry, namespace } = object;
-        let Location { store, key } = self.namespaces.locate(&*self.namespaces.open(namespace)?, entry)?;
-        let recorded = recorded_in(history, self.namespaces.storage_map(), entry, namespace);
+        let DataLocation { store, key } =
+            self.namespaces.locate(&*self.namespaces.open(namespace)?, entry)?;
+        let recorded = read_recorded_integrity(history, self.namespaces.storage_map(), entry, namespace);
         let data = StoredData::new(store, key, recorded, path.as_str());
         data.check_unchanged().await.map_err(|error| match error {
-            DataError::Store(error) => source_error(&error, path.as_str()),
+            DataError::Store(error) => convert_source_error(&error, path.as_str()),
             DataError::Refused(error) => error,
         })
     }
@@ -243,14 +245,14 @@ impl Downloads {
         let data = DataRef::of(&object.namespace, &object.entry);
         let tombstone = erased.find(data);
         if tombstone.is_none() && data.address_marker().is_some_and(|marker| erased.find(marker).is_some()) {
-            return self.tombstone_of_stored_file(object, &erased).await;
+            return self.find_erasure_marker_of_stored_file(object, &erased).await;
         }
         Ok(tombstone)
     }
 
     /// Asks the bucket whether an erased original is at the object's address. A URL would return it, whatever checksum the entry has.
     #[boxed]
-    async fn tombstone_of_stored_file(
+    async fn find_erasure_marker_of_stored_file(
         &self,
         object: &braid_catalog::Object,
         erased: &ErasedData,
@@ -259,7 +261,7 @@ impl Downloads {
         let location = self.namespaces.locate(&namespace, &object.entry)?;
         let file = match location.store.head(&location.key).await {
             Err(ObjectError::NotFound { .. }) => return Ok(None),
-            file => file.map_err(|error| source_error(&error, object.path.as_str()))?,
+            file => file.map_err(|error| convert_source_error(&error, object.path.as_str()))?,
         };
         let data = DataRef::of(&object.namespace, &object.entry);
         Ok(erased.find(DataRef { size: file.size, checksum: file.store_etag(), ..data }))
@@ -268,7 +270,12 @@ impl Downloads {
     /// Returns the download of an object that has no erasure marker.
     async fn with_url(&self, object: braid_catalog::Object) -> Result<Download, Error> {
         let (url, expires_at) = self.url(&object).await?.unwrap_or_default();
-        Ok(Download { object: convert::object_with_tombstone(object, None), url, expires_at, origin: None })
+        Ok(Download {
+            object: convert::object_with_erasure_marker(object, None),
+            url,
+            expires_at,
+            origin: None,
+        })
     }
 
     /// Returns a URL and when it expires; `None` if the caller takes the data from its address.

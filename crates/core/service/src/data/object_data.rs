@@ -15,7 +15,7 @@ use futures::TryStreamExt;
 
 use super::source_failure::SourceFailure;
 use super::{BucketLocation, CachedUrls};
-use crate::service::storage_histories::recorded_in;
+use crate::service::storage_histories::read_recorded_integrity;
 use crate::storage::namespaces::owns_data;
 
 /// An object, with access to its data.
@@ -78,7 +78,7 @@ impl ObjectData {
     }
 
     fn recorded(&self) -> Recorded {
-        recorded_in(self.history, self.stores.storage_map(), &self.object.entry, &self.namespace)
+        read_recorded_integrity(self.history, self.stores.storage_map(), &self.object.entry, &self.namespace)
     }
 
     fn stored(&self, place: BucketLocation) -> StoredData {

@@ -12,7 +12,7 @@ use braid_types::{CommitId, DiffMode, Error, ObjectPath, PathPrefix, RefExpressi
 use braid_wire as wire;
 use futures::{Stream, StreamExt, TryStreamExt};
 
-use crate::call::stream::{items_of, size_limited_page};
+use crate::call::stream::{read_size_limited_page, stream_items};
 use crate::call::{Reply, call};
 use crate::convert::{self, ListOptions, encode_diff};
 use crate::operation::left_out::{TakenHead, warn_of_uncommitted};
@@ -105,7 +105,7 @@ pub(crate) async fn log(
         prefixes: request.prefixes,
     };
     let history = open_log(&service.catalog, caller, &request.repository, log).await?;
-    let commits = items_of(history, async |mut history| {
+    let commits = stream_items(history, async |mut history| {
         Ok(history.next().await?.map(|(id, commit)| (convert::commit(id, &commit), history)))
     });
     Ok(commits.take(limit))
@@ -391,7 +391,7 @@ async fn read_diff_page(
         let erased = service.namespaces.erased();
         convert::page(page, |changed| Ok(options.diff_item(changed, visibility, &erased)))
     };
-    size_limited_page(options.message_size, request, read).await
+    read_size_limited_page(options.message_size, request, read).await
 }
 
 /// Reads a commit that was just created, and notes its hook files. Those of a merge are its source's, as in lakeFS. This
@@ -465,7 +465,8 @@ fn conflicts(
     visibility: PathVisibility,
     namespaces: Arc<Namespaces>,
 ) -> impl Stream<Item = Result<wire::MergeConflict, Error>> + Send {
-    let all = items_of(found, async |mut found| Ok(found.next().await?.map(|conflict| (conflict, found))));
+    let all =
+        stream_items(found, async |mut found| Ok(found.next().await?.map(|conflict| (conflict, found))));
     let all = all.map_ok(move |conflict| convert::conflict(conflict, &namespaces.erased()));
     all.try_filter_map(move |wire::MergeConflict { path, base, source, destination }| {
         let [base, source, destination] =

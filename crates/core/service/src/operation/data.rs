@@ -3,13 +3,13 @@
 use std::sync::Arc;
 
 use braid_catalog::{
-    Listing, RequestContext, get_repository, list_objects, stat_with_checksums, write_flat_copy,
+    Listing, Page, RequestContext, get_repository, list_objects, stat_with_checksums, write_flat_copy,
 };
 use braid_types::{Code, Error};
 use braid_wire as wire;
 use futures::{StreamExt, TryStreamExt, stream};
 
-use super::objects::list_request;
+use super::objects::build_list_request;
 use crate::call::{Reply, call};
 use crate::convert::{self, ListOptions};
 use crate::data::cached_urls::open_cached_urls;
@@ -80,7 +80,7 @@ pub(crate) fn list_downloads<'a>(
             &request.reference,
             &visibility,
         );
-        let list = list_request(request.prefix, request.delimiter, request.after, arrival);
+        let list = build_list_request(request.prefix, request.delimiter, request.after, arrival);
         let page = ListOptions::of(caller).page_request(request.page_size, request.page_token);
         let page = list_objects(
             &service.catalog,
@@ -99,7 +99,7 @@ pub(crate) fn list_downloads<'a>(
             }
         };
         let items = stream::iter(page.items).map(presign).buffered(READ_AHEAD).try_collect().await?;
-        convert::page(braid_catalog::Page { items, next_token: page.next_token }, Ok)
+        convert::page(Page { items, next_token: page.next_token }, Ok)
     };
     service.read(caller, call, request, handle)
 }

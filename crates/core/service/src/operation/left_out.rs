@@ -7,7 +7,7 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use braid_boxed::boxed;
-use braid_catalog::{Changed, SetAction, SetMember, list_first_changes};
+use braid_catalog::{DiffCursorItem, SetAction, SetMember, list_first_changes};
 use braid_tables::TableSummary;
 use braid_tables::delta::{LogFile, table_name};
 use braid_types::{
@@ -105,7 +105,7 @@ impl TakenHead {
         heads
     }
 
-    fn warning(&self, changes: &[Changed]) -> Option<String> {
+    fn warning(&self, changes: &[DiffCursorItem]) -> Option<String> {
         let Self { repository, branch, result, .. } = self;
         let way = match self.may_include {
             true => format!("write '{branch}$' as its right side to include them"),
@@ -119,10 +119,10 @@ impl TakenHead {
 }
 
 /// Names what has changed. Tables come first, because their writers have reported those changes as committed.
-fn subject(changes: &[Changed]) -> Option<String> {
+fn subject(changes: &[DiffCursorItem]) -> Option<String> {
     let mut tables = BTreeSet::new();
     for change in changes {
-        let Changed::Path(change) = change else { continue };
+        let DiffCursorItem::Path(change) = change else { continue };
         let (path, object) = (change.path.as_str(), change.right.as_ref().or(change.left.as_ref()));
         tables
             .extend(object.and_then(|object| TableSummary::of(path, &object.entry)).map(|table| table.name));
@@ -147,7 +147,8 @@ pub async fn warn_of_uncommitted<T>(
     heads: impl IntoIterator<Item = TakenHead>,
     work: BoxFuture<'_, Result<T>>,
 ) -> Result<T> {
-    naming_left_out(caller, describe_left_out(service, caller, heads.into_iter().collect()), work).await
+    run_with_left_out_warnings(caller, describe_left_out(service, caller, heads.into_iter().collect()), work)
+        .await
 }
 
 /// Returns the warnings. A lookup that fails gives none: the request reports its own errors.
@@ -176,7 +177,7 @@ pub async fn describe_left_out(service: &Service, caller: &Caller, heads: Vec<Ta
 }
 
 /// Runs `work` beside the `lookup` of its warnings. They become part of the error if there is nothing to merge, which they explain.
-pub async fn naming_left_out<T>(
+pub async fn run_with_left_out_warnings<T>(
     caller: &Caller,
     lookup: BoxFuture<'_, Vec<String>>,
     work: BoxFuture<'_, Result<T>>,

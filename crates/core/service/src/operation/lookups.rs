@@ -10,7 +10,7 @@ use tokio::sync::OnceCell;
 use crate::call::{Reply, call};
 use crate::convert;
 use crate::data::downloads::prepare_downloads;
-use crate::permissions::{Permissions, missing};
+use crate::permissions::{Permissions, find_missing_permission};
 use crate::service::Service;
 use crate::service::caller::Caller;
 
@@ -22,7 +22,7 @@ pub enum StatBatch {
     /// Asks for the summaries of the objects at some paths.
     Summaries(wire::StatObjects),
     /// Each is a lookup at the same ref, or the reason why it could not be parsed.
-    Lookups(Vec<Result<Lookup, Error>>),
+    Lookups(Vec<Result<BatchedLookup, Error>>),
 }
 
 /// The response to each form.
@@ -30,11 +30,11 @@ pub enum StatResults {
     /// The summaries of the objects that exist.
     Summaries(Vec<wire::ObjectSummary>),
     /// The result of each lookup, in the order of the request.
-    Lookups(Vec<Result<Found, Error>>),
+    Lookups(Vec<Result<LookedUpObject, Error>>),
 }
 
 /// One item of a batch of lookups.
-pub struct Lookup {
+pub struct BatchedLookup {
     /// The object to look up.
     pub object: wire::StatObject,
     /// Whether the caller also wants a URL for its data.
@@ -42,7 +42,7 @@ pub struct Lookup {
 }
 
 /// What a lookup has found.
-pub enum Found {
+pub enum LookedUpObject {
     /// The object alone.
     Object(wire::Object),
     /// The object with the way to its data.
@@ -72,7 +72,7 @@ pub(crate) fn stat_batch<'a>(
 async fn look_up_each(
     service: &Service,
     caller: &Caller,
-    lookups: Vec<Result<Lookup, Error>>,
+    lookups: Vec<Result<BatchedLookup, Error>>,
 ) -> Result<StatResults, Error> {
     let paths = lookups.iter().flatten().map(|lookup| lookup.object.path.as_str()).collect();
     let shared = &Shared { paths, opened: OnceCell::new() };
@@ -95,16 +95,17 @@ async fn look_up_each(
 async fn look_up_one(
     service: &Service,
     caller: &Caller,
-    lookup: &Lookup,
+    lookup: &BatchedLookup,
     shared: &Shared<'_>,
-) -> Result<Found, Error> {
+) -> Result<LookedUpObject, Error> {
     let wire::StatObject { repository, reference, path } = &lookup.object;
     // What one lookup learns about the ref must not change the permissions of another.
-    let apart = missing(&caller.principal, &lookup.object.permissions()).is_some().then(|| {
-        let mut apart = Box::new(caller.clone());
-        apart.principal.rights = apart.principal.rights.for_request();
-        apart
-    });
+    let apart =
+        find_missing_permission(&caller.principal, &lookup.object.permissions()).is_some().then(|| {
+            let mut apart = Box::new(caller.clone());
+            apart.principal.rights = apart.principal.rights.for_request();
+            apart
+        });
     let caller = apart.as_deref().unwrap_or(caller);
     let find = move || async move {
         let open = || open_object_lookup(&service.catalog, caller, repository, reference, &shared.paths);
@@ -114,7 +115,7 @@ async fn look_up_one(
         let call = call!(STAT_OBJECT, repository);
         let handle =
             move |_| find().map_ok(move |found| convert::object(found, &service.namespaces.erased()));
-        return service.read(caller, call, lookup.object.clone(), handle).await.map(Found::Object);
+        return service.read(caller, call, lookup.object.clone(), handle).await.map(LookedUpObject::Object);
     }
     let request = wire::GetDownloadUrl {
         repository: repository.clone(),
@@ -127,5 +128,5 @@ async fn look_up_one(
         prepare_downloads(service, caller, repository, caller.accepts_inline).await?.download(object).await
     };
     let call = call!(GET_DOWNLOAD_URL, repository);
-    service.read(caller, call, request, handle).await.map(Found::Download)
+    service.read(caller, call, request, handle).await.map(LookedUpObject::Download)
 }

@@ -11,7 +11,7 @@ use braid_types::{BranchName, Error, ObjectPath, PathPrefix, RepositoryName, lim
 use braid_wire as wire;
 use futures::{Stream, StreamExt, TryStreamExt, stream};
 
-use crate::call::stream::{MESSAGE_BYTES, MESSAGE_ITEMS, Messages, items_of, size_limited_page};
+use crate::call::stream::{MESSAGE_BYTES, MESSAGE_ITEMS, Messages, read_size_limited_page, stream_items};
 use crate::call::{Reply, call};
 use crate::convert::{self, ListOptions};
 use crate::data::downloads::{sign_download, stream_download_urls};
@@ -99,7 +99,7 @@ pub(crate) fn list_objects_in_place<'a>(
     let options = ListOptions::of(caller);
     let handle = move |request: wire::ListObjects| async move {
         let visibility = caller.visibility(&request.repository, &request.reference, &request.prefix);
-        let list = list_request(request.prefix, request.delimiter, request.after, arrival);
+        let list = build_list_request(request.prefix, request.delimiter, request.after, arrival);
         let page =
             PageRequest { unpinned: true, ..convert::page_request(request.page_size, request.page_token) };
         let (stored, next_token) = list_stored_objects(
@@ -131,7 +131,7 @@ pub(crate) fn stream_objects<'a>(
     let options = ListOptions::of(caller);
     let open = move |request: wire::StreamObjects| async move {
         let visibility = caller.visibility(&request.repository, &request.reference, &request.prefix);
-        let list = list_request(request.prefix, request.delimiter, request.after, arrival);
+        let list = build_list_request(request.prefix, request.delimiter, request.after, arrival);
         let cursor = open_object_cursor(
             &service.catalog,
             caller,
@@ -142,7 +142,7 @@ pub(crate) fn stream_objects<'a>(
         )
         .await?;
         let start = (cursor, visibility.readable, Arc::clone(&service.namespaces));
-        let pages = items_of(start, move |(mut cursor, readable, namespaces)| async move {
+        let pages = stream_items(start, move |(mut cursor, readable, namespaces)| async move {
             let stored = cursor.next_stored(MESSAGE_ITEMS).await?;
             let items = options.list_items(stored, readable.clone(), namespaces.erased());
             let batches = wire::ListBatch::encode_all(&items, MESSAGE_BYTES)?;
@@ -193,7 +193,7 @@ pub(crate) async fn delete_object(
     let condition = write_condition(&request.path, false, request.if_etag.as_deref(), request.if_generation)?;
     let delete = vec![StagedOperation::Delete { path: request.path, condition }];
     let existed = delete_paths(service, caller, &request.repository, &request.branch, delete, &by).await?;
-    Ok(only(existed))
+    Ok(take_only_result(existed))
 }
 
 /// Copies an object without copying its data.
@@ -292,7 +292,7 @@ async fn read_object_page(
     visibility: PathVisibility,
     arrival: Option<Arrival>,
 ) -> Result<wire::Page<wire::EncodedListItem>, Error> {
-    let list = list_request(asked.prefix, asked.delimiter, asked.after, arrival);
+    let list = build_list_request(asked.prefix, asked.delimiter, asked.after, arrival);
     let request = options.page_request(asked.page_size, asked.page_token);
     let (catalog, PathVisibility { visible, readable }) = (&service.catalog, &visibility);
     let (repository, reference, list) = (&asked.repository, &asked.reference, &list);
@@ -307,7 +307,7 @@ async fn read_object_page(
             Ok,
         )
     };
-    size_limited_page(options.message_size, request, read).await
+    read_size_limited_page(options.message_size, request, read).await
 }
 
 /// Deletes in one transaction. Returns for each path whether it existed.
@@ -325,7 +325,7 @@ async fn delete_paths(
 }
 
 /// Builds the catalog's request for a listing. Without a delimiter it is recursive, and without `after` it begins at the prefix.
-pub fn list_request(
+pub fn build_list_request(
     prefix: PathPrefix,
     delimiter: Option<String>,
     after: Option<PathPrefix>,
@@ -340,6 +340,6 @@ pub fn list_request(
 }
 
 /// Returns the only result of a batch of one.
-pub(crate) fn only<T>(answers: Vec<T>) -> T {
+pub(crate) fn take_only_result<T>(answers: Vec<T>) -> T {
     answers.into_iter().next().expect("one question has one answer")
 }

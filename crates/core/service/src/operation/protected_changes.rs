@@ -1,12 +1,12 @@
 //! The warning that a protected branch has uncommitted changes, which then block its merges and can neither be committed nor discarded.
 
 use braid_boxed::boxed;
-use braid_catalog::{Names, PageRequest, Protection, list_branches, list_first_changes};
+use braid_catalog::{NameFilter, PageRequest, Protection, list_branches, list_first_changes};
 use braid_policy::{Action, Resource};
 use braid_types::{BranchName, PathPrefix, RepositoryName, Result};
 use futures::future::try_join_all;
 
-use super::unmatched_branches::{LOOKUPS, pass_on};
+use super::unmatched_branches::{LOOKUPS, add_first_warnings};
 use crate::permissions::PathVisibility;
 use crate::service::Service;
 use crate::service::caller::Caller;
@@ -23,7 +23,7 @@ pub(super) async fn warn_of_protected_changes(
     protection: &Protection,
 ) {
     match find_protected_changes(service, caller, repository, protection).await {
-        Ok(warnings) => pass_on(&caller.warnings, &warnings),
+        Ok(warnings) => add_first_warnings(&caller.warnings, &warnings),
         Err(error) => {
             tracing::warn!(%repository, %error, "cannot tell whether protected branches have changes");
         }
@@ -61,7 +61,7 @@ async fn list_protected(
         let prefix = pattern.split(['*', '?']).next().unwrap_or_default();
         let size = if prefix == pattern.as_str() { 1 } else { LOOKUPS };
         let page = PageRequest { token: String::new(), size, unpinned: true };
-        let names = Names { prefix, after: "", hidden: false };
+        let names = NameFilter { prefix, after: "", hidden: false };
         for found in list_branches(&service.catalog, repository, names, &page).await?.items {
             if protection.covers(&found.name) && !branches.contains(&found.name) {
                 branches.push(found.name);
@@ -85,8 +85,8 @@ async fn describe_protected(
         list_first_changes(&service.catalog, &visible, repository, branch, &PathPrefix::default(), false, 1)
             .await?;
     Ok((!changes.is_empty()).then(|| {
-            format!(
-                "branch '{branch}' has uncommitted changes, so nothing can be merged into it: lift its protection, commit or discard them, and protect it again"
-            )
-        }))
+        format!(
+            "branch '{branch}' has uncommitted changes, so nothing can be merged into it: lift its protection, commit or discard them, and protect it again"
+        )
+    }))
 }

@@ -1,7 +1,7 @@
 //! Branches, tags and the resolution of ref expressions.
 
 use braid_catalog::{
-    Names, RequestContext, get_merge_base, make_branch, may_have_erased_data, reset_directories,
+    NameFilter, RequestContext, get_merge_base, make_branch, may_have_erased_data, reset_directories,
     reset_with_head, resolve_directory,
 };
 use braid_policy::{Action, Resource};
@@ -72,7 +72,7 @@ pub(crate) async fn list_branches(
 ) -> Result<wire::Page<wire::Branch>, Error> {
     let page = convert::page_request(request.page_size, request.page_token);
     let names = convert::names(&request.prefix, request.after.as_deref());
-    let names = Names { hidden: request.include_hidden, ..names };
+    let names = NameFilter { hidden: request.include_hidden, ..names };
     let repository = &request.repository;
     let read = |page| {
         async move { braid_catalog::list_branches(&service.catalog, repository, names, &page).await }.boxed()

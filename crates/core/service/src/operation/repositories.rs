@@ -15,7 +15,7 @@ use crate::convert;
 use crate::operation::spelling::respell_location;
 use crate::service::Service;
 use crate::service::caller::Caller;
-use crate::storage::namespaces::{canonical, parse};
+use crate::storage::namespaces::{format_canonical, parse_storage_uri};
 
 /// The first branch of a repository if none is specified.
 const DEFAULT_BRANCH: &str = "main";
@@ -102,7 +102,7 @@ fn choose_storage_namespace(
     by: &RequestContext,
 ) -> Result<String, Error> {
     match &asked.storage_namespace {
-        Some(namespace) => Ok(canonical(&parse(namespace)?)),
+        Some(namespace) => Ok(format_canonical(&parse_storage_uri(namespace)?)),
         None => Ok(format!("{}{}-{}", service.default_prefix, asked.name, suffix(&asked.name, by))),
     }
 }

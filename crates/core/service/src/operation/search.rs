@@ -2,14 +2,14 @@
 
 use std::sync::atomic::{AtomicU64, Ordering};
 
-use braid_catalog::{SearchRequest, search_objects};
+use braid_catalog::{Object, Page, SearchRequest, search_objects};
 use braid_search::Query;
 use braid_types::Error;
 use braid_types::erasure::ErasedData;
 use braid_wire as wire;
 use futures::{StreamExt, TryStreamExt, stream};
 
-use crate::call::stream::size_limited_page;
+use crate::call::stream::read_size_limited_page;
 use crate::convert;
 use crate::data::downloads::{Downloads, READ_AHEAD, prepare_downloads};
 use crate::permissions::PathVisibility;
@@ -55,9 +55,9 @@ async fn search_page(
             .buffered(READ_AHEAD)
             .try_collect()
             .await?;
-        convert::page(braid_catalog::Page { items: hits, next_token: page.next_token }, Ok)
+        convert::page(Page { items: hits, next_token: page.next_token }, Ok)
     };
-    let page = size_limited_page(
+    let page = read_size_limited_page(
         caller.message_size(),
         convert::page_request(asked.page_size, asked.page_token),
         read,
@@ -74,7 +74,7 @@ async fn search_page(
 }
 
 async fn hit(
-    object: braid_catalog::Object,
+    object: Object,
     visibility: &PathVisibility,
     erased: &ErasedData,
     downloads: Option<&Downloads>,

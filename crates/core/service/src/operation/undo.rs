@@ -124,9 +124,9 @@ pub(super) async fn warn_of_erased_needs(
                 PathVisibility::new(&caller.principal.rights, repository, &[branch.as_str()], "");
             let Some(need) = needs.first() else { return };
             caller.warnings.add(&format!(
-                    "on branch '{branch}', {}, so it cannot be read or merged: `braid fsck {repository}` lists all such tables",
-                    need.describe(&visibility.visible)
-                ));
+                "on branch '{branch}', {}, so it cannot be read or merged: `braid fsck {repository}` lists all such tables",
+                need.describe(&visibility.visible)
+            ));
         }
         Err(error) => {
             tracing::warn!(%repository, %branch, %error, "cannot tell whether a table needs erased files");

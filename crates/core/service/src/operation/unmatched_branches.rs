@@ -1,6 +1,6 @@
 //! Warnings about names and patterns in a setting that no branch matches.
 
-use braid_catalog::{Names, PageRequest, list_branches};
+use braid_catalog::{NameFilter, PageRequest, list_branches};
 use braid_policy::{Action, EVERY_REF, Resource, Rights};
 use braid_types::{PathPattern, RepositoryName, Result};
 
@@ -23,7 +23,7 @@ pub(crate) async fn warn_of_branches(
     repository: &RepositoryName,
     patterns: Vec<&str>,
 ) {
-    pass_on(
+    add_first_warnings(
         &caller.warnings,
         &Box::pin(describe_unmatched_branches(service, caller, repository, patterns))
             .await
@@ -65,14 +65,15 @@ pub async fn describe_unmatched_branch(
     let is_name = prefix == text;
     let page = PageRequest { token: String::new(), size: if is_name { 1 } else { BRANCHES }, unpinned: true };
     let page =
-        list_branches(&service.catalog, repository, Names { prefix, after: "", hidden: true }, &page).await?;
+        list_branches(&service.catalog, repository, NameFilter { prefix, after: "", hidden: true }, &page)
+            .await?;
     let is_matched = page.items.iter().any(|branch| matches(branch.name.as_str()));
     let is_unmatched = !is_matched && (is_name || page.next_token.is_empty());
     Ok(is_unmatched.then(|| format!("no branch of '{repository}' matches '{text}' now")))
 }
 
 /// Adds the first few warnings to a response, and then one that counts the rest.
-pub fn pass_on(response: &Warnings, warnings: &[String]) {
+pub fn add_first_warnings(response: &Warnings, warnings: &[String]) {
     warnings.iter().take(SHOWN).for_each(|warning| response.add(warning));
     if warnings.len() > SHOWN {
         response.add(&format!("{} more warnings are left out", warnings.len() - SHOWN));

@@ -18,6 +18,6 @@ pub fn is_creator(principal: &Principal, creator: Creator<'_>) -> bool {
 }
 
 /// Begins a digest that no other user gets, even with the same name.
-pub fn user_hasher(principal: &Principal) -> IdentityHasher {
+pub fn begin_user_digest(principal: &Principal) -> IdentityHasher {
     IdentityHasher::new().string(&principal.user).int64(principal.id().unwrap_or_default().cast_signed())
 }

@@ -17,14 +17,14 @@ pub trait Permissions {
 }
 
 /// A name in a resource.
-pub trait Name {
+pub trait ResourceName {
     /// Returns the text that the patterns of policies are matched against.
     fn name(&self) -> &str;
 }
 
 macro_rules! names {
     ($($type:ty => $method:ident),*) => {$(
-        impl Name for $type {
+        impl ResourceName for $type {
             fn name(&self) -> &str {
                 self.$method()
             }
@@ -39,7 +39,7 @@ names!(ObjectPath => as_str, PathPrefix => as_str, RefExpression => base);
 #[macro_export]
 macro_rules! needs {
     ($request:ident; $($action:ident: $resource:ident $(($($($field:ident).+),+))?),+) => {
-        vec![$(Action::$action.on(Resource::$resource $(($(Name::name(&$request.$($field).+)),+))?)),+]
+        vec![$(Action::$action.on(Resource::$resource $(($(ResourceName::name(&$request.$($field).+)),+))?)),+]
     };
 }
 pub(crate) use needs;
@@ -70,13 +70,13 @@ macro_rules! forwarded {
 }
 pub(crate) use forwarded;
 
-impl Name for Namespace {
+impl ResourceName for Namespace {
     fn name(&self) -> &str {
         self.path().as_str()
     }
 }
 
-impl Name for TableName {
+impl ResourceName for TableName {
     fn name(&self) -> &str {
         self.path().as_str()
     }

@@ -3,7 +3,7 @@
 use braid_policy::{Action, Permission, Resource};
 use braid_wire::{self as wire, Subject};
 
-use super::needs::{Name, Permissions, fixed, needs};
+use super::needs::{Permissions, ResourceName, fixed, needs};
 use crate::service::requests as local;
 
 fixed! {

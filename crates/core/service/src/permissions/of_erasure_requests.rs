@@ -4,14 +4,14 @@ use braid_policy::{Action, Permission, Resource};
 use braid_types::RepositoryName;
 use braid_wire as wire;
 
-use super::everywhere;
-use super::needs::{Name, Permissions, fixed, needs};
+use super::needs::{Permissions, ResourceName, fixed, needs};
+use super::require_everywhere;
 
 /// Returns what an erasure needs in each repository that it affects. Its plan can show any path.
-pub fn to_erase(repository: &RepositoryName) -> Vec<Permission<'_>> {
+pub fn list_erasure_permissions(repository: &RepositoryName) -> Vec<Permission<'_>> {
     vec![
         Action::EraseData.on(Resource::Repository(repository.name())),
-        everywhere(Action::ListObjects, repository),
+        require_everywhere(Action::ListObjects, repository),
     ]
 }
 
@@ -19,7 +19,7 @@ macro_rules! erasing {
     ($($request:ident),*) => {$(
         impl Permissions for wire::$request {
             fn permissions(&self) -> Vec<Permission<'_>> {
-                to_erase(&self.repository)
+                list_erasure_permissions(&self.repository)
             }
         }
     )*};

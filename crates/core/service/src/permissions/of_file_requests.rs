@@ -5,10 +5,10 @@ use braid_policy::{Action, Permission, Resource};
 use braid_types::FilePath;
 use braid_wire as wire;
 
-use super::needs::{Name, Permissions, fixed, needs};
+use super::needs::{Permissions, ResourceName, fixed, needs};
 use crate::service::file_requests::{EditFile, FileAddress, ReadVersion, ReopenFile, WriteFile};
 
-impl Name for FilePath {
+impl ResourceName for FilePath {
     fn name(&self) -> &str {
         self.as_str()
     }

@@ -3,8 +3,8 @@
 use braid_policy::{Action, Permission, Resource};
 use braid_wire::{self as wire, ImportSourceKind};
 
-use super::needs::{Name, Permissions};
-use super::storage;
+use super::build_storage_resource;
+use super::needs::{Permissions, ResourceName};
 use crate::storage::inventories::folder_of;
 
 impl Permissions for wire::StartImport {
@@ -17,7 +17,7 @@ impl Permissions for wire::StartInventoryImport {
     fn permissions(&self) -> Vec<Permission<'_>> {
         let sources = std::slice::from_ref(&self.source);
         let mut needed = import(self.repository.name(), self.branch.name(), sources, self.commit.is_some());
-        needed.push(Action::ImportFromStorage.on(storage(folder_of(&self.manifest), true)));
+        needed.push(Action::ImportFromStorage.on(build_storage_resource(folder_of(&self.manifest), true)));
         needed
     }
 }
@@ -31,7 +31,8 @@ fn import<'a>(
     let mut needed = Vec::new();
     for source in sources {
         needed.push(
-            Action::ImportFromStorage.on(storage(&source.uri, source.kind == ImportSourceKind::Prefix)),
+            Action::ImportFromStorage
+                .on(build_storage_resource(&source.uri, source.kind == ImportSourceKind::Prefix)),
         );
         match source.kind {
             ImportSourceKind::Object => {

@@ -4,8 +4,8 @@ use braid_policy::{Action, EVERY_REF, Permission, Resource};
 use braid_types::{ObjectPath, RepositoryName, ResetScope};
 use braid_wire::{self as wire, ApplyStep, HeadChange, ListConflicts, Operation, SetMember};
 
-use super::needs::{Name, Permissions, fixed, forwarded, needs};
-use super::to_move_hooks;
+use super::find_hook_move_permission;
+use super::needs::{Permissions, ResourceName, fixed, forwarded, needs};
 use crate::service::requests as local;
 use crate::storage::namespaces::has_dot_segment;
 
@@ -182,7 +182,7 @@ impl<R: Permissions> Permissions for local::WithChecksums<R> {
 fn on_each<'a>(
     action: Action,
     repository: &'a RepositoryName,
-    reference: &'a impl Name,
+    reference: &'a impl ResourceName,
     paths: impl IntoIterator<Item = &'a ObjectPath>,
 ) -> Vec<Permission<'a>> {
     let on =
@@ -196,7 +196,7 @@ fn all<'a, R: Permissions + 'a>(requests: impl IntoIterator<Item = &'a R>) -> Ve
 }
 
 /// Returns the permission for an action on all paths of all refs.
-pub fn everywhere(action: Action, repository: &RepositoryName) -> Permission<'_> {
+pub fn require_everywhere(action: Action, repository: &RepositoryName) -> Permission<'_> {
     action.on(Resource::Prefix(repository.name(), EVERY_REF, ""))
 }
 
@@ -204,7 +204,7 @@ impl Permissions for wire::Fsck {
     fn permissions(&self) -> Vec<Permission<'_>> {
         let mut needed =
             needs!(self; MaintainRepository: Repository(repository), ReadTreeFiles: Repository(repository));
-        needed.extend(self.data.then(|| everywhere(Action::ReadObject, &self.repository)));
+        needed.extend(self.data.then(|| require_everywhere(Action::ReadObject, &self.repository)));
         needed
     }
 }
@@ -221,7 +221,7 @@ impl Permissions for wire::SetBranchExpiry {
 }
 
 /// Returns the resource that a storage URI names. Some stores resolve `.` and `..` in keys, so a URI with them can be anywhere.
-pub fn storage(uri: &str, is_prefix: bool) -> Resource<'_> {
+pub fn build_storage_resource(uri: &str, is_prefix: bool) -> Resource<'_> {
     match has_dot_segment(uri) {
         true => Resource::StoragePrefix(""),
         false if is_prefix => Resource::StoragePrefix(uri),
@@ -230,7 +230,7 @@ pub fn storage(uri: &str, is_prefix: bool) -> Resource<'_> {
 }
 
 fn attach(namespace: Option<&str>) -> Option<Permission<'_>> {
-    namespace.map(|uri| Action::AttachStorageNamespace.on(storage(uri, false)))
+    namespace.map(|uri| Action::AttachStorageNamespace.on(build_storage_resource(uri, false)))
 }
 
 impl Permissions for wire::CreateRepository {
@@ -244,7 +244,7 @@ impl Permissions for wire::CreateRepository {
 impl Permissions for wire::RestoreRefs {
     fn permissions(&self) -> Vec<Permission<'_>> {
         let mut needed = needs!(self; RestoreRefs: Repository(repository));
-        needed.push(everywhere(Action::WriteObject, &self.repository));
+        needed.push(require_everywhere(Action::WriteObject, &self.repository));
         if let Some(attach) = attach(self.storage_namespace.as_deref()) {
             needed.extend(needs!(self; CreateRepository: Repository(repository)));
             needed.push(attach);
@@ -310,7 +310,7 @@ impl Permissions for local::ResetPaths {
 impl Permissions for wire::LinkObject {
     fn permissions(&self) -> Vec<Permission<'_>> {
         let mut needed = needs!(self; WriteObject: Object(repository, branch, path));
-        needed.push(Action::ImportFromStorage.on(storage(&self.physical_address, false)));
+        needed.push(Action::ImportFromStorage.on(build_storage_resource(&self.physical_address, false)));
         needed
     }
 }
@@ -328,7 +328,7 @@ impl Permissions for wire::EditAttributes {
 impl Permissions for wire::ListCommitsContaining {
     fn permissions(&self) -> Vec<Permission<'_>> {
         let commits = Action::ListCommits.on(Resource::Ref(self.repository.name(), EVERY_REF));
-        vec![commits, everywhere(Action::ListObjects, &self.repository)]
+        vec![commits, require_everywhere(Action::ListObjects, &self.repository)]
     }
 }
 
@@ -345,7 +345,8 @@ impl Permissions for wire::ReadDeadLetters {
         let mut needed = needs!(self; ManageWebhooks: Repository(repository));
         needed.push(Action::WatchEvents.on(Resource::Ref(self.repository.name(), EVERY_REF)));
         needed.extend(
-            [Action::ListObjects, Action::ReadObject].map(|action| everywhere(action, &self.repository)),
+            [Action::ListObjects, Action::ReadObject]
+                .map(|action| require_everywhere(action, &self.repository)),
         );
         needed
     }
@@ -411,7 +412,7 @@ impl Permissions for wire::MoveDirectory {
             DeleteObject: Prefix(repository, branch, source),
             WriteObject: Prefix(repository, branch, destination)
         );
-        needed.extend(to_move_hooks(&self.repository, self.destination.as_str()));
+        needed.extend(find_hook_move_permission(&self.repository, self.destination.as_str()));
         if self.overwrite {
             needed.extend(needs!(self; DeleteObject: Prefix(repository, branch, destination)));
         }
@@ -426,7 +427,7 @@ impl Permissions for wire::ApplyOperation {
             Operation::Put(link) => on(Action::WriteObject, &link.path),
             Operation::Delete(removal) => on(Action::DeleteObject, &removal.path),
             Operation::Copy(copy) => {
-                let from = copy.reference.as_ref().map_or(self.branch.name(), Name::name);
+                let from = copy.reference.as_ref().map_or(self.branch.name(), ResourceName::name);
                 let mut needed = on(Action::WriteObject, &copy.path);
                 needed.push(Action::ReadObject.on(Resource::Object(
                     self.repository.name(),

@@ -12,7 +12,7 @@ pub fn is_folder(path: &str) -> bool {
 }
 
 /// Returns what it takes to read the rows at `path`: reading the object, or listing and reading all in a folder.
-pub fn to_read<'a>(
+pub fn list_row_read_permissions<'a>(
     repository: &'a RepositoryName,
     reference: &'a RefExpression,
     path: &'a PathPrefix,
@@ -27,7 +27,8 @@ pub fn to_read<'a>(
 
 impl Permissions for DiffRows {
     fn permissions(&self) -> Vec<Permission<'_>> {
-        let [left, right] = [&self.left, &self.right].map(|side| to_read(&self.repository, side, &self.path));
+        let [left, right] = [&self.left, &self.right]
+            .map(|side| list_row_read_permissions(&self.repository, side, &self.path));
         if self.left.base() == self.right.base() { left } else { [left, right].concat() }
     }
 }

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use braid_catalog::{ChangeGuard, Checker, Checkers, Expected, PathLimits, Scope, StreamSnapshot};
+use braid_catalog::{ChangeGuard, Checker, Checkers, ExpectedBranchState, PathLimits, Scope, StreamSnapshot};
 use braid_policy::{Action, Coverage, EVERY_REF, PathFilter, Resource, Rights};
 use braid_types::{
     BranchName, Code, Error, EventKind, PathPrefix, Reason, RefExpression, RepositoryName, inline,
@@ -10,7 +10,7 @@ use braid_types::{
 use braid_wire::{Event, Object};
 use bytes::Bytes;
 
-use super::{authorize, explained, refusal};
+use super::{authorize, build_refusal, explain_refusal};
 use crate::service::caller::Caller;
 
 /// What a caller may see of some refs.
@@ -39,12 +39,12 @@ impl PathVisibility {
 
     /// Returns an object without its content, unless that may be read.
     pub(crate) fn shown(&self, object: Object) -> Object {
-        withhold(object, |path| self.readable.contains(path))
+        withhold_inline_address(object, |path| self.readable.contains(path))
     }
 }
 
 /// Replaces the address of an inline object, which is its content, unless its path may be read.
-pub fn withhold(mut object: Object, is_readable: impl FnOnce(&str) -> bool) -> Object {
+pub fn withhold_inline_address(mut object: Object, is_readable: impl FnOnce(&str) -> bool) -> Object {
     if object.entry.address.starts_with(inline::PREFIX) && !is_readable(object.path.as_str()) {
         inline::WITHHELD.clone_into(&mut object.entry.address);
     }
@@ -60,7 +60,7 @@ impl Scope for Caller {
         self.guard().map(|_| Arc::new(self.detach()) as _)
     }
 
-    fn expected(&self) -> &[Expected] {
+    fn expected(&self) -> &[ExpectedBranchState] {
         &self.expected
     }
 
@@ -114,7 +114,7 @@ impl ChangeGuard for Caller {
     ) -> Error {
         let action = if is_removal { Action::DeleteObject } else { Action::WriteObject };
         if let Some(path) = path {
-            return refusal(
+            return build_refusal(
                 &self.principal,
                 &action.on(Resource::Object(repository.as_str(), branch.as_str(), path)),
             );
@@ -130,7 +130,7 @@ impl ChangeGuard for Caller {
     fn check_unprotect(&self, repository: &RepositoryName, branch: &BranchName) -> Result<(), Error> {
         let needed = Action::SetBranchProtectionRules.on(Resource::Repository(repository.as_str()));
         authorize(&self.principal, &[needed])
-            .map_err(|refusal| explained(&format!("branch '{branch}' is protected"), &refusal))
+            .map_err(|refusal| explain_refusal(&format!("branch '{branch}' is protected"), &refusal))
     }
 
     fn check_source(&self, repository: &RepositoryName, source: &str, target: &str) -> Result<(), Error> {
@@ -139,8 +139,9 @@ impl ChangeGuard for Caller {
         let Some(action) = [Action::ReadObject, Action::ListObjects].into_iter().find(reveals) else {
             return Ok(());
         };
-        let refusal = refusal(&self.principal, &action.on(Resource::Prefix(repository.as_str(), source, "")));
-        Err(explained(
+        let refusal =
+            build_refusal(&self.principal, &action.on(Resource::Prefix(repository.as_str(), source, "")));
+        Err(explain_refusal(
             &format!("'{target}' would show more of '{source}' than the user may see there"),
             &refusal,
         ))
@@ -243,7 +244,7 @@ impl Caller {
 
     /// Returns an object that the caller has changed, without inline content that it may not read.
     pub(crate) fn shown(&self, repository: &RepositoryName, branch: &BranchName, object: Object) -> Object {
-        withhold(object, |path| {
+        withhold_inline_address(object, |path| {
             self.principal.rights.allows(&Action::ReadObject.on(Resource::Object(
                 repository.as_str(),
                 branch.as_str(),

@@ -6,7 +6,7 @@ use braid_catalog::{RefSelection, find_ref_with_commit, get_branch_origin, is_tr
 use braid_policy::{Action, Coverage, PathFilter, Permission, RefFact, Relation, Resource};
 use braid_types::{BranchName, CommitId, Error, RefExpression, RepositoryName};
 
-use super::{is_creator, missing};
+use super::{find_missing_permission, is_creator};
 use crate::service::Service;
 
 /// Maximum number of refs that are looked up for one request.
@@ -54,7 +54,10 @@ impl Service {
     /// Lets a caller's permissions learn the facts about refs that give it what it lacks.
     pub async fn look_up_refs(&self, principal: &Principal, needed: &[Permission<'_>]) -> Result<(), Error> {
         for _ in 0..LOOKUPS {
-            let Some(lacking) = to_look_up(principal, needed, missing(principal, needed)) else { break };
+            let Some(lacking) = to_look_up(principal, needed, find_missing_permission(principal, needed))
+            else {
+                break;
+            };
             match self.fact_for(principal, lacking, needed).await {
                 Ok(Some(fact)) => principal.rights.learn(fact),
                 Err(error) if error.is_retryable() => return Err(error),

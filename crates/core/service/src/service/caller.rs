@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use braid_auth::Principal;
-use braid_catalog::{Expected, HookLimits, StreamSnapshot};
+use braid_catalog::{ExpectedBranchState, HookLimits, StreamSnapshot};
 use braid_types::{CommitId, RequestId};
 use braid_wire::proto::MAX_MESSAGE_BYTES;
 use braid_wire::{ID_PREFIX_HEADER, PREFER_CACHE_HEADER, WARNING_HEADER, ZONE_HEADER};
@@ -50,9 +50,9 @@ pub struct Caller {
     /// The hooks whose scripts have led to this request.
     pub hook_chain: HookChain,
     /// The state that each step of a change of heads expects.
-    pub expected: Vec<Expected>,
+    pub expected: Vec<ExpectedBranchState>,
     /// `None` for a caller in this process.
-    pub remote: Option<Remote>,
+    pub remote: Option<RemoteClient>,
 }
 
 /// Hooks of which each has triggered the next.
@@ -66,7 +66,7 @@ pub struct HookChain {
 
 /// A gRPC client. It has its own deadline, and retries by itself.
 #[derive(Debug, Clone)]
-pub struct Remote {
+pub struct RemoteClient {
     /// The time after which the client no longer waits.
     pub deadline: Deadline,
     /// How large a message the client accepts.
@@ -142,7 +142,7 @@ impl Caller {
 
     /// Returns the scope in which a ref is reset, deleted or restored only at this commit and with these changes.
     pub(crate) fn expect_ref(&self, head: Option<CommitId>, changes: Option<String>) -> Self {
-        Self { expected: vec![Expected { head, source: None, changes }], ..self.detach() }
+        Self { expected: vec![ExpectedBranchState { head, source: None, changes }], ..self.detach() }
     }
 
     /// Returns how large a message the caller accepts. A caller in this process has no limit of gRPC.

@@ -20,12 +20,12 @@ pub(crate) fn log(span: &Span, error: &Error) {
 }
 
 /// Returns the error for a call that exceeds its deadline.
-pub(crate) fn too_late() -> Error {
+pub(crate) fn build_deadline_error() -> Error {
     Error::new(Code::DeadlineExceeded, "grpc-timeout", "the call took longer than the caller allowed")
 }
 
 /// Returns the error for a call that is interrupted by shutdown.
-pub fn stopping() -> Error {
+pub fn build_shutdown_error() -> Error {
     Error::new(Code::Unavailable, "server", "the server is shutting down")
 }
 

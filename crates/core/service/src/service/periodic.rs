@@ -15,7 +15,7 @@ pub fn count(task: &'static str, is_done_here: Result<bool, &Error>) {
 }
 
 /// Returns between 3/4 and 5/4 of `interval`, so that nodes do not run in lockstep.
-pub fn jittered(interval: Duration, chance: u16) -> Duration {
+pub fn add_jitter(interval: Duration, chance: u16) -> Duration {
     interval.mul_f64(0.75 + 0.5 * f64::from(chance) / f64::from(u16::MAX))
 }
 
@@ -26,7 +26,7 @@ mod tests {
     #[test]
     fn pauses_spread_around_the_interval() {
         let minute = Duration::from_secs(60);
-        assert_eq!(jittered(minute, 0), Duration::from_secs(45));
-        assert_eq!(jittered(minute, u16::MAX), Duration::from_secs(75));
+        assert_eq!(add_jitter(minute, 0), Duration::from_secs(45));
+        assert_eq!(add_jitter(minute, u16::MAX), Duration::from_secs(75));
     }
 }

@@ -62,7 +62,12 @@ impl Service {
 }
 
 /// Returns what an entry records, in an installation whose restore replaced the buckets in `map`.
-pub fn recorded_in(history: StorageHistory, map: &StorageMap, entry: &Entry, namespace: &str) -> Recorded {
+pub fn read_recorded_integrity(
+    history: StorageHistory,
+    map: &StorageMap,
+    entry: &Entry,
+    namespace: &str,
+) -> Recorded {
     history.recorded(entry, namespace, |address| map.restored_at(address))
 }
 

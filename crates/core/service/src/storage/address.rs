@@ -20,7 +20,7 @@ const BATCH_SECONDS: i64 = 3600;
 
 /// Generator of unique addresses: each batch has 136 random bits and numbers its addresses.
 #[derive(Debug)]
-pub struct Addresses {
+pub struct AddressGenerator {
     random: Arc<dyn Random>,
     batch: Mutex<Option<Batch>>,
 }
@@ -34,7 +34,7 @@ struct Batch {
     given: u32,
 }
 
-impl Addresses {
+impl AddressGenerator {
     /// Creates a generator, which draws its first batch when it is first used.
     pub fn new(random: Arc<dyn Random>) -> Self {
         Self { random, batch: Mutex::new(None) }
@@ -51,7 +51,7 @@ impl Addresses {
 }
 
 /// Returns the time at which an address was made, if it has the form of an upload's.
-pub fn issued_at(address: &str) -> Option<Time> {
+pub fn parse_issue_time(address: &str) -> Option<Time> {
     UploadAddress::parse(address).map(|(_, address)| Time::from_seconds(address.time()))
 }
 
@@ -84,8 +84,8 @@ mod tests {
 
     use super::*;
 
-    fn addresses() -> Addresses {
-        Addresses::new(Arc::new(SeededRandom::new(1)))
+    fn addresses() -> AddressGenerator {
+        AddressGenerator::new(Arc::new(SeededRandom::new(1)))
     }
 
     fn parts(address: &str) -> (&str, &str) {

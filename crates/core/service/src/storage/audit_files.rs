@@ -7,7 +7,7 @@ use braid_objects::StorageUri;
 use braid_types::{Code, Error, Result};
 use bytes::Bytes;
 
-use crate::storage::namespaces::{Namespaces, canonical};
+use crate::storage::namespaces::{Namespaces, format_canonical};
 
 /// The name is reserved everywhere, which covers replicas, earlier locations and other installations. It is not below
 /// `_braid/`, which a repository in the default storage itself would delete as its own.
@@ -15,7 +15,7 @@ const FOLDER: &str = "_braid_audit";
 
 /// Returns the location of new segments.
 pub fn audit_location(default_prefix: &StorageUri) -> String {
-    format!("{}/{FOLDER}", canonical(default_prefix))
+    format!("{}/{FOLDER}", format_canonical(default_prefix))
 }
 
 /// Returns whether a URI or a key is in the folder of an audit log.

@@ -5,7 +5,7 @@ use braid_catalog::BackupRecord;
 use braid_objects::{StorageMap, Stores};
 use braid_types::Result;
 
-use super::namespaces::parse;
+use super::namespaces::parse_storage_uri;
 use super::store_error::store_error;
 
 /// For a backup whose manifest does not tell, a GC run may have been going on for this many seconds when it began.
@@ -17,7 +17,7 @@ pub(super) async fn list(
     installation: &str,
     place: &str,
 ) -> Result<Option<Vec<BackupRecord>>> {
-    let store = stores.open(&parse(place)?).map_err(|error| store_error(&error, place))?;
+    let store = stores.open(&parse_storage_uri(place)?).map_err(|error| store_error(&error, place))?;
     let Some(mut stored) = braid_backup::list(&store, place).await? else { return Ok(None) };
     stored.retain(|backup| backup.origin().is_none_or(|origin| origin.installation == installation));
     Ok(Some(stored.iter().map(|backup| record_of(backup, stores.storage_map())).collect()))

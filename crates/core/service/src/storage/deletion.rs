@@ -1,19 +1,19 @@
 //! Deletions that do not go through the catalog's interfaces to storage.
 //!
-//! They take a [`Permit`] of the deletion guard, unless a request only takes back its own upload. Nothing has ever named
+//! They take a [`DeletionPermit`] of the deletion guard, unless a request only takes back its own upload. Nothing has ever named
 //! such data, so the guard would have nothing to check.
 #![expect(
     clippy::disallowed_methods,
     reason = "each function has a permit, or takes back the caller's own upload"
 )]
 
-use braid_catalog::Permit;
+use braid_catalog::DeletionPermit;
 use braid_objects::{Leftover, ObjectError, ObjectStore};
 use braid_types::{Code, Error};
 
 /// Deletes one batch of files in a folder of backups.
 pub async fn delete_backup_files(
-    _: &Permit<'_>,
+    _: &DeletionPermit<'_>,
     store: &dyn ObjectStore,
     keys: &[String],
 ) -> Result<(), Error> {
@@ -26,7 +26,7 @@ pub async fn delete_backup_files(
 
 /// Deletes erased files with all their versions and parts, and returns what is left of them.
 pub async fn erase_files(
-    _: &Permit<'_>,
+    _: &DeletionPermit<'_>,
     store: &dyn ObjectStore,
     keys: &[String],
 ) -> Result<Vec<Leftover>, ObjectError> {
@@ -35,7 +35,7 @@ pub async fn erase_files(
 
 /// Aborts a multipart upload that its client has abandoned.
 pub(crate) async fn abort_abandoned(
-    _: &Permit<'_>,
+    _: &DeletionPermit<'_>,
     store: &dyn ObjectStore,
     key: &str,
     upload: &str,

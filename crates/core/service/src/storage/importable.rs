@@ -3,12 +3,12 @@
 use std::sync::Arc;
 
 use braid_boxed::boxed;
-use braid_catalog::{ImportSource, ImportStore, Importable, InventoryStore};
+use braid_catalog::{Folder, ImportSource, ImportStore, Importable, InventoryStore};
 use braid_objects::{MAX_PAGE, ObjectError, ObjectMeta, ObjectStore};
 use braid_types::{Code, Error, Result, Time};
 
 use crate::storage::audit_files::{is_in_audit_log, refuse_audit_log};
-use crate::storage::namespaces::{Namespaces, parse, split_source};
+use crate::storage::namespaces::{Namespaces, parse_storage_uri, split_source};
 use crate::storage::store_error::store_error;
 
 #[boxed]
@@ -25,7 +25,7 @@ impl ImportStore for Namespaces {
                      'https://ACCOUNT.blob.core.windows.net/CONTAINER/'")
         })?;
         self.bucket(bucket).map_err(|error| refused(error.message()))?;
-        let own = parse(namespace)?;
+        let own = parse_storage_uri(namespace)?;
         let is_object = matches!(source, ImportSource::Object { .. });
         if is_object && key.is_empty() {
             return Err(refused("it names no object"));
@@ -36,7 +36,7 @@ impl ImportStore for Namespaces {
                 "it overlaps the repository's own storage namespace '{namespace}'"
             )));
         }
-        if uri.contains(braid_catalog::Folder::Tables.key()) {
+        if uri.contains(Folder::Tables.key()) {
             return Err(refused(
                 "it belongs to a table of another repository, whose collections may delete it",
             ));
@@ -50,7 +50,7 @@ impl ImportStore for Namespaces {
         let mut after = after.and_then(|address| address.strip_prefix(bucket)).map(str::to_owned);
         loop {
             let page = store.list(prefix, after.as_deref(), MAX_PAGE).await;
-            let mut page = page.map_err(|error| source_error(&error, uri))?;
+            let mut page = page.map_err(|error| convert_source_error(&error, uri))?;
             page.items.retain(|object| !is_in_audit_log(&object.key));
             if page.items.is_empty() && page.next.is_some() {
                 after = page.next;
@@ -64,7 +64,7 @@ impl ImportStore for Namespaces {
         let (store, prefix) = self.bucket_of(uri)?;
         let bucket = &uri[..uri.len() - prefix.len()];
         let page = store.list(prefix, after.and_then(|address| address.strip_prefix(bucket)), 1).await;
-        let page = page.map_err(|error| source_error(&error, uri))?;
+        let page = page.map_err(|error| convert_source_error(&error, uri))?;
         Ok(page.items.first().map(|object| [bucket, &object.key].concat()))
     }
 
@@ -79,7 +79,7 @@ impl ImportStore for Namespaces {
 
     async fn list_all(&self, uri: &str) -> Result<Vec<Importable>> {
         let (store, prefix) = self.bucket_of(uri)?;
-        let mut objects = store.list_all(prefix).await.map_err(|error| source_error(&error, uri))?;
+        let mut objects = store.list_all(prefix).await.map_err(|error| convert_source_error(&error, uri))?;
         objects.retain(|object| !is_in_audit_log(&object.key));
         readable(&*store, &uri[..uri.len() - prefix.len()], objects)
     }
@@ -93,7 +93,7 @@ impl Namespaces {
     /// Looks up one object, and returns it with the tag to compare with `checksum`.
     pub(crate) async fn find_for(&self, uri: &str, checksum: &str) -> Result<(Importable, String)> {
         let (store, key) = self.bucket_of(uri)?;
-        let found = store.head(key).await.map_err(|error| source_error(&error, uri))?;
+        let found = store.head(key).await.map_err(|error| convert_source_error(&error, uri))?;
         let etag = found.etag_for(checksum).to_owned();
         Ok((importable(&uri[..uri.len() - key.len()], found), etag))
     }
@@ -107,7 +107,7 @@ impl Namespaces {
 
 /// Converts an error about a source that the caller named. A missing or forbidden source is not a server
 /// error.
-pub fn source_error(error: &ObjectError, uri: &str) -> Error {
+pub fn convert_source_error(error: &ObjectError, uri: &str) -> Error {
     let (code, message) = match error {
         ObjectError::NotFound { .. } => (Code::DataNotFound, format!("there is no object '{uri}'")),
         ObjectError::Denied { reason, .. } => {

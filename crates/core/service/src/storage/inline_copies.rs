@@ -6,7 +6,7 @@ use braid_catalog::{Catalog, FileUsage, Folder, RepositoryRecord, Storage, guard
 use braid_objects::{MAX_PRESIGN_TTL, PutOptions};
 use braid_types::{Clock, Result, inline};
 
-use crate::storage::namespaces::{Location, Namespace, Namespaces};
+use crate::storage::namespaces::{DataLocation, Namespace, Namespaces};
 use crate::storage::store_error::store_error;
 
 const DAY_SECONDS: i64 = 24 * 3600;
@@ -25,14 +25,14 @@ impl InlineCopies {
     }
 
     /// Writes today's copy of some data.
-    pub(crate) async fn write(&self, namespace: &Namespace, data: Vec<u8>) -> Result<Location> {
+    pub(crate) async fn write(&self, namespace: &Namespace, data: Vec<u8>) -> Result<DataLocation> {
         let key = format!("{}{}/{}", Folder::Inline.key(), self.today(), inline::copy_name(&data));
         namespace
             .store
             .put(&key, data.into(), PutOptions::default())
             .await
             .map_err(|error| store_error(&error, &key))?;
-        Ok(Location { store: Arc::clone(&namespace.store), key })
+        Ok(DataLocation { store: Arc::clone(&namespace.store), key })
     }
 
     /// Deletes the copies whose URLs have expired.

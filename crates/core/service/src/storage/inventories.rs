@@ -21,8 +21,8 @@ use tokio::runtime::Handle;
 use tokio::sync::mpsc;
 
 use crate::storage::audit_files::is_in_audit_log;
-use crate::storage::importable::source_error;
-use crate::storage::namespaces::{Namespaces, has_dot_segment, parse, split_source};
+use crate::storage::importable::convert_source_error;
+use crate::storage::namespaces::{Namespaces, has_dot_segment, parse_storage_uri, split_source};
 
 /// Maximum size of a manifest, which has about 200 bytes for each file.
 const MANIFEST_BYTES: u64 = 8 << 20;
@@ -40,7 +40,7 @@ pub(crate) fn folder_of(manifest: &str) -> &str {
 impl InventoryStore for Namespaces {
     fn check_manifest(&self, namespace: &str, manifest: &str) -> Result<()> {
         if split_source(manifest)
-            .and_then(|(bucket, _)| parse(bucket))
+            .and_then(|(bucket, _)| parse_storage_uri(bucket))
             .is_ok_and(|uri| !uri.has_s3_addresses())
         {
             return Err(refusal(
@@ -187,7 +187,7 @@ impl Reading {
         Box::new(move |span| {
             self.wait_for(async {
                 let read = self.store.get(&self.key, Some(span.into())).await;
-                read.map_err(|error| source_error(&error, &self.file.address))
+                read.map_err(|error| convert_source_error(&error, &self.file.address))
             })
         })
     }
@@ -234,7 +234,7 @@ fn bucket_prefix(address: &str) -> Result<&str> {
 fn file_error(error: &ObjectError, address: &str) -> Error {
     match error {
         ObjectError::NotFound { .. } => refusal(address, "it is missing, so the inventory is incomplete"),
-        _ => source_error(error, address),
+        _ => convert_source_error(error, address),
     }
 }
 

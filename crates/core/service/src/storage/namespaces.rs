@@ -74,7 +74,7 @@ pub(crate) struct DataPlace {
 }
 
 /// Location of an object's data.
-pub struct Location {
+pub struct DataLocation {
     /// The store of the bucket that has the data.
     pub store: Arc<dyn ObjectStore>,
     /// The key of the data in that bucket.
@@ -126,14 +126,16 @@ impl Namespaces {
     }
 
     fn open_anew(&self, namespace: &str) -> Result<Namespace> {
-        let uri = parse(namespace)?;
+        let uri = parse_storage_uri(namespace)?;
         let store = self.store(&uri)?;
         let durability = self.stores.fast_copy(&uri).map(|(_, durability)| durability);
         let mut ranges = RangeCache::open(&self.range_memory, &*self.stores, &uri, &self.copies)
             .map_err(|_| out_of_reach(&uri))?;
         if let Some(workers) = &self.workers {
-            ranges = ranges
-                .with_workers(canonical(&self.stores.storage_map().resolve_uri(&uri)), Arc::clone(workers));
+            ranges = ranges.with_workers(
+                format_canonical(&self.stores.storage_map().resolve_uri(&uri)),
+                Arc::clone(workers),
+            );
         }
         let data = self.stores.data_place(&uri).map(|uri| match self.stores.open(&uri) {
             Ok(store) => Ok(DataPlace { prober: self.buckets.prober(uri.bucket(), &store), store, uri }),
@@ -148,11 +150,11 @@ impl Namespaces {
         self.stores.open(uri).map_err(|error| match error {
             ObjectError::Unsupported { .. } => out_of_reach(uri),
             ObjectError::InvalidRequest { rule, .. } => {
-                let namespace = canonical(uri);
+                let namespace = format_canonical(uri);
                 let message = format!("this server has no access to '{namespace}': {rule}");
                 Error::new(Code::InvalidArgument, namespace, message)
             }
-            other => store_error(&other, &canonical(uri)),
+            other => store_error(&other, &format_canonical(uri)),
         })
     }
 
@@ -162,12 +164,12 @@ impl Namespaces {
     }
 
     /// Locates the data of an entry: in `namespace`, or at its full URI.
-    pub fn locate(&self, namespace: &Namespace, entry: &Entry) -> Result<Location> {
+    pub fn locate(&self, namespace: &Namespace, entry: &Entry) -> Result<DataLocation> {
         self.locate_address(namespace, &entry.address, entry.address_type)
     }
 
     /// Locates an upload to `namespace`.
-    pub fn locate_upload(&self, namespace: &Namespace, address: &str) -> Result<Location> {
+    pub fn locate_upload(&self, namespace: &Namespace, address: &str) -> Result<DataLocation> {
         self.locate_address(namespace, address, upload_address_type(address))
     }
 
@@ -176,17 +178,17 @@ impl Namespaces {
         namespace: &Namespace,
         address: &str,
         address_type: AddressType,
-    ) -> Result<Location> {
+    ) -> Result<DataLocation> {
         refuse_audit_log(address)?;
         if !address_type.is_whole(address) {
-            return Ok(Location { store: Arc::clone(&namespace.store), key: address.to_owned() });
+            return Ok(DataLocation { store: Arc::clone(&namespace.store), key: address.to_owned() });
         }
         let (bucket, key) = split_address(address)?;
         // The key is decoded now.
         refuse_audit_log(&key)?;
         Ok(match key.strip_prefix(namespace.uri.prefix()).filter(|_| bucket == namespace.uri.root()) {
-            Some(key) => Location { store: Arc::clone(&namespace.store), key: key.to_owned() },
-            None => Location { store: self.bucket(bucket)?, key: key.into_owned() },
+            Some(key) => DataLocation { store: Arc::clone(&namespace.store), key: key.to_owned() },
+            None => DataLocation { store: self.bucket(bucket)?, key: key.into_owned() },
         })
     }
 
@@ -201,12 +203,12 @@ impl Namespaces {
 
     /// Returns whether a namespace or a bucket is in Braid's own store.
     pub fn is_local(&self, namespace: &str) -> Result<bool> {
-        Ok(self.stores.is_local(&parse(namespace)?))
+        Ok(self.stores.is_local(&parse_storage_uri(namespace)?))
     }
 
     /// Opens a whole bucket, by its address.
     pub fn bucket(&self, bucket: &str) -> Result<Arc<dyn ObjectStore>> {
-        let uri = parse(bucket)?;
+        let uri = parse_storage_uri(bucket)?;
         self.store(&uri)
     }
 
@@ -229,7 +231,7 @@ impl Namespace {
         if self.uri.has_s3_addresses() {
             return Ok(());
         }
-        let namespace = canonical(&self.uri);
+        let namespace = format_canonical(&self.uri);
         let message = format!(
             "the Iceberg catalog cannot keep tables or views in '{namespace}', because engines reach their files by addresses \
              in S3: write the table through the S3 gateway, as a Delta table or with another catalog"
@@ -274,7 +276,7 @@ pub(crate) fn owns_data(stores: &dyn Stores, namespace: &str, entry: &Entry) -> 
     let has_it = |place: &StorageUri| place.relative(&entry.address).is_some();
     !entry.address_type.is_whole(&entry.address)
         || entry.address.starts_with(inline::PREFIX)
-        || parse(namespace)
+        || parse_storage_uri(namespace)
             .is_ok_and(|own| has_it(&own) || stores.data_place(&own).as_ref().is_some_and(has_it))
 }
 
@@ -379,12 +381,13 @@ impl Storage for Namespaces {
     fn overlapping(&self, namespace: &str) -> Result<Vec<String>> {
         let places =
             |uri: &StorageUri| self.stores.data_place(uri).into_iter().chain(self.stores.copy_place(uri));
-        let own = parse(namespace)?;
+        let own = parse_storage_uri(namespace)?;
         let owners = own.possible_owners().filter(|other| places(other).any(|place| place == own));
         let map = self.stores.storage_map();
-        let aliases = map.aliases(&own.to_string()).into_iter().filter_map(|alias| parse(&alias).ok());
+        let aliases =
+            map.aliases(&own.to_string()).into_iter().filter_map(|alias| parse_storage_uri(&alias).ok());
         let aliases = aliases.filter(|alias| map.resolve_uri(alias) == map.resolve_uri(&own));
-        Ok(owners.chain(places(&own)).chain(aliases).map(|uri| canonical(&uri)).collect())
+        Ok(owners.chain(places(&own)).chain(aliases).map(|uri| format_canonical(&uri)).collect())
     }
 
     async fn fast_ranges(&self, namespace: &str) -> Result<Option<Arc<dyn RangeStore>>> {
@@ -414,7 +417,7 @@ fn is_found(answer: Result<(), ObjectError>, namespace: &str) -> Result<bool> {
 
 /// Returns the error for a location in a storage that the server is not configured for.
 fn out_of_reach(uri: &StorageUri) -> Error {
-    let namespace = canonical(uri);
+    let namespace = format_canonical(uri);
     let message = if uri.bucket() == LOCAL_BUCKET {
         format!("this server has no local object store, which has the bucket of '{namespace}'")
     } else {
@@ -429,7 +432,7 @@ fn out_of_reach(uri: &StorageUri) -> Error {
 }
 
 /// Parses a storage namespace.
-pub fn parse(namespace: &str) -> Result<StorageUri> {
+pub fn parse_storage_uri(namespace: &str) -> Result<StorageUri> {
     namespace.parse().map_err(|error: braid_objects::InvalidStorageUri| {
         Error::new(Code::InvalidArgument, namespace, error.to_string())
     })
@@ -437,7 +440,7 @@ pub fn parse(namespace: &str) -> Result<StorageUri> {
 
 /// Returns the canonical form of a namespace. The catalog would treat two spellings of one location as two
 /// namespaces.
-pub fn canonical(uri: &StorageUri) -> String {
+pub fn format_canonical(uri: &StorageUri) -> String {
     uri.to_string().trim_end_matches('/').to_owned()
 }
 
@@ -462,6 +465,6 @@ pub fn has_dot_segment(address: &str) -> bool {
 }
 
 /// Returns the full URI of an upload's address, which may be relative to its storage namespace.
-pub fn whole_address(namespace: &str, address: &str) -> String {
+pub fn resolve_upload_address(namespace: &str, address: &str) -> String {
     upload_address_type(address).resolve(namespace, address).concat()
 }

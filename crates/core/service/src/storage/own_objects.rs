@@ -10,7 +10,7 @@ use braid_objects::{MAX_PAGE, ObjectError, ObjectMeta, ObjectStore};
 use braid_tree::FileId;
 use braid_types::{Code, Deletions, Error, Result};
 
-use crate::storage::namespaces::{Location, MARKER, Namespace, Namespaces, whole_address};
+use crate::storage::namespaces::{DataLocation, MARKER, Namespace, Namespaces, resolve_upload_address};
 use crate::storage::store_error::store_error;
 
 /// The folder of trees in a namespace.
@@ -30,7 +30,7 @@ impl DataStore for Namespaces {
 
     fn own_places(&self, namespace: &str) -> Result<Vec<String>> {
         let folders = folders(&*self.open(namespace)?);
-        Ok(folders.iter().map(|folder| whole_address(namespace, &folder.address())).collect())
+        Ok(folders.iter().map(|folder| resolve_upload_address(namespace, &folder.address())).collect())
     }
 
     async fn own_objects(&self, namespace: &str, after: Option<&str>) -> Result<Vec<StoredObject>> {
@@ -61,7 +61,7 @@ impl DataStore for Namespaces {
         }
         let mut places = BTreeMap::new();
         for address in &keys {
-            let Location { store, key } = self.locate_upload(&opened, address)?;
+            let DataLocation { store, key } = self.locate_upload(&opened, address)?;
             let place = address.strip_suffix(&key).unwrap_or(address);
             let (_, keys) = places.entry(place).or_insert_with(|| (store, Vec::new()));
             keys.push(key);

@@ -6,7 +6,7 @@ use braid_objects::{ObjectError, PutOptions};
 use braid_types::{Code, Error, Result};
 use bytes::Bytes;
 
-use crate::storage::namespaces::{Namespaces, whole_address};
+use crate::storage::namespaces::{Namespaces, resolve_upload_address};
 use crate::storage::store_error::store_error;
 
 #[boxed]
@@ -28,12 +28,12 @@ impl OwnerStore for Namespaces {
             Ok(content) => Ok(Some(content)),
             Err(ObjectError::NotFound { .. }) => Ok(None),
             Err(ObjectError::Damaged { .. }) => Ok(Some(Bytes::new())),
-            Err(error) => Err(store_error(&error, &whole_address(location, key))),
+            Err(error) => Err(store_error(&error, &resolve_upload_address(location, key))),
         }
     }
 
     async fn write_owner(&self, location: &str, key: &str, content: Bytes) -> Result<()> {
         let written = self.open(location)?.store.put(key, content, PutOptions::default()).await;
-        written.map(drop).map_err(|error| store_error(&error, &whole_address(location, key)))
+        written.map(drop).map_err(|error| store_error(&error, &resolve_upload_address(location, key)))
     }
 }

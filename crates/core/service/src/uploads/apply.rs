@@ -12,11 +12,12 @@ use futures::{StreamExt, TryStreamExt, stream};
 
 use crate::service::Service;
 use crate::service::caller::Caller;
-use crate::uploads::copies::{copying, describe_applied_object};
+use crate::uploads::copies::{build_copy_operation, describe_applied_object};
 use crate::uploads::erased::refuse_erased_copies;
 use crate::uploads::markers::write_empty_object;
 use crate::uploads::{
-    Checked, PARALLEL_HEADS, check_count, check_link, lift_inline_limit_for_retry, uploaded, write_condition,
+    CheckedLink, PARALLEL_HEADS, check_count, check_link, lift_inline_limit_for_retry, verify_uploaded_data,
+    write_condition,
 };
 
 /// The repositories that objects are put in, by name.
@@ -24,8 +25,8 @@ type Repositories = BTreeMap<RepositoryName, RepositoryRecord>;
 
 /// An operation that has passed all checks except those against the object store. If it needs none it is
 /// ready, and bound to the repository id if one is given.
-enum Known {
-    Put(RepositoryId, Checked),
+enum CheckedOperation {
+    Put(RepositoryId, CheckedLink),
     Ready(StagedOperation, Option<RepositoryId>),
 }
 
@@ -158,17 +159,19 @@ fn check_operation(
     service: &Service,
     asked: wire::ApplyOperation,
     opened: &Repositories,
-) -> Result<(BranchAddress, Known), Error> {
+) -> Result<(BranchAddress, CheckedOperation), Error> {
     let known = match asked.operation {
         Operation::Put(link) => {
             let repository = &opened[&asked.repository];
-            Known::Put(repository.id, check_link(service, repository, &asked.branch, link)?)
+            CheckedOperation::Put(repository.id, check_link(service, repository, &asked.branch, link)?)
         }
         Operation::Delete(wire::Removal { path, if_etag, if_generation }) => {
             let condition = write_condition(&path, false, if_etag.as_deref(), if_generation)?;
-            Known::Ready(StagedOperation::Delete { path, condition }, None)
+            CheckedOperation::Ready(StagedOperation::Delete { path, condition }, None)
         }
-        Operation::Copy(copy) => Known::Ready(copying(copy)?, Some(opened[&asked.repository].id)),
+        Operation::Copy(copy) => {
+            CheckedOperation::Ready(build_copy_operation(copy)?, Some(opened[&asked.repository].id))
+        }
     };
     Ok((BranchAddress { repository: asked.repository, branch: asked.branch }, known))
 }
@@ -179,7 +182,7 @@ async fn check_edit(
     asked: wire::EditAttributes,
     opened: &Repositories,
     markers: &mut BTreeMap<RepositoryId, Entry>,
-) -> Result<(BranchAddress, Known), Error> {
+) -> Result<(BranchAddress, CheckedOperation), Error> {
     let wire::EditAttributes { repository, branch, path, edit, if_matches } = asked;
     let condition = match if_matches {
         Some(query) => Condition::IfMatches(path.clone(), query.parse()?),
@@ -192,19 +195,25 @@ async fn check_edit(
     let marker = needs_marker.then(|| markers[&record.id].clone());
     Ok((
         BranchAddress { repository, branch },
-        Known::Ready(StagedOperation::Edit { path, edit, marker, condition }, Some(record.id)),
+        CheckedOperation::Ready(StagedOperation::Edit { path, edit, marker, condition }, Some(record.id)),
     ))
 }
 
 /// Verifies the uploaded data, if the operation is an upload.
-async fn look(service: &Service, at: BranchAddress, known: Known) -> Result<ApplyOperation, Error> {
+async fn look(
+    service: &Service,
+    at: BranchAddress,
+    known: CheckedOperation,
+) -> Result<ApplyOperation, Error> {
     match known {
-        Known::Put(repository, checked) => Ok(ApplyOperation {
+        CheckedOperation::Put(repository, checked) => Ok(ApplyOperation {
             at,
             repository_id: Some(repository),
-            operation: uploaded(service, checked).await?,
+            operation: verify_uploaded_data(service, checked).await?,
         }),
-        Known::Ready(operation, repository_id) => Ok(ApplyOperation { at, repository_id, operation }),
+        CheckedOperation::Ready(operation, repository_id) => {
+            Ok(ApplyOperation { at, repository_id, operation })
+        }
     }
 }
 

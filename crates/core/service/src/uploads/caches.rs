@@ -20,9 +20,9 @@ impl Default for EtagProbes {
 }
 
 /// The newest empty object of each repository.
-pub struct Markers(pub Cache<RepositoryId, Entry>);
+pub struct EmptyObjects(pub Cache<RepositoryId, Entry>);
 
-impl Default for Markers {
+impl Default for EmptyObjects {
     fn default() -> Self {
         Self(Cache::new(10_000))
     }

@@ -31,7 +31,7 @@ pub(crate) async fn stage_copy(
         if_etag: asked.if_etag,
         if_generation: asked.if_generation,
     };
-    restage(service, caller, repository, branch, copying(copy)?, by).await
+    restage(service, caller, repository, branch, build_copy_operation(copy)?, by).await
 }
 
 /// Stages a new object that has the data of another.
@@ -135,7 +135,7 @@ pub(crate) fn describe_applied_object(
 }
 
 /// Builds the operation for a copy.
-pub(crate) fn copying(asked: Copy) -> Result<StagedOperation, Error> {
+pub(crate) fn build_copy_operation(asked: Copy) -> Result<StagedOperation, Error> {
     let Copy { reference, source, path, metadata, if_absent, if_etag, if_generation } = asked;
     check_new_path(&path)?;
     let condition = write_condition(&path, if_absent, if_etag.as_deref(), if_generation)?;

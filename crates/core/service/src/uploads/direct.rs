@@ -9,8 +9,8 @@ use braid_wire::{CreateUpload, Upload};
 use crate::service::Service;
 use crate::service::caller::Caller;
 use crate::service::requests::FindIntent;
-use crate::storage::address::issued_at;
-use crate::uploads::{Route, check_target, issue_upload};
+use crate::storage::address::parse_issue_time;
+use crate::uploads::{UploadRoute, check_target, issue_upload};
 
 /// The intent is kept like the note on a part, with a number that no part has.
 const INTENT: (u32, &str) = (0, "");
@@ -25,7 +25,8 @@ pub(crate) async fn create_direct_upload(
     let (record, token) = check_upload_to_layer(&service.catalog, &repository, &branch).await?;
     let namespace = service.namespaces.open(&record.storage_namespace)?;
     let upload =
-        issue_upload(service, &record, (&branch, token), &namespace, target, Route::Direct, false).await?;
+        issue_upload(service, &record, (&branch, token), &namespace, target, UploadRoute::Direct, false)
+            .await?;
     let address = &upload.physical_address;
     let expires = note_expiry(service, address).expect("it was just issued");
     note_part(&service.catalog, &record.id, address, expires, INTENT, upload.intent.as_bytes()).await?;
@@ -57,5 +58,5 @@ async fn find_noted_intent(
 }
 
 fn note_expiry(service: &Service, address: &str) -> Option<Time> {
-    Some(issued_at(address)?.plus(service.settings.intent_ttl))
+    Some(parse_issue_time(address)?.plus(service.settings.intent_ttl))
 }

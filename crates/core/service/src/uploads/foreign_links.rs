@@ -13,7 +13,7 @@ use braid_wire::{LinkObject, Object};
 use crate::service::Service;
 use crate::service::caller::Caller;
 use crate::uploads::erased::refuse_erased_address;
-use crate::uploads::{check_new_path, describe_staged_object, mismatch, write_condition};
+use crate::uploads::{build_mismatch_error, check_new_path, describe_staged_object, write_condition};
 
 /// Stages an object from another bucket, or from elsewhere in the repository's bucket.
 pub(crate) async fn link_foreign(
@@ -38,14 +38,14 @@ pub(crate) async fn link_foreign(
     let (found, etag) = match service.namespaces.find_for(&uri, &asked.checksum).await {
         Ok(found) => found,
         Err(error) if error.code() == Code::DataNotFound => {
-            return Err(mismatch(path.as_str(), &format!("there is no object '{uri}'")));
+            return Err(build_mismatch_error(path.as_str(), &format!("there is no object '{uri}'")));
         }
         Err(error) => return Err(error),
     };
     refuse_erased_address(service, &path, DataRef { checksum: &found.etag, ..claimed })?;
     if found.size != asked.size {
         let reason = format!("'{uri}' has {} bytes, the link says {}", found.size, asked.size);
-        return Err(mismatch(path.as_str(), &reason));
+        return Err(build_mismatch_error(path.as_str(), &reason));
     }
     let entry = Entry {
         address,

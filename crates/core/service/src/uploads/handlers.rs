@@ -7,10 +7,10 @@ use braid_types::{Error, limits};
 use braid_wire as wire;
 use tracing::Span;
 
-use crate::call::detached::detached;
+use crate::call::detached::run_detached;
 use crate::call::{Reply, call};
 use crate::data::{BucketLocation, PendingUpload, Staging};
-use crate::operation::objects::{LINK_UPLOAD, only};
+use crate::operation::objects::{LINK_UPLOAD, take_only_result};
 use crate::operation::spelling::respell_address;
 use crate::permissions::Permissions;
 use crate::service::Service;
@@ -18,8 +18,8 @@ use crate::service::caller::Caller;
 use crate::service::outcome::log;
 use crate::service::requests::{BeginUpload, LinkEach};
 use crate::uploads::foreign_links::link_foreign;
-use crate::uploads::written::{issue_ticket, link_written};
-use crate::uploads::{Route, check_count, issue_uploads, link_all, link_apart};
+use crate::uploads::written::{issue_own_address, link_written};
+use crate::uploads::{UploadRoute, check_count, issue_uploads, link_all, link_apart};
 
 impl Service {
     /// Stages an upload whose data is written, and returns the object with generation 0. This goes on if the reply is dropped, so
@@ -31,14 +31,14 @@ impl Service {
         staging: Staging,
     ) -> Reply<'static, wire::Object> {
         let (service, caller) = (Arc::clone(self), caller.clone());
-        detached(async move {
+        run_detached(async move {
             let (written, location) = upload.into_link(staging);
             let call = call!(LINK_UPLOAD, written.request.repository);
             let (service, caller) = (&*service, &caller);
             let handle = move |written, by: RequestContext| async move {
                 link_written(service, caller, written, &by).await
             };
-            discarding(service.write(caller, call, written, handle).await, location).await
+            discard_unless_staged(service.write(caller, call, written, handle).await, location).await
         })
     }
 }
@@ -51,17 +51,21 @@ pub(crate) async fn begin_upload(
 ) -> Result<PendingUpload, Error> {
     // The limit of presigned uploads does not apply here.
     request.target.size.take_if(|size| *size > limits::INLINE_BYTES as u64);
-    let stored = match issue_ticket(service, &request.repository, &request.branch, &request.target).await? {
-        Some(ticket) => {
-            Some((ticket.intent, BucketLocation::at(&*service.stores, &ticket.physical_address)?))
-        }
-        None => None,
-    };
+    let stored =
+        match issue_own_address(service, &request.repository, &request.branch, &request.target).await? {
+            Some(ticket) => {
+                Some((ticket.intent, BucketLocation::at(&*service.stores, &ticket.physical_address)?))
+            }
+            None => None,
+        };
     Ok(PendingUpload::new(request, stored))
 }
 
 /// Removes written data if it is certainly not staged.
-pub async fn discarding<T>(staged: Result<T, Error>, location: Option<BucketLocation>) -> Result<T, Error> {
+pub async fn discard_unless_staged<T>(
+    staged: Result<T, Error>,
+    location: Option<BucketLocation>,
+) -> Result<T, Error> {
     if let (Err(error), Some(location)) = (&staged, location)
         && !error.may_have_happened()
     {
@@ -76,12 +80,12 @@ pub(crate) async fn create_upload(
     caller: &Caller,
     request: wire::CreateUpload,
 ) -> Result<wire::Upload, Error> {
-    let route = if request.without_headers { Route::BareUrl } else { Route::Url };
+    let route = if request.without_headers { UploadRoute::BareUrl } else { UploadRoute::Url };
     let targets = vec![request.target];
     let uploads =
         issue_uploads(service, &request.repository, &request.branch, targets, route, caller.accepts_inline)
             .await?;
-    Ok(only(uploads))
+    Ok(take_only_result(uploads))
 }
 
 /// Returns presigned URLs for uploading several objects.
@@ -95,7 +99,7 @@ pub(crate) async fn create_uploads(
         &request.repository,
         &request.branch,
         request.targets,
-        Route::Url,
+        UploadRoute::Url,
         caller.accepts_inline,
     )
     .await
@@ -108,7 +112,9 @@ pub(crate) async fn link_upload(
     request: wire::LinkUpload,
     by: RequestContext,
 ) -> Result<wire::Object, Error> {
-    Ok(only(link_all(service, caller, &request.repository, &request.branch, vec![request.link], &by).await?))
+    Ok(take_only_result(
+        link_all(service, caller, &request.repository, &request.branch, vec![request.link], &by).await?,
+    ))
 }
 
 /// Stages uploaded objects: all or none.

@@ -18,7 +18,7 @@ const MAC_BYTES: usize = 32;
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Intent {
     /// The target path and branch.
-    pub(crate) place: Place,
+    pub(crate) place: BranchPath,
     /// The physical address, relative to the repository's storage namespace.
     pub(crate) address: String,
     /// The content type that the data must be stored with; may be empty.
@@ -33,7 +33,7 @@ pub(crate) struct Intent {
 
 /// A path on a branch.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) struct Place {
+pub(crate) struct BranchPath {
     pub(crate) repository: RepositoryId,
     pub(crate) branch: BranchName,
     pub(crate) path: ObjectPath,
@@ -61,7 +61,7 @@ struct Body {
 
 impl Intent {
     /// Refuses an intent that was issued for another place, or has expired at `now`.
-    pub(crate) fn check(&self, place: &Place, now: Time) -> Result<(), Error> {
+    pub(crate) fn check(&self, place: &BranchPath, now: Time) -> Result<(), Error> {
         if self.place.repository != place.repository {
             return Err(refusal(place, "belongs to another repository"));
         }
@@ -78,16 +78,16 @@ impl Intent {
     }
 }
 
-fn refusal(Place { path, .. }: &Place, reason: &str) -> Error {
+fn refusal(BranchPath { path, .. }: &BranchPath, reason: &str) -> Error {
     Error::new(Code::InvalidIntent, path.as_str(), format!("the upload intent for '{path}' {reason}"))
 }
 
 /// Signs intents and checks them.
-pub struct Intents {
+pub struct IntentSigner {
     keys: DerivedKeys,
 }
 
-impl Intents {
+impl IntentSigner {
     /// Takes the keys that sign and check intents. All nodes must have the same.
     pub fn new(keys: impl Into<DerivedKeys>) -> Self {
         Self { keys: keys.into() }
@@ -110,7 +110,8 @@ impl Intents {
 
     /// Signs bytes for a purpose, and returns them as text. No purpose may begin another, or be valid protobuf.
     pub fn seal(&self, purpose: &str, mut bytes: Vec<u8>) -> String {
-        let mac = mac(self.keys.signing(), purpose.as_bytes()).chain_update(&bytes).finalize().into_bytes();
+        let mac =
+            compute_mac(self.keys.signing(), purpose.as_bytes()).chain_update(&bytes).finalize().into_bytes();
         bytes.extend_from_slice(&mac);
         URL_SAFE_NO_PAD.encode(bytes)
     }
@@ -119,13 +120,15 @@ impl Intents {
     pub fn unseal(&self, purpose: &str, text: &str) -> Option<Vec<u8>> {
         let bytes = URL_SAFE_NO_PAD.decode(text).ok()?;
         let (body, signature) = bytes.split_last_chunk::<MAC_BYTES>()?;
-        let is_signed = |key| mac(key, purpose.as_bytes()).chain_update(body).verify_slice(signature).is_ok();
+        let is_signed =
+            |key| compute_mac(key, purpose.as_bytes()).chain_update(body).verify_slice(signature).is_ok();
         self.keys.accepted().iter().any(is_signed).then(|| body.to_vec())
     }
 
     /// Returns the signatures of bytes for a purpose by all accepted keys, that of the current one first.
     pub fn digests(&self, purpose: &str, bytes: &[u8]) -> Vec<[u8; MAC_BYTES]> {
-        let digest = |key| mac(key, purpose.as_bytes()).chain_update(bytes).finalize().into_bytes().into();
+        let digest =
+            |key| compute_mac(key, purpose.as_bytes()).chain_update(bytes).finalize().into_bytes().into();
         self.keys.accepted().iter().map(digest).collect()
     }
 
@@ -133,7 +136,7 @@ impl Intents {
     ///
     /// # Errors
     /// [`Code::InvalidIntent`] if it is forged, expired or for another place; the message says which.
-    pub(crate) fn check(&self, text: &str, place: &Place, now: Time) -> Result<Intent, Error> {
+    pub(crate) fn check(&self, text: &str, place: &BranchPath, now: Time) -> Result<Intent, Error> {
         let intent = self.open(text).ok_or_else(|| refusal(place, "was not issued by this service"))?;
         intent.check(place, now)?;
         Ok(intent)
@@ -141,7 +144,7 @@ impl Intents {
 
     fn open(&self, text: &str) -> Option<Intent> {
         let body = Body::decode(&*self.unseal("", text)?).ok()?;
-        let place = Place {
+        let place = BranchPath {
             repository: RepositoryId::from_slice(&body.repository)?,
             branch: BranchName::new(body.branch).ok()?,
             path: ObjectPath::new(body.path).ok()?,
@@ -159,7 +162,7 @@ impl Intents {
 }
 
 /// Returns the HMAC-SHA256 of `body`, ready to be finalized or verified.
-pub fn mac(key: &[u8; 32], body: &[u8]) -> Hmac<Sha256> {
+pub fn compute_mac(key: &[u8; 32], body: &[u8]) -> Hmac<Sha256> {
     Hmac::<Sha256>::new_from_slice(key).expect("HMAC takes a key of any length").chain_update(body)
 }
 
@@ -167,8 +170,8 @@ pub fn mac(key: &[u8; 32], body: &[u8]) -> Hmac<Sha256> {
 mod tests {
     use super::*;
 
-    fn place() -> Place {
-        Place {
+    fn place() -> BranchPath {
+        BranchPath {
             repository: RepositoryId::from_bytes([1; 16]),
             branch: BranchName::new("main").unwrap(),
             path: ObjectPath::new("a/b").unwrap(),
@@ -186,39 +189,42 @@ mod tests {
         }
     }
 
-    fn refusal(text: &str, place: &Place, now: i64) -> String {
-        let error = Intents::new([7; 32]).check(text, place, Time::from_seconds(now)).unwrap_err();
+    fn refusal(text: &str, place: &BranchPath, now: i64) -> String {
+        let error = IntentSigner::new([7; 32]).check(text, place, Time::from_seconds(now)).unwrap_err();
         assert_eq!(error.code(), Code::InvalidIntent);
         error.to_string()
     }
 
     #[test]
     fn an_intent_is_good_for_its_place_until_it_expires() {
-        let text = Intents::new([7; 32]).sign(&intent());
-        assert_eq!(Intents::new([7; 32]).check(&text, &place(), Time::from_seconds(99)).unwrap(), intent());
+        let text = IntentSigner::new([7; 32]).sign(&intent());
+        assert_eq!(
+            IntentSigner::new([7; 32]).check(&text, &place(), Time::from_seconds(99)).unwrap(),
+            intent()
+        );
         assert!(refusal(&text, &place(), 100).contains("expired at 1970-01-01T00:01:40Z"));
     }
 
     #[test]
     fn another_place_is_named() {
-        let text = Intents::new([7; 32]).sign(&intent());
-        let repository = Place { repository: RepositoryId::from_bytes([2; 16]), ..place() };
+        let text = IntentSigner::new([7; 32]).sign(&intent());
+        let repository = BranchPath { repository: RepositoryId::from_bytes([2; 16]), ..place() };
         assert!(refusal(&text, &repository, 0).contains("another repository"));
-        let branch = Place { branch: BranchName::new("dev").unwrap(), ..place() };
+        let branch = BranchPath { branch: BranchName::new("dev").unwrap(), ..place() };
         assert!(refusal(&text, &branch, 0).contains("branch 'main'"));
-        let path = Place { path: ObjectPath::new("c").unwrap(), ..place() };
+        let path = BranchPath { path: ObjectPath::new("c").unwrap(), ..place() };
         assert!(refusal(&text, &path, 0).contains("path 'a/b'"));
     }
 
     #[test]
     fn no_other_text_is_an_intent() {
-        let good = URL_SAFE_NO_PAD.decode(Intents::new([7; 32]).sign(&intent())).unwrap();
+        let good = URL_SAFE_NO_PAD.decode(IntentSigner::new([7; 32]).sign(&intent())).unwrap();
         for index in 0..good.len() {
             let mut flipped = good.clone();
             flipped[index] ^= 1;
             assert!(refusal(&URL_SAFE_NO_PAD.encode(flipped), &place(), 0).contains("not issued"));
         }
-        let foreign = Intents::new([8; 32]).sign(&intent());
+        let foreign = IntentSigner::new([8; 32]).sign(&intent());
         for text in ["", "%", "AAAA", &foreign] {
             assert!(refusal(text, &place(), 0).contains("not issued"), "{text}");
         }

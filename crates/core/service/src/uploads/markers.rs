@@ -11,7 +11,7 @@ use bytes::Bytes;
 use md5::{Digest, Md5};
 
 use crate::service::Service;
-use crate::storage::namespaces::{Location, upload_address_type};
+use crate::storage::namespaces::{DataLocation, upload_address_type};
 use crate::storage::store_error::store_error;
 use crate::uploads::choose_address;
 
@@ -39,7 +39,7 @@ pub(crate) async fn write_empty_object(
 ) -> Result<Entry, Error> {
     let namespace = service.namespaces.open(&repository.storage_namespace)?;
     let address = choose_address(service, repository, &namespace).await?;
-    let Location { store, key } = service.namespaces.locate_upload(&namespace, &address)?;
+    let DataLocation { store, key } = service.namespaces.locate_upload(&namespace, &address)?;
     store.put(&key, Bytes::new(), PutOptions::default()).await.map_err(|error| store_error(&error, &key))?;
     // Not the store's entity tag, which may differ each time: the markers of two branches must compare
     // equal.

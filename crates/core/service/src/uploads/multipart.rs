@@ -29,17 +29,17 @@ use crate::service::Service;
 use crate::service::caller::Caller;
 use crate::service::requests::UploadedPart;
 use crate::storage::deletion::{abort_abandoned, abort_upload};
-use crate::storage::namespaces::{Location, upload_address_type, whole_address};
+use crate::storage::namespaces::{DataLocation, resolve_upload_address, upload_address_type};
 use crate::storage::store_error::store_error;
 use crate::uploads::erased::refuse_erased_upload;
-use crate::uploads::intent::{Intent, Place};
+use crate::uploads::intent::{BranchPath, Intent};
 use crate::uploads::multipart::copies::complete_copy;
 use crate::uploads::{check_count, check_new_path, choose_address, describe_staged_object, write_condition};
 
 /// An upload and the location of its parts.
-struct Found {
+struct LocatedUpload {
     repository: RepositoryRecord,
-    location: Location,
+    location: DataLocation,
     place: UploadPlace,
     record: UploadRecord,
     has_branch: bool,
@@ -75,7 +75,7 @@ pub(crate) async fn start_multipart(
     branch: BranchName,
     path: ObjectPath,
     record: &UploadRecord,
-) -> Result<(Location, UploadPlace), Error> {
+) -> Result<(DataLocation, UploadPlace), Error> {
     let typed = Some(record.content_type.clone()).filter(|content_type| !content_type.is_empty());
     let location = locate_upload(service, record)?;
     let started = location.store.start_upload(&location.key, typed).await;
@@ -122,7 +122,7 @@ pub(crate) async fn load_part_checksums(
     upload: UploadAddress,
     parts: &[CompletedPart],
 ) -> Result<(Bytes, Vec<Bytes>), Error> {
-    let Found { place, record, .. } = find_upload(service, upload).await?;
+    let LocatedUpload { place, record, .. } = find_upload(service, upload).await?;
     let parts: Vec<_> = parts.iter().map(|part| (part.number, part.etag.as_str())).collect();
     let noted = load_noted_parts(
         &service.catalog,
@@ -140,19 +140,19 @@ fn compute_expiry(service: &Service, record: &UploadRecord) -> Time {
     record.started.plus(service.settings.multipart_ttl)
 }
 
-async fn find_upload(service: &Service, upload: UploadAddress) -> Result<Found, Error> {
+async fn find_upload(service: &Service, upload: UploadAddress) -> Result<LocatedUpload, Error> {
     let FoundUpload { repository, place, record, has_branch } =
         braid_catalog::find_upload(&service.catalog, name_upload(&upload)?).await?;
     let location = locate_upload(service, &record)?;
-    Ok(Found { repository, location, place, record, has_branch })
+    Ok(LocatedUpload { repository, location, place, record, has_branch })
 }
 
-fn locate_upload(service: &Service, record: &UploadRecord) -> Result<Location, Error> {
+fn locate_upload(service: &Service, record: &UploadRecord) -> Result<DataLocation, Error> {
     service.namespaces.locate_upload(&*service.namespaces.open(&record.namespace)?, &record.address)
 }
 
 /// Refuses an upload whose branch takes no writes now. It can still be listed and aborted.
-async fn check_destination(service: &Service, found: &Found) -> Result<(), Error> {
+async fn check_destination(service: &Service, found: &LocatedUpload) -> Result<(), Error> {
     braid_catalog::check_destination(
         &service.catalog,
         &found.repository,
@@ -163,7 +163,7 @@ async fn check_destination(service: &Service, found: &Found) -> Result<(), Error
 }
 
 /// Returns an upload that still accepts parts.
-async fn find_open_upload(service: &Service, upload: UploadAddress) -> Result<Found, Error> {
+async fn find_open_upload(service: &Service, upload: UploadAddress) -> Result<LocatedUpload, Error> {
     let found = find_upload(service, upload).await?;
     if found.record.completed.is_none() {
         return Ok(found);
@@ -221,7 +221,7 @@ pub(crate) async fn read_parts(service: &Service, asked: ListParts) -> Result<Pa
     let found = find_open_upload(service, asked.upload).await?;
     let after = u16::try_from(asked.after).unwrap_or(u16::MAX);
     let limit = page_items(asked.page_size).min(MAX_PAGE);
-    let Location { store, key } = &found.location;
+    let DataLocation { store, key } = &found.location;
     let page = store.list_parts(key, &found.place.upload, after, limit).await;
     let page = page.map_err(|error| found.error(&error))?;
     Ok(Parts { parts: page.parts.into_iter().map(listed).collect(), more: page.more })
@@ -294,7 +294,7 @@ pub(crate) async fn assemble_multipart(
     let expires = compute_expiry(service, &found.record).whole_seconds();
     let UploadPlace { repository, branch, path, .. } = found.place;
     let UploadRecord { address, content_type, metadata, .. } = found.record;
-    let place = Place { repository, branch, path: path.clone() };
+    let place = BranchPath { repository, branch, path: path.clone() };
     let intent = service.intents.sign(&Intent {
         place,
         address,
@@ -310,7 +310,7 @@ pub(crate) async fn assemble_multipart(
 async fn assemble_parts(
     service: &Service,
     caller: &Caller,
-    found: &mut Found,
+    found: &mut LocatedUpload,
     asked: &CompleteMultipartUpload,
     condition: &Condition,
 ) -> Result<CompletedUpload, Error> {
@@ -333,7 +333,7 @@ async fn assemble_parts(
 async fn recover_completed_object(
     service: &Service,
     caller: &Caller,
-    found: &Found,
+    found: &LocatedUpload,
     upload: &UploadAddress,
 ) -> Result<Object, Error> {
     // A copy has the address of its source.
@@ -373,7 +373,7 @@ async fn read_current_entry(
 async fn put_together(
     service: &Service,
     caller: &Caller,
-    found: &mut Found,
+    found: &mut LocatedUpload,
     asked: &CompleteMultipartUpload,
     condition: &Condition,
 ) -> Result<CompletedUpload, Error> {
@@ -381,7 +381,7 @@ async fn put_together(
     check_condition(service, caller, found, asked, condition).await?;
     let parts = asked.parts.iter().map(|part| Ok((part_number(part.number)?, part.etag.clone())));
     let parts = parts.collect::<Result<Vec<_>, Error>>()?;
-    let Location { store, key } = &found.location;
+    let DataLocation { store, key } = &found.location;
     match store.complete_upload(key, &found.place.upload, &parts).await {
         Ok(_) => {}
         // An earlier caller has completed or aborted the upload.
@@ -410,7 +410,7 @@ async fn put_together(
 async fn check_condition(
     service: &Service,
     caller: &Caller,
-    found: &Found,
+    found: &LocatedUpload,
     asked: &CompleteMultipartUpload,
     condition: &Condition,
 ) -> Result<(), Error> {
@@ -432,7 +432,7 @@ async fn check_condition(
 
 /// Aborts an upload.
 pub(crate) async fn abort_multipart(service: &Service, upload: UploadAddress) -> Result<(), Error> {
-    let Found { location, place, .. } = find_open_upload(service, upload).await?;
+    let LocatedUpload { location, place, .. } = find_open_upload(service, upload).await?;
     let aborted = abort_upload(&*location.store, &location.key, &place.upload).await;
     aborted.map_err(|error| store_error(&error, place.path.as_str()))?;
     remove_upload(&service.catalog, &place).await
@@ -444,7 +444,7 @@ async fn end_old_multipart(
     record: &UploadRecord,
 ) -> Result<(), Error> {
     if record.completed.is_none() {
-        let Location { store, key } = locate_upload(service, record)?;
+        let DataLocation { store, key } = locate_upload(service, record)?;
         let permit = guard_namespace(&service.catalog, &record.namespace).permit(FileUsage::Expired).await?;
         let aborted = abort_abandoned(&permit, &*store, &key, &place.upload).await;
         aborted.map_err(|error| store_error(&error, place.path.as_str()))?;
@@ -472,13 +472,13 @@ pub async fn end_old_multiparts(service: &Service) -> Result<usize, Error> {
 
 /// Removes the parts of an upload that no caller will learn of. On failure they are left to the object
 /// store's lifecycle rules.
-async fn give_up(location: &Location, place: &UploadPlace) {
+async fn give_up(location: &DataLocation, place: &UploadPlace) {
     if let Err(error) = abort_upload(&*location.store, &location.key, &place.upload).await {
         tracing::warn!(path = %place.path, %error, "a multipart upload is left in the object store");
     }
 }
 
-impl Found {
+impl LocatedUpload {
     /// Builds the entry to stage.
     fn entry(&self, asked: CompleteMultipartUpload, completed: &CompletedUpload) -> Entry {
         let mut entry = entry(&self.record, completed);
@@ -538,7 +538,7 @@ fn shown(place: UploadPlace, record: UploadRecord) -> MultipartUpload {
         branch: place.branch,
         path: place.path,
         upload_id: place.upload,
-        physical_address: whole_address(&record.namespace, &record.address),
+        physical_address: resolve_upload_address(&record.namespace, &record.address),
         content_type: record.content_type,
         metadata: record.metadata,
         started_at: record.started,

@@ -13,8 +13,8 @@ use md5::{Digest, Md5};
 
 use crate::service::Service;
 use crate::storage::deletion::abort_upload;
-use crate::storage::namespaces::{Location, Namespace};
-use crate::uploads::mismatch;
+use crate::storage::namespaces::{DataLocation, Namespace};
+use crate::uploads::build_mismatch_error;
 use crate::uploads::multipart::start_multipart;
 
 const PROBE: &[u8] = b"probe";
@@ -66,7 +66,7 @@ pub(crate) async fn presign_write_once(
 /// Completes the upload behind a write-once URL, unless an earlier attempt at the link has.
 pub(crate) async fn complete_write_once(
     service: &Service,
-    location: &Location,
+    location: &DataLocation,
     place: &UploadPlace,
     link: &Link,
 ) -> Result<(), Error> {
@@ -74,18 +74,19 @@ pub(crate) async fn complete_write_once(
     match complete_only_part(location, &place.upload, &link.checksum).await {
         Ok(()) | Err(ObjectError::NoSuchUpload { .. }) => remove_upload(&service.catalog, place).await,
         Err(ObjectError::InvalidPart { .. }) if link.checksum.is_empty() => {
-            Err(mismatch(path, "nothing was uploaded for it"))
+            Err(build_mismatch_error(path, "nothing was uploaded for it"))
         }
-        Err(ObjectError::InvalidPart { .. }) => {
-            Err(mismatch(path, &format!("nothing with ETag '{}' was uploaded for it", link.checksum)))
-        }
+        Err(ObjectError::InvalidPart { .. }) => Err(build_mismatch_error(
+            path,
+            &format!("nothing with ETag '{}' was uploaded for it", link.checksum),
+        )),
         Err(error) => Err(error.about(path)),
     }
 }
 
 /// Completes an upload with its first part, which must have `etag` unless that is empty.
 async fn complete_only_part(
-    Location { store, key }: &Location,
+    DataLocation { store, key }: &DataLocation,
     upload: &str,
     etag: &str,
 ) -> Result<(), ObjectError> {
@@ -104,7 +105,7 @@ async fn complete_only_part(
 }
 
 /// Writes a part and aborts its upload, which leaves no object. Returns whether the part's ETag was its MD5.
-async fn probe(Location { store, key }: &Location) -> Result<bool, ObjectError> {
+async fn probe(DataLocation { store, key }: &DataLocation) -> Result<bool, ObjectError> {
     let upload = store.start_upload(key, None).await?;
     let put =
         store.put_part(PartPlace { key, upload: &upload, number: 1 }, Bytes::from_static(PROBE).into()).await;

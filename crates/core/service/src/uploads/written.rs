@@ -8,17 +8,17 @@ use braid_types::{BranchName, Error, RepositoryName, Time};
 use braid_wire::{Link, LinkUpload, Object, UploadTarget};
 use bytes::Bytes;
 
-use super::{Checked, is_inline};
+use super::{CheckedLink, is_inline};
 use crate::convert;
 use crate::permissions::Permissions;
 use crate::service::Service;
 use crate::service::caller::Caller;
-use crate::storage::namespaces::whole_address;
+use crate::storage::namespaces::resolve_upload_address;
 use crate::uploads::intent::Intent;
 use crate::uploads::{build_intent, check_in, check_link_with, check_target, choose_address};
 
 /// The place for data that this process is about to write.
-pub(crate) struct Ticket {
+pub(crate) struct IssuedAddress {
     pub(crate) intent: Intent,
     pub(crate) physical_address: String,
 }
@@ -41,12 +41,12 @@ impl Permissions for WrittenUpload {
 }
 
 /// Returns the place for an object's data, or `None` if the object is to be inline. Stages nothing.
-pub(crate) async fn issue_ticket(
+pub(crate) async fn issue_own_address(
     service: &Service,
     repository: &RepositoryName,
     branch: &BranchName,
     target: &UploadTarget,
-) -> Result<Option<Ticket>, Error> {
+) -> Result<Option<IssuedAddress>, Error> {
     check_target(service, target)?;
     let record = check_own_upload(&service.catalog, repository, branch).await?;
     let namespace = service.namespaces.open(&record.storage_namespace)?;
@@ -54,8 +54,11 @@ pub(crate) async fn issue_ticket(
         return Ok(None);
     }
     let address = choose_address(service, &record, &namespace).await?;
-    let physical_address = whole_address(&record.storage_namespace, &address);
-    Ok(Some(Ticket { intent: build_intent(service, &record, branch, target, address), physical_address }))
+    let physical_address = resolve_upload_address(&record.storage_namespace, &address);
+    Ok(Some(IssuedAddress {
+        intent: build_intent(service, &record, branch, target, address),
+        physical_address,
+    }))
 }
 
 /// Stages written data, and returns the object without its generation.
@@ -87,7 +90,7 @@ pub async fn verify_written_link(
     };
     let (record, checked) = check_in(service, &request.repository, None, check).await?;
     // This process links the intent under one request id, so its use need not be recorded.
-    let checked = Checked { expires: None, checksums: checksums.clone(), ..checked };
+    let checked = CheckedLink { expires: None, checksums: checksums.clone(), ..checked };
     Ok((record, checked.into_put(mtime)?))
 }
 

@@ -1,11 +1,11 @@
 //! Tests of sequences of folds, merges and diffs, each on the results of earlier ones.
 
-use proptest::collection::{btree_map, vec};
-use proptest::prelude::*;
-use proptest::test_runner::Config;
 use std::sync::Arc;
 
 use futures::executor::block_on;
+use proptest::collection::{btree_map, vec};
+use proptest::prelude::*;
+use proptest::test_runner::Config;
 
 use super::support::*;
 use crate::limits::Limits;

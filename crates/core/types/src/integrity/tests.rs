@@ -23,11 +23,11 @@ fn own(checksum: &str) -> Recorded {
     }
 }
 
-fn found(etag: &str, modified: i64) -> Found {
-    Found { size: 9, etag: etag.into(), has_opaque_etag: false, modified: Some(modified) }
+fn found(etag: &str, modified: i64) -> ObservedObject {
+    ObservedObject { size: 9, etag: etag.into(), has_opaque_etag: false, modified: Some(modified) }
 }
 
-fn whole(recorded: &Recorded, found: &Found, crc: Option<Crc>, bytes: &[u8]) -> Verdict {
+fn whole(recorded: &Recorded, found: &ObservedObject, crc: Option<Crc>, bytes: &[u8]) -> Verdict {
     let mut check = WholeCheck::new(recorded, found, crc, false);
     bytes.chunks(2).for_each(|chunk| check.update(chunk));
     check.finish(recorded, found)
@@ -54,7 +54,7 @@ fn headers_tell_whether_data_was_replaced() {
             (if_own, if_imported),
             "{checksum} {found:?}"
         );
-        assert_eq!(own(checksum).judge(&Found { size: 8, ..found }), Other);
+        assert_eq!(own(checksum).judge(&ObservedObject { size: 8, ..found }), Other);
     }
 }
 
@@ -113,7 +113,7 @@ fn the_md5_that_a_link_claims_is_still_checked_and_keys_no_cache() {
 
 #[test]
 fn an_opaque_etag_is_not_taken_for_an_md5() {
-    let opaque = |etag| Found { has_opaque_etag: true, ..found(etag, 1) };
+    let opaque = |etag| ObservedObject { has_opaque_etag: true, ..found(etag, 1) };
     assert_eq!(whole(&own(OTHER), &opaque(OTHER), None, DATA), Same);
     assert_eq!(whole(&own(MD5), &opaque(OTHER), None, DATA), Same);
     assert_eq!(whole(&own(MD5), &opaque(OTHER), None, DAMAGED), Other);
@@ -212,7 +212,9 @@ fn upload_address(second: u8) -> String {
 #[test]
 fn an_upload_that_is_replaced_in_its_own_second_is_not_taken_for_one_of_lakefs() {
     let at = |address: &str| Recorded { address: format!("s3://lake/{address}"), ..own(MD5) };
-    for replaced in [found(PARTS, 0), found(PARTS, -1), Found { has_opaque_etag: true, ..found(OTHER, 0) }] {
+    for replaced in
+        [found(PARTS, 0), found(PARTS, -1), ObservedObject { has_opaque_etag: true, ..found(OTHER, 0) }]
+    {
         assert_eq!(at(&upload_address(0)).judge(&replaced), NeedsMd5);
         assert_eq!(at("data/gp0n1l7d77pn0cke6jjg/cg6p50nd77pn0cke6jk0").judge(&replaced), Unproven);
     }

@@ -5,7 +5,7 @@ use base64::engine::general_purpose::STANDARD;
 use crc_fast::CrcAlgorithm;
 use md5::{Digest, Md5};
 
-use super::{Found, Recorded, Verdict};
+use super::{ObservedObject, Recorded, Verdict};
 
 /// The CRC that a store keeps of a whole object, and the running CRC of the bytes that have arrived.
 #[derive(Debug, Clone)]
@@ -76,7 +76,12 @@ pub struct WholeCheck {
 
 impl WholeCheck {
     /// Chooses the checksums for a response. `is_checked_by_store` says that the store is in this process and checks what it reads.
-    pub fn new(recorded: &Recorded, found: &Found, crc: Option<Crc>, is_checked_by_store: bool) -> Self {
+    pub fn new(
+        recorded: &Recorded,
+        found: &ObservedObject,
+        crc: Option<Crc>,
+        is_checked_by_store: bool,
+    ) -> Self {
         let needs_md5 = recorded.needs_md5(found, crc.is_some() || is_checked_by_store);
         Self { crc, md5: needs_md5.then(Md5::new) }
     }
@@ -97,7 +102,7 @@ impl WholeCheck {
     }
 
     /// Judges the object after its last byte.
-    pub fn finish(self, recorded: &Recorded, found: &Found) -> Verdict {
+    pub fn finish(self, recorded: &Recorded, found: &ObservedObject) -> Verdict {
         if self.crc.is_some_and(|crc| !crc.is_right()) {
             return Verdict::Other;
         }

@@ -30,12 +30,12 @@ struct Digests {
 }
 
 /// A changed cell: the index of its column in the diff, and that of its pair.
-type Place = (u32, u32);
+type ChangedCellIndex = (u32, u32);
 
 /// The changed cells that may not be edits, in order, and the most bytes that the two texts of one have.
 #[derive(Default)]
 struct Resembling {
-    places: Vec<Place>,
+    places: Vec<ChangedCellIndex>,
     longest: usize,
 }
 
@@ -103,7 +103,7 @@ impl Comparison<'_> {
         Ok(digests)
     }
 
-    fn judge(&self, pairs: &[Pair], places: &[Place], tally: &mut Tally) -> Result<()> {
+    fn judge(&self, pairs: &[Pair], places: &[ChangedCellIndex], tally: &mut Tally) -> Result<()> {
         let texts = on_both_sides(|side| self.texts(side, pairs, places))?;
         let cell = |index| texts.each_ref().map(|side| side.get(index));
         for (index, (column, _)) in places.iter().enumerate() {
@@ -119,7 +119,7 @@ impl Comparison<'_> {
         Ok(())
     }
 
-    fn texts(&self, side: usize, pairs: &[Pair], places: &[Place]) -> Result<Texts> {
+    fn texts(&self, side: usize, pairs: &[Pair], places: &[ChangedCellIndex]) -> Result<Texts> {
         let of_columns = places.chunk_by(|a, b| a.0 == b.0);
         let columns: Vec<_> = of_columns.map(|places| places[0].0 as usize).collect();
         let mut rows: Vec<_> = places.iter().map(|(_, row)| *row).collect();

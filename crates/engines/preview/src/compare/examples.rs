@@ -16,7 +16,7 @@ const MAX_CELLS: usize = 25_000;
 /// The positions of an example before and after.
 type Positions = [Option<u32>; 2];
 /// The index of an example, and that of a column.
-type Place = (usize, usize);
+type ExampleCellIndex = (usize, usize);
 /// For each side, the cells of each example.
 type Cells = [Vec<Vec<Cell>>; 2];
 
@@ -60,7 +60,7 @@ impl Comparison<'_> {
         let mut cells = on_both_sides(|side| self.cells(side, &rows))?;
         let places =
             (0..first.changed.len()).flat_map(|row| (0..self.columns.len()).map(move |column| (row, column)));
-        let differs = |&(row, column): &Place| {
+        let differs = |&(row, column): &ExampleCellIndex| {
             self.columns[column].is_shared()
                 && cells[BEFORE][row][column].hash != cells[AFTER][row][column].hash
         };
@@ -97,7 +97,12 @@ impl Comparison<'_> {
     }
 
     /// Reads long cells again as a whole, and keeps the part where they differ.
-    fn cut_around_changes(&self, places: &[Place], rows: &[Positions], cells: &mut Cells) -> Result<()> {
+    fn cut_around_changes(
+        &self,
+        places: &[ExampleCellIndex],
+        rows: &[Positions],
+        cells: &mut Cells,
+    ) -> Result<()> {
         let columns = Vec::from_iter(places.iter().map(|(_, column)| *column).collect::<BTreeSet<_>>());
         let examples = Vec::from_iter(places.iter().map(|(row, _)| *row).collect::<BTreeSet<_>>());
         let [old, new] = on_both_sides(|side| {
@@ -123,8 +128,8 @@ impl Comparison<'_> {
 }
 
 /// Returns the changed cells that were cut, in groups whose whole texts fit into the memory.
-fn long_cells(changed: &[Place], cells: &Cells, memory: usize) -> Vec<Vec<Place>> {
-    let (mut groups, mut used): (Vec<Vec<Place>>, _) = (Vec::new(), 0);
+fn long_cells(changed: &[ExampleCellIndex], cells: &Cells, memory: usize) -> Vec<Vec<ExampleCellIndex>> {
+    let (mut groups, mut used): (Vec<Vec<ExampleCellIndex>>, _) = (Vec::new(), 0);
     for &(row, column) in changed {
         let [old, new] = cells.each_ref().map(|side| &side[row][column]);
         let bytes = old.whole_bytes + new.whole_bytes;
@@ -144,7 +149,7 @@ fn long_cells(changed: &[Place], cells: &Cells, memory: usize) -> Vec<Vec<Place>
 }
 
 /// Adds the types to different values that look the same, such as 1 and "1".
-fn tell_apart((row, column): Place, cells: &mut Cells) {
+fn tell_apart((row, column): ExampleCellIndex, cells: &mut Cells) {
     let [old, new] = cells.each_mut().map(|side| &mut side[row][column]);
     if old.text == new.text {
         for cell in [old, new] {

@@ -14,7 +14,7 @@ use super::sides::{PathChange, SideLog};
 use super::version::Version;
 use super::{Checkpoints, LOG};
 use crate::error::{about, conflict};
-use crate::memory::Held;
+use crate::memory::FileListMemory;
 
 /// The destination's log and the other files as a merge by path leaves them, with changes on top.
 pub(super) struct Draft<'a> {
@@ -163,7 +163,7 @@ impl Draft<'_> {
         }
         log.segment().await?;
         let versions = if ours.is_some() { log.versions(next..=log.last).await? } else { Vec::new() };
-        let mut memory = Held::default();
+        let mut memory = FileListMemory::default();
         let mut new_files = BTreeMap::new();
         log.read_each(&versions, &mut |_, (path, _), file| {
             let version = Version::parse(file).map_err(|error| about(format_args!("'{path}'"), &error))?;

@@ -17,7 +17,7 @@ use super::state::{Definition, State};
 use super::version::for_each_action;
 use crate::error::{about, invalid, too_large};
 use crate::fingerprints::Fingerprints;
-use crate::memory::Held;
+use crate::memory::FileListMemory;
 
 /// Number of objects that are listed at once.
 const PAGE: usize = 1000;
@@ -89,7 +89,7 @@ impl Log<'_> {
     pub async fn absent_files(&self) -> Result<Vec<String>> {
         self.definition().await?;
         let mut needed = BTreeSet::new();
-        let mut memory = Held::default();
+        let mut memory = FileListMemory::default();
         self.replay(FILES, EVERY_FILE, &mut |action| {
             for name in paths_of(&action.fields).into_iter().flatten().filter(|_| action.name == "add") {
                 let path = format!("{}{name}", self.directory());

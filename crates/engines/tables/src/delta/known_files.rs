@@ -7,7 +7,7 @@ use braid_types::Result;
 use serde_json::{Value, json};
 
 use super::file_action::FileAction;
-use crate::memory::Held;
+use crate::memory::FileListMemory;
 use crate::plan::{Describe, FileId, PLANNING_BYTES, Partition};
 
 /// The actions that were read for one side.
@@ -15,7 +15,7 @@ use crate::plan::{Describe, FileId, PLANNING_BYTES, Partition};
 pub(super) struct Actions {
     pub(super) adds: HashMap<FileId, FileAction>,
     pub(super) removes: HashMap<FileId, FileAction>,
-    memory: Held,
+    memory: FileListMemory,
 }
 
 /// The actions of several sides.

@@ -18,7 +18,7 @@ use super::sides::SideLog;
 use super::state::{Definition, State};
 use super::version::{MARK, Version};
 use crate::error::conflict;
-use crate::memory::Held;
+use crate::memory::FileListMemory;
 use crate::plan::{FileId, Plan, added};
 
 /// The domain with the high-water mark of row ids, which belongs to one log.
@@ -252,7 +252,7 @@ impl RowIds {
         mut wanted: BTreeSet<u64>,
     ) -> Result<BTreeMap<u64, Writer>> {
         let mut writers = BTreeMap::new();
-        let mut memory = Held::default();
+        let mut memory = FileListMemory::default();
         while let Some(number) = wanted.pop_last() {
             let found =
                 if number <= source.log.last { source.versions(number..=number).await? } else { Vec::new() };

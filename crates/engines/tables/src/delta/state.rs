@@ -15,7 +15,7 @@ use super::replay::{ALL, Action, EVERY_FILE, NO_FILE, Selection, WITHOUT_FILES};
 use super::version::{MARK, lines, parse_line};
 use crate::error::{about, invalid};
 use crate::fingerprints::Fingerprints;
-use crate::memory::Held;
+use crate::memory::FileListMemory;
 
 const DEFINING: [&str; 2] = ["protocol", "metaData"];
 
@@ -41,7 +41,7 @@ pub struct State {
     /// The `txn` actions by application, and the `domainMetadata` actions by domain.
     pub(super) transactions: BTreeMap<String, Value>,
     pub(super) domains: BTreeMap<String, Value>,
-    memory: Held,
+    memory: FileListMemory,
 }
 
 /// Two versions of a table without the data files that they have alike.

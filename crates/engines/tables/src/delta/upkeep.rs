@@ -13,7 +13,7 @@ use super::sides::PathChange;
 use super::state::Definition;
 use super::version::parse_line;
 use crate::error::{is_in_files, is_out_of_memory, too_large};
-use crate::memory::Held;
+use crate::memory::FileListMemory;
 use crate::stamp::Stamp;
 
 const HINT: &str = "_last_checkpoint";
@@ -155,7 +155,7 @@ async fn checkpoint(log: &Log<'_>, definition: &Definition, stamp: &Stamp) -> Re
     let retention = definition.property("delta.deletedFileRetentionDuration").unwrap_or("1 week");
     let oldest = interval_millis(retention).map(|age| stamp.millis.saturating_sub(age));
     let mut writer = CheckpointWriter::new()?;
-    let mut memory = Held::default();
+    let mut memory = FileListMemory::default();
     log.replay(ALL, EVERY_FILE, &mut |Action { name, mut fields, .. }| {
         if name == "remove" {
             if fields["deletionTimestamp"].as_i64() < oldest {

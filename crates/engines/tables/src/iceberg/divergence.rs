@@ -14,7 +14,7 @@ use super::sequence_numbers::reach;
 use super::table::{Snapshot, TableMetadata};
 use crate::error::{conflict, is_in_files};
 use crate::fingerprints::Fingerprints;
-use crate::memory::Held;
+use crate::memory::FileListMemory;
 use crate::plan::{Describe, Divergence, FileId, Operation, OperationKind, PLANNING_BYTES, Partition};
 
 /// The beginnings of the keys in a summary that describe one snapshot's files, and so are not carried over to another.
@@ -64,7 +64,7 @@ pub(super) struct Comparer<'a> {
     pub(super) retained: HashSet<FileId>,
     /// Whether it reads all history, even if the latest explains the difference.
     needs_all_history: bool,
-    memory: Held,
+    memory: FileListMemory,
 }
 
 /// What one side did since the base.
@@ -220,7 +220,7 @@ impl<'a> Comparer<'a> {
             retained_lists,
             retained: HashSet::new(),
             needs_all_history,
-            memory: Held::default(),
+            memory: FileListMemory::default(),
         }
     }
 
@@ -255,7 +255,7 @@ impl Comparer<'_> {
     ) -> Result<FileSet> {
         self.manifests.load(manifests).await?;
         let mut files = FileSet::new();
-        let mut memory = Held::default();
+        let mut memory = FileListMemory::default();
         for listed in manifests {
             let (manifest, shared) = (self.manifests.get(listed)?, std::sync::Arc::new((*listed).clone()));
             for file in manifest.numbered(listed) {

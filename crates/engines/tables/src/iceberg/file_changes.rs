@@ -12,7 +12,7 @@ use super::manifest::Manifest;
 use super::manifest_list::{Listed, read_list};
 use super::table::TableMetadata;
 use crate::error::conflict;
-use crate::memory::{Held, reserve_buffer};
+use crate::memory::{FileListMemory, reserve_buffer};
 
 /// Number of manifests that are read concurrently.
 const READ_AT_ONCE: usize = 16;
@@ -40,7 +40,7 @@ pub(crate) struct Manifests<'a> {
     read: HashMap<String, (Bytes, bool)>,
     bytes: usize,
     most_bytes: usize,
-    memory: Held,
+    memory: FileListMemory,
     /// The size of the largest, and the memory for decoding it.
     buffer: Option<(u64, Reservation)>,
 }
@@ -59,7 +59,7 @@ impl<'a> Manifests<'a> {
             read: HashMap::new(),
             bytes: 0,
             most_bytes,
-            memory: Held::default(),
+            memory: FileListMemory::default(),
             buffer: None,
         }
     }

@@ -11,6 +11,7 @@ use braid_wire as wire;
 use crate::audit::take_over_audit_log;
 use crate::backups::removal::remove_backup;
 use crate::backups::runner::{begin_backup, is_in_lost_storage};
+use crate::backups::take_over::take_over_as_primary;
 use crate::backups::{forget_backup, record_stored_backups};
 
 /// Begins a backup.
@@ -66,7 +67,7 @@ pub(crate) async fn take_over(
     _: &Caller,
     _: TakeOver,
 ) -> Result<wire::TakeOverReport, Error> {
-    let mut warnings = crate::backups::take_over::take_over(&service.catalog).await?;
+    let mut warnings = take_over_as_primary(&service.catalog).await?;
     warnings.extend(take_over_audit_log(service).await);
     warnings.extend(adopt_all_erasures(service).await?);
     for warning in &warnings {

@@ -9,9 +9,9 @@ use std::time::Duration;
 use braid_boxed::boxed;
 use braid_catalog::BackupRecord;
 use braid_catalog::extend::{
-    Attempt, Context, JobRow, Lease, LeaseRecord, Row, SUBJECT, backup, can_resume_backup, check_run, finish,
-    is_safely_leased, is_silent, is_waiting, lease, load_backups, load_job_rows, load_row, pause_after,
-    repeatable, retry,
+    Attempt, BACKUP_SUBJECT, Context, JobRow, Lease, LeaseRecord, Row, backup, can_resume_backup, check_run,
+    choose_retry_pause, finish, is_backup_silent, is_safely_leased, is_waiting, lease, load_backups,
+    load_job_rows, load_row, repeat_if_unknown, retry,
 };
 use braid_kv::{Snapshot, Transaction};
 use braid_types::Result;
@@ -59,7 +59,7 @@ pub(crate) async fn try_backup_step<T>(
             Err(error) => error,
         };
         *failures += 1;
-        let Some(pause) = pause_after(*failures, &error) else { return Err(error) };
+        let Some(pause) = choose_retry_pause(*failures, &error) else { return Err(error) };
         tracing::warn!(backup = backup.name, %error, "a step of the backup will be tried again");
         tokio::time::sleep(pause).await;
         Ok(None)
@@ -86,7 +86,7 @@ pub(crate) async fn fail_abandoned_backups(context: &Context) -> Result<Vec<Stri
             txn.put(backup::key(&backup.name), backup.to_row());
             names.push(backup.name);
         }
-        Ok(repeatable(finish(txn, SUBJECT).await)?.map(|()| names))
+        Ok(repeat_if_unknown(finish(txn, BACKUP_SUBJECT).await)?.map(|()| names))
     })
     .await
 }
@@ -95,7 +95,7 @@ fn is_abandoned(context: &Context, backup: &BackupRecord) -> bool {
     let now = context.now().seconds;
     let is_alive = is_waiting(backup.leased_until, now, context.settings.lease_lifetime)
         && match context.parts.kv.is_remote() {
-            true => !is_silent(context, backup) || can_resume_backup(context, backup),
+            true => !is_backup_silent(context, backup) || can_resume_backup(context, backup),
             // Only one process at a time can open an embedded store.
             false => {
                 backup.writer == context.holder().0
@@ -107,14 +107,14 @@ fn is_abandoned(context: &Context, backup: &BackupRecord) -> bool {
 
 /// Begins the next run of a backup whose process was lost, and returns its record.
 #[boxed]
-pub(crate) async fn resume_backup(context: &Context) -> Result<Option<BackupRecord>> {
+pub(crate) async fn take_backup_lease(context: &Context) -> Result<Option<BackupRecord>> {
     let backups = load_job_rows::<BackupRecord>(context, backup::range()).await?;
     let free = backups.into_iter().find(|(key, backup)| backup.is_free(key, context));
     let Some((key, _)) = free else { return Ok(None) };
     Ok(Lease::<BackupRecord>::take(context, key).await?.map(|(_, backup)| backup))
 }
 
-/// Returns the state that the earlier runs of a [resumed](resume_backup) backup have read.
+/// Returns the state that the earlier runs of a [resumed](take_backup_lease) backup have read.
 ///
 /// # Errors
 /// If it had too many runs. The first read fails with [`Code::SnapshotExpired`](braid_types::Code::SnapshotExpired) if the store's GC has passed the state.
@@ -123,7 +123,7 @@ pub(crate) async fn open_resumed_snapshot(
     context: &Context,
     backup: &BackupRecord,
 ) -> Result<Arc<dyn Snapshot>> {
-    check_run(backup.runs_since_progress(), SUBJECT)?;
+    check_run(backup.runs_since_progress(), BACKUP_SUBJECT)?;
     let timestamp = backup.timestamp.expect("only a backup with a timestamp is resumed");
     Ok(context.parts.kv.held_snapshot_at(timestamp.into()).await?)
 }
@@ -137,7 +137,7 @@ pub(crate) async fn stop_backup(context: &Context, name: &str, reason: &str) -> 
         if let Some(open) = found.filter(|found| !found.is_finished && found.failure.is_none()) {
             txn.put(backup::key(name), BackupRecord { failure: Some(reason.to_owned()), ..open }.to_row());
         }
-        repeatable(finish(txn, SUBJECT).await)
+        repeat_if_unknown(finish(txn, BACKUP_SUBJECT).await)
     })
     .await
 }

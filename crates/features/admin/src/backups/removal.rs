@@ -51,7 +51,7 @@ pub(super) async fn delete_files(
     backup: &BackupRecord,
     usage: FileUsage,
 ) -> Result<()> {
-    let deleter = Guarded { catalog, store, location: &backup.location, usage };
+    let deleter = GuardedDeleter { catalog, store, location: &backup.location, usage };
     if backup.place() == backup.location {
         return braid_backup::delete_copy(store, &deleter).await;
     }
@@ -60,7 +60,7 @@ pub(super) async fn delete_files(
 }
 
 /// Asks the guard before each batch.
-struct Guarded<'a> {
+struct GuardedDeleter<'a> {
     catalog: &'a Catalog,
     store: &'a dyn ObjectStore,
     location: &'a str,
@@ -68,7 +68,7 @@ struct Guarded<'a> {
 }
 
 #[boxed]
-impl Deleter for Guarded<'_> {
+impl Deleter for GuardedDeleter<'_> {
     async fn delete(&self, keys: &[String]) -> Result<()> {
         let permit = guard_namespace(self.catalog, self.location).permit(self.usage).await?;
         delete_backup_files(&permit, self.store, keys).await

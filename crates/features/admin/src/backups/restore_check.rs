@@ -6,7 +6,7 @@ use std::sync::Arc;
 use braid_boxed::boxed;
 use braid_catalog::{Folder, RepositoryRecord, SystemScope, list_all_repositories};
 use braid_feature_erasure::adopt_erasures;
-use braid_feature_tables::{LostFiles, get_table_files, kind_of, lost_from};
+use braid_feature_tables::{LostFiles, describe_lost_file, get_table_files, kind_of};
 use braid_service::Service;
 use braid_types::Result;
 
@@ -95,7 +95,7 @@ async fn check_restored_data(
                 for uri in
                     table_files.search(get_table_files(service), namespace, kind, &entry.address).await?
                 {
-                    lost(uri, lost_from(&path));
+                    lost(uri, describe_lost_file(&path));
                 }
             }
         }

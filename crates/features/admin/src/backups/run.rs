@@ -27,7 +27,7 @@ const MAX_LANES: u64 = 32;
 /// Shortest time between two updates of the record's totals.
 const PROGRESS_INTERVAL: Duration = Duration::from_secs(1);
 
-struct Run {
+struct BackupRun {
     catalog: Catalog,
     record: BackupRecord,
     place: Arc<dyn ObjectStore>,
@@ -51,13 +51,19 @@ pub(super) async fn spawn_backup(
         contested: awaits_take_over(&service.catalog).await?,
     };
     let place = open_backup_store(service, record.place())?;
-    let run =
-        Run { catalog: service.catalog.clone(), record, place, origin, failures: 0, saved: Instant::now() };
+    let run = BackupRun {
+        catalog: service.catalog.clone(),
+        record,
+        place,
+        origin,
+        failures: 0,
+        saved: Instant::now(),
+    };
     tokio::spawn(run.until(service.shutdown.draining.clone(), snapshot));
     Ok(())
 }
 
-impl Run {
+impl BackupRun {
     async fn until(mut self, stop: CancellationToken, snapshot: Option<Arc<dyn Snapshot>>) {
         match stop.run_until_cancelled(self.write(snapshot)).await {
             Some(Ok(())) => {

@@ -8,14 +8,14 @@ use braid_catalog::extend::{awaits_take_over, is_standby};
 use braid_catalog::{BackupRecord, list_backups, load_backup_records};
 use braid_feature_gc::start_due_collections;
 use braid_objects::ObjectStore;
-use braid_service::extend::{canonical, count};
+use braid_service::extend::{count, format_canonical};
 use braid_service::{Service, Settings};
 use braid_types::{Code, Error, Result, Time};
 
-use crate::backups::records::{expire_backups_alone, save_backup};
+use crate::backups::records::{expire_backups_alone, save_backup, take_backup_lease};
 use crate::backups::removal::remove_backup;
 use crate::backups::run::spawn_backup;
-use crate::backups::{is_backup_due, record_stored_backups};
+use crate::backups::{is_backup_due, record_new_backup, record_stored_backups};
 
 /// A backup that is dated further ahead was made under a wrong clock.
 const CLOCK_TOLERANCE: Duration = Duration::from_secs(3600);
@@ -23,7 +23,7 @@ const CLOCK_TOLERANCE: Duration = Duration::from_secs(3600);
 /// Returns the URI of the folder for new backups; `None` for a server that keeps its data in its own folder.
 pub fn backup_place(settings: &Settings) -> Option<String> {
     (!settings.has_local_storage()).then(|| match &settings.schedule.backup_storage {
-        Some(uri) => canonical(uri),
+        Some(uri) => format_canonical(uri),
         None => format!("{}/_backups", settings.default_storage_prefix.trim_end_matches('/')),
     })
 }
@@ -40,8 +40,7 @@ pub async fn begin_backup(service: &Service, interval: Option<Duration>) -> Resu
     let schedule = &service.settings.schedule;
     let is_incremental =
         !schedule.backup_full && (schedule.backup_incremental || !service.keys.had_full_backups().await?);
-    let Some((backup, snapshot)) = crate::backups::begin_backup(&service.catalog, &prefix, interval).await?
-    else {
+    let Some((backup, snapshot)) = record_new_backup(&service.catalog, &prefix, interval).await? else {
         return Ok(None);
     };
     let timestamp = is_incremental.then(|| snapshot.timestamp().into());
@@ -53,7 +52,7 @@ pub async fn begin_backup(service: &Service, interval: Option<Duration>) -> Resu
 
 /// Goes on with a backup whose node was lost.
 pub async fn resume_backup(service: &Service) -> Result<()> {
-    let Some(backup) = crate::backups::records::resume_backup(&service.catalog).await? else { return Ok(()) };
+    let Some(backup) = take_backup_lease(&service.catalog).await? else { return Ok(()) };
     tracing::info!(backup = backup.name, "resuming the backup of a lost node");
     spawn_backup(service, backup, None).await
 }

@@ -78,7 +78,7 @@ pub async fn adopt_move(context: &Context, lineage: u32, birthmarks: &[String]) 
 /// # Errors
 /// [`Code::PreconditionFailed`] if it was not restored, copied or replaced, and no owner file needs repair.
 #[boxed]
-pub async fn take_over(context: &Context) -> Result<Vec<String>> {
+pub async fn take_over_as_primary(context: &Context) -> Result<Vec<String>> {
     part_from_copies(context).await?;
     let is_primary = read_role(context).await == Ok(InstallationRole::Primary);
     let own = load_ownership(&context.snapshot().await?).await?;
@@ -164,12 +164,12 @@ async fn stop_previous_primary(
             continue;
         }
         match in_time(replace_primary(context, &OwnerFile::of_installation(store, &location), &owner)).await {
-                Ok(previous) => pending.extend(previous),
-                Err(error) if location == *own_location => return Err(error),
-                Err(error) => warnings.push(format!(
-                    "servers with the storage '{location}' may still accept writes, so make sure that they are stopped: {error}"
-                )),
-            }
+            Ok(previous) => pending.extend(previous),
+            Err(error) if location == *own_location => return Err(error),
+            Err(error) => warnings.push(format!(
+                "servers with the storage '{location}' may still accept writes, so make sure that they are stopped: {error}"
+            )),
+        }
     }
     outlast_leases(context).await;
     let found = OwnerFile::of_installation(store, own_location).read().await?;

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use braid_catalog::extend::{
     CheckKey, CheckRun, CheckedRepository, Context, PreparedCommit, RUN_ID_BYTES, Row, check, is_waiting,
-    load_repository, load_row, run_keys, take_next_checked,
+    list_run_keys, load_repository, load_row, take_next_checked,
 };
 use braid_kv::{KeyRange, ScanOptions, Transaction};
 use braid_types::{Code, RepositoryId, RepositoryName, Result};
@@ -52,7 +52,7 @@ async fn expire_checks_of(context: &Context, id: RepositoryId) -> Result<()> {
         Box::pin(async move {
             let run = CheckKey::Run.key(&id, &[&key[key.len() - RUN_ID_BYTES..]]);
             let run = load_row::<CheckRun>(&context.snapshot().await?, &run).await?;
-            let keys = run.filter(|run| !run.has_landed).into_iter().flat_map(|run| run_keys(&id, &run));
+            let keys = run.filter(|run| !run.has_landed).into_iter().flat_map(|run| list_run_keys(&id, &run));
             Ok(keys.chain([key]).collect())
         })
     })

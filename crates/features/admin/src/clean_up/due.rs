@@ -13,8 +13,8 @@ use std::time::Duration;
 
 use braid_catalog::Settings;
 use braid_catalog::extend::{
-    Context, DroppedToken, Owner, PendingDeletion, Queue, Row, SearchStart, Task, VisitRecord, finish,
-    is_waiting, load_row, pending_deletion, scan_rows, visit,
+    BackgroundTask, ChangeLogOwner, Context, DeletionQueue, DroppedToken, PendingDeletion, Row, SearchStart,
+    VisitRecord, finish, is_waiting, load_row, pending_deletion, scan_rows, visit,
 };
 use braid_kv::{KeyRange, Snapshot};
 use braid_types::{RepositoryId, Result, Time};
@@ -32,15 +32,15 @@ const FULL_SEARCH_INTERVAL: u64 = 3600;
 
 /// A deletion that is due.
 #[derive(Debug, Clone)]
-pub(super) struct Due {
+pub(super) struct DueDeletion {
     pub(super) what: PendingDeletion,
     /// The key of its row.
     pub(super) key: Bytes,
 }
 
-type ByRepository = BTreeMap<RepositoryId, Vec<Due>>;
+type ByRepository = BTreeMap<RepositoryId, Vec<DueDeletion>>;
 
-struct Search<'a> {
+struct DueDeletionSearch<'a> {
     snapshot: Arc<dyn Snapshot>,
     settings: &'a Settings,
     now: Time,
@@ -50,7 +50,7 @@ struct Search<'a> {
     read: Result<()>,
 }
 
-impl Search<'_> {
+impl DueDeletionSearch<'_> {
     /// Collects what is due in a range. Returns the time of its first row, in Unix seconds.
     async fn scan(&mut self, range: KeyRange) -> Result<Option<i64>> {
         let mut rows = scan_rows(&self.snapshot, range);
@@ -61,7 +61,7 @@ impl Search<'_> {
                 Ok((repository, what, at)) => {
                     first.get_or_insert(at.seconds);
                     if is_due(what, at, self.now, self.settings) {
-                        self.due.entry(repository).or_default().push(Due { what, key });
+                        self.due.entry(repository).or_default().push(DueDeletion { what, key });
                     }
                 }
                 Err(error) => self.read = Err(error),
@@ -71,7 +71,7 @@ impl Search<'_> {
     }
 
     /// Collects the rows of a queue that have waited for `delay`. Returns where the next search can begin.
-    async fn scan_queue(&mut self, queue: Queue, from: i64, delay: Duration) -> Result<i64> {
+    async fn scan_queue(&mut self, queue: DeletionQueue, from: i64, delay: Duration) -> Result<i64> {
         let until = self.now.seconds.saturating_sub_unsigned(delay.as_secs());
         Ok(self.scan(queue.range(from.min(until)..=until)).await?.unwrap_or(until))
     }
@@ -87,7 +87,7 @@ fn is_due(dropped: PendingDeletion, at: Time, now: Time, settings: &Settings) ->
 
 /// Returns the deletions that are due, and the error of a row that could not be read.
 pub(super) async fn find_due_deletions(context: &Context) -> Result<(ByRepository, Result<()>)> {
-    let (snapshot, pause_key) = (context.snapshot().await?, visit::round_key(Task::CleanUp.name()));
+    let (snapshot, pause_key) = (context.snapshot().await?, visit::round_key(BackgroundTask::CleanUp.name()));
     let now = context.now();
     let pause: VisitRecord = load_row(&snapshot, &pause_key).await?.unwrap_or_default();
     if is_waiting(pause.due, now.seconds, LONGEST_PAUSE) {
@@ -98,10 +98,11 @@ pub(super) async fn find_due_deletions(context: &Context) -> Result<(ByRepositor
         start = SearchStart { last_full_search: now.seconds, ..SearchStart::default() };
     }
     let settings = &context.settings;
-    let mut search = Search { snapshot, settings, now, due: ByRepository::new(), rows: 0, read: Ok(()) };
+    let mut search =
+        DueDeletionSearch { snapshot, settings, now, due: ByRepository::new(), rows: 0, read: Ok(()) };
     search.scan(pending_deletion::undated_range()).await?;
-    start.tokens = search.scan_queue(Queue::Tokens, start.tokens, settings.destroy_delay).await?;
-    start.fences = search.scan_queue(Queue::Fences, start.fences, settings.fence_delay).await?;
+    start.tokens = search.scan_queue(DeletionQueue::Tokens, start.tokens, settings.destroy_delay).await?;
+    start.fences = search.scan_queue(DeletionQueue::Fences, start.fences, settings.fence_delay).await?;
     *context.deletion_search.lock() = start;
     if search.rows >= ROWS_PER_SECOND {
         let next = context.now().plus(Duration::from_secs(search.rows / ROWS_PER_SECOND).min(LONGEST_PAUSE));
@@ -118,7 +119,7 @@ fn decode(key: &[u8], row: &[u8]) -> Result<(RepositoryId, PendingDeletion, Time
     let (dropped, record) = (PendingDeletion::parse_key(key)?, DroppedToken::decode(row)?);
     let repository = match (dropped, record.branch) {
         (PendingDeletion::Repository(id) | PendingDeletion::Restore(id), _) => id,
-        (_, Some(branch)) => Owner::of_branch(&branch)?.repository,
+        (_, Some(branch)) => ChangeLogOwner::of_branch(&branch)?.repository,
         (_, None) => RepositoryId::from_bytes([0; 16]),
     };
     Ok((repository, dropped, record.at))

@@ -5,8 +5,8 @@
 use std::time::Duration;
 
 use braid_catalog::extend::{
-    Context, ReflogRecord, ReflogStart, Setting, Shard, finish, is_gone, load_row, record, reflog, setting,
-    start_row, take_next_repositories,
+    Context, ReflogRecord, ReflogShard, ReflogStart, Setting, finish, is_gone, load_row, record, reflog,
+    setting, start_row, take_next_repositories,
 };
 use braid_catalog::{RepositoryRecord, RetentionRules};
 use braid_kv::ScanOptions;
@@ -48,7 +48,7 @@ async fn expire_reflog(context: &Context, repository: &RepositoryRecord) -> Resu
     let (key, row) = start_row(id, cutoff);
     txn.put(key, row);
     if finish(txn, SUBJECT).await?.is_done() {
-        for shard in Shard::all(id) {
+        for shard in ReflogShard::all(id) {
             remove_entries(context, id, &shard, cutoff).await?;
         }
     }
@@ -58,7 +58,7 @@ async fn expire_reflog(context: &Context, repository: &RepositoryRecord) -> Resu
 async fn remove_entries(
     context: &Context,
     repository: &RepositoryId,
-    shard: &Shard,
+    shard: &ReflogShard,
     cutoff: Time,
 ) -> Result<()> {
     let mut rest = shard.until(cutoff);

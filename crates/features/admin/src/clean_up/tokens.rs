@@ -16,7 +16,7 @@ use braid_types::{Code, RepositoryId, Result, StagingToken};
 use bytes::Bytes;
 use futures::{StreamExt, TryStreamExt, stream};
 
-use super::due::Due;
+use super::due::DueDeletion;
 use super::{BATCH, Cleaner};
 use crate::clean_up::has_running_backup;
 
@@ -27,7 +27,7 @@ const GROUP: usize = 64;
 const READ_AT_ONCE: usize = 8;
 
 /// A step of a token's removal that is due.
-struct Step {
+struct TokenRemovalStep {
     /// The key of `record`.
     key: Bytes,
     record: DroppedToken,
@@ -37,7 +37,7 @@ struct Step {
     rows: Option<Vec<Bytes>>,
 }
 
-impl Step {
+impl TokenRemovalStep {
     fn range(&self) -> KeyRange {
         if self.is_fence { staged::whole_range(&self.token) } else { staged::content_range(&self.token) }
     }
@@ -45,7 +45,7 @@ impl Step {
 
 impl Cleaner<'_> {
     /// Takes the next step for each of these tokens of a repository.
-    pub(super) async fn remove_tokens(&self, repository: &RepositoryId, due: &[Due]) -> Result<()> {
+    pub(super) async fn remove_tokens(&self, repository: &RepositoryId, due: &[DueDeletion]) -> Result<()> {
         let with_content = due.iter().filter(|due| matches!(due.what, PendingDeletion::Token(_)));
         let with_content: HashSet<_> = with_content.filter_map(|due| due.what.token()).collect();
         if !with_content.is_empty() {
@@ -70,7 +70,7 @@ impl Cleaner<'_> {
     }
 
     /// No snapshot is as old as the last writer of a token that is due, so its rows no longer change.
-    async fn plan_steps(&self, group: &[Due]) -> Result<Vec<Step>> {
+    async fn plan_steps(&self, group: &[DueDeletion]) -> Result<Vec<TokenRemovalStep>> {
         let txn = self.context.begin().await?;
         let keys: Vec<_> = group.iter().map(|due| due.key.clone()).collect();
         let mut plans = Vec::new();
@@ -85,12 +85,12 @@ impl Cleaner<'_> {
     async fn plan_step(
         &self,
         txn: &dyn Transaction,
-        due: &Due,
+        due: &DueDeletion,
         token: StagingToken,
         record: DroppedToken,
-    ) -> Result<Step> {
+    ) -> Result<TokenRemovalStep> {
         let is_fence = matches!(due.what, PendingDeletion::Fence(_));
-        let mut step = Step { key: due.key.clone(), record, token, is_fence, rows: None };
+        let mut step = TokenRemovalStep { key: due.key.clone(), record, token, is_fence, rows: None };
         // A range that looks empty after it was destroyed may still have rows on a replica that lagged or was down. Earlier
         // releases have destroyed the content behind each of their fences.
         if !step.record.is_destroyed.unwrap_or(is_fence) {
@@ -102,7 +102,7 @@ impl Cleaner<'_> {
     }
 
     /// Deletes in transactions of about [`BATCH`] rows.
-    async fn delete_small(&self, steps: &[Step]) -> Result<()> {
+    async fn delete_small(&self, steps: &[TokenRemovalStep]) -> Result<()> {
         let mut rows = 0;
         let mut first = 0;
         for (index, step) in steps.iter().enumerate() {
@@ -116,7 +116,7 @@ impl Cleaner<'_> {
         Ok(())
     }
 
-    async fn destroy_large(&self, mut steps: Vec<Step>) -> Result<()> {
+    async fn destroy_large(&self, mut steps: Vec<TokenRemovalStep>) -> Result<()> {
         // A backup's snapshot may still see the content. One that begins after this check has its changes in the feed.
         if steps.iter().any(|step| !step.is_fence)
             && has_running_backup(self.context, self.context.checked_now().await?).await?
@@ -147,7 +147,7 @@ impl Cleaner<'_> {
     }
 
     /// Deletes the rows and the records of steps, and schedules the removal of the fences that are left.
-    async fn complete(&self, steps: &[Step]) -> Result<()> {
+    async fn complete(&self, steps: &[TokenRemovalStep]) -> Result<()> {
         let now = self.context.now();
         let mut txn = self.begin().await?;
         for step in steps {

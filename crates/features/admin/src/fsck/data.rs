@@ -6,7 +6,7 @@ use std::sync::Arc;
 use braid_boxed::boxed;
 use braid_cache::{DataError, StoredData};
 use braid_objects::ObjectError;
-use braid_service::extend::{Location, Namespaces, recorded_in};
+use braid_service::extend::{DataLocation, Namespaces, read_recorded_integrity};
 use braid_types::erasure::DataRef;
 use braid_types::integrity::{Recorded, StorageHistory, is_etag_of};
 use braid_types::{Entry, Result, inline};
@@ -99,7 +99,8 @@ impl DataCheck {
     }
 
     async fn problem_of(&self, entry: &Entry) -> Result<Option<String>> {
-        let recorded = recorded_in(self.history, self.namespaces.storage_map(), entry, &self.namespace);
+        let recorded =
+            read_recorded_integrity(self.history, self.namespaces.storage_map(), entry, &self.namespace);
         let checked = match self.namespaces.locate(&*self.namespaces.open(&self.namespace)?, entry) {
             Ok(location) => check_data(location, &recorded).await,
             Err(error) => return Ok(Some(format!("cannot be read: {error}"))),
@@ -123,7 +124,7 @@ fn problem(error: DataError, address: &str) -> Result<String> {
 }
 
 /// Accepts data that has the recorded size and ETag. Anything else is left to the rule of readers, which may read it.
-async fn check_data(Location { store, key }: Location, recorded: &Recorded) -> Result<(), DataError> {
+async fn check_data(DataLocation { store, key }: DataLocation, recorded: &Recorded) -> Result<(), DataError> {
     let found = store.head(&key).await?;
     if found.size == recorded.size && is_etag_of(found.etag_for(&recorded.checksum), &recorded.checksum) {
         return Ok(());

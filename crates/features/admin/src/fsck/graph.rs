@@ -7,7 +7,7 @@ use braid_catalog::extend::{find_generation_fault, is_collected};
 use braid_kv::Snapshot;
 use braid_types::{Commit, CommitId, Result};
 
-use super::records::Stored;
+use super::records::StoredCommitState;
 use super::{COMMITS_PER_REPORT, FaultPlace, Fsck, FsckEvent};
 
 /// Commits that are to be checked, each once.
@@ -48,15 +48,15 @@ impl Fsck {
         let snapshot = self.records.context.snapshot().await?;
         let name = self.graph.names.remove(&id).unwrap_or_else(|| id.to_hex());
         match self.records.commit(&snapshot, &id).await? {
-            Stored::Sound(commit) => {
+            StoredCommitState::Sound(commit) => {
                 if !is_collected(&snapshot, &self.records.repository, &id).await? {
                     self.trees.add(commit.metarange, &name);
                     self.commits.push(id);
                 }
                 self.check_parents(&snapshot, id, &commit).await?;
             }
-            Stored::Damaged(what) => self.tell_of(FaultPlace::Commit(id), what),
-            Stored::Missing => self.tell_of(FaultPlace::Commit(id), "it is missing".to_owned()),
+            StoredCommitState::Damaged(what) => self.tell_of(FaultPlace::Commit(id), what),
+            StoredCommitState::Missing => self.tell_of(FaultPlace::Commit(id), "it is missing".to_owned()),
         }
         self.progress.commits += 1;
         if self.progress.commits.is_multiple_of(COMMITS_PER_REPORT) {
@@ -90,18 +90,18 @@ impl Fsck {
         parent: CommitId,
     ) -> Result<Option<u32>> {
         match self.records.commit(snapshot, &parent).await? {
-            Stored::Sound(commit) => {
+            StoredCommitState::Sound(commit) => {
                 if self.graph.history {
                     self.graph.add(parent);
                 }
                 Ok(Some(commit.generation))
             }
             // It is reported when it is checked itself.
-            Stored::Damaged(_) => {
+            StoredCommitState::Damaged(_) => {
                 self.graph.add(parent);
                 Ok(None)
             }
-            Stored::Missing => {
+            StoredCommitState::Missing => {
                 self.tell_of(FaultPlace::Commit(child), format!("its parent '{parent}' is missing"));
                 Ok(None)
             }

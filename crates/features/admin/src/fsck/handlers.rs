@@ -5,8 +5,8 @@ use std::sync::Arc;
 
 use braid_boxed::boxed;
 use braid_catalog::Object;
-use braid_feature_tables::{CommitTree, LostFiles, TableFiles, get_table_files, kind_of, lost_from};
-use braid_service::extend::{Namespaces, items_of, whole_address};
+use braid_feature_tables::{CommitTree, LostFiles, TableFiles, describe_lost_file, get_table_files, kind_of};
+use braid_service::extend::{Namespaces, resolve_upload_address, stream_items};
 use braid_service::{Caller, Service};
 use braid_tables::delta::{Log, table_name};
 use braid_tree::FileId;
@@ -85,7 +85,7 @@ impl FsckWithTables {
     async fn check_iceberg(&mut self, object: &Object) -> Result<()> {
         let Some((kind, _)) = kind_of(&object.entry) else { return Ok(()) };
         for uri in self.lost.search(&self.files, &object.namespace, kind, &object.entry.address).await? {
-            self.report(FaultSubject::File, uri, lost_from(object.path.as_str()));
+            self.report(FaultSubject::File, uri, describe_lost_file(object.path.as_str()));
         }
         Ok(())
     }
@@ -175,7 +175,7 @@ pub(crate) async fn fsck(
         namespaces: request.data.then(|| Arc::clone(&service.namespaces)),
         data: None,
     };
-    Ok(items_of(fsck, async |mut fsck| Ok(fsck.next().await?.map(|event| (event, fsck)))))
+    Ok(stream_items(fsck, async |mut fsck| Ok(fsck.next().await?.map(|event| (event, fsck)))))
 }
 
 /// Converts an fsck event of a repository with this storage namespace.
@@ -190,7 +190,7 @@ pub(crate) fn fsck_fault(fault: FsckFault, namespace: &str) -> wire::FsckFault {
     let (kind, subject) = match fault.place {
         FaultPlace::File(file) => (FaultSubject::File, tree_file(namespace, file)),
         FaultPlace::FolderFile(folder, name) => {
-            (FaultSubject::File, whole_address(namespace, &format!("{}{name}", folder.key())))
+            (FaultSubject::File, resolve_upload_address(namespace, &format!("{}{name}", folder.key())))
         }
         FaultPlace::Commit(id) => (FaultSubject::Commit, id.to_hex()),
         FaultPlace::Branch(name) => (FaultSubject::Branch, name.to_string()),
@@ -201,5 +201,5 @@ pub(crate) fn fsck_fault(fault: FsckFault, namespace: &str) -> wire::FsckFault {
 
 /// Returns the full URI of a tree's file. lakeFS uses the same location.
 fn tree_file(namespace: &str, file: FileId) -> String {
-    whole_address(namespace, &file.key())
+    resolve_upload_address(namespace, &file.key())
 }

@@ -7,7 +7,7 @@ use braid_kv::{KeyRange, ScanOptions, Snapshot};
 use braid_types::{BranchName, CommitId, RefKind, Result, TagName};
 use bytes::Bytes;
 
-use super::records::Stored;
+use super::records::StoredCommitState;
 use super::{FaultPlace, Fsck};
 
 /// Number of refs read at once.
@@ -122,7 +122,9 @@ impl Fsck {
         }
         let keys: Vec<_> = left.iter().map(|(.., commit)| record::commit::key(&repository, commit)).collect();
         for ((name, kind, commit), row) in left.into_iter().zip(snapshot.get_many(&keys).await?) {
-            if row.is_none() && matches!(self.records.commit(snapshot, &commit).await?, Stored::Missing) {
+            if row.is_none()
+                && matches!(self.records.commit(snapshot, &commit).await?, StoredCommitState::Missing)
+            {
                 self.tell_of(
                     place_of(name, kind)?,
                     format!("the commit '{commit}' of its reflog is missing"),
@@ -140,8 +142,8 @@ impl Fsck {
         commit: CommitId,
     ) -> Result<()> {
         match self.records.commit(snapshot, &commit).await? {
-            Stored::Missing => self.tell_of(place, format!("its commit '{commit}' is missing")),
-            Stored::Sound(_) | Stored::Damaged(_) => self.graph.add_named(commit, name),
+            StoredCommitState::Missing => self.tell_of(place, format!("its commit '{commit}' is missing")),
+            StoredCommitState::Sound(_) | StoredCommitState::Damaged(_) => self.graph.add_named(commit, name),
         }
         Ok(())
     }

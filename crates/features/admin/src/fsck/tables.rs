@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use braid_boxed::boxed;
 use braid_catalog::extend::{
-    CommitFiles, DELTA_LOG, ErasedNeed, ErasedRecords, TABLE_ENTRIES, load_all_branches, possible_logs,
+    CommitFiles, DELTA_LOG, ErasedNeed, ErasedRecords, TABLE_ENTRIES, list_possible_logs, load_all_branches,
 };
 use braid_catalog::{Object, find_erased_needs};
 use braid_feature_review::open_commit_files;
@@ -40,7 +40,7 @@ impl TablesMet {
 
     pub(super) fn add(&mut self, path: &str) {
         self.has_entries |= path.starts_with(TABLE_ENTRIES);
-        self.delta_directories.extend(possible_logs(path).map(|table| table.directory));
+        self.delta_directories.extend(list_possible_logs(path).map(|table| table.directory));
     }
 }
 

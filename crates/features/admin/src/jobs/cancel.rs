@@ -6,16 +6,16 @@ use braid_catalog::extend::{
 };
 use braid_catalog::{BackupRecord, RequestContext, cancel_commit_job};
 use braid_feature_erasure::cancel_erasure;
-use braid_feature_exchange::cancel_import;
+use braid_feature_exchange::mark_import_cancelled;
 use braid_feature_feed::WebhookRecord;
-use braid_feature_gc::pause_gc;
+use braid_feature_gc::set_gc_paused;
 use braid_kv::Mode;
 use braid_types::{Code, Error, Result};
 use bytes::Bytes;
 
-use super::{Job, JobId, locate};
+use super::{JobId, JobOverview, locate};
 use crate::jobs::describe::describe_job;
-use crate::jobs::get_job;
+use crate::jobs::load_job;
 
 /// The beginning of the error that a cancellation leaves in a row.
 pub(super) const CANCELLED_BY: &str = "cancelled by ";
@@ -27,11 +27,11 @@ const BEGINS_AGAIN: &str = "its current run ends, but the work stays due and beg
 /// # Errors
 /// [`Code::PreconditionFailed`] if it has nothing to cancel.
 #[boxed]
-pub(crate) async fn cancel_job(context: &Context, id: &JobId, by: &RequestContext) -> Result<String> {
+pub(crate) async fn cancel_stored_job(context: &Context, id: &JobId, by: &RequestContext) -> Result<String> {
     match id {
         JobId::Gc(repository) => {
-            require_work(&get_job(context, id).await?)?;
-            pause_gc(context, repository, by).await?;
+            require_work(&load_job(context, id).await?)?;
+            set_gc_paused(context, repository, by).await?;
             Ok(format!(
                 "it pauses after its current step, and `braid gc run {repository}` goes on from there"
             ))
@@ -40,13 +40,13 @@ pub(crate) async fn cancel_job(context: &Context, id: &JobId, by: &RequestContex
             cancel_erasure(context, repository, *erasure, &format!("{CANCELLED_BY}{}", by.principal)).await
         }
         JobId::Import(repository, import) => {
-            require_work(&get_job(context, id).await?)?;
-            cancel_import(context, repository, *import).await?;
+            require_work(&load_job(context, id).await?)?;
+            mark_import_cancelled(context, repository, *import).await?;
             Ok("the branch stays as it is".to_owned())
         }
         JobId::Fold(repository, branch) => {
             if !cancel_commit_job(context, repository, branch, None).await? {
-                return Err(nothing_to_cancel(&get_job(context, id).await?));
+                return Err(nothing_to_cancel(&load_job(context, id).await?));
             }
             Ok("the commit fails, and its changes stay uncommitted".to_owned())
         }
@@ -113,11 +113,11 @@ fn build_stopped_row(context: &Context, id: &JobId, row: &[u8], reason: String) 
     })
 }
 
-fn require_work(job: &Job) -> Result<()> {
+fn require_work(job: &JobOverview) -> Result<()> {
     if job.can_cancel { Ok(()) } else { Err(nothing_to_cancel(job)) }
 }
 
-fn nothing_to_cancel(job: &Job) -> Error {
+fn nothing_to_cancel(job: &JobOverview) -> Error {
     let message = format!("job '{}' has no run to cancel: its state is '{}'", job.id, job.state.name());
     Error::new(Code::PreconditionFailed, job.id.to_string(), message)
 }

@@ -3,8 +3,8 @@
 use braid_boxed::boxed;
 use braid_catalog::BackupRecord;
 use braid_catalog::extend::{
-    CheckKey, CheckedRepository, Context, DeletionState, GcPhase, GcRecord, GcRun, JobRecord, JobRow,
-    LeaseRecord, Reads, Row, Task, load_feed_head,
+    BackgroundTask, CheckKey, CheckedRepository, Context, DeletionState, GcPhase, GcRecord, GcRun, JobRecord,
+    JobRow, LeaseRecord, Reads, Row, load_feed_head,
 };
 use braid_feature_erasure::{ErasureRecord, ErasureState};
 use braid_feature_exchange::{ImportRecord, ImportState};
@@ -13,7 +13,7 @@ use braid_kv::ScanOptions;
 use braid_types::{Error, Position, RepositoryId, Result, Time};
 
 use super::cancel::CANCELLED_BY;
-use super::{Job, JobId, JobState};
+use super::{JobId, JobOverview, JobState};
 
 /// The beginning of the note of a collection whose run has failed. Other notes are no errors.
 const POSTPONED: &str = "it will be tried again";
@@ -26,7 +26,7 @@ pub(super) async fn describe_job(
     id: JobId,
     key: &[u8],
     row: &[u8],
-) -> Result<Option<Job>> {
+) -> Result<Option<JobOverview>> {
     Ok(match id {
         JobId::Gc(_) => {
             let (run, is_free) = read_job::<GcRun>(context, key, row)?;
@@ -44,7 +44,9 @@ pub(super) async fn describe_job(
         }
         JobId::Backup(_) => Some(backup(id, &BackupRecord::from_row(row)?, context.now())),
         // Older stores have a row for the whole of a shared task, which nobody leases.
-        JobId::Upkeep(task, None) if Task::SHARED.iter().any(|shared| shared.name() == task) => None,
+        JobId::Upkeep(task, None) if BackgroundTask::SHARED.iter().any(|shared| shared.name() == task) => {
+            None
+        }
         // The table also has the floor of the queue of copies.
         JobId::Upkeep(..) => read_job(context, key, row).ok().map(|lease| upkeep(id, lease)),
     })
@@ -61,8 +63,8 @@ fn repository_of(key: &[u8]) -> RepositoryId {
     RepositoryId::from_bytes(*key[1..].first_chunk().expect("the key has a repository's id after its table"))
 }
 
-fn new(id: JobId, state: JobState, progress: impl Into<String>) -> Job {
-    Job {
+fn new(id: JobId, state: JobState, progress: impl Into<String>) -> JobOverview {
+    JobOverview {
         id,
         state,
         branch: None,
@@ -98,7 +100,7 @@ fn counted(count: u64, noun: &str) -> String {
     format!("{count} {noun}{}", if count == 1 { "" } else { "s" })
 }
 
-pub(super) fn last_collection(id: JobId, record: GcRecord) -> Option<Job> {
+pub(super) fn last_collection(id: JobId, record: GcRecord) -> Option<JobOverview> {
     let run = record.last_run?;
     let state = match run.phase() {
         GcPhase::Paused => JobState::Cancelled,
@@ -109,26 +111,26 @@ pub(super) fn last_collection(id: JobId, record: GcRecord) -> Option<Job> {
     Some(collection(id, state, run, error))
 }
 
-fn collection(id: JobId, state: JobState, run: GcRun, error: Option<String>) -> Job {
+fn collection(id: JobId, state: JobState, run: GcRun, error: Option<String>) -> JobOverview {
     let pausing = if run.is_pause_requested && !state.has_ended() { ", pausing" } else { "" };
     let progress = format!(
         "{} read, {} deleted{pausing}",
         counted(run.files_read, "tree file"),
         counted(run.deleted_objects, "object")
     );
-    let job = Job { error, ..new(id, state, progress) };
+    let job = JobOverview { error, ..new(id, state, progress) };
     waiting(run.waits_for.clone(), with_run(job, run))
 }
 
 /// Adds what a running job waits for.
-fn waiting(waits_for: Option<String>, job: Job) -> Job {
+fn waiting(waits_for: Option<String>, job: JobOverview) -> JobOverview {
     match waits_for.filter(|_| job.state == JobState::Running) {
-        Some(what) => Job { progress: format!("{}; it waits for {what}", job.progress), ..job },
+        Some(what) => JobOverview { progress: format!("{}; it waits for {what}", job.progress), ..job },
         None => job,
     }
 }
 
-fn erasure(id: JobId, (record, is_free): (ErasureRecord, bool)) -> Job {
+fn erasure(id: JobId, (record, is_free): (ErasureRecord, bool)) -> JobOverview {
     let state = match record.state() {
         ErasureState::AwaitingApproval => JobState::Waiting,
         ErasureState::Running => open_state(is_free, record.error.is_some()),
@@ -140,7 +142,7 @@ fn erasure(id: JobId, (record, is_free): (ErasureRecord, bool)) -> Job {
         ErasureState::AwaitingApproval => "it needs an approval".to_owned(),
         _ => format!("{} of {}", record.files_done, counted(record.files, "file")),
     };
-    Job {
+    JobOverview {
         can_cancel: record.can_be_cancelled(),
         user: Some(record.requester.user),
         user_id: record.requester.user_id,
@@ -151,18 +153,18 @@ fn erasure(id: JobId, (record, is_free): (ErasureRecord, bool)) -> Job {
     }
 }
 
-fn deletion(id: JobId, (run, is_free): (GcRun, bool)) -> Job {
+fn deletion(id: JobId, (run, is_free): (GcRun, bool)) -> JobOverview {
     let state = match run.deletion_state() {
         DeletionState::Running => open_state(is_free, run.note.is_some()),
         DeletionState::Finished => JobState::Finished,
         DeletionState::Stopped => stopped_state(run.note.as_deref()),
     };
     let progress = format!("{} deleted", counted(run.deleted_objects, "object"));
-    with_run(Job { error: run.note.clone(), ..new(id, state, progress) }, run)
+    with_run(JobOverview { error: run.note.clone(), ..new(id, state, progress) }, run)
 }
 
-fn with_run(job: Job, run: GcRun) -> Job {
-    Job {
+fn with_run(job: JobOverview, run: GcRun) -> JobOverview {
+    JobOverview {
         user_id: run.caller.as_ref().and_then(|caller| caller.user_id),
         user: run.caller.map(|caller| caller.user),
         started: Some(Time::from_seconds(run.started)),
@@ -171,14 +173,14 @@ fn with_run(job: Job, run: GcRun) -> Job {
     }
 }
 
-fn import(id: JobId, (record, is_free): (ImportRecord, bool)) -> Job {
+fn import(id: JobId, (record, is_free): (ImportRecord, bool)) -> JobOverview {
     let (state, error) = match &record.state {
         ImportState::Running => (open_state(is_free, record.trouble.is_some()), record.trouble.as_ref()),
         ImportState::Finished { .. } => (JobState::Finished, None),
         ImportState::Failed(error) => (JobState::Failed, Some(error)),
         ImportState::Cancelled => (JobState::Cancelled, None),
     };
-    let job = Job {
+    let job = JobOverview {
         branch: Some(record.branch.clone()),
         user: Some(record.by.principal.clone()),
         user_id: record.creator().id,
@@ -190,7 +192,7 @@ fn import(id: JobId, (record, is_free): (ImportRecord, bool)) -> Job {
     waiting(record.waits_for, job)
 }
 
-fn fold(id: JobId, (record, is_free): (JobRecord, bool)) -> Result<Job> {
+fn fold(id: JobId, (record, is_free): (JobRecord, bool)) -> Result<JobOverview> {
     let state = match record.failure {
         _ if record.is_running() => open_state(is_free, record.failure.is_some()),
         _ if record.cancelled == Some(record.id) => JobState::Cancelled,
@@ -202,7 +204,7 @@ fn fold(id: JobId, (record, is_free): (JobRecord, bool)) -> Result<Job> {
         counted(record.files_written, "tree file"),
         counted(record.worker_parts, "part")
     );
-    Ok(Job {
+    Ok(JobOverview {
         branch: Some(record.branch.parse()?),
         user: Some(record.user),
         started: Some(Time::from_seconds(record.started)),
@@ -217,7 +219,7 @@ async fn hooks(
     id: JobId,
     repository: &RepositoryId,
     (record, is_free): (CheckedRepository, bool),
-) -> Result<Option<Job>> {
+) -> Result<Option<JobOverview>> {
     if !is_free {
         return Ok(Some(new(id, JobState::Running, "a node runs the hooks that are due")));
     }
@@ -230,11 +232,11 @@ async fn hooks(
         true => new(id, JobState::Finished, "no hooks are due"),
         false => new(id, JobState::Waiting, "hooks are due"),
     };
-    Ok(Some(Job { can_cancel: false, ..job }))
+    Ok(Some(JobOverview { can_cancel: false, ..job }))
 }
 
 /// A process keeps the lease of a webhook that has nothing to deliver. The feed ends at `end`.
-fn webhook(id: JobId, (record, is_free): (WebhookRecord, bool), end: u64) -> Job {
+fn webhook(id: JobId, (record, is_free): (WebhookRecord, bool), end: u64) -> JobOverview {
     let lag = end.saturating_sub(record.from.parse().map_or(0, |position: Position| position.offset));
     let state = match lag {
         _ if record.leased_until == i64::MAX => stopped_state(record.error.as_deref()),
@@ -243,7 +245,7 @@ fn webhook(id: JobId, (record, is_free): (WebhookRecord, bool), end: u64) -> Job
     };
     let progress =
         format!("{} behind, {}", counted(lag, "event"), counted(record.dead_letters, "dead letter"));
-    Job {
+    JobOverview {
         user: Some(record.author).filter(|author| !author.is_empty()),
         user_id: Some(record.author_id),
         error: record.error,
@@ -251,7 +253,7 @@ fn webhook(id: JobId, (record, is_free): (WebhookRecord, bool), end: u64) -> Job
     }
 }
 
-fn backup(id: JobId, record: &BackupRecord, now: Time) -> Job {
+fn backup(id: JobId, record: &BackupRecord, now: Time) -> JobOverview {
     let (state, error) = match &record.failure {
         Some(failure) => (stopped_state(Some(failure)), Some(failure.clone())),
         None if record.is_finished => (JobState::Finished, None),
@@ -259,15 +261,15 @@ fn backup(id: JobId, record: &BackupRecord, now: Time) -> Job {
         None => (JobState::Failed, Some("its server has stopped".to_owned())),
     };
     let progress = format!("{} written", counted(record.rows, "record"));
-    Job { started: Some(Time::from_seconds(record.started)), error, ..new(id, state, progress) }
+    JobOverview { started: Some(Time::from_seconds(record.started)), error, ..new(id, state, progress) }
 }
 
 /// Only the lease for one repository shows work. That of a whole task is kept between its runs.
-fn upkeep(id: JobId, (_, is_free): (LeaseRecord, bool)) -> Job {
+fn upkeep(id: JobId, (_, is_free): (LeaseRecord, bool)) -> JobOverview {
     let (state, progress) = match id.repository() {
         _ if is_free => (JobState::Waiting, "no node has it"),
         None => (JobState::Waiting, "a node has it, and runs it periodically"),
         Some(_) => (JobState::Running, "a node is working on it"),
     };
-    Job { can_cancel: !is_free, ..new(id, state, progress) }
+    JobOverview { can_cancel: !is_free, ..new(id, state, progress) }
 }

@@ -2,13 +2,16 @@
 
 use braid_auth::Principal;
 use braid_policy::{Action, Permission, Resource};
-use braid_service::extend::{Permissions, authorize, is_creator, missing, to_erase};
+use braid_service::extend::{
+    Permissions, authorize, find_missing_permission, is_creator, list_erasure_permissions,
+};
 use braid_service::{Caller, Reply, Service, call};
 use braid_types::{BranchName, Code, Error};
 use braid_wire as wire;
 
+use crate::jobs::cancel::cancel_stored_job;
 use crate::jobs::id::JobId;
-use crate::jobs::{Job, JobFilter};
+use crate::jobs::{JobFilter, JobOverview, load_job, scan_jobs};
 
 const HIDDEN_ERROR: &str = "the error is hidden, because it can name what you may not see";
 
@@ -50,7 +53,7 @@ pub(crate) async fn list_jobs(
         kind: request.kind.as_deref(),
         include_ended: request.include_ended,
     };
-    let mut jobs = crate::jobs::list_jobs(&service.catalog, filter).await?;
+    let mut jobs = scan_jobs(&service.catalog, filter).await?;
     jobs.retain(|job| may(&caller.principal, job, Access::See) && job.id.to_string() > after);
     let size = wire::page_items(request.page_size).max(1);
     let next_page_token = (jobs.len() > size).then(|| jobs[size - 1].id.to_string());
@@ -65,7 +68,7 @@ pub(crate) fn get_job<'a>(
     request: wire::GetJob,
 ) -> Reply<'a, wire::Job> {
     let handle = move |JobRequest { id, .. }| async move {
-        let job = crate::jobs::get_job(&service.catalog, &id).await?;
+        let job = load_job(&service.catalog, &id).await?;
         if !may(&caller.principal, &job, Access::See) {
             return Err(id.not_found());
         }
@@ -84,7 +87,7 @@ pub(crate) fn cancel_job<'a>(
     request: wire::CancelJob,
 ) -> Reply<'a, wire::JobCancellation> {
     let handle = move |JobRequest { id, .. }| async move {
-        let job = crate::jobs::get_job(&service.catalog, &id).await?;
+        let job = load_job(&service.catalog, &id).await?;
         if !may_know_paths(&caller.principal, &job) {
             return Err(id.not_found());
         }
@@ -93,7 +96,7 @@ pub(crate) fn cancel_job<'a>(
             return Err(if may(&caller.principal, &job, Access::See) { refusal } else { id.not_found() });
         }
         let by = service.request_context(caller, None);
-        Ok(wire::JobCancellation::new(crate::jobs::cancel::cancel_job(&service.catalog, &id, &by).await?))
+        Ok(wire::JobCancellation::new(cancel_stored_job(&service.catalog, &id, &by).await?))
     };
     Box::pin(async move {
         let request = JobRequest { id: request.id.parse()?, access: Access::Cancel };
@@ -110,7 +113,7 @@ fn needed<'a>(id: &'a JobId, branch: Option<&'a BranchName>, access: Access) -> 
     let (resource, to_see, to_cancel): (_, _, &[Action]) = match id {
         JobId::Gc(_) => (whole, GetGarbageCollectionRules, &[DeleteData]),
         JobId::Delete(_) => (whole, DeleteRepository, &[DeleteRepository, DeleteData]),
-        JobId::Erase(repository, _) => return to_erase(repository),
+        JobId::Erase(repository, _) => return list_erasure_permissions(repository),
         JobId::Import(..) => {
             let branch = branch
                 .map_or(Resource::SomeRef(repository), |branch| Resource::Ref(repository, branch.as_str()));
@@ -128,13 +131,13 @@ fn needed<'a>(id: &'a JobId, branch: Option<&'a BranchName>, access: Access) -> 
     }
 }
 
-fn may(principal: &Principal, job: &Job, access: Access) -> bool {
+fn may(principal: &Principal, job: &JobOverview, access: Access) -> bool {
     may_know_paths(principal, job)
-        && missing(principal, &needed(&job.id, job.branch.as_ref(), access)).is_none()
+        && find_missing_permission(principal, &needed(&job.id, job.branch.as_ref(), access)).is_none()
 }
 
 /// An import or a fold can concern any path of its branch.
-fn may_know_paths(principal: &Principal, job: &Job) -> bool {
+fn may_know_paths(principal: &Principal, job: &JobOverview) -> bool {
     let (JobId::Import(repository, _) | JobId::Fold(repository, _), Some(branch)) = (&job.id, &job.branch)
     else {
         return true;
@@ -143,7 +146,7 @@ fn may_know_paths(principal: &Principal, job: &Job) -> bool {
     job.creator().is_some_and(|creator| is_creator(principal, creator)) || principal.rights.allows(&all)
 }
 
-fn shown_to(principal: &Principal, job: Job) -> wire::Job {
+fn shown_to(principal: &Principal, job: JobOverview) -> wire::Job {
     // The error of a deletion can name other repositories.
     let may_see_error = !matches!(job.id, JobId::Delete(_)) || may(principal, &job, Access::Cancel);
     let mut shown = wire::Job::new(job.id.to_string(), job.id.kind(), job.state.name());

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use braid_catalog::testing::lake::*;
 use braid_catalog::{SystemScope, create_branch, create_tag};
-use braid_feature_review::get_check_run;
+use braid_feature_review::load_check_run;
 use braid_feature_review::testing::checks::judge::LakeWithJudge;
 use braid_tree::Strategy;
 use braid_types::{Code, Reason, TagName};
@@ -21,7 +21,7 @@ async fn a_refused_change_moves_nothing_and_leaves_its_run() {
     assert_eq!((refusal.code(), refusal.reason()), (Code::PreconditionFailed, Some(Reason::CheckFailed)));
     assert!(refusal.message().contains("check 'judge' failed: bad"), "{refusal}");
     assert_eq!(lake.branch_head("main").await, head);
-    let run = get_check_run(&lake.catalog, &repo(), refusal.subject()).await.unwrap();
+    let run = load_check_run(&lake.catalog, &repo(), refusal.subject()).await.unwrap();
     assert_eq!((run.has_landed, run.results[0].log.as_str()), (false, "bad"));
 
     // What was refused can be read, but no ref can get it.
@@ -42,7 +42,7 @@ async fn a_refused_change_moves_nothing_and_leaves_its_run() {
     lake.restarted().try_content(&run.commit).await.unwrap_err();
     lake.world.clock.advance(Duration::from_secs(91 * 24 * 3600));
     lake.clean_up().await;
-    get_check_run(&lake.catalog, &repo(), &run.id).await.unwrap_err();
+    load_check_run(&lake.catalog, &repo(), &run.id).await.unwrap_err();
 }
 
 #[tokio::test]

@@ -1,6 +1,6 @@
 //! The watch for copies, at the moments that a test with real processes cannot choose.
 
-use braid_catalog::extend::load_feed_head;
+use braid_catalog::extend::{load_feed_head, load_ownership};
 use braid_catalog::testing::copied_stores::{
     LEASE, STORAGE, TOKEN, assert_waits, copy_of, delete, original, process, set_token, start,
 };
@@ -11,7 +11,7 @@ use braid_types::{Reason, Result};
 use bytes::Bytes;
 use tokio::time::sleep;
 
-use crate::backups::take_over::{adopt_move, enter_standby, take_over};
+use crate::backups::take_over::{adopt_move, enter_standby, take_over_as_primary};
 
 /// Does what a server does in the background, and never returns.
 async fn keep_watch(lake: &Lake) -> Result<()> {
@@ -36,7 +36,7 @@ async fn a_fresh_copy_waits_for_the_answer_of_an_idle_original() {
             _ = keep_watch(&lake) => {}
         }
         assert_waits(&lake).await;
-        take_over(&copy.catalog).await.unwrap();
+        take_over_as_primary(&copy.catalog).await.unwrap();
         assert_eq!(count_epochs(&copy).await, 1);
     }
 }
@@ -58,17 +58,11 @@ async fn the_copy_of_a_stopped_original_is_known_by_its_birthmarks_unless_it_was
 
     let moved_copy = born(&copy_of(&moved).await, ["b", "3"]);
     adopt_move(&moved_copy.catalog, 0, &["d", "5"].map(str::to_owned)).await.unwrap();
-    assert!(
-        braid_catalog::extend::load_ownership(&moved_copy.catalog.snapshot().await.unwrap())
-            .await
-            .unwrap()
-            .copied
-            .is_some()
-    );
+    assert!(load_ownership(&moved_copy.catalog.snapshot().await.unwrap()).await.unwrap().copied.is_some());
 
     let copy = born(&copy_of(&moved).await, ["c", "4"]);
     assert_waits(&copy).await;
-    take_over(&copy.catalog).await.unwrap();
+    take_over_as_primary(&copy.catalog).await.unwrap();
     delete(&copy).await.unwrap();
 }
 
@@ -82,7 +76,7 @@ async fn either_side_can_take_over_and_only_one_that_is_behind_begins_an_epoch()
         assert_waits(&copy).await;
         assert_waits(&lake).await;
         let (winner, loser) = if is_copy { (copy, lake) } else { (lake, copy) };
-        assert_eq!(take_over(&winner.catalog,).await, Ok(Vec::new()));
+        assert_eq!(take_over_as_primary(&winner.catalog,).await, Ok(Vec::new()));
         assert_eq!(count_epochs(&winner).await, usize::from(is_copy));
 
         for other in [&loser, &start(&dormant).await] {
@@ -92,7 +86,7 @@ async fn either_side_can_take_over_and_only_one_that_is_behind_begins_an_epoch()
         }
         delete(&winner).await.unwrap();
 
-        take_over(&loser.catalog).await.unwrap();
+        take_over_as_primary(&loser.catalog).await.unwrap();
         delete(&loser).await.unwrap();
         assert_eq!(delete(&winner).await.unwrap_err().reason(), Some(Reason::Replaced));
     }
@@ -106,10 +100,10 @@ async fn a_take_over_that_dies_at_any_step_can_be_repeated() {
         let lake = start(&lake.world).await;
         let dying = process(&copy, STORAGE);
         copy.fuse.set(steps);
-        let has_survived = take_over(&dying.catalog).await.is_ok();
+        let has_survived = take_over_as_primary(&dying.catalog).await.is_ok();
         copy.fuse.off();
         let next = start(&copy).await;
-        take_over(&next.catalog).await.unwrap();
+        take_over_as_primary(&next.catalog).await.unwrap();
         delete(&next).await.unwrap();
         assert_eq!(delete(&lake).await.unwrap_err().reason(), Some(Reason::Replaced), "{steps}");
         if has_survived {
@@ -123,7 +117,7 @@ async fn a_damaged_token_stops_deletions_until_a_take_over() {
     let lake = original().await;
     set_token(&lake, Bytes::from_static(b"damaged"));
     assert!(delete(&lake).await.unwrap_err().message().contains(TOKEN));
-    take_over(&lake.catalog).await.unwrap();
+    take_over_as_primary(&lake.catalog).await.unwrap();
     delete(&lake).await.unwrap();
 }
 
@@ -139,6 +133,6 @@ async fn a_standby_refuses_writes_until_any_of_its_nodes_has_taken_over() {
         "{refusal}"
     );
     assert_eq!(*world.ranges.owners.files.lock(), files);
-    take_over(&other.catalog).await.unwrap();
+    take_over_as_primary(&other.catalog).await.unwrap();
     standby.put("main", "a", "1").await;
 }

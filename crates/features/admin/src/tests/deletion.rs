@@ -16,13 +16,13 @@ use futures::TryStreamExt;
 
 use crate::backups::records::save_backup;
 use crate::backups::take_over::enter_standby;
-use crate::backups::{begin_backup, forget_backup};
+use crate::backups::{forget_backup, record_new_backup};
 
 const DAY: Duration = Duration::from_secs(24 * 3600);
 
 /// Makes a backup, and lets a day pass.
 pub(super) async fn back_up(lake: &Lake) -> BackupRecord {
-    let (begun, _) = begin_backup(&lake.catalog, "s3://backups", None).await.unwrap().unwrap();
+    let (begun, _) = record_new_backup(&lake.catalog, "s3://backups", None).await.unwrap().unwrap();
     let finished = BackupRecord { is_finished: true, ..begun };
     save_backup(&lake.catalog, &finished).await.unwrap();
     lake.world.clock.advance(DAY);

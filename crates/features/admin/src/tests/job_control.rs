@@ -2,8 +2,8 @@
 
 use braid_boxed::boxed;
 use braid_catalog::extend::{
-    CheckedRepository, DeletionState, GcRun, JobRecord, JobRow, Lease, LeaseRecord, Row, Task, check,
-    commit_job, gc_run, lease, record, take_lease, take_lease_for, transaction,
+    BackgroundTask, CheckedRepository, DeletionState, GcRun, JobRecord, JobRow, Lease, LeaseRecord, Row,
+    check, commit_job, gc_run, lease, record, take_lease, take_lease_for, transaction,
 };
 use braid_catalog::testing::lake::*;
 use braid_catalog::testing::scopes::ClientScope;
@@ -11,17 +11,17 @@ use braid_catalog::{
     BackupRecord, CreateRepository, DeleteIf, ImportSource, ImportStore, Importable, RepositoryRecord,
     RepositoryState, create_repository, delete_repository, delete_repository_if, get_repository,
 };
-use braid_feature_exchange::{ImportRequest, start_import};
-use braid_feature_feed::{create_webhook, find_idle_webhooks, get_webhook};
-use braid_feature_gc::start_gc;
+use braid_feature_exchange::{ImportRequest, insert_import};
+use braid_feature_feed::{find_idle_webhooks, get_webhook, insert_webhook};
+use braid_feature_gc::insert_gc_run;
 use braid_types::{Code, EventFilter, Result, WatchFrom, Webhook};
 use bytes::Bytes;
 
-use crate::backups::begin_backup;
+use crate::backups::record_new_backup;
 use crate::backups::records::{fail_abandoned_backups, save_backup};
-use crate::jobs::cancel::cancel_job;
+use crate::jobs::cancel::cancel_stored_job;
 use crate::jobs::id::JobId;
-use crate::jobs::{JobFilter, get_job, list_jobs};
+use crate::jobs::{JobFilter, load_job, scan_jobs};
 
 struct EmptyBucket;
 
@@ -42,9 +42,9 @@ impl ImportStore for EmptyBucket {
 
 /// Returns the id and the state of each job.
 async fn listed(lake: &Lake, filter: JobFilter<'_>) -> Vec<String> {
-    let jobs = list_jobs(&lake.catalog, filter).await.unwrap();
+    let jobs = scan_jobs(&lake.catalog, filter).await.unwrap();
     for job in &jobs {
-        assert_eq!(&get_job(&lake.catalog, &job.id.to_string().parse().unwrap()).await.unwrap(), job);
+        assert_eq!(&load_job(&lake.catalog, &job.id.to_string().parse().unwrap()).await.unwrap(), job);
     }
     jobs.iter().map(|job| format!("{} {}", job.id, job.state.name())).collect()
 }
@@ -54,7 +54,7 @@ async fn all(lake: &Lake) -> Vec<String> {
 }
 
 async fn cancel(lake: &Lake, id: &str) -> Result<String, Code> {
-    cancel_job(&lake.catalog, &id.parse().unwrap(), &lake.by()).await.map_err(|error| error.code())
+    cancel_stored_job(&lake.catalog, &id.parse().unwrap(), &lake.by()).await.map_err(|error| error.code())
 }
 
 async fn repository(lake: &Lake) -> RepositoryRecord {
@@ -100,14 +100,20 @@ async fn create_again(lake: &Lake) {
 async fn a_collection_is_paused_and_does_not_pass_to_the_next_repository_of_its_name() {
     let lake = Lake::new().await;
     assert_eq!(cancel(&lake, "gc:lake").await, Err(Code::SettingNotFound));
-    start_gc(&lake.catalog, &ClientScope::default(), &repo(), &braid_types::GcOptions::default(), &lake.by())
-        .await
-        .unwrap();
+    insert_gc_run(
+        &lake.catalog,
+        &ClientScope::default(),
+        &repo(),
+        &braid_types::GcOptions::default(),
+        &lake.by(),
+    )
+    .await
+    .unwrap();
     assert_eq!(all(&lake).await, ["gc:lake waiting"]);
     Lease::<GcRun>::take(&lake.catalog, gc_run::key(&repository(&lake).await.id)).await.unwrap().unwrap();
     assert_eq!(all(&lake).await, ["gc:lake running"]);
     cancel(&lake, "gc:lake").await.unwrap();
-    assert!(get_job(&lake.catalog, &JobId::Gc(repo())).await.unwrap().progress.ends_with("pausing"));
+    assert!(load_job(&lake.catalog, &JobId::Gc(repo())).await.unwrap().progress.ends_with("pausing"));
     delete_repository(&lake.catalog, &repo(), &lake.by()).await.unwrap();
     create_again(&lake).await;
     assert_eq!(all(&lake).await, [""; 0]);
@@ -161,7 +167,7 @@ async fn imports_and_folds_are_cancelled_once_and_then_listed_only_among_the_end
         ImportRequest { branch: branch("main"), sources, commit: None, allow_empty: false, inventory: None };
     let import = format!(
         "import:lake:{}",
-        start_import(&lake.catalog, &ClientScope::default(), &repo(), &import, &EmptyBucket, &lake.by())
+        insert_import(&lake.catalog, &ClientScope::default(), &repo(), &import, &EmptyBucket, &lake.by())
             .await
             .unwrap()
     );
@@ -190,7 +196,7 @@ async fn a_cancelled_webhook_is_not_resumed() {
         filter: EventFilter::default(),
         attempts: None,
     };
-    create_webhook(&lake.catalog, &repository(&lake).await, &webhook, WatchFrom::Snapshot, None, &lake.by())
+    insert_webhook(&lake.catalog, &repository(&lake).await, &webhook, WatchFrom::Snapshot, None, &lake.by())
         .await
         .unwrap();
     let mut handle = get_webhook(&lake.catalog, &repo(), &webhook.name).await.unwrap();
@@ -205,7 +211,7 @@ async fn a_cancelled_webhook_is_not_resumed() {
 #[tokio::test]
 async fn a_cancelled_backup_cannot_finish() {
     let lake = Lake::new().await;
-    let (backup, _) = begin_backup(&lake.catalog, "s3://backups", None).await.unwrap().unwrap();
+    let (backup, _) = record_new_backup(&lake.catalog, "s3://backups", None).await.unwrap().unwrap();
     let id = format!("backup:{}", backup.name);
     assert_eq!(all(&lake).await, [format!("{id} running")]);
     assert_eq!(listed(&lake, JobFilter { repository: Some(&repo()), ..JobFilter::default() }).await, [""; 0]);
@@ -231,18 +237,18 @@ async fn a_cancelled_run_of_hooks_makes_way_for_the_next() {
 async fn upkeep_begins_again_and_the_stored_lease_of_a_whole_shared_task_is_no_job() {
     let lake = Lake::new().await;
     let never = braid_types::Time::from_seconds(i64::MAX / 2);
-    let stored = LeaseRecord { holder: lease::Holder([0; 16]), fence: u64::MAX / 2, expires: never };
+    let stored = LeaseRecord { holder: lease::LeaseHolder([0; 16]), fence: u64::MAX / 2, expires: never };
     store(&lake, lease::key("packs"), stored.encode()).await;
     let id = Some(repository(&lake).await.id);
-    let of_one = take_lease_for(&lake.catalog, Task::Packs, id).await.unwrap().unwrap();
-    let whole = take_lease(&lake.catalog, Task::Copies).await.unwrap().unwrap();
+    let of_one = take_lease_for(&lake.catalog, BackgroundTask::Packs, id).await.unwrap().unwrap();
+    let whole = take_lease(&lake.catalog, BackgroundTask::Copies).await.unwrap().unwrap();
     assert_eq!(all(&lake).await, ["upkeep:copies waiting", "upkeep:packs:lake running"]);
     assert!(cancel(&lake, "upkeep:packs").await.is_err());
     for (id, lease) in [("upkeep:copies", whole), ("upkeep:packs:lake", of_one)] {
         cancel(&lake, id).await.unwrap();
         assert!(!is_held(&lake, &lease).await, "{id}");
     }
-    assert!(take_lease_for(&lake.restarted().catalog, Task::Packs, id).await.unwrap().is_some());
+    assert!(take_lease_for(&lake.restarted().catalog, BackgroundTask::Packs, id).await.unwrap().is_some());
 }
 
 #[tokio::test]
@@ -251,7 +257,7 @@ async fn malformed_ids_and_kinds_of_jobs_are_refused() {
         assert!(id.parse::<JobId>().is_err(), "{id}");
     }
     let unknown =
-        list_jobs(&Lake::new().await.catalog, JobFilter { kind: Some("other"), ..JobFilter::default() })
+        scan_jobs(&Lake::new().await.catalog, JobFilter { kind: Some("other"), ..JobFilter::default() })
             .await;
     assert_eq!(unknown.unwrap_err().code(), Code::InvalidArgument);
 }
@@ -288,6 +294,6 @@ async fn a_job_whose_fence_counts_its_runs_is_taken_once_after_an_unknown_outcom
 async fn a_backup_whose_beginning_has_an_unknown_outcome_does_not_hold_up_the_next() {
     let lake = Lake::new().await;
     lake.world.lose_replies(1);
-    assert!(begin_backup(&lake.catalog, "s3://backups", None).await.is_err());
+    assert!(record_new_backup(&lake.catalog, "s3://backups", None).await.is_err());
     assert_eq!(fail_abandoned_backups(&lake.catalog,).await.unwrap().len(), 1);
 }

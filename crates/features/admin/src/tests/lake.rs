@@ -1,6 +1,6 @@
 //! Shorthand calls that run the clean-up on the test repository `lake`.
 
-use braid_catalog::extend::{Job as _, Lease};
+use braid_catalog::extend::{Lease, RepositoryJob as _};
 use braid_catalog::testing::lake::Lake;
 use braid_types::Result;
 use easy_ext::ext;

@@ -5,7 +5,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use braid_boxed::boxed;
-use braid_catalog::extend::{Task, staged, take_lease_for};
+use braid_catalog::extend::{BackgroundTask, staged, take_lease_for};
 use braid_catalog::testing::lake::*;
 use braid_catalog::testing::leases::lifetime;
 use braid_catalog::{PartWorkers, Settings, delete_repository, get_repository};
@@ -38,10 +38,10 @@ async fn commits(lake: &Lake) -> usize {
 #[tokio::test]
 async fn a_holder_that_was_paused_and_lost_its_lease_destroys_nothing_more() {
     let (lake, id) = with_rubbish().await;
-    let lease = take_lease_for(&lake.catalog, Task::CleanUp, id).await.unwrap().unwrap();
+    let lease = take_lease_for(&lake.catalog, BackgroundTask::CleanUp, id).await.unwrap().unwrap();
     lake.world.clock.advance(lifetime());
     let other = lake.restarted();
-    take_lease_for(&other.catalog, Task::CleanUp, id).await.unwrap().unwrap();
+    take_lease_for(&other.catalog, BackgroundTask::CleanUp, id).await.unwrap().unwrap();
     let refused = lake.clean_up_under(&lease).await.unwrap_err();
     assert_eq!((refused.code(), refused.subject()), (Code::Conflict, "clean-up"));
     assert_eq!(commits(&lake).await, 2);
@@ -50,12 +50,12 @@ async fn a_holder_that_was_paused_and_lost_its_lease_destroys_nothing_more() {
 #[tokio::test]
 async fn a_transaction_of_the_clean_up_does_not_outlive_its_lease() {
     let (lake, id) = with_rubbish().await;
-    let lease = take_lease_for(&lake.catalog, Task::CleanUp, id).await.unwrap().unwrap();
+    let lease = take_lease_for(&lake.catalog, BackgroundTask::CleanUp, id).await.unwrap().unwrap();
     let other = lake.restarted();
     // The clean-up has read its lease, and is paused before its first transaction commits.
     lake.world.interrupt(move || async move {
         other.world.clock.advance(lifetime());
-        take_lease_for(&other.catalog, Task::CleanUp, id).await.unwrap().unwrap();
+        take_lease_for(&other.catalog, BackgroundTask::CleanUp, id).await.unwrap().unwrap();
     });
     assert_eq!(lake.clean_up_under(&lease).await.unwrap_err().code(), Code::Conflict);
     let branches = rows(&lake, &KeyRange::prefix(b"b")).await;
@@ -111,10 +111,13 @@ async fn a_node_hands_its_tasks_to_workers_and_does_them_again_when_all_are_lost
     let workers = Arc::new(Others(AtomicBool::new(false)));
     let node = lake.catalog_with(|parts| parts.part_workers = Some(workers.clone()));
     let worker = lake.restarted();
-    let paused = take_lease_for(&node, Task::CleanUp, id).await.unwrap().unwrap();
+    let paused = take_lease_for(&node, BackgroundTask::CleanUp, id).await.unwrap().unwrap();
     workers.0.store(true, Ordering::Relaxed);
-    assert!(take_lease_for(&node, Task::CleanUp, id).await.unwrap().is_none());
-    take_lease_for(&worker.catalog, Task::CleanUp, id).await.unwrap().expect("the node gave it back");
+    assert!(take_lease_for(&node, BackgroundTask::CleanUp, id).await.unwrap().is_none());
+    take_lease_for(&worker.catalog, BackgroundTask::CleanUp, id)
+        .await
+        .unwrap()
+        .expect("the node gave it back");
     assert_eq!(lake.clean_up_under(&paused).await.unwrap_err().code(), Code::Conflict);
     assert_eq!(commits(&lake).await, 2, "a run of the node that was paused does nothing more");
 

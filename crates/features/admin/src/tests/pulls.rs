@@ -1,10 +1,12 @@
 //! Pull requests and their numbers are removed with their repository.
 
+use braid_catalog::extend::Table;
+use braid_catalog::extend::record::key::key;
 use braid_catalog::testing::lake::*;
 use braid_catalog::{SystemScope, create_tag, delete_branch, delete_repository, get_repository};
 use braid_feature_review::testing::pulls::{create_without_numbers, merge, proposed};
 use braid_feature_review::{complete_pull_numbers, get_pull, record};
-use braid_kv::ScanOptions;
+use braid_kv::{KeyRange, ScanOptions};
 use braid_types::{Code, TagName};
 
 use crate::tests::lake::LakeWithAdmin;
@@ -44,6 +46,7 @@ async fn no_number_outlives_its_repository() {
     });
     complete_pull_numbers(&lake.catalog, &repo(), &mut old).await;
     let snapshot = lake.catalog.snapshot().await.unwrap();
-    assert_eq!(snapshot.scan(&braid_catalog::extend::range(&id), ScanOptions::first(1)).await.unwrap(), []);
+    let rows = KeyRange::prefix(&key(Table::Check, &[id.as_bytes()]));
+    assert_eq!(snapshot.scan(&rows, ScanOptions::first(1)).await.unwrap(), []);
     assert_eq!(old[0].number, None);
 }

@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
-use braid_catalog::extend::{Answer, Generation, Row, generation, load_row};
+use braid_catalog::extend::{Generation, Row, StoredRequestResult, generation, load_row};
 use braid_catalog::testing::lake::*;
 use braid_catalog::testing::world::World;
 use braid_catalog::{Applied, Catalog, RequestContext, SystemScope};
@@ -12,7 +12,7 @@ use braid_kv::{KeyRange, Memory, MemorySettings, Mode, ScanOptions};
 use braid_tree::Strategy;
 use braid_types::{Code, ManualClock};
 
-use crate::backups::{begin_backup, forget_backup};
+use crate::backups::{forget_backup, record_new_backup};
 use crate::clean_up::clean_up;
 use crate::tests::lake::LakeWithAdmin;
 
@@ -77,7 +77,7 @@ async fn attempts_on_both_sides_of_a_step_conflict() {
             let (node, request) = (lake.world.catalog(), by.of("test", &[]));
             let mut txn = node.begin_write(Mode::Optimistic).await.unwrap();
             assert_eq!(request.replay(&node, &txn).await, Ok(None));
-            request.record(&node, &mut txn, Answer::Done);
+            request.record(&node, &mut txn, StoredRequestResult::Done);
             txn
         };
         let first = attempt().await;
@@ -130,7 +130,7 @@ async fn a_generation_is_destroyed_only_without_a_running_backup_and_again_after
     }
     assert_eq!(lake.clean_up().await.generations, 0, "snapshots may still read it");
     lake.world.clock.advance(HOUR);
-    let (backup, _) = begin_backup(&lake.catalog, "mem://backups", None).await.unwrap().unwrap();
+    let (backup, _) = record_new_backup(&lake.catalog, "mem://backups", None).await.unwrap().unwrap();
     assert_eq!(lake.clean_up().await.generations, 0);
     forget_backup(&lake.catalog, &backup.name).await.unwrap();
     lake.world.destroys.store(false, Ordering::SeqCst);

@@ -2,7 +2,7 @@
 
 use std::sync::atomic::Ordering;
 
-use braid_catalog::extend::{FeedKey, Task, finish, record, take_lease_for};
+use braid_catalog::extend::{BackgroundTask, FeedKey, finish, record, take_lease_for};
 use braid_catalog::testing::lake::*;
 use braid_catalog::testing::shared_tasks::two_repositories;
 use braid_catalog::{pack_due, release_leases};
@@ -28,7 +28,7 @@ async fn run_all(lake: &Lake) -> (bool, bool, usize) {
 async fn a_node_does_the_repositories_that_no_other_has_and_idle_ones_cost_no_write() {
     let (lake, [held, free]) = two_repositories(9).await;
     let other = lake.restarted();
-    for task in Task::SHARED {
+    for task in BackgroundTask::SHARED {
         take_lease_for(&other.catalog, task, Some(held)).await.unwrap().unwrap();
     }
     assert_eq!(run_all(&lake).await, (false, false, 9));

@@ -11,8 +11,8 @@ use braid_feature_exchange::testing::refs_dump::{dumped, made_again, request, re
 use braid_types::{Code, Reason, Result};
 use bytes::Bytes;
 
-use crate::backups::begin_backup;
-use crate::backups::take_over::take_over;
+use crate::backups::record_new_backup;
+use crate::backups::take_over::take_over_as_primary;
 
 const LEASE: Duration = Duration::from_secs(30);
 const FILE: &str = "mem://storage/_braid/installations/test";
@@ -28,7 +28,7 @@ async fn sharing_storage() -> Lake {
 /// Returns an installation that has begun a backup, and holds a lease.
 async fn original() -> Lake {
     let lake = sharing_storage().await;
-    begin_backup(&lake.catalog, "s3://backups", None).await.unwrap();
+    record_new_backup(&lake.catalog, "s3://backups", None).await.unwrap();
     lake.put("main", "a", "1").await;
     lake
 }
@@ -100,7 +100,7 @@ async fn an_owner_file_that_is_damaged_in_transit_is_read_again() {
     let file = "mem://lake/_braid/gc/owner/id";
     lake.world.ranges.owners.files.lock().insert(file.to_owned(), Bytes::from_static(b"bad"));
     assert!(check_owner(&lake.catalog, "mem://lake").await.unwrap_err().message().contains(file));
-    take_over(&lake.catalog).await.unwrap();
+    take_over_as_primary(&lake.catalog).await.unwrap();
     lake.world.ranges.owners.damage_responses();
     check_owner(&lake.catalog, "mem://lake").await.unwrap();
 }

@@ -5,7 +5,7 @@ use std::sync::atomic::AtomicU64;
 
 use braid_boxed::boxed;
 use braid_catalog::{
-    Names, Object, ObjectLookup, PageRequest, RepositoryRecord, SystemScope, list_branches,
+    NameFilter, Object, ObjectLookup, PageRequest, RepositoryRecord, SystemScope, list_branches,
     open_object_lookup,
 };
 use braid_feature_tables::get_table_files;
@@ -39,7 +39,7 @@ pub(super) struct Branch<'a> {
     pub(super) lookup: ObjectLookup,
 }
 
-pub(super) fn refused(file: &str, reason: &str) -> Error {
+pub(super) fn cannot_erase_error(file: &str, reason: &str) -> Error {
     Error::new(Code::PreconditionFailed, file, format!("'{file}' cannot be erased: {reason}"))
 }
 
@@ -80,7 +80,7 @@ impl<'a> Branches<'a> {
         let mut heads = HashSet::new();
         let mut request = PageRequest::default();
         loop {
-            let all = Names { hidden: true, ..Names::default() };
+            let all = NameFilter { hidden: true, ..NameFilter::default() };
             let page = list_branches(&self.service.catalog, &self.repository.name, all, &request).await?;
             let distinct =
                 page.items.into_iter().filter(|branch| !self.only_committed || heads.insert(branch.head));

@@ -5,7 +5,7 @@ use std::collections::{BTreeSet, HashSet};
 use braid_boxed::boxed;
 use braid_catalog::extend::open_object_cursor_in;
 use braid_catalog::{ListRequest, Listing, Object};
-use braid_feature_tables::{MANIFESTS, READ_AT_ONCE, get_table_files, kind_of, spellings};
+use braid_feature_tables::{MAX_MANIFESTS, READ_AT_ONCE, get_table_files, kind_of, list_uri_spellings};
 use braid_packs::DataVersion;
 use braid_policy::PathFilter;
 use braid_tables::iceberg::{self, Head, Metadata, TableMetadata};
@@ -14,12 +14,12 @@ use braid_types::{BranchName, Code, Error, PathPrefix, Result};
 use bytes::Bytes;
 use futures::future::try_join_all;
 
-use super::branches::{Branches, PAGE, refused};
+use super::branches::{Branches, PAGE, cannot_erase_error};
 use super::places::{folder_of, is_foreign, is_metadata, is_table_file};
 use crate::remnants::Remnant;
 
 /// A version of a table, and one of the branches that have it now.
-pub(super) struct Current {
+pub(super) struct CurrentTableVersion {
     pub(super) branch: BranchName,
     pub(super) object: Object,
 }
@@ -44,7 +44,7 @@ pub(super) fn name_of(path: &str) -> String {
 
 /// Returns whether a table was registered from a place with one of the sorted addresses.
 pub(super) fn has_in_origins(table: &TableMetadata, addresses: &[&str]) -> bool {
-    table.origins().flat_map(spellings).map(|origin| origin + "/").any(|prefix| {
+    table.origins().flat_map(list_uri_spellings).map(|origin| origin + "/").any(|prefix| {
         let first = addresses.get(addresses.partition_point(|address| *address < prefix.as_str()));
         first.is_some_and(|address| address.starts_with(&prefix))
     })
@@ -57,7 +57,7 @@ impl Branches<'_> {
         if let Some(version) = planned.iter().find(|version| is_metadata(namespace, version)) {
             let file = if version.path.is_empty() { &version.address } else { &version.path };
             let way_out = self.way_out(&name_of(file));
-            return Err(refused(
+            return Err(cannot_erase_error(
                 file,
                 &format!("it is metadata of the Iceberg catalog, which GC and merges read. {way_out}"),
             ));
@@ -91,7 +91,7 @@ impl Branches<'_> {
                     self.describe(&name, &table.branch),
                     self.way_out(&name)
                 );
-                return Err(refused(&address, &reason));
+                return Err(cannot_erase_error(&address, &reason));
             }
         }
         Ok(())
@@ -135,7 +135,10 @@ impl Branches<'_> {
     }
 
     /// Returns the current tables that have one of the addresses in their places. Uploads cost no read.
-    pub(super) async fn tables_reaching(&self, addresses: &BTreeSet<&str>) -> Result<Vec<Current>> {
+    pub(super) async fn tables_reaching(
+        &self,
+        addresses: &BTreeSet<&str>,
+    ) -> Result<Vec<CurrentTableVersion>> {
         let namespace = self.namespace();
         let folders: HashSet<_> =
             addresses.iter().filter_map(|address| folder_of(namespace, address)).collect();
@@ -156,7 +159,7 @@ impl Branches<'_> {
                         && let Some((Kind::Table, folder)) = kind_of(&object.entry)
                         && seen.insert((object.path.to_string(), object.entry.address.clone()))
                     {
-                        let table = Current { branch: name.clone(), object };
+                        let table = CurrentTableVersion { branch: name.clone(), object };
                         if folders.contains(&folder) || self.was_registered_from(&table, &foreign).await? {
                             tables.push(table);
                         }
@@ -167,27 +170,27 @@ impl Branches<'_> {
         Ok(tables)
     }
 
-    async fn was_registered_from(&self, table: &Current, addresses: &[&str]) -> Result<bool> {
+    async fn was_registered_from(&self, table: &CurrentTableVersion, addresses: &[&str]) -> Result<bool> {
         if addresses.is_empty() {
             return Ok(false);
         }
         Ok(self.metadata_of(table).await?.table().is_some_and(|table| has_in_origins(table, addresses)))
     }
 
-    async fn metadata_of(&self, table: &Current) -> Result<Metadata> {
+    async fn metadata_of(&self, table: &CurrentTableVersion) -> Result<Metadata> {
         let metadata =
             get_table_files(self.service).metadata(self.namespace(), Kind::Table, &table.object.entry).await;
         metadata.map_err(|error| self.unreadable_table(table, error))
     }
 
-    fn unreadable_table(&self, table: &Current, error: Error) -> Error {
+    fn unreadable_table(&self, table: &CurrentTableVersion, error: Error) -> Error {
         self.unreadable(&name_of(table.object.path.as_str()), &table.branch, error)
     }
 
     /// Calls `each` with the files at some heads of a table, except for those in manifests that were `followed` before.
     pub(super) async fn for_each_file(
         &self,
-        table: &Current,
+        table: &CurrentTableVersion,
         is_wanted: fn(Head<'_>) -> bool,
         followed: &mut HashSet<String>,
         each: &mut EachFile<'_>,
@@ -210,11 +213,11 @@ impl Branches<'_> {
         followed: &mut HashSet<String>,
         each: &mut EachFile<'_>,
     ) -> Result<()> {
-        if followed.len() > MANIFESTS {
+        if followed.len() > MAX_MANIFESTS {
             followed.clear();
         }
         let mut need = |uri: &str, has_deletes| {
-            spellings(uri).iter().for_each(|address| each(address, head, has_deletes));
+            list_uri_spellings(uri).iter().for_each(|address| each(address, head, has_deletes));
         };
         need(list, false);
         let mut manifests = iceberg::manifests(&self.read_own(table, list).await?)?;

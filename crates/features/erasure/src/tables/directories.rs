@@ -10,7 +10,7 @@ use braid_tables::delta::{FileUse, LOG, Log, table_name};
 use braid_types::erasure::{DataId, DataRef};
 use braid_types::{BranchName, Error, Result, inline};
 
-use super::branches::{Branch, Branches, PAGE, refused};
+use super::branches::{Branch, Branches, PAGE, cannot_erase_error};
 
 /// Returns the paths that were written more than once. A log names a file by its path, so it proves nothing about one of those.
 pub(super) fn reused_paths(versions: &[DataVersion]) -> HashSet<&str> {
@@ -89,7 +89,7 @@ impl Branches<'_> {
              Remove it from that branch and commit",
             self.describe(table_name(directory), branch)
         );
-        refused(path, &reason)
+        cannot_erase_error(path, &reason)
     }
 
     /// Returns what the log says about the paths, unless the table needs one of them.
@@ -107,7 +107,7 @@ impl Branches<'_> {
                 "it is in the {format} {table}, and Braid cannot tell which files that needs. Delete the rows with the table's \
                  engine, let it clean up old files on each branch, and commit. Then erase those files by their paths"
             );
-            return Err(refused(first, &reason));
+            return Err(cannot_erase_error(first, &reason));
         }
         let way_out = self.way_out(table_name(directory));
         if let Some(path) = under(paths, &[directory, LOG].concat()).first() {
@@ -115,11 +115,11 @@ impl Branches<'_> {
                 "it is in the log of the {table}. Write a checkpoint, let the engine clean up the log, remove older files that it has \
                  left there, and commit"
             );
-            return Err(refused(path, &reason));
+            return Err(cannot_erase_error(path, &reason));
         }
         let uses = self.uses(branch, directory, paths).await?.unwrap_or_default();
         match uses.iter().position(|usage| *usage >= Some(FileUse::Needed)) {
-            Some(index) => Err(refused(paths[index], &format!("the {table} needs it. {way_out}"))),
+            Some(index) => Err(cannot_erase_error(paths[index], &format!("the {table} needs it. {way_out}"))),
             None => Ok(uses),
         }
     }

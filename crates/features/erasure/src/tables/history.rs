@@ -3,9 +3,9 @@
 use std::collections::{BTreeMap, BTreeSet, HashSet};
 
 use braid_boxed::boxed;
-use braid_feature_tables::{READ_AT_ONCE, TableFolder, get_table_files, spellings};
+use braid_feature_tables::{READ_AT_ONCE, TableFolder, get_table_files, list_uri_spellings};
 use braid_packs::DataVersion;
-use braid_service::extend::{Location, whole_address};
+use braid_service::extend::{DataLocation, resolve_upload_address};
 use braid_tables::Kind;
 use braid_tables::iceberg::{self, ManifestEntry, Metadata, canonical_uri};
 use braid_types::{Code, Error, Result};
@@ -14,7 +14,7 @@ use futures::future::try_join_all;
 
 use super::branches::Branches;
 use super::catalog_tables::{addresses_of, name_of};
-use super::places::{Places, folder_of, is_in_metadata_directory};
+use super::places::{TableLocations, folder_of, is_in_metadata_directory};
 use crate::remnants::Remnant;
 
 /// Maximum number of files of all kinds in a table's history.
@@ -91,7 +91,7 @@ impl History<'_> {
             let metadata = Metadata::parse(Kind::Table, &file)
                 .or_else(|error| Metadata::parse(Kind::View, &file).map_err(|_| error))?;
             let Some(table) = metadata.table() else { continue };
-            let places = Places { namespace, folder: &folder, origins: table.origins().collect() };
+            let places = TableLocations { namespace, folder: &folder, origins: table.origins().collect() };
             pending.extend(
                 table
                     .previous_metadata_files()
@@ -113,7 +113,7 @@ impl History<'_> {
         Ok(())
     }
 
-    async fn add_snapshot(&mut self, places: &Places<'_>, list: &str) -> Result<()> {
+    async fn add_snapshot(&mut self, places: &TableLocations<'_>, list: &str) -> Result<()> {
         let Some(list) = self.fetch(list).await? else { return Ok(()) };
         let mut manifests = iceberg::manifests(&list)?;
         manifests.retain(|uri| places.has(uri) && self.is_new(uri));
@@ -124,8 +124,9 @@ impl History<'_> {
                 let Some(file) = file else { continue };
                 for entry in iceberg::manifest_entries(&file)? {
                     self.note_values(manifest, &entry);
-                    let mut addresses =
-                        spellings(&entry.uri).into_iter().take_while(|address| places.has_data_file(address));
+                    let mut addresses = list_uri_spellings(&entry.uri)
+                        .into_iter()
+                        .take_while(|address| places.has_data_file(address));
                     if let Some(uri) = addresses.next() {
                         self.files.insert(uri, NamedFile { size: entry.size, decoded: addresses.next() });
                     }
@@ -137,7 +138,7 @@ impl History<'_> {
 
     fn note_values(&mut self, manifest: &str, entry: &ManifestEntry) {
         if !self.sought.is_empty()
-            && spellings(&entry.uri).iter().any(|address| self.sought.contains(address.as_str()))
+            && list_uri_spellings(&entry.uri).iter().any(|address| self.sought.contains(address.as_str()))
         {
             self.with_values.extend(entry.has_bounds.then(|| canonical_uri(manifest).into_owned()));
             self.is_partitioned |= entry.has_partition;
@@ -165,12 +166,12 @@ impl Branches<'_> {
     /// Returns the addresses of the files in a table's folder that are not empty.
     pub(super) async fn stored_in(&self, folder: &TableFolder) -> Result<Vec<String>> {
         let prefix = folder.uri(self.namespace()) + "/";
-        let Location { store, key } = get_table_files(self.service).locate(self.namespace(), &prefix)?;
+        let DataLocation { store, key } = get_table_files(self.service).locate(self.namespace(), &prefix)?;
         let stored = store.list_all(&key).await.map_err(|error| error.about(&prefix))?;
         Ok(stored
             .into_iter()
             .filter(|file| file.size > 0)
-            .map(|file| whole_address(self.namespace(), &file.key))
+            .map(|file| resolve_upload_address(self.namespace(), &file.key))
             .collect())
     }
 

@@ -3,16 +3,16 @@
 use std::collections::{BTreeMap, BTreeSet, HashSet};
 
 use braid_boxed::boxed;
-use braid_feature_tables::{READ_AT_ONCE, Scope, get_table_files};
+use braid_feature_tables::{FileSubset, READ_AT_ONCE, get_table_files};
 use braid_objects::ObjectError;
 use braid_packs::DataVersion;
-use braid_service::extend::{Location, whole_address};
+use braid_service::extend::{DataLocation, resolve_upload_address};
 use braid_tables::iceberg::Head;
 use braid_types::{Result, ShellWord};
 use futures::future::try_join_all;
 
 use super::branches::Branches;
-use super::catalog_tables::{Current, addresses_of, name_of, protects};
+use super::catalog_tables::{CurrentTableVersion, addresses_of, name_of, protects};
 use super::history::{History, NamedFile, addresses_in};
 use super::places::{folder_of, is_in_metadata_directory};
 use super::{HistoricFiles, not_a_table};
@@ -63,14 +63,16 @@ impl Branches<'_> {
     async fn remove_needed(
         &self,
         path: &str,
-        mut tables: Vec<Current>,
+        mut tables: Vec<CurrentTableVersion>,
         unneeded: &mut BTreeSet<&str>,
     ) -> Result<Vec<Remnant>> {
         let default = &self.repository.default_branch;
         tables.sort_by_key(|table| (table.branch != *default, table.object.path.as_str() != path));
         // After a rename, it has another path.
         let main = tables.first().map(|table| table.object.path.clone());
-        let is_main = |table: &Current| table.branch == *default && main.as_ref() == Some(&table.object.path);
+        let is_main = |table: &CurrentTableVersion| {
+            table.branch == *default && main.as_ref() == Some(&table.object.path)
+        };
         let (mut followed, mut current, mut kept) = (HashSet::new(), Vec::new(), BTreeSet::new());
         for table in &tables {
             let (name, branch) = (name_of(table.object.path.as_str()), &table.branch);
@@ -100,15 +102,15 @@ impl Branches<'_> {
     }
 
     /// Returns whether only earlier snapshots of a table have one of these files.
-    async fn has_removed(&self, table: &Current, addresses: &[&str]) -> Result<bool> {
+    async fn has_removed(&self, table: &CurrentTableVersion, addresses: &[&str]) -> Result<bool> {
         let (files, namespace) = (get_table_files(self.service), self.namespace());
-        let version = whole_address(namespace, &table.object.entry.address);
-        let now = files.named(namespace, &version, Scope::Current).await?;
+        let version = resolve_upload_address(namespace, &table.object.entry.address);
+        let now = files.named(namespace, &version, FileSubset::Current).await?;
         let absent: Vec<_> = addresses.iter().filter(|address| !now.contains(address)).collect();
         if absent.is_empty() {
             return Ok(false);
         }
-        let ever = files.named(namespace, &version, Scope::All).await?;
+        let ever = files.named(namespace, &version, FileSubset::All).await?;
         Ok(absent.iter().any(|address| ever.contains(address)))
     }
 
@@ -151,7 +153,7 @@ impl Branches<'_> {
     }
 
     async fn was_written(&self, file: &DataVersion) -> Result<bool> {
-        let Location { store, key } =
+        let DataLocation { store, key } =
             get_table_files(self.service).locate(self.namespace(), &file.address)?;
         match store.head(&key).await {
             Ok(_) | Err(ObjectError::Damaged { .. }) => Ok(true),

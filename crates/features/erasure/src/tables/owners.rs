@@ -4,7 +4,7 @@
 use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 
 use braid_boxed::boxed;
-use braid_feature_tables::{Scope, TableFolder, get_table_files};
+use braid_feature_tables::{FileSubset, TableFolder, get_table_files};
 use braid_packs::DataVersion;
 use braid_tables::ENTRIES;
 use braid_types::Result;
@@ -150,7 +150,7 @@ impl Branches<'_> {
                 continue;
             }
             let current = get_table_files(self.service)
-                .named(self.namespace(), &version.address, Scope::Current)
+                .named(self.namespace(), &version.address, FileSubset::Current)
                 .await?;
             let mut held = by_path[&version.path].clone();
             held.retain(|index| current.contains(&objects[*index].address));

@@ -3,7 +3,7 @@
 use braid_catalog::Folder;
 use braid_feature_tables::TableFolder;
 use braid_packs::DataVersion;
-use braid_service::extend::{has_dot_segment, whole_address};
+use braid_service::extend::{has_dot_segment, resolve_upload_address};
 use braid_tables::ENTRIES;
 use braid_tables::iceberg::canonical_uri;
 
@@ -12,7 +12,7 @@ const UPLOAD_PART_BYTES: usize = 20;
 
 /// Returns the folder of this repository's table that an address is in.
 pub(super) fn folder_of(namespace: &str, address: &str) -> Option<TableFolder> {
-    TableFolder::of_key(address.strip_prefix(&whole_address(namespace, ""))?)
+    TableFolder::of_key(address.strip_prefix(&resolve_upload_address(namespace, ""))?)
 }
 
 /// Returns whether a version is a file of an Iceberg table, whose path is that of the table.
@@ -39,17 +39,17 @@ pub(super) fn is_foreign(namespace: &str, address: &str) -> bool {
     let is_upload = parts.by_ref().take(2).all(is_part) && parts.next() == Some("data");
     let is_internal = address.split('/').any(|part| part == "_braid" || part == "_lakefs");
     braid_objects::split_source(address).is_some()
-        && !(is_upload || is_internal || address.starts_with(&whole_address(namespace, "")))
+        && !(is_upload || is_internal || address.starts_with(&resolve_upload_address(namespace, "")))
 }
 
 /// Where one table may have files: in its folder, and where it was registered from.
-pub(super) struct Places<'a> {
+pub(super) struct TableLocations<'a> {
     pub(super) namespace: &'a str,
     pub(super) folder: &'a TableFolder,
     pub(super) origins: Vec<&'a str>,
 }
 
-impl Places<'_> {
+impl TableLocations<'_> {
     pub(super) fn has(&self, uri: &str) -> bool {
         let address = canonical_uri(uri);
         let is_under = |origin: &&str| address.starts_with(&format!("{}/", canonical_uri(origin)));
@@ -74,8 +74,11 @@ mod tests {
     #[test]
     fn a_manifest_cannot_make_another_file_a_data_file() {
         let folder = TableFolder::of_key("_braid/tables/01/").unwrap();
-        let places =
-            Places { namespace: "s3://b/r", folder: &folder, origins: vec!["s3a://b/old", "s3://b/r"] };
+        let places = TableLocations {
+            namespace: "s3://b/r",
+            folder: &folder,
+            origins: vec!["s3a://b/old", "s3://b/r"],
+        };
         for uri in ["s3://b/r/_braid/tables/01/data/a", "s3a://b/r/_braid/tables/01/a", "s3n://b/old/data/a"]
         {
             assert!(places.has_data_file(uri), "{uri}");

@@ -7,7 +7,7 @@ use braid_catalog::testing::scopes::ClientScope;
 use braid_types::{ErasureId, Result};
 
 use super::erasure::home;
-use crate::job::{approve_erasure, request_erasure};
+use crate::job::{record_erasure_approval, request_erasure};
 use crate::record::ErasureRecord;
 use crate::rules::{ErasedPaths, change_erasure_rules};
 
@@ -31,7 +31,7 @@ pub async fn request(lake: &Lake) -> Result<ErasureRecord> {
 }
 
 pub async fn approve(lake: &Lake, user: &str) -> Result<ErasureRecord> {
-    approve_erasure(&lake.catalog, &home(lake).await, ID, &erased(lake).await, user).await
+    record_erasure_approval(&lake.catalog, &home(lake).await, ID, &erased(lake).await, user).await
 }
 
 pub async fn set_rules(catalog: &Catalog, needs_approval: bool, held: Option<&'static str>) {

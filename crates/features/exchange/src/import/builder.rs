@@ -6,8 +6,8 @@ use std::sync::atomic::{AtomicU64, Ordering};
 
 use braid_boxed::boxed;
 use braid_catalog::extend::{
-    Context, Row, finish, note_pages, note_uncommitted_trees, record_importer, reload_repository, repeatable,
-    retry,
+    Context, Row, finish, note_pages, note_uncommitted_trees, record_importer, reload_repository,
+    repeat_if_unknown, retry,
 };
 use braid_catalog::{ImportStore, RepositoryRecord};
 use braid_tree::{RangeStore, Record, TreeError};
@@ -17,7 +17,7 @@ use futures::stream::{BoxStream, Peekable};
 use futures::{FutureExt, StreamExt};
 use prost::Message;
 
-use super::fragment::{Fragment, merged};
+use super::fragment::{Fragment, merge_fragment_records};
 use super::gather::{Records, gather};
 use super::path_interval::PathInterval;
 use super::record::ImportRecord;
@@ -80,7 +80,9 @@ impl Builder<'_> {
     ) -> Result<Peekable<Records>> {
         let records = match input.is_listing() {
             true => gather(&self.store, self.record, interval, pages).await?,
-            false => merged(Arc::clone(&self.ranges), input.fragments.clone(), interval.clone()),
+            false => {
+                merge_fragment_records(Arc::clone(&self.ranges), input.fragments.clone(), interval.clone())
+            }
         };
         Ok(records.peekable())
     }
@@ -170,7 +172,7 @@ impl Builder<'_> {
             let mut txn = self.context.begin().await?;
             reload_repository(&txn, self.repository).await?;
             note_uncommitted_trees(&mut *txn, &self.repository.id, &trees);
-            repeatable(finish(txn, Fragment::WHAT).await)
+            repeat_if_unknown(finish(txn, Fragment::WHAT).await)
         })
         .await
     }

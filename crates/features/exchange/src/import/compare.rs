@@ -10,7 +10,7 @@ use braid_tree::{Change, Cursor, EntryView, Record, TreeCursor, TreeError, TreeI
 use braid_types::Result;
 use futures::{Stream, TryStreamExt};
 
-use super::gathered::Gathered;
+use super::gathered::ImportContent;
 use super::record::ImportChanges;
 
 /// Number of a branch's records that are skipped one by one, before a seek skips the rest.
@@ -18,15 +18,15 @@ const STEPS_BEFORE_SEEK: usize = 256;
 
 /// An import, as it applies to one state of its branch.
 #[derive(Debug, Clone)]
-pub(super) struct Compared {
+pub(super) struct ComparedImport {
     /// The listed objects. Those that have not changed have the entries of the branch.
-    pub(super) gathered: Gathered,
+    pub(super) gathered: ImportContent,
     /// Number of objects that the branch has at the destinations.
     pub(super) replaced: u64,
     changes: ImportChanges,
 }
 
-impl Compared {
+impl ComparedImport {
     /// Returns whether the import would leave the branch as it is.
     pub(super) fn is_unchanged(&self) -> bool {
         self.changes.kept == self.gathered.objects && self.changes.kept == self.replaced
@@ -50,20 +50,20 @@ impl Compared {
 pub(super) async fn compare_import(
     context: &Context,
     repository: &RepositoryRecord,
-    listed: &Gathered,
+    listed: &ImportContent,
     view: &View,
     snapshot: &Arc<dyn Snapshot>,
-) -> Result<Compared> {
+) -> Result<ComparedImport> {
     let replaced = listed.count_replaced(view, snapshot).await?;
     let mut changes = ImportChanges::default();
     if replaced == 0 {
-        return Ok(Compared { gathered: listed.clone(), replaced, changes });
+        return Ok(ComparedImport { gathered: listed.clone(), replaced, changes });
     }
     let format = context.tree_format(repository)?;
     let kept = Box::pin(kept_entries(listed.tree, view, snapshot, &mut changes));
     let tree = braid_tree::fold(&view.ranges, context.pool(), &format, listed.tree, kept).await?.tree;
     let gathered = listed.with_tree(&*view.ranges, tree).await?;
-    Ok(Compared { gathered, replaced, changes })
+    Ok(ComparedImport { gathered, replaced, changes })
 }
 
 /// Yields the entries of a view that replace those of the `listed` tree, and counts the changes.

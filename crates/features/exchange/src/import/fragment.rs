@@ -59,13 +59,13 @@ pub(super) fn take_overlapping(fragments: &mut Vec<Fragment>) -> Option<Vec<Frag
 }
 
 /// Chooses between two entries of one path. An inventory can have both if the object was replaced while that was taken.
-pub(super) fn newer(left: Value, right: Value) -> Value {
+pub(super) fn choose_newer_entry(left: Value, right: Value) -> Value {
     let rank = |value: &Value| (value.entry().ok().map(|entry| entry.mtime), value.as_bytes().clone());
     std::cmp::max_by_key(left, right, rank)
 }
 
 /// Returns the records that these fragments have in an interval, with one for each path.
-pub(super) fn merged(
+pub(super) fn merge_fragment_records(
     ranges: Arc<dyn RangeStore>,
     fragments: Vec<Fragment>,
     interval: PathInterval,
@@ -91,7 +91,7 @@ pub(super) fn merged(
                 heads.insert((record.key, index), record.value);
             }
             match heads.iter_mut().next() {
-                Some(((next, _), other)) if *next == key => *other = newer(value, other.clone()),
+                Some(((next, _), other)) if *next == key => *other = choose_newer_entry(value, other.clone()),
                 _ => yield Record { key, value },
             }
         }

@@ -41,14 +41,14 @@ pub(super) type Records = Pin<Box<dyn Stream<Item = Result<Record>> + Send>>;
 
 /// The destinations of an import.
 #[derive(Debug, Default, PartialEq, Eq)]
-pub(super) struct Places {
+pub(super) struct ImportDestinations {
     /// Directories that the import replaces; none contains another.
     pub(super) replaced: Vec<PathPrefix>,
     /// Paths of single objects outside those directories.
     pub(super) beside: Vec<Bytes>,
 }
 
-impl Places {
+impl ImportDestinations {
     pub(super) fn of(sources: &[ImportSource]) -> Self {
         let mut places = Self::default();
         let mut directories: Vec<&PathPrefix> = sources.iter().filter_map(ImportSource::directory).collect();
@@ -331,11 +331,16 @@ mod tests {
 
     #[test]
     fn directories_in_others_and_objects_in_directories_have_no_place_of_their_own() {
-        let places =
-            Places::of(&[object("z"), directory("b/"), object("b/x"), directory("b/c/"), directory("a/")]);
+        let places = ImportDestinations::of(&[
+            object("z"),
+            directory("b/"),
+            object("b/x"),
+            directory("b/c/"),
+            directory("a/"),
+        ]);
         let replaced: Vec<&str> = places.replaced.iter().map(PathPrefix::as_str).collect();
         assert_eq!((replaced, places.beside), (vec!["a/", "b/"], vec![Bytes::from("z")]));
-        let all = Places::of(&[directory("b/"), directory(""), object("z")]);
+        let all = ImportDestinations::of(&[directory("b/"), directory(""), object("z")]);
         assert_eq!((all.replaced.len(), all.beside.len()), (1, 0));
     }
 }

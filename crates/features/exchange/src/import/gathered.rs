@@ -2,21 +2,21 @@
 
 use std::sync::Arc;
 
-use braid_catalog::extend::{Layer, View, layer, scan_rows, staged};
+use braid_catalog::extend::{Layer, View, build_graft_layer, scan_rows, staged};
 use braid_kv::Snapshot;
 use braid_tree::{Diff, Pool, RangeStore, TreeId, Value, prefix_end};
 use braid_types::{IdentityHasher, PathPrefix, Result, StagingToken};
 use bytes::Bytes;
 use futures::{StreamExt, TryStreamExt, stream};
 
-use super::gather::Places;
+use super::gather::ImportDestinations;
 
 /// Number of concurrent path lookups.
 const LOOKS: usize = 16;
 
 /// The content of an import.
 #[derive(Debug, Clone)]
-pub(super) struct Gathered {
+pub(super) struct ImportContent {
     /// The objects, keyed by destination path.
     pub(super) tree: TreeId,
     /// Their number.
@@ -27,12 +27,12 @@ pub(super) struct Gathered {
     pub(super) beside: Vec<(Bytes, Value)>,
 }
 
-impl Gathered {
+impl ImportContent {
     pub(super) async fn new(
         ranges: &dyn RangeStore,
         tree: TreeId,
         objects: u64,
-        places: Places,
+        places: ImportDestinations,
     ) -> Result<Self> {
         let mut beside = Vec::with_capacity(places.beside.len());
         for path in places.beside {
@@ -45,11 +45,12 @@ impl Gathered {
     /// Returns the same import with the entries of another tree, which has the same paths.
     pub(super) async fn with_tree(&self, ranges: &dyn RangeStore, tree: TreeId) -> Result<Self> {
         let beside = self.beside.iter().map(|(path, _)| path.clone()).collect();
-        Self::new(ranges, tree, self.objects, Places { replaced: self.replaced.clone(), beside }).await
+        Self::new(ranges, tree, self.objects, ImportDestinations { replaced: self.replaced.clone(), beside })
+            .await
     }
 
     pub(super) fn layers(&self) -> Vec<Layer> {
-        self.replaced.iter().map(|prefix| layer(prefix, self.tree)).collect()
+        self.replaced.iter().map(|prefix| build_graft_layer(prefix, self.tree)).collect()
     }
 
     /// Counts the objects that a view has at the destinations.

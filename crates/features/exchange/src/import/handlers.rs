@@ -3,16 +3,16 @@
 use braid_catalog::{CommitText, ImportSource, RequestContext, note_hook_files_in};
 use braid_policy::{Action, Resource};
 use braid_service::extend::{
-    authorize, convert, is_creator, load_new_commit, respell_location, size_limited_page,
+    authorize, convert, is_creator, load_new_commit, read_size_limited_page, respell_location,
 };
 use braid_service::{Caller, Reply, Service, call};
 use braid_types::{Error, ImportId, ObjectPath, PathPrefix, RepositoryName};
 use braid_wire::{self as wire, ImportStatus};
 
-use crate::import::ImportRequest;
 use crate::import::neighbours::refuse_neighbours;
 use crate::import::record::{ImportRecord, ImportState};
 use crate::import::runner::get_import_runner;
+use crate::import::{ImportRequest, insert_import, load_import, mark_import_cancelled, scan_imports};
 
 /// What the URIs of sources mean if they do not end in a slash.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -106,7 +106,7 @@ pub(crate) async fn list_imports(
 ) -> Result<wire::Page<wire::Import>, Error> {
     let repository = &request.repository;
     let read = |page| async move {
-        let mut page = crate::import::list_imports(&service.catalog, repository, &page).await?;
+        let mut page = scan_imports(&service.catalog, repository, &page).await?;
         page.items.retain(|record| {
             caller
                 .principal
@@ -115,7 +115,7 @@ pub(crate) async fn list_imports(
         });
         convert::page(page, |record| Ok(shown_to(caller, repository, record)))
     };
-    size_limited_page(
+    read_size_limited_page(
         caller.message_size(),
         convert::page_request(request.page_size, request.page_token),
         read,
@@ -130,10 +130,10 @@ pub(crate) async fn cancel_import(
     request: wire::CancelImport,
     _: RequestContext,
 ) -> Result<wire::Import, Error> {
-    let branch = crate::import::get_import(&service.catalog, &request.repository, request.id).await?.branch;
+    let branch = load_import(&service.catalog, &request.repository, request.id).await?.branch;
     let branch = Resource::Ref(request.repository.as_str(), branch.as_str());
     authorize(&caller.principal, &[Action::ImportCancel.on(branch)])?;
-    crate::import::cancel_import(&service.catalog, &request.repository, request.id).await?;
+    mark_import_cancelled(&service.catalog, &request.repository, request.id).await?;
     Ok(shown_to(
         caller,
         &request.repository,
@@ -149,9 +149,7 @@ async fn begin_import(
     import: &ImportRequest,
     by: &RequestContext,
 ) -> Result<wire::Import, Error> {
-    let id =
-        crate::import::start_import(&service.catalog, caller, repository, import, &*service.namespaces, by)
-            .await?;
+    let id = insert_import(&service.catalog, caller, repository, import, &*service.namespaces, by).await?;
 
     get_import_runner(service).spawn(service, caller, repository.clone(), id, &by.principal);
     Ok(shown(read_import(service, caller, repository, id).await?))
@@ -164,7 +162,7 @@ pub(crate) async fn read_import(
     repository: &RepositoryName,
     id: ImportId,
 ) -> Result<ImportRecord, Error> {
-    let record = crate::import::get_import(&service.catalog, repository, id).await?;
+    let record = load_import(&service.catalog, repository, id).await?;
     match record.state {
         ImportState::Finished { commit: Some(commit), .. } => {
             drop(load_new_commit(service, caller, repository, commit).await);

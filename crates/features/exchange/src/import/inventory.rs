@@ -17,7 +17,7 @@ use prost::Message;
 
 use super::builder::{Builder, BuiltInterval, Input};
 use super::coverage::find_omitted;
-use super::fragment::{Fragment, merged, newer, take_overlapping};
+use super::fragment::{Fragment, choose_newer_entry, merge_fragment_records, take_overlapping};
 use super::gather::{map_source, records_of};
 use super::pass::Pass;
 use super::path_interval::{Mapping, PathInterval};
@@ -126,8 +126,9 @@ impl Builder<'_> {
     pub(super) async fn sort_file(&self, file: &InventoryFile) -> Result<Option<Fragment>> {
         let mut fragments = self.sort_buffers(file).await?;
         while let Some(overlapping) = take_overlapping(&mut fragments) {
-            let fragment =
-                self.build(merged(Arc::clone(&self.ranges), overlapping, PathInterval::default())).await?;
+            let fragment = self
+                .build(merge_fragment_records(Arc::clone(&self.ranges), overlapping, PathInterval::default()))
+                .await?;
             self.leave_to_gc(fragment.as_ref()).await?;
             fragments.extend(fragment);
         }
@@ -170,7 +171,7 @@ fn sorted(mut records: Vec<Record>) -> Vec<Record> {
     records.dedup_by(|later, kept| {
         let is_same_path = later.key == kept.key;
         if is_same_path {
-            kept.value = newer(kept.value.clone(), later.value.clone());
+            kept.value = choose_newer_entry(kept.value.clone(), later.value.clone());
         }
         is_same_path
     });

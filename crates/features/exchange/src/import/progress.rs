@@ -9,7 +9,7 @@ use braid_boxed::boxed;
 use braid_catalog::extend::record::key;
 use braid_catalog::extend::{
     Context, JobRow, Lease, Row, Table, find_missing_files, finish, note_pages, note_uncommitted_trees,
-    repeatable, retry, scan_all,
+    repeat_if_unknown, retry, scan_all,
 };
 use braid_kv::KeyRange;
 use braid_tree::FileId;
@@ -137,7 +137,7 @@ pub(super) async fn forget_progress(
         retry(context, || async {
             let mut txn = context.begin().await?;
             keys.iter().for_each(|key| txn.delete(key.clone()));
-            repeatable(finish(txn, BuiltInterval::WHAT).await)
+            repeat_if_unknown(finish(txn, BuiltInterval::WHAT).await)
         })
         .await?;
     }

@@ -8,9 +8,10 @@ use std::sync::Arc;
 
 use braid_boxed::boxed;
 use braid_catalog::extend::{
-    BranchQueues, BranchRecord, BranchSnapshot, ChangeKind, Context, Decision, HeadUpdate, Plan, PlannedRow,
-    ReaderView, StepContext, StructuralChange, View, create_sealed_layer, finish, fold_layers, is_clean,
-    is_paged, note_pages, note_uncommitted_trees, read_newest_branch, restructure, retry,
+    BranchQueues, BranchRecord, BranchSnapshot, ChangeKind, Context, HeadUpdate, PlannedRow, PublishPlan,
+    ReaderView, StepContext, StructuralChange, StructuralDecision, View, create_sealed_layer, finish,
+    fold_layers, is_clean, is_paged, note_pages, note_uncommitted_trees, read_newest_branch, restructure,
+    retry,
 };
 use braid_catalog::{CommitText, RepositoryRecord, RequestContext, Scope};
 use braid_kv::{Snapshot, Transaction};
@@ -19,9 +20,9 @@ use braid_types::{BranchName, Code, CommitId, Error, IdentityHasher, RepositoryN
 use bytes::Bytes;
 use futures::stream;
 
-use super::compare::Compared;
-use super::gathered::Gathered;
-use super::run::Claim;
+use super::compare::ComparedImport;
+use super::gathered::ImportContent;
+use super::run::ImportClaim;
 use crate::import::compare::compare_import;
 use crate::import::record::{ImportRecord, ImportState};
 
@@ -38,17 +39,17 @@ pub(super) struct Publisher<'a> {
     pub scope: &'a dyn Scope,
     pub(super) repository: &'a RepositoryName,
     pub(super) record: &'a ImportRecord,
-    pub(super) claim: &'a Claim,
-    pub(super) listed: Gathered,
+    pub(super) claim: &'a ImportClaim,
+    pub(super) listed: ImportContent,
 }
 
 /// An import that becomes a commit.
 #[derive(Debug)]
 struct ImportStep {
     branch: BranchName,
-    claim: Claim,
-    listed: Gathered,
-    compared: Compared,
+    claim: ImportClaim,
+    listed: ImportContent,
+    compared: ComparedImport,
     /// The tree that it was compared with.
     base: TreeId,
     text: CommitText,
@@ -58,8 +59,8 @@ struct ImportStep {
 /// An import that stays uncommitted.
 struct Uncommitted<'a> {
     branch: &'a BranchName,
-    claim: &'a Claim,
-    compared: &'a Compared,
+    claim: &'a ImportClaim,
+    compared: &'a ComparedImport,
     /// The state that it was compared with.
     seen: DestinationState,
 }
@@ -72,7 +73,7 @@ struct DestinationState {
 }
 
 impl DestinationState {
-    async fn of(scene: &BranchSnapshot<'_>, import: &Gathered) -> Result<Self> {
+    async fn of(scene: &BranchSnapshot<'_>, import: &ImportContent) -> Result<Self> {
         let open_rows = import.digest_staged(&scene.snapshot, &scene.branch.open.token).await?;
         Ok(Self { branch: scene.branch.clone(), open_rows })
     }
@@ -135,7 +136,7 @@ impl Publisher<'_> {
         restructure(self.context, self.repository, branch, &request, &change).await.map(drop)
     }
 
-    async fn compare(&self, scene: &BranchSnapshot<'_>, view: &View) -> Result<Compared> {
+    async fn compare(&self, scene: &BranchSnapshot<'_>, view: &View) -> Result<ComparedImport> {
         let BranchSnapshot { context, repository, snapshot, .. } = scene;
         let compared = compare_import(context, repository, &self.listed, view, snapshot).await?;
         if let Some(tree) = compared.gathered.tree.filter(is_paged) {
@@ -158,7 +159,7 @@ impl Publisher<'_> {
     }
 
     /// Ends the import without touching the branch. Clients expect a commit if they asked for one, so they get the `head`.
-    async fn end_unchanged(&self, compared: &Compared, head: Option<CommitId>) -> Result<()> {
+    async fn end_unchanged(&self, compared: &ComparedImport, head: Option<CommitId>) -> Result<()> {
         let Self { context, claim, .. } = self;
         retry(context, || async {
             let mut txn = context.begin().await?;
@@ -175,13 +176,13 @@ impl Publisher<'_> {
     }
 }
 
-fn finished(compared: &Compared, commit: Option<CommitId>, is_published: bool) -> ImportState {
+fn finished(compared: &ComparedImport, commit: Option<CommitId>, is_published: bool) -> ImportState {
     let changes = Some(compared.changes(is_published));
     ImportState::Finished { tree: compared.gathered.tree, commit, replaced: Some(compared.replaced), changes }
 }
 
 /// Returns the error of an attempt that came too late. Users see it only if the last attempt of an uncommitted import does.
-fn outdated(claim: &Claim) -> Error {
+fn outdated(claim: &ImportClaim) -> Error {
     let message = "the branch kept changing while the import was compared with it, so attributes could have been lost and nothing \
                    was imported: start it again while the branch is quiet, or import into a new branch and merge that";
     Error::new(Code::PreconditionFailed, claim.subject(), message)
@@ -198,7 +199,7 @@ impl HeadUpdate for ImportStep {
     }
 
     /// Commits the imported objects to a clean branch, and ends the import.
-    async fn plan(&self, plan: &mut Plan<'_>, step: StepContext<'_>) -> Result<CommitId> {
+    async fn plan(&self, plan: &mut PublishPlan<'_>, step: StepContext<'_>) -> Result<CommitId> {
         let (context, repository) = (plan.context, step.repository);
         self.claim.check_repository(repository)?;
         self.claim.check(plan.draft.snapshot().get(self.claim.key()).await?)?;
@@ -251,7 +252,7 @@ impl ImportStep {
         repository: &RepositoryRecord,
         before: &View,
         snapshot: &Arc<dyn Snapshot>,
-    ) -> Result<Compared> {
+    ) -> Result<ComparedImport> {
         match self.listed.differs_in(&before.ranges, context.pool(), [self.base, before.stack.base]).await? {
             true => compare_import(context, repository, &self.listed, before, snapshot).await,
             false => Ok(self.compared.clone()),
@@ -259,11 +260,11 @@ impl ImportStep {
     }
 }
 
-impl Gathered {
+impl ImportContent {
     /// Returns the tree of a clean branch with the import applied.
     async fn fold_into(
         &self,
-        plan: &Plan<'_>,
+        plan: &PublishPlan<'_>,
         repository: &RepositoryRecord,
         name: &BranchName,
         branch: BranchRecord,
@@ -299,7 +300,7 @@ impl Uncommitted<'_> {
 
 #[boxed]
 impl StructuralChange for Uncommitted<'_> {
-    async fn decide(&self, scene: &BranchSnapshot<'_>) -> Result<Decision> {
+    async fn decide(&self, scene: &BranchSnapshot<'_>) -> Result<StructuralDecision> {
         self.claim.check_repository(&scene.repository)?;
         if !self.is_current(scene).await? {
             return Err(outdated(self.claim));
@@ -308,8 +309,8 @@ impl StructuralChange for Uncommitted<'_> {
         let beside = gathered.beside.iter().cloned().map(|(path, value)| (path, Some(value))).collect();
         let layers = gathered.layers();
         Ok(match layers.is_empty() {
-            true => Decision::Rewrite(beside),
-            false => Decision::Stack(beside, layers),
+            true => StructuralDecision::Rewrite(beside),
+            false => StructuralDecision::Stack(beside, layers),
         })
     }
 

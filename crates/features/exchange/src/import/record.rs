@@ -133,7 +133,7 @@ mod tests {
     use proptest::prelude::*;
 
     use super::*;
-    use braid_catalog::extend::Holder;
+    use braid_catalog::extend::LeaseHolder;
 
     fn states(id: [u8; 32], text: String) -> [ImportState; 4] {
         let (tree, commit) = (Some(MetarangeId::from_bytes(id)), Some(CommitId::from_bytes(id)));
@@ -152,7 +152,7 @@ mod tests {
                 ids: [[u8; 16]; 2], tree: [u8; 32], text in ".{1,9}", objects: u64, state in 0..4usize, seed: u64,
             ) {
                 let (repository, id) = (RepositoryId::from_bytes(ids[0]), ImportId::from_bytes(ids[1]));
-                let holder = Holder::random(&braid_types::SeededRandom::new(seed));
+                let holder = LeaseHolder::random(&braid_types::SeededRandom::new(seed));
                 let commit = CommitText {
                     committer: text.clone(),
                     message: text.clone(),

@@ -1,7 +1,7 @@
 //! Execution of imports. The holder of an import's lease lists the sources and publishes the result.
 //!
 //! A run stores its progress periodically. That stops it if the import was cancelled or taken over, or its caller has lost a
-//! permission. A run that has not noticed yet is fenced by its [`Claim`], which the publishing transaction checks.
+//! permission. A run that has not noticed yet is fenced by its [`ImportClaim`], which the publishing transaction checks.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -9,9 +9,9 @@ use std::time::Duration;
 
 use braid_boxed::boxed;
 use braid_catalog::extend::{
-    Context, Holder, JobBytes, JobRow, Lease, LeaseRecord, check_run, confirm_caller, finish, gc_run,
-    load_job_rows, load_repositories, load_repository, load_writable, no_repository, note_borrowed,
-    note_end_of_use, note_uncommitted_trees, refuse_deleted_places,
+    Context, JobBytes, JobRow, Lease, LeaseHolder, LeaseRecord, build_no_repository_error, check_run,
+    confirm_caller, finish, gc_run, load_job_rows, load_repositories, load_repository, load_writable,
+    note_borrowed, note_end_of_use, note_uncommitted_trees, refuse_deleted_places,
 };
 use braid_catalog::{Catalog, ImportStore, JobAction, JobCaller, RepositoryRecord, Scope, Settings};
 use braid_types::{
@@ -21,8 +21,8 @@ use bytes::Bytes;
 
 use super::builder::{Builder, Input};
 use super::fragment::Fragment;
-use super::gather::Places;
-use super::gathered::Gathered;
+use super::gather::ImportDestinations;
+use super::gathered::ImportContent;
 use super::order::{OrderedStore, is_unordered};
 use super::pass::Pass;
 use super::progress::Progress;
@@ -57,7 +57,7 @@ impl JobRow for ImportRecord {
         self.lease.map_or(0, |lease| lease.fence)
     }
 
-    fn begin_run(&mut self, holder: Holder, _: u64) {
+    fn begin_run(&mut self, holder: LeaseHolder, _: u64) {
         self.lease = Some(LeaseRecord { holder, fence: self.fence() + 1, expires: Time::default() });
         self.trouble = None;
         self.waits_for = None;
@@ -83,13 +83,13 @@ impl JobRow for ImportRecord {
 
 /// One run's hold on an import.
 #[derive(Debug, Clone)]
-pub(super) struct Claim {
+pub(super) struct ImportClaim {
     lease: Lease<ImportRecord>,
     repository: RepositoryId,
     id: ImportId,
 }
 
-impl Claim {
+impl ImportClaim {
     pub(super) fn key(&self) -> &Bytes {
         self.lease.key()
     }
@@ -120,7 +120,7 @@ impl Claim {
 
     /// Refuses a repository that has only the name of the import's.
     pub(super) fn check_repository(&self, found: &RepositoryRecord) -> Result<()> {
-        if found.id == self.repository { Ok(()) } else { Err(no_repository(&found.name)) }
+        if found.id == self.repository { Ok(()) } else { Err(build_no_repository_error(&found.name)) }
     }
 
     /// Returns the row of an import that ends in `state`.
@@ -142,7 +142,7 @@ pub(crate) async fn run_import(
     let Some((lease, record)) = Lease::take(context, record::key(&repository.id, &id)).await? else {
         return Ok(false);
     };
-    let claim = Claim { lease, repository: repository.id, id };
+    let claim = ImportClaim { lease, repository: repository.id, id };
     let found = AtomicU64::new(record.objects);
     let work = Box::pin(perform_import(catalog, scope, &repository, &record, &claim, store, &found));
     let beat = || import_heartbeat(context, &repository, &record, &claim, &found);
@@ -215,7 +215,7 @@ async fn perform_import(
     scope: &dyn Scope,
     repository: &RepositoryRecord,
     record: &ImportRecord,
-    claim: &Claim,
+    claim: &ImportClaim,
     store: &Arc<dyn ImportStore>,
     found: &AtomicU64,
 ) -> Result<()> {
@@ -235,7 +235,7 @@ async fn wait_for_collections(
     context: &Context,
     repository: &RepositoryRecord,
     record: &ImportRecord,
-    claim: &Claim,
+    claim: &ImportClaim,
 ) -> Result<()> {
     let prefixes = record.collectable_sources();
     note_borrowed(context, repository, &prefixes).await?;
@@ -267,10 +267,10 @@ async fn gather_import(
     context: &Context,
     repository: &RepositoryRecord,
     record: &ImportRecord,
-    claim: &Claim,
+    claim: &ImportClaim,
     store: &Arc<dyn ImportStore>,
     found: &AtomicU64,
-) -> Result<Gathered> {
+) -> Result<ImportContent> {
     let ranges = context.ranges(repository).await?;
     let checked = Arc::new(OrderedStore::checking(store));
     let mut builder = Builder { context, repository, record, store: checked, ranges, found };
@@ -287,7 +287,7 @@ async fn gather_import(
     // A path that an inventory has twice was counted twice.
     found.store(objects, Ordering::Relaxed);
     let tree = built.as_ref().map(Fragment::tree).transpose()?;
-    Gathered::new(&*builder.ranges, tree, objects, Places::of(&record.sources)).await
+    ImportContent::new(&*builder.ranges, tree, objects, ImportDestinations::of(&record.sources)).await
 }
 
 /// Stores the progress, and confirms the caller. Returns whether the run goes on.
@@ -295,7 +295,7 @@ async fn import_heartbeat(
     context: &Context,
     repository: &RepositoryRecord,
     record: &ImportRecord,
-    claim: &Claim,
+    claim: &ImportClaim,
     found: &AtomicU64,
 ) -> Result<bool> {
     if !claim.lease.save(context, &|record| record.objects = found.load(Ordering::Relaxed)).await? {
@@ -320,7 +320,7 @@ async fn import_heartbeat(
     confirm_caller(context, Some(&caller), &repository.name, action).await.map(|()| true)
 }
 
-async fn list(builder: &Builder<'_>, claim: &Claim, scope: &str) -> Result<Option<Fragment>> {
+async fn list(builder: &Builder<'_>, claim: &ImportClaim, scope: &str) -> Result<Option<Fragment>> {
     let progress = Progress::new(builder, &claim.lease, IdentityHasher::new().string(scope));
     Pass { builder, input: Input::default(), progress }.run().await
 }

@@ -11,7 +11,7 @@ use braid_types::{ImportId, RepositoryName, Result};
 use parking_lot::Mutex;
 
 use crate::import::run::find_imports_to_run;
-use crate::import::{get_import, run_import};
+use crate::import::{load_import, run_import};
 
 /// Number of imports that a node runs concurrently, beside the reserve.
 const AT_ONCE: usize = 4;
@@ -37,7 +37,7 @@ pub async fn resume_imports(service: &Service) -> Result<()> {
         if is_standby(&service.catalog).await? || get_import_runner(service).spawned.lock().contains(&id) {
             continue;
         }
-        let user = get_import(&service.catalog, &repository, id).await?.by.principal;
+        let user = load_import(&service.catalog, &repository, id).await?.by.principal;
 
         get_import_runner(service).spawn(service, &SystemScope, repository, id, &user);
     }

@@ -9,9 +9,9 @@ use braid_types::{BranchName, ChecksumSource, Code, Error, Result};
 use bytes::Bytes;
 use futures::TryStreamExt;
 
-use super::gathered::Gathered;
+use super::gathered::ImportContent;
 
-impl Gathered {
+impl ImportContent {
     /// Fails if the import would discard an uncommitted upload of `branch`. It reads the uncommitted changes of the destinations.
     #[boxed]
     pub(super) async fn refuse_lost_uploads(

@@ -1,7 +1,7 @@
 //! Commits that were collected, before the dump or since. They are restored as expired, with the packs that know their changes.
 
 use braid_catalog::Folder;
-use braid_catalog::extend::{Expiry, GcKey, PacksRecord, Row, find_missing_files, packs};
+use braid_catalog::extend::{CommitExpiry, GcKey, PacksRecord, Row, find_missing_files, packs};
 use braid_files::is_damage;
 use braid_packs::Manifest;
 use braid_tree::FileId;
@@ -17,7 +17,9 @@ impl Restore {
         let (mut expired, mut doubtful) = (Vec::new(), Vec::new());
         for (id, commit) in commits.iter().filter(|(id, _)| !self.targets.contains(id)) {
             match self.supplement.collected.get(&id.to_hex()) {
-                Some(&since) => expired.push((id, Expiry { since, is_final: true, is_presumed: false })),
+                Some(&since) => {
+                    expired.push((id, CommitExpiry { since, is_final: true, is_presumed: false }))
+                }
                 None => doubtful.extend(commit.metarange.map(|tree| (id, FileId::from(tree)))),
             }
         }
@@ -26,14 +28,14 @@ impl Restore {
         if !missing.is_empty() {
             tracing::warn!(repository = %repository.name, trees = missing.len(), "commits without trees are restored as expired");
         }
-        let presumed = Expiry { since: context.now().seconds, is_final: true, is_presumed: true };
+        let presumed = CommitExpiry { since: context.now().seconds, is_final: true, is_presumed: true };
         expired.extend(
             doubtful.into_iter().filter(|(_, tree)| missing.contains(tree)).map(|(id, _)| (id, presumed)),
         );
         if expired.is_empty() {
             return Ok(());
         }
-        let row = |(id, expiry): (&CommitId, Expiry)| {
+        let row = |(id, expiry): (&CommitId, CommitExpiry)| {
             (GcKey::Expiry.key(&repository.id, id.as_bytes()), expiry.to_row())
         };
         self.hidden.put(&expired.into_iter().map(row).collect::<Vec<_>>()).await?;

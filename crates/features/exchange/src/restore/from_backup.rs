@@ -7,7 +7,7 @@ use braid_boxed::boxed;
 use braid_catalog::RepositoryRecord;
 use braid_catalog::extend::{
     Attempt, CheckedRepository, Context, Layer, PacksRecord, ReflogSpan, Row, check, load_all_branches,
-    load_packs, load_repository, load_row, packs, record, refuse_overlap, refuse_taken, repeatable,
+    load_packs, load_repository, load_row, packs, record, refuse_overlap, refuse_taken, repeat_if_unknown,
     restored_ranges, retry, scan_all, staged, start_row, with_owner,
 };
 use braid_kv::{KeyRange, Mode, ScanOptions, Stripe};
@@ -159,6 +159,6 @@ impl Transfer<'_> {
             return Ok(Attempt::Done(()));
         }
         self.hidden.insert(&mut txn).await?;
-        repeatable(txn.finish(repository.name.as_str()).await)
+        repeat_if_unknown(txn.finish(repository.name.as_str()).await)
     }
 }

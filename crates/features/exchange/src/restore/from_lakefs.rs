@@ -8,9 +8,9 @@ use std::collections::BTreeMap;
 
 use braid_boxed::boxed;
 use braid_catalog::extend::{
-    Attempt, BranchRecord, Context, ErasureRules, Layer, LegalHold, Row, Setting, check_namespace,
-    create_sealed_layer, finish, load_repository, load_row, load_rules, record, repeatable, retry, rules_key,
-    setting, staged, take_over_namespace, widest_fence,
+    Attempt, BranchRecord, Context, ErasureRules, Layer, LegalHold, Row, Setting, build_erasure_rules_key,
+    build_widest_fence, check_namespace, create_sealed_layer, finish, load_erasure_rules, load_repository,
+    load_row, record, repeat_if_unknown, retry, setting, staged, take_over_namespace,
 };
 use braid_catalog::{
     DeleteIf, Migration, Protection, RefsManifest, RepositoryRecord, RepositoryState, RequestContext,
@@ -25,7 +25,7 @@ use braid_types::{
 };
 
 use super::hidden::UnpublishedRepository;
-use super::source::Source;
+use super::source::DumpSource;
 use super::{CreateOver, Restore, RestoreRequest, Stage};
 use crate::restore::build_restored_repository;
 use crate::restore::from_backup::check_vacancy;
@@ -80,7 +80,7 @@ pub async fn copy_from_lakefs(
     let request =
         RestoreRequest { repository: name.clone(), manifest: Some(original.manifest), create: Some(create) };
     let (source, supplement) =
-        (Source::open(context, namespace, request.manifest).await?, build_supplement(context, original));
+        (DumpSource::open(context, namespace, request.manifest).await?, build_supplement(context, original));
     let repository = build_restored_repository(context, &request, None, &source, &supplement).await?;
     let repository = RepositoryRecord { state: RepositoryState::ReadOnly, ..repository };
     let hidden = UnpublishedRepository { context: context.clone(), repository };
@@ -104,10 +104,10 @@ pub async fn discard_copy(context: &Context, name: &RepositoryName, by: &Request
         let migration =
             load_row::<Migration>(&txn, &setting::key(&repository.id, Setting::Migration)).await?;
         migration.filter(|found| !found.is_finished).ok_or_else(|| not_a_copy(name))?;
-        let mut rules = load_rules(&txn, &repository).await?;
+        let mut rules = load_erasure_rules(&txn, &repository).await?;
         rules.holds.retain(|_, hold| hold.user != MIGRATION);
-        txn.put(rules_key(&repository), rules.to_row());
-        repeatable(txn.finish(name.as_str()).await)
+        txn.put(build_erasure_rules_key(&repository), rules.to_row());
+        repeat_if_unknown(txn.finish(name.as_str()).await)
     })
     .await?;
     delete_repository_if(context, name, DeleteIf { force: true, ..DeleteIf::default() }, None, by).await
@@ -140,13 +140,13 @@ pub async fn finish_copy(
             load_row::<Migration>(&txn, &key).await?.filter(|found| found.digest == finished.digest);
         let migration = migration.ok_or_else(|| not_a_copy(name))?;
         if !migration.is_finished {
-            let rules = add_migration_hold(context, load_rules(&txn, &repository).await?);
-            txn.put(rules_key(&repository), rules.to_row());
+            let rules = add_migration_hold(context, load_erasure_rules(&txn, &repository).await?);
+            txn.put(build_erasure_rules_key(&repository), rules.to_row());
             txn.put(record::repository::key(name), RepositoryRecord { state, ..repository }.encode());
         }
         let has_moved_users = migration.has_moved_users || finished.has_moved_users;
         txn.put(key, Migration { is_finished: true, has_moved_users, ..migration }.to_row());
-        repeatable(txn.finish(name.as_str()).await)
+        repeat_if_unknown(txn.finish(name.as_str()).await)
     })
     .await
 }
@@ -187,7 +187,10 @@ impl Restore {
         let mut rows = vec![
             (key(Setting::Migration), Migration { left_out_commits, ..migration.clone() }.to_row()),
             (key(Setting::Metadata), setting::encode_metadata(&original.metadata)),
-            (rules_key(repository), add_migration_hold(context, ErasureRules::default()).to_row()),
+            (
+                build_erasure_rules_key(repository),
+                add_migration_hold(context, ErasureRules::default()).to_row(),
+            ),
         ];
         rows.extend(original.retention.as_ref().map(|rules| (key(Setting::Retention), rules.encode())));
         rows.extend(original.pulls.iter().map(|found| (pull::key(&repository.id, found.id), found.encode())));
@@ -200,7 +203,7 @@ impl Restore {
             }
             self.hidden.insert(&mut txn).await?;
             self.start_reflog(&mut txn);
-            repeatable(txn.finish(repository.name.as_str()).await)
+            repeat_if_unknown(txn.finish(repository.name.as_str()).await)
         })
         .await
     }
@@ -228,8 +231,8 @@ impl Restore {
         retry(context, || async {
             let mut txn = context.begin().await?;
             // Folds take the size of a layer from its fence.
-            widest_fence(token).shared_many(&mut *txn, 0, changes.len() as u64).await?;
-            repeatable(finish(txn, name.as_str()).await)
+            build_widest_fence(token).shared_many(&mut *txn, 0, changes.len() as u64).await?;
+            repeat_if_unknown(finish(txn, name.as_str()).await)
         })
         .await
     }

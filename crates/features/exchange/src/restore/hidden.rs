@@ -9,8 +9,8 @@ use std::time::Duration;
 
 use braid_catalog::RepositoryRecord;
 use braid_catalog::extend::{
-    Context, Lease, PendingDeletion, Write, finish, note_restore, pending_deletion, record, refuse_taken,
-    repeatable, retry,
+    Context, Lease, PendingDeletion, RequestTransaction, finish, note_restore, pending_deletion, record,
+    refuse_taken, repeat_if_unknown, retry,
 };
 use braid_kv::{Snapshot, Transaction};
 use braid_types::{Code, Error, RepositoryId, Result, Time};
@@ -54,7 +54,7 @@ impl UnpublishedRepository {
             for key in deleted {
                 txn.delete(key.clone());
             }
-            repeatable(finish(txn, self.repository.name.as_str()).await)
+            repeat_if_unknown(finish(txn, self.repository.name.as_str()).await)
         })
         .await
     }
@@ -75,7 +75,7 @@ impl UnpublishedRepository {
     }
 
     /// Publishes the repository in `txn`, if its name and its storage namespace are free.
-    pub(super) async fn insert(&self, txn: &mut Write) -> Result<()> {
+    pub(super) async fn insert(&self, txn: &mut RequestTransaction) -> Result<()> {
         let RepositoryRecord { id, name, storage_namespace, .. } = &self.repository;
         refuse_taken(&*txn, name, storage_namespace).await?;
         self.reveal(&mut **txn).await?;

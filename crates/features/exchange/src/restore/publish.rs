@@ -2,8 +2,8 @@
 
 use braid_catalog::RepositoryRecord;
 use braid_catalog::extend::{
-    Answer, Attempt, Attempts, Opened, PendingDeletion, Write, hold_branch, lost_race, pending_deletion,
-    record, start_row, take_over_namespace,
+    Attempt, AttemptStart, Attempts, PendingDeletion, RequestTransaction, StoredRequestResult,
+    build_lost_race_error, hold_branch, pending_deletion, record, start_row, take_over_namespace,
 };
 use braid_kv::Mode;
 use braid_types::{Code, Result};
@@ -53,7 +53,7 @@ impl Restore {
         }
         self.hidden.insert(&mut txn).await?;
         self.start_reflog(&mut txn);
-        self.asked().finish(context, txn, Answer::Done, made.name.as_str()).await
+        self.asked().finish(context, txn, StoredRequestResult::Done, made.name.as_str()).await
     }
 
     /// Makes one attempt to replace the empty repository with the restored one. The empty one then accepts no
@@ -63,11 +63,11 @@ impl Restore {
         let wait = context.settings.lock_wait;
         let mut txn = context.begin_write(Mode::Pessimistic).await?;
         txn.lock_for_update(&record::repository::key(&empty.name), wait).await?;
-        let Opened::Writable(current) = self.asked().open(context, &txn, &empty.name).await? else {
+        let AttemptStart::Writable(current) = self.asked().open(context, &txn, &empty.name).await? else {
             return Ok(Attempt::Done(()));
         };
         if current.id != empty.id {
-            return Ok(Attempt::LostRace(lost_race(empty.name.as_str())));
+            return Ok(Attempt::LostRace(build_lost_race_error(empty.name.as_str())));
         }
         let repository_held = empty.fence().exclusive(&mut *txn, wait).await?;
         let (_, branch_held) = hold_branch(context, &mut *txn, empty, &empty.default_branch).await?;
@@ -82,11 +82,11 @@ impl Restore {
         let namespace = record::repository::namespace_key(&empty.storage_namespace);
         txn.put(namespace, restored.id.as_bytes().to_vec().into());
         self.start_reflog(&mut txn);
-        self.asked().finish(context, txn, Answer::Done, empty.name.as_str()).await
+        self.asked().finish(context, txn, StoredRequestResult::Done, empty.name.as_str()).await
     }
 
     /// Makes the reflog begin now, since a dump has none.
-    pub(super) fn start_reflog(&self, txn: &mut Write) {
+    pub(super) fn start_reflog(&self, txn: &mut RequestTransaction) {
         let (key, row) = start_row(&self.hidden.repository.id, self.hidden.context.now());
         txn.put(key, row);
     }

@@ -3,8 +3,8 @@
 use std::collections::HashSet;
 
 use braid_catalog::extend::{
-    BranchRecord, FORMAT_VERSION, Reads, build_branch_record, find_missing_files, invalid, is_paged,
-    read_branch, read_commit, read_tag, record, restore_pages,
+    BranchRecord, FORMAT_VERSION, Reads, build_branch_record, build_invalid_record_error, find_missing_files,
+    is_paged, read_branch, read_commit, read_tag, record, restore_pages,
 };
 use braid_tree::{FileId, LabelledReader, LabelledRecord};
 use braid_types::{BranchName, Commit, CommitId, MetarangeId, RepositoryId, Result};
@@ -96,7 +96,7 @@ impl Restore {
         let (named, keys): (Vec<_>, Vec<_>) = named.unzip();
         let branches = snapshot.get_many(&keys).await?;
         if let Some((taken, _)) = named.iter().zip(branches).find(|(_, branch)| branch.is_some()) {
-            return Err(invalid(
+            return Err(build_invalid_record_error(
                 taken,
                 "a branch of the dump has the same name: delete one of them, and dump again",
             ));
@@ -165,7 +165,10 @@ async fn commits_of(
             // lakeFS dumps the commits first, and the refs later.
             let what =
                 format!("its commit '{target}' is not in the dump: stop lakeFS's writes, and dump again");
-            return Err(unusable.get(target).cloned().unwrap_or_else(|| invalid(found, &what)));
+            return Err(unusable
+                .get(target)
+                .cloned()
+                .unwrap_or_else(|| build_invalid_record_error(found, &what)));
         };
         commits.push(record::commit::decode(target, &value)?);
     }

@@ -11,7 +11,7 @@ use braid_types::{BranchName, Code, Error, MetarangeId, RefsProgress, Repository
 const USUAL_DEFAULT_BRANCH: &str = "main";
 
 /// A dump and its read position.
-pub(super) struct Source {
+pub(super) struct DumpSource {
     files: Files,
     pub(super) manifest: RefsManifest,
     pub(super) commits: LabelledReader,
@@ -32,7 +32,7 @@ impl Files {
     }
 }
 
-impl Source {
+impl DumpSource {
     /// Opens the requested dump in a storage namespace, or else the one that its manifest names.
     ///
     /// # Errors

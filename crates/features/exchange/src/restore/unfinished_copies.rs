@@ -8,8 +8,8 @@ use std::collections::BTreeMap;
 
 use braid_boxed::boxed;
 use braid_catalog::extend::{
-    Attempt, CheckState, Context, HookMode, Row, Setting, load_repository, load_row, record, repeatable,
-    retry, setting,
+    Attempt, CheckState, Context, HookMode, Row, Setting, load_repository, load_row, record,
+    repeat_if_unknown, retry, setting,
 };
 use braid_catalog::{Migration, Rehearsal, RepositoryRecord, RepositoryState, VerifiedCopy};
 use braid_kv::Mode;
@@ -38,7 +38,7 @@ pub async fn record_verification(
         let migration = migration.filter(|found| !found.is_finished && found.digest == digest);
         let migration = migration.ok_or_else(|| not_a_copy(name))?;
         txn.put(key, Migration { verified: Some(verified.clone()), ..migration }.to_row());
-        repeatable(txn.finish(name.as_str()).await)
+        repeat_if_unknown(txn.finish(name.as_str()).await)
     })
     .await
 }
@@ -82,7 +82,7 @@ pub async fn begin_rehearsal(
             ..repository
         };
         txn.put(record::repository::key(name), opened.encode());
-        repeatable(txn.finish(name.as_str()).await)
+        repeat_if_unknown(txn.finish(name.as_str()).await)
     })
     .await
 }

@@ -5,7 +5,9 @@ pub mod of_lakefs;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use braid_catalog::extend::{BRANCHES, COMMITS, TAGS, branch_record, commit_record, tag_record};
+use braid_catalog::extend::{
+    BRANCHES, COMMITS, TAGS, encode_branch_record, encode_commit_record, encode_tag_record,
+};
 use braid_catalog::testing::lake::*;
 use braid_catalog::{
     BranchInfo, CreateRepository, LogRequest, PageRequest, RefsManifest, RequestContext, SystemScope,
@@ -155,9 +157,9 @@ pub async fn crafted(
     branches: &[(&str, CommitId)],
     tags: &[(&str, CommitId)],
 ) -> RefsManifest {
-    let commits = commits.iter().map(|commit| commit_record(&commit.id(), commit).unwrap()).collect();
-    let branches = branches.iter().map(|(name, head)| branch_record(&branch(name), head)).collect();
-    let tags = tags.iter().map(|(name, id)| tag_record(&TagName::new(*name).unwrap(), id)).collect();
+    let commits = commits.iter().map(|commit| encode_commit_record(&commit.id(), commit).unwrap()).collect();
+    let branches = branches.iter().map(|(name, head)| encode_branch_record(&branch(name), head)).collect();
+    let tags = tags.iter().map(|(name, id)| encode_tag_record(&TagName::new(*name).unwrap(), id)).collect();
     RefsManifest {
         commits: written(lake, COMMITS, commits).await,
         branches: written(lake, BRANCHES, branches).await,

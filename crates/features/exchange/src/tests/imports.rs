@@ -27,7 +27,9 @@ use tokio::sync::Semaphore;
 
 use crate::import::record::ImportState;
 use crate::import::run::find_imports_to_run;
-use crate::import::{ImportRequest, cancel_import, get_import, list_imports, run_import, start_import};
+use crate::import::{
+    ImportRequest, insert_import, load_import, mark_import_cancelled, run_import, scan_imports,
+};
 use crate::testing::callers::LakeWithCallers;
 
 type Hook = Box<dyn FnOnce() + Send>;
@@ -117,7 +119,7 @@ fn import_of(sources: Vec<ImportSource>, is_committed: bool) -> ImportRequest {
 #[ext(LakeWithImports)]
 pub(crate) impl Lake {
     async fn start(&self, import: &ImportRequest, bucket: &Arc<Bucket>) -> Result<ImportId> {
-        start_import(&self.catalog, &ClientScope::default(), &repo(), import, &**bucket, &self.by()).await
+        insert_import(&self.catalog, &ClientScope::default(), &repo(), import, &**bucket, &self.by()).await
     }
 
     async fn run(&self, id: ImportId, bucket: &Arc<Bucket>) -> Result<bool> {
@@ -126,7 +128,7 @@ pub(crate) impl Lake {
     }
 
     async fn import_state(&self, id: ImportId) -> ImportState {
-        get_import(&self.catalog, &repo(), id).await.unwrap().state
+        load_import(&self.catalog, &repo(), id).await.unwrap().state
     }
 
     async fn done(&self, import: &ImportRequest, bucket: &Arc<Bucket>) -> ImportState {
@@ -299,7 +301,7 @@ async fn a_retry_of_the_request_is_the_same_import() {
     let import = import_of(vec![directory("s3://bucket/in/", "a/")], true);
     let by = lake.by();
     let start = async || {
-        start_import(&lake.catalog, &ClientScope::default(), &repo(), &import, &*bucket, &by).await.unwrap()
+        insert_import(&lake.catalog, &ClientScope::default(), &repo(), &import, &*bucket, &by).await.unwrap()
     };
     let id = start().await;
     lake.run(id, &bucket).await.unwrap();
@@ -308,11 +310,11 @@ async fn a_retry_of_the_request_is_the_same_import() {
     assert!(!lake.run(id, &bucket).await.unwrap(), "it is over");
     assert_eq!(lake.branch_head("main").await, head);
     let other = import_of(vec![directory("s3://bucket/in/", "b/")], true);
-    let reused = start_import(&lake.catalog, &ClientScope::default(), &repo(), &other, &*bucket, &by)
+    let reused = insert_import(&lake.catalog, &ClientScope::default(), &repo(), &other, &*bucket, &by)
         .await
         .unwrap_err();
     assert_eq!(reused.code(), Code::RequestIdReused);
-    let listed = list_imports(&lake.catalog, &repo(), &PageRequest::default()).await.unwrap().items;
+    let listed = scan_imports(&lake.catalog, &repo(), &PageRequest::default()).await.unwrap().items;
     assert_eq!(listed.iter().map(|import| (import.id, import.objects)).collect::<Vec<_>>(), [(id, 3)]);
 }
 
@@ -327,14 +329,15 @@ async fn an_import_that_is_cancelled_while_it_lists_stops_and_changes_nothing() 
         while bucket.pages.available_permits() > 0 {
             tokio::task::yield_now().await;
         }
-        cancel_import(&lake.catalog, &repo(), id).await.unwrap();
-        cancel_import(&lake.catalog, &repo(), id).await.unwrap();
+        mark_import_cancelled(&lake.catalog, &repo(), id).await.unwrap();
+        mark_import_cancelled(&lake.catalog, &repo(), id).await.unwrap();
     };
     let (ran, ()) = tokio::join!(lake.run(id, &bucket), cancel);
     assert!(ran.unwrap());
     assert_eq!(lake.import_state(id).await, ImportState::Cancelled);
     assert!(lake.content("main").await.is_empty());
-    let none = cancel_import(&lake.catalog, &repo(), ImportId::from_bytes([7; 16])).await.unwrap_err();
+    let none =
+        mark_import_cancelled(&lake.catalog, &repo(), ImportId::from_bytes([7; 16])).await.unwrap_err();
     assert_eq!(none.code(), Code::ImportNotFound);
 }
 
@@ -346,7 +349,10 @@ async fn an_import_that_was_published_cannot_be_cancelled_and_one_that_was_cance
         let import = import_of(vec![directory("s3://bucket/in/", "a/")], is_committed);
         let id = lake.start(&import, &bucket).await.unwrap();
         lake.run(id, &bucket).await.unwrap();
-        assert_eq!(cancel_import(&lake.catalog, &repo(), id).await.unwrap_err().code(), Code::ImportOver);
+        assert_eq!(
+            mark_import_cancelled(&lake.catalog, &repo(), id).await.unwrap_err().code(),
+            Code::ImportOver
+        );
 
         // Cancel just after the last check, so that only the publishing transaction can notice.
         let before = lake.content("main").await;
@@ -356,7 +362,9 @@ async fn an_import_that_was_published_cannot_be_cancelled_and_one_that_was_cance
         *bucket.at_end.lock() = Some(Box::new(move || {
             let again = world.clone();
             world.interrupt(async move || {
-                again.interrupt_begin(async move || cancel_import(&canceller, &repo(), id).await.unwrap());
+                again.interrupt_begin(async move || {
+                    mark_import_cancelled(&canceller, &repo(), id).await.unwrap()
+                });
             });
         }));
         lake.run(id, &bucket).await.unwrap();
@@ -397,7 +405,7 @@ async fn an_import_goes_to_another_node_when_nothing_is_heard_of_it_and_happens_
     lake.world.clock.advance(Duration::from_secs(8 * 24 * 3600));
     find_imports_to_run(&lake.catalog).await.unwrap();
     assert_eq!(
-        get_import(&lake.catalog, &repo(), id).await.unwrap_err().code(),
+        load_import(&lake.catalog, &repo(), id).await.unwrap_err().code(),
         Code::ImportNotFound,
         "long over"
     );

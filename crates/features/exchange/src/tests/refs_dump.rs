@@ -7,7 +7,7 @@ mod refusing;
 
 use std::collections::BTreeMap;
 
-use braid_catalog::extend::{branch_record, commit_record, tag_record};
+use braid_catalog::extend::{encode_branch_record, encode_commit_record, encode_tag_record};
 use braid_catalog::testing::lake::*;
 use braid_catalog::{RefsManifest, SystemScope, get_branch, get_commit_at, get_repository};
 use braid_types::{Code, Commit, CommitId, RepositoryName, TagName};
@@ -168,12 +168,12 @@ fn records_are_byte_for_byte_those_of_lakefs() {
         b"\x40\x01\x48\x03",
     ]
     .concat();
-    let record = commit_record(&commit.id(), &commit).unwrap();
+    let record = encode_commit_record(&commit.id(), &commit).unwrap();
     assert_eq!(record.value.data(), expected);
     assert_eq!((&record.key[..], record.identity()), (id.as_bytes(), id.as_bytes()));
-    let tag = tag_record(&TagName::new("v1.0").unwrap(), &parent);
+    let tag = encode_tag_record(&TagName::new("v1.0").unwrap(), &parent);
     assert_eq!(tag.value.data(), [b"\x0a\x04v1.0\x12".as_slice(), &text(&parent.to_hex())].concat());
     assert_eq!((&tag.key[..], tag.identity()), (&b"v1.0"[..], parent.to_hex().as_bytes()));
-    let main = branch_record(&branch("main"), &parent);
+    let main = encode_branch_record(&branch("main"), &parent);
     assert_eq!(main.value.data(), [b"\x0a\x04main\x12".as_slice(), &text(&parent.to_hex())].concat());
 }

@@ -1,7 +1,7 @@
 //! Reading the change logs that earlier releases have written.
 
 use braid_catalog::extend::{
-    Origin, Owner, PendingChanges, Row, finish, path_change, pending_changes, scan_all,
+    ChangeLogOwner, ChangeLogPosition, PendingChanges, Row, finish, path_change, pending_changes, scan_all,
 };
 use braid_catalog::testing::lake::{Lake, branch, put};
 
@@ -26,9 +26,8 @@ async fn the_rows_of_earlier_releases_are_read_under_their_token_and_where_they_
         txn.delete(path_change::key(&token, first.lane, 0));
         for (number, change) in (0..).zip(&changes) {
             let key = match is_moved {
-                true => {
-                    Owner { repository: id, branch: branch("main") }.key(stamp, Origin { number, ..first })
-                }
+                true => ChangeLogOwner { repository: id, branch: branch("main") }
+                    .key(stamp, ChangeLogPosition { number, ..first }),
                 false => path_change::key(&token, first.lane, number),
             };
             txn.put(key, path_change::encode_single(change));

@@ -2,7 +2,7 @@
 
 use std::sync::atomic::Ordering;
 
-use braid_catalog::extend::{Copied, edit_ownership};
+use braid_catalog::extend::{NoticedCopy, edit_ownership};
 use braid_catalog::testing::lake::{Lake, repo};
 use braid_catalog::{Folder, get_repository};
 use braid_types::{EventFilter, Position, Reason, WatchFrom};
@@ -73,7 +73,7 @@ async fn a_store_that_is_known_to_have_gone_back_says_so_before_its_first_new_ev
     let lake = merged().await;
     let known = lake.events().await;
     lake.world.lineage.store(7, Ordering::SeqCst);
-    let copied = Copied { is_behind: true, ..Copied::default() };
+    let copied = NoticedCopy { is_behind: true, ..NoticedCopy::default() };
     edit_ownership(&lake.catalog, &|own| own.copied = Some(copied.clone())).await.unwrap();
     for path in ["c", "d"] {
         lake.put("main", path, "1").await;

@@ -1,7 +1,8 @@
 //! Segments: crashes of the sealer, and retention.
 
 use braid_catalog::extend::{
-    FeedKey, Row, SegmentRecord, Task, finish, load_feed_head, mark_changed, take_lease_for,
+    BackgroundTask, FeedKey, Row, SegmentRecord, finish, load_feed_head, mark_changed, repository_key,
+    take_lease_for,
 };
 use braid_catalog::testing::backend::Backend;
 use braid_catalog::testing::lake::{Lake, repo};
@@ -112,7 +113,7 @@ fn once_leased(
     then: fn(Lake, RepositoryId) -> futures::future::BoxFuture<'static, ()>,
 ) {
     other.world.clone().interrupt_begin(move || async move {
-        let key = braid_catalog::extend::repository_key(Task::Events.name(), &id);
+        let key = repository_key(BackgroundTask::Events.name(), &id);
         let lease = other.world.kv.snapshot().await.unwrap().get(&key).await.unwrap();
         match lease {
             Some(_) => then(other, id).await,
@@ -126,7 +127,9 @@ fn outlast_lease(other: Lake, id: RepositoryId, transactions: usize) {
     other.world.clone().interrupt_begin(move || async move {
         other.world.clock.advance(other.catalog.settings.lease_lifetime / 10);
         match transactions {
-            0 => assert!(take_lease_for(&other.catalog, Task::Events, Some(id)).await.unwrap().is_none()),
+            0 => assert!(
+                take_lease_for(&other.catalog, BackgroundTask::Events, Some(id)).await.unwrap().is_none()
+            ),
             _ => outlast_lease(other, id, transactions - 1),
         }
     });

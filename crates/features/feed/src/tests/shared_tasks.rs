@@ -4,7 +4,7 @@ use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use braid_boxed::boxed;
-use braid_catalog::extend::{Context, FeedKey, Job, Lease, Task, share_jobs};
+use braid_catalog::extend::{BackgroundTask, Context, FeedKey, Lease, RepositoryJob, share_jobs};
 use braid_catalog::get_repository;
 use braid_catalog::testing::backend::Backend;
 use braid_catalog::testing::lake::*;
@@ -21,7 +21,7 @@ use crate::testing::shared_tasks::{has_rows, is_sealed_and_packed};
 struct Stuck(RepositoryId, Notify);
 
 #[boxed]
-impl Job for Stuck {
+impl RepositoryJob for Stuck {
     fn repository(&self) -> RepositoryId {
         self.0
     }
@@ -46,7 +46,7 @@ async fn a_later_run_in_the_same_process_passes_a_slow_repository() {
     };
     tokio::select! {
         biased;
-        ended = share_jobs(&lake.catalog, Task::Events, &jobs) => panic!("{ended:?}"),
+        ended = share_jobs(&lake.catalog, BackgroundTask::Events, &jobs) => panic!("{ended:?}"),
         sealed = later => assert_eq!(sealed, Ok(false)),
     }
     assert!(is_sealed_and_packed(&lake, &other).await[0] && !is_sealed_and_packed(&lake, &slow).await[0]);

@@ -2,7 +2,7 @@
 
 use std::sync::atomic::Ordering;
 
-use braid_catalog::extend::{Task, find_visits, mark_changed};
+use braid_catalog::extend::{BackgroundTask, find_visits, mark_changed};
 use braid_catalog::testing::lake::*;
 use braid_catalog::{CreateRepository, create_repository};
 use braid_types::RepositoryName;
@@ -43,7 +43,7 @@ async fn idle_repositories_cost_nothing_and_a_changed_one_is_visited_at_once() {
         lake.put("main", "a", "1").await;
         mark_changed(&lake.catalog).await.unwrap();
         assert!(
-            find_visits(&lake.catalog, Task::Events)
+            find_visits(&lake.catalog, BackgroundTask::Events)
                 .await
                 .unwrap()
                 .iter()

@@ -5,7 +5,7 @@ use braid_catalog::testing::lake::{Lake, repo};
 use braid_types::{Code, DeadLetter, EventFilter, Time, WatchFrom, Webhook};
 
 use crate::testing::feed::{DAY, LakeWithFeed, rows_in};
-use crate::webhooks::{create_webhook, delete_webhook, find_idle_webhooks, get_webhook};
+use crate::webhooks::{find_idle_webhooks, get_webhook, insert_webhook, remove_webhook};
 
 #[tokio::test]
 async fn one_process_delivers_and_the_next_goes_on_from_its_progress() {
@@ -18,7 +18,7 @@ async fn one_process_delivers_and_the_next_goes_on_from_its_progress() {
         attempts: None,
     };
     let create = async || {
-        create_webhook(&lake.catalog, &repository, &webhook, WatchFrom::Snapshot, None, &lake.by()).await
+        insert_webhook(&lake.catalog, &repository, &webhook, WatchFrom::Snapshot, None, &lake.by()).await
     };
     let open = async || get_webhook(&lake.catalog, &repo(), &webhook.name).await.unwrap();
     create().await.unwrap();
@@ -42,7 +42,7 @@ async fn one_process_delivers_and_the_next_goes_on_from_its_progress() {
     assert!(find_idle_webhooks(&lake.catalog,).await.unwrap().is_empty());
     assert_eq!(open().await.claim().await, Ok(None));
 
-    delete_webhook(&lake.catalog, &repository, &webhook.name, &lake.by()).await.unwrap();
+    remove_webhook(&lake.catalog, &repository, &webhook.name, &lake.by()).await.unwrap();
     assert_eq!(rows_in(&lake, b"h").await, 0);
     create().await.unwrap();
     assert_eq!(second.save(&next, None).await.unwrap_err().code(), Code::SettingNotFound);

@@ -8,7 +8,7 @@ use base64::engine::general_purpose::STANDARD;
 use braid_auth::{Bindable, DerivedKeys, Scope, ServerBindings};
 use braid_catalog::RepositoryRecord;
 use braid_service::Service;
-use braid_service::extend::mac;
+use braid_service::extend::compute_mac;
 use braid_types::{Clock, Code, Error, Reason, limits};
 use braid_wire::WebhookSecret;
 use hmac::Mac;
@@ -142,7 +142,7 @@ impl WebhookSender {
             .header("webhook-id", id)
             .header("webhook-timestamp", time)
             .header("webhook-signature", signatures.join(" "));
-        let answer = request.body(body.to_owned()).send().await.map_err(unanswered)?;
+        let answer = request.body(body.to_owned()).send().await.map_err(explain_failed_request)?;
         let status = answer.status();
         if status.is_success() {
             return Ok(());
@@ -169,7 +169,7 @@ fn key_of(key: &[u8; 32], webhook: &str) -> [u8; 32] {
 }
 
 fn digest(key: &[u8; 32], text: &str) -> [u8; 32] {
-    mac(key, text.as_bytes()).finalize().into_bytes().into()
+    compute_mac(key, text.as_bytes()).finalize().into_bytes().into()
 }
 
 /// Follows no redirect and uses no proxy, so only allowed hosts are reached.
@@ -182,7 +182,7 @@ fn http_client() -> Result<Client, String> {
 }
 
 /// Returns why an HTTP request got no response, without its URL. For an unknown certificate authority, it adds the remedy.
-pub fn unanswered(error: reqwest::Error) -> String {
+pub fn explain_failed_request(error: reqwest::Error) -> String {
     match root_cause(&error.without_url()) {
         cause if cause.contains("UnknownIssuer") => {
             format!(

@@ -10,8 +10,8 @@ use braid_catalog::extend::{
     confirm_caller, gc_run, is_deleting_here, load_any_repository, refuse_overlap,
 };
 use braid_catalog::{
-    DataStore, FileUsage, JobAction, OwnedScope, Permit, RepositoryRecord, RepositoryState, RequestContext,
-    Scope, guard_namespace,
+    DataStore, DeletionPermit, FileUsage, JobAction, OwnedScope, RepositoryRecord, RepositoryState,
+    RequestContext, Scope, guard_namespace,
 };
 use braid_types::{Error, RepositoryName, Result};
 use futures::channel::mpsc;
@@ -20,7 +20,7 @@ use parking_lot::Mutex;
 
 use super::DataProgress;
 use super::mark::Mark;
-use super::references::Search;
+use super::references::ReferenceSearch;
 use crate::repository_data::refuse_backed_up;
 
 /// Time between two heartbeats, each of which stores the progress and renews the lease.
@@ -120,7 +120,7 @@ pub(crate) async fn resume_deletion(
     let deletion = Deletion::new(context, &repository, store, None);
     *deletion.progress.lock() =
         DataProgress { searched: 0, objects: run.deleted_objects, bytes: run.deleted_bytes };
-    let search = Search::new(context, &repository, run.places.clone());
+    let search = ReferenceSearch::new(context, &repository, run.places.clone());
     deletion.run(&Mark::resumed(context, &repository, lease, run), search).await.map(|()| true)
 }
 
@@ -166,7 +166,7 @@ impl Deletion<'_> {
         }
         refuse_overlap(context, &context.snapshot().await?, namespace).await?;
         let places = store.own_places(namespace)?;
-        let mut search = Search::new(context, repository, places.clone());
+        let mut search = ReferenceSearch::new(context, repository, places.clone());
         if !is_marked {
             self.search(&mut search).await?;
         }
@@ -177,7 +177,7 @@ impl Deletion<'_> {
         done
     }
 
-    async fn search(&self, search: &mut Search) -> Result<()> {
+    async fn search(&self, search: &mut ReferenceSearch) -> Result<()> {
         while let Some(searched) = search.next().await? {
             self.progress.lock().searched = searched;
             self.report().await;
@@ -186,7 +186,7 @@ impl Deletion<'_> {
     }
 
     /// Runs the job under its lease, and stores how that has ended.
-    async fn run(&self, mark: &Mark<'_>, search: Search) -> Result<()> {
+    async fn run(&self, mark: &Mark<'_>, search: ReferenceSearch) -> Result<()> {
         let Mark { context, lease, .. } = mark;
         let progress = |run: &mut GcRun| self.note_progress(run);
         let done =
@@ -210,7 +210,7 @@ impl Deletion<'_> {
         Err(Error::new(error.code(), error.subject(), message).that_may_have_happened())
     }
 
-    async fn delete(&self, mark: &Mark<'_>, mut search: Search) -> Result<()> {
+    async fn delete(&self, mark: &Mark<'_>, mut search: ReferenceSearch) -> Result<()> {
         let Self { context, repository, store, .. } = *self;
         check_run(mark.lease.runs_since_progress(), "deletion")?;
         if mark.run.runs > 1 {
@@ -269,7 +269,7 @@ impl Deletion<'_> {
         mark.lease.settle(context, repository, || async { Ok(()) }).await
     }
 
-    async fn permit<'g>(&self, mark: &Mark<'_>, guard: &DeletionGuard<'g>) -> Result<Permit<'g>> {
+    async fn permit<'g>(&self, mark: &Mark<'_>, guard: &DeletionGuard<'g>) -> Result<DeletionPermit<'g>> {
         mark.lease.announce_deletion(self.context, self.repository).await?;
         let permit = guard.permit(FileUsage::Unreferenced).await?;
         self.confirm(mark).await.map(|()| permit)

@@ -6,9 +6,9 @@
 use std::time::Duration;
 
 use braid_catalog::extend::{
-    Attempt, Context, DeletionState, GcPhase, GcRun, JobRow, Lease, RefEvent, RefMove, Write,
-    describe_job_caller, gc_run, load_any_repository, load_row, no_repository, record, refuse_held,
-    refuse_read_only, refuse_running_deletion, refuse_running_erasure, repeatable, retry,
+    Attempt, Context, DeletionState, GcPhase, GcRun, JobRow, Lease, RefEvent, RefMove, RequestTransaction,
+    build_no_repository_error, describe_job_caller, gc_run, load_any_repository, load_row, record,
+    refuse_held, refuse_read_only, refuse_running_deletion, refuse_running_erasure, repeat_if_unknown, retry,
 };
 use braid_catalog::{RepositoryRecord, RepositoryState, RequestContext, Scope, check_writable};
 use braid_kv::Mode;
@@ -85,7 +85,7 @@ impl<'a> Mark<'a> {
         mark.set_state(&mut txn, current, RepositoryState::Deleting);
         let committed = txn.finish(repository.name.as_str()).await;
         mark.lease.note_grant(context, &committed);
-        Ok(repeatable(committed)?.map(|()| mark))
+        Ok(repeat_if_unknown(committed)?.map(|()| mark))
     }
 
     /// Adopts the mark of a run that was lost.
@@ -112,7 +112,7 @@ impl<'a> Mark<'a> {
             }
             txn.delete(self.lease.key().clone());
             self.set_state(&mut txn, current, before);
-            repeatable(txn.finish(self.repository.name.as_str()).await)
+            repeat_if_unknown(txn.finish(self.repository.name.as_str()).await)
         })
         .await
     }
@@ -124,7 +124,7 @@ impl<'a> Mark<'a> {
         if is_held { Ok(()) } else { Err(self.lease.lost()) }
     }
 
-    fn set_state(&self, txn: &mut Write, current: RepositoryRecord, state: RepositoryState) {
+    fn set_state(&self, txn: &mut RequestTransaction, current: RepositoryRecord, state: RepositoryState) {
         let name = &self.repository.name;
         if let Some(by) = self.by.filter(|_| current.state != state) {
             let what = RefMove::new(RefEvent::RepositoryChanged, name.as_str(), None, None);
@@ -135,8 +135,15 @@ impl<'a> Mark<'a> {
 }
 
 /// Begins a transaction, and reads the repository again. Another one of its name does not count.
-async fn begin(context: &Context, repository: &RepositoryRecord) -> Result<(Write, RepositoryRecord)> {
+async fn begin(
+    context: &Context,
+    repository: &RepositoryRecord,
+) -> Result<(RequestTransaction, RepositoryRecord)> {
     let txn = context.begin_write(Mode::Optimistic).await?;
     let current = load_any_repository(&txn, &repository.name).await?;
-    if current.id == repository.id { Ok((txn, current)) } else { Err(no_repository(&repository.name)) }
+    if current.id == repository.id {
+        Ok((txn, current))
+    } else {
+        Err(build_no_repository_error(&repository.name))
+    }
 }

@@ -8,7 +8,7 @@ use std::collections::HashSet;
 use std::sync::Arc;
 
 use braid_catalog::extend::{
-    BranchRecord, Context, Deadline, GcKey, Row, gc, is_gone, load_expiry, record, staged,
+    BranchRecord, Context, GcDeadline, GcKey, Row, gc, is_gone, load_expiry, record, staged,
 };
 use braid_catalog::{ImportSource, RepositoryRecord};
 use braid_feature_exchange::{ImportRecord, ImportState, import};
@@ -25,7 +25,7 @@ const ROWS: usize = 1000;
 const FILES: usize = 8;
 
 /// A search in progress. It holds the set of visited file names and a few files in memory.
-pub(super) struct Search {
+pub(super) struct ReferenceSearch {
     context: Context,
     /// The repository that owns the data.
     owner: RepositoryRecord,
@@ -62,7 +62,7 @@ enum Kind {
     Staged(StagingToken),
 }
 
-impl Search {
+impl ReferenceSearch {
     pub(super) fn new(context: &Context, owner: &RepositoryRecord, places: Vec<String>) -> Self {
         Self {
             context: context.clone(),
@@ -167,7 +167,7 @@ impl Search {
                 }
                 Kind::Links => {
                     let (address, end) =
-                        (String::from_utf8_lossy(gc::subject(key)?), Deadline::from_row(row)?.time);
+                        (String::from_utf8_lossy(gc::parse_subject(key)?), GcDeadline::from_row(row)?.time);
                     if end > self.context.now().seconds && self.is_inside(&address) {
                         let how =
                             format!("until {}, it may be linking '{address}' in", Time::from_seconds(end));
@@ -195,15 +195,15 @@ impl Search {
         let first = repository.files.len().saturating_sub(FILES);
         let files = repository.files.split_off(first);
         let reads: Vec<_> = files.into_iter().map(|file| self.search_file(repository, file)).collect();
-        let found: Vec<Found> = stream::iter(reads).buffer_unordered(FILES).try_collect().await?;
+        let found: Vec<FileSearchResult> = stream::iter(reads).buffer_unordered(FILES).try_collect().await?;
         self.searched += found.len() as u64;
         for found in found {
             match found {
-                Found::Files(files) => repository
+                FileSearchResult::Files(files) => repository
                     .files
                     .extend(files.into_iter().filter(|file| self.met.insert(*file.as_bytes()))),
-                Found::Use(path) => return Err(self.used_by(&repository.record, &path)),
-                Found::Nothing => {}
+                FileSearchResult::Use(path) => return Err(self.used_by(&repository.record, &path)),
+                FileSearchResult::Nothing => {}
             }
         }
         Ok(())
@@ -213,7 +213,7 @@ impl Search {
         &self,
         repository: &Repository,
         file: FileId,
-    ) -> impl Future<Output = Result<Found>> + Send + use<> {
+    ) -> impl Future<Output = Result<FileSearchResult>> + Send + use<> {
         let (ranges, pool) = (Arc::clone(&repository.ranges), self.context.pool().clone());
         let places = self.places.clone();
         async move {
@@ -222,7 +222,7 @@ impl Search {
                 FileId::Metarange(id) => pool.run(move || files_of(&id, bytes)).await?,
                 FileId::Range(id) => {
                     let search = move || find_entry(&id, bytes, |entry| is_inside(&places, entry.address));
-                    pool.run(search).await?.map_or(Found::Nothing, Found::Use)
+                    pool.run(search).await?.map_or(FileSearchResult::Nothing, FileSearchResult::Use)
                 }
             })
         }
@@ -261,7 +261,7 @@ impl Search {
 }
 
 /// The result of searching a file.
-enum Found {
+enum FileSearchResult {
     /// The ranges or pages that a metarange lists.
     Files(Vec<FileId>),
     /// The path of an entry with a matching address.
@@ -269,9 +269,9 @@ enum Found {
     Nothing,
 }
 
-fn files_of(id: &MetarangeId, file: Bytes) -> Result<Found> {
+fn files_of(id: &MetarangeId, file: Bytes) -> Result<FileSearchResult> {
     let tree = Metarange::decode(id, file)?;
-    Ok(Found::Files(tree.files().map(|(file, _)| file).collect()))
+    Ok(FileSearchResult::Files(tree.files().map(|(file, _)| file).collect()))
 }
 
 fn is_inside(places: &[String], address: &str) -> bool {

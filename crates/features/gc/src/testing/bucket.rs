@@ -15,7 +15,7 @@ use braid_tree::FileId;
 use braid_types::{Code, Deletions, Error, GcOptions, GcState, GcStatus, MetarangeId, Result, Time, xid};
 use parking_lot::Mutex;
 
-use crate::control::{get_gc_status, start_gc};
+use crate::control::{insert_gc_run, load_gc_status};
 use crate::run::run_gc;
 
 pub const DAY: Duration = Duration::from_secs(24 * 3600);
@@ -94,14 +94,14 @@ impl Bucket {
 
     pub async fn start(&self, quarantine: Duration) {
         let options = GcOptions { quarantine_seconds: Some(quarantine.as_secs()), ..GcOptions::default() };
-        start_gc(&self.lake.catalog, &ClientScope::default(), &repo(), &options, &self.lake.by())
+        insert_gc_run(&self.lake.catalog, &ClientScope::default(), &repo(), &options, &self.lake.by())
             .await
             .unwrap();
     }
 
     pub async fn run(&self) -> Result<GcStatus> {
         Box::pin(run_gc(&self.lake.catalog, &repo(), self, &|_, _| {})).await?;
-        get_gc_status(&self.lake.catalog, &repo()).await
+        load_gc_status(&self.lake.catalog, &repo()).await
     }
 
     pub async fn collect(&self, quarantine: Duration) -> GcStatus {

@@ -6,7 +6,7 @@ use braid_catalog::testing::lake::{Lake, branch, repo};
 use braid_catalog::{BranchExpiry, BranchExpiryRule, get_branch};
 
 use super::bucket::{Bucket, DAY};
-use crate::idle_branches::set_branch_expiry;
+use crate::idle_branches::store_branch_expiry;
 
 pub fn rule(pattern: &str, days: u32) -> BranchExpiry {
     BranchExpiry { rules: vec![BranchExpiryRule { pattern: pattern.to_owned(), days }] }
@@ -16,7 +16,7 @@ pub fn rule(pattern: &str, days: u32) -> BranchExpiry {
 pub async fn with_idle(names: &[&str]) -> Arc<Bucket> {
     let bucket = Bucket::new().await;
     let lake = &bucket.lake;
-    set_branch_expiry(&lake.catalog, &repo(), &rule("*", 3), None, &lake.by()).await.unwrap();
+    store_branch_expiry(&lake.catalog, &repo(), &rule("*", 3), None, &lake.by()).await.unwrap();
     for name in names {
         lake.branch(name, "main").await;
     }

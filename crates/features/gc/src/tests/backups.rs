@@ -17,7 +17,7 @@ async fn the_schedule_starts_a_collection_in_each_interval() {
         start_due_collections(catalog, 2 * DAY).await.unwrap();
         started.push(
             find_collections_to_run(catalog).await.unwrap()
-                == [crate::control::Abandoned::Collection(repo())],
+                == [crate::control::AbandonedGcJob::Collection(repo())],
         );
         if started.last() == Some(&true) {
             bucket.run().await.unwrap();

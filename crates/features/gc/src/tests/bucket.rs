@@ -5,17 +5,21 @@ use std::sync::Arc;
 use braid_catalog::testing::lake::{branch, path, repo};
 use braid_catalog::testing::scopes::ClientScope;
 use braid_catalog::{ImportSource, ImportStore, SystemScope};
-use braid_feature_exchange::{ImportRequest, run_import, start_import};
+use braid_feature_exchange::{ImportRequest, insert_import, run_import};
 use braid_types::Result;
 use futures::TryStreamExt;
 
-use crate::plan::{GcPlanOptions, GcPlanReport, plan_gc};
+use crate::plan::{GcPlanOptions, GcPlanReport, compute_gc_plan};
 use crate::testing::bucket::Bucket;
 
 impl Bucket {
     pub(super) async fn plan(self: &Arc<Self>) -> GcPlanReport {
-        let reports =
-            plan_gc(&self.lake.catalog, repo(), GcPlanOptions { full: false, by_ref: true }, self.clone());
+        let reports = compute_gc_plan(
+            &self.lake.catalog,
+            repo(),
+            GcPlanOptions { full: false, by_ref: true },
+            self.clone(),
+        );
         reports.try_collect::<Vec<_>>().await.unwrap().pop().unwrap()
     }
 
@@ -29,7 +33,7 @@ impl Bucket {
             inventory: None,
         };
         let store: Arc<dyn ImportStore> = self.clone();
-        let id = start_import(
+        let id = insert_import(
             &self.lake.catalog,
             &ClientScope::default(),
             &repo(),

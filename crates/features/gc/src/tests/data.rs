@@ -12,7 +12,7 @@ use braid_types::{AddressType, Code, Entry};
 use futures::{StreamExt, TryStreamExt};
 use tokio::sync::oneshot;
 
-use crate::control::{Abandoned, find_collections_to_run};
+use crate::control::{AbandonedGcJob, find_collections_to_run};
 use crate::repository_data::deletion::resume_deletion;
 use crate::repository_data::{DataProgress, measure_data};
 use crate::testing::data::{LEASE, delete_data, filled, other};
@@ -195,7 +195,7 @@ async fn another_node_finishes_a_deletion_whose_node_was_lost() {
     assert_eq!(find_collections_to_run(&other,).await.unwrap(), []);
     assert!(!resume_deletion(&other, &repo(), &*objects).await.unwrap());
     lake.world.clock.advance(LEASE);
-    assert_eq!(find_collections_to_run(&other,).await.unwrap(), [Abandoned::Deletion(repo())]);
+    assert_eq!(find_collections_to_run(&other,).await.unwrap(), [AbandonedGcJob::Deletion(repo())]);
     assert!(resume_deletion(&other, &repo(), &*objects).await.unwrap());
     assert_eq!(objects.0.lock().len(), 1);
     assert_eq!(find_collections_to_run(&other,).await.unwrap(), []);

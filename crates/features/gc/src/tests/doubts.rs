@@ -5,8 +5,9 @@ use std::time::Duration;
 use braid_catalog::extend::{GcRun, Row, finish, gc_run, record};
 use braid_catalog::testing::lake::{branch, entry, expr, path, prefix, repo};
 use braid_catalog::{
-    Condition, CreateRepository, Folder, RepositoryRecord, RepositoryState, RetentionRules, StagedOperation,
-    SystemScope, create_repository, find_commits_containing, get_commit_at, pack_commits, set_retention,
+    Condition, CreateRepository, Fingerprint, Folder, RepositoryRecord, RepositoryState, RetentionRules,
+    StagedOperation, SystemScope, create_repository, find_commits_containing, get_commit_at, pack_commits,
+    set_retention,
 };
 use braid_feature_exchange::testing::refs_dump::{dumped, made_again};
 use braid_types::{AddressType, Code, Entry, GcState, RepositoryName, Time};
@@ -203,10 +204,7 @@ async fn packs_shrink_by_the_entries_of_collected_commits() {
     let after = size().await;
     assert!(after.changes == before.changes && after.bytes < before.bytes * 3 / 4, "{before:?}, {after:?}");
     let checksum = lake.get("main", "stays").await.unwrap();
-    let found = find_commits_containing(
-        &lake.catalog,
-        repo(),
-        braid_catalog::Fingerprint { size: checksum.len() as u64, checksum },
-    );
+    let found =
+        find_commits_containing(&lake.catalog, repo(), Fingerprint { size: checksum.len() as u64, checksum });
     assert_eq!(found.map_ok(|(id, _)| id).try_collect().await, Ok(vec![head]));
 }

@@ -12,11 +12,11 @@ use braid_catalog::{
     CommitText, Condition, CopySource, CreateRepository, Folder, ImportSource, ImportStore, StagedOperation,
     SystemScope, announce_link, create_repository, delete_repository, get_commit_at,
 };
-use braid_feature_exchange::{ImportRequest, run_import, start_dump, start_import};
+use braid_feature_exchange::{ImportRequest, insert_import, run_import, start_dump};
 use braid_tree::Strategy;
 use braid_types::{Code, CommitId, Garbage, GcState, Random, RepositoryName, Result, SeededRandom, Time};
 
-use crate::control::{pause_gc, undo_gc};
+use crate::control::{set_gc_paused, undo_expiry};
 use crate::run::run_gc;
 use crate::testing::bucket::{Bucket, DAY};
 
@@ -34,14 +34,14 @@ async fn garbage_is_planned_then_quarantined_then_deleted() {
 
     assert_eq!(bucket.collect(DAY).await.quarantined, plan.total);
     assert!(bucket.read(&old).await.unwrap_err().message().contains("braid gc undo lake"));
-    assert_eq!(undo_gc(catalog, &repo()).await.unwrap(), 2);
+    assert_eq!(undo_expiry(catalog, &repo()).await.unwrap(), 2);
     bucket.read(&old).await.unwrap();
     clock.advance(DAY);
     assert_eq!(bucket.collect(DAY).await.deleted, Garbage::default(), "the quarantine begins again");
 
     clock.advance(DAY);
     assert_eq!(bucket.collect(DAY).await.deleted, plan.total);
-    assert_eq!(undo_gc(catalog, &repo()).await.unwrap(), 0);
+    assert_eq!(undo_expiry(catalog, &repo()).await.unwrap(), 0);
     assert_eq!(bucket.stored(), bucket.read("main").await.unwrap());
     assert_eq!(bucket.lake.world.ranges.ids().len(), 2);
 
@@ -92,7 +92,7 @@ async fn a_lost_ledger_is_made_again_and_a_lost_tree_stops_the_collection() {
 async fn a_paused_collection_is_finished_by_the_next() {
     let (bucket, _) = Bucket::with_garbage().await;
     bucket.start(Duration::ZERO).await;
-    pause_gc(&bucket.lake.catalog, &repo(), &bucket.lake.by()).await.unwrap();
+    set_gc_paused(&bucket.lake.catalog, &repo(), &bucket.lake.by()).await.unwrap();
     assert_eq!(bucket.run().await.unwrap().state, GcState::Paused);
     assert_eq!(bucket.collect(Duration::ZERO).await.deleted.objects, 1);
 }
@@ -133,7 +133,7 @@ async fn data_stays_while_another_repository_links_or_imports_it() {
         inventory: None,
     };
     let store: Arc<dyn ImportStore> = bucket.clone();
-    let id = start_import(&lake.catalog, &ClientScope::default(), &pond.name, &import, &*store, &lake.by())
+    let id = insert_import(&lake.catalog, &ClientScope::default(), &pond.name, &import, &*store, &lake.by())
         .await
         .unwrap();
     assert!(bucket.collect(Duration::ZERO).await.note.unwrap().contains("'pond'"));

@@ -3,14 +3,16 @@
 use std::sync::Arc;
 
 use braid_catalog::testing::lake::{Lake, branch, repo};
-use braid_catalog::{Protection, RetentionRules, set_branch_protection, set_default_branch, set_retention};
+use braid_catalog::{
+    Protection, RequestContext, RetentionRules, set_branch_protection, set_default_branch, set_retention,
+};
 use braid_feature_feed::testing::feed::LakeWithFeed;
 use braid_feature_review::{create_pull, update_pull};
 use braid_types::{Code, EventKind};
 use braid_wire::{CreatePullRequest, PullRequestStatus, UpdatePullRequest};
 
-use crate::control::{find_collections_to_run, get_gc_status};
-use crate::idle_branches::{get_branch_expiry, set_branch_expiry};
+use crate::control::{AbandonedGcJob, find_collections_to_run, load_gc_status};
+use crate::idle_branches::{IdleBranch, load_branch_expiry, store_branch_expiry};
 use crate::run::run_gc;
 use crate::schedule::start_due_collections;
 use crate::testing::bucket::DAY;
@@ -68,7 +70,7 @@ async fn the_deleting_transaction_decides_again() {
         let lake = &bucket.lake;
         bucket.start(DAY).await;
         // Both are candidates by the time the first has expired.
-        let interrupt = |_: &crate::idle_branches::IdleBranch, _: &braid_catalog::RequestContext| {
+        let interrupt = |_: &IdleBranch, _: &RequestContext| {
             let other = lake.restarted();
             lake.world.interrupt_begin(move || async move { Box::pin(use_second(&other, change)).await });
         };
@@ -78,7 +80,7 @@ async fn the_deleting_transaction_decides_again() {
             (false, change != "none"),
             "{change}"
         );
-        let note = get_gc_status(&lake.catalog, &repo()).await.unwrap().note.unwrap();
+        let note = load_gc_status(&lake.catalog, &repo()).await.unwrap().note.unwrap();
         assert!(!note.contains("was not deleted"), "{note}");
     }
 }
@@ -98,7 +100,7 @@ async fn use_second(lake: &Lake, change: &str) {
         "default" => {
             set_default_branch(&lake.catalog, &repo(), &branch("second"), &lake.by()).await.unwrap();
         }
-        "rule" => set_branch_expiry(&lake.catalog, &repo(), &rule("*", 4), None, &lake.by()).await.unwrap(),
+        "rule" => store_branch_expiry(&lake.catalog, &repo(), &rule("*", 4), None, &lake.by()).await.unwrap(),
         _ => {}
     }
 }
@@ -110,7 +112,7 @@ async fn a_pull_request_that_loses_the_race_with_an_expiry_is_refused() {
     bucket.lake.world.interrupt(move || async move {
         collector.start(DAY).await;
         // Later steps of a collection would also write the repository's row.
-        let pause = |_: &crate::idle_branches::IdleBranch, _: &braid_catalog::RequestContext| {
+        let pause = |_: &IdleBranch, _: &RequestContext| {
             collector.lake.world.fuse.set(0);
         };
         let _ = run_gc(&collector.lake.catalog, &repo(), &*collector, &pause).await;
@@ -125,11 +127,8 @@ async fn the_rules_outlast_those_for_commits_and_suffice_for_the_schedule() {
     let lake = &bucket.lake;
     for retention in [Some(&RetentionRules::default()), None] {
         set_retention(&lake.catalog, &repo(), retention, &lake.by()).await.unwrap();
-        assert_eq!(get_branch_expiry(&lake.catalog, &repo()).await, Ok(rule("*", 3)));
+        assert_eq!(load_branch_expiry(&lake.catalog, &repo()).await, Ok(rule("*", 3)));
     }
     start_due_collections(&lake.catalog, DAY).await.unwrap();
-    assert_eq!(
-        find_collections_to_run(&lake.catalog,).await.unwrap(),
-        [crate::control::Abandoned::Collection(repo())]
-    );
+    assert_eq!(find_collections_to_run(&lake.catalog,).await.unwrap(), [AbandonedGcJob::Collection(repo())]);
 }

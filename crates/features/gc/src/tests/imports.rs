@@ -6,7 +6,7 @@ use std::time::Duration;
 use braid_catalog::testing::lake::{Lake, branch, prefix, repo};
 use braid_catalog::testing::scopes::ClientScope;
 use braid_catalog::{ImportSource, ImportStore, SystemScope};
-use braid_feature_exchange::{ImportRequest, ImportState, get_import, run_import, start_import};
+use braid_feature_exchange::{ImportRequest, ImportState, insert_import, load_import, run_import};
 use braid_types::ImportId;
 
 use crate::testing::bucket::{Bucket, DAY};
@@ -34,7 +34,7 @@ async fn start(bucket: &Bucket) -> ImportId {
     let sources = vec![ImportSource::Prefix { uri: SOURCE.to_owned(), destination: prefix("raw/") }];
     let import =
         ImportRequest { branch: branch("main"), sources, commit: None, allow_empty: false, inventory: None };
-    start_import(&bucket.lake.catalog, &ClientScope::default(), &repo(), &import, bucket, &bucket.lake.by())
+    insert_import(&bucket.lake.catalog, &ClientScope::default(), &repo(), &import, bucket, &bucket.lake.by())
         .await
         .unwrap()
 }
@@ -57,7 +57,7 @@ async fn a_collection_in_the_middle_of_an_import_deletes_only_what_that_cannot_n
         let id = start(&bucket).await;
         lake.world.fuse.set(steps);
         run(&bucket, id).await;
-        if !get_import(&lake.catalog, &repo(), id).await.unwrap().is_running() {
+        if !load_import(&lake.catalog, &repo(), id).await.unwrap().is_running() {
             assert!(steps > 50);
             return;
         }
@@ -88,7 +88,7 @@ async fn the_fragments_of_an_import_are_collected_after_its_end() {
         let id = start(&bucket).await;
         run(&bucket, id).await;
         assert!(matches!(
-            get_import(&bucket.lake.catalog, &repo(), id).await.unwrap().state,
+            load_import(&bucket.lake.catalog, &repo(), id).await.unwrap().state,
             ImportState::Finished { .. }
         ));
         let written = bucket.lake.world.ranges.ids().len();

@@ -9,7 +9,7 @@ use braid_catalog::testing::scopes::ClientScope;
 use braid_feature_exchange::testing::callers::LakeWithCallers;
 use braid_types::{Code, Error, GcOptions, GcState};
 
-use crate::control::{find_collections_to_run, get_gc_status, start_gc};
+use crate::control::{find_collections_to_run, insert_gc_run, load_gc_status};
 use crate::run::run_gc;
 use crate::testing::bucket::{Bucket, DAY};
 
@@ -19,9 +19,9 @@ async fn a_collection_deletes_nothing_after_its_user_was_suspended() {
     let before = (bucket.stored(), bucket.lake.world.ranges.ids().len());
     let Lake { catalog, .. } = bucket.lake.suspended_after(1);
     let options = GcOptions { quarantine_seconds: Some(0), ..GcOptions::default() };
-    start_gc(&catalog, &ClientScope::default(), &repo(), &options, &bucket.lake.by()).await.unwrap();
+    insert_gc_run(&catalog, &ClientScope::default(), &repo(), &options, &bucket.lake.by()).await.unwrap();
     Box::pin(run_gc(&catalog, &repo(), &*bucket, &|_, _| {})).await.unwrap();
-    let status = get_gc_status(&catalog, &repo()).await.unwrap();
+    let status = load_gc_status(&catalog, &repo()).await.unwrap();
     assert_eq!((status.state, status.note.as_deref()), (GcState::Failed, Some("the user is suspended")));
     assert_eq!((bucket.stored(), bucket.lake.world.ranges.ids().len()), before);
 }

@@ -1,6 +1,6 @@
 //! One node does a leased task until it releases the lease or dies.
 
-use braid_catalog::extend::{Task, take_lease};
+use braid_catalog::extend::{BackgroundTask, take_lease};
 use braid_catalog::release_leases;
 use braid_catalog::testing::lake::*;
 use braid_catalog::testing::leases::lifetime;
@@ -14,7 +14,7 @@ async fn one_node_does_a_task_until_it_lets_go_or_dies() {
     let has_run = async |node: &Lake| collect_garbage(&node.catalog).await.unwrap();
     assert!(has_run(&lake).await && !has_run(&other).await);
     assert!(
-        take_lease(&other.catalog, Task::Copies).await.unwrap().is_some(),
+        take_lease(&other.catalog, BackgroundTask::Copies).await.unwrap().is_some(),
         "each task has a lease of its own"
     );
     release_leases(&lake.catalog).await.unwrap();

@@ -17,7 +17,7 @@ use braid_tree::{FileId, Metarange, MetarangeKind};
 use braid_types::{Code, GcOptions, GcState, MetarangeId, Random, SeededRandom};
 
 use super::races::{collect_beside, steps};
-use crate::control::start_gc;
+use crate::control::insert_gc_run;
 use crate::testing::bucket::{Bucket, DAY};
 
 impl Bucket {
@@ -173,7 +173,7 @@ async fn a_full_collection_finds_pages_that_were_never_published() {
     assert!(bucket.pages().len() < pages.len());
     pages.into_iter().for_each(|(id, file)| ranges.set(id, file));
     let options = GcOptions { quarantine_seconds: Some(0), full: true, ..GcOptions::default() };
-    start_gc(&bucket.lake.catalog, &ClientScope::default(), &repo(), &options, &bucket.lake.by())
+    insert_gc_run(&bucket.lake.catalog, &ClientScope::default(), &repo(), &options, &bucket.lake.by())
         .await
         .unwrap();
     bucket.run().await.unwrap();

@@ -4,17 +4,17 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use braid_boxed::boxed;
-use braid_catalog::extend::{Change, RequiredChecks, Verdict};
+use braid_catalog::extend::{CheckVerdict, ProposedChange, RequiredChecks};
 use braid_catalog::testing::lake::repo;
 use braid_catalog::{Checker, SystemScope, delete_branch};
-use braid_feature_review::set_checks;
+use braid_feature_review::store_check_settings;
 use braid_tree::Strategy;
 use braid_types::{RepositoryName, Result};
 use futures::future::join;
 use parking_lot::Mutex;
 use tokio::sync::Notify;
 
-use crate::testing::bucket::Bucket;
+use crate::testing::bucket::{Bucket, DAY};
 
 #[derive(Debug, Default)]
 struct Slow {
@@ -25,13 +25,13 @@ struct Slow {
 
 #[boxed]
 impl Checker for Slow {
-    async fn check(&self, change: &Change) -> Result<Verdict> {
+    async fn check(&self, change: &ProposedChange) -> Result<CheckVerdict> {
         self.commits.lock().extend(change.after.map(|id| id.to_hex()));
         if self.commits.lock().len() == 1 {
             self.begun.notify_one();
             self.released.notified().await;
         }
-        Ok(Verdict::default())
+        Ok(CheckVerdict::default())
     }
 
     fn wake(&self, _: &RepositoryName) {}
@@ -44,13 +44,13 @@ async fn a_prepared_commit_outlives_a_collection_after_its_source_is_deleted() {
     lake.branch("side", "main~1").await;
     bucket.put("side", "c").await;
     lake.commit("side").await;
-    lake.world.clock.advance(2 * crate::testing::bucket::DAY);
+    lake.world.clock.advance(2 * DAY);
     let required = RequiredChecks {
         document: "slow".into(),
         branches: vec!["main".into()],
         ..RequiredChecks::default()
     };
-    set_checks(&lake.catalog, &repo(), (None, Some(&required)), None, &lake.by()).await.unwrap();
+    store_check_settings(&lake.catalog, &repo(), (None, Some(&required)), None, &lake.by()).await.unwrap();
     let mut merger = lake.restarted();
     merger.catalog = merger.catalog_checked_by(slow.clone());
     let collect = async {

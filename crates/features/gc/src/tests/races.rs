@@ -7,7 +7,7 @@ use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use braid_catalog::extend::{
-    Admission, Condemnation, GcKey, Row, admit_trees, compact_layers, finish, record, release_deleted,
+    Condemnation, GcKey, Row, TreeAdmission, admit_trees, compact_layers, finish, record, release_deleted,
     revive_table,
 };
 use braid_catalog::testing::backend::crash_steps;
@@ -24,7 +24,7 @@ use tokio::sync::oneshot;
 use tokio::task::JoinHandle;
 
 use super::gc::copy_from;
-use crate::control::{get_gc_status, pause_gc};
+use crate::control::{load_gc_status, set_gc_paused};
 use crate::testing::bucket::{Bucket, DAY};
 
 /// Every step in memory; some of them on the slower stores.
@@ -178,7 +178,7 @@ async fn a_commit_of_some_paths_at_any_step_keeps_the_dead_tree_that_stays_uncom
 /// Runs `action` once the collection has announced that it deletes, before its next transaction.
 fn while_deleting(bucket: Arc<Bucket>, action: impl Future<Output = ()> + Send + 'static) {
     bucket.lake.world.clone().interrupt_begin(move || async move {
-        match get_gc_status(&bucket.lake.catalog, &repo()).await.unwrap().state {
+        match load_gc_status(&bucket.lake.catalog, &repo()).await.unwrap().state {
             GcState::Deleting => action.await,
             _ => while_deleting(bucket, action),
         }
@@ -218,7 +218,7 @@ async fn a_process_that_has_lost_its_lease_deletes_nothing() {
     bucket.start(Duration::ZERO).await;
     while_deleting(bucket.clone(), async move {
         other.lake.world.clock.advance(DAY);
-        pause_gc(&other.lake.catalog, &repo(), &other.lake.by()).await.unwrap();
+        set_gc_paused(&other.lake.catalog, &repo(), &other.lake.by()).await.unwrap();
         assert_eq!(other.run().await.unwrap().state, GcState::Paused);
         other.start(7 * DAY).await;
     });
@@ -256,7 +256,7 @@ async fn the_release_of_a_deleted_file_stops_publishers_that_wrote_it_before() {
     let mut txn = catalog.begin().await.unwrap();
     let current = txn.get(&record::repository::key(&repo())).await.unwrap();
     let admission = admit_trees(&catalog, &mut *txn, &planned, current.as_ref(), None, &[]).await.unwrap();
-    assert!(matches!(admission, Admission::Outdated(_)));
+    assert!(matches!(admission, TreeAdmission::Outdated(_)));
 }
 
 #[tokio::test]

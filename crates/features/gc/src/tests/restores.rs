@@ -12,7 +12,7 @@ use braid_feature_exchange::testing::refs_dump::{dumped, made_again, request, re
 use braid_types::{AttributeEdit, Code, RepositoryOptions};
 use futures::TryStreamExt;
 
-use crate::control::undo_gc;
+use crate::control::undo_expiry;
 use crate::testing::bucket::{Bucket, DAY};
 
 async fn restore(lake: &Lake) {
@@ -68,10 +68,10 @@ async fn a_tree_that_was_only_missing_during_the_restore_comes_back_with_its_dat
         let file = ranges.bytes(&id);
         ranges.remove(&id);
         restore(lake).await;
-        assert_eq!(undo_gc(&lake.catalog, &repo()).await, Ok(0));
+        assert_eq!(undo_expiry(&lake.catalog, &repo()).await, Ok(0));
         ranges.set(id, file);
         match by_undo {
-            true => assert_eq!(undo_gc(&lake.catalog, &repo()).await, Ok(1)),
+            true => assert_eq!(undo_expiry(&lake.catalog, &repo()).await, Ok(1)),
             false => assert_eq!(bucket.collect(Duration::ZERO).await.deleted.objects, 0),
         }
         bucket.read(&old).await.unwrap();

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use braid_catalog::extend::{PendingCopy, finish};
+use braid_catalog::extend::{PendingCopy, finish, queue_key};
 use braid_catalog::testing::lake::{branch, expr, path, repo};
 use braid_catalog::{
     Folder, SystemScope, UploadPlace, UploadRecord, copy_committed, get_commit_at, get_repository,
@@ -48,7 +48,7 @@ async fn a_tree_that_is_not_durable_yet_stays_whole() {
         is_lost: false,
     };
     let mut txn = catalog.begin().await.unwrap();
-    txn.put(braid_catalog::extend::queue_key(txn.timestamp(), [0; 8]), pending.encode());
+    txn.put(queue_key(txn.timestamp(), [0; 8]), pending.encode());
     assert!(finish(txn, "test").await.unwrap().is_done());
     assert_eq!(
         (bucket.collect(Duration::ZERO).await.deleted.objects, bucket.lake.world.ranges.ids().len()),

@@ -4,7 +4,7 @@
 
 use std::sync::Arc;
 
-use braid_catalog::extend::{ChangeKind, CheckResult, HookMode, Phase, script_data_id};
+use braid_catalog::extend::{ChangeKind, CheckPhase, CheckResult, HookMode, derive_script_data_id};
 use braid_catalog::{ListRequest, Listing, Object, SystemScope, open_object_cursor, stat_object};
 use braid_checks::{ACTION_BYTES, ACTIONS_DIRECTORY, Action, Hook, Outcome, Source, refuse_repeated_names};
 use braid_policy::{Action as Right, PathFilter, Resource};
@@ -16,7 +16,7 @@ use futures::future::{join_all, try_join_all};
 use tokio::sync::OnceCell;
 
 use super::identity::{Authors, ScriptFile};
-use super::run::{Run, event_name, failed};
+use super::run::{RunningChecks, event_name, make_failed_outcome};
 use crate::checks::get_shared_checks;
 
 /// Maximum number of files in the directory, and of the hooks of one event.
@@ -39,7 +39,7 @@ struct Selected {
     files: Vec<Vec<ScriptFile>>,
 }
 
-impl Run<'_> {
+impl RunningChecks<'_> {
     /// Returns the results of each action. A commit also gets warnings about the actions that it adds or changes.
     pub(super) async fn run_actions(&self, warnings: &Warnings) -> Result<Vec<Vec<CheckResult>>> {
         if self.change.settings.hooks != HookMode::On {
@@ -47,7 +47,7 @@ impl Run<'_> {
         }
         let (mut selected, mut faults) = (Vec::<Vec<Selected>>::new(), Vec::new());
         let ((guards, own), mut earlier) = (self.sources(), Vec::new());
-        let is_commit = self.change.kind == ChangeKind::Commit && self.change.phase == Phase::Before;
+        let is_commit = self.change.kind == ChangeKind::Commit && self.change.phase == CheckPhase::Before;
         for (at, is_own) in guards.iter().map(|at| (at, false)).chain([(&own, true)]) {
             let files = self.files(at).await?;
             // A file of the old head that cannot be read guards nothing, and a change must be able to mend it.
@@ -75,8 +75,10 @@ impl Run<'_> {
             faults.push((ACTIONS_DIRECTORY.to_owned(), format!("the event has more than {HOOKS} hooks")));
         }
         // The same files fail the commit, with a better place to say so.
-        if !faults.is_empty() && !matches!(self.change.phase, Phase::Prepare(_)) {
-            let result = |(path, fault): (String, _)| self.result([&path, "load"], self.now(), failed(fault));
+        if !faults.is_empty() && !matches!(self.change.phase, CheckPhase::Prepare(_)) {
+            let result = |(path, fault): (String, _)| {
+                self.result([&path, "load"], self.now(), make_failed_outcome(fault))
+            };
             return Ok(vec![faults.into_iter().map(result).collect()]);
         }
         let runs = selected.iter().filter(|_| faults.is_empty()).map(|versions| self.run_versions(versions));
@@ -86,7 +88,7 @@ impl Run<'_> {
     /// Returns whether an action is to run when the change is made. A merge is warned of those that can be seen to fail.
     pub(super) async fn has_due_hooks(&self, warnings: &Warnings) -> Result<bool> {
         let change = self.change;
-        if change.phase != Phase::Before || change.settings.hooks != HookMode::On {
+        if change.phase != CheckPhase::Before || change.settings.hooks != HookMode::On {
             return Ok(false);
         }
         let (event, at) =
@@ -115,8 +117,8 @@ impl Run<'_> {
         let (commit, default_head) =
             (named(change.after.or(change.before)), format!("{}@", change.repository.default_branch));
         match (&change.phase, change.kind) {
-            (Phase::After(_), _) => (Vec::new(), commit),
-            (Phase::Prepare(_), _) => (Vec::new(), change.name.clone()),
+            (CheckPhase::After(_), _) => (Vec::new(), commit),
+            (CheckPhase::Prepare(_), _) => (Vec::new(), change.name.clone()),
             (_, ChangeKind::Merge) => (vec![named(change.before)], named(change.merged)),
             _ if change.before.is_some() && change.after.is_some() => (vec![named(change.before)], commit),
             // As in lakeFS, the source's uncommitted actions count.
@@ -154,7 +156,7 @@ impl Run<'_> {
         };
         let listed = match listed.await {
             // Hooks after a change that was collected since cannot be read any more.
-            Err(error) if matches!(self.change.phase, Phase::After(_)) && !error.is_retryable() => {
+            Err(error) if matches!(self.change.phase, CheckPhase::After(_)) && !error.is_retryable() => {
                 return Ok(vec![fault(ACTIONS_DIRECTORY, error.to_string())]);
             }
             listed => listed?,
@@ -173,7 +175,7 @@ impl Run<'_> {
                 Err(error) if error.code() == Code::LimitExceeded || is_erased(&error) => {
                     return Ok(fault(&path, error.to_string()));
                 }
-                Err(error) if matches!(self.change.phase, Phase::After(_)) && !error.is_retryable() => {
+                Err(error) if matches!(self.change.phase, CheckPhase::After(_)) && !error.is_retryable() => {
                     return Ok(fault(&path, error.to_string()));
                 }
                 content => content?,
@@ -181,7 +183,7 @@ impl Run<'_> {
             let action = get_shared_checks(self.service)
                 .actions
                 .get_with(&content, || Arc::new(Action::parse(&content)));
-            Ok::<_, Error>(File { path, data_id: script_data_id(&object.entry), content, action })
+            Ok::<_, Error>(File { path, data_id: derive_script_data_id(&object.entry), content, action })
         };
         try_join_all(objects.map(load).collect::<Vec<_>>()).await
     }
@@ -193,7 +195,7 @@ impl Run<'_> {
             return Err(Error::new(Code::LimitExceeded, path.as_str(), message));
         }
         // Hooks after a change run outside of any request.
-        if matches!(self.change.phase, Phase::After(_)) {
+        if matches!(self.change.phase, CheckPhase::After(_)) {
             self.service.follow_erasures().await?;
         }
         self.service.namespaces.erased().check(DataRef::of(namespace, entry), path.as_str())?;
@@ -259,7 +261,7 @@ impl Run<'_> {
             &ObjectPath::existing(path)?,
         )
         .await?;
-        let (content, data_id) = (self.content(&object).await?, script_data_id(&object.entry));
+        let (content, data_id) = (self.content(&object).await?, derive_script_data_id(&object.entry));
         Ok((content.clone(), ScriptFile { at: at.to_owned(), path: path.to_owned(), data_id, content }))
     }
 
@@ -282,7 +284,7 @@ impl Run<'_> {
                         CheckResult { is_skipped, ..self.result(names, started, Outcome::default()) }
                     }
                     Ok(hook) => self.run_hook(hook, names, Some(files)).await,
-                    Err(fault) => self.result(names, started, failed(fault.clone())),
+                    Err(fault) => self.result(names, started, make_failed_outcome(fault.clone())),
                 };
                 has_failed |= result.failure.is_some();
                 verdicts.push((key, result.failure.is_some()));

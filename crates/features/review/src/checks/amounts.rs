@@ -12,10 +12,10 @@ use braid_tables::iceberg::Size;
 use braid_types::{Code, Error, Result};
 
 use super::changed_files::ChangedFiles;
-use super::delta::enclosing;
+use super::delta::list_enclosing_directories;
 use super::delta_rows::DeltaRows;
-use super::required::verb;
-use super::run::Run;
+use super::required::describe_object_change;
+use super::run::RunningChecks;
 use super::violations::Violations;
 
 const UNJUDGED: &str = "the check cannot count what is in these tables";
@@ -67,7 +67,7 @@ fn under(prefix: &str) -> String {
     if prefix.is_empty() { String::new() } else { format!(" under '{prefix}'") }
 }
 
-impl Run<'_> {
+impl RunningChecks<'_> {
     /// The share holds for the objects, for the rows of all Delta tables together, and for those of all Iceberg tables.
     pub(super) async fn max_deleted(
         &self,
@@ -89,7 +89,8 @@ impl Run<'_> {
         (prefix, percent): (&str, f64),
         unjudged: &mut Violations,
     ) -> Result<Outcome> {
-        let (mut violations, mut deleted, mut delta_tables) = (self.violations(), 0_u64, enclosing(prefix));
+        let (mut violations, mut deleted, mut delta_tables) =
+            (self.violations(), 0_u64, list_enclosing_directories(prefix));
         let mut diff = trees.before.diff(&trees.after, prefix);
         while let Some([old, new]) = diff.next().await? {
             let path = new.as_ref().or(old.as_ref()).map_or("", |object| object.path.as_str());
@@ -285,7 +286,7 @@ impl Run<'_> {
             if let Some(grown) =
                 new.as_ref().filter(|new| old.as_ref().is_none_or(|old| old.entry.size < new.entry.size))
             {
-                violations.add(grown.path.as_str(), &verb(old.as_ref(), new.as_ref()));
+                violations.add(grown.path.as_str(), &describe_object_change(old.as_ref(), new.as_ref()));
             }
         }
         Ok(violations.failure(rule))

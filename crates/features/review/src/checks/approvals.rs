@@ -13,7 +13,7 @@ use tokio::sync::OnceCell;
 use super::authorship::Authorship;
 use super::changed_files::ChangedFiles;
 use crate::checks::get_shared_checks;
-use crate::checks::settings::get_checks;
+use crate::checks::settings::read_check_settings;
 
 /// The name of a check, and whose approvals it asks for.
 type Check<'a> = (&'a str, &'a Approvers);
@@ -85,7 +85,7 @@ impl<'a> Proposal<'a> {
 
     /// Returns for each approval whether one of the checks that apply to the proposal counts it.
     pub(crate) async fn counted(&self, approvals: &[Approval]) -> Result<Vec<bool>> {
-        let settings = get_checks(&self.service.catalog, self.repository).await?;
+        let settings = read_check_settings(&self.service.catalog, self.repository).await?;
         let (all, mut applying) =
             (get_shared_checks(self.service).required(&settings.required.document)?, Vec::new());
         for check in all.iter() {

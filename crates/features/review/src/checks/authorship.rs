@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use braid_catalog::extend::{list_commits_between, writers_of};
+use braid_catalog::extend::{list_commits_between, list_writers};
 use braid_catalog::{Catalog, RepositoryRecord};
 use braid_checks::Paths;
 use braid_types::{Code, CommitId, Result};
@@ -34,7 +34,7 @@ impl<'a> Authorship<'a> {
             commits.push(WrittenCommit {
                 id,
                 parent: commit.parents.first().copied(),
-                writers: writers_of(&commit),
+                writers: list_writers(&commit),
             });
         }
         Ok(Self { catalog, repository, commits })

@@ -23,7 +23,7 @@ use bytes::Bytes;
 use reqwest::Url;
 
 use super::identity::{Authors, ScriptFile};
-use super::run::Run;
+use super::run::RunningChecks;
 use crate::secrets::owner;
 
 /// Maximum number of names in one hook.
@@ -108,7 +108,7 @@ impl Limit {
     }
 }
 
-impl Run<'_> {
+impl RunningChecks<'_> {
     /// Returns what a hook with these files may use.
     pub(super) async fn clearance_of_hook(&self, files: &[ScriptFile]) -> Result<Clearance> {
         let mut clearance = self.full_clearance().await?;

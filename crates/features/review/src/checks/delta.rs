@@ -11,7 +11,7 @@ use braid_types::{Code, Error, Result};
 use futures::future::try_join_all;
 
 use super::changed_files::ChangedFiles;
-use super::run::Run;
+use super::run::RunningChecks;
 
 /// Maximum number of files that a change writes in one log, and maximum size of the versions among them.
 const WRITTEN_FILES: usize = 100_000;
@@ -37,12 +37,12 @@ pub(super) struct DeltaChange {
 }
 
 /// Returns the directories that a prefix is in. Each may be a table whose log decides about the files under the prefix.
-pub(super) fn enclosing(prefix: &str) -> BTreeSet<String> {
+pub(super) fn list_enclosing_directories(prefix: &str) -> BTreeSet<String> {
     let ends = prefix.match_indices('/').map(|(slash, _)| slash + 1);
     [0].into_iter().chain(ends).map(|end| prefix[..end].to_owned()).collect()
 }
 
-impl Run<'_> {
+impl RunningChecks<'_> {
     /// Reads the versions that a change writes in the log of the directory `table`. A new table loses nothing.
     pub(super) async fn delta_change(
         &self,

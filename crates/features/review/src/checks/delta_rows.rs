@@ -8,7 +8,7 @@ use braid_types::{Code, Result};
 
 use super::amounts::is_above;
 use super::changed_files::ChangedFiles;
-use super::run::Run;
+use super::run::RunningChecks;
 
 /// Maximum number of objects among which other tables are looked for.
 const SEARCHED_OBJECTS: usize = 100_000;
@@ -22,7 +22,7 @@ pub(super) struct DeltaRows {
     pub(super) all: u64,
 }
 
-impl Run<'_> {
+impl RunningChecks<'_> {
     /// Counts a table that changes. Returns how many rows it loses under `prefix`; `None` if its log does not tell.
     pub(super) async fn count_changed_delta_table(
         &self,

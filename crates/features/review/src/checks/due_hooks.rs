@@ -7,11 +7,12 @@ use std::time::Duration;
 
 use braid_boxed::boxed;
 use braid_catalog::extend::{
-    Change, ChangeKind, CheckSettings, CheckedRepository, Context, DueHooks, JobRow, LEASE, Lease, Phase,
-    Row, check, is_standby, load_checks, load_repository, load_row, run_rows, store_rows, take_next_checked,
+    ChangeKind, CheckPhase, CheckSettings, CheckedRepository, Context, DueHooks, JobRow, LEASE, Lease,
+    ProposedChange, Row, build_run_rows, check, is_standby, load_checks, load_repository, load_row,
+    store_check_rows, take_next_checked,
 };
 use braid_catalog::{Checker, RepositoryRecord, RequestContext};
-use braid_feature_feed::{catch_up_feed, earliest, read_events};
+use braid_feature_feed::{catch_up_feed, find_earliest_offset, read_events};
 use braid_types::{Code, Error, Event, EventKind, RepositoryName, RequestId, Result};
 use bytes::Bytes;
 use futures::{FutureExt, StreamExt, TryStreamExt, stream};
@@ -77,7 +78,7 @@ impl Follower<'_> {
             let mut events = match read_events(context, &self.repository, offset).await {
                 Err(expired) if expired.code() == Code::SnapshotExpired => {
                     tracing::warn!(repository = %self.repository.name, "events have expired before their hooks ran");
-                    offset = earliest(&context.snapshot().await?, id).await?;
+                    offset = find_earliest_offset(&context.snapshot().await?, id).await?;
                     continue;
                 }
                 events => events?,
@@ -123,14 +124,15 @@ impl Follower<'_> {
             ChangeKind::from_name(&kind).ok_or_else(unknown)?,
             (&self.repository, Arc::clone(&self.settings)),
         );
-        let change = Change::new(kind, place, &by, &event.reference, [event.old_commit, event.commit]);
+        let change =
+            ProposedChange::new(kind, place, &by, &event.reference, [event.old_commit, event.commit]);
         let verdict = self
             .checker
-            .check(&Change { phase: Phase::After(user.unwrap_or_default()), source, ..change })
+            .check(&ProposedChange { phase: CheckPhase::After(user.unwrap_or_default()), source, ..change })
             .await?;
-        let mut rows = verdict.run.map(|run| run_rows(&self.repository.id, run)).unwrap_or_default();
+        let mut rows = verdict.run.map(|run| build_run_rows(&self.repository.id, run)).unwrap_or_default();
         rows.push((key, None));
-        store_rows(self.context, &self.repository, &rows).await
+        store_check_rows(self.context, &self.repository, &rows).await
     }
 }
 

@@ -8,13 +8,13 @@ use braid_service::extend::PathVisibility;
 use braid_types::{Code, Result};
 
 use super::identity::ScriptFile;
-use super::run::Run;
-use crate::checks::stored_runs::{RunFilter, list_check_runs};
+use super::run::RunningChecks;
+use crate::checks::stored_runs::{RunFilter, scan_check_runs};
 
 /// Number of runs among which a hook's last one is looked for.
 const EARLIER_RUNS: usize = 10;
 
-impl Run<'_> {
+impl RunningChecks<'_> {
     /// Warns of each hook that lacks a secret, can read only a part of the branch, or has failed last time. A lookup that fails gives
     /// no warning.
     pub(super) async fn warn_of_due_action(
@@ -57,7 +57,7 @@ impl Run<'_> {
     pub(super) async fn earlier_runs(&self) -> Result<Vec<CheckRun>> {
         let filter = RunFilter::Branch(self.change.name.parse()?);
         let page = PageRequest { size: EARLIER_RUNS, ..PageRequest::default() };
-        Ok(list_check_runs(&self.service.catalog, &self.change.repository.name, &filter, &page).await?.items)
+        Ok(scan_check_runs(&self.service.catalog, &self.change.repository.name, &filter, &page).await?.items)
     }
 
     async fn try_variables(&self, files: &[ScriptFile], hook: &Hook) -> Result<()> {

@@ -14,7 +14,8 @@ use braid_tree::Strategy;
 use braid_types::{Code, Error, RepositoryName, Time};
 use braid_wire as wire;
 
-use crate::checks::stored_runs::RunFilter;
+use crate::checks::settings::{read_check_settings, store_check_settings};
+use crate::checks::stored_runs::{RunFilter, load_check_run, scan_check_runs};
 use crate::checks::warnings::warn_of_checks;
 use crate::checks::{get_shared_checks, reads_all_of};
 use crate::pulls::get_pull;
@@ -60,14 +61,7 @@ pub(crate) fn set_checks<'a>(
             required.earlier_authors =
                 Box::pin(find_authors_of_unchanged(service, repository, checks)).await?;
         }
-        crate::checks::settings::set_checks(
-            &service.catalog,
-            repository,
-            (hooks, required.as_ref()),
-            expected,
-            &by,
-        )
-        .await?;
+        store_check_settings(&service.catalog, repository, (hooks, required.as_ref()), expected, &by).await?;
         if let Some(checks) = checks.filter(|checks| !checks.is_empty()) {
             Box::pin(warn_of_checks(service, caller, repository, &checks)).await;
         }
@@ -102,8 +96,7 @@ pub(crate) async fn list_check_runs(
         Some(request.page_size.unwrap_or(PAGE_RUNS).min(PAGE_RUNS)),
         request.page_token,
     );
-    let page =
-        crate::checks::stored_runs::list_check_runs(&service.catalog, repository, &filter, &page).await?;
+    let page = scan_check_runs(&service.catalog, repository, &filter, &page).await?;
     let (mut next_page_token, mut items, mut room) = (
         Some(page.next_token).filter(|token| !token.is_empty()),
         Vec::new(),
@@ -129,12 +122,8 @@ pub(crate) async fn get_check_run(
 ) -> Result<wire::CheckRun, Error> {
     let missing =
         || Error::new(Code::SettingNotFound, &id, format!("repository '{repository}' has no run '{id}'"));
-    visible_run(
-        caller,
-        &repository,
-        crate::checks::stored_runs::get_check_run(&service.catalog, &repository, &id).await?,
-    )
-    .ok_or_else(missing)
+    visible_run(caller, &repository, load_check_run(&service.catalog, &repository, &id).await?)
+        .ok_or_else(missing)
 }
 
 /// Runs the checks of a commit or a merge without making it.
@@ -152,8 +141,7 @@ async fn run_trial(
     request: wire::TryChecks,
 ) -> Result<wire::CheckRun, Error> {
     let wire::TryChecks { repository, branch, message, metadata, .. } = request;
-    let mut settings =
-        CheckSettings::clone(&*crate::checks::settings::get_checks(&service.catalog, &repository).await?);
+    let mut settings = CheckSettings::clone(&*read_check_settings(&service.catalog, &repository).await?);
     if let Some(document) = &request.document {
         let checks = parsed(document)?;
         checks.iter().flat_map(RequiredCheck::warnings).for_each(|warning| caller.warnings.add(&warning));
@@ -224,7 +212,7 @@ async fn find_authors_of_unchanged(
     repository: &RepositoryName,
     checks: &[RequiredCheck],
 ) -> Result<BTreeMap<String, ScriptAuthor>, Error> {
-    let present = crate::checks::settings::get_checks(&service.catalog, repository).await?;
+    let present = read_check_settings(&service.catalog, repository).await?;
     let earlier = get_shared_checks(service).required(&present.required.document)?;
     let mut authors = BTreeMap::new();
     for check in checks {
@@ -241,7 +229,7 @@ async fn find_authors_of_unchanged(
 }
 
 async fn show_checks(service: &Service, repository: &RepositoryName) -> Result<wire::Checks, Error> {
-    let settings = crate::checks::settings::get_checks(&service.catalog, repository).await?;
+    let settings = read_check_settings(&service.catalog, repository).await?;
     let hooks = match settings.hooks {
         HookMode::Off => "off",
         HookMode::Auto => "auto",

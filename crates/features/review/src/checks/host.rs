@@ -7,7 +7,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use braid_auth::Principal;
 use braid_boxed::boxed;
 use braid_checks::{Host, Request, Response};
-use braid_feature_feed::{get_webhook_sender, unanswered};
+use braid_feature_feed::{explain_failed_request, get_webhook_sender};
 use braid_policy::{Action, Coverage, Resource, Rights};
 use braid_service::HookChain;
 use braid_service::extend::PathVisibility;
@@ -23,7 +23,7 @@ use tokio::sync::OnceCell;
 use super::changed_files::ChangedFiles;
 use super::clearance::Clearance;
 use super::identity::{ScriptCaller, ScriptFile};
-use super::run::Run;
+use super::run::RunningChecks;
 use crate::checks::get_shared_checks;
 
 /// lakeFS's REST API in this process.
@@ -74,7 +74,7 @@ pub(crate) fn reads_all_of(rights: &Rights, refs: &[String]) -> bool {
 
 /// The server as one hook or required check sees it.
 pub(super) struct HookHost<'a> {
-    run: &'a Run<'a>,
+    run: &'a RunningChecks<'a>,
     /// The hook's id, or the name of the required check.
     name: &'a str,
     /// `None` for a required check.
@@ -91,7 +91,7 @@ pub(super) struct HookHost<'a> {
 }
 
 impl<'a> HookHost<'a> {
-    pub(super) fn new(run: &'a Run<'a>, name: &'a str, files: Option<&'a [ScriptFile]>) -> Self {
+    pub(super) fn new(run: &'a RunningChecks<'a>, name: &'a str, files: Option<&'a [ScriptFile]>) -> Self {
         Self {
             run,
             name,
@@ -220,7 +220,7 @@ impl<'a> HookHost<'a> {
 
     /// Returns whether the user who makes the change may be told what a required check makes of the response to a call.
     async fn shows_user_no_more(&self, route: Option<&str>) -> Result<bool, Error> {
-        let Run { change, principal, service, event, .. } = self.run;
+        let RunningChecks { change, principal, service, event, .. } = self.run;
         let visibility = PathVisibility::new(&principal.rights, &change.repository.name, &[&change.name], "");
         if visibility.is_all() {
             return Ok(true);
@@ -260,8 +260,10 @@ impl Host for HookHost<'_> {
         let request = headers.fold(sender.client()?.request(method, url), |request, (name, value)| {
             request.header(name, value)
         });
-        let answer = request.body(body).send().await.map_err(unanswered)?;
-        Ok(response(answer.status(), answer.headers())(answer.bytes_stream().map_err(unanswered).boxed()))
+        let answer = request.body(body).send().await.map_err(explain_failed_request)?;
+        Ok(response(answer.status(), answer.headers())(
+            answer.bytes_stream().map_err(explain_failed_request).boxed(),
+        ))
     }
 
     async fn call_api(&self, request: Request) -> Result<Response, String> {

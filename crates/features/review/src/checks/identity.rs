@@ -12,7 +12,7 @@ use std::pin::pin;
 use std::sync::Arc;
 
 use braid_auth::{Principal, Subject};
-use braid_catalog::extend::{HookAuthor, Phase, find_script_author, is_script_path};
+use braid_catalog::extend::{CheckPhase, HookAuthor, find_script_author, is_script_path};
 use braid_catalog::{Creator, HookLimits, SystemScope, blame};
 use braid_policy::{Document, Grant, RefFact, Relation, Rights, Rules};
 use braid_service::Service;
@@ -21,7 +21,7 @@ use braid_types::{Error, PathPrefix, Reason, RefExpression, Result};
 use bytes::Bytes;
 use futures::TryStreamExt;
 
-use super::run::Run;
+use super::run::RunningChecks;
 
 /// An action file, or a script that one names.
 #[derive(Debug, Clone)]
@@ -99,7 +99,7 @@ async fn narrow_to_group(service: &Service, rights: &Rights, group: &str) -> Res
     Ok(rights.and(&Rights::new(load_group_rules(service, group).await?), &limit))
 }
 
-impl Run<'_> {
+impl RunningChecks<'_> {
     fn group(&self) -> String {
         format!("{HOOKS_GROUP_PREFIX}{}", self.change.repository.name)
     }
@@ -140,7 +140,7 @@ impl Run<'_> {
         }
         // The event's commits are on no ref yet, or the change would have landed.
         principal.rights = principal.rights.for_request();
-        if self.change.phase == Phase::Before && self.change.kind.makes_commit() {
+        if self.change.phase == CheckPhase::Before && self.change.kind.makes_commit() {
             for commit in [self.change.before, self.change.after].into_iter().flatten() {
                 let (repository, relation) = (
                     self.change.repository.name.to_string(),

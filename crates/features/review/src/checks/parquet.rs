@@ -11,7 +11,7 @@ use bytes::Bytes;
 use futures::future::join_all;
 
 use super::changed_files::ChangedFiles;
-use super::run::Run;
+use super::run::RunningChecks;
 use super::violations::Violations;
 
 /// Number of files whose footers are read at once.
@@ -27,7 +27,7 @@ const TABLES: usize = 256;
 /// The file that a table's others must fit, with its schema, and the columns that the change adds.
 type References = HashMap<String, ((String, Schema), AddedColumns)>;
 
-impl Run<'_> {
+impl RunningChecks<'_> {
     pub(super) async fn parquet_schemas(&self, trees: &ChangedFiles, paths: &Paths) -> Result<Outcome> {
         let (mut violations, mut references) = (self.violations(), References::new());
         for prefix in paths.prefixes() {

@@ -9,12 +9,12 @@ use braid_tables::delta::{LOG, LogFile};
 use braid_types::Result;
 
 use super::changed_files::ChangedFiles;
-use super::delta::enclosing;
-use super::required::verb;
-use super::run::Run;
+use super::delta::list_enclosing_directories;
+use super::required::describe_object_change;
+use super::run::RunningChecks;
 use super::violations::Violations;
 
-impl Run<'_> {
+impl RunningChecks<'_> {
     /// Judges a change by the rule that paths may not change, or with `may_grow` that they may only be added to.
     pub(super) async fn preserved(
         &self,
@@ -23,7 +23,8 @@ impl Run<'_> {
         may_grow: bool,
     ) -> Result<Outcome> {
         let (mut violations, prefixes) = (self.violations(), paths.prefixes());
-        let around: BTreeSet<String> = prefixes.iter().copied().flat_map(enclosing).collect();
+        let around: BTreeSet<String> =
+            prefixes.iter().copied().flat_map(list_enclosing_directories).collect();
         let mut delta_tables = around.clone();
         for prefix in prefixes {
             let mut diff = trees.before.diff(&trees.after, prefix);
@@ -43,7 +44,7 @@ impl Run<'_> {
                     (Some(old), Some(new)) if may_grow && is_table(old) && is_table(new) => {
                         self.only_appended(old, new, &mut violations).await?;
                     }
-                    _ => violations.add(path, &verb(old, new)),
+                    _ => violations.add(path, &describe_object_change(old, new)),
                 }
             }
         }

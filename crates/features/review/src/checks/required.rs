@@ -1,6 +1,6 @@
 //! Required checks. Each reads the diff under its paths, and never the rest of the tree.
 
-use braid_catalog::extend::{ChangeKind, CheckResult, Phase};
+use braid_catalog::extend::{ChangeKind, CheckPhase, CheckResult};
 use braid_catalog::{Object, SystemScope, get_branch, get_merge_base, load_created_commit, resolve_ref};
 use braid_checks::{Outcome, Paths, RequiredCheck, Rule};
 use braid_service::extend::PathVisibility;
@@ -8,7 +8,7 @@ use braid_types::{Attribute, CommitId, RefExpression, RefKind, Result, upload_br
 use futures::future::try_join_all;
 
 use super::changed_files::ChangedFiles;
-use super::run::{Run, failed};
+use super::run::{RunningChecks, make_failed_outcome};
 use super::violations::Violations;
 use crate::checks::get_shared_checks;
 
@@ -18,10 +18,10 @@ const ACTION: &str = "required checks";
 /// Says what is wrong with a path's object before and after.
 type Judge<'a> = dyn Fn(Option<&Object>, Option<&Object>) -> Option<String> + Send + Sync + 'a;
 
-impl Run<'_> {
+impl RunningChecks<'_> {
     pub(super) async fn run_required(&self) -> Result<Vec<CheckResult>> {
         let (change, catalog) = (self.change, &self.service.catalog);
-        if change.phase != Phase::Before || change.kind.is_of_tag() {
+        if change.phase != CheckPhase::Before || change.kind.is_of_tag() {
             return Ok(Vec::new());
         }
         let all = get_shared_checks(self.service).required(&change.settings.required.document)?;
@@ -88,7 +88,7 @@ impl Run<'_> {
                 };
                 let rule = format!("files must end in {}", endings.join(" or "));
                 self.each_path(trees, paths, &rule, &|old, new| {
-                    is_wrong(new?.path.as_str()).then(|| verb(old, new))
+                    is_wrong(new?.path.as_str()).then(|| describe_object_change(old, new))
                 })
                 .await
             }
@@ -110,7 +110,7 @@ impl Run<'_> {
                     load_created_commit(&self.service.catalog, &self.change.repository.name, commit).await?;
                 let fault = required.lacks(|key| commit.metadata.get(key).map(String::as_str));
                 Ok(fault
-                    .map(|fault| failed(format!("the commit needs metadata: {fault}")))
+                    .map(|fault| make_failed_outcome(format!("the commit needs metadata: {fault}")))
                     .unwrap_or_default())
             }
             Rule::MaxDeleted { prefix, percent } => self.max_deleted(trees, prefix, *percent).await,
@@ -156,7 +156,7 @@ impl Run<'_> {
     }
 }
 
-pub(super) fn verb(old: Option<&Object>, new: Option<&Object>) -> String {
+pub(super) fn describe_object_change(old: Option<&Object>, new: Option<&Object>) -> String {
     match (old, new) {
         (None, _) => "was added",
         (_, None) => "was deleted",

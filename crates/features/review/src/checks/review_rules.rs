@@ -9,7 +9,7 @@ use braid_types::{CommitId, PullId, RefExpression, Result};
 
 use super::approvals::{Proposal, Validity, are_needed};
 use super::changed_files::ChangedFiles;
-use super::run::failed;
+use super::run::make_failed_outcome;
 use crate::checks::trees::{is_ancestor, open_commit_files};
 use crate::pulls::get_pull;
 
@@ -55,7 +55,7 @@ impl Finding {
     }
 
     fn waiting(text: &str) -> Self {
-        Self { outcome: failed(text.to_owned()), state: "waiting", summary: text.to_owned() }
+        Self { outcome: make_failed_outcome(text.to_owned()), state: "waiting", summary: text.to_owned() }
     }
 
     fn failed(text: &str) -> Self {

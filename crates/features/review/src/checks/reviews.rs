@@ -1,27 +1,27 @@
 //! Approvals and statuses in the run of a change, and again just before it is published.
 
-use braid_catalog::extend::{Reviews, Standing};
+use braid_catalog::extend::{Reviews, VerdictStanding};
 use braid_checks::{Outcome, RequiredCheck, Rule};
 use braid_types::Result;
 
 use super::changed_files::ChangedFiles;
 use super::review_rules::ReviewedChange;
-use super::run::{Run, failed};
+use super::run::{RunningChecks, make_failed_outcome};
 use crate::pulls::reviews::load_reviews;
 
-impl Run<'_> {
+impl RunningChecks<'_> {
     /// Judges these checks again, and returns what their verdict rests on.
-    pub(super) async fn standing(&self, checks: &[&RequiredCheck]) -> Result<Standing> {
+    pub(super) async fn standing(&self, checks: &[&RequiredCheck]) -> Result<VerdictStanding> {
         let (change, reviews) = (self.change, self.reviews_for(checks).await?);
         let files =
             ChangedFiles::between(&self.service.catalog, &change.repository, [change.before, change.after])
                 .await?;
         for check in checks {
             if self.judge_reviews(check, &files, &reviews).await?.failure.is_some() {
-                return Ok(Standing::Void);
+                return Ok(VerdictStanding::Void);
             }
         }
-        Ok(Standing::While(reviews))
+        Ok(VerdictStanding::While(reviews))
     }
 
     /// Reads what these checks depend on.
@@ -41,7 +41,10 @@ impl Run<'_> {
     ) -> Result<Outcome> {
         let change = self.change;
         if change.after.is_none() {
-            return Ok(failed(format!("'{}' cannot be deleted while this check guards it", change.name)));
+            return Ok(make_failed_outcome(format!(
+                "'{}' cannot be deleted while this check guards it",
+                change.name
+            )));
         }
         let reviewed = ReviewedChange {
             service: self.service,

@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use braid_auth::Principal;
 use braid_catalog::extend::{
-    Change, ChangeKind, CheckResult, CheckRun, HookUser, Phase, Verdict, new_run_id,
+    ChangeKind, CheckPhase, CheckResult, CheckRun, CheckVerdict, HookUser, ProposedChange, new_run_id,
 };
 use braid_catalog::{JobCaller, Object, load_created_commit};
 use braid_checks::{Event, Hook, Outcome, Runner};
@@ -24,10 +24,10 @@ const LOG_BYTES: usize = 1 << 20;
 /// Maximum number of hooks that may lead to each other, by the changes that their scripts make.
 const DEPTH: u32 = 4;
 
-pub(super) struct Run<'a> {
+pub(super) struct RunningChecks<'a> {
     pub(super) service: &'a Service,
     runner: &'a Runner,
-    pub(super) change: &'a Change,
+    pub(super) change: &'a ProposedChange,
     pub(super) principal: Principal,
     pub(super) chain: HookChain,
     pub(super) event: Event,
@@ -35,17 +35,17 @@ pub(super) struct Run<'a> {
     pub(super) dag_runs: Mutex<BTreeMap<[String; 2], usize>>,
 }
 
-impl<'a> Run<'a> {
+impl<'a> RunningChecks<'a> {
     pub(super) async fn new(
         service: &'a Service,
         runner: &'a Runner,
-        change: &'a Change,
+        change: &'a ProposedChange,
         principal: Principal,
         chain: HookChain,
         is_trial: bool,
     ) -> Result<Self> {
         let commit = match (&change.phase, change.after) {
-            (Phase::Prepare(text), _) => Some(Commit {
+            (CheckPhase::Prepare(text), _) => Some(Commit {
                 parents: Vec::new(),
                 metarange: None,
                 committer: text.committer.clone(),
@@ -69,7 +69,7 @@ impl<'a> Run<'a> {
         Ok(Self { service, runner, change, principal, chain, event, dag_runs: Mutex::default() })
     }
 
-    pub(super) async fn verdict(self, warnings: &Warnings) -> Result<Verdict> {
+    pub(super) async fn verdict(self, warnings: &Warnings) -> Result<CheckVerdict> {
         let started = self.now();
         let (actions, required, has_due_hooks) = try_join!(
             Box::pin(self.run_actions(warnings)),
@@ -92,7 +92,7 @@ impl<'a> Run<'a> {
             .change
             .after
             .or(self.change.before)
-            .filter(|_| !matches!(self.change.phase, Phase::Prepare(_)));
+            .filter(|_| !matches!(self.change.phase, CheckPhase::Prepare(_)));
         let (commit, ended) = (commit.map(|id| id.to_hex()).unwrap_or_default(), self.now());
         let user_id = self.change.by.user_number().or(self.principal.id());
         let run = CheckRun {
@@ -129,7 +129,7 @@ impl<'a> Run<'a> {
             limits: self.chain.limits.clone(),
             pre_run: run.as_ref().map(|run| run.id.clone()).unwrap_or_default(),
         });
-        Ok(Verdict { run, due_hooks })
+        Ok(CheckVerdict { run, due_hooks })
     }
 
     /// Returns the time in Unix milliseconds.
@@ -164,9 +164,11 @@ impl<'a> Run<'a> {
     ) -> CheckResult {
         let (started, host) = (self.now(), HookHost::new(self, names[1], files));
         let outcome = match self.chain.depth {
-            DEPTH.. => failed(format!("{DEPTH} hooks have led to each other by the changes that they make")),
+            DEPTH.. => make_failed_outcome(format!(
+                "{DEPTH} hooks have led to each other by the changes that they make"
+            )),
             depth => {
-                let is_nested = depth > 0 && self.change.phase == Phase::Before;
+                let is_nested = depth > 0 && self.change.phase == CheckPhase::Before;
                 Box::pin(self.runner.run(hook, names, &self.event, &host, is_nested)).await
             }
         };
@@ -188,7 +190,7 @@ impl<'a> Run<'a> {
     }
 }
 
-pub(super) fn failed(mut failure: String) -> Outcome {
+pub(super) fn make_failed_outcome(mut failure: String) -> Outcome {
     let log = format!("Error: {}\n", &failure[..failure.floor_char_boundary(10_000)]);
     failure.truncate(failure.floor_char_boundary(1_000));
     Outcome { failure: Some(failure), log }
@@ -200,13 +202,13 @@ pub(super) fn event_name(kind: ChangeKind) -> &'static str {
 }
 
 /// Returns a change's event with the refs that lakeFS gives it.
-fn event(change: &Change) -> Event {
+fn event(change: &ProposedChange) -> Event {
     use ChangeKind::*;
-    let Change { kind, before, after, .. } = *change;
+    let ProposedChange { kind, before, after, .. } = *change;
     let (phase, pre_run) = match &change.phase {
-        Phase::Prepare(_) => ("prepare", ""),
-        Phase::Before => ("pre", ""),
-        Phase::After(user) => ("post", user.pre_run.as_str()),
+        CheckPhase::Prepare(_) => ("prepare", ""),
+        CheckPhase::Before => ("pre", ""),
+        CheckPhase::After(user) => ("post", user.pre_run.as_str()),
     };
     let hex = |id: Option<CommitId>| id.map(|id| id.to_hex()).unwrap_or_default();
     let (source_ref, commit_id) = match kind {

@@ -4,8 +4,8 @@ use std::sync::Arc;
 
 use braid_boxed::boxed;
 use braid_catalog::extend::{
-    Attempt, CheckSettings, Context, HookMode, RequiredChecks, changed_meanwhile, finish, load_checks,
-    load_repository, record, repeatable, retry, scan_all, try_edit_checks,
+    Attempt, CheckSettings, Context, HookMode, RequiredChecks, build_setting_changed_error, finish,
+    load_checks, load_repository, record, repeat_if_unknown, retry, scan_all, try_edit_checks,
 };
 use braid_catalog::{RepositoryRecord, RequestContext};
 use braid_types::{Error, RepositoryName, Result};
@@ -17,7 +17,10 @@ const AT_ONCE: usize = 16;
 
 /// Returns a repository's checks.
 #[boxed]
-pub(crate) async fn get_checks(context: &Context, name: &RepositoryName) -> Result<Arc<CheckSettings>> {
+pub(crate) async fn read_check_settings(
+    context: &Context,
+    name: &RepositoryName,
+) -> Result<Arc<CheckSettings>> {
     let snapshot = context.snapshot().await?;
     let repository = load_repository(&snapshot, name).await?;
     let none =
@@ -30,7 +33,7 @@ pub(crate) async fn get_checks(context: &Context, name: &RepositoryName) -> Resu
 /// # Errors
 /// [`braid_types::Code::PreconditionFailed`] if the present [revision](CheckSettings::revision) is not `expected`.
 #[boxed]
-pub async fn set_checks(
+pub async fn store_check_settings(
     context: &Context,
     name: &RepositoryName,
     (hooks, required): (Option<HookMode>, Option<&RequiredChecks>),
@@ -41,7 +44,7 @@ pub async fn set_checks(
     let request = by.of("set checks", &[name.as_str(), &given]);
     let edit = |settings: &mut CheckSettings| {
         if expected.is_some_and(|expected| expected != settings.revision()) {
-            return Err(changed_meanwhile(name, "checks"));
+            return Err(build_setting_changed_error(name, "checks"));
         }
         settings.hooks = hooks.unwrap_or(settings.hooks);
         required.into_iter().for_each(|required| settings.required = required.clone());
@@ -68,5 +71,5 @@ async fn try_rewrite_branch(context: &Context, key: &Bytes) -> Result<Attempt<()
         return Ok(Attempt::Done(()));
     };
     txn.put(key.clone(), row);
-    repeatable(finish(txn, "checks").await)
+    repeat_if_unknown(finish(txn, "checks").await)
 }

@@ -21,7 +21,7 @@ pub enum RunFilter {
 
 /// Lists runs without their logs, the newest first. The token of a page is the id of the run before it.
 #[boxed]
-pub(crate) async fn list_check_runs(
+pub(crate) async fn scan_check_runs(
     context: &Context,
     name: &RepositoryName,
     filter: &RunFilter,
@@ -47,7 +47,7 @@ pub(crate) async fn list_check_runs(
 
 /// Returns a run with its logs, which are empty once they have expired.
 #[boxed]
-pub async fn get_check_run(context: &Context, name: &RepositoryName, run: &str) -> Result<CheckRun> {
+pub async fn load_check_run(context: &Context, name: &RepositoryName, run: &str) -> Result<CheckRun> {
     let snapshot = context.snapshot().await?;
     let id = load_repository(&snapshot, name).await?.id;
     let missing =

@@ -4,7 +4,7 @@ use braid_checks::{Log, Outcome};
 use braid_service::extend::PathVisibility;
 use braid_types::Result;
 
-use super::run::failed;
+use super::run::make_failed_outcome;
 
 /// Number of paths that a refusal names, and number after which a check stops.
 const NAMED: usize = 3;
@@ -70,7 +70,7 @@ impl Violations {
 
     /// Like [`Self::outcome`], but fails even without a path.
     pub(super) fn failure(self, rule: &str) -> Outcome {
-        if self.is_empty() { failed(rule.to_owned()) } else { self.outcome(rule) }
+        if self.is_empty() { make_failed_outcome(rule.to_owned()) } else { self.outcome(rule) }
     }
 
     /// `rule` says in words what was broken.

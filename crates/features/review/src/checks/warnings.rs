@@ -8,12 +8,14 @@ use braid_catalog::extend::CommitFiles;
 use braid_catalog::{SystemScope, get_branch, get_repository, stat_object};
 use braid_checks::{Dialect, RequiredCheck, Source, script_warnings};
 use braid_policy::{Action, EVERY_REF, Resource};
-use braid_service::extend::{LOOKUPS, describe_unmatched_branch, describe_unmatched_branches, pass_on};
+use braid_service::extend::{
+    LOOKUPS, add_first_warnings, describe_unmatched_branch, describe_unmatched_branches,
+};
 use braid_service::{Caller, Service, Warnings};
 use braid_tables::ENTRIES;
 use braid_types::{Code, Error, ObjectPath, PathPattern, Reason, RefExpression, RepositoryName, Result};
 
-use super::run::Run;
+use super::run::RunningChecks;
 use crate::checks::trees::open_commit_files;
 
 pub(crate) async fn warn_of_checks(
@@ -34,7 +36,7 @@ pub(crate) async fn warn_of_checks(
         warnings.extend(Box::pin(find_missed_tables(service, repository, checks)).await.unwrap_or_default());
     }
     warnings.extend(Box::pin(find_unknown_people(service, checks)).await);
-    pass_on(&caller.warnings, &warnings);
+    add_first_warnings(&caller.warnings, &warnings);
 }
 
 /// Finds paths that have nothing on the default branch, but are the name of a table or a namespace there.
@@ -74,7 +76,7 @@ async fn find_unknown_people(service: &Service, checks: &[RequiredCheck]) -> Vec
     warnings
 }
 
-impl Run<'_> {
+impl RunningChecks<'_> {
     /// Warns of branch patterns that match nothing and of doubtful scripts, in those files of the ref `at` that the caller may read.
     pub(super) async fn warn_of_actions(
         &self,
@@ -123,7 +125,7 @@ impl Run<'_> {
             let doubts = self.doubts_of_script(at, path).await.unwrap_or_default();
             warnings.extend(doubts.iter().map(|doubt| format!("{path}: {doubt}")));
         }
-        pass_on(response, &warnings);
+        add_first_warnings(response, &warnings);
     }
 
     fn caller_may_read(&self, path: &str) -> bool {

@@ -68,7 +68,7 @@ async fn find_obstacle(
 /// Lists the open pull requests from or into a branch, newest first, without their descriptions. No index has them, so it
 /// reads the `newest` pull requests of the repository.
 #[boxed]
-pub(crate) async fn list_open_pulls(
+pub(crate) async fn scan_open_pulls(
     context: &Context,
     repository: &RepositoryName,
     branch: &BranchName,

@@ -1,7 +1,9 @@
 //! Comments on pull requests. Each is a row of its own, so that they never conflict.
 
 use braid_boxed::boxed;
-use braid_catalog::extend::{Answer, CheckKey, Comment, Context, Row, load_repository, scan_all};
+use braid_catalog::extend::{
+    CheckKey, Comment, Context, Row, StoredRequestResult, load_repository, scan_all,
+};
 use braid_catalog::{Page, PageRequest, RequestContext};
 use braid_kv::ScanOptions;
 use braid_types::{Code, Error, PullId, RepositoryName, Result, Time, xid};
@@ -14,7 +16,7 @@ const COMMENT_BYTES: usize = 16 << 10;
 
 /// Adds a comment to a pull request, which need not be open.
 #[boxed]
-pub(crate) async fn add_comment(
+pub(crate) async fn insert_comment(
     context: &Context,
     name: &RepositoryName,
     pull: PullId,
@@ -42,7 +44,7 @@ pub(crate) async fn add_comment(
                 let key = CheckKey::Comment.key(&repository.id, &[pull.as_bytes(), comment.id.as_bytes()]);
                 check_room(txn, CheckKey::Comment.range(&repository.id, &[pull.as_bytes()]), &key).await?;
                 txn.put(key, comment.to_row());
-                Ok(Answer::Comment(id))
+                Ok(StoredRequestResult::Comment(id))
             })
         })
         .await?
@@ -52,7 +54,7 @@ pub(crate) async fn add_comment(
 
 /// Deletes one of the caller's own comments.
 #[boxed]
-pub(crate) async fn delete_comment(
+pub(crate) async fn remove_comment(
     context: &Context,
     name: &RepositoryName,
     pull: PullId,
@@ -75,7 +77,7 @@ pub(crate) async fn delete_comment(
                     return Err(Error::new(Code::InvalidArgument, "comment", message));
                 }
                 txn.delete(CheckKey::Comment.key(&repository.id, &[pull.id.as_bytes(), id.as_bytes()]));
-                Ok(Answer::Done)
+                Ok(StoredRequestResult::Done)
             })
         })
         .await
@@ -84,7 +86,7 @@ pub(crate) async fn delete_comment(
 
 /// Returns a page of the comments on a pull request, the oldest first. A token is the id of a comment.
 #[boxed]
-pub(crate) async fn list_comments(
+pub(crate) async fn scan_comments(
     context: &Context,
     name: &RepositoryName,
     pull: PullId,

@@ -12,7 +12,7 @@ use braid_catalog::{Page, RequestContext, get_branch, get_repository};
 use braid_policy::{Action, Resource};
 use braid_service::extend::{
     PathVisibility, TakenHead, authorize, convert, describe_left_out, is_creator, load_new_commit,
-    naming_left_out, size_limited_page, warn_of_merge, warn_of_uncommitted,
+    read_size_limited_page, run_with_left_out_warnings, warn_of_merge, warn_of_uncommitted,
 };
 use braid_service::{Caller, Reply, Service, call};
 use braid_types::{Code, CommitId, Error, PullId, Reason, RepositoryName};
@@ -21,7 +21,7 @@ use braid_wire::{self as wire, PullRequestStatus};
 use crate::checks::ChangedFiles;
 use crate::checks::changed_files::open_proposed_files;
 use crate::pulls::handlers::branches::{show_with_obstacles, warn_of_twin};
-use crate::pulls::merge::MergePull;
+use crate::pulls::merge::{MergePull, publish_pull_merge};
 use crate::pulls::numbers::complete_pull_numbers;
 use crate::pulls::record::{PullRecord, PullState};
 use crate::pulls::{create_pull, get_pull, list_pulls, update_pull};
@@ -64,7 +64,7 @@ pub(crate) async fn list_pull_requests(
         let items = show_with_obstacles(service, caller, repository, page.items).await;
         convert::page(Page { items, next_token: page.next_token }, Ok)
     };
-    size_limited_page(
+    read_size_limited_page(
         caller.message_size(),
         convert::page_request(request.page_size, request.page_token),
         read,
@@ -107,10 +107,10 @@ pub(crate) fn merge_pull<'a>(
         let merge = authorize_pull_merge(service, caller, request, &by.principal).await?;
         let (catalog, left_out) =
             (&service.catalog, describe_left_out_of_pull(service, caller, &repository, merge.id));
-        let made = naming_left_out(
+        let made = run_with_left_out_warnings(
             caller,
             left_out,
-            crate::pulls::merge::merge_pull(catalog, caller, &repository, &merge, &by),
+            publish_pull_merge(catalog, caller, &repository, &merge, &by),
         )
         .await?;
         let made = load_new_commit(service, caller, &repository, made).await?;

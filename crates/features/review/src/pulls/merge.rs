@@ -5,8 +5,8 @@ use std::sync::Arc;
 
 use braid_boxed::boxed;
 use braid_catalog::extend::{
-    Change, ChangeKind, CheckSettings, Context, HeadUpdate, Plan, PlannedRow, Reads, StepContext,
-    load_branch, load_repository, strategy_name,
+    ChangeKind, CheckSettings, Context, HeadUpdate, PlannedRow, ProposedChange, PublishPlan, Reads,
+    StepContext, get_strategy_name, load_branch, load_repository,
 };
 use braid_catalog::{Catalog, Choices, CommitText, MergeRequest, RequestContext, Scope};
 use braid_tree::Strategy;
@@ -65,7 +65,7 @@ impl MergePull {
 
     fn identity(&self, repository: &RepositoryName) -> IdentityHasher {
         let names = ["merge pull request", repository.as_str(), &self.id.to_string()];
-        let texts = [strategy_name(self.strategy), &self.text.committer, &self.text.message];
+        let texts = [get_strategy_name(self.strategy), &self.text.committer, &self.text.message];
         let hasher = IdentityHasher::new().strings(&names).strings(&texts).map(&self.text.metadata);
         self.choices.identify(self.text.identify_time(hasher.int64(self.squash.into())))
     }
@@ -95,7 +95,7 @@ impl HeadUpdate for PullStep {
     }
 
     /// Merges the pull request, and marks it as merged.
-    async fn plan(&self, plan: &mut Plan<'_>, step: StepContext<'_>) -> Result<CommitId> {
+    async fn plan(&self, plan: &mut PublishPlan<'_>, step: StepContext<'_>) -> Result<CommitId> {
         let (repository, id) = (step.repository, self.merge.id);
         let key = record::key(&repository.id, id);
         // Read from the draft, not the snapshot: an earlier step may have merged it.
@@ -140,7 +140,7 @@ impl HeadUpdate for PullStep {
 /// [`Code::PullRequestNotFound`](braid_types::Code::PullRequestNotFound),
 /// [`Code::BranchNotFound`](braid_types::Code::BranchNotFound) if a branch of it was deleted.
 #[boxed]
-pub(crate) async fn merge_pull(
+pub(crate) async fn publish_pull_merge(
     catalog: &Catalog,
     scope: &dyn Scope,
     repository: &RepositoryName,
@@ -160,7 +160,7 @@ pub(crate) async fn try_merge_pull(
     merge: &MergePull,
     settings: &Arc<CheckSettings>,
     by: &RequestContext,
-) -> Result<Option<Change>> {
+) -> Result<Option<ProposedChange>> {
     let step = build_pull_step(catalog, repository, merge).await?;
     Box::pin(catalog.heads.prepare_trial(scope, repository, Box::new(step), settings, by)).await
 }

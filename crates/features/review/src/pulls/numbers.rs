@@ -9,8 +9,8 @@ use std::collections::HashSet;
 use braid_boxed::boxed;
 use braid_catalog::RepositoryRecord;
 use braid_catalog::extend::{
-    Attempt, CheckKey, Context, Reads, Row, Write, load_repository, load_row, reload_repository, repeatable,
-    repository, retry, scan_all, value,
+    Attempt, CheckKey, Context, Reads, RequestTransaction, Row, load_repository, load_row, reload_repository,
+    repeat_if_unknown, repository, retry, scan_all, value,
 };
 use braid_kv::{Mode, Prefetch, ScanOptions};
 use braid_types::{PullId, RepositoryId, RepositoryName, Result};
@@ -92,11 +92,15 @@ async fn try_number(context: &Context, repository: &RepositoryRecord, ids: &[Pul
         number = number.saturating_add(1);
         insert(&mut txn, &repository.id, *id, number);
     }
-    repeatable(txn.finish(repository.name.as_str()).await)
+    repeat_if_unknown(txn.finish(repository.name.as_str()).await)
 }
 
 /// Gives a new pull request the next number. Returns `None` if the newest one is of an earlier release: those must get theirs first.
-pub(super) async fn assign(txn: &mut Write, repository: &RepositoryId, id: PullId) -> Result<Option<u32>> {
+pub(super) async fn assign_pull_number(
+    txn: &mut RequestTransaction,
+    repository: &RepositoryId,
+    id: PullId,
+) -> Result<Option<u32>> {
     let (is_ready, highest) =
         try_join(is_newest_numbered(&*txn, repository), highest(&*txn, repository)).await?;
     let number = is_ready.then_some(highest.saturating_add(1));
@@ -120,7 +124,7 @@ pub(super) fn rows_of(repository: &RepositoryId, named: PullId) -> Prefetch {
     }
 }
 
-fn insert(txn: &mut Write, repository: &RepositoryId, id: PullId, number: u32) {
+fn insert(txn: &mut RequestTransaction, repository: &RepositoryId, id: PullId, number: u32) {
     let row = Numbering { number, id: id.as_bytes().to_vec() }.to_row();
     txn.insert(key_by_number(repository, number), row.clone());
     txn.insert(key_by_id(repository, id), row);

@@ -2,8 +2,8 @@
 
 use braid_boxed::boxed;
 use braid_catalog::extend::{
-    Annotation, Answer, Approval, CheckKey, CommitStatus, Context, Reads, Reviews, Row, load_branch,
-    load_repository, resolve_annotated, scan_all, told_apart,
+    Annotation, Approval, CheckKey, CommitStatus, Context, Reads, Reviews, Row, StoredRequestResult,
+    format_distinct_commits, load_branch, load_repository, resolve_annotated, scan_all,
 };
 use braid_catalog::{RequestContext, Scope};
 use braid_kv::KeyRange;
@@ -61,7 +61,7 @@ pub(crate) async fn approve_pull(
                         ));
                     }
                     if approval.commit != head.to_hex() {
-                        let [expected, head] = told_apart(approval.commit.parse()?, head);
+                        let [expected, head] = format_distinct_commits(approval.commit.parse()?, head);
                         return refused(format!(
                             "branch '{}' has moved from {expected} to {head}: review it again",
                             pull.source
@@ -72,7 +72,7 @@ pub(crate) async fn approve_pull(
                 } else {
                     txn.delete(key);
                 }
-                Ok(Answer::Done)
+                Ok(StoredRequestResult::Done)
             })
         })
         .await
@@ -81,7 +81,7 @@ pub(crate) async fn approve_pull(
 
 /// Returns the approvals of a pull request by user, also those of earlier commits.
 #[boxed]
-pub(crate) async fn list_approvals(
+pub(crate) async fn load_approvals(
     context: &Context,
     name: &RepositoryName,
     id: PullId,
@@ -111,7 +111,7 @@ pub(crate) async fn load_reviews(
 
 /// Sets the caller's status of this name on a commit, and returns that commit.
 #[boxed]
-pub(crate) async fn report_status(
+pub(crate) async fn store_commit_status(
     context: &Context,
     scope: &dyn Scope,
     name: &RepositoryName,
@@ -136,7 +136,7 @@ pub(crate) async fn report_status(
                     [status, state, description, &by.principal].map(str::to_owned);
                 let (user_id, time) = (by.user_number(), context.now().seconds);
                 txn.put(key, CommitStatus { name, state, description, user, time, user_id }.to_row());
-                Ok(Answer::Commit(commit))
+                Ok(StoredRequestResult::Commit(commit))
             })
         })
         .await?
@@ -145,7 +145,7 @@ pub(crate) async fn report_status(
 
 /// Returns the statuses of a commit, by name and user.
 #[boxed]
-pub(crate) async fn list_statuses(
+pub(crate) async fn load_statuses(
     context: &Context,
     name: &RepositoryName,
     commit: CommitId,

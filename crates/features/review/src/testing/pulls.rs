@@ -10,7 +10,7 @@ use braid_types::{CommitId, PullId, Result};
 use braid_wire::{CreatePullRequest, UpdatePullRequest};
 
 use crate::pulls::create_pull;
-use crate::pulls::merge::{MergePull, merge_pull};
+use crate::pulls::merge::{MergePull, publish_pull_merge};
 use crate::pulls::record::{self, PullRecord};
 
 /// A lake whose branch `side` has a path that `main` lacks.
@@ -60,7 +60,7 @@ pub fn merging(id: PullId) -> MergePull {
 }
 
 pub async fn merge(lake: &Lake, id: PullId) -> Result<CommitId> {
-    merge_pull(&lake.catalog, &SystemScope, &repo(), &merging(id), &lake.by()).await
+    publish_pull_merge(&lake.catalog, &SystemScope, &repo(), &merging(id), &lake.by()).await
 }
 
 /// Writes the row of a pull request and nothing else, as release 0.4 does.

@@ -5,17 +5,18 @@ use std::time::Duration;
 use braid_catalog::extend::Approval;
 use braid_catalog::testing::lake::*;
 use braid_catalog::{
-    Names, PageRequest, RequestContext, SystemScope, UserId, delete_repository, get_commit_at, set_read_only,
+    NameFilter, PageRequest, RequestContext, SystemScope, UserId, delete_repository, get_commit_at,
+    set_read_only,
 };
 use braid_tree::Strategy;
 use braid_types::{Code, PullId, Result, limits};
 use braid_wire::{CreatePullRequest, PullRequestFilter, PullRequestStatus, UpdatePullRequest};
 
-use crate::pulls::comments::{add_comment, delete_comment, list_comments};
-use crate::pulls::merge::{MergePull, merge_pull};
+use crate::pulls::comments::{insert_comment, remove_comment, scan_comments};
+use crate::pulls::merge::{MergePull, publish_pull_merge};
 use crate::pulls::numbers::complete_pull_numbers;
 use crate::pulls::record::{PullRecord, PullState};
-use crate::pulls::reviews::{Review, approve_pull, list_approvals};
+use crate::pulls::reviews::{Review, approve_pull, load_approvals};
 use crate::pulls::{create_pull, get_pull, list_pulls, update_pull};
 use crate::testing::pulls::{
     create, create_without_numbers, creation, merge, merging, proposed, updating, write_without_number,
@@ -156,7 +157,7 @@ async fn lists_have_the_newest_first_and_those_that_are_wanted() {
     assert_eq!(seen, open);
 
     let after = ids[9].to_string();
-    let names = Names { after: &after, ..Names::default() };
+    let names = NameFilter { after: &after, ..NameFilter::default() };
     let page = PageRequest { size: 1, ..PageRequest::default() };
     let found = list_pulls(&lake.catalog, &repo(), PullRequestFilter::All, names, &page).await.unwrap();
     assert_eq!(found.items[0].id, ids[10]);
@@ -178,7 +179,7 @@ async fn a_merge_that_is_refused_leaves_the_pull_request_open() {
     assert_eq!((state(&lake, made.id).await, lake.branch_head("main").await), (PullState::Open, head));
 
     let squash = MergePull { strategy: Strategy::SourceWins, squash: true, ..merging(made.id) };
-    let commit = merge_pull(&lake.catalog, &SystemScope, &repo(), &squash, &lake.by()).await.unwrap();
+    let commit = publish_pull_merge(&lake.catalog, &SystemScope, &repo(), &squash, &lake.by()).await.unwrap();
     let (_, merged) =
         get_commit_at(&lake.catalog, &SystemScope, &repo(), &expr(&commit.to_hex())).await.unwrap();
     assert_eq!(merged.parents, [head]);
@@ -245,9 +246,10 @@ async fn retries_are_answered_as_the_first_time() {
     assert_eq!(update_pull(&lake.catalog, &close, &by).await.unwrap(), opened);
 
     let by = lake.by();
-    let commit = merge_pull(&lake.catalog, &SystemScope, &repo(), &merging(made.id), &by).await.unwrap();
+    let commit =
+        publish_pull_merge(&lake.catalog, &SystemScope, &repo(), &merging(made.id), &by).await.unwrap();
     assert_eq!(
-        merge_pull(&lake.catalog, &SystemScope, &repo(), &merging(made.id), &by).await.unwrap(),
+        publish_pull_merge(&lake.catalog, &SystemScope, &repo(), &merging(made.id), &by).await.unwrap(),
         commit
     );
     assert_eq!(lake.branch_head("main").await, commit);
@@ -261,7 +263,7 @@ async fn a_merge_of_a_pull_request_may_die_at_every_step() {
         let before = lake.branch_head("main").await;
         let by = lake.by();
         lake.world.fuse.set(steps);
-        let answer = merge_pull(&lake.catalog, &SystemScope, &repo(), &merging(made.id), &by).await;
+        let answer = publish_pull_merge(&lake.catalog, &SystemScope, &repo(), &merging(made.id), &by).await;
         let burnt = lake.world.fuse.is_burnt();
         let next = lake.restarted();
         let (head, state_then) = (next.branch_head("main").await, state(&next, made.id).await);
@@ -272,7 +274,8 @@ async fn a_merge_of_a_pull_request_may_die_at_every_step() {
         let denied = answer.as_ref().is_err_and(|error| !error.may_have_happened());
         assert!(head == before || !denied, "after {steps} steps: {answer:?}");
         assert!(head != before || answer.is_err(), "after {steps} steps: {answer:?}");
-        let commit = merge_pull(&next.catalog, &SystemScope, &repo(), &merging(made.id), &by).await.unwrap();
+        let commit =
+            publish_pull_merge(&next.catalog, &SystemScope, &repo(), &merging(made.id), &by).await.unwrap();
         assert_eq!(next.branch_head("main").await, commit);
         assert!(matches!(state(&next, made.id).await, PullState::Merged { commit: by, .. } if by == commit));
         if !burnt {
@@ -298,22 +301,22 @@ async fn none_is_made_in_a_repository_that_is_deleted_meanwhile() {
 async fn a_comment_is_not_deleted_by_another_user_with_its_authors_name() {
     let (lake, pull) = proposed().await;
     let by = |number| RequestContext { user_id: Some(UserId { number, ..UserId::default() }), ..lake.by() };
-    let id = add_comment(&lake.catalog, &repo(), pull.id, "fine", &by(1)).await.unwrap().id;
-    let refusal = delete_comment(&lake.catalog, &repo(), pull.id, &id, &by(2)).await.unwrap_err();
+    let id = insert_comment(&lake.catalog, &repo(), pull.id, "fine", &by(1)).await.unwrap().id;
+    let refusal = remove_comment(&lake.catalog, &repo(), pull.id, &id, &by(2)).await.unwrap_err();
     assert_eq!(refusal.code(), Code::InvalidArgument);
-    delete_comment(&lake.catalog, &repo(), pull.id, &id, &by(1)).await.unwrap();
+    remove_comment(&lake.catalog, &repo(), pull.id, &id, &by(1)).await.unwrap();
 }
 
 #[tokio::test]
 async fn a_comment_that_is_sent_again_is_added_once() {
     let (lake, pull) = proposed().await;
     let by = lake.by();
-    let first = add_comment(&lake.catalog, &repo(), pull.id, "fine", &by).await.unwrap();
+    let first = insert_comment(&lake.catalog, &repo(), pull.id, "fine", &by).await.unwrap();
     assert_eq!(first.time, lake.catalog.now().seconds);
     lake.world.clock.advance(Duration::from_secs(1));
-    assert_eq!(add_comment(&lake.catalog, &repo(), pull.id, "fine", &by).await.unwrap(), first);
+    assert_eq!(insert_comment(&lake.catalog, &repo(), pull.id, "fine", &by).await.unwrap(), first);
     assert_eq!(
-        list_comments(&lake.catalog, &repo(), pull.id, &PageRequest::default()).await.unwrap().items,
+        scan_comments(&lake.catalog, &repo(), pull.id, &PageRequest::default()).await.unwrap().items,
         [first]
     );
 }
@@ -350,17 +353,17 @@ async fn a_number_and_an_id_reach_the_same_rows() {
     let (lake, made) = proposed().await;
     let (catalog, one) = (&lake.catalog, number(1));
     let comments =
-        async |id| list_comments(catalog, &repo(), id, &PageRequest::default()).await.unwrap().items;
-    let comment = add_comment(catalog, &repo(), one, "fine", &lake.by()).await.unwrap();
+        async |id| scan_comments(catalog, &repo(), id, &PageRequest::default()).await.unwrap().items;
+    let comment = insert_comment(catalog, &repo(), one, "fine", &lake.by()).await.unwrap();
     assert_eq!([comments(one).await.len(), comments(made.id).await.len()], [1, 1]);
-    delete_comment(catalog, &repo(), one, &comment.id, &lake.by()).await.unwrap();
+    remove_comment(catalog, &repo(), one, &comment.id, &lake.by()).await.unwrap();
     assert_eq!(comments(made.id).await, []);
 
     let approval = Approval { commit: lake.branch_head("side").await.to_hex(), ..Approval::default() };
     let by = RequestContext { principal: "grace".into(), ..lake.by() };
     approve_pull(catalog, &repo(), one, None, &Review::Approve(approval), &by).await.unwrap();
     for id in [one, made.id] {
-        assert_eq!(list_approvals(catalog, &repo(), id).await.unwrap().len(), 1);
+        assert_eq!(load_approvals(catalog, &repo(), id).await.unwrap().len(), 1);
     }
 
     set_open(&lake, one, false).await.unwrap();

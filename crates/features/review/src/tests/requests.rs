@@ -4,14 +4,15 @@ use braid_catalog::testing::lake::*;
 use braid_catalog::{SystemScope, set_read_only};
 use braid_types::Code;
 
-use crate::pulls::reviews::report_status;
+use crate::pulls::reviews::store_commit_status;
 
 #[tokio::test]
 async fn a_write_is_replayed_in_a_read_only_repository_and_a_refused_one_stores_no_result() {
     let lake = Lake::new().await;
     let (earlier, later) = (lake.by(), lake.by());
     let report = async |by| {
-        report_status(&lake.catalog, &SystemScope, &repo(), &expr("main"), ["ci", "success", ""], by).await
+        store_commit_status(&lake.catalog, &SystemScope, &repo(), &expr("main"), ["ci", "success", ""], by)
+            .await
     };
     let first = report(&earlier).await.unwrap();
     lake.put("main", "a", "1").await;

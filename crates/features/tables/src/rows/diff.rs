@@ -21,9 +21,9 @@ use tracing::Instrument;
 use super::blobs::Blobs;
 use super::decoder::{Decoders, Limits, Status, Stop};
 use super::invalid;
-use super::plan::Plan;
+use super::plan::RowDiffPlan;
 use super::report::{fit, outline};
-use super::source::Source;
+use super::source::SideResolver;
 use crate::rows::decoder::get_decoders;
 use crate::rows::source::open_row_source;
 
@@ -36,7 +36,7 @@ const REPORTED: Duration = Duration::from_millis(500);
 
 /// A diff whose refs are resolved.
 pub(crate) struct RowComparison {
-    source: Source,
+    source: SideResolver,
     lookups: [ObjectLookup; 2],
     /// The refs, for messages.
     refs: String,
@@ -175,7 +175,7 @@ impl RowComparison {
         let Self { mut source, lookups: [left, right], refs, job, .. } = self;
         let sides = source.sides([&left, &right]).await?;
         source.check_found(&sides, &refs)?;
-        let mut plan = Plan::new(sides);
+        let mut plan = RowDiffPlan::new(sides);
         for side in &mut plan.sides {
             source.reader.settle_doubts(&mut side.files).await?;
         }

@@ -20,7 +20,7 @@ use super::blobs::Blobs;
 use super::decoder::{Limits, Status, Stop};
 use super::folder::is_bookkeeping;
 use super::invalid;
-use super::plan::{listing, obstacles};
+use super::plan::{append_first_names, describe_obstacles};
 use super::side::Side;
 use crate::rows::decoder::get_decoders;
 use crate::rows::source::open_row_source;
@@ -73,7 +73,7 @@ fn other_files(side: &Side) -> Option<String> {
         .objects
         .iter()
         .filter(|(path, object)| !data.contains(path) && !is_bookkeeping(side.layout, object));
-    listing("Other files are left out", &others.map(|(path, _)| format!("'{path}'")).collect())
+    append_first_names("Other files are left out", &others.map(|(path, _)| format!("'{path}'")).collect())
 }
 
 /// Reads rows for a caller who has the permissions for them.
@@ -98,7 +98,7 @@ pub(crate) async fn read_page_of_rows(
     source.check_found(slice::from_ref(&side), &format!("'{reference}'"))?;
     source.reader.settle_doubts(&mut side.files).await?;
 
-    let mut notes = obstacles(slice::from_ref(&side));
+    let mut notes = describe_obstacles(slice::from_ref(&side));
     notes.extend(other_files(&side));
     notes.extend(source.gaps());
     let mut blobs = Blobs::new(source.reader.clone());

@@ -12,7 +12,7 @@ use super::side::{Deletion, Layout, RowFile, Side, content_of};
 const NAMED: usize = 5;
 
 /// Two sides without the files that both have.
-pub(super) struct Plan {
+pub(super) struct RowDiffPlan {
     pub(super) sides: [Side; 2],
     pub(super) skipped_files: u64,
     /// A skipped file that gives its columns to a side without a schema.
@@ -29,7 +29,7 @@ struct Identity<'a> {
     deletes: BTreeSet<(&'a [u8], u64)>,
 }
 
-impl Plan {
+impl RowDiffPlan {
     pub(super) fn new(sides: [Side; 2]) -> Self {
         let (other_differences, not_compared) = Default::default();
         let skipped_files = sides[1].shared_files;
@@ -91,7 +91,7 @@ impl Plan {
         let names = before.settings.keys().chain(after.settings.keys());
         let changed = names.filter(|name| before.settings.get(*name) != after.settings.get(*name));
         self.other_differences
-            .extend(listing("The table's definition differs in", &changed.cloned().collect()));
+            .extend(append_first_names("The table's definition differs in", &changed.cloned().collect()));
     }
 
     /// Names each object that differs, unless it is the one file whose rows are compared.
@@ -117,10 +117,12 @@ impl Plan {
                 }
             }
         }
-        self.other_differences.extend(listing("Data files were added, removed or replaced", &files));
-        self.other_differences.extend(listing("Metadata or unused files differ", &records));
-        self.other_differences.extend(listing("The content type or the attributes differ", &attributes));
-        self.not_compared.extend(listing("Other files differ, and were not read", &others));
+        self.other_differences
+            .extend(append_first_names("Data files were added, removed or replaced", &files));
+        self.other_differences.extend(append_first_names("Metadata or unused files differ", &records));
+        self.other_differences
+            .extend(append_first_names("The content type or the attributes differ", &attributes));
+        self.not_compared.extend(append_first_names("Other files differ, and were not read", &others));
     }
 
     fn skip_equal_files(&mut self) {
@@ -168,20 +170,21 @@ fn read_alike([before, after]: &[Side; 2]) -> bool {
 }
 
 /// Returns sentences on the data files that cannot be read.
-pub(super) fn obstacles(sides: &[Side]) -> Vec<String> {
+pub(super) fn describe_obstacles(sides: &[Side]) -> Vec<String> {
     let mut names = BTreeMap::<_, BTreeSet<_>>::new();
     for RowFile { input, .. } in sides.iter().flat_map(|side| &side.files) {
         if let Some(obstacle) = input.obstacle {
             names.entry(obstacle).or_default().insert(format!("'{}'", input.name));
         }
     }
-    let sentences =
-        names.iter().map(|(obstacle, names)| listing(&format!("A file is left out if it {obstacle}"), names));
+    let sentences = names
+        .iter()
+        .map(|(obstacle, names)| append_first_names(&format!("A file is left out if it {obstacle}"), names));
     sentences.flatten().collect()
 }
 
 /// Returns a sentence that ends with the first few names; `None` if there are none.
-pub(super) fn listing(start: &str, names: &BTreeSet<String>) -> Option<String> {
+pub(super) fn append_first_names(start: &str, names: &BTreeSet<String>) -> Option<String> {
     let first = names.iter().take(NAMED).map(String::as_str).collect::<Vec<_>>().join(", ");
     match names.len() {
         0 => None,

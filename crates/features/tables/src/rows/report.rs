@@ -2,10 +2,10 @@
 
 use braid_wire::{RowDiff, RowSource};
 
-use super::plan::{Plan, obstacles};
+use super::plan::{RowDiffPlan, describe_obstacles};
 
 /// Returns what a plan tells without reading rows.
-pub(super) fn outline(plan: Plan) -> RowDiff {
+pub(super) fn outline(plan: RowDiffPlan) -> RowDiff {
     let mut diff = RowDiff::default();
     [diff.before, diff.after] = plan
         .sides
@@ -13,7 +13,7 @@ pub(super) fn outline(plan: Plan) -> RowDiff {
         .map(|side| Some(RowSource::new(side.format_name()?, side.files.len() as u64, 0_u64)));
     diff.differs = diff.before.is_none() || diff.after.is_none();
     diff.skipped_files = plan.skipped_files;
-    diff.not_compared = [plan.not_compared, obstacles(&plan.sides)].concat();
+    diff.not_compared = [plan.not_compared, describe_obstacles(&plan.sides)].concat();
     diff.other_differences = plan.other_differences;
     diff
 }

@@ -38,7 +38,7 @@ const LISTED_AT_ONCE: usize = 1000;
 const RESTRICTED: &str = "Any files in the folder that you may not read are left out.";
 
 /// A path, as one caller may read it.
-pub(super) struct Source {
+pub(super) struct SideResolver {
     pub(super) path: PathPrefix,
     pub(super) reader: Reader,
     /// Whether it is a folder of which the caller may not read all.
@@ -63,7 +63,7 @@ pub(super) async fn open_row_source(
     (repository, lookup): (&RepositoryName, &ObjectLookup),
     (path, options): (PathPrefix, ReadOptions),
     (caller, refs): (&Caller, &[&str]),
-) -> Result<Source> {
+) -> Result<SideResolver> {
     let [visibility, everywhere] = [path.as_str(), ""]
         .map(|prefix| PathVisibility::new(&caller.principal.rights, repository, refs, prefix));
     let reader = Reader {
@@ -73,7 +73,7 @@ pub(super) async fn open_row_source(
         namespace: lookup.namespace(),
         history: service.storage_history(repository).await?,
     };
-    Ok(Source {
+    Ok(SideResolver {
         is_restricted: is_folder(path.as_str()) && !visibility.is_all(),
 
         readable: visibility.visible.and(&visibility.readable),
@@ -88,7 +88,7 @@ pub(super) async fn open_row_source(
     })
 }
 
-impl Source {
+impl SideResolver {
     /// Returns what two refs have at the path. It may leave out files of a table that both have.
     #[boxed]
     pub(super) async fn sides(&mut self, lookups: [&ObjectLookup; 2]) -> Result<[Side; 2]> {
@@ -293,7 +293,7 @@ const FOUND_AT_ONCE: usize = 16;
 
 /// The log of the table at one ref, as far as the caller may read it.
 struct LogTree<'a> {
-    source: &'a Source,
+    source: &'a SideResolver,
     lookup: &'a ObjectLookup,
 }
 
@@ -357,7 +357,7 @@ impl Tree for LogTree<'_> {
     }
 }
 
-impl Source {
+impl SideResolver {
     fn listed(&self, lookup: &ObjectLookup, list: &ListRequest) -> Listed {
         let cursor = open_object_cursor_in(&self.readable, lookup, list);
         Listed { cursor, page: VecDeque::new() }
@@ -365,7 +365,7 @@ impl Source {
 }
 
 #[boxed]
-impl Source {
+impl SideResolver {
     /// Returns `None` unless both refs have a Delta table here, and a file gives the same rows in both.
     async fn delta_sides(&mut self, lookups: [&ObjectLookup; 2]) -> Result<Option<[Side; 2]>> {
         for lookup in lookups {

@@ -4,7 +4,7 @@ use std::ops::Range;
 
 use braid_boxed::boxed;
 use braid_objects::{ByteRange, ObjectError, PartPlace, PutResult};
-use braid_types::integrity::{Found, Verdict, looks_like_etag};
+use braid_types::integrity::{ObservedObject, Verdict, looks_like_etag};
 
 use super::{DataError, StoredData};
 
@@ -33,7 +33,7 @@ impl StoredData {
     }
 
     /// Compares what the store says of the data with the entry, and returns it.
-    async fn check_headers(&self) -> Result<Found, DataError> {
+    async fn check_headers(&self) -> Result<ObservedObject, DataError> {
         let mut transfer = self.open(0..self.recorded.size.min(1)).await?;
         transfer.next_chunk().await?;
         Ok(transfer.found)
@@ -55,8 +55,12 @@ impl StoredData {
     async fn has_recorded_etag(&self) -> Result<bool, DataError> {
         let meta = self.store.head(&self.key).await.map_err(|error| self.failed(error))?;
         let etag = meta.etag_for(&self.recorded.checksum).to_owned();
-        let found =
-            Found { size: meta.size, etag, has_opaque_etag: false, modified: Some(meta.last_modified) };
+        let found = ObservedObject {
+            size: meta.size,
+            etag,
+            has_opaque_etag: false,
+            modified: Some(meta.last_modified),
+        };
         Ok(self.recorded.judge(&found) == Verdict::Same)
     }
 

@@ -1,7 +1,7 @@
 //! Errors for data that is missing, replaced or damaged.
 
 use braid_objects::ObjectError;
-use braid_types::integrity::{Found, Recorded};
+use braid_types::integrity::{ObservedObject, Recorded};
 use braid_types::{Code, Error, Reason};
 
 use super::StoredData;
@@ -68,7 +68,7 @@ impl StoredData {
     }
 
     /// Returns the error for an address that holds other data. `found` is `None` if it is too short for a range.
-    pub(super) fn changed(&self, found: Option<&Found>) -> DataError {
+    pub(super) fn changed(&self, found: Option<&ObservedObject>) -> DataError {
         let advice = found.map_or("", |found| self.recorded.advice(found));
         let found = found.map_or_else(
             || "fewer bytes".to_owned(),

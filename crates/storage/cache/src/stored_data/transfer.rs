@@ -3,7 +3,7 @@
 use std::ops::Range;
 
 use braid_objects::{ByteStream, ObjectError, Reading, Transport};
-use braid_types::integrity::{Found, Verdict, WholeCheck};
+use braid_types::integrity::{ObservedObject, Verdict, WholeCheck};
 use bytes::Bytes;
 use futures::{TryStreamExt, stream};
 
@@ -14,7 +14,7 @@ const RESUMPTIONS: u32 = 3;
 
 pub(super) struct Transfer {
     data: StoredData,
-    pub(super) found: Found,
+    pub(super) found: ObservedObject,
     left: Range<u64>,
     body: ByteStream<ObjectError>,
     /// `None` for a part of the object, and after the last byte.

@@ -1,7 +1,7 @@
 use super::*;
 
-fn found(began: u64, common: u64, timeline: i64) -> Found {
-    Found {
+fn found(began: u64, common: u64, timeline: i64) -> ServerHistory {
+    ServerHistory {
         history: History { began, after: common.min(began - 1), lineage: 0, lost: 0 },
         common,
         timeline: Some(Timeline { system: 1, number: timeline }),
@@ -10,7 +10,7 @@ fn found(began: u64, common: u64, timeline: i64) -> Found {
 }
 
 /// Has seen a commit at 150 in the history 100, and a heartbeat at 160.
-fn after_following(next: &Found) -> Option<Known> {
+fn after_following(next: &ServerHistory) -> Option<Known> {
     let mut known = Known::begin_with(&found(100, 100, 2));
     known.note(150, true);
     let before = known;
@@ -40,7 +40,7 @@ fn a_missing_commit_is_recorded_before_the_process_leaves() {
 fn a_process_leaves_after_the_loss_of_another_a_late_clock_or_the_return_of_the_old_schema() {
     let mut recorded = found(200, 160, 3);
     recorded.history.lost = 200;
-    for next in [recorded, found(155, 150, 3), Found::default()] {
+    for next in [recorded, found(155, 150, 3), ServerHistory::default()] {
         let known = after_following(&next).unwrap();
         assert_eq!((known.check(), known.opening("s", 160.into())), (Err(KvError::WentBack), None));
     }

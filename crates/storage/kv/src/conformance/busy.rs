@@ -1,6 +1,6 @@
 //! A fence with all lanes busy, for the tests of stores that share one.
 
-use crate::{Fence, FenceError, Held};
+use crate::{Fence, FenceError, HeldFence};
 use crate::{Kv, Mode, Outcome, Transaction};
 use bytes::Bytes;
 use futures::future::join_all;
@@ -60,14 +60,14 @@ impl Busy {
     }
 
     /// Takes the fence while all lanes are busy. The first transaction that tries must succeed.
-    pub async fn held(&self) -> (Box<dyn Transaction>, Held) {
+    pub async fn held(&self) -> (Box<dyn Transaction>, HeldFence) {
         let mut txn = self.nodes[0].begin(Mode::Pessimistic).await.unwrap();
         let held = fence().exclusive(&mut *txn, Duration::from_secs(60)).await.unwrap();
         (txn, held)
     }
 
     /// Seals the fence. The transaction must not conflict, and every writer must end.
-    pub async fn seal(self, (mut txn, held): (Box<dyn Transaction>, Held)) {
+    pub async fn seal(self, (mut txn, held): (Box<dyn Transaction>, HeldFence)) {
         let given = held.numbers_given();
         held.seal(&mut *txn);
         assert!(matches!(txn.commit().await, Outcome::Committed(_)));

@@ -22,7 +22,7 @@ const WITHOUT_HISTORY: &str = "deleted,uncommittedblobs";
 
 /// What a container holds.
 #[derive(Default)]
-struct Held {
+struct ContainerContents {
     blobs: Vec<Blob>,
     /// Why there may be more.
     doubt: Option<ObjectError>,
@@ -81,32 +81,35 @@ impl Container {
     }
 
     /// Uploads come first, so that none becomes an object after the last look.
-    async fn held_of(&self, key: &str) -> Result<Held, ObjectError> {
+    async fn held_of(&self, key: &str) -> Result<ContainerContents, ObjectError> {
         let both = async {
             let (mut uploads, mut own) =
                 (self.held_under(&uploads_of(key)).await?, self.held_under(key).await?);
             own.blobs.retain(|blob| blob.name() == key && blob.is_object());
             own.blobs.append(&mut uploads.blobs);
-            Ok(Held { doubt: own.doubt.or(uploads.doubt), blobs: own.blobs })
+            Ok(ContainerContents { doubt: own.doubt.or(uploads.doubt), blobs: own.blobs })
         };
         match both.await {
-            Err(error @ ObjectError::Denied { .. }) => Ok(Held { doubt: Some(error), ..Held::default() }),
+            Err(error @ ObjectError::Denied { .. }) => {
+                Ok(ContainerContents { doubt: Some(error), ..ContainerContents::default() })
+            }
             held => held.map_err(|error| error.renamed(key)),
         }
     }
 
-    async fn held_under(&self, prefix: &str) -> Result<Held, ObjectError> {
+    async fn held_under(&self, prefix: &str) -> Result<ContainerContents, ObjectError> {
         match self.all_blobs(prefix, EVERYTHING).await {
-            Err(error) if is_refusal(&error) => {
-                Ok(Held { blobs: self.all_blobs(prefix, WITHOUT_HISTORY).await?, doubt: Some(error) })
-            }
-            blobs => Ok(Held { blobs: blobs?, doubt: None }),
+            Err(error) if is_refusal(&error) => Ok(ContainerContents {
+                blobs: self.all_blobs(prefix, WITHOUT_HISTORY).await?,
+                doubt: Some(error),
+            }),
+            blobs => Ok(ContainerContents { blobs: blobs?, doubt: None }),
         }
     }
 }
 
 /// Describes what the operator can remove before what must be waited for.
-fn leftover(key: &str, held: &Held, refusal: Option<&ObjectError>) -> Option<Leftover> {
+fn leftover(key: &str, held: &ContainerContents, refusal: Option<&ObjectError>) -> Option<Leftover> {
     let left = |is_certain, what| Some(Leftover { key: key.to_owned(), is_certain, may_pass: false, what });
     let Some(blob) = held.blobs.iter().min_by_key(|blob| blob.deleted) else {
         let doubt = held.doubt.as_ref()?;

@@ -14,7 +14,7 @@ use crate::crc::{CRC64_HEADER, CrcPolynomial, encode_crc64};
 
 /// A bucket and a key.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(super) struct Place {
+pub(super) struct BucketAndKey {
     pub(super) bucket: String,
     pub(super) key: String,
 }
@@ -36,12 +36,12 @@ pub enum Condition {
 /// A write. Its content files are removed unless it is applied.
 #[derive(Debug)]
 pub(super) enum Change {
-    Put { place: Place, object: StoredObject, condition: Condition, content: Content },
-    Delete { place: Place, condition: Condition },
-    StartUpload { place: Place, upload: String, stored: StoredUpload },
-    PutPart { place: Place, upload: String, number: u16, part: StoredPart, content: Option<FileGuard> },
+    Put { place: BucketAndKey, object: StoredObject, condition: Condition, content: Content },
+    Delete { place: BucketAndKey, condition: Condition },
+    StartUpload { place: BucketAndKey, upload: String, stored: StoredUpload },
+    PutPart { place: BucketAndKey, upload: String, number: u16, part: StoredPart, content: Option<FileGuard> },
     CompleteUpload(Completion),
-    AbortUpload { place: Place, upload: String },
+    AbortUpload { place: BucketAndKey, upload: String },
 }
 
 /// The content of an object that is put.
@@ -58,7 +58,7 @@ pub(super) enum Content {
 /// The completion of a multipart upload.
 #[derive(Debug)]
 pub(super) struct Completion {
-    pub(super) place: Place,
+    pub(super) place: BucketAndKey,
     pub(super) upload: String,
     /// Part numbers and entity tags, in ascending order.
     pub(super) parts: Vec<(u16, String)>,
@@ -77,7 +77,7 @@ impl Change {
         &self.place().key
     }
 
-    pub(super) fn place(&self) -> &Place {
+    pub(super) fn place(&self) -> &BucketAndKey {
         match self {
             Self::Put { place, .. }
             | Self::Delete { place, .. }
@@ -124,7 +124,7 @@ struct Work<'w, 't> {
 impl Work<'_, '_> {
     fn put(
         &mut self,
-        place: &Place,
+        place: &BucketAndKey,
         object: &StoredObject,
         condition: &Condition,
         content: &Content,
@@ -144,7 +144,7 @@ impl Work<'_, '_> {
         Ok(Ok(Some(object.etag.clone())))
     }
 
-    fn delete(&mut self, place: &Place, condition: &Condition) -> Result<Answer, redb::Error> {
+    fn delete(&mut self, place: &BucketAndKey, condition: &Condition) -> Result<Answer, redb::Error> {
         let old = self.object(place)?;
         if let Some(refusal) = refusal(place, old.as_ref(), condition) {
             return Ok(Err(refusal));
@@ -156,7 +156,7 @@ impl Work<'_, '_> {
 
     fn start_upload(
         &mut self,
-        place: &Place,
+        place: &BucketAndKey,
         upload: &str,
         stored: &StoredUpload,
     ) -> Result<Answer, redb::Error> {
@@ -166,7 +166,7 @@ impl Work<'_, '_> {
 
     fn put_part(
         &mut self,
-        place: &Place,
+        place: &BucketAndKey,
         upload: &str,
         number: u16,
         part: &StoredPart,
@@ -209,7 +209,7 @@ impl Work<'_, '_> {
         Ok(Ok(Some(object.etag)))
     }
 
-    fn abort(&mut self, place: &Place, upload: &str) -> Result<Answer, redb::Error> {
+    fn abort(&mut self, place: &BucketAndKey, upload: &str) -> Result<Answer, redb::Error> {
         if self.tables.uploads.remove((&*place.bucket, &*place.key, upload))?.is_none() {
             return Ok(Err(no_such_upload(place, upload)));
         }
@@ -221,12 +221,12 @@ impl Work<'_, '_> {
         Ok(Ok(None))
     }
 
-    fn object(&self, place: &Place) -> Result<Option<StoredObject>, redb::Error> {
+    fn object(&self, place: &BucketAndKey) -> Result<Option<StoredObject>, redb::Error> {
         let found = self.tables.objects.get((&*place.bucket, &*place.key))?;
         found.map(|bytes| decode(bytes.value())).transpose()
     }
 
-    fn upload(&self, place: &Place, upload: &str) -> Result<Option<StoredUpload>, redb::Error> {
+    fn upload(&self, place: &BucketAndKey, upload: &str) -> Result<Option<StoredUpload>, redb::Error> {
         let found = self.tables.uploads.get((&*place.bucket, &*place.key, upload))?;
         found.map(|bytes| decode(bytes.value())).transpose()
     }
@@ -256,7 +256,11 @@ impl Work<'_, '_> {
     }
 
     /// Drops the content of the object that was at `place`.
-    fn drop_content(&mut self, place: &Place, object: Option<StoredObject>) -> Result<(), redb::Error> {
+    fn drop_content(
+        &mut self,
+        place: &BucketAndKey,
+        object: Option<StoredObject>,
+    ) -> Result<(), redb::Error> {
         let Some(object) = object else {
             return Ok(());
         };
@@ -284,7 +288,7 @@ impl Work<'_, '_> {
 }
 
 /// Returns the error if `old`, the object at `place`, does not meet the condition.
-fn refusal(place: &Place, old: Option<&StoredObject>, condition: &Condition) -> Option<LocalError> {
+fn refusal(place: &BucketAndKey, old: Option<&StoredObject>, condition: &Condition) -> Option<LocalError> {
     let key = || place.key.clone();
     let error = match (condition, old) {
         (Condition::None, _) | (Condition::Absent, None) | (Condition::Present, Some(_)) => return None,
@@ -298,13 +302,13 @@ fn refusal(place: &Place, old: Option<&StoredObject>, condition: &Condition) -> 
     Some(error.into())
 }
 
-fn no_such_upload(place: &Place, upload: &str) -> LocalError {
+fn no_such_upload(place: &BucketAndKey, upload: &str) -> LocalError {
     LocalError::NoSuchUpload { key: place.key.clone(), upload: upload.to_owned() }
 }
 
 /// Assembles an object from the `uploaded` parts that `asked` lists.
 fn assemble(
-    place: &Place,
+    place: &BucketAndKey,
     asked: &[(u16, String)],
     uploaded: &[(u16, StoredPart)],
     mut attributes: Attributes,

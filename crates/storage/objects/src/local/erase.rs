@@ -15,7 +15,7 @@ use super::upload::on_disk;
 use crate::{Leftover, ObjectError, check_key};
 
 /// What the index has for a key.
-struct Held {
+struct IndexedKey {
     key: String,
     has_object: bool,
     uploads: Vec<String>,
@@ -25,7 +25,7 @@ impl LocalStore {
     /// Removes the objects and uploads of these keys, and what earlier deletions and replacements have left of them.
     pub(super) async fn erase(&self, bucket: &str, keys: &[String]) -> Result<(), ObjectError> {
         let mut changes = Vec::new();
-        for Held { key, uploads, .. } in self.held(bucket, keys).await? {
+        for IndexedKey { key, uploads, .. } in self.held(bucket, keys).await? {
             for upload in uploads {
                 changes.push(self.change(Change::AbortUpload { place: place(bucket, &key), upload }));
             }
@@ -67,7 +67,7 @@ impl LocalStore {
             .collect())
     }
 
-    async fn held(&self, bucket: &str, keys: &[String]) -> Result<Vec<Held>, ObjectError> {
+    async fn held(&self, bucket: &str, keys: &[String]) -> Result<Vec<IndexedKey>, ObjectError> {
         keys.iter().map(String::as_str).try_for_each(check_key)?;
         let subject = keys.first().map_or("", String::as_str);
         let bucket = bucket.to_owned();
@@ -77,7 +77,7 @@ impl LocalStore {
     }
 }
 
-fn held(snapshot: &Snapshot, bucket: &str, key: &str) -> Result<Held, redb::Error> {
+fn held(snapshot: &Snapshot, bucket: &str, key: &str) -> Result<IndexedKey, redb::Error> {
     let mut uploads = Vec::new();
     for row in snapshot.uploads.range((bucket, key, "")..)? {
         let (at, _) = row?;
@@ -87,5 +87,5 @@ fn held(snapshot: &Snapshot, bucket: &str, key: &str) -> Result<Held, redb::Erro
         }
         uploads.push(upload.to_owned());
     }
-    Ok(Held { key: key.to_owned(), has_object: snapshot.object(bucket, key)?.is_some(), uploads })
+    Ok(IndexedKey { key: key.to_owned(), has_object: snapshot.object(bucket, key)?.is_some(), uploads })
 }

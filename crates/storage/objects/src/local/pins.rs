@@ -9,7 +9,7 @@ use std::thread::JoinHandle;
 use parking_lot::Mutex;
 use tokio::sync::oneshot;
 
-use super::change::Place;
+use super::change::BucketAndKey;
 use super::record::FileId;
 use super::remover::Remover;
 
@@ -36,7 +36,7 @@ enum Job {
 struct Pin {
     readers: usize,
     /// Set once the file is unreferenced, to the place whose content it was.
-    doomed: Option<Place>,
+    doomed: Option<BucketAndKey>,
 }
 
 /// Keeps content files from being removed.
@@ -88,7 +88,7 @@ impl Pins {
     }
 
     /// Removes files as soon as they have no readers. The index must no longer reference them.
-    pub(super) fn doom<'p>(&self, dropped: impl Iterator<Item = (&'p Place, Vec<FileId>)>) {
+    pub(super) fn doom<'p>(&self, dropped: impl Iterator<Item = (&'p BucketAndKey, Vec<FileId>)>) {
         let mut read = self.read.lock();
         for (place, files) in dropped {
             for file in files {

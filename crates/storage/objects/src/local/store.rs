@@ -10,7 +10,7 @@ use braid_types::Clock;
 use bytes::Bytes;
 use parking_lot::Mutex;
 
-use super::change::{self as put, Answer, Change, Condition, Place};
+use super::change::{self as put, Answer, BucketAndKey, Change, Condition};
 use super::content::Content;
 use super::disk::DiskFiles;
 use super::error::{LocalError, OpenError};
@@ -256,14 +256,17 @@ impl Drop for LocalStore {
     }
 }
 
-pub(super) fn place(bucket: &str, key: &str) -> Place {
-    Place { bucket: bucket.to_owned(), key: key.to_owned() }
+pub(super) fn place(bucket: &str, key: &str) -> BucketAndKey {
+    BucketAndKey { bucket: bucket.to_owned(), key: key.to_owned() }
 }
 
-type Found = Option<(StoredObject, Option<Bytes>)>;
+type StoredObjectLookup = Option<(StoredObject, Option<Bytes>)>;
 
 /// Looks up an object, with its content if it is small, or else its content files.
-fn with_content(snapshot: &Snapshot, at: &Place) -> Result<(Found, Vec<FileId>), redb::Error> {
+fn with_content(
+    snapshot: &Snapshot,
+    at: &BucketAndKey,
+) -> Result<(StoredObjectLookup, Vec<FileId>), redb::Error> {
     let Some(object) = snapshot.object(&at.bucket, &at.key)? else {
         return Ok((None, Vec::new()));
     };

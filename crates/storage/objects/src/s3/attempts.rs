@@ -11,7 +11,7 @@ use crate::ObjectError;
 pub(super) type Attempt = Result<String, ObjectError>;
 
 /// The object found at the key: its entity tag and the request that wrote it.
-pub(super) type Found = Result<(String, Option<String>), ObjectError>;
+pub(super) type ExistingObject = Result<(String, Option<String>), ObjectError>;
 
 /// The requests needed to create an object.
 #[boxed]
@@ -20,7 +20,7 @@ pub(super) trait Creation: Sync {
     async fn attempt(&self) -> Attempt;
 
     /// Looks up the existing object.
-    async fn look(&self) -> Found;
+    async fn look(&self) -> ExistingObject;
 
     /// Returns whether another attempt is allowed.
     fn may_retry(&self) -> bool;
@@ -92,7 +92,7 @@ impl Backoff {
     }
 }
 
-fn own_or_not(key: &str, writer: &str, exists: ObjectError, found: Found) -> Attempt {
+fn own_or_not(key: &str, writer: &str, exists: ObjectError, found: ExistingObject) -> Attempt {
     match found {
         Ok((etag, by)) if by.as_deref() == Some(writer) => Ok(etag),
         Ok(_) => Err(exists),
@@ -123,7 +123,7 @@ mod tests {
     }
 
     /// Scripted results of the attempts, in reverse order, and of the lookup; and whether there is a retry budget.
-    struct Script(Mutex<Vec<Attempt>>, Mutex<Option<Found>>, bool);
+    struct Script(Mutex<Vec<Attempt>>, Mutex<Option<ExistingObject>>, bool);
 
     #[boxed]
     impl Creation for Script {
@@ -131,7 +131,7 @@ mod tests {
             self.0.lock().pop().expect("an attempt of the script")
         }
 
-        async fn look(&self) -> Found {
+        async fn look(&self) -> ExistingObject {
             self.1.lock().take().expect("no reason to look")
         }
 
@@ -141,7 +141,7 @@ mod tests {
     }
 
     /// Runs the script. Also returns the number of unused attempts.
-    async fn run(attempts: Vec<Attempt>, found: Option<Found>) -> (Attempt, usize) {
+    async fn run(attempts: Vec<Attempt>, found: Option<ExistingObject>) -> (Attempt, usize) {
         let script = Script(Mutex::new(attempts), Mutex::new(found), true);
         let answer = write("k", "me", 3, Duration::ZERO, &script).await;
         (answer, script.0.into_inner().len())

@@ -7,7 +7,7 @@ use futures::future::join_all;
 
 use super::bucket::S3Bucket;
 use super::delete::is_plain;
-use super::held_page::{Held, HeldKind};
+use super::held_page::{HeldItem, HeldKind};
 use super::holdings::AT_ONCE;
 use super::request_error;
 use crate::{Leftover, MAX_DELETIONS, ObjectError, Transfers, check_key, fits_local_store};
@@ -53,7 +53,7 @@ impl S3Bucket {
         let is_unversioned = self.keeps_versions().await? == Some(false);
         if visit == Visit::Erase && is_unversioned && !self.is_aws && fits_local_store(&self.bucket) {
             // Asked for a version, `braid store` also purges its index of keys that were deleted earlier.
-            let versions = keys.iter().copied().map(Held::null_version).collect();
+            let versions = keys.iter().copied().map(HeldItem::null_version).collect();
             self.remove(HeldKind::Versions, versions).await?;
         }
         let has_seen_versions =
@@ -95,14 +95,14 @@ impl S3Bucket {
     }
 
     /// A version that must stay keeps or gets a delete marker above it, so that no URL reads it and lifecycle rules expire it.
-    async fn remove_found(&self, kind: HeldKind, found: &[Held]) -> Result<Refusals, ObjectError> {
-        let content: Vec<Held> = found.iter().filter(|held| !held.is_marker).cloned().collect();
+    async fn remove_found(&self, kind: HeldKind, found: &[HeldItem]) -> Result<Refusals, ObjectError> {
+        let content: Vec<HeldItem> = found.iter().filter(|held| !held.is_marker).cloned().collect();
         let refusals = self.remove(kind, content).await?;
         let mut rest = Vec::new();
         for held in found {
             match (refusals.contains_key(&held.key), held.is_marker) {
                 (false, true) => rest.push(held.clone()),
-                (true, false) if held.is_latest => rest.push(Held::object(&held.key)),
+                (true, false) if held.is_latest => rest.push(HeldItem::object(&held.key)),
                 _ => {}
             }
         }
@@ -112,8 +112,8 @@ impl S3Bucket {
 
     /// Removes entries in batches. Each that a batch does not confirm gets a request of its own, which tells why.
     #[boxed]
-    async fn remove(&self, kind: HeldKind, entries: Vec<Held>) -> Result<Refusals, ObjectError> {
-        let (together, mut alone): (Vec<Held>, Vec<Held>) =
+    async fn remove(&self, kind: HeldKind, entries: Vec<HeldItem>) -> Result<Refusals, ObjectError> {
+        let (together, mut alone): (Vec<HeldItem>, Vec<HeldItem>) =
             entries.into_iter().partition(|held| kind != HeldKind::Uploads && is_plain(&held.key));
         for batch in together.chunks(MAX_DELETIONS) {
             let named: Vec<_> = batch.iter().map(|held| (held.key.as_str(), held.id.as_deref())).collect();
@@ -121,7 +121,7 @@ impl S3Bucket {
                 Err(ObjectError::Unknown { .. }) => HashMap::new(),
                 deleted => deleted?,
             };
-            let is_deleted = |held: &Held| {
+            let is_deleted = |held: &HeldItem| {
                 deleted.get(&held.key).is_some_and(|ids| held.id.as_ref().is_none_or(|id| ids.contains(id)))
             };
             alone.extend(batch.iter().filter(|held| !is_deleted(held)).cloned());
@@ -155,7 +155,7 @@ impl S3Bucket {
         Ok(refusals)
     }
 
-    async fn remove_one(&self, kind: HeldKind, held: &Held) -> Result<(), ObjectError> {
+    async fn remove_one(&self, kind: HeldKind, held: &HeldItem) -> Result<(), ObjectError> {
         if let (HeldKind::Uploads, Some(upload)) = (kind, &held.id) {
             return self.abort_upload(&held.key, upload).await;
         }
@@ -176,7 +176,7 @@ impl Findings {
             .push(format!("cannot look for {what} ({reason}); allow {permission}, and erase it again"));
     }
 
-    fn note_seen(&mut self, kind: HeldKind, found: &[Held], refusals: &Refusals) {
+    fn note_seen(&mut self, kind: HeldKind, found: &[HeldItem], refusals: &Refusals) {
         let (what, way_out) = match kind {
             HeldKind::Objects => ("the object", "allow s3:DeleteObject"),
             HeldKind::Versions if self.has_mfa_delete => (

@@ -20,7 +20,7 @@ pub(super) enum HeldKind {
 
 /// An object, a version, a delete marker or an unfinished upload.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub(super) struct Held {
+pub(super) struct HeldItem {
     pub(super) key: String,
     /// The id of the version or of the upload.
     pub(super) id: Option<String>,
@@ -38,12 +38,12 @@ pub(super) struct Markers {
 
 #[derive(Debug, Default)]
 pub(super) struct HeldPage {
-    pub(super) entries: Vec<Held>,
+    pub(super) entries: Vec<HeldItem>,
     pub(super) is_truncated: bool,
     pub(super) next: Markers,
 }
 
-impl Held {
+impl HeldItem {
     pub(super) fn null_version(key: &str) -> Self {
         Self { id: Some(NULL_VERSION.to_owned()), ..Self::object(key) }
     }
@@ -121,8 +121,8 @@ fn parse(document: &str, kind: HeldKind) -> Option<HeldPage> {
     Some(page)
 }
 
-fn entry<'a>(scanner: &mut Scanner<'a>, element: &Element<'a>, kind: HeldKind) -> Option<Held> {
-    let mut held = Held { is_marker: element.name() == "DeleteMarker", ..Held::default() };
+fn entry<'a>(scanner: &mut Scanner<'a>, element: &Element<'a>, kind: HeldKind) -> Option<HeldItem> {
+    let mut held = HeldItem { is_marker: element.name() == "DeleteMarker", ..HeldItem::default() };
     let mut id = String::new();
     while let Some(field) = scanner.next_child()? {
         match field.name() {

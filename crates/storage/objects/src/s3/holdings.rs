@@ -11,7 +11,7 @@ use futures::future::try_join_all;
 
 use super::bucket::S3Bucket;
 use super::delete::is_plain;
-use super::held_page::{Held, HeldKind, Markers};
+use super::held_page::{HeldItem, HeldKind, Markers};
 use crate::{MAX_PAGE, ObjectError, ObjectStore};
 
 /// Number of concurrent requests.
@@ -23,7 +23,11 @@ const ENTRIES_PER_KEY: usize = 16;
 impl S3Bucket {
     /// Returns all that the bucket holds of this kind for exactly these keys.
     #[boxed]
-    pub(super) async fn held(&self, kind: HeldKind, keys: &BTreeSet<&str>) -> Result<Vec<Held>, ObjectError> {
+    pub(super) async fn held(
+        &self,
+        kind: HeldKind,
+        keys: &BTreeSet<&str>,
+    ) -> Result<Vec<HeldItem>, ObjectError> {
         let mut groups = self.groups(kind, keys);
         let mut held = Vec::new();
         while !groups.is_empty() {
@@ -44,7 +48,7 @@ impl S3Bucket {
     pub(super) async fn versioned_keys(&self, prefix: &str) -> Result<Vec<String>, ObjectError> {
         if self.keeps_versions().await? != Some(false) {
             let mut keys = BTreeSet::new();
-            let take = |page: Vec<Held>| {
+            let take = |page: Vec<HeldItem>| {
                 keys.extend(page.into_iter().filter(|held| !held.is_marker).map(|held| held.key));
                 true
             };
@@ -78,9 +82,13 @@ impl S3Bucket {
     }
 
     /// Returns `None` if the group must be split.
-    async fn held_by_group(&self, kind: HeldKind, group: &[&str]) -> Result<Option<Vec<Held>>, ObjectError> {
+    async fn held_by_group(
+        &self,
+        kind: HeldKind,
+        group: &[&str],
+    ) -> Result<Option<Vec<HeldItem>>, ObjectError> {
         let first = group[0];
-        let is_wanted = |held: &Held| group.binary_search(&held.key.as_str()).is_ok();
+        let is_wanted = |held: &HeldItem| group.binary_search(&held.key.as_str()).is_ok();
         if group.len() > 1 && !self.is_directory() {
             let limit = (group.len() * ENTRIES_PER_KEY).min(MAX_PAGE);
             let page = self.held_page(kind, common_prefix(group), limit, &Markers::default()).await?;
@@ -88,14 +96,14 @@ impl S3Bucket {
         }
         if kind == HeldKind::Objects {
             return match self.head(first).await {
-                Ok(_) => Ok(Some(vec![Held::object(first)])),
+                Ok(_) => Ok(Some(vec![HeldItem::object(first)])),
                 Err(ObjectError::NotFound { .. }) => Ok(Some(Vec::new())),
                 Err(error) => Err(error),
             };
         }
         let prefix = if self.is_directory() { directory(first) } else { first };
         let mut found = Vec::new();
-        let take = |page: Vec<Held>| {
+        let take = |page: Vec<HeldItem>| {
             // Uploads come in no order from some stores.
             let is_past = kind == HeldKind::Versions && page.iter().any(|held| held.key.as_str() > first);
             found.extend(page.into_iter().filter(is_wanted));
@@ -110,7 +118,7 @@ impl S3Bucket {
         &self,
         kind: HeldKind,
         prefix: &str,
-        mut take: impl FnMut(Vec<Held>) -> bool + Send,
+        mut take: impl FnMut(Vec<HeldItem>) -> bool + Send,
     ) -> Result<(), ObjectError> {
         let mut markers = Markers::default();
         loop {

@@ -4,7 +4,7 @@ use braid_boxed::boxed;
 use bytes::Bytes;
 use tracing::Instrument;
 
-use super::attempts::{self, Attempt, Creation, Found};
+use super::attempts::{self, Attempt, Creation, ExistingObject};
 use super::bucket::{S3Bucket, bare};
 use super::config::S3Timeouts;
 use super::protection::Protected;
@@ -77,7 +77,7 @@ impl Creation for Put<'_> {
         Ok(bare(response.headers().get("etag")))
     }
 
-    async fn look(&self) -> Found {
+    async fn look(&self) -> ExistingObject {
         let head = self.bucket.head_response(self.key).await?;
         Ok((bare(head.headers().get("etag")), head.headers().get(WRITER).map(str::to_owned)))
     }

@@ -10,7 +10,7 @@ use crate::{Error, Timestamp};
 
 /// The state of an abandoned async commit, according to all its keys.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Found {
+pub(super) enum AsyncCommitState {
     /// It was committed at this timestamp, or never will be.
     Ended(Option<Timestamp>),
     /// A store fell back to an ordinary commit: the primary alone decides.
@@ -25,7 +25,7 @@ pub(super) async fn recover(
     keys: Vec<Bytes>,
     batch_limits: BatchLimits,
     budget: &mut RetryBudget,
-) -> Result<Found, Error> {
+) -> Result<AsyncCommitState, Error> {
     let part = budget.part();
     let asked = |batch: Batch<_>| {
         let part = part.part();
@@ -49,20 +49,20 @@ pub(super) async fn recover(
 }
 
 /// Derives the state from the responses, each paired with the number of keys requested.
-fn conclude(min_commit: u64, replies: &[(usize, CheckSecondaryLocksResponse)]) -> Found {
+fn conclude(min_commit: u64, replies: &[(usize, CheckSecondaryLocksResponse)]) -> AsyncCommitState {
     let committed = replies.iter().map(|(_, reply)| reply.commit_ts).find(|&commit| commit != 0);
     if let Some(commit) = committed {
-        return Found::Ended(Some(commit.into()));
+        return AsyncCommitState::Ended(Some(commit.into()));
     }
     if replies.iter().any(|(keys, reply)| reply.locks.len() < *keys) {
-        return Found::Ended(None);
+        return AsyncCommitState::Ended(None);
     }
     let mut locks = replies.iter().flat_map(|(_, reply)| &reply.locks);
     if locks.clone().any(|lock| !lock.use_async_commit) {
-        return Found::Ordinary;
+        return AsyncCommitState::Ordinary;
     }
     let commit = locks.by_ref().map(|lock| lock.min_commit_ts).max().unwrap_or(0);
-    Found::Ended(Some(commit.max(min_commit).into()))
+    AsyncCommitState::Ended(Some(commit.max(min_commit).into()))
 }
 
 #[cfg(test)]
@@ -81,21 +81,21 @@ mod tests {
     #[test]
     fn all_keys_locked_is_committed_at_the_latest_of_their_timestamps() {
         let replies = [reply(1, vec![lock(9, true)], 0), reply(1, vec![lock(7, true)], 0)];
-        assert_eq!(conclude(8, &replies), Found::Ended(Some(Timestamp::from(9))));
-        assert_eq!(conclude(8, &[]), Found::Ended(Some(Timestamp::from(8))));
+        assert_eq!(conclude(8, &replies), AsyncCommitState::Ended(Some(Timestamp::from(9))));
+        assert_eq!(conclude(8, &[]), AsyncCommitState::Ended(Some(Timestamp::from(8))));
     }
 
     #[test]
     fn one_key_decides_if_it_is_committed_or_missing() {
         let replies = [reply(2, vec![lock(9, true), lock(9, true)], 0), reply(1, Vec::new(), 6)];
-        assert_eq!(conclude(8, &replies), Found::Ended(Some(Timestamp::from(6))));
+        assert_eq!(conclude(8, &replies), AsyncCommitState::Ended(Some(Timestamp::from(6))));
         let replies = [reply(2, vec![lock(9, true)], 0)];
-        assert_eq!(conclude(8, &replies), Found::Ended(None));
+        assert_eq!(conclude(8, &replies), AsyncCommitState::Ended(None));
     }
 
     #[test]
     fn an_ordinary_lock_leaves_it_to_the_primary() {
         let replies = [reply(2, vec![lock(9, true), lock(0, false)], 0)];
-        assert_eq!(conclude(8, &replies), Found::Ordinary);
+        assert_eq!(conclude(8, &replies), AsyncCommitState::Ordinary);
     }
 }

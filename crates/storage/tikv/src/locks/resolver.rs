@@ -40,12 +40,12 @@ pub(crate) struct Resolution {
     /// Transactions whose locks the reader may ignore: they commit after its timestamp.
     pub(crate) read_past: Vec<u64>,
     /// The first to expire of the locks to wait for.
-    pub(crate) held: Option<Held>,
+    pub(crate) held: Option<LiveLock>,
 }
 
 /// A lock of a live transaction.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct Held {
+pub(crate) struct LiveLock {
     pub(crate) key: Bytes,
     pub(crate) holder: Timestamp,
     /// Time until the lock expires, unless it is extended.
@@ -125,19 +125,19 @@ impl Resolver {
                 count("alive");
                 return Ok(match seeker {
                     ResolverRole::Reader(at) if floor >= at => Left::Pushed(lock.start),
-                    _ => Left::Held(Held { key: lock.key.clone(), holder: lock.start, left }),
+                    _ => Left::Held(LiveLock { key: lock.key.clone(), holder: lock.start, left }),
                 });
             }
             State::Abandoned(primary) => {
                 let (of, keys) = ((lock.start, primary.min_commit_ts), primary.secondaries.clone());
                 match async_commit::recover(&self.sender, of, keys, self.batch_limits(), &mut budget).await? {
-                    async_commit::Found::Ended(commit) => {
+                    async_commit::AsyncCommitState::Ended(commit) => {
                         self.outcomes.learn(lock.start, commit);
                         // Any lock left behind would make the next client repeat the recovery.
                         add_other_keys(&mut locks, lock, &primary.secondaries);
                         commit
                     }
-                    async_commit::Found::Ordinary => {
+                    async_commit::AsyncCommitState::Ordinary => {
                         self.end_ordinary(lock, seeker, now, &mut budget).await?
                     }
                 }
@@ -248,9 +248,9 @@ impl Resolver {
         budget: &mut RetryBudget,
     ) -> Result<Option<Timestamp>, Error> {
         Ok(match async_commit::recover(&self.sender, (start, 0), keys, self.batch_limits(), budget).await? {
-            async_commit::Found::Ended(commit) => commit,
+            async_commit::AsyncCommitState::Ended(commit) => commit,
             // Only a commit of the primary could decide it, and none was sent.
-            async_commit::Found::Ordinary => None,
+            async_commit::AsyncCommitState::Ordinary => None,
         })
     }
 
@@ -318,7 +318,7 @@ impl Resolver {
 enum Left {
     Nothing,
     Pushed(Timestamp),
-    Held(Held),
+    Held(LiveLock),
 }
 
 /// Adds to `locks` the keys of the async commit of `lock` that are not among them.

@@ -30,7 +30,7 @@ pub(super) struct Holder<'a> {
 }
 
 /// A key that is locked now.
-pub(super) struct Held {
+pub(super) struct LockedKey {
     pub(super) value: Option<Bytes>,
     /// The timestamp of `value`, the key's newest.
     pub(super) at: Timestamp,
@@ -73,7 +73,7 @@ impl Holder<'_> {
         key: &Bytes,
         written: Option<Timestamp>,
         wait: Duration,
-    ) -> Result<Held, Error> {
+    ) -> Result<LockedKey, Error> {
         let held = self.hold_until_known(primary, key, written, wait).await;
         if matches!(held, Err(Error::Deadline { .. })) {
             // A lost request may still lock the key.
@@ -88,7 +88,7 @@ impl Holder<'_> {
         key: &Bytes,
         written: Option<Timestamp>,
         wait: Duration,
-    ) -> Result<Held, Error> {
+    ) -> Result<LockedKey, Error> {
         let settings = &self.core.settings;
         let mut budget = self.core.backoff.budget("lock_for_update", wait + settings.read_deadline);
         let mut obstacle = LockWaiter::of_writer(self.start, wait);
@@ -113,7 +113,7 @@ impl Holder<'_> {
                     // The key has not been committed since this transaction wrote it, and the lock now
                     // prevents that.
                     let at = if written.is_some() { self.core.pd.timestamp(&budget).await? } else { at };
-                    return Ok(Held { value, at, written_since, waited: obstacle.waited() });
+                    return Ok(LockedKey { value, at, written_since, waited: obstacle.waited() });
                 }
                 Ok(Answer::Conflict(..)) if written.take().is_some() => written_since = true,
                 // The key was written after `at`: retry with a later timestamp.

@@ -8,7 +8,7 @@ use braid_boxed::boxed;
 use bytes::Bytes;
 use futures::future::join_all;
 
-use super::hold::{Held, Holder};
+use super::hold::{Holder, LockedKey};
 use super::holding::Holding;
 use super::{Mode, Transaction};
 use crate::outcome::{Conflict, ConflictReason};
@@ -19,7 +19,7 @@ struct Locked {
     /// The caller key.
     name: Bytes,
     key: Bytes,
-    held: Held,
+    held: LockedKey,
     /// Whether the transaction had not locked it before.
     is_new: bool,
 }
@@ -63,7 +63,7 @@ impl Transaction {
             // since.
             holder.check_age()?;
             let at = self.core.timestamp().await?;
-            let held = Held { value, at, written_since: false, waited: Duration::ZERO };
+            let held = LockedKey { value, at, written_since: false, waited: Duration::ZERO };
             return Ok(Locked { name, key, held, is_new: false });
         }
         let written = self.buffer.since(&name);

@@ -8,12 +8,12 @@ use super::order::Order;
 use crate::browse::search::query_for_part;
 use crate::format::number;
 use crate::link::Link;
-use crate::place::Place;
+use crate::place::RepositoryRef;
 
 #[derive(Template)]
 #[template(path = "folder_controls.html")]
 pub(super) struct Controls<'a> {
-    place: &'a Place<'a>,
+    place: &'a RepositoryRef<'a>,
     choice: Choice<'a>,
     /// The view that the form keeps; empty if the entries decide.
     view: &'a str,
@@ -33,7 +33,12 @@ pub(super) struct Heading {
 }
 
 impl<'a> Controls<'a> {
-    pub(super) fn new(place: &'a Place<'a>, choice: Choice<'a>, view: &'a str, shown: &Shown) -> Self {
+    pub(super) fn new(
+        place: &'a RepositoryRef<'a>,
+        choice: Choice<'a>,
+        view: &'a str,
+        shown: &Shown,
+    ) -> Self {
         let part = shown.read_up_to.as_deref().map(|last| {
             let search = place.link("search", choice.folder).with("q", query_for_part(choice.filter));
             (part_in_words(choice, last), search.with("order", choice.order.search_key()))

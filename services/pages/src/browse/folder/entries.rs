@@ -15,7 +15,7 @@ use super::order::Order;
 use crate::browse::catalog;
 use crate::change::selection::state_of_object;
 use crate::fields::number;
-use crate::place::Place;
+use crate::place::RepositoryRef;
 use crate::visit::ROWS;
 
 /// Maximum number of entries that are read for a page that is filtered or sorted.
@@ -89,7 +89,7 @@ impl Facts {
 }
 
 impl Choice<'_> {
-    pub(super) async fn read(self, place: &Place<'_>) -> Result<Shown> {
+    pub(super) async fn read(self, place: &RepositoryRef<'_>) -> Result<Shown> {
         self.read_by(|after, count| list(place, self.folder, after, count)).await
     }
 
@@ -179,7 +179,7 @@ fn sort(entries: &mut [Entry], order: Order) {
     }
 }
 
-async fn list(place: &Place<'_>, folder: &str, after: Option<String>, count: usize) -> Result<Batch> {
+async fn list(place: &RepositoryRef<'_>, folder: &str, after: Option<String>, count: usize) -> Result<Batch> {
     let asked = ListObjects {
         repository: place.repository.name.clone(),
         reference: place.reference.clone(),

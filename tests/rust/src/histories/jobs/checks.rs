@@ -6,8 +6,8 @@ use std::time::Duration;
 use braid_catalog::{
     ListRequest, Listing, SystemScope, load_created_commit, open_object_cursor, resolve_ref,
 };
-use braid_feature_admin::{FsckEvent, FsckRequest, JobFilter, list_jobs, start_fsck};
-use braid_feature_exchange::{ImportState, get_import};
+use braid_feature_admin::{FsckEvent, FsckRequest, JobFilter, scan_jobs, start_fsck};
+use braid_feature_exchange::{ImportState, load_import};
 use braid_policy::PathFilter;
 use braid_types::Result;
 use tokio::time::{Instant, sleep};
@@ -20,7 +20,7 @@ impl User {
         for kind in kinds {
             let filter = JobFilter { kind: Some(kind), ..JobFilter::default() };
             while let Some(job) =
-                insist!(self, |node, _by| list_jobs(node.metadata.catalog(), filter).await).unwrap().pop()
+                insist!(self, |node, _by| scan_jobs(node.metadata.catalog(), filter).await).unwrap().pop()
             {
                 assert!(begun.elapsed() < PATIENCE, "a job of the kind {kind} never ends: {job:?}");
                 sleep(Duration::from_secs(7)).await;
@@ -31,7 +31,7 @@ impl User {
     pub(super) async fn check_imports(&mut self) {
         for id in std::mem::take(&mut self.model.imports) {
             let import =
-                insist!(self, |node, _by| get_import(node.metadata.catalog(), &lake(), id).await).unwrap();
+                insist!(self, |node, _by| load_import(node.metadata.catalog(), &lake(), id).await).unwrap();
             assert!(
                 matches!(import.state, ImportState::Finished { .. }),
                 "an import has not finished: {:?}",

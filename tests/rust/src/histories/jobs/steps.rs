@@ -10,8 +10,8 @@ use braid_catalog::{
     ImportSource, MergeRequest, RequestContext, RetentionRules, StagedOperation, SystemScope, create_branch,
     create_repository, delete_branch, get_repository, list_backups, register_upload, set_retention,
 };
-use braid_feature_exchange::{ImportRequest, start_import};
-use braid_feature_gc::{get_gc_status, set_branch_expiry, start_gc};
+use braid_feature_exchange::{ImportRequest, insert_import};
+use braid_feature_gc::{insert_gc_run, load_gc_status, store_branch_expiry};
 use braid_metadata::{AdminRequests, Caller, ErasureRequests, StartBackup, TakeOver};
 use braid_policy::Grant;
 use braid_tree::Strategy;
@@ -118,7 +118,7 @@ impl User {
         let retention = RetentionRules { default_days: 0, branches: BTreeMap::new() };
         set_retention(catalog, &lake(), Some(&retention), &user.new_request()).await.unwrap();
         let expiry = BranchExpiry { rules: vec![BranchExpiryRule { pattern: "job-*".to_owned(), days: 1 }] };
-        set_branch_expiry(catalog, &lake(), &expiry, None, &user.new_request()).await.unwrap();
+        store_branch_expiry(catalog, &lake(), &expiry, None, &user.new_request()).await.unwrap();
         user.write(MAIN, "kept").await;
         user
     }
@@ -304,9 +304,14 @@ impl User {
 
     pub(super) async fn start_gc(&mut self) {
         let options = GcOptions { quarantine_seconds: Some(0), deletes_per_second: Some(2), full: false };
-        let started =
-            insist!(self, |node, by| start_gc(node.metadata.catalog(), &SystemScope, &lake(), &options, by)
-                .await);
+        let started = insist!(self, |node, by| insert_gc_run(
+            node.metadata.catalog(),
+            &SystemScope,
+            &lake(),
+            &options,
+            by
+        )
+        .await);
         assert!(
             started.as_ref().err().is_none_or(|error| error.code() == Code::PreconditionFailed),
             "{started:?}"
@@ -353,7 +358,7 @@ impl User {
         self.start_gc().await;
         self.wait_for_jobs(&["gc"]).await;
         let status =
-            insist!(self, |node, _by| get_gc_status(node.metadata.catalog(), &lake()).await).unwrap();
+            insist!(self, |node, _by| load_gc_status(node.metadata.catalog(), &lake()).await).unwrap();
         assert_eq!(status.state, GcState::Finished, "a collection that advances: {status:?}");
         *store.has_spent_ration.lock() = None;
         self.installation.set_faults(true);
@@ -377,7 +382,7 @@ impl User {
             allow_empty: false,
             inventory: None,
         };
-        let id = insist!(self, |node, by| start_import(
+        let id = insist!(self, |node, by| insert_import(
             node.metadata.catalog(),
             &SystemScope,
             &lake(),

@@ -24,7 +24,7 @@ Example:
     )]
     Add {
         #[command(flatten)]
-        held: Held,
+        held: HoldArguments,
         /// Why it is held
         #[arg(long, value_name = "TEXT", value_parser = not_blank, allow_hyphen_values = true)]
         reason: String,
@@ -35,7 +35,7 @@ Example:
     /// Release a legal hold
     #[command(after_help = "Example:
   braid erase hold release lake contracts/")]
-    Release(Held),
+    Release(HoldArguments),
     /// List the legal holds, each with its time, user, path and reason
     #[command(after_help = "Example:
   braid erase hold list lake")]
@@ -46,7 +46,7 @@ Example:
 }
 
 #[derive(Debug, Args)]
-pub(super) struct Held {
+pub(super) struct HoldArguments {
     /// braid://repository, or its name
     #[arg(value_parser = repository)]
     repository: RepositoryName,
@@ -72,14 +72,14 @@ pub(super) struct Approval {
 impl Hold {
     pub(super) async fn run(self, session: &mut Session<'_>) -> Result<Exit, Failure> {
         match self {
-            Self::Add { held: Held { repository, path }, reason, yes } => {
+            Self::Add { held: HoldArguments { repository, path }, reason, yes } => {
                 let path = path.unwrap_or_default();
                 let rules = add_hold(AddLegalHold::new(repository, &path, reason), yes, session).await?;
                 for hold in rules.holds.into_iter().filter(|hold| hold.path == path) {
                     session.console.report(&HoldLine::from(hold)).await?;
                 }
             }
-            Self::Release(Held { repository, path }) => {
+            Self::Release(HoldArguments { repository, path }) => {
                 let released = path.unwrap_or_default();
                 session.client.release_legal_hold(ReleaseLegalHold::new(repository, &released)).await?;
                 session.console.report(&ReleasedHoldView { released }).await?;

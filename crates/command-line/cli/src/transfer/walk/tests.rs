@@ -17,9 +17,9 @@ fn all(folder: &TempDir, follow: bool) -> Vec<String> {
 fn selected(folder: &TempDir, selection: &Selection) -> Vec<String> {
     let mut lines: Vec<String> = walk(folder.path(), selection)
         .map(|found| match found {
-            Found::File(relative, file) => format!("{relative} {}", file.size),
-            Found::Skipped { path, reason } => format!("{path} skipped: {reason}"),
-            Found::Unfit { path, reason } => format!("{path} unfit: {reason}"),
+            WalkedEntry::File(relative, file) => format!("{relative} {}", file.size),
+            WalkedEntry::Skipped { path, reason } => format!("{path} skipped: {reason}"),
+            WalkedEntry::Unfit { path, reason } => format!("{path} unfit: {reason}"),
         })
         .collect();
     lines.sort();

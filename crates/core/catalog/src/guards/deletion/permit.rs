@@ -11,12 +11,12 @@ use crate::ports::storage::Folder;
 use crate::ports::table_store::{TableGarbage, TableStore};
 
 /// Permission to delete or replace one batch of files in one namespace. See [`DeletionGuard`](crate::guards::deletion::DeletionGuard).
-pub struct Permit<'a> {
+pub struct DeletionPermit<'a> {
     context: &'a Context,
     namespace: &'a str,
 }
 
-impl<'a> Permit<'a> {
+impl<'a> DeletionPermit<'a> {
     pub(super) fn new(context: &'a Context, namespace: &'a str) -> Self {
         Self { context, namespace }
     }

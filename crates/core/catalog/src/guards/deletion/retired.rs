@@ -9,7 +9,7 @@ use braid_kv::KeyRange;
 use braid_types::{Result, Time};
 use bytes::Bytes;
 
-use super::{FileUsage, Hold};
+use super::{BackupHold, FileUsage};
 use crate::context::Context;
 use crate::guards::backup_list::load_backups;
 use crate::guards::deletion::guard_namespace;
@@ -17,7 +17,7 @@ use crate::guards::ownership::find_foreign_owner;
 use crate::ports::storage::Folder;
 use crate::record::gc::{GcKey, UsePeriod};
 use crate::record::{RepositoryRecord, Row};
-use crate::transaction::attempt::{finish, repeatable, retry};
+use crate::transaction::attempt::{finish, repeat_if_unknown, retry};
 use crate::transaction::load::reload_repository;
 use crate::view::scan_all;
 
@@ -29,7 +29,12 @@ fn key(repository: &RepositoryRecord, folder: Folder, name: &str) -> Bytes {
 }
 
 /// Returns the row that retires a file. Write it in the transaction that stops naming the file.
-pub fn retirement(repository: &RepositoryRecord, folder: Folder, name: &str, now: Time) -> (Bytes, Bytes) {
+pub fn build_retirement_row(
+    repository: &RepositoryRecord,
+    folder: Folder,
+    name: &str,
+    now: Time,
+) -> (Bytes, Bytes) {
     (key(repository, folder, name), UsePeriod { from: None, until: Some(now.seconds) }.to_row())
 }
 
@@ -84,7 +89,7 @@ pub async fn retire_files(
     // Most calls end here, without a request to the object store.
     for backup in load_backups(&context.snapshot().await?).await? {
         if backup.is_finished {
-            let hold = Hold::new(backup, i64::MIN, now);
+            let hold = BackupHold::new(backup, i64::MIN, now);
             files.retain(|_, used| !hold.keeps(usage(*used)));
         }
     }
@@ -152,7 +157,7 @@ async fn write_use_periods(
                     None => txn.delete(key.clone()),
                 }
             }
-            repeatable(finish(txn, repository.name.as_str()).await)
+            repeat_if_unknown(finish(txn, repository.name.as_str()).await)
         };
         retry(context, write).await?;
     }

@@ -8,11 +8,11 @@ use braid_types::Result;
 use tokio::time::sleep;
 
 use crate::context::Context;
-use crate::context::owners::{IDLE, Owner, Ownership};
+use crate::context::owners::{BranchOwnership, IDLE, Owner};
 use crate::model::branch_address::BranchAddress;
 use crate::record::Row;
 use crate::record::branch_owner::{self, OwnerRecord};
-use crate::transaction::attempt::{Attempt, finish, repeatable, retry};
+use crate::transaction::attempt::{Attempt, finish, repeat_if_unknown, retry};
 use crate::transaction::load::load_row;
 use crate::view::Reads;
 
@@ -20,7 +20,7 @@ use crate::view::Reads;
 struct Election<'a> {
     context: &'a Context,
     at: &'a BranchAddress,
-    ownership: &'a Ownership,
+    ownership: &'a BranchOwnership,
     /// A term that must end.
     ending: Option<u64>,
     /// The address of this process, if it is to fill a vacancy.
@@ -69,7 +69,7 @@ pub(super) async fn elect_owner(context: &Context, at: &BranchAddress, ending: O
     Ok(())
 }
 
-async fn resign_when_idle(context: Context, at: BranchAddress, ownership: Arc<Ownership>, term: u64) {
+async fn resign_when_idle(context: Context, at: BranchAddress, ownership: Arc<BranchOwnership>, term: u64) {
     // On another thread, this begins before the election has announced its term.
     drop(ownership.election.lock().await);
     while ownership.is_own(term) && !ownership.is_idle() {
@@ -112,7 +112,7 @@ impl Election<'_> {
             Some(next) => txn.put(key, next.to_row()),
             None => txn.delete(key),
         }
-        let ended = repeatable(finish(txn, self.at.branch.as_str()).await)?;
+        let ended = repeat_if_unknown(finish(txn, self.at.branch.as_str()).await)?;
         Ok(ended.map(|()| next.map(|record| Owner { record, is_this_process: true })))
     }
 

@@ -6,7 +6,7 @@ use braid_types::{BranchName, Code, CommitId, Error, Reason, RepositoryName, Req
 use bytes::Bytes;
 use prost::{Message, Oneof};
 
-use super::{Forwarded, declined, is_declined};
+use super::{Forwarded, build_declined_error, is_declined};
 use crate::model::branch_address::BranchAddress;
 use crate::model::creator::UserId;
 use crate::model::request_context::RequestContext;
@@ -15,7 +15,7 @@ use crate::model::request_context::RequestContext;
 const VERSION: u32 = 1;
 
 #[derive(Clone, PartialEq, Message)]
-pub(crate) struct Call {
+pub(crate) struct ForwardedCall {
     #[prost(uint32, tag = "1")]
     version: u32,
     #[prost(string, tag = "2")]
@@ -79,13 +79,13 @@ pub(crate) struct Restructure {
     /// The fingerprint of the request, under which its result is stored.
     #[prost(bytes = "vec", tag = "1")]
     pub(crate) fingerprint: Vec<u8>,
-    #[prost(oneof = "Change", tags = "2, 3, 4")]
-    pub(crate) change: Option<Change>,
+    #[prost(oneof = "ForwardedChange", tags = "2, 3, 4")]
+    pub(crate) change: Option<ForwardedChange>,
 }
 
 /// A structural change, as it is sent to the owner of its branch.
 #[derive(Clone, PartialEq, Oneof)]
-pub enum Change {
+pub enum ForwardedChange {
     /// Move a directory.
     #[prost(message, tag = "2")]
     Move(Move),
@@ -233,7 +233,7 @@ impl Outcome for () {
     }
 }
 
-impl Call {
+impl ForwardedCall {
     pub(crate) fn new(at: &BranchAddress, term: u64, by: Option<&RequestContext>, work: Work) -> Self {
         let caller = by.cloned().map(|RequestContext { principal, request, user_id, .. }| Caller {
             principal,
@@ -252,7 +252,7 @@ impl Call {
 
     /// Declines what this release cannot read.
     pub(crate) fn read(message: Bytes) -> Result<Self> {
-        Self::decode(message).ok().filter(|call| call.version == VERSION).ok_or_else(declined)
+        Self::decode(message).ok().filter(|call| call.version == VERSION).ok_or_else(build_declined_error)
     }
 
     pub(crate) fn branch(&self) -> Result<BranchAddress> {
@@ -263,7 +263,7 @@ impl Call {
     }
 
     pub(crate) fn by(&self) -> Result<RequestContext> {
-        let Caller { principal, request, user_id } = self.caller.clone().ok_or_else(declined)?;
+        let Caller { principal, request, user_id } = self.caller.clone().ok_or_else(build_declined_error)?;
         Ok(RequestContext { principal, request: RequestId::new(request)?, user_id, id_use: None })
     }
 }
@@ -314,7 +314,7 @@ impl Refusal {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::operation::forwarding::elsewhere;
+    use crate::operation::forwarding::build_other_owner_error;
 
     fn passed_on(error: Error) -> Forwarded<bool> {
         Reply::read(Reply::write(Err(error), Vec::new())).0
@@ -326,19 +326,25 @@ mod tests {
         for refusal in [error(Code::MergeConflict), error(Code::Busy).with_reason(Reason::TooManyLayers)] {
             assert!(matches!(passed_on(refusal.clone()), Forwarded::Answered(Err(got)) if got == refusal));
         }
-        for unfit in [declined(), error(Code::Busy).with_reason(Reason::QueueFull)] {
+        for unfit in [build_declined_error(), error(Code::Busy).with_reason(Reason::QueueFull)] {
             assert!(matches!(passed_on(unfit), Forwarded::Declined));
         }
-        for failure in [elsewhere(), error(Code::Unavailable), declined().that_may_have_happened()] {
+        for failure in [
+            build_other_owner_error(),
+            error(Code::Unavailable),
+            build_declined_error().that_may_have_happened(),
+        ] {
             assert!(matches!(passed_on(failure), Forwarded::Lost));
         }
     }
 
     #[test]
     fn a_call_of_another_version_is_declined() {
-        let read = |version| Call::read(Call { version, ..Call::default() }.encode_to_vec().into());
+        let read = |version| {
+            ForwardedCall::read(ForwardedCall { version, ..ForwardedCall::default() }.encode_to_vec().into())
+        };
         assert!(read(VERSION).is_ok());
         assert!(is_declined(&read(VERSION + 1).unwrap_err()));
-        assert!(is_declined(&Call::read(Bytes::from_static(b"\xff")).unwrap_err()));
+        assert!(is_declined(&ForwardedCall::read(Bytes::from_static(b"\xff")).unwrap_err()));
     }
 }

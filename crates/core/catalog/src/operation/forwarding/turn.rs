@@ -7,9 +7,9 @@ use tokio::sync::oneshot;
 use tokio::time::timeout;
 
 use super::message::Work;
-use super::{Forwarded, elsewhere};
+use super::{Forwarded, build_other_owner_error};
 use crate::context::Context;
-use crate::context::owners::Ownership;
+use crate::context::owners::BranchOwnership;
 use crate::model::branch_address::BranchAddress;
 use crate::operation::forwarding::election::elect_owner;
 use crate::operation::forwarding::forward_to_owner;
@@ -45,7 +45,7 @@ pub(crate) async fn end_turn(context: &Context, turn: Turn) {
     }
 }
 
-impl Ownership {
+impl BranchOwnership {
     /// Waits for a slot in the branch's queue, and keeps it until the turn ends.
     pub(crate) async fn give_turn<S: Send + 'static>(
         &self,
@@ -58,7 +58,7 @@ impl Ownership {
         let replaced = owner.wait_for(|owner| owner.as_ref().is_none_or(|owner| owner.record.term != term));
         let slot = tokio::select! {
             biased;
-            _ = replaced => return Err(elsewhere()),
+            _ = replaced => return Err(build_other_owner_error()),
             slot = slot => slot?,
         };
         let (end, ended) = oneshot::channel();

@@ -12,7 +12,7 @@ use futures::try_join;
 
 use super::commit_paths::{refuse_unknown_paths, refuse_unwritable_paths};
 use super::head_update::HeadUpdate;
-use super::plan::{Plan, ReaderView, StepContext};
+use super::plan::{PublishPlan, ReaderView, StepContext};
 use crate::model::commit_text::CommitText;
 use crate::model::path_set::PathSet;
 use crate::model::protection::DirectChange;
@@ -53,7 +53,7 @@ impl HeadUpdate for CommitRequest {
         self.text.identify_time(hasher)
     }
 
-    async fn plan(&self, plan: &mut Plan<'_>, step: StepContext<'_>) -> Result<CommitId> {
+    async fn plan(&self, plan: &mut PublishPlan<'_>, step: StepContext<'_>) -> Result<CommitId> {
         self.plan_paths(plan, step, &[]).await
     }
 
@@ -79,7 +79,7 @@ impl CommitRequest {
     #[boxed]
     pub(super) async fn plan_paths(
         &self,
-        plan: &mut Plan<'_>,
+        plan: &mut PublishPlan<'_>,
         mut step: StepContext<'_>,
         named: &[PathPrefix],
     ) -> Result<CommitId> {
@@ -137,7 +137,7 @@ impl CommitRequest {
     /// the layers do not end.
     fn keep_the_rest(
         &self,
-        plan: &mut Plan<'_>,
+        plan: &mut PublishPlan<'_>,
         step: StepContext<'_>,
         kept: SealedLayer,
         taken: Selection<'_>,

@@ -20,17 +20,19 @@ use tokio::time::{Instant, sleep};
 use crate::context::{Context, Settings};
 use crate::guards::gc::is_stored;
 use crate::guards::ownership::{check_writable, is_standby};
-use crate::jobs::lease::{JobRow, Lease, load_job_rows, taken_over};
-use crate::jobs::retries::{check_run, pause_after};
+use crate::jobs::lease::{JobRow, Lease, build_taken_over_error, load_job_rows};
+use crate::jobs::retries::{check_run, choose_retry_pause};
 use crate::model::request_context::RequestContext;
-use crate::operation::heads::tree_files::Uploads;
+use crate::operation::heads::tree_files::TreeUploads;
 use crate::operation::layers::flatten::publish_flat;
 use crate::operation::layers::fold::{FoldedLayers, fold_layers};
 use crate::ports::part_workers::PartWorkers;
 use crate::record::commit_job::{self, JobRecord};
-use crate::record::lease::Holder;
+use crate::record::lease::LeaseHolder;
 use crate::record::{BranchRecord, RepositoryRecord, Row};
-use crate::transaction::attempt::{Attempt, Attempts, finish, lost_race, repeatable, retry};
+use crate::transaction::attempt::{
+    Attempt, Attempts, build_lost_race_error, finish, repeat_if_unknown, retry,
+};
 use crate::transaction::load::{load_branch, load_repository, load_row, load_writable};
 use crate::view::Reads;
 
@@ -157,7 +159,7 @@ pub(super) async fn hand_over_fold(
         }
         let cancelled = found.and_then(|job| job.cancelled);
         Lease::grant(context, &mut *txn, key.clone(), &mut JobRecord { cancelled, ..new.clone() });
-        Ok(repeatable(finish(txn, &new.branch).await)?.map(|()| wait(new.id)))
+        Ok(repeat_if_unknown(finish(txn, &new.branch).await)?.map(|()| wait(new.id)))
     })
     .await?;
     if matches!(&handover, Handover::Wait(job) if job.id == new.id) {
@@ -267,7 +269,7 @@ pub(crate) struct Folding {
 /// What a fold has done so far. Clones share it.
 #[derive(Clone, Default)]
 struct Progress {
-    uploads: Uploads,
+    uploads: TreeUploads,
     worker_parts: Arc<AtomicU64>,
 }
 
@@ -275,7 +277,7 @@ impl Folding {
     /// Creates the fold, which writes through `uploads`.
     pub(crate) async fn new(
         context: &Context,
-        uploads: &Uploads,
+        uploads: &TreeUploads,
         (repository, name): (&RepositoryRecord, &BranchName),
         branch: &BranchRecord,
         snapshot: Arc<dyn Snapshot>,
@@ -360,7 +362,7 @@ impl JobRow for JobRecord {
         self.id.wrapping_add(self.run.into())
     }
 
-    fn begin_run(&mut self, _: Holder, _: u64) {
+    fn begin_run(&mut self, _: LeaseHolder, _: u64) {
         self.run += 1;
     }
 
@@ -373,7 +375,7 @@ impl JobRow for JobRecord {
     }
 
     fn lost(_: &[u8]) -> Error {
-        taken_over("commit")
+        build_taken_over_error("commit")
     }
 }
 
@@ -420,7 +422,7 @@ impl Run {
             let Err(error) = self.try_flatten(begun.take()).await else { return Ok(()) };
             failures += 1;
             // This run stays, because it knows which files are written.
-            let Some(pause) = pause_after(failures, &error) else { return Err(error) };
+            let Some(pause) = choose_retry_pause(failures, &error) else { return Err(error) };
             self.lease.save(&self.context, &|job| job.failure = Some((&error).into())).await.ok();
             sleep(pause).await;
         }
@@ -450,7 +452,7 @@ impl Run {
                         return Ok(());
                     }
                     *self.progress.lock() = Progress::default();
-                    lost_race("the garbage collection")
+                    build_lost_race_error("the garbage collection")
                 }
                 // A fold also fails if another has replaced its older layers.
                 Err(error) => match self.load(&context.snapshot().await?).await? {
@@ -486,7 +488,7 @@ impl Run {
         let id = branch.sealed.last().map(|layer| layer.id);
         match publish_flat(context, &repository, &name, &branch, tree, id).await? {
             true => Ok(true),
-            false => Err(lost_race(name.as_str())),
+            false => Err(build_lost_race_error(name.as_str())),
         }
     }
 

@@ -11,7 +11,7 @@ use braid_types::{
 
 use super::commit::CommitRequest;
 use super::head_update::HeadUpdate;
-use super::plan::{Plan, StepContext};
+use super::plan::{PublishPlan, StepContext};
 use crate::model::commit_text::CommitText;
 use crate::model::path_set::{PathSet, ends_after};
 use crate::model::restriction::visible_only;
@@ -53,7 +53,7 @@ impl HeadUpdate for CommitPaths {
         self.commit.identity(repository).string("paths").strings(&names)
     }
 
-    async fn plan(&self, plan: &mut Plan<'_>, step: StepContext<'_>) -> Result<CommitId> {
+    async fn plan(&self, plan: &mut PublishPlan<'_>, step: StepContext<'_>) -> Result<CommitId> {
         self.commit.plan_paths(plan, step, &self.paths).await
     }
 

@@ -8,7 +8,7 @@ use braid_types::{
 use futures::TryStreamExt;
 
 use super::head_update::HeadUpdate;
-use super::plan::{Plan, ReaderView, StepContext};
+use super::plan::{PublishPlan, ReaderView, StepContext};
 use crate::context::Context;
 use crate::guards::gc::{note_borrowed, refuse_deleted_places};
 use crate::guards::paged_trees::note_pages;
@@ -54,7 +54,7 @@ impl TreeUpdate {
     /// Returns the writers of what a branch with this `head` gets from the commits that have the tree.
     async fn writers(
         &self,
-        plan: &Plan<'_>,
+        plan: &PublishPlan<'_>,
         repository: &RepositoryRecord,
         head: CommitId,
     ) -> Result<Writers> {
@@ -109,7 +109,7 @@ impl HeadUpdate for TreeUpdate {
     }
 
     /// Commits a tree onto a clean branch.
-    async fn plan(&self, plan: &mut Plan<'_>, step: StepContext<'_>) -> Result<CommitId> {
+    async fn plan(&self, plan: &mut PublishPlan<'_>, step: StepContext<'_>) -> Result<CommitId> {
         let repository = step.repository;
         repository.protection.check(&repository.name, &self.request.branch, DirectChange::Commit)?;
         let branch = plan.clean_branch(repository, &self.request.branch).await?;

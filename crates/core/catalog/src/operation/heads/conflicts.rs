@@ -16,7 +16,7 @@ use crate::model::choices::Choices;
 use crate::operation::history::merge_base::{MergeBase, create_base_builder};
 use crate::operation::merge::Merger;
 use crate::operation::merge::conflicts::MergeConflicts;
-use crate::operation::merge::sides::{Direction, Rules};
+use crate::operation::merge::sides::{Direction, MergeRules};
 use crate::scope::Scope;
 use crate::transaction::load::{load_branch, load_repository};
 
@@ -29,7 +29,7 @@ pub async fn list_ref_conflicts(
     source: &RefExpression,
     destination: &RefExpression,
 ) -> Result<MergeConflicts> {
-    let rules = Rules {
+    let rules = MergeRules {
         strategy: Strategy::Refuse,
         choices: &Choices::default(),
         combines: None,
@@ -81,7 +81,7 @@ async fn find_conflicts_of_refs(
     scope: &dyn Scope,
     repository: &RepositoryName,
     refs: [&RefExpression; 2],
-    rules: Rules<'_>,
+    rules: MergeRules<'_>,
     metadata: Option<&BTreeMap<String, String>>,
 ) -> Result<MergeConflicts> {
     let snapshot = context.stream_snapshot(scope).await?;

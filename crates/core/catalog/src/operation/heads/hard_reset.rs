@@ -4,7 +4,7 @@ use braid_boxed::boxed;
 use braid_types::{BranchName, CommitId, IdentityHasher, RefExpression, RepositoryName, Result};
 
 use super::head_update::HeadUpdate;
-use super::plan::{Plan, ReaderView, StepContext};
+use super::plan::{PublishPlan, ReaderView, StepContext};
 use crate::guards::gc::load_live_tree;
 use crate::guards::resolution::resolve_source;
 use crate::model::protection::DirectChange;
@@ -29,7 +29,7 @@ impl HeadUpdate for HardReset {
     }
 
     /// Moves a clean branch to another commit.
-    async fn plan(&self, plan: &mut Plan<'_>, step: StepContext<'_>) -> Result<CommitId> {
+    async fn plan(&self, plan: &mut PublishPlan<'_>, step: StepContext<'_>) -> Result<CommitId> {
         let repository = step.repository;
         repository.protection.check(&repository.name, &self.branch, DirectChange::Write)?;
         plan.clean_branch(repository, &self.branch).await?;

@@ -6,7 +6,7 @@ use std::fmt;
 use braid_boxed::boxed;
 use braid_types::{BranchName, CommitId, IdentityHasher, PullId, RefExpression, RepositoryName, Result};
 
-use super::plan::{Plan, StepContext};
+use super::plan::{PublishPlan, StepContext};
 use crate::model::commit_text::CommitText;
 use crate::ports::checker::ChangeKind;
 
@@ -26,7 +26,7 @@ pub trait HeadUpdate: fmt::Debug + Send + Sync {
 
     /// Adds the update to a plan and returns the commit that it creates or names. Called again with a new
     /// plan after a lost race.
-    async fn plan(&self, plan: &mut Plan<'_>, step: StepContext<'_>) -> Result<CommitId>;
+    async fn plan(&self, plan: &mut PublishPlan<'_>, step: StepContext<'_>) -> Result<CommitId>;
 
     /// Returns the kind of change.
     fn kind(&self) -> ChangeKind;

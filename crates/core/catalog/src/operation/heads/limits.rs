@@ -6,17 +6,17 @@ use braid_tree::{Diff, TreeId};
 use braid_types::{BranchName, Code, Error, Reason, Result};
 
 use super::head_update::HeadUpdate;
-use super::plan::{Plan, ReaderView, StepContext};
+use super::plan::{PublishPlan, ReaderView, StepContext};
 use crate::guards::refs::{RefGuard, is_safe_source};
 use crate::guards::resolution::resolve;
-use crate::model::expected::{ChangeDigest, Expected, check_unmoved};
+use crate::model::expected::{ChangeDigest, ExpectedBranchState, check_unmoved};
 use crate::model::restriction::ChangeCheck;
 use crate::operation::merge::disputes::erased_data::ErasedRecords;
 use crate::operation::merge::sides::Landing;
 use crate::operation::read::erased_needs::find_new_erased_needs;
 use crate::record;
 
-impl Plan<'_> {
+impl PublishPlan<'_> {
     pub(crate) fn ref_guard<'a>(&'a self, step: StepContext<'a>) -> Option<RefGuard<'a>> {
         Some(RefGuard {
             context: self.context,
@@ -29,7 +29,7 @@ impl Plan<'_> {
     /// Refuses a step whose refs are not as expected, or whose source the caller may not use. The step reads both from the same
     /// state, and is published only on that head.
     pub(crate) async fn check_refs(&mut self, step: StepContext<'_>, update: &dyn HeadUpdate) -> Result<()> {
-        let Expected { head, source, changes } = step.expected.cloned().unwrap_or_default();
+        let ExpectedBranchState { head, source, changes } = step.expected.cloned().unwrap_or_default();
         let lacking = [
             (head.is_some() && update.branch().is_none(), "head"),
             (source.is_some() && update.source().is_none(), "source"),

@@ -11,7 +11,7 @@ use braid_types::{
 };
 
 use super::head_update::HeadUpdate;
-use super::plan::{Plan, ReaderView, StepContext};
+use super::plan::{PublishPlan, ReaderView, StepContext};
 use crate::context::Context;
 use crate::graph::Commits;
 use crate::guards::gc::refuse_expired;
@@ -22,7 +22,7 @@ use crate::model::table::{asks_to_combine, check_table_options};
 use crate::operation::history::merge_base::{BaseBuilder, MergeBase, no_base};
 use crate::operation::merge::Merger;
 use crate::operation::merge::followed_moves::asks_to_follow_moves;
-use crate::operation::merge::sides::{Rules, Sides};
+use crate::operation::merge::sides::{MergeRules, Sides};
 use crate::operation::merge::warnings::Warnings;
 use crate::ports::checker::ChangeKind;
 use crate::record::RepositoryRecord;
@@ -88,7 +88,7 @@ impl HeadUpdate for MergeRequest {
 
     fn identity(&self, repository: &RepositoryName) -> IdentityHasher {
         let names = ["merge", repository.as_str(), self.source.text(), self.destination.as_str()];
-        let texts = [strategy_name(self.strategy), &self.text.committer, &self.text.message];
+        let texts = [get_strategy_name(self.strategy), &self.text.committer, &self.text.message];
         let flags = i64::from(self.squash) * 2 + i64::from(self.allow_empty);
         let hasher =
             IdentityHasher::new().strings(&names).strings(&texts).map(&self.text.metadata).int64(flags);
@@ -96,7 +96,7 @@ impl HeadUpdate for MergeRequest {
     }
 
     /// Merges a commit into a clean branch.
-    async fn plan(&self, plan: &mut Plan<'_>, step: StepContext<'_>) -> Result<CommitId> {
+    async fn plan(&self, plan: &mut PublishPlan<'_>, step: StepContext<'_>) -> Result<CommitId> {
         let branch = plan.clean_branch(step.repository, &self.destination).await?;
         let source =
             resolve_source(plan.context, step.scope, &plan.draft, step.repository, &self.source).await?;
@@ -179,7 +179,7 @@ impl HeadUpdate for MergeRequest {
     }
 }
 
-impl Plan<'_> {
+impl PublishPlan<'_> {
     async fn merger<'a>(&'a self, repository: &'a RepositoryRecord) -> Result<Merger<'a>> {
         let ranges = self.ranges(repository).await?;
         Ok(Merger::new(BaseBuilder::new(self.context, &self.draft, repository, ranges, true), false))
@@ -191,7 +191,7 @@ impl Plan<'_> {
         step: StepContext<'_>,
         branch: &BranchName,
         sides: Sides,
-        rules: Rules<'_>,
+        rules: MergeRules<'_>,
         text: &mut CommitText,
     ) -> Result<TreeId> {
         let merger = self.merger(step.repository).await?;
@@ -209,8 +209,8 @@ impl Plan<'_> {
 }
 
 impl MergeRequest {
-    pub(crate) fn rules(&self) -> Result<Rules<'_>> {
-        Ok(Rules {
+    pub(crate) fn rules(&self) -> Result<MergeRules<'_>> {
+        Ok(MergeRules {
             strategy: self.strategy,
             choices: &self.choices,
             combines: asks_to_combine(&self.text.metadata)?,
@@ -224,13 +224,13 @@ impl MergeRequest {
         if text.message.is_empty() {
             text.message = format!("Merge '{}' into '{}'", self.source, self.destination);
         }
-        text.metadata.insert(STRATEGY_KEY.to_owned(), strategy_name(self.strategy).to_owned());
+        text.metadata.insert(STRATEGY_KEY.to_owned(), get_strategy_name(self.strategy).to_owned());
         text
     }
 }
 
 /// Returns the strategy's name in commit metadata.
-pub fn strategy_name(strategy: Strategy) -> &'static str {
+pub fn get_strategy_name(strategy: Strategy) -> &'static str {
     match strategy {
         Strategy::Refuse => "default",
         Strategy::SourceWins => "source-wins",

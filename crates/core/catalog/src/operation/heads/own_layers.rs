@@ -8,14 +8,14 @@ use braid_types::{BranchName, Result};
 use tokio::time::timeout;
 
 use super::commit_job::{AwaitedJob, Folding, Handover, still_running};
-use super::plan::{Plan, StepContext};
+use super::plan::{PublishPlan, StepContext};
 use crate::context::fold_queue::NEARLY_FULL;
 use crate::operation::heads::commit_job::hand_over_fold;
 use crate::operation::layers::fold::FoldedLayers;
 use crate::record::{self, BranchRecord};
 use crate::view::Stack;
 
-impl Plan<'_> {
+impl PublishPlan<'_> {
     /// Folds a branch's sealed layers, and returns the branch with the layers that were folded.
     ///
     /// # Errors

@@ -10,8 +10,8 @@ use braid_types::{
 };
 
 use super::head_update::HeadUpdate;
-use super::merge::strategy_name;
-use super::plan::{Plan, ReaderView, StepContext};
+use super::merge::get_strategy_name;
+use super::plan::{PublishPlan, ReaderView, StepContext};
 use crate::context::Context;
 use crate::graph::Commits;
 use crate::guards::gc::{load_live_tree, refuse_expired};
@@ -20,7 +20,7 @@ use crate::model::choices::Choices;
 use crate::model::commit_text::{CommitText, ORIGIN_KEY};
 use crate::model::table::{asks_to_combine, check_table_options};
 use crate::operation::merge::followed_moves::asks_to_follow_moves;
-use crate::operation::merge::sides::{Direction, Rules, Sides};
+use crate::operation::merge::sides::{Direction, MergeRules, Sides};
 use crate::ports::checker::ChangeKind;
 use crate::ports::table_merge::Trees;
 use crate::record::RepositoryRecord;
@@ -69,7 +69,7 @@ impl Pick {
         Self { request, direction: Direction::CherryPick, commit: OnceLock::new() }
     }
 
-    async fn commit(&self, plan: &Plan<'_>, step: StepContext<'_>) -> Result<CommitId> {
+    async fn commit(&self, plan: &PublishPlan<'_>, step: StepContext<'_>) -> Result<CommitId> {
         if let Some(commit) = self.commit.get() {
             return Ok(*commit);
         }
@@ -102,13 +102,13 @@ impl HeadUpdate for Pick {
         let hasher = pick.text.identify_time(hasher.map(metadata).int64(flags));
         let hasher = match pick.strategy {
             Strategy::Refuse => hasher,
-            strategy => hasher.string(strategy_name(strategy)),
+            strategy => hasher.string(get_strategy_name(strategy)),
         };
         pick.choices.identify(hasher)
     }
 
     /// Reverts or applies a commit's changes on a clean branch.
-    async fn plan(&self, plan: &mut Plan<'_>, step: StepContext<'_>) -> Result<CommitId> {
+    async fn plan(&self, plan: &mut PublishPlan<'_>, step: StepContext<'_>) -> Result<CommitId> {
         let (pick, direction) = (&self.request, self.direction);
         let picked = self.commit(plan, step).await?;
         let branch = plan.clean_branch(step.repository, &pick.branch).await?;
@@ -207,8 +207,8 @@ fn parent_of(id: CommitId, commit: &Commit, number: u32) -> Result<Option<Commit
 }
 
 impl PickRequest {
-    pub(crate) fn rules(&self) -> Result<Rules<'_>> {
-        Ok(Rules {
+    pub(crate) fn rules(&self) -> Result<MergeRules<'_>> {
+        Ok(MergeRules {
             strategy: self.strategy,
             choices: &self.choices,
             combines: asks_to_combine(&self.text.metadata)?,

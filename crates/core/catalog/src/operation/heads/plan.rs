@@ -6,7 +6,7 @@
 //! | course | what is to become of one branch: from the record that was found to the one that is planned |
 //! | foreign | of a course: readers of the branch see something else after it, so it needs the fence and a clean branch |
 //!
-//! A failed step leaves the plan unchanged. Trees are written during planning ([`Uploads`]), so publishing
+//! A failed step leaves the plan unchanged. Trees are written during planning ([`TreeUploads`]), so publishing
 //! writes only records.
 
 use std::collections::BTreeMap;
@@ -18,11 +18,11 @@ use braid_types::{BranchName, Commit, CommitId, RepositoryId, RepositoryName, Re
 use bytes::Bytes;
 
 use super::commit_job::AwaitedJob;
-use super::tree_files::Uploads;
+use super::tree_files::TreeUploads;
 use crate::context::Context;
 use crate::graph::{Commits, Fork, KnownAncestors};
 use crate::guards::packed::find_fork;
-use crate::model::expected::Expected;
+use crate::model::expected::ExpectedBranchState;
 use crate::model::protection::dirty_and_protected;
 use crate::model::request_context::RequestContext;
 use crate::model::restriction::ChangeGuard;
@@ -34,7 +34,7 @@ use crate::record::ref_change::{RefEvent, RefMove};
 use crate::record::reflog::ReflogAction;
 use crate::record::{self, BranchRecord, RepositoryRecord, SealedLayer};
 use crate::scope::Scope;
-use crate::transaction::branch_state::{dirty, is_clean};
+use crate::transaction::branch_state::{build_dirty_branch_error, is_clean};
 use crate::transaction::commits::RepositoryCommits;
 use crate::transaction::load::{load_branch, load_writable};
 use crate::view::snapshot_overlay::SnapshotOverlay;
@@ -43,7 +43,7 @@ use crate::view::snapshot_overlay::SnapshotOverlay;
 const FAR_WALKS: u32 = 16;
 
 /// Updates that are published together.
-pub struct Plan<'a> {
+pub struct PublishPlan<'a> {
     /// The stores and caches with which the updates are planned.
     pub context: &'a Context,
     /// The snapshot that the plan began with, under the rows that its updates have changed so far.
@@ -52,7 +52,7 @@ pub struct Plan<'a> {
     pub(super) cut: Cut,
     /// The seal of the plan's only branch.
     pub(super) deferred_seal: Option<DeferredSeal>,
-    pub(super) uploads: Uploads,
+    pub(super) uploads: TreeUploads,
     /// The job that the step which failed last must wait for.
     pub(super) job: Option<AwaitedJob>,
     /// Updates by branch key, which is also the lock order.
@@ -144,7 +144,7 @@ pub struct StepContext<'a> {
     pub scope: &'a dyn Scope,
     /// The limits on what the step changes. They are those of the scope, unless the step has lifted them.
     pub(crate) guard: Option<&'a dyn ChangeGuard>,
-    pub(crate) expected: Option<&'a Expected>,
+    pub(crate) expected: Option<&'a ExpectedBranchState>,
 }
 
 /// The effect of a step on readers of a branch.
@@ -156,9 +156,9 @@ pub enum ReaderView {
     Changed,
 }
 
-impl<'a> Plan<'a> {
+impl<'a> PublishPlan<'a> {
     /// Creates an empty plan on a snapshot.
-    pub(crate) fn new(context: &'a Context, snapshot: Arc<dyn Snapshot>, uploads: &Uploads) -> Self {
+    pub(crate) fn new(context: &'a Context, snapshot: Arc<dyn Snapshot>, uploads: &TreeUploads) -> Self {
         let draft = SnapshotOverlay::new(snapshot);
         let (updates, commits) = (BTreeMap::new(), Vec::new());
         Self {
@@ -251,7 +251,11 @@ impl<'a> Plan<'a> {
         if !update.clean {
             if !is_clean(&self.draft, &branch).await? {
                 let is_protected = repository.protection.covers(name);
-                return Err(if is_protected { dirty_and_protected(name) } else { dirty(name) });
+                return Err(if is_protected {
+                    dirty_and_protected(name)
+                } else {
+                    build_dirty_branch_error(name)
+                });
             }
             update.clean = true;
         }

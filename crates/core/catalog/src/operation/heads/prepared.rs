@@ -4,23 +4,23 @@ use std::time::Duration;
 
 use braid_types::Result;
 
-use super::plan::Plan;
+use super::plan::PublishPlan;
 use super::publish::acquire_lanes;
 use crate::context::Context;
 use crate::guards::checks::turn_hooks_on;
-use crate::guards::gc::{Admission, admit_trees, release_deleted};
+use crate::guards::gc::{TreeAdmission, admit_trees, release_deleted};
 use crate::guards::hook_files::has_hook_files;
 use crate::record::check::{CheckKey, CheckedRepository, PreparedCommit, checked_key};
 use crate::record::pending_copy::{self, PendingCopy};
 use crate::record::{self, BranchRecord, HookMode, RepositoryRecord, Row};
-use crate::transaction::attempt::{Attempt, finish, repeatable, retry};
+use crate::transaction::attempt::{Attempt, finish, repeat_if_unknown, retry};
 use crate::transaction::load::load_branch;
 use crate::view::Reads;
 
 /// Time for which a prepared commit can be read, and is safe from collections.
 const LIFETIME: Duration = Duration::from_secs(2 * 3600);
 
-impl Plan<'_> {
+impl PublishPlan<'_> {
     /// Makes an empty plan see a branch as `earlier` leaves it. That must have no other branch, and commit no layers.
     pub(super) async fn continue_after(&mut self, earlier: &mut Self) -> Result<()> {
         for (key, update) in &earlier.updates {
@@ -87,14 +87,14 @@ impl Plan<'_> {
 /// Stores the commits of plans that share their uploads as prepared. Returns `false` if a collection has made their trees unsafe.
 ///
 /// The transaction passes the repositories' fences, so the barrier of a collection either stops it or sees the commits.
-pub(super) async fn store_prepared(context: &Context, plans: &[&Plan<'_>]) -> Result<bool> {
+pub(super) async fn store_prepared(context: &Context, plans: &[&PublishPlan<'_>]) -> Result<bool> {
     for plan in plans {
         plan.finish_uploads().await?;
     }
-    retry(context, || async { repeatable(Box::pin(try_store(context, plans)).await) }).await
+    retry(context, || async { repeat_if_unknown(Box::pin(try_store(context, plans)).await) }).await
 }
 
-async fn try_store(context: &Context, plans: &[&Plan<'_>]) -> Result<Attempt<bool>> {
+async fn try_store(context: &Context, plans: &[&PublishPlan<'_>]) -> Result<Attempt<bool>> {
     let mut repositories: Vec<&RepositoryRecord> =
         plans.iter().flat_map(|plan| plan.repositories()).collect();
     repositories.sort_by_key(|repository| repository.id);
@@ -118,7 +118,7 @@ async fn try_store(context: &Context, plans: &[&Plan<'_>]) -> Result<Attempt<boo
         for update in plan.updates.values() {
             let (repository, trees) = (&update.repository, update.trees());
             let current = rows[&repository.id].as_ref();
-            if let Admission::Outdated(deleted) =
+            if let TreeAdmission::Outdated(deleted) =
                 admit_trees(context, &mut *txn, repository, current, update.found.base, &trees).await?
             {
                 drop(txn);

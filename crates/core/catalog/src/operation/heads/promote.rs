@@ -15,8 +15,8 @@ use braid_types::{
 use bytes::Bytes;
 
 use super::head_update::HeadUpdate;
-use super::merge::{refuse_same_branch, strategy_name};
-use super::plan::{Plan, ReaderView, StepContext};
+use super::merge::{get_strategy_name, refuse_same_branch};
+use super::plan::{PublishPlan, ReaderView, StepContext};
 use crate::graph::Commits;
 use crate::guards::gc::refuse_expired;
 use crate::guards::resolution::resolve_source;
@@ -25,7 +25,7 @@ use crate::model::commit_text::CommitText;
 use crate::model::path_set::PathSet;
 use crate::model::table::DELTA_LOG;
 use crate::model::unit::{UNIT_FORMATS, UnitPatterns, directories_around};
-use crate::operation::merge::sides::{Direction, Rules, Sides};
+use crate::operation::merge::sides::{Direction, MergeRules, Sides};
 use crate::operation::merge::take_paths::{Addresses, take_paths};
 use crate::ports::checker::ChangeKind;
 use crate::ports::table_merge::Trees;
@@ -71,7 +71,7 @@ impl HeadUpdate for PromoteRequest {
     }
 
     /// Commits the source's directory onto a clean branch.
-    async fn plan(&self, plan: &mut Plan<'_>, step: StepContext<'_>) -> Result<CommitId> {
+    async fn plan(&self, plan: &mut PublishPlan<'_>, step: StepContext<'_>) -> Result<CommitId> {
         let repository = step.repository;
         self.refuse_hidden_path(&step.landing(&self.destination).visible())?;
         let branch = plan.clean_branch(repository, &self.destination).await?;
@@ -94,7 +94,7 @@ impl HeadUpdate for PromoteRequest {
             commits: [branch.head, branch.head, source].map(Some),
             pick: Some(Direction::Revert),
         };
-        let rules = Rules {
+        let rules = MergeRules {
             strategy: Strategy::Refuse,
             choices: &Choices::default(),
             combines: None,
@@ -155,7 +155,7 @@ impl PromoteRequest {
     /// A part of a table or a unit would give that a state which neither side had.
     async fn refuse_part_of_table(
         &self,
-        plan: &Plan<'_>,
+        plan: &PublishPlan<'_>,
         step: StepContext<'_>,
         ranges: &Arc<dyn RangeStore>,
         trees: [TreeId; 2],
@@ -207,7 +207,7 @@ impl PromoteRequest {
             text.message =
                 format!("Promote '{}' from '{}' to '{}'", self.path, self.source, self.destination);
         }
-        text.metadata.insert(STRATEGY_KEY.to_owned(), strategy_name(Strategy::SourceWins).to_owned());
+        text.metadata.insert(STRATEGY_KEY.to_owned(), get_strategy_name(Strategy::SourceWins).to_owned());
         text.metadata.insert(SOURCE_KEY.to_owned(), source.to_hex());
         text
     }

@@ -2,14 +2,14 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use braid_kv::{Held, LaneGuard, Mode, Prefetch, Transaction};
+use braid_kv::{HeldFence, LaneGuard, Mode, Prefetch, Transaction};
 use braid_types::{Code, Error, MetarangeId, RepositoryId, Result};
 use bytes::Bytes;
 
-use super::plan::{BranchUpdate, Plan, PlannedMove, PlannedTag};
+use super::plan::{BranchUpdate, PlannedMove, PlannedTag, PublishPlan};
 use super::tags;
 use crate::context::Context;
-use crate::guards::gc::{Admission, admit_trees_of_commits, release_deleted};
+use crate::guards::gc::{TreeAdmission, admit_trees_of_commits, release_deleted};
 use crate::guards::reuse::note_uncommitted_trees;
 use crate::model::branch_address::BranchAddress;
 use crate::operation::layers::deferred_seal::DeferredSeal;
@@ -17,14 +17,14 @@ use crate::ports::checker::write_rows;
 use crate::record::branch_owner::Term;
 use crate::record::gc::GcKey;
 use crate::record::reflog::ReflogDate;
-use crate::record::request::Answer;
+use crate::record::request::StoredRequestResult;
 use crate::record::{self, BranchRecord, RepositoryRecord, SealedLayer, staged};
-use crate::transaction::attempt::{Attempt, Attempts, lost_race};
+use crate::transaction::attempt::{Attempt, Attempts, build_lost_race_error};
 use crate::transaction::branch_state::{is_clean, take_folded};
 use crate::transaction::load::load_writable;
 use crate::transaction::reflog::{LoggedMove, load_newest_date};
-use crate::transaction::whole_fence::whole_fence;
-use crate::transaction::write::{Request, Write, log_move};
+use crate::transaction::whole_fence::take_whole_fence;
+use crate::transaction::write::{RequestTransaction, WriteRequest, log_move};
 
 /// Outcome of a publish that did not fail.
 #[derive(Debug)]
@@ -39,7 +39,7 @@ pub(crate) enum PublishOutcome {
 }
 
 fn outdated(subject: &str) -> Attempt<PublishOutcome> {
-    Attempt::Done(PublishOutcome::Outdated(lost_race(subject)))
+    Attempt::Done(PublishOutcome::Outdated(build_lost_race_error(subject)))
 }
 
 /// How a publish is retried.
@@ -53,8 +53,8 @@ pub(crate) struct Retries<'a> {
 
 /// A request that a publish completes.
 pub(crate) struct Completion<'a> {
-    pub(crate) request: Request<'a>,
-    pub(crate) answer: Answer,
+    pub(crate) request: WriteRequest<'a>,
+    pub(crate) answer: StoredRequestResult,
     /// The term under which another process forwarded the request. It must last.
     pub(crate) term: Option<&'a Term>,
 }
@@ -77,7 +77,7 @@ pub(super) async fn acquire_lanes(context: &Context, repositories: Vec<&Reposito
     lanes
 }
 
-impl Plan<'_> {
+impl PublishPlan<'_> {
     /// Publishes the plan, retrying lost races while it is still valid. The next attempt resolves an unknown
     /// outcome: all attempts write the results of the same requests, so at most one commits, and later ones find
     /// its results.
@@ -186,7 +186,7 @@ impl Plan<'_> {
             if !update.has_rules_of(repository.as_ref())? {
                 return Ok(outdated(update.name.as_str()));
             }
-            if let Admission::Outdated(deleted) =
+            if let TreeAdmission::Outdated(deleted) =
                 update.admit(self.context, &mut *txn, repository.as_ref()).await?
             {
                 drop(txn);
@@ -211,7 +211,7 @@ impl Plan<'_> {
         Ok(ended.map(|()| PublishOutcome::Published))
     }
 
-    async fn begin(&self, requests: &[Bytes], locks: bool) -> Result<Write> {
+    async fn begin(&self, requests: &[Bytes], locks: bool) -> Result<RequestTransaction> {
         if locks {
             return self.context.begin_write(Mode::Pessimistic).await;
         }
@@ -239,7 +239,7 @@ impl Plan<'_> {
     }
 
     /// Returns whether any of the requests has a stored result that has not expired.
-    async fn is_answered(&self, completions: &[Completion<'_>], txn: &Write) -> Result<bool> {
+    async fn is_answered(&self, completions: &[Completion<'_>], txn: &RequestTransaction) -> Result<bool> {
         for Completion { request, .. } in completions {
             // A request id reused by another request is detected during replanning.
             match request.replay(self.context, txn).await {
@@ -252,7 +252,7 @@ impl Plan<'_> {
         Ok(false)
     }
 
-    fn write(&self, txn: &mut Write, records: &[(BranchRecord, Vec<SealedLayer>)]) {
+    fn write(&self, txn: &mut RequestTransaction, records: &[(BranchRecord, Vec<SealedLayer>)]) {
         for (key, commit) in &self.commits {
             txn.put(key.clone(), commit.clone());
         }
@@ -273,7 +273,7 @@ impl Plan<'_> {
     /// Writes the change log and the reflog, and dates the records of the branches that move.
     fn log_moves(
         &self,
-        txn: &mut Write,
+        txn: &mut RequestTransaction,
         records: &mut [(BranchRecord, Vec<SealedLayer>)],
         tag_dates: &TagDates<'_>,
     ) {
@@ -310,7 +310,7 @@ impl BranchUpdate {
     async fn enter(
         &self,
         context: &Context,
-        txn: &mut Write,
+        txn: &mut RequestTransaction,
         locks: bool,
         seal: Option<&DeferredSeal>,
     ) -> Result<BranchCheck> {
@@ -352,7 +352,7 @@ impl BranchUpdate {
         context: &Context,
         txn: &mut dyn Transaction,
         repository: Option<&Bytes>,
-    ) -> Result<Admission> {
+    ) -> Result<TreeAdmission> {
         if self.repository.gc_epoch > 0 {
             // With an explicit date, a commit can be recreated after it has expired.
             self.made
@@ -389,12 +389,12 @@ impl BranchUpdate {
 /// Takes the fence of a branch's open layer exclusively.
 async fn hold(
     context: &Context,
-    txn: &mut Write,
+    txn: &mut RequestTransaction,
     key: &Bytes,
     branch: &BranchRecord,
     locks: bool,
-) -> Result<Held> {
-    let fence = whole_fence(&mut **txn, key.clone(), branch.open);
+) -> Result<HeldFence> {
+    let fence = take_whole_fence(&mut **txn, key.clone(), branch.open);
     match locks {
         true => fence.lock(context.settings.lock_wait).await,
         false => fence.read().await,
@@ -413,7 +413,7 @@ enum BranchCheck {
 
 impl PlannedTag {
     /// Returns whether the tag can still be created, and ensures that this holds at commit time.
-    async fn enter(&self, context: &Context, lanes: &Lanes, txn: &mut Write) -> Result<bool> {
+    async fn enter(&self, context: &Context, lanes: &Lanes, txn: &mut RequestTransaction) -> Result<bool> {
         let repository = match load_writable(context, txn, &self.repository.name).await {
             Ok(repository)
                 if (repository.id, repository.gc_epoch, repository.checks)

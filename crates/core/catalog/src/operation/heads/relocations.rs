@@ -13,8 +13,8 @@ use braid_tree::{Change, Diff, Difference, Record, TreeError, TreeId, open_tree}
 use braid_types::{BranchName, Result, inline};
 use futures::{StreamExt, stream};
 
-use super::plan::Plan;
-use crate::guards::gc::{Admission, admit_trees, release_deleted};
+use super::plan::PublishPlan;
+use crate::guards::gc::{TreeAdmission, admit_trees, release_deleted};
 use crate::operation::layers::fold::FoldedLayers;
 use crate::operation::merge::disputes::erased_data::ErasedRecords;
 use crate::operation::merge::scan::changed_ranges::{ChangedRanges, Reading, Searches};
@@ -25,7 +25,7 @@ use crate::transaction::attempt::finish;
 use crate::transaction::branch_state::take_folded;
 use crate::transaction::load::load_branch;
 
-impl Plan<'_> {
+impl PublishPlan<'_> {
     /// Returns whether the folded layers of a branch have anything to commit.
     pub(crate) async fn has_changes(
         &self,
@@ -80,7 +80,7 @@ impl Plan<'_> {
         }
         if is_new {
             let row = txn.get(&record::repository::key(&repository.name)).await?;
-            if let Admission::Outdated(deleted) =
+            if let TreeAdmission::Outdated(deleted) =
                 admit_trees(context, &mut *txn, repository, row.as_ref(), record.base, tree.as_slice())
                     .await?
             {

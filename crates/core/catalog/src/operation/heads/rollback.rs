@@ -11,14 +11,14 @@ use braid_tree::{Strategy, TreeId};
 use braid_types::{BranchName, Code, CommitId, Error, IdentityHasher, RefExpression, RepositoryName, Result};
 
 use super::head_update::HeadUpdate;
-use super::merge::strategy_name;
-use super::plan::{Plan, ReaderView, StepContext};
+use super::merge::get_strategy_name;
+use super::plan::{PublishPlan, ReaderView, StepContext};
 use crate::graph::Commits;
 use crate::guards::gc::load_live_tree;
 use crate::guards::resolution::resolve_source;
 use crate::model::choices::Choices;
 use crate::model::commit_text::CommitText;
-use crate::operation::merge::sides::{Direction, Rules, Sides};
+use crate::operation::merge::sides::{Direction, MergeRules, Sides};
 use crate::ports::checker::ChangeKind;
 use crate::ports::table_merge::Trees;
 use crate::record::BranchRecord;
@@ -51,7 +51,7 @@ impl Rollback {
         Self { request, target: OnceLock::new() }
     }
 
-    async fn target(&self, plan: &Plan<'_>, step: StepContext<'_>) -> Result<CommitId> {
+    async fn target(&self, plan: &PublishPlan<'_>, step: StepContext<'_>) -> Result<CommitId> {
         if let Some(commit) = self.target.get() {
             return Ok(*commit);
         }
@@ -65,7 +65,7 @@ impl Rollback {
     /// Returns the branch's next tree. The branch is both the base and the destination of the merge, so no path conflicts.
     async fn tree(
         &self,
-        plan: &Plan<'_>,
+        plan: &PublishPlan<'_>,
         step: StepContext<'_>,
         branch: &BranchRecord,
         target: CommitId,
@@ -79,7 +79,7 @@ impl Rollback {
         };
         let sides = Box::pin(plan.without_relocations(step.repository, sides)).await?;
         let choices = Choices::default();
-        let rules = Rules {
+        let rules = MergeRules {
             strategy: self.request.strategy,
             choices: &choices,
             combines: None,
@@ -102,12 +102,12 @@ impl HeadUpdate for Rollback {
     fn identity(&self, repository: &RepositoryName) -> IdentityHasher {
         let RollbackRequest { branch, target, text, strategy } = &self.request;
         let names = ["rollback", repository.as_str(), branch.as_str(), target.text()];
-        let texts = [strategy_name(*strategy), &text.committer, &text.message];
+        let texts = [get_strategy_name(*strategy), &text.committer, &text.message];
         text.identify_time(IdentityHasher::new().strings(&names).strings(&texts).map(&text.metadata))
     }
 
     /// Commits the target's content onto a clean branch.
-    async fn plan(&self, plan: &mut Plan<'_>, step: StepContext<'_>) -> Result<CommitId> {
+    async fn plan(&self, plan: &mut PublishPlan<'_>, step: StepContext<'_>) -> Result<CommitId> {
         let request = &self.request;
         let target = self.target(plan, step).await?;
         let branch = plan.clean_branch(step.repository, &request.branch).await?;

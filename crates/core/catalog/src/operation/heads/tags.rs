@@ -10,7 +10,7 @@ use futures::future::try_join;
 use parking_lot::Mutex;
 
 use super::head_update::HeadUpdate;
-use super::plan::{Plan, StepContext};
+use super::plan::{PublishPlan, StepContext};
 use crate::context::Context;
 use crate::guards::checks::RefGate;
 use crate::guards::gc::refuse_expired;
@@ -22,14 +22,14 @@ use crate::operation::read::digest::check_expected_head;
 use crate::ports::checker::ChangeKind;
 use crate::record::ref_change::{RefEvent, RefMove};
 use crate::record::reflog::ReflogAction;
-use crate::record::request::Answer;
+use crate::record::request::StoredRequestResult;
 use crate::record::{self, RepositoryRecord};
 use crate::scope::Scope;
-use crate::transaction::attempt::{Attempt, lost_race, repeatable, retry};
+use crate::transaction::attempt::{Attempt, build_lost_race_error, repeat_if_unknown, retry};
 use crate::transaction::load::load_repository;
-use crate::transaction::page::{Names, Page, PageRequest, PageStart, page_of};
+use crate::transaction::page::{NameFilter, Page, PageRequest, PageStart, page_of};
 use crate::transaction::reflog::{LoggedMove, load_newest_date, newest_entry_scan};
-use crate::transaction::write::{Opened, Request};
+use crate::transaction::write::{AttemptStart, WriteRequest};
 use crate::view::Reads;
 
 /// A tag as a caller sees it.
@@ -64,15 +64,17 @@ async fn try_create_tag(
     repository: &RepositoryName,
     name: &TagName,
     target: &RefExpression,
-    request: &Request<'_>,
+    request: &WriteRequest<'_>,
     gate: &RefGate<'_>,
 ) -> Result<Attempt<CommitId>> {
-    let (mut txn, repository, _lane) =
-        match context.begin_new_ref(request, repository, name.as_str(), Some(target)).await? {
-            Attempt::Done((txn, Opened::Writable(repository), lane)) => (txn, repository, lane),
-            Attempt::Done((_, Opened::Completed(answer), _)) => return answer.commit().map(Attempt::Done),
-            Attempt::LostRace(lost) => return Ok(Attempt::LostRace(lost)),
-        };
+    let (mut txn, repository, _lane) = match context
+        .begin_new_ref(request, repository, name.as_str(), Some(target))
+        .await?
+    {
+        Attempt::Done((txn, AttemptStart::Writable(repository), lane)) => (txn, repository, lane),
+        Attempt::Done((_, AttemptStart::Completed(answer), _)) => return answer.commit().map(Attempt::Done),
+        Attempt::LostRace(lost) => return Ok(Attempt::LostRace(lost)),
+    };
     let commit = resolve_source(context, scope, &txn, &repository, target).await?.published(target)?.commit;
     let commit = gate.passed_commit().unwrap_or(commit);
     if let Some(guard) = guard_refs(context, scope, &txn, &repository) {
@@ -96,7 +98,7 @@ async fn try_create_tag(
         &repository.id,
         LoggedMove::of_tag(what, ReflogAction::Create, previous),
     );
-    let created = request.finish(context, txn, Answer::Commit(commit), name.as_str()).await?;
+    let created = request.finish(context, txn, StoredRequestResult::Commit(commit), name.as_str()).await?;
     if !created.is_done() {
         context.change_lanes(&repository);
     }
@@ -118,7 +120,7 @@ pub async fn get_tag(context: &Context, repository: &RepositoryName, name: &TagN
 pub async fn list_tags(
     context: &Context,
     repository: &RepositoryName,
-    names: impl Into<Names<'_>> + Send,
+    names: impl Into<NameFilter<'_>> + Send,
     page: &PageRequest,
 ) -> Result<Page<TagInfo>> {
     let names = names.into();
@@ -154,8 +156,8 @@ pub async fn delete_tag(
     gate.retry(|| async {
         let mut txn = context.begin_request(Mode::Optimistic, &request, repository, rows).await?;
         let repository = match request.open(context, &txn, repository).await? {
-            Opened::Completed(answer) => return Ok(Attempt::Done(answer.commit().ok())),
-            Opened::Writable(repository) => repository,
+            AttemptStart::Completed(answer) => return Ok(Attempt::Done(answer.commit().ok())),
+            AttemptStart::Writable(repository) => repository,
         };
         let key = record::tag::key(&repository.id, name);
         let found = txn.get(&key).await?.ok_or_else(|| no_tag(&repository, name))?;
@@ -170,7 +172,7 @@ pub async fn delete_tag(
             drop(txn);
             let suspension = wait_out_tag(context, &key).await?;
             *waited.lock() = suspension;
-            return Ok(Attempt::LostRace(lost_race(name.as_str())));
+            return Ok(Attempt::LostRace(build_lost_race_error(name.as_str())));
         }
         txn.delete(key);
         let what = RefMove::new(RefEvent::TagDeleted, name.as_str(), Some(commit), None);
@@ -180,7 +182,10 @@ pub async fn delete_tag(
             &repository.id,
             LoggedMove::of_tag(what, ReflogAction::Delete, previous),
         );
-        Ok(request.finish(context, txn, Answer::Commit(commit), name.as_str()).await?.map(|()| Some(commit)))
+        Ok(request
+            .finish(context, txn, StoredRequestResult::Commit(commit), name.as_str())
+            .await?
+            .map(|()| Some(commit)))
     })
     .await
 }
@@ -194,7 +199,7 @@ async fn wait_out_tag(context: &Context, key: &Bytes) -> Result<Option<u64>> {
         let suspension = record::tag::decode_suspension(&row)?
             .unwrap_or_else(|| u64::from_be_bytes(context.random().bytes()));
         txn.put(key.clone(), record::tag::encode_suspended(&record::tag::decode(&row)?, suspension));
-        Ok(repeatable(txn.finish("the tag").await)?.map(|()| Some(suspension)))
+        Ok(repeat_if_unknown(txn.finish("the tag").await)?.map(|()| Some(suspension)))
     })
     .await?;
     context.read_leases.wait_out().await;
@@ -223,7 +228,7 @@ impl HeadUpdate for NewTag {
         IdentityHasher::new().strings(&names)
     }
 
-    async fn plan(&self, plan: &mut Plan<'_>, step: StepContext<'_>) -> Result<CommitId> {
+    async fn plan(&self, plan: &mut PublishPlan<'_>, step: StepContext<'_>) -> Result<CommitId> {
         let found =
             resolve_source(plan.context, step.scope, &plan.draft, step.repository, &self.reference).await?;
         let commit = found.published(&self.reference)?.commit;

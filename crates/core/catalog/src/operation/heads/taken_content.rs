@@ -6,18 +6,18 @@ use braid_boxed::boxed;
 use braid_tree::Diff;
 use braid_types::{Code, CommitId, Result};
 
-use super::plan::Plan;
-use crate::graph::between;
+use super::plan::PublishPlan;
+use crate::graph::find_commits_between;
 use crate::guards::gc::load_live_tree;
 use crate::guards::packed::find_merge_base;
-use crate::model::writers::{Writers, writers_of};
+use crate::model::writers::{Writers, list_writers};
 use crate::record::RepositoryRecord;
 
 /// Maximum number of changes of one commit whose checksums are compared. A larger commit counts as related.
 const COMPARED_CHANGES: usize = 100_000;
 
 #[boxed]
-impl Plan<'_> {
+impl PublishPlan<'_> {
     /// Returns the writers of the commits that `head` reaches and no base does.
     pub(crate) async fn writers_between(
         &self,
@@ -25,8 +25,8 @@ impl Plan<'_> {
         bases: &[CommitId],
         head: CommitId,
     ) -> Result<Writers> {
-        let commits = between(&self.commits_of(repository), bases, head, usize::MAX).await?;
-        Ok(commits.iter().flat_map(|(_, commit)| writers_of(commit)).collect())
+        let commits = find_commits_between(&self.commits_of(repository), bases, head, usize::MAX).await?;
+        Ok(commits.iter().flat_map(|(_, commit)| list_writers(commit)).collect())
     }
 
     /// Returns the writers of what a branch with this `head` gets if it takes content of the commit `taken`.
@@ -55,8 +55,8 @@ impl Plan<'_> {
         let Some(parent) = parent.filter(|_| repository.checks.revision > 0) else { return Ok(writers) };
         let base = find_merge_base(self.context, &self.draft, repository, head, parent).await?;
         let mut ancestors =
-            between(&self.commits_of(repository), base.as_slice(), parent, usize::MAX).await?;
-        ancestors.retain(|(_, commit)| !writers_of(commit).is_subset(&writers));
+            find_commits_between(&self.commits_of(repository), base.as_slice(), parent, usize::MAX).await?;
+        ancestors.retain(|(_, commit)| !list_writers(commit).is_subset(&writers));
         if ancestors.is_empty() {
             return Ok(writers);
         }
@@ -64,7 +64,7 @@ impl Plan<'_> {
         for (id, commit) in ancestors {
             let added = self.added_checksums(repository, commit.parents.first().copied(), id).await?;
             if brought.as_ref().zip(added).is_none_or(|(brought, added)| !brought.is_disjoint(&added)) {
-                writers.extend(writers_of(&commit));
+                writers.extend(list_writers(&commit));
             }
         }
         Ok(writers)

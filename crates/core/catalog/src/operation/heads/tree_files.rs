@@ -3,7 +3,7 @@
 //! In a chain of merges, each tree is built from the previous one without waiting. All files are awaited
 //! together, before anything refers to them. A file is written only once, however often the work is retried.
 //!
-//! A storage may write files to a fast store first. They are then published as [pending](Uploads::pending)
+//! A storage may write files to a fast store first. They are then published as [pending](TreeUploads::pending)
 //! and made durable later.
 
 use std::collections::HashMap;
@@ -35,12 +35,12 @@ type Stores = HashMap<(RepositoryId, u64), Arc<UploadStore>>;
 
 /// The files that an operation writes to repository storage, over all its attempts. Clones share them.
 #[derive(Clone, Default)]
-pub(crate) struct Uploads {
+pub(crate) struct TreeUploads {
     /// By repository and epoch: files written in an earlier epoch may have been collected since.
     stores: Arc<Mutex<Stores>>,
 }
 
-impl Uploads {
+impl TreeUploads {
     /// Returns the range store of a repository, including in-flight ranges.
     pub(crate) async fn ranges(
         &self,

@@ -5,12 +5,12 @@ use braid_policy::{Coverage, PathFilter};
 use braid_tree::{Diff, TreeId, prefix_end};
 use braid_types::{BranchName, Code, Error, RepositoryName, Result, limits};
 
-use super::plan::{Plan, StepContext};
+use super::plan::{PublishPlan, StepContext};
 use crate::context::Context;
 use crate::model::restriction::ChangeCheck;
 use crate::operation::layers::seal::create_sealed_layer;
 use crate::operation::read::diff::diff_branch;
-use crate::operation::read::differences::{Changed, DiffQuery};
+use crate::operation::read::differences::{DiffCursorItem, DiffQuery};
 use crate::record::Layer;
 use crate::record::ref_change::UnwritablePaths;
 use crate::scope::Scope;
@@ -33,7 +33,7 @@ pub struct UnwritableChanges {
     pub users: Vec<String>,
 }
 
-impl Plan<'_> {
+impl PublishPlan<'_> {
     /// Returns where two trees differ in a way that the caller may not change the branch. A prefix that it may not change at all
     /// costs one seek.
     #[boxed]
@@ -102,7 +102,7 @@ pub async fn find_unwritable_changes(
     let mut differences =
         diff_branch(context, scope, &PathFilter::ALL, repository, name, &DiffQuery::default()).await?;
     for _ in 0..SEARCHED {
-        let Some(Changed::Path(change)) = differences.next().await? else { break };
+        let Some(DiffCursorItem::Path(change)) = differences.next().await? else { break };
         if changes.judge(change.path.as_bytes(), change.right.is_none()).is_member {
             continue;
         }

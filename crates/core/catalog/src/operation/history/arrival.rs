@@ -37,7 +37,7 @@ pub(crate) struct ObjectAt<'a> {
 }
 
 /// A commit that differs from its first parent at the path.
-struct Change {
+struct ChangingCommit {
     id: CommitId,
     seconds: i64,
     version: Option<i64>,
@@ -126,7 +126,7 @@ impl Search<'_> {
         &self,
         packs: Option<&Packs>,
         known: Option<CommitId>,
-    ) -> Result<(Vec<Change>, End)> {
+    ) -> Result<(Vec<ChangingCommit>, End)> {
         let (mut id, mut steps, mut comparisons) =
             (self.object.head, 0..self.context.settings.arrival_walk, Vec::new());
         let commits = RepositoryCommits::new(self.context, self.reads, self.object.repository);
@@ -153,22 +153,27 @@ impl Search<'_> {
     }
 
     #[boxed]
-    async fn compare(&self, id: CommitId, seconds: i64, parent: Option<CommitId>) -> Result<Option<Change>> {
+    async fn compare(
+        &self,
+        id: CommitId,
+        seconds: i64,
+        parent: Option<CommitId>,
+    ) -> Result<Option<ChangingCommit>> {
         let version = self.version_in(id).await?;
         let before = match parent {
             Some(parent) => self.version_in(parent).await?,
             None => None,
         };
-        Ok((version != before).then_some(Change { id, seconds, version }))
+        Ok((version != before).then_some(ChangingCommit { id, seconds, version }))
     }
 
     /// Returns the changes in a packed commit and its first parents, newest first.
-    async fn packed_changes(&self, packs: &Packs, start: Position) -> Result<Vec<Change>> {
+    async fn packed_changes(&self, packs: &Packs, start: Position) -> Result<Vec<ChangingCommit>> {
         let (graph, mut found) = (packs.graph(), Vec::new());
         let visit = |touch: &Touch| {
             let (_, seconds, Reverse(id)) = graph.rank(touch.position);
             if seconds >= self.object.entry.mtime.seconds {
-                found.push((touch.position, Change { id, seconds, version: touch.version }));
+                found.push((touch.position, ChangingCommit { id, seconds, version: touch.version }));
             }
         };
         let extent = |row: &PrefixRow| match graph.rank(row.position) {
@@ -188,7 +193,7 @@ impl Search<'_> {
     }
 
     /// Returns the time of the newest change that is an arrival. Later ones have changed only attributes.
-    async fn last_arrival(&self, changes: &[Change]) -> Result<Option<i64>> {
+    async fn last_arrival(&self, changes: &[ChangingCommit]) -> Result<Option<i64>> {
         for (index, change) in changes.iter().enumerate() {
             let was_overwritten = index > 0 && change.seconds == self.object.entry.mtime.seconds;
             if was_overwritten || change.version.is_none() {
@@ -206,7 +211,7 @@ impl Search<'_> {
     }
 
     /// Nothing marks a commit as a revert. It repeats an earlier version, or replaces data that came after the object was written.
-    async fn is_revert(&self, change: &Change, earlier: &[Change]) -> Result<bool> {
+    async fn is_revert(&self, change: &ChangingCommit, earlier: &[ChangingCommit]) -> Result<bool> {
         let entry = self.object.entry;
         if earlier.iter().any(|other| other.version == change.version) {
             return Ok(true);

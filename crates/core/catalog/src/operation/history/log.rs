@@ -12,7 +12,7 @@ use braid_types::{Commit, CommitId, ObjectPath, PathPrefix, RefExpression, Repos
 use bytes::Bytes;
 
 use crate::context::Context;
-use crate::graph::{Ancestry, Commits, Walk, between};
+use crate::graph::{Ancestry, Commits, Walk, find_commits_between};
 use crate::guards::gc::load_compared_trees;
 use crate::guards::packed::{ignore_damaged_packs, open_packs};
 use crate::guards::resolution::resolve;
@@ -70,7 +70,8 @@ pub async fn list_commits_between(
     let snapshot = context.stream_snapshot(&SystemScope).await?;
     let [onto, head] = ends;
     let fork = find_shared_fork(context, &snapshot, repository, onto, head).await?;
-    between(&RepositoryCommits::new(context, &snapshot, repository), &fork.bases, head, limit).await
+    find_commits_between(&RepositoryCommits::new(context, &snapshot, repository), &fork.bases, head, limit)
+        .await
 }
 
 /// Returns the history that `request` selects.

@@ -29,15 +29,15 @@ use crate::guards::deletion::retired::{delete_retired_files, record_first_use, r
 use crate::guards::ownership::find_foreign_owner;
 use crate::guards::packed::{drop_all_packs, give_up_packs, load_packs, publish_packs};
 use crate::jobs::lease::Lease;
-use crate::jobs::shared_tasks::{Job, share_jobs};
-use crate::jobs::tasks::Task;
+use crate::jobs::shared_tasks::{RepositoryJob, share_jobs};
+use crate::jobs::tasks::BackgroundTask;
 use crate::jobs::visits::{Visit, end_visit, find_visits, mark_changed};
 use crate::model::pack_rows::allows_prefix_rows;
-use crate::model::progress::with_ticks;
+use crate::model::progress::run_with_ticks;
 use crate::ports::storage::Folder;
 use crate::record::packs::PacksRecord;
 use crate::record::{self, RepositoryRecord};
-use crate::transaction::attempt::{Attempt, repeatable, retry};
+use crate::transaction::attempt::{Attempt, repeat_if_unknown, retry};
 use crate::transaction::load::{load_feed_head, load_metadata, load_writable};
 
 /// Number of commits whose trees are read concurrently.
@@ -64,7 +64,7 @@ pub fn pack_before_expiry(
     async_stream::try_stream! {
         let repository = load_writable(&context, &context.snapshot().await?, &name).await?;
         let packer = Packer { context, repository, expiring, progress: Mutex::default() };
-        for await tick in with_ticks(packer.run(rebuild)) {
+        for await tick in run_with_ticks(packer.run(rebuild)) {
             tick?;
             let progress = *packer.progress.lock();
             yield progress;
@@ -79,8 +79,8 @@ pub fn pack_before_expiry(
 #[boxed]
 pub async fn pack_due(context: &Context) -> Result<bool> {
     mark_changed(context).await?;
-    let jobs: Vec<_> = find_visits(context, Task::Packs).await?.into_iter().map(PackJob).collect();
-    share_jobs(context, Task::Packs, &jobs).await
+    let jobs: Vec<_> = find_visits(context, BackgroundTask::Packs).await?.into_iter().map(PackJob).collect();
+    share_jobs(context, BackgroundTask::Packs, &jobs).await
 }
 
 /// Rewrites the packs without the entries that only these collected commits have. Returns `false` if another
@@ -141,7 +141,7 @@ async fn is_due(context: &Context, repository: &RepositoryRecord, enough: usize)
 struct PackJob(Visit);
 
 #[boxed]
-impl Job for PackJob {
+impl RepositoryJob for PackJob {
     fn repository(&self) -> RepositoryId {
         self.0.repository.id
     }
@@ -150,7 +150,7 @@ impl Job for PackJob {
         if is_due(context, &self.0.repository, context.settings.pack_after).await? {
             return Ok(true);
         }
-        end_visit(context, Task::Packs, &self.0, None).await?;
+        end_visit(context, BackgroundTask::Packs, &self.0, None).await?;
         delete_retired_files(context, &self.0.repository).await.map(|()| false)
     }
 
@@ -160,7 +160,7 @@ impl Job for PackJob {
             while packing.try_next().await?.is_some() {
                 lease.keep(context).await?;
             }
-            end_visit(context, Task::Packs, &self.0, None).await
+            end_visit(context, BackgroundTask::Packs, &self.0, None).await
         };
         pack.await.and(delete_retired_files(context, &self.0.repository).await)
     }
@@ -179,7 +179,7 @@ impl Packer {
             self.context.role_lease.check().await?;
             drop_all_packs(&self.context, &self.repository).await?;
         }
-        retry(&self.context, || async { repeatable(self.attempt().await) }).await
+        retry(&self.context, || async { repeat_if_unknown(self.attempt().await) }).await
     }
 
     async fn attempt(&self) -> Result<Attempt<()>> {

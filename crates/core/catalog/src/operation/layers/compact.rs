@@ -111,7 +111,7 @@ async fn tier(
 ) -> Result<Range<usize>> {
     let (mut tier, mut entries) = (first..first, 0);
     while let Some(token) = branch.sealed.get(tier.end).and_then(|sealed| sealed.layer.token()) {
-        entries += record::branch::widest_fence(token).numbers_given(rows).await?;
+        entries += record::branch::build_widest_fence(token).numbers_given(rows).await?;
         tier.end += 1;
     }
     while let Some(below) = branch.sealed[..tier.start].last().filter(|sealed| sealed.layer.is_delta()) {

@@ -5,7 +5,7 @@
 
 use std::sync::Arc;
 
-use braid_kv::{Held, Prefetch, Snapshot, Transaction};
+use braid_kv::{HeldFence, Prefetch, Snapshot, Transaction};
 use braid_types::Result;
 
 use crate::context::Context;
@@ -49,7 +49,7 @@ impl DeferredSeal {
     }
 
     /// Seals the layer, whose fence is `held`. Returns `false` if it was written to since planning.
-    pub(crate) fn apply(&self, held: Held, txn: &mut dyn Transaction) -> bool {
+    pub(crate) fn apply(&self, held: HeldFence, txn: &mut dyn Transaction) -> bool {
         if held.numbers_given() != self.writes {
             return false;
         }

@@ -98,7 +98,7 @@ async fn is_heavy(context: &Context, snapshot: &Arc<dyn Snapshot>, branch: &Bran
         let Some(token) = layer.layer.token() else {
             continue;
         };
-        let writes = record::branch::widest_fence(token).numbers_given(&**snapshot).await?;
+        let writes = record::branch::build_widest_fence(token).numbers_given(&**snapshot).await?;
         if writes >= context.settings.fold_entries {
             return Ok(true);
         }

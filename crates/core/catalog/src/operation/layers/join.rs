@@ -23,7 +23,7 @@ use crate::context::fold_queue::NEARLY_FULL;
 use crate::model::branch_address::BranchAddress;
 use crate::operation::layers::replace::replace_layers;
 use crate::operation::parts::check_moved_path;
-use crate::record::branch::widest_fence;
+use crate::record::branch::build_widest_fence;
 use crate::record::pending_deletion::{DroppedToken, PendingDeletion};
 use crate::record::{self, BranchRecord, Layer, RepositoryRecord, SealedLayer, staged};
 use crate::transaction::attempt::finish;
@@ -107,7 +107,7 @@ impl Join<'_> {
     async fn cost(&self, index: usize) -> Result<u64> {
         let layer = &self.branch.sealed[index].layer;
         if let Some(token) = layer.token() {
-            return Ok(widest_fence(token).numbers_given(&*self.snapshot).await?);
+            return Ok(build_widest_fence(token).numbers_given(&*self.snapshot).await?);
         }
         let mut cost = 0;
         for prefix in prefixes(layer) {
@@ -191,7 +191,7 @@ impl Join<'_> {
             return Ok(false);
         }
         // Folds take the size of a layer from its fence.
-        widest_fence(token).shared_many(&mut *txn, 0, rows.len() as u64).await?;
+        build_widest_fence(token).shared_many(&mut *txn, 0, rows.len() as u64).await?;
         for (path, row) in rows {
             txn.put(staged::key(&token, &path), row);
         }

@@ -9,7 +9,7 @@ use braid_types::{BranchName, Result};
 
 use crate::context::Context;
 use crate::context::fold_queue::Urgency;
-use crate::guards::gc::{Admission, admit_trees, release_deleted};
+use crate::guards::gc::{TreeAdmission, admit_trees, release_deleted};
 use crate::model::branch_address::BranchAddress;
 use crate::record::commit_job::{self, JobRecord};
 use crate::record::pending_deletion::PendingDeletion;
@@ -57,7 +57,7 @@ pub(super) async fn replace_layers(
     let tree = new.as_ref().and_then(|new| new.layer.tree());
     if tree.is_some() {
         let row = txn.get(&record::repository::key(&repository.name)).await?;
-        if let Admission::Outdated(deleted) =
+        if let TreeAdmission::Outdated(deleted) =
             admit_trees(context, &mut *txn, repository, row.as_ref(), base, tree.as_slice()).await?
         {
             drop(txn);

@@ -8,7 +8,7 @@ use futures::try_join;
 
 use crate::context::Context;
 use crate::record::{self, BranchRecord, Layer, RepositoryRecord, SealedLayer};
-use crate::transaction::attempt::{Attempt, Attempts, finish_at, repeatable};
+use crate::transaction::attempt::{Attempt, Attempts, finish_at, repeat_if_unknown};
 use crate::transaction::branch_state::is_empty;
 use crate::transaction::load::load_branch;
 use crate::transaction::whole_fence::hold_branch;
@@ -38,7 +38,7 @@ pub(crate) async fn seal_after(
         let (is_empty, txn) = try_join!(is_empty(snapshot, &open), context.begin_exclusive())?;
         if !is_empty {
             // After an unknown outcome, the retry seals the layer that is open then, or finds it empty.
-            match repeatable(seal_open(context, txn, repository, branch).await)? {
+            match repeat_if_unknown(seal_open(context, txn, repository, branch).await)? {
                 Attempt::Done(at) => return Ok(Some(at)),
                 Attempt::LostRace(lost) => attempts.again(context, lost).await?,
             }

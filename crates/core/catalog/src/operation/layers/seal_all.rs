@@ -8,7 +8,7 @@ use bytes::Bytes;
 use crate::context::Context;
 use crate::operation::layers::seal::seal_open_layer;
 use crate::record::{BranchRecord, RepositoryRecord};
-use crate::transaction::attempt::{Attempt, finish, repeatable, retry};
+use crate::transaction::attempt::{Attempt, finish, repeat_if_unknown, retry};
 use crate::transaction::branch_state::{depth, is_empty};
 use crate::transaction::whole_fence::hold_branch;
 use crate::view::Reads;
@@ -82,7 +82,7 @@ pub(crate) async fn seal_all(context: &Context, branches: &Branches) -> Result<C
         let Some((_, first, _)) = changed.first() else {
             return Ok(Attempt::Done(cut));
         };
-        let sealed = repeatable(finish(txn, first.as_str()).await)?;
+        let sealed = repeat_if_unknown(finish(txn, first.as_str()).await)?;
         Ok(sealed.map(|()| {
             for (repository, name, record) in changed {
                 context.hints().note(repository, name, &record);

@@ -5,7 +5,7 @@ use braid_tree::{Strategy, TreeId};
 use braid_types::{CommitId, Result};
 
 use super::Merger;
-use super::sides::{Rules, Sides};
+use super::sides::{MergeRules, Sides};
 use crate::graph::Fork;
 use crate::guards::gc::load_live_tree;
 use crate::model::choices::Choices;
@@ -59,7 +59,7 @@ impl BaseRules for Merger<'_> {
         trees: [TreeId; 2],
         commits: [CommitId; 2],
     ) -> Result<Settlement> {
-        let rules = Rules {
+        let rules = MergeRules {
             strategy: Strategy::Refuse,
             choices: &Choices::default(),
             combines: Some(true),

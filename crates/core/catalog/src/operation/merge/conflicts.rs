@@ -12,7 +12,7 @@ use bytes::Bytes;
 use tokio::task::JoinSet;
 use tracing::Instrument;
 
-use super::sides::{Landing, Rules, Sides};
+use super::sides::{Landing, MergeRules, Sides};
 use super::{Decisions, Merger};
 use crate::context::merge_memory::MergeMemory;
 use crate::model::choices::Choices;
@@ -90,7 +90,7 @@ impl Merger<'_> {
         &self,
         sides: Sides,
         base: &MergeBase,
-        rules @ Rules { strategy, choices, .. }: Rules<'_>,
+        rules @ MergeRules { strategy, choices, .. }: MergeRules<'_>,
     ) -> Result<MergeConflicts> {
         let (Decisions { tables, found, .. }, trees) = self.decide(sides, base, rules, false).await?;
         let pages =

@@ -1,7 +1,7 @@
 //! The doubts of a merge: paths at which the plain three-way result may not be what the user wants.
 //!
 //! A doubt is a guess. Nothing in the trees tells a move from a copy and a deletion, or a rewrite from unrelated changes. So a
-//! doubt only refuses a merge or warns of it, as [`Rules::overrules_doubt`](crate::operation::merge::sides::Rules::overrules_doubt) decides.
+//! doubt only refuses a merge or warns of it, as [`Rules::overrules_doubt`](crate::operation::merge::sides::MergeRules::overrules_doubt) decides.
 
 pub(super) mod hidden_directories;
 pub(super) mod moves;
@@ -17,7 +17,7 @@ use bytes::Bytes;
 use self::moves::{LeftBehind, Moves};
 use super::scan::changed_ranges::end_of;
 use super::sides::MergeSite;
-use super::tables::discovery::Found;
+use super::tables::discovery::DiscoveredTables;
 use crate::model::table::literal_pattern;
 use crate::ports::table_merge::Trees;
 
@@ -90,7 +90,7 @@ pub(super) async fn list_doubts(
     site: MergeSite<'_>,
     trees: Trees,
     Moves { mut doubts, left_behind, mut removed_by_both }: Moves,
-    tables: &Found,
+    tables: &DiscoveredTables,
 ) -> Result<(Doubts, Vec<LeftBehind>)> {
     // The log of a Delta table says which of its files count.
     removed_by_both.retain(|directory, _| !tables.is_in_delta_table(directory));

@@ -10,7 +10,7 @@ use braid_types::{BranchName, CommitId, Result};
 use bytes::Bytes;
 
 use super::Merger;
-use super::sides::{Rules, Sides};
+use super::sides::{MergeRules, Sides};
 use super::warnings::Warnings;
 use crate::context::BaseChanges;
 use crate::model::choices::Choices;
@@ -57,7 +57,7 @@ impl Merger<'_> {
         base: &MergeBase,
         warnings: &mut Warnings<'_>,
     ) -> Result<BaseChanges> {
-        let rules = Rules {
+        let rules = MergeRules {
             strategy: Strategy::Refuse,
             choices: &Choices::default(),
             combines: None,

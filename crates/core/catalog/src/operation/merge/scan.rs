@@ -12,15 +12,15 @@ use super::disputes::erased_data::Reuploads;
 use super::doubts::hidden_directories::doubt_hidden_directories;
 use super::doubts::moves::{LeftBehind, MoveSearch};
 use super::doubts::{Doubts, list_doubts};
-use super::sides::{MergeSite, Rules, Sides};
-use super::tables::discovery::{Found, TableSearch, searches_for_tables};
+use super::sides::{MergeRules, MergeSite, Sides};
+use super::tables::discovery::{DiscoveredTables, TableSearch, searches_for_tables};
 use super::units::UnitSearch;
 use crate::ports::table_merge::FirstParents;
 
 /// What the scan has found.
 #[derive(Default)]
 pub(super) struct Findings {
-    pub(super) tables: Found,
+    pub(super) tables: DiscoveredTables,
     pub(super) doubts: Doubts,
     pub(super) left_behind: Vec<LeftBehind>,
     pub(super) reuploads: Reuploads,
@@ -35,7 +35,7 @@ pub(super) struct Findings {
 pub(super) async fn scan(
     site: MergeSite<'_>,
     sides: Sides,
-    rules: Rules<'_>,
+    rules: MergeRules<'_>,
 ) -> Result<(Findings, Reading, UnitSearch)> {
     let (trees, erased, parents) = (sides.trees, site.erased(), sides.commits.map(FirstParents::new));
     let merge = site.merge(sides, rules, &parents);

@@ -32,7 +32,7 @@ pub(crate) struct Sides {
 
 /// How a merge resolves conflicts.
 #[derive(Debug, Clone, Copy)]
-pub(crate) struct Rules<'a> {
+pub(crate) struct MergeRules<'a> {
     pub(crate) strategy: Strategy,
     pub(crate) choices: &'a Choices,
     /// Whether changes that both sides made to a table are combined; `None` leaves that to the repository.
@@ -72,7 +72,7 @@ pub(crate) struct MergeSite<'a> {
     pub(crate) memory: &'a Arc<MergeMemory>,
 }
 
-impl Rules<'_> {
+impl MergeRules<'_> {
     /// Returns whether they can resolve any conflict.
     pub(super) fn chooses(&self) -> bool {
         self.strategy != Strategy::Refuse || !self.choices.is_empty()
@@ -123,7 +123,7 @@ impl<'a> MergeSite<'a> {
     pub(super) fn merge<'m>(
         &'m self,
         sides: Sides,
-        rules: Rules<'_>,
+        rules: MergeRules<'_>,
         parents: &'m [FirstParents; 3],
     ) -> TableMerge<'m> {
         TableMerge {

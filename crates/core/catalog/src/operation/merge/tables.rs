@@ -20,15 +20,15 @@ use braid_types::{BranchName, Code, Entry, Error, Result};
 use bytes::Bytes;
 use futures::future::try_join_all;
 
-use self::discovery::{Found, changed_on_both_sides};
+use self::discovery::{DiscoveredTables, changed_on_both_sides};
 use self::outcomes::Outcomes;
 use super::conflicts::hidden_conflict;
 use super::disputes::changed_paths::span_of;
 use super::scan::changed_ranges::{Reading, end_of};
-use super::sides::{MergeSite, Rules, Sides};
+use super::sides::{MergeRules, MergeSite, Sides};
 use super::units::{Dispute, Unit};
 use crate::model::path_set::PathSet;
-use crate::model::table::{Table, asks_to_combine, literal_pattern};
+use crate::model::table::{DeltaTable, asks_to_combine, literal_pattern};
 use crate::ports::storage::Folder;
 use crate::ports::table_merge::{FirstParents, MergedTree, TableMerge};
 use crate::ports::table_store::{TABLE_ENTRIES, TableOutcome, TableStore};
@@ -83,7 +83,7 @@ enum Attempt {
 
 struct Decider<'a> {
     merge: TableMerge<'a>,
-    rules: Rules<'a>,
+    rules: MergeRules<'a>,
     /// The paths about which the merge bases disagree. The store cannot read a table with one.
     disputed: &'a BTreeSet<Bytes>,
     decisions: TableDecisions,
@@ -95,10 +95,10 @@ impl TableDecisions {
     pub(super) async fn new(
         site: MergeSite<'_>,
         sides: Sides,
-        rules: Rules<'_>,
+        rules: MergeRules<'_>,
         disputed: &BTreeSet<Bytes>,
         reading: &Reading,
-        found: &Found,
+        found: &DiscoveredTables,
     ) -> Result<Self> {
         let Sides { trees, pick, .. } = sides;
         let parents = sides.commits.map(FirstParents::new);
@@ -138,13 +138,13 @@ impl TableDecisions {
     /// Returns whether a path belongs to a table that tells from its own history what was taken back.
     pub(super) fn covers(&self, path: &str) -> bool {
         path.starts_with(TABLE_ENTRIES)
-            || Table::of_log_file(path).is_some()
+            || DeltaTable::of_log_file(path).is_some()
             || self.delta.iter().any(|directory| path.starts_with(directory))
     }
 
     /// Returns the logs of the tables that the store was asked about, in order. For a table of the Iceberg catalog, that is its entry.
     pub(super) fn logs(&self) -> Vec<PathSpan> {
-        let delta = self.delta.iter().map(|directory| Table::delta(directory).log);
+        let delta = self.delta.iter().map(|directory| DeltaTable::delta(directory).log);
         let delta = delta.map(|log| PathSpan { end: Some(end_of(&log)), start: log.into() });
         let mut logs: Vec<_> =
             delta.chain(self.entries.iter().map(|path| span_of(path.as_bytes()))).collect();
@@ -232,7 +232,7 @@ impl Decider<'_> {
     async fn merge_all(
         &mut self,
         store: &dyn TableStore,
-        found: &Found,
+        found: &DiscoveredTables,
     ) -> Result<(Vec<String>, Vec<String>)> {
         self.decisions.entries.clone_from(&found.entries);
         let is_one_sided = self.merge.trees.base == self.merge.trees.destination;
@@ -246,7 +246,7 @@ impl Decider<'_> {
                 self.decide_entry(store, path, entries, attempt).await?;
             }
         }
-        let tables: Vec<_> = found.delta.iter().map(|directory| Table::delta(directory)).collect();
+        let tables: Vec<_> = found.delta.iter().map(|directory| DeltaTable::delta(directory)).collect();
         let (mut merged, mut others) = (Vec::new(), Vec::new());
         for tables in tables.chunks(AT_ONCE) {
             let attempts: Vec<_> = tables.iter().map(|table| self.try_delta(store, table)).collect();
@@ -325,7 +325,7 @@ impl Decider<'_> {
         Ok(())
     }
 
-    async fn try_delta(&self, store: &dyn TableStore, table: &Table) -> Result<Attempt> {
+    async fn try_delta(&self, store: &dyn TableStore, table: &DeltaTable) -> Result<Attempt> {
         let directory = Bytes::from(table.directory.clone());
         if self.disputed.range(directory.clone()..).next().is_some_and(|path| path.starts_with(&directory)) {
             return Ok(Attempt::Made(match self.merge.differences(&table.directory, 1).await?.is_empty() {
@@ -339,7 +339,12 @@ impl Decider<'_> {
         Ok(store.merge_delta(&self.merge, &table.directory).await?.map_or(Attempt::Skipped, Attempt::Made))
     }
 
-    async fn decide_delta(&mut self, store: &dyn TableStore, table: &Table, attempt: Attempt) -> Result<()> {
+    async fn decide_delta(
+        &mut self,
+        store: &dyn TableStore,
+        table: &DeltaTable,
+        attempt: Attempt,
+    ) -> Result<()> {
         let (merge, mut side) = (self.merge, self.decisions.side_around(&table.directory));
         if side.is_none() {
             let disputed = (merge.trees.base != merge.trees.destination).then_some(table.log.as_str());
@@ -364,7 +369,7 @@ impl Decider<'_> {
     }
 
     /// Returns whether both sides changed the log of a Delta table, their versions differ, and a choice names one of its files.
-    async fn is_chosen(&self, table: &Table) -> Result<bool> {
+    async fn is_chosen(&self, table: &DeltaTable) -> Result<bool> {
         for side in [MergedTree::Destination, MergedTree::Source] {
             if self.rules.choices.is_empty() || self.merge.changes(side, &table.log, 1).await?.is_empty() {
                 return Ok(false);
@@ -378,7 +383,7 @@ impl Decider<'_> {
     }
 
     /// Decides about a Delta table that the store does not know.
-    async fn take_by_paths(&mut self, table: &Table) -> Result<()> {
+    async fn take_by_paths(&mut self, table: &DeltaTable) -> Result<()> {
         if self.decisions.side_around(&table.directory).is_none() {
             self.choose_side(table, self.merge.differences(&table.log, usize::MAX).await?).await?;
         }
@@ -386,7 +391,7 @@ impl Decider<'_> {
     }
 
     /// Takes a directory from the side that its conflicts name or, if it has none, these differences. Without one it is refused.
-    async fn choose_side(&mut self, table: &Table, differences: Vec<Conflict>) -> Result<Option<Side>> {
+    async fn choose_side(&mut self, table: &DeltaTable, differences: Vec<Conflict>) -> Result<Option<Side>> {
         let conflicts = self.merge.conflicts_in(table).await?;
         let has_conflicts = !conflicts.is_empty();
         let disputed = if has_conflicts { conflicts } else { differences };
@@ -408,7 +413,7 @@ impl Decider<'_> {
 }
 
 /// Sorts tables, and drops those that are inside another.
-fn outermost(mut tables: Vec<Table>) -> Vec<Table> {
+fn outermost(mut tables: Vec<DeltaTable>) -> Vec<DeltaTable> {
     tables.sort_by(|left, right| left.directory.cmp(&right.directory));
     tables.dedup_by(|inner, outer| inner.directory.starts_with(&outer.directory));
     tables

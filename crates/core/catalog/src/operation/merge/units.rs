@@ -12,7 +12,7 @@ use braid_types::Result;
 use bytes::Bytes;
 use futures::try_join;
 
-use super::sides::{MergeSite, Rules, Sides};
+use super::sides::{MergeRules, MergeSite, Sides};
 use super::tables::TableDecisions;
 use crate::model::table::DELTA_LOG;
 use crate::model::unit::{Log, UNIT_FORMATS, UnitFormat, UnitPatterns, directories_around};
@@ -27,7 +27,7 @@ impl TableDecisions {
         &mut self,
         site: MergeSite<'_>,
         sides: Sides,
-        rules: Rules<'_>,
+        rules: MergeRules<'_>,
         search: &UnitSearch,
     ) -> Result<()> {
         let parents = sides.commits.map(FirstParents::new);
@@ -75,7 +75,7 @@ struct UnitChanges {
 }
 
 impl Dispute {
-    fn add(&mut self, path: Conflict, rules: Rules<'_>) {
+    fn add(&mut self, path: Conflict, rules: MergeRules<'_>) {
         if self.paths.is_empty() {
             self.side = rules.side_of(&path.key);
         } else {
@@ -92,7 +92,7 @@ impl Dispute {
         site: MergeSite<'_>,
         trees: Trees,
         unit: &Unit,
-        rules: Rules<'_>,
+        rules: MergeRules<'_>,
     ) -> Result<Option<Self>> {
         let mut diffs = [trees.destination, trees.source]
             .map(|side| site.changes(trees.base, side).under(unit.directory.as_bytes()));
@@ -135,7 +135,7 @@ async fn next_file(site: MergeSite<'_>, diff: &mut Diff) -> Result<Option<Differ
 
 impl UnitChanges {
     /// Takes what the destination and the source did to one path.
-    fn add(&mut self, changes: [Option<Difference>; 2], unit: &Unit, rules: Rules<'_>) {
+    fn add(&mut self, changes: [Option<Difference>; 2], unit: &Unit, rules: MergeRules<'_>) {
         let path = match changes {
             [None, None] => return,
             [Some(ours), Some(theirs)] => return self.add_shared(ours, theirs, rules),
@@ -159,7 +159,7 @@ impl UnitChanges {
         }
     }
 
-    fn add_shared(&mut self, ours: Difference, theirs: Difference, rules: Rules<'_>) {
+    fn add_shared(&mut self, ours: Difference, theirs: Difference, rules: MergeRules<'_>) {
         if differ(ours.right.as_ref(), theirs.right.as_ref()) {
             let conflict =
                 Conflict { key: ours.key, base: ours.left, dest: ours.right, source: theirs.right };

@@ -13,7 +13,7 @@ use super::doubts::moves::LeftBehind;
 use super::doubts::{Doubt, Doubts, describe};
 use super::followed_moves::FollowedMoves;
 use super::scan::{Findings, scan};
-use super::sides::{Rules, Sides};
+use super::sides::{MergeRules, Sides};
 use super::{Decisions, Merger};
 use crate::context::Context;
 use crate::graph::UndoneMerge;
@@ -201,7 +201,7 @@ async fn scan_again(
         }
     };
     // With this strategy, the scan finds the most names of both a file and a directory.
-    let rules = Rules {
+    let rules = MergeRules {
         strategy: Strategy::SourceWins,
         choices: &Choices::default(),
         combines: None,

@@ -96,7 +96,7 @@ async fn read_path(
 async fn lanes(branch: &BranchRecord, snapshot: &Arc<dyn Snapshot>) -> Result<Vec<Lane>> {
     let tokens = branch.sealed.iter().filter_map(|layer| layer.layer.token());
     let lanes = tokens.map(async |token| {
-        let given = record::branch::widest_fence(token).numbers_by_lane(&**snapshot).await?;
+        let given = record::branch::build_widest_fence(token).numbers_by_lane(&**snapshot).await?;
         Ok::<_, braid_types::Error>(given.into_iter().map(move |(lane, rows)| Lane { token, lane, rows }))
     });
     Ok(try_join_all(lanes).await?.into_iter().flatten().collect())

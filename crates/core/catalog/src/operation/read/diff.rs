@@ -13,7 +13,7 @@ use braid_types::{
 use bytes::Bytes;
 
 use super::differences::{
-    ChangeSummary, Changed, Compared, DiffItem, DiffQuery, Differences, Peeked, Source,
+    ChangeSummary, Compared, DiffCursorItem, DiffItem, DiffQuery, Differences, Peeked, Source,
 };
 use super::open::OpenRef;
 use super::stat::ObjectLookup;
@@ -28,7 +28,7 @@ use crate::scope::Scope;
 use crate::transaction::branch_state::is_clean;
 use crate::transaction::load::{load_branch, load_repository};
 use crate::transaction::page::{Page, PageRequest, PageStart};
-use crate::transaction::resolve::Resolved;
+use crate::transaction::resolve::ResolvedExpression;
 use crate::view::{Reads, Stack, View};
 
 /// A request to compare two refs.
@@ -75,7 +75,7 @@ pub async fn list_diff(
     repository: &RepositoryName,
     request: &DiffRequest,
     page: &PageRequest,
-) -> Result<(Page<Changed>, Vec<String>)> {
+) -> Result<(Page<DiffCursorItem>, Vec<String>)> {
     read_diff_page(context, scope, visible, repository, request, page).await
 }
 
@@ -159,7 +159,7 @@ pub async fn list_first_changes(
     prefix: &PathPrefix,
     is_name: bool,
     limit: usize,
-) -> Result<Vec<Changed>> {
+) -> Result<Vec<DiffCursorItem>> {
     // Nearly every merge and diff asks, and usually there are none. Then this takes one read, and opens no tree.
     let hint = context.parts.kv.is_remote().then(|| context.hints().of(repository, branch)).flatten();
     let first_entry =
@@ -358,7 +358,7 @@ async fn resolve_right_side(
     context: &Context,
     reads: &dyn Reads,
     repository: &RepositoryRecord,
-    right: &Resolved,
+    right: &ResolvedExpression,
 ) -> Result<Stack> {
     if right.view == RefView::Staged
         && let Some(branch) = right.staged_branch()

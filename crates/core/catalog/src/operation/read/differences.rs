@@ -26,16 +26,16 @@ pub struct DiffQuery {
 /// One item of a diff.
 #[derive(Debug, Clone, PartialEq, Eq)]
 #[expect(clippy::large_enum_variant, reason = "most are paths; a box would cost each an allocation")]
-pub enum Changed {
+pub enum DiffCursorItem {
     /// A path that differs.
-    Path(Side),
+    Path(DifferingPath),
     /// Differing paths that share a prefix.
     CommonPrefix(PrefixChanges),
 }
 
 /// One path that differs.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Side {
+pub struct DifferingPath {
     /// The path.
     pub path: ObjectPath,
     /// The kind of difference, from left to right.
@@ -55,9 +55,9 @@ pub enum ChangeSummary {
     Path {
         /// The path.
         path: ObjectPath,
-        /// As [`Side::kind`].
+        /// As [`DifferingPath::kind`].
         kind: DifferenceKind,
-        /// As [`Side::conflict`].
+        /// As [`DifferingPath::conflict`].
         conflict: bool,
         /// The size of the right object, or else of the left one.
         size: Option<u64>,
@@ -138,7 +138,7 @@ pub(crate) enum Source {
 
 impl Differences {
     /// Returns the next item. Do not call again after an error.
-    pub async fn next(&mut self) -> Result<Option<Changed>> {
+    pub async fn next(&mut self) -> Result<Option<DiffCursorItem>> {
         self.next_as().await
     }
 
@@ -210,7 +210,7 @@ impl Differences {
     }
 }
 
-impl Changed {
+impl DiffCursorItem {
     /// Returns the item's name: the path or the common prefix.
     pub fn name(&self) -> &str {
         match self {
@@ -220,7 +220,7 @@ impl Changed {
     }
 }
 
-impl DiffItem for Changed {
+impl DiffItem for DiffCursorItem {
     fn of(changed: braid_tree::Changed, namespace: &Arc<str>) -> Result<Self> {
         match changed {
             braid_tree::Changed::Path(difference) => side(&difference, namespace).map(Self::Path),
@@ -254,11 +254,11 @@ impl DiffItem for ChangeSummary {
     }
 }
 
-fn side(difference: &Difference, namespace: &Arc<str>) -> Result<Side> {
+fn side(difference: &Difference, namespace: &Arc<str>) -> Result<DifferingPath> {
     let object = |record: &Option<Record>| {
         record.as_ref().map(|record| Object::from_record(record, namespace)).transpose()
     };
-    Ok(Side {
+    Ok(DifferingPath {
         path: ObjectPath::from_key(&difference.key),
         kind: difference.kind,
         conflict: difference.conflict,

@@ -1,10 +1,10 @@
-//! The digest of a branch's uncommitted changes, which a commit or a reset can [expect](crate::Expected).
+//! The digest of a branch's uncommitted changes, which a commit or a reset can [expect](crate::ExpectedBranchState).
 
 use braid_boxed::boxed;
 use braid_policy::PathFilter;
 use braid_types::{BranchName, CommitId, PathPrefix, RepositoryName, Result};
 
-use super::differences::{Changed, DiffQuery};
+use super::differences::{DiffCursorItem, DiffQuery};
 use crate::context::Context;
 use crate::model::expected::{ChangeDigest, check_unmoved, unexpected_changes};
 use crate::model::path_set::PathSet;
@@ -32,7 +32,7 @@ pub async fn digest_changes(
     let query = DiffQuery { prefix, ..DiffQuery::default() };
     let mut differences = diff_branch(context, scope, visible, repository, branch, &query).await?;
     let (mut digest, mut seen) = (ChangeDigest::default(), 0);
-    while let Some(Changed::Path(side)) = differences.next().await? {
+    while let Some(DiffCursorItem::Path(side)) = differences.next().await? {
         seen += 1;
         if seen > limit {
             return Ok(None);

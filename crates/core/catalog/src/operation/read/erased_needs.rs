@@ -15,7 +15,7 @@ use bytes::Bytes;
 
 use super::table_directories::{DirectoryFormat, tables_around};
 use crate::context::Context;
-use crate::model::table::{DELTA_LOG, possible_logs};
+use crate::model::table::{DELTA_LOG, list_possible_logs};
 use crate::model::unit::directories_around;
 use crate::operation::merge::disputes::erased_data::ErasedRecords;
 use crate::ports::table_store::TABLE_ENTRIES;
@@ -77,7 +77,7 @@ async fn end_of_removals(
     cursor.seek(removed).await?;
     let Some(next) = cursor.next().await? else { return Ok(None) };
     let path = String::from_utf8_lossy(&next.key).into_owned();
-    let log = possible_logs(&path).map(|table| Bytes::from(table.log)).find(|log| log > removed);
+    let log = list_possible_logs(&path).map(|table| Bytes::from(table.log)).find(|log| log > removed);
     Ok(Some(log.unwrap_or(next.key)))
 }
 

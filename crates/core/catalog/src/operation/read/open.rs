@@ -14,7 +14,7 @@ use braid_types::{BranchName, CommitId, RefExpression, RefKind, RepositoryName, 
 
 use crate::context::Context;
 use crate::context::opened_refs::{OpenedRef, RecordingReads};
-use crate::context::read_lease::{KnownRef, ReadLeases, Target};
+use crate::context::read_lease::{KnownRef, ReadLeases, RefTarget};
 use crate::context::shared_reads::Arrival;
 use crate::guards::gc::load_live_tree;
 use crate::guards::resolution::resolve;
@@ -25,7 +25,7 @@ use crate::record::{self, RepositoryRecord, RepositoryState};
 use crate::scope::Scope;
 use crate::transaction::attempt::finish;
 use crate::transaction::load::{load_repository, reload_repository};
-use crate::transaction::resolve::Resolved;
+use crate::transaction::resolve::ResolvedExpression;
 use crate::view::{Reads, View};
 
 /// A ref, and what will be read there first.
@@ -69,7 +69,7 @@ pub(super) struct OpenRef {
 
 /// An open ref, and what it resolved to. That is `None` for a prepared commit, which expires by itself, and for the prefix of an
 /// id, which a new ref or commit can take.
-type Opened = (OpenRef, Option<Target>);
+type ResolvedOpenRef = (OpenRef, Option<RefTarget>);
 
 impl OpenRef {
     fn new(snapshot: Arc<dyn Snapshot>, OpenedRef { repository, view, head, reset_at }: OpenedRef) -> Self {
@@ -194,7 +194,7 @@ async fn read_ahead(
     context: &Context,
     pinned: Option<Arc<dyn Snapshot>>,
     read: RefRead<'_>,
-    last: Option<&Target>,
+    last: Option<&RefTarget>,
     is_leased: bool,
 ) -> Result<Arc<dyn Snapshot>> {
     match (predict_rows(context, read, last, is_leased), pinned) {
@@ -210,9 +210,9 @@ async fn open_in(
     scope: &dyn Scope,
     snapshot: Arc<dyn Snapshot>,
     read: RefRead<'_>,
-    last: Option<&Target>,
+    last: Option<&RefTarget>,
     is_leased: bool,
-) -> Result<Opened> {
+) -> Result<ResolvedOpenRef> {
     let leased = last.filter(|_| is_leased);
     let repository = match leased {
         Some(leased) => Arc::clone(&leased.repository),
@@ -227,7 +227,7 @@ async fn open_in(
         }
         _ => false,
     };
-    let target = (!is_prefix && !resolved.is_prepared).then(|| Target {
+    let target = (!is_prefix && !resolved.is_prepared).then(|| RefTarget {
         repository: Arc::clone(&opened.repository),
         kind: resolved.kind,
         commit: resolved.staged_branch().is_none().then_some((resolved.commit, opened.view.stack.base)),
@@ -242,8 +242,8 @@ async fn open_at(
     reads: &dyn Reads,
     repository: Arc<RepositoryRecord>,
     reference: &RefExpression,
-    leased: Option<&Target>,
-) -> Result<(OpenedRef, Resolved)> {
+    leased: Option<&RefTarget>,
+) -> Result<(OpenedRef, ResolvedExpression)> {
     let resolved = resolve(context, scope, reads, &repository, reference).await?;
     let view = build_view(context, reads, &repository, &resolved, leased).await?;
     let reset_at = resolved.branch.as_ref().and_then(|(_, branch)| branch.reset_at);
@@ -254,8 +254,8 @@ async fn build_view(
     context: &Context,
     reads: &dyn Reads,
     repository: &RepositoryRecord,
-    resolved: &Resolved,
-    leased: Option<&Target>,
+    resolved: &ResolvedExpression,
+    leased: Option<&RefTarget>,
 ) -> Result<View> {
     match &resolved.branch {
         // A leased row must not replace a newer one in the hints.
@@ -296,7 +296,7 @@ pub(super) fn add_deletion_alarm(
 fn predict_rows(
     context: &Context,
     read: RefRead<'_>,
-    last: Option<&Target>,
+    last: Option<&RefTarget>,
     is_leased: bool,
 ) -> Option<Prefetch> {
     let repository = last.map(|last| Arc::clone(&last.repository));

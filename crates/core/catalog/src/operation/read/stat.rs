@@ -18,7 +18,7 @@ use crate::operation::read::open::{open_ref, open_streamed_ref};
 use crate::record::RepositoryRecord;
 use crate::scope::{Scope, SystemScope};
 use crate::transaction::load::load_repository;
-use crate::transaction::resolve::Resolved;
+use crate::transaction::resolve::ResolvedExpression;
 use crate::view::{Object, Stack, View, staged_changes};
 
 /// Maximum number of ranges read concurrently for one call.
@@ -160,7 +160,7 @@ pub async fn resolve_ref(
     scope: &dyn Scope,
     repository: &RepositoryName,
     reference: &RefExpression,
-) -> Result<Resolved> {
+) -> Result<ResolvedExpression> {
     let snapshot = context.ref_snapshot(repository, reference.base()).await?;
     let repository = load_repository(&snapshot, repository).await?;
     resolve(context, scope, &snapshot, &repository, reference).await
@@ -176,7 +176,7 @@ pub async fn resolve_directory(
     repository: &RepositoryName,
     reference: &RefExpression,
     prefix: &PathPrefix,
-) -> Result<(Resolved, bool)> {
+) -> Result<(ResolvedExpression, bool)> {
     let snapshot = context.ref_snapshot(repository, reference.base()).await?;
     let repository = load_repository(&snapshot, repository).await?;
     let resolved = resolve(context, scope, &snapshot, &repository, reference).await?;

@@ -14,13 +14,13 @@ use crate::guards::resolution::{Annotation, resolve, resolve_annotated};
 use crate::model::request_context::RequestContext;
 use crate::record::attributes::{self, AttributesRecord};
 use crate::record::ref_change::{RefEvent, RefMove};
-use crate::record::request::Answer;
+use crate::record::request::StoredRequestResult;
 use crate::record::{self, RepositoryRecord, Row};
 use crate::scope::Scope;
 use crate::transaction::attempt::{Attempt, retry};
 use crate::transaction::load::{load_repository, load_row};
-use crate::transaction::resolve::Resolved;
-use crate::transaction::write::Opened;
+use crate::transaction::resolve::ResolvedExpression;
+use crate::transaction::write::AttemptStart;
 use crate::view::Reads;
 
 /// A branch if the expression is its bare name, else a commit.
@@ -70,7 +70,7 @@ pub async fn edit_ref_attributes(
     };
     retry(context, || async {
         let mut txn = context.begin_request(Mode::Optimistic, &request, repository, rows).await?;
-        let Opened::Writable(repository) = request.open(context, &txn, repository).await? else {
+        let AttemptStart::Writable(repository) = request.open(context, &txn, repository).await? else {
             return get_ref_attributes(context, scope, repository, reference).await.map(Attempt::Done);
         };
         let resolved =
@@ -82,7 +82,10 @@ pub async fn edit_ref_attributes(
         // A concurrent deletion of the branch deletes this key, and so conflicts.
         txn.put(key, record.to_row());
         request.log(context, &mut txn, &repository.id, change);
-        Ok(request.finish(context, txn, Answer::Done, reference.text()).await?.map(|()| record.values))
+        Ok(request
+            .finish(context, txn, StoredRequestResult::Done, reference.text())
+            .await?
+            .map(|()| record.values))
     })
     .await
 }
@@ -90,7 +93,7 @@ pub async fn edit_ref_attributes(
 async fn resolve_subject(
     reads: &dyn Reads,
     repository: &RepositoryRecord,
-    resolved: &Resolved,
+    resolved: &ResolvedExpression,
 ) -> Result<Subject> {
     let id = &repository.id;
     let (key, event, name) = match &resolved.branch {

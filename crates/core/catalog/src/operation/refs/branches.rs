@@ -24,16 +24,16 @@ use crate::ports::checker::ChangeKind;
 use crate::record::attributes::AttributesRecord;
 use crate::record::ref_change::{RefEvent, RefMove};
 use crate::record::reflog::{BranchRemains, ReflogAction, ReflogRecord};
-use crate::record::request::Answer;
+use crate::record::request::StoredRequestResult;
 use crate::record::{self, BranchOrigin, BranchRecord, RepositoryRecord, Row};
 use crate::scope::{Scope, SystemScope};
 use crate::transaction::attempt::Attempt;
-use crate::transaction::branch_state::{dirty, is_clean};
+use crate::transaction::branch_state::{build_dirty_branch_error, is_clean};
 use crate::transaction::load::{load_branch, load_repository, load_row, load_writable};
-use crate::transaction::page::{Names, Page, PageRequest, PageStart, page_of};
+use crate::transaction::page::{NameFilter, Page, PageRequest, PageStart, page_of};
 use crate::transaction::reflog::{LoggedMove, load_newest_date};
 use crate::transaction::whole_fence::ExclusiveWrite;
-use crate::transaction::write::{Opened, Request, Write};
+use crate::transaction::write::{AttemptStart, RequestTransaction, WriteRequest};
 use crate::view::{Reads, scan_rows};
 
 /// A branch as a caller sees it.
@@ -56,7 +56,7 @@ pub trait ExpiryCondition: Sync {
     /// Runs in the deleting transaction, which holds the branch's row and fence. An error keeps the branch.
     async fn check(
         &self,
-        txn: &mut Write,
+        txn: &mut RequestTransaction,
         repository: &RepositoryRecord,
         name: &BranchName,
         branch: &BranchRecord,
@@ -89,7 +89,7 @@ pub async fn get_branch(
 pub async fn list_branches(
     context: &Context,
     repository: &RepositoryName,
-    names: impl Into<Names<'_>> + Send,
+    names: impl Into<NameFilter<'_>> + Send,
     page: &PageRequest,
 ) -> Result<Page<BranchInfo>> {
     let names = names.into();
@@ -146,14 +146,14 @@ async fn try_delete_branch(
     scope: &dyn Scope,
     write: &ExclusiveWrite<'_>,
     expiry: Option<&dyn ExpiryCondition>,
-    request: &Request<'_>,
+    request: &WriteRequest<'_>,
     gate: &RefGate<'_>,
 ) -> Result<Attempt<Option<CommitId>>> {
     let BranchAddress { repository, branch: name } = &write.at;
     let mut txn = write.begin(request).await?;
     let repository = match request.open(context, &txn, repository).await? {
-        Opened::Completed(answer) => return Ok(Attempt::Done(answer.commit().ok())),
-        Opened::Writable(repository) => repository,
+        AttemptStart::Completed(answer) => return Ok(Attempt::Done(answer.commit().ok())),
+        AttemptStart::Writable(repository) => repository,
     };
     refuse_default_branch(&repository, name)?;
     let (branch, held) = write.hold(&mut txn, &repository).await?;
@@ -186,7 +186,7 @@ async fn try_delete_branch(
     let deleted = LoggedMove { remains: Some(remains), ..LoggedMove::of_branch(what, action, &branch) };
     request.log_move(context, &mut txn, &repository.id, deleted);
     Ok(request
-        .finish(context, txn, Answer::Commit(branch.head), name.as_str())
+        .finish(context, txn, StoredRequestResult::Commit(branch.head), name.as_str())
         .await?
         .map(|()| Some(branch.head)))
 }
@@ -202,7 +202,7 @@ async fn refuse_lasting(
         let message = format!("branch '{name}' is protected, and so does not expire");
         return Err(Error::new(Code::ProtectedBranch, name.as_str(), message));
     }
-    if is_clean(reads, branch).await? { Ok(()) } else { Err(dirty(name)) }
+    if is_clean(reads, branch).await? { Ok(()) } else { Err(build_dirty_branch_error(name)) }
 }
 
 /// Gives the branches whose last activity is not recorded the dates of their heads, in one read.
@@ -331,19 +331,21 @@ async fn try_create_branch(
     repository: &RepositoryName,
     name: &BranchName,
     source: Source<'_>,
-    request: &Request<'_>,
+    request: &WriteRequest<'_>,
     gate: &RefGate<'_>,
 ) -> Result<Attempt<CommitId>> {
     let reference = match source {
         Source::Ref { reference, .. } => Some(reference),
         Source::Deleted => None,
     };
-    let (mut txn, repository, _lane) =
-        match context.begin_new_ref(request, repository, name.as_str(), reference).await? {
-            Attempt::Done((txn, Opened::Writable(repository), lane)) => (txn, repository, lane),
-            Attempt::Done((_, Opened::Completed(answer), _)) => return answer.commit().map(Attempt::Done),
-            Attempt::LostRace(lost) => return Ok(Attempt::LostRace(lost)),
-        };
+    let (mut txn, repository, _lane) = match context
+        .begin_new_ref(request, repository, name.as_str(), reference)
+        .await?
+    {
+        Attempt::Done((txn, AttemptStart::Writable(repository), lane)) => (txn, repository, lane),
+        Attempt::Done((_, AttemptStart::Completed(answer), _)) => return answer.commit().map(Attempt::Done),
+        Attempt::LostRace(lost) => return Ok(Attempt::LostRace(lost)),
+    };
     let moved = load_newest_date(&txn, &repository.id, name.as_str()).await?;
     // The commit needs no lock: deleting it, or its data, requires the fence.
     let Inheritance { action, head, hidden, origin, attributes } = match source {
@@ -390,7 +392,7 @@ async fn try_create_branch(
     if let Some(attributes) = attributes {
         txn.put(record::attributes::branch_key(&repository.id, name), attributes.to_row());
     }
-    let created = request.finish(context, txn, Answer::Commit(head), name.as_str()).await?;
+    let created = request.finish(context, txn, StoredRequestResult::Commit(head), name.as_str()).await?;
     if !created.is_done() {
         context.change_lanes(&repository);
     }

@@ -11,11 +11,11 @@ use crate::context::Context;
 use crate::model::branch_address::BranchAddress;
 use crate::model::request_context::RequestContext;
 use crate::record::ref_change::{RefEvent, RefMove};
-use crate::record::request::Answer;
+use crate::record::request::StoredRequestResult;
 use crate::record::{self, RepositoryRecord};
-use crate::transaction::attempt::{Attempt, lost_race, retry};
+use crate::transaction::attempt::{Attempt, build_lost_race_error, retry};
 use crate::transaction::load::{load_branch, load_repository, load_writable};
-use crate::transaction::write::Request;
+use crate::transaction::write::WriteRequest;
 
 /// Makes another branch the repository's default branch.
 ///
@@ -36,7 +36,7 @@ async fn try_set_default_branch(
     context: &Context,
     name: &RepositoryName,
     branch: &BranchName,
-    request: &Request<'_>,
+    request: &WriteRequest<'_>,
 ) -> Result<Attempt<RepositoryRecord>> {
     let snapshot = context.snapshot().await?;
     if request.replay(context, &context.begin().await?).await?.is_some() {
@@ -49,7 +49,7 @@ async fn try_set_default_branch(
     let mut repository = load_writable(context, &txn, name).await?;
     let open = load_branch(&txn, &repository, branch).await?.open;
     if open != seen {
-        return Ok(Attempt::LostRace(lost_race(branch.as_str())));
+        return Ok(Attempt::LostRace(build_lost_race_error(branch.as_str())));
     }
     // No change log numbers are needed: nothing is staged.
     open.fence().shared_many(&mut *txn, lane.lane(), 0).await?;
@@ -57,5 +57,5 @@ async fn try_set_default_branch(
     txn.put(record::repository::key(name), repository.encode());
     let what = RefMove::new(RefEvent::RepositoryChanged, name.as_str(), None, None);
     request.log(context, &mut txn, &repository.id, what);
-    Ok(request.finish(context, txn, Answer::Done, name.as_str()).await?.map(|()| repository))
+    Ok(request.finish(context, txn, StoredRequestResult::Done, name.as_str()).await?.map(|()| repository))
 }

@@ -8,7 +8,7 @@ use futures::future::try_join_all;
 
 use crate::context::Context;
 use crate::record::RepositoryRecord;
-use crate::record::reflog::{self, ReflogEntry, ReflogRecord, Shard};
+use crate::record::reflog::{self, ReflogEntry, ReflogRecord, ReflogShard};
 use crate::transaction::load::load_repository;
 use crate::transaction::page::{Page, PageRequest, PageStart, page_of};
 use crate::transaction::reflog::load_newest_entry;
@@ -87,8 +87,8 @@ async fn scan_shards(
     after: Option<&Bytes>,
     limit: usize,
 ) -> Result<Vec<(Bytes, Bytes)>> {
-    let rest = |shard: &Shard| after.map_or_else(|| shard.range(), |key| shard.following(key));
-    let ranges: Vec<KeyRange> = Shard::all(&repository.id).iter().map(rest).collect();
+    let rest = |shard: &ReflogShard| after.map_or_else(|| shard.range(), |key| shard.following(key));
+    let ranges: Vec<KeyRange> = ReflogShard::all(&repository.id).iter().map(rest).collect();
     let scans: Vec<_> = ranges.iter().map(|range| reads.scan(range, ScanOptions::first(limit))).collect();
     let mut rows = try_join_all(scans).await?.concat();
     rows.sort_by(|(left, _), (right, _)| {

@@ -20,21 +20,21 @@ use crate::model::protection::{DirectChange, Protection};
 use crate::model::request_context::RequestContext;
 use crate::operation::refs::branches::build_branch_record;
 use crate::ports::repository_access::RepositoryAccess;
-use crate::record::gc::{Deadline, GcKey};
+use crate::record::gc::{GcDeadline, GcKey};
 use crate::record::gc_run::{self, DeletionState, GcRun};
 use crate::record::pending_deletion::{self, PendingDeletion};
 use crate::record::ref_change::{RefEvent, RefMove};
 use crate::record::reflog::ReflogAction;
-use crate::record::request::Answer;
+use crate::record::request::StoredRequestResult;
 use crate::record::{self, RepositoryRecord, RepositoryState, Row};
-use crate::transaction::attempt::{Attempt, repeatable, retry};
+use crate::transaction::attempt::{Attempt, repeat_if_unknown, retry};
 use crate::transaction::load::{
-    check_active, load_any_repository, load_branch, load_repositories, load_repository, load_row,
-    load_writable, no_repository,
+    build_no_repository_error, check_active, load_any_repository, load_branch, load_repositories,
+    load_repository, load_row, load_writable,
 };
-use crate::transaction::page::{Names, Page, PageRequest, PageStart, page_of};
+use crate::transaction::page::{NameFilter, Page, PageRequest, PageStart, page_of};
 use crate::transaction::reflog::LoggedMove;
-use crate::transaction::write::Write;
+use crate::transaction::write::RequestTransaction;
 use crate::view::Reads;
 
 /// A request to create a repository.
@@ -75,11 +75,14 @@ pub async fn create_repository(
         let has_dump = context.parts.storage.refs_manifest(&create.storage_namespace).await != Ok(None);
         let repository = insert_repository(context, &mut txn, &create, &by.principal, has_dump);
         if has_dump {
-            txn.put(GcKey::Predecessor.key(&repository.id, &[]), Deadline::default().to_row());
+            txn.put(GcKey::Predecessor.key(&repository.id, &[]), GcDeadline::default().to_row());
         }
         let what = RefMove::new(RefEvent::RepositoryCreated, create.name.as_str(), None, None);
         request.log(context, &mut txn, &repository.id, what);
-        Ok(request.finish(context, txn, Answer::Done, create.name.as_str()).await?.map(|()| repository))
+        Ok(request
+            .finish(context, txn, StoredRequestResult::Done, create.name.as_str())
+            .await?
+            .map(|()| repository))
     })
     .await
 }
@@ -131,7 +134,7 @@ pub fn build_repository_record(
 
 fn insert_repository(
     context: &Context,
-    txn: &mut Write,
+    txn: &mut RequestTransaction,
     create: &CreateRepository,
     committer: &str,
     has_dump: bool,
@@ -296,7 +299,7 @@ pub async fn check_own_upload(
 /// Lists the repositories whose names begin with `prefix`, ordered by name.
 pub async fn list_repositories(
     context: &Context,
-    names: impl Into<Names<'_>> + Send,
+    names: impl Into<NameFilter<'_>> + Send,
     page: &PageRequest,
 ) -> Result<Page<RepositoryRecord>> {
     let names = names.into();
@@ -354,7 +357,7 @@ async fn delete_or_suspend(
         let id = repository.id;
         // Another request has deleted it during the wait, and this is a new repository with its name.
         if waited.is_some_and(|(suspended, _)| suspended != id) {
-            return Err(no_repository(name));
+            return Err(build_no_repository_error(name));
         }
         refuse_running_erasure(&txn, &repository).await?;
         if condition.only_emptied {
@@ -375,7 +378,7 @@ async fn delete_or_suspend(
                 record::repository::key(name),
                 RepositoryRecord { lease_suspension: Some(suspension), ..repository }.encode(),
             );
-            return Ok(repeatable(txn.finish(name.as_str()).await)?.map(|()| Some((id, suspension))));
+            return Ok(repeat_if_unknown(txn.finish(name.as_str()).await)?.map(|()| Some((id, suspension))));
         }
         // Hold the fence exclusively, so that no more branches or tags are created.
         let held = repository.fence().exclusive(&mut *txn, context.settings.lock_wait).await?;
@@ -399,7 +402,7 @@ async fn delete_or_suspend(
         context.hints().forget(name);
         let what = RefMove::new(RefEvent::RepositoryDeleted, name.as_str(), None, None);
         request.log(context, &mut txn, &repository.id, what);
-        Ok(request.finish(context, txn, Answer::Done, name.as_str()).await?.map(|()| None))
+        Ok(request.finish(context, txn, StoredRequestResult::Done, name.as_str()).await?.map(|()| None))
     })
     .await
 }
@@ -433,7 +436,7 @@ async fn require_emptied(reads: &dyn Reads, repository: &RepositoryRecord) -> Re
         return Ok(());
     }
     // The error for a marked repository says how to go on.
-    load_repository(reads, &repository.name).await.and(Err(no_repository(&repository.name)))
+    load_repository(reads, &repository.name).await.and(Err(build_no_repository_error(&repository.name)))
 }
 
 /// Rejects a repository name or a storage namespace that is already in use.

@@ -14,12 +14,12 @@ use crate::model::request_context::RequestContext;
 use crate::model::table::asks_to_combine;
 use crate::model::unit::UnitPatterns;
 use crate::record::ref_change::{RefEvent, RefMove};
-use crate::record::request::Answer;
+use crate::record::request::StoredRequestResult;
 use crate::record::setting::{self, Migration, RetentionRules, Setting};
 use crate::record::{self, RepositoryRecord, RepositoryState};
 use crate::transaction::attempt::{Attempt, retry};
 use crate::transaction::load::{load_metadata, load_repository, load_row};
-use crate::transaction::write::{Opened, Request, Write};
+use crate::transaction::write::{AttemptStart, RequestTransaction, WriteRequest};
 
 /// Sets whether a repository is read-only. An in-flight change may still commit.
 #[boxed]
@@ -120,7 +120,7 @@ pub async fn update_options(
 async fn change_repository(
     context: &Context,
     name: &RepositoryName,
-    request: &Request<'_>,
+    request: &WriteRequest<'_>,
     change: &(dyn Fn(&mut RepositoryRecord) -> Result<()> + Sync),
 ) -> Result<RepositoryRecord> {
     retry(context, || async {
@@ -135,7 +135,7 @@ async fn change_repository(
         }
         txn.put(record::repository::key(name), record.encode());
         log_change(context, &mut txn, &record, request);
-        Ok(request.finish(context, txn, Answer::Done, name.as_str()).await?.map(|()| record))
+        Ok(request.finish(context, txn, StoredRequestResult::Done, name.as_str()).await?.map(|()| record))
     })
     .await
     .inspect(|record| context.hints().note_repository(record))
@@ -192,19 +192,19 @@ pub async fn swap_repository_metadata(
     let request = by.with(if expected.is_empty() { hasher } else { hasher.map(expected) });
     retry(context, || async {
         let mut txn = context.begin_write(Mode::Optimistic).await?;
-        let Opened::Writable(repository) = request.open(context, &txn, name).await? else {
+        let AttemptStart::Writable(repository) = request.open(context, &txn, name).await? else {
             return get_repository_metadata(context, name).await.map(Attempt::Done);
         };
         let mut metadata = load_metadata(&txn, &repository).await?;
         if expected.iter().any(|(key, value)| metadata.get(key).map_or("", String::as_str) != value) {
-            return Err(changed_meanwhile(name, "metadata values"));
+            return Err(build_setting_changed_error(name, "metadata values"));
         }
         metadata.extend(set.clone());
         metadata.retain(|key, _| !removed.contains(&key.as_str()));
         check_metadata(name, &metadata)?;
         txn.put(setting::key(&repository.id, Setting::Metadata), setting::encode_metadata(&metadata));
         log_setting(context, &mut txn, &repository, &request);
-        Ok(request.finish(context, txn, Answer::Done, name.as_str()).await?.map(|()| metadata))
+        Ok(request.finish(context, txn, StoredRequestResult::Done, name.as_str()).await?.map(|()| metadata))
     })
     .await
 }
@@ -240,7 +240,7 @@ pub async fn set_retention(
         .write(&request, name, name.as_str(), &|txn, request, repository| {
             Box::pin(async move {
                 store_retention(context, txn, &repository, request, value.clone());
-                Ok(Answer::Done)
+                Ok(StoredRequestResult::Done)
             })
         })
         .await
@@ -268,10 +268,10 @@ pub async fn swap_retention(
             Box::pin(async move {
                 let row = txn.get(&setting::key(&repository.id, Setting::Retention)).await?;
                 if row.map(|row| RetentionRules::decode(&row)).transpose()?.as_ref() != expected {
-                    return Err(changed_meanwhile(name, "retention rules"));
+                    return Err(build_setting_changed_error(name, "retention rules"));
                 }
                 store_retention(context, txn, &repository, request, rules.map(RetentionRules::encode));
-                Ok(Answer::Done)
+                Ok(StoredRequestResult::Done)
             })
         })
         .await
@@ -280,9 +280,9 @@ pub async fn swap_retention(
 
 fn store_retention(
     context: &Context,
-    txn: &mut Write,
+    txn: &mut RequestTransaction,
     repository: &RepositoryRecord,
-    request: &Request<'_>,
+    request: &WriteRequest<'_>,
     row: Option<Bytes>,
 ) {
     let key = setting::key(&repository.id, Setting::Retention);
@@ -294,12 +294,22 @@ fn store_retention(
 }
 
 /// Logs the change of a setting. Locks the repository, so that the row cannot outlive it.
-pub fn log_setting(context: &Context, txn: &mut Write, repository: &RepositoryRecord, request: &Request<'_>) {
+pub fn log_setting(
+    context: &Context,
+    txn: &mut RequestTransaction,
+    repository: &RepositoryRecord,
+    request: &WriteRequest<'_>,
+) {
     txn.lock(record::repository::key(&repository.name));
     log_change(context, txn, repository, request);
 }
 
-fn log_change(context: &Context, txn: &mut Write, repository: &RepositoryRecord, request: &Request<'_>) {
+fn log_change(
+    context: &Context,
+    txn: &mut RequestTransaction,
+    repository: &RepositoryRecord,
+    request: &WriteRequest<'_>,
+) {
     let what = RefMove::new(RefEvent::RepositoryChanged, repository.name.as_str(), None, None);
     request.log(context, txn, &repository.id, what);
 }
@@ -326,14 +336,14 @@ fn check_retention(rules: &RetentionRules) -> Result<()> {
 fn refuse_other_revision(record: &RepositoryRecord, expected: Option<&str>) -> Result<()> {
     match expected {
         Some(expected) if expected != record.protection.revision() => {
-            Err(changed_meanwhile(&record.name, "protected branches"))
+            Err(build_setting_changed_error(&record.name, "protected branches"))
         }
         _ => Ok(()),
     }
 }
 
 /// Returns the error for a setting that is not what a request expects. `what` is a plural.
-pub fn changed_meanwhile(name: &RepositoryName, what: &str) -> Error {
+pub fn build_setting_changed_error(name: &RepositoryName, what: &str) -> Error {
     let message = format!("the {what} of repository '{name}' have changed since they were read");
     Error::new(Code::PreconditionFailed, name.as_str(), message).with_reason(Reason::RevisionChanged)
 }

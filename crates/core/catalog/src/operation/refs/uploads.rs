@@ -13,7 +13,7 @@ use crate::model::protection::DirectChange;
 use crate::operation::refs::repositories::check_upload;
 use crate::record::upload::{self, UploadPlace, UploadRecord, note};
 use crate::record::{self, RepositoryRecord};
-use crate::transaction::attempt::{finish, repeatable, retry};
+use crate::transaction::attempt::{finish, repeat_if_unknown, retry};
 use crate::transaction::load::{check_active, load_repository};
 use crate::view::Reads;
 
@@ -172,7 +172,7 @@ pub async fn note_parts(
                 note::part_key(record.started.plus(lifetime), &place.repository, &record.address, *part);
             txn.put(key, note::encode(content));
         }
-        repeatable(txn.finish(&record.address).await)
+        repeat_if_unknown(txn.finish(&record.address).await)
     })
     .await
 }
@@ -239,7 +239,7 @@ pub async fn note_part(
     retry(context, || async {
         let mut txn = context.begin_write(Mode::Optimistic).await?;
         txn.put(note::part_key(expires, repository, address, part), note::encode(checksums));
-        repeatable(txn.finish(address).await)
+        repeat_if_unknown(txn.finish(address).await)
     })
     .await
 }

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use braid_types::{Code, Error, ObjectPath, RepositoryId, Result, limits};
 
-use super::stage::{Condition, Job, OnBranch, PathCondition, StagedOperation};
+use super::stage::{Condition, OnBranch, PathCondition, StagedOperation, WriteBatch};
 use crate::model::branch_address::BranchAddress;
 use crate::model::request_context::RequestContext;
 
@@ -48,7 +48,7 @@ struct Branches {
 
 impl ApplyRequest {
     /// Converts the request to a batch.
-    pub(crate) fn job(&self, by: &RequestContext) -> Result<Job> {
+    pub(crate) fn batch(&self, by: &RequestContext) -> Result<WriteBatch> {
         let mut branches = Branches::default();
         let preconditions = self.preconditions.iter().map(|precondition| OnBranch {
             on: branches.index(&precondition.at),
@@ -65,7 +65,7 @@ impl ApplyRequest {
             operations.push(OnBranch { on, what: operation.operation.clone() });
         }
         let (addresses, pins) = branches.into_parts()?;
-        Job::on_branches(addresses, pins, preconditions, operations, by)
+        WriteBatch::on_branches(addresses, pins, preconditions, operations, by)
     }
 }
 

@@ -12,10 +12,10 @@ use crate::model::request_context::RequestContext;
 use crate::operation::read::digest::check_expected_changes;
 use crate::operation::staging::stage::staging::begin_staging;
 use crate::record::path_change::PathState;
-use crate::record::request::Answer;
+use crate::record::request::StoredRequestResult;
 use crate::scope::Scope;
 use crate::transaction::attempt::{Attempt, retry};
-use crate::transaction::write::Request;
+use crate::transaction::write::WriteRequest;
 use crate::view::View;
 
 /// Drops the uncommitted changes of several paths in one transaction.
@@ -48,7 +48,7 @@ pub(crate) async fn try_reset_paths(
     repository: &RepositoryName,
     branch: &BranchName,
     paths: &[ObjectPath],
-    request: &Request<'_>,
+    request: &WriteRequest<'_>,
 ) -> Result<Attempt<bool>> {
     let at = BranchAddress::new(repository, branch);
     let names = paths.iter().map(|path| PathPrefix::new(path.as_str())).collect::<Result<Vec<_>>>()?;
@@ -94,6 +94,6 @@ pub(crate) async fn try_reset_paths(
     for step in steps {
         staging.step(context, step, request.by());
     }
-    request.record(context, &mut staging.txn, Answer::Done);
+    request.record(context, &mut staging.txn, StoredRequestResult::Done);
     Ok(staging.finish(context, branch.as_str()).await?.map(|()| has_changed))
 }

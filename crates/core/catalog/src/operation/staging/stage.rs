@@ -5,7 +5,6 @@ mod decide;
 mod file_names;
 mod files;
 mod group;
-mod job;
 mod local_results;
 mod path_states;
 mod run;
@@ -13,6 +12,7 @@ mod shared_paths;
 mod sources;
 pub(crate) mod staging;
 mod table_entries;
+mod write_batch;
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -31,9 +31,9 @@ use crate::scope::Scope;
 pub(crate) use condition::Condition;
 pub(crate) use decide::Step;
 pub(crate) use group::GroupCommits;
-pub(crate) use job::{Job, OnBranch, PathCondition};
 pub(crate) use path_states::staged_states;
 pub(crate) use staging::{Ahead, StagingBranch};
+pub(crate) use write_batch::{OnBranch, PathCondition, WriteBatch};
 
 /// One change to the staging area of a branch.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -171,10 +171,10 @@ pub struct StagedChange {
 }
 
 impl StagedChange {
-    fn job(&self) -> Result<Job> {
+    fn batch(&self) -> Result<WriteBatch> {
         let Self { repository, branch, operation, by } = self;
         let at = BranchAddress::new(&repository.name, branch);
-        Job::on_branch(at, Some(repository.id), std::slice::from_ref(operation), by)
+        WriteBatch::on_branch(at, Some(repository.id), std::slice::from_ref(operation), by)
     }
 }
 
@@ -186,13 +186,13 @@ impl GroupCommits {
     ) -> Vec<Result<Vec<Applied>>> {
         assert!(changes.len() <= limits::LINK_EACH_CALLS, "the caller limits the changes");
         let mut ended = Vec::with_capacity(changes.len());
-        let mut jobs = Vec::with_capacity(changes.len());
+        let mut batches = Vec::with_capacity(changes.len());
         for change in changes {
-            let job = change.job();
-            ended.push(job.as_ref().map(|_| Vec::new()).map_err(Error::clone));
-            jobs.extend(job);
+            let batch = change.batch();
+            ended.push(batch.as_ref().map(|_| Vec::new()).map_err(Error::clone));
+            batches.extend(batch);
         }
-        let mut done = self.run_together(scope, jobs).await.into_iter();
+        let mut done = self.run_together(scope, batches).await.into_iter();
         let made = ended.iter_mut().filter(|ended| ended.is_ok());
         made.for_each(|ended| *ended = done.next().expect("every job has ended"));
         ended
@@ -208,7 +208,7 @@ impl GroupCommits {
         by: &RequestContext,
     ) -> Result<Vec<Applied>> {
         let at = BranchAddress::new(repository, branch);
-        let job = Job::on_branch(at, pin, operations, by)?;
-        self.run_job(scope, job).await
+        let batch = WriteBatch::on_branch(at, pin, operations, by)?;
+        self.run_batch(scope, batch).await
     }
 }

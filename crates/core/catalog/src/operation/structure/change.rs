@@ -9,7 +9,7 @@ use braid_types::Result;
 use bytes::Bytes;
 
 use crate::context::Context;
-use crate::operation::forwarding::message::Change;
+use crate::operation::forwarding::message::ForwardedChange;
 use crate::record::{BranchRecord, Layer, RepositoryRecord};
 use crate::view::View;
 
@@ -30,7 +30,7 @@ pub struct BranchSnapshot<'a> {
 
 /// The effect of a structural change on the branch.
 #[derive(Debug)]
-pub enum Decision {
+pub enum StructuralDecision {
     /// Nothing changes.
     Nothing,
     /// Sets or removes these paths.
@@ -45,7 +45,7 @@ pub enum Decision {
 #[boxed]
 pub trait StructuralChange: Send + Sync {
     /// Decides what to do. Writes nothing; may be called again on another state.
-    async fn decide(&self, scene: &BranchSnapshot<'_>) -> Result<Decision>;
+    async fn decide(&self, scene: &BranchSnapshot<'_>) -> Result<StructuralDecision>;
 
     /// Returns the directories that `decide` lists, if the change can be tried without locks.
     fn directories(&self) -> Option<Vec<&[u8]>> {
@@ -58,7 +58,7 @@ pub trait StructuralChange: Send + Sync {
     }
 
     /// Describes it to the owner of a busy branch, if another process can make it.
-    fn forwarded(&self) -> Option<Change> {
+    fn forwarded(&self) -> Option<ForwardedChange> {
         None
     }
 

@@ -7,12 +7,12 @@
 
 use std::sync::Arc;
 
-use braid_kv::Held;
+use braid_kv::HeldFence;
 use braid_tree::Value;
 use braid_types::{BranchName, Code, Error, Reason, Result, limits};
 use bytes::Bytes;
 
-use super::change::{BranchSnapshot, Decision, StructuralChange};
+use super::change::{BranchSnapshot, StructuralChange, StructuralDecision};
 use crate::context::fold_queue::{MAX_MOVES, Urgency};
 use crate::context::known_stagers::NewStagers;
 use crate::model::branch_address::BranchAddress;
@@ -24,13 +24,13 @@ use crate::operation::staging::stage::staged_states;
 use crate::record::branch_owner::Term;
 use crate::record::path_change::{PathChange, PathState};
 use crate::record::ref_change::{RefChange, RefMove};
-use crate::record::request::Answer;
+use crate::record::request::StoredRequestResult;
 use crate::record::stager::{self, Stager};
 use crate::record::{self, Layer, SealedLayer, staged};
 use crate::transaction::attempt::Attempt;
 use crate::transaction::branch_state::is_empty;
 use crate::transaction::path_log::PathLog;
-use crate::transaction::write::{Request, Write, log_ref};
+use crate::transaction::write::{RequestTransaction, WriteRequest, log_ref};
 use crate::view::Stack;
 use crate::view::snapshot_overlay::SnapshotOverlay;
 
@@ -41,10 +41,10 @@ type Entries = Vec<(Bytes, Option<Value>)>;
 
 /// A transaction that applies structural changes on top of each other.
 pub(super) struct Draft<'a> {
-    txn: Write,
+    txn: RequestTransaction,
     at: &'a BranchAddress,
     /// The open layer's fence, until a layer is pushed.
-    fence: Option<Held>,
+    fence: Option<HeldFence>,
     /// The branch with the changes so far.
     scene: BranchSnapshot<'a>,
     rewritten: SnapshotOverlay,
@@ -57,7 +57,12 @@ pub(super) struct Draft<'a> {
 }
 
 impl<'a> Draft<'a> {
-    pub(super) fn new(txn: Write, at: &'a BranchAddress, fence: Held, scene: BranchSnapshot<'a>) -> Self {
+    pub(super) fn new(
+        txn: RequestTransaction,
+        at: &'a BranchAddress,
+        fence: HeldFence,
+        scene: BranchSnapshot<'a>,
+    ) -> Self {
         let rewritten = SnapshotOverlay::new(Arc::clone(&scene.snapshot));
         let urgency_before = Urgency::of(&scene.branch, scene.context.settings.fold_layers);
         Self {
@@ -77,14 +82,14 @@ impl<'a> Draft<'a> {
     /// transaction, which the first change never does. After `None` or an error, the draft is as it was.
     pub(super) async fn apply(
         &mut self,
-        request: &Request<'_>,
+        request: &WriteRequest<'_>,
         change: &dyn StructuralChange,
     ) -> Result<Option<bool>> {
         if self.results.contains(&request.key()) {
             return Ok(None);
         }
         let decision = change.decide(&self.scene).await?;
-        let changed = !matches!(decision, Decision::Nothing);
+        let changed = !matches!(decision, StructuralDecision::Nothing);
         let (entries, layers) = effects(decision);
         if !entries.is_empty() && self.fence.is_none() {
             return Ok(None);
@@ -101,7 +106,7 @@ impl<'a> Draft<'a> {
             self.release_fence(seals);
             self.push(layers, shared, request.by());
         }
-        request.record(self.scene.context, &mut self.txn, Answer::Existed(vec![changed]));
+        request.record(self.scene.context, &mut self.txn, StoredRequestResult::Existed(vec![changed]));
         self.results.push(request.key());
         Ok(Some(changed))
     }
@@ -229,12 +234,12 @@ impl<'a> Draft<'a> {
 }
 
 /// Returns the entries that a decision rewrites, and the layers that it pushes above them.
-pub(super) fn effects(decision: Decision) -> (Entries, Vec<Layer>) {
+pub(super) fn effects(decision: StructuralDecision) -> (Entries, Vec<Layer>) {
     match decision {
-        Decision::Nothing => (Vec::new(), Vec::new()),
-        Decision::Rewrite(entries) => (entries, Vec::new()),
-        Decision::Push(layer) => (Vec::new(), vec![layer]),
-        Decision::Stack(entries, layers) => (entries, layers),
+        StructuralDecision::Nothing => (Vec::new(), Vec::new()),
+        StructuralDecision::Rewrite(entries) => (entries, Vec::new()),
+        StructuralDecision::Push(layer) => (Vec::new(), vec![layer]),
+        StructuralDecision::Stack(entries, layers) => (entries, layers),
     }
 }
 

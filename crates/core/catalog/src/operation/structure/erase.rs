@@ -3,9 +3,9 @@
 use braid_boxed::boxed;
 use braid_types::{PathPrefix, Result};
 
-use super::change::{BranchSnapshot, Decision, StructuralChange};
+use super::change::{BranchSnapshot, StructuralChange, StructuralDecision};
 use super::small_directory::Contents;
-use crate::operation::forwarding::message::Change;
+use crate::operation::forwarding::message::ForwardedChange;
 use crate::record::Layer;
 
 /// Deletes everything under a prefix.
@@ -17,17 +17,17 @@ impl StructuralChange for Erase {
         Some(vec![self.0.as_bytes()])
     }
 
-    fn forwarded(&self) -> Option<Change> {
-        Some(Change::Erase(self.0.to_string()))
+    fn forwarded(&self) -> Option<ForwardedChange> {
+        Some(ForwardedChange::Erase(self.0.to_string()))
     }
 
-    async fn decide(&self, scene: &BranchSnapshot<'_>) -> Result<Decision> {
+    async fn decide(&self, scene: &BranchSnapshot<'_>) -> Result<StructuralDecision> {
         Ok(match scene.contents(self.0.as_bytes()).await? {
-            Contents::Few(entries) if entries.is_empty() => Decision::Nothing,
+            Contents::Few(entries) if entries.is_empty() => StructuralDecision::Nothing,
             Contents::Few(entries) => {
-                Decision::Rewrite(entries.into_iter().map(|entry| (entry.key, None)).collect())
+                StructuralDecision::Rewrite(entries.into_iter().map(|entry| (entry.key, None)).collect())
             }
-            Contents::Many(_) => Decision::Push(Layer::Erased(self.0.clone())),
+            Contents::Many(_) => StructuralDecision::Push(Layer::Erased(self.0.clone())),
         })
     }
 }

@@ -8,13 +8,13 @@ use braid_types::{BranchName, Code, Error, FilePath, PathPrefix, Reason, Reposit
 use bytes::Bytes;
 use futures::future::try_join_all;
 
-use super::change::{BranchSnapshot, Decision, StructuralChange};
+use super::change::{BranchSnapshot, StructuralChange, StructuralDecision};
 use super::erase::Erase;
 use super::forwarded::write_files;
 use super::move_objects::MoveDirectory;
 use crate::model::file_rules::{Effect, Existing, FileChange};
-use crate::operation::forwarding::message::Change;
-use crate::transaction::load::no_repository;
+use crate::operation::forwarding::message::ForwardedChange;
+use crate::transaction::load::build_no_repository_error;
 
 /// A change of files, decided anew with the branch held exclusively.
 pub(crate) struct ChangeFiles {
@@ -36,8 +36,8 @@ impl ChangeFiles {
         &self,
         scene: &BranchSnapshot<'_>,
         gone: &FilePath,
-        decision: Decision,
-    ) -> Result<Decision> {
+        decision: StructuralDecision,
+    ) -> Result<StructuralDecision> {
         let prefix = Bytes::from(gone.parent().prefix());
         let query = ListQuery { prefix: prefix.clone(), delimiter: Some("/".into()), after: None, limit: 1 };
         if prefix.is_empty()
@@ -52,13 +52,15 @@ impl ChangeFiles {
     }
 }
 
-fn with_writes(decision: Decision, writes: Vec<(String, Option<Value>)>) -> Decision {
+fn with_writes(decision: StructuralDecision, writes: Vec<(String, Option<Value>)>) -> StructuralDecision {
     let writes: Vec<_> = writes.into_iter().map(|(path, value)| (Bytes::from(path), value)).collect();
     match decision {
-        Decision::Nothing => Decision::Rewrite(writes),
-        Decision::Rewrite(entries) => Decision::Rewrite([entries, writes].concat()),
-        Decision::Push(layer) => Decision::Stack(writes, vec![layer]),
-        Decision::Stack(entries, layers) => Decision::Stack([entries, writes].concat(), layers),
+        StructuralDecision::Nothing => StructuralDecision::Rewrite(writes),
+        StructuralDecision::Rewrite(entries) => StructuralDecision::Rewrite([entries, writes].concat()),
+        StructuralDecision::Push(layer) => StructuralDecision::Stack(writes, vec![layer]),
+        StructuralDecision::Stack(entries, layers) => {
+            StructuralDecision::Stack([entries, writes].concat(), layers)
+        }
     }
 }
 
@@ -72,17 +74,17 @@ impl StructuralChange for ChangeFiles {
         self.change.operation.keys().into_iter().collect()
     }
 
-    fn forwarded(&self) -> Option<Change> {
+    fn forwarded(&self) -> Option<ForwardedChange> {
         write_files(self.repository, &self.change)
     }
 
-    async fn decide(&self, scene: &BranchSnapshot<'_>) -> Result<Decision> {
+    async fn decide(&self, scene: &BranchSnapshot<'_>) -> Result<StructuralDecision> {
         if scene.repository.id != self.repository {
-            return Err(no_repository(&scene.repository.name));
+            return Err(build_no_repository_error(&scene.repository.name));
         }
         match scene.effect_of(&self.change).await? {
-            Effect::Missing => Ok(Decision::Nothing),
-            Effect::Entries { writes, .. } => Ok(with_writes(Decision::Nothing, writes)),
+            Effect::Missing => Ok(StructuralDecision::Nothing),
+            Effect::Entries { writes, .. } => Ok(with_writes(StructuralDecision::Nothing, writes)),
             Effect::MoveDirectory { source, target, keeps_parent } => {
                 scene.require_empty(&target).await?;
                 let (from, to) = (PathPrefix::new(source.prefix())?, PathPrefix::new(target.prefix())?);

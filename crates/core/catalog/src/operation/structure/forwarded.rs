@@ -14,15 +14,19 @@ use super::erase::Erase;
 use super::files::ChangeFiles;
 use super::move_objects::MoveDirectory;
 use crate::model::file_rules::{FileChange, FileGuard, FileOperation};
-use crate::operation::forwarding::declined;
-use crate::operation::forwarding::message::{Allowed, Change, Check, Files, Move, Rename};
+use crate::operation::forwarding::build_declined_error;
+use crate::operation::forwarding::message::{Allowed, Check, Files, ForwardedChange, Move, Rename};
 
 /// A message has the index of a mode.
 const MODES: [RenameMode; 3] = [RenameMode::NoReplace, RenameMode::Replace, RenameMode::IntoDirectory];
 
 impl FileGuard for Allowed {
     fn check(&self, action: Action, path: &str, is_prefix: bool) -> Result<()> {
-        if self.checks.contains(&check_of(action, path, is_prefix)) { Ok(()) } else { Err(declined()) }
+        if self.checks.contains(&check_of(action, path, is_prefix)) {
+            Ok(())
+        } else {
+            Err(build_declined_error())
+        }
     }
 }
 
@@ -42,16 +46,16 @@ fn allowed(guard: &dyn FileGuard, operation: &FileOperation) -> Allowed {
     Allowed { checks }
 }
 
-pub(super) fn write_move(what: &MoveDirectory) -> Change {
+pub(super) fn write_move(what: &MoveDirectory) -> ForwardedChange {
     let MoveDirectory { branch: _, source, destination, overwrite } = what;
-    Change::Move(Move {
+    ForwardedChange::Move(Move {
         source: source.to_string(),
         destination: destination.to_string(),
         overwrite: *overwrite,
     })
 }
 
-pub(super) fn write_files(repository: RepositoryId, change: &FileChange) -> Option<Change> {
+pub(super) fn write_files(repository: RepositoryId, change: &FileChange) -> Option<ForwardedChange> {
     let FileChange { operation, marker, guard } = change;
     let (path, rename, recursive) = match operation {
         FileOperation::Rename { source, destination, mode, implied_parents } => {
@@ -67,7 +71,7 @@ pub(super) fn write_files(repository: RepositoryId, change: &FileChange) -> Opti
             return None;
         }
     };
-    Some(Change::Files(Files {
+    Some(ForwardedChange::Files(Files {
         repository_id: repository.as_bytes().to_vec(),
         path: path.to_string(),
         rename,
@@ -77,16 +81,16 @@ pub(super) fn write_files(repository: RepositoryId, change: &FileChange) -> Opti
     }))
 }
 
-pub(super) fn read(change: Change, branch: &BranchName) -> Result<Arc<dyn StructuralChange>> {
+pub(super) fn read(change: ForwardedChange, branch: &BranchName) -> Result<Arc<dyn StructuralChange>> {
     Ok(match change {
-        Change::Move(Move { source, destination, overwrite }) => Arc::new(MoveDirectory {
+        ForwardedChange::Move(Move { source, destination, overwrite }) => Arc::new(MoveDirectory {
             branch: branch.clone(),
             source: PathPrefix::new(source)?,
             destination: PathPrefix::new(destination)?,
             overwrite,
         }),
-        Change::Erase(prefix) => Arc::new(Erase(PathPrefix::new(prefix)?)),
-        Change::Files(files) => Arc::new(read_files(files, branch)?),
+        ForwardedChange::Erase(prefix) => Arc::new(Erase(PathPrefix::new(prefix)?)),
+        ForwardedChange::Files(files) => Arc::new(read_files(files, branch)?),
     })
 }
 
@@ -97,17 +101,19 @@ fn read_files(files: Files, branch: &BranchName) -> Result<ChangeFiles> {
         Some(Rename { destination, mode, implied_parents }) => FileOperation::Rename {
             source: path,
             destination: FilePath::new(destination)?,
-            mode: *MODES.get(mode as usize).ok_or_else(declined)?,
+            mode: *MODES.get(mode as usize).ok_or_else(build_declined_error)?,
             implied_parents,
         },
         None => FileOperation::Delete { path, recursive },
     };
     let change = FileChange {
         operation,
-        marker: Value::from_bytes(marker).and_then(|marker| marker.entry()).map_err(|_| declined())?,
+        marker: Value::from_bytes(marker)
+            .and_then(|marker| marker.entry())
+            .map_err(|_| build_declined_error())?,
         guard: allowed.map(|allowed| Arc::new(allowed) as Arc<dyn FileGuard>),
     };
-    let repository = RepositoryId::from_slice(&repository_id).ok_or_else(declined)?;
+    let repository = RepositoryId::from_slice(&repository_id).ok_or_else(build_declined_error)?;
     Ok(ChangeFiles::new(repository, branch.clone(), change))
 }
 
@@ -138,7 +144,7 @@ mod tests {
             (Action::WriteObject, "a/", true),
             (Action::DeleteObject, "b/", true),
         ] {
-            assert_eq!(allowed.check(action, path, is_prefix), Err(declined()));
+            assert_eq!(allowed.check(action, path, is_prefix), Err(build_declined_error()));
         }
     }
 }

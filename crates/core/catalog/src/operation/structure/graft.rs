@@ -7,7 +7,7 @@ use braid_tree::{TreeId, Value};
 use braid_types::{BranchName, MetarangeId, ObjectPath, PathPrefix, RepositoryName, Result};
 use bytes::Bytes;
 
-use super::change::{BranchSnapshot, Decision, StructuralChange};
+use super::change::{BranchSnapshot, StructuralChange, StructuralDecision};
 use super::draft::effects;
 use super::move_objects::check_directory;
 use super::small_directory::Contents;
@@ -18,7 +18,7 @@ use crate::operation::structure::restructure::restructure;
 use crate::record::Layer;
 use crate::scope::Scope;
 use crate::transaction::branch_state::is_clean;
-use crate::transaction::write::Request;
+use crate::transaction::write::WriteRequest;
 use crate::view::View;
 
 /// Replaces a prefix with a tree's content under it.
@@ -68,14 +68,14 @@ pub(crate) async fn reset_prefixes(
     branch: &BranchName,
     prefixes: &[PathPrefix],
     objects: &[ObjectPath],
-    request: &Request<'_>,
+    request: &WriteRequest<'_>,
 ) -> Result<bool> {
     restructure(context, repository, branch, request, &Restoration { scope, branch, prefixes, objects }).await
 }
 
 #[boxed]
 impl StructuralChange for Restoration<'_> {
-    async fn decide(&self, scene: &BranchSnapshot<'_>) -> Result<Decision> {
+    async fn decide(&self, scene: &BranchSnapshot<'_>) -> Result<StructuralDecision> {
         let mut names = self.prefixes.to_vec();
         for path in self.objects {
             names.push(PathPrefix::new(path.as_str())?);
@@ -84,7 +84,7 @@ impl StructuralChange for Restoration<'_> {
             .await?;
         // A clean branch stays clean.
         if is_clean(&scene.snapshot, &scene.branch).await? {
-            return Ok(Decision::Nothing);
+            return Ok(StructuralDecision::Nothing);
         }
         let (tree, mut entries, mut layers) = (scene.branch.base, Vec::new(), Vec::new());
         for prefix in self.prefixes {
@@ -100,16 +100,16 @@ impl StructuralChange for Restoration<'_> {
             entries.push((key, value));
         }
         Ok(if entries.is_empty() && layers.is_empty() {
-            Decision::Nothing
+            StructuralDecision::Nothing
         } else {
-            Decision::Stack(entries, layers)
+            StructuralDecision::Stack(entries, layers)
         })
     }
 }
 
 #[boxed]
 impl StructuralChange for Graft<'_> {
-    async fn decide(&self, scene: &BranchSnapshot<'_>) -> Result<Decision> {
+    async fn decide(&self, scene: &BranchSnapshot<'_>) -> Result<StructuralDecision> {
         let given = View::committed(self.tree, scene.view.ranges.clone());
         let seen = scene.contents(self.prefix.as_bytes()).await?;
         let given = scene.contents_of(&given, self.prefix.as_bytes()).await?;
@@ -122,17 +122,17 @@ impl StructuralChange for Graft<'_> {
                     entries.remove(&same.key);
                 }
                 match entries.is_empty() {
-                    true => Decision::Nothing,
-                    false => Decision::Rewrite(entries.into_iter().collect()),
+                    true => StructuralDecision::Nothing,
+                    false => StructuralDecision::Rewrite(entries.into_iter().collect()),
                 }
             }
-            _ => Decision::Push(layer(self.prefix, self.tree)),
+            _ => StructuralDecision::Push(build_graft_layer(self.prefix, self.tree)),
         })
     }
 }
 
 /// Returns the layer for a graft. Grafting the empty tree empties the prefix.
-pub fn layer(prefix: &PathPrefix, tree: TreeId) -> Layer {
+pub fn build_graft_layer(prefix: &PathPrefix, tree: TreeId) -> Layer {
     match tree {
         Some(tree) => Layer::Grafted { prefix: prefix.clone(), tree },
         None => Layer::Erased(prefix.clone()),

@@ -8,10 +8,10 @@ use braid_types::{BranchName, Code, Error, PathPrefix, Result};
 use bytes::Bytes;
 use futures::join;
 
-use super::change::{BranchSnapshot, Decision, StructuralChange};
+use super::change::{BranchSnapshot, StructuralChange, StructuralDecision};
 use super::forwarded::write_move;
 use super::small_directory::Contents;
-use crate::operation::forwarding::message::Change;
+use crate::operation::forwarding::message::ForwardedChange;
 use crate::operation::parts::check_moved_path;
 use crate::record::Layer;
 
@@ -34,11 +34,11 @@ impl StructuralChange for MoveDirectory {
         Some(vec![self.source.as_bytes(), self.destination.as_bytes()])
     }
 
-    fn forwarded(&self) -> Option<Change> {
+    fn forwarded(&self) -> Option<ForwardedChange> {
         Some(write_move(self))
     }
 
-    async fn decide(&self, scene: &BranchSnapshot<'_>) -> Result<Decision> {
+    async fn decide(&self, scene: &BranchSnapshot<'_>) -> Result<StructuralDecision> {
         let (source, destination) =
             join!(scene.contents(self.source.as_bytes()), scene.contents(self.destination.as_bytes()),);
         let (source, destination) = (source?, destination?);
@@ -56,9 +56,12 @@ impl StructuralChange for MoveDirectory {
                 entries.extend(destination.into_iter().map(|entry| (entry.key, None)));
                 entries.extend(source.iter().map(|entry| (entry.key.clone(), None)));
                 entries.extend(source.into_iter().map(|entry| (self.moved(&entry.key), Some(entry.value))));
-                Decision::Rewrite(entries.into_iter().collect())
+                StructuralDecision::Rewrite(entries.into_iter().collect())
             }
-            _ => Decision::Push(Layer::Moved { from: self.source.clone(), to: self.destination.clone() }),
+            _ => StructuralDecision::Push(Layer::Moved {
+                from: self.source.clone(),
+                to: self.destination.clone(),
+            }),
         })
     }
 }

@@ -19,12 +19,12 @@ use crate::context::Context;
 use crate::model::branch_address::BranchAddress;
 use crate::model::request_context::RequestContext;
 use crate::operation::forwarding::message::{Restructure, Work};
-use crate::operation::forwarding::{Route, declined, run_at_owner};
+use crate::operation::forwarding::{Route, build_declined_error, run_at_owner};
 use crate::operation::layers::join::{has_room, make_room};
 use crate::operation::structure::restructure::{read_newest_branch, restructure_all};
 use crate::record::branch_owner::Term;
 use crate::transaction::group_queue::{GroupQueues, Grouped};
-use crate::transaction::write::Request;
+use crate::transaction::write::WriteRequest;
 
 /// Pause before each read of a full branch.
 const POLL_INTERVAL: Duration = Duration::from_millis(20);
@@ -74,7 +74,7 @@ impl StructureQueues {
     pub(crate) async fn run(
         &self,
         at: &BranchAddress,
-        request: &Request<'_>,
+        request: &WriteRequest<'_>,
         change: Arc<dyn StructuralChange>,
     ) -> Result<bool> {
         let (by, fingerprint) = (request.by(), request.fingerprint());
@@ -100,9 +100,9 @@ impl StructureQueues {
         term: Term,
     ) -> Result<bool> {
         let queued = QueuedChange {
-            change: forwarded::read(change.ok_or_else(declined)?, &at.branch)?,
+            change: forwarded::read(change.ok_or_else(build_declined_error)?, &at.branch)?,
             by: by.clone(),
-            fingerprint: fingerprint.try_into().map_err(|_| declined())?,
+            fingerprint: fingerprint.try_into().map_err(|_| build_declined_error())?,
             route: Route::Forwarded(term),
         };
         self.run_here(at, queued).await

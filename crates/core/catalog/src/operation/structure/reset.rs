@@ -11,17 +11,17 @@ use crate::model::protection::{DirectChange, advise_for_reset};
 use crate::model::request_context::RequestContext;
 use crate::model::restriction::ChangeCheck;
 use crate::operation::read::diff::diff_branch;
-use crate::operation::read::differences::{Changed, DiffQuery};
+use crate::operation::read::differences::{DiffCursorItem, DiffQuery};
 use crate::operation::read::digest::check_expected_changes;
 use crate::operation::staging::reset::try_reset_paths;
 use crate::operation::structure::graft::reset_prefixes;
 use crate::record::ref_change::{RefEvent, RefMove};
-use crate::record::request::Answer;
+use crate::record::request::StoredRequestResult;
 use crate::record::{self, BranchRecord, RepositoryRecord};
 use crate::scope::Scope;
 use crate::transaction::attempt::{Attempt, retry};
 use crate::transaction::whole_fence::ExclusiveWrite;
-use crate::transaction::write::{Opened, Request};
+use crate::transaction::write::{AttemptStart, WriteRequest};
 
 /// Drops uncommitted changes of a branch. Returns `false` if a path or a prefix certainly had none.
 #[boxed]
@@ -102,11 +102,11 @@ async fn try_reset_all(
     context: &Context,
     scope: &dyn Scope,
     write: &ExclusiveWrite<'_>,
-    request: &Request<'_>,
+    request: &WriteRequest<'_>,
 ) -> Result<Attempt<Option<CommitId>>> {
     let BranchAddress { repository, branch } = &write.at;
     let mut txn = write.begin(request).await?;
-    let Opened::Writable(repository) = request.open(context, &txn, repository).await? else {
+    let AttemptStart::Writable(repository) = request.open(context, &txn, repository).await? else {
         return Ok(Attempt::Done(None));
     };
     repository.protection.check(&repository.name, branch, DirectChange::Write)?;
@@ -122,7 +122,7 @@ async fn try_reset_all(
     let head = Some(record.head);
     let what = RefMove::new(RefEvent::BranchReset, branch.as_str(), head, head);
     request.log(context, &mut txn, &repository.id, what);
-    Ok(request.finish(context, txn, Answer::Done, branch.as_str()).await?.map(|()| {
+    Ok(request.finish(context, txn, StoredRequestResult::Done, branch.as_str()).await?.map(|()| {
         context.hints().note(&repository, branch, &record);
         head
     }))
@@ -150,7 +150,7 @@ pub(crate) async fn check_discarded(
     };
     let mut differences =
         diff_branch(context, scope, &PathFilter::ALL, repository, branch, &DiffQuery::default()).await?;
-    while let Some(Changed::Path(side)) = differences.next().await? {
+    while let Some(DiffCursorItem::Path(side)) = differences.next().await? {
         changes.check(side.path.as_bytes(), side.left.is_none())?;
     }
     Ok(())

@@ -26,14 +26,14 @@ use crate::context::hints::Hint;
 use crate::model::branch_address::BranchAddress;
 use crate::model::protection::DirectChange;
 use crate::operation::forwarding::election::find_owner;
-use crate::operation::forwarding::{Route, elsewhere};
+use crate::operation::forwarding::{Route, build_other_owner_error};
 use crate::operation::layers::join::make_room;
-use crate::record::request::Answer;
+use crate::record::request::StoredRequestResult;
 use crate::record::{self, BranchRecord, RepositoryRecord, staged};
-use crate::transaction::attempt::{Attempt, Attempts, lost_race};
+use crate::transaction::attempt::{Attempt, Attempts, build_lost_race_error};
 use crate::transaction::load::{load_branch, load_writable};
-use crate::transaction::whole_fence::{hold_branch, whole_fence};
-use crate::transaction::write::{Request, Write};
+use crate::transaction::whole_fence::{hold_branch, take_whole_fence};
+use crate::transaction::write::{RequestTransaction, WriteRequest};
 use crate::view::{Reads, View};
 
 /// Age at which a transaction is restarted before it locks anything: stores reject very old ones.
@@ -42,7 +42,7 @@ const OLD: Duration = Duration::from_secs(10);
 /// One request of a group.
 #[derive(Clone, Copy)]
 pub(super) struct Member<'a> {
-    pub(super) request: &'a Request<'a>,
+    pub(super) request: &'a WriteRequest<'a>,
     pub(super) change: &'a dyn StructuralChange,
     pub(super) route: &'a Route,
 }
@@ -63,7 +63,7 @@ pub async fn restructure(
     context: &Context,
     repository: &RepositoryName,
     branch: &BranchName,
-    request: &Request<'_>,
+    request: &WriteRequest<'_>,
     change: &dyn StructuralChange,
 ) -> Result<bool> {
     let at = BranchAddress::new(repository, branch);
@@ -180,7 +180,10 @@ impl<'a> Group<'a> {
 
     /// Returns the results that send members to the branch's owner, if any can go there.
     fn leaving(self) -> Option<Results> {
-        let results = self.members.iter().map(|member| member.route.may_leave().then(|| Err(elsewhere())));
+        let results = self
+            .members
+            .iter()
+            .map(|member| member.route.may_leave().then(|| Err(build_other_owner_error())));
         (self.may_leave() && self.context.owners.other(self.at).is_some()).then(|| results.collect())
     }
 
@@ -202,7 +205,7 @@ impl<'a> Group<'a> {
         let repository = self.writable_repository(&snapshot).await?;
         let record = load_branch(&snapshot, &repository, &at.branch).await?;
         let held =
-            whole_fence(&mut *txn, record::branch::key(&repository.id, &at.branch), record.open).read();
+            take_whole_fence(&mut *txn, record::branch::key(&repository.id, &at.branch), record.open).read();
         let (held, scene) = try_join!(held, self.scene(repository, record, snapshot))?;
         let original = (self.members.len() > 1).then(|| scene.clone());
         let applying = Box::pin(self.apply(Draft::new(txn, at, held, scene), &mut results));
@@ -211,17 +214,17 @@ impl<'a> Group<'a> {
             None => applying.await,
         };
         if context.now().since(began) > OLD {
-            return Ok(Attempt::LostRace(lost_race(at.branch.as_str())));
+            return Ok(Attempt::LostRace(build_lost_race_error(at.branch.as_str())));
         }
         Ok(draft.commit().await?.map(|()| results))
     }
 
-    async fn begin_locking(self) -> Result<Write> {
+    async fn begin_locking(self) -> Result<RequestTransaction> {
         self.context.begin_write_with(Mode::Pessimistic, self.opening_reads()).await
     }
 
     /// Makes an attempt that waits for the locks of the branch and of its fence.
-    async fn try_with_locks(self, mut txn: Write) -> Result<Attempt<Results>> {
+    async fn try_with_locks(self, mut txn: RequestTransaction) -> Result<Attempt<Results>> {
         let Self { context, at, .. } = self;
         let results = self.stored_results(&txn).await;
         if is_complete(&results) {
@@ -243,7 +246,7 @@ impl<'a> Group<'a> {
         // It may have been protected or recreated before the branch was locked.
         let repository = self.writable_repository(&snapshot).await?;
         if repository.id != expected.id {
-            return Ok(Attempt::LostRace(lost_race(at.branch.as_str())));
+            return Ok(Attempt::LostRace(build_lost_race_error(at.branch.as_str())));
         }
         let scene = self.scene(repository, record, snapshot).await?;
         let draft = self.apply(Draft::new(txn, at, held, scene), &mut results).await;
@@ -274,13 +277,15 @@ impl<'a> Group<'a> {
     /// Returns the result of a member that has completed, or that was forwarded in a term that is over.
     async fn stored_result(self, member: &Member<'_>, reads: &dyn Reads) -> Result<Option<bool>> {
         match (member.request.replay(self.context, reads).await?, member.route.term()) {
-            (Some(answer), _) => Ok(Some(answer != Answer::Existed(vec![false]))),
-            (None, Some(term)) if !term.lasts(reads.get(&term.key).await?.as_ref())? => Err(elsewhere()),
+            (Some(answer), _) => Ok(Some(answer != StoredRequestResult::Existed(vec![false]))),
+            (None, Some(term)) if !term.lasts(reads.get(&term.key).await?.as_ref())? => {
+                Err(build_other_owner_error())
+            }
             (None, _) => Ok(None),
         }
     }
 
-    async fn write_alongside(self, txn: &mut Write) -> Result<()> {
+    async fn write_alongside(self, txn: &mut RequestTransaction) -> Result<()> {
         for member in self.members {
             member.change.write_alongside(self.context, &mut **txn).await?;
         }

@@ -24,7 +24,7 @@ const LONGEST_REST: Duration = Duration::from_millis(20);
 pub(crate) type Probe = Box<dyn Fn() -> BoxFuture<'static, ()> + Send + Sync>;
 
 /// Returns the probe of a store. A read that fails counts by its time.
-pub fn probe_of(kv: Arc<dyn Kv>) -> Probe {
+pub fn build_probe(kv: Arc<dyn Kv>) -> Probe {
     Box::new(move || {
         let kv = Arc::clone(&kv);
         Box::pin(async move {

@@ -9,7 +9,7 @@ use braid_wire::{CompleteMultipartUpload, CompletedPart, CopyObject, Object, Obj
 use bytes::Bytes;
 use prost::Message;
 
-use super::{Found, give_up};
+use super::{LocatedUpload, give_up};
 use crate::service::Service;
 use crate::service::caller::Caller;
 use crate::service::requests::{CopyData, PartSource};
@@ -43,12 +43,12 @@ fn whole_source(notes: &[Bytes]) -> Option<PartSource> {
 pub(super) async fn complete_copy(
     service: &Service,
     caller: &Caller,
-    found: &mut Found,
+    found: &mut LocatedUpload,
     asked: &CompleteMultipartUpload,
     checksums: &Bytes,
     by: &RequestContext,
 ) -> Result<Option<Object>, Error> {
-    let Found { place, record, .. } = &*found;
+    let LocatedUpload { place, record, .. } = &*found;
     let expires = compute_expiry(service, record);
     if record.completed.is_some() || expires < service.clock.now() {
         return Ok(None);

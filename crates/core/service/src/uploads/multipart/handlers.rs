@@ -7,7 +7,7 @@ use braid_wire as wire;
 use bytes::Bytes;
 
 use crate::call::Reply;
-use crate::call::stream::fitting;
+use crate::call::stream::count_fitting_items;
 use crate::data::{BucketLocation, OpenMultipartUpload};
 use crate::service::Service;
 use crate::service::caller::Caller;
@@ -45,7 +45,7 @@ pub(crate) async fn list_multipart_uploads(
     let visible =
         caller.principal.rights.paths(Action::ListObjects, repository, branch, request.prefix.as_str());
     let mut page = list_multiparts(service, request, visible).await?;
-    let count = fitting(&page.uploads, caller.message_size());
+    let count = count_fitting_items(&page.uploads, caller.message_size());
     page.more |= count < page.uploads.len();
     page.uploads.truncate(count);
     Ok(page)

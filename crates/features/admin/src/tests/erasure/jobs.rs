@@ -6,14 +6,14 @@ use braid_catalog::delete_repository;
 use braid_catalog::testing::lake::{Lake, repo};
 use braid_feature_erasure::testing::erasure::home;
 use braid_feature_erasure::testing::jobs::{ID, approve, request, set_rules};
-use braid_feature_erasure::{ErasureOutcome, ErasureState, get_erasure, take_erasure};
+use braid_feature_erasure::{ErasureOutcome, ErasureState, load_erasure, take_erasure};
 use braid_types::{Code, Error, Result};
 
-use crate::jobs::cancel::cancel_job;
+use crate::jobs::cancel::cancel_stored_job;
 use crate::jobs::id::JobId;
 
 async fn cancel(lake: &Lake) -> Result<String> {
-    cancel_job(&lake.catalog, &JobId::Erase(repo(), ID), &lake.by()).await
+    cancel_stored_job(&lake.catalog, &JobId::Erase(repo(), ID), &lake.by()).await
 }
 
 #[tokio::test]
@@ -57,7 +57,7 @@ async fn an_erasure_keeps_its_repository_and_is_tried_until_it_finishes() {
     let last = take().await;
     assert_eq!(last.record.uploads_gone, 2);
     assert_eq!([paused.complete(finished()).await, last.complete(finished()).await], [Ok(false), Ok(true)]);
-    let record = get_erasure(&lake.catalog, &home(&lake).await, ID).await.unwrap();
+    let record = load_erasure(&lake.catalog, &home(&lake).await, ID).await.unwrap();
     assert_eq!((record.state(), record.content_remains, record.error), (ErasureState::Finished, true, None));
     delete_repository(&lake.catalog, &repo(), &lake.by()).await.unwrap();
 }

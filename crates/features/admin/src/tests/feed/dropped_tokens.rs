@@ -1,6 +1,6 @@
 //! The feed gets the change log of a staging token before that is removed.
 
-use braid_catalog::extend::{Task, scan_all, staged, take_lease_for};
+use braid_catalog::extend::{BackgroundTask, scan_all, staged, take_lease_for};
 use braid_catalog::testing::backend::crash_steps;
 use braid_catalog::testing::lake::{Lake, branch, delete, put, repo};
 use braid_catalog::{Settings, SystemScope, delete_branch, delete_repository};
@@ -75,11 +75,11 @@ async fn a_run_that_lost_its_lease_removes_nothing() {
     lake.commit("main").await;
     pass_destroy_delay(&lake);
     let id = Some(repository_id(&lake).await);
-    let lease = take_lease_for(&lake.catalog, Task::CleanUp, id).await.unwrap().unwrap();
+    let lease = take_lease_for(&lake.catalog, BackgroundTask::CleanUp, id).await.unwrap().unwrap();
     let other = lake.restarted();
     lake.world.interrupt(move || async move {
         other.world.clock.advance(Settings::default().lease_lifetime);
-        take_lease_for(&other.catalog, Task::CleanUp, id).await.unwrap().unwrap();
+        take_lease_for(&other.catalog, BackgroundTask::CleanUp, id).await.unwrap().unwrap();
     });
     assert_eq!(lake.clean_up_under(&lease).await.unwrap_err().code(), Code::Conflict);
     assert_eq!(lake.changes(&token).await.len(), 1);

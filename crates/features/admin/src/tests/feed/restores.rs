@@ -6,7 +6,7 @@ use braid_feature_feed::seal_feeds;
 use braid_feature_feed::testing::feed::{DAY, LakeWithFeed, merged};
 use braid_types::{EventFilter, Position, Reason, WatchFrom};
 
-use crate::backups::take_over::{adopt_move, enter_standby, take_over};
+use crate::backups::take_over::{adopt_move, enter_standby, take_over_as_primary};
 
 #[tokio::test]
 async fn a_move_keeps_the_epoch_that_a_fail_over_of_its_source_has_begun() {
@@ -34,6 +34,6 @@ async fn a_take_over_removes_only_the_segments_that_the_original_wrote_later() {
     let kept = folder.files.lock().clone();
     assert!(kept.len() > 1);
     folder.files.lock().insert(format!("{id}/{:020}.parquet", 99), "lost events".into());
-    assert_eq!(take_over(&lake.catalog,).await, Ok(Vec::new()));
+    assert_eq!(take_over_as_primary(&lake.catalog,).await, Ok(Vec::new()));
     assert_eq!(*folder.files.lock(), kept);
 }

@@ -13,14 +13,14 @@ use braid_types::{Code, Garbage};
 use futures::TryStreamExt;
 
 use crate::backups::records::{
-    expire_backups_alone, fail_abandoned_backups, open_resumed_snapshot, resume_backup, save_backup,
+    expire_backups_alone, fail_abandoned_backups, open_resumed_snapshot, save_backup, take_backup_lease,
 };
-use crate::backups::take_over::{enter_standby, take_over};
-use crate::backups::{adopt_backup, begin_backup, forget_backup};
+use crate::backups::take_over::{enter_standby, take_over_as_primary};
+use crate::backups::{adopt_backup, forget_backup, record_new_backup};
 use crate::tests::lake::LakeWithAdmin;
 
 async fn begin(bucket: &Bucket, interval: Option<Duration>) -> Option<BackupRecord> {
-    begin_backup(&bucket.lake.catalog, "s3://backups", interval).await.unwrap().map(|(backup, _)| backup)
+    record_new_backup(&bucket.lake.catalog, "s3://backups", interval).await.unwrap().map(|(backup, _)| backup)
 }
 
 async fn finish(bucket: &Bucket, backup: BackupRecord) -> String {
@@ -78,7 +78,7 @@ async fn a_backup_packs_the_commits_in_quarantine_whose_packs_were_dropped() {
     assert_eq!(bucket.collect(DAY).await.quarantined.commits, 2);
     let repository = get_repository(catalog, &repo()).await.unwrap();
     drop_all_packs(catalog, &repository).await.unwrap();
-    let (_, state) = begin_backup(catalog, "s3://backups", None).await.unwrap().unwrap();
+    let (_, state) = record_new_backup(catalog, "s3://backups", None).await.unwrap().unwrap();
     assert_eq!(load_packs(&state, &repository).await.unwrap().manifest.commits(), 4);
 }
 
@@ -125,7 +125,7 @@ async fn one_backup_runs_at_a_time_and_a_paused_one_fails() {
     let (catalog, clock) = (&bucket.lake.catalog, &bucket.lake.world.clock);
     let paused = begin(&bucket, Some(DAY)).await.unwrap();
     assert_eq!(
-        begin_backup(catalog, "s3://backups", None).await.err().unwrap().code(),
+        record_new_backup(catalog, "s3://backups", None).await.err().unwrap().code(),
         Code::PreconditionFailed
     );
     assert!(begin(&bucket, Some(DAY)).await.is_none());
@@ -143,9 +143,9 @@ async fn of_two_backups_at_once_the_later_is_told_of_the_other() {
     let bucket = Bucket::new().await;
     let other = bucket.lake.restarted();
     bucket.lake.world.interrupt(move || async move {
-        begin_backup(&other.catalog, "s3://backups", None).await.unwrap();
+        record_new_backup(&other.catalog, "s3://backups", None).await.unwrap();
     });
-    let refused = begin_backup(&bucket.lake.catalog, "s3://backups", None).await.err().unwrap();
+    let refused = record_new_backup(&bucket.lake.catalog, "s3://backups", None).await.err().unwrap();
     assert!(refused.message().contains("is running"), "{refused}");
 }
 
@@ -158,7 +158,7 @@ async fn a_restored_installation_deletes_nothing_until_it_takes_over() {
     let refused = bucket.run().await;
     assert!(format!("{refused:?}").contains("braid backup take-over"), "{refused:?}");
     assert_eq!(bucket.stored(), stored);
-    take_over(catalog).await.unwrap();
+    take_over_as_primary(catalog).await.unwrap();
     assert_ne!(bucket.collect(Duration::ZERO).await.deleted, Garbage::default());
 }
 
@@ -191,7 +191,7 @@ async fn a_backup_that_is_dated_in_the_future_does_not_stop_the_schedule() {
 async fn nothing_is_deleted_while_a_folder_of_backups_cannot_be_listed() {
     let (bucket, _) = Bucket::with_garbage().await;
     let (catalog, stored) = (&bucket.lake.catalog, bucket.stored());
-    let (failed, _) = begin_backup(catalog, "s3://denied", None).await.unwrap().unwrap();
+    let (failed, _) = record_new_backup(catalog, "s3://denied", None).await.unwrap().unwrap();
     bucket.lake.world.clock.advance(DAY);
     bucket.start(Duration::ZERO).await;
     let refused = bucket.run().await;
@@ -207,7 +207,8 @@ async fn resumable() -> (std::sync::Arc<Bucket>, BackupRecord) {
     bucket.put("main", "a").await;
     bucket.lake.commit("main").await;
     bucket.lake.world.clock.advance(DAY);
-    let (begun, state) = begin_backup(&bucket.lake.catalog, "s3://backups", None).await.unwrap().unwrap();
+    let (begun, state) =
+        record_new_backup(&bucket.lake.catalog, "s3://backups", None).await.unwrap().unwrap();
     let backup = BackupRecord { timestamp: Some(state.timestamp().into()), ..begun };
     save_backup(&bucket.lake.catalog, &backup).await.unwrap();
     (bucket, backup)
@@ -231,11 +232,11 @@ async fn a_silent_backup_is_resumed_on_its_whole_state_until_its_tenth_run() {
     };
     let original = rows(&backup).await.unwrap();
     for run in 2..=11 {
-        assert!(resume_backup(catalog,).await.unwrap().is_none(), "its run is alive");
+        assert!(take_backup_lease(catalog,).await.unwrap().is_none(), "its run is alive");
         bucket.lake.world.clock.advance(Duration::from_secs(30));
         bucket.lake.clean_up().await;
         assert!(fail_abandoned_backups(catalog,).await.unwrap().is_empty());
-        let resumed = resume_backup(catalog).await.unwrap().unwrap();
+        let resumed = take_backup_lease(catalog).await.unwrap().unwrap();
         assert_eq!(save_backup(catalog, &backup).await.unwrap_err().code(), Code::PreconditionFailed);
         assert_eq!(rows(&resumed).await.as_ref(), (run <= 10).then_some(&original));
         backup = resumed;
@@ -247,7 +248,7 @@ async fn a_backup_is_not_resumed_once_the_clean_up_may_destroy_its_rows() {
     let (bucket, backup) = resumable().await;
     for seconds in [240, 60] {
         bucket.lake.world.clock.advance(Duration::from_secs(seconds));
-        assert!(resume_backup(&bucket.lake.catalog,).await.unwrap().is_none());
+        assert!(take_backup_lease(&bucket.lake.catalog,).await.unwrap().is_none());
     }
     assert_eq!(fail_abandoned_backups(&bucket.lake.catalog,).await.unwrap(), [backup.name]);
 }

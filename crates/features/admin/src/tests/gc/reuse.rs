@@ -11,15 +11,15 @@ use braid_catalog::{
     SystemScope, announce_link, create_repository, delete_repository, load_created_commit, reset_changes,
 };
 use braid_feature_exchange::{
-    ImportRequest, find_imports_to_run, restore_from_backup, run_import, start_import,
+    ImportRequest, find_imports_to_run, insert_import, restore_from_backup, run_import,
 };
 use braid_feature_gc::testing::bucket::{Bucket, DAY};
-use braid_feature_gc::undo_gc;
+use braid_feature_gc::undo_expiry;
 use braid_kv::ScanOptions;
 use braid_types::{AddressType, Entry, RepositoryName, ResetScope};
 
 use crate::backups::records::save_backup;
-use crate::backups::{begin_backup, forget_backup};
+use crate::backups::{forget_backup, record_new_backup};
 use crate::tests::lake::LakeWithAdmin;
 
 const QUARANTINE: Duration = Duration::from_secs(7 * 24 * 3600);
@@ -68,7 +68,7 @@ impl Lender {
             inventory: None,
         };
         let store: Arc<dyn ImportStore> = self.bucket.clone();
-        let id = start_import(
+        let id = insert_import(
             &lake.catalog,
             &ClientScope::default(),
             &self.pond.name,
@@ -114,7 +114,7 @@ impl Lender {
 
 async fn back_up(bucket: &Bucket) -> String {
     let catalog = &bucket.lake.catalog;
-    let (backup, _) = begin_backup(catalog, "s3://backups", None).await.unwrap().unwrap();
+    let (backup, _) = record_new_backup(catalog, "s3://backups", None).await.unwrap().unwrap();
     save_backup(catalog, &BackupRecord { is_finished: true, ..backup.clone() }).await.unwrap();
     backup.name
 }
@@ -229,12 +229,12 @@ async fn a_commit_that_was_restored_and_backed_up_expires_anew() {
     let lake = &bucket.lake;
     bucket.collect(QUARANTINE).await;
     lake.world.clock.advance(DAY);
-    undo_gc(&lake.catalog, &repo()).await.unwrap();
+    undo_expiry(&lake.catalog, &repo()).await.unwrap();
     back_up(&bucket).await;
     for _ in 0..2 {
         lake.world.clock.advance(QUARANTINE);
         bucket.collect(QUARANTINE).await;
     }
-    undo_gc(&lake.catalog, &repo()).await.unwrap();
+    undo_expiry(&lake.catalog, &repo()).await.unwrap();
     bucket.read(&old).await.unwrap();
 }

@@ -17,7 +17,7 @@ use tokio::sync::Semaphore;
 use crate::import::record::ImportState;
 use crate::import::run::find_imports_to_run;
 use crate::import::task::compute_import_task;
-use crate::import::{ImportRequest, cancel_import, get_import, progress, run_import};
+use crate::import::{ImportRequest, load_import, mark_import_cancelled, progress, run_import};
 use crate::tests::imports::{Bucket, LakeWithImports, directory, ended_code, import_of, some};
 
 /// Workers that lose some results after they have computed them.
@@ -145,7 +145,7 @@ async fn the_tree_does_not_depend_on_intervals_workers_or_their_loss() {
         }
         let id = lake.start(&import, &bucket).await.unwrap();
         lake.run(id, &bucket).await.unwrap();
-        let ended = get_import(&lake.catalog, &repo(), id).await.unwrap();
+        let ended = load_import(&lake.catalog, &repo(), id).await.unwrap();
         assert_eq!(tree_of(&ended.state), lake.tree_in_one_piece(&import, &bucket).await, "seed {seed}");
         assert_eq!(ended.objects, lake.content("main").await.len() as u64, "seed {seed}");
     }
@@ -205,7 +205,7 @@ async fn a_run_that_has_lost_its_import_stores_no_interval() {
         while bucket.pages.available_permits() > 0 {
             tokio::task::yield_now().await;
         }
-        cancel_import(&lake.catalog, &repo(), id).await.unwrap();
+        mark_import_cancelled(&lake.catalog, &repo(), id).await.unwrap();
         bucket.pages.add_permits(100);
     };
     assert_eq!(tokio::join!(lake.run(id, &bucket), cancel).0, Ok(true));

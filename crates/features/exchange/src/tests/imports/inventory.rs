@@ -16,7 +16,7 @@ use futures::stream::{self, BoxStream, StreamExt};
 use parking_lot::Mutex;
 
 use super::intervals::{everything, flat, tree_of};
-use crate::import::{ImportRequest, get_import, run_import, start_import};
+use crate::import::{ImportRequest, insert_import, load_import, run_import};
 use crate::tests::imports::intervals::LakeWithIntervals;
 use crate::tests::imports::{Bucket, LakeWithImports, directory, ended_code, importable, object};
 
@@ -110,7 +110,7 @@ fn request() -> ImportRequest {
 #[ext(LakeWithInventory)]
 pub(crate) impl Lake {
     async fn start_from(&self, inventory: &Inventory) -> ImportId {
-        start_import(&self.catalog, &ClientScope::default(), &repo(), &request(), inventory, &self.by())
+        insert_import(&self.catalog, &ClientScope::default(), &repo(), &request(), inventory, &self.by())
             .await
             .unwrap()
     }
@@ -133,7 +133,7 @@ async fn rows_in_any_order_give_the_tree_of_a_listing() {
         }
         let id = lake.start_from(&inventory).await;
         lake.run_from(id, &inventory).await.unwrap();
-        let ended = get_import(&lake.catalog, &repo(), id).await.unwrap();
+        let ended = load_import(&lake.catalog, &repo(), id).await.unwrap();
         assert_eq!(
             tree_of(&ended.state),
             lake.tree_in_one_piece(&everything(), &bucket).await,
@@ -211,7 +211,7 @@ async fn an_inventory_needs_one_prefix() {
     let inventory = Inventory::of(&flat(1), 1, 0);
     let lake = Lake::new().await;
     let refusal = async |import: ImportRequest| {
-        start_import(&lake.catalog, &ClientScope::default(), &repo(), &import, &*inventory, &lake.by())
+        insert_import(&lake.catalog, &ClientScope::default(), &repo(), &import, &*inventory, &lake.by())
             .await
             .unwrap_err()
             .code()

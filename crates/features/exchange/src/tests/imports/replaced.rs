@@ -9,7 +9,7 @@ use braid_catalog::{ImportSource, ImportStore, Importable, SystemScope};
 use braid_types::{Code, Error, Result};
 
 use crate::import::record::ImportState;
-use crate::import::{ImportRequest, get_import, run_import};
+use crate::import::{ImportRequest, load_import, run_import};
 use crate::tests::imports::{Bucket, LakeWithImports, directory, import_of, object};
 
 /// Allows an import's prefixes to be empty.
@@ -87,7 +87,7 @@ async fn an_import_counts_what_its_destinations_had() {
         ];
         let id = lake.start(&import_of(sources, is_committed), &bucket).await.unwrap();
         lake.run(id, &bucket).await.unwrap();
-        let import = get_import(&lake.catalog, &repo(), id).await.unwrap();
+        let import = load_import(&lake.catalog, &repo(), id).await.unwrap();
         let expected = if is_committed { 300 + 1 } else { 302 };
         assert_eq!(
             (replaced(&import.state), import.objects),
@@ -125,10 +125,10 @@ async fn an_import_that_waits_for_its_object_store_says_why() {
         run_import(&lake.catalog, &SystemScope, &repo(), id, &unreachable).await.unwrap_err().code(),
         Code::Unavailable
     );
-    let import = get_import(&lake.catalog, &repo(), id).await.unwrap();
+    let import = load_import(&lake.catalog, &repo(), id).await.unwrap();
     assert_eq!((import.is_running(), import.trouble.unwrap().code()), (true, Code::Unavailable));
     lake.world.clock.advance(Duration::from_secs(6));
     assert!(lake.run(id, &bucket).await.unwrap());
-    let import = get_import(&lake.catalog, &repo(), id).await.unwrap();
+    let import = load_import(&lake.catalog, &repo(), id).await.unwrap();
     assert_eq!((replaced(&import.state), import.trouble), (Some(0), None));
 }

@@ -8,7 +8,7 @@ use braid_catalog::testing::scopes::ClientScope;
 use braid_catalog::{ImportSource, ImportStore, Importable, SystemScope};
 use braid_types::{Random, Result, SeededRandom};
 
-use crate::import::{get_import, run_import, start_import};
+use crate::import::{insert_import, load_import, run_import};
 use crate::tests::imports::intervals::LakeWithIntervals;
 use crate::tests::imports::{Bucket, directory, import_of, importable, imported, object};
 
@@ -47,7 +47,7 @@ async fn check_import(lake: &Lake, keys: impl IntoIterator<Item = String>, page:
     let store: Arc<dyn ImportStore> = bucket;
     let with_workers = lake.with_workers(Arc::clone(&store), u64::MAX).0;
     let lake = if lake.world.part_entries == 1 { &with_workers } else { lake };
-    let id = start_import(
+    let id = insert_import(
         &lake.catalog,
         &ClientScope::default(),
         &repo(),
@@ -59,7 +59,7 @@ async fn check_import(lake: &Lake, keys: impl IntoIterator<Item = String>, page:
     .unwrap();
     assert!(run_import(&lake.catalog, &SystemScope, &repo(), id, &store).await.unwrap());
     assert_eq!(lake.content("main").await, expected, "pages of {page}");
-    assert_eq!(get_import(&lake.catalog, &repo(), id).await.unwrap().objects, expected.len() as u64);
+    assert_eq!(load_import(&lake.catalog, &repo(), id).await.unwrap().objects, expected.len() as u64);
 }
 
 #[tokio::test]
@@ -93,7 +93,7 @@ async fn an_interval_that_begins_just_before_a_directory_does_not_skip_it() {
     let lake = Lake::with_intervals_of(1).await.with_workers(Arc::clone(&store), u64::MAX).0;
     let import =
         import_of(vec![directory("s3://bucket/in/", ""), object("s3://bucket/other", "train.csv")], true);
-    let id = start_import(&lake.catalog, &ClientScope::default(), &repo(), &import, &*store, &lake.by())
+    let id = insert_import(&lake.catalog, &ClientScope::default(), &repo(), &import, &*store, &lake.by())
         .await
         .unwrap();
     run_import(&lake.catalog, &SystemScope, &repo(), id, &store).await.unwrap();

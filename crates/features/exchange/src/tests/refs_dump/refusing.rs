@@ -1,6 +1,8 @@
 //! Rejected dumps and restores, and their errors.
 
-use braid_catalog::extend::{BRANCHES, COMMITS, TAGS, branch_record, commit_record, record, tag_record};
+use braid_catalog::extend::{
+    BRANCHES, COMMITS, TAGS, encode_branch_record, encode_commit_record, encode_tag_record, record,
+};
 use braid_catalog::testing::lake::*;
 use braid_catalog::{RefsManifest, SystemScope, create_tag, get_repository};
 use braid_kv::Outcome;
@@ -84,8 +86,8 @@ async fn records_that_cannot_be_restored_are_refused_by_file_and_name() {
     let lake = Lake::new().await;
     let first = first_commit();
     let (id, unknown) = (first.id(), CommitId::from_bytes([7; 32]));
-    let commits = || vec![commit_record(&id, &first).unwrap()];
-    let branches = || vec![branch_record(&branch("main"), &id)];
+    let commits = || vec![encode_commit_record(&id, &first).unwrap()];
+    let branches = || vec![encode_branch_record(&branch("main"), &id)];
     let renamed = |record: Record, key: &str| Record { key: key.to_owned().into(), ..record };
     let says = |(found, message): (Code, String), code: Code, parts: &[&str]| {
         assert_eq!(found, code, "{message}");
@@ -94,19 +96,19 @@ async fn records_that_cannot_be_restored_are_refused_by_file_and_name() {
 
     // Commits: another id, no generation, a wrong generation, a missing parent, another record's key, no protobuf.
     let other = Commit { message: "other".into(), ..first.clone() };
-    let wrong = refusal(&lake, vec![commit_record(&id, &other).unwrap()], branches(), vec![]).await;
+    let wrong = refusal(&lake, vec![encode_commit_record(&id, &other).unwrap()], branches(), vec![]).await;
     says(wrong, Code::Corrupt, &["range '", &format!("record '{id}'"), &other.id().to_hex()]);
     let old = Commit { generation: 0, ..first.clone() };
-    let wrong = refusal(&lake, vec![commit_record(&id, &old).unwrap()], branches(), vec![]).await;
+    let wrong = refusal(&lake, vec![encode_commit_record(&id, &old).unwrap()], branches(), vec![]).await;
     says(wrong, Code::InvalidDump, &["range '", &id.to_hex(), "generation is 0"]);
     let second = Commit { generation: 1, ..child(&first, "second") };
-    let both = [commits(), vec![commit_record(&second.id(), &second).unwrap()]].concat();
-    let wrong = refusal(&lake, both, vec![branch_record(&branch("main"), &second.id())], vec![]).await;
+    let both = [commits(), vec![encode_commit_record(&second.id(), &second).unwrap()]].concat();
+    let wrong = refusal(&lake, both, vec![encode_branch_record(&branch("main"), &second.id())], vec![]).await;
     says(wrong, Code::InvalidDump, &[&second.id().to_hex(), "must be above 1"]);
     let orphan = child(&other, "orphan");
     let heir = child(&orphan, "heir");
-    let all = [&first, &orphan, &heir].map(|commit| commit_record(&commit.id(), commit).unwrap());
-    let tags = vec![tag_record(&TagName::new("v1").unwrap(), &heir.id())];
+    let all = [&first, &orphan, &heir].map(|commit| encode_commit_record(&commit.id(), commit).unwrap());
+    let tags = vec![encode_tag_record(&TagName::new("v1").unwrap(), &heir.id())];
     let wrong = refusal(&lake, all.into(), branches(), tags).await;
     says(wrong, Code::InvalidDump, &[&orphan.id().to_hex(), "its parent", &other.id().to_hex()]);
     let wrong = refusal(&lake, vec![renamed(commits().remove(0), "00")], branches(), vec![]).await;
@@ -116,10 +118,10 @@ async fn records_that_cannot_be_restored_are_refused_by_file_and_name() {
     says(refusal(&lake, nonsense, branches(), vec![]).await, Code::Corrupt, &[&format!("record '{id}'")]);
 
     // Branches and tags: a missing commit, a name that breaks the rules, a name twice, another identity.
-    let lost = vec![branch_record(&branch("main"), &unknown)];
+    let lost = vec![encode_branch_record(&branch("main"), &unknown)];
     let wrong = refusal(&lake, commits(), lost, vec![]).await;
     says(wrong, Code::InvalidDump, &["record 'main'", &unknown.to_hex(), "not in the dump"]);
-    let tag = |name: &str, id: &CommitId| tag_record(&TagName::new(name).unwrap(), id);
+    let tag = |name: &str, id: &CommitId| encode_tag_record(&TagName::new(name).unwrap(), id);
     let wrong = refusal(&lake, commits(), branches(), vec![tag("v1", &unknown)]).await;
     says(wrong, Code::InvalidDump, &["record 'v1'", "not in the dump"]);
     let wrong = refusal(&lake, commits(), branches(), vec![tag("main", &id)]).await;

@@ -8,7 +8,7 @@ use braid_types::{BranchName, Error, RepositoryName};
 use braid_wire::{PullRequest, PullRequestObstacle};
 
 use super::{authorize_branches, shown};
-use crate::pulls::branches::{PullObstacle, find_pull_obstacles};
+use crate::pulls::branches::{PullObstacle, find_pull_obstacles, scan_open_pulls};
 use crate::pulls::record::PullRecord;
 
 /// Number of the newest pull requests among which a new one looks for its twin, so that its cost does not grow with all of them.
@@ -35,8 +35,7 @@ pub(crate) async fn list_open_pulls(
     _: &Caller,
     ListOpenPulls { repository, branch }: ListOpenPulls,
 ) -> Result<Vec<PullRequest>, Error> {
-    let found =
-        crate::pulls::branches::list_open_pulls(&service.catalog, &repository, &branch, usize::MAX).await?;
+    let found = scan_open_pulls(&service.catalog, &repository, &branch, usize::MAX).await?;
     Ok(found.into_iter().map(shown).collect::<Vec<_>>())
 }
 
@@ -52,9 +51,8 @@ pub(super) async fn warn_of_twin(
     if !caller.principal.rights.allows(&listing) {
         return;
     }
-    let open = crate::pulls::branches::list_open_pulls(&service.catalog, repository, &made.source, SEARCHED)
-        .await
-        .unwrap_or_default();
+    let open =
+        scan_open_pulls(&service.catalog, repository, &made.source, SEARCHED).await.unwrap_or_default();
     let PullRecord { id, source, destination, .. } = made;
     let is_twin =
         |other: &&PullRecord| other.id != *id && other.source == *source && other.destination == *destination;

@@ -12,8 +12,8 @@ use braid_wire::{CheckResult, CheckRun, ListPullRequestChecks, PullRequestCheck,
 use super::{authorize_branches, visibility_of_pull};
 use crate::checks::changed_files::open_proposed_files;
 use crate::checks::handlers::visible_run;
-use crate::checks::settings::get_checks;
-use crate::checks::stored_runs::{RunFilter, list_check_runs};
+use crate::checks::settings::read_check_settings;
+use crate::checks::stored_runs::{RunFilter, scan_check_runs};
 use crate::checks::{ReviewedChange, get_shared_checks};
 use crate::pulls::get_pull;
 use crate::pulls::record::{PullRecord, PullState};
@@ -59,8 +59,8 @@ async fn evaluate_required_checks(
     head: CommitId,
     attempt: &CheckRun,
 ) -> Result<Vec<PullRequestCheck>> {
-    let all =
-        get_shared_checks(service).required(&get_checks(&service.catalog, name).await?.required.document)?;
+    let all = get_shared_checks(service)
+        .required(&read_check_settings(&service.catalog, name).await?.required.document)?;
     let required: Vec<_> = all.iter().filter(|check| check.guards(pull.destination.as_str())).collect();
     if required.is_empty() {
         return Ok(Vec::new());
@@ -109,7 +109,7 @@ async fn find_last_attempt(
     }
     let (filter, page) =
         (RunFilter::Branch(pull.destination.clone()), convert::page_request(Some(RUNS), None));
-    let runs = list_check_runs(&service.catalog, name, &filter, &page).await?.items;
+    let runs = scan_check_runs(&service.catalog, name, &filter, &page).await?.items;
     let (id, head) = (pull.id.to_string(), head.to_hex());
     let last = runs.into_iter().find(|run| run.pull == id && run.pull_head == head);
     Ok(last.and_then(|run| visible_run(caller, name, run)))

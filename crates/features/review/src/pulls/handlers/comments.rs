@@ -2,10 +2,12 @@
 
 use braid_catalog::RequestContext;
 use braid_catalog::extend::Comment;
-use braid_service::extend::{convert, is_creator, size_limited_page};
+use braid_service::extend::{convert, is_creator, read_size_limited_page};
 use braid_service::{Caller, Service};
 use braid_types::{Error, Time};
 use braid_wire::{self as wire, AddComment, DeleteComment, ListComments};
+
+use crate::pulls::comments::{insert_comment, remove_comment, scan_comments};
 
 /// Adds a comment to a pull request.
 pub(crate) async fn add_comment(
@@ -14,11 +16,7 @@ pub(crate) async fn add_comment(
     AddComment { repository, pull_request_id, text, .. }: AddComment,
     by: RequestContext,
 ) -> Result<wire::Comment, Error> {
-    Ok(shown(
-        caller,
-        crate::pulls::comments::add_comment(&service.catalog, &repository, pull_request_id, &text, &by)
-            .await?,
-    ))
+    Ok(shown(caller, insert_comment(&service.catalog, &repository, pull_request_id, &text, &by).await?))
 }
 
 /// Deletes one of the caller's own comments.
@@ -28,7 +26,7 @@ pub(crate) async fn delete_comment(
     DeleteComment { repository, pull_request_id, id, .. }: DeleteComment,
     by: RequestContext,
 ) -> Result<(), Error> {
-    crate::pulls::comments::delete_comment(&service.catalog, &repository, pull_request_id, &id, &by).await
+    remove_comment(&service.catalog, &repository, pull_request_id, &id, &by).await
 }
 
 /// Lists a page of the comments on a pull request, the oldest first.
@@ -39,11 +37,11 @@ pub(crate) async fn list_comments(
 ) -> Result<wire::Page<wire::Comment>, Error> {
     let (repository, pull) = (&request.repository, request.pull_request_id);
     let read = |page| async move {
-        let page = crate::pulls::comments::list_comments(&service.catalog, repository, pull, &page).await?;
+        let page = scan_comments(&service.catalog, repository, pull, &page).await?;
         convert::page(page, |comment| Ok(shown(caller, comment)))
     };
     let page = convert::page_request(request.page_size, request.page_token);
-    size_limited_page(caller.message_size(), page, read).await
+    read_size_limited_page(caller.message_size(), page, read).await
 }
 
 fn shown(caller: &Caller, comment: Comment) -> wire::Comment {

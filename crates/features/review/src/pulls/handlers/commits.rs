@@ -3,7 +3,7 @@
 use braid_catalog::extend::{check_former_head, list_commits_between};
 use braid_catalog::{get_branch, get_repository, load_created_commit};
 use braid_policy::Action;
-use braid_service::extend::{convert, fitting};
+use braid_service::extend::{convert, count_fitting_items};
 use braid_service::{Caller, Service};
 use braid_types::{BranchName, Code, CommitId, Error, RepositoryName, Result};
 use braid_wire::{ListPullRequestCommits, PullRequestCommits};
@@ -48,7 +48,7 @@ async fn find_pull_commits(
     let found = list_commits_between(&service.catalog, &repository, [onto, head], COMMITS + 1).await?;
     let mut commits: Vec<_> =
         found.iter().take(COMMITS).map(|(id, commit)| convert::commit(*id, commit)).collect();
-    commits.truncate(fitting(&commits, caller.message_size()));
+    commits.truncate(count_fitting_items(&commits, caller.message_size()));
     let has_more = commits.len() < found.len();
     let is_unrecorded = matches!(pull.state, PullState::Closed { .. })
         && pull.source_head.and(pull.destination_head).is_none();

@@ -12,7 +12,7 @@ use braid_wire::GetCheckRun;
 use futures::future::try_join_all;
 
 use crate::checks::handlers::visible_run;
-use crate::checks::stored_runs::{RunFilter, get_check_run, list_check_runs};
+use crate::checks::stored_runs::{RunFilter, load_check_run, scan_check_runs};
 use crate::pulls::get_pull;
 
 /// Asks for the pull requests of a page of all runs of a repository.
@@ -38,7 +38,7 @@ pub(crate) async fn get_pull_of_run(
     caller: &Caller,
     GetCheckRun { repository, id, .. }: GetCheckRun,
 ) -> Result<Option<PullId>> {
-    let run = get_check_run(&service.catalog, &repository, &id).await?;
+    let run = load_check_run(&service.catalog, &repository, &id).await?;
     match visible_pull(caller, &repository, run) {
         Some((_, pull)) => name_by_number(service, &repository, pull).await.map(Some),
         None => Ok(None),
@@ -52,7 +52,7 @@ pub(crate) async fn list_pulls_of_runs(
     ListPullsOfRuns { repository, page_size, after }: ListPullsOfRuns,
 ) -> Result<HashMap<String, PullId>> {
     let page = convert::page_request(Some(page_size), after);
-    let runs = list_check_runs(&service.catalog, &repository, &RunFilter::All, &page).await?.items;
+    let runs = scan_check_runs(&service.catalog, &repository, &RunFilter::All, &page).await?.items;
     let (runs, pulls): (Vec<_>, Vec<_>) =
         runs.into_iter().filter_map(|run| visible_pull(caller, &repository, run)).unzip();
     let reads: Vec<_> = pulls.into_iter().map(|pull| name_by_number(service, &repository, pull)).collect();

@@ -9,12 +9,12 @@ use braid_types::{Code, CommitId, Error, PullId, Reason, RepositoryName, Time};
 use braid_wire as wire;
 
 use super::visibility_of_pull;
-use crate::checks::settings::get_checks;
+use crate::checks::settings::read_check_settings;
 use crate::checks::{Proposal, get_shared_checks};
 use crate::pulls::get_pull;
 use crate::pulls::handlers::open_proposal;
 use crate::pulls::record::{PullRecord, PullState};
-use crate::pulls::reviews::{Review, approve_pull};
+use crate::pulls::reviews::{Review, approve_pull, load_approvals, load_statuses, store_commit_status};
 
 const STATES: [&str; 3] = ["pending", "success", "failure"];
 /// Maximum sizes of a status's name and description.
@@ -77,7 +77,7 @@ pub(crate) async fn report_status(
         );
         return Err(Error::new(Code::InvalidArgument, "name", message));
     }
-    let commit = crate::pulls::reviews::report_status(
+    let commit = store_commit_status(
         &service.catalog,
         caller,
         &repository,
@@ -132,7 +132,7 @@ async fn build_approval(
     approval.saw_all = files.are_shown_by(&visibility, None).await?;
     if !approval.saw_all {
         let checks = get_shared_checks(service)
-            .required(&get_checks(&service.catalog, repository).await?.required.document)?;
+            .required(&read_check_settings(&service.catalog, repository).await?.required.document)?;
         for check in checks.iter().filter(|check| check.guards(pull.destination.as_str())) {
             if let Rule::Approvals { approvers: Approvers { paths: Some(paths), .. }, .. } = &check.rule
                 && files.include(paths).await?
@@ -150,9 +150,9 @@ async fn build_approval(
             return Err(refusal.with_reason(Reason::MissingPermission));
         }
         caller.warnings.add(&format!(
-                "pull request {id} also changes paths that you may not read: your approval counts only for the checks {}",
-                approval.saw_checks.join(", ")
-            ));
+            "pull request {id} also changes paths that you may not read: your approval counts only for the checks {}",
+            approval.saw_checks.join(", ")
+        ));
     }
     Ok(approval)
 }
@@ -173,10 +173,8 @@ async fn show_approvals(
         Err(deleted) if deleted.code() == Code::BranchNotFound => merged,
         branch => merged.or(Some(branch?.head)),
     };
-    let (approvals, head) = (
-        crate::pulls::reviews::list_approvals(&service.catalog, repository, id).await?,
-        head.map(|id| id.to_hex()),
-    );
+    let (approvals, head) =
+        (load_approvals(&service.catalog, repository, id).await?, head.map(|id| id.to_hex()));
     let mut current: Vec<_> = approvals.iter().map(|one| Some(&one.commit) == head.as_ref()).collect();
     if pull.state == PullState::Open && current.contains(&true) {
         current = Box::pin(find_counted_approvals(service, repository, &pull, &approvals)).await?;
@@ -214,10 +212,7 @@ async fn show_statuses(
     let shown = |CommitStatus { name, state, description, user, time, .. }| {
         wire::CommitStatus::new(name, state, description, user, Time::from_seconds(time))
     };
-    let statuses: Vec<_> = crate::pulls::reviews::list_statuses(&service.catalog, repository, commit)
-        .await?
-        .into_iter()
-        .map(shown)
-        .collect();
+    let statuses: Vec<_> =
+        load_statuses(&service.catalog, repository, commit).await?.into_iter().map(shown).collect();
     Ok(wire::Statuses::new(commit, statuses))
 }

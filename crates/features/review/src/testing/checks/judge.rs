@@ -4,7 +4,8 @@ use std::sync::Arc;
 
 use braid_boxed::boxed;
 use braid_catalog::extend::{
-    Change, CheckResult, CheckRun, HookMode, HookUser, Phase, RequiredChecks, Verdict, new_run_id,
+    CheckPhase, CheckResult, CheckRun, CheckVerdict, HookMode, HookUser, ProposedChange, RequiredChecks,
+    new_run_id,
 };
 use braid_catalog::testing::lake::*;
 use braid_catalog::{Catalog, Checker, PageRequest, get_repository};
@@ -13,8 +14,8 @@ use easy_ext::ext;
 use parking_lot::Mutex;
 use tokio::sync::watch;
 
-use crate::checks::settings::set_checks;
-use crate::checks::stored_runs::{RunFilter, get_check_run, list_check_runs};
+use crate::checks::settings::store_check_settings;
+use crate::checks::stored_runs::{RunFilter, load_check_run, scan_check_runs};
 use crate::checks::trees::open_commit_files;
 
 /// Refuses a tree with `bad`, or with both `left` and `right`. A change that adds `slow…` waits until it is released.
@@ -70,11 +71,11 @@ pub fn is_wrong(paths: &[String]) -> bool {
 
 #[boxed]
 impl Checker for Judge {
-    async fn check(&self, change: &Change) -> Result<Verdict> {
+    async fn check(&self, change: &ProposedChange) -> Result<CheckVerdict> {
         let phase = match change.phase {
-            Phase::Prepare(_) => "prepare",
-            Phase::Before => "pre",
-            Phase::After(_) => "post",
+            CheckPhase::Prepare(_) => "prepare",
+            CheckPhase::Before => "pre",
+            CheckPhase::After(_) => "post",
         };
         let event = format!("{phase}-{}", change.kind.name());
         self.seen.lock().push(event.clone());
@@ -94,7 +95,7 @@ impl Checker for Judge {
             ..CheckRun::default()
         };
         let is_due = change.settings.hooks == HookMode::On && phase == "pre";
-        Ok(Verdict { run: Some(run), due_hooks: is_due.then(HookUser::default) })
+        Ok(CheckVerdict { run: Some(run), due_hooks: is_due.then(HookUser::default) })
     }
 
     fn wake(&self, _: &braid_types::RepositoryName) {}
@@ -115,7 +116,9 @@ pub impl Lake {
             branches: vec!["main*".into()],
             ..RequiredChecks::default()
         };
-        set_checks(&self.catalog, &repo(), (None, Some(&required)), None, &self.by()).await.unwrap();
+        store_check_settings(&self.catalog, &repo(), (None, Some(&required)), None, &self.by())
+            .await
+            .unwrap();
     }
 
     /// Makes a branch with one more object.
@@ -126,7 +129,7 @@ pub impl Lake {
     }
 
     async fn runs(&self, filter: RunFilter) -> Vec<CheckRun> {
-        list_check_runs(&self.catalog, &repo(), &filter, &PageRequest::default()).await.unwrap().items
+        scan_check_runs(&self.catalog, &repo(), &filter, &PageRequest::default()).await.unwrap().items
     }
 
     /// Asserts that each commit of `main` but the first few has a passed verdict for its very tree.
@@ -137,7 +140,7 @@ pub impl Lake {
             let mut runs = self.runs(RunFilter::Commit(commit)).await;
             runs.retain(|run| run.has_landed);
             assert_eq!(runs.len(), 1, "the verdicts on {paths:?}");
-            let result = get_check_run(&self.catalog, &repo(), &runs[0].id).await.unwrap().results.remove(0);
+            let result = load_check_run(&self.catalog, &repo(), &runs[0].id).await.unwrap().results.remove(0);
             assert_eq!(result.failure, None);
             // Logs expire.
             assert!(

@@ -8,7 +8,7 @@ use braid_tree::Strategy;
 use braid_types::TagName;
 
 use crate::checks::due_hooks::find_repositories_with_hooks;
-use crate::checks::settings::get_checks;
+use crate::checks::settings::read_check_settings;
 use crate::checks::stored_runs::RunFilter;
 use crate::testing::checks::hooks::{HOOK, LakeWithHooks};
 use crate::testing::checks::judge::{Judge, LakeWithJudge};
@@ -26,7 +26,7 @@ async fn the_first_hook_file_turns_hooks_on_unless_they_are_off() {
         lake.commit("main").await;
         let expected: &[_] = if is_off { &[] } else { &["prepare-commit", "pre-commit"] };
         assert_eq!(judge.seen(), expected);
-        assert_eq!(get_checks(&lake.catalog, &repo()).await.unwrap().hooks == HookMode::Off, is_off);
+        assert_eq!(read_check_settings(&lake.catalog, &repo()).await.unwrap().hooks == HookMode::Off, is_off);
     }
 }
 

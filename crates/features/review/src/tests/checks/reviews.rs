@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use braid_boxed::boxed;
 use braid_catalog::extend::{
-    Approval, Change, CheckResult, CheckRun, Reviews, Standing, Verdict, new_run_id,
+    Approval, CheckResult, CheckRun, CheckVerdict, ProposedChange, Reviews, VerdictStanding, new_run_id,
 };
 use braid_catalog::testing::lake::*;
 use braid_catalog::{Catalog, Checker, Choices, CommitText, RequestContext, SystemScope};
@@ -13,8 +13,8 @@ use braid_types::{Code, PullId, RepositoryName, Result};
 use parking_lot::Mutex;
 
 use crate::pulls::create_pull;
-use crate::pulls::merge::{MergePull, merge_pull};
-use crate::pulls::reviews::{Review, approve_pull, list_approvals, load_reviews, report_status};
+use crate::pulls::merge::{MergePull, publish_pull_merge};
+use crate::pulls::reviews::{Review, approve_pull, load_approvals, load_reviews, store_commit_status};
 use crate::testing::checks::judge::LakeWithJudge;
 use crate::testing::pulls::creation;
 
@@ -37,7 +37,7 @@ impl std::fmt::Debug for Reviewer {
 }
 
 impl Reviewer {
-    async fn passing(&self, change: &Change) -> Result<Option<Reviews>> {
+    async fn passing(&self, change: &ProposedChange) -> Result<Option<Reviews>> {
         let reviews =
             load_reviews(&self.lake.catalog, &change.repository.id, change.pull, change.merged).await?;
         let passes =
@@ -48,21 +48,21 @@ impl Reviewer {
 
 #[boxed]
 impl Checker for Reviewer {
-    async fn check(&self, change: &Change) -> Result<Verdict> {
+    async fn check(&self, change: &ProposedChange) -> Result<CheckVerdict> {
         let failure = self.passing(change).await?.is_none().then(|| "not reviewed".to_owned());
         let id = new_run_id(self.lake.catalog.now(), self.lake.catalog.random());
         let results = vec![CheckResult { failure, ..CheckResult::default() }];
-        Ok(Verdict { run: Some(CheckRun { id, results, ..CheckRun::default() }), due_hooks: None })
+        Ok(CheckVerdict { run: Some(CheckRun { id, results, ..CheckRun::default() }), due_hooks: None })
     }
 
-    async fn still_holds(&self, change: &Change) -> Result<Standing> {
+    async fn still_holds(&self, change: &ProposedChange) -> Result<VerdictStanding> {
         let (standing, lake) =
-            (self.passing(change).await?.map_or(Standing::Void, Standing::While), &self.lake);
+            (self.passing(change).await?.map_or(VerdictStanding::Void, VerdictStanding::While), &self.lake);
         let loss = self.loses.lock().take();
         match loss {
             Some(Loss::Approval) => withdraw(lake, change.pull.unwrap()).await?,
             Some(Loss::Status) => {
-                report_status(
+                store_commit_status(
                     &lake.catalog,
                     &SystemScope,
                     &repo(),
@@ -100,7 +100,7 @@ async fn approved(loses: Option<Loss>) -> (Lake, PullId) {
 async fn merge(catalog: Catalog, id: PullId, (text, by): (CommitText, RequestContext)) -> Result<()> {
     let merge =
         MergePull { id, strategy: Strategy::Refuse, choices: Choices::default(), text, squash: false };
-    merge_pull(&catalog, &SystemScope, &repo(), &merge, &by).await.map(drop)
+    publish_pull_merge(&catalog, &SystemScope, &repo(), &merge, &by).await.map(drop)
 }
 
 fn merger(lake: &Lake) -> (CommitText, RequestContext) {
@@ -127,5 +127,5 @@ async fn a_withdrawal_that_a_merge_overtakes_fails() {
     let merging = merge(lake.catalog.clone(), id, merger(&lake));
     lake.world.interrupt(|| async { Box::pin(merging).await.unwrap() });
     assert_eq!(withdraw(&lake, id).await.unwrap_err().code(), Code::PullRequestNotOpen);
-    assert_eq!(list_approvals(&lake.catalog, &repo(), id).await.unwrap().len(), 1);
+    assert_eq!(load_approvals(&lake.catalog, &repo(), id).await.unwrap().len(), 1);
 }

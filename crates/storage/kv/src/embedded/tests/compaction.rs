@@ -15,7 +15,8 @@ const ROWS: usize = 8_000;
 pub(super) fn restless(disk: &Disk) -> Embedded {
     let settings = EmbeddedSettings { spare_bytes: 128 << 10, ..settings() };
     let folder = Some(Box::new(disk.clone()) as Box<dyn Folder>);
-    let place = Place { name: "disk".to_owned(), length: Box::new(|| 0), folder, accepts_loss: false };
+    let place =
+        StoreFileInfo { name: "disk".to_owned(), length: Box::new(|| 0), folder, accepts_loss: false };
     Embedded::open_at(disk.files(), place, settings, clock(), &SeededRandom::new(1)).unwrap()
 }
 

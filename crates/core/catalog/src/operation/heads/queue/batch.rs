@@ -19,15 +19,15 @@ use crate::guards::ownership::check_writable;
 use crate::model::branch_address::BranchAddress;
 use crate::operation::forwarding::election::{find_owner, notice_owner};
 use crate::operation::forwarding::turn::{Turn, end_turn, take_turn};
-use crate::operation::forwarding::{declined, elsewhere, has_peers};
-use crate::operation::heads::plan::Plan;
+use crate::operation::forwarding::{build_declined_error, build_other_owner_error, has_peers};
+use crate::operation::heads::plan::PublishPlan;
 use crate::operation::heads::publish::{PublishOutcome, Retries};
-use crate::operation::heads::tree_files::Uploads;
+use crate::operation::heads::tree_files::TreeUploads;
 use crate::record::branch_owner;
 use crate::transaction::attempt::Attempts;
 
 /// Requests that are published together.
-struct Batch<'a> {
+struct HeadBatch<'a> {
     queues: &'a BranchQueues,
     context: &'a Context,
     /// The branch, if it can have an owner.
@@ -49,7 +49,7 @@ impl BranchQueues {
         let context = &self.context;
         let is_shared = queue.is_some() && has_peers(context);
         let shared = requests[0].steps.first().and_then(Step::address).filter(|_| is_shared);
-        let mut batch = Batch {
+        let mut batch = HeadBatch {
             queues: self,
             context,
             shared,
@@ -59,9 +59,9 @@ impl BranchQueues {
             sealing: Sealing::default(),
             in_doubt: false,
         };
-        let (uploads, mut attempts) = (Uploads::default(), Attempts::new(context));
+        let (uploads, mut attempts) = (TreeUploads::default(), Attempts::new(context));
         while !batch.requests.is_empty() {
-            if let Err(error) = Box::pin(batch.go_on(&uploads, &mut attempts)).await {
+            if let Err(error) = Box::pin(batch.plan_and_publish(&uploads, &mut attempts)).await {
                 let error = batch.doubted(error);
                 batch.requests.drain(..).for_each(|request| request.answer(Err(error.clone())));
             }
@@ -72,9 +72,9 @@ impl BranchQueues {
     }
 }
 
-impl Batch<'_> {
+impl HeadBatch<'_> {
     /// Plans and publishes the requests. Those that remain must be replanned.
-    async fn go_on(&mut self, uploads: &Uploads, attempts: &mut Attempts) -> Result<()> {
+    async fn plan_and_publish(&mut self, uploads: &TreeUploads, attempts: &mut Attempts) -> Result<()> {
         let context = self.context;
         let owner = self.shared.as_ref().map(branch_owner::key);
         let snapshot = prefetch::read(context, &Vec::from_iter(&self.requests), owner).await?;
@@ -94,7 +94,7 @@ impl Batch<'_> {
         let Some(snapshot) = self.sealing.seal(context, snapshot, &self.requests, attempts).await? else {
             return Ok(());
         };
-        let plan = Plan::new(context, snapshot, uploads).cut_at(self.sealing.cut());
+        let plan = PublishPlan::new(context, snapshot, uploads).cut_at(self.sealing.cut());
         let mut plan = plan.sealed_by(self.sealing.deferred().cloned());
         let Some(made) = self.plan(&mut plan).await else { return Ok(()) };
         if self.requests.is_empty() || !gate.holds_for(&plan) || Box::pin(plan.turn_hooks_on()).await? {
@@ -121,7 +121,7 @@ impl Batch<'_> {
         // Only this batch can settle a publish whose outcome is unknown.
         if !self.in_doubt {
             let leaving = self.requests.extract_if(.., |request| request.route.may_leave());
-            leaving.for_each(|request| request.answer(Err(elsewhere())));
+            leaving.for_each(|request| request.answer(Err(build_other_owner_error())));
         }
         if !self.requests.is_empty() {
             self.turn = Some(Box::pin(take_turn(self.context, at, owner)).await);
@@ -140,7 +140,9 @@ impl Batch<'_> {
             match has_checks {
                 false => self.requests.push(request),
                 // Only the process that has its caller can run them.
-                true if request.route.term().is_some() => request.answer(Err(self.doubted(declined()))),
+                true if request.route.term().is_some() => {
+                    request.answer(Err(self.doubted(build_declined_error())))
+                }
                 true => self.queues.check(request, self.in_doubt),
             }
         }
@@ -161,7 +163,7 @@ impl Batch<'_> {
             results.push(
                 match (request.stored_result(self.context, stored.as_ref()), request.route.term()) {
                     (None, Some(term)) if !term.lasts(snapshot.get(&term.key).await?.as_ref())? => {
-                        Some(Err(elsewhere()))
+                        Some(Err(build_other_owner_error()))
                     }
                     (result, _) => result,
                 },
@@ -184,7 +186,7 @@ impl Batch<'_> {
     /// Plans the requests in order and returns the commits of each. Failed and cancelled requests leave the
     /// batch. Returns `None` for a commit, which is alone in its batch, that has waited for a job, or that failed before its seal:
     /// only sealed layers that change nothing can be dropped.
-    async fn plan(&mut self, plan: &mut Plan<'_>) -> Option<Vec<Vec<CommitId>>> {
+    async fn plan(&mut self, plan: &mut PublishPlan<'_>) -> Option<Vec<Vec<CommitId>>> {
         plan.set_known_ancestors(self.queue.and_then(|queue| queue.take_remembered()));
         prefetch::warm(self.context, plan.draft.snapshot(), &Vec::from_iter(&self.requests)).await;
         let mut all = Vec::with_capacity(self.requests.len());
@@ -212,7 +214,7 @@ impl Batch<'_> {
     /// Returns whether the plan was published; otherwise it must be replanned.
     async fn publish(
         &mut self,
-        plan: &Plan<'_>,
+        plan: &PublishPlan<'_>,
         made: &[Vec<CommitId>],
         attempts: &mut Attempts,
     ) -> Result<bool> {

@@ -44,13 +44,13 @@ pub(crate) struct BranchQueue {
 
 #[derive(Debug, Default)]
 struct Waiting {
-    queue: VecDeque<Entry>,
+    queue: VecDeque<QueueEntry>,
     /// Whether a task is draining the queue.
     running: bool,
 }
 
 #[derive(Debug)]
-enum Entry {
+enum QueueEntry {
     Request(Box<HeadRequest>),
     Slot(oneshot::Sender<QueueSlot>),
 }
@@ -76,7 +76,7 @@ impl BranchQueue {
         at: &BranchAddress,
         request: HeadRequest,
     ) -> Result<()> {
-        self.push(queues, at, Entry::Request(Box::new(request)))
+        self.push(queues, at, QueueEntry::Request(Box::new(request)))
     }
 
     /// Waits for a slot.
@@ -86,7 +86,7 @@ impl BranchQueue {
         at: &BranchAddress,
     ) -> Result<QueueSlot> {
         let (begin, begun) = oneshot::channel();
-        self.push(queues, at, Entry::Slot(begin))?;
+        self.push(queues, at, QueueEntry::Slot(begin))?;
         let broke_off = |_| {
             let message = format!("the queue of branch '{}' stopped unexpectedly", at.branch);
             Error::new(Code::Unavailable, at.branch.as_str(), message)
@@ -94,11 +94,11 @@ impl BranchQueue {
         begun.await.map_err(broke_off)
     }
 
-    fn push(self: &Arc<Self>, queues: &BranchQueues, at: &BranchAddress, entry: Entry) -> Result<()> {
+    fn push(self: &Arc<Self>, queues: &BranchQueues, at: &BranchAddress, entry: QueueEntry) -> Result<()> {
         let mut waiting = self.waiting.lock();
         if waiting.queue.len() >= WAITING {
             // Cancelled entries do not count towards the limit.
-            waiting.queue.retain(Entry::is_wanted);
+            waiting.queue.retain(QueueEntry::is_wanted);
         }
         if waiting.queue.len() >= WAITING {
             return Err(too_many(at));
@@ -151,8 +151,8 @@ impl Waiting {
         while let Some(entry) = self.queue.pop_front() {
             match entry {
                 entry if !entry.is_wanted() => {}
-                Entry::Slot(begin) if batch.requests.is_empty() => return Some(Next::Slot(begin)),
-                Entry::Request(request) if batch.takes(&request) => batch.add(*request),
+                QueueEntry::Slot(begin) if batch.requests.is_empty() => return Some(Next::Slot(begin)),
+                QueueEntry::Request(request) if batch.takes(&request) => batch.add(*request),
                 later => {
                     self.queue.push_front(later);
                     break;
@@ -191,7 +191,7 @@ impl Chosen {
     }
 }
 
-impl Entry {
+impl QueueEntry {
     /// Returns whether the caller is still waiting.
     fn is_wanted(&self) -> bool {
         match self {

@@ -27,13 +27,13 @@ use tokio::sync::Notify;
 use tracing::Instrument;
 
 use self::candidate::Waiting;
-use self::line::Line;
+use self::line::CheckLine;
 use super::BranchQueues;
 use super::branch_queue::{BranchQueue, WAITING, too_many};
 use super::request::{HeadRequest, Step};
 use crate::context::Context;
 use crate::guards::checks::load_checks;
-use crate::operation::heads::plan::Plan;
+use crate::operation::heads::plan::PublishPlan;
 use crate::record::{self, CheckState, RepositoryRecord};
 
 /// The requests that the stage has not taken yet.
@@ -73,7 +73,7 @@ impl Gate {
     }
 
     /// Returns whether a plan, which may be on a later snapshot, has found the same checks.
-    pub(super) fn holds_for(&self, plan: &Plan<'_>) -> bool {
+    pub(super) fn holds_for(&self, plan: &PublishPlan<'_>) -> bool {
         plan.repositories().all(|repository| self.seen.get(&repository.id) == Some(&repository.checks))
     }
 }
@@ -108,7 +108,9 @@ impl BranchQueues {
             (None, _) => {
                 *inbox = Some([waiting].into());
                 let running = Running(Arc::clone(&queue));
-                tokio::spawn(async move { Box::pin(Line::new(&self, &running.0.unchecked, at).run()).await });
+                tokio::spawn(
+                    async move { Box::pin(CheckLine::new(&self, &running.0.unchecked, at).run()).await },
+                );
             }
         }
     }

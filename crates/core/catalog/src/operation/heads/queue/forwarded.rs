@@ -11,9 +11,9 @@ use crate::model::commit_text::CommitText;
 use crate::model::request_context::RequestContext;
 use crate::model::restriction::ChangeCheck;
 use crate::operation::forwarding::message::{self, Work};
-use crate::operation::forwarding::{Route, declined, run_at_owner};
+use crate::operation::forwarding::{Route, build_declined_error, run_at_owner};
 use crate::operation::heads::head_update::HeadUpdate;
-use crate::operation::heads::merge::{MergeRequest, strategy_name};
+use crate::operation::heads::merge::{MergeRequest, get_strategy_name};
 use crate::record::branch_owner::Term;
 use crate::scope::{OwnedScope, Scope};
 
@@ -62,7 +62,7 @@ fn write(merge: &MergeRequest) -> message::Merge {
     let CommitText { committer, message, metadata, time } = text.clone();
     message::Merge {
         source: source.text().to_owned(),
-        strategy: strategy_name(*strategy).to_owned(),
+        strategy: get_strategy_name(*strategy).to_owned(),
         committer,
         message,
         metadata,
@@ -77,11 +77,11 @@ fn read(merge: message::Merge, destination: &BranchName) -> Result<MergeRequest>
         merge;
     let known = [Strategy::Refuse, Strategy::SourceWins, Strategy::DestWins]
         .into_iter()
-        .find(|known| strategy_name(*known) == strategy);
+        .find(|known| get_strategy_name(*known) == strategy);
     Ok(MergeRequest {
         source: RefExpression::parse(&source)?,
         destination: destination.clone(),
-        strategy: known.ok_or_else(declined)?,
+        strategy: known.ok_or_else(build_declined_error)?,
         choices: Choices::default(),
         text: CommitText { committer, message, metadata, time: seconds.map(Time::from_seconds) },
         squash,

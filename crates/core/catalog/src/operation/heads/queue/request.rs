@@ -10,18 +10,18 @@ use tracing::Span;
 use crate::context::Context;
 use crate::model::branch_address::BranchAddress;
 use crate::model::commit_text::CommitText;
-use crate::model::expected::Expected;
+use crate::model::expected::ExpectedBranchState;
 use crate::model::request_context::RequestContext;
 use crate::operation::forwarding::Route;
 use crate::operation::heads::head_update::HeadUpdate;
-use crate::operation::heads::plan::{Plan, StepContext};
+use crate::operation::heads::plan::{PublishPlan, StepContext};
 use crate::operation::heads::publish::Completion;
 use crate::ports::checker::ChangeKind;
 use crate::ports::observer::{Observed, Observer};
-use crate::record::request::Answer;
+use crate::record::request::StoredRequestResult;
 use crate::scope::{OwnedScope, Scope};
-use crate::transaction::branch_state::dirty;
-use crate::transaction::write::Request;
+use crate::transaction::branch_state::build_dirty_branch_error;
+use crate::transaction::write::WriteRequest;
 
 /// The result of a request: the commit that each step created or named.
 pub(super) type RequestResult = Result<Vec<CommitId>>;
@@ -111,7 +111,7 @@ impl HeadRequest {
         )
     }
 
-    pub(super) fn request(&self) -> Request<'_> {
+    pub(super) fn request(&self) -> WriteRequest<'_> {
         self.by.with_fingerprint(self.fingerprint)
     }
 
@@ -121,15 +121,19 @@ impl HeadRequest {
 
     /// Returns what to store when these commits are published.
     pub(super) fn completion(&self, made: &[CommitId]) -> Completion<'_> {
-        let answer = if self.is_set { Answer::Commits(made.to_vec()) } else { Answer::Commit(made[0]) };
+        let answer = if self.is_set {
+            StoredRequestResult::Commits(made.to_vec())
+        } else {
+            StoredRequestResult::Commit(made[0])
+        };
         Completion { request: self.request(), answer, term: self.route.term() }
     }
 
     /// Returns the result in the row under its key, if it was already applied or its id belongs to another request.
     pub(super) fn stored_result(&self, context: &Context, row: Option<&Bytes>) -> Option<RequestResult> {
         match self.request().replayed(context, row) {
-            Ok(Some(Answer::Commit(made))) => Some(Ok(vec![made])),
-            Ok(Some(Answer::Commits(made))) => Some(Ok(made)),
+            Ok(Some(StoredRequestResult::Commit(made))) => Some(Ok(vec![made])),
+            Ok(Some(StoredRequestResult::Commits(made))) => Some(Ok(made)),
             Ok(_) => None,
             Err(error) => Some(Err(error)),
         }
@@ -157,7 +161,7 @@ impl HeadRequest {
 
     /// Adds its steps to a plan and returns their commits. Returns `None` if the caller is gone, or if it has waited for a
     /// commit job and needs a new plan.
-    pub(super) async fn plan(&mut self, plan: &mut Plan<'_>) -> Option<RequestResult> {
+    pub(super) async fn plan(&mut self, plan: &mut PublishPlan<'_>) -> Option<RequestResult> {
         let (steps, by, scope) = (&self.steps, &self.by, &self.scope);
         let (mut expected, asked) = (scope.expected.iter(), self.asked);
         let planned = async {
@@ -205,7 +209,7 @@ impl HeadRequest {
     /// Returns the error for a branch with uncommitted changes, attributed to the step that needs it clean.
     pub(super) fn dirty(&self, at: &BranchAddress) -> Error {
         let needs_clean = |step: &&Step| !step.update.commits_layers() && step.address().as_ref() == Some(at);
-        let error = dirty(&at.branch);
+        let error = build_dirty_branch_error(&at.branch);
         match self.steps.iter().find(needs_clean) {
             Some(step) => step.failed(error),
             None => error,
@@ -231,10 +235,10 @@ impl Step {
 
     async fn plan(
         &self,
-        plan: &mut Plan<'_>,
+        plan: &mut PublishPlan<'_>,
         by: &RequestContext,
         scope: &dyn Scope,
-        expected: Option<&Expected>,
+        expected: Option<&ExpectedBranchState>,
     ) -> Result<CommitId> {
         let repository = plan.repository(&self.repository).await?;
         let (kind, guard) = (self.update.kind(), scope.guard());

@@ -11,7 +11,7 @@ use crate::operation::layers::deferred_seal::DeferredSeal;
 use crate::operation::layers::seal::seal_after;
 use crate::operation::layers::seal_all::{Branches, Cut, seal_all};
 use crate::record;
-use crate::transaction::attempt::{Attempts, lost_race};
+use crate::transaction::attempt::{Attempts, build_lost_race_error};
 use crate::transaction::load::{load_branch, load_writable};
 
 /// The layers sealed for a batch.
@@ -99,7 +99,7 @@ impl Sealing {
             if cut.is_whole(snapshot).await? {
                 return Ok(true);
             }
-            attempts.again(context, lost_race("the set")).await?;
+            attempts.again(context, build_lost_race_error("the set")).await?;
         }
         let branches = committed(context, snapshot, set).await?;
         let cut = match branches.is_empty() {

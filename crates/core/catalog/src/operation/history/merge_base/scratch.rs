@@ -18,14 +18,14 @@ use crate::operation::held_files::{HeldFiles, TreeFile, overlay};
 #[derive(Clone)]
 pub struct Scratch {
     stored: Arc<dyn RangeStore>,
-    held: Arc<Mutex<Held>>,
+    held: Arc<Mutex<ScratchFiles>>,
     most_bytes: u64,
     /// Whether files may go to the storage.
     may_spill: bool,
 }
 
 #[derive(Default)]
-struct Held {
+struct ScratchFiles {
     files: HashMap<FileId, TreeFile>,
     bytes: u64,
     reservation: Option<Reservation>,
@@ -40,7 +40,7 @@ struct ScratchStore {
     is_holding: bool,
 }
 
-impl Held {
+impl ScratchFiles {
     /// Holds a file, if there is room.
     fn add(&mut self, file: &TreeFile, most_bytes: u64) -> bool {
         if self.files.contains_key(&file.id()) {

@@ -17,7 +17,7 @@ use crate::operation::history::pack::is_due;
 use crate::ports::storage::Folder;
 use crate::record::RepositoryRecord;
 use crate::record::packs::PacksRecord;
-use crate::transaction::attempt::{Attempt, repeatable, retry};
+use crate::transaction::attempt::{Attempt, repeat_if_unknown, retry};
 
 /// Packs the commits that are not packed, and adds the relocations that earlier releases have left out. The change feed must
 /// have caught up, because it counts the changes of refs.
@@ -32,7 +32,7 @@ pub async fn complete_packs(context: &Context, repository: &RepositoryRecord) ->
     if is_due(context, repository, 1).await? {
         packer.run(false).await?;
     }
-    retry(context, || async { repeatable(packer.add_relocations().await) }).await
+    retry(context, || async { repeat_if_unknown(packer.add_relocations().await) }).await
 }
 
 #[boxed]

@@ -17,7 +17,7 @@ use crate::guards::packed::load_packs;
 use crate::operation::history::pack::rows::is_same_under;
 use crate::operation::history::witness_trees::load_witness_trees;
 use crate::ports::storage::Folder;
-use crate::record::gc::{Expiry, GcKey};
+use crate::record::gc::{CommitExpiry, GcKey};
 use crate::record::{self, RepositoryRecord, Row};
 use crate::transaction::commits::RepositoryCommits;
 use crate::transaction::load::load_branch;
@@ -140,7 +140,7 @@ impl Witnesses<'_> {
             let keys: Vec<_> = ids.iter().flat_map(keys_of).collect();
             let rows = self.context.snapshot().await?.get_many(&keys).await?;
             for (id, [commit, expiry]) in ids.iter().zip(rows.as_chunks::<2>().0) {
-                fates.push(match expiry.as_deref().map(Expiry::from_row).transpose()? {
+                fates.push(match expiry.as_deref().map(CommitExpiry::from_row).transpose()? {
                     Some(expiry) if expiry.is_final => Fate::Collected,
                     None if commit.is_none() => Fate::Foreign,
                     None if !self.expiring.contains(id) => Fate::Kept,

@@ -9,7 +9,7 @@ use bytes::Bytes;
 
 use super::{Doubt, Doubts};
 use crate::operation::merge::scan::changed_ranges::end_of;
-use crate::operation::merge::sides::{MergeSite, Rules};
+use crate::operation::merge::sides::{MergeRules, MergeSite};
 use crate::ports::table_merge::Trees;
 
 /// Adds the doubts about those of the names that only the merge would give to both a file and a directory.
@@ -17,7 +17,7 @@ use crate::ports::table_merge::Trees;
 pub(crate) async fn doubt_hidden_directories(
     site: MergeSite<'_>,
     trees: Trees,
-    rules: Rules<'_>,
+    rules: MergeRules<'_>,
     names: &BTreeSet<Bytes>,
     doubts: &mut Doubts,
 ) -> Result<()> {
@@ -49,7 +49,7 @@ pub(crate) async fn doubt_hidden_directories(
 async fn would_have(
     site: MergeSite<'_>,
     trees: Trees,
-    rules: Rules<'_>,
+    rules: MergeRules<'_>,
     from: &Bytes,
     until: Bytes,
 ) -> Result<bool> {

@@ -8,13 +8,13 @@ use braid_types::partition::{is_data_file, parent_of};
 use bytes::Bytes;
 use futures::future::try_join_all;
 
-use crate::model::table::{DELTA_LOG, Table, possible_logs};
+use crate::model::table::{DELTA_LOG, DeltaTable, list_possible_logs};
 use crate::model::unit::directories_around;
 use crate::operation::merge::scan::changed_ranges::{
     ChangedRanges, Reading, Searches, end_of, is_of_table, meets,
 };
 use crate::operation::merge::scan::diff_pair::DiffPair;
-use crate::operation::merge::sides::Rules;
+use crate::operation::merge::sides::MergeRules;
 use crate::ports::table_merge::{MergedTree, TableMerge};
 use crate::ports::table_store::TABLE_ENTRIES;
 
@@ -27,7 +27,7 @@ const FEW_BYTES: u64 = 256 << 10;
 
 /// The tables of a merge.
 #[derive(Default)]
-pub(crate) struct Found {
+pub(crate) struct DiscoveredTables {
     /// The paths in the Iceberg catalog that the source changed.
     pub(super) entries: Vec<String>,
     /// The directories of the Delta tables in which the source may have changed something.
@@ -41,7 +41,7 @@ pub(crate) struct Found {
 pub(crate) struct TableSearch<'a> {
     merge: TableMerge<'a>,
     reading: &'a Reading,
-    found: Found,
+    found: DiscoveredTables,
     /// The directories that may have a Delta log in the destination.
     candidates: BTreeSet<String>,
     /// A directory that is a candidate with all around it. Its other files can tell nothing new.
@@ -51,8 +51,8 @@ pub(crate) struct TableSearch<'a> {
     source_may_win: bool,
 }
 
-fn delta_table_of(path: &str) -> Option<Table> {
-    path.contains(DELTA_LOG).then(|| possible_logs(path).next())?
+fn delta_table_of(path: &str) -> Option<DeltaTable> {
+    path.contains(DELTA_LOG).then(|| list_possible_logs(path).next())?
 }
 
 /// Returns the directories around a path that a Delta log may name.
@@ -92,7 +92,7 @@ impl ChangedRanges {
         let ours = self.spans(Side::Dest);
         self.of_source.iter().flatten().any(|(first, last)| {
             let is_in_their_log = |key: &Bytes| {
-                possible_logs(&String::from_utf8_lossy(key))
+                list_possible_logs(&String::from_utf8_lossy(key))
                     .any(|table| meets(ours, table.log.as_bytes(), &end_of(&table.log)))
             };
             meets(ours, first, last) || is_in_their_log(first) || is_in_their_log(last)
@@ -107,18 +107,18 @@ pub(crate) async fn searches_for_tables(merge: &TableMerge<'_>, changed: &Change
     Ok(Searches { all, replaced: diverges, new_tables: diverges })
 }
 
-impl Found {
+impl DiscoveredTables {
     pub(crate) fn is_in_delta_table(&self, path: &str) -> bool {
         directories_around(path).any(|directory| self.delta.contains(directory))
     }
 }
 
 impl<'a> TableSearch<'a> {
-    pub(crate) fn new(merge: TableMerge<'a>, reading: &'a Reading, rules: Rules<'_>) -> Self {
+    pub(crate) fn new(merge: TableMerge<'a>, reading: &'a Reading, rules: MergeRules<'_>) -> Self {
         Self {
             merge,
             reading,
-            found: Found::default(),
+            found: DiscoveredTables::default(),
             candidates: BTreeSet::new(),
             settled: None,
             clashes: NameClashes::new(merge.ranges, merge.pool, merge.trees.destination),
@@ -169,7 +169,7 @@ impl<'a> TableSearch<'a> {
                 self.found.delta.extend(
                     delta_table_of(&path).filter(|_| side == Side::Source).map(|table| table.directory),
                 );
-                for table in around_data_file(&path).filter(|_| !other.is_empty()).map(Table::delta) {
+                for table in around_data_file(&path).filter(|_| !other.is_empty()).map(DeltaTable::delta) {
                     self.candidates.extend(
                         meets(other, table.log.as_bytes(), &end_of(&table.log)).then_some(table.directory),
                     );
@@ -180,7 +180,7 @@ impl<'a> TableSearch<'a> {
     }
 
     /// Returns the tables, with the candidates that are Delta tables in the destination.
-    pub(crate) async fn finish(mut self) -> Result<Found> {
+    pub(crate) async fn finish(mut self) -> Result<DiscoveredTables> {
         let at_edges = if self.reading.searches.all { BTreeSet::new() } else { self.add_edges() };
         let Self { merge, reading, mut found, candidates, clashes, .. } = self;
         found.clashes.extend(clashes.finish().await?);
@@ -223,12 +223,15 @@ async fn keep_files(merge: &TableMerge<'_>, reading: &Reading, names: BTreeSet<B
 
 /// Finds the Delta tables whose log both sides changed. Each side's diff skips ahead to the other's, so the
 /// work grows with the smaller one. Both skip to the end of a stretch in which they agree.
-pub(super) async fn changed_on_both_sides(merge: &TableMerge<'_>, reading: &Reading) -> Result<Vec<Table>> {
+pub(super) async fn changed_on_both_sides(
+    merge: &TableMerge<'_>,
+    reading: &Reading,
+) -> Result<Vec<DeltaTable>> {
     let mut pair =
         DiffPair::new([merge.diff(MergedTree::Destination), merge.diff(MergedTree::Source)]).await?;
     let mut tables = Vec::new();
     while let Some([low, high]) = pair.paths() {
-        let from = match Table::of_log_file(low).filter(|table| high.starts_with(&table.log)) {
+        let from = match DeltaTable::of_log_file(low).filter(|table| high.starts_with(&table.log)) {
             Some(table) => {
                 let end = end_of(&table.log);
                 tables.push(table);
@@ -240,7 +243,7 @@ pub(super) async fn changed_on_both_sides(merge: &TableMerge<'_>, reading: &Read
                     reading.agreement(&(path.clone(), path)).filter(|_| delta_table_of(low).is_none());
                 let end = agreed.and_then(|(_, last)| str::from_utf8(last).ok());
                 let next = high.max(end.unwrap_or_default());
-                let log = possible_logs(next).next().map_or_else(|| next.to_owned(), |table| table.log);
+                let log = list_possible_logs(next).next().map_or_else(|| next.to_owned(), |table| table.log);
                 key_after(low.as_bytes()).max(Bytes::from(log))
             }
         };

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use braid_tree::{Conflict, Diff, Record, is_resolved_marker, lookup};
 use braid_types::Result;
 
-use crate::model::table::Table;
+use crate::model::table::DeltaTable;
 use crate::ports::table_merge::{MergedTree, TableMerge, Trees};
 
 /// Maximum number of paths that stand for a unit, or for a table in which no path conflicts and whose logs are equal.
@@ -23,7 +23,7 @@ impl TableMerge<'_> {
 
     /// Returns whether one side added a version to a Delta log whose predecessor the other side replaced or
     /// deleted. That follows an earlier choice of sides, and is no conflict of paths.
-    pub(crate) async fn breaks_sequence(&self, table: &Table) -> Result<bool> {
+    pub(crate) async fn breaks_sequence(&self, table: &DeltaTable) -> Result<bool> {
         let (mut added, mut replaced) = <([BTreeSet<u64>; 2], [BTreeSet<u64>; 2])>::default();
         for (side, tree) in [MergedTree::Destination, MergedTree::Source].into_iter().enumerate() {
             let mut diff = self.diff(tree).under(table.log.as_bytes());
@@ -38,7 +38,7 @@ impl TableMerge<'_> {
     }
 
     /// Returns the conflicts in a table's directory.
-    pub(crate) async fn conflicts_in(&self, table: &Table) -> Result<Vec<Conflict>> {
+    pub(crate) async fn conflicts_in(&self, table: &DeltaTable) -> Result<Vec<Conflict>> {
         let (mut diff, mut found) =
             (self.diff(MergedTree::Source).under(table.directory.as_bytes()), Vec::new());
         while let Some(theirs) = diff.next().await? {
@@ -60,7 +60,7 @@ impl TableMerge<'_> {
     }
 
     /// Returns the files in which the two logs of a table differ or, if there are none, some other files of it that do.
-    pub(crate) async fn table_differences(&self, table: &Table) -> Result<Vec<Conflict>> {
+    pub(crate) async fn table_differences(&self, table: &DeltaTable) -> Result<Vec<Conflict>> {
         let in_log = self.differences(&table.log, usize::MAX).await?;
         if in_log.is_empty() { self.differences(&table.directory, NAMED_PATHS).await } else { Ok(in_log) }
     }

@@ -7,9 +7,9 @@ use braid_types::{AttributeEdit, Code, Entry, Error, ObjectPath, Result, check_m
 use bytes::Bytes;
 
 use super::condition::unreadable;
-use super::job::Job;
 use super::path_states::PathStates;
 use super::sources::{Committed, Source};
+use super::write_batch::WriteBatch;
 use super::{Applied, Condition, CopySource, StagedOperation};
 use crate::record::Row;
 use crate::record::path_change::PathState;
@@ -27,7 +27,7 @@ pub(crate) struct Step {
 
 /// The effects of a batch.
 #[derive(Debug, Default)]
-pub(super) struct Decision {
+pub(super) struct BatchDecision {
     /// The outcome of each operation.
     pub(super) applied: Vec<Applied>,
     /// The changes, in the order of the operations.
@@ -45,15 +45,15 @@ pub(super) struct Decision {
 /// A batch that is being decided. Its own changes overlay the path states.
 struct Deciding<'a> {
     path_states: &'a [PathStates],
-    job: &'a Job,
+    batch: &'a WriteBatch,
     committed: &'a Committed,
     notes: &'a HashMap<Bytes, Bytes>,
     /// By branch and path.
     changed: Vec<HashMap<&'a [u8], PathState>>,
-    decision: Decision,
+    decision: BatchDecision,
 }
 
-/// Decides `job`. Preconditions see the state before the batch; each operation's condition sees the effects of
+/// Decides `batch`. Preconditions see the state before the batch; each operation's condition sees the effects of
 /// earlier operations. `committed` holds the copy sources that are not staged, and `notes` those of its uploads that were linked before.
 ///
 /// # Errors
@@ -62,18 +62,18 @@ pub(super) fn decide(
     path_states: &[PathStates],
     committed: &Committed,
     notes: &HashMap<Bytes, Bytes>,
-    job: &Job,
-) -> Result<Decision> {
+    batch: &WriteBatch,
+) -> Result<BatchDecision> {
     let changed = vec![HashMap::new(); path_states.len()];
     let mut deciding =
-        Deciding { path_states, job, committed, notes, changed, decision: Decision::default() };
-    for (index, placed) in job.preconditions.iter().enumerate() {
-        let what = ("precondition", index, job.preconditions.len());
+        Deciding { path_states, batch, committed, notes, changed, decision: BatchDecision::default() };
+    for (index, placed) in batch.preconditions.iter().enumerate() {
+        let what = ("precondition", index, batch.preconditions.len());
         deciding.demand(placed.on, &placed.what.path, &placed.what.condition, what)?;
         deciding.rely(placed.on, &placed.what.path);
     }
-    for (index, placed) in job.operations.iter().enumerate() {
-        let what = ("operation", index, job.operations.len());
+    for (index, placed) in batch.operations.iter().enumerate() {
+        let what = ("operation", index, batch.operations.len());
         let applied = deciding.operation(placed.on, &placed.what, what)?;
         deciding.decision.applied.push(applied);
     }
@@ -93,7 +93,8 @@ impl<'a> Deciding<'a> {
             }
             StagedOperation::Link { path, entry, checksums, restores, condition, .. } => {
                 self.demand(on, path, condition, what)?;
-                let (value, note_key) = (Value::with_checksums(entry, checksums), self.job.note_key(what.1));
+                let (value, note_key) =
+                    (Value::with_checksums(entry, checksums), self.batch.note_key(what.1));
                 let earlier = note_key.as_ref().and_then(|key| self.notes.get(key));
                 match earlier.map(|row| LinkNote::from_row(row)).transpose()? {
                     Some(note) if self.is_repeated(on, path, entry, &note, *restores)? => self.rely(on, path),
@@ -168,7 +169,7 @@ impl<'a> Deciding<'a> {
 
     /// Writes the note on an upload. It goes on naming the request that came first.
     fn note_link(&mut self, key: Bytes, value: &Value, earlier: Option<LinkNote>) {
-        let digest = self.job.note_digest();
+        let digest = self.batch.note_digest();
         self.decision.is_noted |= earlier.is_none() && digest.is_some();
         let request = earlier.map(|note| note.request).or_else(|| digest.cloned()).unwrap_or_default();
         self.decision.notes.push((key, LinkNote::new(value.identity(), request).to_row()));
@@ -186,7 +187,7 @@ impl<'a> Deciding<'a> {
         note: &LinkNote,
         restores: bool,
     ) -> Result<bool> {
-        let place = self.job.place(on, path);
+        let place = self.batch.place(on, path);
         let found = self.value(on, path).map(Value::entry_view).transpose();
         let fate = match found.map_err(|error| unreadable(&place, &error))? {
             Some(found) if found.address == entry.address => {
@@ -207,7 +208,7 @@ impl<'a> Deciding<'a> {
         edit: &AttributeEdit,
         marker: Option<&Entry>,
     ) -> Result<Entry> {
-        let place = self.job.place(on, path);
+        let place = self.batch.place(on, path);
         let found =
             self.value(on, path).map(Value::entry).transpose().map_err(|error| unreadable(&place, &error))?;
         let mut entry = found.as_ref().or(marker).cloned().ok_or_else(|| {
@@ -233,7 +234,7 @@ impl<'a> Deciding<'a> {
         destination: &'a ObjectPath,
         overwrite: bool,
     ) -> Result<Applied> {
-        let (from, to) = (self.job.place(on, source), self.job.place(on, destination));
+        let (from, to) = (self.batch.place(on, source), self.batch.place(on, destination));
         if source == destination {
             let message = format!("{from} cannot be moved onto itself");
             return Err(Error::new(Code::IntoItself, source.as_str(), message));
@@ -253,7 +254,7 @@ impl<'a> Deciding<'a> {
 
     /// Returns the source value of the copy with this index.
     fn copied(&mut self, source: &'a CopySource, index: usize) -> Result<Value> {
-        let found = match self.job.source(index) {
+        let found = match self.batch.source(index) {
             Source::Staged(on) => {
                 self.rely(on, &source.path);
                 self.value(on, &source.path).cloned()
@@ -296,7 +297,7 @@ impl<'a> Deciding<'a> {
         if !condition.needs_value() {
             return Ok(());
         }
-        let Some(reason) = condition.refusal(self.value(on, path), &self.job.place(on, path))? else {
+        let Some(reason) = condition.refusal(self.value(on, path), &self.batch.place(on, path))? else {
             return Ok(());
         };
         let (kind, index, count) = what;

@@ -12,10 +12,10 @@ use bytes::Bytes;
 use futures::{StreamExt, TryStreamExt, stream};
 
 use super::StagedOperation;
-use super::decide::Decision;
-use super::job::Job;
+use super::decide::BatchDecision;
 use super::path_states::PathStates;
-use super::staging::Staging;
+use super::staging::StagingTransaction;
+use super::write_batch::WriteBatch;
 use crate::context::Context;
 use crate::model::file_rules::Existing;
 use crate::transaction::write::TransactionState;
@@ -35,7 +35,7 @@ pub(crate) struct FileNames {
 /// For each branch, the directories that keep an entry, among those that the batch asks for.
 pub(super) type KeptDirectories = BTreeMap<usize, HashSet<String>>;
 
-impl Job {
+impl WriteBatch {
     /// Holds the batch to the rule. A path that no file can have is refused, except as a copy of another such path.
     pub(crate) fn with_file_names(mut self) -> Result<Self> {
         for placed in &self.operations {
@@ -140,7 +140,7 @@ impl FileNames {
     pub(super) fn check(
         &self,
         on: usize,
-        decision: &mut Decision,
+        decision: &mut BatchDecision,
         states: &PathStates,
         directories: &HashSet<String>,
     ) -> Result<()> {
@@ -166,13 +166,13 @@ impl FileNames {
 /// Looks for the directories around the paths that a batch writes, and for those of their own names.
 pub(super) async fn read_kept_directories(
     context: &Context,
-    mut staging: Staging,
+    mut staging: StagingTransaction,
     states: &[PathStates],
-    job: &Job,
-) -> Result<(Staging, KeptDirectories)> {
+    batch: &WriteBatch,
+) -> Result<(StagingTransaction, KeptDirectories)> {
     let state = Arc::new(TransactionState(staging.txn));
     let mut all = KeptDirectories::new();
-    for (&on, names) in &job.file_names {
+    for (&on, names) in &batch.file_names {
         let snapshot: Arc<dyn Snapshot> = state.clone();
         let branch = &staging.branches[on];
         let view = View::staged(&branch.record, context.ranges(&branch.repository).await?);

@@ -7,10 +7,10 @@ use braid_kv::Snapshot;
 use braid_types::Result;
 use bytes::Bytes;
 
-use super::decide::{Decision, Step};
-use super::job::Job;
+use super::decide::{BatchDecision, Step};
 use super::path_states::PathStates;
-use super::staging::Staging;
+use super::staging::StagingTransaction;
+use super::write_batch::WriteBatch;
 use crate::context::Context;
 use crate::model::file_rules::{Effect, Existing, FileChange, FileOperation};
 use crate::record::path_change::PathState;
@@ -20,11 +20,11 @@ use crate::view::View;
 /// Returns the directories that exist among those that the batches ask for.
 pub(super) async fn read_directories(
     context: &Context,
-    mut staging: Staging,
+    mut staging: StagingTransaction,
     states: &PathStates,
-    jobs: &[&Job],
-) -> Result<(Staging, HashSet<String>)> {
-    let operations = || jobs.iter().filter_map(|job| job.file.as_ref()).map(|file| &file.operation);
+    batches: &[&WriteBatch],
+) -> Result<(StagingTransaction, HashSet<String>)> {
+    let operations = || batches.iter().filter_map(|batch| batch.file.as_ref()).map(|file| &file.operation);
     let names: Vec<_> = operations().flat_map(FileOperation::names).collect();
     let mut objects =
         operations().flat_map(FileOperation::keys).filter(|key| states.current(key).is_some()).collect();
@@ -49,7 +49,7 @@ pub(super) fn decide_file(
 }
 
 /// Adds the writes and claims of an effect to a batch's decision.
-pub(super) fn add_effect(decision: &mut Decision, effect: Effect, states: &PathStates) {
+pub(super) fn add_effect(decision: &mut BatchDecision, effect: Effect, states: &PathStates) {
     let Effect::Entries { writes, claims } = effect else { return };
     decision.relied.extend(claims.into_iter().map(|name| (0, Bytes::from(name))));
     decision.steps.extend(writes.into_iter().map(|(path, value)| {

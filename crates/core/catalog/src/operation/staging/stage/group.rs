@@ -7,12 +7,12 @@ use std::collections::BTreeMap;
 
 use futures::future::BoxFuture;
 
-use super::job::Job;
-use super::run::JobResult;
+use super::run::WriteBatchResult;
+use super::write_batch::WriteBatch;
 use super::{Applied, StagedOperation};
 use crate::context::Context;
 use crate::model::branch_address::BranchAddress;
-use crate::operation::staging::stage::local_results::run_jobs;
+use crate::operation::staging::stage::local_results::run_batches;
 use crate::operation::staging::stage::sources::place_sources;
 use crate::scope::Scope;
 use crate::transaction::group_queue::{GroupQueues, Grouped};
@@ -24,7 +24,7 @@ const MOVED_ENTRY_BYTES: usize = 200;
 #[derive(Clone)]
 pub(crate) struct GroupCommits {
     context: Context,
-    queues: GroupQueues<Job>,
+    queues: GroupQueues<WriteBatch>,
 }
 
 impl GroupCommits {
@@ -34,30 +34,35 @@ impl GroupCommits {
 
     /// Runs a batch: in a group if it is on a single branch, alone if it is on several or has
     /// [names](crate::operation::staging::stage::file_names) to check.
-    pub(crate) async fn run_job(&self, scope: &dyn Scope, mut job: Job) -> JobResult {
-        place_sources(&self.context, scope, &mut job).await?;
-        if job.branches.len() > 1 || !job.file_names.is_empty() {
-            return run_jobs(&self.context, &job.branches, &[&job]).await.remove(0);
+    pub(crate) async fn run_batch(&self, scope: &dyn Scope, mut batch: WriteBatch) -> WriteBatchResult {
+        place_sources(&self.context, scope, &mut batch).await?;
+        if batch.branches.len() > 1 || !batch.file_names.is_empty() {
+            return run_batches(&self.context, &batch.branches, &[&batch]).await.remove(0);
         }
-        let at = job.branches[0].clone();
-        self.queues.run(&self.context, &at, job).await
+        let at = batch.branches[0].clone();
+        self.queues.run(&self.context, &at, batch).await
     }
 
     /// Runs single-branch batches independently, and returns the results in order. Batches of the same branch are
     /// queued together, so that they can share a transaction.
-    pub(crate) async fn run_together(&self, scope: &dyn Scope, jobs: Vec<Job>) -> Vec<JobResult> {
-        let mut ended: Vec<Option<JobResult>> = std::iter::repeat_with(|| None).take(jobs.len()).collect();
-        let mut of_branch: BTreeMap<BranchAddress, Vec<(usize, Job)>> = BTreeMap::new();
-        for (index, mut job) in jobs.into_iter().enumerate() {
-            match place_sources(&self.context, scope, &mut job).await {
-                Ok(()) => of_branch.entry(job.branches[0].clone()).or_default().push((index, job)),
+    pub(crate) async fn run_together(
+        &self,
+        scope: &dyn Scope,
+        batches: Vec<WriteBatch>,
+    ) -> Vec<WriteBatchResult> {
+        let mut ended: Vec<Option<WriteBatchResult>> =
+            std::iter::repeat_with(|| None).take(batches.len()).collect();
+        let mut of_branch: BTreeMap<BranchAddress, Vec<(usize, WriteBatch)>> = BTreeMap::new();
+        for (index, mut batch) in batches.into_iter().enumerate() {
+            match place_sources(&self.context, scope, &mut batch).await {
+                Ok(()) => of_branch.entry(batch.branches[0].clone()).or_default().push((index, batch)),
                 Err(error) => ended[index] = Some(Err(error)),
             }
         }
         let mut answers = Vec::new();
-        for (at, jobs) in of_branch {
-            let (indexes, jobs): (Vec<_>, Vec<_>) = jobs.into_iter().unzip();
-            let lined_up = self.queues.enter(&self.context, &at, jobs).await;
+        for (at, batches) in of_branch {
+            let (indexes, batches): (Vec<_>, Vec<_>) = batches.into_iter().unzip();
+            let lined_up = self.queues.enter(&self.context, &at, batches).await;
             answers.extend(
                 indexes.into_iter().zip(lined_up).map(|(index, answer)| (index, at.branch.clone(), answer)),
             );
@@ -69,7 +74,7 @@ impl GroupCommits {
     }
 }
 
-impl Grouped for Job {
+impl Grouped for WriteBatch {
     type Answer = Vec<Applied>;
 
     const GROUP_OPERATIONS: usize = 512;
@@ -85,14 +90,14 @@ impl Grouped for Job {
     fn run<'a>(
         context: &'a Context,
         at: &'a BranchAddress,
-        jobs: &'a [&'a Self],
-    ) -> BoxFuture<'a, Vec<JobResult>> {
-        Box::pin(run_jobs(context, std::slice::from_ref(at), jobs))
+        batches: &'a [&'a Self],
+    ) -> BoxFuture<'a, Vec<WriteBatchResult>> {
+        Box::pin(run_batches(context, std::slice::from_ref(at), batches))
     }
 }
 
 /// Estimates the bytes that a batch writes for its paths and entries.
-fn weight(job: &Job) -> usize {
+fn weight(batch: &WriteBatch) -> usize {
     let pairs = |metadata: &BTreeMap<String, String>| -> usize {
         metadata.iter().map(|(key, value)| key.len() + value.len()).sum()
     };
@@ -117,5 +122,5 @@ fn weight(job: &Job) -> usize {
             path.as_str().len() + MOVED_ENTRY_BYTES + metadata.as_ref().map_or(0, pairs)
         }
     };
-    job.operations.iter().map(|placed| one(&placed.what)).sum()
+    batch.operations.iter().map(|placed| one(&placed.what)).sum()
 }

@@ -7,26 +7,30 @@
 use braid_boxed::boxed;
 use braid_types::{Code, Error, Result};
 
-use super::job::Job;
-use super::run::JobResult;
+use super::run::WriteBatchResult;
+use super::write_batch::WriteBatch;
 use crate::context::Context;
 use crate::model::branch_address::BranchAddress;
 use crate::model::local_result::{Claim, LocalResult, LogEvidence, SentAttempt};
 use crate::operation::staging::stage::run::run_attempts;
-use crate::record::branch::widest_fence;
+use crate::record::branch::build_widest_fence;
 use crate::record::path_change::{self, LogRow};
-use crate::transaction::attempt::{Attempt, finish, repeatable, retry};
+use crate::transaction::attempt::{Attempt, finish, repeat_if_unknown, retry};
 
 /// Runs batches on these branches, except those that an earlier attempt of this process has completed.
-pub(super) async fn run_jobs(context: &Context, branches: &[BranchAddress], jobs: &[&Job]) -> Vec<JobResult> {
+pub(super) async fn run_batches(
+    context: &Context,
+    branches: &[BranchAddress],
+    batches: &[&WriteBatch],
+) -> Vec<WriteBatchResult> {
     let (mut claims, mut recalled, mut open) =
-        (Vec::new(), Vec::with_capacity(jobs.len()), Vec::with_capacity(jobs.len()));
-    for job in jobs {
-        let result = match job.by().local_result() {
-            Some(local) => recall_local_result(context, job, local, &mut claims).await,
+        (Vec::new(), Vec::with_capacity(batches.len()), Vec::with_capacity(batches.len()));
+    for batch in batches {
+        let result = match batch.by().local_result() {
+            Some(local) => recall_local_result(context, batch, local, &mut claims).await,
             None => None,
         };
-        open.extend(result.is_none().then_some(*job));
+        open.extend(result.is_none().then_some(*batch));
         recalled.push(result);
     }
     let mut ended =
@@ -37,37 +41,41 @@ pub(super) async fn run_jobs(context: &Context, branches: &[BranchAddress], jobs
 /// Claims a batch. Returns `None` if no earlier attempt has committed or ever will.
 async fn recall_local_result(
     context: &Context,
-    job: &Job,
+    batch: &WriteBatch,
     local: &LocalResult,
     claims: &mut Vec<Claim>,
-) -> Option<JobResult> {
+) -> Option<WriteBatchResult> {
     let Some(claim) = local.claim() else {
-        return Some(Err(in_doubt(job, "an earlier attempt is still running")));
+        return Some(Err(in_doubt(batch, "an earlier attempt is still running")));
     };
     claims.push(claim);
     let attempt = local.last_attempt()?;
-    settle_local_result(context, job, local, attempt).await.transpose()
+    settle_local_result(context, batch, local, attempt).await.transpose()
 }
 
 #[boxed]
 async fn settle_local_result(
     context: &Context,
-    job: &Job,
+    batch: &WriteBatch,
     local: &LocalResult,
     attempt: SentAttempt,
 ) -> Result<Option<Vec<super::Applied>>> {
     if let Some(evidence) = attempt.evidence
-        && !has_committed(context, job, evidence).await.map_err(Error::that_may_have_happened)?
+        && !has_committed(context, batch, evidence).await.map_err(Error::that_may_have_happened)?
     {
         local.set(None);
         return Ok(None);
     }
     context.confirm_outcome().await?;
-    job.request().replayed(context, Some(&attempt.result))?.map(|answer| job.replayed(&answer)).transpose()
+    batch
+        .request()
+        .replayed(context, Some(&attempt.result))?
+        .map(|answer| batch.replayed(&answer))
+        .transpose()
 }
 
 /// Returns whether a transaction has committed, and otherwise makes sure that it never does.
-async fn has_committed(context: &Context, job: &Job, evidence: LogEvidence) -> Result<bool> {
+async fn has_committed(context: &Context, batch: &WriteBatch, evidence: LogEvidence) -> Result<bool> {
     let LogEvidence { token, lane, number, nonce, began } = evidence;
     retry(context, || async {
         let mut txn = context.begin().await?;
@@ -75,15 +83,15 @@ async fn has_committed(context: &Context, job: &Job, evidence: LogEvidence) -> R
             return Ok(Attempt::Done(LogRow::decode(&row)?.nonce == nonce));
         }
         if context.now().since(began) > context.settings.destroy_delay / 2 {
-            return Err(in_doubt(job, "its change log may be gone by now"));
+            return Err(in_doubt(batch, "its change log may be gone by now"));
         }
-        txn.lock(widest_fence(token).key(lane));
-        Ok(repeatable(finish(txn, job.branches[0].branch.as_str()).await)?.map(|()| false))
+        txn.lock(build_widest_fence(token).key(lane));
+        Ok(repeat_if_unknown(finish(txn, batch.branches[0].branch.as_str()).await)?.map(|()| false))
     })
     .await
 }
 
-fn in_doubt(job: &Job, reason: &str) -> Error {
-    let branch = job.branches[0].branch.as_str();
+fn in_doubt(batch: &WriteBatch, reason: &str) -> Error {
+    let branch = batch.branches[0].branch.as_str();
     Error::new(Code::OutcomeUnknown, branch, format!("outcome unknown for '{branch}': {reason}"))
 }

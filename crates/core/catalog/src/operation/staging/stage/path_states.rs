@@ -7,14 +7,14 @@ use braid_types::Result;
 use bytes::Bytes;
 use futures::{StreamExt, TryStreamExt, stream};
 
-use super::job::Job;
 use super::sources::Source;
 use super::staging::StagingBranch;
+use super::write_batch::WriteBatch;
 use super::{StagedOperation, table_entries};
 use crate::context::Context;
 use crate::record::path_change::PathState;
 use crate::record::{BranchRecord, staged};
-use crate::view::{Reads, Stack, Trace, value_in};
+use crate::view::{Reads, Stack, Trace, look_up_value};
 
 /// Maximum number of ranges read concurrently for the preconditions and deletes of one transaction.
 const PARALLEL_LOOKUPS: usize = 16;
@@ -97,19 +97,19 @@ pub(super) async fn read_path_states(
 }
 
 /// Returns the batches' read set for each branch.
-pub(super) fn asked(branches: usize, jobs: &[&Job]) -> Vec<ReadSet> {
+pub(super) fn collect_read_sets(branches: usize, batches: &[&WriteBatch]) -> Vec<ReadSet> {
     let mut asked: Vec<ReadSet> = std::iter::repeat_with(ReadSet::default).take(branches).collect();
-    for job in jobs {
-        for key in job.file.iter().flat_map(|file| file.operation.keys()) {
+    for batch in batches {
+        for key in batch.file.iter().flat_map(|file| file.operation.keys()) {
             asked[0].path(key.as_bytes(), true);
         }
-        for (on, names) in &job.file_names {
+        for (on, names) in &batch.file_names {
             names.keys().for_each(|key| asked[*on].path(key.as_bytes(), true));
         }
-        for placed in &job.preconditions {
+        for placed in &batch.preconditions {
             asked[placed.on].path(placed.what.path.as_bytes(), true);
         }
-        for (index, placed) in job.operations.iter().enumerate() {
+        for (index, placed) in batch.operations.iter().enumerate() {
             match &placed.what {
                 StagedOperation::Put { path, condition, .. } => {
                     asked[placed.on].path(path.as_bytes(), condition.needs_value());
@@ -117,7 +117,7 @@ pub(super) fn asked(branches: usize, jobs: &[&Job]) -> Vec<ReadSet> {
                 StagedOperation::Link { path, condition, .. } => {
                     asked[placed.on].path(path.as_bytes(), condition.needs_value());
                     let link = |note| (note, Bytes::copy_from_slice(path.as_bytes()));
-                    asked[placed.on].links.extend(job.note_key(index).map(link));
+                    asked[placed.on].links.extend(batch.note_key(index).map(link));
                 }
                 StagedOperation::Delete { path, .. } | StagedOperation::Edit { path, .. } => {
                     asked[placed.on].path(path.as_bytes(), true);
@@ -129,7 +129,7 @@ pub(super) fn asked(branches: usize, jobs: &[&Job]) -> Vec<ReadSet> {
                 StagedOperation::Copy { source, path, condition, .. }
                 | StagedOperation::CopyData { source, path, condition, .. } => {
                     asked[placed.on].path(path.as_bytes(), condition.needs_value());
-                    if let Source::Staged(on) = job.source(index) {
+                    if let Source::Staged(on) = batch.source(index) {
                         asked[on].path(source.path.as_bytes(), true);
                     }
                 }
@@ -203,7 +203,7 @@ async fn look_up(
         .map(|(path, state)| {
             let ranges = &ranges;
             async move {
-                let value = value_in(&**ranges, &path, &state).await?;
+                let value = look_up_value(&**ranges, &path, &state).await?;
                 Ok::<_, braid_types::Error>((path, value))
             }
         })

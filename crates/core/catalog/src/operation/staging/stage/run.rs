@@ -8,10 +8,10 @@ use bytes::Bytes;
 use super::decide::decide;
 use super::file_names::{KeptDirectories, read_kept_directories};
 use super::files::{add_effect, decide_file, read_directories};
-use super::job::Job;
-use super::path_states::{PathStates, asked, read_path_states};
+use super::path_states::{PathStates, collect_read_sets, read_path_states};
 use super::sources::{Committed, read_committed};
-use super::staging::{Ahead, Staging, StagingBranch};
+use super::staging::{Ahead, StagingBranch, StagingTransaction};
+use super::write_batch::WriteBatch;
 use super::{Applied, table_entries};
 use crate::context::Context;
 use crate::guards::script_authors::author_row;
@@ -20,18 +20,18 @@ use crate::model::file_rules::Effect;
 use crate::model::protection::DirectChange;
 use crate::operation::staging::stage::staging::begin_staging;
 use crate::record::path_change::PathState;
-use crate::record::request::Answer;
+use crate::record::request::StoredRequestResult;
 use crate::transaction::attempt::{Attempt, Attempts};
-use crate::transaction::load::no_repository;
+use crate::transaction::load::build_no_repository_error;
 use crate::view::add_directories;
 
 /// The result of one batch.
-pub(super) type JobResult = Result<Vec<Applied>>;
+pub(super) type WriteBatchResult = Result<Vec<Applied>>;
 
 /// A transaction in which batches are applied in order.
-struct Running<'a> {
+struct BatchTransaction<'a> {
     context: &'a Context,
-    staging: Staging,
+    staging: StagingTransaction,
     path_states: Vec<PathStates>,
     /// Stored results of requests and notes on uploads, including those of this transaction.
     rows: HashMap<Bytes, Bytes>,
@@ -45,11 +45,11 @@ struct Running<'a> {
 pub(super) async fn run_attempts(
     context: &Context,
     branches: &[BranchAddress],
-    jobs: &[&Job],
-) -> Vec<JobResult> {
+    batches: &[&WriteBatch],
+) -> Vec<WriteBatchResult> {
     let mut attempts = Attempts::new(context);
     loop {
-        let failed = match try_jobs(context, branches, jobs).await {
+        let failed = match try_batches(context, branches, batches).await {
             Ok(Attempt::Done(ended)) => return ended,
             Ok(Attempt::LostRace(lost)) => match attempts.again(context, lost).await {
                 Ok(()) => continue,
@@ -57,7 +57,7 @@ pub(super) async fn run_attempts(
             },
             Err(error) => error,
         };
-        return run_each(context, branches, jobs, failed).await;
+        return run_each(context, branches, batches, failed).await;
     }
 }
 
@@ -66,15 +66,15 @@ pub(super) async fn run_attempts(
 async fn run_each(
     context: &Context,
     branches: &[BranchAddress],
-    jobs: &[&Job],
+    batches: &[&WriteBatch],
     failed: Error,
-) -> Vec<JobResult> {
-    let mut ended = Vec::with_capacity(jobs.len());
-    let together = jobs.len() == 1 || failed.may_have_happened() || failed.is_retryable();
-    for job in jobs {
+) -> Vec<WriteBatchResult> {
+    let mut ended = Vec::with_capacity(batches.len());
+    let together = batches.len() == 1 || failed.may_have_happened() || failed.is_retryable();
+    for batch in batches {
         ended.push(match together {
-            true => load_stored_result(context, job, &failed).await.unwrap_or_else(|| Err(failed.clone())),
-            false => Box::pin(run_attempts(context, branches, &[job])).await.remove(0),
+            true => load_stored_result(context, batch, &failed).await.unwrap_or_else(|| Err(failed.clone())),
+            false => Box::pin(run_attempts(context, branches, &[batch])).await.remove(0),
         });
     }
     ended
@@ -82,32 +82,38 @@ async fn run_each(
 
 /// Returns the stored result of a batch that completed before the current failure arose: its branch may be
 /// gone.
-async fn load_stored_result(context: &Context, job: &Job, failed: &Error) -> Option<JobResult> {
+async fn load_stored_result(
+    context: &Context,
+    batch: &WriteBatch,
+    failed: &Error,
+) -> Option<WriteBatchResult> {
     if !matches!(failed.code(), Code::RepositoryNotFound | Code::BranchNotFound | Code::ReadOnly) {
         return None;
     }
     let txn = context.begin().await.ok()?;
-    if job.note_digest().is_some() {
-        let keys: Vec<_> = job.note_keys().collect();
-        if job.is_noted_in(txn.get_many(&keys).await.ok()?.iter().flatten()) {
-            return Some(context.confirm_outcome().await.map(|()| vec![Applied::Put; job.operations.len()]));
+    if batch.note_digest().is_some() {
+        let keys: Vec<_> = batch.note_keys().collect();
+        if batch.is_noted_in(txn.get_many(&keys).await.ok()?.iter().flatten()) {
+            return Some(
+                context.confirm_outcome().await.map(|()| vec![Applied::Put; batch.operations.len()]),
+            );
         }
     }
-    match job.request().replay(context, &txn).await {
-        Ok(answer) => Some(job.replayed(&answer?)),
+    match batch.request().replay(context, &txn).await {
+        Ok(answer) => Some(batch.replayed(&answer?)),
         Err(error) => error.may_have_happened().then_some(Err(error)),
     }
 }
 
 /// Makes one attempt to run all batches in one transaction. After a lost race, no batch was applied.
-async fn try_jobs(
+async fn try_batches(
     context: &Context,
     branches: &[BranchAddress],
-    jobs: &[&Job],
-) -> Result<Attempt<Vec<JobResult>>> {
-    let asked = asked(branches.len(), jobs);
+    batches: &[&WriteBatch],
+) -> Result<Attempt<Vec<WriteBatchResult>>> {
+    let asked = collect_read_sets(branches.len(), batches);
     let notes = asked.iter().flat_map(|of| &of.links).map(|(note, _)| note.clone());
-    let keys: Vec<Bytes> = jobs.iter().flat_map(|job| job.result_keys()).chain(notes).collect();
+    let keys: Vec<Bytes> = batches.iter().flat_map(|batch| batch.result_keys()).chain(notes).collect();
     let paths =
         asked.iter().enumerate().flat_map(|(on, of)| of.all.iter().map(move |path| (on, path.clone())));
     let ahead = Ahead { requests: keys.clone(), paths: paths.collect() };
@@ -117,26 +123,27 @@ async fn try_jobs(
     };
     let (path_states, rows) =
         read_path_states(context, &staging.txn, &staging.branches, &asked, keys).await?;
-    let mut committed = Vec::with_capacity(jobs.len());
-    for job in jobs {
-        committed.push(read_committed(context, &staging, job).await);
+    let mut committed = Vec::with_capacity(batches.len());
+    for batch in batches {
+        committed.push(read_committed(context, &staging, batch).await);
     }
-    let (staging, directories) = if jobs.iter().any(|job| job.file.is_some()) {
+    let (staging, directories) = if batches.iter().any(|batch| batch.file.is_some()) {
         let (staging, directories) =
-            Box::pin(read_directories(context, staging, &path_states[0], jobs)).await?;
+            Box::pin(read_directories(context, staging, &path_states[0], batches)).await?;
         (staging, Some(directories))
     } else {
         (staging, None)
     };
-    let (staging, kept) = match jobs {
-        [job] if !job.file_names.is_empty() => {
-            Box::pin(read_kept_directories(context, staging, &path_states, job)).await?
+    let (staging, kept) = match batches {
+        [batch] if !batch.file_names.is_empty() => {
+            Box::pin(read_kept_directories(context, staging, &path_states, batch)).await?
         }
         _ => (staging, KeptDirectories::new()),
     };
-    let mut running = Running { context, staging, path_states, rows, directories, kept, writes: false };
-    let ended: Vec<JobResult> =
-        jobs.iter().zip(&committed).map(|(job, committed)| running.job(job, committed)).collect();
+    let mut running =
+        BatchTransaction { context, staging, path_states, rows, directories, kept, writes: false };
+    let ended: Vec<WriteBatchResult> =
+        batches.iter().zip(&committed).map(|(batch, committed)| running.batch(batch, committed)).collect();
     if !running.writes {
         if ended.iter().any(Result::is_ok) {
             context.confirm_outcome().await?;
@@ -146,25 +153,25 @@ async fn try_jobs(
     Ok(running.staging.finish(context, branches[0].branch.as_str()).await?.map(|()| ended))
 }
 
-impl Running<'_> {
+impl BatchTransaction<'_> {
     /// Decides a batch on top of the previous ones and applies it. A rejected batch has no effect.
-    fn job(&mut self, job: &Job, committed: &Committed) -> JobResult {
-        let request = job.request();
+    fn batch(&mut self, batch: &WriteBatch, committed: &Committed) -> WriteBatchResult {
+        let request = batch.request();
         if let Some(answer) =
-            request.replayed(self.context, job.result_keys().iter().find_map(|key| self.rows.get(key)))?
+            request.replayed(self.context, batch.result_keys().iter().find_map(|key| self.rows.get(key)))?
         {
-            return job.replayed(&answer);
+            return batch.replayed(&answer);
         }
-        if job.is_noted_in(job.note_keys().filter_map(|key| self.rows.get(&key))) {
-            return Ok(vec![Applied::Put; job.operations.len()]);
+        if batch.is_noted_in(batch.note_keys().filter_map(|key| self.rows.get(&key))) {
+            return Ok(vec![Applied::Put; batch.operations.len()]);
         }
-        self.check_pins(job)?;
-        self.check_protection(job)?;
-        let file = job.file.as_ref().zip(self.directories.as_ref());
+        self.check_pins(batch)?;
+        self.check_protection(batch)?;
+        let file = batch.file.as_ref().zip(self.directories.as_ref());
         let effect = file
             .map(|(file, directories)| decide_file(file, &self.path_states[0], directories))
             .transpose()?;
-        let mut decision = decide(&self.path_states, committed, &self.rows, job)?;
+        let mut decision = decide(&self.path_states, committed, &self.rows, batch)?;
         match effect {
             None => {}
             Some(Effect::Missing) => return Ok(vec![Applied::Missing]),
@@ -177,7 +184,7 @@ impl Running<'_> {
                 }
             }
         }
-        for (&on, names) in &job.file_names {
+        for (&on, names) in &batch.file_names {
             names.check(on, &mut decision, &self.path_states[on], &self.kept[&on])?;
             if names.replaces_directory() {
                 self.staging.exclude_writers(on);
@@ -195,13 +202,13 @@ impl Running<'_> {
             if let Some((key, row)) = author_row(
                 repository,
                 (&step.path, &step.new),
-                (job.by(), |address: &str| job.uploads(address)),
+                (batch.by(), |address: &str| batch.uploads(address)),
                 || self.context.now(),
             ) {
                 self.staging.txn.put(key, row);
             }
             self.path_states[step.on].set(step.path.clone(), step.new.clone());
-            self.staging.step(self.context, step, job.by());
+            self.staging.step(self.context, step, batch.by());
         }
         for (on, path) in decision.relied {
             self.staging.rely_on(on, path);
@@ -213,15 +220,15 @@ impl Running<'_> {
             self.staging.txn.put(key.clone(), row.clone());
             self.rows.insert(key, row);
         }
-        let answer = Job::answer(&decision.applied);
-        match job.by().local_result() {
+        let answer = WriteBatch::answer(&decision.applied);
+        match batch.by().local_result() {
             Some(local) if has_steps => {
                 self.staging.keep_result(local, request.encode_result(self.context, answer));
             }
             // A batch without changes can simply run again.
             Some(_) => {}
             None if decision.is_noted => {}
-            None => self.store_result(job, answer),
+            None => self.store_result(batch, answer),
         }
         self.writes = true;
         Ok(decision.applied)
@@ -229,10 +236,10 @@ impl Running<'_> {
 
     /// Stores a result [under the token](crate::record::request) that the batch's id names, or else among all others. Only an open token
     /// is sure to outlive it. A change of files may go on as one of a directory, which does not look there.
-    fn store_result(&mut self, job: &Job, answer: Answer) {
-        let (request, named) = (job.request(), job.by().named_token());
+    fn store_result(&mut self, batch: &WriteBatch, answer: StoredRequestResult) {
+        let (request, named) = (batch.request(), batch.by().named_token());
         let is_open = self.staging.branches.iter().any(|branch| Some(branch.record.open.token) == named);
-        let (key, row) = match job.by().key_under_token().filter(|_| is_open && job.file.is_none()) {
+        let (key, row) = match batch.by().key_under_token().filter(|_| is_open && batch.file.is_none()) {
             Some(key) => {
                 let row = request.encode_result(self.context, answer);
                 self.staging.txn.put(key.clone(), row.clone());
@@ -244,18 +251,18 @@ impl Running<'_> {
     }
 
     /// Checks the protection of written branches only: a precondition may read a protected branch.
-    fn check_protection(&self, job: &Job) -> Result<()> {
-        for on in job.written() {
+    fn check_protection(&self, batch: &WriteBatch) -> Result<()> {
+        for on in batch.written() {
             let StagingBranch { repository, at, .. } = &self.staging.branches[on];
             repository.protection.check(&repository.name, &at.branch, DirectChange::Write)?;
         }
         Ok(())
     }
 
-    fn check_pins(&self, job: &Job) -> Result<()> {
-        for (branch, pin) in self.staging.branches.iter().zip(&job.pins) {
+    fn check_pins(&self, batch: &WriteBatch) -> Result<()> {
+        for (branch, pin) in self.staging.branches.iter().zip(&batch.pins) {
             if pin.is_some_and(|id| id != branch.repository.id) {
-                return Err(no_repository(&branch.repository.name));
+                return Err(build_no_repository_error(&branch.repository.name));
             }
         }
         Ok(())

@@ -13,9 +13,9 @@ use super::staging::StagingBranch;
 use crate::context::Context;
 use crate::record::branch::HotPath;
 use crate::record::{self, staged};
-use crate::transaction::attempt::{finish, repeatable};
+use crate::transaction::attempt::{finish, repeat_if_unknown};
 use crate::transaction::branch_state::lock_branch;
-use crate::transaction::whole_fence::whole_fence;
+use crate::transaction::whole_fence::take_whole_fence;
 
 /// Maximum number of hot paths of a branch. Every read of the branch fetches them.
 const HOT_PATHS: usize = 16;
@@ -66,8 +66,8 @@ async fn change_hot_paths(
         return Ok(());
     }
     let key = record::branch::key(&repository.id, name);
-    let held = whole_fence(&mut *txn, key.clone(), record.open).lock(context.settings.lock_wait).await?;
+    let held = take_whole_fence(&mut *txn, key.clone(), record.open).lock(context.settings.lock_wait).await?;
     held.keep_open(&mut *txn);
     txn.put(key, record.encode());
-    repeatable(finish(txn, name.as_str()).await).map(drop)
+    repeat_if_unknown(finish(txn, name.as_str()).await).map(drop)
 }

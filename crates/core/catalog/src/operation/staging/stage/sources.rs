@@ -10,17 +10,17 @@ use bytes::Bytes;
 use futures::{StreamExt, stream};
 
 use super::StagedOperation;
-use super::job::Job;
-use super::staging::Staging;
+use super::staging::StagingTransaction;
+use super::write_batch::WriteBatch;
 use crate::context::Context;
 use crate::guards::gc::load_live_tree;
 use crate::guards::resolution::resolve;
 use crate::model::branch_address::BranchAddress;
 use crate::record::{self, RepositoryRecord};
 use crate::scope::Scope;
-use crate::transaction::attempt::lost_race;
+use crate::transaction::attempt::build_lost_race_error;
 use crate::transaction::load::load_repository;
-use crate::transaction::resolve::{Resolved, look_up};
+use crate::transaction::resolve::{ResolvedExpression, look_up};
 use crate::view::View;
 
 /// Maximum number of ranges read concurrently for the copies of one batch.
@@ -68,37 +68,41 @@ impl Committed {
 ///
 /// # Errors
 /// [`Code::LimitExceeded`] when there are too many branches.
-pub(super) async fn place_sources(context: &Context, scope: &dyn Scope, job: &mut Job) -> Result<()> {
-    let named = named(job);
+pub(super) async fn place_sources(
+    context: &Context,
+    scope: &dyn Scope,
+    batch: &mut WriteBatch,
+) -> Result<()> {
+    let named = named(batch);
     let Some((on, first)) = named.keys().next() else { return Ok(()) };
     // Copies usually name one ref, without a suffix.
-    let snapshot = context.ref_snapshot(&job.branches[*on].repository, first).await?;
+    let snapshot = context.ref_snapshot(&batch.branches[*on].repository, first).await?;
     for ((on, text), copies) in named {
-        let at = job.branches[on].clone();
+        let at = batch.branches[on].clone();
         let resolved = async {
             let repository = load_repository(&snapshot, &at.repository).await?;
             resolve(context, scope, &snapshot, &repository, &RefExpression::parse(&text)?).await
         };
         let source = match resolved.await {
-            Ok(resolved) if resolved.direct_name.is_some() => pin(job, &copies, resolved.commit)?,
-            Ok(resolved) => place(job, &at, &resolved)?,
+            Ok(resolved) if resolved.direct_name.is_some() => pin(batch, &copies, resolved.commit)?,
+            Ok(resolved) => place(batch, &at, &resolved)?,
             Err(error) if error.is_retryable() || error.code() == Code::PermissionDenied => {
                 return Err(error);
             }
             Err(_) => Source::Committed,
         };
-        job.sources.extend(copies.into_iter().map(|index| (index, source)));
+        batch.sources.extend(copies.into_iter().map(|index| (index, source)));
     }
     Ok(())
 }
 
 /// Groups copies by their source ref, paired with one branch of its repository.
-fn named(job: &Job) -> BTreeMap<(usize, String), Vec<usize>> {
+fn named(batch: &WriteBatch) -> BTreeMap<(usize, String), Vec<usize>> {
     let mut first_on = HashMap::new();
     let mut named: BTreeMap<_, Vec<usize>> = BTreeMap::new();
-    for (index, placed) in job.operations.iter().enumerate() {
+    for (index, placed) in batch.operations.iter().enumerate() {
         if let Some((reference, _)) = reference(&placed.what) {
-            let on = *first_on.entry(&job.branches[placed.on].repository).or_insert(placed.on);
+            let on = *first_on.entry(&batch.branches[placed.on].repository).or_insert(placed.on);
             named.entry((on, reference.text().to_owned())).or_default().push(index);
         }
     }
@@ -115,11 +119,11 @@ fn reference(operation: &StagedOperation) -> Option<(&RefExpression, &ObjectPath
 }
 
 /// Makes copies name their commit by its id. The transaction is shared, so it cannot ask whether the caller may have another.
-fn pin(job: &mut Job, copies: &[usize], commit: CommitId) -> Result<Source> {
+fn pin(batch: &mut WriteBatch, copies: &[usize], commit: CommitId) -> Result<Source> {
     let id = RefExpression::parse(&commit.to_hex())?;
     for index in copies {
         if let StagedOperation::Copy { source, .. } | StagedOperation::CopyData { source, .. } =
-            &mut job.operations[*index].what
+            &mut batch.operations[*index].what
         {
             source.reference = Some(id.clone());
         }
@@ -128,31 +132,35 @@ fn pin(job: &mut Job, copies: &[usize], commit: CommitId) -> Result<Source> {
 }
 
 /// Returns the source location for a ref, and adds its branch, if any, to the batch.
-fn place(job: &mut Job, beside: &BranchAddress, resolved: &Resolved) -> Result<Source> {
+fn place(batch: &mut WriteBatch, beside: &BranchAddress, resolved: &ResolvedExpression) -> Result<Source> {
     let (Some((branch, _)), true) = (&resolved.branch, resolved.staged_branch().is_some()) else {
         return Ok(Source::Committed);
     };
     let at = BranchAddress::new(&beside.repository, branch);
-    if let Some(on) = job.branches.iter().position(|branch| *branch == at) {
+    if let Some(on) = batch.branches.iter().position(|branch| *branch == at) {
         return Ok(Source::Staged(on));
     }
     let most = limits::TRANSACTION_BRANCHES;
-    if job.branches.len() == most {
+    if batch.branches.len() == most {
         let message =
             format!("a transaction can use at most {most} branches, including those that it copies from");
         return Err(Error::new(Code::LimitExceeded, "branches", message));
     }
-    job.branches.push(at);
-    job.pins.push(None);
-    Ok(Source::Staged(job.branches.len() - 1))
+    batch.branches.push(at);
+    batch.pins.push(None);
+    Ok(Source::Staged(batch.branches.len() - 1))
 }
 
 /// Reads the committed sources of a batch in its transaction.
-pub(super) async fn read_committed(context: &Context, staging: &Staging, job: &Job) -> Committed {
+pub(super) async fn read_committed(
+    context: &Context,
+    staging: &StagingTransaction,
+    batch: &WriteBatch,
+) -> Committed {
     let mut found = Committed::default();
     let mut commits: BTreeMap<(usize, &str), Vec<(usize, &ObjectPath)>> = BTreeMap::new();
-    for (&index, source) in &job.sources {
-        let placed = &job.operations[index];
+    for (&index, source) in &batch.sources {
+        let placed = &batch.operations[index];
         if let (Source::Committed, Some((reference, path))) = (source, reference(&placed.what)) {
             commits.entry((placed.on, reference.text())).or_default().push((index, path));
         }
@@ -177,14 +185,19 @@ pub(super) async fn read_committed(context: &Context, staging: &Staging, job: &J
     found
 }
 
-async fn commit_at(context: &Context, staging: &Staging, repository: &RepositoryRecord, text: &str) -> At {
+async fn commit_at(
+    context: &Context,
+    staging: &StagingTransaction,
+    repository: &RepositoryRecord,
+    text: &str,
+) -> At {
     let mut refs = Vec::new();
     let view = async {
         let reference = RefExpression::parse(text)?;
         let resolved = look_up(context, &staging.txn, repository, &reference).await?;
         if resolved.staged_branch().is_some() || resolved.direct_name.is_some() {
             // The name has changed its meaning. The next attempt takes a lane of its branch, or pins its commit.
-            return Err(lost_race(text));
+            return Err(build_lost_race_error(text));
         }
         refs = relied_on(repository, &reference, resolved.kind);
         let tree = load_live_tree(context, &staging.txn, repository, &resolved.commit).await?;

@@ -15,24 +15,24 @@ use crate::context::fold_queue::FoldQueue;
 use crate::context::hints::Hint;
 use crate::context::known_stagers::{KnownStagers, NewStagers};
 use crate::context::read_lease::Moment;
-use crate::context::tails::Tails;
+use crate::context::tails::FeedTails;
 use crate::model::branch_address::BranchAddress;
 use crate::model::local_result::{LocalResult, LogEvidence, SentAttempt};
 use crate::model::request_context::RequestContext;
 use crate::operation::staging::stage::shared_paths::{note_contended_read, unshare_paths};
 use crate::record::path_change::PathChange;
 use crate::record::{self, BranchRecord, RepositoryRecord, staged};
-use crate::transaction::attempt::{Attempt, lost_race};
+use crate::transaction::attempt::{Attempt, build_lost_race_error};
 use crate::transaction::load::{decode_branch, decode_writable};
 use crate::transaction::path_log::PathLog;
-use crate::transaction::whole_fence::whole_fence;
-use crate::transaction::write::Write;
+use crate::transaction::whole_fence::take_whole_fence;
+use crate::transaction::write::RequestTransaction;
 use crate::view::Reads;
 
 /// A transaction that may write to the open layers of some branches. It commits only through
-/// [`Staging::finish`], which passes every fence.
-pub(crate) struct Staging {
-    pub(crate) txn: Write,
+/// [`StagingTransaction::finish`], which passes every fence.
+pub(crate) struct StagingTransaction {
+    pub(crate) txn: RequestTransaction,
     pub(crate) branches: Vec<StagingBranch>,
     /// The change log rows of each branch.
     log: Vec<Vec<PathChange>>,
@@ -40,7 +40,7 @@ pub(crate) struct Staging {
     fold_queue: Arc<FoldQueue>,
     /// Approximate number of staged entries at which a branch is queued for folding.
     fold_entries: u64,
-    tails: Tails,
+    tails: FeedTails,
     known_stagers: KnownStagers,
     new_stagers: NewStagers,
     /// A moment before the transaction began.
@@ -71,7 +71,7 @@ pub(crate) async fn begin_staging(
     context: &Context,
     at: &[BranchAddress],
     ahead: &Ahead,
-) -> Result<Attempt<Staging>> {
+) -> Result<Attempt<StagingTransaction>> {
     let hints = load_branch_hints(context, at).await?;
     // Take the lanes before the transaction begins: its snapshot must include the lanes' last writes.
     let mut lanes = acquire_lanes(context, at, &hints).await;
@@ -87,7 +87,7 @@ pub(crate) async fn begin_staging(
     let mut branches = Vec::with_capacity(at.len());
     for (index, ((repository, record), hint)) in seen.into_iter().zip(noted).enumerate() {
         if record.open != hints[index].open {
-            return Ok(Attempt::LostRace(lost_race(at[index].branch.as_str())));
+            return Ok(Attempt::LostRace(build_lost_race_error(at[index].branch.as_str())));
         }
         let lane = lanes.remove(&index).expect("every branch was given a lane");
         branches.push(StagingBranch {
@@ -103,7 +103,7 @@ pub(crate) async fn begin_staging(
     let log = branches.iter().map(|_| Vec::new()).collect();
     let (fold_queue, fold_entries) =
         (Arc::clone(context.hints().fold_queue()), context.settings.fold_entries);
-    Ok(Attempt::Done(Staging {
+    Ok(Attempt::Done(StagingTransaction {
         txn,
         branches,
         log,
@@ -172,7 +172,7 @@ impl Ahead {
     }
 }
 
-impl Staging {
+impl StagingTransaction {
     /// Applies one step, with its row in the change log.
     pub(crate) fn step(&mut self, context: &Context, step: Step, by: &RequestContext) {
         let key = staged::key(&self.branches[step.on].record.open.token, &step.path);
@@ -208,7 +208,7 @@ impl Staging {
     /// Makes the transaction conflict with every concurrent writer of a branch.
     pub(super) fn exclude_writers(&mut self, branch: usize) {
         let StagingBranch { at, repository, record, .. } = &self.branches[branch];
-        whole_fence(&mut *self.txn, record::branch::key(&repository.id, &at.branch), record.open).mark();
+        take_whole_fence(&mut *self.txn, record::branch::key(&repository.id, &at.branch), record.open).mark();
     }
 
     /// Passes the fence of every branch in token order, writes the change log and commits. May lose a race.
@@ -219,7 +219,7 @@ impl Staging {
             for (index, paths) in shared {
                 Box::pin(unshare_paths(context, &self.branches[index], &paths)).await?;
             }
-            return Ok(Attempt::LostRace(lost_race(subject)));
+            return Ok(Attempt::LostRace(build_lost_race_error(subject)));
         }
         let mut order: Vec<usize> = (0..self.branches.len()).collect();
         order.sort_by_key(|&index| self.branches[index].record.open.token);

@@ -1,8 +1,8 @@
 //! The structures of Glue's API, with the fields that scripts can use in lakeFS 1.84.
 
+use super::shape::Fields;
 use super::shape::Presence::{Optional, Required, SentZero, Unsent, Zero};
-use super::shape::Shape::{Any, Boolean, Int32, Int64, List, Record, Text, TextMap, Time};
-use super::shape::{Fields, Shape};
+use super::shape::Shape::{self, Any, Boolean, Int32, Int64, List, Record, Text, TextMap, Time};
 
 pub(super) const TABLE_INPUT: Shape = Record(&[
     Fields("Name", Text, Required),

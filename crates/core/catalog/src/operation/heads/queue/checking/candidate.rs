@@ -14,11 +14,11 @@ use tracing::Instrument;
 use crate::context::Context;
 use crate::guards::checks::{load_checks, store_runs};
 use crate::model::protection::DirectChange;
-use crate::operation::heads::plan::Plan;
+use crate::operation::heads::plan::PublishPlan;
 use crate::operation::heads::queue::request::HeadRequest;
 use crate::operation::heads::queue::sealing::Sealing;
-use crate::operation::heads::tree_files::Uploads;
-use crate::ports::checker::{Change, ChangeKind, Checked, Phase};
+use crate::operation::heads::tree_files::TreeUploads;
+use crate::ports::checker::{ChangeKind, CheckPhase, CheckSettings, CheckedChange, ProposedChange};
 use crate::record::HookMode;
 use crate::transaction::attempt::Attempts;
 use crate::transaction::load::{load_branch, load_writable};
@@ -43,28 +43,28 @@ pub(super) struct Waiting {
 pub(super) struct Candidate<'a> {
     pub(super) waiting: Waiting,
     /// `None` if planning failed.
-    pub(super) plan: Option<Plan<'a>>,
+    pub(super) plan: Option<PublishPlan<'a>>,
     pub(super) made: Vec<CommitId>,
     /// Candidates of one round share their uploads.
     pub(super) round: u64,
     pub(super) begun: Instant,
-    pub(super) state: State,
+    pub(super) state: CandidateState,
 }
 
-pub(super) enum State {
+pub(super) enum CandidateState {
     /// Its commits are not stored yet.
-    Planned(Vec<Change>),
+    Planned(Vec<ProposedChange>),
     /// Dropping it ends the checks.
     Checking {
-        verdicts: oneshot::Receiver<Result<Vec<Checked>>>,
+        verdicts: oneshot::Receiver<Result<Vec<CheckedChange>>>,
         _task: JoinSet<()>,
     },
     Passed {
-        checked: Vec<Checked>,
+        checked: Vec<CheckedChange>,
         took: Duration,
     },
     Failed {
-        checked: Vec<Checked>,
+        checked: Vec<CheckedChange>,
         took: Duration,
         error: Error,
     },
@@ -106,14 +106,14 @@ impl Waiting {
                 let Some(settings) = settings else { return Ok(()) };
                 repository.protection.check(&repository.name, name, DirectChange::Commit)?;
                 let commits = [Some(load_branch(&snapshot, &repository, name).await?.head), None];
-                let change = Change::new(
+                let change = ProposedChange::new(
                     ChangeKind::Commit,
                     (&repository, settings),
                     &self.request.by,
                     name.as_str(),
                     commits,
                 );
-                let change = Change { phase: Phase::Prepare(text.clone()), ..change };
+                let change = ProposedChange { phase: CheckPhase::Prepare(text.clone()), ..change };
                 let checked = [change.check(self.request.scope.checker.as_deref()).await?];
                 store_runs(context, &checked).await?;
                 checked[0].refusal().map_or(Ok(()), Err)
@@ -128,8 +128,8 @@ impl Waiting {
         &mut self,
         context: &'a Context,
         mut snapshot: Arc<dyn Snapshot>,
-        uploads: &Uploads,
-    ) -> Result<Plan<'a>> {
+        uploads: &TreeUploads,
+    ) -> Result<PublishPlan<'a>> {
         let mut attempts = Attempts::new(context);
         loop {
             match self
@@ -137,7 +137,9 @@ impl Waiting {
                 .seal(context, snapshot, std::slice::from_ref(&self.request), &mut attempts)
                 .await?
             {
-                Some(sealed) => return Ok(Plan::new(context, sealed, uploads).cut_at(self.sealing.cut())),
+                Some(sealed) => {
+                    return Ok(PublishPlan::new(context, sealed, uploads).cut_at(self.sealing.cut()));
+                }
                 None => snapshot = context.snapshot().await?,
             }
         }
@@ -146,10 +148,10 @@ impl Waiting {
 
 /// Returns the change of each step of a planned request. `settings` are those of its repository.
 pub(super) async fn changes(
-    plan: &Plan<'_>,
+    plan: &PublishPlan<'_>,
     request: &HeadRequest,
-    settings: Option<&Arc<crate::ports::checker::CheckSettings>>,
-) -> Result<Vec<Change>> {
+    settings: Option<&Arc<CheckSettings>>,
+) -> Result<Vec<ProposedChange>> {
     let mut changes = Vec::new();
     for (step, planned) in request.steps.iter().zip(&plan.log) {
         let (repository, what) = (plan.repository(&step.repository).await?, &planned.what);
@@ -165,8 +167,13 @@ pub(super) async fn changes(
             });
         let kind = if is_of_working_copy { ChangeKind::Commit } else { step.update.kind() };
         if settings.covers(kind, &what.name) {
-            let change =
-                Change::new(kind, (&repository, settings), &request.by, &what.name, [what.old, what.new]);
+            let change = ProposedChange::new(
+                kind,
+                (&repository, settings),
+                &request.by,
+                &what.name,
+                [what.old, what.new],
+            );
             let source = step
                 .update
                 .source()
@@ -175,7 +182,7 @@ pub(super) async fn changes(
                 .unwrap_or_default();
             let merged = planned.merged.filter(|_| !is_of_working_copy);
             let (pull, is_promotion) = (step.update.pull(), step.update.is_promotion());
-            changes.push(Change { source, merged, pull, is_promotion, ..change });
+            changes.push(ProposedChange { source, merged, pull, is_promotion, ..change });
         }
     }
     Ok(changes)
@@ -184,7 +191,7 @@ pub(super) async fn changes(
 impl Candidate<'_> {
     /// Starts its checks, and notifies `ended` of their verdicts.
     pub(super) fn start_checks(&mut self, ended: &Arc<Notify>) {
-        let State::Planned(changes) = &mut self.state else { return };
+        let CandidateState::Planned(changes) = &mut self.state else { return };
         let (changes, checker, ended) =
             (std::mem::take(changes), self.waiting.request.scope.checker.clone(), Arc::clone(ended));
         let ((send, verdicts), mut task) = (oneshot::channel(), JoinSet::new());
@@ -194,12 +201,12 @@ impl Candidate<'_> {
             ended.notify_one();
         };
         task.spawn(check.instrument(self.waiting.request.span.clone()));
-        (self.state, self.begun) = (State::Checking { verdicts, _task: task }, Instant::now());
+        (self.state, self.begun) = (CandidateState::Checking { verdicts, _task: task }, Instant::now());
     }
 
     /// Takes the verdicts, if they have come. Returns whether it has just failed.
     pub(super) fn poll(&mut self) -> bool {
-        let State::Checking { verdicts, .. } = &mut self.state else { return false };
+        let CandidateState::Checking { verdicts, .. } = &mut self.state else { return false };
         let verdicts = match verdicts.try_recv() {
             Ok(verdicts) => verdicts,
             Err(oneshot::error::TryRecvError::Empty) => return false,
@@ -209,30 +216,30 @@ impl Candidate<'_> {
         };
         let took = self.begun.elapsed();
         self.state = match verdicts {
-            Err(error) => State::Failed { checked: Vec::new(), took, error },
-            Ok(checked) => match checked.iter().find_map(Checked::refusal) {
-                Some(error) => State::Failed { checked, took, error },
-                None => State::Passed { checked, took },
+            Err(error) => CandidateState::Failed { checked: Vec::new(), took, error },
+            Ok(checked) => match checked.iter().find_map(CheckedChange::refusal) {
+                Some(error) => CandidateState::Failed { checked, took, error },
+                None => CandidateState::Passed { checked, took },
             },
         };
         self.has_failed()
     }
 
     pub(super) fn has_failed(&self) -> bool {
-        matches!(self.state, State::Failed { .. })
+        matches!(self.state, CandidateState::Failed { .. })
     }
 
     /// Returns the time that its checks took, once they have ended.
     pub(super) fn took(&self) -> Option<Duration> {
         match self.state {
-            State::Planned(_) | State::Checking { .. } => None,
-            State::Passed { took, .. } | State::Failed { took, .. } => Some(took),
+            CandidateState::Planned(_) | CandidateState::Checking { .. } => None,
+            CandidateState::Passed { took, .. } | CandidateState::Failed { took, .. } => Some(took),
         }
     }
 
     /// Gives up its plan. One that has passed gets the time to pass again.
     pub(super) fn into_waiting(mut self) -> Waiting {
-        if let State::Passed { took, .. } = self.state {
+        if let CandidateState::Passed { took, .. } = self.state {
             self.waiting.patience = 2 * took + Duration::from_secs(1);
         }
         self.waiting

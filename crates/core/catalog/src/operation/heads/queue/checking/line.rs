@@ -10,18 +10,18 @@ use futures::future::try_join_all;
 use tokio::time::{Instant, timeout};
 
 use super::Inbox;
-use super::candidate::{Candidate, State, Waiting, changes};
+use super::candidate::{Candidate, CandidateState, Waiting, changes};
 use super::turns::Turns;
 use crate::context::Context;
 use crate::guards::checks::store_runs;
 use crate::model::branch_address::BranchAddress;
-use crate::operation::heads::plan::Plan;
+use crate::operation::heads::plan::PublishPlan;
 use crate::operation::heads::prepared::store_prepared;
 use crate::operation::heads::publish::{PublishOutcome, Retries};
 use crate::operation::heads::queue::{BranchQueues, prefetch};
-use crate::operation::heads::tree_files::Uploads;
-use crate::ports::checker::{Checked, Standing};
-use crate::transaction::attempt::{Attempts, lost_race};
+use crate::operation::heads::tree_files::TreeUploads;
+use crate::ports::checker::{CheckedChange, VerdictStanding};
+use crate::transaction::attempt::{Attempts, build_lost_race_error};
 
 /// Maximum number of candidates in the line, and of those that are overtaken.
 const CANDIDATES: usize = 64;
@@ -34,7 +34,7 @@ const GRACE: Duration = Duration::from_millis(250);
 /// Time that a request waits which cannot be planned on top of the line.
 const STACK_WAIT: Duration = Duration::from_secs(1);
 
-pub(super) struct Line<'a> {
+pub(super) struct CheckLine<'a> {
     queues: &'a BranchQueues,
     context: &'a Context,
     inbox: &'a Inbox,
@@ -46,7 +46,7 @@ pub(super) struct Line<'a> {
     round: u64,
 }
 
-impl<'a> Line<'a> {
+impl<'a> CheckLine<'a> {
     pub(super) fn new(queues: &'a BranchQueues, inbox: &'a Inbox, at: Option<BranchAddress>) -> Self {
         let (context, (waiting, candidates, overtaken)) = (&queues.context, Default::default());
         Self {
@@ -183,7 +183,7 @@ impl<'a> Line<'a> {
     }
 
     async fn refuse(&self, candidate: Candidate<'_>) {
-        let State::Failed { checked, error, .. } = candidate.state else { return };
+        let CandidateState::Failed { checked, error, .. } = candidate.state else { return };
         let stored = store_runs(self.context, &checked).await;
         candidate.waiting.fail(stored.err().unwrap_or(error));
     }
@@ -192,10 +192,10 @@ impl<'a> Line<'a> {
     async fn publish(&mut self, mut passed: Vec<Candidate<'a>>) -> bool {
         let plans = passed.iter_mut().filter_map(|candidate| {
             let mut plan = candidate.plan.take()?;
-            plan.verdicts.extend(verdicts(candidate).iter().flat_map(Checked::rows));
+            plan.verdicts.extend(verdicts(candidate).iter().flat_map(CheckedChange::rows));
             Some(plan)
         });
-        let join = |mut all: Plan<'a>, later| {
+        let join = |mut all: PublishPlan<'a>, later| {
             all.append(later);
             all
         };
@@ -229,7 +229,7 @@ impl<'a> Line<'a> {
     /// Publishes the plan, provided that the verdicts of its candidates still hold.
     async fn publish_plan(
         &self,
-        plan: &mut Plan<'_>,
+        plan: &mut PublishPlan<'_>,
         passed: &[Candidate<'_>],
         in_doubt: &mut bool,
     ) -> Result<PublishOutcome> {
@@ -239,9 +239,11 @@ impl<'a> Line<'a> {
         });
         for standing in try_join_all(Vec::from_iter(confirmations)).await? {
             match standing {
-                Standing::Final => {}
-                Standing::While(reviews) => plan.reviews.push(reviews),
-                Standing::Void => return Ok(PublishOutcome::Outdated(lost_race("the review"))),
+                VerdictStanding::Final => {}
+                VerdictStanding::While(reviews) => plan.reviews.push(reviews),
+                VerdictStanding::Void => {
+                    return Ok(PublishOutcome::Outdated(build_lost_race_error("the review")));
+                }
             }
         }
         let completions: Vec<_> =
@@ -282,7 +284,7 @@ impl<'a> Line<'a> {
         let requests: Vec<_> = self.waiting.iter().map(|waiting| &waiting.request).collect();
         let snapshot = prefetch::read(self.context, &requests, None).await?;
         prefetch::warm(self.context, &snapshot, &requests).await;
-        let (first, uploads) = (self.candidates.len(), Uploads::default());
+        let (first, uploads) = (self.candidates.len(), TreeUploads::default());
         self.round += 1;
         while self.waiting.front().is_some_and(|next| self.can_plan(next))
             && let Some(next) = self.waiting.pop_front()
@@ -302,7 +304,7 @@ impl<'a> Line<'a> {
         }
         for candidate in self.candidates.split_off(first).into_iter().rev() {
             match &is_stored {
-                Ok(_) => self.try_again(candidate.waiting, &lost_race("the garbage collection")),
+                Ok(_) => self.try_again(candidate.waiting, &build_lost_race_error("the garbage collection")),
                 Err(error) => candidate.waiting.fail(error.clone()),
             }
         }
@@ -310,7 +312,12 @@ impl<'a> Line<'a> {
     }
 
     /// Adds a request to the line, unless it has completed. Returns `false` if it needs a later snapshot.
-    async fn plan(&mut self, mut waiting: Waiting, snapshot: &Arc<dyn Snapshot>, uploads: &Uploads) -> bool {
+    async fn plan(
+        &mut self,
+        mut waiting: Waiting,
+        snapshot: &Arc<dyn Snapshot>,
+        uploads: &TreeUploads,
+    ) -> bool {
         let stored = snapshot.get(&waiting.request.key()).await.map_err(Error::from);
         match stored.map(|row| waiting.request.stored_result(self.context, row.as_ref())).transpose() {
             None => {}
@@ -339,14 +346,16 @@ impl<'a> Line<'a> {
             Ok(Some((plan, made, changes)))
         };
         let (plan, made, state) = match Box::pin(planned).await {
-            Ok(Some((plan, made, changes))) => (Some(plan), made, State::Planned(changes)),
+            Ok(Some((plan, made, changes))) => (Some(plan), made, CandidateState::Planned(changes)),
             Ok(None) => {
                 self.waiting.push_front(waiting);
                 return false;
             }
-            Err(error) => {
-                (None, Vec::new(), State::Failed { checked: Vec::new(), took: Duration::ZERO, error })
-            }
+            Err(error) => (
+                None,
+                Vec::new(),
+                CandidateState::Failed { checked: Vec::new(), took: Duration::ZERO, error },
+            ),
         };
         self.candidates.push_back(Candidate {
             waiting,
@@ -360,9 +369,9 @@ impl<'a> Line<'a> {
     }
 }
 
-fn verdicts<'c>(candidate: &'c Candidate<'_>) -> &'c [Checked] {
+fn verdicts<'c>(candidate: &'c Candidate<'_>) -> &'c [CheckedChange] {
     match &candidate.state {
-        State::Passed { checked, .. } => checked,
+        CandidateState::Passed { checked, .. } => checked,
         _ => &[],
     }
 }
@@ -377,7 +386,7 @@ fn can_join<'a>(passed: &[Candidate<'a>], next: &Candidate<'a>) -> bool {
         earlier.round == next.round
             && earlier.plan.as_ref().zip(next.plan.as_ref()).is_some_and(|(a, b)| a.can_append(b))
     };
-    matches!(next.state, State::Passed { .. })
+    matches!(next.state, CandidateState::Passed { .. })
         && passed.iter().all(fits)
         && passed.iter().map(size).sum::<usize>() + size(next) <= PUBLISH_BYTES
 }

@@ -7,14 +7,14 @@ use braid_types::{CommitId, RepositoryName, Result};
 use super::candidate::{Waiting, changes};
 use crate::model::request_context::RequestContext;
 use crate::operation::heads::head_update::HeadUpdate;
-use crate::operation::heads::plan::Plan;
+use crate::operation::heads::plan::PublishPlan;
 use crate::operation::heads::prepared::store_prepared;
 use crate::operation::heads::queue::BranchQueues;
 use crate::operation::heads::queue::request::HeadRequest;
-use crate::operation::heads::tree_files::Uploads;
-use crate::ports::checker::{Change, CheckSettings};
+use crate::operation::heads::tree_files::TreeUploads;
+use crate::ports::checker::{CheckSettings, ProposedChange};
 use crate::scope::Scope;
-use crate::transaction::attempt::{Attempts, lost_race};
+use crate::transaction::attempt::{Attempts, build_lost_race_error};
 
 impl BranchQueues {
     /// Returns the change that checks with these settings would see; `None` if it has none.
@@ -25,7 +25,7 @@ impl BranchQueues {
         update: Box<dyn HeadUpdate>,
         settings: &Arc<CheckSettings>,
         by: &RequestContext,
-    ) -> Result<Option<Change>> {
+    ) -> Result<Option<ProposedChange>> {
         let (plan, request, _) = Box::pin(self.prepare(scope, repository, update, by)).await?;
         Ok(changes(&plan, &request, Some(settings)).await?.pop())
     }
@@ -47,19 +47,19 @@ impl BranchQueues {
         repository: &RepositoryName,
         update: Box<dyn HeadUpdate>,
         by: &RequestContext,
-    ) -> Result<(Plan<'_>, HeadRequest, CommitId)> {
+    ) -> Result<(PublishPlan<'_>, HeadRequest, CommitId)> {
         update.check()?;
         let (request, _wanted) = HeadRequest::of_one(&self.context, scope, repository, update, by);
         let (context, mut waiting) = (&self.context, Waiting::new(request, false));
         let mut attempts = Attempts::new(context);
         loop {
             let mut plan =
-                waiting.begin_plan(context, context.snapshot().await?, &Uploads::default()).await?;
+                waiting.begin_plan(context, context.snapshot().await?, &TreeUploads::default()).await?;
             let Some(made) = waiting.request.plan(&mut plan).await.transpose()? else { continue };
             if store_prepared(context, &[&plan]).await? {
                 return Ok((plan, waiting.request, made[0]));
             }
-            attempts.again(context, lost_race("the garbage collection")).await?;
+            attempts.again(context, build_lost_race_error("the garbage collection")).await?;
         }
     }
 }

@@ -13,7 +13,7 @@ use crate::context::Context;
 use crate::model::branch_address::BranchAddress;
 use crate::record::Row;
 use crate::record::check::{CheckKey, CheckTurns, Waiter};
-use crate::transaction::attempt::{finish, repeatable};
+use crate::transaction::attempt::{finish, repeat_if_unknown};
 use crate::transaction::clock::is_waiting;
 use crate::transaction::load::{load_repository, load_row};
 
@@ -83,7 +83,7 @@ impl<'a> Turns<'a> {
         self.is_listed |= waiters.iter().any(|waiter| waiter.id == self.id);
         if waiters != stored.waiters {
             txn.put(key, CheckTurns { waiters }.to_row());
-            if !repeatable(finish(txn, at.branch.as_str()).await)?.is_done() {
+            if !repeat_if_unknown(finish(txn, at.branch.as_str()).await)?.is_done() {
                 return Ok(false);
             }
         }
@@ -104,7 +104,7 @@ impl<'a> Turns<'a> {
                 true => txn.delete(key.clone()),
                 false => txn.put(key.clone(), turns.to_row()),
             }
-            repeatable(finish(txn, "turns").await)
+            repeat_if_unknown(finish(txn, "turns").await)
         };
         if let Err(error) = crate::transaction::attempt::retry(self.context, leave).await {
             tracing::debug!(%error, "leaving a turn for checks to expire");

@@ -16,7 +16,7 @@ use futures::{StreamExt, TryFutureExt, TryStreamExt, stream};
 
 use super::{ChangedRanges, end_of, first_met, joined, meets, span_of, stretches};
 use crate::context::merge_memory::{MergeMemory, record_bytes};
-use crate::model::table::possible_logs;
+use crate::model::table::list_possible_logs;
 use crate::ports::table_merge::Trees;
 use crate::ports::table_store::TABLE_ENTRIES;
 
@@ -24,7 +24,7 @@ use crate::ports::table_store::TABLE_ENTRIES;
 const SPLIT_AT_ONCE: usize = 4;
 
 /// The spans of the parts of ranges.
-type Parts = HashMap<RangeId, Vec<Span>>;
+type PartSpans = HashMap<RangeId, Vec<Span>>;
 
 /// The source's ranges that the searches need, beyond those that are contested or have entries of the Iceberg catalog.
 #[derive(Debug, Clone, Copy, Default)]
@@ -51,7 +51,7 @@ pub(crate) struct Reading {
 
 /// Returns whether a table would have such a file.
 pub(crate) fn is_of_table(key: &Bytes) -> bool {
-    key.ends_with(b".parquet") || possible_logs(&String::from_utf8_lossy(key)).next().is_some()
+    key.ends_with(b".parquet") || list_possible_logs(&String::from_utf8_lossy(key)).next().is_some()
 }
 
 fn is_of_catalog((first, last): &Span) -> bool {
@@ -116,9 +116,9 @@ impl Reading {
         store: &dyn RangeStore,
         pool: &Pool,
         memory: &MergeMemory,
-    ) -> Result<Parts> {
+    ) -> Result<PartSpans> {
         if ranges.is_empty() {
-            return Ok(Parts::new());
+            return Ok(PartSpans::new());
         }
         let bytes = record_bytes(ranges.iter().map(Spanning::range));
         memory.admit(self.changed.count(), bytes).await?;
@@ -141,7 +141,7 @@ impl Reading {
     }
 
     /// Returns the other ranges that it would read and in which a gap begins or ends.
-    fn at_edges(&self, split: &Parts) -> Vec<Spanning> {
+    fn at_edges(&self, split: &PartSpans) -> Vec<Spanning> {
         let gaps = split.values().flat_map(|parts| parts.windows(2));
         let mut starts: Vec<_> = gaps.flat_map(|two| [key_after(&two[0].1), two[1].0.clone()]).collect();
         starts.sort();

@@ -13,9 +13,9 @@ use crate::model::branch_address::BranchAddress;
 use crate::model::file_rules::FileChange;
 use crate::model::request_context::{IdUse, RequestContext};
 use crate::record::Row;
-use crate::record::request::Answer;
+use crate::record::request::StoredRequestResult;
 use crate::record::upload::note::LinkNote;
-use crate::transaction::write::Request;
+use crate::transaction::write::WriteRequest;
 
 /// One operation of a batch, on one of its branches.
 #[derive(Debug)]
@@ -34,7 +34,7 @@ pub(crate) struct PathCondition {
 
 /// The operations and preconditions of one request, which are applied atomically.
 #[derive(Debug)]
-pub(crate) struct Job {
+pub(crate) struct WriteBatch {
     pub(crate) branches: Vec<BranchAddress>,
     /// The required repository id of each branch, if any.
     pub(crate) pins: Vec<Option<RepositoryId>>,
@@ -51,7 +51,7 @@ pub(crate) struct Job {
     note_digest: Option<Bytes>,
 }
 
-impl Job {
+impl WriteBatch {
     /// Returns the indexes of the branches that the batch writes to.
     pub(super) fn written(&self) -> BTreeSet<usize> {
         self.operations.iter().map(|operation| operation.on).chain(self.file.as_ref().map(|_| 0)).collect()
@@ -182,7 +182,7 @@ impl Job {
         })
     }
 
-    pub(crate) fn request(&self) -> Request<'_> {
+    pub(crate) fn request(&self) -> WriteRequest<'_> {
         self.by.with_fingerprint(self.fingerprint)
     }
 
@@ -229,24 +229,28 @@ impl Job {
     }
 
     /// Converts the batch's result to its stored form.
-    pub(super) fn answer(applied: &[Applied]) -> Answer {
+    pub(super) fn answer(applied: &[Applied]) -> StoredRequestResult {
         let existed = applied.iter().map(|applied| *applied != Applied::Missing).collect();
         let copied = |applied: &Applied| match applied {
             Applied::Copied(entry) => Some(Value::of(entry)),
             _ => None,
         };
         let copies: Vec<Value> = applied.iter().filter_map(copied).collect();
-        if copies.is_empty() { Answer::Existed(existed) } else { Answer::Copied { existed, copies } }
+        if copies.is_empty() {
+            StoredRequestResult::Existed(existed)
+        } else {
+            StoredRequestResult::Copied { existed, copies }
+        }
     }
 
     /// Rebuilds the batch's result from its stored form.
     ///
     /// # Errors
     /// [`Code::Corrupt`] if the stored result does not match this batch.
-    pub(super) fn replayed(&self, answer: &Answer) -> Result<Vec<Applied>> {
+    pub(super) fn replayed(&self, answer: &StoredRequestResult) -> Result<Vec<Applied>> {
         let (existed, copies) = match answer {
-            Answer::Existed(existed) => (&existed[..], &[][..]),
-            Answer::Copied { existed, copies } => (&existed[..], &copies[..]),
+            StoredRequestResult::Existed(existed) => (&existed[..], &[][..]),
+            StoredRequestResult::Copied { existed, copies } => (&existed[..], &copies[..]),
             _ => (&[][..], &[][..]),
         };
         if self.file.is_some() {

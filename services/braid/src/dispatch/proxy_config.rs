@@ -11,7 +11,7 @@ use ipnet::IpNet;
 
 /// The addresses of the HTTP port, and the proxies in front of it.
 #[derive(Debug, Default)]
-pub(crate) struct FrontDoor {
+pub(crate) struct ProxyConfig {
     public_url: Option<Arc<str>>,
     /// The base of the local store's presigned URLs, unless that is the public URL.
     store_url: Option<Arc<str>>,
@@ -20,7 +20,7 @@ pub(crate) struct FrontDoor {
     trusted_proxies: Vec<IpNet>,
 }
 
-impl FrontDoor {
+impl ProxyConfig {
     /// `own_url` is that of the port on this machine, if it serves a local store.
     pub(crate) fn new(public_url: Option<&str>, own_url: Option<&str>, trusted_proxies: Vec<IpNet>) -> Self {
         Self {
@@ -37,7 +37,7 @@ impl FrontDoor {
     }
 
     /// Adds to a request what its [origin](braid_gateway::Origin) depends on.
-    pub(super) fn introduce(&self, request: &mut Request<Body>) {
+    pub(super) fn add_origin(&self, request: &mut Request<Body>) {
         let address = request.extensions().get::<Peer>().and_then(|peer| peer.address);
         let is_from_trusted_proxy = address
             .is_some_and(|address| self.trusted_proxies.iter().any(|proxies| proxies.contains(&address)));
