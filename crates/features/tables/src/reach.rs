@@ -7,7 +7,7 @@ use std::collections::HashSet;
 use std::sync::Arc;
 
 use braid_boxed::boxed;
-use braid_catalog::{Catalog, RepositoryRecord, SystemScope, stat_object};
+use braid_catalog::{Catalog, OwnedScope, RepositoryRecord, Scope, stat_object};
 use braid_policy::Action;
 use braid_service::extend::{begin_user_digest, require_everywhere, resolve_upload_address};
 use braid_service::{Caller, Service};
@@ -26,6 +26,8 @@ const EXPIRED_VERSIONS: usize = 8;
 /// What one user reaches of one table at one ref.
 pub(crate) struct Reach {
     pub(super) catalog: Catalog,
+    /// The user's limits. The ref may be a shortened id, whose commit must be held to them.
+    scope: OwnedScope,
     pub(super) files: Arc<TableFiles>,
     pub(super) repository: RepositoryRecord,
     pub(super) folder: TableFolder,
@@ -57,6 +59,7 @@ pub(crate) fn find_table_reach(
     let reads_all = caller.principal.rights.allows(&require_everywhere(Action::ReadObject, &repository.name));
     Reach {
         catalog: service.catalog.clone(),
+        scope: OwnedScope { guard: caller.clone_guard(), ..OwnedScope::system() },
         files: Arc::clone(get_table_files(service)),
         repository: repository.clone(),
         folder: folder.clone(),
@@ -131,7 +134,7 @@ impl Reach {
         let (reference, path) =
             (RefExpression::parse(&self.reference)?, ObjectPath::existing(self.path.as_str())?);
         let object = unless_unreadable(
-            stat_object(&self.catalog, &SystemScope, &self.repository.name, &reference, &path).await,
+            stat_object(&self.catalog, &self.scope, &self.repository.name, &reference, &path).await,
         )?;
         let table =
             object.filter(|object| kind_of(&object.entry) == Some((Kind::Table, self.folder.clone())));
