@@ -4,6 +4,7 @@ mod checks;
 mod commit_trees;
 mod feed;
 mod imports;
+mod known_copies;
 mod read_leases;
 mod reflog;
 mod refs_dump;

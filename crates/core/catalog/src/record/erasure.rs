@@ -15,12 +15,12 @@ row_kinds! {
     /// A kind of row under `D`.
     #[derive(Debug, Clone, Copy)]
     pub enum ErasedKey {
-        /// `id of the source | id of the copy` → the copy.
-        Copy = b'c' => { deletion: Kept, restore: Omitted, dump: Omitted },
+        /// `id of the source | id of the copy` → the copy. `copy_known_copies` restores all of them.
+        Copy = b'c' => { deletion: Kept, restore: Special, dump: Omitted },
         /// `name | 0 | repository id` → the row of a deleted repository, whose erasures stay.
         Former = b'f' => { deletion: Kept, restore: Omitted, dump: Omitted },
-        /// `id of the copy | id of the source` → the source.
-        Original = b'o' => { deletion: Kept, restore: Omitted, dump: Omitted },
+        /// `id of the copy | id of the source` → the source. `copy_known_copies` restores all of them.
+        Original = b'o' => { deletion: Kept, restore: Special, dump: Omitted },
         /// `repository id | erasure id` → nothing, while that erasure runs.
         Running = b'r' => { deletion: Removed, restore: Omitted, dump: Omitted },
         /// `erasure id | hash of the value` → ids of erased data.

@@ -6,9 +6,9 @@
 use braid_boxed::boxed;
 use braid_catalog::RepositoryRecord;
 use braid_catalog::extend::{
-    Attempt, CheckedRepository, Context, Layer, PacksRecord, ReflogSpan, Row, check, load_all_branches,
-    load_packs, load_repository, load_row, packs, record, refuse_overlap, refuse_taken, repeat_if_unknown,
-    restored_ranges, retry, scan_all, staged, start_row, with_owner,
+    Attempt, CheckedRepository, Context, ErasedKey, Layer, PacksRecord, ReflogSpan, Row, check,
+    load_all_branches, load_packs, load_repository, load_row, packs, record, refuse_overlap, refuse_taken,
+    repeat_if_unknown, restored_ranges, retry, scan_all, staged, start_row, with_owner,
 };
 use braid_kv::{KeyRange, Mode, ScanOptions, Stripe};
 use braid_types::{Incarnation, LayerId, RepositoryId, RepositoryName, Result, StagingToken};
@@ -65,6 +65,7 @@ impl Transfer<'_> {
         for range in restored_ranges(&self.original.id) {
             self.copy_rows(range, self.hidden.repository.id.as_bytes()).await?;
         }
+        self.copy_known_copies().await?;
         self.copy_without_feed_offsets().await?;
         self.copy_branches().await?;
         self.start_reflog().await?;
@@ -73,13 +74,27 @@ impl Transfer<'_> {
 
     /// Copies rows to another repository id or staging token.
     async fn copy_rows(&self, range: KeyRange, owner: &[u8; 16]) -> Result<()> {
+        self.copy_rows_as(range, &|key| with_owner(key, owner)).await
+    }
+
+    /// Copies the record of the copies that Braid has made of data. An installation that was restored from an older backup lacks
+    /// the newest rows, and an erasure would miss those copies. The rows name no repository, so all of them are taken.
+    async fn copy_known_copies(&self) -> Result<()> {
+        for kind in [ErasedKey::Copy, ErasedKey::Original] {
+            self.copy_rows_as(kind.range(&[]), &Bytes::clone).await?;
+        }
+        Ok(())
+    }
+
+    /// Copies rows, each to the key that `rekey` makes of its own.
+    async fn copy_rows_as(&self, range: KeyRange, rekey: &(dyn Fn(&Bytes) -> Bytes + Sync)) -> Result<()> {
         let mut rest = range;
         loop {
             let page = self.source.snapshot().await?.scan(&rest, ScanOptions::first(BATCH_ROWS)).await?;
             let (mut rows, mut bytes) = (Vec::new(), 0);
             for (key, value) in page {
                 (rest, bytes) = (rest.after(&key), bytes + value.len());
-                rows.push((with_owner(&key, owner), value));
+                rows.push((rekey(&key), value));
                 if bytes >= BATCH_BYTES {
                     break;
                 }
