@@ -58,7 +58,7 @@ pub(crate) struct Front {
 #[derive(Clone, Copy)]
 pub(crate) enum Access {
     Open,
-    /// Handlers find a [`BoundService`](crate::bound_service::BoundService) in the request's extensions.
+    /// Handlers find a [`BoundService`] in the request's extensions.
     Authenticated,
 }
 

@@ -1,4 +1,4 @@
-//! The metadata service, which joins the core and all features into one typed [`Service`](braid_service::Service), and serves it
+//! The metadata service, which joins the core and all features into one typed [`Service`], and serves it
 //! by gRPC.
 //!
 //! `startup.rs` creates the service, and connects the features to the catalog's ports. `grpc.rs` has the server. `background.rs`

@@ -1,6 +1,6 @@
 //! The core: repositories, refs, the commit graph, staging, layers and every operation on them.
 //!
-//! A [`Catalog`](crate::Catalog) decides how refs and staged entries change, and applies the changes in transactions of a
+//! A [`Catalog`] decides how refs and staged entries change, and applies the changes in transactions of a
 //! key-value store. It depends on trees ([`braid_tree`]), but not on object stores, gRPC or HTTP. Any number
 //! of catalogs may share one store: all their in-memory state is safe to lose.
 

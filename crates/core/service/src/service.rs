@@ -1,6 +1,6 @@
 //! The state of the service behind every protocol.
 //!
-//! The [table of requests](crate::requests) gives [`Service`] one method for each request. Each takes the [`Caller`](crate::Caller), and passes
+//! The [table of requests](mod@crate::requests) gives [`Service`] one method for each request. Each takes the [`Caller`](crate::Caller), and passes
 //! its request through [`call`](mod@crate::call) to its handler.
 
 pub(crate) mod admission;

@@ -97,7 +97,7 @@ impl JobOverview {
 pub struct JobFilter<'a> {
     /// Only those of this repository.
     pub repository: Option<&'a RepositoryName>,
-    /// Only those of this [kind](JobId::kind).
+    /// Only those of this kind.
     pub kind: Option<&'a str>,
     /// Whether those that have ended are included.
     pub include_ended: bool,

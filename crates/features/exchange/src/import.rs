@@ -9,7 +9,7 @@
 //! | gathered | what the sources hold, as one tree of its own by the new paths |
 //!
 //! An import is requested ([`insert_import`]) and then run
-//! ([`run_import`](run_import)). The sources are listed in parallel into a tree,
+//! ([`run_import`]). The sources are listed in parallel into a tree,
 //! which is published in the transaction that ends the import, so it takes effect atomically and once. A
 //! prefix replaces its destination directory; a single object is put at its path. If two sources yield the
 //! same path, the later one wins. An empty prefix fails the import unless the caller allows it: it is usually
@@ -18,8 +18,8 @@
 //! An object that the branch has with the same address, size and checksum keeps its entry. If that holds for all, and none is
 //! removed, the branch stays as it is.
 //!
-//! The tree is built in [intervals](pass), by workers if there are any, and the next run goes on from those that were stored. Trees are
-//! canonical, so the result does not depend on the cuts. An [inventory] can take the place of the listing.
+//! The tree is built in intervals, by workers if there are any, and the next run goes on from those that were stored. Trees are
+//! canonical, so the result does not depend on the cuts. An inventory can take the place of the listing.
 
 mod builder;
 mod compare;

@@ -29,7 +29,7 @@ pub enum AbandonedGcJob {
     Deletion(RepositoryName),
 }
 
-/// Requests a collection. Nothing happens until a process [runs](crate::run::run_gc) it.
+/// Requests a collection. Nothing happens until a process runs it.
 ///
 /// # Errors
 /// [`Code::PreconditionFailed`] if one is running, or the repository has a legal hold.

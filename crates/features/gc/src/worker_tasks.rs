@@ -15,7 +15,7 @@ use crate::tasks::compute_gc_task;
 /// Computes a part of a job, of a tree or of a diff. Jobs list their objects in `store`.
 ///
 /// # Errors
-/// Those of [`compute_part`](braid_catalog::compute_part), which also refuses the tasks that this version does not know.
+/// The errors of [`compute_part`], which also refuses the tasks that this version does not know.
 #[boxed]
 pub async fn compute_task(context: &Context, task: Bytes, store: Arc<dyn GcStore>) -> Result<Bytes> {
     match JobPart::of_task(&task) {

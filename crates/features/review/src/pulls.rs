@@ -1,10 +1,10 @@
 //! Pull requests: proposals to merge one branch into another.
 //!
 //! A pull request is open, closed or merged. A closed one can be reopened. Merging is final, and happens in
-//! the transaction that publishes the merge ([`merge`]). A pull request outlives its branches, and is removed
+//! the transaction that publishes the merge (`merge`). A pull request outlives its branches, and is removed
 //! with its repository.
 //!
-//! Every [`PullId`] that comes in may be a [number](numbers). [`load_pull`] resolves it, and keys are built from the record's id.
+//! Every [`PullId`] that comes in may be a number. `load_pull` resolves it, and keys are built from the record's id.
 
 pub(crate) mod branches;
 pub(crate) mod comments;

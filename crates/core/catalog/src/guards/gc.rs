@@ -206,7 +206,7 @@ pub async fn admit_trees(
     admit_trees_of_commits(context, txn, planned, current, base, trees).await
 }
 
-/// Like [`admit_trees`](admit_trees), for trees that stay roots until a collection expires their commits.
+/// Like [`admit_trees`], for trees that stay roots until a collection expires their commits.
 pub(crate) async fn admit_trees_of_commits(
     context: &Context,
     txn: &mut dyn Transaction,

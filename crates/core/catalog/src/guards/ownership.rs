@@ -63,7 +63,7 @@ pub async fn find_foreign_owner(context: &Context, namespace: &str) -> Result<Op
     find_objection(context, namespace, Occasion::Watch).await
 }
 
-/// Like [`find_foreign_owner`](find_foreign_owner), for an occasion that may need a new token.
+/// Like [`find_foreign_owner`], for an occasion that may need a new token.
 #[boxed]
 pub(super) async fn find_objection(
     context: &Context,
@@ -115,7 +115,7 @@ pub fn shares_storage(context: &Context) -> bool {
     context.settings.owner_location.is_some()
 }
 
-/// Makes writes to a repository [look for a take-over](crate::primary::namespace_lease). Call it before a dump can be found.
+/// Makes writes to a repository look for a take-over. Call it before a dump can be found.
 #[boxed]
 pub async fn record_dump(context: &Context, repository: &RepositoryRecord) -> Result<()> {
     if repository.has_dump || !shares_storage(context) {

@@ -27,7 +27,7 @@ pub async fn load_packs(reads: &dyn Reads, repository: &RepositoryRecord) -> Res
 /// Returns the packs of a repository, if it has any that can be read. The caller will ask for the changes of `spans`.
 ///
 /// # Errors
-/// As [`ignore_damaged_packs`].
+/// As `ignore_damaged_packs`.
 pub async fn open_packs(
     context: &Context,
     reads: &dyn Reads,
@@ -60,7 +60,7 @@ pub(crate) async fn ignore_damaged_packs<T>(
     }
 }
 
-/// Handles a failed read of the packs of `manifest`, as [`ignore_damaged_packs`] describes.
+/// Handles a failed read of the packs of `manifest`, as `ignore_damaged_packs` describes.
 pub async fn give_up_packs(
     context: &Context,
     repository: &RepositoryRecord,

@@ -49,7 +49,7 @@ pub trait JobRow: JobBytes + Clone + Send + Sync + 'static {
     /// Changes the fence for a new run by `holder`. No other run has the number `unique`.
     fn begin_run(&mut self, holder: LeaseHolder, unique: u64);
 
-    /// Returns the number of runs since one has stored progress, that one included. It [limits retries](crate::jobs::retries).
+    /// Returns the number of runs since one has stored progress, that one included. It limits retries.
     fn runs_since_progress(&self) -> u64 {
         0
     }

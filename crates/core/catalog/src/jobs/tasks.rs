@@ -39,7 +39,7 @@ pub enum BackgroundTask {
 }
 
 impl BackgroundTask {
-    /// The tasks that processes [share](crate::jobs::shared_tasks) by repository.
+    /// The tasks that processes share by repository.
     pub const SHARED: [Self; 3] = [Self::CleanUp, Self::Packs, Self::Events];
 
     /// Returns the name that the task has in the keys of its rows.

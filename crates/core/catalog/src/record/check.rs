@@ -39,7 +39,7 @@ row_kinds! {
         Run = b'r' => { deletion: Removed, restore: Copied, dump: Omitted },
         /// `commit id | name | 0 | user` → [`CommitStatus`].
         Status = b's' => { deletion: Removed, restore: Copied, dump: Omitted },
-        /// `branch` → [`CheckTurns`].
+        /// `branch` → `CheckTurns`.
         Turns = b't' => { deletion: Removed, restore: Omitted, dump: Omitted },
         /// `SHA-256 of an address | time | user` → [`ScriptAuthor`].
         ScriptAuthor = b'w' => { deletion: Removed, restore: Copied, dump: Supplement(ScriptAuthors) },

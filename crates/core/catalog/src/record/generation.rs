@@ -1,6 +1,6 @@
 //! Generations of request records: `q | fe` → the current one; `q | ff | number (8) | principal | 00 | request id` → a record.
 //!
-//! The records of generation 0 have their [plain keys](crate::record::request). A principal is UTF-8, which has neither `fe` nor `ff`.
+//! The records of generation 0 have their plain keys. A principal is UTF-8, which has neither `fe` nor `ff`.
 
 use braid_kv::KeyRange;
 use bytes::Bytes;

@@ -42,7 +42,7 @@ impl Ownership {
     }
 }
 
-/// What an installation knows of a [copy](crate::guards::copies).
+/// What an installation knows of a copy.
 #[derive(Clone, PartialEq, Message)]
 pub struct NoticedCopy {
     /// The owner id that both have.

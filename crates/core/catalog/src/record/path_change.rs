@@ -111,7 +111,7 @@ struct StoredChange {
     new: Option<StoredState>,
 }
 
-/// Either a staged entry as [`staged`](crate::record::staged) encodes it, or the tree with the deltas above it.
+/// Either a staged entry as [`staged`] encodes it, or the tree with the deltas above it.
 #[derive(Clone, PartialEq, Message)]
 struct StoredState {
     #[prost(bytes = "bytes", tag = "1")]

@@ -136,7 +136,7 @@ impl PendingDeletion {
         }
     }
 
-    /// Writes its row under the [dated key](Self::dated_key).
+    /// Writes its row under the dated key.
     pub fn schedule(&self, txn: &mut dyn Transaction, record: &DroppedToken) {
         txn.put(self.dated_key(record.at), record.encode());
     }

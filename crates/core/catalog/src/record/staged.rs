@@ -1,7 +1,7 @@
 //! Staged entries: `s | token | 0 | lane` → fence stripe; `s | token | 1 | path` → entry or tombstone.
 //!
-//! Beside them, `s | token | 2 | …` is the [change log](crate::record::path_change), and `s | token | 3 | …` has the [stagers](crate::record::stager).
-//! The [notes on uploads](crate::record::upload::note) and [results of requests](crate::record::request) under `s | token | ff` stay as long as the fence.
+//! Beside them, `s | token | 2 | …` is the [change log](crate::record::path_change), and `s | token | 3 | …` has the stagers.
+//! The notes on uploads and results of requests under `s | token | ff` stay as long as the fence.
 //!
 //! An entry is kept in the form that ranges hold, so that folding copies bytes and decodes nothing.
 

@@ -89,7 +89,7 @@ pub(crate) async fn load_prepared(
 }
 
 impl Context {
-    /// Loads a single commit. A walk needs [`RepositoryCommits`].
+    /// Loads a single commit. A walk needs `RepositoryCommits`.
     pub async fn load_commit(
         &self,
         reads: &dyn Reads,

@@ -97,7 +97,7 @@ impl PagePosition {
 }
 
 impl PageStart {
-    /// Opens the snapshot that a page is read from. `scope` is that of [`PagePosition::of`].
+    /// Opens the snapshot that a page is read from. `scope` is that of `PagePosition::of`.
     pub async fn open(context: &Context, request: &PageRequest, scope: &[&str]) -> Result<Self> {
         let mut position = PagePosition::of(context, request, scope).await?;
         let snapshot = context.or_newest(position.pinned.take()).await?;

@@ -4,7 +4,7 @@
 ///
 /// A row is `method(request: Type) -> Response = handler, how(call);`.
 ///
-/// * `how` is the method of [`call`](mod@crate::call) that runs the request: `read`, `change`, `stream` or `stream_messages`, whose handlers take the
+/// * `how` is the method of `call` that runs the request: `read`, `change`, `stream` or `stream_messages`, whose handlers take the
 ///   service, the caller and the request; `write`, `write_self_confirming` or `write_with_progress`, whose handlers also take the write's
 ///   [`RequestContext`](braid_catalog::RequestContext); or `manage`, whose handler also takes the caller's present rights.
 /// * `call` is the [`Call`](crate::call::Call), with the request's flags and what it adds to the audit log.

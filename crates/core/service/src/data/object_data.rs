@@ -38,7 +38,7 @@ enum Data {
 }
 
 impl ObjectData {
-    /// `object` must come from [`convert`](crate::convert), which marks erased data by its address.
+    /// `object` must come from `convert`, which marks erased data by its address.
     pub fn new(
         stores: Arc<dyn Stores>,
         namespace: Arc<str>,

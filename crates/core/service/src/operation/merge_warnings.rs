@@ -9,7 +9,7 @@ use crate::operation::commits::load_new_commit;
 use crate::service::Service;
 use crate::service::caller::Caller;
 
-/// Like [`load_new_commit`](crate::operation::commits::load_new_commit), for a commit that merged trees on `branch`.
+/// Like [`load_new_commit`], for a commit that merged trees on `branch`.
 pub(super) async fn load_merge_commit(
     service: &Service,
     caller: &Caller,

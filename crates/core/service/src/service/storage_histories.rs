@@ -41,7 +41,7 @@ impl StorageHistories {
 
 #[boxed]
 impl Service {
-    /// Returns a history that may be up to [`LIFETIME`] old. Concurrent calls share one load.
+    /// Returns a history that may be up to `LIFETIME` old. Concurrent calls share one load.
     pub async fn storage_history(&self, repository: &RepositoryName) -> Result<StorageHistory, Error> {
         // The block keeps a hit from allocating the load.
         let load = async { self.load_storage_history(repository).await };

@@ -110,7 +110,7 @@ impl WebhookSender {
         WebhookSecret { secret: format!("whsec_{}", STANDARD.encode(key_of(self.keys.signing(), webhook))) }
     }
 
-    /// Returns the client for [allowed](Self::check) URLs. It has no time limit.
+    /// Returns the client for allowed URLs. It has no time limit.
     pub fn client(&self) -> Result<&Client, String> {
         self.http.get_or_init(http_client).as_ref().map_err(String::clone)
     }

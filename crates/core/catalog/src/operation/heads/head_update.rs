@@ -57,7 +57,7 @@ pub trait HeadUpdate: fmt::Debug + Send + Sync {
         false
     }
 
-    /// Returns whether that seal can be [deferred](crate::operation::layers::deferred_seal).
+    /// Returns whether that seal can be deferred.
     fn can_defer_seal(&self) -> bool {
         false
     }

@@ -40,7 +40,7 @@ pub(super) async fn open_changes(
     open_differences(context, repository, id, span, Diff::new).await
 }
 
-/// Like [`open_changes`](open_changes), with any kind of diff.
+/// Like [`open_changes`], with any kind of diff.
 pub(super) async fn open_differences(
     context: &Context,
     repository: &RepositoryRecord,

@@ -53,7 +53,7 @@ pub fn pack_commits(
     pack_before_expiry(context, name, rebuild, HashSet::new())
 }
 
-/// Like [`pack_commits`](pack_commits). Afterwards the packs need no tree of these commits, nor of any in quarantine.
+/// Like [`pack_commits`]. Afterwards the packs need no tree of these commits, nor of any in quarantine.
 pub fn pack_before_expiry(
     context: &Context,
     name: RepositoryName,

@@ -79,7 +79,7 @@ pub async fn list_diff(
     read_diff_page(context, scope, visible, repository, request, page).await
 }
 
-/// As [`list_diff`](list_diff), for a caller that needs no objects.
+/// As [`list_diff`], for a caller that needs no objects.
 #[boxed]
 pub async fn list_diff_summaries(
     context: &Context,

@@ -102,7 +102,7 @@ pub async fn stat_file(
     open_files(context, scope, visible, repository, reference, path).await?.status(path).await
 }
 
-/// Like [`stat_file`](stat_file), but a file that came by a merge, a cherry-pick, a revert or an import has the time
+/// Like [`stat_file`], but a file that came by a merge, a cherry-pick, a revert or an import has the time
 /// of that commit. A hard reset may have changed any file, so no committed file is older than the last one.
 #[boxed]
 pub async fn stat_file_with_arrival(

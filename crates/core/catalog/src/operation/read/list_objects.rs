@@ -145,7 +145,7 @@ pub async fn list_objects(
     Ok(Page { items: items.decode()?, next_token })
 }
 
-/// As [`list_objects`](list_objects), for a caller that needs no copies. Returns the items and [`Page::next_token`].
+/// As [`list_objects`], for a caller that needs no copies. Returns the items and [`Page::next_token`].
 #[boxed]
 pub async fn list_stored_objects(
     context: &Context,

@@ -166,7 +166,7 @@ async fn open_remote(
     Ok(opened?.0)
 }
 
-/// Like [`open_ref`](open_ref), for a read that may be streamed.
+/// Like [`open_ref`], for a read that may be streamed.
 pub(super) async fn open_streamed_ref(
     context: &Context,
     scope: &dyn Scope,

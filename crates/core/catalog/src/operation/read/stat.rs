@@ -57,7 +57,7 @@ pub async fn stat_object(
     Object::from_record(&record, &namespace)
 }
 
-/// As [`stat_object`](stat_object), with the object's [checksums](braid_tree::Value::checksums).
+/// As [`stat_object`], with the object's [checksums](braid_tree::Value::checksums).
 #[boxed]
 pub async fn stat_with_checksums(
     context: &Context,

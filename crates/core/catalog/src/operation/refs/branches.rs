@@ -123,7 +123,7 @@ pub async fn delete_branch(
     gate.retry(|| try_delete_branch(context, scope, &write, None, &request, &gate)).await
 }
 
-/// Like [`delete_branch`](delete_branch), for an idle branch that meets a condition.
+/// Like [`delete_branch`], for an idle branch that meets a condition.
 ///
 /// # Errors
 /// [`Code::ProtectedBranch`], [`Code::DirtyBranch`] and the error of the condition.

@@ -193,7 +193,7 @@ pub async fn get_writable_repository(context: &Context, name: &RepositoryName) -
     load_writable(context, &context.repository_snapshot(name, |_| Prefetch::default()).await?, name).await
 }
 
-/// Like [`get_writable_repository`](get_writable_repository), for preparing the request `by`. If that has already completed, a
+/// Like [`get_writable_repository`], for preparing the request `by`. If that has already completed, a
 /// read-only repository is returned too, so that a retry gets to its stored result.
 #[boxed]
 pub async fn get_repository_for_request(
@@ -225,7 +225,7 @@ pub async fn check_upload(
     Ok(check_upload_to_layer(context, name, branch).await?.0)
 }
 
-/// Like [`check_upload`](check_upload). Also returns the token of the branch's open layer, for
+/// Like [`check_upload`]. Also returns the token of the branch's open layer, for
 /// [`StagedOperation::Link`](crate::StagedOperation::Link).
 #[boxed]
 pub async fn check_upload_to_layer(
@@ -242,7 +242,7 @@ pub async fn check_upload_to_layer(
     Ok((repository, record.open.token))
 }
 
-/// Refuses what [`get_repository_for_request`](get_repository_for_request) would, given the record that the caller has just read.
+/// Refuses what [`get_repository_for_request`] would, given the record that the caller has just read.
 #[boxed]
 pub async fn check_request(
     context: &Context,
@@ -276,7 +276,7 @@ pub fn recall_open_token(
         .map(|hint| hint.open.token)
 }
 
-/// Like [`check_upload`](check_upload), for data that the caller writes and stages in one request. It reads nothing if this process
+/// Like [`check_upload`], for data that the caller writes and stages in one request. It reads nothing if this process
 /// has written to the branch within a lease, since the repository then still exists. Staging refuses what has changed meanwhile.
 #[boxed]
 pub async fn check_own_upload(
@@ -319,7 +319,7 @@ pub async fn delete_repository(context: &Context, name: &RepositoryName, by: &Re
     delete_repository_if(context, name, DeleteIf::default(), None, by).await
 }
 
-/// Like [`delete_repository`](delete_repository), under other conditions. The `access` ends with the repository.
+/// Like [`delete_repository`], under other conditions. The `access` ends with the repository.
 #[boxed]
 pub async fn delete_repository_if(
     context: &Context,

@@ -129,7 +129,7 @@ async fn read_upload(context: &Context, reads: &dyn Reads, name: UploadName<'_>)
     Ok(FoundUpload { repository, place, record, has_branch: rows[1].is_some() })
 }
 
-/// Refuses what [`check_upload`](crate::check_upload) would have when the upload was found. It reads only to word a refusal.
+/// Refuses what [`check_upload`] would have when the upload was found. It reads only to word a refusal.
 #[boxed]
 pub async fn check_destination(
     context: &Context,
@@ -244,7 +244,7 @@ pub async fn note_part(
     .await
 }
 
-/// Returns what [`note_part`](note_part) has kept of each of these parts; empty if nothing.
+/// Returns what [`note_part`] has kept of each of these parts; empty if nothing.
 #[boxed]
 pub async fn load_noted_parts(
     context: &Context,

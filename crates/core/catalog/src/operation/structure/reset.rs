@@ -36,7 +36,7 @@ pub async fn reset_changes(
     Ok(reset_with_head(context, scope, repository, branch, extent, by).await?.0)
 }
 
-/// Like [`reset_changes`](reset_changes), and also returns the branch's head where that costs no further read.
+/// Like [`reset_changes`], and also returns the branch's head where that costs no further read.
 #[boxed]
 pub async fn reset_with_head(
     context: &Context,
