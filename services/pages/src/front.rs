@@ -11,7 +11,7 @@ use braid_tls::Peer;
 use braid_types::{Clock, Code, Error, Result};
 use futures::future::BoxFuture;
 use http::header::{
-    ACCEPT, AUTHORIZATION, CACHE_CONTROL, CONTENT_SECURITY_POLICY, REFERRER_POLICY, X_CONTENT_TYPE_OPTIONS,
+    AUTHORIZATION, CACHE_CONTROL, CONTENT_SECURITY_POLICY, REFERRER_POLICY, X_CONTENT_TYPE_OPTIONS,
 };
 use http::{HeaderMap, HeaderValue, Method, Request, StatusCode, Uri};
 
@@ -47,10 +47,10 @@ pub(crate) struct App {
 /// Returns whether a request without an S3 signature is for the pages. The root and lakeFS's addresses are theirs only
 /// for browsers.
 pub fn serves(uri: &Uri, headers: &HeaderMap) -> bool {
-    let is_browser = || headers.get(ACCEPT).is_some_and(|types| types.as_bytes().starts_with(b"text/html"));
     uri.path().starts_with(ROOT)
         || uri.path() == "/ui"
-        || (is_browser() && (uri.path() == "/" || lakefs_address::translate(uri).is_some()))
+        || (answers::is_navigation(headers)
+            && (uri.path() == "/" || lakefs_address::translate(uri).is_some()))
 }
 
 /// Returns the page for a request that cannot be served now.

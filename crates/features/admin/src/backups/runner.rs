@@ -113,7 +113,7 @@ async fn follow_backup_schedule(service: &Service, interval: Duration) -> Result
     }
     let (keep, now) = (service.settings.schedule.backup_keep, service.clock.now());
     // Most runs have nothing to delete, and need not ask the bucket.
-    if surplus(load_backup_records(&service.catalog).await?, keep, now).is_empty()
+    if find_surplus_backups(load_backup_records(&service.catalog).await?, keep, now).is_empty()
         || awaits_take_over(&service.catalog).await?
     {
         return Ok(());
@@ -124,7 +124,11 @@ async fn follow_backup_schedule(service: &Service, interval: Duration) -> Result
 #[boxed]
 async fn remove_surplus_backups(service: &Service, keep: usize) -> Result<()> {
     let mut result = Ok(());
-    for backup in surplus(list_backups(&service.catalog).await?, keep, service.catalog.checked_now().await?) {
+    for backup in find_surplus_backups(
+        list_backups(&service.catalog).await?,
+        keep,
+        service.catalog.checked_now().await?,
+    ) {
         result = result.and(remove_backup(service, &backup).await);
     }
     result
@@ -151,7 +155,7 @@ pub async fn follow_schedule(service: &Service) {
 
 /// Returns the scheduled backups that are no longer needed, of all backups in the order of time. Only those that can be
 /// restored count towards `keep`. A failed one stays until a later one has succeeded.
-fn surplus(backups: Vec<BackupRecord>, keep: usize, now: Time) -> Vec<BackupRecord> {
+fn find_surplus_backups(backups: Vec<BackupRecord>, keep: usize, now: Time) -> Vec<BackupRecord> {
     let (mut newer, mut surplus) = (0, Vec::new());
     for backup in backups.into_iter().rev().filter(|backup| backup.is_scheduled && !backup.is_running(now)) {
         let needed = if backup.is_finished { keep } else { 1 };
@@ -194,7 +198,7 @@ mod tests {
             backup("new", true, None),
         ];
         let names: Vec<_> =
-            surplus(backups, 2, Time::default()).into_iter().map(|backup| backup.name).collect();
+            find_surplus_backups(backups, 2, Time::default()).into_iter().map(|backup| backup.name).collect();
         assert_eq!(names, ["failed", "old"]);
     }
 }

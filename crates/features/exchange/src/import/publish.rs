@@ -203,7 +203,7 @@ impl HeadUpdate for ImportStep {
         let (context, repository) = (plan.context, step.repository);
         self.claim.check_repository(repository)?;
         self.claim.check(plan.draft.snapshot().get(self.claim.key()).await?)?;
-        let branch = plan.clean_branch(repository, &self.branch).await?;
+        let branch = plan.require_clean_branch(repository, &self.branch).await?;
         let head = context.load_commit(&plan.draft, repository, &branch.head).await?;
         let parent = (branch.head, head.generation);
         let before = View::committed(branch.base, plan.ranges(repository).await?);

@@ -14,7 +14,7 @@ use futures::TryStreamExt;
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 
-use super::retries::{DEFAULT_ATTEMPTS, pause};
+use super::retries::{DEFAULT_ATTEMPTS, choose_delivery_pause};
 use super::sender::WebhookSender;
 use crate::handlers::events;
 use crate::watch::WatchRequest;
@@ -165,7 +165,11 @@ impl Delivery {
                 return Ok(Some(Outcome::GivenUp(letter.error)));
             }
             let until = Instant::now()
-                + pause(failures, failure.retry_after, u32::from_be_bytes(self.random.bytes()));
+                + choose_delivery_pause(
+                    failures,
+                    failure.retry_after,
+                    u32::from_be_bytes(self.random.bytes()),
+                );
             while Instant::now() < until {
                 tokio::time::sleep_until(until.min(Instant::now() + RENEWAL)).await;
                 self.handle.save(&self.from, letter.error.clone()).await?;

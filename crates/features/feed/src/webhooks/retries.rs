@@ -13,7 +13,7 @@ const BACKOFF: Backoff =
 const LONGEST_ASKED: Duration = Duration::from_secs(24 * 3600);
 
 /// Returns the pause after this many failures in a row, at least what the endpoint has `asked` for. `chance` is random.
-pub(super) fn pause(failures: u32, asked: Option<Duration>, chance: u32) -> Duration {
+pub(super) fn choose_delivery_pause(failures: u32, asked: Option<Duration>, chance: u32) -> Duration {
     BACKOFF.compute_pause(failures, chance).max(asked.unwrap_or_default().min(LONGEST_ASKED))
 }
 
@@ -32,16 +32,21 @@ mod tests {
     #[test]
     fn attempts_are_spread_and_take_days() {
         let hours = |chance| {
-            let all: Duration = (1..DEFAULT_ATTEMPTS).map(|failures| pause(failures, None, chance)).sum();
+            let all: Duration =
+                (1..DEFAULT_ATTEMPTS).map(|failures| choose_delivery_pause(failures, None, chance)).sum();
             all.as_secs() / 3600
         };
         assert_eq!([0, u32::MAX / 2, u32::MAX].map(hours), [54, 72, 90]);
-        assert_eq!([1, 2, 3].map(|failures| pause(failures, None, 0).as_millis()), [750, 1500, 3000]);
+        assert_eq!(
+            [1, 2, 3].map(|failures| choose_delivery_pause(failures, None, 0).as_millis()),
+            [750, 1500, 3000]
+        );
     }
 
     #[test]
     fn an_endpoint_can_ask_for_a_longer_pause() {
-        let seconds = |value| pause(4, retry_after(value, Time::from_seconds(60)), 0).as_secs();
+        let seconds =
+            |value| choose_delivery_pause(4, retry_after(value, Time::from_seconds(60)), 0).as_secs();
         assert_eq!(["120", "Thu, 01 Jan 1970 00:03:00 GMT"].map(seconds), [120, 120]);
         assert_eq!(["1", "Thu, 01 Jan 1970 00:00:00 GMT", "-5", "soon"].map(seconds), [6; 4]);
         assert_eq!(seconds("18446744073709551615"), 24 * 3600);

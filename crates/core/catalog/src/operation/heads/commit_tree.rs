@@ -112,7 +112,7 @@ impl HeadUpdate for TreeUpdate {
     async fn plan(&self, plan: &mut PublishPlan<'_>, step: StepContext<'_>) -> Result<CommitId> {
         let repository = step.repository;
         repository.protection.check(&repository.name, &self.request.branch, DirectChange::Commit)?;
-        let branch = plan.clean_branch(repository, &self.request.branch).await?;
+        let branch = plan.require_clean_branch(repository, &self.request.branch).await?;
         // The tree's references are unknown: they may point to garbage, or to another repository's data.
         refuse_deleted_places(&plan.draft, &[&format!("{}/", repository.storage_namespace)]).await?;
         note_borrowed(plan.context, repository, &[""]).await?;

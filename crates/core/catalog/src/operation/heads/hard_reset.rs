@@ -32,7 +32,7 @@ impl HeadUpdate for HardReset {
     async fn plan(&self, plan: &mut PublishPlan<'_>, step: StepContext<'_>) -> Result<CommitId> {
         let repository = step.repository;
         repository.protection.check(&repository.name, &self.branch, DirectChange::Write)?;
-        plan.clean_branch(repository, &self.branch).await?;
+        plan.require_clean_branch(repository, &self.branch).await?;
         let found = resolve_source(plan.context, step.scope, &plan.draft, repository, &self.to).await?;
         let head = found.published(&self.to)?.commit;
         let tree = load_live_tree(plan.context, &plan.draft, repository, &head).await?;

@@ -97,7 +97,7 @@ impl HeadUpdate for MergeRequest {
 
     /// Merges a commit into a clean branch.
     async fn plan(&self, plan: &mut PublishPlan<'_>, step: StepContext<'_>) -> Result<CommitId> {
-        let branch = plan.clean_branch(step.repository, &self.destination).await?;
+        let branch = plan.require_clean_branch(step.repository, &self.destination).await?;
         let source =
             resolve_source(plan.context, step.scope, &plan.draft, step.repository, &self.source).await?;
         let source = source.published(&self.source)?;

@@ -111,7 +111,7 @@ impl HeadUpdate for Pick {
     async fn plan(&self, plan: &mut PublishPlan<'_>, step: StepContext<'_>) -> Result<CommitId> {
         let (pick, direction) = (&self.request, self.direction);
         let picked = self.commit(plan, step).await?;
-        let branch = plan.clean_branch(step.repository, &pick.branch).await?;
+        let branch = plan.require_clean_branch(step.repository, &pick.branch).await?;
         let commits = plan.commits_of(step.repository);
         let (head, commit) = (commits.commit(&branch.head).await?, commits.commit(&picked).await?);
         let destination = branch.base;

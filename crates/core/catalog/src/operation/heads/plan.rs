@@ -240,7 +240,7 @@ impl<'a> PublishPlan<'a> {
     ///
     /// # Errors
     /// [`Code::DirtyBranch`](braid_types::Code::DirtyBranch).
-    pub async fn clean_branch(
+    pub async fn require_clean_branch(
         &mut self,
         repository: &RepositoryRecord,
         name: &BranchName,

@@ -74,7 +74,7 @@ impl HeadUpdate for PromoteRequest {
     async fn plan(&self, plan: &mut PublishPlan<'_>, step: StepContext<'_>) -> Result<CommitId> {
         let repository = step.repository;
         self.refuse_hidden_path(&step.landing(&self.destination).visible())?;
-        let branch = plan.clean_branch(repository, &self.destination).await?;
+        let branch = plan.require_clean_branch(repository, &self.destination).await?;
         let source = resolve_source(plan.context, step.scope, &plan.draft, repository, &self.source).await?;
         let source = source.published(&self.source)?;
         let (repaired, source) = (source.staged_branch().map(|branch| branch.base), source.commit);

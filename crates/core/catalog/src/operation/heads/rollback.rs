@@ -110,7 +110,7 @@ impl HeadUpdate for Rollback {
     async fn plan(&self, plan: &mut PublishPlan<'_>, step: StepContext<'_>) -> Result<CommitId> {
         let request = &self.request;
         let target = self.target(plan, step).await?;
-        let branch = plan.clean_branch(step.repository, &request.branch).await?;
+        let branch = plan.require_clean_branch(step.repository, &request.branch).await?;
         let mut text = request.commit_text();
         let tree = self.tree(plan, step, &branch, target, &mut text).await?;
         if !plan.differs(step.repository, branch.base, tree).await? {
