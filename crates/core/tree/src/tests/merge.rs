@@ -7,11 +7,11 @@ use proptest::prelude::*;
 
 use super::support::*;
 use super::three::threes;
-use crate::merge::{self, merge_within};
+use crate::merge::merge_within;
 use crate::testing::Counts;
 use crate::{
     Choices, Conflicts, Diff, Folded, Merge, MergeResult, Pending, Pool, RangeStore, Side,
-    Strategy as MergeStrategy, Summary, TreeError, fold,
+    Strategy as MergeStrategy, Summary, TreeError, fold, merge,
 };
 
 fn strategies() -> impl Strategy<Value = MergeStrategy> {
