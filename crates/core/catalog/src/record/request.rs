@@ -112,7 +112,7 @@ impl RequestRecord {
             StoredRequestResult::Done => {}
             StoredRequestResult::Commit(id) => stored.commit = id.as_bytes().to_vec(),
             StoredRequestResult::Commits(ids) => {
-                stored.commits = ids.iter().map(|id| id.as_bytes().to_vec()).collect()
+                stored.commits = ids.iter().map(|id| id.as_bytes().to_vec()).collect();
             }
             StoredRequestResult::Pull(id) => stored.pull = id.as_bytes().to_vec(),
             StoredRequestResult::Comment(id) => stored.comment = id.to_vec(),

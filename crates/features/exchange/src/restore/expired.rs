@@ -18,7 +18,7 @@ impl Restore {
         for (id, commit) in commits.iter().filter(|(id, _)| !self.targets.contains(id)) {
             match self.supplement.collected.get(&id.to_hex()) {
                 Some(&since) => {
-                    expired.push((id, CommitExpiry { since, is_final: true, is_presumed: false }))
+                    expired.push((id, CommitExpiry { since, is_final: true, is_presumed: false }));
                 }
                 None => doubtful.extend(commit.metarange.map(|tree| (id, FileId::from(tree)))),
             }

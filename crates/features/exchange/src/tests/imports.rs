@@ -363,7 +363,7 @@ async fn an_import_that_was_published_cannot_be_cancelled_and_one_that_was_cance
             let again = world.clone();
             world.interrupt(async move || {
                 again.interrupt_begin(async move || {
-                    mark_import_cancelled(&canceller, &repo(), id).await.unwrap()
+                    mark_import_cancelled(&canceller, &repo(), id).await.unwrap();
                 });
             });
         }));

@@ -141,7 +141,7 @@ impl HeadBatch<'_> {
                 false => self.requests.push(request),
                 // Only the process that has its caller can run them.
                 true if request.route.term().is_some() => {
-                    request.answer(Err(self.doubted(build_declined_error())))
+                    request.answer(Err(self.doubted(build_declined_error())));
                 }
                 true => self.queues.check(request, self.in_doubt),
             }
