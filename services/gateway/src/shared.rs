@@ -56,8 +56,7 @@ pub(crate) struct Shared {
 impl Shared {
     /// Returns the service, bound to a user whom the gateway has authenticated.
     pub(crate) fn service_for(&self, principal: Principal, warnings: &Warnings) -> BoundService {
-        let mut caller = Caller::new(principal);
-        caller.warnings = warnings.clone();
+        let caller = Caller::with_warnings(principal, warnings.clone());
         BoundService { service: Arc::clone(&self.parts.service), caller }
     }
 }

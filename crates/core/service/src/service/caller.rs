@@ -101,7 +101,12 @@ pub(crate) struct Pending {
 
 impl Caller {
     /// Creates a caller in this process. The service limits the time of its requests, and retries them.
-    pub fn new(mut principal: Principal) -> Self {
+    pub fn new(principal: Principal) -> Self {
+        Self::with_warnings(principal, Warnings::default())
+    }
+
+    /// Like [`new`](Self::new), for a protocol that already has the place where the warnings of its request go.
+    pub fn with_warnings(mut principal: Principal, warnings: Warnings) -> Self {
         principal.rights = principal.rights.for_request();
         Self {
             principal,
@@ -113,7 +118,7 @@ impl Caller {
             is_patient: false,
             prefers_cache: false,
             zone: None,
-            warnings: Warnings::default(),
+            warnings,
             hook_chain: HookChain::default(),
             expected: Vec::new(),
             remote: None,
