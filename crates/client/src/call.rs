@@ -15,6 +15,7 @@ use tonic::metadata::MetadataValue;
 use tonic::{Request, Status};
 
 use crate::client::Client;
+use crate::credentials::Proof;
 use crate::encoded::Encoded;
 use crate::id_prefixes::BranchKey;
 
@@ -95,11 +96,11 @@ impl Client {
         message
     }
 
-    pub(crate) fn request<M>(&self, message: M) -> Request<M> {
+    pub(crate) fn request<M>(&self, message: M, proof: Option<Proof>) -> Request<M> {
         let mut request = Request::new(message);
         request.extensions_mut().clone_from(self.extensions());
-        if let Some(value) = self.authorization() {
-            request.metadata_mut().insert("authorization", value.clone());
+        if let Some(Proof::Header(value)) = proof {
+            request.metadata_mut().insert("authorization", value);
         }
         let options = [
             (proto::ACCEPT_INLINE, self.accepts_inline),

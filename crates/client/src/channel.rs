@@ -10,10 +10,10 @@ use http::Uri;
 use hyper_util::client::legacy::connect::HttpConnector;
 use hyper_util::rt::TokioIo;
 use tokio::net::TcpStream;
-use tonic::transport::{Certificate, ClientTlsConfig, Endpoint};
+use tonic::transport::{ClientTlsConfig, Endpoint, Identity};
 use tower::ServiceExt;
 
-use crate::config::{ClientConfig, TlsOptions};
+use crate::config::{CA_OPTION, ClientConfig, TlsOptions};
 use crate::connecting::options_reason;
 use crate::credentials::Credentials;
 use crate::liveness::{MonitoredSocket, OpenSockets, PING_INTERVAL};
@@ -59,7 +59,8 @@ fn node(endpoint: &str, config: &ClientConfig) -> Result<Node, Error> {
     if config.credentials.is_some() {
         check_private(endpoint)?;
     }
-    let identity = config.credentials.as_ref().and_then(Credentials::identity);
+    let certificate = config.credentials.as_ref().and_then(Credentials::peek_certificate);
+    let identity = certificate.map(|pem| Identity::from_pem(&pem.certificates, &pem.private_key));
     if identity.is_some() && !encrypted {
         return Err(invalid(endpoint, "a client certificate needs an https:// endpoint"));
     }
@@ -75,11 +76,11 @@ fn node(endpoint: &str, config: &ClientConfig) -> Result<Node, Error> {
         .initial_stream_window_size(STREAM_WINDOW)
         .initial_connection_window_size(CONNECTION_WINDOW);
     if encrypted {
-        connection = connection
-            .tls_config(identity.into_iter().fold(tls(&config.tls), ClientTlsConfig::identity))
-            .map_err(|error| {
-                invalid(endpoint, &format!("invalid TLS options: {}", options_reason(&error)))
-            })?;
+        let tls = tls(&config.tls).map_err(|reason| invalid(endpoint, &reason))?;
+        connection =
+            connection.tls_config(identity.into_iter().fold(tls, ClientTlsConfig::identity)).map_err(
+                |error| invalid(endpoint, &format!("invalid TLS options: {}", options_reason(&error))),
+            )?;
     }
     let sockets = OpenSockets::default();
     let open = sockets.clone();
@@ -109,15 +110,13 @@ fn is_loopback(uri: &Uri) -> bool {
     host.eq_ignore_ascii_case("localhost") || host.parse().is_ok_and(|ip: IpAddr| ip.is_loopback())
 }
 
-fn tls(options: &TlsOptions) -> ClientTlsConfig {
-    let mut tls = ClientTlsConfig::new().with_native_roots();
-    if let Some(pem) = &options.ca_certificates {
-        tls = tls.ca_certificate(Certificate::from_pem(pem));
-    }
+fn tls(options: &TlsOptions) -> Result<ClientTlsConfig, String> {
+    let authorities = braid_trust::collect_authorities(options.ca_certificates.as_deref(), CA_OPTION)?;
+    let mut tls = ClientTlsConfig::new().trust_anchors(authorities);
     if let Some(name) = &options.domain_name {
         tls = tls.domain_name(name);
     }
-    tls
+    Ok(tls)
 }
 
 fn invalid(endpoint: &str, reason: &str) -> Error {

@@ -18,6 +18,7 @@ use crate::credentials::Credentials;
 use crate::gather::Gather;
 use crate::id_prefixes::{BranchKey, IdPrefixes};
 use crate::nodes::Nodes;
+use crate::reconnecting::ReconnectingNodes;
 use crate::transport::{Transport, transport};
 use crate::warnings::Warnings;
 use crate::{channel, transfer};
@@ -44,7 +45,7 @@ pub struct Client {
 #[derive(Debug)]
 struct Shared {
     transport: Transport,
-    authorization: Option<MetadataValue<Ascii>>,
+    credentials: Option<Credentials>,
     endpoints: Vec<String>,
     timeouts: Timeouts,
     retry: RetryPolicy,
@@ -72,8 +73,8 @@ impl Client {
     }
 
     /// Creates a client of the nodes in `config`. Nothing is sent before the first call. `random` provides
-    /// request ids, retry delays and the choice of the first node; `clock` is used to detect expired URLs.
-    /// Must be called within a Tokio runtime.
+    /// request ids, retry delays and the choice of the first node; `clock` is used to detect expired URLs,
+    /// and to decide when files of credentials are read again. Must be called within a Tokio runtime.
     ///
     /// # Errors
     /// `invalid_argument` if an endpoint or the TLS options are invalid, or if credentials would go over the
@@ -83,8 +84,12 @@ impl Client {
         random: Arc<dyn Random>,
         clock: Arc<dyn Clock>,
     ) -> Result<Self, Error> {
-        let nodes = Nodes::new(channel::nodes(config)?, &*random);
-        Self::of(config, transport(nodes), random, clock)
+        let transport = if config.credentials.as_ref().is_none_or(Credentials::is_fixed) {
+            transport(Nodes::new(channel::nodes(config)?, &*random))
+        } else {
+            transport(ReconnectingNodes::new(config, Arc::clone(&random))?)
+        };
+        Self::of(config, transport, random, clock)
     }
 
     /// Creates a client of in-process services: calls go straight to `service`, which accepts the same
@@ -147,7 +152,7 @@ impl Client {
         let http = transfer::http_client(config)?;
         let shared = Shared {
             transport,
-            authorization: config.credentials.as_ref().and_then(Credentials::header),
+            credentials: config.credentials.clone(),
             endpoints: config.endpoints.clone(),
             timeouts: config.timeouts,
             retry: config.retry,
@@ -197,8 +202,8 @@ impl Client {
         &self.shared.gather
     }
 
-    pub(crate) fn authorization(&self) -> Option<&MetadataValue<Ascii>> {
-        self.shared.authorization.as_ref()
+    pub(crate) fn credentials(&self) -> Option<&Credentials> {
+        self.shared.credentials.as_ref()
     }
 
     /// Refuses to sign in over the network unencrypted.

@@ -7,10 +7,13 @@ use braid_types::{Code, Error};
 use braid_wire::RetryPolicy;
 use braid_wire::rpc::TimeLimit;
 
-use crate::credentials::Credentials;
+use crate::credentials::{Credentials, CredentialsFileError};
 
 /// The endpoint of a server on this machine with default settings.
 pub const DEFAULT_ENDPOINT: &str = "http://127.0.0.1:8001";
+
+/// How users give [`TlsOptions::ca_certificates`].
+pub(crate) const CA_OPTION: &str = "--ca-file or BRAID_CA_FILE";
 
 /// Endpoints, credentials and call settings of a client.
 #[derive(Debug, Clone, PartialEq)]
@@ -43,7 +46,8 @@ impl ClientConfig {
 
     /// Reads the configuration from the command line's environment variables: `BRAID_ENDPOINT` (default:
     /// [`DEFAULT_ENDPOINT`]), `BRAID_ACCESS_KEY_ID`, `BRAID_SECRET_ACCESS_KEY` and `BRAID_CA_FILE`. In place
-    /// of the key, there can be `BRAID_TOKEN`, or `BRAID_CLIENT_CERT` and `BRAID_CLIENT_KEY`; a token takes precedence.
+    /// of the key, there can be `BRAID_TOKEN` or `BRAID_TOKEN_FILE`, or `BRAID_CLIENT_CERT` and `BRAID_CLIENT_KEY`; a token
+    /// takes precedence. [`Credentials`] from files follow them when they are renewed.
     ///
     /// # Errors
     /// `invalid_argument` names the variable that is missing or invalid.
@@ -58,11 +62,19 @@ impl ClientConfig {
         let (certificate, key) = ("BRAID_CLIENT_CERT", "BRAID_CLIENT_KEY");
         config.credentials = match (set(id), set(secret)) {
             _ if let Some(token) = set("BRAID_TOKEN") => Some(Credentials::token(&token)?),
+            _ if let Some(file) = set("BRAID_TOKEN_FILE") => Some(
+                Credentials::from_token_file(file).map_err(|error| unusable("BRAID_TOKEN_FILE", &error))?,
+            ),
             (Some(id), Some(secret)) => Some(Credentials::new(id, secret)?),
             (None, None) => match (set(certificate), set(key)) {
-                (Some(chain), Some(private)) => {
-                    Some(Credentials::certificate(read(certificate, &chain)?, read(key, &private)?))
-                }
+                (Some(chain), Some(private)) => Some(
+                    Credentials::from_certificate_files(&chain, private).map_err(|error| match &error {
+                        CredentialsFileError::Unreadable { path, .. } if path == Path::new(&chain) => {
+                            unusable(certificate, &error)
+                        }
+                        _ => unusable(key, &error),
+                    })?,
+                ),
                 (None, None) => None,
                 _ => return Err(invalid(certificate, "and BRAID_CLIENT_KEY must both be set")),
             },
@@ -78,6 +90,10 @@ impl ClientConfig {
 fn read(variable: &str, file: &str) -> Result<Vec<u8>, Error> {
     std::fs::read(Path::new(file))
         .map_err(|error| invalid(variable, &format!("names '{file}', which cannot be read: {error}")))
+}
+
+fn unusable(variable: &str, error: &CredentialsFileError) -> Error {
+    invalid(variable, &format!("cannot be used: {error}"))
 }
 
 fn invalid(variable: &str, reason: &str) -> Error {
@@ -124,7 +140,7 @@ impl Timeouts {
     }
 }
 
-/// TLS trust settings, in addition to the system's certificate authorities.
+/// TLS trust settings, in addition to the system's certificate authorities. A system without any needs only these.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct TlsOptions {
     /// Additional certificate authorities, as PEM, for the server and for the object store.
@@ -152,12 +168,25 @@ mod tests {
     }
 
     #[test]
+    fn a_file_with_a_token_is_followed_and_goes_between_a_token_and_a_key() {
+        let file = tempfile::NamedTempFile::new().unwrap();
+        std::fs::write(&file, "of-file\n").unwrap();
+        let named = ("BRAID_TOKEN_FILE", file.path().to_str().unwrap());
+        let key = [("BRAID_ACCESS_KEY_ID", "id"), ("BRAID_SECRET_ACCESS_KEY", "secret")];
+        let of_file = config(&[named, key[0], key[1]]).unwrap().credentials.unwrap();
+        assert!(of_file == Credentials::token("of-file").unwrap() && !of_file.is_fixed());
+        let of_variable = config(&[named, ("BRAID_TOKEN", "given")]).unwrap().credentials;
+        assert_eq!(of_variable, Credentials::token("given").ok());
+    }
+
+    #[test]
     fn half_a_key_and_unreadable_files_are_refused_by_the_name_of_the_variable() {
         let file = tempfile::tempdir().unwrap().path().join("missing").display().to_string();
         for (given, value, named) in [
             ("BRAID_ACCESS_KEY_ID", "id", "BRAID_SECRET_ACCESS_KEY"),
             ("BRAID_SECRET_ACCESS_KEY", "secret", "BRAID_ACCESS_KEY_ID"),
             ("BRAID_CA_FILE", &*file, "BRAID_CA_FILE"),
+            ("BRAID_TOKEN_FILE", &*file, "BRAID_TOKEN_FILE"),
         ] {
             let error = config(&[(given, value)]).unwrap_err();
             assert_eq!((error.code(), error.subject()), (Code::InvalidArgument, named));

@@ -18,6 +18,7 @@ use tonic::{Status, Streaming};
 use crate::call::{Entries, within};
 use crate::client::Client;
 use crate::continuation::Continuation;
+use crate::credentials::Proof;
 use crate::id_prefixes::BranchKey;
 use crate::transport::Transport;
 
@@ -44,6 +45,8 @@ pub(crate) struct OpenStream {
     pub(crate) unread: Option<Bytes>,
     rest: Streaming<Bytes>,
     kind: Call,
+    /// What the stream was opened with.
+    proof: Option<Proof>,
 }
 
 impl OpenStream {
@@ -51,7 +54,8 @@ impl OpenStream {
         if self.unread.is_some() {
             return Ok(self.unread.take());
         }
-        let message = within(client.timeouts().idle, self.kind, self.rest.message()).await?;
+        let message = within(client.timeouts().idle, self.kind, self.rest.message()).await;
+        let message = message.map_err(|error| client.check_renewal(self.proof.as_ref(), error))?;
         if message.is_none()
             && let Ok(Some(trailers)) = self.rest.trailers().await
         {
@@ -104,7 +108,11 @@ impl Client {
     }
 
     async fn attempt_encoded(&self, call: &Encoded) -> Result<Bytes, Error> {
-        let mut request = self.request(call.message.clone());
+        self.attempt_with_proof(|proof| self.send_unary(call, proof)).await
+    }
+
+    async fn send_unary(&self, call: &Encoded, proof: Option<Proof>) -> Result<Bytes, Error> {
+        let mut request = self.request(call.message.clone(), proof);
         let timeout = self.timeouts().of(call.properties.time_limit);
         request.set_timeout(timeout);
         let response = async {
@@ -123,8 +131,20 @@ impl Client {
         call: &Encoded,
         snapshot: Option<u64>,
     ) -> BoxFuture<'_, Result<OpenStream, Error>> {
-        let (mut request, path, kind) =
-            (self.request(call.message.clone()), PathAndQuery::from_static(call.path), call.effect());
+        let call = Encoded { message: call.message.clone(), branch: None, ..*call };
+        Box::pin(
+            async move { self.attempt_with_proof(|proof| self.open_stream(&call, snapshot, proof)).await },
+        )
+    }
+
+    async fn open_stream(
+        &self,
+        call: &Encoded,
+        snapshot: Option<u64>,
+        proof: Option<Proof>,
+    ) -> Result<OpenStream, Error> {
+        let mut request = self.request(call.message.clone(), proof.clone());
+        let (path, kind) = (PathAndQuery::from_static(call.path), call.effect());
         if let Some(snapshot) = snapshot {
             request.metadata_mut().insert(SNAPSHOT, snapshot.into());
         }
@@ -134,9 +154,9 @@ impl Client {
                 response.metadata().get(SNAPSHOT).and_then(|value| value.to_str().ok()?.parse().ok());
             let mut rest = self.received(response);
             let unread = rest.message().await?;
-            Ok::<_, Status>(OpenStream { snapshot, unread, rest, kind })
+            Ok::<_, Status>(OpenStream { snapshot, unread, rest, kind, proof })
         };
-        Box::pin(within(self.timeouts().idle, kind, opened))
+        within(self.timeouts().idle, kind, opened).await
     }
 
     async fn grpc(&self) -> Result<Grpc<Transport>, Status> {

@@ -8,10 +8,11 @@ use futures::{StreamExt, TryStreamExt, stream};
 
 use crate::Client;
 use crate::call::Entries;
+use crate::renewal::is_renewal;
 
 impl Client {
-    /// Like [`watch`](Self::watch), but once started it survives node and connection failures of any length:
-    /// it resumes after the last position, and restarts an unfinished snapshot.
+    /// Like [`watch`](Self::watch), but once started it survives node and connection failures of any length, and the
+    /// renewal of its credentials: it resumes after the last position, and restarts an unfinished snapshot.
     pub fn watch_resuming(&self, request: Watch) -> Entries<Event> {
         let watching =
             Watching { client: self.clone(), events: self.watch(request.clone()), request, has_begun: false };
@@ -35,6 +36,7 @@ impl Watching {
     async fn next(&mut self) -> Result<Option<Event>, Error> {
         let next = loop {
             match self.events.try_next().await {
+                Err(error) if self.has_begun && is_renewal(&error) => {}
                 Err(error) if self.has_begun && error.is_retryable() => {
                     tracing::warn!(%error, "reconnecting the watch");
                 }

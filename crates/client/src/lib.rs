@@ -67,7 +67,9 @@ mod nodes;
 mod objects;
 mod pages;
 mod pulls;
+mod reconnecting;
 mod references;
+mod renewal;
 mod repositories;
 mod requests;
 mod restart;
@@ -90,7 +92,7 @@ pub use braid_wire::client_api::*;
 pub use call::Entries;
 pub use client::Client;
 pub use config::{ClientConfig, DEFAULT_ENDPOINT, Timeouts, TlsOptions};
-pub use credentials::Credentials;
+pub use credentials::{Credentials, CredentialsFileError, RenewableCredentials};
 pub use transfer::{
     Body, FileBody, IN_PARTS_ABOVE, Progress, SentParts, TransferError, TransferLimit, TransferPermit,
     UploadOptions,

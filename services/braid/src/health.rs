@@ -62,8 +62,7 @@ impl Health {
 
 /// Returns the status and the beginning of the body.
 async fn ask(url: &str) -> reqwest::Result<(StatusCode, String)> {
-    #[expect(deprecated, reason = "TLS uses ring, which has no post-quantum key exchange")]
-    let _ = rustls::crypto::ring::default_provider().install_default();
+    braid_trust::install_crypto_provider();
     // The probe sends no secret. Checking no certificate, it also needs none of the system's, which an image may lack.
     let client = Client::builder().no_proxy().redirect(Policy::none()).tls_danger_accept_invalid_certs(true);
     let mut response = client.build()?.get(url).send().await?;

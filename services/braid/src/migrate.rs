@@ -10,7 +10,7 @@ use anyhow::{Context, bail, ensure};
 use braid_audit::Target;
 use braid_auth::{NewKey, Secret};
 use braid_boxed::boxed;
-use braid_cli::{GlobalOptions, OutputFormat, Plain};
+use braid_cli::{Environment, GlobalOptions, OutputFormat, Plain};
 use braid_kv::Kv;
 use braid_kv_postgres::PostgresUri;
 use braid_metadata::{Metadata, Settings};
@@ -160,9 +160,15 @@ impl Migrate {
             "without a terminal, accept the plan with --yes, after reading it with --dry-run"
         );
         let (accounts, chosen) = (self.accounts()?, self.chosen()?);
-        let lakefs =
-            LakeFs::connect(&self.from, given_key()?, accounts.as_ref(), self.allow_version.as_deref())
-                .await?;
+        let authorities = braid_cli::read_ca_file(options, &Environment::of_process())?;
+        let lakefs = LakeFs::connect(
+            &self.from,
+            authorities.as_deref(),
+            given_key()?,
+            accounts.as_ref(),
+            self.allow_version.as_deref(),
+        )
+        .await?;
         let storage = self.s3.storage(&self.storage).await?;
         let ((bootstrap, is_new_folder), has_begun) = (self.bootstrap()?, AtomicBool::new(false));
         let kv = bootstrap.open_kv().await?.kv;

@@ -9,7 +9,7 @@ use std::time::Duration;
 use opentelemetry::trace::TracerProvider;
 use opentelemetry::{KeyValue, global};
 use opentelemetry_otlp::tonic_types::transport::{Certificate, ClientTlsConfig};
-use opentelemetry_otlp::{SpanExporter, WithTonicConfig};
+use opentelemetry_otlp::{OTEL_EXPORTER_OTLP_TIMEOUT_DEFAULT, SpanExporter, WithHttpConfig, WithTonicConfig};
 use opentelemetry_sdk::Resource;
 use opentelemetry_sdk::error::{OTelSdkError, OTelSdkResult};
 use opentelemetry_sdk::propagation::TraceContextPropagator;
@@ -22,6 +22,8 @@ use tracing_subscriber::registry::LookupSpan;
 
 /// Timeout for flushing the last spans to the collector at exit.
 const LAST_SPANS: Duration = Duration::from_secs(3);
+
+const CA_VARIABLE: &str = "OTEL_EXPORTER_OTLP_CERTIFICATE";
 
 static PROVIDER: OnceLock<SdkTracerProvider> = OnceLock::new();
 
@@ -39,9 +41,7 @@ where
     if !are_wanted(variable)? {
         return Ok(None);
     }
-    // Fails only if the process already has a provider, which is fine.
-    #[expect(deprecated, reason = "TLS uses ring, which has no post-quantum key exchange")]
-    let _ = rustls::crypto::ring::default_provider().install_default();
+    braid_trust::install_crypto_provider();
     let exporter = exporter(variable).map_err(|error| format!("no traces are sent: {error}"))?;
     let exporter = Exporter {
         inner: Arc::new(exporter),
@@ -64,29 +64,48 @@ fn exporter(variable: impl Fn(&str) -> Option<String>) -> Result<SpanExporter, S
         variable(&format!("OTEL_EXPORTER_OTLP_TRACES_{name}"))
             .or_else(|| variable(&format!("OTEL_EXPORTER_OTLP_{name}")))
     };
-    if !is_grpc_with_tls(setting) {
-        return SpanExporter::builder().build().map_err(|error| error.to_string());
-    }
-    let tls = match setting("CERTIFICATE") {
-        None => ClientTlsConfig::new().with_enabled_roots(),
-        Some(file) => {
-            let unreadable =
-                |error| format!("cannot read '{file}' of OTEL_EXPORTER_OTLP_CERTIFICATE: {error}");
-            ClientTlsConfig::new()
-                .ca_certificate(Certificate::from_pem(std::fs::read(&file).map_err(unreadable)?))
-        }
+    let read = |file: String| {
+        std::fs::read(&file).map_err(|error| format!("cannot read '{file}' of {CA_VARIABLE}: {error}"))
     };
-    SpanExporter::builder().with_tonic().with_tls_config(tls).build().map_err(|error| error.to_string())
+    let read_authorities = || setting("CERTIFICATE").map(read).transpose();
+    let built = if !is_set_to(setting("PROTOCOL"), "grpc") {
+        let client = build_http_client(setting("TIMEOUT"), &read_authorities()?.unwrap_or_default())?;
+        SpanExporter::builder().with_http().with_http_client(client).build()
+    } else if has_tls_over_grpc(setting) {
+        let tls = match read_authorities()? {
+            None => {
+                ClientTlsConfig::new().trust_anchors(braid_trust::collect_authorities(None, CA_VARIABLE)?)
+            }
+            Some(pem) => ClientTlsConfig::new().ca_certificate(Certificate::from_pem(pem)),
+        };
+        SpanExporter::builder().with_tonic().with_tls_config(tls).build()
+    } else {
+        SpanExporter::builder().build()
+    };
+    built.map_err(|error| error.to_string())
+}
+
+/// The library's own client needs authorities of the system even for plain HTTP, and takes no others.
+fn build_http_client(milliseconds: Option<String>, authorities: &[u8]) -> Result<reqwest::Client, String> {
+    let timeout = milliseconds.and_then(|text| text.parse().ok());
+    let timeout = timeout.map_or(OTEL_EXPORTER_OTLP_TIMEOUT_DEFAULT, Duration::from_millis);
+    reqwest::Certificate::from_pem_bundle(authorities)
+        .and_then(|given| {
+            braid_trust::build_http_client(|| reqwest::Client::builder().timeout(timeout), &given)
+        })
+        .map_err(|error| format!("the file in {CA_VARIABLE} cannot be used: {error}"))
 }
 
 /// An endpoint without a scheme uses TLS, unless it is declared insecure.
-fn is_grpc_with_tls(setting: impl Fn(&str) -> Option<String>) -> bool {
-    let is = |name, value: &str| setting(name).is_some_and(|set| set.trim().eq_ignore_ascii_case(value));
-    is("PROTOCOL", "grpc")
-        && setting("ENDPOINT").is_some_and(|endpoint| match endpoint.split_once("://") {
-            Some((scheme, _)) => scheme.eq_ignore_ascii_case("https"),
-            None => !is("INSECURE", "true"),
-        })
+fn has_tls_over_grpc(setting: impl Fn(&str) -> Option<String>) -> bool {
+    setting("ENDPOINT").is_some_and(|endpoint| match endpoint.split_once("://") {
+        Some((scheme, _)) => scheme.eq_ignore_ascii_case("https"),
+        None => !is_set_to(setting("INSECURE"), "true"),
+    })
+}
+
+fn is_set_to(setting: Option<String>, value: &str) -> bool {
+    setting.is_some_and(|set| set.trim().eq_ignore_ascii_case(value))
 }
 
 /// Flushes the last spans before the process exits.

@@ -8,7 +8,7 @@ use braid_auth::NewKey;
 use braid_boxed::boxed;
 use braid_types::{Code, Error, Result};
 use bytes::Bytes;
-use reqwest::{Client, Method, StatusCode, redirect::Policy};
+use reqwest::{Certificate, Client, Method, StatusCode, redirect::Policy};
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
 use url::Url;
@@ -64,17 +64,19 @@ impl<'a> Call<'a> {
 
 #[boxed]
 impl LakeFs {
-    /// Signs in with `key`, or else with the key of an administrator, and checks the server's version.
+    /// Signs in with `key`, or else with the key of an administrator, and checks the server's version. `authorities` are PEM, and are
+    /// trusted in addition to the system's.
     ///
     /// # Errors
     /// If the server cannot be reached, turns all keys away, or has a version that is neither known nor `allowed_version`.
     pub async fn connect(
         url: &str,
+        authorities: Option<&[u8]>,
         key: Option<NewKey>,
         accounts: Option<&Accounts>,
         allowed_version: Option<&str>,
     ) -> Result<Self> {
-        let (client, url) = (client()?, server_url(url)?);
+        let (client, url) = (client(authorities)?, server_url(url)?);
         let administrators: Vec<&NewKey> =
             accounts.iter().flat_map(|accounts| accounts.keys_of_administrators()).collect();
         if let Some(key) = key
@@ -152,7 +154,7 @@ impl LakeFs {
                     (Code::PreconditionFailed, "it cannot record a task".to_owned())
                 }
                 Ok((status, body)) => refused(status, &body),
-                Err(error) => (Code::Unavailable, with_causes(error)),
+                Err(error) => (Code::Unavailable, braid_trust::add_remedy(with_causes(error), "--ca-file")),
             };
             // lakeFS also answers 401 when it cannot read its database.
             if !matches!(code, Code::Unavailable | Code::Unauthenticated) || attempt == ATTEMPTS {
@@ -256,9 +258,9 @@ fn with_causes(error: reqwest::Error) -> String {
 }
 
 /// It follows no redirect, which would take the keys elsewhere.
-fn client() -> Result<Client> {
-    #[expect(deprecated, reason = "TLS uses ring, which has no post-quantum key exchange")]
-    let _ = rustls::crypto::ring::default_provider().install_default();
+fn client(authorities: Option<&[u8]>) -> Result<Client> {
+    let authorities = Certificate::from_pem_bundle(authorities.unwrap_or_default())
+        .map_err(|error| refusal(format!("the file in --ca-file is not PEM: {error}")))?;
     let builder = || {
         Client::builder()
             .redirect(Policy::none())
@@ -266,7 +268,7 @@ fn client() -> Result<Client> {
             .timeout(TIMEOUT)
             .user_agent("braid")
     };
-    let built = builder().build().or_else(|_| builder().tls_certs_only([]).build());
+    let built = braid_trust::build_http_client(builder, &authorities);
     built.map_err(|error| refusal(format!("cannot make an HTTP client: {error}")))
 }
 

@@ -2,6 +2,7 @@ mod calls;
 pub(crate) mod fake;
 mod links;
 mod nodes;
+mod renewals;
 mod restarts;
 pub(crate) mod routes;
 pub(crate) mod serve;

@@ -42,8 +42,7 @@ mod tests {
 
     #[tokio::test]
     async fn this_machine_is_reached_directly_and_others_by_the_proxy() {
-        #[expect(deprecated, reason = "TLS uses ring, which has no post-quantum key exchange")]
-        let _ = rustls::crypto::ring::default_provider().install_default();
+        braid_trust::install_crypto_provider();
         let (proxy, store) = (answering(202).await, answering(200).await);
         for name in ["HTTP_PROXY", "http_proxy", "ALL_PROXY"] {
             let variable = |asked: &str| match asked {

@@ -11,7 +11,7 @@ use tokio::time::timeout;
 use tracing::{Instrument, debug_span};
 
 use crate::client::Client as BraidClient;
-use crate::config::ClientConfig;
+use crate::config::{CA_OPTION, ClientConfig};
 use crate::transfer::proxy::proxies;
 
 /// Maximum number of bytes read from an error response. S3's are shorter.
@@ -42,9 +42,7 @@ impl HttpClient {
 
 /// Creates a client with a pool of keep-alive connections.
 pub(crate) fn http_client(config: &ClientConfig) -> Result<HttpClient, Error> {
-    // Fails only if the process has already installed a provider, which is fine.
-    #[expect(deprecated, reason = "TLS uses ring, which has no post-quantum key exchange")]
-    let _ = rustls::crypto::ring::default_provider().install_default();
+    braid_trust::install_crypto_provider();
     let authorities = authorities(config)?;
     let proxies = proxies(|name| std::env::var(name).ok());
     let with_machines = builder(config, &proxies).tls_certs_merge(authorities.clone());
@@ -176,9 +174,12 @@ impl Refusal {
             let message = format!("{peer}{host} broke the connection for '{path}': {cause}");
             return Self::Busy(Error::new(Code::Unavailable, path, message));
         }
-        let message = format!(
-            "{peer}{host} cannot be reached for '{path}': {cause}; if this machine has no route there, {way_out}"
-        );
+        let cause = if braid_trust::is_unknown_authority(&cause) {
+            braid_trust::add_remedy(cause, CA_OPTION)
+        } else {
+            format!("{cause}; if this machine has no route there, {way_out}")
+        };
+        let message = format!("{peer}{host} cannot be reached for '{path}': {cause}");
         Self::Busy(Error::new(Code::Unavailable, path, message).with_reason(Reason::StoreUnreachable))
     }
 }

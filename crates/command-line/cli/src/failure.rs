@@ -3,7 +3,7 @@
 use std::io;
 use std::path::PathBuf;
 
-use braid_client::TransferError;
+use braid_client::{CredentialsFileError, TransferError};
 use braid_types::{Code, Error, Reason};
 use serde::Serialize;
 
@@ -100,6 +100,18 @@ impl Failure {
             may_have_happened: service.is_some_and(Error::may_have_happened),
         };
         serde_json::to_string(&Document { error: facts }).expect("strings and booleans are JSON")
+    }
+}
+
+impl From<CredentialsFileError> for Failure {
+    fn from(error: CredentialsFileError) -> Self {
+        match error {
+            CredentialsFileError::Unreadable { path, source } => {
+                Self::Local { what: format!("read '{}'", path.display()), source }
+            }
+            CredentialsFileError::NoText { .. } => Self::Setting(error.to_string()),
+            CredentialsFileError::Invalid(error) => Self::Service(error),
+        }
     }
 }
 

@@ -98,7 +98,12 @@ fn hint(failure: &Failure, called: &Called) -> Option<String> {
         Some(_) if error.code() == Code::Unauthenticated => return None,
         // A take-over that must wait has changed something, and says what to do.
         None if error.code() == Code::Busy && error.subject() == "backup" => return None,
-        Some(Reason::RightsChanged | Reason::CheckFailed | Reason::StoreUnreachable) => return None,
+        Some(
+            Reason::CredentialsRenewed
+            | Reason::RightsChanged
+            | Reason::CheckFailed
+            | Reason::StoreUnreachable,
+        ) => return None,
         _ => {}
     }
     by_code(error.code(), called).map(str::to_owned)

@@ -36,7 +36,7 @@ pub use exit::Exit;
 pub use io::{Environment, Io, Terminals};
 pub use options::{GlobalOptions, OutputFormat};
 pub use run::run;
-pub use settings::configured;
+pub use settings::{configured, read_ca_file};
 pub use shorthand::{Completed, complete};
 pub use text::Plain;
 pub use transfer::apply_ignore_files;

@@ -43,6 +43,17 @@ pub fn configured(
     client_config(options, environment)
 }
 
+/// Returns the certificate authorities of `--ca-file` or `BRAID_CA_FILE` in PEM, for a command that calls another server than Braid's.
+///
+/// # Errors
+/// If the file cannot be read.
+pub fn read_ca_file(
+    options: &GlobalOptions,
+    environment: &Environment,
+) -> Result<Option<Vec<u8>>, impl std::error::Error + Send + Sync + 'static> {
+    from_options(options).over(from_environment(environment)).ca_file.as_deref().map(read).transpose()
+}
+
 /// Returns the client configuration from the options, the environment and the configuration file.
 ///
 /// # Errors
@@ -53,7 +64,7 @@ pub(crate) fn client_config(
 ) -> Result<ClientConfig, Failure> {
     let (mut config, session) = config_and_session(options, environment)?;
     if let (None, Some(file)) = (&config.credentials, session.filter(|file| file.exists())) {
-        config.credentials = Some(Credentials::token(&secret_in(&file)?)?);
+        config.credentials = Some(Credentials::from_token_file(file)?);
     }
     Ok(config)
 }
@@ -176,52 +187,34 @@ impl Layer {
 
     /// A token goes before a key, so that a job does not use the key of its launcher; a key goes before a certificate.
     fn credentials(self) -> Result<Option<Credentials>, Failure> {
-        if let Some(token) = self.token.clone().map(Ok).or_else(|| self.token_file.as_deref().map(secret_in))
-        {
-            return Ok(Some(Credentials::token(&token?)?));
+        if let Some(token) = &self.token {
+            return Ok(Some(Credentials::token(token)?));
         }
-        let secret = self.secret()?;
-        match (self.access_key_id, secret) {
-            (Some(id), Some(secret)) => Ok(Some(Credentials::new(id, secret)?)),
-            (None, None) => match (&self.client_cert, &self.client_key) {
+        if let Some(file) = self.token_file {
+            return Ok(Some(Credentials::from_token_file(file)?));
+        }
+        match (self.access_key_id, self.secret_access_key, self.secret_access_key_file) {
+            (_, Some(_), Some(_)) => Err(Failure::Setting(
+                "'secret_access_key' and 'secret_access_key_file' are both given".into(),
+            )),
+            (Some(id), Some(secret), None) => Ok(Some(Credentials::new(id, secret)?)),
+            (Some(id), None, Some(file)) => Ok(Some(Credentials::from_secret_file(id, file)?)),
+            (None, None, None) => match (self.client_cert, self.client_key) {
                 (Some(certificates), Some(key)) => {
-                    Ok(Some(Credentials::certificate(read(certificates)?, read(key)?)))
+                    Ok(Some(Credentials::from_certificate_files(certificates, key)?))
                 }
                 (None, None) => Ok(None),
                 _ => Err(Failure::Setting(
                     "a client certificate needs both --client-cert and --client-key".into(),
                 )),
             },
-            (Some(id), None) => {
+            (Some(id), None, None) => {
                 Err(Failure::Setting(format!("access key '{id}' has no secret: set BRAID_SECRET_ACCESS_KEY")))
             }
-            (None, Some(_)) => Err(Failure::Setting(
+            (None, ..) => Err(Failure::Setting(
                 "a secret is given without its access key: set BRAID_ACCESS_KEY_ID".into(),
             )),
         }
-    }
-
-    fn secret(&self) -> Result<Option<String>, Failure> {
-        match (&self.secret_access_key, &self.secret_access_key_file) {
-            (Some(_), Some(_)) => Err(Failure::Setting(
-                "'secret_access_key' and 'secret_access_key_file' are both given".into(),
-            )),
-            (Some(secret), None) => Ok(Some(secret.clone())),
-            (None, Some(path)) => secret_in(path).map(Some),
-            (None, None) => Ok(None),
-        }
-    }
-}
-
-/// Returns the file's content without surrounding whitespace.
-fn secret_in(path: &Path) -> Result<String, Failure> {
-    let shown = path.display();
-    let content = read(path)?;
-    let text =
-        text_of(&content).map_err(|reason| Failure::Setting(format!("secret file '{shown}' {reason}")))?;
-    match text.trim() {
-        "" => Err(Failure::Setting(format!("secret file '{shown}' is empty"))),
-        secret => Ok(secret.to_owned()),
     }
 }
 

@@ -36,6 +36,8 @@ reasons! {
     LastAdministrator = "last_administrator";
     /// The access key or the token has expired.
     CredentialsExpired = "credentials_expired";
+    /// A call was refused, and its client has newer credentials by now. No server reports this.
+    CredentialsRenewed = "credentials_renewed";
     /// The client certificate is expired, revoked or not trusted.
     CertificateRefused = "certificate_refused";
     /// The token of an OIDC issuer is not accepted.

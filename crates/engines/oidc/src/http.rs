@@ -36,9 +36,6 @@ pub(crate) struct Refusal {
 
 /// Builds a client that follows no redirect.
 pub(crate) fn client(config: &IssuerConfig) -> Result<Client, String> {
-    // Fails only if there is a provider already.
-    #[expect(deprecated, reason = "TLS uses ring, which has no post-quantum key exchange")]
-    let _ = rustls::crypto::ring::default_provider().install_default();
     let builder = || {
         let builder = Client::builder().redirect(Policy::none()).timeout(TIMEOUT).user_agent("braid");
         // Only an issuer on this machine is reached without TLS.
@@ -46,12 +43,13 @@ pub(crate) fn client(config: &IssuerConfig) -> Result<Client, String> {
         if is_local { builder.no_proxy() } else { builder }
     };
     let built = match &config.ca {
-        None => builder().build().or_else(|_| builder().tls_certs_only([]).build()),
+        None => braid_trust::build_http_client(builder, &[]),
         Some(file) => {
             let authorities =
                 Certificate::from_pem_bundle(read(file)?.as_bytes()).ok().filter(|all| !all.is_empty());
             let authorities = authorities
                 .ok_or_else(|| format!("'{}' has no certificate in PEM format", file.display()))?;
+            braid_trust::install_crypto_provider();
             builder().tls_certs_only(authorities).build()
         }
     };
@@ -155,7 +153,12 @@ impl Issuer {
     }
 
     async fn send(&self, request: RequestBuilder) -> Result<(StatusCode, Vec<u8>), Error> {
-        let failed = |error: reqwest::Error| self.unavailable(root_cause(&error.without_url()));
+        let failed = |error: reqwest::Error| {
+            self.unavailable(braid_trust::add_remedy(
+                root_cause(&error.without_url()),
+                "the issuer's option 'ca'",
+            ))
+        };
         let mut response = request.header("accept", "application/json, */*").send().await.map_err(failed)?;
         let mut body = Vec::new();
         while let Some(chunk) = response.chunk().await.map_err(failed)? {

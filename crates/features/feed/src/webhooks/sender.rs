@@ -174,23 +174,13 @@ fn digest(key: &[u8; 32], text: &str) -> [u8; 32] {
 
 /// Follows no redirect and uses no proxy, so only allowed hosts are reached.
 fn http_client() -> Result<Client, String> {
-    // Fails only if there is a provider already.
-    #[expect(deprecated, reason = "TLS uses ring, which has no post-quantum key exchange")]
-    let _ = rustls::crypto::ring::default_provider().install_default();
     let builder = || Client::builder().no_proxy().redirect(Policy::none()).user_agent("braid");
-    builder().build().or_else(|_| builder().tls_certs_only([]).build()).map_err(|error| root_cause(&error))
+    braid_trust::build_http_client(builder, &[]).map_err(|error| root_cause(&error))
 }
 
 /// Returns why an HTTP request got no response, without its URL. For an unknown certificate authority, it adds the remedy.
 pub fn explain_failed_request(error: reqwest::Error) -> String {
-    match root_cause(&error.without_url()) {
-        cause if cause.contains("UnknownIssuer") => {
-            format!(
-                "{cause}: start the server with SSL_CERT_FILE, a PEM file that has the endpoint's authority"
-            )
-        }
-        cause => cause,
-    }
+    braid_trust::add_remedy(root_cause(&error.without_url()), "the SSL_CERT_FILE of Braid's servers")
 }
 
 fn root_cause(error: &dyn std::error::Error) -> String {

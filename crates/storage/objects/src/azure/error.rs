@@ -63,7 +63,7 @@ fn advice(code: &str) -> &'static str {
 pub(super) fn no_response(key: &str, error: reqwest::Error) -> ObjectError {
     let host = error.url().map(|url| url.origin().ascii_serialization()).unwrap_or_default();
     let (key, is_unsent) = (key.to_owned(), error.is_connect());
-    let cause = root_cause(&error.without_url());
+    let cause = braid_trust::add_remedy(root_cause(&error.without_url()), "SSL_CERT_FILE");
     match is_unsent {
         true => ObjectError::Unavailable { key, reason: format!("{host} cannot be reached: {cause}") },
         false => ObjectError::Unknown { key, reason: format!("{host} broke the connection: {cause}") },

@@ -21,17 +21,12 @@ const TOKEN_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// Returns a client that follows no redirect, and uses the proxy of the environment unless it is `direct`.
 pub(super) fn http_client(is_direct: bool) -> Result<Client, InvalidAzureConfig> {
-    // Fails only if there is a provider already.
-    #[expect(deprecated, reason = "TLS uses ring, which has no post-quantum key exchange")]
-    let _ = rustls::crypto::ring::default_provider().install_default();
     let builder = || {
         let builder =
             Client::builder().redirect(Policy::none()).connect_timeout(CONNECT_TIMEOUT).user_agent("braid");
         if is_direct { builder.no_proxy() } else { builder }
     };
-    // A machine without certificate authorities can still reach an emulator.
-    let built = builder().build().or_else(|_| builder().tls_certs_only([]).build());
-    built.map_err(|error| {
+    braid_trust::build_http_client(builder, &[]).map_err(|error| {
         InvalidAzureConfig(format!("the HTTP client cannot be created: {}", root_cause(&error)))
     })
 }

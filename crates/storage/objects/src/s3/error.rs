@@ -83,13 +83,11 @@ pub(super) fn name_host(url: &str) -> impl FnOnce(ConnectorError) -> ConnectorEr
 /// Returns the error for a request that may have reached the store.
 pub(super) fn no_response(key: &str, error: &(impl Error + 'static)) -> ObjectError {
     tracing::warn!(key, error = %DisplayErrorContext(error), "an S3 request got no response");
-    let mut reason = match causes(error).find_map(|cause| cause.downcast_ref::<AtHost>()) {
+    let reason = match causes(error).find_map(|cause| cause.downcast_ref::<AtHost>()) {
         Some(AtHost { host, .. }) => format!("{host}: {}", root(error)),
         None => root(error),
     };
-    if reason.contains("UnknownIssuer") {
-        reason.push_str(": name the PEM file of the store's authority in AWS_CA_BUNDLE");
-    }
+    let reason = braid_trust::add_remedy(reason, "AWS_CA_BUNDLE");
     ObjectError::Unknown { key: key.to_owned(), reason }
 }
 
