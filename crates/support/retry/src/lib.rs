@@ -5,7 +5,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use braid_types::{Error, Random, RetryPolicy};
+use braid_types::{Code, Error, Random, RetryPolicy};
 
 /// Number of URL renewals per transfer: if a fresh URL is rejected too, more will not help. Each failed attempt allows one
 /// more, because an upload whose response was lost leaves its address taken.
@@ -119,7 +119,9 @@ impl Retries {
     /// Otherwise, an earlier attempt whose response was lost leaves the outcome unknown, whatever the last
     /// attempt returned.
     fn final_error(&self, error: Error) -> Error {
-        if self.unsure && error.is_retryable() { error.that_may_have_happened() } else { error }
+        // A server that refuses the credentials has not looked up the request id.
+        let is_undecided = error.is_retryable() || error.code() == Code::Unauthenticated;
+        if self.unsure && is_undecided { error.that_may_have_happened() } else { error }
     }
 }
 
@@ -127,7 +129,7 @@ impl Retries {
 mod tests {
     use std::cell::RefCell;
 
-    use braid_types::{Code, SeededRandom};
+    use braid_types::SeededRandom;
     use tokio::time::Instant;
 
     use super::*;
@@ -196,6 +198,7 @@ mod tests {
         lost.next_delay(&Error::new(Code::OutcomeUnknown, "", ""));
         let unreachable = Error::new(Code::Unavailable, "", "connection refused");
         assert!(lost.final_error(unreachable.clone()).may_have_happened());
+        assert!(lost.final_error(Error::new(Code::Unauthenticated, "", "")).may_have_happened());
         assert!(!lost.final_error(Error::new(Code::BranchExists, "", "")).may_have_happened());
         assert!(!retries().final_error(unreachable).may_have_happened());
     }
