@@ -8,13 +8,16 @@ from contextlib import suppress
 from email.utils import formatdate
 from pathlib import Path
 
+import grpc
 import pytest
 from lakes import files_in, stage
 
 import braid
+from braid import _credentials
 from braid._check import Check
 from braid._integrity import Origin, Verdict, judge
 from braid._retries import Retries
+from braid._rpc import Rpc
 from braid._store import StaleUrlError, Tag
 from braid.v1 import object_pb2
 
@@ -60,7 +63,49 @@ def test_settings_are_found_as_in_all_clients(case, tmp_path, monkeypatch):
     key = "key" in case and "Basic " + base64.b64encode(case["key"].encode()).decode()
     token = "token" in case and "Bearer " + case["token"]
     assert ",".join(settings.endpoints) == case.get("endpoints", "http://127.0.0.1:8001")
-    assert (settings.authorization(), settings.client_cert) == (key or token or None, case.get("certificate"))
+    certificate = (case["certificate"],) * 2 if "certificate" in case else None
+    assert settings.credentials.load_proof() == _credentials.Proof(key or token or None, certificate)
+
+
+class Refusal(grpc.RpcError):
+    def code(self):
+        return grpc.StatusCode.UNAUTHENTICATED
+
+    def details(self):
+        return "the token has expired"
+
+    def trailing_metadata(self):
+        return ()
+
+
+@for_each_case("credential_files")
+def test_files_are_followed_as_in_all_clients(case, tmp_path, monkeypatch):
+    file, config, sent = tmp_path / "secret", tmp_path / "config.toml", []
+
+    def answer(rpc, endpoint, proof, request, headers):
+        scheme, secret = proof.authorization.split()
+        sent.append(base64.b64decode(secret).decode() if scheme == "Basic" else secret)
+        if 1 < len(sent) <= 1 + case["refusals"]:
+            raise Refusal
+        return b""
+
+    monkeypatch.setattr(Rpc, "_call_once", answer)
+    monkeypatch.setattr(_credentials, "monotonic", lambda: 0)
+    file.write_text("old")
+    config.write_text(f"{'secret_access_key_file' if 'access_key_id' in case else 'token_file'} = '{file}'")
+    client = braid.Client(access_key_id=case.get("access_key_id"), config=config, attempts=1)
+    client.cancel_job("job")
+
+    file.unlink()
+    if case["content"] is not None:
+        file.write_text(case["content"])
+    monkeypatch.setattr(_credentials, "monotonic", lambda: case["milliseconds"] / 1000)
+    failure = None
+    try:
+        client.cancel_job("job")
+    except braid.BraidError as error:
+        failure = error.code
+    assert (sent[1:], failure) == (case["sent"], case.get("fails"))
 
 
 @for_each_case("ignores")

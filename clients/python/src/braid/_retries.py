@@ -4,7 +4,7 @@ import logging
 import random
 import time
 
-from braid.errors import BraidError, UnsupportedError
+from braid.errors import BraidError, UnauthenticatedError, UnsupportedError
 
 _FIRST_DELAY_SECONDS = 0.1
 _LONGEST_DELAY_SECONDS = 5.0
@@ -25,6 +25,7 @@ class Retries:
         self._made = 0
         self._renewed = 0
         self._is_unsure = False
+        self._has_new_credentials = False
 
     def wait_after(self, error: BraidError) -> None:
         """Waits until the next attempt is due, or raises the error if there is none."""
@@ -32,10 +33,14 @@ class Retries:
             # The server has waited for minutes, and the work goes on.
             self._made = 0
             return
+        if error.reason == "credentials_renewed" and not (error.may_have_happened or self._has_new_credentials):
+            # Nothing has failed yet, so this needs no pause and uses up no attempt.
+            self._has_new_credentials = True
+            return
         self._made += 1
         self._is_unsure |= error.may_have_happened
-        # A node that does not know the call has not looked up its request id.
-        error.may_have_happened |= self._is_unsure and isinstance(error, UnsupportedError)
+        # A node that does not know the call, or refuses the credentials, has not looked up its request id.
+        error.may_have_happened |= self._is_unsure and isinstance(error, UnsupportedError | UnauthenticatedError)
         if not error.retryable:
             raise error from None
         if self._made >= self._attempts:

@@ -22,15 +22,18 @@ import grpc
 from google.protobuf.message import Message
 
 from braid import _fork
+from braid._credentials import Proof
 from braid._request_ids import RequestIds
 from braid._retries import Retries
 from braid._settings import Settings
-from braid._status import error_of
+from braid._status import error_of, error_of_renewal
 from braid._warnings import warn
-from braid.errors import BraidError, ExpiredError, UnsupportedError
+from braid.errors import BraidError, ExpiredError, UnauthenticatedError, UnsupportedError
 from braid.v1._time_limits import LONG_REQUESTS, LONG_SECONDS, SHORT_SECONDS
 
 Headers = tuple[tuple[str, str], ...]
+# A process, an endpoint, the number of the channel among theirs, and its client certificate.
+_ChannelKey = tuple[int, str, int, tuple[str, str] | None]
 
 SNAPSHOT = "braid-snapshot"
 # A server takes 1,000 calls at once on a connection. Further ones would wait for a stream that nobody may be reading.
@@ -62,7 +65,7 @@ class Rpc:
     def __init__(self, settings: Settings, attempts: int) -> None:
         self._settings = settings
         self._attempts = attempts
-        self._channels: dict[tuple[int, str, int], grpc.Channel] = {}
+        self._channels: dict[_ChannelKey, grpc.Channel] = {}
         self._open_streams: defaultdict[tuple[int, str, int], set[Any]] = defaultdict(set)
         self._failures = 0
         self._ids = RequestIds()
@@ -113,12 +116,12 @@ class Rpc:
         self, request: Message, response: type[R], headers: Headers = ()
     ) -> Generator[tuple[R, str]]:
         """Yields the batches of one call, each with the name of its snapshot if other nodes can read that."""
-        endpoint = self._endpoint()
+        endpoint, proof = self._endpoint(), self._settings.credentials.load_proof()
         try:
-            for message, snapshot in self._stream_once(endpoint, request, headers):
+            for message, snapshot in self._stream_once(endpoint, proof, request, headers):
                 yield response.FromString(message), snapshot
         except grpc.RpcError as failure:
-            raise self._failed(failure, endpoint, is_write=False) from None
+            raise self._failed(failure, endpoint, proof, is_write=False) from None
 
     def whole_stream[R: Message](self, request: Any, response: type[R]) -> list[R]:
         """Returns the batches of the first attempt that does not break. A change gets one request id for all."""
@@ -127,11 +130,11 @@ class Rpc:
             request.request_id = self._ids.make(request)
         retries = Retries(self._attempts)
         while True:
-            endpoint = self._endpoint()
+            endpoint, proof = self._endpoint(), self._settings.credentials.load_proof()
             try:
-                return [response.FromString(message) for message, _ in self._stream_once(endpoint, request, ())]
+                return [response.FromString(message) for message, _ in self._stream_once(endpoint, proof, request, ())]
             except grpc.RpcError as failure:
-                error = self._failed(failure, endpoint, is_write)
+                error = self._failed(failure, endpoint, proof, is_write)
             retries.wait_after(error)
 
     def close(self) -> None:
@@ -147,31 +150,33 @@ class Rpc:
     ) -> R:
         retries = Retries(self._attempts)
         while True:
-            endpoint = self._endpoint()
+            endpoint, proof = self._endpoint(), self._settings.credentials.load_proof()
             try:
-                answer: R = response.FromString(self._call_once(endpoint, request, headers))
+                answer: R = response.FromString(self._call_once(endpoint, proof, request, headers))
                 return answer
             except grpc.RpcError as failure:
-                error = self._failed(failure, endpoint, is_write)
+                error = self._failed(failure, endpoint, proof, is_write)
             if error.may_have_happened and not is_repeatable:
                 raise error
             retries.wait_after(error)
 
-    def _call_once(self, endpoint: str, request: Message, headers: Headers) -> bytes:
+    def _call_once(self, endpoint: str, proof: Proof, request: Message, headers: Headers) -> bytes:
         seconds = LONG_SECONDS if type(request).__name__ in LONG_REQUESTS else SHORT_SECONDS
-        metadata = self._metadata(headers)
+        metadata = _add_authorization(headers, proof)
         with _fork.gate:
-            method: Any = self._channel(endpoint).unary_unary(_method_of(request.DESCRIPTOR))
+            method: Any = self._channel(endpoint, proof).unary_unary(_method_of(request.DESCRIPTOR))
             answer, call = method.with_call(request.SerializeToString(), timeout=seconds, metadata=metadata)
         _pass_on_warnings(call.initial_metadata())
         self._ids.note(request, call.initial_metadata() or ())
         return bytes(answer)
 
-    def _stream_once(self, endpoint: str, request: Message, headers: Headers) -> Iterator[tuple[bytes, str]]:
-        process, metadata = os.getpid(), self._metadata(headers)
+    def _stream_once(
+        self, endpoint: str, proof: Proof, request: Message, headers: Headers
+    ) -> Iterator[tuple[bytes, str]]:
+        process, metadata = os.getpid(), _add_authorization(headers, proof)
         with _fork.gate:
             number = next(n for n in count() if len(self._open_streams[process, endpoint, n]) < _STREAMS_PER_CHANNEL)
-            method: Any = self._channel(endpoint, number).unary_stream(_method_of(request.DESCRIPTOR))
+            method: Any = self._channel(endpoint, proof, number).unary_stream(_method_of(request.DESCRIPTOR))
             call = method(request.SerializeToString(), metadata=metadata)
         _streams[call] = process
         (of_channel := self._open_streams[process, endpoint, number]).add(call)
@@ -199,19 +204,27 @@ class Rpc:
         endpoints = self._settings.endpoints
         return endpoints[(os.getpid() + self._failures) % len(endpoints)]
 
-    def _failed(self, failure: grpc.RpcError, endpoint: str, is_write: bool) -> BraidError:
+    def _failed(self, failure: grpc.RpcError, endpoint: str, proof: Proof, is_write: bool) -> BraidError:
         error = error_of(failure, endpoint, is_write)
+        if isinstance(error, UnauthenticatedError) and self._settings.credentials.is_renewed_since(proof):
+            return error_of_renewal(error)
         if error.retryable and endpoint == self._endpoint():
             self._failures += 1
         return error
 
-    def _metadata(self, headers: Headers) -> Headers:
-        authorization = self._settings.authorization()
-        return (*headers, ("authorization", authorization)) if authorization else headers
+    def _channel(self, endpoint: str, proof: Proof, number: int = 0) -> grpc.Channel:
+        """A connection keeps the certificate of its handshake, so a renewed one gets new channels."""
+        key = (os.getpid(), endpoint, number, proof.certificate)
+        if channel := self._channels.get(key):
+            return channel
+        for old in [old for old in list(self._channels) if old[0] == key[0] and old[3] != proof.certificate]:
+            # To close it would cancel its calls.
+            self._channels.pop(old, None)
+        return self._channels.setdefault(key, _connect(endpoint, self._settings, proof))
 
-    def _channel(self, endpoint: str, number: int = 0) -> grpc.Channel:
-        key = (os.getpid(), endpoint, number)
-        return self._channels.get(key) or self._channels.setdefault(key, _connect(endpoint, self._settings))
+
+def _add_authorization(headers: Headers, proof: Proof) -> Headers:
+    return (*headers, ("authorization", proof.authorization)) if proof.authorization else headers
 
 
 def _pass_on_warnings(headers: Headers | None) -> None:
@@ -239,7 +252,7 @@ def _method_of(request: Any) -> str:
     return f"/{service.full_name}/{service.methods_by_name[name].name}"
 
 
-def _connect(endpoint: str, settings: Settings) -> grpc.Channel:
+def _connect(endpoint: str, settings: Settings, proof: Proof) -> grpc.Channel:
     url = urlsplit(endpoint)
     has_port = url.netloc.rpartition(":")[2].isdecimal()
     target = "dns:///" + (url.netloc if has_port else f"{url.netloc}:{80 if url.scheme == 'http' else 443}")
@@ -247,5 +260,5 @@ def _connect(endpoint: str, settings: Settings) -> grpc.Channel:
         return grpc.insecure_channel(target, _OPTIONS)
     of_system = ssl.get_default_verify_paths().cafile
     authorities = (Path(of_system).read_bytes() + b"\n" if of_system else b"") + (settings.authorities or "").encode()
-    key, chain = (pem.encode() if pem else None for pem in (settings.client_key, settings.client_cert))
+    chain, key = (pem.encode() if pem else None for pem in proof.certificate or (None, None))
     return grpc.secure_channel(target, grpc.ssl_channel_credentials(authorities or None, key, chain), _OPTIONS)

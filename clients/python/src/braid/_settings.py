@@ -3,7 +3,6 @@
 In rising precedence: defaults, the session of `braid login`, the configuration file, variables, arguments.
 """
 
-import base64
 import hashlib
 import ipaddress
 import re
@@ -13,7 +12,7 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from urllib.parse import urlsplit
 
-from braid import _text_files
+from braid._credentials import Credentials, Proof, prove_by_key, prove_by_token, read_text
 from braid.errors import InvalidArgumentError
 
 Layer = dict[str, str]
@@ -29,15 +28,8 @@ class Settings:
     """What a process needs to reach the servers. Certificates and keys are PEM."""
 
     endpoints: tuple[str, ...]
-    authorities: str | None = field(default=None, repr=False)
-    login: str | None = field(default=None, repr=False)
-    token_file: Path | None = None
-    client_cert: str | None = field(default=None, repr=False)
-    client_key: str | None = field(default=None, repr=False)
-
-    def authorization(self) -> str | None:
-        """Returns the header for a call. A token's file is read each time, because jobs outlive tokens."""
-        return _bearer(_secret_in(self.token_file)) if self.token_file else self.login
+    authorities: str | None = field(repr=False)
+    credentials: Credentials
 
 
 def load(arguments: Layer, config: str | None, variables: Mapping[str, str]) -> Settings:
@@ -54,9 +46,9 @@ def load(arguments: Layer, config: str | None, variables: Mapping[str, str]) -> 
         session = folder / "sessions" / hashlib.md5(",".join(endpoints).encode(), usedforsecurity=False).hexdigest()
         if session.exists():
             given["token_file"] = str(session)
-    settings = _with_credentials(endpoints, given)
+    settings = Settings(endpoints, _read_authorities(given), _choose_credentials(given))
     for endpoint in endpoints:
-        _check_endpoint(endpoint, settings)
+        _check_endpoint(endpoint, settings.credentials.last)
     return settings
 
 
@@ -78,7 +70,7 @@ def _from_file(named: str | None, folder: Path | None) -> Layer:
     if not path or not (named or path.exists()):
         return {}
     try:
-        layer: Layer = tomllib.loads(_text_in(path))
+        layer: Layer = tomllib.loads(read_text(path))
     except tomllib.TOMLDecodeError as error:
         raise InvalidArgumentError(f"configuration file '{path}' is not TOML: {error}") from None
     known = _ALL - {"token"}
@@ -102,26 +94,29 @@ def _over(above: Layer, below: Layer) -> Layer:
     return {name: value for name, value in below.items() if name not in hidden} | above
 
 
-def _with_credentials(endpoints: tuple[str, ...], given: Layer) -> Settings:
-    """A token goes before a key, and a key before a certificate."""
-    authorities = _text_in(Path(given["ca_file"])) if "ca_file" in given else None
+def _read_authorities(given: Layer) -> str | None:
+    authorities = read_text(Path(given["ca_file"])) if "ca_file" in given else None
     if authorities is not None and "-----BEGIN CERTIFICATE-----" not in authorities:
         raise InvalidArgumentError(f"'{given['ca_file']}' has no certificate in PEM")
+    return authorities
+
+
+def _choose_credentials(given: Layer) -> Credentials:
+    """A token goes before a key, and a key before a certificate."""
     if "token" in given:
-        return Settings(endpoints, authorities, login=_bearer(given["token"].strip()))
+        return Credentials.keep(prove_by_token(given["token"].strip()))
     if "token_file" in given:
-        return Settings(endpoints, authorities, token_file=Path(given["token_file"]).absolute())
+        return Credentials.follow(given["token_file"])
     if given.keys() & (_SECRET | {"access_key_id"}):
-        return Settings(endpoints, authorities, login=_basic(given))
+        return _load_key(given)
     if ("client_cert" in given) != ("client_key" in given):
         raise InvalidArgumentError("a client certificate needs both BRAID_CLIENT_CERT and BRAID_CLIENT_KEY")
     if "client_cert" in given:
-        chain, key = _text_in(Path(given["client_cert"])), _text_in(Path(given["client_key"]))
-        return Settings(endpoints, authorities, client_cert=chain, client_key=key)
-    return Settings(endpoints, authorities)
+        return Credentials.follow(given["client_cert"], given["client_key"])
+    return Credentials.keep(Proof())
 
 
-def _basic(given: Layer) -> str:
+def _load_key(given: Layer) -> Credentials:
     key = given.get("access_key_id")
     if key is None:
         raise InvalidArgumentError("a secret is given without its access key: set BRAID_ACCESS_KEY_ID")
@@ -131,40 +126,18 @@ def _basic(given: Layer) -> str:
         raise InvalidArgumentError(f"access key '{key}' has no secret: set BRAID_SECRET_ACCESS_KEY")
     if given.keys() >= _SECRET:
         raise InvalidArgumentError("'secret_access_key' and 'secret_access_key_file' are both given: remove one")
-    file = given.get("secret_access_key_file")
-    secret = given["secret_access_key"] if file is None else _secret_in(Path(file))
-    return "Basic " + base64.b64encode(f"{key}:{secret}".encode()).decode()
+    if "secret_access_key_file" in given:
+        return Credentials.follow(given["secret_access_key_file"], access_key_id=key)
+    return Credentials.keep(prove_by_key(key, given["secret_access_key"]))
 
 
-def _bearer(token: str) -> str:
-    if not re.fullmatch("[!-~]+", token):
-        raise InvalidArgumentError("a token is one word of ASCII characters")
-    return f"Bearer {token}"
-
-
-def _check_endpoint(endpoint: str, settings: Settings) -> None:
+def _check_endpoint(endpoint: str, proof: Proof) -> None:
     found = re.fullmatch(r"(?ai)https?://([\w.-]+|\[[0-9a-f:.]+\])(?::(\d{1,5}))?/?", endpoint)
     if not found or int(found[2] or 0) > 65535:
         form = "http://HOST:PORT or https://HOST:PORT, in ASCII and with a port of at most 65535"
         raise InvalidArgumentError(f"endpoint '{endpoint}' must be {form}")
     url = urlsplit(endpoint)
-    if settings.client_cert and url.scheme == "http":
+    if proof.certificate and url.scheme == "http":
         raise InvalidArgumentError(f"a client certificate needs an https:// endpoint, and not '{endpoint}'")
-    if settings.authorization() and url.scheme == "http" and not is_this_machine(url.hostname or ""):
+    if proof.authorization and url.scheme == "http" and not is_this_machine(url.hostname or ""):
         raise InvalidArgumentError(f"credentials are not sent to '{endpoint}' without encryption: use https://")
-
-
-def _secret_in(path: Path) -> str:
-    if secret := _text_in(path).strip():
-        return secret
-    raise InvalidArgumentError(f"secret file '{path}' is empty")
-
-
-def _text_in(path: Path) -> str:
-    """Reads text as editors and shells save it."""
-    try:
-        return _text_files.decode(path.read_bytes())
-    except OSError as error:
-        raise InvalidArgumentError(f"cannot read '{path}': {error.strerror}") from None
-    except ValueError as error:
-        raise InvalidArgumentError(f"'{path}' {error}; save it as UTF-8") from None

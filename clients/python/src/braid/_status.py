@@ -58,6 +58,23 @@ def error_of(failure: grpc.RpcError, endpoint: str, is_write: bool) -> errors.Br
     return _error_of_detail(kind, detail)
 
 
+def error_of_renewal(refusal: errors.BraidError) -> errors.BraidError:
+    """Returns the exception for a call whose credentials were refused, and have been renewed."""
+    return errors.UnavailableError(
+        f"{refusal}; the credentials have been renewed, so repeat the request",
+        subject="authorization",
+        reason="credentials_renewed",
+        retryable=True,
+        may_have_happened=refusal.may_have_happened,
+    )
+
+
+def advise_on_authority(cause: str) -> str:
+    """Returns the remedy if a connection has failed at the server's certificate, for the end of a message."""
+    is_refused = "CERTIFICATE_VERIFY_FAILED" in cause
+    return "; if its authority is not trusted here, name that one's PEM file in BRAID_CA_FILE" if is_refused else ""
+
+
 def error_of_lookup(detail: ErrorDetail) -> errors.BraidError | None:
     """Returns the exception for a usual failure in a batch. Others need a status or retries, as a single call has."""
     kind = errors.ErasedError if detail.reason == "erased" else _OF_LOOKUPS.get(detail.code)
@@ -84,7 +101,7 @@ def _error_on_the_way(
         kind = errors.BraidError
     is_broken = kind is errors.BraidError or issubclass(kind, errors.UnavailableError)
     never_arrived = said.startswith(("failed to connect", "DNS resolution failed", "errors resolving"))
-    way_out = "; check that it runs, and BRAID_ENDPOINT" if never_arrived else ""
+    way_out = advise_on_authority(said) or ("; check that it runs, and BRAID_ENDPOINT" if never_arrived else "")
     if kind is errors.UnsupportedError:
         way_out = "; the server does not know this call, so upgrade it"
     return kind(

@@ -8,6 +8,7 @@ from email.utils import mktime_tz, parsedate_tz
 from typing import NamedTuple
 
 from braid._http import OF_GATEWAY, BrokenError, Response, UnreachableError, origin_of
+from braid._status import advise_on_authority
 from braid.errors import BraidError, BusyError, CorruptError, PermissionDeniedError, UnavailableError
 
 _REFUSAL_BYTES = 4096
@@ -75,7 +76,8 @@ def broken(url: str, path: str, cause: object) -> BraidError:
     message = f"the transfer of '{path}' with {origin_of(url)} failed: {cause}"
     if not isinstance(cause, UnreachableError):
         return UnavailableError(message, subject=path, retryable=True)
-    message += f"; if this machine has no route there, {_TO_GATEWAY if OF_GATEWAY in url else _TO_STORE}"
+    no_route = f"; if this machine has no route there, {_TO_GATEWAY if OF_GATEWAY in url else _TO_STORE}"
+    message += advise_on_authority(str(cause)) or no_route
     return UnavailableError(message, subject=path, reason="store_unreachable", retryable=True)
 
 
