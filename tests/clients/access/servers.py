@@ -5,6 +5,7 @@ import os
 import re
 import subprocess
 import time
+from contextlib import contextmanager
 
 import boto3
 import botocore.config
@@ -69,6 +70,20 @@ class User:
         if process.returncode:
             raise Refused(errors + said)
         return said
+
+    @contextmanager
+    def watch(self, options=""):
+        """Watches `lake`. Yields a function that has the administrator write an object, and tells if its event came."""
+
+        def sees(name):
+            self.server.admin.run(f"put - braid://lake/main/{name}", "1")
+            return any(name in line.split() for line in process.stdout)
+
+        with self.start(f"watch lake --from earliest {options}") as process:
+            try:
+                yield sees
+            finally:
+                process.kill()
 
     def json(self, line):
         return [json.loads(text) for text in self.run(f"{line} -o json").splitlines()]

@@ -2,8 +2,10 @@
 
 import socket
 import ssl
+import time
 from datetime import UTC, datetime, timedelta
 from ipaddress import ip_address
+from pathlib import Path
 from urllib.parse import urlsplit
 
 import pytest
@@ -156,3 +158,65 @@ def test_a_token_ends_with_the_certificate_that_makes_it(server: Server, authori
 def test_a_key_that_cannot_be_used_is_named(server: Server, authority: Authority) -> None:
     with pytest.raises(Refused, match="P-256"):
         holder(server, authority.issue("spark", curve=ec.SECP521R1)).run("whoami")
+
+
+def test_a_running_command_follows_its_renewed_certificate(server: Server, authority: Authority) -> None:
+    files = authority.issue("spark")
+    spark, old_key = holder(server, files), Path(files[1]).read_bytes()
+    spark.run("whoami")
+    server.admin.run("group add Admins cert:spark")
+    authority.serials["old"] = authority.serials["spark"]
+    old = [authority.folder / "old.pem", authority.folder / "old.key"]
+    for copy, file in zip(old, files, strict=True):
+        copy.write_bytes(Path(file).read_bytes())
+
+    # A consumer makes a call after each event.
+    with spark.watch("--consumer job") as sees:
+        assert sees("first")
+        new_key = Path(authority.issue("spark")[1]).read_bytes()
+        Path(files[1]).write_bytes(old_key)
+        time.sleep(1)
+        assert sees("without-its-key") and sees("still-without-it")
+        Path(files[1]).write_bytes(new_key)
+        authority.revoke("old")
+        eventually(lambda: "revoked" in holder(server, old).start("whoami").communicate()[1])
+        # An open connection has its certificate checked once a second.
+        time.sleep(1)
+        assert sees("renewed")
+
+
+@pytest.fixture
+def bare_system(tmp_path: Path) -> dict[str, Path]:
+    """The variables of a system without CA certificates."""
+    return {"SSL_CERT_FILE": tmp_path / "none", "SSL_CERT_DIR": tmp_path / "none"}
+
+
+def test_the_given_authority_is_enough_for_calls_and_data(server: Server, bare_system: dict[str, Path]) -> None:
+    variables = server.first_key.variables() | bare_system
+    User(server, **variables).run("put - braid://lake/main/a", "1" * 100_000)
+    assert User(server, **variables).run("cat braid://lake/main/a") == "1" * 100_000
+    with pytest.raises(Refused, match="this system has no CA certificates.*--ca-file"):
+        User(server, **variables, BRAID_CA_FILE="").run("whoami")
+
+
+def test_the_given_authority_is_enough_for_a_migration(server: Server, bare_system: dict[str, Path]) -> None:
+    key = {"LAKECTL_CREDENTIALS_ACCESS_KEY_ID": "wrong", "LAKECTL_CREDENTIALS_SECRET_ACCESS_KEY": "wrong"}
+    user = User(server, **key, **bare_system, BRAID_CA_FILE="")
+    # Braid stands in for lakeFS, and the command ends at the key, before it opens a bucket.
+    line = f"migrate --from {server.url} --no-users --dry-run --storage s3://lake/braid --s3-endpoint {server.url}"
+    with pytest.raises(Refused, match="this system has no CA certificates.*--ca-file"):
+        user.run(line)
+    with pytest.raises(Refused, match="has accepted no key"):
+        user.run(f"{line} --ca-file {server.ca}")
+
+
+@pytest.mark.parametrize("scheme", ["http", "https"])
+def test_traces_need_no_certificates_of_the_system(server, authority, receiver, bare_system, scheme):
+    variables = {"OTEL_EXPORTER_OTLP_ENDPOINT": f"{scheme}://{receiver.host}"}
+    if scheme == "https":
+        context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+        context.load_cert_chain(*authority.issue("collector"))
+        receiver.socket = context.wrap_socket(receiver.socket, server_side=True)
+        variables["OTEL_EXPORTER_OTLP_CERTIFICATE"] = authority.file
+    User(server, **server.first_key.variables(), **bare_system, **variables).run("whoami")
+    assert b"braid whoami" in receiver.bodies["/v1/traces"][0]

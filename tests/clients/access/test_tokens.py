@@ -1,5 +1,6 @@
 """Sessions and tokens end when they are revoked, and all credentials when their user is suspended."""
 
+import hashlib
 import json
 from collections.abc import Callable, Iterator
 from http.server import ThreadingHTTPServer
@@ -145,3 +146,20 @@ def test_the_webhook_of_a_suspended_user_sends_nothing_and_is_not_given_up(
         eventually(lambda: "is suspended" in json.dumps(server.admin.json("webhook list lake")))
         assert "stopped, because" not in server.admin.run("webhook list lake")
         assert b"secret" not in b"".join(receiver.bodies.get("/hook", []))
+
+
+@pytest.mark.parametrize("is_login", [False, True])
+def test_a_watch_outlasts_the_token_that_its_file_had_at_first(server: Server, is_login: bool) -> None:
+    file = server.folder / ".config/braid/sessions" / hashlib.md5(server.grpc.encode()).hexdigest()
+    file.parent.mkdir(parents=True, exist_ok=True)
+    ada, bob = (server.create_user(name, "reader --repo lake") for name in ("ada", "bob"))
+    file.write_text(old := session_of(ada))
+    with User(server).watch("" if is_login else f"--token-file {file}") as sees:
+        assert sees("first")
+        file.write_text(session_of(bob))
+        server.admin.run("token revoke --all --user ada")
+        eventually(lambda: not works(User(server, BRAID_TOKEN=old).run, "whoami"))
+        assert sees("renewed")
+        server.admin.run("token revoke --all --user bob")
+        eventually(lambda: not works(User(server).run, "whoami"))
+        assert not sees("revoked")
