@@ -73,6 +73,7 @@ pub(crate) const DEFINED_IN_TYPES: &[&str] = &[
     "GcStatus",
     "PackProgress",
     "PrefixChanges",
+    "RecentGarbage",
     "RefsProgress",
     "RepositoryOptions",
     "Webhook",

@@ -115,9 +115,9 @@ pub use operation::refs::repositories::{
     has_result, list_all_repositories, list_repositories, recall_open_token,
 };
 pub use operation::refs::settings::{
-    get_migration, get_repository_metadata, get_retention, set_branch_protection, set_read_only,
-    set_retention, swap_repository_metadata, swap_retention, update_options, update_repository_metadata,
-    upgrade_repository,
+    check_retention, get_migration, get_repository_metadata, get_retention, set_branch_protection,
+    set_read_only, set_retention, swap_repository_metadata, swap_retention, update_options,
+    update_repository_metadata, upgrade_repository,
 };
 pub use operation::refs::uploads::{
     FoundUpload, ListUploads, UploadName, check_destination, find_upload, get_upload, list_uploads,

@@ -20,9 +20,10 @@ pub use crate::operation::lookups::{BatchedLookup, LookedUpObject, StatBatch, St
 pub use crate::operation::merge_warnings::warn_of_merge;
 pub use crate::operation::objects::build_list_request;
 pub use crate::operation::repositories::HOOKS_GROUP_PREFIX;
+pub use crate::operation::settings::accept_retention;
 pub use crate::operation::spelling::respell_location;
 pub use crate::operation::unmatched_branches::{
-    LOOKUPS, add_first_warnings, describe_unmatched_branch, describe_unmatched_branches,
+    LOOKUPS, add_first_warnings, describe_unmatched_branch, describe_unmatched_branches, warn_of_branches,
 };
 pub use crate::operation::unwritable::warn_of_unwritable;
 pub use crate::permissions::creators::{begin_user_digest, is_creator};

@@ -78,7 +78,7 @@ pub struct GcShare {
 pub struct GcPlan {
     /// Ranges and metaranges that were read.
     pub files_read: u64,
-    /// All garbage.
+    /// All garbage, except for the recent.
     pub total: Garbage,
     /// Garbage that was never committed.
     pub uncommitted: Garbage,
@@ -86,4 +86,26 @@ pub struct GcPlan {
     pub by_commit: Vec<GcShare>,
     /// The 100 largest shares, by the first two directories of the path.
     pub by_prefix: Vec<GcShare>,
+    /// The garbage that no other field counts; `None` if there is none.
+    pub recent: Option<RecentGarbage>,
+}
+
+/// Uploads that nothing uses, but that a client may still add to a branch. No collection deletes them yet.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub struct RecentGarbage {
+    /// The number of objects.
+    pub objects: u64,
+    /// Their size.
+    pub bytes: u64,
+    /// The time from which all of them can enter the quarantine.
+    pub until: Time,
+}
+
+impl RecentGarbage {
+    /// Adds an object that is kept until a time in Unix seconds.
+    pub fn add_object(&mut self, bytes: u64, until: i64) {
+        self.objects += 1;
+        self.bytes += bytes;
+        self.until = Time::from_seconds(until.max(self.until.seconds));
+    }
 }

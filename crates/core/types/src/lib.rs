@@ -65,7 +65,7 @@ pub use entry::{AddressType, ChecksumSource, Entry, check_metadata};
 pub use error::{Code, Error, GrpcStatus, Result};
 pub use event::{Event, EventKind};
 pub use file_path::{FilePath, RenameMode};
-pub use gc::{Garbage, GcOptions, GcPlan, GcShare, GcState, GcStatus};
+pub use gc::{Garbage, GcOptions, GcPlan, GcShare, GcState, GcStatus, RecentGarbage};
 pub use hash::IdentityHasher;
 pub use id::{
     CommitId, ErasureId, ImportId, Incarnation, LayerId, MetarangeId, RangeId, RepositoryId, RequestId,

@@ -175,22 +175,18 @@ impl Ledger {
     pub async fn unused_files(&self, now: i64) -> Result<Vec<String>> {
         let used = self.manifest.used_files();
         let planned_at = |name: &str| name.strip_prefix("plan-")?.split_once('-')?.0.parse::<i64>().ok();
-        self.files_where(|name| {
-            !used.contains(name) && planned_at(name).is_none_or(|time| time < now - PLAN_LIFETIME)
-        })
-        .await
-    }
-
-    /// Returns all files that were written since the ledger was opened, also by workers.
-    #[boxed]
-    pub async fn new_files(&self) -> Result<Vec<String>> {
-        self.files_where(|name| name.starts_with(&self.files.stem)).await
-    }
-
-    async fn files_where(&self, matches: impl Fn(&str) -> bool) -> Result<Vec<String>> {
         let mut names = self.files.store.list().await?;
         // What is in folders below belongs to others.
-        names.retain(|name| !name.contains('/') && matches(name));
+        names.retain(|name| {
+            !name.contains('/')
+                && !used.contains(name)
+                && planned_at(name).is_none_or(|time| time < now - PLAN_LIFETIME)
+        });
         Ok(names)
+    }
+
+    /// Returns the beginning of the names of all files that were written since the ledger was opened, also by workers.
+    pub fn stem(&self) -> &str {
+        &self.files.stem
     }
 }

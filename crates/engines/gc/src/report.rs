@@ -3,7 +3,7 @@
 use std::collections::HashMap;
 
 use braid_boxed::boxed;
-use braid_types::{Garbage, GcPlan, GcShare, Result};
+use braid_types::{Garbage, GcPlan, GcShare, RecentGarbage, Result};
 
 use crate::erased::ErasedUploads;
 use crate::ledger::Ledger;
@@ -33,22 +33,25 @@ impl Shares {
 }
 
 impl Ledger {
-    /// Summarizes everything that is condemned and not erased.
+    /// Summarizes everything that is condemned and not erased. What is condemned as of a time after `now` is recent.
     #[boxed]
-    pub async fn report(&self, erased: &ErasedUploads) -> Result<GcPlan> {
+    pub async fn report(&self, erased: &ErasedUploads, now: i64) -> Result<GcPlan> {
         let mut total = self.manifest.condemned();
         let (mut by_commit, mut by_prefix, mut uncommitted) =
             (Shares::default(), Shares::default(), Garbage::default());
+        let mut recent: Option<RecentGarbage> = None;
         let mut rows = Cursor::<ObjectRow>::for_neighbours(&self.files.store);
         for (_, run) in self.manifest.due_shards(i64::MAX) {
             rows.open(run);
             while let Some(row) = rows.next().await? {
-                if row.condemned.is_none() {
-                    continue;
-                }
-                if erased.contains(row.address()) {
+                let Some(condemned) = row.condemned else { continue };
+                let is_erased = erased.contains(row.address());
+                if is_erased || condemned > now {
                     total.objects = total.objects.saturating_sub(1);
                     total.bytes = total.bytes.saturating_sub(row.bytes);
+                    if !is_erased {
+                        recent.get_or_insert_default().add_object(row.bytes, condemned);
+                    }
                 } else if let Some((commit, prefix)) = row.origin() {
                     by_commit.add(commit.to_hex(), row.bytes);
                     by_prefix.add(String::from_utf8_lossy(prefix).into_owned(), row.bytes);
@@ -64,6 +67,7 @@ impl Ledger {
             uncommitted,
             by_commit: by_commit.largest(),
             by_prefix: by_prefix.largest(),
+            recent,
         })
     }
 }

@@ -4,7 +4,7 @@ use braid_audit::{AuditLog, Priority, Record};
 use braid_auth::Principal;
 use braid_catalog::{BranchExpiry, BranchExpiryRule, RequestContext};
 use braid_policy::{Action, Resource, Rights};
-use braid_service::extend::{add_result, record, warn_of_versions};
+use braid_service::extend::{accept_retention, add_result, record, warn_of_branches, warn_of_versions};
 use braid_service::{Caller, Reply, Service, call};
 use braid_types::{Error, GcPlan, RefKind, RepositoryName};
 use braid_wire as wire;
@@ -120,18 +120,23 @@ pub(crate) async fn plan_gc(
     request: wire::PlanGc,
 ) -> Result<impl Stream<Item = Result<wire::GcPlan, Error>> + Send + use<>, Error> {
     warn_of_versions(service, caller, &request.repository).await;
-    let options = GcPlanOptions { full: request.full, by_ref: request.by_ref };
+    let tried_retention = request.tried_retention.as_ref().map(accept_retention).transpose()?;
+    if let Some(tried) = &request.tried_retention {
+        let branches = tried.branches.iter().map(|rule| rule.branch.as_str()).collect();
+        warn_of_branches(service, caller, &request.repository, branches).await;
+    }
+    let options = GcPlanOptions { full: request.full, by_ref: request.by_ref, tried_retention };
     let reports =
         compute_gc_plan(&service.catalog, request.repository.clone(), options, service.namespaces.clone());
     let rights = caller.principal.rights.clone();
-    Ok(reports.map_ok(move |report| shown(report, &request.repository, &rights)))
+    Ok(reports.map_ok(move |report| shown(report, &request, &rights)))
 }
 
 /// Converts a report, without the refs that the caller may not list.
-fn shown(report: GcPlanReport, repository: &RepositoryName, rights: &Rights) -> wire::GcPlan {
+fn shown(report: GcPlanReport, request: &wire::PlanGc, rights: &Rights) -> wire::GcPlan {
     let may_list = |kind, name: &str| {
         let action = if kind == RefKind::Tag { Action::ListTags } else { Action::ListBranches };
-        rights.allows(&action.on(Resource::Ref(repository.as_str(), name)))
+        rights.allows(&action.on(Resource::Ref(request.repository.as_str(), name)))
     };
     let shares = report.by_ref.into_iter().filter(|share| may_list(share.kind, &share.name));
     let share = |RefShare { name, kind, objects, bytes }| wire::RefShare::new(name, kind, objects, bytes);
@@ -141,7 +146,7 @@ fn shown(report: GcPlanReport, repository: &RepositoryName, rights: &Rights) -> 
         report.idle_branches.into_iter().filter(|branch| may_list(RefKind::Branch, branch.name.as_str()));
     let branch = |IdleBranch { name, head, idle_since }| wire::IdleBranch::new(name, head, idle_since);
     let idle_branches = branches.take(IDLE_BRANCHES).map(branch).collect();
-    let GcPlan { files_read, total, uncommitted, by_commit, by_prefix } = report.plan;
+    let GcPlan { files_read, total, uncommitted, by_commit, by_prefix, recent } = report.plan;
     wire::GcPlan {
         files_read,
         total,
@@ -152,5 +157,8 @@ fn shown(report: GcPlanReport, repository: &RepositoryName, rights: &Rights) -> 
         idle_branches,
         idle_branch_count,
         is_held: report.is_held,
+        recent,
+        keeps_all_commits: report.keeps_all_commits,
+        tried_retention: request.tried_retention.clone(),
     }
 }

@@ -21,6 +21,7 @@
 mod barrier;
 mod borrowers;
 pub(crate) mod control;
+mod dry_run;
 mod garbage;
 mod handlers;
 pub(crate) mod idle_branches;

@@ -5,27 +5,27 @@ use std::sync::atomic::{AtomicU64, Ordering};
 
 use braid_boxed::boxed;
 use braid_catalog::extend::{Context, has_legal_hold, load_writable, run_with_ticks};
-use braid_catalog::{FileUsage, Folder, RepositoryRecord, guard_namespace};
-use braid_files::is_damage;
-use braid_gc::{ErasedUploads, Ledger, Manifest, Progress};
+use braid_catalog::{RepositoryRecord, RetentionRules};
+use braid_gc::{ErasedUploads, Progress};
 use braid_types::{GcPlan, RepositoryName, Result};
 use futures::Stream;
 
 use crate::GcStore;
+use crate::dry_run::DryRun;
 use crate::idle_branches::{IdleBranch, list_idle_branches};
-use crate::mark::Marker;
 use crate::ref_shares::{RefShare, measure_ref_shares};
-use crate::roots::Roots;
-use crate::sweep::BATCH;
-use crate::table_files::measure_table_garbage;
+use crate::roots::load_retention;
+use crate::table_files::list_table_garbage;
 
 /// The optional parts of a plan.
-#[derive(Debug, Clone, Copy, Default)]
+#[derive(Debug, Clone, Default)]
 pub(crate) struct GcPlanOptions {
     /// List the whole storage namespace.
     pub full: bool,
     /// Find the refs that hold the most data.
     pub by_ref: bool,
+    /// Rules that apply in place of the repository's.
+    pub tried_retention: Option<RetentionRules>,
 }
 
 /// What collections would do.
@@ -39,11 +39,19 @@ pub(crate) struct GcPlanReport {
     pub idle_branches: Vec<IdleBranch>,
     /// Whether a legal hold keeps collections from running. Then all else is empty.
     pub is_held: bool,
+    /// Whether there were no retention rules.
+    pub keeps_all_commits: bool,
 }
 
 /// Counts the files that are read.
 #[derive(Default)]
-struct FilesRead(AtomicU64);
+pub(super) struct FilesRead(AtomicU64);
+
+impl FilesRead {
+    pub(super) fn count(&self) -> u64 {
+        self.0.load(Ordering::Relaxed)
+    }
+}
 
 #[boxed]
 impl Progress for FilesRead {
@@ -53,7 +61,7 @@ impl Progress for FilesRead {
     }
 }
 
-/// Computes what collections would delete under the current rules. Reports progress; the last report is the result.
+/// Computes what collections would delete. Reports progress; the last report is the result.
 pub(crate) fn compute_gc_plan(
     context: &Context,
     name: RepositoryName,
@@ -65,7 +73,7 @@ pub(crate) fn compute_gc_plan(
         let read = FilesRead::default();
         for await report in run_with_ticks(compute_plan(&context, &name, options, &*store, &read)) {
             let mut report = report?.unwrap_or_default();
-            report.plan.files_read = read.0.load(Ordering::Relaxed);
+            report.plan.files_read = read.count();
             yield report;
         }
     }
@@ -82,27 +90,27 @@ async fn compute_plan(
     if has_legal_hold(&context.snapshot().await?, &repository).await? {
         return Ok(GcPlanReport { is_held: true, ..GcPlanReport::default() });
     }
-    let (mut marker, ledger) = Marker::open(context, &repository, store, read).await?;
-    let mut ledger = ledger.for_plan(marker.now);
-    let mut plan = mark_for_plan(context, &repository, &mut marker, &mut ledger, options.full, read).await;
-    if plan.as_ref().is_err_and(is_damage) {
-        ledger.manifest = Manifest::default();
-        plan = mark_for_plan(context, &repository, &mut marker, &mut ledger, options.full, read).await;
+    let retention = match options.tried_retention {
+        None => load_retention(&context.snapshot().await?, &repository.id).await?,
+        tried => tried,
+    };
+    let mut run = DryRun::open(context, &repository, store, read).await?;
+    let mut plan = find_garbage(&mut run, retention.clone(), options.full, read).await;
+    if run.reset_if_damaged(&plan) {
+        plan = find_garbage(&mut run, retention.clone(), options.full, read).await;
     }
     let mut by_ref = Ok(Vec::new());
     if options.by_ref && plan.is_ok() {
-        by_ref = measure_ref_shares(context, &repository, &ledger, Arc::clone(&marker.places), read).await;
+        by_ref =
+            measure_ref_shares(context, &repository, &run.ledger, Arc::clone(&run.marker.places), read).await;
     }
-    let (written, guard) =
-        (ledger.new_files().await?, guard_namespace(context, &repository.storage_namespace));
-    for names in written.chunks(BATCH) {
-        guard.permit(FileUsage::Scratch).await?.delete_files(Folder::Gc, names).await?;
-    }
+    run.close().await?;
     Ok(GcPlanReport {
         plan: plan?,
         by_ref: by_ref?,
         idle_branches: list_idle_branches(context, &repository).await?,
         is_held: false,
+        keeps_all_commits: retention.is_none(),
     })
 }
 
@@ -114,23 +122,25 @@ pub(super) fn find_erased_uploads(
     ErasedUploads::new(context.parts.storage.erased_data(), &repository.storage_namespace, places)
 }
 
-async fn mark_for_plan(
-    context: &Context,
-    repository: &RepositoryRecord,
-    marker: &mut Marker<'_>,
-    ledger: &mut Ledger,
+async fn find_garbage(
+    run: &mut DryRun<'_>,
+    retention: Option<RetentionRules>,
     full: bool,
     read: &FilesRead,
 ) -> Result<GcPlan> {
-    let mut roots = Roots::read(context, repository).await?;
-    roots.apply_rules(context, repository, marker.now).await?;
-    marker.mark(ledger, &mut roots, full).await?;
-    let erased = find_erased_uploads(context, repository, &marker.places);
-    let mut plan = ledger.report(&erased).await?;
+    let mut roots = run.mark(retention, full).await?;
+    let erased = find_erased_uploads(run.context, run.repository, &run.marker.places);
+    let mut plan = run.ledger.report(&erased, run.marker.now).await?;
     plan.total.commits = roots.quarantined(i64::MAX).len() as u64;
-    let (objects, bytes) =
-        Box::pin(measure_table_garbage(context, repository, (marker, &mut roots), read)).await?;
-    plan.total.objects += objects;
-    plan.total.bytes += bytes;
+    for file in
+        Box::pin(list_table_garbage(run.context, run.repository, (&run.marker, &mut roots), read)).await?
+    {
+        if file.is_young {
+            plan.recent.get_or_insert_default().add_object(file.size, file.grace_end);
+        } else {
+            plan.total.objects += 1;
+            plan.total.bytes += file.size;
+        }
+    }
     Ok(plan)
 }

@@ -34,8 +34,24 @@ pub(super) struct Roots {
     prepared: Vec<MetarangeId>,
     pub(super) branches: Vec<(BranchName, BranchRecord)>,
     id: RepositoryId,
-    /// For a plan, the time at which the rules were [applied](Self::apply_rules).
-    planned_at: Option<i64>,
+    /// For a plan, the rules that were [applied](Self::apply_rules).
+    planned: Option<PlannedRules>,
+}
+
+/// The rules of a plan, which need not be the repository's.
+pub(super) struct PlannedRules {
+    /// `None` keeps all commits.
+    pub(super) retention: Option<RetentionRules>,
+    /// In Unix seconds.
+    pub(super) now: i64,
+}
+
+pub(super) async fn load_retention(reads: &dyn Reads, id: &RepositoryId) -> Result<Option<RetentionRules>> {
+    reads
+        .get(&setting::key(id, Setting::Retention))
+        .await?
+        .map(|row| RetentionRules::decode(&row))
+        .transpose()
 }
 
 pub(super) async fn load_imports(reads: &dyn Reads, id: &RepositoryId) -> Result<Vec<ImportRecord>> {
@@ -126,16 +142,16 @@ impl Roots {
             prepared,
             branches,
             id,
-            planned_at: None,
+            planned: None,
         })
     }
 
     /// Replaces the roots with those of a new snapshot.
     pub(super) async fn renew(&mut self, context: &Context, repository: &RepositoryRecord) -> Result<()> {
-        let planned_at = self.planned_at;
+        let planned = self.planned.take();
         *self = Self::read(context, repository).await?;
-        match planned_at {
-            Some(now) => self.apply_rules(context, repository, now).await,
+        match planned {
+            Some(rules) => self.apply_rules(context, repository, rules).await,
             None => Ok(()),
         }
     }
@@ -145,28 +161,36 @@ impl Roots {
         &mut self,
         context: &Context,
         repository: &RepositoryRecord,
-        now: i64,
+        rules: PlannedRules,
     ) -> Result<()> {
-        let retained = self.retained(context, repository, now).await?;
+        let retained = self.find_retained(context, repository, rules.retention.as_ref(), rules.now).await?;
         self.restore(&retained);
-        self.expire(&retained, now);
-        self.planned_at = Some(now);
+        self.expire(&retained, rules.now);
+        self.planned = Some(rules);
         Ok(())
     }
 
-    /// Returns the commits that the rules keep at `now`: all if there are no rules.
+    /// Returns the commits that the stored rules keep at `now`: all if there are no rules.
     pub(super) async fn retained(
         &self,
         context: &Context,
         repository: &RepositoryRecord,
         now: i64,
     ) -> Result<HashSet<CommitId>> {
-        let Some(rules) = self.snapshot.get(&setting::key(&self.id, Setting::Retention)).await? else {
-            return Ok(self.graph.keys().copied().collect());
-        };
-        let rules = RetentionRules::decode(&rules)?;
+        let rules = load_retention(&self.snapshot, &self.id).await?;
+        self.find_retained(context, repository, rules.as_ref(), now).await
+    }
+
+    async fn find_retained(
+        &self,
+        context: &Context,
+        repository: &RepositoryRecord,
+        rules: Option<&RetentionRules>,
+        now: i64,
+    ) -> Result<HashSet<CommitId>> {
+        let Some(rules) = rules else { return Ok(self.graph.keys().copied().collect()) };
         let mut policy =
-            retention::load_retention_policy(&self.snapshot, repository, &rules, &self.branches, now).await?;
+            retention::load_retention_policy(&self.snapshot, repository, rules, &self.branches, now).await?;
         policy.pinned.extend(LatestDump::refs(context, repository).await?);
         let mut retained = policy.retained(&self.graph);
         self.add_bases_of_links(&mut retained);

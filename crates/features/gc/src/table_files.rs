@@ -27,11 +27,13 @@ use crate::staged::StagedScan;
 const READ_AT_ONCE: usize = 8;
 
 /// A file in the folder of a table.
-struct StoredTableFile {
-    key: String,
-    size: u64,
+pub(super) struct StoredTableFile {
+    pub(super) key: String,
+    pub(super) size: u64,
     /// Whether a writer may still commit it.
-    is_young: bool,
+    pub(super) is_young: bool,
+    /// The time at which that ends, in Unix seconds.
+    pub(super) grace_end: i64,
 }
 
 /// Finds the files that tables reach. Each file is read once, however often the roots are.
@@ -95,6 +97,7 @@ impl<'a> Reach<'a> {
                     key: key.to_owned(),
                     size: found.size,
                     is_young,
+                    grace_end: found.mtime.plus(grace).seconds,
                 }));
             }
             self.progress.step(0).await?;
@@ -178,20 +181,20 @@ impl<'a> Reach<'a> {
     }
 }
 
-/// Returns the number and the size of the files of tables that no live tree or staged entry of `roots` reaches.
-pub(super) async fn measure_table_garbage(
+/// Returns the files of tables that no live tree or staged entry of `roots` reaches.
+pub(super) async fn list_table_garbage(
     context: &Context,
     repository: &RepositoryRecord,
     (marker, roots): (&Marker<'_>, &mut Roots),
     progress: &dyn Progress,
-) -> Result<(u64, u64)> {
-    let Some(mut reach) = Reach::new(context, repository, progress) else { return Ok((0, 0)) };
-    let files = reach.list(marker).await?;
+) -> Result<Vec<StoredTableFile>> {
+    let Some(mut reach) = Reach::new(context, repository, progress) else { return Ok(Vec::new()) };
+    let mut files = reach.list(marker).await?;
     if !files.is_empty() {
         reach.mark(marker, roots, |state| state == TreeState::Live).await?;
     }
-    let garbage = files.iter().filter(|file| !file.is_young && reach.is_garbage(&file.key));
-    Ok(garbage.fold((0, 0), |(count, bytes), file| (count + 1, bytes + file.size)))
+    files.retain(|file| reach.is_garbage(&file.key));
+    Ok(files)
 }
 
 impl LeasedCollection<'_> {

@@ -115,7 +115,7 @@ async fn only_who_may_delete_every_branch_lets_them_expire_and_the_audit_log_has
     node.write(&client, &job, "a", "data").await;
     commit(&client, &job, "a").await.unwrap();
     node.installation.clock.advance(Duration::from_secs(2 * 24 * 3600));
-    let request = PlanGc { repository: lake(), full: false, by_ref: true };
+    let request = PlanGc { repository: lake(), full: false, by_ref: true, tried_retention: None };
     let plan = client.plan_gc(request).try_collect::<Vec<_>>().await.unwrap().pop().unwrap();
     assert_eq!((plan.by_ref[0].name.as_str(), plan.by_ref[0].bytes), ("job-1", 4));
     assert_eq!((&plan.idle_branches[0].name, plan.idle_branch_count), (&job, 1));

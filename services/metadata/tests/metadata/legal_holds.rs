@@ -48,7 +48,8 @@ async fn the_status_and_the_plan_of_gc_know_of_a_hold() {
     let (_node, client) = start_with_people().await;
     for is_held in [false, true] {
         let status = client.get_gc_status(GetGcStatus { repository: lake() }).await.unwrap();
-        let plans = client.plan_gc(PlanGc { repository: lake(), full: false, by_ref: true });
+        let plans =
+            client.plan_gc(PlanGc { repository: lake(), full: false, by_ref: true, tried_retention: None });
         let plan = plans.try_collect::<Vec<_>>().await.unwrap().pop().unwrap();
         assert_eq!((status.is_held, plan.is_held, plan.total), (is_held, is_held, Garbage::default()));
         client.add_legal_hold(AddLegalHold::new(lake(), "hr/", "Case")).await.unwrap();

@@ -2,7 +2,7 @@
 
 use askama::Template;
 use braid_metadata::{GcRequests, Service};
-use braid_policy::Action;
+use braid_policy::{Action, EVERY_REF, Resource};
 use braid_types::{Code, Error, Garbage, GcOptions, GcShare, GcState, GcStatus, Reason, Result};
 use braid_wire::{
     BranchExpiry, GcPlan, GetBranchExpiry, GetGcStatus, GetRepository, GetRetention, PauseGc, PlanGc,
@@ -10,6 +10,7 @@ use braid_wire::{
 };
 use futures::TryStreamExt;
 
+use super::settings::typed_retention;
 use crate::confirm::Question;
 use crate::fields::invalid;
 use crate::format::{When, counted, size};
@@ -22,7 +23,8 @@ const SHARES: usize = 20;
 
 #[derive(Template)]
 #[template(path = "collection.html")]
-struct Page {
+struct Page<'a> {
+    visit: &'a Visit,
     here: Link,
     settings: Link,
     /// The page of the legal holds, if the user has one.
@@ -37,6 +39,7 @@ struct Page {
     deleted: String,
     quarantined: String,
     may_plan: bool,
+    may_try_rules: bool,
     may_start: bool,
     plan: Option<Plan>,
 }
@@ -45,6 +48,11 @@ struct Plan {
     bytes: String,
     total: String,
     uncommitted: String,
+    /// The garbage that is too recent to delete, and the time at which that ends.
+    recent: Option<(String, String)>,
+    keeps_all_commits: bool,
+    /// A sentence for each rule that was tried.
+    tried_rules: Vec<String>,
     /// The folder, its objects and their size.
     shares: Vec<[String; 3]>,
     /// The same for what refs keep beyond the default branch.
@@ -82,6 +90,7 @@ pub(crate) async fn show(visit: &Visit) -> Answer {
     let repository =
         visit.call(Service::get_repository, GetRepository { repository: visit.repository().clone() }).await?;
     let page = Page {
+        visit,
         here: visit.link("collection"),
         settings: visit.link("settings"),
         holds: may_see_holds.then(|| visit.link("erasures")),
@@ -101,14 +110,23 @@ pub(crate) async fn show(visit: &Visit) -> Answer {
         quarantined: amount(&status.quarantined),
         note: status.note,
         may_plan: visit.may_in_repository(Action::PrepareGarbageCollectionCommits),
+        may_try_rules: may_survey(visit),
         may_start: !repository.read_only && visit.may_in_repository(Action::DeleteData),
         plan: when_allowed(wants_plan, || within(600, "the plan", plan(visit))).await?.flatten(),
     };
     visit.page("Garbage collection", &page)
 }
 
+/// Returns whether the user may learn the sizes of everything in the repository.
+pub(super) fn may_survey(visit: &Visit) -> bool {
+    visit.may_in_repository(Action::PrepareGarbageCollectionCommits)
+        && visit.may(Action::ListObjects, Resource::Prefix(visit.repository().as_str(), EVERY_REF, ""))
+}
+
 async fn plan(visit: &Visit) -> Result<Option<Plan>> {
-    let request = PlanGc { repository: visit.repository().clone(), full: false, by_ref: true };
+    let tried_retention = typed_retention(&visit.query)?;
+    let request =
+        PlanGc { repository: visit.repository().clone(), full: false, by_ref: true, tried_retention };
     let plans = visit.service.stream(Service::plan_gc, request).await?;
     // Those before the last tell the progress.
     let last = plans.try_fold(None, |_, plan| std::future::ready(Ok(Some(plan)))).await?;
@@ -120,6 +138,14 @@ async fn plan(visit: &Visit) -> Result<Option<Plan>> {
         bytes: size(plan.total.bytes),
         total: amount(&plan.total),
         uncommitted: size(plan.uncommitted.bytes),
+        recent: plan.recent.map(|recent| {
+            (
+                format!("{} in {}", size(recent.bytes), counted(recent.objects, "object")),
+                recent.until.to_string(),
+            )
+        }),
+        keeps_all_commits: plan.keeps_all_commits,
+        tried_rules: plan.tried_retention.as_ref().map(describe_retention).unwrap_or_default(),
         shares: plan.by_prefix.into_iter().take(SHARES).map(share).collect(),
         refs: plan.by_ref.into_iter().take(SHARES).map(held).collect(),
         idle_branches: plan
@@ -185,18 +211,23 @@ impl Rules {
 
     /// Returns a sentence for each rule.
     fn describe(&self) -> Vec<String> {
-        let days = |count: u32| counted(count.into(), "day");
-        let mut sentences = vec![match &self.retention {
-            Some(retention) => format!("Commits are kept for {}.", days(retention.default_days)),
-            None => "All commits are kept.".to_owned(),
-        }];
-        for rule in self.retention.iter().flat_map(|retention| &retention.branches) {
-            sentences.push(format!("Those of {} are kept for {}.", rule.branch, days(rule.days)));
-        }
+        let mut sentences = self
+            .retention
+            .as_ref()
+            .map_or_else(|| vec!["All commits are kept.".to_owned()], describe_retention);
         for rule in &self.expiry.rules {
-            let (pattern, idle) = (&rule.pattern, days(rule.days));
+            let (pattern, idle) = (&rule.pattern, counted(rule.days.into(), "day"));
             sentences.push(format!("Branches named {pattern} are deleted after {idle} without activity."));
         }
         sentences
     }
+}
+
+fn describe_retention(retention: &Retention) -> Vec<String> {
+    let days = |count: u32| counted(count.into(), "day");
+    let mut sentences = vec![format!("Commits are kept for {}.", days(retention.default_days))];
+    for rule in &retention.branches {
+        sentences.push(format!("Those of {} are kept for {}.", rule.branch, days(rule.days)));
+    }
+    sentences
 }

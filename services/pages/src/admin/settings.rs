@@ -176,7 +176,7 @@ pub(crate) async fn set_checks(visit: &Visit) -> Answer {
 }
 
 /// Returns the rules of the form; `None` to keep all commits for ever.
-fn typed_retention(form: &Fields) -> Result<Option<Retention>> {
+pub(super) fn typed_retention(form: &Fields) -> Result<Option<Retention>> {
     let rule = |line: &str| match line.replace([':', '='], " ").split_whitespace().collect::<Vec<_>>()[..] {
         [branch, days] => Ok(BranchRetention { branch: branch.parse()?, days: number(days)? }),
         _ => Err(invalid(format!("'{line}' is not a branch and its days, such as 'main 90'"))),

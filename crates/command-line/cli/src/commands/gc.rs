@@ -39,18 +39,12 @@ enum Action {
     /// Show or set how long commits and idle branches are kept
     Rules(Rules),
     /// Show what would be deleted, and which refs hold the most data
-    #[command(after_help = "Example:
-  braid gc plan lake")]
-    Plan {
-        /// braid://repository, or just its name
-        repository: RepositoryAddress,
-        /// List the whole storage namespace, too
-        #[arg(long)]
-        full: bool,
-        /// Do not look for the refs that hold the most data, which may read the trees of all refs
-        #[arg(long)]
-        no_refs: bool,
-    },
+    #[command(after_help = "Examples:
+  braid gc plan lake
+  braid gc plan lake --days 7 --branch main=90
+
+With --days, the plan tries these rules in place of all the repository's rules for commits. They are not set, and no GC run uses them.")]
+    Plan(PlanArguments),
     /// Put new garbage into quarantine, and delete the garbage whose quarantine is over
     #[command(after_help = "Examples:
   braid gc run lake
@@ -84,6 +78,24 @@ Then tag the commits or change the rules: otherwise the next GC run expires them
 }
 
 #[derive(Debug, Args)]
+struct PlanArguments {
+    /// braid://repository, or just its name
+    repository: RepositoryAddress,
+    /// Try a rule that keeps commits for this many days, without setting it
+    #[arg(long, value_parser = days::<u32>)]
+    days: Option<u32>,
+    /// Try another number of days for one branch (repeatable)
+    #[arg(long, value_name = "NAME=DAYS", requires = "days", value_parser = with_days::<BranchName>)]
+    branch: Vec<(NamedBranch, u32)>,
+    /// List the whole storage namespace, too
+    #[arg(long)]
+    full: bool,
+    /// Do not look for the refs that hold the most data, which may read the trees of all refs
+    #[arg(long)]
+    no_refs: bool,
+}
+
+#[derive(Debug, Args)]
 struct Run {
     /// braid://repository, or just its name
     repository: RepositoryAddress,
@@ -113,9 +125,7 @@ impl Gc {
     pub(crate) async fn run(self, session: Session<'_>) -> Result<Exit, Failure> {
         match self.action {
             Action::Rules(rules) => Box::pin(rules.run(session)).await?,
-            Action::Plan { repository, full, no_refs } => {
-                plan(PlanGc { repository: repository.0, full, by_ref: !no_refs }, session).await?;
-            }
+            Action::Plan(plan) => Box::pin(plan.run(session)).await?,
             Action::Run(run) => run.run(session).await?,
             Action::Status { repository } => {
                 let status = session.client.get_gc_status(GetGcStatus { repository: repository.0 }).await?;
@@ -171,16 +181,34 @@ async fn refuse_held(repository: &RepositoryName, client: &Client) -> Result<(),
     Err(Error::new(Code::PreconditionFailed, repository.as_str(), message).with_reason(Reason::LegalHold))
 }
 
-async fn plan(request: PlanGc, session: Session<'_>) -> Result<(), Failure> {
-    let mut reports = session.client.plan_gc(request);
-    let spinner = Spinner::start(session.console);
-    let mut plan = GcPlan::default();
-    while let Some(report) = reports.try_next().await? {
-        spinner.set_message(&format!("{} read", Count(report.files_read, "file")));
-        plan = report;
+impl PlanArguments {
+    async fn run(self, session: Session<'_>) -> Result<(), Failure> {
+        let repository = self.repository.0;
+        let mut branches = Vec::new();
+        for (branch, days) in self.branch {
+            branches.push(BranchRetention { branch: branch.within(&repository)?, days });
+        }
+        let tried_retention = self.days.map(|default_days| Retention { default_days, branches });
+        let request = PlanGc {
+            repository: repository.clone(),
+            full: self.full,
+            by_ref: !self.no_refs,
+            tried_retention,
+        };
+        let mut reports = session.client.plan_gc(request);
+        let spinner = Spinner::start(session.console);
+        let mut plan = GcPlan::default();
+        while let Some(report) = reports.try_next().await? {
+            if self.days.is_some() && report.tried_retention.is_none() {
+                let message = "this server cannot try rules: upgrade it, or plan without --days";
+                return Err(Error::new(Code::PreconditionFailed, repository.as_str(), message).into());
+            }
+            spinner.set_message(&format!("{} read", Count(report.files_read, "file")));
+            plan = report;
+        }
+        session.console.bar.finish_and_clear();
+        session.console.show(&GcPlanView::new(repository, plan)).await
     }
-    session.console.bar.finish_and_clear();
-    session.console.show(&GcPlanView::from(plan)).await
 }
 
 /// Shows the progress of a collection until it ends.

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::fmt;
 
 use braid_client::{BranchExpiryRule, GcPlan, IdleBranch, RefShare, Retention};
-use braid_types::{Garbage, GcShare, GcState, GcStatus, RefKind};
+use braid_types::{Garbage, GcShare, GcState, GcStatus, RecentGarbage, RefKind, RepositoryName};
 use serde::Serialize;
 
 use crate::text::{Count, Plain, Size};
@@ -97,6 +97,8 @@ struct Share {
 
 #[derive(Serialize)]
 pub(crate) struct GcPlanView {
+    #[serde(skip)]
+    repository: RepositoryName,
     total: Amount,
     uncommitted: Amount,
     by_commit: Vec<Share>,
@@ -105,6 +107,38 @@ pub(crate) struct GcPlanView {
     idle_branches: Vec<IdleBranchView>,
     idle_branch_count: u64,
     is_held: bool,
+    recent: RecentView,
+    keeps_all_commits: bool,
+    tried_rules: Option<TriedRulesView>,
+}
+
+/// The garbage that is too recent to delete.
+#[derive(Serialize)]
+pub(super) struct RecentView {
+    pub(super) objects: u64,
+    pub(super) bytes: u64,
+    /// The time from which all of it can enter the quarantine.
+    pub(super) until: Option<String>,
+}
+
+impl From<Option<RecentGarbage>> for RecentView {
+    fn from(recent: Option<RecentGarbage>) -> Self {
+        let RecentGarbage { objects, bytes, .. } = recent.unwrap_or_default();
+        Self { objects, bytes, until: recent.map(|recent| recent.until.to_string()) }
+    }
+}
+
+#[derive(Serialize)]
+struct TriedRulesView {
+    default_days: u32,
+    branches: BTreeMap<String, u32>,
+}
+
+impl From<Retention> for TriedRulesView {
+    fn from(Retention { default_days, branches }: Retention) -> Self {
+        let branches = branches.into_iter().map(|rule| (rule.branch.to_string(), rule.days)).collect();
+        Self { default_days, branches }
+    }
 }
 
 #[derive(Serialize)]
@@ -135,8 +169,8 @@ impl From<IdleBranch> for IdleBranchView {
     }
 }
 
-impl From<GcPlan> for GcPlanView {
-    fn from(plan: GcPlan) -> Self {
+impl GcPlanView {
+    pub(crate) fn new(repository: RepositoryName, plan: GcPlan) -> Self {
         let shares = |shares: Vec<GcShare>| {
             shares
                 .into_iter()
@@ -144,6 +178,7 @@ impl From<GcPlan> for GcPlanView {
                 .collect()
         };
         Self {
+            repository,
             total: plan.total.into(),
             uncommitted: plan.uncommitted.into(),
             by_commit: shares(plan.by_commit),
@@ -152,6 +187,9 @@ impl From<GcPlan> for GcPlanView {
             idle_branches: plan.idle_branches.into_iter().map(Into::into).collect(),
             idle_branch_count: plan.idle_branch_count,
             is_held: plan.is_held,
+            recent: plan.recent.into(),
+            keeps_all_commits: plan.keeps_all_commits,
+            tried_rules: plan.tried_retention.map(Into::into),
         }
     }
 }
@@ -168,6 +206,15 @@ impl fmt::Display for GcPlanView {
             Size(self.uncommitted.bytes),
             Count(self.uncommitted.objects, "object")
         )?;
+        if let RecentView { objects, bytes, until: Some(until) } = &self.recent {
+            write!(
+                f,
+                "\ntoo recent:      {}: {}, which GC keeps until {until}",
+                Size(*bytes),
+                Count(*objects, "object")
+            )?;
+        }
+        self.write_rules(f)?;
         for (title, shares) in [("last commit", &self.by_commit), ("prefix", &self.by_prefix)] {
             if !shares.is_empty() {
                 write!(f, "\n\n{:>10}  {:>10}  {title}", "size", "objects")?;
@@ -183,6 +230,23 @@ impl fmt::Display for GcPlanView {
 }
 
 impl GcPlanView {
+    fn write_rules(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let repository = &self.repository;
+        if self.keeps_all_commits {
+            return write!(
+                f,
+                "\n\nthere are no retention rules, so all commits are kept: try one with `braid gc plan {repository} --days 30`"
+            );
+        }
+        let Some(TriedRulesView { default_days, branches }) = &self.tried_rules else { return Ok(()) };
+        write!(
+            f,
+            "\n\nthese rules were only tried: set them with `braid gc rules {repository} --days {default_days}"
+        )?;
+        branches.iter().try_for_each(|(branch, days)| write!(f, " --branch {branch}={days}"))?;
+        f.write_str("`")
+    }
+
     fn write_refs(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         if !self.by_ref.is_empty() {
             write!(f, "\n\nthese refs keep data that the default branch does not have:")?;

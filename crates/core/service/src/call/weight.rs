@@ -100,7 +100,9 @@ impl Weigh for GcPlan {
         let shares = self.by_commit.iter().chain(&self.by_prefix).map(|share| 24 + share.name.len());
         let refs = self.by_ref.iter().map(|share| 32 + share.name.len());
         let branches = self.idle_branches.iter().map(|branch| 96 + branch.name.as_str().len());
-        80 + shares.chain(refs).chain(branches).sum::<usize>()
+        let rules = self.tried_retention.iter().flat_map(|tried| &tried.branches);
+        let rules = rules.map(|rule| 16 + rule.branch.as_str().len());
+        128 + shares.chain(refs).chain(branches).chain(rules).sum::<usize>()
     }
 }
 

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use braid_catalog::{Protection, RequestContext, get_repository};
+use braid_catalog::{Protection, RequestContext, RetentionRules, get_repository};
 use braid_types::integrity::StorageHistory;
 use braid_types::{BranchName, Code, Error, Time, upload_urls};
 use braid_wire as wire;
@@ -136,8 +136,7 @@ pub(crate) async fn set_retention(
     request: wire::SetRetention,
     by: RequestContext,
 ) -> Result<wire::Retention, Error> {
-    check_one_rule_each(&request.retention)?;
-    let rules = convert::retention_rules(&request.retention);
+    let rules = accept_retention(&request.retention)?;
     braid_catalog::set_retention(&service.catalog, &request.repository, Some(&rules), &by).await?;
     let branches = request.retention.branches.iter().map(|rule| rule.branch.as_str()).collect();
     warn_of_branches(service, caller, &request.repository, branches).await;
@@ -164,9 +163,8 @@ pub(crate) fn swap_retention<'a>(
     let about = request.retention.as_ref().map_or_else(|| "no rules".to_owned(), described_retention);
     let call = call!(SWAP_RETENTION, request.repository).about(about);
     let handle = move |request: wire::SwapRetention, by: RequestContext| async move {
-        request.retention.iter().try_for_each(check_one_rule_each)?;
         let expected = request.expected.as_ref().map(convert::retention_rules);
-        let rules = request.retention.as_ref().map(convert::retention_rules);
+        let rules = request.retention.as_ref().map(accept_retention).transpose()?;
         braid_catalog::swap_retention(
             &service.catalog,
             &request.repository,
@@ -237,8 +235,8 @@ fn check_can_match(pattern: &str) -> Result<(), Error> {
     Err(Error::new(Code::InvalidArgument, pattern, message))
 }
 
-/// Refuses rules that contradict each other.
-fn check_one_rule_each(retention: &wire::Retention) -> Result<(), Error> {
+/// Converts rules that are to be set or tried. Refuses them if they are too many, or contradict each other.
+pub fn accept_retention(retention: &wire::Retention) -> Result<RetentionRules, Error> {
     let mut seen = BTreeMap::new();
     for wire::BranchRetention { branch, days } in &retention.branches {
         if let Some(other) = seen.insert(branch.as_str(), days).filter(|other| *other != days) {
@@ -246,5 +244,6 @@ fn check_one_rule_each(retention: &wire::Retention) -> Result<(), Error> {
             return Err(Error::new(Code::InvalidArgument, branch.as_str(), message));
         }
     }
-    Ok(())
+    let rules = convert::retention_rules(retention);
+    braid_catalog::check_retention(&rules).map(|()| rules)
 }

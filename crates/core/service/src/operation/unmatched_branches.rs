@@ -17,7 +17,7 @@ pub const LOOKUPS: usize = 200;
 const BRANCHES: usize = 1000;
 
 /// Warns of the names and patterns in a setting that no branch matches.
-pub(crate) async fn warn_of_branches(
+pub async fn warn_of_branches(
     service: &Service,
     caller: &Caller,
     repository: &RepositoryName,

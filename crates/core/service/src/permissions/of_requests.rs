@@ -51,7 +51,6 @@ fixed! {
 
     wire::GetGcStatus => [GetGarbageCollectionRules: Repository(repository)];
     wire::GetBranchExpiry => [GetGarbageCollectionRules: Repository(repository)];
-    wire::PlanGc => [PrepareGarbageCollectionCommits: Repository(repository)];
     wire::StartGc => [DeleteData: Repository(repository)];
     wire::PauseGc => [DeleteData: Repository(repository)];
     wire::UndoGc => [DeleteData: Repository(repository)];
@@ -205,6 +204,17 @@ impl Permissions for wire::Fsck {
         let mut needed =
             needs!(self; MaintainRepository: Repository(repository), ReadTreeFiles: Repository(repository));
         needed.extend(self.data.then(|| require_everywhere(Action::ReadObject, &self.repository)));
+        needed
+    }
+}
+
+impl Permissions for wire::PlanGc {
+    /// With tried rules, a plan can show the folders and sizes of all history.
+    fn permissions(&self) -> Vec<Permission<'_>> {
+        let mut needed = needs!(self; PrepareGarbageCollectionCommits: Repository(repository));
+        needed.extend(
+            self.tried_retention.is_some().then(|| require_everywhere(Action::ListObjects, &self.repository)),
+        );
         needed
     }
 }

@@ -17,7 +17,7 @@ impl Bucket {
         let reports = compute_gc_plan(
             &self.lake.catalog,
             repo(),
-            GcPlanOptions { full: false, by_ref: true },
+            GcPlanOptions { full: false, by_ref: true, tried_retention: None },
             self.clone(),
         );
         reports.try_collect::<Vec<_>>().await.unwrap().pop().unwrap()

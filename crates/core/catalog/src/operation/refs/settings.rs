@@ -324,7 +324,8 @@ fn check_metadata(name: &RepositoryName, metadata: &BTreeMap<String, String>) ->
     Err(Error::new(Code::LimitExceeded, name.as_str(), message))
 }
 
-fn check_retention(rules: &RetentionRules) -> Result<()> {
+/// Refuses rules for too many branches.
+pub fn check_retention(rules: &RetentionRules) -> Result<()> {
     let count = rules.branches.len();
     if count <= limits::RETENTION_BRANCHES {
         return Ok(());
