@@ -320,6 +320,7 @@ pub(crate) const OPTIONAL: &[&str] = &[
     "ReadOptions.format",
     "ReflogEntry.commit_id",
     "ReflogEntry.old_commit_id",
+    "RepositorySpace.recent",
     "RestoreRefsRequest.default_branch",
     "RestoreRefsRequest.manifest",
     "RestoreRefsRequest.storage_namespace",

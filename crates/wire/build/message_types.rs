@@ -82,7 +82,7 @@ pub(crate) const DEFINED_IN_TYPES: &[&str] = &[
 
 /// Messages whose struct derives `Copy`.
 pub(crate) const COPY: &[&str] =
-    &["RefsManifest", "RepositoryDataProgress", "Usage", "WarmResponse", "WorkerFigures"];
+    &["RefsManifest", "RepositoryDataProgress", "SpaceAmount", "Usage", "WarmResponse", "WorkerFigures"];
 
 /// Messages whose struct derives `Default`.
 pub(crate) const DEFAULT: &[&str] = &[
@@ -125,8 +125,10 @@ pub(crate) const DEFAULT: &[&str] = &[
     "ReceiptPart",
     "RepositoryDataProgress",
     "RepositoryMetadata",
+    "RepositorySpace",
     "RowDiff",
     "RowDiffProgress",
+    "SpaceAmount",
     "TokenInfo",
     "Usage",
     "VerifyAuditRequest",

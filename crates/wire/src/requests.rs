@@ -260,6 +260,8 @@ macro_rules! with_requests { ($with:ident) => { $with! {
     // GcService
     /// Computes what a collection would delete, and deletes nothing. The last item is the result; those before it show progress.
     PLAN_GC: Read, Stream, plan_gc(PlanGc) -> GcPlan;
+    /// Measures what takes the space of a repository, and changes nothing. The last item is the result; those before it show progress.
+    MEASURE_SPACE: Read, Stream, measure_space(MeasureSpace) -> RepositorySpace;
     /// Starts a collection in the background. It continues if the caller disconnects or the node stops.
     START_GC: Write, Short, start_gc(StartGc) -> GcStatus;
     /// Returns the state of the current or the last collection.

@@ -19,6 +19,7 @@ use braid_feature_admin::{SealedHour, backup_place};
 use braid_feature_erasure::Erasures;
 use braid_feature_exchange::Imports;
 use braid_feature_feed::WebhookSender;
+use braid_feature_gc::SpaceMeasurements;
 use braid_feature_review::{Checks, RestApi, get_shared_checks};
 use braid_feature_tables::{Decoders, TableFiles};
 use braid_kv::Kv;
@@ -131,6 +132,7 @@ impl Metadata {
                 .with(Arc::new(Imports::new(namespaces.clone())))
                 .with(Arc::<SealedHour>::default())
                 .with(Arc::new(Erasures::new(service.clone())))
+                .with(Arc::<SpaceMeasurements>::default())
                 .with(tables)
                 .with(webhooks);
             Service::new(ServiceState {

@@ -15,6 +15,7 @@ pub(crate) mod policies;
 mod rights_change;
 pub(crate) mod secrets;
 pub(crate) mod settings;
+pub(crate) mod space;
 mod tokens;
 pub(crate) mod users;
 pub(crate) mod workers;

@@ -6,7 +6,7 @@ use http::Method;
 
 use crate::admin::{
     access, audit, collection, deletion, erasures, feed, grants, groups, jobs, policies, secrets, settings,
-    users, workers,
+    space, users, workers,
 };
 use crate::answers;
 use crate::browse::{archive, as_of, blame, embedded, folder, object, picker, repositories, rows, search};
@@ -119,6 +119,7 @@ pub(crate) static ALL: &[Route] = routes! {
     Repository POST "required-checks" in "settings" => settings::set_checks;
     Repository POST "secrets" in "settings" => secrets::change;
     Repository POST "allow-changes" in "settings" => settings::allow_changes;
+    Repository GET "space" in "settings" => space::show;
     Repository GET "collection" in "settings" => collection::show;
     Repository POST "collection" in "settings" => collection::change;
     Repository GET "delete-repository" in "settings" => deletion::ask;

@@ -41,6 +41,18 @@ def faults(lake, *arguments):
     return [(fault["subject"], fault["what"]) for fault in found]
 
 
+def test_du_of_a_repository_follows_the_files_of_iceberg_tables(lake):
+    create(lake, *range(1000))
+    committed = sum(task.file.file_size_in_bytes for task in load(lake).scan().plan_files())
+    load(lake).append(rows(7))
+    (space,) = lake.json("du", f"braid://{lake.name}")
+    parts = space["parts"]
+    assert parts["current"]["bytes"] > committed
+    # The append has written a data file, a manifest, a list of manifests and a metadata file.
+    assert (parts["uncommitted"]["objects"], parts["other"]["objects"]) == (4, 0)
+    assert sum(part["bytes"] for part in parts.values()) == space["total"]["bytes"]
+
+
 def test_du_counts_the_data_files_of_iceberg_tables(lake, duck):
     create(lake, *range(1000))
     for writer in ["pyiceberg", "DuckDB, which records no total size"]:

@@ -150,9 +150,34 @@ test('the plan of GC does not count erased data', async (t) => {
 
   server.run('branch delete braid://freed/old --yes');
   server.run('gc rules freed --days 0');
-  assert.deepEqual(await planFor('hr/'), []);
-  await admin.sees('logs/', / in 1 object and /);
+  await admin.page.goto('/ui/r/freed/collection?plan=1');
+  await admin.sees(/ in 1 object, which GC keeps until /);
   await admin.inspect('collection-plan');
+});
+
+test('a maintainer sees what takes the space, and tries a rule without setting it', async (t) => {
+  await createRepository('sized');
+  await server.put('sized/main', { [PEOPLE]: 'bo\n'.repeat(1024) }, 'Replace people');
+  const user = await Session.open(t, server, server.createUser('sizer', 'maintainer --repo sized'));
+  await user.page.goto('/ui/r/sized/settings');
+  await user.follow('See what takes the space');
+  assert.equal(await user.page.locator('table').count(), 0);
+  await user.follow('Measure');
+  await user.sees('history is kept for ever');
+  assert.deepEqual((await column(user, 3)).slice(0, 4), ['3.0 KiB', '19.5 KiB', '0 B', '0 B']);
+  await user.inspect('space');
+
+  await user.follow('Try rules or run GC');
+  await user.fill({ Days: '0' });
+  await user.press('Try these rules');
+  await user.sees('only tried', /19\.5 KiB in 1 object, which GC keeps until /);
+  await user.inspect('collection-tried');
+  assert.match(server.run('gc rules sized'), /^no rules/);
+
+  const reader = await Session.open(t, server, server.createUser('onlooker', 'reader --repo sized'));
+  await reader.page.goto('/ui/r/sized/space');
+  await reader.sees('Only a maintainer');
+  assert.equal(await reader.control('link', 'Measure').count(), 0);
 });
 
 test('an erasure that was to wait for an approval does not start without one', async (t) => {

@@ -53,7 +53,7 @@ pub enum Command {
     Ls(ls::Ls),
     /// Search objects by path, attributes, size, time and content type
     Find(find::Find),
-    /// Show the size and number of objects under a prefix
+    /// Show the size of a prefix, or what takes the space of a repository
     Du(du::Du),
     /// Load the metadata of objects into the cache before a job reads them
     Warm(warm::Warm),

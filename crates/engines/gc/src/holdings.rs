@@ -3,11 +3,10 @@
 //! Refs share most of their files, so each file is read once, into a graph of *nodes*. A node for a range, or for a branch's staged entries,
 //! gets the sum of its objects, and a ref the sum of the nodes that it reaches. Objects are matched shard by shard, as in the ledger.
 
-use std::collections::{BTreeMap, HashMap, HashSet};
+use std::collections::{HashMap, HashSet};
 use std::sync::Arc;
 
 use braid_boxed::boxed;
-use braid_files::Part;
 use braid_tree::{EntryView, FileId};
 use braid_types::{MetarangeId, RangeId, Result};
 use futures::{StreamExt, TryStreamExt, stream};
@@ -16,6 +15,7 @@ use prost::Message;
 use crate::address::Address;
 use crate::erased::ErasedUploads;
 use crate::ledger::Ledger;
+use crate::sharded_rows::{DigestRow, ShardedRows};
 use crate::tree_reader::{Progress, READ_AHEAD, TreeReader};
 
 /// An amount of data.
@@ -37,7 +37,7 @@ struct Node {
     own: Holding,
 }
 
-#[derive(Clone, PartialEq, Message)]
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Message)]
 struct HeldObject {
     #[prost(fixed64, tag = "1")]
     digest: u64,
@@ -47,10 +47,10 @@ struct HeldObject {
     node: u32,
 }
 
-#[derive(Clone, PartialEq, Message)]
-struct HeldObjects {
-    #[prost(message, repeated, tag = "1")]
-    rows: Vec<HeldObject>,
+impl DigestRow for HeldObject {
+    fn digest(&self) -> u64 {
+        self.digest
+    }
 }
 
 /// The uploads that count: those in the repository's places that are not erased.
@@ -62,7 +62,6 @@ struct CountedUploads {
 
 /// A count in progress. The default branch comes first, then the other refs.
 pub struct Holdings<'a> {
-    ledger: &'a Ledger,
     reader: &'a TreeReader,
     progress: &'a dyn Progress,
     uploads: CountedUploads,
@@ -70,9 +69,7 @@ pub struct Holdings<'a> {
     /// The node of each file. All files of the default branch have that of [`Self::DEFAULT_BRANCH`].
     files: HashMap<FileId, u32>,
     unread_ranges: Vec<(RangeId, u32)>,
-    buffer: BTreeMap<u8, HeldObjects>,
-    buffered_rows: usize,
-    spilled: BTreeMap<u8, Vec<Part>>,
+    objects: ShardedRows<'a, HeldObject>,
 }
 
 impl<'a> Holdings<'a> {
@@ -87,20 +84,9 @@ impl<'a> Holdings<'a> {
         places: Arc<[String]>,
         erased: ErasedUploads,
     ) -> Self {
-        let (files, unread_ranges, buffer, buffered_rows, spilled) = Default::default();
+        let (files, unread_ranges) = Default::default();
         let (uploads, nodes) = (CountedUploads { places, erased }, vec![Node::default()]);
-        Self {
-            ledger,
-            reader,
-            progress,
-            uploads,
-            nodes,
-            files,
-            unread_ranges,
-            buffer,
-            buffered_rows,
-            spilled,
-        }
+        Self { reader, progress, uploads, nodes, files, unread_ranges, objects: ShardedRows::new(ledger) }
     }
 
     /// Adds a ref other than the default branch.
@@ -152,23 +138,7 @@ impl<'a> Holdings<'a> {
 
     /// Adds a staged entry of a branch.
     pub async fn add_staged(&mut self, holder: Holder, address: &str, bytes: u64) -> Result<()> {
-        self.add_objects(held(&self.uploads, address, bytes, holder.0)).await
-    }
-
-    async fn add_objects(&mut self, objects: impl IntoIterator<Item = HeldObject>) -> Result<()> {
-        for object in objects {
-            self.buffer.entry(object.digest as u8).or_default().rows.push(object);
-            self.buffered_rows += 1;
-        }
-        if self.buffered_rows < self.ledger.files.buffer_rows {
-            return Ok(());
-        }
-        let mut file = self.ledger.new_file();
-        for (shard, objects) in std::mem::take(&mut self.buffer) {
-            self.spilled.entry(shard).or_default().push(file.add(&objects));
-        }
-        self.buffered_rows = 0;
-        file.finish(&*self.ledger.files.store).await
+        self.objects.add(Vec::from_iter(held(&self.uploads, address, bytes, holder.0))).await
     }
 
     /// Returns what each of these refs holds.
@@ -191,9 +161,9 @@ impl<'a> Holdings<'a> {
 
     /// Returns the digests of the objects that other refs have, if all of them are in memory.
     fn buffered_candidates(&self) -> Option<HashSet<u64>> {
-        let objects = self.buffer.values().flat_map(|objects| &objects.rows);
+        let objects = self.objects.list_if_in_memory()?;
         let candidates = objects.filter(|object| object.node != Self::DEFAULT_BRANCH.0);
-        self.spilled.is_empty().then(|| candidates.map(|object| object.digest).collect())
+        Some(candidates.map(|object| object.digest).collect())
     }
 
     async fn read_ranges(
@@ -213,7 +183,7 @@ impl<'a> Holdings<'a> {
         while let Some(read) = reads.try_next().await? {
             let (mut objects, _) = read.unwrap_or_default();
             objects.retain(|object| wanted.is_none_or(|wanted| wanted.contains(&object.digest)));
-            self.add_objects(objects).await?;
+            self.objects.add(objects).await?;
             self.progress.step(1).await?;
         }
         Ok(())
@@ -221,10 +191,7 @@ impl<'a> Holdings<'a> {
 
     /// Adds the objects of a shard that the default branch lacks to their nodes.
     async fn count_shard(&mut self, shard: u8) -> Result<()> {
-        let mut objects = self.buffer.remove(&shard).unwrap_or_default().rows;
-        for part in self.spilled.remove(&shard).unwrap_or_default() {
-            objects.append(&mut part.message::<HeldObjects>(&*self.ledger.files.store).await?.rows);
-        }
+        let mut objects = self.objects.take_shard(shard).await?;
         objects.sort_unstable_by_key(|object| (object.digest, object.node));
         objects.dedup_by_key(|object| (object.digest, object.node));
         let uploads = objects.chunk_by(|left, right| left.digest == right.digest);

@@ -12,6 +12,7 @@
 //! caller also passes the uses that may have come and gone: [`Reuses`], and trees that were [dropped](Update::found_dropped_trees).
 
 mod address;
+mod census;
 mod counts;
 mod erased;
 mod file_table;
@@ -25,6 +26,7 @@ mod report;
 mod retention;
 mod reuse;
 mod run;
+mod sharded_rows;
 mod squashes;
 mod task;
 #[cfg(test)]
@@ -33,6 +35,7 @@ mod tree_reader;
 mod update;
 
 pub use address::{Address, Partition};
+pub use census::{Attribution, Census, SpaceCounts, SpacePart};
 pub use erased::ErasedUploads;
 pub use holdings::{Holder, Holding, Holdings};
 pub use ledger::{Condemned, DuePosition, Ledger};

@@ -42,6 +42,11 @@ impl Pins {
         }
     }
 
+    /// Returns whether an object is pinned. Pins that were spilled are not found.
+    pub fn has_in_memory(&self, address: Address) -> bool {
+        self.shards.get(&address.shard()).is_some_and(|shard| shard.digests.contains(&address.digest()))
+    }
+
     /// Adds other pins.
     pub fn extend(&mut self, other: &Self) {
         for (number, other) in &other.shards {

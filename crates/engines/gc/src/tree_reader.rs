@@ -81,16 +81,16 @@ impl TreeReader {
         self.pool.run(read).await
     }
 
-    /// Adds the files of a tree to `seen`, without reading the pages that are in it already. Returns the ranges that were added, and
+    /// Adds the files of trees to `seen`, without reading the pages that are in it already. Returns the ranges that were added, and
     /// a metarange file that is missing, if any.
-    async fn unseen_ranges(
+    pub(crate) async fn unseen_ranges(
         &self,
-        tree: MetarangeId,
+        mut trees: Vec<MetarangeId>,
         seen: &mut HashSet<FileId>,
         progress: &dyn Progress,
     ) -> Result<(Vec<RangeId>, Option<FileId>)> {
-        let (mut level, mut ranges, mut missing) =
-            (Vec::from_iter(seen.insert(tree.into()).then_some(tree)), Vec::new(), None);
+        trees.retain(|tree| seen.insert((*tree).into()));
+        let (mut level, mut ranges, mut missing) = (trees, Vec::new(), None);
         let read = |id| async move { self.metarange(id).await.map(|read| (id, read)) };
         while !level.is_empty() {
             let mut reads = stream::iter(std::mem::take(&mut level)).map(read).buffered(READ_AHEAD);
@@ -133,7 +133,7 @@ impl TreeReader {
         progress: &dyn Progress,
         visit: &mut (dyn FnMut(&str) + Send),
     ) -> Result<Option<FileId>> {
-        let (new, mut missing) = self.unseen_ranges(tree, seen, progress).await?;
+        let (new, mut missing) = self.unseen_ranges(vec![tree], seen, progress).await?;
         let read = |id| async move {
             let wanted = move |_: &[u8], entry: &EntryView<'_>| {
                 is_wanted(entry.address).then(|| entry.address.to_owned())

@@ -4,6 +4,7 @@ use braid_audit::{AuditLog, Priority, Record};
 use braid_auth::Principal;
 use braid_catalog::{BranchExpiry, BranchExpiryRule, RequestContext};
 use braid_policy::{Action, Resource, Rights};
+use braid_resources::shares::Tenant;
 use braid_service::extend::{accept_retention, add_result, record, warn_of_branches, warn_of_versions};
 use braid_service::{Caller, Reply, Service, call};
 use braid_types::{Error, GcPlan, RefKind, RepositoryName};
@@ -15,6 +16,7 @@ use crate::idle_branches::{IdleBranch, load_branch_expiry, store_branch_expiry};
 use crate::plan::{GcPlanOptions, GcPlanReport, compute_gc_plan};
 use crate::ref_shares::RefShare;
 use crate::runner::spawn_collection;
+use crate::space::SpaceMeasurements;
 
 /// Starts a garbage collection.
 pub(crate) async fn start_gc(
@@ -161,4 +163,16 @@ fn shown(report: GcPlanReport, request: &wire::PlanGc, rights: &Rights) -> wire:
         keeps_all_commits: report.keeps_all_commits,
         tried_retention: request.tried_retention.clone(),
     }
+}
+
+/// Measures what takes the space of a repository.
+pub(crate) async fn measure_space(
+    service: &Service,
+    caller: &Caller,
+    request: wire::MeasureSpace,
+) -> Result<impl Stream<Item = Result<wire::RepositorySpace, Error>> + Send + use<>, Error> {
+    warn_of_versions(service, caller, &request.repository).await;
+    let tenant = Tenant::new(&caller.principal.user, Some(request.repository.as_str()));
+    let measurements = service.features.get::<SpaceMeasurements>();
+    Ok(measurements.measure(&service.catalog, tenant, request.repository, service.namespaces.clone()))
 }

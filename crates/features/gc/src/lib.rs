@@ -13,6 +13,7 @@
 //!   `latest_dump.rs` and `table_files.rs` decide what stays.
 //! * **Jobs:** `schedule.rs` and `runner.rs` start collections. `run.rs` has their steps in order, among them `mark.rs`,
 //!   `barrier.rs` and `sweep.rs`.
+//! * **Dry runs:** `dry_run.rs` marks without a trace. On that, `plan.rs` reports the garbage, and `space.rs` all that takes space.
 //! * **Tests** are in `tests/`, and the fixtures that other crates share in `testing/`.
 //!
 //! The core never starts a collection. Its writers protect their data through the catalog's `guards/gc.rs`, `guards/reuse.rs` and
@@ -43,6 +44,7 @@ mod roots;
 pub(crate) mod run;
 mod runner;
 pub(crate) mod schedule;
+mod space;
 mod staged;
 mod sweep;
 mod table_files;
@@ -63,6 +65,7 @@ pub use repository_data::deletion::delete_data;
 pub use requests::GcRequests;
 pub use runner::resume_collections;
 pub use schedule::start_due_collections;
+pub use space::SpaceMeasurements;
 pub use worker_tasks::compute_task;
 
 /// The object store in which a collection lists and deletes objects.

@@ -205,7 +205,7 @@ impl<'a> Marker<'a> {
         update.finish(pins).await
     }
 
-    fn grace(&self) -> i64 {
+    pub(super) fn grace(&self) -> i64 {
         self.context.settings.upload_grace.as_secs().cast_signed()
     }
 

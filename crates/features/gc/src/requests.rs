@@ -21,6 +21,8 @@ requests! {
     set_branch_expiry(request: wire::SetBranchExpiry) -> wire::BranchExpiry = handlers::set_branch_expiry;
     plan_gc(request: wire::PlanGc) -> Batches<wire::GcPlan> = handlers::plan_gc,
         stream(call!(PLAN_GC, request.repository));
+    measure_space(request: wire::MeasureSpace) -> Batches<wire::RepositorySpace> = handlers::measure_space,
+        stream(call!(MEASURE_SPACE, request.repository));
 
     measure_repository_data(request: wire::MeasureRepositoryData) -> Batches<wire::RepositoryDataProgress> = repository_data::handlers::measure_repository_data,
         stream(call!(MEASURE_REPOSITORY_DATA, request.repository));

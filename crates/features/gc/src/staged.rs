@@ -71,8 +71,16 @@ impl<'a> StagedScan<'a> {
     }
 
     /// Calls `visit` with the address of each entry in the next page of staged rows. Returns `false` once all layers are read.
-    #[boxed]
     pub(super) async fn visit_page(&mut self, visit: &mut (dyn FnMut(&str) + Send)) -> Result<bool> {
+        self.visit_page_with_sizes(&mut |address: &str, _: u64| visit(address)).await
+    }
+
+    /// Like [`visit_page`](Self::visit_page), and also passes the size of each entry.
+    #[boxed]
+    pub(super) async fn visit_page_with_sizes(
+        &mut self,
+        visit: &mut (dyn FnMut(&str, u64) + Send),
+    ) -> Result<bool> {
         let Some(layer) = self.layers.pop() else { return Ok(false) };
         let page_rows = PAGE_ROWS.min(self.context.settings.gc_buffer_rows);
         let page =
@@ -83,7 +91,9 @@ impl<'a> StagedScan<'a> {
         let rest = page.get(page_rows - 1).map(|(last, _)| layer.unread.after(last));
         for (key, row) in page {
             if let Some(value) = staged::decode(&row)? {
-                visit(Record { key, value }.entry_view()?.address);
+                let record = Record { key, value };
+                let entry = record.entry_view()?;
+                visit(entry.address, entry.size);
             }
         }
         self.has_read_open_layer = !layer.is_sealed;

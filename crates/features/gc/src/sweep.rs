@@ -234,7 +234,7 @@ impl Sweep<'_> {
 }
 
 /// Returns the keys of the objects that belong to a file.
-fn keys_of(file: FileId) -> Vec<String> {
+pub(super) fn keys_of(file: FileId) -> Vec<String> {
     let derived = match file {
         FileId::Range(id) => Some([Folder::Search.key(), &Index::file_name(&id)].concat()),
         FileId::Metarange(id) => is_paged(&id).then(|| [Folder::FlatCopies.key(), &id.to_hex()].concat()),

@@ -11,7 +11,7 @@ use braid_catalog::extend::{
 };
 use braid_catalog::{FileUsage, Folder, RepositoryRecord};
 use braid_feature_tables::{KEY_BYTES, is_recent_claim};
-use braid_gc::{Progress, TreeState};
+use braid_gc::{Census, Progress, TreeState};
 use braid_tree::FileId;
 use braid_types::{Result, Time};
 use futures::TryStreamExt;
@@ -52,7 +52,7 @@ struct Reach<'a> {
 }
 
 /// Returns the key of a table's file in an address.
-fn table_key(address: &str) -> Option<&str> {
+pub(super) fn table_key(address: &str) -> Option<&str> {
     address.find(Folder::Tables.key()).map(|start| &address[start..])
 }
 
@@ -195,6 +195,25 @@ pub(super) async fn list_table_garbage(
     }
     files.retain(|file| reach.is_garbage(&file.key));
     Ok(files)
+}
+
+/// Attributes each file that the tables in a census reach to the first part that has such a table.
+pub(super) async fn attribute_table_files(
+    context: &Context,
+    repository: &RepositoryRecord,
+    census: &mut Census<'_>,
+    progress: &dyn Progress,
+) -> Result<()> {
+    let Some(mut reach) = Reach::new(context, repository, progress) else { return Ok(()) };
+    for (part, keys) in census.take_tables() {
+        reach
+            .follow(keys.into_iter().map(|key| TableFile { key, kind: TableFileKind::Metadata }).collect())
+            .await?;
+        for key in std::mem::take(&mut reach.reached) {
+            census.attribute(&key, part.into()).await?;
+        }
+    }
+    Ok(())
 }
 
 impl LeasedCollection<'_> {

@@ -6,6 +6,7 @@ mod beside;
 mod bucket;
 mod data;
 mod doubts;
+mod dry_runs;
 mod former_heads;
 mod gc;
 mod idle_branches;

@@ -53,6 +53,7 @@ mod rights;
 mod rollback;
 mod settings;
 mod sign_in;
+mod space;
 mod storage;
 mod structure;
 mod support;

@@ -13,6 +13,7 @@ use braid_wire::{
     SwapRetention,
 };
 
+use super::collection::may_survey;
 use super::dropped_rules;
 use super::secrets::SecretList;
 use crate::confirm::Question;
@@ -35,6 +36,7 @@ struct Page<'a> {
     may_protect: bool,
     may_retain: bool,
     may_allow_changes: bool,
+    space: Option<Link>,
     collection: Link,
     deletion: Option<Link>,
 }
@@ -93,6 +95,7 @@ pub(crate) async fn show(visit: &Visit) -> Answer {
         may_protect: !repository.read_only && may(Action::SetBranchProtectionRules),
         may_retain: !repository.read_only && may(Action::SetGarbageCollectionRules),
         may_allow_changes: may(Action::UpdateRepository),
+        space: may_survey(visit).then(|| visit.link("space")),
         collection: visit.link("collection"),
         deletion: may(Action::DeleteRepository).then(|| visit.link("delete-repository")),
         visit,

@@ -147,7 +147,7 @@ fn paths_of_options_begin_at_the_current_folder() {
 }
 
 /// The options of completed commands whose values are no paths in a repository.
-const WITHOUT_PATHS: &str = "branch commit delete delimiter description encoding examples expect-head expect-source from hard \
+const WITHOUT_PATHS: &str = "branch commit days delete delimiter description encoding examples expect-head expect-source from hard \
     idle key limit max-bytes max-seconds message meta parent since skip-lines sort stop-at title";
 
 #[test]

@@ -90,7 +90,7 @@ fn wrong_addresses_are_refused_with_a_reason() {
         ("braid diff braid://lake/main --two-dot", "RIGHT"),
         ("braid diff braid://lake/main --summary -d", "cannot be used with"),
         ("braid du lake", "looks like braid://repository/ref/path"),
-        ("braid du braid://lake", "the ref is missing"),
+        ("braid du braid://lake//", "the ref is missing"),
         ("braid fsck braid://lake/main", "only a repository can be named here"),
     ] {
         let error = Cli::try_parse_from(line.split(' ')).unwrap_err();

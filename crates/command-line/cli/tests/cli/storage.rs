@@ -27,6 +27,58 @@ async fn how_much_there_is_is_asked_once_and_shown_by_address() {
     assert_eq!((lake.calls(), asked.len(), asked[1].prefix.as_str()), (3, 2, ""));
 }
 
+fn reply_with_space(change: impl FnOnce(&mut proto::RepositorySpace)) -> Reply {
+    let amount = |objects, bytes| Some(proto::SpaceAmount { objects, bytes });
+    let mut space = proto::RepositorySpace {
+        total: amount(10, 1920),
+        current: amount(1, 1024),
+        history: amount(2, 512),
+        garbage: amount(3, 256),
+        own_files: amount(4, 128),
+        imported: amount(5, 64),
+        ..braid_client::RepositorySpace::default().into()
+    };
+    change(&mut space);
+    let progress = braid_client::RepositorySpace::default().into();
+    Reply::ok(&proto::MeasureSpaceResponse { items: vec![progress, space] })
+}
+
+#[tokio::test]
+async fn the_space_of_a_repository_is_shown_by_its_parts_with_the_next_steps() {
+    let lake = Lake::start().await;
+    lake.on("GcService/MeasureSpace", reply_with_space(|space| space.keeps_all_commits = true));
+    assert_eq!(
+        ran(&lake, &["du", "braid://lake", "--bytes"]).await.lines(),
+        [
+            "        1024          1 object  current data, in the heads of branches",
+            "         512         2 objects  history, only in older commits",
+            "           0         0 objects  uncommitted data",
+            "         256         3 objects  waits for GC",
+            "         128         4 objects  Braid's own files, such as trees",
+            "        1920        10 objects  in the bucket for braid://lake",
+            "",
+            "          64         5 objects  imported data, stored elsewhere",
+            "",
+            "there are no retention rules, so history is kept for ever: try one with `braid gc plan lake --days 30`",
+            "`braid gc run lake` puts what waits for GC into quarantine; a run a day later deletes what no backup needs",
+        ]
+    );
+    lake.on("GcService/MeasureSpace", reply_with_space(|space| space.is_held = true));
+    let held = ran(&lake, &["du", "braid://lake/"]).await.stdout;
+    assert!(held.contains("legal hold") && !held.contains("braid gc"), "{held}");
+    let refused = ran(&lake, &["du", "braid://lake", "--directories"]).await;
+    assert!(refused.stderr.contains("--directories needs a ref"), "{}", refused.stderr);
+}
+
+#[tokio::test]
+async fn a_plan_that_has_ignored_the_tried_rules_is_not_shown() {
+    let lake = Lake::start().await;
+    let items = vec![braid_client::GcPlan::default().into()];
+    lake.on("GcService/PlanGc", Reply::ok(&proto::PlanGcResponse { items }));
+    let refused = ran(&lake, &["gc", "plan", "lake", "--days", "7"]).await;
+    assert!(refused.stdout.is_empty() && refused.stderr.contains("cannot try rules"), "{}", refused.stderr);
+}
+
 #[tokio::test]
 async fn what_is_warmed_is_counted() {
     let lake = Lake::start().await;

@@ -106,6 +106,12 @@ impl Weigh for GcPlan {
     }
 }
 
+impl Weigh for wire::RepositorySpace {
+    fn weight(&self) -> usize {
+        320
+    }
+}
+
 impl Weigh for Event {
     const LINGERS: bool = false;
 

@@ -219,6 +219,14 @@ impl Permissions for wire::PlanGc {
     }
 }
 
+impl Permissions for wire::MeasureSpace {
+    fn permissions(&self) -> Vec<Permission<'_>> {
+        let mut needed = needs!(self; PrepareGarbageCollectionCommits: Repository(repository));
+        needed.push(require_everywhere(Action::ListObjects, &self.repository));
+        needed
+    }
+}
+
 impl Permissions for wire::SetBranchExpiry {
     /// A rule deletes branches of any user, also those that do not exist yet.
     fn permissions(&self) -> Vec<Permission<'_>> {

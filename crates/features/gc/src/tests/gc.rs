@@ -30,6 +30,7 @@ async fn garbage_is_planned_then_quarantined_then_deleted() {
         plan.by_commit[0].name,
         get_commit_at(catalog, &SystemScope, &repo(), &expr("main~1")).await.unwrap().0.to_hex()
     );
+    assert_eq!((plan.by_prefix[0].name.as_str(), plan.by_prefix[0].objects), ("", 1));
     bucket.read(&old).await.unwrap();
 
     assert_eq!(bucket.collect(DAY).await.quarantined, plan.total);
