@@ -1,15 +1,11 @@
 //! The option for a server's memory budget.
 
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 
 use braid_resources::memory_budget::{Budget, budget};
+use braid_resources::system_memory::{find_default_budget, find_memory_limit, is_folder_in_memory};
 use braid_types::parse_size;
 use clap::Args;
-
-use crate::system_memory::{is_in_memory, memory_limit};
-
-/// The budget on a system that does not tell its memory.
-const FALLBACK_BYTES: u64 = 8 << 30;
 
 /// With huge pages, the allocator holds hundreds of MiB that it does not use. A smaller budget has no room for that.
 #[cfg(target_os = "linux")]
@@ -31,13 +27,13 @@ fn budget_size(text: &str) -> Result<u64, &'static str> {
 impl MemoryOptions {
     /// Returns the budget in bytes.
     pub(crate) fn bytes(&self) -> u64 {
-        self.memory_budget.or_else(|| memory_limit(&read)).unwrap_or(FALLBACK_BYTES)
+        self.memory_budget.unwrap_or_else(find_default_budget)
     }
 
     /// Sets the budget of this process, less the `worker_cache` bytes that have an option of their own.
     pub(crate) fn apply(&self, worker_cache: usize) -> anyhow::Result<()> {
         let (bytes, spill_folder) = (self.bytes(), spill_folder());
-        if let Some(limit) = memory_limit(&read).filter(|limit| *limit < bytes) {
+        if let Some(limit) = find_memory_limit().filter(|limit| *limit < bytes) {
             tracing::warn!(
                 limit,
                 "--memory-budget is above the memory that this process can get, so it may be killed"
@@ -63,15 +59,11 @@ pub(crate) fn log_budget() {
     tracing::info!(bytes = budget().bytes(), spill_folder = ?budget().spill_folder(), "memory budget");
 }
 
-fn read(path: &Path) -> Option<String> {
-    std::fs::read(path).ok().map(|bytes| String::from_utf8_lossy(&bytes).into_owned())
-}
-
 /// Returns a temporary folder that is writable and on a disk.
 fn spill_folder() -> Option<PathBuf> {
     let fallback = std::env::var_os("TMPDIR").is_none().then(|| PathBuf::from("/var/tmp"));
     let folders = std::iter::once(std::env::temp_dir()).chain(fallback);
     folders
         .filter_map(|folder| folder.canonicalize().ok())
-        .find(|folder| !is_in_memory(folder, &read) && tempfile::tempfile_in(folder).is_ok())
+        .find(|folder| !is_folder_in_memory(folder) && tempfile::tempfile_in(folder).is_ok())
 }

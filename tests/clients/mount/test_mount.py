@@ -9,93 +9,11 @@ import signal
 import subprocess
 import threading
 import time
-import urllib.request
-from contextlib import contextmanager
 from datetime import UTC, datetime
 from functools import partial
 
 import pytest
-
-BRAID = os.environ["BRAID"]
-MIB = 1 << 20
-FAULTS = ["slow-down", "cut-body", "flipped-bit"]
-
-
-def eventually(check):
-    deadline = time.monotonic() + 60
-    while not check():
-        assert time.monotonic() < deadline, "it did not happen in time"
-        time.sleep(0.05)
-
-
-def shell(line, folder):
-    return subprocess.run(["bash", "-o", "pipefail", "-c", line], cwd=folder, check=True, stdout=subprocess.PIPE).stdout
-
-
-def checksums(folder):
-    return shell("find . -type f -print0 | sort -z | xargs -0 sha256sum", folder)
-
-
-class Lake:
-    def __init__(self, cluster):
-        self.cluster, self.folder = cluster, cluster.folder
-        cluster.s3()
-        self.store, self.server = cluster.s3_address, cluster.up()
-        cluster.variables.pop("XDG_CACHE_HOME", None)
-        cluster.variables |= self.server.first_key().variables() | {"BRAID_ENDPOINT": self.server.endpoint}
-        self.variables = cluster.variables
-
-    def up(self):
-        self.server = self.cluster.up(like=self.server)
-
-    def run(self, *words, stdin="", succeeds=True):
-        ended = subprocess.run(
-            [BRAID, *words], env=self.variables, input=stdin, capture_output=True, text=True, timeout=120
-        )
-        assert (ended.returncode == 0) == succeeds, ended.stderr
-        return ended.stdout + ended.stderr
-
-    def commit(self, branch, files):
-        source = self.folder / f"source-{time.monotonic_ns()}"
-        for name, data in files.items():
-            (source / name).parent.mkdir(parents=True, exist_ok=True)
-            (source / name).write_bytes(data)
-        self.run("put", source, f"braid://{branch}/")
-        self.run("commit", f"braid://{branch}", "-m", "Files")
-
-    def control(self, method, what, body=None):
-        request = urllib.request.Request(f"http://{self.store}/_dev/{what}", json.dumps(body).encode(), method=method)
-        with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(request) as response:
-            return json.loads(response.read() or "null")
-
-    @contextmanager
-    def faults(self, **rates):
-        self.control("PUT", "settings", {"faults": {name: rates.get(name.replace("-", "_"), 0) for name in FAULTS}})
-        try:
-            yield
-        finally:
-            self.control("PUT", "settings", {"faults": dict.fromkeys(FAULTS, 0)})
-
-    def gets(self):
-        """Returns the number of reads so far. A reset of the counters would lose the reads that run beside it."""
-        counts = self.control("GET", "counters")["operations"]
-        return sum(count["requests"] for count in counts if count["operation"] == "GetObject")
-
-    @contextmanager
-    def mount(self, address, *options):
-        folder = self.folder / "a mount"
-        # Under nohup, or in the background of a script, some signals are ignored, and children inherit that.
-        command = ["env", "--default-signal", BRAID, "mount", f"braid://{address}", folder, *options]
-        process = self.cluster.start("mount", command)
-        process.wait_for("shows commit")
-        self.mounting = process.child
-        self.mount_log = process.log
-        try:
-            yield folder
-        finally:
-            if self.mounting.poll() is None:
-                self.run("umount", folder)
-                assert self.mounting.wait(60) == 0
+from mounted_lake import MIB, Lake, checksums, commit_large_files, eventually, measure_memory_of_reads, shell
 
 
 @pytest.fixture(scope="module")
@@ -315,6 +233,52 @@ def test_a_killed_mount_leaves_a_later_one_at_its_folder(lake):
         os.close(in_use)
 
 
+def test_the_next_start_removes_a_mount_that_was_killed_with_its_watchdog_even_if_it_fails(lake):
+    def kill_with_watchdog(folder):
+        os.kill(int(shell(f"cat /proc/{lake.mounting.pid}/task/*/children", "/")), signal.SIGKILL)
+        lake.mounting.kill()
+        lake.mounting.wait(60)
+        with pytest.raises(OSError, match="not connected"):
+            os.listdir(folder)
+
+    with lake.mount("lake/main/") as folder:
+        kill_with_watchdog(folder)
+    with lake.mount("lake/main/") as folder:
+        assert (folder / "a.txt").read_bytes() == (lake.folder / "got/a.txt").read_bytes()
+        kill_with_watchdog(folder)
+    assert "cannot read" in lake.run("mount", "braid://lake/main/", folder, "--ca-file", "absent", succeeds=False)
+    assert os.listdir(folder) == []
+
+
+def test_many_readers_stay_within_the_memory_budget(lake, notes):
+    expected = commit_large_files(lake, "videos", 16)
+    with lake.mount("videos/main/", "--memory-budget", "192MiB") as folder:
+        peak = measure_memory_of_reads(lake.mounting.pid, [folder], expected)
+    notes.append(f"With 24 readers, the mount took {peak // MIB} of 192 MiB.")
+    assert peak < 192 * MIB
+
+
+@pytest.mark.skipif(os.geteuid() != 0, reason="only root can make the kernel drop files")
+def test_the_kernel_is_made_to_drop_files_when_their_inodes_exceed_the_budget(lake):
+    lake.run("branch", "create", "braid://lake/wide")
+    for number in range(20):
+        lake.run("cp", "braid://lake/wide/many/", f"braid://lake/wide/copy-{number}/")
+    lake.run("commit", "braid://lake/wide", "-m", "Copies")
+    with lake.mount("lake/wide/", "--memory-budget", "128MiB", "--cache-size", "0") as folder:
+        first = (folder / "a.txt").read_bytes()
+        # From now on, only the kernel has that file.
+        (folder / "a/b/large").read_bytes()
+        with (folder / "block").open("rb") as opened:
+            assert sum(len(names) for _, _, names in os.walk(folder)) > 22_000
+            assert opened.read() == (lake.folder / "got/block").read_bytes()
+
+        def is_fetched_again():
+            before = lake.gets()
+            return (folder / "a.txt").read_bytes() == first and lake.gets() > before
+
+        eventually(is_fetched_again)
+
+
 def test_what_cannot_be_mounted_is_refused_by_its_cause(lake, tmp_path):
     for words, cause in [
         (["mount", "braid://lake/main/absent/", tmp_path], "no directory 'absent/'"),
@@ -322,6 +286,7 @@ def test_what_cannot_be_mounted_is_refused_by_its_cause(lake, tmp_path):
         (["mount", "braid://lake/main$/", tmp_path], "uncommitted"),
         (["mount", "braid://lake/main/", tmp_path, "--write"], "braid clone"),
         (["mount", "braid://lake/main/", lake.folder / "got"], "not empty"),
+        (["mount", "braid://lake/main/", tmp_path, "--memory-budget", "64MiB"], "needs 128 MiB of memory"),
         (["umount", tmp_path], "mounted nothing"),
     ]:
         assert cause in lake.run(*words, succeeds=False)

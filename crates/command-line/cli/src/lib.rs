@@ -32,6 +32,7 @@ mod working_copy;
 
 pub use command::{Cli, Command};
 pub use commands::backup::BackupAction;
+pub use commands::mount::parse_mount_address;
 pub use exit::Exit;
 pub use io::{Environment, Io, Terminals};
 pub use options::{GlobalOptions, OutputFormat};

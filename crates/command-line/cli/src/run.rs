@@ -47,6 +47,12 @@ async fn run_command(command: Command, options: GlobalOptions, io: Io) -> Exit {
     if let Command::Umount(command) = &command {
         return finish(command.run(), &mut console, None).await;
     }
+    // This comes before all that can fail: Kubernetes cannot delete a pod whose volume has a dead mount.
+    if let Command::Mount(command) = &command
+        && let Err(failure) = command.remove_dead_mount()
+    {
+        return finish(Err(failure), &mut console, None).await;
+    }
     if let Command::Check(check) = &command
         && let Some(ended) = check.run_without_server(&mut console).await
     {

@@ -146,7 +146,7 @@ impl Filesystem for FileSystem {
 
     /// Reports the space of the cache. The size of the commit would take a scan of all its files.
     fn statfs(&self, _: &Request, _: INodeNo, reply: ReplyStatfs) {
-        let ((size, free), unit) = (self.state.blocks.disk.space(), u64::from(SPACE_UNIT));
+        let ((size, free), unit) = (self.state.blocks.resources.blocks.disk.space(), u64::from(SPACE_UNIT));
         // `df` leaves out a file system without blocks.
         reply.statfs(
             (size / unit).max(1),

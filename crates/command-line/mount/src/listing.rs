@@ -9,14 +9,14 @@ use braid_types::{CommitId, Error, Result};
 
 use crate::directories::{Directories, Status};
 use crate::read_ahead::Streak;
+use crate::resources::{MountId, MountResources};
 
 /// Number of items that one request asks for.
 pub(crate) const PAGE_ITEMS: usize = 1024;
 /// Number of kept pages that a lookup goes through. Beyond them, a request costs less.
 const SEARCHED_PAGES: usize = 128;
-/// Size of the pages that are kept, and of the entries that were asked for alone.
-const PAGES_BYTES: u64 = 240 << 20;
-const STATUSES_BYTES: u64 = 16 << 20;
+/// The memory that fetching a page takes: its messages, and the items that are made of them.
+const PAGE_TRANSFER_BYTES: u64 = 1 << 20;
 
 /// An entry of a directory.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -36,10 +36,20 @@ pub(crate) struct Page {
     pub(crate) streak: Streak,
 }
 
+/// A page of a directory, by the name after which it begins.
+type PageKey = (MountId, CommitId, Arc<str>, String);
+type StatusKey = (MountId, CommitId, String);
+
+/// The pages that the mounts of a process keep, and the entries that they have asked for alone.
+pub(crate) struct ListingCache {
+    pages: AsyncCache<PageKey, Arc<Page>, Error>,
+    statuses: AsyncCache<StatusKey, Option<Arc<Status>>, Error>,
+}
+
 pub(crate) struct Listings {
     directories: Directories,
-    pages: AsyncCache<(CommitId, Arc<str>, String), Arc<Page>, Error>,
-    statuses: AsyncCache<(CommitId, String), Option<Arc<Status>>, Error>,
+    mount: MountId,
+    resources: Arc<MountResources>,
 }
 
 impl Item {
@@ -55,7 +65,7 @@ impl Item {
         path.rsplit('/').next().unwrap_or_default()
     }
 
-    fn bytes(&self) -> usize {
+    pub(crate) fn bytes(&self) -> usize {
         match self {
             Self::File(object) => {
                 320 + self.path().len() + object.entry.address.len() + bytes_of(&object.entry.metadata)
@@ -83,18 +93,24 @@ impl Page {
     }
 }
 
-impl Listings {
-    pub(crate) fn new(directories: Directories) -> Self {
-        let pages = CacheBuilder::new(PAGES_BYTES)
+impl ListingCache {
+    pub(crate) fn new(bytes: u64) -> Self {
+        let pages = CacheBuilder::new(bytes - bytes / 16)
             .lru()
             .weigher(|_, page: &Arc<Page>| 512 + page.items.iter().map(Item::bytes).sum::<usize>());
-        let statuses = CacheBuilder::new(STATUSES_BYTES).lru().weigher(
-            |(_, path): &(CommitId, String), status: &Option<Arc<Status>>| {
+        let statuses = CacheBuilder::new(bytes / 16).lru().weigher(
+            |(_, _, path): &StatusKey, status: &Option<Arc<Status>>| {
                 256 + path.len()
                     + status.as_ref().map_or(0, |found| found.item.bytes() + bytes_of(&found.attributes))
             },
         );
-        Self { directories, pages: pages.build_async(), statuses: statuses.build_async() }
+        Self { pages: pages.build_async(), statuses: statuses.build_async() }
+    }
+}
+
+impl Listings {
+    pub(crate) fn new(directories: Directories, mount: MountId, resources: Arc<MountResources>) -> Self {
+        Self { directories, mount, resources }
     }
 
     pub(crate) async fn page(
@@ -103,13 +119,17 @@ impl Listings {
         directory: &Arc<str>,
         after: &str,
     ) -> Result<Arc<Page>> {
-        let load = async { Box::pin(self.directories.page(commit, directory, after)).await.map(Arc::new) };
-        self.pages.try_get_with(&(commit, Arc::clone(directory), after.to_owned()), load).await
+        let load = async {
+            let _reservation = self.resources.transfers.reserve(self.mount, PAGE_TRANSFER_BYTES).await;
+            Box::pin(self.directories.page(commit, directory, after)).await.map(Arc::new)
+        };
+        let key = (self.mount, commit, Arc::clone(directory), after.to_owned());
+        self.resources.listings.pages.try_get_with(&key, load).await
     }
 
     pub(crate) async fn status(&self, commit: CommitId, path: &str) -> Result<Option<Arc<Status>>> {
         let load = async { Ok(Box::pin(self.directories.status(commit, path)).await?.map(Arc::new)) };
-        self.statuses.try_get_with(&(commit, path.to_owned()), load).await
+        self.resources.listings.statuses.try_get_with(&(self.mount, commit, path.to_owned()), load).await
     }
 
     /// Returns an entry with its page. One beyond the pages that are kept is asked for alone, so a large directory is not listed.
@@ -124,7 +144,8 @@ impl Listings {
             let Some(after) = page.next.clone().filter(|after| name > after.as_str()) else {
                 return Ok(page.find(name).map(|index| (page.items[index].clone(), Some(page))));
             };
-            let Some(next) = self.pages.get(&(commit, Arc::clone(directory), after)).await else { break };
+            let key = (self.mount, commit, Arc::clone(directory), after);
+            let Some(next) = self.resources.listings.pages.get(&key).await else { break };
             page = next;
         }
         let status = self.status(commit, &format!("{directory}{name}")).await?;

@@ -70,28 +70,25 @@ impl Source {
         Ok(Version { commit: found.id, time: found.commit.time })
     }
 
-    /// Returns verified data of an object of the commit.
+    /// Returns verified data of an object of the commit. The caller repeats it [patiently](Self::patiently).
     pub(crate) async fn read(&self, commit: CommitId, object: &Object, range: Range<u64>) -> Result<Bytes> {
         let reference = reference(commit);
-        let attempt = || async {
-            let download = self.client.get_download_url(&self.repository, &reference, &object.path).await?;
-            let (found, path) = (&download.object.entry, object.path.as_str());
-            // The data is verified against the download, but cached as that of `object`.
-            if (found.size, &found.checksum) != (object.entry.size, &object.entry.checksum) {
-                let message =
-                    format!("commit {reference} has another version of '{path}' than the one that is open");
-                return Err(Error::new(Code::PreconditionFailed, path, message));
-            }
-            if range != (0..object.entry.size) {
-                return self.client.get_range(&self.repository, &reference, download, range.clone()).await;
-            }
-            let mut data = Vec::with_capacity(range.end as usize);
-            match self.client.get(&self.repository, &reference, download, &mut data, None).await {
-                Ok(()) => Ok(data.into()),
-                Err(TransferError::Service(error)) => Err(error),
-                Err(other) => Err(Error::new(Code::Internal, object.path.as_str(), other.to_string())),
-            }
-        };
-        self.patiently(attempt).await
+        let download = self.client.get_download_url(&self.repository, &reference, &object.path).await?;
+        let (found, path) = (&download.object.entry, object.path.as_str());
+        // The data is verified against the download, but cached as that of `object`.
+        if (found.size, &found.checksum) != (object.entry.size, &object.entry.checksum) {
+            let message =
+                format!("commit {reference} has another version of '{path}' than the one that is open");
+            return Err(Error::new(Code::PreconditionFailed, path, message));
+        }
+        if range != (0..object.entry.size) {
+            return self.client.get_range(&self.repository, &reference, download, range).await;
+        }
+        let mut data = Vec::with_capacity(range.end as usize);
+        match self.client.get(&self.repository, &reference, download, &mut data, None).await {
+            Ok(()) => Ok(data.into()),
+            Err(TransferError::Service(error)) => Err(error),
+            Err(other) => Err(Error::new(Code::Internal, path, other.to_string())),
+        }
     }
 }

@@ -23,6 +23,8 @@ pub(crate) type Answer<T> = Result<T, Errno>;
 
 /// What all requests share.
 pub(crate) struct State {
+    /// What is mounted, for the log.
+    pub(crate) address: String,
     pub(crate) version: Mutex<Version>,
     pub(crate) listings: Listings,
     pub(crate) blocks: Arc<Blocks>,
@@ -49,17 +51,17 @@ impl Cursor {
     }
 }
 
-/// No failure is `ENOENT`: a program would take a deleted repository or commit for a file that was never written.
-fn errno(error: &Error) -> Errno {
-    tracing::warn!("a read of the mount has failed: {error}");
-    match error.code() {
-        Code::PermissionDenied | Code::Unauthenticated => Errno::EACCES,
-        Code::InvalidPath => Errno::ENAMETOOLONG,
-        _ => Errno::EIO,
-    }
-}
-
 impl State {
+    /// No failure is `ENOENT`: a program would take a deleted repository or commit for a file that was never written.
+    fn errno(&self, error: &Error) -> Errno {
+        tracing::warn!(mount = self.address, "a read of the mount has failed: {error}");
+        match error.code() {
+            Code::PermissionDenied | Code::Unauthenticated => Errno::EACCES,
+            Code::InvalidPath => Errno::ENAMETOOLONG,
+            _ => Errno::EIO,
+        }
+    }
+
     pub(crate) fn inode(&self, number: INodeNo) -> Answer<Inode> {
         self.inodes.lock().get(number.0).ok_or(Errno::ESTALE)
     }
@@ -106,7 +108,7 @@ impl State {
     pub(crate) async fn look_up(&self, parent: INodeNo, name: Option<String>) -> Answer<FileAttr> {
         let (directory, commit) = (self.directory(parent)?, self.version.lock().commit);
         let found = self.listings.find(commit, &directory, &name.ok_or(Errno::ENOENT)?).await;
-        Ok(match found.map_err(|error| errno(&error))? {
+        Ok(match found.map_err(|error| self.errno(&error))? {
             Some((item, page)) => {
                 let number = self.inodes.lock().add(Inode::new(item.clone(), commit, page.as_ref()));
                 self.attributes(number, &item)
@@ -140,7 +142,7 @@ impl State {
                 }
             };
             let page = self.listings.page(cursor.version.commit, &cursor.directory, &after).await;
-            cursor.page = Some((page.map_err(|error| errno(&error))?, before));
+            cursor.page = Some((page.map_err(|error| self.errno(&error))?, before));
         }
     }
 
@@ -164,7 +166,7 @@ impl State {
                 }
             }
         }
-        self.blocks.read(commit, object, range).await.map_err(|error| errno(&error))
+        self.blocks.read(commit, object, range).await.map_err(|error| self.errno(&error))
     }
 
     pub(crate) async fn extended_attributes(&self, number: INodeNo) -> Answer<BTreeMap<String, String>> {
@@ -179,7 +181,7 @@ impl State {
         };
         let commit = self.version.lock().commit;
         let status = match directory.strip_suffix('/') {
-            Some(path) => self.listings.status(commit, path).await.map_err(|error| errno(&error))?,
+            Some(path) => self.listings.status(commit, path).await.map_err(|error| self.errno(&error))?,
             None => None,
         };
         let given =

@@ -5,32 +5,56 @@ use std::os::unix::ffi::OsStrExt;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-use crate::mount::SUBTYPE;
+use crate::attach::SUBTYPE;
 
 /// Removes a mount of Braid from a folder. Files that are open stay readable until they are closed.
 pub fn unmount(folder: &Path) -> io::Result<()> {
     let folder = resolved(folder)?;
-    if !is_mounted(&std::fs::read("/proc/self/mounts")?, &folder) {
+    if !has_mount(&folder)? {
         return Err(io::Error::other("Braid has mounted nothing there"));
     }
+    detach(&folder)
+}
+
+/// Removes the mounts of Braid whose processes have ended. One that answers stays: it may be a later mount at the same folder.
+pub fn unmount_if_dead(folder: &Path) -> io::Result<()> {
+    let is_left = || -> io::Result<bool> {
+        Ok(folder.read_dir().is_err_and(|error| is_dead(&error)) && has_mount(&resolved(folder)?)?)
+    };
+    while is_left()? {
+        // The watchdog of the dead mount and the next start may both be at work.
+        if let Err(error) = unmount(folder)
+            && is_left()?
+        {
+            return Err(error);
+        }
+    }
+    Ok(())
+}
+
+/// Removes all mounts of Braid that lie on top of each other at a folder, which need not exist.
+pub fn unmount_all(folder: &Path) -> io::Result<()> {
+    let folder = match resolve_parent(folder) {
+        Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(()),
+        folder => folder?,
+    };
+    while has_mount(&folder)? {
+        detach(&folder)?;
+    }
+    Ok(())
+}
+
+fn detach(folder: &Path) -> io::Result<()> {
     #[cfg(target_os = "linux")]
-    match nix::mount::umount2(&folder, nix::mount::MntFlags::MNT_DETACH) {
+    match nix::mount::umount2(folder, nix::mount::MntFlags::MNT_DETACH) {
         Err(nix::Error::EPERM) => {}
         ended => return Ok(ended?),
     }
-    let helper = Command::new("fusermount3").args(["-u", "-z", "--"]).arg(&folder).output()?;
+    let helper = Command::new("fusermount3").args(["-u", "-z", "--"]).arg(folder).output()?;
     if helper.status.success() {
         Ok(())
     } else {
         Err(io::Error::other(String::from_utf8_lossy(&helper.stderr).trim()))
-    }
-}
-
-/// Removes a mount of Braid whose process has ended. One that answers stays: it may be a later mount at the same folder.
-pub fn unmount_if_dead(folder: &Path) -> io::Result<()> {
-    match folder.read_dir() {
-        Err(error) if is_dead(&error) => unmount(folder),
-        _ => Ok(()),
     }
 }
 
@@ -41,11 +65,21 @@ pub(crate) fn is_dead(error: &io::Error) -> bool {
 
 /// The folder of a dead mount cannot be looked at, but the one above it can.
 fn resolved(folder: &Path) -> io::Result<PathBuf> {
+    folder.canonicalize().or_else(|_| resolve_parent(folder))
+}
+
+/// Returns the path that the table of mounts has for a folder, without a request to what is mounted there.
+pub(crate) fn resolve_parent(folder: &Path) -> io::Result<PathBuf> {
     let folder = std::path::absolute(folder)?;
-    folder.canonicalize().or_else(|error| match folder.parent().zip(folder.file_name()) {
+    match folder.parent().zip(folder.file_name()) {
         Some((parent, name)) => Ok(parent.canonicalize()?.join(name)),
-        None => Err(error),
-    })
+        None => folder.canonicalize(),
+    }
+}
+
+/// Returns whether the topmost mount at a resolved folder is Braid's.
+pub(crate) fn has_mount(folder: &Path) -> io::Result<bool> {
+    Ok(is_mounted(&std::fs::read("/proc/self/mounts")?, folder))
 }
 
 /// Returns whether the topmost mount at a folder is Braid's.

@@ -3,3 +3,4 @@
 pub mod memory_budget;
 pub mod memory_cache;
 pub mod shares;
+pub mod system_memory;

@@ -5,8 +5,9 @@ use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
 use std::{fmt, io};
 
-use braid_mount::{Options, Source};
-use braid_types::{View, parse_size};
+use braid_mount::{MountLimits, MountResources, PreparedMount, Source};
+use braid_resources::system_memory::find_default_budget;
+use braid_types::{Code, Error, PathPrefix, RefExpression, RepositoryName, View, parse_size};
 use clap::Args;
 use serde::Serialize;
 
@@ -19,6 +20,7 @@ use crate::text::ShortId;
 use crate::working_copy;
 
 const READ_ONLY: &str = "a mount is read-only: to change files, make a working copy with `braid clone`";
+const ONLY_COMMITS: &str = "a mount shows a commit, without uncommitted changes: leave out the '$'";
 
 /// Arguments of `mount`.
 #[derive(Debug, Args)]
@@ -47,6 +49,11 @@ pub struct Mount {
     /// The most that the cache takes of the disk
     #[arg(long, value_name = "SIZE", default_value = "10GiB", value_parser = size)]
     cache_size: u64,
+
+    /// Memory that the mount divides among transfers, data and listings [default: the container's limit, or else the
+    /// machine's memory]
+    #[arg(long, value_name = "SIZE", value_parser = size)]
+    memory_budget: Option<u64>,
 
     /// Let other users of this machine read it
     #[arg(long)]
@@ -106,33 +113,52 @@ fn start_watchdog(folder: &Path) -> io::Result<Child> {
     watchdog.stdin(Stdio::piped()).stdout(Stdio::null()).stderr(Stdio::null()).spawn()
 }
 
+/// Parses the address of a directory that is to be mounted.
+///
+/// # Errors
+/// `invalid_argument` says what is wrong with it.
+pub fn parse_mount_address(text: &str) -> Result<(RepositoryName, RefExpression, PathPrefix), Error> {
+    let refuse = |reason: &dyn fmt::Display| Error::new(Code::InvalidArgument, text, reason.to_string());
+    let TreeAddress { repository, reference, path } = text.parse().map_err(|error| refuse(&error))?;
+    if reference.view() == View::Staged {
+        return Err(refuse(&ONLY_COMMITS));
+    }
+    Ok((repository, reference, directory(&path)?))
+}
+
 impl Mount {
+    /// Removes what a killed mount has left at the folder. Its watchdog cannot, if it was killed too, as in a container.
+    pub(crate) fn remove_dead_mount(&self) -> Result<(), Failure> {
+        let what = format!("remove the dead mount at '{}'", self.folder.display());
+        braid_mount::unmount_if_dead(&self.folder).map_err(Failure::local(what))
+    }
+
     pub(crate) async fn run(self, session: Session<'_>) -> Result<Exit, Failure> {
         let TreeAddress { repository, reference, path } = self.tree;
         if self.write {
             return Err(Failure::Usage(READ_ONLY.to_owned()));
         }
         if reference.view() == View::Staged {
-            return Err(Failure::Usage(
-                "a mount shows a commit, without uncommitted changes: leave out the '$'".to_owned(),
-            ));
+            return Err(Failure::Usage(ONLY_COMMITS.to_owned()));
         }
         let mut client = if self.cached { session.client.preferring_cache() } else { session.client };
         if let Some(zone) = &self.zone {
             client = client.in_zone(zone)?;
         }
-        let options = Options {
+        let resources = MountResources::new(&MountLimits {
+            memory_bytes: self.memory_budget.unwrap_or_else(find_default_budget),
             cache_folder: self.cache_dir.or(session.cache).unwrap_or_else(std::env::temp_dir),
             cache_bytes: self.cache_size,
-            follows: self.follow,
-            allows_others: self.allow_other,
-        };
+            max_mounts: 1,
+        })?;
         let followed = working_copy::Source { repository, reference, prefix: directory(&path)? };
         note_uncommitted(&followed, &client, session.console).await;
         let working_copy::Source { repository, reference, prefix: directory } = followed;
         let source = Source { client, repository, reference, directory, random: session.random };
         let _watchdog = start_watchdog(&self.folder).map_err(Failure::local("start the mount's watchdog"))?;
-        let mut mount = braid_mount::Mount::new(source, &self.folder, &options).await?;
+        let mut mount = PreparedMount::new(source, self.follow, &resources)
+            .await?
+            .mount(&self.folder, self.allow_other)?;
         session.console.note(READ_ONLY);
         let (folder, mut shown) = (self.folder.display(), Some(mount.commit()));
         while let Some(commit) = shown {

@@ -44,8 +44,26 @@ impl<'a> Mount<'a> {
     }
 }
 
+/// Returns the container's limit, or else the machine's memory, in bytes. A system that tells neither is taken to have 8 GiB.
+pub fn find_default_budget() -> u64 {
+    find_memory_limit().unwrap_or(8 << 30)
+}
+
 /// Returns the lowest of the limits of cgroups (v1 and v2) and the machine's memory, in bytes.
-pub(crate) fn memory_limit(read: Read<'_>) -> Option<u64> {
+pub fn find_memory_limit() -> Option<u64> {
+    memory_limit(&read_file)
+}
+
+/// Returns whether files in `folder`, a canonical path, take memory instead of disk space.
+pub fn is_folder_in_memory(folder: &Path) -> bool {
+    is_in_memory(folder, &read_file)
+}
+
+fn read_file(path: &Path) -> Option<String> {
+    std::fs::read(path).ok().map(|bytes| String::from_utf8_lossy(&bytes).into_owned())
+}
+
+fn memory_limit(read: Read<'_>) -> Option<u64> {
     let [mounts, groups, machine] = ["/proc/self/mountinfo", "/proc/self/cgroup", "/proc/meminfo"]
         .map(|path| read(Path::new(path)).unwrap_or_default());
     let kibibytes = machine
@@ -55,8 +73,7 @@ pub(crate) fn memory_limit(read: Read<'_>) -> Option<u64> {
     limits.chain(kibibytes.map(|kibibytes| kibibytes << 10)).min()
 }
 
-/// Returns whether files in `folder`, a canonical path, take memory instead of disk space.
-pub(crate) fn is_in_memory(folder: &Path, read: Read<'_>) -> bool {
+fn is_in_memory(folder: &Path, read: Read<'_>) -> bool {
     let mounts = read(Path::new("/proc/self/mountinfo")).unwrap_or_default();
     let above = mounts.lines().filter_map(Mount::parse).filter(|mount| folder.starts_with(mount.point));
     above.max_by_key(|mount| mount.point.len()).is_some_and(|mount| ["tmpfs", "ramfs"].contains(&mount.kind))
