@@ -38,7 +38,7 @@ def by_sdk(lake: Lake, commit: str, paths: list[str], number: int, count: int) -
     return size
 
 
-def by_gets(address: str, targets: list[str], number: int, count: int) -> int:
+def by_gets(address: str, targets: list[str], threads: int, number: int, count: int) -> int:
     def get(targets: Iterable[str]) -> int:
         size = 0
         with closing(http.client.HTTPConnection(address, timeout=60)) as connection:
@@ -47,7 +47,7 @@ def by_gets(address: str, targets: list[str], number: int, count: int) -> int:
                 size += len(connection.getresponse().read())
         return size
 
-    return in_threads(get, targets[number::count], THREADS)
+    return in_threads(get, targets[number::count], threads)
 
 
 def one_round(lake: Lake, seed: int) -> dict[str, Epoch]:
@@ -57,7 +57,7 @@ def one_round(lake: Lake, seed: int) -> dict[str, Epoch]:
     paths = [url.object.path for url in urls[: counts("SDK_FILES", "400")[0]]]
     return {
         "dataset": time_epoch(partial(by_dataset, lake, seed), len(urls)),
-        "plain_gets": time_epoch(partial(by_gets, lake.cluster.s3_address, targets), len(urls)),
+        "plain_gets": time_epoch(partial(by_gets, lake.cluster.s3_address, targets, THREADS), len(urls)),
         "lakefs_sdk": time_epoch(partial(by_sdk, lake, lake.main.head().id, paths), len(paths)),
     }
 

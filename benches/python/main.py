@@ -2,6 +2,7 @@
 
     dataset   an epoch by the data set, beside lakeFS's SDK and plain parallel GETs
     mount     epochs from `braid mount`, beside `rclone mount` and the local disk
+    csi       epochs from a volume of `braid csi`, beside `rclone mount` and plain GETs; needs root
     first-ls  the time to the first listing of a small mount and of a large one
 
 A figure whose name ends with `.to_SIDE` says how many times as fast Braid is as that side.
@@ -24,9 +25,10 @@ import sys
 import epochs
 import first_ls
 import mounts
+import volumes
 from harness import Cluster, Failure, program, run
 
-PARTS = {"dataset": epochs.measure, "mount": mounts.measure, "first-ls": first_ls.measure}
+PARTS = {"dataset": epochs.measure, "mount": mounts.measure, "csi": volumes.measure, "first-ls": first_ls.measure}
 
 
 def main() -> None:
@@ -37,7 +39,7 @@ def main() -> None:
         if set(sys.argv[1:]) - {"dataset"}:
             raise Failure("this program has no `mount`: run only the part 'dataset'")
         if not sys.argv[1:]:
-            print("skipped: mount and first-ls, because this program has no `mount`.", file=sys.stderr)
+            print("skipped: mount, csi and first-ls, because this program has no `mount`.", file=sys.stderr)
         names = ["dataset"]
     for name in names:
         with Cluster(program("BRAID")) as cluster:

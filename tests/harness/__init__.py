@@ -2,7 +2,8 @@
 
 Each suite first sources `suite.sh`, which installs requirements and makes this package importable. Python code
 then uses a `Cluster`, or the pytest fixtures in `fixtures.py`. Shell and JavaScript use the command `with-servers`.
-The names below need only the standard library. The modules `client` and `writers` also need grpcio-tools.
+The names below need only the standard library. The modules `client` and `writers` also need grpcio-tools,
+and `csi` needs grpcio.
 """
 
 from .certificates import Authority

@@ -13,8 +13,8 @@ use tracing::Instrument;
 
 use crate::backup;
 use crate::{
-    config_command, config_file, coordinator, demo, dev_s3, gateway, health, help, key, kv_check, logging,
-    metadata, migrate, storage_check, store, traces, up, values, worker,
+    config_command, config_file, coordinator, csi, demo, dev_s3, gateway, health, help, key, kv_check,
+    logging, metadata, migrate, storage_check, store, traces, up, values, worker,
 };
 
 /// Versioned data lakes: repositories, branches and commits over objects in S3.
@@ -52,6 +52,8 @@ pub enum Command {
     Worker(worker::WorkerNode),
     /// Start a coordinator of a cluster, which tracks its workers
     Coordinator(coordinator::CoordinatorNode),
+    /// Start the CSI driver of a machine in Kubernetes, which gives its pods read-only mounts
+    Csi(csi::CsiDriver),
     /// Start only the object store of a data folder, with the S3 API
     Store(store::Store),
     /// Check the configuration file of servers, or show the effective options
@@ -215,6 +217,7 @@ async fn run_command(braid: Braid) -> ExitCode {
         Command::Gateway(node) => node.run().await,
         Command::Worker(node) => node.run().await,
         Command::Coordinator(node) => node.run().await,
+        Command::Csi(driver) => driver.run(&braid.options).await,
         Command::Store(store) => store.run().await,
         Command::Key(key) => key.run().await,
         Command::Kv(command) => command.run().await,
@@ -268,7 +271,9 @@ mod tests {
     }
 
     /// Options whose values never begin with a dash, so that a missing value is better reported as an error.
-    const NO_TEXT: [&str; 34] = [
+    const NO_TEXT: [&str; 36] = [
+        "node",
+        "driver-name",
         "azure-endpoint",
         "azure-identity-endpoint",
         "azure-public-url",

@@ -11,7 +11,7 @@ const GROUPS: [(&str, &str); 9] = [
     ("Change feed", "watch consumer webhook"),
     ("Access", "login logout token user group policy grant revoke grants can-i audit secret key"),
     ("Administration", "job gc erase fsck pack backup dump restore host admin"),
-    ("Servers", "metadata gateway worker coordinator store config storage kv health dev-s3"),
+    ("Servers", "metadata gateway worker coordinator csi store config storage kv health dev-s3"),
 ];
 
 /// The group of the commands that no group names.
