@@ -28,6 +28,10 @@ pub(crate) struct OperationOptions {
     #[arg(long, value_name = "N", env = "BRAID_REPOSITORY_RATE")]
     repository_rate: Option<NonZeroU32>,
 
+    /// Log a line for each request that takes longer than this, with where its time went; `off` logs none
+    #[arg(long, value_name = "DURATION", env = "BRAID_SLOW_REQUEST", default_value = "5s", value_parser = parse_threshold)]
+    slow_request: SlowThreshold,
+
     /// Longest time of one hook, whatever its own timeout is; the hooks that a request waits for also end with it, after 15m
     #[arg(long, value_name = "DURATION", env = "BRAID_HOOK_TIMEOUT", default_value = "10m", value_parser = hook_time)]
     hook_timeout: Duration,
@@ -69,6 +73,19 @@ pub(crate) struct OperationOptions {
     table_grace: Option<Duration>,
 }
 
+/// `None` stands for `off`.
+#[derive(Debug, Clone, Copy)]
+struct SlowThreshold(Option<Duration>);
+
+fn parse_threshold(text: &str) -> Result<SlowThreshold, &'static str> {
+    if text == "off" {
+        return Ok(SlowThreshold(None));
+    }
+    let time = parse_duration(text).filter(|time| !time.is_zero());
+    time.map(|time| SlowThreshold(Some(time)))
+        .ok_or("it must be a duration above 0, such as 5s or 200ms, or `off`")
+}
+
 fn interval(text: &str) -> Result<Duration, &'static str> {
     parse_duration(text)
         .filter(|interval| interval.as_secs() >= 60)
@@ -108,7 +125,12 @@ impl OperationOptions {
                 glue_endpoint: None,
                 program: own_program(),
             },
-            load: LoadSettings { max_requests: max_requests as usize, user_rate, repository_rate },
+            load: LoadSettings {
+                max_requests: max_requests as usize,
+                user_rate,
+                repository_rate,
+                slow_request: self.slow_request.0,
+            },
             schedule: Schedule {
                 backup_storage: self.backup_storage.clone(),
                 backup_interval,

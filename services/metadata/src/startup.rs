@@ -30,6 +30,7 @@ use braid_service::extend::{
     LoadedErasureMarkers, Namespaces, ServiceState, Shutdown, StorageHistories, build_probe,
 };
 use braid_service::{Cluster, Service, Settings};
+use braid_stopwatch::SlowRequestLog;
 use braid_types::{Code, Error, Random};
 use braid_wire::RequestIds;
 use tokio::sync::OnceCell;
@@ -140,6 +141,7 @@ impl Metadata {
 
                 keys: parts.keys,
                 admission: Arc::new(admission),
+                slow_requests: SlowRequestLog::new(settings.load.slow_request),
                 audit: Arc::new(audit),
                 issuers,
                 issuers_prepared: OnceCell::new(),

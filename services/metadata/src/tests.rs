@@ -4,4 +4,5 @@ mod audit_segments;
 mod backups;
 mod call;
 mod call_audit;
+mod slow_requests;
 mod tokens;

@@ -39,6 +39,7 @@ mod rule_sets;
 mod secrets;
 mod server;
 mod server_config;
+mod slow_requests;
 mod storage_check;
 mod stores;
 mod tls;

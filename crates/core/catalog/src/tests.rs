@@ -40,6 +40,7 @@ mod read_leases;
 mod references;
 mod reflog;
 mod relocations;
+mod request_times;
 mod requests;
 mod rolled;
 mod round_trips;

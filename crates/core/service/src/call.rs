@@ -1,4 +1,5 @@
-//! What every request passes: the check of its permissions, the audit log, its span, deadline, request id and retries.
+//! What every request passes: the check of its permissions, the audit log, its span, deadline, request id and retries, and
+//! the log of slow requests.
 //! A write is acknowledged only once all that it has read is durable.
 
 pub mod audit;
@@ -7,16 +8,20 @@ pub(crate) mod detached;
 mod revocation;
 pub(crate) mod stream;
 pub(crate) mod table;
+mod timing;
 pub(crate) mod visible_page;
 pub(crate) mod weight;
 
+use std::pin::Pin;
 use std::sync::Arc;
+use std::task::{Context, Poll};
 use std::time::Duration;
 
 use braid_auth::{Freshness, Principal};
 use braid_catalog::{IdUse, LocalResult, RequestContext, check_writable, recall_open_token};
 use braid_policy::{OwnedPermission, Permission};
 use braid_resources::shares::{Slot, Tenant};
+use braid_stopwatch::{Part, TimedRequest};
 use braid_types::{BranchName, Error, RepositoryName, RequestId};
 use braid_wire::{Call as Effect, RequestIds, Retries, RetryPolicy};
 use futures::future::BoxFuture;
@@ -25,8 +30,9 @@ use tracing::Instrument;
 
 pub use self::description::Call;
 use self::revocation::{recheck, wait_until_revoked};
+use self::timing::name_outcome;
 use crate::call::audit::PendingAuditRecord;
-use crate::call::stream::{Batches, Messages, StreamLimits, batches, limit_stream};
+use crate::call::stream::{Batches, Messages, StreamLimits, batches, open_stream};
 use crate::call::weight::Weigh;
 use crate::permissions::{
     Permissions, authorize, build_refusal, find_missing_permission, to_look_up, user_id,
@@ -53,20 +59,46 @@ type Attempt<'a, T> = Box<dyn FnMut(bool) -> Reply<'a, T> + Send + 'a>;
 
 /// The attempts of a request. The response stays inside, so that the code that runs them does not depend on its type.
 trait Attempts: Send {
-    fn attempt(&mut self, may_repeat: bool) -> Reply<'_, ()>;
+    fn begin(&mut self, may_repeat: bool);
+    fn poll(&mut self, context: &mut Context<'_>) -> Poll<Result<(), Error>>;
+    fn end(&mut self);
 }
 
 struct WithResponse<'a, T> {
     attempt: Attempt<'a, T>,
+    running: Option<Reply<'a, T>>,
     response: Option<T>,
 }
 
 impl<T: Send> Attempts for WithResponse<'_, T> {
-    fn attempt(&mut self, may_repeat: bool) -> Reply<'_, ()> {
-        Box::pin(async move {
-            self.response = Some((self.attempt)(may_repeat).await?);
-            Ok(())
-        })
+    fn begin(&mut self, may_repeat: bool) {
+        self.running = Some((self.attempt)(may_repeat));
+    }
+
+    fn poll(&mut self, context: &mut Context<'_>) -> Poll<Result<(), Error>> {
+        let running = self.running.as_mut().expect("an attempt has begun");
+        running.poll_unpin(context).map_ok(|response| self.response = Some(response))
+    }
+
+    fn end(&mut self) {
+        self.running = None;
+    }
+}
+
+/// The attempt that has begun, as a future that needs no allocation. Dropping it stops the attempt.
+struct RunningAttempt<'a>(&'a mut dyn Attempts);
+
+impl Future for RunningAttempt<'_> {
+    type Output = Result<(), Error>;
+
+    fn poll(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<Self::Output> {
+        self.0.poll(context)
+    }
+}
+
+impl Drop for RunningAttempt<'_> {
+    fn drop(&mut self) {
+        self.0.end();
     }
 }
 
@@ -102,6 +134,7 @@ struct AuthorizedRequest {
     call: Call,
     clearance: Clearance,
     tenant: Tenant,
+    timed: TimedRequest,
 }
 
 #[expect(clippy::large_enum_variant, reason = "nearly all are decided; a box would cost each an allocation")]
@@ -211,11 +244,13 @@ impl Service {
         T: Send + 'a,
         F: Future<Output = Result<T, Error>> + Send + 'a,
     {
-        Box::pin(async move {
+        let timed = self.time_request(&caller.principal, &call, &request.permissions());
+        let work = timed.stopwatch().scope(async move {
             let current = self.refreshed(caller, call.name).await?;
             let principal = current.principal.clone();
             self.read(&current, call, request, move |request| handle(request, principal.clone())).await
-        })
+        });
+        work.inspect(move |result| timed.end(name_outcome(result.as_ref().err()))).boxed()
     }
 
     /// Returns the caller with its rights as they are now.
@@ -260,22 +295,17 @@ impl Service {
         S: Stream<Item = Result<M, Error>> + Send + 'static,
         F: Future<Output = Result<S, Error>> + Send + 'a,
     {
-        let (call, mut limits) = self.stream_limits(caller, call, Effect::Read);
-        limits.scan = call
-            .is_scan
-            .then(|| (Arc::clone(&self.admission), tenant(&caller.principal, &request.permissions())));
+        let needed = request.permissions();
+        let (call, mut limits) = self.stream_limits(caller, call, Effect::Read, &needed);
+        limits.scan = call.is_scan.then(|| (Arc::clone(&self.admission), tenant(&caller.principal, &needed)));
         let asked = request.clone();
         limits.recheck = Some(recheck(
             &self.keys,
             &caller.principal,
             Box::new(move |principal| authorize(principal, &asked.permissions())),
         ));
-        Box::pin(async move {
-            limits.reserve_memory().await?;
-            let messages =
-                self.read(caller, call, request, move |request| open(request).map_ok(S::boxed)).await?;
-            Ok(limit_stream(messages, limits))
-        })
+        let open = move |request| open(request).map_ok(S::boxed);
+        Box::pin(open_stream(limits, move || self.read(caller, call, request, open)))
     }
 
     /// Handles a write that streams its progress. The work advances as the response is read, so it stops when
@@ -293,9 +323,9 @@ impl Service {
         S: Stream<Item = Result<I, Error>> + Send + 'static,
         F: Future<Output = Result<S, Error>> + Send + 'a,
     {
-        let (call, limits) = self.stream_limits(caller, call, Effect::Write);
+        let (call, limits) = self.stream_limits(caller, call, Effect::Write, &request.permissions());
         let open = move |request, by| open(request, by).map_ok(|items| batches(items).boxed());
-        self.write(caller, call, request, open).map_ok(move |messages| limit_stream(messages, limits)).boxed()
+        Box::pin(open_stream(limits, move || self.write(caller, call, request, open)))
     }
 
     /// Returns the author of a write, with this request id or a new one.
@@ -329,8 +359,8 @@ impl Service {
             Some(_) => Clearance::Open(needed.iter().map(Into::into).collect()),
             None => Clearance::Decided(self.decide(principal, &call, needed, lacking)),
         };
-        let tenant = tenant(principal, needed);
-        AuthorizedRequest { call, clearance, tenant }
+        let (tenant, timed) = (tenant(principal, needed), self.time_request(principal, &call, needed));
+        AuthorizedRequest { call, clearance, tenant, timed }
     }
 
     /// Refuses a caller that is `lacking` a permission, or else begins the request's entry in the audit log.
@@ -382,7 +412,7 @@ impl Service {
         attempt: Attempt<'a, T>,
     ) -> Reply<'a, T> {
         Box::pin(async move {
-            let mut attempts = WithResponse { attempt, response: None };
+            let mut attempts = WithResponse { attempt, running: None, response: None };
             self.run(caller, checked, &mut attempts).await?;
             Ok(attempts.response.expect("an attempt has succeeded"))
         })
@@ -395,7 +425,7 @@ impl Service {
         checked: AuthorizedRequest,
         attempts: &'a mut dyn Attempts,
     ) -> Reply<'a, ()> {
-        let AuthorizedRequest { call, clearance, tenant } = checked;
+        let AuthorizedRequest { call, clearance, tenant, timed } = checked;
         let span = call.span.clone();
         if let Some(remote) = &caller.remote {
             braid_trace_context::extract(&span, &remote.headers);
@@ -428,14 +458,15 @@ impl Service {
             }
             result
         };
-        tenant.scope(work.instrument(span)).boxed()
+        let work = timed.stopwatch().scope(tenant.scope(work.instrument(span)));
+        work.inspect(move |result| timed.end(name_outcome(result.as_ref().err()))).boxed()
     }
 
     /// Waits until a request may begin.
     async fn admit(&self, caller: &Caller, call: &Call, tenant: Tenant) -> Result<Slot, Error> {
         let (deadline, api) =
             caller.remote.as_ref().map_or((Deadline::NONE, "http"), |remote| (remote.deadline, "grpc"));
-        let mut retries = None;
+        let (mut retries, _activity) = (None, Part::Queue.begin());
         let slot = loop {
             let error = tokio::select! {
                 biased;
@@ -482,7 +513,8 @@ impl Service {
                 if self.may_lack_erasure_markers() {
                     self.follow_erasures().await?;
                 }
-                let attempt = attempts.attempt(may_repeat);
+                attempts.begin(may_repeat);
+                let attempt = RunningAttempt(&mut *attempts);
                 let result = if call.is_cpu_bound { may_block(attempt).await } else { attempt.await };
                 result?;
                 if call.must_confirm {
@@ -510,7 +542,13 @@ impl Service {
     }
 
     /// Prepares a stream, which ends at the caller's deadline, or when the service drains.
-    fn stream_limits(&self, caller: &Caller, call: Call, effect: Effect) -> (Call, StreamLimits) {
+    fn stream_limits(
+        &self,
+        caller: &Caller,
+        call: Call,
+        effect: Effect,
+        needed: &[Permission<'_>],
+    ) -> (Call, StreamLimits) {
         let limits = StreamLimits {
             effect,
             deadline: caller.remote.as_ref().map_or(Deadline::NONE, |remote| remote.deadline),
@@ -518,6 +556,8 @@ impl Service {
             span: call.span.clone(),
             entry: Arc::default(),
             recheck: None,
+            timed: self.time_request(&caller.principal, &call, needed),
+            is_following: call.is_following,
 
             scan: None,
             memory: None,

@@ -25,6 +25,7 @@ use braid_auth::Keys;
 use braid_catalog::Catalog;
 use braid_objects::{StorageUri, Stores};
 use braid_oidc::Issuers;
+use braid_stopwatch::SlowRequestLog;
 use braid_types::{Clock, Random};
 use braid_wire::RequestIds;
 use tokio::sync::OnceCell;
@@ -68,6 +69,8 @@ pub struct ServiceState {
     pub audit: Arc<AuditLog>,
     /// Decides whether a request runs, waits or is refused under load.
     pub admission: Arc<Admission>,
+    /// Times each request, and logs the slow ones.
+    pub slow_requests: SlowRequestLog,
     /// What each feature keeps between requests.
     pub features: FeatureStates,
 

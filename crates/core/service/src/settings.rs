@@ -135,11 +135,18 @@ pub struct LoadSettings {
     pub user_rate: Option<NonZeroU32>,
     /// Maximum requests a second for one repository.
     pub repository_rate: Option<NonZeroU32>,
+    /// A request that takes longer is logged.
+    pub slow_request: Option<Duration>,
 }
 
 impl Default for LoadSettings {
     fn default() -> Self {
-        Self { max_requests: 4096, user_rate: None, repository_rate: None }
+        Self {
+            max_requests: 4096,
+            user_rate: None,
+            repository_rate: None,
+            slow_request: Some(Duration::from_secs(5)),
+        }
     }
 }
 

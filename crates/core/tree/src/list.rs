@@ -1,6 +1,7 @@
 //! Pages of a listing, with common prefixes.
 
 use braid_boxed::boxed;
+use braid_stopwatch::Part;
 use braid_types::{ObjectPath, limits};
 use bytes::Bytes;
 
@@ -56,6 +57,7 @@ pub struct ListPage {
 /// Reads one page. Paths under a common prefix are skipped by a seek.
 #[boxed]
 pub async fn list_page(cursor: &mut dyn Cursor, query: &ListQuery) -> Result<ListPage, TreeError> {
+    let _activity = Part::Trees.begin();
     let mut page = ListPage::default();
     let Some(start) = start(query).filter(|_| query.limit > 0) else {
         return Ok(page);

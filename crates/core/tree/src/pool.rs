@@ -9,6 +9,7 @@ use std::panic::{self, AssertUnwindSafe};
 use std::sync::Arc;
 use std::{fmt, thread};
 
+use braid_stopwatch::Part;
 use futures::channel::oneshot;
 use parking_lot::{Condvar, Mutex};
 
@@ -78,6 +79,7 @@ impl Pool {
         is_first: bool,
         work: impl FnOnce() -> T + Send + 'static,
     ) -> T {
+        let _activity = Part::Trees.begin();
         match is_first && bytes <= SMALL_BYTES {
             true => work(),
             false => self.run(work).await,
@@ -99,6 +101,7 @@ impl Pool {
     /// # Panics
     /// If `work` panics.
     pub async fn run<T: Send + 'static>(&self, work: impl FnOnce() -> T + Send + 'static) -> T {
+        let _activity = Part::Trees.begin();
         let Some(handle) = &self.shared else {
             return work();
         };
@@ -202,6 +205,16 @@ mod tests {
         // The barrier opens only if all three jobs run concurrently.
         assert_eq!(block_on(join_all(jobs)).into_iter().filter(|leads| *leads).count(), 1);
         assert_eq!((pool.threads(), Pool::new(0).threads()), (3, 1));
+    }
+
+    #[test]
+    fn a_job_counts_as_time_of_trees_wherever_it_runs() {
+        let log = braid_stopwatch::SlowRequestLog::new(Some(std::time::Duration::MAX));
+        let (pool, request) =
+            (Pool::new(1), log.start(braid_stopwatch::RequestNames::default(), &tracing::Span::none()));
+        block_on(request.stopwatch().scope(pool.run(|| ())));
+        block_on(request.stopwatch().scope(pool.run_over(1, true, || ())));
+        assert_eq!(request.read_times().count_activities(Part::Trees), 2);
     }
 
     #[test]

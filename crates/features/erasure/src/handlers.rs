@@ -47,7 +47,7 @@ pub(crate) fn start_erasure<'a>(
     request: wire::StartErasure,
 ) -> ReportStream<'a> {
     let reason = &request.reason[..request.reason.floor_char_boundary(limits::ERASURE_REASON_BYTES)];
-    let call = call!(START_ERASURE, request.repository).about(format!("reason: {reason}"));
+    let call = call!(START_ERASURE, request.repository).following().about(format!("reason: {reason}"));
     let open = move |request: wire::StartErasure, by| {
         report_progress(
             service,
@@ -66,7 +66,8 @@ pub(crate) fn approve_erasure<'a>(
     caller: &'a Caller,
     request: wire::ApproveErasure,
 ) -> ReportStream<'a> {
-    let call = call!(APPROVE_ERASURE, request.repository).about(format!("erasure {}", request.id));
+    let call =
+        call!(APPROVE_ERASURE, request.repository).following().about(format!("erasure {}", request.id));
     let open = move |request: wire::ApproveErasure, _| {
         report_progress(service, caller, (request.repository, None), request.id, ReportingTask::approve)
     };

@@ -9,7 +9,7 @@ requests! {
     trait FeedRequests;
 
     watch(request: wire::Watch) -> Batches<wire::Event> = handlers::watch,
-        stream(call!(WATCH, request.repository));
+        stream(call!(WATCH, request.repository).following());
     set_consumer(request: wire::SetConsumer) -> () = handlers::set_consumer,
         write(call!(SET_CONSUMER, request.repository).about(format!("consumer '{}'", request.name)));
     delete_consumer(request: wire::DeleteConsumer) -> () = handlers::delete_consumer,

@@ -40,6 +40,7 @@ use braid_resources::memory_budget::{CacheKind, budget};
 use braid_resources::memory_cache::{Cache, CacheBuilder};
 use braid_service::extend::build_shutdown_error;
 use braid_service::{Caller, HookChain, Service, Warnings};
+use braid_stopwatch::Part;
 use braid_types::{Code, Error, RepositoryName, Result};
 use bytes::Bytes;
 use parking_lot::Mutex;
@@ -155,6 +156,7 @@ impl CallerChecks {
 #[boxed]
 impl Checker for CallerChecks {
     async fn check(&self, change: &ProposedChange) -> Result<CheckVerdict> {
+        let _activity = Part::Hooks.begin();
         let service = self.service.upgrade().ok_or_else(build_shutdown_error)?;
         let runner = get_shared_checks(&service).runner.as_ref().ok_or_else(build_shutdown_error)?;
         let chain = match &change.phase {

@@ -13,6 +13,7 @@ use parking_lot::Mutex;
 
 use crate::key::FileKey;
 use crate::memory::KeptFile;
+use crate::source::Source;
 
 /// Metaranges tell the size of a range's records, but not that of its file. Files with random paths are the largest, at a
 /// little less than half.
@@ -64,9 +65,9 @@ impl FetchedRanges {
     }
 
     /// Returns a held range. A read that has failed is reported once, so that later readers try again.
-    pub(crate) async fn file(&self, key: &FileKey) -> Result<Option<KeptFile>, TreeError> {
+    pub(crate) async fn file(&self, key: &FileKey, source: &Source) -> Result<Option<KeptFile>, TreeError> {
         let Some(fetched) = self.find(key) else { return Ok(None) };
-        fetched.file.clone().await.map(Some).inspect_err(|_| fetched.forget())
+        source.wait_for(fetched.file.clone()).await.map(Some).inspect_err(|_| fetched.forget())
     }
 
     fn find(&self, key: &FileKey) -> Option<Arc<FetchedRange>> {

@@ -143,14 +143,18 @@ impl RangeCache {
                 self.memory.files.counters.answered(1, false);
                 Ok(file)
             }
-            None => self.memory.files.fill(key, self.clone().read_range(*id)).await,
+            None => {
+                self.source
+                    .wait_for(Box::pin(self.memory.files.fill(key, self.clone().read_range(*id))))
+                    .await
+            }
         }
     }
 
     /// Returns a whole range if it is cached, or was fetched ahead.
     async fn file_at_hand(&self, key: &FileKey) -> Result<Option<KeptFile>, TreeError> {
         match self.memory.files.get(key) {
-            None => self.memory.fetched.file(key).await,
+            None => self.memory.fetched.file(key, &self.source).await,
             cached => Ok(cached),
         }
     }
@@ -247,7 +251,7 @@ impl RangeCache {
         let flight = (key.block(blocks.start), key.block(blocks.end).block);
         let read = self.clone().read_blocks(*id, Arc::clone(index), blocks.clone());
         let (read, is_new) = self.memory.runs.start(flight, read);
-        let read = read.await?;
+        let read = self.source.wait_for(read).await?;
         self.memory.blocks.counters.answered(read.len(), is_new);
         Ok(read)
     }
@@ -283,7 +287,7 @@ impl RangeStore for RangeCache {
             return Ok(index);
         }
         let Some(file) = self.file_at_hand(&key).await? else {
-            return Box::pin(cache.fill(key, self.clone().read_index(*id))).await;
+            return self.source.wait_for(Box::pin(cache.fill(key, self.clone().read_index(*id)))).await;
         };
         let index = Arc::new(file.table(id)?.index().clone());
         cache.insert(key, Arc::clone(&index));
@@ -324,7 +328,11 @@ impl RangeStore for RangeCache {
         let key = self.key(id.as_bytes());
         match self.memory.metaranges.hit(&key) {
             Some(metarange) => Ok(metarange),
-            None => self.memory.metaranges.fill(key, self.clone().read_metarange(*id)).await,
+            None => {
+                self.source
+                    .wait_for(Box::pin(self.memory.metaranges.fill(key, self.clone().read_metarange(*id))))
+                    .await
+            }
         }
     }
 

@@ -4,6 +4,7 @@ use std::ops::Range;
 use std::sync::Arc;
 
 use braid_objects::{ByteRange, ObjectError, ObjectStore, PutOptions};
+use braid_stopwatch::Part;
 use braid_tree::{DataBlock, FileId, TableIndex, Tail, TreeError, Value, open_range_index, read_range_block};
 use braid_types::{MetarangeId, RangeId};
 use bytes::Bytes;
@@ -137,6 +138,12 @@ impl Source {
         }
     }
 
+    /// Awaits a read that runs in a task of its own, which requests share.
+    pub(crate) fn wait_for<F: Future>(&self, read: F) -> impl Future<Output = F::Output> + use<F> {
+        let part = if self.workers.is_some() { Part::Trees } else { Part::Bucket };
+        part.wait_for(read)
+    }
+
     /// Reads a whole file.
     pub(crate) async fn whole(&self, file: FileId, counters: Option<&Counters>) -> Result<Bytes, TreeError> {
         let read = self.get(file, None).await;
@@ -150,6 +157,7 @@ impl Source {
     /// Asks a worker to cache a file. Returns whether one has it.
     pub(crate) async fn prefetch(&self, file: FileId) -> bool {
         let Some(shared) = &self.workers else { return false };
+        let _activity = Part::Trees.begin();
         for _ in 0..PREFETCH_READS {
             if shared.workers.fetch(&shared.file(file)).await {
                 return true;
@@ -161,6 +169,7 @@ impl Source {
     /// Looks up a path in a tree on a worker. Returns `None` if no worker responds.
     pub(crate) async fn find(&self, tree: MetarangeId, key: &[u8]) -> Option<Option<Value>> {
         let shared = self.workers.as_ref()?;
+        let _activity = Part::Trees.begin();
         shared.workers.find(&shared.file(tree.into()), key).await
     }
 

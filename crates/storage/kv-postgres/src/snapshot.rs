@@ -10,6 +10,7 @@ use braid_boxed::boxed;
 use braid_kv::{
     Fetched, KeyRange, KvError, KvRead, Prefetch, ScanOptions, Snapshot, Timestamp, backend::Age,
 };
+use braid_stopwatch::Part;
 use bytes::Bytes;
 use std::{sync::Arc, time::Duration};
 use tokio::{sync::Mutex, time::Instant};
@@ -64,12 +65,14 @@ impl KvRead for PostgresSnapshot {
     }
 
     async fn get_many(&self, keys: &[Bytes]) -> Result<Vec<Option<Bytes>>, KvError> {
+        let _activity = Part::Database.begin();
         let values =
             if keys.is_empty() { Vec::new() } else { self.reads.values(self.timestamp, keys).await? };
         self.check().await.map(|()| values)
     }
 
     async fn scan(&self, range: &KeyRange, options: ScanOptions) -> Result<Pairs, KvError> {
+        let _activity = Part::Database.begin();
         // A caller who gives up must not cost a connection.
         let scan = tokio::spawn(scan(Arc::clone(&self.database), self.timestamp, range.clone(), options));
         let pairs = scan.await.unwrap_or(Err(KvError::Closed))?;
@@ -77,6 +80,7 @@ impl KvRead for PostgresSnapshot {
     }
 
     async fn fetch(&self, rows: &Prefetch) -> Result<Fetched, KvError> {
+        let _activity = Part::Database.begin();
         match self.reads.fetch_at(self.timestamp, rows).await? {
             Some(fetched) => self.check().await.map(|()| fetched),
             None => rows.fetch_apart(self).await,

@@ -15,6 +15,7 @@ use braid_kv::{
     KeyRange, Kv, KvError, Mode, Prefetch, Snapshot, Timestamp, Transaction,
     backend::{Ages, BufferedTransaction, Engine, LOGICAL_BITS, LockTable, SteadyClock},
 };
+use braid_stopwatch::Part;
 use braid_types::{Clock, Random};
 use std::{
     fmt,
@@ -164,6 +165,7 @@ impl Store {
 
     /// Returns the newest state. It has the rows in memory if one statement can read them.
     async fn newest_with(&self, rows: &Prefetch) -> Result<Arc<dyn Snapshot>, KvError> {
+        let _activity = Part::Database.begin();
         let (head, fetched) = self.reads.fetch_newest(rows).await?;
         // After an outage or a jump of the clock, the next heartbeat would make a state expire that has only just been read.
         if head.lag > LONGEST_LAG
@@ -190,6 +192,7 @@ impl Kv for Postgres {
     }
 
     async fn snapshot_at(&self, timestamp: Timestamp) -> Result<Arc<dyn Snapshot>, KvError> {
+        let _activity = Part::Database.begin();
         let Store { database, reads, .. } = &*self.store;
         database.not_closed()?;
         if timestamp > database.ages.newest() {
@@ -219,6 +222,7 @@ impl Kv for Postgres {
     }
 
     async fn confirm_durable(&self) -> Result<(), KvError> {
+        let _activity = Part::Database.begin();
         self.store.confirm_durable().await
     }
 
@@ -227,6 +231,7 @@ impl Kv for Postgres {
     }
 
     async fn destroy(&self, range: KeyRange) -> Result<(), KvError> {
+        let _activity = Part::Database.begin();
         self.store.database.not_closed()?;
         upkeep::destroy(&self.store.database, &range).await
     }
@@ -243,6 +248,7 @@ impl Kv for Postgres {
     }
 
     async fn held_snapshot_at(&self, timestamp: Timestamp) -> Result<Arc<dyn Snapshot>, KvError> {
+        let _activity = Part::Database.begin();
         upkeep::keep(&self.store.database, timestamp).await?;
         Ok(self.store.at(timestamp, Lifetime::Held(Mutex::new(Instant::now()))))
     }

@@ -26,6 +26,7 @@ pub use uri::{InvalidTikvUri, TikvTls, TikvUri};
 use braid_boxed::boxed;
 use braid_kv::backend::{Ages, SteadyClock};
 use braid_kv::{KeyRange, Kv, KvError, Mode, Snapshot, Timestamp, Transaction};
+use braid_stopwatch::Part;
 use braid_tikv::Client;
 use braid_types::{Clock, Random};
 use shared::Shared;
@@ -104,6 +105,7 @@ impl fmt::Debug for Tikv {
 #[boxed]
 impl Kv for Tikv {
     async fn snapshot(&self) -> Result<Arc<dyn Snapshot>, KvError> {
+        let _activity = Part::Database.begin();
         let (timestamp, age) = self.shared.now().await?;
         let inner = self.shared.client.snapshot_at(timestamp);
         Ok(Arc::new(TikvSnapshot {
@@ -114,6 +116,7 @@ impl Kv for Tikv {
     }
 
     async fn snapshot_at(&self, timestamp: Timestamp) -> Result<Arc<dyn Snapshot>, KvError> {
+        let _activity = Part::Database.begin();
         self.shared.not_closed()?;
         let timestamp = u64::from(timestamp).into();
         let age = self.shared.age_of(timestamp).await?;
@@ -130,6 +133,7 @@ impl Kv for Tikv {
     }
 
     async fn begin(&self, mode: Mode) -> Result<Box<dyn Transaction>, KvError> {
+        let _activity = Part::Database.begin();
         let (shared, slot) = (Arc::clone(&self.shared), self.shared.slot()?);
         let age = shared.ages.young();
         let begun = shared.client.begin(convert::mode(mode)).await;
@@ -147,6 +151,7 @@ impl Kv for Tikv {
     }
 
     async fn destroy(&self, range: KeyRange) -> Result<(), KvError> {
+        let _activity = Part::Database.begin();
         self.shared.not_closed()?;
         if range.is_empty() {
             return Ok(());
@@ -163,6 +168,7 @@ impl Kv for Tikv {
     }
 
     async fn held_snapshot(&self) -> Result<Arc<dyn Snapshot>, KvError> {
+        let _activity = Part::Database.begin();
         let (timestamp, _) = self.shared.now().await?;
         self.held_snapshot_at(u64::from(timestamp).into()).await
     }

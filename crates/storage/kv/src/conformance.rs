@@ -93,6 +93,7 @@ macro_rules! with_conformance_tests {
             store::what_is_too_large_is_refused
             store::too_many_transactions_are_refused
             store::a_closed_store_says_so
+            store::reads_and_writes_count_as_time_of_the_database
             concurrent::counters_lose_nothing
             concurrent::held_counters_lose_nothing
             concurrent::money_is_neither_made_nor_lost

@@ -39,6 +39,7 @@ use crate::{
 };
 use backlog::Backlog;
 use braid_boxed::boxed;
+use braid_stopwatch::Part;
 use braid_types::{Clock, Random};
 use bytes::Bytes;
 use compaction::{Compactor, Folder};
@@ -241,6 +242,7 @@ impl Kv for Embedded {
     }
 
     async fn destroy(&self, range: KeyRange) -> Result<(), KvError> {
+        let _activity = Part::Database.begin();
         self.0.shared.writable()?;
         while self.0.destroy_some(range.clone()).await? {}
         Ok(())

@@ -12,6 +12,7 @@ use crate::{
     writes::{Change, Write, Writes},
 };
 use braid_boxed::boxed;
+use braid_stopwatch::Part;
 use braid_types::{Clock, Time};
 use bytes::Bytes;
 use parking_lot::Mutex;
@@ -242,17 +243,20 @@ impl KvRead for MemorySnapshot {
     }
 
     async fn get(&self, key: &[u8]) -> Result<Option<Bytes>, KvError> {
+        let _activity = Part::Database.begin();
         let data = self.data()?;
         Ok(data.keys.get(key).and_then(|versions| visible(versions, self.timestamp)).cloned())
     }
 
     async fn get_many(&self, keys: &[Bytes]) -> Result<Vec<Option<Bytes>>, KvError> {
+        let _activity = Part::Database.begin();
         let data = self.data()?;
         let get = |key| data.keys.get(key).and_then(|versions| visible(versions, self.timestamp)).cloned();
         Ok(keys.iter().map(get).collect())
     }
 
     async fn scan(&self, range: &KeyRange, options: ScanOptions) -> Result<Vec<(Bytes, Bytes)>, KvError> {
+        let _activity = Part::Database.begin();
         let data = self.data()?;
         if range.is_empty() {
             return Ok(Vec::new());

@@ -7,6 +7,7 @@ use crate::{
     writes::{Change, Writes},
 };
 use braid_boxed::boxed;
+use braid_stopwatch::Part;
 use bytes::Bytes;
 use std::{sync::Arc, time::Duration};
 use tokio::time::Instant;
@@ -143,6 +144,7 @@ impl<E: Engine> Transaction for BufferedTransaction<E> {
         keys: &[Bytes],
         wait: Duration,
     ) -> Result<Vec<Option<Bytes>>, KvError> {
+        let _activity = Part::Database.begin();
         assert_eq!(self.mode, Mode::Pessimistic, "only a pessimistic transaction locks for update");
         let begun = Instant::now();
         self.owner.hold_all(keys, wait).await?;
@@ -152,6 +154,7 @@ impl<E: Engine> Transaction for BufferedTransaction<E> {
     }
 
     async fn commit(self: Box<Self>) -> Outcome {
+        let _activity = Part::Database.begin();
         let Self { engine, state, writes, owner, open, .. } = *self;
         if writes.is_empty() {
             return match engine.confirm_durable().await {

@@ -95,6 +95,8 @@ pub const METRICS: &[Metric] = &[
         "Requests in flight whose responses have not begun"),
     Metric::new("braid_requests_shed_total", Counter, Count, &["api", "reason"],
         "Requests by `grpc` or `http` that were refused unbegun: `queue_full`, `timeout` or `rate`"),
+    Metric::new("braid_slow_requests_total", Counter, Count, &[],
+        "Requests that took longer than `--slow-request`, also those that the log left out"),
     Metric::new("braid_audit_records_dropped_total", Counter, Count, &[],
         "Audit records that were dropped because they came faster than they were written"),
 

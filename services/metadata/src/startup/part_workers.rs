@@ -7,6 +7,7 @@ use braid_cache::Workers;
 use braid_catalog::{Catalog, PartWorkers};
 use braid_feature_gc::{GcStore, compute_task};
 use braid_service::extend::may_block;
+use braid_stopwatch::Part;
 use braid_types::Result;
 use bytes::Bytes;
 
@@ -25,6 +26,7 @@ impl PartWorkers for RemoteParts {
     }
 
     async fn compute(&self, task: Bytes) -> Result<Bytes> {
+        let _activity = Part::Trees.begin();
         self.0.compute(task).await
     }
 

@@ -6,6 +6,7 @@
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
+use braid_stopwatch::Part;
 use futures::future::BoxFuture;
 use parking_lot::Mutex;
 use tokio::sync::oneshot;
@@ -64,6 +65,7 @@ impl<T: Clone + Send + 'static> SharedReads<T> {
         if is_first {
             tokio::spawn(Reading(Arc::clone(self)).serve(start()));
         }
+        let _activity = Part::Database.begin();
         answered.await.ok()
     }
 }

@@ -20,6 +20,7 @@ pub(crate) mod turn;
 
 use std::time::Duration;
 
+use braid_stopwatch::Part;
 use braid_types::{Code, Error, Result};
 use prost::Message;
 use tokio::time::timeout;
@@ -141,6 +142,7 @@ async fn forward_to_owner<T: Outcome>(
     work: Work,
 ) -> Forwarded<T> {
     let Some(peers) = &context.parts.peers else { return Forwarded::Declined };
+    let _activity = Part::Queue.begin();
     let call = ForwardedCall::new(at, owner.term, by, work).encode_to_vec();
     let forwarded = match timeout(PATIENCE, peers.call(&owner.address, call.into())).await {
         Ok(Ok(reply)) => {

@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use braid_stopwatch::Part;
 use braid_types::{Clock, Error, Result, Time};
 use parking_lot::RwLock;
 use tokio::sync::Mutex;
@@ -49,7 +50,7 @@ impl<T: Copy> CheckedLease<T> {
         check: impl Future<Output = Result<T>>,
     ) -> Result<T> {
         let called = Instant::now();
-        let mut failure = self.failure.lock().await;
+        let mut failure = Part::Slot.wait_for(self.failure.lock()).await;
         let later = self.confirmed.read().filter(|confirmed| confirmed.began > called);
         if let Some(found) = later.map(|later| later.found).or_else(|| self.younger_than(max_age, clock)) {
             return Ok(found);

@@ -8,6 +8,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use braid_resources::memory_cache::{Cache, CacheBuilder};
+use braid_stopwatch::{Activity, Part, Stopwatch};
 use braid_types::{BranchName, Code, Error, Result, limits};
 use futures::future::BoxFuture;
 use parking_lot::Mutex;
@@ -79,16 +80,20 @@ struct Queued<J: Grouped> {
     answer: oneshot::Sender<Result<J::Answer>>,
     /// The caller's tracing span.
     span: Span,
+    stopwatch: Stopwatch,
     _room: OwnedSemaphorePermit,
 }
 
 /// A queued job. Dropping it withdraws the job, unless its group has closed.
-pub(crate) struct Pending<T>(oneshot::Receiver<Result<T>>);
+pub(crate) struct Pending<T> {
+    answer: oneshot::Receiver<Result<T>>,
+    _queued: Activity,
+}
 
 impl<T> Pending<T> {
     /// Waits for the result of a job on this branch.
     pub(crate) async fn result(self, branch: &BranchName) -> Result<T> {
-        self.0.await.unwrap_or_else(|_| {
+        self.answer.await.unwrap_or_else(|_| {
             let message = format!("outcome unknown for '{branch}': its task stopped unexpectedly");
             Err(Error::new(Code::OutcomeUnknown, branch.as_str(), message))
         })
@@ -132,6 +137,8 @@ impl<J: Grouped> GroupQueues<J> {
         let group = self.0.get_with(at, || Arc::new(GroupQueue::new()));
         let permits: usize = jobs.iter().map(J::operations).sum();
         let permits = u32::try_from(permits).expect("operations are limited");
+        Stopwatch::current().note_branch(at.repository.as_str(), at.branch.as_str());
+        let _activity = Part::Queue.begin();
         let room = Arc::clone(&group.room).acquire_many_owned(permits).await;
         let mut room = room.expect("the semaphore is never closed");
         let mut answers = Vec::with_capacity(jobs.len());
@@ -139,8 +146,9 @@ impl<J: Grouped> GroupQueues<J> {
         for job in jobs {
             let (answer, answered) = oneshot::channel();
             let of_job = room.split(job.operations()).expect("there is room for every job");
-            waiting.queue.push_back(Queued { job, answer, span: Span::current(), _room: of_job });
-            answers.push(Pending(answered));
+            let (span, stopwatch) = (Span::current(), Stopwatch::current());
+            waiting.queue.push_back(Queued { job, answer, span, stopwatch, _room: of_job });
+            answers.push(Pending { answer: answered, _queued: Part::Queue.begin() });
         }
         if !std::mem::replace(&mut waiting.running, true) {
             tokio::spawn(drain(context.clone(), at.clone(), Arc::clone(&group)));
@@ -205,7 +213,8 @@ async fn drain<J: Grouped>(context: Context, at: BranchAddress, group: Arc<Group
         let Some(queued) = ending.0.next() else { return };
         let jobs: Vec<&J> = queued.iter().map(|queued| &queued.job).collect();
         let began = Instant::now();
-        let ended = J::run(&context, &at, &jobs).instrument(queued[0].span.clone()).await;
+        let stopwatch: Stopwatch = queued.iter().map(|queued| &queued.stopwatch).collect();
+        let ended = stopwatch.scope(J::run(&context, &at, &jobs)).instrument(queued[0].span.clone()).await;
         let callers = queued.len() + ending.0.waiting.lock().queue.len();
         for (queued, ended) in queued.into_iter().zip(ended) {
             // Sending fails if the caller is gone.

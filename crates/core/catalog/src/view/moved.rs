@@ -4,6 +4,7 @@ use std::collections::VecDeque;
 use std::sync::Arc;
 
 use async_stream::try_stream;
+use braid_stopwatch::Stopwatch;
 use braid_tree::{Change, Pool, RangeStore, Ranges, Record, TreeError, TreeId, read_renamed};
 use futures::FutureExt;
 use futures::future::RemoteHandle;
@@ -67,7 +68,7 @@ impl MovedRanges {
             let (store, pool, size) = (Arc::clone(&self.store), self.pool.clone(), range.size);
             let (bounds, prefixes) = (self.shift.bounds(), self.shift.prefixes());
             let read = async move { read_renamed(&*store, &pool, range, bounds, prefixes).await };
-            let (task, read) = read.in_current_span().remote_handle();
+            let (task, read) = Stopwatch::current().scope(read).in_current_span().remote_handle();
             tokio::spawn(task);
             self.reads.push_back((size, read));
         }

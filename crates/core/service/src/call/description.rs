@@ -25,6 +25,7 @@ pub struct Call {
     pub(super) is_scan: bool,
     pub(super) is_cpu_bound: bool,
     pub(super) is_revocable: bool,
+    pub(super) is_following: bool,
     /// Whether its success says that a write has happened, which it may only have read.
     pub(super) must_confirm: bool,
     /// For a sign-in: what stands for the user in its rate.
@@ -48,6 +49,7 @@ impl Call {
             is_scan: false,
             is_cpu_bound: false,
             is_revocable: false,
+            is_following: false,
             must_confirm: false,
             applicant: None,
             request_id: None,
@@ -95,6 +97,11 @@ impl Call {
     /// Marks a request that may wait for minutes before it has its effect. It ends if its caller loses access meanwhile.
     pub fn revocable(self) -> Self {
         Self { is_revocable: true, ..self }
+    }
+
+    /// Marks a stream that waits for events or for a job. Only its opening can be slow.
+    pub fn following(self) -> Self {
+        Self { is_following: true, ..self }
     }
 
     /// Marks a sign-in. It has no user yet, so its rate is that of its address and of the credentials that it presents.

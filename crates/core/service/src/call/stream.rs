@@ -11,17 +11,19 @@ use std::time::Duration;
 use braid_catalog::PageRequest;
 use braid_resources::memory_budget::{Reservation, budget};
 use braid_resources::shares::Tenant;
+use braid_stopwatch::TimedRequest;
 use braid_types::Error;
 use braid_wire::{Call, Page};
 use futures::future::{BoxFuture, Either, OptionFuture, select};
 use futures::stream::{self, BoxStream};
-use futures::{Stream, StreamExt};
+use futures::{Stream, StreamExt, TryFutureExt};
 use parking_lot::Mutex;
 use tokio::time::sleep;
 use tokio_util::sync::CancellationToken;
 use tracing::{Instrument, Span};
 
 use crate::call::audit::PendingAuditRecord;
+use crate::call::timing::name_outcome;
 use crate::call::weight::Weigh;
 use crate::service::admission::Admission;
 use crate::service::caller::MessageSize;
@@ -102,6 +104,9 @@ pub(crate) struct StreamLimits {
     pub(crate) entry: Arc<Mutex<Option<PendingAuditRecord>>>,
     /// Is asked before each message.
     pub(crate) recheck: Option<Recheck>,
+    /// It is paused while the stream waits for its reader.
+    pub(crate) timed: TimedRequest,
+    pub(crate) is_following: bool,
 
     /// Set if each message needs a slot for scans.
     pub(crate) scan: Option<(Arc<Admission>, Tenant)>,
@@ -111,7 +116,7 @@ pub(crate) struct StreamLimits {
 
 impl StreamLimits {
     /// Waits for the memory of a scan. The caller must not hold a slot, which open streams need to finish.
-    pub(crate) async fn reserve_memory(&mut self) -> Result<(), Error> {
+    async fn reserve_memory(&mut self) -> Result<(), Error> {
         if let Some((_, tenant)) = &self.scan {
             let reserved = tenant.scope(budget().streams.reserve(SCAN_BYTES)).await.map_err(Error::from);
             self.memory = Some(reserved.inspect_err(|error| report(&self.span, error))?);
@@ -120,27 +125,44 @@ impl StreamLimits {
     }
 }
 
+/// Opens a stream by the request that `open` makes, which is timed as its first step.
+pub(crate) async fn open_stream<'a, I: Send + 'static>(
+    mut limits: StreamLimits,
+    open: impl FnOnce() -> BoxFuture<'a, Result<Messages<I>, Error>>,
+) -> Result<Messages<I>, Error> {
+    let stopwatch = limits.timed.stopwatch().clone();
+    let opened = stopwatch.scope(limits.reserve_memory().and_then(|()| open())).await;
+    if opened.is_err() || limits.is_following {
+        std::mem::take(&mut limits.timed).end(name_outcome(opened.as_ref().err()));
+    }
+    limits.timed.pause();
+    Ok(limit_stream(opened?, limits))
+}
+
 /// Ends a stream at its limits, and records its result.
-pub(crate) fn limit_stream<I: Send + 'static>(mut batches: Messages<I>, limits: StreamLimits) -> Messages<I> {
-    let StreamLimits { effect, deadline, draining, span, entry, recheck, scan, memory } = limits;
+fn limit_stream<I: Send + 'static>(mut batches: Messages<I>, limits: StreamLimits) -> Messages<I> {
+    let StreamLimits { effect, deadline, draining, span, entry, recheck, timed, scan, memory, .. } = limits;
     let entry = entry.lock().take();
     Box::pin(async_stream::stream! {
         let failure = loop {
-            let next = async {
+            timed.resume();
+            let next = timed.stopwatch().scope(async {
                 let _slot = OptionFuture::from(scan.as_ref().map(|(admission, tenant)| admission.continue_scan(*tenant))).await;
                 batches.next().await
-            };
+            });
             let batch = match next_batch(next, effect, deadline, &draining).instrument(span.clone()).await {
                 Some(Ok(batch)) => batch,
                 end => break end.and_then(Result::err),
             };
             let rechecked = OptionFuture::from(recheck.as_ref().map(|recheck| recheck()));
-            if let Some(Err(error)) = rechecked.await {
+            if let Some(Err(error)) = timed.stopwatch().scope(rechecked).await {
                 break Some(error);
             }
+            timed.pause();
             yield Ok(batch);
         };
         drop((batches, memory));
+        timed.end(name_outcome(failure.as_ref()));
         if let Some(entry) = entry {
             entry.end(failure.as_ref());
         }
@@ -269,6 +291,8 @@ mod tests {
             span: Span::none(),
             entry: Arc::default(),
             recheck: None,
+            timed: TimedRequest::default(),
+            is_following: false,
 
             scan: None,
             memory: None,

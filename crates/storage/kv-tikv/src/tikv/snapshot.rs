@@ -4,6 +4,7 @@ use super::{convert, hold::Hold, shared::Shared};
 use braid_boxed::boxed;
 use braid_kv::backend::Age;
 use braid_kv::{Fetched, KeyRange, KvError, KvRead, Prefetch, ScanOptions, Snapshot, Timestamp};
+use braid_stopwatch::Part;
 use bytes::Bytes;
 use std::sync::Arc;
 
@@ -42,16 +43,19 @@ impl KvRead for TikvSnapshot {
     }
 
     async fn get(&self, key: &[u8]) -> Result<Option<Bytes>, KvError> {
+        let _activity = Part::Database.begin();
         let key = self.shared.keys.enter(key);
         self.answer(self.inner.get(&key).await).await
     }
 
     async fn get_many(&self, keys: &[Bytes]) -> Result<Vec<Option<Bytes>>, KvError> {
+        let _activity = Part::Database.begin();
         let keys: Vec<_> = keys.iter().map(|key| self.shared.keys.enter(key)).collect();
         self.answer(self.inner.batch_get(&keys).await).await
     }
 
     async fn scan(&self, range: &KeyRange, options: ScanOptions) -> Result<Vec<(Bytes, Bytes)>, KvError> {
+        let _activity = Part::Database.begin();
         let keys = &self.shared.keys;
         if range.is_empty() {
             return Ok(Vec::new());

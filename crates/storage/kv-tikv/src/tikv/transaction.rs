@@ -4,6 +4,7 @@ use super::{convert, shared::Shared};
 use braid_boxed::boxed;
 use braid_kv::backend::Age;
 use braid_kv::{Fetched, KeyRange, KvError, KvRead, Outcome, Prefetch, ScanOptions, Timestamp, Transaction};
+use braid_stopwatch::Part;
 use bytes::Bytes;
 use std::{sync::Arc, time::Duration};
 use tokio::sync::OwnedSemaphorePermit;
@@ -53,16 +54,19 @@ impl KvRead for TikvTransaction {
     }
 
     async fn get(&self, key: &[u8]) -> Result<Option<Bytes>, KvError> {
+        let _activity = Part::Database.begin();
         let key = self.shared.keys.enter(key);
         self.answer(self.inner.get(&key).await)
     }
 
     async fn get_many(&self, keys: &[Bytes]) -> Result<Vec<Option<Bytes>>, KvError> {
+        let _activity = Part::Database.begin();
         let keys: Vec<_> = keys.iter().map(|key| self.shared.keys.enter(key)).collect();
         self.answer(self.inner.batch_get(&keys).await)
     }
 
     async fn scan(&self, range: &KeyRange, options: ScanOptions) -> Result<Vec<(Bytes, Bytes)>, KvError> {
+        let _activity = Part::Database.begin();
         let keys = &self.shared.keys;
         if range.is_empty() {
             return Ok(Vec::new());
@@ -105,6 +109,7 @@ impl Transaction for TikvTransaction {
     }
 
     async fn lock_for_update(&mut self, key: &[u8], wait: Duration) -> Result<Option<Bytes>, KvError> {
+        let _activity = Part::Database.begin();
         let (age, entered) = (self.shared.ages.young(), self.shared.keys.enter(key));
         let locked = self.inner.lock_for_update(&entered, wait).await;
         self.locked(locked, age, wait)
@@ -115,6 +120,7 @@ impl Transaction for TikvTransaction {
         keys: &[Bytes],
         wait: Duration,
     ) -> Result<Vec<Option<Bytes>>, KvError> {
+        let _activity = Part::Database.begin();
         let age = self.shared.ages.young();
         let entered: Vec<Bytes> = keys.iter().map(|key| self.shared.keys.enter(key)).collect();
         let locked = self.inner.lock_all_for_update(&entered, wait).await;
@@ -122,6 +128,7 @@ impl Transaction for TikvTransaction {
     }
 
     async fn commit(self: Box<Self>) -> Outcome {
+        let _activity = Part::Database.begin();
         let Self { shared, inner, slot, .. } = *self;
         let age = shared.ages.young();
         let read_at = inner.timestamp();

@@ -2,9 +2,10 @@
 
 use super::{
     Subject,
-    support::{all, b, commit, get, optimistic, pairs, pessimistic, put, put_all},
+    support::{LONG, all, b, commit, get, optimistic, pairs, pessimistic, put, put_all},
 };
-use crate::{ErrorKind, KeyRange, Kv, KvError, Measure, Mode, Outcome, Transaction};
+use crate::{ErrorKind, KeyRange, Kv, KvError, KvRead, Measure, Mode, Outcome, ScanOptions, Transaction};
+use braid_stopwatch::{Part, RequestNames, SlowRequestLog};
 use bytes::Bytes;
 
 pub async fn a_range_is_destroyed_and_nothing_else(subject: Subject) {
@@ -110,4 +111,24 @@ pub async fn a_closed_store_says_so(subject: Subject) {
     assert_eq!(holding.lock_for_update(b"a", std::time::Duration::ZERO).await.err(), closed);
     assert_eq!(writing.commit().await, Outcome::Refused(KvError::Closed));
     assert_eq!(kv.destroy(KeyRange::all()).await.err(), closed);
+}
+
+pub async fn reads_and_writes_count_as_time_of_the_database(subject: Subject) {
+    async fn assert_timed<T>(name: &str, call: impl Future<Output = T>) -> T {
+        let log = SlowRequestLog::new(Some(std::time::Duration::MAX));
+        let request = log.start(RequestNames::default(), &tracing::Span::none());
+        let result = request.stopwatch().scope(call).await;
+        assert!(request.read_times().count_activities(Part::Database) > 0, "{name}");
+        result
+    }
+    let (snapshot, mut txn) = (subject.kv.snapshot().await.unwrap(), pessimistic(&*subject.kv).await);
+    let (keys, range) = ([b("a")], KeyRange::prefix(b"a"));
+    for reader in [&*snapshot as &dyn KvRead, &*txn] {
+        assert_timed("get", reader.get(b"a")).await.unwrap();
+        assert_timed("get_many", reader.get_many(&keys)).await.unwrap();
+        assert_timed("scan", reader.scan(&range, ScanOptions::first(1))).await.unwrap();
+    }
+    assert_timed("lock", txn.lock_for_update(b"a", LONG)).await.unwrap();
+    txn.put(b("a"), b("1"));
+    assert_timed("commit", commit(txn)).await;
 }

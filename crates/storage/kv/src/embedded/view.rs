@@ -7,6 +7,7 @@ use super::{
 };
 use crate::{KeyRange, KvError, KvRead, ScanOptions, Snapshot, Timestamp};
 use braid_boxed::boxed;
+use braid_stopwatch::Part;
 use braid_types::Time;
 use bytes::{Bytes, BytesMut};
 use redb::{AccessGuard, Database, ReadOnlyTable, ReadableDatabase, StorageError};
@@ -182,16 +183,19 @@ impl KvRead for EmbeddedSnapshot {
     }
 
     async fn get(&self, key: &[u8]) -> Result<Option<Bytes>, KvError> {
+        let _activity = Part::Database.begin();
         self.shared.readable(self.view.timestamp, self.taken)?;
         self.view.get(key)
     }
 
     async fn get_many(&self, keys: &[Bytes]) -> Result<Vec<Option<Bytes>>, KvError> {
+        let _activity = Part::Database.begin();
         self.shared.readable(self.view.timestamp, self.taken)?;
         keys.iter().map(|key| self.view.get(key)).collect()
     }
 
     async fn scan(&self, range: &KeyRange, options: ScanOptions) -> Result<Vec<(Bytes, Bytes)>, KvError> {
+        let _activity = Part::Database.begin();
         self.shared.readable(self.view.timestamp, self.taken)?;
         self.view.scan(range, options)
     }

@@ -5,6 +5,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
 use braid_boxed::boxed;
+use braid_stopwatch::Part;
 use braid_types::Deletions;
 use bytes::Bytes;
 use futures::TryStreamExt;
@@ -15,7 +16,7 @@ use crate::{
     PutOptions, PutResult, Reading, Source, Transfers, Transport, UploadMeta,
 };
 
-/// Counts each call to the wrapped store, whether or not it succeeds.
+/// Counts each call to the wrapped store, whether or not it succeeds, and its time for the request that makes it.
 #[derive(Debug, Clone)]
 pub struct Counted {
     inner: Arc<dyn ObjectStore>,
@@ -138,12 +139,14 @@ fn add(counter: &AtomicU64, count: u64) {
 #[boxed]
 impl ObjectStore for Counted {
     async fn put(&self, key: &str, body: Bytes, options: PutOptions) -> Result<PutResult, ObjectError> {
+        let _activity = Part::Bucket.begin();
         add(&self.counters.puts, 1);
         add(&self.counters.written, body.len() as u64);
         self.checked(self.inner.put(key, body, options).await)
     }
 
     async fn get(&self, key: &str, range: Option<ByteRange>) -> Result<Bytes, ObjectError> {
+        let _activity = Part::Bucket.begin();
         add(&self.counters.gets, 1);
         let body = self.checked(self.inner.get(key, range).await)?;
         add(&self.counters.read, body.len() as u64);
@@ -151,16 +154,19 @@ impl ObjectStore for Counted {
     }
 
     async fn head(&self, key: &str) -> Result<ObjectMeta, ObjectError> {
+        let _activity = Part::Bucket.begin();
         add(&self.counters.heads, 1);
         self.checked(self.inner.head(key).await)
     }
 
     async fn delete(&self, key: &str) -> Result<(), ObjectError> {
+        let _activity = Part::Bucket.begin();
         add(&self.counters.deletes, 1);
         self.checked(self.inner.delete(key).await)
     }
 
     async fn delete_many(&self, keys: &[String]) -> Result<Deletions<ObjectError>, ObjectError> {
+        let _activity = Part::Bucket.begin();
         add(&self.counters.deletes, keys.len().div_ceil(MAX_DELETIONS) as u64);
         let deletions = self.checked(self.inner.delete_many(keys).await)?;
         add(&self.counters.failures, u64::from(!deletions.failed.is_empty()));
@@ -168,21 +174,25 @@ impl ObjectStore for Counted {
     }
 
     async fn erase(&self, keys: &[String]) -> Result<Vec<Leftover>, ObjectError> {
+        let _activity = Part::Bucket.begin();
         add(&self.counters.deletes, 1);
         self.checked(self.inner.erase(keys).await)
     }
 
     async fn leftovers(&self, keys: &[String]) -> Result<Vec<Leftover>, ObjectError> {
+        let _activity = Part::Bucket.begin();
         add(&self.counters.lists, 1);
         self.checked(self.inner.leftovers(keys).await)
     }
 
     async fn keys_with_versions(&self, prefix: &str) -> Result<Vec<String>, ObjectError> {
+        let _activity = Part::Bucket.begin();
         add(&self.counters.lists, 1);
         self.checked(self.inner.keys_with_versions(prefix).await)
     }
 
     async fn retention(&self) -> Result<BucketRetention, ObjectError> {
+        let _activity = Part::Bucket.begin();
         add(&self.counters.heads, 1);
         self.checked(self.inner.retention().await)
     }
@@ -193,23 +203,27 @@ impl ObjectStore for Counted {
         after: Option<&str>,
         limit: usize,
     ) -> Result<Page<ObjectMeta>, ObjectError> {
+        let _activity = Part::Bucket.begin();
         add(&self.counters.lists, 1);
         self.checked(self.inner.list(prefix, after, limit).await)
     }
 
     /// The store's pages are not visible here, so they are counted as if they were full.
     async fn list_all(&self, prefix: &str) -> Result<Vec<ObjectMeta>, ObjectError> {
+        let _activity = Part::Bucket.begin();
         let objects = self.checked(self.inner.list_all(prefix).await);
         add(&self.counters.lists, objects.as_ref().map_or(0, Vec::len).div_ceil(MAX_PAGE).max(1) as u64);
         objects
     }
 
     async fn reach(&self) -> Result<(), ObjectError> {
+        let _activity = Part::Bucket.begin();
         add(&self.counters.heads, 1);
         self.checked(self.inner.reach().await)
     }
 
     async fn probe(&self, prefix: &str) -> Result<crate::Behaviour, ObjectError> {
+        let _activity = Part::Bucket.begin();
         self.checked(self.inner.probe(prefix).await)
     }
 
@@ -245,6 +259,7 @@ impl Transfers for Counted {
     }
 
     async fn read(&self, key: &str, range: Option<ByteRange>) -> Result<Reading, ObjectError> {
+        let _activity = Part::Bucket.begin();
         add(&self.counters.gets, 1);
         let reading = self.checked(self.inner.read(key, range).await)?;
         let counters = Arc::clone(&self.counters);
@@ -253,21 +268,25 @@ impl Transfers for Counted {
     }
 
     async fn write(&self, key: &str, source: Source, options: PutOptions) -> Result<PutResult, ObjectError> {
+        let _activity = Part::Bucket.begin();
         add(&self.counters.puts, 1);
         self.checked(self.inner.write(key, self.counted(source), options).await)
     }
 
     async fn copy(&self, from: &str, key: &str, if_etag: Option<&str>) -> Result<PutResult, ObjectError> {
+        let _activity = Part::Bucket.begin();
         add(&self.counters.puts, 1);
         self.checked(self.inner.copy(from, key, if_etag).await)
     }
 
     async fn start_upload(&self, key: &str, content_type: Option<String>) -> Result<String, ObjectError> {
+        let _activity = Part::Bucket.begin();
         add(&self.counters.puts, 1);
         self.checked(self.inner.start_upload(key, content_type).await)
     }
 
     async fn put_part(&self, part: PartPlace<'_>, source: Source) -> Result<PutResult, ObjectError> {
+        let _activity = Part::Bucket.begin();
         add(&self.counters.puts, 1);
         self.checked(self.inner.put_part(part, self.counted(source)).await)
     }
@@ -279,6 +298,7 @@ impl Transfers for Counted {
         range: Option<ByteRange>,
         if_etag: Option<&str>,
     ) -> Result<PutResult, ObjectError> {
+        let _activity = Part::Bucket.begin();
         add(&self.counters.puts, 1);
         self.checked(self.inner.copy_part(part, from, range, if_etag).await)
     }
@@ -290,11 +310,13 @@ impl Transfers for Counted {
         parts: &[(u16, String)],
         if_absent: bool,
     ) -> Result<PutResult, ObjectError> {
+        let _activity = Part::Bucket.begin();
         add(&self.counters.puts, 1);
         self.checked(self.inner.complete_upload_with(key, upload, parts, if_absent).await)
     }
 
     async fn abort_upload(&self, key: &str, upload: &str) -> Result<(), ObjectError> {
+        let _activity = Part::Bucket.begin();
         add(&self.counters.deletes, 1);
         self.checked(self.inner.abort_upload(key, upload).await)
     }
@@ -306,11 +328,13 @@ impl Transfers for Counted {
         after: u16,
         limit: usize,
     ) -> Result<PartPage, ObjectError> {
+        let _activity = Part::Bucket.begin();
         add(&self.counters.lists, 1);
         self.checked(self.inner.list_parts(key, upload, after, limit).await)
     }
 
     async fn list_uploads(&self, prefix: &str, after: Option<&str>) -> Result<Page<UploadMeta>, ObjectError> {
+        let _activity = Part::Bucket.begin();
         add(&self.counters.lists, 1);
         self.checked(self.inner.list_uploads(prefix, after).await)
     }

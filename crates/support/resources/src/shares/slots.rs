@@ -7,6 +7,7 @@ use std::task::{Context, Poll, ready};
 use std::time::Duration;
 
 use braid_boxed::boxed;
+use braid_stopwatch::Part;
 use parking_lot::Mutex;
 use tokio::sync::oneshot;
 use tokio::time::Instant;
@@ -86,6 +87,7 @@ impl Slots {
             }
             self.enqueue(&mut state, tenant, count, false)
         };
+        let _activity = Part::Slot.begin();
         turn.await.expect("it is never shed")
     }
 

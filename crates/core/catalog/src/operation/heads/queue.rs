@@ -31,6 +31,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use braid_resources::memory_cache::{Cache, CacheBuilder};
+use braid_stopwatch::{Part, Stopwatch};
 use braid_types::{Code, CommitId, Error, IdentityHasher, RepositoryName, Result};
 
 use super::head_update::HeadUpdate;
@@ -95,7 +96,8 @@ impl BranchQueues {
     ) -> Result<CommitId> {
         let (mut request, answer) = HeadRequest::of_one(&self.context, scope, &at.repository, update, by);
         request.route = route;
-        let _under_way = InFlight::begin();
+        Stopwatch::current().note_branch(at.repository.as_str(), at.branch.as_str());
+        let _under_way = (InFlight::begin(), Part::Queue.begin());
         self.of(at).enter(self, at, request)?;
         let made = answer.await.unwrap_or_else(|_| {
             let message =
@@ -118,7 +120,7 @@ impl BranchQueues {
         by: &RequestContext,
     ) -> Result<Vec<CommitId>> {
         let branches: Vec<BranchAddress> = steps.iter().filter_map(Step::address).collect();
-        let _under_way = InFlight::begin();
+        let _under_way = (InFlight::begin(), Part::Queue.begin());
         let slots = self.reserve(&branches).await?;
         let (set, answer) = HeadRequest::of_set(&self.context, scope, steps, by, identity);
         self.run_batch(None, vec![set]).await;
@@ -141,6 +143,7 @@ impl BranchQueues {
         &self,
         branches: impl IntoIterator<Item = &BranchAddress>,
     ) -> Result<Vec<QueueSlot>> {
+        let _activity = Part::Queue.begin();
         let mut in_order: Vec<&BranchAddress> = branches.into_iter().collect();
         in_order.sort();
         in_order.dedup();

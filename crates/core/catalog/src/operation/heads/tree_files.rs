@@ -11,6 +11,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
 use braid_boxed::boxed;
+use braid_stopwatch::Part;
 use braid_tree::{FileId, RangeStore, TreeError};
 use braid_types::{RepositoryId, Result};
 use parking_lot::Mutex;
@@ -90,6 +91,7 @@ impl TreeUploads {
     pub(crate) fn idle(&self) -> impl Future<Output = ()> + use<> {
         let rooms: Vec<_> = self.stores.lock().values().map(|store| Arc::clone(&store.room)).collect();
         async move {
+            let _activity = Part::Bucket.begin();
             for room in rooms {
                 drop(room.acquire_many((MAX_IN_FLIGHT_BYTES / UNIT) as u32).await);
             }
@@ -150,6 +152,7 @@ impl UploadStore {
     }
 
     async fn finish(&self) -> Result<(), TreeError> {
+        let _activity = Part::Bucket.begin();
         let mut tasks = std::mem::take(&mut *self.tasks.lock());
         while let Some(ended) = tasks.join_next().await {
             ended.expect("an upload neither panics nor is stopped");
@@ -183,7 +186,7 @@ impl HeldFiles for UploadStore {
         let (TreeFile::Range(_, bytes) | TreeFile::Metarange(_, bytes, _)) = &content;
         let units = bytes.len().clamp(LEAST_BYTES, MAX_IN_FLIGHT_BYTES).div_ceil(UNIT);
         let units = u32::try_from(units).expect("what may be under way is counted in few units");
-        let room = Arc::clone(&self.room).acquire_many_owned(units).await;
+        let room = Part::Bucket.wait_for(Arc::clone(&self.room).acquire_many_owned(units)).await;
         let room = room.expect("the semaphore is never closed");
         {
             let mut files = self.files.lock();

@@ -6,6 +6,7 @@ use std::sync::Arc;
 use braid_boxed::boxed;
 use braid_policy::PathFilter;
 use braid_resources::shares::Tenant;
+use braid_stopwatch::Stopwatch;
 use braid_tree::{Conflict, Conflicts, LISTED_CONFLICTS, Pool, RangeStore, Record, Strategy};
 use braid_types::{BranchName, Code, Error, ObjectPath, Result};
 use bytes::Bytes;
@@ -233,9 +234,8 @@ impl ConflictPages {
         }
         // A task of its own finishes the page even if the reader stops polling.
         let mut task = JoinSet::new();
-        task.spawn(
-            self.tenant.scope(read_page(conflicts, Arc::clone(memory), self.read_bytes)).in_current_span(),
-        );
+        let read = self.tenant.scope(read_page(conflicts, Arc::clone(memory), self.read_bytes));
+        task.spawn(Stopwatch::current().scope(read).in_current_span());
         self.page = task.join_all().await.remove(0)?;
         let bytes = self.page.iter().map(Conflict::memory_bytes).sum();
         // Later pages take the place of the first.

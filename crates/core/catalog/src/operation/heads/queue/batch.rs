@@ -5,13 +5,14 @@
 
 use std::sync::Arc;
 
+use braid_boxed::boxed;
 use braid_kv::Snapshot;
 use braid_types::{CommitId, Error, Result};
 use bytes::Bytes;
 
 use super::branch_queue::BranchQueue;
 use super::checking::Gate;
-use super::request::{HeadRequest, Step};
+use super::request::{HeadRequest, Step, join_stopwatches};
 use super::sealing::Sealing;
 use super::{BranchQueues, prefetch};
 use crate::context::Context;
@@ -61,7 +62,7 @@ impl BranchQueues {
         };
         let (uploads, mut attempts) = (TreeUploads::default(), Attempts::new(context));
         while !batch.requests.is_empty() {
-            if let Err(error) = Box::pin(batch.plan_and_publish(&uploads, &mut attempts)).await {
+            if let Err(error) = batch.run_round(&uploads, &mut attempts).await {
                 let error = batch.doubted(error);
                 batch.requests.drain(..).for_each(|request| request.answer(Err(error.clone())));
             }
@@ -73,13 +74,30 @@ impl BranchQueues {
 }
 
 impl HeadBatch<'_> {
-    /// Plans and publishes the requests. Those that remain must be replanned.
-    async fn plan_and_publish(&mut self, uploads: &TreeUploads, attempts: &mut Attempts) -> Result<()> {
-        let context = self.context;
+    /// Makes one attempt. The requests that remain must be replanned. The time of a step counts for those that are still in the batch.
+    #[boxed]
+    async fn run_round(&mut self, uploads: &TreeUploads, attempts: &mut Attempts) -> Result<()> {
+        let (snapshot, gate) = join_stopwatches(&self.requests).scope(self.sort_out()).await?;
+        join_stopwatches(&self.requests).scope(self.plan_and_publish(snapshot, gate, uploads, attempts)).await
+    }
+
+    /// Reads the state to plan on, and lets the requests leave that are done or have checks.
+    async fn sort_out(&mut self) -> Result<(Arc<dyn Snapshot>, Gate)> {
         let owner = self.shared.as_ref().map(branch_owner::key);
-        let snapshot = prefetch::read(context, &Vec::from_iter(&self.requests), owner).await?;
+        let snapshot = prefetch::read(self.context, &Vec::from_iter(&self.requests), owner).await?;
         self.answer_done(&snapshot).await?;
         let gate = self.pass_on_checked(&snapshot).await?;
+        Ok((snapshot, gate))
+    }
+
+    async fn plan_and_publish(
+        &mut self,
+        snapshot: Arc<dyn Snapshot>,
+        gate: Gate,
+        uploads: &TreeUploads,
+        attempts: &mut Attempts,
+    ) -> Result<()> {
+        let context = self.context;
         if let Some(at) = &self.shared {
             notice_owner(context, at, &snapshot).await?;
         }

@@ -86,13 +86,14 @@ impl BranchQueues {
         if !waiting.request.commits_layers() {
             return queues.enter_stage(waiting);
         }
+        let stopwatch = waiting.request.stopwatch.clone();
         let prepare = async move {
             match waiting.prepare(&queues.context).await {
                 Ok(()) => queues.enter_stage(waiting),
                 Err(error) => waiting.fail(error),
             }
         };
-        tokio::spawn(prepare.instrument(span));
+        tokio::spawn(stopwatch.scope(prepare.instrument(span)));
     }
 
     fn enter_stage(self, waiting: Waiting) {

@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use braid_kv::{Prefetch, Snapshot};
+use braid_stopwatch::Part;
 use braid_types::{BranchName, Result};
 use bytes::Bytes;
 use futures::future::BoxFuture;
@@ -65,6 +66,7 @@ pub(super) async fn warm(context: &Context, snapshot: &Arc<dyn Snapshot>, reques
         );
     }
     if reads.len() > 1 {
+        let _activity = Part::Trees.begin();
         let mut reads = stream::iter(reads).buffer_unordered(AHEAD);
         while reads.next().await.is_some() {}
     }

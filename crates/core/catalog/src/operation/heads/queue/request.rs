@@ -1,6 +1,7 @@
 //! Queued requests: one update, or a set of updates that is published atomically.
 
 use braid_resources::shares::Tenant;
+use braid_stopwatch::{Part, Stopwatch};
 use braid_types::{CommitId, Error, IdentityHasher, RepositoryName, Result};
 use bytes::Bytes;
 use tokio::sync::oneshot;
@@ -44,6 +45,7 @@ pub(super) struct HeadRequest {
     pub(super) route: Route,
     /// The caller's tracing span.
     pub(super) span: Span,
+    pub(super) stopwatch: Stopwatch,
 }
 
 /// One update of a request.
@@ -106,6 +108,7 @@ impl HeadRequest {
                 tenant: Tenant::current(),
                 route: Route::Here,
                 span,
+                stopwatch: Stopwatch::current(),
             },
             answered,
         )
@@ -165,6 +168,7 @@ impl HeadRequest {
         let (steps, by, scope) = (&self.steps, &self.by, &self.scope);
         let (mut expected, asked) = (scope.expected.iter(), self.asked);
         let planned = async {
+            let _activity = Part::Trees.begin();
             let mut made = Vec::with_capacity(steps.len());
             for step in steps {
                 let result = step.plan(plan, by, scope, expected.next()).await;
@@ -179,7 +183,7 @@ impl HeadRequest {
             }
             Ok(Some(made))
         };
-        let planned = self.tenant.scope(Box::pin(planned));
+        let planned = self.stopwatch.scope(self.tenant.scope(Box::pin(planned)));
         tokio::select! {
             biased;
             () = self.answer.closed() => None,
@@ -215,6 +219,11 @@ impl HeadRequest {
             None => error,
         }
     }
+}
+
+/// Returns the stopwatch for work that serves all these requests.
+pub(super) fn join_stopwatches<'a>(requests: impl IntoIterator<Item = &'a HeadRequest>) -> Stopwatch {
+    requests.into_iter().map(|request| &request.stopwatch).collect()
 }
 
 impl Step {

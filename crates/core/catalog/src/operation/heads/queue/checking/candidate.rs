@@ -200,7 +200,8 @@ impl Candidate<'_> {
             drop(send.send(try_join_all(each).await));
             ended.notify_one();
         };
-        task.spawn(check.instrument(self.waiting.request.span.clone()));
+        let request = &self.waiting.request;
+        task.spawn(request.stopwatch.scope(check.instrument(request.span.clone())));
         (self.state, self.begun) = (CandidateState::Checking { verdicts, _task: task }, Instant::now());
     }
 

@@ -18,6 +18,7 @@ use crate::model::branch_address::BranchAddress;
 use crate::operation::heads::plan::PublishPlan;
 use crate::operation::heads::prepared::store_prepared;
 use crate::operation::heads::publish::{PublishOutcome, Retries};
+use crate::operation::heads::queue::request::join_stopwatches;
 use crate::operation::heads::queue::{BranchQueues, prefetch};
 use crate::operation::heads::tree_files::TreeUploads;
 use crate::ports::checker::{CheckedChange, VerdictStanding};
@@ -184,7 +185,7 @@ impl<'a> CheckLine<'a> {
 
     async fn refuse(&self, candidate: Candidate<'_>) {
         let CandidateState::Failed { checked, error, .. } = candidate.state else { return };
-        let stored = store_runs(self.context, &checked).await;
+        let stored = candidate.waiting.request.stopwatch.scope(store_runs(self.context, &checked)).await;
         candidate.waiting.fail(stored.err().unwrap_or(error));
     }
 
@@ -202,7 +203,8 @@ impl<'a> CheckLine<'a> {
         let mut plan = plans.reduce(join).expect("a candidate that has passed has a plan");
         plan.end_preparation();
         let mut in_doubt = false;
-        let outcome = Box::pin(self.publish_plan(&mut plan, &passed, &mut in_doubt)).await;
+        let stopwatch = join_stopwatches(passed.iter().map(|candidate| &candidate.waiting.request));
+        let outcome = stopwatch.scope(Box::pin(self.publish_plan(&mut plan, &passed, &mut in_doubt))).await;
         for mut candidate in passed.into_iter().rev() {
             candidate.waiting.in_doubt |= in_doubt;
             if in_doubt || matches!(outcome, Ok(PublishOutcome::Published)) {
@@ -282,20 +284,26 @@ impl<'a> CheckLine<'a> {
             return Ok(());
         }
         let requests: Vec<_> = self.waiting.iter().map(|waiting| &waiting.request).collect();
-        let snapshot = prefetch::read(self.context, &requests, None).await?;
-        prefetch::warm(self.context, &snapshot, &requests).await;
+        let stopwatch = join_stopwatches(requests.iter().copied());
+        let snapshot = stopwatch.scope(prefetch::read(self.context, &requests, None)).await?;
+        stopwatch.scope(prefetch::warm(self.context, &snapshot, &requests)).await;
         let (first, uploads) = (self.candidates.len(), TreeUploads::default());
         self.round += 1;
         while self.waiting.front().is_some_and(|next| self.can_plan(next))
             && let Some(next) = self.waiting.pop_front()
         {
-            if !self.plan(next, &snapshot, &uploads).await {
+            if !next.request.stopwatch.clone().scope(self.plan(next, &snapshot, &uploads)).await {
                 break;
             }
         }
         let plans: Vec<_> =
             self.candidates.range(first..).filter_map(|candidate| candidate.plan.as_ref()).collect();
-        let is_stored = if plans.is_empty() { Ok(true) } else { store_prepared(self.context, &plans).await };
+        let stopwatch = join_stopwatches(self.candidates.range(first..).map(|new| &new.waiting.request));
+        let is_stored = if plans.is_empty() {
+            Ok(true)
+        } else {
+            stopwatch.scope(store_prepared(self.context, &plans)).await
+        };
         if let Ok(true) = is_stored {
             self.candidates
                 .range_mut(first..)
