@@ -1,6 +1,7 @@
 //! The checked structs of the contract's messages, which `build/messages.rs` generates, and their methods that are written by hand.
 
 use std::collections::BTreeMap;
+use std::time::Duration;
 
 use braid_types::*;
 
@@ -22,6 +23,20 @@ impl WorkerFigures {
         let hits = self.files_from_memory + self.files_from_disk;
         let all = hits + self.files_from_store;
         (all > 0).then(|| hits as f64 / all as f64)
+    }
+}
+
+impl CheckRun {
+    /// Returns how long the run took.
+    pub fn duration(&self) -> Duration {
+        self.ended_at.since(self.started_at)
+    }
+}
+
+impl CheckResult {
+    /// Returns how long the check or hook took; `None` if it was skipped.
+    pub fn duration(&self) -> Option<Duration> {
+        (self.status != "skipped").then(|| self.ended_at.since(self.started_at))
     }
 }
 

@@ -1,8 +1,22 @@
 //! Human-readable durations.
 
+use std::fmt;
 use std::time::Duration;
 
 use jiff::{Span, SpanRelativeTo};
+
+/// Shows how long something took, as `12 ms` or `7.0 s`.
+#[derive(Debug, Clone, Copy)]
+pub struct TimeTaken(pub Duration);
+
+impl fmt::Display for TimeTaken {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self.0.as_millis() {
+            millis @ ..1000 => f.pad(&format!("{millis} ms")),
+            millis => f.pad(&format!("{:.1} s", millis as f64 / 1000.0)),
+        }
+    }
+}
 
 /// Parses a duration such as `30m`, `1h30m`, `7 days` or `P7D`. A day has 24 hours. Only `0` needs no unit;
 /// months and years, whose length varies, are refused.
@@ -36,6 +50,13 @@ mod tests {
         for text in ["", "7", "-1d", "1d ago", "1mo", "1y", "soon"] {
             assert_eq!(parse_duration(text), None, "{text}");
         }
+    }
+
+    #[test]
+    fn a_time_below_a_second_is_shown_in_milliseconds() {
+        let shown =
+            [0, 999, 1000, 7049, 600_000].map(|millis| TimeTaken(Duration::from_millis(millis)).to_string());
+        assert_eq!(shown, ["0 ms", "999 ms", "1.0 s", "7.0 s", "600.0 s"]);
     }
 
     #[test]

@@ -60,7 +60,7 @@ pub use commit::{COMBINED_KEY, COMMIT_VERSION, Commit, MOVES_KEY, TABLES_KEY};
 pub use data_format::DataFormat;
 pub use deletions::Deletions;
 pub use diff::{DiffMode, PrefixChanges};
-pub use duration::{parse_duration, parse_duration_in};
+pub use duration::{TimeTaken, parse_duration, parse_duration_in};
 pub use entry::{AddressType, ChecksumSource, Entry, check_metadata};
 pub use error::{Code, Error, GrpcStatus, Result};
 pub use event::{Event, EventKind};

@@ -107,6 +107,8 @@ pub const METRICS: &[Metric] = &[
         "Commits, merges, reverts and cherry-picks that succeeded"),
     Metric::new("braid_check_runs_total", Counter, Count, &["event", "result"],
         "Runs of required checks and hooks that ended, also those that were repeated on a new head"),
+    Metric::new("braid_hook_seconds", Histogram, Seconds, &["event"],
+        "Time of one hook or one required script or webhook, whatever its result"),
     Metric::new("braid_branch_updates_under_way", Gauge, Count, &[],
         "Commits, merges and other updates of branches that are queued or in progress"),
     Metric::new("braid_fold_seconds", Histogram, Seconds, &[],

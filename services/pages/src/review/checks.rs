@@ -3,8 +3,8 @@
 use askama::Template;
 use braid_metadata::{ListPullsOfRuns, ReviewRequests, Service};
 use braid_policy::Action;
-use braid_types::{PullId, RefExpression, Result};
-use braid_wire::{CheckRun, CommitStatus, GetCheckRun, ListCheckRuns, ListStatuses, TryChecks};
+use braid_types::{PullId, RefExpression, Result, TimeTaken};
+use braid_wire::{CheckResult, CheckRun, CommitStatus, GetCheckRun, ListCheckRuns, ListStatuses, TryChecks};
 
 use super::merge::Proposal;
 use crate::format::{When, short};
@@ -70,9 +70,17 @@ impl Run {
         if self.run.passed { "passed" } else { "failed" }
     }
 
+    fn show_duration(&self) -> TimeTaken {
+        TimeTaken(self.run.duration())
+    }
+
     fn names(&self) -> String {
         self.run.results.iter().map(|result| result.name.as_str()).collect::<Vec<_>>().join(", ")
     }
+}
+
+fn show_check_duration(result: &CheckResult) -> Option<TimeTaken> {
+    result.duration().map(TimeTaken)
 }
 
 impl Verdicts {

@@ -65,11 +65,14 @@ impl Upgraded {
     }
 }
 
-/// Returns whether `found` has all that `old` has. Objects may have gained fields.
+/// Returns whether `found` has all that `old` has. Objects may have gained fields, also within lists.
 fn includes(found: &Value, old: &Value) -> bool {
     match (found, old) {
         (Value::Object(found), Value::Object(old)) => {
             old.iter().all(|(name, old)| found.get(name).is_some_and(|found| includes(found, old)))
+        }
+        (Value::Array(found), Value::Array(old)) => {
+            found.len() == old.len() && found.iter().zip(old).all(|(found, old)| includes(found, old))
         }
         _ => found == old,
     }

@@ -2,8 +2,10 @@
 
 use std::fmt;
 use std::path::Path;
+use std::time::Duration;
 
 use braid_client::{Approval, CheckResult, CheckRun, Checks, Statuses};
+use braid_types::TimeTaken;
 use serde::Serialize;
 
 use crate::text::Plain;
@@ -60,6 +62,7 @@ pub(crate) struct RunView {
     user: String,
     started_at: String,
     ended_at: String,
+    duration_ms: u64,
     passed: bool,
     results: Vec<ResultView>,
 }
@@ -73,30 +76,35 @@ struct ResultView {
     failure: String,
     started_at: String,
     ended_at: String,
+    duration_ms: Option<u64>,
     #[serde(skip_serializing_if = "String::is_empty")]
     log: String,
 }
 
 impl From<CheckRun> for RunView {
-    fn from(
-        CheckRun { id, event, branch, tag, commit_id, user, started_at, ended_at, passed, results, .. }: CheckRun,
-    ) -> Self {
-        let result =
-            |CheckResult { id, action, name, status, failure, started_at, ended_at, log, .. }| ResultView {
-                id,
-                action,
-                name,
-                status,
-                failure,
-                started_at: started_at.to_string(),
-                ended_at: ended_at.to_string(),
-                log,
-            };
-        let (commit_id, results) =
-            (commit_id.map(|id| id.to_hex()).unwrap_or_default(), results.into_iter().map(result).collect());
+    fn from(run: CheckRun) -> Self {
+        let duration_ms = run.duration().as_millis() as u64;
+        let CheckRun {
+            id, event, branch, tag, commit_id, user, started_at, ended_at, passed, results, ..
+        } = run;
+        let commit_id = commit_id.map(|id| id.to_hex()).unwrap_or_default();
+        let results = results.into_iter().map(ResultView::from).collect();
         let (started_at, ended_at) = (started_at.to_string(), ended_at.to_string());
-        Self { id, event, branch, tag, commit_id, user, started_at, ended_at, passed, results }
+        Self { id, event, branch, tag, commit_id, user, started_at, ended_at, duration_ms, passed, results }
     }
+}
+
+impl From<CheckResult> for ResultView {
+    fn from(result: CheckResult) -> Self {
+        let duration_ms = result.duration().map(|time| time.as_millis() as u64);
+        let CheckResult { id, action, name, status, failure, started_at, ended_at, log, .. } = result;
+        let (started_at, ended_at) = (started_at.to_string(), ended_at.to_string());
+        Self { id, action, name, status, failure, started_at, ended_at, duration_ms, log }
+    }
+}
+
+fn show_millis(millis: u64) -> TimeTaken {
+    TimeTaken(Duration::from_millis(millis))
 }
 
 impl RunView {
@@ -115,7 +123,8 @@ impl RunView {
 impl fmt::Display for ResultView {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let separator = if self.action.is_empty() { "" } else { " / " };
-        write!(f, "{:<7} {}{separator}{}", self.status, Plain(&self.action), Plain(&self.name))
+        write!(f, "{:<7} {}{separator}{}", self.status, Plain(&self.action), Plain(&self.name))?;
+        self.duration_ms.map_or(Ok(()), |millis| write!(f, "  {}", show_millis(millis)))
     }
 }
 
@@ -128,6 +137,7 @@ impl fmt::Display for RunView {
         }
         writeln!(f, "user:    {}", Plain(&self.user))?;
         writeln!(f, "started: {}", self.started_at)?;
+        writeln!(f, "took:    {}", show_millis(self.duration_ms))?;
         write!(f, "verdict: {}", self.verdict())?;
         for result in &self.results {
             write!(f, "\n\n{result}")?;
@@ -144,9 +154,9 @@ impl fmt::Display for RunView {
 pub(crate) struct RunLine(RunView);
 
 impl From<CheckRun> for RunLine {
-    fn from(mut run: CheckRun) -> Self {
-        run.started_at = run.started_at.whole_seconds();
-        Self(run.into())
+    fn from(run: CheckRun) -> Self {
+        let started_at = run.started_at.whole_seconds().to_string();
+        Self(RunView { started_at, ..run.into() })
     }
 }
 
@@ -155,9 +165,10 @@ impl fmt::Display for RunLine {
         let Self(run) = self;
         write!(
             f,
-            "{}  {}  {}  {}  {}{}",
+            "{}  {}  {:>7}  {}  {}  {}{}",
             run.id,
             run.started_at,
+            show_millis(run.duration_ms),
             run.verdict(),
             Plain(&run.event),
             Plain(&run.branch),

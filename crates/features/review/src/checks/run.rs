@@ -15,6 +15,7 @@ use braid_types::{COMMIT_VERSION, Commit, CommitId, Result, Time};
 use bytes::Bytes;
 use futures::try_join;
 use parking_lot::Mutex;
+use tokio::time::Instant;
 
 use super::host::HookHost;
 use super::identity::ScriptFile;
@@ -169,7 +170,11 @@ impl<'a> RunningChecks<'a> {
             )),
             depth => {
                 let is_nested = depth > 0 && self.change.phase == CheckPhase::Before;
-                Box::pin(self.runner.run(hook, names, &self.event, &host, is_nested)).await
+                let begun = Instant::now();
+                let outcome = Box::pin(self.runner.run(hook, names, &self.event, &host, is_nested)).await;
+                metrics::histogram!("braid_hook_seconds", "event" => self.event.name.clone())
+                    .record(begun.elapsed());
+                outcome
             }
         };
         CheckResult {
