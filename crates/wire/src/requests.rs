@@ -565,6 +565,8 @@ macro_rules! with_requests { ($with:ident) => { $with! {
     REVOKE_ALL_TOKENS: WriteOnce, Short, revoke_all_tokens(RevokeAllTokens) -> ();
 
     // ClusterService
+    /// Lists the processes of the installation with their versions.
+    LIST_NODES: Read, Short, list_nodes(ListNodes) -> ClusterNodes;
     LIST_WORKERS: Read, Short, list_workers(proto::ListWorkersRequest) -> ClusterWorkers, custom(client);
     SET_WORKER_DRAINING: WriteOnce, Short, set_worker_draining(SetWorkerDraining) -> (), custom(client);
     LIST_COORDINATORS: Read, Short, list_coordinators(proto::ListCoordinatorsRequest) -> ClusterCoordinators, custom(client);

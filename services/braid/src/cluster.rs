@@ -1,13 +1,16 @@
 //! Administration of the cluster that this process belongs to.
 
 use std::sync::Arc;
+use std::time::Duration;
 
 use braid_boxed::boxed;
 use braid_cache::{DataWorkers, Workers};
-use braid_client::{ClusterCoordinators, ClusterWorker, ClusterWorkers, WorkerState};
+use braid_client::{
+    ClusterCoordinators, ClusterNode, ClusterNodes, ClusterWorker, ClusterWorkers, WorkerState,
+};
 use braid_coordinator::{Coordinators, GroupChange, Registered};
 use braid_metadata::Cluster;
-use braid_types::{Code, Error};
+use braid_types::{Code, Error, Time};
 use braid_worker::WorkerConnector;
 use futures::future::join_all;
 
@@ -17,20 +20,26 @@ pub(crate) struct KnownCluster {
     pub(crate) data_workers: Arc<DataWorkers>,
     pub(crate) connector: WorkerConnector,
     pub(crate) coordinators: Option<Coordinators>,
+    /// Whether the worker and the coordinator run in this process.
+    pub(crate) is_local: bool,
 }
 
 #[boxed]
 impl Cluster for KnownCluster {
+    async fn list_nodes(&self, now: Time) -> ClusterNodes {
+        if self.is_local {
+            return ClusterNodes::default();
+        }
+        let (workers, coordinators) =
+            tokio::join!(self.list_worker_nodes(now), self.list_coordinator_nodes(now));
+        ClusterNodes {
+            nodes: [workers.nodes, coordinators.nodes].concat(),
+            doubt: workers.doubt.or(coordinators.doubt),
+        }
+    }
+
     async fn workers(&self) -> ClusterWorkers {
-        let (workers, doubt) = match &self.coordinators {
-            None => (self.known(), None),
-            Some(coordinators) => match coordinators.registered().await {
-                // The configured list applies until a worker registers.
-                Ok(registered) if registered == Registered::default() => (self.known(), None),
-                Ok(registered) => (listed(registered), None),
-                Err(error) => (self.known(), Some(error.to_string())),
-            },
-        };
+        let ClusterWorkers { workers, doubt } = self.find_workers().await;
         let workers = join_all(workers.into_iter().map(|worker| self.with_figures(worker))).await;
         ClusterWorkers { workers, doubt }
     }
@@ -68,6 +77,45 @@ impl Cluster for KnownCluster {
 }
 
 impl KnownCluster {
+    /// Returns the workers without their figures.
+    async fn find_workers(&self) -> ClusterWorkers {
+        let (workers, doubt) = match &self.coordinators {
+            None => (self.known(), None),
+            Some(coordinators) => match coordinators.registered().await {
+                // The configured list applies until a worker registers.
+                Ok(registered) if registered == Registered::default() => (self.known(), None),
+                Ok(registered) => (listed(registered), None),
+                Err(error) => (self.known(), Some(error.to_string())),
+            },
+        };
+        ClusterWorkers { workers, doubt }
+    }
+
+    async fn list_worker_nodes(&self, now: Time) -> ClusterNodes {
+        let ClusterWorkers { mut workers, doubt } = self.find_workers().await;
+        workers.retain(|worker| worker.state != WorkerState::Stopped);
+        let answers = join_all(workers.iter().map(|worker| self.connector.describe(&worker.address))).await;
+        let nodes = workers.into_iter().zip(answers).map(|(worker, answer)| {
+            let answer = answer.map(|answer| (answer.version, answer.uptime_millis));
+            ClusterNode { zone: worker.zone, ..build_node("worker", worker.address, answer, now) }
+        });
+        ClusterNodes { nodes: nodes.collect(), doubt }
+    }
+
+    async fn list_coordinator_nodes(&self, now: Time) -> ClusterNodes {
+        let Some(group) = &self.coordinators else { return ClusterNodes::default() };
+        let (addresses, doubt) = match group.coordinators().await {
+            Ok(found) => (found.coordinators.into_iter().map(|member| member.address).collect(), None),
+            Err(error) => (group.list_configured(), Some(error.to_string())),
+        };
+        let answers = join_all(addresses.iter().map(|address| group.identify(address))).await;
+        let nodes = addresses.into_iter().zip(answers).map(|(address, answer)| {
+            let answer = answer.ok().map(|answer| (answer.version, answer.uptime_millis));
+            build_node("coordinator", address, answer, now)
+        });
+        ClusterNodes { nodes: nodes.collect(), doubt }
+    }
+
     fn with_coordinators(&self) -> Result<&Coordinators, Error> {
         let message = "this server knows of no coordinators: start it with --coordinators";
         self.coordinators
@@ -92,6 +140,22 @@ impl KnownCluster {
     }
 }
 
+/// Describes a process by its answer: its version, which is empty for release 0.6, and the milliseconds since its start.
+fn build_node(role: &str, address: String, answer: Option<(String, u64)>, now: Time) -> ClusterNode {
+    let is_lost = answer.is_none();
+    let (version, uptime) = answer.filter(|(version, _)| !version.is_empty()).unzip();
+    ClusterNode {
+        role: role.to_owned(),
+        address,
+        host: None,
+        version,
+        zone: None,
+        started_at: uptime.map(|millis| now.minus(Duration::from_millis(millis)).whole_seconds()),
+        last_seen_at: (!is_lost).then(|| now.whole_seconds()),
+        is_lost,
+    }
+}
+
 fn shown(address: String, zone: Option<String>, state: WorkerState) -> ClusterWorker {
     ClusterWorker { address, zone, state, figures: None, failure: None }
 }
@@ -105,4 +169,22 @@ fn listed(Registered { workers, stopped }: Registered) -> Vec<ClusterWorker> {
     let mut all: Vec<ClusterWorker> = running.chain(stopped).collect();
     all.sort_by(|one, other| one.address.cmp(&other.address));
     all
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_process_of_the_last_release_runs_with_an_unknown_version_and_start() {
+        let now = Time::from_seconds(100);
+        let describe = |answer| {
+            let node = build_node("worker", "a:1".to_owned(), answer, now);
+            (node.is_lost, node.version, node.started_at, node.last_seen_at)
+        };
+        let known = (false, Some("0.7.0".to_owned()), Some(Time::from_seconds(90)), Some(now));
+        assert_eq!(describe(Some(("0.7.0".to_owned(), 10_000))), known);
+        assert_eq!(describe(Some((String::new(), 0))), (false, None, None, Some(now)));
+        assert_eq!(describe(None), (true, None, None, None));
+    }
 }

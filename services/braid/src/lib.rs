@@ -39,6 +39,7 @@ mod migrate;
 mod node_options;
 mod operation_options;
 mod options;
+mod own_node;
 mod readiness;
 mod repeated_keys;
 mod ring;

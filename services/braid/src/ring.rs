@@ -70,7 +70,8 @@ pub(crate) fn cluster(
         };
         tokio::spawn(stop.clone().run_until_cancelled_owned(following));
     }
-    Ok(Some(Arc::new(KnownCluster { workers, data_workers, connector, coordinators })))
+    let is_local = config.local_worker.is_some();
+    Ok(Some(Arc::new(KnownCluster { workers, data_workers, connector, coordinators, is_local })))
 }
 
 fn take(workers: &Workers, connector: &WorkerConnector, ring: Ring) {

@@ -26,6 +26,7 @@ use crate::first_start::{self, Start};
 use crate::http::{self, Addresses, Ports};
 use crate::kv_uri::KvUri;
 use crate::local_cluster::LocalCluster;
+use crate::own_node::describe_own_node;
 use crate::readiness::Readiness;
 use crate::storage::LocalEndpoint;
 use crate::upgrade::{StoreUpgrade, find_repository};
@@ -149,7 +150,9 @@ impl Server {
             watch(&parts);
             let mapped_stores = Arc::clone(&parts.stores);
             set_script_endpoints(&mut config).await;
-            let mut settings = Settings { peers, ..settings(&config) };
+            let listener = grpc_address.unwrap_or(http_address.main);
+            let node = Some(describe_own_node(&config, listener, peers.as_ref(), kv.clock().now()));
+            let mut settings = Settings { peers, node, ..settings(&config) };
             settings.catalog.birthmarks.clone_from(&store.birthmarks);
             let metadata = Metadata::new(parts.clone(), settings.clone())?;
             let service = metadata.service();

@@ -5,10 +5,11 @@ use std::time::Duration;
 use braid_boxed::boxed;
 use braid_types::{Code, Error};
 use braid_wire::ClusterCoordinators;
+use braid_wire::proto::consensus_service_client::ConsensusServiceClient;
 use braid_wire::proto::coordinator_service_client::CoordinatorServiceClient;
 use braid_wire::proto::{
-    AddCoordinatorRequest, ListCoordinatorsRequest, ListRegisteredRequest, RemoveCoordinatorRequest,
-    SetDrainingRequest, TransferLeadershipRequest,
+    AddCoordinatorRequest, IdentifyRequest, IdentifyResponse, ListCoordinatorsRequest, ListRegisteredRequest,
+    RemoveCoordinatorRequest, SetDrainingRequest, TransferLeadershipRequest,
 };
 
 use crate::coordinators::{AskError, Coordinators};
@@ -28,6 +29,22 @@ pub struct Registered {
 }
 
 impl Coordinators {
+    /// Returns the addresses that this client was given.
+    pub fn list_configured(&self) -> Vec<String> {
+        self.addresses.to_vec()
+    }
+
+    /// Asks the coordinator at an address for its id, its group and its version. That needs no leader.
+    ///
+    /// # Errors
+    /// If it does not respond in time.
+    #[boxed]
+    pub async fn identify(&self, address: &str) -> Result<IdentifyResponse, tonic::Status> {
+        let call =
+            async |connection| ConsensusServiceClient::new(connection).identify(IdentifyRequest {}).await;
+        self.ask(address, call).await
+    }
+
     /// Returns all workers.
     ///
     /// # Errors

@@ -41,6 +41,8 @@ impl ConsensusService for Consensus {
             coordinator_id: self.0.id,
             has_group: self.0.has_group().await,
             group_ids: self.0.group_ids().await,
+            version: env!("CARGO_PKG_VERSION").to_owned(),
+            uptime_millis: self.0.started.elapsed().as_millis() as u64,
         }))
     }
 

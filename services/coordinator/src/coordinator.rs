@@ -8,7 +8,7 @@ use braid_tls::peers::{InstallationKey, InvalidAddress};
 use braid_types::{Clock, Random};
 use openraft::{Raft, RaftMetrics};
 use tokio::sync::{Mutex, RwLock, watch};
-use tokio::time::timeout;
+use tokio::time::{Instant, timeout};
 use tonic::Status;
 
 use crate::coordinators::{Coordinators, refer_to};
@@ -76,6 +76,7 @@ pub enum StartError {
 /// Shared state of a coordinator.
 pub(crate) struct Core {
     pub(crate) id: u64,
+    pub(crate) started: Instant,
     pub(crate) address: String,
     pub(crate) coordinators: Coordinators,
     pub(crate) raft: Raft<Group>,
@@ -110,6 +111,7 @@ impl Core {
         let raft = raft.map_err(|error| unusable(&error))?;
         Ok(Arc::new(Self {
             id,
+            started: Instant::now(),
             address,
             coordinators,
             raft,

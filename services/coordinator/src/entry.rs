@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use braid_wire::proto::consensus_service_client::ConsensusServiceClient;
-use braid_wire::proto::{IdentifyRequest, IdentifyResponse, JoinRequest};
+use braid_wire::proto::{IdentifyResponse, JoinRequest};
 use futures::future::join_all;
 use openraft::BasicNode;
 use tokio::time::sleep;
@@ -104,9 +104,7 @@ impl Core {
     }
 
     pub(crate) async fn identify(&self, address: &str) -> Result<IdentifyResponse, tonic::Status> {
-        let call =
-            async |connection| ConsensusServiceClient::new(connection).identify(IdentifyRequest {}).await;
-        self.coordinators.ask(address, call).await
+        self.coordinators.identify(address).await
     }
 
     async fn set_up(&self, others: &[(&str, Peer)]) {

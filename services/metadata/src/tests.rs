@@ -4,5 +4,6 @@ mod audit_segments;
 mod backups;
 mod call;
 mod call_audit;
+mod nodes;
 mod slow_requests;
 mod tokens;

@@ -11,6 +11,7 @@ pub(crate) mod feed;
 pub(crate) mod grants;
 pub(crate) mod groups;
 pub(crate) mod jobs;
+pub(crate) mod nodes;
 pub(crate) mod policies;
 mod rights_change;
 pub(crate) mod secrets;

@@ -5,8 +5,8 @@ use futures::future::BoxFuture;
 use http::Method;
 
 use crate::admin::{
-    access, audit, collection, deletion, erasures, feed, grants, groups, jobs, policies, secrets, settings,
-    space, users, workers,
+    access, audit, collection, deletion, erasures, feed, grants, groups, jobs, nodes, policies, secrets,
+    settings, space, users, workers,
 };
 use crate::answers;
 use crate::browse::{archive, as_of, blame, embedded, folder, object, picker, repositories, rows, search};
@@ -151,6 +151,7 @@ pub(crate) static ALL: &[Route] = routes! {
     Top GET "audit" in "audit" => audit::show;
     Top GET "jobs" in "jobs" => jobs::list;
     Top POST "jobs" in "jobs" => jobs::cancel;
+    Top GET "nodes" in "nodes" => nodes::show;
     Top GET "workers" in "workers" => workers::show;
     Top POST "workers" in "workers" => workers::drain;
 };

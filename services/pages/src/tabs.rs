@@ -47,6 +47,7 @@ impl Tabs {
             vec![tab("Policies", "policies", may(Action::ListPolicies))],
             vec![tab("Audit log", "audit", may(Action::ReadAudit))],
             vec![tab("Jobs", "jobs", true)],
+            vec![tab("Nodes", "nodes", may(Action::ReadCluster))],
             vec![tab("Workers", "workers", may(Action::ReadCluster))],
         ])
     }

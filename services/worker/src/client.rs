@@ -12,8 +12,8 @@ use braid_types::{Code, Error};
 use braid_wire::WorkerFigures;
 use braid_wire::proto::worker_service_client::WorkerServiceClient;
 use braid_wire::proto::{
-    ComputePartRequest, FindRecordRequest, GetFiguresRequest, KeepFileRequest, MAX_MESSAGE_BYTES,
-    ReadFileRequest,
+    ComputePartRequest, DescribeWorkerRequest, DescribeWorkerResponse, FindRecordRequest, GetFiguresRequest,
+    KeepFileRequest, MAX_MESSAGE_BYTES, ReadFileRequest,
 };
 use bytes::{Bytes, BytesMut};
 use tokio::time::timeout;
@@ -52,6 +52,18 @@ impl WorkerConnector {
         let invalid = |error: InvalidAddress| Error::new(Code::InvalidArgument, address, error.to_string());
         let worker = RemoteWorker::new(address, &self.0).map_err(invalid)?;
         worker.heard(worker.client.clone().get_figures(GetFiguresRequest {})).await?.into_inner().try_into()
+    }
+
+    /// Asks a worker for its version, which is empty for release 0.6. Returns `None` if it does not respond in time.
+    #[boxed]
+    pub async fn describe(&self, address: &str) -> Option<DescribeWorkerResponse> {
+        let mut client = RemoteWorker::new(address, &self.0).ok()?.client;
+        match timeout(HEARTBEAT_TIMEOUT, client.describe_worker(DescribeWorkerRequest {})).await.ok()? {
+            Ok(response) => Some(response.into_inner()),
+            Err(status) => {
+                (status.code() == tonic::Code::Unimplemented).then(DescribeWorkerResponse::default)
+            }
+        }
     }
 }
 

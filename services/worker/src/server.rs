@@ -12,12 +12,13 @@ use braid_tree::FileId;
 use braid_wire::proto::data_cache_service_server::DataCacheServiceServer;
 use braid_wire::proto::worker_service_server::{WorkerService, WorkerServiceServer};
 use braid_wire::proto::{
-    self, ComputePartRequest, FindRecordRequest, FindRecordResponse, GetFiguresRequest, KeepFileRequest,
-    KeepFileResponse, MAX_MESSAGE_BYTES, ReadFileRequest, ReadFileResponse,
+    self, ComputePartRequest, DescribeWorkerRequest, DescribeWorkerResponse, FindRecordRequest,
+    FindRecordResponse, GetFiguresRequest, KeepFileRequest, KeepFileResponse, MAX_MESSAGE_BYTES,
+    ReadFileRequest, ReadFileResponse,
 };
 use futures::future::{BoxFuture, OptionFuture};
 use tokio::net::TcpListener;
-use tokio::time::timeout;
+use tokio::time::{Instant, timeout};
 use tokio_util::sync::CancellationToken;
 use tonic::codec::CompressionEncoding::Gzip;
 use tonic::{Request, Response, Status, transport};
@@ -40,6 +41,7 @@ pub struct ServeError(#[from] transport::Error);
 pub struct WorkerServer(Arc<Core>);
 
 struct Core {
+    started: Instant,
     patience: Duration,
     files: Arc<Files>,
     trees: Trees,
@@ -69,7 +71,7 @@ impl WorkerServer {
     ) -> Self {
         let files = Arc::new(Files::new(stores, cache));
         let (trees, key) = (Trees::new(&files), key.into());
-        Self(Arc::new(Core { patience, files, trees, key, computer }))
+        Self(Arc::new(Core { started: Instant::now(), patience, files, trees, key, computer }))
     }
 
     /// Returns the cache's size and request statistics.
@@ -187,6 +189,17 @@ impl WorkerService for WorkerServer {
             Status::unimplemented("this worker has no key-value store to compute from: give it --kv")
         })?;
         Ok(Response::new(computing::answer(computer, request.into_inner().task)))
+    }
+
+    async fn describe_worker(
+        &self,
+        _: Request<DescribeWorkerRequest>,
+    ) -> Result<Response<DescribeWorkerResponse>, Status> {
+        let uptime_millis = self.0.started.elapsed().as_millis() as u64;
+        Ok(Response::new(DescribeWorkerResponse {
+            version: env!("CARGO_PKG_VERSION").to_owned(),
+            uptime_millis,
+        }))
     }
 
     async fn get_figures(

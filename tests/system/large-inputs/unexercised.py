@@ -43,7 +43,7 @@ UNEXERCISED = {
             size touch ukey""",
     },
     "Its list comes in one message, which a limit of the server or the number of its processes keeps small.": {
-        "braid admin": "workers",
+        "braid admin": "nodes workers",
         "braid admin coordinator": "members",
         "braid backup": "list",
         "braid check": "statuses",

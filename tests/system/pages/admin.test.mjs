@@ -70,6 +70,9 @@ test('rights are given and taken, and the audit log shows it', async (t) => {
   await page.getByLabel('Only refused').check();
   await admin.press('Filter');
   await admin.sees('lake/main/secret/b');
+  await admin.follow('Nodes');
+  await admin.sees('braid up');
+  await admin.inspect('nodes');
   await admin.follow('Workers');
   await admin.sees('active');
   await admin.inspect('workers');

@@ -149,6 +149,7 @@ async fn repositories_refs_and_the_server() {
         "JobService/ListJobs" <- first(client.jobs(crate::ListJobs::default()));
         "JobService/GetJob" <- client.get_job(crate::GetJob::new("gc:lake"));
         "JobService/CancelJob" <- client.cancel_job(crate::CancelJob::new("gc:lake"));
+        "ClusterService/ListNodes" <- client.list_nodes(crate::ListNodes::default());
         "SecretService/ListSecrets" <- client.list_secrets(crate::ListSecrets::new(repository()));
         "SecretService/SetSecret" <- client.set_secret(crate::SetSecret::new(repository(), "KEY", "value"));
         "SecretService/DeleteSecret" <- client.delete_secret(crate::DeleteSecret::new(repository(), "KEY"));

@@ -9,6 +9,7 @@
 //! | `B` | backup | [`backup`] |
 //! | `D`, `X` | erased data, and the copies that Braid has made; erasures | [`erasure`] |
 //! | `O` | what tells a restored or copied installation from its original | [`ownership`], [`tokens`] |
+//! | `P` | a node or gateway of a cluster | in its feature |
 //! | `R` | the reflog: where branches and tags have been | [`reflog`] |
 //! | `E` | repositories that background tasks are to visit | [`visit`] |
 //! | `H`, `K` | checks: prepared commits, runs, approvals, comments, statuses | [`check`] |

@@ -8,6 +8,7 @@ use braid_objects::StorageUri;
 use braid_oidc::IssuerConfig;
 use braid_tls::ServerTls;
 use braid_tls::peers::InstallationKey;
+use braid_wire::ClusterNode;
 use ipnet::IpNet;
 
 /// How the nodes and gateways of a cluster reach each other.
@@ -37,6 +38,8 @@ pub struct Settings {
     pub upload_bytes: u64,
     /// The version reported to callers.
     pub version: String,
+    /// This process in the list of nodes; `None` if it serves no clients.
+    pub node: Option<ClusterNode>,
     /// Interval for cleaning up dropped data.
     pub clean_up_interval: Duration,
     /// Interval for discarding old versions in a key-value store that does not do so itself.
@@ -102,6 +105,7 @@ impl Default for Settings {
             multipart_ttl: Duration::from_secs(7 * 24 * 3600),
             upload_bytes: 5 << 30,
             version: env!("CARGO_PKG_VERSION").to_owned(),
+            node: None,
             clean_up_interval: Duration::from_secs(60),
             garbage_interval: Duration::from_secs(600),
             import_interval: Duration::from_secs(10),

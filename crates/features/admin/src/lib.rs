@@ -1,9 +1,9 @@
 //! Running an installation: backups, the clean-up, `fsck`, the audit log, the list of jobs and the processes of a cluster.
 //!
-//! * **Rows:** `backups.rs` and `backups/records.rs` write the records of backups. The other parts read and delete the rows of the
-//!   core and of other features.
+//! * **Rows:** `backups.rs` and `backups/records.rs` write the records of backups, and `nodes.rs` those of nodes. The other parts read
+//!   and delete the rows of the core and of other features.
 //! * **Requests:** `requests.rs` names their handlers, which are in `backups/handlers.rs`, `fsck/handlers.rs`, `jobs/handlers.rs`,
-//!   `audit.rs`, `cluster.rs` and `data_cache.rs`.
+//!   `audit.rs`, `cluster.rs`, `nodes.rs` and `data_cache.rs`.
 //! * **Rules:** `backups/take_over.rs` decides how a restored installation replaces its original, `clean_up/due.rs` which
 //!   deletions are due, and `fsck/` what counts as a fault.
 //! * **Jobs:** `backups/runner.rs` starts backups, `clean_up.rs` deletes the rows that are no longer needed, and `audit.rs` seals
@@ -21,6 +21,7 @@ mod cluster;
 mod data_cache;
 mod fsck;
 mod jobs;
+mod nodes;
 mod requests;
 #[cfg(test)]
 mod tests;
@@ -37,4 +38,5 @@ pub use backups::{adopt_backup, forget_backup, record_stored_backups};
 pub use clean_up::clean_up;
 pub use fsck::{FsckEvent, FsckRequest, start_fsck};
 pub use jobs::{JobFilter, scan_jobs};
+pub use nodes::{announce_node, withdraw_node};
 pub use requests::AdminRequests;

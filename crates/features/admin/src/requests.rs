@@ -4,7 +4,7 @@ use braid_service::extend::ListBackups;
 use braid_service::{Batches, ListCoordinators, ListWorkers, StartBackup, TakeOver, call, requests};
 use braid_wire as wire;
 
-use crate::{audit, backups, cluster, data_cache, fsck, jobs};
+use crate::{audit, backups, cluster, data_cache, fsck, jobs, nodes};
 
 requests! {
     trait AdminRequests;
@@ -24,6 +24,8 @@ requests! {
     take_over(request: TakeOver) -> wire::TakeOverReport = backups::handlers::take_over,
         change(call!(TAKE_OVER));
 
+    list_nodes(request: wire::ListNodes) -> wire::ClusterNodes = nodes::list_nodes,
+        read(call!(LIST_NODES));
     list_workers(request: ListWorkers) -> wire::ClusterWorkers = cluster::list_workers,
         read(call!(LIST_WORKERS));
     set_worker_draining(request: wire::SetWorkerDraining) -> () = cluster::set_worker_draining;

@@ -6,7 +6,9 @@ use std::time::Duration;
 
 use braid_catalog::{copy_leftovers, pack_due, release_leases, resume_commit_job};
 use braid_feature_access::expire_tokens;
-use braid_feature_admin::{follow_schedule, report_backups, resume_backup, seal_audit_log};
+use braid_feature_admin::{
+    announce_node, follow_schedule, report_backups, resume_backup, seal_audit_log, withdraw_node,
+};
 use braid_feature_erasure::{adopt_erasures_on_standby, load_erasures, resume_erasures};
 use braid_feature_exchange::resume_imports;
 use braid_feature_feed::{get_webhook_sender, resume_webhooks, seal_feeds};
@@ -154,6 +156,7 @@ pub(crate) async fn run(service: Arc<Service>, stop: CancellationToken) {
     let work = async {
         tokio::join!(
             load_erasures(&service,),
+            announce_node(&service),
             report_backups(&service,),
             join_all(TASKS.iter().map(|task| task.repeat(&service))),
             durable_copies::run(&service),
@@ -163,7 +166,8 @@ pub(crate) async fn run(service: Arc<Service>, stop: CancellationToken) {
     stop.run_until_cancelled(Box::pin(work)).await;
     get_webhook_sender(&service).deliveries.close();
     let release = async {
-        tokio::join!(release_leases(&service.catalog,), get_webhook_sender(&service,).deliveries.wait()).0
+        let deliveries = get_webhook_sender(&service).deliveries.wait();
+        tokio::join!(release_leases(&service.catalog), withdraw_node(&service), deliveries).0
     };
     match tokio::time::timeout(RELEASE, release).await {
         Ok(Ok(())) => {}

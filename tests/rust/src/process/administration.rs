@@ -8,6 +8,17 @@ use super::ground::ClusterFixture;
 use super::server::{Key, Server};
 use crate::lake::{commit, create_lake, listing, write};
 
+const VERSION: &str = env!("CARGO_PKG_VERSION");
+
+/// Returns the state, role, version and address of each process, sorted.
+fn list_nodes(key: &Key, node: &Server) -> Vec<String> {
+    let listed = key.run(node, &["admin", "nodes"]).ok();
+    let mut lines: Vec<_> =
+        listed.lines().map(|line| Vec::from_iter(line.split_whitespace().take(4)).join(" ")).collect();
+    lines.sort();
+    lines
+}
+
 /// Returns the workers, once one with access to the key-value store has registered.
 async fn workers(key: &Key, node: &Server) -> Vec<Value> {
     loop {
@@ -44,6 +55,43 @@ async fn workers_and_coordinators_are_shown_and_changed_through_any_node() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn every_kind_of_process_is_listed_with_its_version_until_it_stops() {
+    let ground = ClusterFixture::new().await;
+    let (key, coordinator) = (ground.key(), ground.coordinator(&[]).await);
+    let address = coordinator.grpc.to_string();
+    let options = ["--coordinators", &*address, "--zone", "x"];
+    let (worker, node) = (ground.worker(&options).await, ground.node_with(&options).await);
+    let gateway = ground.gateway_with(&[("BRAID_ZONE", "y")]).await;
+    let running = [
+        ("coordinator", coordinator.grpc),
+        ("gateway", gateway.http),
+        ("metadata", node.grpc),
+        ("worker", worker.grpc),
+    ]
+    .map(|(role, address)| format!("running {role} {VERSION} {address}"));
+    while list_nodes(&key, &node).len() < running.len() {
+        tokio::time::sleep(Duration::from_millis(100)).await;
+    }
+    assert_eq!(list_nodes(&key, &node), running);
+    for found in key.run(&node, &["admin", "nodes", "-o", "json"]).json() {
+        let (zone, has_host) = match found["role"].as_str().unwrap() {
+            "gateway" => (Some("y"), true),
+            "metadata" => (Some("x"), true),
+            "worker" => (Some("x"), false),
+            _ => (None, false),
+        };
+        assert_eq!((found["zone"].as_str(), found["host"].is_string()), (zone, has_host), "{found}");
+        assert!(found["started_at"].is_string() && found["last_seen_at"].is_string(), "{found}");
+    }
+
+    gateway.terminate().await;
+    coordinator.kill().await;
+    let listed = list_nodes(&key, &node);
+    assert_eq!(listed[..2], [format!("lost coordinator unknown {address}"), running[2].clone()]);
+    assert!(key.run(&node, &["admin", "nodes"]).stderr.contains("no coordinator can answer"));
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn without_coordinators_the_fixed_workers_are_shown_and_cannot_be_drained() {
     let ground = ClusterFixture::new().await;
     let (key, worker) = (ground.key(), ground.worker(&[]).await);
@@ -58,6 +106,7 @@ async fn without_coordinators_the_fixed_workers_are_shown_and_cannot_be_drained(
     worker.kill().await;
     let found = key.run(&node, &["admin", "workers", "-o", "json"]).json();
     assert!(found[0]["failure"].is_string() && found[0]["figures"].is_null(), "{found:?}");
+    assert_eq!(list_nodes(&key, &node)[0], format!("lost worker unknown {name}"));
     key.run(&node, &["admin", "coordinator", "members"]).refused(1, &["--coordinators"]);
 }
 
@@ -77,6 +126,7 @@ async fn one_process_runs_all_roles_also_after_a_restart() {
         tokio::time::sleep(Duration::from_millis(100)).await;
     }
     assert_eq!(workers(&key, &server).await.len(), 1);
+    assert_eq!(list_nodes(&key, &server), [format!("running up {VERSION} {}", server.grpc)]);
     assert_eq!(listing(&key.client(&server), "main").await.len(), 1);
     assert!(server.counter("braid_worker_files_total{from=\"store\"}").await > 0);
 }

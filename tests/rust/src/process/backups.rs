@@ -26,7 +26,7 @@ fn ask(key: &Key, server: &Server, line: &str) -> Ended {
 /// Returns all rows, except those that a restore changes: of backups, its own mark, feeds, leases, and the installation's home.
 async fn rows(snapshot: &dyn Snapshot) -> BTreeMap<Bytes, Bytes> {
     let all = snapshot.scan(&KeyRange::all(), ScanOptions::first(10_000)).await.unwrap();
-    all.into_iter().filter(|(key, _)| !b"BOelv".contains(&key[0])).collect()
+    all.into_iter().filter(|(key, _)| !b"BOPelv".contains(&key[0])).collect()
 }
 
 /// Finds the timestamp in a manifest below a folder.

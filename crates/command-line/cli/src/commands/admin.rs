@@ -1,11 +1,12 @@
 //! `admin`: the processes of a cluster.
 
+use braid_client::ListNodes;
 use clap::{Args, Subcommand};
 
 use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::session::Session;
-use crate::view::{CoordinatorLine, CoordinatorView, DrainedView, WorkerLine};
+use crate::view::{CoordinatorLine, CoordinatorView, DrainedView, NodeLine, WorkerLine};
 
 /// Arguments of `admin`.
 #[derive(Debug, Args)]
@@ -16,6 +17,13 @@ pub struct Admin {
 
 #[derive(Debug, Subcommand)]
 enum Part {
+    /// List the processes of the installation with their versions
+    #[command(after_help = "Example:
+  braid admin nodes
+
+Each line shows whether the process is running or lost, the command that runs it, its version, its address, its machine and zone, when
+it started, and its last sign of life. A node or gateway is lost after 75 seconds of silence, and leaves the list after an hour.")]
+    Nodes,
     /// List the workers with their caches, or drain one
     #[command(after_help = "Examples:
   braid admin workers
@@ -90,6 +98,7 @@ enum CoordinatorAction {
 impl Admin {
     pub(crate) async fn run(self, session: Session<'_>) -> Result<Exit, Failure> {
         match self.part {
+            Part::Nodes => list_nodes(session).await,
             Part::Workers(Workers { action: None }) => list_workers(session).await,
             Part::Workers(Workers { action: Some(WorkersAction::Drain { address }) }) => {
                 set_draining(address, true, session).await
@@ -100,6 +109,19 @@ impl Admin {
             Part::Coordinator(Coordinator { action }) => action.run(session).await,
         }
     }
+}
+
+async fn list_nodes(session: Session<'_>) -> Result<Exit, Failure> {
+    let found = session.client.list_nodes(ListNodes::default()).await?;
+    if let Some(doubt) = found.doubt {
+        session
+            .console
+            .note(format_args!("showing the workers and coordinators known to this node: {doubt}"));
+    }
+    for node in found.nodes {
+        session.console.show(&NodeLine::from(node)).await?;
+    }
+    Ok(Exit::Done)
 }
 
 async fn list_workers(session: Session<'_>) -> Result<Exit, Failure> {

@@ -2,10 +2,53 @@
 
 use std::fmt;
 
-use braid_client::{ClusterCoordinator, ClusterWorker, CoordinatorRole, WorkerFigures, WorkerState};
+use braid_client::{
+    ClusterCoordinator, ClusterNode, ClusterWorker, CoordinatorRole, WorkerFigures, WorkerState,
+};
 use serde::Serialize;
 
 use crate::text::{Plain, Size};
+
+/// A process of the installation, on one line.
+#[derive(Serialize)]
+pub(crate) struct NodeLine {
+    state: &'static str,
+    role: String,
+    version: Option<String>,
+    address: String,
+    host: Option<String>,
+    zone: Option<String>,
+    started_at: Option<String>,
+    last_seen_at: Option<String>,
+}
+
+impl From<ClusterNode> for NodeLine {
+    fn from(node: ClusterNode) -> Self {
+        let ClusterNode { role, address, host, version, zone, started_at, last_seen_at, is_lost } = node;
+        let [started_at, last_seen_at] =
+            [started_at, last_seen_at].map(|time| time.map(|time| time.to_string()));
+        let state = if is_lost { "lost" } else { "running" };
+        Self { state, role, version, address, host, zone, started_at, last_seen_at }
+    }
+}
+
+impl fmt::Display for NodeLine {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let version = self.version.as_deref().unwrap_or("unknown");
+        let line = format!("{:<7}  {:<11}  {version:<7}  {}", self.state, self.role, self.address);
+        write!(f, "{}", Plain(&line))?;
+        let details = [
+            ("host", &self.host),
+            ("zone", &self.zone),
+            ("started", &self.started_at),
+            ("seen", &self.last_seen_at),
+        ];
+        for (label, value) in details {
+            value.iter().try_for_each(|value| write!(f, "  {label} {}", Plain(value)))?;
+        }
+        Ok(())
+    }
+}
 
 /// A worker, on one line.
 #[derive(Serialize)]

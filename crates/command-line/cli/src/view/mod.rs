@@ -42,7 +42,7 @@ pub(crate) use audit_verdict::{AuditFindingView, AuditVerdict};
 pub use backup::BackupLine;
 pub(crate) use change::{ChangeView, SummaryView};
 pub(crate) use check::{ApprovalLine, ChecksView, FileVerdict, RunLine, RunView, StatusLine};
-pub(crate) use cluster::{CoordinatorLine, CoordinatorView, DrainedView, WorkerLine};
+pub(crate) use cluster::{CoordinatorLine, CoordinatorView, DrainedView, NodeLine, WorkerLine};
 pub(crate) use commit::{CommitLine, CommitView};
 pub(crate) use conflict::ConflictView;
 pub(crate) use data::{DataView, DeletedDataView};

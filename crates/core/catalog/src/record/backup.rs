@@ -107,6 +107,6 @@ pub fn range() -> KeyRange {
 }
 
 /// Returns the ranges of the rows that belong to processes, and mean nothing in a restored installation.
-pub fn of_processes() -> [KeyRange; 2] {
-    [Table::Lease, Table::BranchOwner].map(|table| KeyRange::prefix(&key::key(table, &[])))
+pub fn of_processes() -> [KeyRange; 3] {
+    [Table::Lease, Table::BranchOwner, Table::Node].map(|table| KeyRange::prefix(&key::key(table, &[])))
 }

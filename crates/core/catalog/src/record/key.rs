@@ -84,6 +84,8 @@ row_kinds! {
         BranchOwner = b'T' => { deletion: Kept, restore: Omitted, dump: Omitted },
         /// Backups.
         Backup = b'B' => { deletion: Unowned, restore: Omitted, dump: Omitted },
+        /// The nodes and gateways of a cluster.
+        Node = b'P' => { deletion: Unowned, restore: Omitted, dump: Omitted },
         /// What tells a restored or copied installation from its original.
         Ownership = b'O' => { deletion: Unowned, restore: Omitted, dump: Omitted },
         /// The stored results of requests.

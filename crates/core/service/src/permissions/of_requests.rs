@@ -12,6 +12,7 @@ use crate::storage::namespaces::has_dot_segment;
 fixed! {
     local::GetServerInfo => [ReadConfig: Installation];
     local::WhoAmI => [ReadConfig: Installation];
+    wire::ListNodes => [ReadCluster: Installation];
     local::ListWorkers => [ReadCluster: Installation];
     local::ListCoordinators => [ReadCluster: Installation];
     wire::SetWorkerDraining => [ManageCluster: Installation];

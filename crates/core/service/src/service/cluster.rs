@@ -4,12 +4,15 @@ use std::sync::Arc;
 
 use braid_boxed::boxed;
 use braid_cache::DataWorkers;
-use braid_types::Error;
-use braid_wire::{ClusterCoordinators, ClusterWorkers};
+use braid_types::{Error, Time};
+use braid_wire::{ClusterCoordinators, ClusterNodes, ClusterWorkers};
 
 /// Access to the cluster that this node belongs to.
 #[boxed]
 pub trait Cluster: Send + Sync + 'static {
+    /// Asks the workers and coordinators for their versions, unless they run in this process.
+    async fn list_nodes(&self, now: Time) -> ClusterNodes;
+
     /// Returns all workers.
     async fn workers(&self) -> ClusterWorkers;
 
