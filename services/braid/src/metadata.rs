@@ -6,7 +6,7 @@ use crate::config::ServerConfig;
 use crate::node_options::NodeOptions;
 use crate::options::{ClusterOptions, Listen, MasterKeyOptions, S3Options, WebhookOptions, WorkerOptions};
 use crate::server_options::ServerOptions;
-use crate::values::url_without_path;
+use crate::values::{domain, switch, url_without_path};
 use crate::{logging, serve};
 
 /// Starts a metadata node of a cluster. Nodes are stateless: run any number of them.
@@ -44,6 +44,15 @@ pub struct MetadataNode {
     #[arg(long, value_name = "URL", env = "BRAID_PUBLIC_URL", value_parser = url_without_path)]
     public_url: Option<String>,
 
+    /// Also be a gateway: serve REST, S3, WebHDFS, Iceberg and the web UI on the HTTP port
+    #[arg(long, env = "BRAID_WITH_GATEWAY", value_parser = switch)]
+    with_gateway: bool,
+
+    /// With --with-gateway, the domain of the S3 API, such as s3.lake.example, for clients that put the bucket into the host
+    /// name (REPOSITORY.DOMAIN)
+    #[arg(long, value_name = "DOMAIN", env = "BRAID_S3_DOMAIN", value_parser = domain)]
+    s3_domain: Option<String>,
+
     #[command(flatten)]
     server: ServerOptions,
 }
@@ -51,7 +60,7 @@ pub struct MetadataNode {
 impl MetadataNode {
     /// Serves until shutdown.
     pub(crate) async fn run(self) -> anyhow::Result<()> {
-        logging::start("braid-metadata", "info");
+        logging::start("braid-metadata", "info,s3s=off");
         self.server.memory.apply(0)?;
         let stores = self.node.summary();
         serve::run(self.config().await?, |server| {
@@ -67,6 +76,12 @@ impl MetadataNode {
     async fn config(self) -> anyhow::Result<ServerConfig> {
         let node =
             self.node.config(&self.master_key, &self.s3, &self.cluster, &self.webhooks, self.workers).await?;
-        self.server.config_with_grpc(&self.listen, ServerConfig { public_url: self.public_url, ..node })
+        let base = ServerConfig {
+            gateway: self.with_gateway,
+            public_url: self.public_url,
+            s3_domain: self.s3_domain,
+            ..node
+        };
+        self.server.config_with_grpc(&self.listen, base)
     }
 }
