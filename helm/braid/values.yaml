@@ -1,5 +1,5 @@
-# -- `cluster`: nodes, gateways and workers over PostgreSQL or TiKV, and S3. `single`: one pod that keeps everything on one volume, to try Braid
-mode: cluster
+# -- [Which pods run](../../docs/operations/kubernetes.md#what-runs). `compact`: two that are each node and gateway. `cluster`: separate nodes, gateways, workers and coordinators. `single`: one that keeps everything on one volume, to try Braid. By default a release keeps its mode, and a new one is `compact` on PostgreSQL and `cluster` on TiKV. On PostgreSQL, `helm template` and Argo CD need the value
+mode: ""
 
 image:
   # -- Where the image is. There is no public one: build it with `make image` and push it to your registry
@@ -173,12 +173,43 @@ hooks:
   # -- Secret with the [variables of hooks](../../docs/operations/kubernetes.md#hooks-variables-and-files). Its key `TOKEN` becomes `LAKEFSACTION_TOKEN`
   secretName: ""
 
-# -- More variables for all servers and jobs, as `env` of a container. They can have any name and come from secrets
+# -- More variables for Braid's containers in all pods, as `env` of a container. They can have any name and come from secrets
 extraEnv: []
-# -- More volumes for all servers and jobs, such as a CA file, as `volumes` of a pod
+# -- More volumes for all pods, such as a CA file, as `volumes` of a pod
 extraVolumes: []
-# -- Where they are mounted, as `volumeMounts` of a container
+# -- Where Braid's containers mount them, as `volumeMounts` of a container
 extraVolumeMounts: []
+# -- More containers for all pods. In jobs and the test they become sidecars, which end with Braid's container
+extraContainers: []
+# -- More init containers for all pods
+extraInitContainers: []
+# -- More objects, each a map or a text of YAML. Their texts are templates, such as `{{ .Release.Name }}`
+extraManifests: []
+
+# -- Labels of all objects and pods. They are not added to selectors or volume claims
+commonLabels: {}
+# -- Annotations of all objects; those of pods are in `podAnnotations`
+commonAnnotations: {}
+# -- Labels of all pods
+podLabels: {}
+# -- Annotations of all pods
+podAnnotations: {}
+# -- Labels of the Kubernetes nodes on which all pods run
+nodeSelector: {}
+# -- Taints of Kubernetes nodes that all pods tolerate
+tolerations: []
+# -- Affinity of all pods. A `podAntiAffinity` replaces the chart's, which prefers a machine for each server of a kind
+affinity: {}
+# -- Spread of all pods, in place of the chart's, which prefers an even spread of servers over zones
+topologySpreadConstraints: []
+# -- Priority class of all pods
+priorityClassName: ""
+# -- Fields of the security context of all pods. They are added to the chart's, which has 65532 as `runAsUser`, `runAsGroup` and `fsGroup`. A `null` removes a field, and `{}` removes those three
+podSecurityContext: null
+# -- Fields of the security context of Braid's containers. They are added to the chart's, which meets the standard `restricted`
+securityContext: {}
+# -- Let OpenShift choose the user and the groups, and let pods reach its DNS: `true`, `false`, or `auto` if the cluster has the API `security.openshift.io/v1`
+openshift: auto
 
 metadata:
   # -- Number of metadata nodes, which serve gRPC; 0 stops them
@@ -208,6 +239,8 @@ metadata:
   service:
     # -- Type of the service
     type: ClusterIP
+    # -- Port of the service
+    port: 8001
     # -- Annotations of the service, such as those for a load balancer
     annotations: {}
   serviceAccount:
@@ -217,19 +250,26 @@ metadata:
     name: ""
     # -- Annotations, such as `eks.amazonaws.com/role-arn` for a cloud role
     annotations: {}
-  # -- Annotations of the pods
+  # As at the top, for these pods only.
+  podLabels: {}
   podAnnotations: {}
-  # -- Labels of the Kubernetes nodes to run on
   nodeSelector: {}
-  # -- Taints of Kubernetes nodes to tolerate
   tolerations: []
-  # -- Priority class of the pods
+  affinity: {}
+  topologySpreadConstraints: []
   priorityClassName: ""
+  podSecurityContext: {}
+  securityContext: {}
+  extraEnv: []
+  extraVolumes: []
+  extraVolumeMounts: []
+  extraContainers: []
+  extraInitContainers: []
 
 gateway:
   # -- Serve lakeFS's REST API and the S3 API
   enabled: true
-  # -- Number of gateways; 0 stops them
+  # -- Number of gateways with `mode: cluster`; 0 stops them. With `mode: compact`, the values of `metadata` describe the pods
   replicas: 2
   # -- URL at which clients reach the gateways, without a path. Required with `storage.presign: false`
   publicUrl: ""
@@ -262,6 +302,8 @@ gateway:
   service:
     # -- Type of the service
     type: ClusterIP
+    # -- Port of the service
+    port: 8000
     # -- Annotations of the service, such as those for a load balancer
     annotations: {}
   serviceAccount:
@@ -271,18 +313,25 @@ gateway:
     name: ""
     # -- Annotations, such as `eks.amazonaws.com/role-arn` for a cloud role
     annotations: {}
-  # -- Annotations of the pods
+  # As at the top, for these pods only.
+  podLabels: {}
   podAnnotations: {}
-  # -- Labels of the Kubernetes nodes to run on
   nodeSelector: {}
-  # -- Taints of Kubernetes nodes to tolerate
   tolerations: []
-  # -- Priority class of the pods
+  affinity: {}
+  topologySpreadConstraints: []
   priorityClassName: ""
+  podSecurityContext: {}
+  securityContext: {}
+  extraEnv: []
+  extraVolumes: []
+  extraVolumeMounts: []
+  extraContainers: []
+  extraInitContainers: []
 
 worker:
-  # -- Number of workers, which keep committed trees and compute large ones for all nodes; 0 for none
-  replicas: 2
+  # -- Number of workers, which keep committed trees and compute large ones for all nodes. By default 2 with `mode: cluster`, and none with `mode: compact`. A lower number deletes the other workers' volumes
+  replicas: null
   cache:
     # -- Memory for trees; keep it at half of the memory limit or less
     memory: 1Gi
@@ -301,14 +350,21 @@ worker:
     name: ""
     # -- Annotations, such as `eks.amazonaws.com/role-arn` for a cloud role
     annotations: {}
-  # -- Annotations of the pods
+  # As at the top, for these pods only.
+  podLabels: {}
   podAnnotations: {}
-  # -- Labels of the Kubernetes nodes to run on
   nodeSelector: {}
-  # -- Taints of Kubernetes nodes to tolerate
   tolerations: []
-  # -- Priority class of the pods
+  affinity: {}
+  topologySpreadConstraints: []
   priorityClassName: ""
+  podSecurityContext: {}
+  securityContext: {}
+  extraEnv: []
+  extraVolumes: []
+  extraVolumeMounts: []
+  extraContainers: []
+  extraInitContainers: []
 
 coordinator:
   # -- Run coordinators, which tell nodes of workers that come and go. Otherwise nodes are given a list, and replaced when it changes. With them, and on Kubernetes 1.35 or newer, nodes prefer workers in their own zone
@@ -328,14 +384,21 @@ coordinator:
     name: ""
     # -- Annotations
     annotations: {}
-  # -- Annotations of the pods
+  # As at the top, for these pods only.
+  podLabels: {}
   podAnnotations: {}
-  # -- Labels of the Kubernetes nodes to run on
   nodeSelector: {}
-  # -- Taints of Kubernetes nodes to tolerate
   tolerations: []
-  # -- Priority class of the pods
+  affinity: {}
+  topologySpreadConstraints: []
   priorityClassName: ""
+  podSecurityContext: {}
+  securityContext: {}
+  extraEnv: []
+  extraVolumes: []
+  extraVolumeMounts: []
+  extraContainers: []
+  extraInitContainers: []
 
 single:
   # -- Size of the volume of `mode: single`
@@ -346,6 +409,47 @@ single:
   publicUrl: http://127.0.0.1:8000
   # -- Resources of the pod
   resources: {requests: {cpu: 100m, memory: 256Mi}, limits: {memory: 2Gi}}
+  service:
+    # -- Port of the service for gRPC
+    grpcPort: 8001
+    # -- Port of the service for HTTP
+    httpPort: 8000
+    # -- Annotations of the service
+    annotations: {}
+  # As at the top, for these pods only.
+  podLabels: {}
+  podAnnotations: {}
+  nodeSelector: {}
+  tolerations: []
+  affinity: {}
+  topologySpreadConstraints: []
+  priorityClassName: ""
+  podSecurityContext: {}
+  securityContext: {}
+  extraEnv: []
+  extraVolumes: []
+  extraVolumeMounts: []
+  extraContainers: []
+  extraInitContainers: []
+
+jobs:
+  # -- Resources of the upgrade check and of the test, if not 50m of CPU and 64Mi, with a memory limit of 512Mi and 1Gi. A restore has those of a node
+  resources: {}
+  # As at the top, for these pods only.
+  podLabels: {}
+  podAnnotations: {}
+  nodeSelector: {}
+  tolerations: []
+  affinity: {}
+  topologySpreadConstraints: []
+  priorityClassName: ""
+  podSecurityContext: {}
+  securityContext: {}
+  extraEnv: []
+  extraVolumes: []
+  extraVolumeMounts: []
+  extraContainers: []
+  extraInitContainers: []
 
 routes:
   # -- Gateways of [Gateway API](../../docs/operations/kubernetes.md#gateway-api) that the routes attach to, as `parentRefs` of a route
@@ -422,5 +526,16 @@ test:
   # -- Secret with an access key (`BRAID_ACCESS_KEY_ID`, `BRAID_SECRET_ACCESS_KEY`), with which `helm test` runs `braid demo`. Each run leaves a repository. The secret of the certificate must have `ca.crt`
   accessKeySecretName: ""
 
+# -- Added to the release's name in all names, and the pods' label `app.kubernetes.io/name`. Two instances in one parent chart need different ones. Set it before the first installation
+nameOverride: ""
 # -- Beginning of all names; by default that of the release
 fullnameOverride: ""
+
+# -- For a parent chart's `condition`. The chart itself refuses `false`
+enabled: true
+
+global:
+  # -- Registry that replaces the one in `image.repository`
+  imageRegistry: ""
+  # -- More secrets for the registry, each a name or `{name: NAME}`
+  imagePullSecrets: []

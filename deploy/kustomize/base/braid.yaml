@@ -1,16 +1,16 @@
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
-  name: braid-job
+  name: "braid-job"
   labels:
-    app.kubernetes.io/name: braid
-    app.kubernetes.io/instance: braid
     app.kubernetes.io/component: job
+    app.kubernetes.io/instance: braid
+    app.kubernetes.io/name: braid
 spec:
   podSelector:
     matchLabels:
-      app.kubernetes.io/name: braid
-      app.kubernetes.io/instance: braid
+      app.kubernetes.io/name: "braid"
+      app.kubernetes.io/instance: "braid"
       app.kubernetes.io/component: job
   policyTypes: [Ingress, Egress]
   ingress:
@@ -30,49 +30,49 @@ spec:
     - to:
         - podSelector:
             matchLabels:
-              app.kubernetes.io/name: braid
-              app.kubernetes.io/instance: braid
+              app.kubernetes.io/name: "braid"
+              app.kubernetes.io/instance: "braid"
               app.kubernetes.io/component: metadata
         - podSelector:
             matchLabels:
-              app.kubernetes.io/name: braid
-              app.kubernetes.io/instance: braid
+              app.kubernetes.io/name: "braid"
+              app.kubernetes.io/instance: "braid"
               app.kubernetes.io/component: gateway
       ports: [{port: 8000}, {port: 8001}]
 ---
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
-  name: braid-metadata
+  name: "braid-metadata"
   labels:
-    app.kubernetes.io/name: braid
-    app.kubernetes.io/instance: braid
     app.kubernetes.io/component: metadata
+    app.kubernetes.io/instance: braid
+    app.kubernetes.io/name: braid
 spec:
   podSelector:
     matchLabels:
-      app.kubernetes.io/name: braid
-      app.kubernetes.io/instance: braid
+      app.kubernetes.io/name: "braid"
+      app.kubernetes.io/instance: "braid"
       app.kubernetes.io/component: metadata
   policyTypes: [Ingress, Egress]
   ingress:
     - from:
         - podSelector:
             matchLabels:
-              app.kubernetes.io/name: braid
-              app.kubernetes.io/instance: braid
+              app.kubernetes.io/name: "braid"
+              app.kubernetes.io/instance: "braid"
               app.kubernetes.io/component: job
       ports: [{port: 8000}]
     - from:
         - podSelector:
             matchLabels:
-              app.kubernetes.io/name: braid
-              app.kubernetes.io/instance: braid
+              app.kubernetes.io/name: "braid"
+              app.kubernetes.io/instance: "braid"
               app.kubernetes.io/component: metadata
         - podSelector:
             matchLabels:
-              app.kubernetes.io/name: braid
-              app.kubernetes.io/instance: braid
+              app.kubernetes.io/name: "braid"
+              app.kubernetes.io/instance: "braid"
               app.kubernetes.io/component: gateway
       ports: [{port: 8005}]
     - from:
@@ -88,8 +88,8 @@ spec:
     - to:
         - podSelector:
             matchLabels:
-              app.kubernetes.io/name: braid
-              app.kubernetes.io/instance: braid
+              app.kubernetes.io/name: "braid"
+              app.kubernetes.io/instance: "braid"
               app.kubernetes.io/component: coordinator
       ports: [{port: 8003}]
     - ports: [{port: 443}]
@@ -102,56 +102,56 @@ spec:
     - to:
         - podSelector:
             matchLabels:
-              app.kubernetes.io/name: braid
-              app.kubernetes.io/instance: braid
+              app.kubernetes.io/name: "braid"
+              app.kubernetes.io/instance: "braid"
               app.kubernetes.io/component: worker
       ports: [{port: 8002}]
     - to:
         - podSelector:
             matchLabels:
-              app.kubernetes.io/name: braid
-              app.kubernetes.io/instance: braid
+              app.kubernetes.io/name: "braid"
+              app.kubernetes.io/instance: "braid"
               app.kubernetes.io/component: metadata
         - podSelector:
             matchLabels:
-              app.kubernetes.io/name: braid
-              app.kubernetes.io/instance: braid
+              app.kubernetes.io/name: "braid"
+              app.kubernetes.io/instance: "braid"
               app.kubernetes.io/component: gateway
       ports: [{port: 8005}]
 ---
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
-  name: braid-gateway
+  name: "braid-gateway"
   labels:
-    app.kubernetes.io/name: braid
-    app.kubernetes.io/instance: braid
     app.kubernetes.io/component: gateway
+    app.kubernetes.io/instance: braid
+    app.kubernetes.io/name: braid
 spec:
   podSelector:
     matchLabels:
-      app.kubernetes.io/name: braid
-      app.kubernetes.io/instance: braid
+      app.kubernetes.io/name: "braid"
+      app.kubernetes.io/instance: "braid"
       app.kubernetes.io/component: gateway
   policyTypes: [Ingress, Egress]
   ingress:
     - from:
         - podSelector:
             matchLabels:
-              app.kubernetes.io/name: braid
-              app.kubernetes.io/instance: braid
+              app.kubernetes.io/name: "braid"
+              app.kubernetes.io/instance: "braid"
               app.kubernetes.io/component: job
       ports: [{port: 8000}]
     - from:
         - podSelector:
             matchLabels:
-              app.kubernetes.io/name: braid
-              app.kubernetes.io/instance: braid
+              app.kubernetes.io/name: "braid"
+              app.kubernetes.io/instance: "braid"
               app.kubernetes.io/component: metadata
         - podSelector:
             matchLabels:
-              app.kubernetes.io/name: braid
-              app.kubernetes.io/instance: braid
+              app.kubernetes.io/name: "braid"
+              app.kubernetes.io/instance: "braid"
               app.kubernetes.io/component: gateway
       ports: [{port: 8005}]
     - from:
@@ -167,8 +167,8 @@ spec:
     - to:
         - podSelector:
             matchLabels:
-              app.kubernetes.io/name: braid
-              app.kubernetes.io/instance: braid
+              app.kubernetes.io/name: "braid"
+              app.kubernetes.io/instance: "braid"
               app.kubernetes.io/component: coordinator
       ports: [{port: 8003}]
     - ports: [{port: 443}]
@@ -181,61 +181,61 @@ spec:
     - to:
         - podSelector:
             matchLabels:
-              app.kubernetes.io/name: braid
-              app.kubernetes.io/instance: braid
+              app.kubernetes.io/name: "braid"
+              app.kubernetes.io/instance: "braid"
               app.kubernetes.io/component: worker
       ports: [{port: 8002}]
     - to:
         - podSelector:
             matchLabels:
-              app.kubernetes.io/name: braid
-              app.kubernetes.io/instance: braid
+              app.kubernetes.io/name: "braid"
+              app.kubernetes.io/instance: "braid"
               app.kubernetes.io/component: metadata
         - podSelector:
             matchLabels:
-              app.kubernetes.io/name: braid
-              app.kubernetes.io/instance: braid
+              app.kubernetes.io/name: "braid"
+              app.kubernetes.io/instance: "braid"
               app.kubernetes.io/component: gateway
       ports: [{port: 8005}]
 ---
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
-  name: braid-worker
+  name: "braid-worker"
   labels:
-    app.kubernetes.io/name: braid
-    app.kubernetes.io/instance: braid
     app.kubernetes.io/component: worker
+    app.kubernetes.io/instance: braid
+    app.kubernetes.io/name: braid
 spec:
   podSelector:
     matchLabels:
-      app.kubernetes.io/name: braid
-      app.kubernetes.io/instance: braid
+      app.kubernetes.io/name: "braid"
+      app.kubernetes.io/instance: "braid"
       app.kubernetes.io/component: worker
   policyTypes: [Ingress, Egress]
   ingress:
     - from:
         - podSelector:
             matchLabels:
-              app.kubernetes.io/name: braid
-              app.kubernetes.io/instance: braid
+              app.kubernetes.io/name: "braid"
+              app.kubernetes.io/instance: "braid"
               app.kubernetes.io/component: job
       ports: [{port: 8000}]
     - from:
         - podSelector:
             matchLabels:
-              app.kubernetes.io/name: braid
-              app.kubernetes.io/instance: braid
+              app.kubernetes.io/name: "braid"
+              app.kubernetes.io/instance: "braid"
               app.kubernetes.io/component: metadata
         - podSelector:
             matchLabels:
-              app.kubernetes.io/name: braid
-              app.kubernetes.io/instance: braid
+              app.kubernetes.io/name: "braid"
+              app.kubernetes.io/instance: "braid"
               app.kubernetes.io/component: gateway
         - podSelector:
             matchLabels:
-              app.kubernetes.io/name: braid
-              app.kubernetes.io/instance: braid
+              app.kubernetes.io/name: "braid"
+              app.kubernetes.io/instance: "braid"
               app.kubernetes.io/component: worker
       ports: [{port: 8002}]
   egress:
@@ -247,8 +247,8 @@ spec:
     - to:
         - podSelector:
             matchLabels:
-              app.kubernetes.io/name: braid
-              app.kubernetes.io/instance: braid
+              app.kubernetes.io/name: "braid"
+              app.kubernetes.io/instance: "braid"
               app.kubernetes.io/component: coordinator
       ports: [{port: 8003}]
     - ports: [{port: 443}]
@@ -261,54 +261,54 @@ spec:
     - to:
         - podSelector:
             matchLabels:
-              app.kubernetes.io/name: braid
-              app.kubernetes.io/instance: braid
+              app.kubernetes.io/name: "braid"
+              app.kubernetes.io/instance: "braid"
               app.kubernetes.io/component: worker
       ports: [{port: 8002}]
 ---
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
-  name: braid-coordinator
+  name: "braid-coordinator"
   labels:
-    app.kubernetes.io/name: braid
-    app.kubernetes.io/instance: braid
     app.kubernetes.io/component: coordinator
+    app.kubernetes.io/instance: braid
+    app.kubernetes.io/name: braid
 spec:
   podSelector:
     matchLabels:
-      app.kubernetes.io/name: braid
-      app.kubernetes.io/instance: braid
+      app.kubernetes.io/name: "braid"
+      app.kubernetes.io/instance: "braid"
       app.kubernetes.io/component: coordinator
   policyTypes: [Ingress, Egress]
   ingress:
     - from:
         - podSelector:
             matchLabels:
-              app.kubernetes.io/name: braid
-              app.kubernetes.io/instance: braid
+              app.kubernetes.io/name: "braid"
+              app.kubernetes.io/instance: "braid"
               app.kubernetes.io/component: job
       ports: [{port: 8000}]
     - from:
         - podSelector:
             matchLabels:
-              app.kubernetes.io/name: braid
-              app.kubernetes.io/instance: braid
+              app.kubernetes.io/name: "braid"
+              app.kubernetes.io/instance: "braid"
               app.kubernetes.io/component: metadata
         - podSelector:
             matchLabels:
-              app.kubernetes.io/name: braid
-              app.kubernetes.io/instance: braid
+              app.kubernetes.io/name: "braid"
+              app.kubernetes.io/instance: "braid"
               app.kubernetes.io/component: gateway
         - podSelector:
             matchLabels:
-              app.kubernetes.io/name: braid
-              app.kubernetes.io/instance: braid
+              app.kubernetes.io/name: "braid"
+              app.kubernetes.io/instance: "braid"
               app.kubernetes.io/component: worker
         - podSelector:
             matchLabels:
-              app.kubernetes.io/name: braid
-              app.kubernetes.io/instance: braid
+              app.kubernetes.io/name: "braid"
+              app.kubernetes.io/instance: "braid"
               app.kubernetes.io/component: coordinator
       ports: [{port: 8003}]
   egress:
@@ -320,137 +320,137 @@ spec:
     - to:
         - podSelector:
             matchLabels:
-              app.kubernetes.io/name: braid
-              app.kubernetes.io/instance: braid
+              app.kubernetes.io/name: "braid"
+              app.kubernetes.io/instance: "braid"
               app.kubernetes.io/component: coordinator
       ports: [{port: 8003}]
 ---
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
-  name: braid-metadata
+  name: "braid-metadata"
   labels:
-    app.kubernetes.io/name: braid
-    app.kubernetes.io/instance: braid
     app.kubernetes.io/component: metadata
+    app.kubernetes.io/instance: braid
+    app.kubernetes.io/name: braid
 spec:
   maxUnavailable: 1
   # Pods that are not ready serve nobody, and must not hold up a drained node.
   unhealthyPodEvictionPolicy: AlwaysAllow
   selector:
     matchLabels:
-      app.kubernetes.io/name: braid
-      app.kubernetes.io/instance: braid
+      app.kubernetes.io/name: "braid"
+      app.kubernetes.io/instance: "braid"
       app.kubernetes.io/component: metadata
 ---
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
-  name: braid-gateway
+  name: "braid-gateway"
   labels:
-    app.kubernetes.io/name: braid
-    app.kubernetes.io/instance: braid
     app.kubernetes.io/component: gateway
+    app.kubernetes.io/instance: braid
+    app.kubernetes.io/name: braid
 spec:
   maxUnavailable: 1
   # Pods that are not ready serve nobody, and must not hold up a drained node.
   unhealthyPodEvictionPolicy: AlwaysAllow
   selector:
     matchLabels:
-      app.kubernetes.io/name: braid
-      app.kubernetes.io/instance: braid
+      app.kubernetes.io/name: "braid"
+      app.kubernetes.io/instance: "braid"
       app.kubernetes.io/component: gateway
 ---
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
-  name: braid-worker
+  name: "braid-worker"
   labels:
-    app.kubernetes.io/name: braid
-    app.kubernetes.io/instance: braid
     app.kubernetes.io/component: worker
+    app.kubernetes.io/instance: braid
+    app.kubernetes.io/name: braid
 spec:
   maxUnavailable: 1
   # Pods that are not ready serve nobody, and must not hold up a drained node.
   unhealthyPodEvictionPolicy: AlwaysAllow
   selector:
     matchLabels:
-      app.kubernetes.io/name: braid
-      app.kubernetes.io/instance: braid
+      app.kubernetes.io/name: "braid"
+      app.kubernetes.io/instance: "braid"
       app.kubernetes.io/component: worker
 ---
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
-  name: braid-coordinator
+  name: "braid-coordinator"
   labels:
-    app.kubernetes.io/name: braid
-    app.kubernetes.io/instance: braid
     app.kubernetes.io/component: coordinator
+    app.kubernetes.io/instance: braid
+    app.kubernetes.io/name: braid
 spec:
   maxUnavailable: 1
   # Pods that are not ready serve nobody, and must not hold up a drained node.
   unhealthyPodEvictionPolicy: AlwaysAllow
   selector:
     matchLabels:
-      app.kubernetes.io/name: braid
-      app.kubernetes.io/instance: braid
+      app.kubernetes.io/name: "braid"
+      app.kubernetes.io/instance: "braid"
       app.kubernetes.io/component: coordinator
 ---
 apiVersion: v1
 kind: ServiceAccount
 metadata:
-  name: braid-metadata
+  name: "braid-metadata"
   labels:
-    app.kubernetes.io/name: braid
-    app.kubernetes.io/instance: braid
     app.kubernetes.io/component: metadata
+    app.kubernetes.io/instance: braid
+    app.kubernetes.io/name: braid
 automountServiceAccountToken: false
 ---
 apiVersion: v1
 kind: ServiceAccount
 metadata:
-  name: braid-gateway
+  name: "braid-gateway"
   labels:
-    app.kubernetes.io/name: braid
-    app.kubernetes.io/instance: braid
     app.kubernetes.io/component: gateway
+    app.kubernetes.io/instance: braid
+    app.kubernetes.io/name: braid
 automountServiceAccountToken: false
 ---
 apiVersion: v1
 kind: ServiceAccount
 metadata:
-  name: braid-worker
+  name: "braid-worker"
   labels:
-    app.kubernetes.io/name: braid
-    app.kubernetes.io/instance: braid
     app.kubernetes.io/component: worker
+    app.kubernetes.io/instance: braid
+    app.kubernetes.io/name: braid
 automountServiceAccountToken: false
 ---
 apiVersion: v1
 kind: ServiceAccount
 metadata:
-  name: braid-coordinator
+  name: "braid-coordinator"
   labels:
-    app.kubernetes.io/name: braid
-    app.kubernetes.io/instance: braid
     app.kubernetes.io/component: coordinator
+    app.kubernetes.io/instance: braid
+    app.kubernetes.io/name: braid
 automountServiceAccountToken: false
 ---
 apiVersion: v1
 kind: Service
 metadata:
-  name: braid-coordinator
+  name: "braid-coordinator"
   labels:
-    app.kubernetes.io/name: braid
-    app.kubernetes.io/instance: braid
     app.kubernetes.io/component: coordinator
+    app.kubernetes.io/instance: braid
+    app.kubernetes.io/name: braid
 spec:
   clusterIP: None
   publishNotReadyAddresses: true
   selector:
-    app.kubernetes.io/name: braid
-    app.kubernetes.io/instance: braid
+    app.kubernetes.io/name: "braid"
+    app.kubernetes.io/instance: "braid"
     app.kubernetes.io/component: coordinator
   ports:
     - {name: grpc, port: 8003, targetPort: grpc}
@@ -458,16 +458,16 @@ spec:
 apiVersion: v1
 kind: Service
 metadata:
-  name: braid-gateway
+  name: "braid-gateway"
   labels:
-    app.kubernetes.io/name: braid
-    app.kubernetes.io/instance: braid
     app.kubernetes.io/component: gateway
+    app.kubernetes.io/instance: braid
+    app.kubernetes.io/name: braid
 spec:
   type: ClusterIP
   selector:
-    app.kubernetes.io/name: braid
-    app.kubernetes.io/instance: braid
+    app.kubernetes.io/name: "braid"
+    app.kubernetes.io/instance: "braid"
     app.kubernetes.io/component: gateway
   ports:
     - {name: http, port: 8000, targetPort: http}
@@ -475,16 +475,16 @@ spec:
 apiVersion: v1
 kind: Service
 metadata:
-  name: braid-metadata
+  name: "braid-metadata"
   labels:
-    app.kubernetes.io/name: braid
-    app.kubernetes.io/instance: braid
     app.kubernetes.io/component: metadata
+    app.kubernetes.io/instance: braid
+    app.kubernetes.io/name: braid
 spec:
   type: ClusterIP
   selector:
-    app.kubernetes.io/name: braid
-    app.kubernetes.io/instance: braid
+    app.kubernetes.io/name: "braid"
+    app.kubernetes.io/instance: "braid"
     app.kubernetes.io/component: metadata
   ports:
     - {name: grpc, port: 8001, targetPort: grpc}
@@ -492,18 +492,18 @@ spec:
 apiVersion: v1
 kind: Service
 metadata:
-  name: braid-worker
+  name: "braid-worker"
   labels:
-    app.kubernetes.io/name: braid
-    app.kubernetes.io/instance: braid
     app.kubernetes.io/component: worker
+    app.kubernetes.io/instance: braid
+    app.kubernetes.io/name: braid
 spec:
   clusterIP: None
   # Nodes try again by themselves: they need not wait for DNS as well.
   publishNotReadyAddresses: true
   selector:
-    app.kubernetes.io/name: braid
-    app.kubernetes.io/instance: braid
+    app.kubernetes.io/name: "braid"
+    app.kubernetes.io/instance: "braid"
     app.kubernetes.io/component: worker
   ports:
     - {name: grpc, port: 8002, targetPort: grpc}
@@ -511,262 +511,302 @@ spec:
 apiVersion: apps/v1
 kind: Deployment
 metadata:
-  name: braid-gateway
+  name: "braid-gateway"
   labels:
-    app.kubernetes.io/name: braid
-    app.kubernetes.io/instance: braid
     app.kubernetes.io/component: gateway
+    app.kubernetes.io/instance: braid
+    app.kubernetes.io/name: braid
 spec:
   replicas: 2
   strategy: {rollingUpdate: {maxSurge: 1, maxUnavailable: 0}}
   selector:
     matchLabels:
-      app.kubernetes.io/name: braid
-      app.kubernetes.io/instance: braid
+      app.kubernetes.io/name: "braid"
+      app.kubernetes.io/instance: "braid"
       app.kubernetes.io/component: gateway
   template:
     metadata:
       labels:
-        app.kubernetes.io/name: braid
-        app.kubernetes.io/instance: braid
         app.kubernetes.io/component: gateway
+        app.kubernetes.io/instance: braid
+        app.kubernetes.io/name: braid
     spec:
-      automountServiceAccountToken: false
-      # Variables for services would begin with BRAID_ as well.
-      enableServiceLinks: false
-      securityContext:
-        runAsNonRoot: true
-        runAsUser: 65532
-        runAsGroup: 65532
-        fsGroup: 65532
-        fsGroupChangePolicy: OnRootMismatch
-        seccompProfile: {type: RuntimeDefault}
-      serviceAccountName: braid-gateway
-      # What is under way when a pod is asked to end: 10 s until nobody sends it more, 30 s for calls, 30 s for transfers.
-      terminationGracePeriodSeconds: 80
       affinity:
         podAntiAffinity:
           preferredDuringSchedulingIgnoredDuringExecution:
-            - weight: 100
-              podAffinityTerm:
-                topologyKey: kubernetes.io/hostname
-                labelSelector:
-                  matchLabels:
-                    app.kubernetes.io/name: braid
-                    app.kubernetes.io/instance: braid
-                    app.kubernetes.io/component: gateway
-      topologySpreadConstraints:
-        - maxSkew: 1
-          topologyKey: topology.kubernetes.io/zone
-          whenUnsatisfiable: ScheduleAnyway
-          labelSelector:
-            matchLabels:
-              app.kubernetes.io/name: braid
-              app.kubernetes.io/instance: braid
-              app.kubernetes.io/component: gateway
+          - podAffinityTerm:
+              labelSelector:
+                matchLabels:
+                  app.kubernetes.io/component: gateway
+                  app.kubernetes.io/instance: braid
+                  app.kubernetes.io/name: braid
+              topologyKey: kubernetes.io/hostname
+            weight: 100
+      automountServiceAccountToken: false
       containers:
-        - name: braid
-          image: localhost/braid:0.7.0
-          imagePullPolicy: IfNotPresent
-          securityContext:
-            allowPrivilegeEscalation: false
-            readOnlyRootFilesystem: true
-            capabilities: {drop: [ALL]}
-          args:
-            - gateway
-          envFrom:
-            - configMapRef: {name: braid}
-          env:
-            - {name: BRAID_HTTP, value: "0.0.0.0:8000"}
-            - name: BRAID_FORWARD_LISTEN
-              value: 0.0.0.0:8005
-            # Kubernetes 1.35 and newer label pods so; without the label, all workers count as near.
-            - name: BRAID_ZONE
-              valueFrom: {fieldRef: {fieldPath: "metadata.labels['topology.kubernetes.io/zone']"}}
-          ports:
-            - {name: http, containerPort: 8000}
-            - containerPort: 8005
-              name: forward
-          startupProbe:
-            httpGet: {path: /healthz, port: http}
-            periodSeconds: 1
-            timeoutSeconds: 5
-            failureThreshold: 120
-          # Never what others do: a restart would not bring them back.
-          livenessProbe:
-            httpGet: {path: /healthz, port: http}
-            periodSeconds: 10
-            timeoutSeconds: 5
-            failureThreshold: 6
-          readinessProbe:
-            httpGet: {path: /readyz, port: http}
-            periodSeconds: 3
-            timeoutSeconds: 5
-          lifecycle:
-            preStop:
-              sleep: {seconds: 10}
-          resources:
-            limits:
-              memory: 4Gi
-            requests:
-              cpu: "1"
-              memory: 2Gi
-          volumeMounts:
-            - {name: tmp, mountPath: /tmp}
-            - {name: master-key, mountPath: /etc/braid/master-key, readOnly: true}
-            - {name: kv, mountPath: /etc/braid/kv, readOnly: true}
+      - args:
+        - gateway
+        env:
+        - name: BRAID_HTTP
+          value: 0.0.0.0:8000
+        - name: BRAID_FORWARD_LISTEN
+          value: 0.0.0.0:8005
+        - name: BRAID_ZONE
+          valueFrom:
+            fieldRef:
+              fieldPath: metadata.labels['topology.kubernetes.io/zone']
+        envFrom:
+        - configMapRef:
+            name: braid
+        image: localhost/braid:0.7.0
+        imagePullPolicy: IfNotPresent
+        lifecycle:
+          preStop:
+            sleep:
+              seconds: 10
+        livenessProbe:
+          failureThreshold: 6
+          httpGet:
+            path: /healthz
+            port: http
+          periodSeconds: 10
+          timeoutSeconds: 5
+        name: braid
+        ports:
+        - containerPort: 8000
+          name: http
+        - containerPort: 8005
+          name: forward
+        readinessProbe:
+          httpGet:
+            path: /readyz
+            port: http
+          periodSeconds: 3
+          timeoutSeconds: 5
+        resources:
+          limits:
+            memory: 4Gi
+          requests:
+            cpu: "1"
+            memory: 2Gi
+        securityContext:
+          allowPrivilegeEscalation: false
+          capabilities:
+            drop:
+            - ALL
+          readOnlyRootFilesystem: true
+        startupProbe:
+          failureThreshold: 120
+          httpGet:
+            path: /healthz
+            port: http
+          periodSeconds: 1
+          timeoutSeconds: 5
+        volumeMounts:
+        - mountPath: /tmp
+          name: tmp
+        - mountPath: /etc/braid/master-key
+          name: master-key
+          readOnly: true
+        - mountPath: /etc/braid/kv
+          name: kv
+          readOnly: true
+      enableServiceLinks: false
+      securityContext:
+        fsGroup: 65532
+        fsGroupChangePolicy: OnRootMismatch
+        runAsGroup: 65532
+        runAsNonRoot: true
+        runAsUser: 65532
+        seccompProfile:
+          type: RuntimeDefault
+      serviceAccountName: braid-gateway
+      terminationGracePeriodSeconds: 80
+      topologySpreadConstraints:
+      - labelSelector:
+          matchLabels:
+            app.kubernetes.io/component: gateway
+            app.kubernetes.io/instance: braid
+            app.kubernetes.io/name: braid
+        maxSkew: 1
+        topologyKey: topology.kubernetes.io/zone
+        whenUnsatisfiable: ScheduleAnyway
       volumes:
-        - name: tmp
-          emptyDir: {}
-        - name: master-key
-          secret:
-            secretName: braid-master-key
-            defaultMode: 0440
-            items: [{key: master.key, path: master.key}]
-        - name: kv
-          secret: {secretName: braid-tikv-client, defaultMode: 0440}
+      - emptyDir: {}
+        name: tmp
+      - name: master-key
+        secret:
+          defaultMode: 288
+          items:
+          - key: master.key
+            path: master.key
+          secretName: braid-master-key
+      - name: kv
+        secret:
+          defaultMode: 288
+          secretName: braid-tikv-client
 ---
 apiVersion: apps/v1
 kind: Deployment
 metadata:
-  name: braid-metadata
+  name: "braid-metadata"
   labels:
-    app.kubernetes.io/name: braid
-    app.kubernetes.io/instance: braid
     app.kubernetes.io/component: metadata
+    app.kubernetes.io/instance: braid
+    app.kubernetes.io/name: braid
 spec:
   replicas: 2
   strategy: {rollingUpdate: {maxSurge: 1, maxUnavailable: 0}}
   selector:
     matchLabels:
-      app.kubernetes.io/name: braid
-      app.kubernetes.io/instance: braid
+      app.kubernetes.io/name: "braid"
+      app.kubernetes.io/instance: "braid"
       app.kubernetes.io/component: metadata
   template:
     metadata:
       labels:
-        app.kubernetes.io/name: braid
-        app.kubernetes.io/instance: braid
         app.kubernetes.io/component: metadata
+        app.kubernetes.io/instance: braid
+        app.kubernetes.io/name: braid
     spec:
-      automountServiceAccountToken: false
-      # Variables for services would begin with BRAID_ as well.
-      enableServiceLinks: false
-      securityContext:
-        runAsNonRoot: true
-        runAsUser: 65532
-        runAsGroup: 65532
-        fsGroup: 65532
-        fsGroupChangePolicy: OnRootMismatch
-        seccompProfile: {type: RuntimeDefault}
-      serviceAccountName: braid-metadata
-      # What is under way when a pod is asked to end: 10 s until nobody sends it more, 30 s for calls, 30 s for transfers.
-      terminationGracePeriodSeconds: 80
       affinity:
         podAntiAffinity:
           preferredDuringSchedulingIgnoredDuringExecution:
-            - weight: 100
-              podAffinityTerm:
-                topologyKey: kubernetes.io/hostname
-                labelSelector:
-                  matchLabels:
-                    app.kubernetes.io/name: braid
-                    app.kubernetes.io/instance: braid
-                    app.kubernetes.io/component: metadata
-      topologySpreadConstraints:
-        - maxSkew: 1
-          topologyKey: topology.kubernetes.io/zone
-          whenUnsatisfiable: ScheduleAnyway
-          labelSelector:
-            matchLabels:
-              app.kubernetes.io/name: braid
-              app.kubernetes.io/instance: braid
-              app.kubernetes.io/component: metadata
+          - podAffinityTerm:
+              labelSelector:
+                matchLabels:
+                  app.kubernetes.io/component: metadata
+                  app.kubernetes.io/instance: braid
+                  app.kubernetes.io/name: braid
+              topologyKey: kubernetes.io/hostname
+            weight: 100
+      automountServiceAccountToken: false
       containers:
-        - name: braid
-          image: localhost/braid:0.7.0
-          imagePullPolicy: IfNotPresent
-          securityContext:
-            allowPrivilegeEscalation: false
-            readOnlyRootFilesystem: true
-            capabilities: {drop: [ALL]}
-          args:
-            - metadata
-          envFrom:
-            - configMapRef: {name: braid}
-          env:
-            - {name: BRAID_HTTP, value: "0.0.0.0:8000"}
-            - name: BRAID_GRPC
-              value: 0.0.0.0:8001
-            - name: BRAID_FORWARD_LISTEN
-              value: 0.0.0.0:8005
-            - name: BRAID_TLS_CERT
-              value: /etc/braid/tls/tls.crt
-            - name: BRAID_TLS_KEY
-              value: /etc/braid/tls/tls.key
-            # Kubernetes 1.35 and newer label pods so; without the label, all workers count as near.
-            - name: BRAID_ZONE
-              valueFrom: {fieldRef: {fieldPath: "metadata.labels['topology.kubernetes.io/zone']"}}
-          ports:
-            - {name: http, containerPort: 8000}
-            - containerPort: 8001
-              name: grpc
-            - containerPort: 8005
-              name: forward
-          startupProbe:
-            httpGet: {path: /healthz, port: http}
-            periodSeconds: 1
-            timeoutSeconds: 5
-            failureThreshold: 120
-          # Never what others do: a restart would not bring them back.
-          livenessProbe:
-            httpGet: {path: /healthz, port: http}
-            periodSeconds: 10
-            timeoutSeconds: 5
-            failureThreshold: 6
-          readinessProbe:
-            httpGet: {path: /readyz, port: http}
-            periodSeconds: 3
-            timeoutSeconds: 5
-          lifecycle:
-            preStop:
-              sleep: {seconds: 10}
-          resources:
-            limits:
-              memory: 4Gi
-            requests:
-              cpu: "1"
-              memory: 2Gi
-          volumeMounts:
-            - {name: tmp, mountPath: /tmp}
-            - {name: master-key, mountPath: /etc/braid/master-key, readOnly: true}
-            - {name: kv, mountPath: /etc/braid/kv, readOnly: true}
-            - mountPath: /etc/braid/tls
-              name: tls
-              readOnly: true
+      - args:
+        - metadata
+        env:
+        - name: BRAID_HTTP
+          value: 0.0.0.0:8000
+        - name: BRAID_GRPC
+          value: 0.0.0.0:8001
+        - name: BRAID_FORWARD_LISTEN
+          value: 0.0.0.0:8005
+        - name: BRAID_TLS_CERT
+          value: /etc/braid/tls/tls.crt
+        - name: BRAID_TLS_KEY
+          value: /etc/braid/tls/tls.key
+        - name: BRAID_ZONE
+          valueFrom:
+            fieldRef:
+              fieldPath: metadata.labels['topology.kubernetes.io/zone']
+        envFrom:
+        - configMapRef:
+            name: braid
+        image: localhost/braid:0.7.0
+        imagePullPolicy: IfNotPresent
+        lifecycle:
+          preStop:
+            sleep:
+              seconds: 10
+        livenessProbe:
+          failureThreshold: 6
+          httpGet:
+            path: /healthz
+            port: http
+          periodSeconds: 10
+          timeoutSeconds: 5
+        name: braid
+        ports:
+        - containerPort: 8000
+          name: http
+        - containerPort: 8001
+          name: grpc
+        - containerPort: 8005
+          name: forward
+        readinessProbe:
+          httpGet:
+            path: /readyz
+            port: http
+          periodSeconds: 3
+          timeoutSeconds: 5
+        resources:
+          limits:
+            memory: 4Gi
+          requests:
+            cpu: "1"
+            memory: 2Gi
+        securityContext:
+          allowPrivilegeEscalation: false
+          capabilities:
+            drop:
+            - ALL
+          readOnlyRootFilesystem: true
+        startupProbe:
+          failureThreshold: 120
+          httpGet:
+            path: /healthz
+            port: http
+          periodSeconds: 1
+          timeoutSeconds: 5
+        volumeMounts:
+        - mountPath: /tmp
+          name: tmp
+        - mountPath: /etc/braid/master-key
+          name: master-key
+          readOnly: true
+        - mountPath: /etc/braid/kv
+          name: kv
+          readOnly: true
+        - mountPath: /etc/braid/tls
+          name: tls
+          readOnly: true
+      enableServiceLinks: false
+      securityContext:
+        fsGroup: 65532
+        fsGroupChangePolicy: OnRootMismatch
+        runAsGroup: 65532
+        runAsNonRoot: true
+        runAsUser: 65532
+        seccompProfile:
+          type: RuntimeDefault
+      serviceAccountName: braid-metadata
+      terminationGracePeriodSeconds: 80
+      topologySpreadConstraints:
+      - labelSelector:
+          matchLabels:
+            app.kubernetes.io/component: metadata
+            app.kubernetes.io/instance: braid
+            app.kubernetes.io/name: braid
+        maxSkew: 1
+        topologyKey: topology.kubernetes.io/zone
+        whenUnsatisfiable: ScheduleAnyway
       volumes:
-        - name: tmp
-          emptyDir: {}
-        - name: master-key
-          secret:
-            secretName: braid-master-key
-            defaultMode: 0440
-            items: [{key: master.key, path: master.key}]
-        - name: kv
-          secret: {secretName: braid-tikv-client, defaultMode: 0440}
-        - name: tls
-          secret:
-            defaultMode: 288
-            secretName: braid-tls
+      - emptyDir: {}
+        name: tmp
+      - name: master-key
+        secret:
+          defaultMode: 288
+          items:
+          - key: master.key
+            path: master.key
+          secretName: braid-master-key
+      - name: kv
+        secret:
+          defaultMode: 288
+          secretName: braid-tikv-client
+      - name: tls
+        secret:
+          defaultMode: 288
+          secretName: braid-tls
 ---
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
-  name: braid-coordinator
+  name: "braid-coordinator"
   labels:
-    app.kubernetes.io/name: braid
-    app.kubernetes.io/instance: braid
     app.kubernetes.io/component: coordinator
+    app.kubernetes.io/instance: braid
+    app.kubernetes.io/name: braid
 spec:
   serviceName: braid-coordinator
   replicas: 3
@@ -774,119 +814,138 @@ spec:
   podManagementPolicy: Parallel
   selector:
     matchLabels:
-      app.kubernetes.io/name: braid
-      app.kubernetes.io/instance: braid
+      app.kubernetes.io/name: "braid"
+      app.kubernetes.io/instance: "braid"
       app.kubernetes.io/component: coordinator
   template:
     metadata:
       labels:
-        app.kubernetes.io/name: braid
-        app.kubernetes.io/instance: braid
         app.kubernetes.io/component: coordinator
+        app.kubernetes.io/instance: braid
+        app.kubernetes.io/name: braid
     spec:
-      automountServiceAccountToken: false
-      # Variables for services would begin with BRAID_ as well.
-      enableServiceLinks: false
-      securityContext:
-        runAsNonRoot: true
-        runAsUser: 65532
-        runAsGroup: 65532
-        fsGroup: 65532
-        fsGroupChangePolicy: OnRootMismatch
-        seccompProfile: {type: RuntimeDefault}
-      serviceAccountName: braid-coordinator
-      # What is under way when a pod is asked to end: 10 s until nobody sends it more, 30 s for calls, 30 s for transfers.
-      terminationGracePeriodSeconds: 80
       affinity:
         podAntiAffinity:
           preferredDuringSchedulingIgnoredDuringExecution:
-            - weight: 100
-              podAffinityTerm:
-                topologyKey: kubernetes.io/hostname
-                labelSelector:
-                  matchLabels:
-                    app.kubernetes.io/name: braid
-                    app.kubernetes.io/instance: braid
-                    app.kubernetes.io/component: coordinator
-      topologySpreadConstraints:
-        - maxSkew: 1
-          topologyKey: topology.kubernetes.io/zone
-          whenUnsatisfiable: ScheduleAnyway
-          labelSelector:
-            matchLabels:
-              app.kubernetes.io/name: braid
-              app.kubernetes.io/instance: braid
-              app.kubernetes.io/component: coordinator
+          - podAffinityTerm:
+              labelSelector:
+                matchLabels:
+                  app.kubernetes.io/component: coordinator
+                  app.kubernetes.io/instance: braid
+                  app.kubernetes.io/name: braid
+              topologyKey: kubernetes.io/hostname
+            weight: 100
+      automountServiceAccountToken: false
       containers:
-        - name: braid
-          image: localhost/braid:0.7.0
-          imagePullPolicy: IfNotPresent
-          securityContext:
-            allowPrivilegeEscalation: false
-            readOnlyRootFilesystem: true
-            capabilities: {drop: [ALL]}
-          args:
-            - coordinator
-          envFrom:
-            - configMapRef: {name: braid}
-          env:
-            - {name: BRAID_HTTP, value: "0.0.0.0:8000"}
-            - name: POD
-              valueFrom:
-                fieldRef:
-                  fieldPath: metadata.name
-            - name: BRAID_ADVERTISE
-              value: $(POD).braid-coordinator:8003
-            - name: BRAID_PEERS
-              value: braid-coordinator-0.braid-coordinator:8003,braid-coordinator-1.braid-coordinator:8003,braid-coordinator-2.braid-coordinator:8003
-            - name: BRAID_GRPC
-              value: 0.0.0.0:8003
-            - name: BRAID_DATA
-              value: /data/coordinator
-          ports:
-            - {name: http, containerPort: 8000}
-            - containerPort: 8003
-              name: grpc
-          startupProbe:
-            httpGet: {path: /healthz, port: http}
-            periodSeconds: 1
-            timeoutSeconds: 5
-            failureThreshold: 120
-          # Never what others do: a restart would not bring them back.
-          livenessProbe:
-            httpGet: {path: /healthz, port: http}
-            periodSeconds: 10
-            timeoutSeconds: 5
-            failureThreshold: 6
-          readinessProbe:
-            httpGet: {path: /healthz, port: http}
-            periodSeconds: 3
-            timeoutSeconds: 5
-          lifecycle:
-            preStop:
-              sleep: {seconds: 10}
-          resources:
-            limits:
-              memory: 512Mi
-            requests:
-              cpu: 100m
-              memory: 128Mi
-          volumeMounts:
-            - {name: tmp, mountPath: /tmp}
-            - {name: master-key, mountPath: /etc/braid/master-key, readOnly: true}
-            - {name: kv, mountPath: /etc/braid/kv, readOnly: true}
-            - mountPath: /data
-              name: data
+      - args:
+        - coordinator
+        env:
+        - name: BRAID_HTTP
+          value: 0.0.0.0:8000
+        - name: POD
+          valueFrom:
+            fieldRef:
+              fieldPath: metadata.name
+        - name: BRAID_ADVERTISE
+          value: $(POD).braid-coordinator:8003
+        - name: BRAID_PEERS
+          value: braid-coordinator-0.braid-coordinator:8003,braid-coordinator-1.braid-coordinator:8003,braid-coordinator-2.braid-coordinator:8003
+        - name: BRAID_GRPC
+          value: 0.0.0.0:8003
+        - name: BRAID_DATA
+          value: /data/coordinator
+        envFrom:
+        - configMapRef:
+            name: braid
+        image: localhost/braid:0.7.0
+        imagePullPolicy: IfNotPresent
+        lifecycle:
+          preStop:
+            sleep:
+              seconds: 10
+        livenessProbe:
+          failureThreshold: 6
+          httpGet:
+            path: /healthz
+            port: http
+          periodSeconds: 10
+          timeoutSeconds: 5
+        name: braid
+        ports:
+        - containerPort: 8000
+          name: http
+        - containerPort: 8003
+          name: grpc
+        readinessProbe:
+          httpGet:
+            path: /healthz
+            port: http
+          periodSeconds: 3
+          timeoutSeconds: 5
+        resources:
+          limits:
+            memory: 512Mi
+          requests:
+            cpu: 100m
+            memory: 128Mi
+        securityContext:
+          allowPrivilegeEscalation: false
+          capabilities:
+            drop:
+            - ALL
+          readOnlyRootFilesystem: true
+        startupProbe:
+          failureThreshold: 120
+          httpGet:
+            path: /healthz
+            port: http
+          periodSeconds: 1
+          timeoutSeconds: 5
+        volumeMounts:
+        - mountPath: /tmp
+          name: tmp
+        - mountPath: /etc/braid/master-key
+          name: master-key
+          readOnly: true
+        - mountPath: /etc/braid/kv
+          name: kv
+          readOnly: true
+        - mountPath: /data
+          name: data
+      enableServiceLinks: false
+      securityContext:
+        fsGroup: 65532
+        fsGroupChangePolicy: OnRootMismatch
+        runAsGroup: 65532
+        runAsNonRoot: true
+        runAsUser: 65532
+        seccompProfile:
+          type: RuntimeDefault
+      serviceAccountName: braid-coordinator
+      terminationGracePeriodSeconds: 80
+      topologySpreadConstraints:
+      - labelSelector:
+          matchLabels:
+            app.kubernetes.io/component: coordinator
+            app.kubernetes.io/instance: braid
+            app.kubernetes.io/name: braid
+        maxSkew: 1
+        topologyKey: topology.kubernetes.io/zone
+        whenUnsatisfiable: ScheduleAnyway
       volumes:
-        - name: tmp
-          emptyDir: {}
-        - name: master-key
-          secret:
-            secretName: braid-master-key
-            defaultMode: 0440
-            items: [{key: master.key, path: master.key}]
-        - name: kv
-          secret: {secretName: braid-tikv-client, defaultMode: 0440}
+      - emptyDir: {}
+        name: tmp
+      - name: master-key
+        secret:
+          defaultMode: 288
+          items:
+          - key: master.key
+            path: master.key
+          secretName: braid-master-key
+      - name: kv
+        secret:
+          defaultMode: 288
+          secretName: braid-tikv-client
   volumeClaimTemplates:
     - metadata: {name: data}
       spec:
@@ -896,11 +955,11 @@ spec:
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
-  name: braid-worker
+  name: "braid-worker"
   labels:
-    app.kubernetes.io/name: braid
-    app.kubernetes.io/instance: braid
     app.kubernetes.io/component: worker
+    app.kubernetes.io/instance: braid
+    app.kubernetes.io/name: braid
 spec:
   serviceName: braid-worker
   replicas: 2
@@ -908,124 +967,144 @@ spec:
   persistentVolumeClaimRetentionPolicy: {whenScaled: Delete, whenDeleted: Delete}
   selector:
     matchLabels:
-      app.kubernetes.io/name: braid
-      app.kubernetes.io/instance: braid
+      app.kubernetes.io/name: "braid"
+      app.kubernetes.io/instance: "braid"
       app.kubernetes.io/component: worker
   template:
     metadata:
       labels:
-        app.kubernetes.io/name: braid
-        app.kubernetes.io/instance: braid
         app.kubernetes.io/component: worker
+        app.kubernetes.io/instance: braid
+        app.kubernetes.io/name: braid
     spec:
-      automountServiceAccountToken: false
-      # Variables for services would begin with BRAID_ as well.
-      enableServiceLinks: false
-      securityContext:
-        runAsNonRoot: true
-        runAsUser: 65532
-        runAsGroup: 65532
-        fsGroup: 65532
-        fsGroupChangePolicy: OnRootMismatch
-        seccompProfile: {type: RuntimeDefault}
-      serviceAccountName: braid-worker
-      # What is under way when a pod is asked to end: 10 s until nobody sends it more, 30 s for calls, 30 s for transfers.
-      terminationGracePeriodSeconds: 80
       affinity:
         podAntiAffinity:
           preferredDuringSchedulingIgnoredDuringExecution:
-            - weight: 100
-              podAffinityTerm:
-                topologyKey: kubernetes.io/hostname
-                labelSelector:
-                  matchLabels:
-                    app.kubernetes.io/name: braid
-                    app.kubernetes.io/instance: braid
-                    app.kubernetes.io/component: worker
-      topologySpreadConstraints:
-        - maxSkew: 1
-          topologyKey: topology.kubernetes.io/zone
-          whenUnsatisfiable: ScheduleAnyway
-          labelSelector:
-            matchLabels:
-              app.kubernetes.io/name: braid
-              app.kubernetes.io/instance: braid
-              app.kubernetes.io/component: worker
+          - podAffinityTerm:
+              labelSelector:
+                matchLabels:
+                  app.kubernetes.io/component: worker
+                  app.kubernetes.io/instance: braid
+                  app.kubernetes.io/name: braid
+              topologyKey: kubernetes.io/hostname
+            weight: 100
+      automountServiceAccountToken: false
       containers:
-        - name: braid
-          image: localhost/braid:0.7.0
-          imagePullPolicy: IfNotPresent
-          securityContext:
-            allowPrivilegeEscalation: false
-            readOnlyRootFilesystem: true
-            capabilities: {drop: [ALL]}
-          args:
-            - worker
-          envFrom:
-            - configMapRef: {name: braid}
-          env:
-            - {name: BRAID_HTTP, value: "0.0.0.0:8000"}
-            - name: BRAID_GRPC
-              value: 0.0.0.0:8002
-            - name: BRAID_CACHE_MEMORY
-              value: 1Gi
-            - name: BRAID_CACHE_DIR
-              value: /cache/braid
-            - name: BRAID_CACHE_DISK
-              value: 18432MiB
-            - name: POD
-              valueFrom:
-                fieldRef:
-                  fieldPath: metadata.name
-            - name: BRAID_ADVERTISE
-              value: $(POD).braid-worker:8002
-            # Kubernetes 1.35 and newer label pods so; without the label, all workers count as near.
-            - name: BRAID_ZONE
-              valueFrom: {fieldRef: {fieldPath: "metadata.labels['topology.kubernetes.io/zone']"}}
-          ports:
-            - {name: http, containerPort: 8000}
-            - containerPort: 8002
-              name: grpc
-          startupProbe:
-            httpGet: {path: /healthz, port: http}
-            periodSeconds: 1
-            timeoutSeconds: 5
-            failureThreshold: 120
-          # Never what others do: a restart would not bring them back.
-          livenessProbe:
-            httpGet: {path: /healthz, port: http}
-            periodSeconds: 10
-            timeoutSeconds: 5
-            failureThreshold: 6
-          readinessProbe:
-            httpGet: {path: /healthz, port: http}
-            periodSeconds: 3
-            timeoutSeconds: 5
-          lifecycle:
-            preStop:
-              sleep: {seconds: 10}
-          resources:
-            limits:
-              memory: 3Gi
-            requests:
-              cpu: "1"
-              memory: 2Gi
-          volumeMounts:
-            - {name: tmp, mountPath: /tmp}
-            - {name: master-key, mountPath: /etc/braid/master-key, readOnly: true}
-            - {name: kv, mountPath: /etc/braid/kv, readOnly: true}
-            - mountPath: /cache
-              name: cache
+      - args:
+        - worker
+        env:
+        - name: BRAID_HTTP
+          value: 0.0.0.0:8000
+        - name: BRAID_GRPC
+          value: 0.0.0.0:8002
+        - name: BRAID_CACHE_MEMORY
+          value: 1Gi
+        - name: BRAID_CACHE_DIR
+          value: /cache/braid
+        - name: BRAID_CACHE_DISK
+          value: 18432MiB
+        - name: POD
+          valueFrom:
+            fieldRef:
+              fieldPath: metadata.name
+        - name: BRAID_ADVERTISE
+          value: $(POD).braid-worker:8002
+        - name: BRAID_ZONE
+          valueFrom:
+            fieldRef:
+              fieldPath: metadata.labels['topology.kubernetes.io/zone']
+        envFrom:
+        - configMapRef:
+            name: braid
+        image: localhost/braid:0.7.0
+        imagePullPolicy: IfNotPresent
+        lifecycle:
+          preStop:
+            sleep:
+              seconds: 10
+        livenessProbe:
+          failureThreshold: 6
+          httpGet:
+            path: /healthz
+            port: http
+          periodSeconds: 10
+          timeoutSeconds: 5
+        name: braid
+        ports:
+        - containerPort: 8000
+          name: http
+        - containerPort: 8002
+          name: grpc
+        readinessProbe:
+          httpGet:
+            path: /healthz
+            port: http
+          periodSeconds: 3
+          timeoutSeconds: 5
+        resources:
+          limits:
+            memory: 3Gi
+          requests:
+            cpu: "1"
+            memory: 2Gi
+        securityContext:
+          allowPrivilegeEscalation: false
+          capabilities:
+            drop:
+            - ALL
+          readOnlyRootFilesystem: true
+        startupProbe:
+          failureThreshold: 120
+          httpGet:
+            path: /healthz
+            port: http
+          periodSeconds: 1
+          timeoutSeconds: 5
+        volumeMounts:
+        - mountPath: /tmp
+          name: tmp
+        - mountPath: /etc/braid/master-key
+          name: master-key
+          readOnly: true
+        - mountPath: /etc/braid/kv
+          name: kv
+          readOnly: true
+        - mountPath: /cache
+          name: cache
+      enableServiceLinks: false
+      securityContext:
+        fsGroup: 65532
+        fsGroupChangePolicy: OnRootMismatch
+        runAsGroup: 65532
+        runAsNonRoot: true
+        runAsUser: 65532
+        seccompProfile:
+          type: RuntimeDefault
+      serviceAccountName: braid-worker
+      terminationGracePeriodSeconds: 80
+      topologySpreadConstraints:
+      - labelSelector:
+          matchLabels:
+            app.kubernetes.io/component: worker
+            app.kubernetes.io/instance: braid
+            app.kubernetes.io/name: braid
+        maxSkew: 1
+        topologyKey: topology.kubernetes.io/zone
+        whenUnsatisfiable: ScheduleAnyway
       volumes:
-        - name: tmp
-          emptyDir: {}
-        - name: master-key
-          secret:
-            secretName: braid-master-key
-            defaultMode: 0440
-            items: [{key: master.key, path: master.key}]
-        - name: kv
-          secret: {secretName: braid-tikv-client, defaultMode: 0440}
+      - emptyDir: {}
+        name: tmp
+      - name: master-key
+        secret:
+          defaultMode: 288
+          items:
+          - key: master.key
+            path: master.key
+          secretName: braid-master-key
+      - name: kv
+        secret:
+          defaultMode: 288
+          secretName: braid-tikv-client
   volumeClaimTemplates:
     - metadata: {name: cache}
       spec:

@@ -1,4 +1,5 @@
-# The smallest cluster that survives a lost machine: two nodes and two gateways over a PostgreSQL with a synchronous standby.
+# The smallest cluster that survives a lost machine: two pods over a PostgreSQL with a synchronous standby.
+mode: compact
 masterKey: {secretName: braid-master-key}
 auth: {firstKey: {secretName: braid-first-key}}
 kv:
@@ -8,4 +9,3 @@ kv:
     caSecretName: braid-postgres-ca
 storage: {uri: s3://lake/braid}
 tls: {secretName: braid-tls}
-worker: {replicas: 0}

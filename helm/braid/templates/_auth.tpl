@@ -36,6 +36,6 @@ mounts:
   {{- end }}
 volumes:
   {{- range $name, $files := $sources }}
-  - {name: {{ $name }}, projected: {defaultMode: 0440, sources: {{ toJson $files }}}}
+  - {name: {{ $name }}, projected: {sources: {{ toJson $files }}}}
   {{- end }}
 {{- end }}

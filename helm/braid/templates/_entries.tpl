@@ -28,8 +28,8 @@ grpc:
   kind: {{ .Values.routes.grpc.kind }}
   hosts: [{{ quote .Values.routes.grpc.host }}]
   role: {{ ternary "single" "metadata" $single }}
-  service: {{ $name }}{{ ternary "" "-metadata" $single }}
-  port: 8001
+  service: "{{ $name }}{{ ternary "" "-metadata" $single }}"
+  port: {{ include "braid.servicePort" (dict "root" . "port" "grpc") }}
   isEncrypted: {{ not (empty (include "braid.tlsSecret" .)) }}
 {{- end }}
 {{- if .Values.routes.http.host }}
@@ -37,8 +37,8 @@ http:
   kind: HTTPRoute
   hosts: {{ include "braid.httpHosts" (dict "root" . "entry" .Values.routes.http) }}
   role: {{ ternary "single" "gateway" $single }}
-  service: {{ $name }}{{ ternary "" "-gateway" $single }}
-  port: 8000
+  service: "{{ $name }}{{ ternary "" "-gateway" $single }}"
+  port: {{ include "braid.servicePort" (dict "root" . "port" "http") }}
   isEncrypted: {{ not (empty .Values.tls.allPorts) }}
 {{- end }}
 {{- end }}
@@ -52,7 +52,7 @@ http:
 {{- define "braid.isPublished" -}}
 {{- $role := ternary "metadata" "gateway" (eq .port "grpc") }}
 {{- $part := index .root.Values $role }}
-{{- $runs := and (eq .root.Values.mode "cluster") (include "braid.runs" (dict "root" .root "role" $role)) }}
+{{- $runs := and (ne .root.Values.mode "single") (or (eq .port "grpc") $part.enabled) }}
 {{- $isRouted := hasKey (include "braid.routes" .root | fromYaml) .port }}
 {{- if or $isRouted (and $runs (or $part.ingress.enabled (ne $part.service.type "ClusterIP"))) }}true{{ end }}
 {{- end }}
@@ -85,7 +85,7 @@ routes has no host. Set routes.grpc.host, routes.http.host or both
 routes.caConfigMapName is not set. The Gateway needs the CA of the pods' certificate: kubectl -n {{ .Release.Namespace }} create configmap braid-ca --from-file=ca.crt
 {{- end }}
 {{- if $routes.http }}
-{{- if and (eq .Values.mode "cluster") (not .Values.gateway.enabled) }}
+{{- if and (ne .Values.mode "single") (not .Values.gateway.enabled) }}
 routes.http.host needs gateway.enabled=true
 {{- end }}
 {{- if and $routes.grpc (include "braid.isHttpHost" (dict "root" . "entry" $values.http "host" $values.grpc.host)) }}

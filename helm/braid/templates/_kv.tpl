@@ -1,6 +1,6 @@
 {{/* The values of PostgreSQL as YAML, or nothing unless a cluster uses it. */}}
 {{- define "braid.postgres" -}}
-{{- if and (eq .Values.mode "cluster") .Values.kv.postgres.hosts }}
+{{- if and (ne .Values.mode "single") .Values.kv.postgres.hosts }}
 {{- toYaml .Values.kv.postgres }}
 {{- end }}
 {{- end }}
@@ -82,7 +82,7 @@ kv.postgres.hosts is not set, and kv.pd is not set. Name a PostgreSQL server, su
 {{- define "braid.postgresConnections" -}}
 {{- with include "braid.postgres" . | fromYaml }}
 {{- $reads := int (.connections | default 8) }}
-{{- $pods := int $.Values.worker.replicas }}
+{{- $pods := include "braid.workers" $ | int }}
 {{- $added := 0 }}
 {{- range $role := list "metadata" "gateway" }}
 {{- if include "braid.runs" (dict "root" $ "role" $role) }}

@@ -1,8 +1,12 @@
 {{/*
-The pod of a server. Takes root, role (metadata, gateway, worker, single), part (its values), args, and as far as needed: env, ports
-besides HTTP, ready (path of the readiness probe), mounts, volumes, affinity.
+The pod of a server. Takes root, role (metadata, gateway, worker, coordinator, single), part (its values), args, and as far as needed: env,
+ports besides HTTP, ready (path of the readiness probe), mounts, labels, preset.
 */}}
 {{- define "braid.pod" -}}
+{{- include "braid.fitPod" (set . "template" "braid.serverPod") }}
+{{- end }}
+
+{{- define "braid.serverPod" -}}
 {{- $tls := include "braid.tls" . | fromYaml }}
 {{- $auth := include "braid.auth" . | fromYaml }}
 {{- $all := dict }}
@@ -11,57 +15,26 @@ besides HTTP, ready (path of the readiness probe), mounts, volumes, affinity.
 {{- $_ := set $all $list (concat (get $all $list | default list) (get . $list | default list)) }}
 {{- end }}
 {{- end }}
-{{- include "braid.checkExtraEnv" (dict "root" .root "env" $all.env) }}
 {{- $monitoring := int .root.Values.monitoring.port }}
 {{- $scheme := ternary ", scheme: HTTPS" "" (eq (include "braid.httpScheme" .root) "https") -}}
 metadata:
   annotations:
-    braid/settings: {{ include "braid.settings" .root | sha256sum }}
-    {{- with .part.podAnnotations }}
-    {{- toYaml . | nindent 4 }}
-    {{- end }}
+    braid/settings: {{ include "braid.settings" .root | sha256sum | quote }}
   labels: {{- include "braid.selector" . | nindent 4 }}
     {{- with include "braid.identityLabel" .root }}{{ . | nindent 4 }}{{ end }}
+    {{- with .labels }}{{ . | nindent 4 }}{{ end }}
 spec:
-  {{- include "braid.podSecurity" .root | nindent 2 }}
-  serviceAccountName: {{ include "braid.serviceAccount" . }}
+  serviceAccountName: {{ include "braid.serviceAccount" . | quote }}
   # What is under way when a pod is asked to end: 10 s until nobody sends it more, 30 s for calls, 30 s for transfers.
   terminationGracePeriodSeconds: 80
-  {{- with .part.priorityClassName }}
-  priorityClassName: {{ . }}
-  {{- end }}
-  {{- with .part.nodeSelector }}
-  nodeSelector: {{- toYaml . | nindent 4 }}
-  {{- end }}
-  {{- with .part.tolerations }}
-  tolerations: {{- toYaml . | nindent 4 }}
-  {{- end }}
-  affinity:
-    podAntiAffinity:
-      preferredDuringSchedulingIgnoredDuringExecution:
-        - weight: 100
-          podAffinityTerm:
-            topologyKey: kubernetes.io/hostname
-            labelSelector:
-              matchLabels: {{- include "braid.selector" . | nindent 16 }}
-    {{- with .affinity }}
-    {{- toYaml . | nindent 4 }}
-    {{- end }}
-  topologySpreadConstraints:
-    - maxSkew: 1
-      topologyKey: topology.kubernetes.io/zone
-      whenUnsatisfiable: ScheduleAnyway
-      labelSelector:
-        matchLabels: {{- include "braid.selector" . | nindent 10 }}
   containers:
     - name: braid
-      {{- include "braid.containerBasics" .root | nindent 6 }}
       args: {{- toYaml .args | nindent 8 }}
       {{- $hookSecret := and (ne .role "coordinator") .root.Values.hooks.secretName }}
       {{- if or (ne .role "single") $hookSecret }}
       envFrom:
         {{- if ne .role "single" }}
-        - configMapRef: {name: {{ include "braid.name" .root }}}
+        - configMapRef: {name: {{ include "braid.name" .root | quote }}}
         {{- end }}
         {{- with $hookSecret }}
         - {prefix: LAKEFSACTION_, secretRef: {name: {{ quote . }}}}
@@ -84,9 +57,6 @@ spec:
         {{- with include "braid.storageKey" .root }}
         {{- trim . | nindent 8 }}
         {{- end }}
-        {{- end }}
-        {{- with .root.Values.extraEnv }}
-        {{- toYaml . | nindent 8 }}
         {{- end }}
       ports:
         - {name: http, containerPort: 8000}
@@ -127,34 +97,6 @@ spec:
     {{- end }}
 {{- end }}
 
-{{- define "braid.podSecurity" -}}
-automountServiceAccountToken: false
-# Variables for services would begin with BRAID_ as well.
-enableServiceLinks: false
-securityContext:
-  runAsNonRoot: true
-  runAsUser: 65532
-  runAsGroup: 65532
-  fsGroup: 65532
-  fsGroupChangePolicy: OnRootMismatch
-  seccompProfile: {type: RuntimeDefault}
-{{- with .Values.image.pullSecrets }}
-imagePullSecrets:
-  {{- range . }}
-  - name: {{ . }}
-  {{- end }}
-{{- end }}
-{{- end }}
-
-{{- define "braid.containerBasics" -}}
-image: {{ include "braid.image" . }}
-imagePullPolicy: {{ .Values.image.pullPolicy }}
-securityContext:
-  allowPrivilegeEscalation: false
-  readOnlyRootFilesystem: true
-  capabilities: {drop: [ALL]}
-{{- end }}
-
 {{/* The access key of the storage, where pods have no role. */}}
 {{- define "braid.storageKey" -}}
 {{- with .Values.storage.credentialsSecretName }}
@@ -162,7 +104,7 @@ securityContext:
 {{- range get $azure $.Values.storage.azure.credentials | default (list "AWS_ACCESS_KEY_ID" "AWS_SECRET_ACCESS_KEY") }}
 - name: {{ . }}
   valueFrom:
-    secretKeyRef: {name: {{ $.Values.storage.credentialsSecretName }}, key: {{ . }}}
+    secretKeyRef: {name: {{ quote $.Values.storage.credentialsSecretName }}, key: {{ . }}}
 {{- end }}
 {{- end }}
 {{- end }}
@@ -178,9 +120,6 @@ securityContext:
 {{- range $name, $_ := include "braid.postgresSecrets" . | fromYaml }}
 - {name: {{ $name }}, mountPath: /etc/braid/{{ $name }}, readOnly: true}
 {{- end }}
-{{- with .Values.extraVolumeMounts }}
-{{ toYaml . }}
-{{- end }}
 {{- end }}
 
 {{- define "braid.volumes" -}}
@@ -190,20 +129,26 @@ securityContext:
 {{- if .secretName }}
 - name: master-key
   secret:
-    secretName: {{ .secretName }}
-    defaultMode: 0440
-    items: [{key: {{ .key }}, path: {{ .key }}}]
+    secretName: {{ quote .secretName }}
+    items: [{key: {{ quote .key }}, path: {{ quote .key }}}]
 {{- end }}
 {{- end }}
 {{- with .Values.kv.tls.secretName }}
 - name: kv
-  secret: {secretName: {{ . }}, defaultMode: 0440}
+  secret: {secretName: {{ quote . }}}
 {{- end }}
 {{- range $name, $secret := include "braid.postgresSecrets" . | fromYaml }}
 - name: {{ $name }}
-  secret: {secretName: {{ quote $secret.secretName }}, defaultMode: 0440, items: {{ toJson $secret.items }}}
+  secret: {secretName: {{ quote $secret.secretName }}, items: {{ toJson $secret.items }}}
 {{- end }}
-{{- with .Values.extraVolumes }}
-{{ toYaml . }}
 {{- end }}
+
+{{/* The resources of the upgrade check and of the test, as YAML. Takes root, and the memory limit that the pod has by default. */}}
+{{- define "braid.jobResources" -}}
+{{- (.root.Values.jobs).resources | default (dict "requests" (dict "cpu" "50m" "memory" "64Mi") "limits" (dict "memory" .memory)) | toYaml }}
+{{- end }}
+
+{{/* What a node that is also a gateway has beyond its selector. Other nodes would answer the gateways' clients with 404 while they are replaced. */}}
+{{- define "braid.gatewayLabel" -}}
+braid/gateway: "true"
 {{- end }}

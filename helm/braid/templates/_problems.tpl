@@ -1,6 +1,6 @@
 {{/* All that is wrong with the values together; what is wrong with single ones is told by values.schema.json. */}}
 {{- define "braid.check" -}}
-{{- $problems := list }}
+{{- $problems := include "braid.nameProblems" . | splitList "\n" | compact }}
 {{- range $variable, $place := dict "BRAID_MASTER_KEY" "masterKey.secretName" "AWS_SECRET_ACCESS_KEY" "storage.credentialsSecretName"
   "AZURE_STORAGE_ACCOUNT_KEY" "storage.credentialsSecretName" "AZURE_STORAGE_SAS_TOKEN" "storage.credentialsSecretName"
   "BRAID_FIRST_SECRET_ACCESS_KEY" "auth.firstKey.secretName" }}
@@ -11,11 +11,11 @@
 {{- if regexMatch "^postgres(ql)?://[^/@]*:[^/]*@" (get (.Values.settings | default dict) "BRAID_KV") }}
 {{- $problems = append $problems "settings.BRAID_KV has a password, which values must not hold. Use kv.postgres, and name the secret that holds it in kv.postgres.passwordSecretName" }}
 {{- end }}
-{{- if eq .Values.mode "cluster" }}
+{{- if ne .Values.mode "single" }}
 {{- if not .Values.masterKey.secretName }}
 {{- $problems = append $problems (printf "masterKey.secretName is not set. Make a secret, keep a copy of the key, and name the secret here:\n    kubectl -n %s create secret generic braid-master-key --from-literal=master.key=\"$(openssl rand -hex 32)\"" .Release.Namespace) }}
 {{- end }}
-{{- $problems = concat $problems (include "braid.kvProblems" . | splitList "\n" | compact) }}
+{{- $problems = concat $problems (include "braid.kvProblems" . | splitList "\n" | compact) (include "braid.modeProblems" . | splitList "\n" | compact) }}
 {{- if not .Values.storage.uri }}
 {{- $problems = append $problems "storage.uri is not set. Name the bucket: s3://BUCKET/PREFIX" }}
 {{- end }}
@@ -45,7 +45,8 @@
 {{- $problems = append $problems "tls.secretName and tls.certManager.issuer are both set. Choose one" }}
 {{- end }}
 {{- range $variable, $place := dict "BRAID_HTTP_TLS_CERT" "tls.allPorts" "BRAID_HTTP_TLS_KEY" "tls.allPorts" "BRAID_MONITORING" "monitoring.port"
-  "BRAID_CLIENT_CA" "auth.clientCertificates.secretName" "BRAID_CLIENT_CRL" "auth.clientCertificates.crl" "BRAID_OIDC_ISSUERS" "auth.oidc.issuers" }}
+  "BRAID_CLIENT_CA" "auth.clientCertificates.secretName" "BRAID_CLIENT_CRL" "auth.clientCertificates.crl" "BRAID_OIDC_ISSUERS" "auth.oidc.issuers"
+  "BRAID_WITH_GATEWAY" "mode=compact" }}
 {{- if hasKey $.Values.settings $variable }}
 {{- $problems = append $problems (printf "settings.%s is set by the chart, with the probes, mounts and network policies for it. Use %s" $variable $place) }}
 {{- end }}
@@ -60,6 +61,9 @@
 {{- if and (eq .Values.mode "single") (hasPrefix "http://" .Values.single.publicUrl) }}
 {{- $problems = append $problems "single.publicUrl begins with http://, but tls.allPorts encrypts that port. Set it to https://HOST:PORT, with a host that the certificate names" }}
 {{- end }}
+{{- end }}
+{{- if and (eq .Values.mode "single") (eq (include "braid.servicePort" (dict "root" . "port" "grpc")) (include "braid.servicePort" (dict "root" . "port" "http"))) }}
+{{- $problems = append $problems "single.service.grpcPort and single.service.httpPort are the same. Choose two ports" }}
 {{- end }}
 {{- if has (int .Values.monitoring.port) (list 8000 8001 8002 8003) }}
 {{- $problems = append $problems "monitoring.port is in use: Braid has 8000 to 8003. Choose another, such as 9090" }}
@@ -93,26 +97,14 @@
 {{- end }}
 {{- end }}
 {{- if and (eq .Values.mode "single") (or .Values.backup.interval .Values.backup.storage) }}
-{{- $problems = append $problems "backup needs mode=cluster: the one pod keeps its data on its volume. Take snapshots of that" }}
+{{- $problems = append $problems "backup needs mode=cluster or mode=compact: the one pod keeps its data on its volume. Take snapshots of that" }}
 {{- end }}
 {{- with .Values.restore }}
 {{- if and .backup (eq $.Values.mode "single") }}
-{{- $problems = append $problems "restore needs mode=cluster: the one pod keeps its data on its volume. Restore a snapshot of that" }}
+{{- $problems = append $problems "restore needs mode=cluster or mode=compact: the one pod keeps its data on its volume. Restore a snapshot of that" }}
 {{- end }}
 {{- if and (not .backup) (or .latest .withoutSecrets .mapStorage .extraArgs) }}
 {{- $problems = append $problems "restore.backup is not set. Name a backup, or leave out the rest of restore" }}
-{{- end }}
-{{- end }}
-{{- $volumes := list }}
-{{- range .Values.extraVolumes }}
-{{- if has .name (concat $volumes (list "tmp" "master-key" "kv" "tls" "clients" "oidc" "kubernetes" "data" "cache") (include "braid.postgresSecrets" $ | fromYaml | keys)) }}
-{{- $problems = append $problems (printf "extraVolumes has the name %s, which is in use. Choose another" .name) }}
-{{- end }}
-{{- $volumes = append $volumes .name }}
-{{- end }}
-{{- range .Values.extraVolumeMounts }}
-{{- if not (has .name $volumes) }}
-{{- $problems = append $problems (printf "extraVolumeMounts names the volume %s. Add it to extraVolumes" .name) }}
 {{- end }}
 {{- end }}
 {{- with .Values.storage.express }}
@@ -140,21 +132,10 @@
 {{- if and .Values.monitoring.podMonitor.enabled .Values.networkPolicy.enabled (not .Values.networkPolicy.monitoring) }}
 {{- $problems = append $problems "monitoring.podMonitor cannot reach the pods. Name those of Prometheus in networkPolicy.monitoring, such as [{namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: monitoring}}}]" }}
 {{- end }}
-{{- if $problems }}
-{{- fail (printf "\n\n  * %s\n" (join "\n  * " $problems)) }}
-{{- end }}
+{{- include "braid.refuse" $problems }}
 {{- end }}
 
-{{/* Refuses a variable in extraEnv that would override one of the chart's. Takes root, and the env of a pod. */}}
-{{- define "braid.checkExtraEnv" -}}
-{{- $taken := list "BRAID_HTTP" "BRAID_MONITORING" }}
-{{- if eq .root.Values.mode "cluster" }}
-{{- $taken = concat $taken (list "BRAID_ZONE" "BRAID_MASTER_KEY") (include "braid.settings" .root | fromYaml | keys) }}
-{{- end }}
-{{- range concat .env (include "braid.storageKey" .root | fromYamlArray) }}{{ $taken = append $taken .name }}{{ end }}
-{{- range .root.Values.extraEnv }}
-{{- if has .name $taken }}
-{{- fail (printf "\n\n  * extraEnv has %s, which the chart sets from other values. Remove it from extraEnv\n" .name) }}
-{{- end }}
-{{- end }}
+{{/* Fails with a list of problems, unless it is empty. */}}
+{{- define "braid.refuse" -}}
+{{- with . }}{{ fail (printf "\n\n  * %s\n" (join "\n  * " .)) }}{{ end }}
 {{- end }}

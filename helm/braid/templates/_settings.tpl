@@ -19,9 +19,9 @@
 {{- end }}
 {{- if include "braid.runs" (dict "root" . "role" "coordinator") }}
 {{- $_ := set $set "BRAID_COORDINATORS" (include "braid.coordinators" .) }}
-{{- else if .Values.worker.replicas }}
+{{- else if include "braid.workers" . | int }}
 {{- $workers := list }}
-{{- range until (int .Values.worker.replicas) }}
+{{- range until (include "braid.workers" . | int) }}
 {{- $workers = append $workers (printf "%s-worker-%d.%s-worker:8002" $name . $name) }}
 {{- end }}
 {{- $_ := set $set "BRAID_WORKERS" (join "," $workers) }}

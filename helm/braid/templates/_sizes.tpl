@@ -9,7 +9,7 @@
 {{- define "braid.cacheShare" -}}
 {{- $worker := .Values.worker }}
 {{- $limit := include "braid.bytes" ((($worker.resources).limits).memory | default 0) | int64 }}
-{{- if and (eq .Values.mode "cluster") $worker.replicas $limit }}
+{{- if and (include "braid.workers" . | int) $limit }}
 {{- divf (include "braid.bytes" $worker.cache.memory) $limit }}
 {{- else }}0{{ end }}
 {{- end }}

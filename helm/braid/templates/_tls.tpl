@@ -14,6 +14,6 @@ mounts:
   - {name: tls, mountPath: /etc/braid/tls, readOnly: true}
 volumes:
   - name: tls
-    secret: {secretName: {{ $secret }}, defaultMode: 0440}
+    secret: {secretName: {{ quote $secret }}}
 {{- end }}
 {{- end }}

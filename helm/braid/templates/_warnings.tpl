@@ -8,7 +8,7 @@ WARNING: settings.{{ $variable }} is not a variable of Braid {{ $.Chart.AppVersi
 WARNING: settings.{{ $variable }} has no effect with mode=single. To set it anyway, use extraEnv.
 {{- end }}
 {{- end }}
-{{- if eq .Values.mode "cluster" }}
+{{- if ne .Values.mode "single" }}
 {{- if .Values.newInstallation }}
 WARNING: with newInstallation=true, a mistyped key-value store starts an empty lake. Remove the value once the servers have started.
 {{- end }}
@@ -48,10 +48,17 @@ WARNING: the route leaves out the buckets of gateway.s3Domain. Set routes.http.r
 WARNING: clients get data from single.publicUrl, which is not the host of the route. Set it to https://{{ .Values.routes.http.host }}.
 {{- end }}
 {{- end }}
+{{- $withVolumes := ternary (list "single") (list) (eq .Values.mode "single") }}
+{{- range list "worker" "coordinator" }}{{ if include "braid.runs" (dict "root" $ "role" .) }}{{ $withVolumes = append $withVolumes . }}{{ end }}{{ end }}
+{{- range $withVolumes }}
+{{- if not (or (include "braid.isOpenShift" $) (hasKey (include "braid.podValues" (dict "root" $ "role" .) | fromYaml).podSecurityContext "fsGroup")) }}
+WARNING: without an fsGroup, the {{ . }} pods may be unable to write to their volumes. Set podSecurityContext.fsGroup, unless the cluster does.
+{{- end }}
+{{- end }}
 {{- if gt (include "braid.cacheShare" . | float64) 0.5 }}
 WARNING: worker.cache.memory is above half of worker.resources.limits.memory. Workers may run out of memory.
 {{- end }}
-{{- if eq .Values.mode "cluster" }}
+{{- if ne .Values.mode "single" }}
 {{- range $role := list "metadata" "gateway" }}
 {{- with index $.Values $role }}
 {{- $hasCpu := or ((.resources).requests).cpu ((.resources).limits).cpu }}

@@ -1,4 +1,4 @@
-{{- if eq .Values.mode "cluster" }}
+{{- if ne .Values.mode "single" }}
 {{- range $role := list "metadata" "gateway" "worker" "coordinator" }}
 {{- $part := index $.Values $role }}
 {{- $labels := dict "root" $ "role" $role }}
@@ -7,9 +7,7 @@
 ---
 apiVersion: policy/v1
 kind: PodDisruptionBudget
-metadata:
-  name: {{ include "braid.name" $ }}-{{ $role }}
-  labels: {{- include "braid.labels" $labels | nindent 4 }}
+metadata: {{- include "braid.metadata" (dict "root" $ "role" $role "suffix" $role) | nindent 2 }}
 spec:
   maxUnavailable: 1
   # Pods that are not ready serve nobody, and must not hold up a drained node.
@@ -21,9 +19,7 @@ spec:
 ---
 apiVersion: autoscaling/v2
 kind: HorizontalPodAutoscaler
-metadata:
-  name: {{ include "braid.name" $ }}-{{ $role }}
-  labels: {{- include "braid.labels" $labels | nindent 4 }}
+metadata: {{- include "braid.metadata" (dict "root" $ "role" $role "suffix" $role) | nindent 2 }}
 spec:
   scaleTargetRef: {apiVersion: apps/v1, kind: Deployment, name: {{ include "braid.name" $ }}-{{ $role }}}
   minReplicas: {{ $part.autoscaling.min }}

@@ -1,7 +1,7 @@
 {{- with .Values.tls }}
 {{- if and .enabled .certManager.issuer }}
 {{- $name := include "braid.name" $ }}
-{{- $cluster := eq $.Values.mode "cluster" }}
+{{- $cluster := ne $.Values.mode "single" }}
 {{- $services := list (printf "%s%s" $name (ternary "-metadata" "" $cluster)) }}
 {{- $names := list }}
 {{- if and .allPorts $cluster }}
@@ -19,12 +19,10 @@
 {{- if $localhost }}{{ $names = append $names "localhost" }}{{ end }}
 apiVersion: cert-manager.io/v1
 kind: Certificate
-metadata:
-  name: {{ include "braid.name" $ }}-tls
-  labels: {{- include "braid.labels" (dict "root" $ "role" "tls") | nindent 4 }}
+metadata: {{- include "braid.metadata" (dict "root" $ "role" "tls" "suffix" "tls") | nindent 2 }}
 spec:
   secretName: {{ include "braid.name" $ }}-tls
-  issuerRef: {name: {{ .certManager.issuer }}, kind: {{ .certManager.kind }}}
+  issuerRef: {name: {{ quote .certManager.issuer }}, kind: {{ .certManager.kind }}}
   dnsNames: {{- concat $names .certManager.dnsNames | uniq | toYaml | nindent 4 }}
   {{- if $localhost }}
   ipAddresses: [127.0.0.1, "::1"]

@@ -1,4 +1,4 @@
-{{- if and (eq .Values.mode "cluster") (include "braid.runs" (dict "root" . "role" "coordinator")) }}
+{{- if include "braid.runs" (dict "root" . "role" "coordinator") }}
 {{- $part := .Values.coordinator }}
 {{- $name := printf "%s-coordinator" (include "braid.name" .) }}
 {{- $env := list
@@ -12,9 +12,7 @@
   "mounts" (list (dict "name" "data" "mountPath" "/data")) }}
 apiVersion: apps/v1
 kind: StatefulSet
-metadata:
-  name: {{ $name }}
-  labels: {{- include "braid.labels" $pod | nindent 4 }}
+metadata: {{- include "braid.metadata" (dict "root" . "role" "coordinator" "suffix" "coordinator") | nindent 2 }}
 spec:
   serviceName: {{ $name }}
   replicas: {{ $part.replicas }}
@@ -28,15 +26,13 @@ spec:
       spec:
         accessModes: [ReadWriteOnce]
         {{- with $part.storageClass }}
-        storageClassName: {{ . }}
+        storageClassName: {{ quote . }}
         {{- end }}
         resources: {requests: {storage: {{ $part.disk }}}}
 ---
 apiVersion: v1
 kind: Service
-metadata:
-  name: {{ $name }}
-  labels: {{- include "braid.labels" $pod | nindent 4 }}
+metadata: {{- include "braid.metadata" (dict "root" . "role" "coordinator" "suffix" "coordinator") | nindent 2 }}
 spec:
   clusterIP: None
   publishNotReadyAddresses: true

@@ -1,13 +1,16 @@
-{{- if eq .Values.mode "cluster" }}
+{{- if ne .Values.mode "single" }}
 {{- $part := .Values.metadata }}
 {{- $pod := dict "root" . "role" "metadata" "part" $part "args" (list "metadata")
   "ports" (list (dict "name" "grpc" "containerPort" 8001) (dict "name" "forward" "containerPort" 8005))
   "env" (list (dict "name" "BRAID_GRPC" "value" "0.0.0.0:8001") (dict "name" "BRAID_FORWARD_LISTEN" "value" "0.0.0.0:8005")) }}
+{{- if eq (include "braid.gatewayRole" .) "metadata" }}
+{{- $_ := set $pod "args" (list "metadata" "--with-gateway") }}
+{{- $_ := set $pod "labels" (include "braid.gatewayLabel" .) }}
+{{- with .Values.gateway.s3Domain }}{{ $_ := set $pod "env" (append $pod.env (dict "name" "BRAID_S3_DOMAIN" "value" .)) }}{{ end }}
+{{- end }}
 apiVersion: apps/v1
 kind: Deployment
-metadata:
-  name: {{ include "braid.name" . }}-metadata
-  labels: {{- include "braid.labels" $pod | nindent 4 }}
+metadata: {{- include "braid.metadata" (dict "root" . "role" "metadata" "suffix" "metadata") | nindent 2 }}
 spec:
   {{- include "braid.replicas" $pod }}
   strategy: {rollingUpdate: {maxSurge: 1, maxUnavailable: 0}}
@@ -17,17 +20,12 @@ spec:
 ---
 apiVersion: v1
 kind: Service
-metadata:
-  name: {{ include "braid.name" . }}-metadata
-  labels: {{- include "braid.labels" $pod | nindent 4 }}
-  {{- with $part.service.annotations }}
-  annotations: {{- toYaml . | nindent 4 }}
-  {{- end }}
+metadata: {{- include "braid.metadata" (dict "root" . "role" "metadata" "suffix" "metadata" "annotations" $part.service.annotations) | nindent 2 }}
 spec:
   type: {{ $part.service.type }}
   selector: {{- include "braid.selector" $pod | nindent 4 }}
   ports:
-    - {name: grpc, port: 8001, targetPort: grpc{{ include "braid.grpcProtocol" . }}}
+    - {name: grpc, port: {{ include "braid.servicePort" (dict "root" . "port" "grpc") }}, targetPort: grpc{{ include "braid.grpcProtocol" . }}}
 {{- with $part.ingress }}
 {{- if .enabled }}
 {{- $isEncrypted := not (empty (include "braid.tlsSecret" $)) }}
@@ -44,17 +42,14 @@ spec:
 ---
 apiVersion: networking.k8s.io/v1
 kind: Ingress
-metadata:
-  name: {{ include "braid.name" $ }}-metadata
-  labels: {{- include "braid.labels" $pod | nindent 4 }}
-  annotations: {{- toYaml $annotations | nindent 4 }}
+metadata: {{- include "braid.metadata" (dict "root" $ "role" "metadata" "suffix" "metadata" "annotations" $annotations) | nindent 2 }}
 spec:
   {{- with .className }}
-  ingressClassName: {{ . }}
+  ingressClassName: {{ quote . }}
   {{- end }}
   {{- if .tlsSecretName }}
   tls:
-    - {hosts: [{{ quote .host }}], secretName: {{ .tlsSecretName }}}
+    - {hosts: [{{ quote .host }}], secretName: {{ quote .tlsSecretName }}}
   {{- end }}
   rules:
     - host: {{ quote .host }}

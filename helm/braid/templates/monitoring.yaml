@@ -1,13 +1,10 @@
 {{- with .Values.monitoring }}
 {{- $name := include "braid.name" $ }}
-{{- $labels := include "braid.labels" (dict "root" $ "role" "monitoring") }}
 {{- if .podMonitor.enabled }}
 ---
 apiVersion: monitoring.coreos.com/v1
 kind: PodMonitor
-metadata:
-  name: {{ $name }}
-  labels: {{- merge (dict) .podMonitor.labels (fromYaml $labels) | toYaml | nindent 4 }}
+metadata: {{- include "braid.metadata" (dict "root" $ "role" "monitoring" "labels" .podMonitor.labels) | nindent 2 }}
 spec:
   # Jobs are called metadata, gateway, worker and coordinator.
   jobLabel: app.kubernetes.io/component
@@ -20,18 +17,16 @@ spec:
       {{- if $.Values.tls.allPorts }}
       scheme: https
       tlsConfig:
-        ca: {secret: {name: {{ include "braid.tlsSecret" $ }}, key: ca.crt}}
+        ca: {secret: {name: {{ include "braid.tlsSecret" $ | quote }}, key: ca.crt}}
         # Prometheus calls pods by their IP addresses. All of them have the same certificate.
-        serverName: {{ $name }}{{ ternary "-metadata" "" (eq $.Values.mode "cluster") }}.{{ $.Release.Namespace }}.svc
+        serverName: {{ $name }}{{ ternary "-metadata" "" (ne $.Values.mode "single") }}.{{ $.Release.Namespace }}.svc
       {{- end }}
 {{- end }}
 {{- if .alerts.enabled }}
 ---
 apiVersion: monitoring.coreos.com/v1
 kind: PrometheusRule
-metadata:
-  name: {{ $name }}
-  labels: {{- merge (dict) .alerts.labels (fromYaml $labels) | toYaml | nindent 4 }}
+metadata: {{- include "braid.metadata" (dict "root" $ "role" "monitoring" "labels" .alerts.labels) | nindent 2 }}
 spec:
   {{- $rules := $.Files.Get "files/braid-rules.yaml" }}
   {{- with .alerts.docsUrl }}{{ $rules = replace "runbook_url: docs/" (printf "runbook_url: %s/" (trimSuffix "/" .)) $rules }}{{ end }}
@@ -41,9 +36,7 @@ spec:
 ---
 apiVersion: v1
 kind: ConfigMap
-metadata:
-  name: {{ $name }}-dashboard
-  labels: {{- merge (dict) .dashboard.labels (fromYaml $labels) | toYaml | nindent 4 }}
+metadata: {{- include "braid.metadata" (dict "root" $ "role" "monitoring" "suffix" "dashboard" "labels" .dashboard.labels) | nindent 2 }}
 data:
   braid.json: |
     {{- $.Files.Get "files/braid.json" | nindent 4 }}

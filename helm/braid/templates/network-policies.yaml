@@ -21,14 +21,13 @@
 {{- if include "braid.runs" (dict "root" $ "role" .) }}{{ $roles = append $roles . }}{{ end }}
 {{- end }}
 {{- $ports := dict "metadata" (list 8001) "gateway" (list 8000) "single" (list 8000 8001) }}
+{{- if eq (include "braid.gatewayRole" .) "metadata" }}{{ $_ := set $ports "metadata" (list 8000 8001) }}{{ end }}
 {{- range $role := ternary (list "single") $roles (eq .Values.mode "single") }}
 {{- $labels := dict "root" $ "role" $role }}
 ---
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
-metadata:
-  name: {{ include "braid.name" $ }}-{{ $role }}
-  labels: {{- include "braid.labels" $labels | nindent 4 }}
+metadata: {{- include "braid.metadata" (dict "root" $ "role" $role "suffix" $role) | nindent 2 }}
 spec:
   podSelector:
     matchLabels: {{- include "braid.selector" $labels | nindent 6 }}
@@ -93,6 +92,10 @@ spec:
         # NodeLocal DNSCache.
         - ipBlock: {cidr: 169.254.20.10/32}
       ports: [{port: 53, protocol: UDP}, {port: 53, protocol: TCP}]
+    {{- if include "braid.isOpenShift" $ }}
+    - to: [{namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: openshift-dns}}}]
+      ports: [{port: 5353, protocol: UDP}, {port: 5353, protocol: TCP}]
+    {{- end }}
     {{- if and $issuerPorts (has $role (list "metadata" "gateway" "single")) }}
     - ports: {{- range uniq $issuerPorts }}
         - port: {{ . }}

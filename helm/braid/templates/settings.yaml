@@ -1,9 +1,7 @@
 {{- include "braid.check" . }}
-{{- if eq .Values.mode "cluster" }}
+{{- if ne .Values.mode "single" }}
 apiVersion: v1
 kind: ConfigMap
-metadata:
-  name: {{ include "braid.name" . }}
-  labels: {{- include "braid.labels" (dict "root" . "role" "settings") | nindent 4 }}
+metadata: {{- include "braid.metadata" (dict "root" . "role" "settings" "annotations" (dict "braid/mode" (include "braid.mode" .))) | nindent 2 }}
 data: {{- include "braid.settings" . | nindent 2 }}
 {{- end }}

@@ -1,5 +1,5 @@
 {{- if eq .Values.mode "single" }}
-{{- $part := merge (dict "serviceAccount" (dict "create" false "name" "")) .Values.single }}
+{{- $part := .Values.single }}
 {{- $pod := dict "root" . "role" "single" "part" $part "args" (list "up")
   "ports" (list (dict "name" "grpc" "containerPort" 8001)) }}
 {{- $_ := set $pod "env" (list (dict "name" "BRAID_GRPC" "value" "0.0.0.0:8001")
@@ -11,11 +11,9 @@
 {{- $_ := set $pod "mounts" (list (dict "name" "data" "mountPath" "/data")) }}
 apiVersion: apps/v1
 kind: StatefulSet
-metadata:
-  name: {{ include "braid.name" . }}
-  labels: {{- include "braid.labels" $pod | nindent 4 }}
+metadata: {{- include "braid.metadata" (dict "root" . "role" "single") | nindent 2 }}
 spec:
-  serviceName: {{ include "braid.name" . }}
+  serviceName: {{ include "braid.name" . | quote }}
   replicas: 1
   selector:
     matchLabels: {{- include "braid.selector" $pod | nindent 6 }}
@@ -25,18 +23,16 @@ spec:
       spec:
         accessModes: [ReadWriteOnce]
         {{- with $part.storageClass }}
-        storageClassName: {{ . }}
+        storageClassName: {{ quote . }}
         {{- end }}
         resources: {requests: {storage: {{ $part.disk }}}}
 ---
 apiVersion: v1
 kind: Service
-metadata:
-  name: {{ include "braid.name" . }}
-  labels: {{- include "braid.labels" $pod | nindent 4 }}
+metadata: {{- include "braid.metadata" (dict "root" . "role" "single" "annotations" ($part.service).annotations) | nindent 2 }}
 spec:
   selector: {{- include "braid.selector" $pod | nindent 4 }}
   ports:
-    - {name: grpc, port: 8001, targetPort: grpc{{ include "braid.grpcProtocol" . }}}
-    - {name: http, port: 8000, targetPort: http{{ if .Values.tls.allPorts }}, appProtocol: https{{ end }}}
+    - {name: grpc, port: {{ include "braid.servicePort" (dict "root" . "port" "grpc") }}, targetPort: grpc{{ include "braid.grpcProtocol" . }}}
+    - {name: http, port: {{ include "braid.servicePort" (dict "root" . "port" "http") }}, targetPort: http{{ if .Values.tls.allPorts }}, appProtocol: https{{ end }}}
 {{- end }}

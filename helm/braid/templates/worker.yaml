@@ -1,4 +1,4 @@
-{{- if and (eq .Values.mode "cluster") .Values.worker.replicas }}
+{{- if include "braid.runs" (dict "root" . "role" "worker") }}
 {{- $part := .Values.worker }}
 {{- /* What the file system and the cache's own records take is left free. */}}
 {{- $disk := $part.cache.disk | trimSuffix "Gi" | int | mul 1024 | mul 9 }}
@@ -27,20 +27,17 @@
 {{- end }}
 {{- $zone := regexFind "--[a-z0-9-]+--x-s3" .Values.storage.express.trees | trimPrefix "--" | trimSuffix "--x-s3" }}
 {{- if and $zone .Values.storage.express.zoneLabel }}
-{{- $expression := dict "key" .Values.storage.express.zoneLabel "operator" "In" "values" (list $zone) }}
-{{- $terms := dict "nodeSelectorTerms" (list (dict "matchExpressions" (list $expression))) }}
-{{- $_ := set $pod "affinity" (dict "nodeAffinity" (dict "requiredDuringSchedulingIgnoredDuringExecution" $terms)) }}
+{{- $_ := set $pod "preset" (dict "nodeSelector" (dict .Values.storage.express.zoneLabel $zone)) }}
 {{- end }}
 apiVersion: apps/v1
 kind: StatefulSet
-metadata:
-  name: {{ include "braid.name" . }}-worker
-  labels: {{- include "braid.labels" $pod | nindent 4 }}
+metadata: {{- include "braid.metadata" (dict "root" . "role" "worker" "suffix" "worker") | nindent 2 }}
 spec:
   serviceName: {{ include "braid.name" . }}-worker
   {{- include "braid.replicas" $pod }}
   podManagementPolicy: Parallel
-  persistentVolumeClaimRetentionPolicy: {whenScaled: Delete, whenDeleted: Delete}
+  {{- /* A restore only stops the workers. */}}
+  persistentVolumeClaimRetentionPolicy: {whenScaled: {{ ternary "Delete" "Retain" (empty .Values.restore.backup) }}, whenDeleted: Delete}
   selector:
     matchLabels: {{- include "braid.selector" $pod | nindent 6 }}
   template: {{- include "braid.pod" $pod | nindent 4 }}
@@ -49,15 +46,13 @@ spec:
       spec:
         accessModes: [ReadWriteOnce]
         {{- with $part.cache.storageClass }}
-        storageClassName: {{ . }}
+        storageClassName: {{ quote . }}
         {{- end }}
         resources: {requests: {storage: {{ $part.cache.disk }}}}
 ---
 apiVersion: v1
 kind: Service
-metadata:
-  name: {{ include "braid.name" . }}-worker
-  labels: {{- include "braid.labels" $pod | nindent 4 }}
+metadata: {{- include "braid.metadata" (dict "root" . "role" "worker" "suffix" "worker") | nindent 2 }}
 spec:
   clusterIP: None
   # Nodes try again by themselves: they need not wait for DNS as well.

@@ -30,6 +30,7 @@ check() {
 }
 
 render() { helm template braid helm/braid --namespace lake "$@"; }
+render_to() { render "${@:2}" >"$1"; }
 
 # refused TEXT [OPTION…] : what is right with the smallest values is refused with these options, by a message with the text.
 refused() {
@@ -41,20 +42,6 @@ refused() {
 }
 
 has_known_fields() { "$venv/bin/kubernetes-validate" --quiet --strict --kubernetes-version "$1" "$work"/*.yaml; }
-
-# Clusters take such pods in namespaces that enforce the standard `restricted`.
-is_restricted() {
-  local pods
-  pods=$(grep -c 'runAsNonRoot: true' "$1")
-  for line in 'automountServiceAccountToken: false$' 'seccompProfile: {type: RuntimeDefault}' 'runAsUser: 65532'; do
-    [ "$(grep -c "^ \+$line" "$1")" -ge "$pods" ] || { echo "a pod lacks '$line'"; return 1; }
-  done
-  local containers
-  containers=$(grep -c '^ *image: ' "$1")
-  for line in 'allowPrivilegeEscalation: false' 'readOnlyRootFilesystem: true' 'capabilities: {drop: \[ALL\]}'; do
-    [ "$(grep -c "$line" "$1")" = "$containers" ] || { echo "a container lacks '$line'"; return 1; }
-  done
-}
 
 # names_this_version FILE… : Braid's own version is in each.
 names_this_version() {
@@ -68,13 +55,13 @@ has_no_secret() { ! grep -nE '^kind: Secret|[0-9a-f]{64}$' <(grep -v 'braid/sett
 for values in helm/braid/ci/*.yaml; do
   name=$(basename "$values" .yaml)
   check "$name: lint" helm lint --quiet --strict helm/braid --values "$values"
-  check "$name: render" render --values "$values" --output-dir "$work/$name"
-  render --values "$values" >"$work/$name.yaml" 2>/dev/null || continue
+  check "$name: render" render_to "$work/$name.yaml" --values "$values"
   check "$name: no secret" has_no_secret "$work/$name.yaml"
-  check "$name: restricted pods" is_restricted "$work/$name.yaml"
 done
 cp deploy/bench/jobs.yaml "$work/bench.yaml"
-check "load test: restricted pods" is_restricted "$work/bench.yaml"
+# The schemas want text where a user has given names that YAML could take for numbers.
+check "names of digits: render" render_to "$work/digits.yaml" --values tests/system/kubernetes/digits.yaml
+check "restricted pods" "$venv/bin/python" tests/system/kubernetes/restricted.py "$work"/*.yaml
 
 for version in "$oldest" "$newest"; do
   check "fields of Kubernetes $version" has_known_fields "$version"
@@ -205,6 +192,25 @@ extraEnv has BRAID_DATA|--set mode=single,extraEnv[0].name=BRAID_DATA
 '/extraEnv/0'|--set extraEnv[0].value=a
 extraVolumes has the name tls|--set extraVolumes[0].name=tls
 extraVolumeMounts names the volume ca|--set extraVolumeMounts[0].name=ca
+which the worker pods lack|--set worker.extraVolumeMounts[0].name=ca,metadata.extraVolumes[0].name=ca
+extraEnv has BRAID_CACHE_DIR|--set worker.extraEnv[0].name=BRAID_CACHE_DIR
+extraContainers has the name braid|--set extraContainers[0].name=braid
+extraInitContainers has the name a|--set extraContainers[0].name=a,jobs.extraInitContainers[0].name=a
+commonLabels has app.kubernetes.io/name|--set commonLabels.app\.kubernetes\.io/name=a
+worker.podLabels has app.kubernetes.io/component|--set worker.podLabels.app\.kubernetes\.io/component=a
+podAnnotations has braid/settings|--set podAnnotations.braid/settings=a
+commonAnnotations has helm.sh/hook|--set commonAnnotations.helm\.sh/hook=a
+'/commonLabels/team'|--set commonLabels.team=a/b
+extraManifests[0] is no object|--set extraManifests[0].kind=Secret
+extraManifests[0] is no object of Kubernetes: error|--set extraManifests[0]=text
+enabled=false needs a parent chart|--set enabled=false
+single.service.grpcPort and single.service.httpPort|--set mode=single,single.service.httpPort=8001
+mode is not set|--set kv.pd=null,kv.postgres.hosts={db},worker.replicas=0
+gateway.replicas is for the gateways' own pods|--set mode=compact,gateway.replicas=3
+gateway.resources is for the gateways' own pods|--set mode=compact,gateway.resources.limits.memory=1Gi
+gateway.nodeSelector is for the gateways' own pods|--set mode=compact,gateway.nodeSelector.a=b
+gateway.autoscaling is for the gateways' own pods|--set mode=compact,gateway.autoscaling.enabled=true
+gateway.serviceAccount is for the gateways' own pods|--set mode=compact,gateway.serviceAccount.name=a
 '/settings/BRAID_S3_CONCURRENCY'|--set settings.BRAID_S3_CONCURRENCY=12
 CASES
 
@@ -230,11 +236,14 @@ settings.BRAID_GC_INTERVAL overrides the 7d|--set gc.interval=7d,settings.BRAID_
 |--set-string settings.BRAID_BACKUP_INTERVAL=1d,settings.BRAID_BACKUP_KEEP=3
 |--values helm/braid/ci/postgres.yaml --set kv.pd=null
 kv.postgres.sslMode=require does not ensure|--values helm/braid/ci/postgres.yaml --set kv.pd=null,kv.postgres.sslMode=require
-PostgreSQL gets neither a password nor a certificate|--set kv.pd=null,kv.postgres.hosts={db}
+PostgreSQL gets neither a password nor a certificate|--set kv.pd=null,kv.postgres.hosts={db},mode=compact
 worker.cache.memory is above half|--set worker.cache.memory=2Gi
 |--set worker.cache.memory=1536Mi
 |--set worker.cache.memory=16Gi,worker.resources=null
 |--set worker.cache.memory=16Gi,worker.replicas=0
+without an fsGroup, the worker pods|--set podSecurityContext.fsGroup=null
+|--set openshift=true
+the network policies admit nothing from outside|--set mode=compact,gateway.service.type=LoadBalancer
 gateway.autoscaling needs a CPU request|--set gateway.autoscaling.enabled=true,gateway.resources=null
 |--set metadata.autoscaling.enabled=true,metadata.resources.requests=null,metadata.resources.limits.cpu=2
 gateway.ingress.tlsSecretName is not set|--set gateway.ingress.enabled=true,gateway.ingress.host=a
@@ -263,11 +272,14 @@ needs_connections() {
   helm template braid "$work/chart" --values helm/braid/ci/postgres.yaml "${@:2}" | grep -F "must allow $1 connections"
 }
 
-check "connections" needs_connections 60
+check "connections" needs_connections 30
+check "connections with gateways and workers" needs_connections 80 --set mode=cluster
 check "connections of a scaled cluster" needs_connections 70 \
   --set kv.postgres.connections=3,worker.replicas=3,metadata.autoscaling.enabled=true,gateway.enabled=false
 
 check "what is rendered" "$venv/bin/python" tests/system/kubernetes/rendered.py
+check "a team's values" "$venv/bin/python" tests/system/kubernetes/fitting.py
+check "modes and upgrades" "$venv/bin/python" tests/system/kubernetes/modes.py
 check "the documented steps" "$venv/bin/python" tests/system/kubernetes/documented.py
 
 check "version" names_this_version helm/braid/Chart.yaml deploy/compose/compose.yaml deploy/kustomize/base/braid.yaml

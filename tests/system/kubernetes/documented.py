@@ -10,10 +10,10 @@ import unittest
 import yaml
 
 PAGE = pathlib.Path("docs/operations/kubernetes.md").read_text()
-STEPS = PAGE.split("\n## A cluster\n")[1].split("\n## ")[0]
-CONNECTING = PAGE.split("\n## Connecting clients\n")[1].split("\n## ")[0]
-COMMANDS = re.findall(r"^ +((?:kubectl|helm) .*)", STEPS, re.MULTILINE)
-VALUES = textwrap.dedent(re.search(r"```yaml\n(.*?) *```", STEPS, re.DOTALL)[1])
+SECTIONS = dict(section.split("\n", 1) for section in PAGE.split("\n## ")[1:])
+STEPS, EKS, TIKV = SECTIONS["A cluster"], SECTIONS["On Amazon EKS"], SECTIONS["On TiKV"]
+# The operator's own commands name no file of this repository.
+COMMANDS = re.findall(r"^ *((?:kubectl|helm) [^$\n]*)$", STEPS + EKS + TIKV, re.MULTILINE)
 NAMESPACE = re.search(r"kubectl create namespace (\S+)", STEPS)[1]
 RELEASE = re.search(r"helm .*install (\S+)", STEPS)[1]
 TERRAFORM = pathlib.Path("deploy/aws/main.tf").read_text()
@@ -38,19 +38,28 @@ def found(key, tree):
             yield from found(key, each)
 
 
-def rendered(more="{}"):
+def read_examples(section):
+    return [yaml.safe_load(textwrap.dedent(text)) for text in re.findall(r"```yaml\n(.*?) *```", section, re.DOTALL)]
+
+
+STORAGE, VALUES = read_examples(STEPS)
+(OF_TIKV,) = read_examples(TIKV)
+
+
+def rendered(more=None, values=STORAGE | VALUES):
     """Returns the objects of the chart with the values of the steps, and these."""
     with tempfile.NamedTemporaryFile("w") as file:
-        print(more, file=file, flush=True)
+        print(yaml.dump(more or {}), file=file, flush=True)
         command = ["helm", "template", RELEASE, "helm/braid", "-n", NAMESPACE, "-f", "-", "-f", file.name]
-        return objects(subprocess.check_output([*command, "--set", "storage.uri=s3://b"], input=VALUES, text=True))
+        return objects(subprocess.check_output(command, input=yaml.dump(values), text=True))
 
 
 class Documented(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
-        cls.chart = rendered()
-        cls.all = cls.chart + [each for command in COMMANDS for each in applied_by(command)]
+        cls.on_postgres = rendered()
+        cls.chart = rendered(values={"storage": {"uri": "s3://b"}} | VALUES | OF_TIKV)
+        cls.all = cls.chart + cls.on_postgres + [each for command in COMMANDS for each in applied_by(command)]
 
     def of(self, kind):
         named = {each["metadata"]["name"]: each for each in self.all if each["kind"] == kind}
@@ -89,23 +98,40 @@ class Documented(unittest.TestCase):
         self.assertIn(host, self.certificates()[f"{RELEASE}-tls"]["dnsNames"])
 
     def test_each_way_in_publishes_grpc_and_is_admitted(self):
-        examples = re.findall(r"```yaml\n(.*?)```", CONNECTING, re.DOTALL)
+        examples = read_examples(SECTIONS["Connecting clients"])[1:]
         for example, kind in zip(examples, ["Ingress", "GRPCRoute", "Certificate"], strict=True):
             chart = {(each["kind"], each["metadata"]["name"]): each.get("spec") for each in rendered(example)}
             self.assertIn("grpc.lake.example", yaml.dump([spec for key, spec in chart.items() if key[0] == kind]))
-            (balancer,) = yaml.safe_load(example)["networkPolicy"]["loadBalancers"]
+            (balancer,) = example["networkPolicy"]["loadBalancers"]
             self.assertIn(balancer, chart["NetworkPolicy", f"{RELEASE}-metadata"]["ingress"][-1]["from"])
 
-    def test_the_steps_for_postgres_make_the_secrets_that_the_pods_read(self):
-        section = PAGE.split("\n## On PostgreSQL\n")[1].split("\n## ")[0]
-        kv = yaml.safe_load(re.search(r"```yaml\n(.*?)```", section, re.DOTALL)[1])["kv"]
-        chart = rendered(yaml.dump({"kv": {"pd": [], "tls": {"secretName": ""}} | kv}))
-        secrets = [each for each in found("secret", chart) if "postgres" in each["secretName"]]
+    def test_the_steps_make_the_keys_that_the_pods_read(self):
+        secrets = [each for each in found("secret", self.on_postgres) if "items" in each]
         read = {(each["secretName"], item["key"]) for each in secrets for item in each["items"]}
-        self.assertEqual(read, set(re.findall(r"create secret generic (\S+) --from-file=([\w.]+)", section)))
+        read |= {(each["name"], each["key"]) for each in found("secretKeyRef", self.on_postgres)}
+        made = {
+            (name, key)
+            for name, options in re.findall(r"create secret generic (\S+) (.*)", STEPS)
+            for key in re.findall(r"--from-(?:file|literal)=([\w.]+)", options)
+        }
+        self.assertEqual({each for each in read if each[0] != VALUES["auth"]["firstKey"]["secretName"]}, made)
+
+    def test_the_steps_start_two_pods(self):
+        self.assertEqual(list(found("replicas", self.on_postgres)), [2])
+
+    def test_the_driver_is_admitted_to_the_nodes_and_to_cached_data(self):
+        example = read_examples(SECTIONS["Connecting clients"])[0]
+        driver = example["networkPolicy"]["clients"][-1]
+        chart = rendered(example | {"worker": {"replicas": 1, "cache": {"dataPercent": 50}}})
+        rules = [rule for rules in found("ingress", chart) for rule in rules or [] if driver in rule["from"]]
+        self.assertEqual(set(found("port", rules)), {8000, 8001, 8004})
+
+    def test_the_values_for_a_team_are_accepted(self):
+        chart = rendered(read_examples(SECTIONS["Fitting into your cluster"])[0])
+        self.assertEqual({each["metadata"]["labels"]["team"] for each in chart}, {"data"})
 
     def test_the_module_has_the_variables_of_the_steps(self):
-        named = {*re.findall(r"-var (\w+)=", STEPS), *re.findall(r"^ +\| `(\w+)", STEPS, re.MULTILINE)}
+        named = {*re.findall(r"-var (\w+)=", EKS), *re.findall(r"^\| `(\w+)", EKS, re.MULTILINE)}
         self.assertIn("other_storage", named)
         self.assertLessEqual(named, set(re.findall(r'^variable "(\w+)"', TERRAFORM, re.MULTILINE)))
 
@@ -117,7 +143,7 @@ class Documented(unittest.TestCase):
 
     def test_the_operator_and_braid_have_client_certificates_for_tikv(self):
         (cluster,), (pd,), (tikv,) = self.of("Cluster"), self.of("PDGroup"), self.of("TiKVGroup")
-        kv, certificates = yaml.safe_load(VALUES)["kv"], self.certificates()
+        kv, certificates = OF_TIKV["kv"], self.certificates()
         self.assertEqual(kv["pd"], [f"{pd}-pd:2379"])
         groups = [f"{pd}-pd", f"{tikv}-tikv"]
         for group in groups:
@@ -129,7 +155,7 @@ class Documented(unittest.TestCase):
         self.assertEqual(len({certificates[secret]["issuerRef"]["name"] for secret in secrets}), 1)
 
     def test_tikv_is_ready_before_braid_is_installed(self):
-        waits = re.findall(r"wait --for=condition=Ready (.*)", STEPS.split(f" install {RELEASE} ")[0])
+        waits = re.findall(r"wait --for=condition=Ready (.*)", TIKV)
         for kind in "PDGroup", "TiKVGroup":
             for name in self.of(kind):
                 self.assertIn(f"{kind.lower()}/{name}", " ".join(waits).split())

@@ -400,4 +400,5 @@ class Rendered(unittest.TestCase):
             self.assertEqual({(role, port["port"]) for role, ports in admitting for port in ports}, expected)
 
 
-unittest.main()
+if __name__ == "__main__":
+    unittest.main()

@@ -1,4 +1,7 @@
-"""The chart's jobs, run as processes with the rendered arguments, variables and secrets, and with nothing else."""
+"""The chart's jobs, run as processes with the rendered arguments, variables and secrets, and with nothing else.
+
+The command of a compact node is tried here too.
+"""
 
 import json
 import re
@@ -8,7 +11,7 @@ import subprocess
 import boto3
 import pytest
 import yaml
-from harness import Authority, Postgres
+from harness import Authority, Postgres, request
 
 S3_KEY = {"AWS_ACCESS_KEY_ID": "dev-s3", "AWS_SECRET_ACCESS_KEY": "dev-s3-secret"}
 
@@ -32,7 +35,7 @@ def run_job(cluster, postgres=None, running=None, is_new=False, **restore):
     of_postgres = {}
     if postgres:
         own = {"hosts": [postgres.address], "schema": "restored", "passwordSecretName": "user", "caSecretName": "ca"}
-        values["kv"] = {"pd": [], "postgres": own}
+        values |= {"mode": "compact", "kv": {"pd": [], "postgres": own}}
         of_postgres = {"user": {"password": postgres.password}, "ca": {"ca.crt": postgres.tls.authority.read_text()}}
     command = ["helm", "template", "braid", "helm/braid", "--values", "helm/braid/ci/smallest.yaml", "--values", "-"]
     objects = list(
@@ -154,3 +157,28 @@ def test_the_job_restores_from_a_replica_under_a_new_master_key(cluster):
     assert_succeeds(run_job(cluster, withoutSecrets=True, **restore))
     assert_succeeds(run_job(cluster))
     assert_serves_again(cluster, cluster.create_key())
+
+
+def test_a_compact_node_serves_both_ports_and_uses_workers(cluster):
+    command = ["helm", "template", "braid", "helm/braid", "--values", "helm/braid/ci/postgres.yaml"]
+    objects = filter(None, yaml.safe_load_all(subprocess.check_output(command, text=True)))
+    (pod,) = [each["spec"]["template"]["spec"] for each in objects if each["kind"] == "Deployment"]
+    cluster.postgres()
+    cluster.s3()
+    key = cluster.create_key()
+    cluster.workers(1)
+    node = cluster.server(*pod["containers"][0]["args"], variables={"BRAID_S3_DOMAIN": "s3.example"})
+    cluster.command(node, key, "repo", "create", "lake")
+    login = {"aws_access_key_id": key.id, "aws_secret_access_key": key.secret}
+    s3 = boto3.client("s3", "us-east-1", endpoint_url=node.url, **login)
+
+    def name_bucket_in_host(request, **_):
+        request.url = request.url.replace("/lake/", "/")
+        request.headers["Host"] = "lake.s3.example"
+
+    s3.meta.events.register("before-sign.s3", name_bucket_in_host)
+    s3.put_object(Bucket="lake", Key="main/file", Body=b"content")
+    assert cluster.command(node, key, "cat", "braid://lake/main/file") == "content"
+    assert node.metrics().total("braid_workers", state="used") == 1
+    statuses = [request(each.http, "GET", "/api/v1/repositories")[0] for each in (node, cluster.node())]
+    assert statuses == [401, 404]
