@@ -1,0 +1,1 @@
+endpoint: https://braid-metadata.braid.svc:8001
