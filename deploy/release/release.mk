@@ -38,10 +38,11 @@ dist-archive: ## the binary and its licences; takes PROGRAM=FILE
 dist-wheel: dist-archive ## that archive, and its binary as a wheel for pip; takes PROGRAM=FILE
 	wheel=$$(deploy/release/wheel "$(DIST)/$(ARCHIVE_FILE)" $(VERSION) "$(DIST)") && $(call checksum,"$$wheel")
 
-dist-chart: ## the packaged Helm chart
+dist-chart: ## the packaged Helm charts
 	@command -v helm >/dev/null || { echo "there is no helm: install it" >&2; exit 2; }
-	helm package helm/braid --version $(VERSION) --app-version $(VERSION) --destination "$(DIST)"
+	helm package helm/braid helm/braid-csi --version $(VERSION) --app-version $(VERSION) --destination "$(DIST)"
 	$(call checksum,braid-$(VERSION).tgz)
+	$(call checksum,braid-csi-$(VERSION).tgz)
 
 # buildah has no `save`.
 dist-image: image ## the container image as a file; takes the options of 'make image'
