@@ -50,6 +50,16 @@ runs:
           ~/.cache/braid-build/passed
         key: passed-${{ inputs.job }}-${{ github.run_id }}
         restore-keys: passed-${{ inputs.job }}-
+    # The suite's own cluster needs root and cgroup v1. The runner's binaries need a newer C library than the image's base has.
+    - name: Start Kubernetes
+      if: inputs.job == 'kubernetes'
+      shell: bash
+      run: |
+        kind create cluster --kubeconfig "$RUNNER_TEMP/kubeconfig" --wait 5m
+        echo "KUBECONFIG=$RUNNER_TEMP/kubeconfig" >>"$GITHUB_ENV"
+        echo "LOAD=kind load docker-image" >>"$GITHUB_ENV"
+        docker pull gcr.io/distroless/cc-debian13:nonroot
+        docker tag gcr.io/distroless/cc-debian13:nonroot "$(sed -n 's/^FROM \(.*\) AS base$/\1/p' Containerfile)"
     - shell: bash
       env:
         JOB: ${{ inputs.job }}

@@ -1,23 +1,13 @@
 #!/usr/bin/env bash
-# Installs the chart on a cluster and works with Braid while its pods are replaced, evicted, deleted and scaled.
-#
-#   KUBECONFIG=FILE LOAD='kind load docker-image' tests/system/kubernetes/run.sh
-#
-# The cluster must not be in use, because its nodes are drained, and Gateway API's definitions are installed on it.
-# LOAD is a command that gives the cluster an image, whose name follows it; REPOSITORY is the beginning of the images' names. The
-# programs under test are BRAID and TIKV_TEST_SERVER, or are built. Needs Helm, kubectl, OpenSSL, a static busybox, Go,
-# what `make image` needs, and micromamba unless TRAEFIK names a static binary of Traefik 3.7.
+# Installs the chart over the TiKV mock, and works with Braid while its pods are replaced, evicted, deleted and scaled.
+# live/test_tikv.py runs it beside the other tests, with the cluster, the images and the variables that run.sh has prepared.
 set -euo pipefail
 root=$(cd "$(dirname "$0")/../../.." && pwd)
 here=$root/tests/system/kubernetes
 cd "$root"
-. tests/harness/suite.sh
-. tests/system/kubernetes/gateway-api.sh
 
-: "${KUBECONFIG:?the configuration file of a cluster for tests}"
-: "${LOAD:?a command that gives the cluster an image, such as 'kind load docker-image'}"
-export REPOSITORY=${REPOSITORY:-localhost/braid} TAG=test NAMESPACE=braid-test
-export IMAGE=$REPOSITORY:$TAG TEST_IMAGE=$REPOSITORY-test:$TAG
+: "${KUBECONFIG:?}" "${BRAID:?}" "${REPOSITORY:?}" "${TAG:?}" "${IMAGE:?}" "${TEST_IMAGE:?}" "${GATEWAY_API:?}"
+NAMESPACE="braid-test"
 work=$(mktemp -d)
 
 say() { printf '%4d s  %s\n' "$SECONDS" "$*"; }
@@ -43,21 +33,6 @@ trap ended EXIT
 # manifest FILE : with this run's names in it.
 manifest() {
   sed "s,\$IMAGE,$IMAGE,; s,\$TEST_IMAGE,$TEST_IMAGE,; s,\$NAMESPACE,$NAMESPACE,; s,\$REPOSITORY,$REPOSITORY,; s,\$TAG,$TAG," "$here/$1"
-}
-
-build_images() {
-  ENGINE=${ENGINE:-$(command -v docker || command -v podman || command -v buildah)} || die "there is no docker, podman or buildah"
-  BRAID=${BRAID:-$(tools/binary braid)}
-  TIKV_TEST_SERVER=${TIKV_TEST_SERVER:-$(tools/binary tikv-test-server)}
-  make --silent image PROGRAM="$BRAID" IMAGE="$IMAGE" >"$work/image.log" 2>&1 || { cat "$work/image.log"; die "make image"; }
-  mkdir "$work/test-image"
-  cp "$(command -v busybox)" "$work/test-image/busybox"
-  TRAEFIK=${TRAEFIK:-$(install_once traefik 3.7.1 conda_install traefik=3.7.1)/bin/traefik}
-  cp "$TRAEFIK" "$work/test-image/traefik"
-  strip -o "$work/test-image/tikv-test-server" "$TIKV_TEST_SERVER"
-  "$ENGINE" build --build-arg "IMAGE=$IMAGE" --tag "$TEST_IMAGE" --file "$here/Containerfile" "$work/test-image" >/dev/null 2>&1
-  $LOAD "$IMAGE"
-  $LOAD "$TEST_IMAGE"
 }
 
 # The names for which the chart would ask cert-manager, as OpenSSL takes them.
@@ -100,7 +75,11 @@ rolled_out() {
   done
 }
 
-pods_of() { kubectl get pods -l "app.kubernetes.io/component=$1" -o name | sort; }
+# Those that are ending are left out.
+pods_of() {
+  kubectl get pods -l "app.kubernetes.io/component=$1" \
+    -o go-template='{{range .items}}{{if not .metadata.deletionTimestamp}}pod/{{.metadata.name}}{{"\n"}}{{end}}{{end}}' | sort
+}
 
 upgrade() { helm upgrade braid "$root/helm/braid" --values "$work/values.yaml" "$@" --wait --timeout 5m >"$work/upgrade.log" 2>&1; }
 
@@ -116,9 +95,9 @@ forwarded() (
   env $3 "$BRAID" "${@:4}"
 )
 
-# eventually WHAT COMMAND… : waits for a minute until the command succeeds.
+# eventually WHAT COMMAND… : waits for three minutes until the command succeeds.
 eventually() {
-  local end=$((SECONDS + 60))
+  local end=$((SECONDS + 180))
   until "${@:2}" >"$work/said" 2>&1; do
     [ $SECONDS -lt $end ] || { cat "$work/said"; die "$1"; }
     sleep 2
@@ -133,23 +112,23 @@ works_by_routes() {
   "${braid[@]}" demo --endpoint "https://grpc.$NAMESPACE.svc:8443" | grep 'All of it worked'
 }
 
-say "building images"
-build_images
 manifest values.yaml >"$work/values.yaml"
 manifest routes.yaml >"$work/routes.yaml"
 
 {
+  command kubectl delete namespace "$NAMESPACE" --ignore-not-found
   command kubectl create namespace "$NAMESPACE"
+  kubectl apply -f "$here/requests.yaml"
   command kubectl label namespace "$NAMESPACE" pod-security.kubernetes.io/enforce=restricted
   make_secrets
   manifest store.yaml | kubectl apply -f -
 } >"$work/ground.log"
-kubectl wait --for=condition=Ready pod/store --timeout 60s >>"$work/ground.log"
+kubectl wait --for=condition=Ready pod/store --timeout 180s >>"$work/ground.log"
 kubectl logs store | secret_of test-storage AWS_ACCESS_KEY_ID AWS_SECRET_ACCESS_KEY >>"$work/ground.log"
 
 say "installing the chart while TiKV is away"
 helm install braid "$root/helm/braid" --values "$work/values.yaml" >"$work/install.log"
-kubectl wait --for=jsonpath='{.status.phase}'=Running pod -l app.kubernetes.io/component=metadata --timeout 60s >/dev/null
+kubectl wait --for=jsonpath='{.status.phase}'=Running pod -l app.kubernetes.io/component=metadata --timeout 180s >/dev/null
 sleep 15
 state=$(kubectl get pods -l app.kubernetes.io/component=metadata \
   -o jsonpath='{range .items[*]}{.status.containerStatuses[0].ready}/{.status.containerStatuses[0].restartCount} {end}')
@@ -174,7 +153,7 @@ grep 'All of it worked' "$work/test.log"
 say "clients begin to work"
 kubectl create configmap load --from-file="$here/load.sh" >/dev/null
 manifest client.yaml | kubectl apply -f - >/dev/null
-kubectl wait --for=condition=Ready pod/client --timeout 60s >/dev/null
+kubectl wait --for=condition=Ready pod/client --timeout 180s >/dev/null
 client() { kubectl exec client -- "$@"; }
 client /usr/bin/busybox sh /load/load.sh >"$work/load.log" 2>&1 &
 loading=$!
@@ -216,9 +195,10 @@ rolled_out >"$work/rollout.log"
 
 say "the machine of the nodes is drained"
 machine=$(kubectl get pods -l app.kubernetes.io/component=metadata -o jsonpath='{.items[0].spec.nodeName}')
-kubectl drain "$machine" --pod-selector=app.kubernetes.io/component=metadata --delete-emptydir-data --timeout 180s >"$work/drain.log" 2>&1 &
+kubectl drain "$machine" --pod-selector=app.kubernetes.io/instance=braid,app.kubernetes.io/component=metadata \
+  --delete-emptydir-data --timeout 180s >"$work/drain.log" 2>&1 &
 draining=$!
-sleep 3
+kubectl wait --for=jsonpath='{.spec.unschedulable}'=true "node/$machine" --timeout 180s >/dev/null
 # Where there is no other machine, the pods that come instead need this one.
 kubectl uncordon "$machine" >/dev/null
 wait $draining || { cat "$work/drain.log"; die "drain"; }
@@ -256,13 +236,11 @@ knows_workers() {
 eventually "with TLS on every port, a node does not know both workers" knows_workers
 
 say "routes of Gateway API, with TLS to the pods"
-# The version that this Traefik is built with.
-definitions=$(gateway_api 1.5.1)
 {
-  kubectl apply --server-side -f "$definitions"
-  kubectl wait --for=condition=Established -f "$definitions" --timeout 60s
+  kubectl apply --server-side -f "$GATEWAY_API"
+  kubectl wait --for=condition=Established -f "$GATEWAY_API" --timeout 180s
   manifest router.yaml | kubectl apply -f -
-  kubectl wait --for=condition=Ready pod/router --timeout 60s
+  kubectl wait --for=condition=Ready pod/router --timeout 180s
 } >>"$work/ground.log"
 # Traefik 3.7 applies no BackendTLSPolicy to a GRPCRoute. That kind is tried below, with the one pod.
 upgrade --values "$work/routes.yaml" --set tls.allPorts=true,monitoring.port=9090,routes.grpc.kind=HTTPRoute ||
@@ -281,7 +259,7 @@ commits=$(client braid log braid://load/client-1 -o json | wc -l)
 namespace=$(client braid repo show load -o json | sed -n 's/.*"storage_namespace": *"\([^"]*\)".*/\1/p')
 kubectl delete pod tikv >/dev/null
 manifest tikv.yaml | kubectl apply -f - >/dev/null
-kubectl wait --for=condition=Ready pod/tikv --timeout 60s >/dev/null
+kubectl wait --for=condition=Ready pod/tikv --timeout 180s >/dev/null
 upgrade --reuse-values --set newInstallation=true || { cat "$work/upgrade.log"; die "a new installation on the used prefix"; }
 rolled_out >"$work/rollout.log"
 # The empty store has got the first key again.
@@ -294,7 +272,7 @@ helm install try "$root/helm/braid" --set "mode=single,image.repository=$REPOSIT
 printed=$(kubectl logs try-0 | sed -n 's/^ *export //p')
 forwarded try "8001 8000" "$printed" demo --endpoint http://127.0.0.1:8001 | grep 'All of it worked'
 kubectl delete pod try-0 >/dev/null
-kubectl rollout status statefulset/try --timeout 60s >/dev/null
+kubectl rollout status statefulset/try --timeout 180s >/dev/null
 forwarded try "8001 8000" "$printed" log braid://demo/main >/dev/null
 
 say "the one pod behind a GRPCRoute and an HTTPRoute"
