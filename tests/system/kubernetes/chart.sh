@@ -281,6 +281,7 @@ check "what is rendered" "$venv/bin/python" tests/system/kubernetes/rendered.py
 check "a team's values" "$venv/bin/python" tests/system/kubernetes/fitting.py
 check "modes and upgrades" "$venv/bin/python" tests/system/kubernetes/modes.py
 check "the documented steps" "$venv/bin/python" tests/system/kubernetes/documented.py
+check "the chart of the CSI driver" tests/system/kubernetes/csi_chart.sh
 
 check "version" names_this_version helm/braid/Chart.yaml deploy/compose/compose.yaml deploy/kustomize/base/braid.yaml
 for file in deploy/grafana/braid.json deploy/prometheus/braid-rules.yaml; do
