@@ -8,7 +8,7 @@ pub(crate) mod detached;
 mod revocation;
 pub(crate) mod stream;
 pub(crate) mod table;
-mod timing;
+pub(crate) mod timing;
 pub(crate) mod visible_page;
 pub(crate) mod weight;
 

@@ -242,6 +242,35 @@ async fn the_writes_of_a_group_all_have_its_time_and_a_later_one_waits() {
 }
 
 #[tokio::test(start_paused = true)]
+async fn data_that_passes_through_the_server_has_a_line_if_the_bucket_is_slow_and_none_if_the_client_is() {
+    let (lake, log, caller) = (SlowLake::new().await, CapturedLog::start(), ada());
+    let path = || ObjectPath::new("file").unwrap();
+    let begin = || {
+        let target = wire::UploadTarget { path: path(), content_type: String::new(), size: None };
+        let (repository, branch) = ("lake".parse().unwrap(), "main".parse().unwrap());
+        lake.service.begin_upload(&caller, braid_service::BeginUpload { repository, branch, target })
+    };
+    let mut upload = begin().await.unwrap();
+    lake.bucket.fail(Operation::Put, 1, Failure::Silence);
+    timeout(SLOW, upload.write(bytes::Bytes::from("small").into())).await.unwrap_err();
+    assert_eq!(log.take_summaries(), ["cancelled bucket=6000"]);
+
+    let mut upload = begin().await.unwrap();
+    let late = stream::once(sleep(SLOW).map(|()| Ok(vec![0; 2 << 20].into())));
+    upload.write(braid_objects::Source::new(late, Some(2 << 20))).await.unwrap();
+    lake.service.finish_upload(&caller, upload, Default::default()).await.unwrap();
+    let (repository, reference) = ("lake".parse().unwrap(), "main".parse().unwrap());
+    let stat = wire::StatObject { repository, reference, path: path() };
+    let data = lake.service.read_object(&caller, stat).await.unwrap();
+    sleep(SLOW).await;
+    lake.bucket.fail(Operation::Get, 1, Failure::Silence);
+    assert!(timeout(SLOW, data.read(None)).await.is_err());
+    let [line] = &log.take_lines()[..] else { panic!("only the read is slow") };
+    let found = ["request", "user", "repository", "ref", "bucket_ms", "total_ms"].map(|field| &line[field]);
+    assert_eq!(json!(found), json!(["data.read", "ada", "lake", "main", 6000, 6000]));
+}
+
+#[tokio::test(start_paused = true)]
 async fn the_bucket_has_the_time_of_calls_of_uploaded_trees_and_of_shared_reads() {
     let (lake, log, caller) = (SlowLake::new().await, CapturedLog::start(), ada());
     lake.bucket.fail(Operation::Head, 1, Failure::Silence);

@@ -2,8 +2,10 @@
 
 use braid_auth::Principal;
 use braid_policy::Permission;
-use braid_stopwatch::{RequestNames, TimedRequest};
+use braid_stopwatch::{RequestNames, Stopwatch, TimedRequest};
 use braid_types::{Error, RequestId};
+use parking_lot::Mutex;
+use tracing::Span;
 
 use super::Call;
 use crate::service::Service;
@@ -28,6 +30,30 @@ impl Service {
             reference: main.and_then(|main| main.resource.reference()).unwrap_or_default(),
         };
         self.slow_requests.start(names, &call.span)
+    }
+
+    /// Prepares the timing of a transfer that the current request grants.
+    pub(crate) async fn prepare_transfer_timing(&self, names: RequestNames<'_>) -> TransferTiming {
+        // In the scope of this request, it would be one of its steps, without a line of its own.
+        let timed =
+            Stopwatch::default().scope(async { self.slow_requests.start(names, &Span::none()) }).await;
+        timed.pause();
+        TransferTiming(Mutex::new(timed))
+    }
+}
+
+/// Times the call to the bucket that a protocol makes after the request for an object's data has ended. The default times nothing.
+#[derive(Debug, Default)]
+pub(crate) struct TransferTiming(Mutex<TimedRequest>);
+
+impl TransferTiming {
+    /// Runs a transfer, and logs it if it is slow. Only the first one is timed.
+    pub(crate) async fn measure<T, E>(&self, transfer: impl Future<Output = Result<T, E>>) -> Result<T, E> {
+        let timed = std::mem::take(&mut *self.0.lock());
+        timed.resume();
+        let result = timed.stopwatch().scope(transfer).await;
+        timed.end(if result.is_ok() { "ok" } else { "failed" });
+        result
     }
 }
 

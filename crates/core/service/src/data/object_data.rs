@@ -15,6 +15,7 @@ use futures::TryStreamExt;
 
 use super::source_failure::SourceFailure;
 use super::{BucketLocation, CachedUrls};
+use crate::call::timing::TransferTiming;
 use crate::service::storage_histories::read_recorded_integrity;
 use crate::storage::namespaces::owns_data;
 
@@ -30,6 +31,8 @@ pub struct ObjectData {
     history: StorageHistory,
     /// `None` on a server without workers.
     pub(crate) cached_urls: Option<CachedUrls>,
+    /// It times a read until the bucket begins to answer. From then on, the client sets the pace.
+    pub(crate) timing: TransferTiming,
 }
 
 enum Data {
@@ -46,7 +49,15 @@ impl ObjectData {
         object: Object,
         checksums: Bytes,
     ) -> Self {
-        Self { object, checksums, stores, namespace, history, cached_urls: None }
+        Self {
+            object,
+            checksums,
+            stores,
+            namespace,
+            history,
+            cached_urls: None,
+            timing: TransferTiming::default(),
+        }
     }
 
     /// Returns when and by which erasure the data was erased.
@@ -110,7 +121,7 @@ impl ObjectData {
         let range = self.clipped(range);
         match self.data_in(&range)? {
             Data::Inline(data) => Ok(data.into()),
-            Data::At(place) => self.stored(place).stream(range).await,
+            Data::At(place) => self.timing.measure(self.stored(place).stream(range)).await,
         }
     }
 

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use braid_catalog::{
     Listing, Page, RequestContext, get_repository, list_objects, stat_with_checksums, write_flat_copy,
 };
+use braid_stopwatch::RequestNames;
 use braid_types::{Code, Error};
 use braid_wire as wire;
 use futures::{StreamExt, TryStreamExt, stream};
@@ -36,7 +37,17 @@ pub(crate) async fn read_object(
     caller: &Caller,
     request: wire::StatObject,
 ) -> Result<ObjectData, Error> {
-    open_object_data_as(service, caller, request, convert::object_for(caller)).await
+    let names = RequestNames {
+        request: "data.read",
+        id: "",
+        user: &caller.principal.user,
+        repository: request.repository.as_str(),
+        reference: request.reference.text(),
+    };
+    let timing = service.prepare_transfer_timing(names).await;
+    let mut data = open_object_data_as(service, caller, request, convert::object_for(caller)).await?;
+    data.timing = timing;
+    Ok(data)
 }
 
 /// Opens an object for a caller who has the permission for it.

@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use braid_catalog::RequestContext;
+use braid_stopwatch::RequestNames;
 use braid_types::{Error, limits};
 use braid_wire as wire;
 use tracing::Span;
@@ -46,7 +47,7 @@ impl Service {
 /// Returns a new address for an object's data. Write the data, then call [`Service::finish_upload`].
 pub(crate) async fn begin_upload(
     service: &Service,
-    _: &Caller,
+    caller: &Caller,
     mut request: BeginUpload,
 ) -> Result<PendingUpload, Error> {
     // The limit of presigned uploads does not apply here.
@@ -58,7 +59,15 @@ pub(crate) async fn begin_upload(
             }
             None => None,
         };
-    Ok(PendingUpload::new(request, stored))
+    let names = RequestNames {
+        request: "data.write",
+        id: "",
+        user: &caller.principal.user,
+        repository: request.repository.as_str(),
+        reference: request.branch.as_str(),
+    };
+    let timing = service.prepare_transfer_timing(names).await;
+    Ok(PendingUpload::new(request, stored, timing))
 }
 
 /// Removes written data if it is certainly not staged.

@@ -14,6 +14,7 @@ use bytes::Bytes;
 use futures::TryStreamExt;
 use md5::{Digest, Md5};
 
+use crate::call::timing::TransferTiming;
 use crate::data::composition::{LEAST_PART, Piece, chained, compose};
 use crate::data::source_failure::SourceFailure;
 use crate::data::{BucketLocation, CopySources, ObjectData};
@@ -21,6 +22,9 @@ use crate::service::Service;
 use crate::service::requests::BeginUpload;
 use crate::uploads::intent::Intent;
 use crate::uploads::written::WrittenUpload;
+
+/// The write of a larger upload is not timed, because the client's speed decides how long it takes.
+const MAX_TIMED_BYTES: u64 = 1 << 20;
 
 /// An upload that is not staged yet.
 #[derive(Debug)]
@@ -35,6 +39,7 @@ pub struct PendingUpload {
     inline_address: String,
     size: u64,
     etag: String,
+    timing: TransferTiming,
 }
 
 /// What an upload is staged with, besides its data.
@@ -54,6 +59,7 @@ impl PendingUpload {
     pub(crate) fn new(
         BeginUpload { repository, branch, target }: BeginUpload,
         stored: Option<(Intent, BucketLocation)>,
+        timing: TransferTiming,
     ) -> Self {
         Self {
             repository,
@@ -64,6 +70,7 @@ impl PendingUpload {
             inline_address: String::new(),
             size: 0,
             etag: String::new(),
+            timing,
         }
     }
 
@@ -78,7 +85,9 @@ impl PendingUpload {
         let Some((_, location)) = &self.stored else { return self.write_inline(source).await };
         let (source, size) = counted(source);
         let options = PutOptions { content_type: self.stored_type(), ..PutOptions::default() };
-        self.etag = location.store.write(&location.key, source, options).await?.etag;
+        let is_timed = source.length().is_some_and(|length| length <= MAX_TIMED_BYTES);
+        let write = location.store.write(&location.key, source, options);
+        self.etag = if is_timed { self.timing.measure(write).await } else { write.await }?.etag;
         self.size = size.load(Ordering::Relaxed);
         Ok(())
     }
@@ -116,7 +125,7 @@ impl PendingUpload {
         let Some((_, location)) = &self.stored else {
             return self.write_inline(from.bytes(0..from.object.entry.size).await?.into()).await;
         };
-        self.etag = from.copy(location, self.stored_type()).await?.etag;
+        self.etag = self.timing.measure(from.copy(location, self.stored_type())).await?.etag;
         self.size = from.object.entry.size;
         Ok(())
     }
@@ -159,7 +168,7 @@ impl PendingUpload {
 
     /// Returns the request that stages the written data, and the data's location.
     pub fn into_link(self, staging: Staging) -> (WrittenUpload, Option<BucketLocation>) {
-        let Self { repository, branch, path, content_type, stored, inline_address, size, etag } = self;
+        let Self { repository, branch, path, content_type, stored, inline_address, size, etag, .. } = self;
         let Staging { metadata, if_absent, if_etag, checksums } = staging;
         let link = Link {
             path,
