@@ -5,7 +5,9 @@ use braid_auth::Principal;
 use braid_catalog::{BranchExpiry, BranchExpiryRule, RequestContext};
 use braid_policy::{Action, Resource, Rights};
 use braid_resources::shares::Tenant;
-use braid_service::extend::{accept_retention, add_result, record, warn_of_branches, warn_of_versions};
+use braid_service::extend::{
+    accept_retention, add_result, record, require_everywhere, warn_of_branches, warn_of_versions,
+};
 use braid_service::{Caller, Reply, Service, call};
 use braid_types::{Error, GcPlan, RefKind, RepositoryName};
 use braid_wire as wire;
@@ -127,6 +129,9 @@ pub(crate) async fn plan_gc(
         let branches = tried.branches.iter().map(|rule| rule.branch.as_str()).collect();
         warn_of_branches(service, caller, &request.repository, branches).await;
     }
+    if !may_see_shares(&caller.principal.rights, &request) {
+        caller.warnings.add("the plan has only totals: its parts need fs:ListObjects on all paths and refs");
+    }
     let options = GcPlanOptions { full: request.full, by_ref: request.by_ref, tried_retention };
     let reports =
         compute_gc_plan(&service.catalog, request.repository.clone(), options, service.namespaces.clone());
@@ -134,8 +139,16 @@ pub(crate) async fn plan_gc(
     Ok(reports.map_ok(move |report| shown(report, &request, &rights)))
 }
 
-/// Converts a report, without the refs that the caller may not list.
-fn shown(report: GcPlanReport, request: &wire::PlanGc, rights: &Rights) -> wire::GcPlan {
+/// The shares of a plan name folders, and a small one gives the size of a single object.
+fn may_see_shares(rights: &Rights, request: &wire::PlanGc) -> bool {
+    rights.allows(&require_everywhere(Action::ListObjects, &request.repository))
+}
+
+/// Converts a report, without the shares and refs that the caller may not list.
+fn shown(mut report: GcPlanReport, request: &wire::PlanGc, rights: &Rights) -> wire::GcPlan {
+    if !may_see_shares(rights, request) {
+        (report.plan.by_prefix, report.plan.by_commit, report.by_ref) = Default::default();
+    }
     let may_list = |kind, name: &str| {
         let action = if kind == RefKind::Tag { Action::ListTags } else { Action::ListBranches };
         rights.allows(&action.on(Resource::Ref(request.repository.as_str(), name)))

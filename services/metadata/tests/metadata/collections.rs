@@ -102,6 +102,31 @@ async fn no_repository_is_created_where_another_keeps_express_data_or_copies() {
 }
 
 #[tokio::test]
+async fn a_plan_names_no_folder_and_no_share_to_a_user_who_may_not_list_everything() {
+    let (node, client) = Node::with_lake().await;
+    let limited = bo_denied(&node, "fs:ListObjects", "arn:lakefs:fs:::repository/lake/object/hr/*").await;
+    let job = branch_from(&client, "job", "main").await;
+    for content in ["data", "newer"] {
+        node.write(&client, &job, "hr/salaries", content).await;
+        commit(&client, &job, "Salaries").await.unwrap();
+    }
+    client
+        .set_retention(&lake(), braid_client::Retention { default_days: 1, branches: Vec::new() })
+        .await
+        .unwrap();
+    node.installation.clock.advance(Duration::from_secs(30 * 24 * 3600));
+    for (user, sees_shares) in [(&client, true), (&limited, false)] {
+        let request = PlanGc { repository: lake(), full: false, by_ref: true, tried_retention: None };
+        let plan = user.plan_gc(request).try_collect::<Vec<_>>().await.unwrap().pop().unwrap();
+        assert_eq!(
+            [plan.by_prefix.len(), plan.by_commit.len(), plan.by_ref.len()].map(|count| count > 0),
+            [sees_shares; 3]
+        );
+        assert!(plan.total.bytes >= 4);
+    }
+}
+
+#[tokio::test]
 async fn only_who_may_delete_every_branch_lets_them_expire_and_the_audit_log_has_each() {
     let (node, client) = Node::with_lake().await;
     let rules = || SetBranchExpiry::new(lake(), vec![BranchExpiryRule::new("job-*", 2_u32)]);
