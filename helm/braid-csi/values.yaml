@@ -1,4 +1,4 @@
-# -- Where the driver reaches Braid by gRPC, such as `https://braid-metadata.braid.svc:8001`. Required
+# -- Where the driver reaches Braid by gRPC over TLS, such as `https://braid-metadata.braid.svc:8001`. Required
 endpoint: ""
 
 ca:

@@ -2,6 +2,7 @@
 
 import json
 import os
+import re
 import shutil
 import signal
 import subprocess
@@ -109,6 +110,7 @@ def test_no_volume_gets_what_another_has_cached(lake, node, tmp_path):
     assert os.listdir(listed / "closed") == ["a"]
     with pytest.raises(PermissionError):
         (listed / "closed/a").read_bytes()
+    assert re.search("a read of the mount has failed.*ml/lister", node.driver.printed())
 
 
 def test_each_publish_renews_the_credentials_and_never_fails_for_a_volume_that_is_mounted(lake, node):

@@ -244,6 +244,7 @@ def test_the_next_start_removes_a_mount_that_was_killed_with_its_watchdog_even_i
     with lake.mount("lake/main/") as folder:
         kill_with_watchdog(folder)
     with lake.mount("lake/main/") as folder:
+        assert "already a mount" in lake.run("mount", "braid://lake/main/", folder, succeeds=False)
         assert (folder / "a.txt").read_bytes() == (lake.folder / "got/a.txt").read_bytes()
         kill_with_watchdog(folder)
     assert "cannot read" in lake.run("mount", "braid://lake/main/", folder, "--ca-file", "absent", succeeds=False)
@@ -287,6 +288,8 @@ def test_what_cannot_be_mounted_is_refused_by_its_cause(lake, tmp_path):
         (["mount", "braid://lake/main/", tmp_path, "--write"], "braid clone"),
         (["mount", "braid://lake/main/", lake.folder / "got"], "not empty"),
         (["mount", "braid://lake/main/", tmp_path, "--memory-budget", "64MiB"], "needs 128 MiB of memory"),
+        (["mount", "braid://lake/main/a.txt", tmp_path], "'a.txt' is a file"),
+        (["mount", "braid://lake/main/", tmp_path, "--cache-dir", tmp_path / "cache"], "another --cache-dir"),
         (["umount", tmp_path], "mounted nothing"),
     ]:
         assert cause in lake.run(*words, succeeds=False)

@@ -150,7 +150,7 @@ fn read_secret(secret: &Fields, endpoints: &[String]) -> Result<Credentials, Sta
     // A secret that was made from a file often ends with a line break.
     let value = |key| secret.get(key).map(|value| value.trim());
     let own = endpoints.join(",");
-    if value(ENDPOINT).is_some_and(|endpoint| endpoint != own) {
+    if value(ENDPOINT).is_some_and(|endpoint| endpoint.trim_end_matches('/') != own.trim_end_matches('/')) {
         return Err(refuse(&format!("has another {ENDPOINT} than the driver, which mounts only from {own}")));
     }
     match (value(KEY_ID), value(KEY_SECRET), value(TOKEN)) {
@@ -205,7 +205,7 @@ mod tests {
             Credentials::token("newer").unwrap()
         );
         assert_eq!(credentials(&[(TOKEN, "given\n")]), Credentials::token("given").unwrap());
-        let key = [(KEY_ID, "id\n"), (KEY_SECRET, "secret\r\n"), (ENDPOINT, "https://braid:8001")];
+        let key = [(KEY_ID, "id\n"), (KEY_SECRET, "secret\r\n"), (ENDPOINT, "https://braid:8001/")];
         assert_eq!(credentials(&key), Credentials::new("id", "secret").unwrap());
     }
 

@@ -155,6 +155,7 @@ impl Volumes {
             repository: publication.repository.clone(),
             reference,
             directory: publication.directory.clone(),
+            reader: Some(publication.pod.clone()),
             random: Arc::clone(&self.config.random),
         };
         Ok((PreparedMount::new(source, false, &self.resources).await.map_err(refuse)?, credentials))

@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use fuser::{Config, MountOption, Session, SessionACL};
 
 use crate::file_system::FileSystem;
-use crate::unmount::is_dead;
+use crate::unmount::{has_mount, is_dead};
 
 /// What the table of mounts has after `fuse.`.
 pub(crate) const SUBTYPE: &str = "braid";
@@ -27,6 +27,9 @@ fn configure(name: &str, acl: SessionACL) -> Config {
 pub(crate) fn prepare_folder(folder: &Path) -> io::Result<PathBuf> {
     match folder.read_dir().map(|mut entries| entries.next().is_none()) {
         Ok(true) => {}
+        Ok(false) if has_mount(&folder.canonicalize()?).unwrap_or(false) => {
+            return Err(io::Error::other("it is already a mount: `braid umount` removes that"));
+        }
         Ok(false) => return Err(io::Error::other("it is not empty, and a mount would hide what it holds")),
         Err(error) if error.kind() == io::ErrorKind::NotFound => std::fs::create_dir_all(folder)?,
         Err(error) if is_dead(&error) => {

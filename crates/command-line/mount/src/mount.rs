@@ -15,7 +15,7 @@ use tokio_util::task::AbortOnDropHandle;
 
 use crate::attach::{attach, attach_over, drop_kernel_cache, prepare_folder};
 use crate::blocks::Blocks;
-use crate::directories::Directories;
+use crate::directories::{Directories, Status};
 use crate::file_system::FileSystem;
 use crate::inodes::{Inode, Inodes};
 use crate::listing::{Item, Listings};
@@ -61,6 +61,13 @@ impl PreparedMount {
         let (version, root) = (source.head().await?, Arc::<str>::from(source.directory.as_str()));
         let directories = Directories::new(source.clone());
         if !directories.open_root(version.commit).await? && !follows {
+            let path = root.trim_end_matches('/');
+            if let Ok(Some(Status { item: Item::File(_), .. })) =
+                directories.status(version.commit, path).await
+            {
+                let message = format!("'{path}' is a file: mount the directory that has it");
+                return Err(Error::new(Code::InvalidArgument, path, message));
+            }
             let message = format!("there is no directory '{root}' in the commit of '{}'", source.reference);
             return Err(Error::new(Code::ObjectNotFound, &*root, message));
         }
@@ -71,6 +78,7 @@ impl PreparedMount {
         let root = Inode::new(Item::Directory(root), version.commit, None);
         let state = Arc::new(State {
             address: format!("braid://{}/{}/{}", source.repository, source.reference, source.directory),
+            reader: source.reader.clone(),
             version: Mutex::new(version),
             listings,
             blocks: Arc::new(Blocks::new(source.clone(), id, Arc::clone(resources))),

@@ -34,6 +34,8 @@ pub struct Source {
     pub reference: RefExpression,
     /// The directory, with its slash; empty for all.
     pub directory: PathPrefix,
+    /// Who reads the mount, for the log of a process that has several.
+    pub reader: Option<String>,
     /// Randomness for the delays between retries.
     pub random: Arc<dyn Random>,
 }

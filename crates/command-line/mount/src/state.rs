@@ -23,8 +23,9 @@ pub(crate) type Answer<T> = Result<T, Errno>;
 
 /// What all requests share.
 pub(crate) struct State {
-    /// What is mounted, for the log.
+    /// What is mounted and for whom, for the log.
     pub(crate) address: String,
+    pub(crate) reader: Option<String>,
     pub(crate) version: Mutex<Version>,
     pub(crate) listings: Listings,
     pub(crate) blocks: Arc<Blocks>,
@@ -54,7 +55,7 @@ impl Cursor {
 impl State {
     /// No failure is `ENOENT`: a program would take a deleted repository or commit for a file that was never written.
     fn errno(&self, error: &Error) -> Errno {
-        tracing::warn!(mount = self.address, "a read of the mount has failed: {error}");
+        tracing::warn!(mount = self.address, reader = self.reader, "a read of the mount has failed: {error}");
         match error.code() {
             Code::PermissionDenied | Code::Unauthenticated => Errno::EACCES,
             Code::InvalidPath => Errno::ENAMETOOLONG,

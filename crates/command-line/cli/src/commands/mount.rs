@@ -1,7 +1,7 @@
 //! `mount` and `umount`: a commit as a read-only folder.
 
 use std::os::unix::process::CommandExt;
-use std::path::{Path, PathBuf};
+use std::path::{Path, PathBuf, absolute};
 use std::process::{Child, Command, Stdio};
 use std::{fmt, io};
 
@@ -145,16 +145,25 @@ impl Mount {
         if let Some(zone) = &self.zone {
             client = client.in_zone(zone)?;
         }
+        let cache_folder = self.cache_dir.or(session.cache).unwrap_or_else(std::env::temp_dir);
+        if let (Ok(cache), Ok(folder)) = (absolute(&cache_folder), absolute(&self.folder))
+            && cache.starts_with(folder)
+        {
+            return Err(Failure::Usage(
+                "the cache cannot be within the mount: give another --cache-dir".to_owned(),
+            ));
+        }
         let resources = MountResources::new(&MountLimits {
             memory_bytes: self.memory_budget.unwrap_or_else(find_default_budget),
-            cache_folder: self.cache_dir.or(session.cache).unwrap_or_else(std::env::temp_dir),
+            cache_folder,
             cache_bytes: self.cache_size,
             max_mounts: 1,
         })?;
         let followed = working_copy::Source { repository, reference, prefix: directory(&path)? };
         note_uncommitted(&followed, &client, session.console).await;
         let working_copy::Source { repository, reference, prefix: directory } = followed;
-        let source = Source { client, repository, reference, directory, random: session.random };
+        let source =
+            Source { client, repository, reference, directory, reader: None, random: session.random };
         let _watchdog = start_watchdog(&self.folder).map_err(Failure::local("start the mount's watchdog"))?;
         let mut mount = PreparedMount::new(source, self.follow, &resources)
             .await?
