@@ -62,11 +62,12 @@ impl States {
 
 async fn stage(lake: &Lake, on: &str, now: &mut Content, changes: &[Change]) {
     for (at, size) in changes {
-        let at = PATHS[*at];
+        // Equal content at two paths could look like a move, whose conflicts the plain maps do not know.
+        let (digit, at) = (format!("{at:x}"), PATHS[*at]);
         match size {
             Some(size) => {
-                lake.put(on, at, &"x".repeat(*size)).await;
-                now.insert(at.to_owned(), "x".repeat(*size));
+                lake.put(on, at, &digit.repeat(*size)).await;
+                now.insert(at.to_owned(), digit.repeat(*size));
             }
             None => {
                 lake.delete(on, at).await;
