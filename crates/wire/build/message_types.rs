@@ -130,6 +130,8 @@ pub(crate) const DEFAULT: &[&str] = &[
     "RepositoryDataProgress",
     "RepositoryMetadata",
     "RepositorySpace",
+    "RowChoice",
+    "RowConflicts",
     "RowDiff",
     "RowDiffProgress",
     "SpaceAmount",

@@ -44,6 +44,26 @@ pub enum MergeSide {
 
 enumeration!(MergeSide = MergeSide { Destination => Destination, Source => Source });
 
+/// The kind of a conflict within a file whose rows are merged.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
+pub enum RowConflictKind {
+    /// Both sides gave a cell different values.
+    Cell,
+    /// One side deleted a row that the other edited.
+    DeletedRow,
+    /// One side deleted a column that the other edited.
+    DeletedColumn,
+    /// Several rows of one version have the key.
+    RepeatedKey,
+}
+
+enumeration!(RowConflictKind = RowConflictKind {
+    Cell => Cell,
+    DeletedRow => DeletedRow,
+    DeletedColumn => DeletedColumn,
+    RepeatedKey => RepeatedKey,
+});
+
 /// The kind of a difference.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub enum DiffKind {

@@ -10,11 +10,14 @@ pub const COMMIT_VERSION: i32 = 1;
 /// The key in the metadata of a merge, or else of its repository, that says whether appends are combined: `combine` or `refuse`.
 pub const TABLES_KEY: &str = ".braid.merge.tables";
 
+/// The key in the metadata of a merge or of a repository for the [columns](crate::RowKeys) by which the rows of files are merged.
+pub const ROW_KEYS_KEY: &str = ".braid.merge.keys";
+
 /// The key in the metadata of a merge that, with the value `follow`, puts the change of a file at the path to which the other side
 /// has moved it.
 pub const MOVES_KEY: &str = ".braid.merge.moves";
 
-/// The key in a commit's metadata for the tables that were combined: a JSON list of their paths.
+/// The key in a commit's metadata for the tables that were combined and the files whose rows were merged: a JSON list of their paths.
 pub const COMBINED_KEY: &str = ".braid.merge.combined";
 
 /// One point of a repository's history.

@@ -17,7 +17,7 @@ use crate::{
     ListConflicts, ListDiff, ListItem, ListObjects, Log, Merge, MergeSide, MergeStrategy, MoveDirectory,
     Mutation, Object, ObjectMetadata, Operation, Page, Precondition, PrefixChanges, PrefixUsage,
     RefsManifest, RefsProgress, Removal, Repository, ResetBranch, ResetScope, RestoreEvent, RestoreRefs,
-    RestoredRefs, Revert, Rule, SetMember, StreamUsage, UploadTarget, Usage, page_items, proto,
+    RestoredRefs, Revert, RowChoice, Rule, SetMember, StreamUsage, UploadTarget, Usage, page_items, proto,
 };
 
 /// Checks that `$value` survives a round trip through its generated form.
@@ -389,7 +389,10 @@ proptest! {
             );
         }
         let pattern = PathPattern::new("a/**").unwrap();
-        let choices = vec![ConflictChoice { pattern, side: MergeSide::Source, ..fill() }];
+        // An empty name is a column too, and differs from none.
+        let rows = [None, Some(fill()), Some(RowChoice { key: vec![String::new()], column: Some(String::new()), ..fill() })];
+        let choose = |row| ConflictChoice { pattern: pattern.clone(), side: MergeSide::Source, row, ..fill() };
+        let choices = rows.map(choose).to_vec();
         let merge = Merge { choices: choices.clone(), ..merge };
         round_trips!(merge.clone(), proto::MergeRequest, Merge);
         let members = vec![SetMember::Merge(merge.clone())];
