@@ -15,6 +15,7 @@ mod moment;
 mod on_interrupt;
 mod options;
 mod remote_tree;
+mod row_merges;
 mod rule_set;
 mod run;
 mod session;

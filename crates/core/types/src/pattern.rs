@@ -60,6 +60,11 @@ impl PathPattern {
         Ok(Self { text, start, rest })
     }
 
+    /// Returns the text of the pattern in which each character of `path` stands for itself.
+    pub fn escape(path: &str) -> String {
+        path.replace('\\', r"\\").replace('*', r"\*").replace('?', r"\?")
+    }
+
     /// Returns the pattern as it was given.
     pub fn as_str(&self) -> &str {
         &self.text

@@ -92,6 +92,18 @@ impl RowKeys {
         Value::Array(self.0.iter().map(write_key).collect()).to_string()
     }
 
+    /// Adds the keys behind those that the metadata of a merge already has.
+    ///
+    /// # Errors
+    /// [`Code::InvalidArgument`] if those are malformed.
+    pub fn append_to(self, metadata: &mut BTreeMap<String, String>) -> Result<()> {
+        if !self.is_empty() {
+            let all: Self = Self::from_metadata(metadata)?.0.into_iter().chain(self.0).collect();
+            metadata.insert(ROW_KEYS_KEY.to_owned(), all.to_value());
+        }
+        Ok(())
+    }
+
     /// Returns the key columns of a file, if a pattern matches its path.
     pub fn columns_of(&self, path: &str) -> Option<&[String]> {
         self.0.iter().rev().find(|key| key.paths.matches(path)).map(|key| key.columns.as_slice())
@@ -161,6 +173,18 @@ mod tests {
         ] {
             assert_eq!(read_keys(value).unwrap_err().code(), Code::InvalidArgument, "{value}");
         }
+    }
+
+    #[test]
+    fn keys_are_added_behind_those_of_the_metadata() {
+        let key = |text: &str| RowKeys::from_iter([text.parse::<RowKey>().unwrap()]);
+        let mut metadata = BTreeMap::new();
+        RowKeys::default().append_to(&mut metadata).unwrap();
+        assert!(metadata.is_empty());
+        key("*=id").append_to(&mut metadata).unwrap();
+        key("b=x").append_to(&mut metadata).unwrap();
+        let all = RowKeys::from_metadata(&metadata).unwrap();
+        assert_eq!(Vec::from_iter(all.iter().map(ToString::to_string)), ["*=id", "b=x"]);
     }
 
     #[test]

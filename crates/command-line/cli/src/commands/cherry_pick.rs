@@ -42,7 +42,7 @@ pub struct CherryPick {
 impl CherryPick {
     pub(crate) async fn run(self, session: Session<'_>) -> Result<Exit, Failure> {
         let reference = self.picked.reference.within(&self.picked.branch.repository)?;
-        let (MergeFields { strategy, choices, message, metadata }, landing) = self.options.split();
+        let (MergeFields { strategy, choices, message, metadata }, landing) = self.options.split()?;
         let request = CherryPickRequest {
             repository: self.picked.branch.repository,
             branch: self.picked.branch.reference,

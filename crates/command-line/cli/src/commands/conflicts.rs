@@ -21,6 +21,10 @@ is taken whole from one side, which drops the other side's new rows. So is a dir
 `repo options --unit` names. For Delta Lake and the Iceberg catalog, --tables combine keeps the
 rows of both where that is safe.
 
+With --key, the rows of a CSV, TSV or JSON Lines file are combined. Its conflicts are then listed by
+key and column, each with the --take-row that resolves it. --strategy resolves the others, and
+--take still takes the whole file. --tables combine uses the keys of `repo options --key`.
+
 In a pattern, `*` matches any characters except `/`, `**` any characters, and `?` one character
 except `/`. `models/` matches everything in that directory."
     };
@@ -48,14 +52,14 @@ impl From<Strategy> for MergeStrategy {
 }
 
 /// Parses `SIDE:PATTERN`. Strategy names are accepted as sides too.
-pub(super) fn choice(text: &str) -> Result<ConflictChoice, String> {
+pub(crate) fn choice(text: &str) -> Result<ConflictChoice, String> {
     let (side, pattern) = match text.split_once(':') {
         Some(("ours" | "dest" | "dest-wins", pattern)) => (MergeSide::Destination, pattern),
         Some(("theirs" | "source" | "source-wins", pattern)) => (MergeSide::Source, pattern),
         _ => return Err("it must be ours:PATTERN or theirs:PATTERN".into()),
     };
     let pattern = PathPattern::new(pattern).map_err(|error| error.to_string())?;
-    Ok(ConflictChoice { pattern, side })
+    Ok(ConflictChoice::new(pattern, side))
 }
 
 /// Returns the repository of a request, its incoming ref and the branch that it changes.

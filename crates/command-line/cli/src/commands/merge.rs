@@ -7,7 +7,7 @@ use braid_client::{
     Client, CommitInfo, CompareRefs, ConflictChoice, HeadChange, ListConflicts, Merge as MergeRequest,
     MergeStrategy, Preview, Promote, Publish,
 };
-use braid_types::{Code, CommitId, Error, MOVES_KEY, ObjectPath, RefExpression, RepositoryName};
+use braid_types::{Code, CommitId, Error, MOVES_KEY, ObjectPath, RefExpression, RepositoryName, RowKeys};
 use clap::Args;
 use futures::TryStreamExt;
 use serde::Serialize;
@@ -15,7 +15,7 @@ use serde::Serialize;
 use super::conflicts::conflict_help;
 use crate::address::{NamedBranch, RefAddress};
 use crate::arguments::{Pair, map, pair};
-use crate::commands::combining::{Tables, note_combined, with_tables};
+use crate::commands::combining::{Tables, note_combined, note_previewed_rows, with_tables};
 use crate::commands::commit::expected::{CommitName, Expectation};
 use crate::commands::conflicts::{Strategy, choice, failed, refs_of};
 use crate::commands::diff::warn_of_hidden_changes;
@@ -23,6 +23,7 @@ use crate::commands::show::{changes, expression};
 use crate::commands::unmatched::note_unused_choices;
 use crate::exit::Exit;
 use crate::failure::Failure;
+use crate::row_merges::RowMergeOptions;
 use crate::session::Session;
 use crate::view::{ChangeView, CommitLine, SummaryView};
 
@@ -34,6 +35,7 @@ use crate::view::{ChangeView, CommitLine, SummaryView};
   braid merge braid://lake/experiment braid://lake/main
   braid merge braid://lake/experiment main --strategy source-wins -m 'Take all of it'
   braid merge braid://lake/experiment main --take theirs:models/ --take 'ours:**/*.csv'
+  braid merge braid://lake/experiment main --key 'labels/*.csv=id'
   braid merge braid://lake/experiment main --strategy source-wins --dry-run
   braid merge braid://lake/experiment main --expect-source 3f2a91c0
   braid merge braid://lake/experiment main --only models/
@@ -59,7 +61,7 @@ pub struct Merge {
     squash: bool,
 
     /// Take only this directory or object, exactly as the source has it; the branch's own files there are replaced or deleted
-    #[arg(long, value_name = "PATH", value_parser = path, allow_hyphen_values = true, conflicts_with_all = ["strategy", "take", "tables", "squash"])]
+    #[arg(long, value_name = "PATH", value_parser = path, allow_hyphen_values = true, conflicts_with_all = ["strategy", "take", "tables", "keys", "choices", "squash"])]
     only: Option<ObjectPath>,
 
     /// Merge even if the source has no changes
@@ -78,7 +80,7 @@ impl Merge {
 
     pub(crate) async fn run(self, session: Session<'_>) -> Result<Exit, Failure> {
         let destination = self.branch.within(&self.source.repository)?;
-        let (MergeFields { strategy, choices, message, metadata }, landing) = self.options.split();
+        let (MergeFields { strategy, choices, message, metadata }, landing) = self.options.split()?;
         if let Some(path) = self.only {
             let RefAddress { repository, reference, .. } = self.source;
             let mut request = Promote::new(repository.clone(), reference.clone(), destination, path);
@@ -225,11 +227,12 @@ pub(crate) async fn show_result(
     repository: RepositoryName,
     result: &CommitInfo,
     source: CommitId,
-    session: Session<'_>,
+    mut session: Session<'_>,
 ) -> Result<Exit, Failure> {
     let Some(head) = result.commit.parents.first() else {
         return Err(Error::new(Code::Internal, "server", "the preview has no parent commit").into());
     };
+    note_previewed_rows(result, &mut session);
     let mut compared = CompareRefs::new(repository.clone(), expression(&result.id)?, expression(head)?);
     compared.two_dot = true;
     let has_hidden_changes = session.client.compare_refs(compared).await?.has_hidden_changes;
@@ -287,9 +290,13 @@ pub(crate) struct MergeOptions {
     #[arg(long, value_name = "SIDE:PATTERN", value_parser = choice)]
     take: Vec<ConflictChoice>,
 
-    /// What to do if both sides appended to an Iceberg or Delta table [default: the repository's option]
+    /// What to do if both sides changed an Iceberg or Delta table, or a file whose key the repository names [default: the repository's
+    /// option]
     #[arg(long, value_enum)]
     tables: Option<Tables>,
+
+    #[command(flatten)]
+    rows: RowMergeOptions,
 
     /// If one side changed a file and the other only moved it, put the changed file at the new path
     #[arg(long)]
@@ -312,20 +319,21 @@ pub(crate) struct MergeFields {
     pub(crate) strategy: MergeStrategy,
     pub(crate) choices: Vec<ConflictChoice>,
     pub(crate) message: Option<String>,
-    /// It also carries `--tables` and `--follow-moves`.
+    /// It also carries `--tables`, `--key` and `--follow-moves`.
     pub(crate) metadata: BTreeMap<String, String>,
 }
 
 impl MergeOptions {
-    pub(crate) fn split(self) -> (MergeFields, Landing) {
+    pub(crate) fn split(self) -> Result<(MergeFields, Landing), Error> {
         let mut metadata = with_tables(map(self.metadata), self.tables);
         metadata.extend(self.follow_moves.then(|| (MOVES_KEY.to_owned(), "follow".to_owned())));
+        RowKeys::from_iter(self.rows.keys).append_to(&mut metadata)?;
         let fields = MergeFields {
             strategy: self.strategy.map(Into::into).unwrap_or_default(),
-            choices: self.take,
+            choices: [self.take, self.rows.choices].concat(),
             message: self.message,
             metadata,
         };
-        (fields, self.landing)
+        Ok((fields, self.landing))
     }
 }

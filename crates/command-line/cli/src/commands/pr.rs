@@ -153,6 +153,7 @@ all checks without merging, use `braid check run --pr`.")]
     #[command(after_help = "Examples:
   braid pr merge braid://lake/12 -m 'Better numbers'
   braid pr merge braid://lake/12 --strategy source-wins --dry-run
+  braid pr merge braid://lake/12 --key labels.csv=id --take-row 'theirs:labels.csv#row=7#column=label'
   braid pr merge braid://lake/12 --expect-source 3f2a91c0
 
 Paths that both branches changed are conflicts. Without --strategy they are listed, nothing is merged, the pull request stays open,
@@ -342,7 +343,7 @@ async fn report(pull: PullRequest, session: Session<'_>) -> Result<Exit, Failure
 impl Merging {
     async fn run(self, mut session: Session<'_>) -> Result<Exit, Failure> {
         let (repository, id) = (self.pull_request.repository, self.pull_request.reference);
-        let (MergeFields { strategy, choices, message, metadata }, landing) = self.options.split();
+        let (MergeFields { strategy, choices, message, metadata }, landing) = self.options.split()?;
         let request =
             MergePullRequest { repository, id, strategy, choices, message, metadata, squash: self.squash };
         if can_miss_unnoticed(strategy, &request.choices) {

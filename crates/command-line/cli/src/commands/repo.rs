@@ -116,11 +116,15 @@ The next commit on a branch with more than about 14 million objects pages its tr
   braid repo options lake
   braid repo options lake --inline-limit --event-retention 365
   braid repo options lake --add --unit '**/*.zarr'
+  braid repo options lake --key 'labels/*.csv=id' --tables combine
 
 Programs that read physical addresses from the bucket themselves cannot read inline objects.
 
 Of a unit, changes on both sides conflict, and a chosen side is taken whole. Without --add or --remove-unit, the patterns of --unit
 replace all others. Before any goes, the command asks, or needs --yes.
+
+Merges that combine tables also combine the rows of files that have a --key. The last pattern that matches a path counts. Keys are
+replaced, added and removed like units.
 
 By default, an upload URL stops working once its upload is linked. With plain, it works until it expires, and readers refuse data
 that was replaced.

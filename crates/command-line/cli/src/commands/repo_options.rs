@@ -1,15 +1,16 @@
-//! `repo options`: inline objects, the retention of events, merges of tables, packs, upload URLs, and copies of the storage.
+//! `repo options`: inline objects, the retention of events, merges of tables and rows, packs, upload URLs, and copies of the storage.
 
 use std::collections::BTreeMap;
 use std::fmt;
 
 use braid_client::{GetOptions, UpdateOptions, UpdateRepositoryMetadata};
 use braid_types::integrity::COPIED_AT_KEY;
-use braid_types::{RepositoryOptions, TABLES_KEY, Time, parse_size, upload_urls};
+use braid_types::{RepositoryOptions, RowKey, TABLES_KEY, Time, parse_size, upload_urls};
 use clap::Args;
 use serde::Serialize;
 
 use super::combining::{Tables, with_tables};
+use super::repo_keys::RepositoryKeys;
 use super::repo_units::Units;
 use super::unmatched::warn_of_unmatched_units;
 use crate::address::RepositoryAddress;
@@ -33,7 +34,7 @@ pub(super) struct Options {
     /// Keep events of the change feed for this many days; 0 keeps them forever
     #[arg(long, value_name = "DAYS", value_parser = days::<u64>)]
     event_retention: Option<u64>,
-    /// What merges do if both sides appended to an Iceberg or Delta table
+    /// What merges do if both sides changed an Iceberg or Delta table, or a file that has a --key
     #[arg(long, value_enum)]
     tables: Option<Tables>,
     /// Merge each directory that matches a pattern, such as '**/*.zarr', as one unit (repeatable)
@@ -45,6 +46,15 @@ pub(super) struct Options {
     /// Remove all patterns of --unit
     #[arg(long, conflicts_with_all = ["unit", "remove_unit", "add"])]
     no_units: bool,
+    /// Name the columns that identify a row in the files that match a pattern, such as 'labels/*.csv=id' (repeatable)
+    #[arg(long, value_name = "PATTERN=COLUMNS", allow_hyphen_values = true)]
+    key: Vec<RowKey>,
+    /// Remove the --key with this pattern, and keep the others (repeatable)
+    #[arg(long, value_name = "PATTERN", allow_hyphen_values = true)]
+    remove_key: Vec<String>,
+    /// Remove all keys of --key
+    #[arg(long, conflicts_with_all = ["key", "remove_key", "add"])]
+    no_keys: bool,
     #[command(flatten)]
     manner: Manner,
     /// Whether packs have one row for a large directory that was added or removed, or one for each path
@@ -81,6 +91,8 @@ struct OptionsView {
     tables: Option<String>,
     #[serde(skip_serializing_if = "Vec::is_empty")]
     units: Vec<String>,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    keys: Vec<String>,
     #[serde(skip_serializing_if = "Option::is_none")]
     packs: Option<String>,
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -101,6 +113,7 @@ impl fmt::Display for OptionsView {
         }?;
         self.tables.iter().try_for_each(|tables| write!(f, "\ntables:           {}", Plain(tables)))?;
         self.units.iter().try_for_each(|unit| write!(f, "\nunit:             {}", Plain(unit)))?;
+        self.keys.iter().try_for_each(|key| write!(f, "\nkey:              {}", Plain(key)))?;
         self.packs.iter().try_for_each(|rows| write!(f, "\npacks:            {}", Plain(rows)))?;
         self.upload_urls.iter().try_for_each(|kind| write!(f, "\nupload URLs:      {}", Plain(kind)))?;
         self.storage_copied_at.iter().try_for_each(|time| write!(f, "\nstorage copied:   {}", Plain(time)))
@@ -125,6 +138,7 @@ impl Options {
             event_retention_days: options.event_days(),
             tables: metadata.remove(TABLES_KEY),
             units: Units::rules(&metadata),
+            keys: RepositoryKeys::rules(&metadata).iter().map(ToString::to_string).collect(),
             packs: metadata.remove(PACKS_KEY),
             upload_urls: metadata.remove(upload_urls::KEY),
             storage_copied_at: metadata.remove(COPIED_AT_KEY),
@@ -147,10 +161,8 @@ impl Options {
             set.insert(COPIED_AT_KEY.to_owned(), time.whole_seconds().to_string());
         }
         let set = with_tables(set, self.tables);
-        if self.no_units || self.manner.add || !self.unit.is_empty() || !self.remove_unit.is_empty() {
-            let change = self.manner.change(self.unit.clone(), self.remove_unit.clone());
-            let plan = Plan::new(Units { repository, also: set }, change, self.manner.yes, session).await?;
-            return plan.apply(session).await;
+        if let Some(changed) = Box::pin(self.change_rules(set.clone(), session)).await? {
+            return Ok(changed);
         }
         let stored = match set.is_empty() {
             true => session.client.get_repository_metadata(&repository).await?,
@@ -160,5 +172,36 @@ impl Options {
             }
         };
         Ok(Changed { stored, removed: Vec::new() })
+    }
+
+    /// Changes the units and the keys, and sets `also` with the first of them. Returns `None` if no option is about them.
+    async fn change_rules(
+        &self,
+        mut also: BTreeMap<String, String>,
+        session: &mut Session<'_>,
+    ) -> Result<Option<Changed<BTreeMap<String, String>>>, Failure> {
+        let (repository, manner) = (&self.repository.0, self.manner);
+        let has_keys = self.no_keys || !self.key.is_empty() || !self.remove_key.is_empty();
+        let has_units = self.no_units || !self.unit.is_empty() || !self.remove_unit.is_empty();
+        let (mut units, mut keys) = (None, None);
+        // The plan refuses an --add that has nothing to add.
+        if has_units || (manner.add && !has_keys) {
+            let set = Units { repository: repository.clone(), also: std::mem::take(&mut also) };
+            let change = manner.change(self.unit.clone(), self.remove_unit.clone());
+            units = Some(Plan::new(set, change, manner.yes, session).await?);
+        }
+        if has_keys {
+            let set = RepositoryKeys { repository: repository.clone(), also };
+            let change = manner.change(self.key.clone(), self.remove_key.clone());
+            keys = Some(Plan::new(set, change, manner.yes, session).await?);
+        }
+        let earlier = match units {
+            Some(plan) => Some(plan.apply(session).await?),
+            None => None,
+        };
+        let Some(plan) = keys else { return Ok(earlier) };
+        let Changed { stored, removed } = plan.apply(session).await?;
+        let removed = earlier.into_iter().flat_map(|units| units.removed).chain(removed).collect();
+        Ok(Some(Changed { stored, removed }))
     }
 }

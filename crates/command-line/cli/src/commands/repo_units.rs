@@ -10,7 +10,7 @@ use crate::rule_set::RuleSet;
 /// The key of the repository's metadata that has the patterns, as a JSON array.
 const UNITS_KEY: &str = ".braid.merge.units";
 
-type Metadata = BTreeMap<String, String>;
+pub(super) type Metadata = BTreeMap<String, String>;
 
 pub(super) struct Units {
     pub(super) repository: RepositoryName,
@@ -42,24 +42,29 @@ impl RuleSet for Units {
         patterns: Vec<String>,
         seen: Option<&Metadata>,
     ) -> Result<Metadata, Error> {
-        let repository = self.repository.clone();
-        let mut set = self.also.clone();
-        let mut remove = Vec::new();
-        if patterns.is_empty() {
-            remove.push(UNITS_KEY.to_owned());
-        } else {
-            set.insert(UNITS_KEY.to_owned(), serde_json::json!(patterns).to_string());
-        }
-        let Some(seen) = seen else {
-            return client
-                .update_repository_metadata(UpdateRepositoryMetadata { repository, set, remove })
-                .await;
-        };
-        let expected =
-            Metadata::from([(UNITS_KEY.to_owned(), seen.get(UNITS_KEY).cloned().unwrap_or_default())]);
-        let mut request = SwapRepositoryMetadata::new(repository, expected);
-        request.set = set;
-        request.remove = remove;
-        client.swap_repository_metadata(request).await
+        let value = (!patterns.is_empty()).then(|| serde_json::json!(patterns).to_string());
+        write_value(client, &self.repository, UNITS_KEY, value, self.also.clone(), seen).await
     }
+}
+
+/// Sets or removes one value of a repository's metadata, together with `set`. With `seen`, the value must still be as it is there.
+pub(super) async fn write_value(
+    client: &Client,
+    repository: &RepositoryName,
+    key: &str,
+    value: Option<String>,
+    mut set: Metadata,
+    seen: Option<&Metadata>,
+) -> Result<Metadata, Error> {
+    let repository = repository.clone();
+    let remove = Vec::from_iter(value.is_none().then(|| key.to_owned()));
+    set.extend(value.map(|value| (key.to_owned(), value)));
+    let Some(seen) = seen else {
+        return client.update_repository_metadata(UpdateRepositoryMetadata { repository, set, remove }).await;
+    };
+    let expected = Metadata::from([(key.to_owned(), seen.get(key).cloned().unwrap_or_default())]);
+    let mut request = SwapRepositoryMetadata::new(repository, expected);
+    request.set = set;
+    request.remove = remove;
+    client.swap_repository_metadata(request).await
 }

@@ -39,7 +39,7 @@ pub struct Revert {
 impl Revert {
     pub(crate) async fn run(self, session: Session<'_>) -> Result<Exit, Failure> {
         let reference = self.picked.reference.within(&self.picked.branch.repository)?;
-        let (MergeFields { strategy, choices, message, metadata }, landing) = self.options.split();
+        let (MergeFields { strategy, choices, message, metadata }, landing) = self.options.split()?;
         let request = RevertRequest {
             repository: self.picked.branch.repository,
             branch: self.picked.branch.reference,

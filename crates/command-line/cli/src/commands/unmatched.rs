@@ -168,7 +168,9 @@ async fn is_missing(client: &Client, repository: &RepositoryName, pattern: &str)
 /// Returns whether a conflict that its `--take` misses would be resolved in another way, instead of being
 /// listed.
 pub(super) fn can_miss_unnoticed(strategy: MergeStrategy, choices: &[ConflictChoice]) -> bool {
-    choices.len() + usize::from(strategy != MergeStrategy::default()) > 1
+    choices.iter().filter(|choice| choice.row.is_none()).count()
+        + usize::from(strategy != MergeStrategy::default())
+        > 1
 }
 
 /// Notes each `--take` that matches none of a request's conflicts, if it has any.
@@ -179,6 +181,8 @@ pub(super) async fn note_unused_choices(mut request: ListConflicts, session: &mu
         ListConflicts::Revert(asked) => (&mut asked.strategy, &mut asked.choices),
     };
     let mut unused = std::mem::take(choices);
+    // The server refuses a choice of rows that matches nothing.
+    unused.retain(|choice| choice.row.is_none());
     if !can_miss_unnoticed(std::mem::take(strategy), &unused) {
         return;
     }

@@ -1,5 +1,7 @@
 //! Options whose values are paths. In a line without addresses they start at the current folder, like all other paths.
 
+use braid_types::{PathPattern, RowKey};
+
 use super::call::Call;
 use super::here::Here;
 use crate::failure::Failure;
@@ -15,6 +17,8 @@ pub(super) enum Form {
     Prefix,
     /// `SIDE:PATTERN`.
     Choice,
+    /// `PATTERN=COLUMNS`.
+    Key,
 }
 
 /// Returns the form of the option with this long name; `None` if it names no path.
@@ -24,6 +28,7 @@ pub(super) fn form(command: &str, option: &str) -> Option<Form> {
         (_, "prefix") => Some(Form::Prefix),
         (_, "only" | "path") => Some(Form::Path),
         (_, "take") => Some(Form::Choice),
+        ("merge" | "pr merge" | "revert" | "cherry-pick", "key") => Some(Form::Key),
         _ => None,
     }
 }
@@ -39,6 +44,7 @@ pub(super) fn from_the_top(mut call: Call, here: &Here) -> Result<Call, Failure>
             (Some(Form::Prefix), _) if value.is_empty() => here.path("."),
             (Some(Form::Path | Form::Prefix), _) => path(value, here),
             (Some(Form::Choice), Some((side, text))) => pattern(text, here).map(|text| format!("{side}:{text}")),
+            (Some(Form::Key), _) => rebase_key(value, here),
             // The parser refuses a choice without a side.
             (Some(Form::Choice), None) | (None, _) => Ok(value.to_owned()),
         };
@@ -62,10 +68,17 @@ fn path(word: &str, here: &Here) -> Result<String, Failure> {
     }
 }
 
+fn rebase_key(text: &str, here: &Here) -> Result<String, Failure> {
+    // The parser refuses a malformed key.
+    let Ok(key) = text.parse::<RowKey>() else { return Ok(text.to_owned()) };
+    let paths = PathPattern::new(pattern(key.paths.as_str(), here)?)?;
+    Ok(RowKey { paths, ..key }.to_string())
+}
+
 fn pattern(text: &str, here: &Here) -> Result<String, Failure> {
     let Some(special) = text.find(SPECIAL) else {
         let path = path(text, here)?;
-        return Ok(if path.is_empty() { "**".to_owned() } else { escaped(&path) });
+        return Ok(if path.is_empty() { "**".to_owned() } else { PathPattern::escape(&path) });
     };
     let (folder, _) = split_name(&text[..special]);
     let rest = &text[folder.len()..];
@@ -74,7 +87,7 @@ fn pattern(text: &str, here: &Here) -> Result<String, Failure> {
             "'{text}' can match nothing, since `.` or `..` follows a wildcard"
         )));
     }
-    Ok(escaped(&directory(folder, here)?) + rest)
+    Ok(PathPattern::escape(&directory(folder, here)?) + rest)
 }
 
 /// Splits a path after its last slash.
@@ -84,11 +97,4 @@ fn split_name(word: &str) -> (&str, &str) {
 
 fn directory(folder: &str, here: &Here) -> Result<String, Failure> {
     here.path(if folder.is_empty() { "./" } else { folder })
-}
-
-/// Returns the pattern in which each character of `path` stands for itself.
-fn escaped(path: &str) -> String {
-    path.chars()
-        .flat_map(|letter| SPECIAL.contains(&letter).then_some('\\').into_iter().chain([letter]))
-        .collect()
 }

@@ -134,6 +134,8 @@ fn paths_of_options_begin_at_the_current_folder() {
         ("diff v1 --prefix x", "diff --prefix data/images/x --two-dot @/v1 dev"),
         ("pr merge 1 --take theirs:m/", "pr merge --take theirs:data/images/m/ @/1"),
         ("revert v1 --take=ours:../l*/**", "revert --take=ours:data/l*/** @/dev v1"),
+        ("merge exp --key ../*.csv=id,day", "merge --key data/*.csv=id,day @/exp dev"),
+        ("pr merge 1 --take-row ours:data/a.csv#row=1", "pr merge --take-row ours:data/a.csv#row=1 @/1"),
         ("branch list --prefix fix", "branch list --prefix fix @"),
     ];
     check("lake/dev/data/", "copy/images", &cases);
@@ -146,9 +148,10 @@ fn paths_of_options_begin_at_the_current_folder() {
     check("lake/dev/", "copy", &[("merge exp --take ours:.", "merge --take ours:** @/exp dev")]);
 }
 
-/// The options of completed commands whose values are no paths in a repository.
+/// The options of completed commands whose values are no paths in a repository. `take-row` has its path as the list of
+/// conflicts prints it, so that the printed option works in every folder.
 const WITHOUT_PATHS: &str = "branch commit days delete delimiter description encoding examples expect-head expect-source from hard \
-    idle key limit max-bytes max-seconds message meta parent since skip-lines sort stop-at title";
+    idle key limit max-bytes max-seconds message meta parent since skip-lines sort stop-at take-row title";
 
 #[test]
 fn every_option_of_a_completed_command_is_known_to_have_paths_or_not() {
@@ -172,7 +175,7 @@ fn every_option_of_a_completed_command_is_known_to_have_paths_or_not() {
             let Some(long) = option.get_long() else { continue };
             if path_options::form(&name["braid ".len()..], long).is_some() {
                 assert!(option.get_all_aliases().is_none(), "an alias of --{long} would not be completed");
-                let call = complete(format!("{line} --{long} ours:x")).unwrap();
+                let call = complete(format!("{line} --{long} ours:x=id")).unwrap();
                 assert!(call.value(long).unwrap().contains("data/"), "{name} --{long}");
                 with_paths += 1;
             } else if !WITHOUT_PATHS.split(' ').any(|known| known == long) {

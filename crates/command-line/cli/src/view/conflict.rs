@@ -6,7 +6,7 @@ use braid_client::{MergeConflict, Object};
 use serde::Serialize;
 
 use crate::text::Plain;
-use crate::view::ObjectJson;
+use crate::view::{ObjectJson, RowConflictsView};
 
 /// A path that both sides changed, with each side's change.
 #[derive(Serialize)]
@@ -17,6 +17,8 @@ pub(crate) struct ConflictView {
     base: Option<ObjectJson>,
     source: Option<ObjectJson>,
     destination: Option<ObjectJson>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    rows: Option<RowConflictsView>,
     /// Origin of the incoming change.
     #[serde(skip)]
     incoming: &'static str,
@@ -37,6 +39,7 @@ impl ConflictView {
             base: conflict.base.map(Into::into),
             source: conflict.source.map(Into::into),
             destination: conflict.destination.map(Into::into),
+            rows: conflict.rows.map(|rows| RowConflictsView::new(conflict.path.as_str(), rows)),
             incoming,
         }
     }
@@ -63,6 +66,7 @@ fn what_was_done(base: Option<&Object>, side: Option<&Object>) -> &'static str {
 impl fmt::Display for ConflictView {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Self { in_words: [source, destination], incoming, .. } = self;
-        write!(f, "conflict: {} ({source} {incoming}, {destination} in the branch)", Plain(&self.path))
+        write!(f, "conflict: {} ({source} {incoming}, {destination} in the branch)", Plain(&self.path))?;
+        self.rows.iter().try_for_each(|rows| write!(f, "{rows}"))
     }
 }

@@ -24,6 +24,7 @@ mod reference;
 mod reflog;
 mod refs_dump;
 mod repository;
+mod row_conflicts;
 mod row_diff;
 mod secret;
 mod server;
@@ -65,6 +66,7 @@ pub(crate) use reference::{
 pub(crate) use reflog::ReflogLine;
 pub(crate) use refs_dump::{DumpView, RefsProgressView, RestoreView};
 pub(crate) use repository::{RepositoryLine, RepositoryView};
+pub(crate) use row_conflicts::RowConflictsView;
 pub(crate) use row_diff::RowDiffView;
 pub(crate) use secret::{DeletedSecretView, SecretLine, ServerBindingLine};
 pub(crate) use server::{IdentityView, ServerView};

@@ -198,15 +198,19 @@ fn column_cells(column: &ColumnDiff) -> [String; 6] {
 }
 
 fn bound(text: &str) -> String {
-    match text.char_indices().nth(BOUND_CHARS) {
+    if text.is_empty() { "-".to_owned() } else { quote_start(text, BOUND_CHARS) }
+}
+
+/// Returns the first `chars` characters of a value, [`quoted`].
+pub(super) fn quote_start(text: &str, chars: usize) -> String {
+    match text.char_indices().nth(chars) {
         Some((end, _)) => quoted(&text[..end]) + "…",
-        None if text.is_empty() => "-".to_owned(),
         None => quoted(text),
     }
 }
 
 /// Quotes and escapes a value that could be mistaken for null, for its neighbours, or for another value.
-fn quoted(text: &str) -> String {
+pub(super) fn quoted(text: &str) -> String {
     let escaped = format!("{text:?}");
     let is_plain = escaped.len() == text.len() + 2
         && text.trim() == text

@@ -44,8 +44,13 @@ async fn conflicts_are_all_listed_with_what_each_side_did() {
     };
     let changed = object("a").map(|object| proto::Object { checksum: "new".into(), ..object });
     let conflicts = vec![
-        proto::MergeConflict { path: "a".into(), base: object("a"), source: changed, destination: None },
-        proto::MergeConflict { path: "b".into(), base: None, source: object("b"), destination: object("b") },
+        proto::MergeConflict { path: "a".into(), base: object("a"), source: changed, ..Default::default() },
+        proto::MergeConflict {
+            path: "b".into(),
+            source: object("b"),
+            destination: object("b"),
+            ..Default::default()
+        },
     ];
     let refuse = |method: &'static str| {
         lake.on(method, Reply::error(Error::new(Code::MergeConflict, "a", "2 conflicts")));
