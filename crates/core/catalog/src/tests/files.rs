@@ -365,6 +365,42 @@ async fn the_result_of_a_transaction_follows_the_rule_for_names() {
     }
 }
 
+/// Returns 200 paths, each in a directory of its own.
+fn list_deep_paths(top: &str, below: &str) -> String {
+    (0..200).map(|number| format!("{top}/new/{number:03}/{below}")).collect::<Vec<_>>().join(" ")
+}
+
+#[tokio::test]
+async fn many_directories_are_looked_for_in_few_short_scans_whatever_is_staged_around_them() {
+    let lake = Lake::new().await;
+    lake.fill("main", "t/a/", 600).await;
+    lake.fill("main", "t/z/", 600).await;
+    let counters = &lake.world.counters;
+    let take = || [&counters.scans, &counters.rows].map(|counter| counter.swap(0, Ordering::Relaxed));
+    // The second time, the 400 directories exist, so the names of the files are looked for too.
+    for below in ["x/1", "x/2"] {
+        take();
+        lake.apply_names(&list_deep_paths("t", below)).await.unwrap();
+        let [scans, rows] = take();
+        assert!(scans <= 40 && rows <= 1000, "{below}: {scans} scans of {rows} rows");
+    }
+}
+
+#[tokio::test]
+async fn a_directory_is_found_among_many_names_also_after_a_move() {
+    let lake = Lake::with_layers().await;
+    lake.apply_names(&list_deep_paths("t", "x/1")).await.unwrap();
+    lake.apply_names(&list_deep_paths("t", "x/2")).await.unwrap();
+    lake.rename("main", "t/", "u/").await;
+    let files = list_deep_paths("u", "y");
+    // The first is within the first scan, and the second is beyond it.
+    for directory in ["u/new/005/x", "u/new/190/x"] {
+        let refused = lake.apply_names(&format!("{files} {directory}")).await.unwrap_err();
+        assert_eq!((refused.code(), refused.subject()), (Code::DestinationExists, directory));
+    }
+    lake.apply_names(&format!("{files} -u/new/190/x/1 -u/new/190/x/2 u/new/190/x")).await.unwrap();
+}
+
 #[tokio::test]
 async fn of_two_transactions_that_make_a_file_and_a_directory_of_one_name_one_fails() {
     for (one, other) in [("a", "a/b/c"), ("a", "a/"), ("-d/1 d", "d/2")] {

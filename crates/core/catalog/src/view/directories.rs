@@ -3,15 +3,19 @@
 use std::collections::{BTreeSet, HashSet};
 use std::sync::Arc;
 
-use braid_kv::Snapshot;
-use braid_tree::{Cursor, Record, Wanted, prefix_end};
+use braid_kv::{Prefetch, Snapshot};
+use braid_tree::{Bounds, Cursor, Record, Wanted, prefix_end};
 use braid_types::{FilePath, Result};
+use bytes::Bytes;
 use futures::{StreamExt, TryStreamExt, stream};
 
-use super::View;
+use super::{FIRST_PAGE, View};
+use crate::record::staged;
 
 /// Number of directories that are looked for concurrently.
 const AT_ONCE: usize = 16;
+/// Number of rows that a scan for several directories reads of each layer.
+const SHARED_ROWS: usize = 4 * FIRST_PAGE;
 
 impl View {
     /// Returns the directories among `names` and around them. `objects` are paths that are known to exist, and spare scans.
@@ -48,6 +52,41 @@ impl View {
                 }
             }
         }
+    }
+
+    /// Reads the first staged rows between the first of some sorted prefixes and the end of all. Returns a snapshot that has them
+    /// in memory, and the number of leading prefixes under which a cursor can begin without another scan.
+    pub(crate) async fn prefetch_under(
+        &self,
+        snapshot: &Arc<dyn Snapshot>,
+        prefixes: &[String],
+    ) -> Result<(Arc<dyn Snapshot>, usize)> {
+        let span = Bounds {
+            from: prefixes.first().map(|first| Bytes::copy_from_slice(first.as_bytes())),
+            until: prefixes.iter().filter_map(|prefix| prefix_end(prefix.as_bytes())).max(),
+        };
+        let mut layers = Vec::new();
+        for piece in self.stack.pieces().iter().filter_map(|piece| piece.within(&span)) {
+            layers.extend(piece.staged());
+        }
+        // Any number of moved directories can lie between the prefixes, and each would take scans of its own.
+        if layers.len() > prefixes.len() {
+            return Ok((Arc::clone(snapshot), 0));
+        }
+        let rows = Prefetch::default().scans(layers.iter().map(|(token, shift)| {
+            let Bounds { from, until } = shift.bounds();
+            (staged::range_between(token, &from.unwrap_or_default(), until.as_deref()), SHARED_ROWS)
+        }));
+        let fetched = snapshot.fetch(&rows).await?;
+        let mut count = prefixes.len();
+        for ((token, shift), page) in layers.iter().zip(&fetched.pages) {
+            if page.len() == SHARED_ROWS {
+                let (key, _) = &page[SHARED_ROWS - FIRST_PAGE];
+                let last_start = shift.up(staged::parse_key(token, key)?);
+                count = count.min(prefixes.partition_point(|prefix| prefix.as_bytes() <= &last_start[..]));
+            }
+        }
+        Ok((rows.serve(fetched, Arc::clone(snapshot)), count))
     }
 }
 

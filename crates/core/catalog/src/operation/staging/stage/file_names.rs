@@ -23,6 +23,10 @@ use crate::view::View;
 
 /// Number of directories that are looked for concurrently.
 const AT_ONCE: usize = 32;
+/// The smallest number of neighbouring directories that share a scan.
+const MIN_RUN: usize = 16;
+/// Number of runs into which the directories beyond a shared scan are divided.
+const RUNS: usize = 16;
 
 /// What a batch leaves on one branch.
 #[derive(Debug, Default)]
@@ -104,18 +108,63 @@ impl FileNames {
             .collect()
     }
 
+    /// Returns the names that are directories after the batch's deletions.
+    ///
+    /// In a remote store, neighbours share a scan. Millions of rows can be staged between two of them, so that scan is short, and
+    /// those that it does not reach are divided. Each scan settles at least one name.
     async fn kept(
         &self,
         view: &View,
         snapshot: &Arc<dyn Snapshot>,
         names: BTreeSet<&str>,
     ) -> Result<HashSet<String>> {
-        let mut looks = Vec::with_capacity(names.len());
-        for name in names {
+        let mut prefixes: Vec<_> = names.into_iter().map(|name| format!("{name}/")).collect();
+        prefixes.sort_unstable();
+        let (mut kept, mut apart, mut runs) = (HashSet::new(), Vec::new(), vec![&prefixes[..]]);
+        while !runs.is_empty() {
+            let mut looks = Vec::new();
+            for run in std::mem::take(&mut runs) {
+                match snapshot.is_remote() && run.len() >= MIN_RUN {
+                    true => looks.push(self.find_kept_together(view, snapshot, run)),
+                    false => apart.extend_from_slice(run),
+                }
+            }
+            let looked: Vec<_> = stream::iter(looks).buffered(RUNS).try_collect().await?;
+            for (found, rest) in looked {
+                kept.extend(found);
+                runs.extend(rest.chunks(rest.len().div_ceil(RUNS).max(MIN_RUN)));
+            }
+        }
+        kept.extend(self.find_kept(view, snapshot, &apart).await?);
+        Ok(kept)
+    }
+
+    /// Returns the kept directories among those that one scan reaches, and the prefixes beyond it.
+    async fn find_kept_together<'a>(
+        &self,
+        view: &View,
+        snapshot: &Arc<dyn Snapshot>,
+        prefixes: &'a [String],
+    ) -> Result<(Vec<String>, &'a [String])> {
+        let (prefetched, count) = view.prefetch_under(snapshot, prefixes).await?;
+        let (reached, rest) = prefixes.split_at(count.max(1));
+        let found = self.find_kept(view, &prefetched, reached).await?;
+        Ok((found, rest))
+    }
+
+    /// Returns the names of the kept directories among those with these prefixes.
+    async fn find_kept(
+        &self,
+        view: &View,
+        snapshot: &Arc<dyn Snapshot>,
+        prefixes: &[String],
+    ) -> Result<Vec<String>> {
+        let mut looks = Vec::with_capacity(prefixes.len());
+        for prefix in prefixes {
             looks.push(async move {
-                let prefix = format!("{name}/");
                 let mut cursor = view.cursor_under(snapshot, prefix.as_bytes());
-                self.keeps_any(&mut *cursor, &prefix).await.map(|is_kept| is_kept.then(|| name.to_owned()))
+                let is_kept = self.keeps_any(&mut *cursor, prefix).await;
+                is_kept.map(|is_kept| is_kept.then(|| prefix[..prefix.len() - 1].to_owned()))
             });
         }
         let found: Vec<_> = stream::iter(looks).buffered(AT_ONCE).try_collect().await?;
