@@ -111,7 +111,7 @@ def test_writes_take_few_statements(callers):
         "upload by S3": 2,
         "presigned upload": 3,
         "copy": 4,
-        "upload in one part": 14,
+        "upload in one part": 12,
         "deletion": 2,
         "branch": 2,
         "commit": 3,

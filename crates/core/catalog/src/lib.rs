@@ -120,9 +120,9 @@ pub use operation::refs::settings::{
     update_repository_metadata, upgrade_repository,
 };
 pub use operation::refs::uploads::{
-    FoundUpload, ListUploads, UploadName, check_destination, find_upload, get_upload, list_uploads,
-    list_uploads_before, load_noted_parts, note_part, note_parts, put_upload, remove_expired_upload_notes,
-    remove_upload,
+    FoundUpload, ListUploads, UploadName, check_destination, find_upload, find_upload_with_notes, get_upload,
+    list_uploads, list_uploads_before, load_noted_parts, note_part, note_parts, put_upload,
+    remove_expired_upload_notes, remove_upload,
 };
 pub use operation::staging::apply::{ApplyOperation, ApplyRequest, Precondition};
 pub use operation::staging::reset::reset_paths;

@@ -17,12 +17,14 @@ use crate::context::fold_queue::{FoldQueue, Urgency};
 use crate::context::known_stagers::KnownStagers;
 use crate::context::read_lease::Moment;
 use crate::model::branch_address::BranchAddress;
+use crate::record::upload::UploadRecord;
 use crate::record::{self, BranchRecord, OpenLayer, RepositoryRecord, staged};
 use crate::view::{FIRST_PAGE, Stack};
 
-/// Limits of the cache: the number of branches and repositories, and the time since last use.
+/// Limits of the cache: the number of branches, repositories and multipart uploads, and the time since last use.
 const BRANCHES: u64 = 100_000;
 const REPOSITORIES: u64 = 10_000;
+const UPLOADS: u64 = 4096;
 const IDLE: Duration = Duration::from_secs(3600);
 
 /// Time for which a branch is locked at once after an optimistic attempt has lost a race on it.
@@ -59,6 +61,8 @@ pub(crate) struct Hints {
     repositories: moka::sync::Cache<RepositoryName, Arc<RepositoryRecord>>,
     /// The time at which an optimistic attempt last lost a race on a branch.
     lost: Cache<BranchAddress, Time>,
+    /// The address and the start of multipart uploads, by their ids.
+    uploads: Cache<String, (String, Time)>,
     fold_queue: Arc<FoldQueue>,
     pub(crate) stagers: KnownStagers,
     /// Number of layers above which a branch is queued for folding.
@@ -72,6 +76,7 @@ impl Hints {
             stagers: KnownStagers::new(),
             fold_layers,
             lost: CacheBuilder::new(BRANCHES).time_to_live(IDLE).build(),
+            uploads: CacheBuilder::new(UPLOADS).lru().time_to_live(IDLE).build(),
             branches: moka::sync::Cache::builder().max_capacity(BRANCHES).time_to_idle(IDLE).build(),
             repositories: moka::sync::Cache::builder().max_capacity(REPOSITORIES).time_to_idle(IDLE).build(),
         }
@@ -132,6 +137,16 @@ impl Hints {
         let hint = Arc::new(Hint { repository: repository.id, open, stack, activity });
         self.branches.insert((repository.name.clone(), branch.clone()), Arc::clone(&hint));
         hint
+    }
+
+    /// Caches what the keys of the notes on an upload's parts are made of.
+    pub(crate) fn note_upload(&self, id: &str, record: &UploadRecord) {
+        self.uploads.insert(id.to_owned(), (record.address.clone(), record.started));
+    }
+
+    /// Returns the address and the start of an upload.
+    pub(crate) fn recall_upload(&self, id: &str) -> Option<(String, Time)> {
+        self.uploads.get(id)
     }
 
     /// Notes that an optimistic attempt has lost a race on a branch.

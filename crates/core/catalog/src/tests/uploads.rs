@@ -1,7 +1,13 @@
+use std::sync::atomic::Ordering;
+use std::time::Duration;
+
 use braid_policy::PathFilter;
 use braid_types::{Code, Time};
 
-use crate::operation::refs::uploads::{ListUploads, get_upload, list_uploads, put_upload, remove_upload};
+use crate::operation::refs::uploads::{
+    ListUploads, UploadName, find_upload_with_notes, get_upload, list_uploads, note_parts, put_upload,
+    remove_upload,
+};
 use crate::record::upload::{CompletedUpload, UploadRecord};
 use crate::testing::lake::*;
 use crate::testing::uploads::{begin, id, record};
@@ -46,4 +52,23 @@ async fn a_completed_upload_is_found_but_not_listed() {
     assert!(listed(&lake, "", None, 10).await.is_empty());
     remove_upload(&lake.catalog, &place).await.unwrap();
     assert_eq!(get_upload(&lake.catalog, &place).await.unwrap_err().code(), Code::UploadNotFound);
+}
+
+#[tokio::test]
+async fn a_known_upload_is_read_together_with_the_notes_on_its_parts() {
+    let (lake, repository, lifetime) = (Lake::new().await, repo(), Duration::from_secs(60));
+    let place = begin(&lake, "main", "a", "1").await;
+    let name = UploadName { repository: &repository, branch: &place.branch, path: &place.path, id: "1" };
+    note_parts(&lake.catalog, name, lifetime, &[((1, "tag"), &b"note"[..])]).await.unwrap();
+    let (gets, parts) = (&lake.world.counters.gets, [(1, "tag"), (2, "other")]);
+    gets.store(0, Ordering::Relaxed);
+    let (_, notes) = find_upload_with_notes(&lake.catalog, name, lifetime, &parts).await.unwrap();
+    assert_eq!(gets.load(Ordering::Relaxed), 1);
+    assert_eq!(notes, ["note", ""]);
+
+    let other = lake.restarted();
+    assert_eq!(find_upload_with_notes(&other.catalog, name, lifetime, &parts).await.unwrap().1, notes);
+    remove_upload(&other.catalog, &place).await.unwrap();
+    let refused = find_upload_with_notes(&lake.catalog, name, lifetime, &parts).await.unwrap_err();
+    assert_eq!(refused.code(), Code::UploadNotFound);
 }

@@ -10,8 +10,8 @@ use std::collections::BTreeMap;
 use braid_catalog::{
     CompletedUpload, Condition, FileUsage, FoundUpload, ListUploads, RepositoryRecord, RequestContext,
     StagedOperation, UploadName, UploadPlace, UploadRecord, check_request, check_upload, get_branch,
-    get_repository, get_upload, guard_namespace, list_uploads, list_uploads_before, load_noted_parts,
-    note_parts, put_upload, remove_expired_upload_notes, remove_upload, stat_object,
+    get_repository, get_upload, guard_namespace, list_uploads, list_uploads_before, note_parts, put_upload,
+    remove_expired_upload_notes, remove_upload, stat_object,
 };
 use braid_objects::{MAX_PAGE, ObjectError, PartMeta, PartPlace};
 use braid_policy::PathFilter;
@@ -33,7 +33,7 @@ use crate::storage::namespaces::{DataLocation, resolve_upload_address, upload_ad
 use crate::storage::store_error::store_error;
 use crate::uploads::erased::refuse_erased_upload;
 use crate::uploads::intent::{BranchPath, Intent};
-use crate::uploads::multipart::copies::complete_copy;
+use crate::uploads::multipart::copies::{complete_copy, find_upload_with_source};
 use crate::uploads::{check_count, check_new_path, choose_address, describe_staged_object, write_condition};
 
 /// An upload and the location of its parts.
@@ -122,17 +122,8 @@ pub(crate) async fn load_part_checksums(
     upload: UploadAddress,
     parts: &[CompletedPart],
 ) -> Result<(Bytes, Vec<Bytes>), Error> {
-    let LocatedUpload { place, record, .. } = find_upload(service, upload).await?;
-    let parts: Vec<_> = parts.iter().map(|part| (part.number, part.etag.as_str())).collect();
-    let noted = load_noted_parts(
-        &service.catalog,
-        &place.repository,
-        &record.address,
-        compute_expiry(service, &record),
-        &parts,
-    )
-    .await?;
-    Ok((record.checksums, noted))
+    let (found, noted) = find_upload_with_notes(service, &upload, parts).await?;
+    Ok((found.record.checksums, noted))
 }
 
 /// Returns the time until which an upload can be completed.
@@ -141,8 +132,24 @@ fn compute_expiry(service: &Service, record: &UploadRecord) -> Time {
 }
 
 async fn find_upload(service: &Service, upload: UploadAddress) -> Result<LocatedUpload, Error> {
-    let FoundUpload { repository, place, record, has_branch } =
-        braid_catalog::find_upload(&service.catalog, name_upload(&upload)?).await?;
+    locate_found(service, braid_catalog::find_upload(&service.catalog, name_upload(&upload)?).await?)
+}
+
+/// Returns an upload, and the note on each of these parts.
+async fn find_upload_with_notes(
+    service: &Service,
+    upload: &UploadAddress,
+    parts: &[CompletedPart],
+) -> Result<(LocatedUpload, Vec<Bytes>), Error> {
+    let parts: Vec<_> = parts.iter().map(|part| (part.number, part.etag.as_str())).collect();
+    let (name, lifetime) = (name_upload(upload)?, service.settings.multipart_ttl);
+    let (found, notes) =
+        braid_catalog::find_upload_with_notes(&service.catalog, name, lifetime, &parts).await?;
+    Ok((locate_found(service, found)?, notes))
+}
+
+fn locate_found(service: &Service, found: FoundUpload) -> Result<LocatedUpload, Error> {
+    let FoundUpload { repository, place, record, has_branch } = found;
     let location = locate_upload(service, &record)?;
     Ok(LocatedUpload { repository, location, place, record, has_branch })
 }
@@ -239,8 +246,10 @@ pub(crate) async fn complete_multipart(
     by: &RequestContext,
 ) -> Result<Object, Error> {
     check_count("parts", asked.parts.len(), limits::UPLOAD_PARTS)?;
-    let mut found = find_upload(service, asked.upload.clone()).await?;
-    if let Some(copy) = complete_copy(service, caller, &mut found, &asked, &checksums, by).await? {
+    let (mut found, source) = find_upload_with_source(service, &asked).await?;
+    if let Some(source) = source
+        && let Some(copy) = complete_copy(service, caller, &mut found, &asked, source, &checksums, by).await?
+    {
         return Ok(copy);
     }
     check_request(&service.catalog, &found.repository, by).await?;

@@ -121,11 +121,35 @@ pub async fn find_upload(context: &Context, name: UploadName<'_>) -> Result<Foun
     read_upload(context, &context.repository_snapshot(name.repository, predict).await?, name).await
 }
 
+/// Like [`find_upload`], with what [`note_parts`] has kept of each of these parts; empty if nothing. That takes no further read
+/// if this process has found the upload before.
+#[boxed]
+pub async fn find_upload_with_notes(
+    context: &Context,
+    name: UploadName<'_>,
+    lifetime: Duration,
+    parts: &[(u32, &str)],
+) -> Result<(FoundUpload, Vec<Bytes>)> {
+    let predict = |known: &RepositoryRecord| {
+        let hint = context.hints().recall_upload(name.id);
+        let notes = hint
+            .map(|(address, started)| build_note_keys(&known.id, &address, started.plus(lifetime), parts));
+        Prefetch::keys(name.keys_in(known)).and_keys(notes.unwrap_or_default())
+    };
+    let snapshot = context.repository_snapshot(name.repository, predict).await?;
+    let found = read_upload(context, &snapshot, name).await?;
+    let expires = found.record.started.plus(lifetime);
+    let keys = build_note_keys(&found.repository.id, &found.record.address, expires, parts);
+    let notes = read_notes(&snapshot, &keys).await?;
+    Ok((found, notes))
+}
+
 async fn read_upload(context: &Context, reads: &dyn Reads, name: UploadName<'_>) -> Result<FoundUpload> {
     let repository = load_repository(reads, name.repository).await?;
     context.hints().note_repository(&repository);
     let (place, rows) = (name.place_in(&repository), reads.get_many(&name.keys_in(&repository)).await?);
     let record = UploadRecord::decode(rows[0].as_ref().ok_or_else(|| no_upload(&place))?)?;
+    context.hints().note_upload(name.id, &record);
     Ok(FoundUpload { repository, place, record, has_branch: rows[1].is_some() })
 }
 
@@ -253,8 +277,22 @@ pub async fn load_noted_parts(
     expires: Time,
     parts: &[(u32, &str)],
 ) -> Result<Vec<Bytes>> {
-    let keys: Vec<_> = parts.iter().map(|part| note::part_key(expires, repository, address, *part)).collect();
-    let rows = context.snapshot_with(Prefetch::keys(keys.clone())).await?.get_many(&keys).await?;
+    let keys = build_note_keys(repository, address, expires, parts);
+    let snapshot = context.snapshot_with(Prefetch::keys(keys.clone())).await?;
+    read_notes(&snapshot, &keys).await
+}
+
+fn build_note_keys(
+    repository: &RepositoryId,
+    address: &str,
+    expires: Time,
+    parts: &[(u32, &str)],
+) -> Vec<Bytes> {
+    parts.iter().map(|part| note::part_key(expires, repository, address, *part)).collect()
+}
+
+async fn read_notes(reads: &dyn Reads, keys: &[Bytes]) -> Result<Vec<Bytes>> {
+    let rows = reads.get_many(keys).await?;
     rows.into_iter().map(|row| row.map_or(Ok(Bytes::new()), |row| note::decode(&row))).collect()
 }
 

@@ -3,13 +3,13 @@
 //! Such an upload shares the data of its source, as a plain copy does. So a move keeps its address whatever its size, and merges
 //! can follow it. Each copied part has a second note, which says where it is from.
 
-use braid_catalog::{CompletedUpload, RequestContext, load_noted_parts, put_upload};
+use braid_catalog::{CompletedUpload, RequestContext, put_upload};
 use braid_types::{Error, ObjectPath, RefExpression};
 use braid_wire::{CompleteMultipartUpload, CompletedPart, CopyObject, Object, ObjectMetadata};
 use bytes::Bytes;
 use prost::Message;
 
-use super::{LocatedUpload, give_up};
+use super::{LocatedUpload, find_upload_with_notes, give_up};
 use crate::service::Service;
 use crate::service::caller::Caller;
 use crate::service::requests::{CopyData, PartSource};
@@ -39,12 +39,23 @@ fn whole_source(notes: &[Bytes]) -> Option<PartSource> {
     (are_valid && offset == last.object_size).then(|| last.clone())
 }
 
-/// Completes an upload as a plain copy. Returns `None` if it is none, or if its source has changed or gone since.
+/// Returns an upload, and the object of which the parts are a whole copy, if they are one.
+pub(super) async fn find_upload_with_source(
+    service: &Service,
+    asked: &CompleteMultipartUpload,
+) -> Result<(LocatedUpload, Option<PartSource>), Error> {
+    let keys: Vec<_> = asked.parts.iter().map(source_key).collect();
+    let (found, notes) = find_upload_with_notes(service, &asked.upload, &keys).await?;
+    Ok((found, whole_source(&notes)))
+}
+
+/// Completes an upload as a plain copy. Returns `None` if it has ended, or if its source has changed or gone since.
 pub(super) async fn complete_copy(
     service: &Service,
     caller: &Caller,
     found: &mut LocatedUpload,
     asked: &CompleteMultipartUpload,
+    source: PartSource,
     checksums: &Bytes,
     by: &RequestContext,
 ) -> Result<Option<Object>, Error> {
@@ -53,11 +64,6 @@ pub(super) async fn complete_copy(
     if record.completed.is_some() || expires < service.clock.now() {
         return Ok(None);
     }
-    let keys: Vec<_> = asked.parts.iter().map(source_key).collect();
-    let keys: Vec<_> = keys.iter().map(|key| (key.number, key.etag.as_str())).collect();
-    let notes =
-        load_noted_parts(&service.catalog, &place.repository, &record.address, expires, &keys).await?;
-    let Some(source) = whole_source(&notes) else { return Ok(None) };
     let copy = CopyObject {
         repository: asked.upload.repository.clone(),
         reference: RefExpression::parse(&source.reference)?,
