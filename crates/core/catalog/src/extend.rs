@@ -14,8 +14,8 @@ pub use crate::guards::deletion::retired::{build_retirement_row, delete_retired_
 pub use crate::guards::deletion::{DeletionGuard, guard_data};
 pub use crate::guards::gc::{
     TreeAdmission, admit_trees, build_collection_running_error, extend_deadlines, find_missing_files,
-    has_collected, is_collected, is_gone, load_expiry, load_live_tree, note_borrowed, prefixes_overlap,
-    refuse_alias, refuse_deleted_places, refuse_expired, release_deleted, revive_table,
+    has_collected, is_collected, is_gone, load_expiry, load_live_tree, note_borrowed, prefetch_expiries,
+    prefixes_overlap, refuse_alias, refuse_deleted_places, refuse_expired, release_deleted, revive_table,
 };
 pub use crate::guards::hook_files::{find_hook_files, note_restored_hook_files};
 pub use crate::guards::known_copies::{CopiedData, copy_relatives};
@@ -155,6 +155,7 @@ pub use crate::transaction::attempt::{
 };
 pub use crate::transaction::branch_state::is_clean;
 pub use crate::transaction::clock::is_waiting;
+pub use crate::transaction::commits::UncachedCommits;
 pub use crate::transaction::load::{
     build_no_repository_error, copy_queue, load_all_branches, load_any_repository, load_branch,
     load_feed_head, load_first, load_pending_copies, load_repositories, load_repository, load_row,

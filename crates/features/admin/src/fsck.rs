@@ -1,7 +1,7 @@
 //! Integrity check of a repository: refs, commit records, tree files and packs.
 //!
 //! Refs are read in batches, and their targets are checked before the next batch. Caches are bypassed:
-//! records come from the latest snapshot, files from durable storage. Checked records and files are
+//! records come from snapshots of the store, files from durable storage. Checked records and files are
 //! immutable, so no single snapshot is needed. Data created during the check may or may not be checked.
 
 pub(crate) mod data;
@@ -20,7 +20,7 @@ use std::sync::Arc;
 use braid_boxed::boxed;
 use braid_catalog::extend::{CommitFiles, Context, load_repository, resolve};
 use braid_catalog::{Folder, Scope};
-use braid_tree::{CheckEvent, CheckProgress, FileId};
+use braid_tree::{CheckEvent, FileId};
 use braid_types::{BranchName, CommitId, FsckProgress, RefExpression, RepositoryName, Result, TagName};
 
 use self::entries::Uncommitted;
@@ -79,15 +79,14 @@ pub enum FsckEvent {
     Progress(FsckProgress),
 }
 
-/// A check in progress. It holds the ids of all visited commits, trees and ranges, and a few files, in
-/// memory.
+/// A check in progress. It holds the ids of all visited commits, trees and ranges, and a few files of
+/// several trees, in memory.
 pub struct Fsck {
     records: Records,
     refs: Option<Refs>,
     graph: Graph,
     trees: Trees,
     found: VecDeque<FsckEvent>,
-    /// Progress, excluding the tree that is being checked.
     progress: FsckProgress,
     includes_packs: bool,
     uncommitted: Uncommitted,
@@ -124,7 +123,7 @@ pub async fn start_fsck(
         }
     };
     let (found, progress) = (VecDeque::new(), FsckProgress::default());
-    let records = Records { context: context.clone(), repository };
+    let records = Records::new(context.clone(), repository);
     let includes_packs = request.reference.is_none() || request.history;
     Ok(Fsck {
         records,
@@ -169,8 +168,8 @@ impl Fsck {
         if self.trees.is_checking() {
             return self.check_tree().await;
         }
-        if let Some(commit) = self.graph.take() {
-            return self.check_commit(commit).await;
+        if self.graph.has_waiting() {
+            return self.check_commits().await;
         }
         if let Some(refs) = self.refs.take() {
             return self.read_refs(refs).await;
@@ -188,7 +187,7 @@ impl Fsck {
     }
 
     async fn check_tree(&mut self) -> Result<()> {
-        match self.trees.next().await? {
+        match self.trees.next(&mut self.progress).await? {
             Some(CheckEvent::Fault(fault)) => {
                 self.tell(FsckFault {
                     place: FaultPlace::File(fault.file),
@@ -196,13 +195,8 @@ impl Fsck {
                     what: fault.what,
                 });
             }
-            Some(CheckEvent::Progress(checked)) => {
-                self.found.push_back(FsckEvent::Progress(with_tree(self.progress, checked)));
-            }
-            None => {
-                self.progress = with_tree(self.progress, self.trees.finish());
-                self.progress.trees += 1;
-            }
+            Some(CheckEvent::Progress(_)) => self.found.push_back(FsckEvent::Progress(self.progress)),
+            None => {}
         }
         Ok(())
     }
@@ -217,17 +211,5 @@ impl Fsck {
 
     fn tell_of(&mut self, place: FaultPlace, what: String) {
         self.tell(FsckFault { place, offset: None, what });
-    }
-}
-
-/// Adds the progress of one tree to the totals.
-fn with_tree(checked: FsckProgress, tree: CheckProgress) -> FsckProgress {
-    FsckProgress {
-        files: checked.files + tree.files,
-        files_total: checked.files_total + tree.files_total,
-        bytes: checked.bytes + tree.bytes,
-        entries: checked.entries + tree.entries,
-        faults: checked.faults + tree.faults,
-        ..checked
     }
 }

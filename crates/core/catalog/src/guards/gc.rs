@@ -5,10 +5,11 @@
 //! [trace](crate::guards::reuse), in case the use ends before a collection has seen it.
 
 use std::collections::HashSet;
+use std::sync::Arc;
 
 use braid_boxed::boxed;
 use braid_gc::Address;
-use braid_kv::Transaction;
+use braid_kv::{Prefetch, Snapshot, Transaction};
 use braid_tree::{FileId, RangeStore, TreeError, TreeId, Unshared};
 use braid_types::{Code, Commit, CommitId, Error, MetarangeId, Reason, Result, Time};
 use bytes::Bytes;
@@ -45,6 +46,20 @@ pub async fn load_expiry(
         return Ok(None);
     }
     load_row(reads, &GcKey::Expiry.key(&repository.id, id.as_bytes())).await
+}
+
+/// Returns the snapshot, which then knows without another read whether these commits have expired.
+#[boxed]
+pub async fn prefetch_expiries(
+    snapshot: Arc<dyn Snapshot>,
+    repository: &RepositoryRecord,
+    ids: &[CommitId],
+) -> Result<Arc<dyn Snapshot>> {
+    if repository.gc_epoch == 0 {
+        return Ok(snapshot);
+    }
+    let rows = Prefetch::keys(ids.iter().map(|id| GcKey::Expiry.key(&repository.id, id.as_bytes())));
+    Ok(rows.snapshot(snapshot).await?)
 }
 
 /// Returns whether a commit has expired permanently.

@@ -31,6 +31,8 @@ pub(crate) struct RepositoryCommits<'a> {
     own: ReadAhead,
     /// Takes the place of `own`.
     continued: Option<&'a ReadAhead>,
+    /// The commits that the walk has, if it does not use the cache.
+    already_read: Option<&'a HashSet<CommitId>>,
 }
 
 impl<'a> RepositoryCommits<'a> {
@@ -43,6 +45,7 @@ impl<'a> RepositoryCommits<'a> {
             namespace,
             own: ReadAhead::default(),
             continued: None,
+            already_read: None,
         }
     }
 
@@ -54,6 +57,14 @@ impl<'a> RepositoryCommits<'a> {
     async fn rows(&self, ids: &[CommitId]) -> Result<Vec<Option<Bytes>>> {
         let keys: Vec<_> = ids.iter().map(|id| commit::key(&self.repository, id)).collect();
         Ok(self.reads.get_many(&keys).await?)
+    }
+
+    /// Returns whether the walk has a commit without a read.
+    fn has(&self, id: &CommitId) -> bool {
+        match self.already_read {
+            Some(read) => read.contains(id),
+            None => self.context.cached_commits().contains_key(&(self.repository, *id)),
+        }
     }
 }
 
@@ -77,6 +88,47 @@ impl Commits for RepositoryCommits<'_> {
         let commit = Arc::new(commit::decode(id, &bytes)?);
         cache.insert((self.repository, *id), Arc::clone(&commit));
         Ok(commit)
+    }
+}
+
+/// Reads the rows of one repository's commits for a check of what is stored. It reads ahead as other walks do, but neither uses
+/// nor fills the cache. Ask for each commit once.
+#[derive(Default)]
+pub struct UncachedCommits {
+    ahead: ReadAhead,
+    read: HashSet<CommitId>,
+}
+
+#[boxed]
+impl UncachedCommits {
+    /// Returns the row of the next commit of a walk. It can be from the state that an earlier call has read.
+    pub async fn read_row(
+        &mut self,
+        context: &Context,
+        reads: &dyn Reads,
+        repository: &RepositoryRecord,
+        id: CommitId,
+    ) -> Result<Option<Bytes>> {
+        self.read.insert(id);
+        if !context.parts.kv.is_remote() {
+            return Ok(reads.get(&commit::key(&repository.id, &id)).await?);
+        }
+        let mut source = RepositoryCommits::new(context, reads, repository);
+        source.already_read = Some(&self.read);
+        self.ahead.row(&source, id).await
+    }
+
+    /// Returns the rows of these commits, in their order and from one read.
+    pub async fn read_rows(
+        &mut self,
+        context: &Context,
+        reads: &dyn Reads,
+        repository: &RepositoryRecord,
+        ids: &[CommitId],
+    ) -> Result<Vec<Option<Bytes>>> {
+        self.read.extend(ids);
+        let source = RepositoryCommits::new(context, reads, repository);
+        source.rows(ids).await
     }
 }
 
@@ -398,7 +450,7 @@ impl Progress {
     }
 
     fn has(&self, source: &RepositoryCommits<'_>, id: &CommitId) -> bool {
-        self.held.contains_key(id) || source.context.cached_commits().contains_key(&(source.repository, *id))
+        self.held.contains_key(id) || source.has(id)
     }
 
     /// Returns at most `size` commits: `wanted` and its ancestors, then the other unread parents and theirs, and last what lies behind

@@ -18,6 +18,8 @@ use crate::fsck::entries::{EntryBatch, EntryScan};
 const LOOKUPS_AT_ONCE: usize = 64;
 /// Number of objects that are looked up in one step.
 const STEP: usize = 1024;
+/// Number of the scan's batches that one step may take. That of a small commit has only a few new objects.
+const BATCHES_PER_STEP: usize = 128;
 /// Number of objects that are remembered as checked. Successive commits share most of theirs.
 const REMEMBERED: usize = 500_000;
 
@@ -27,8 +29,8 @@ pub(crate) struct DataCheck {
     history: StorageHistory,
     namespace: Arc<str>,
     scan: EntryScan,
-    /// What is left of the scan's last batch.
-    pending: EntryBatch,
+    /// What is left of the scan's last batches: paths, each with its entry and its ref.
+    pending: Vec<(String, Entry, Arc<str>)>,
     /// The addresses, sizes and checksums that were checked.
     seen: HashSet<(String, u64, String)>,
     /// Number of objects that were looked up.
@@ -57,43 +59,50 @@ impl DataCheck {
         namespace: Arc<str>,
         scan: EntryScan,
     ) -> Self {
-        let pending = EntryBatch { reference: Arc::default(), entries: Vec::new() };
-        Self { namespaces, history, namespace, scan, pending, seen: HashSet::new(), objects: 0 }
+        Self { namespaces, history, namespace, scan, pending: Vec::new(), seen: HashSet::new(), objects: 0 }
     }
 
     /// Checks more objects, possibly none; `None` at the end. An outage of the store is an error, not a fault.
     pub(crate) async fn next_step(&mut self) -> Result<Option<Vec<CheckedObject>>> {
-        if self.pending.entries.is_empty() {
-            let Some(batch) = self.scan.next_batch().await? else { return Ok(None) };
-            self.pending = batch;
-            self.drop_checked();
+        for _ in 0..BATCHES_PER_STEP {
+            if self.pending.len() >= LOOKUPS_AT_ONCE {
+                break;
+            }
+            match self.scan.next_batch().await? {
+                Some(batch) => self.add_unchecked(batch),
+                None if self.pending.is_empty() => return Ok(None),
+                None => break,
+            }
         }
-        let count = self.pending.entries.len().min(STEP);
-        let entries: Vec<_> = self.pending.entries.drain(..count).collect();
+        let count = self.pending.len().min(STEP);
+        let entries: Vec<_> = self.pending.drain(..count).collect();
         self.objects += count as u64;
-        let lookups: Vec<_> = entries.into_iter().map(|(path, entry)| self.check(path, entry)).collect();
+        let lookups: Vec<_> =
+            entries.into_iter().map(|(path, entry, reference)| self.check(path, entry, reference)).collect();
         stream::iter(lookups).buffered(LOOKUPS_AT_ONCE).try_collect().await.map(Some)
     }
 
-    fn drop_checked(&mut self) {
+    fn add_unchecked(&mut self, batch: EntryBatch) {
+        let EntryBatch { reference, mut entries } = batch;
         if self.seen.len() > REMEMBERED {
             self.seen.clear();
         }
         let erased = self.namespaces.erased();
-        self.pending.entries.retain(|(_, entry)| {
+        entries.retain(|(_, entry)| {
             !entry.address.starts_with(inline::PREFIX)
                 && erased.find(DataRef::of(&self.namespace, entry)).is_none()
                 && self.seen.insert((entry.address.clone(), entry.size, entry.checksum.clone()))
         });
+        self.pending.extend(entries.into_iter().map(|(path, entry)| (path, entry, Arc::clone(&reference))));
     }
 
-    async fn check(&self, path: String, entry: Entry) -> Result<CheckedObject> {
+    async fn check(&self, path: String, entry: Entry, reference: Arc<str>) -> Result<CheckedObject> {
         let problem = self.problem_of(&entry).await?;
         // An erasure may have overtaken the check.
         let is_erased = self.namespaces.erased().find(DataRef::of(&self.namespace, &entry)).is_some();
         let fault = problem.filter(|_| !is_erased).map(|problem| DataFault {
             address: Recorded::of(&entry, &self.namespace).address,
-            what: format!("the data of '{path}' {problem} (at '{}')", self.pending.reference),
+            what: format!("the data of '{path}' {problem} (at '{reference}')"),
         });
         Ok(CheckedObject { path, entry, fault })
     }

@@ -8,11 +8,15 @@ use braid_catalog::extend::{Context, load_all_branches, load_branch, staged};
 use braid_kv::{KeyRange, ScanOptions};
 use braid_tree::{EntryView, FileId, Metarange, RangeStore, Record, TreeError, open_range, visit_entries};
 use braid_types::{BranchName, Entry, MetarangeId, Result, StagingToken};
+use bytes::Bytes;
+use futures::future::join_all;
 
 use super::Fsck;
 
 /// Number of staged entries that are read at once.
 const ROWS: usize = 1000;
+/// Number of files that are read concurrently.
+const FILES_AT_ONCE: usize = 16;
 
 /// The branches whose uncommitted changes belong to a check.
 pub(super) enum Uncommitted {
@@ -30,10 +34,19 @@ pub struct EntryScan {
     trees: VecDeque<(MetarangeId, Arc<str>)>,
     /// The staged rows that are left, each with their branch.
     staged: Vec<(StagingToken, KeyRange, Arc<str>)>,
-    /// The ref of the current tree, and its files that are left.
+    /// The ref of the current batch.
     reference: Arc<str>,
-    files: Vec<FileId>,
+    /// The files that are left of the current trees, each with its ref.
+    files: VecDeque<(FileId, Arc<str>)>,
+    fetched: VecDeque<FetchedFile>,
     seen: HashSet<FileId>,
+}
+
+/// A file of a tree that was read ahead.
+struct FetchedFile {
+    id: FileId,
+    reference: Arc<str>,
+    bytes: Result<Bytes, TreeError>,
 }
 
 /// Some entries of one ref.
@@ -67,8 +80,8 @@ impl Fsck {
             );
         }
         let ranges = context.ranges(repository).await?;
-        let (reference, files, seen) = Default::default();
-        Ok(EntryScan { context, ranges, trees, staged, reference, files, seen })
+        let (reference, files, fetched, seen) = Default::default();
+        Ok(EntryScan { context, ranges, trees, staged, reference, files, fetched, seen })
     }
 }
 
@@ -81,8 +94,12 @@ impl EntryScan {
             let entries = self.read_staged(token, &range).await?;
             return Ok(Some(self.batch(entries)));
         }
-        let Some(file) = self.next_file() else { return Ok(None) };
-        let entries = match self.read_file(file).await {
+        if self.fetched.is_empty() {
+            self.fetch_files().await;
+        }
+        let Some(FetchedFile { id, reference, bytes }) = self.fetched.pop_front() else { return Ok(None) };
+        self.reference = reference;
+        let entries = match bytes.and_then(|bytes| self.decode_file(id, bytes)) {
             Err(TreeError::Missing { .. } | TreeError::Corrupt { .. }) => Vec::new(),
             read => read?,
         };
@@ -93,13 +110,28 @@ impl EntryScan {
         EntryBatch { reference: Arc::clone(&self.reference), entries }
     }
 
-    fn next_file(&mut self) -> Option<FileId> {
-        while self.files.is_empty() {
-            let (tree, reference) = self.trees.pop_front()?;
-            self.reference = reference;
-            self.files.extend(self.seen.insert(tree.into()).then_some(FileId::from(tree)));
+    fn queue_file(&mut self, file: FileId, reference: Arc<str>) {
+        if self.seen.insert(file) {
+            self.files.push_back((file, reference));
         }
-        self.files.pop()
+    }
+
+    /// Reads the next files of the current trees, or else the first files of the next trees.
+    async fn fetch_files(&mut self) {
+        let needs_trees = self.files.is_empty();
+        while needs_trees
+            && self.files.len() < FILES_AT_ONCE
+            && let Some((tree, reference)) = self.trees.pop_front()
+        {
+            self.queue_file(tree.into(), reference);
+        }
+        let count = self.files.len().min(FILES_AT_ONCE);
+        let files: Vec<_> = self.files.drain(..count).collect();
+        let reads: Vec<_> = files.iter().map(|(id, _)| self.ranges.file(*id)).collect();
+        let read = join_all(reads).await;
+        for ((id, reference), bytes) in files.into_iter().zip(read) {
+            self.fetched.push_back(FetchedFile { id, reference, bytes });
+        }
     }
 
     async fn read_staged(&mut self, token: StagingToken, range: &KeyRange) -> Result<Vec<(String, Entry)>> {
@@ -116,12 +148,14 @@ impl EntryScan {
         Ok(entries)
     }
 
-    async fn read_file(&mut self, file: FileId) -> Result<Vec<(String, Entry)>, TreeError> {
-        let (bytes, mut entries) = (self.ranges.file(file).await?, Vec::new());
+    fn decode_file(&mut self, file: FileId, bytes: Bytes) -> Result<Vec<(String, Entry)>, TreeError> {
+        let mut entries = Vec::new();
         match file {
             FileId::Metarange(id) => {
                 let tree = Metarange::decode(&id, bytes)?;
-                self.files.extend(tree.files().map(|(file, _)| file).filter(|file| self.seen.insert(*file)));
+                for (listed, _) in tree.files() {
+                    self.queue_file(listed, Arc::clone(&self.reference));
+                }
             }
             FileId::Range(id) => {
                 visit_entries(&id, &open_range(&id, bytes)?, |path, entry| entries.push(owned(path, entry)))?;

@@ -3,8 +3,9 @@
 use std::collections::{HashMap, HashSet};
 use std::sync::Arc;
 
-use braid_catalog::extend::{find_generation_fault, is_collected};
+use braid_catalog::extend::{find_generation_fault, is_collected, prefetch_expiries};
 use braid_kv::Snapshot;
+use braid_tree::TreeId;
 use braid_types::{Commit, CommitId, Result};
 
 use super::records::StoredCommitState;
@@ -38,23 +39,44 @@ impl Graph {
         }
     }
 
-    pub(super) fn take(&mut self) -> Option<CommitId> {
-        self.waiting.pop()
+    pub(super) fn has_waiting(&self) -> bool {
+        !self.waiting.is_empty()
     }
 }
 
 impl Fsck {
-    pub(super) async fn check_commit(&mut self, id: CommitId) -> Result<()> {
+    /// Checks a number of commits in one snapshot, and queues the trees of those that have not expired.
+    pub(super) async fn check_commits(&mut self) -> Result<()> {
         let snapshot = self.records.context.snapshot().await?;
-        let name = self.graph.names.remove(&id).unwrap_or_else(|| id.to_hex());
-        match self.records.commit(&snapshot, &id).await? {
-            StoredCommitState::Sound(commit) => {
-                if !is_collected(&snapshot, &self.records.repository, &id).await? {
-                    self.trees.add(commit.metarange, &name);
-                    self.commits.push(id);
-                }
-                self.check_parents(&snapshot, id, &commit).await?;
+        let (mut sound, mut trees) = (Vec::new(), Vec::new());
+        for _ in 0..COMMITS_PER_REPORT {
+            let Some(id) = self.graph.waiting.pop() else { break };
+            let name = self.graph.names.remove(&id).unwrap_or_else(|| id.to_hex());
+            if let Some(tree) = self.check_commit(&snapshot, id).await? {
+                sound.push(id);
+                trees.push((tree, name));
             }
+        }
+        let snapshot = prefetch_expiries(snapshot, &self.records.repository, &sound).await?;
+        for (id, (tree, name)) in sound.into_iter().zip(trees) {
+            if !is_collected(&snapshot, &self.records.repository, &id).await? {
+                self.trees.add(tree, &name);
+                self.commits.push(id);
+            }
+        }
+        Ok(())
+    }
+
+    /// Returns the tree of a commit that is sound.
+    async fn check_commit(&mut self, snapshot: &Arc<dyn Snapshot>, id: CommitId) -> Result<Option<TreeId>> {
+        let mut tree = None;
+        match self.records.commit(snapshot, &id).await? {
+            StoredCommitState::Sound(commit) => {
+                self.check_parents(snapshot, id, &commit).await?;
+                self.records.note_checked(id, commit.generation);
+                tree = Some(commit.metarange);
+            }
+            StoredCommitState::Checked { .. } => {}
             StoredCommitState::Damaged(what) => self.tell_of(FaultPlace::Commit(id), what),
             StoredCommitState::Missing => self.tell_of(FaultPlace::Commit(id), "it is missing".to_owned()),
         }
@@ -62,7 +84,7 @@ impl Fsck {
         if self.progress.commits.is_multiple_of(COMMITS_PER_REPORT) {
             self.found.push_back(FsckEvent::Progress(self.progress));
         }
-        Ok(())
+        Ok(tree)
     }
 
     async fn check_parents(
@@ -90,11 +112,11 @@ impl Fsck {
         parent: CommitId,
     ) -> Result<Option<u32>> {
         match self.records.commit(snapshot, &parent).await? {
-            StoredCommitState::Sound(commit) => {
+            intact @ (StoredCommitState::Sound(_) | StoredCommitState::Checked { .. }) => {
                 if self.graph.history {
                     self.graph.add(parent);
                 }
-                Ok(Some(commit.generation))
+                Ok(intact.generation())
             }
             // It is reported when it is checked itself.
             StoredCommitState::Damaged(_) => {

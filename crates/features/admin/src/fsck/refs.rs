@@ -29,6 +29,17 @@ enum Kind {
     Reflog,
 }
 
+impl Kind {
+    /// Returns the commit that the row of a branch or a tag names, if the row can be read.
+    fn decode_head(self, row: &[u8]) -> Option<CommitId> {
+        match self {
+            Self::Branches => BranchRecord::decode(row).ok().map(|branch| branch.head),
+            Self::Tags => record::tag::decode(row).ok(),
+            Self::Reflog => None,
+        }
+    }
+}
+
 impl Refs {
     fn range(&self, fsck: &Fsck) -> KeyRange {
         let repository = &fsck.records.repository.id;
@@ -59,6 +70,8 @@ impl Fsck {
     pub(super) async fn read_refs(&mut self, refs: Refs) -> Result<()> {
         let snapshot = self.records.context.snapshot().await?;
         let rows = snapshot.scan(&refs.range(self), ScanOptions::first(REFS_AT_ONCE)).await?;
+        let heads: Vec<_> = rows.iter().filter_map(|(_, row)| refs.kind.decode_head(row)).collect();
+        self.records.read_with_parents(&snapshot, &heads).await?;
         match refs.kind {
             Kind::Branches => {
                 for (key, value) in &rows {
@@ -120,6 +133,7 @@ impl Fsck {
                 Err(error) => self.tell_of(place_of(name, RefKind::Branch)?, error.message().to_owned()),
             }
         }
+        left.retain(|(.., commit)| !self.records.is_intact(commit));
         let keys: Vec<_> = left.iter().map(|(.., commit)| record::commit::key(&repository, commit)).collect();
         for ((name, kind, commit), row) in left.into_iter().zip(snapshot.get_many(&keys).await?) {
             if row.is_none()
@@ -143,7 +157,9 @@ impl Fsck {
     ) -> Result<()> {
         match self.records.commit(snapshot, &commit).await? {
             StoredCommitState::Missing => self.tell_of(place, format!("its commit '{commit}' is missing")),
-            StoredCommitState::Sound(_) | StoredCommitState::Damaged(_) => self.graph.add_named(commit, name),
+            StoredCommitState::Sound(_)
+            | StoredCommitState::Checked { .. }
+            | StoredCommitState::Damaged(_) => self.graph.add_named(commit, name),
         }
         Ok(())
     }

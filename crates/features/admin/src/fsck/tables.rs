@@ -48,7 +48,7 @@ impl Fsck {
     /// Returns the branches on which a table may need erased files.
     #[boxed]
     pub async fn branches_with_erased_data(&mut self) -> Result<Vec<BranchName>> {
-        let Records { context, repository } = &self.records;
+        let Records { context, repository, .. } = &self.records;
         let has_any = !ErasedRecords::of(context, repository).is_empty();
         Ok(match &self.uncommitted {
             Uncommitted::Of(name) if has_any => vec![name.clone()],

@@ -4,13 +4,27 @@ use std::collections::HashSet;
 use std::sync::{Arc, Mutex};
 
 use braid_tree::{
-    Check, CheckEvent, CheckProgress, PageDescriptor, Pool, RangeDescriptor, RangeStore, TreeId,
+    Check, CheckEvent, CheckProgress, PageDescriptor, Pool, RangeDescriptor, RangeStore, TreeError, TreeId,
 };
-use braid_types::{IdentityHasher, MetarangeId, Result};
+use braid_types::{FsckProgress, IdentityHasher, MetarangeId, Result};
+use futures::StreamExt;
+use futures::future::BoxFuture;
+use futures::stream::FuturesUnordered;
 
 use super::tables::TablesMet;
 
-/// Trees that are to be checked, each once, one after the other.
+/// Number of trees that are checked concurrently. Most have only two new files, of which the first names the second.
+const TREES_AT_ONCE: usize = 8;
+
+/// The check of one tree, after it has made its next event.
+struct CheckStep {
+    check: Check,
+    /// Its progress before that.
+    before: CheckProgress,
+    event: Result<Option<CheckEvent>, TreeError>,
+}
+
+/// Trees that are to be checked, each once.
 pub(super) struct Trees {
     ranges: Arc<dyn RangeStore>,
     pool: Pool,
@@ -22,13 +36,23 @@ pub(super) struct Trees {
     known: Arc<Mutex<HashSet<[u8; 32]>>>,
     known_pages: Arc<Mutex<HashSet<PageDescriptor>>>,
     tables: Arc<Mutex<TablesMet>>,
-    check: Option<Check>,
+    running: FuturesUnordered<BoxFuture<'static, CheckStep>>,
 }
 
 impl Trees {
     pub(super) fn new(ranges: Arc<dyn RangeStore>, pool: Pool) -> Self {
         let (waiting, met, places, known, known_pages, tables) = Default::default();
-        Self { ranges, pool, waiting, met, places, known, known_pages, tables, check: None }
+        Self {
+            ranges,
+            pool,
+            waiting,
+            met,
+            places,
+            known,
+            known_pages,
+            tables,
+            running: FuturesUnordered::new(),
+        }
     }
 
     /// Queues a tree of the ref or commit `place`. The empty tree has no files to check.
@@ -52,11 +76,8 @@ impl Trees {
     }
 
     /// Returns whether there is a tree to check.
-    pub(super) fn is_checking(&mut self) -> bool {
-        if self.check.is_none() {
-            self.check = self.waiting.pop().map(|tree| self.begin(tree));
-        }
-        self.check.is_some()
+    pub(super) fn is_checking(&self) -> bool {
+        !self.waiting.is_empty() || !self.running.is_empty()
     }
 
     /// Starts the check of a tree. Ranges and pages already checked with the same descriptor are skipped.
@@ -81,18 +102,37 @@ impl Trees {
             .visiting(visit)
     }
 
-    /// Returns the next event for the current tree; `None` when it is fully checked.
-    pub(super) async fn next(&mut self) -> Result<Option<CheckEvent>> {
-        match &mut self.check {
-            Some(check) => Ok(check.next().await?),
-            None => Ok(None),
+    /// Returns the next event of any tree, and adds the work for it to `totals`. `None` tells that one tree is fully checked.
+    pub(super) async fn next(&mut self, totals: &mut FsckProgress) -> Result<Option<CheckEvent>> {
+        while self.running.len() < TREES_AT_ONCE
+            && let Some(tree) = self.waiting.pop()
+        {
+            self.running.push(advance(self.begin(tree), CheckProgress::default()));
         }
+        let Some(CheckStep { check, before, event }) = self.running.next().await else { return Ok(None) };
+        let (event, after) = (event?, check.progress());
+        add_progress(totals, before, after);
+        match event {
+            Some(_) => self.running.push(advance(check, after)),
+            None => totals.trees += 1,
+        }
+        Ok(event)
     }
+}
 
-    /// Ends the check of a tree and returns its progress.
-    pub(super) fn finish(&mut self) -> CheckProgress {
-        self.check.take().map(|check| check.progress()).unwrap_or_default()
-    }
+fn advance(mut check: Check, before: CheckProgress) -> BoxFuture<'static, CheckStep> {
+    Box::pin(async move {
+        let event = check.next().await;
+        CheckStep { check, before, event }
+    })
+}
+
+fn add_progress(totals: &mut FsckProgress, before: CheckProgress, after: CheckProgress) {
+    totals.files += after.files - before.files;
+    totals.files_total += after.files_total - before.files_total;
+    totals.bytes += after.bytes - before.bytes;
+    totals.entries += after.entries - before.entries;
+    totals.faults += after.faults - before.faults;
 }
 
 /// Hashes a range's descriptor.

@@ -1,15 +1,21 @@
 //! Integrity checks: faults are reported with their location, and intact data is not reported.
 
 use std::collections::BTreeSet;
+use std::sync::Arc;
 use std::sync::atomic::Ordering;
+use std::time::Duration;
 
 use braid_catalog::extend::{commit, record, tag};
+use braid_catalog::testing::backend::Backend;
 use braid_catalog::testing::lake::*;
+use braid_catalog::testing::world::World;
+use braid_catalog::testing::world::remote_ranges::{ROUND_TRIP, RemoteRanges};
 use braid_catalog::{SystemScope, create_tag, delete_repository, get_commit_at, get_repository, resolve_ref};
 use braid_kv::{Mode, Outcome};
 use braid_tree::FileId;
 use braid_types::{Code, Commit, CommitId, FsckProgress, RepositoryId, Result, TagName};
 use bytes::Bytes;
+use tokio::time::Instant;
 
 use crate::fsck::{FaultPlace, Fsck, FsckEvent, FsckFault, FsckRequest, start_fsck};
 use crate::tests::lake::LakeWithAdmin;
@@ -284,4 +290,73 @@ async fn a_damaged_entry_of_the_reflog_and_a_missing_former_head_are_faults() {
         (FaultPlace::Branch(branch("side")), format!("the commit '{head}' of its reflog is missing")),
     ];
     assert_eq!(faults(&lake).await, expected);
+}
+
+/// Returns 100 commits on `main`, each with a tree of two new files, and a branch at every other one.
+async fn build_long_history() -> Lake {
+    // A paused clock would time out the calls to any other store, and would advance while other threads compute.
+    let lake = Lake::over(World::on(Backend::Memory).await).await;
+    let lake = lake.restarted_with(|settings| settings.compute_threads = 0);
+    for number in 0..100 {
+        lake.world.clock.advance(Duration::from_millis(300));
+        lake.put("main", "a", &number.to_string()).await;
+        lake.commit("main").await;
+        if number % 2 == 0 {
+            lake.branch(&format!("b{number:02}"), "main").await;
+        }
+    }
+    lake
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_long_history_takes_few_reads_and_round_trips() {
+    let lake = build_long_history().await;
+    let remote = RemoteRanges::new(lake.world.ranges.clone());
+    let catalog = lake.catalog_with(|parts| parts.storage = Arc::new(remote.clone()));
+    let count_round_trips = |begun: Instant| begun.elapsed().as_millis() / ROUND_TRIP.as_millis();
+    for (asked, trees) in
+        [(request(Some("main"), true), 100), (request(None, true), 100), (request(None, false), 51)]
+    {
+        lake.world.counters.gets.store(0, Ordering::Relaxed);
+        let (begun, mut progress) = (Instant::now(), FsckProgress::default());
+        let mut fsck = start_fsck(&catalog, &SystemScope, &repo(), &asked).await.unwrap();
+        while let Some(event) = fsck.next().await.unwrap() {
+            if let FsckEvent::Progress(reported) = event {
+                progress = reported;
+            }
+        }
+        assert_eq!((progress.trees, progress.files, progress.faults), (trees, 2 * trees, 0), "{asked:?}");
+        let (reads, round_trips) =
+            (lake.world.counters.gets.load(Ordering::Relaxed), count_round_trips(begun));
+        assert!(reads <= 30 && round_trips <= 40, "{asked:?}: {reads} reads, {round_trips} round trips");
+
+        let (begun, mut scan, mut entries) = (Instant::now(), fsck.entries().await.unwrap(), 0);
+        while let Some(batch) = scan.next_batch().await.unwrap() {
+            entries += batch.entries.len() as u64;
+        }
+        let round_trips = count_round_trips(begun);
+        assert!(
+            entries == trees && round_trips <= 20,
+            "{asked:?}: {entries} entries, {round_trips} round trips"
+        );
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_cached_commit_that_was_read_ahead_is_checked_as_it_is_stored() {
+    let lake = build_long_history().await;
+    let old = id(&lake, "main~70").await;
+    let (_, sound) = get_commit_at(&lake.catalog, &SystemScope, &repo(), &expr("main~70")).await.unwrap();
+    write_commit(
+        &lake,
+        &old,
+        Some(commit::encode(&Commit { message: "another".into(), ..(*sound).clone() })),
+    )
+    .await;
+    lake.world.counters.gets.store(0, Ordering::Relaxed);
+    let (found, progress) = check(&lake, &request(Some("main"), true)).await;
+    let places: Vec<_> = found.into_iter().map(|fault| fault.place).collect();
+    assert_eq!((places, progress.commits), (vec![FaultPlace::Commit(old)], 71));
+    let reads = lake.world.counters.gets.load(Ordering::Relaxed);
+    assert!(reads <= 30, "{reads} reads");
 }
