@@ -78,6 +78,42 @@ def test_only_what_is_read_is_fetched_and_only_once(lake):
         eventually(lambda: lake.gets() - before > 3 + 2 + 30)
 
 
+def list_tree(folder, order):
+    """Returns the size at each path, or None for a directory. `order` arranges the entries of each directory."""
+    sizes = {}
+    for entry in order(list(os.scandir(folder))):
+        sizes[entry.name] = None if entry.is_dir() else entry.stat().st_size
+        if entry.is_dir():
+            sizes |= {f"{entry.name}/{path}": size for path, size in list_tree(entry.path, order).items()}
+    return sizes
+
+
+def test_a_walk_takes_few_calls_in_either_direction_and_one_listing_fetches_nothing_more(lake):
+    def count_calls():
+        page = lake.server.metrics()
+        return [page.total("braid_requests_total", operation=name) for name in ("ListDirectory", "ListObjects")]
+
+    lake.run("repo", "create", "deep")
+    lake.commit("deep/main", {f"00/{number // 10}/{number % 10}/file": b"x" * number for number in range(100)})
+    for number in range(1, 12):
+        lake.run("cp", "braid://deep/main/00/", f"braid://deep/main/{number:02}/")
+    lake.run("commit", "braid://deep/main", "-m", "Copies")
+    with lake.mount("deep/main/") as folder:
+        first = list_tree(folder / "00", list)
+    assert [first[f"{number // 10}/{number % 10}/file"] for number in range(100)] == list(range(100))
+    assert len(first) == 210
+    expected = {f"{number:02}/{path}": size for number in range(12) for path, size in first.items()}
+    expected |= {f"{number:02}": None for number in range(12)}
+    for order in list, reversed:
+        before = count_calls()
+        with lake.mount("deep/main/") as folder:
+            assert len(os.listdir(folder / "05")) == 10
+            assert count_calls()[1] == before[1]
+            assert list_tree(folder, order) == expected
+        calls = sum(count_calls()) - sum(before)
+        assert calls <= 40, f"{calls} calls for 1,333 directories"
+
+
 def test_random_reads_fetch_one_block_each_and_sequential_reads_fetch_ahead(lake):
     data = random.Random(2).randbytes(48 * MIB)
     lake.run("repo", "create", "records")

@@ -55,6 +55,7 @@ impl MemoryShares {
 mod tests {
     use super::*;
     use crate::blocks::{BLOCK_BYTES, estimate_transfer_bytes};
+    use crate::walk::FETCHED_BYTES;
 
     #[test]
     fn full_shares_leave_room_for_the_program_and_each_has_room_for_a_block() {
@@ -65,6 +66,7 @@ mod tests {
             assert!(PROGRAM_BYTES + u64::from(mounts) * MOUNT_BYTES + counted / 2 * 3 <= mebibytes * MIB);
             assert!(shares.transfers / 5 * 4 >= estimate_transfer_bytes(BLOCK_BYTES), "{mebibytes}");
             assert!(shares.blocks >= BLOCK_BYTES, "{mebibytes}");
+            assert!(shares.listings >= 4 * FETCHED_BYTES, "{mebibytes}");
         }
     }
 

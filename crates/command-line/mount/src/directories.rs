@@ -4,13 +4,14 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
-use braid_client::{FileStatus, GetFileStatus, ListDirectory};
+use braid_client::{FileStatus, GetFileStatus, ListDirectory, ListObjects};
 use braid_types::{Code, CommitId, Error, FilePath, Result};
 use futures::{FutureExt, TryStreamExt};
 
 use crate::listing::{Item, PAGE_ITEMS, Page};
 use crate::object_directories;
 use crate::source::{Source, reference};
+use crate::walk::{FETCHED_OBJECTS, Subtrees};
 
 /// A file or a directory.
 pub(crate) struct Status {
@@ -75,6 +76,27 @@ impl Directories {
         let items = within.map(item).collect::<Result<Vec<_>>>()?;
         let has_more = items.len() >= PAGE_ITEMS;
         Ok(Page::new(commit, items, has_more))
+    }
+
+    /// Returns the directory that has this one, unless that is outside of the mount.
+    pub(crate) fn find_parent<'a>(&self, directory: &'a str) -> Option<&'a str> {
+        let end = directory.strip_suffix('/')?.rfind('/').map_or(0, |slash| slash + 1);
+        (end >= self.source.directory.as_str().len()).then(|| &directory[..end])
+    }
+
+    /// Lists the objects in `parent` from its directory `first` on, with one request. That is a guess, so it waits for no outage.
+    pub(crate) async fn list_subtrees(
+        &self,
+        commit: CommitId,
+        parent: &str,
+        first: &str,
+    ) -> Result<Subtrees> {
+        let request =
+            object_directories::build_request(&self.source, commit, parent, first, FETCHED_OBJECTS)?;
+        let page = self.source.client.list_objects(ListObjects { delimiter: None, ..request }).await?;
+        let has_more = page.next_page_token.is_some();
+        let objects = page.items.into_iter().map(object_directories::convert_item).collect();
+        Ok(Subtrees::new(commit, parent, first, objects, has_more))
     }
 
     /// Returns what is at a path, which has no final slash.

@@ -179,14 +179,11 @@ impl Filesystem for FileSystem {
     }
 
     fn opendir(&self, _: &Request, number: INodeNo, _: OpenFlags, reply: ReplyOpen) {
-        let directory = match self.state.directory(number) {
-            Ok(directory) => directory,
+        let cursor = match self.state.open_directory(number) {
+            Ok(cursor) => cursor,
             Err(errno) => return reply.error(errno),
         };
-        let (cursor, handle) = (
-            Cursor::new(directory, *self.state.version.lock()),
-            self.handles.fetch_add(1, Ordering::Relaxed),
-        );
+        let handle = self.handles.fetch_add(1, Ordering::Relaxed);
         self.directories.lock().insert(handle, Arc::new(cursor.into()));
         let kept = FopenFlags::FOPEN_CACHE_DIR | FopenFlags::FOPEN_KEEP_CACHE;
         reply.opened(FileHandle(handle), if self.state.follows { FopenFlags::empty() } else { kept });

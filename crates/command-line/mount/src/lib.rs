@@ -17,6 +17,7 @@ mod resources;
 mod source;
 mod state;
 mod unmount;
+mod walk;
 
 pub use mount::{Mount, PreparedMount};
 pub use resources::{MountLimits, MountResources};

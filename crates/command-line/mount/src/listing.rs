@@ -1,18 +1,22 @@
 //! Directories, a page at a time. A page of a commit never changes, so it is kept while there is room.
 
 use std::collections::BTreeMap;
-use std::sync::Arc;
+use std::sync::{Arc, Weak};
 
 use braid_client::Object;
 use braid_resources::memory_cache::{AsyncCache, CacheBuilder};
 use braid_types::{CommitId, Error, Result};
+use futures::future;
 
 use crate::directories::{Directories, Status};
 use crate::read_ahead::Streak;
 use crate::resources::{MountId, MountResources};
+use crate::walk::{FETCHED_BYTES, WalkCredit, choose_first_directory};
 
 /// Number of items that one request asks for.
 pub(crate) const PAGE_ITEMS: usize = 1024;
+/// The memory that a page takes beside its items.
+pub(crate) const PAGE_BYTES: usize = 512;
 /// Number of kept pages that a lookup goes through. Beyond them, a request costs less.
 const SEARCHED_PAGES: usize = 128;
 /// The memory that fetching a page takes: its messages, and the items that are made of them.
@@ -50,6 +54,7 @@ pub(crate) struct Listings {
     directories: Directories,
     mount: MountId,
     resources: Arc<MountResources>,
+    credit: WalkCredit,
 }
 
 impl Item {
@@ -91,13 +96,15 @@ impl Page {
     pub(crate) fn find(&self, name: &str) -> Option<usize> {
         self.items.binary_search_by(|item| item.name().cmp(name)).ok()
     }
+
+    pub(crate) fn bytes(&self) -> usize {
+        PAGE_BYTES + self.items.iter().map(Item::bytes).sum::<usize>()
+    }
 }
 
 impl ListingCache {
     pub(crate) fn new(bytes: u64) -> Self {
-        let pages = CacheBuilder::new(bytes - bytes / 16)
-            .lru()
-            .weigher(|_, page: &Arc<Page>| 512 + page.items.iter().map(Item::bytes).sum::<usize>());
+        let pages = CacheBuilder::new(bytes - bytes / 16).lru().weigher(|_, page: &Arc<Page>| page.bytes());
         let statuses = CacheBuilder::new(bytes / 16).lru().weigher(
             |(_, _, path): &StatusKey, status: &Option<Arc<Status>>| {
                 256 + path.len()
@@ -110,7 +117,7 @@ impl ListingCache {
 
 impl Listings {
     pub(crate) fn new(directories: Directories, mount: MountId, resources: Arc<MountResources>) -> Self {
-        Self { directories, mount, resources }
+        Self { directories, mount, resources, credit: WalkCredit::default() }
     }
 
     pub(crate) async fn page(
@@ -125,6 +132,41 @@ impl Listings {
         };
         let key = (self.mount, commit, Arc::clone(directory), after.to_owned());
         self.resources.listings.pages.try_get_with(&key, load).await
+    }
+
+    /// Notes that a program begins to list a directory, which is an item of `listed_in`. If that looks like a walk, and the
+    /// directory is not kept, this fetches it together with its neighbours and all that is in them, as far as one request goes.
+    pub(crate) async fn fetch_ahead(&self, commit: CommitId, directory: &Arc<str>, listed_in: &Weak<Page>) {
+        self.credit.note_listing();
+        let Some(parent) = self.directories.find_parent(directory) else { return };
+        if self.is_kept(commit, directory) || !self.credit.try_take() {
+            return;
+        }
+        let memory = self.resources.transfers.reserve_spare(self.mount, PAGE_TRANSFER_BYTES + FETCHED_BYTES);
+        let Some(_reservation) = memory else { return };
+        let listed_in = listed_in.upgrade();
+        let name = directory[parent.len()..].trim_end_matches('/');
+        let earlier = listed_in.as_ref().and_then(|page| page.items.get(..page.find(name)?));
+        let first =
+            choose_first_directory(directory, earlier.unwrap_or_default(), |path| self.is_kept(commit, path));
+        // After a failure, the directory is asked for alone, and the program gets the error of that request.
+        let Ok(fetched) = Box::pin(self.directories.list_subtrees(commit, parent, &first)).await else {
+            return;
+        };
+        self.credit.refund(&fetched);
+        for (path, page) in fetched.pages {
+            let key = (self.mount, commit, path, String::new());
+            self.resources.listings.pages.try_get_with(&key, future::ok(Arc::new(page))).await.ok();
+        }
+    }
+
+    fn is_kept(&self, commit: CommitId, directory: &Arc<str>) -> bool {
+        self.resources.listings.pages.contains_key(&(
+            self.mount,
+            commit,
+            Arc::clone(directory),
+            String::new(),
+        ))
     }
 
     pub(crate) async fn status(&self, commit: CommitId, path: &str) -> Result<Option<Arc<Status>>> {

@@ -14,6 +14,32 @@ use crate::source::{Source, reference};
 /// Number of paths that one request asks for.
 const PAGE_PATHS: u32 = 1000;
 
+/// Builds the request for a page of the entries of a directory.
+pub(crate) fn build_request(
+    source: &Source,
+    commit: CommitId,
+    prefix: &str,
+    after: &str,
+    count: u32,
+) -> Result<ListObjects> {
+    Ok(ListObjects {
+        repository: source.repository.clone(),
+        reference: reference(commit),
+        prefix: PathPrefix::new(prefix)?,
+        delimiter: Some("/".to_owned()),
+        after: Some(PathPrefix::new(after)?).filter(|after| !after.is_empty()),
+        page_size: Some(count),
+        page_token: None,
+    })
+}
+
+pub(crate) fn convert_item(listed: ListItem) -> Item {
+    match listed {
+        ListItem::Object(object) => Item::File(Arc::new(object)),
+        ListItem::CommonPrefix(path) => Item::Directory(path.as_str().into()),
+    }
+}
+
 /// Returns items in the order of their paths, and whether more follow.
 async fn list(
     source: &Source,
@@ -22,22 +48,10 @@ async fn list(
     after: &str,
     count: u32,
 ) -> Result<(Vec<Item>, bool)> {
-    let request = ListObjects {
-        repository: source.repository.clone(),
-        reference: reference(commit),
-        prefix: PathPrefix::new(prefix)?,
-        delimiter: Some("/".to_owned()),
-        after: Some(PathPrefix::new(after)?).filter(|after| !after.is_empty()),
-        page_size: Some(count),
-        page_token: None,
-    };
+    let request = build_request(source, commit, prefix, after, count)?;
     let page = Box::pin(source.patiently(|| source.client.list_objects(request.clone()))).await?;
     let has_more = page.next_page_token.is_some() && !page.items.is_empty();
-    let items = page.items.into_iter().map(|listed| match listed {
-        ListItem::Object(object) => Item::File(Arc::new(object)),
-        ListItem::CommonPrefix(path) => Item::Directory(path.as_str().into()),
-    });
-    Ok((items.collect(), has_more))
+    Ok((page.items.into_iter().map(convert_item).collect(), has_more))
 }
 
 pub(crate) async fn page(source: &Source, commit: CommitId, prefix: &str, after: &str) -> Result<Page> {

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 use std::ops::Range;
-use std::sync::Arc;
+use std::sync::{Arc, Weak};
 use std::time::{Duration, UNIX_EPOCH};
 
 use braid_types::{Code, Error, Time};
@@ -41,15 +41,11 @@ pub(crate) struct State {
 /// An open directory. It stays at one commit until it is rewound.
 pub(crate) struct Cursor {
     directory: Arc<str>,
+    /// The page that has the directory as an item, while that is kept.
+    listed_in: Weak<Page>,
     version: Version,
     /// The current page, and the number of items before it.
     page: Option<(Arc<Page>, usize)>,
-}
-
-impl Cursor {
-    pub(crate) fn new(directory: Arc<str>, version: Version) -> Self {
-        Self { directory, version, page: None }
-    }
 }
 
 impl State {
@@ -67,11 +63,16 @@ impl State {
         self.inodes.lock().get(number.0).ok_or(Errno::ESTALE)
     }
 
-    pub(crate) fn directory(&self, number: INodeNo) -> Answer<Arc<str>> {
+    fn directory(&self, number: INodeNo) -> Answer<Arc<str>> {
         match self.inode(number)?.item {
             Item::Directory(path) => Ok(path),
             Item::File(_) => Err(Errno::ENOTDIR),
         }
+    }
+
+    pub(crate) fn open_directory(&self, number: INodeNo) -> Answer<Cursor> {
+        let (directory, listed_in) = (self.directory(number)?, self.inode(number)?.page);
+        Ok(Cursor { directory, listed_in, version: *self.version.lock(), page: None })
     }
 
     pub(crate) fn attributes(&self, number: u64, item: &Item) -> FileAttr {
@@ -124,6 +125,7 @@ impl State {
         let index = (offset as usize).saturating_sub(DOTS.len());
         if offset == 0 {
             (cursor.version, cursor.page) = (*self.version.lock(), None);
+            self.listings.fetch_ahead(cursor.version.commit, &cursor.directory, &cursor.listed_in).await;
         }
         loop {
             let (after, before) = match cursor.page.as_ref().filter(|(_, before)| *before <= index) {
