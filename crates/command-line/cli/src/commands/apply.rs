@@ -2,12 +2,13 @@
 
 use std::collections::BTreeMap;
 use std::fmt;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use braid_client::{
     ApplyOperation, ApplyResult, ApplyStep, ApplyWithAttributes as Request, Client, Operation, Precondition,
-    Rule, TransferLimit, UploadOptions, UploadTarget,
+    Rule, TransferLimit, Upload, UploadOptions, UploadTarget,
 };
+use braid_types::{BranchName, RepositoryName};
 use clap::Args;
 use futures::{StreamExt, TryFutureExt, TryStreamExt, stream};
 use serde::Serialize;
@@ -20,6 +21,14 @@ use crate::failure::Failure;
 use crate::session::Session;
 use crate::text::Plain;
 use crate::transfer::{LocalFile, Parallel, open, refuse_own};
+
+/// Number of upload addresses that one call asks for.
+const ADDRESSES_PER_CALL: usize = 256;
+/// Number of those calls in flight.
+const CALLS_AT_ONCE: usize = 16;
+
+/// The sizes of the files to put and their upload addresses, by the positions of their lines.
+type UploadPlaces = BTreeMap<usize, (u64, Upload)>;
 
 /// Arguments of `apply`.
 #[derive(Debug, Args)]
@@ -76,10 +85,11 @@ impl Apply {
         }
         let limit = self.parallel.limit();
         let client = client.limited_by(&limit);
+        let mut places = create_uploads(&changes, &client).await?;
         // A slow upload must not hold up the lines behind it, so their order is restored afterwards.
-        let done = stream::iter(changes)
-            .enumerate()
-            .map(|(index, change)| operation(change, &client, &limit).map_ok(move |done| (index, done)));
+        let done = stream::iter(changes).enumerate().map(|(index, change)| {
+            operation(change, places.remove(&index), &client, &limit).map_ok(move |done| (index, done))
+        });
         let done: BTreeMap<_, _> = done.buffer_unordered(limit.most_files()).try_collect().await?;
         let (addresses, steps) = done.into_values().unzip();
         Ok((addresses, Request { preconditions, conditions, steps }))
@@ -90,14 +100,45 @@ fn precondition(address: BranchObjectAddress, rule: Rule) -> Precondition {
     Precondition { repository: address.repository, branch: address.reference, path: address.path, rule }
 }
 
+/// Asks for the upload addresses of all puts, with few calls for each branch.
+async fn create_uploads(changes: &[Line], client: &Client) -> Result<UploadPlaces, Failure> {
+    let mut branches = BTreeMap::<(RepositoryName, BranchName), Vec<(usize, u64, UploadTarget)>>::new();
+    for (index, change) in changes.iter().enumerate() {
+        let Line::Put(Put { address, file, content_type, .. }) = change else { continue };
+        refuse_own(file, "upload")?;
+        let size = tokio::fs::metadata(file).await.map_err(Failure::local(describe_upload(file)))?.len();
+        let target =
+            UploadTarget { path: address.path.clone(), content_type: content_type.clone(), size: Some(size) };
+        let branch = (address.repository.clone(), address.reference.clone());
+        branches.entry(branch).or_default().push((index, size, target));
+    }
+    let mut calls = Vec::new();
+    for ((repository, branch), puts) in &branches {
+        for puts in puts.chunks(ADDRESSES_PER_CALL) {
+            let targets = puts.iter().map(|(.., target)| target.clone()).collect();
+            calls.push(client.create_uploads(repository, branch, targets));
+        }
+    }
+    let uploads: Vec<Vec<Upload>> = stream::iter(calls).buffered(CALLS_AT_ONCE).try_collect().await?;
+    let puts = branches.into_values().flatten().zip(uploads.into_iter().flatten());
+    Ok(puts.map(|((index, size, _), upload)| (index, (size, upload))).collect())
+}
+
+fn describe_upload(file: &Path) -> String {
+    format!("upload '{}'", file.display())
+}
+
 async fn operation(
     change: Line,
+    place: Option<(u64, Upload)>,
     client: &Client,
     limit: &TransferLimit,
 ) -> Result<((&'static str, BranchObjectAddress), ApplyStep), Failure> {
     let op = change.op();
     let (address, operation) = match change {
-        Line::Put(put) => Box::pin(upload(put, client, limit)).await?,
+        Line::Put(put) => {
+            Box::pin(upload(put, place.expect("each put has an address"), client, limit)).await?
+        }
         Line::Delete(address, removal) => (address, Operation::Delete(removal)),
         Line::Copy(address, copy) => (address, Operation::Copy(copy)),
         Line::Attr(address, edit) => return Ok(((op, address), ApplyStep::Attributes(edit))),
@@ -110,27 +151,23 @@ async fn operation(
 /// Uploads the file of a put without linking it.
 async fn upload(
     put: Put,
+    (size, place): (u64, Upload),
     client: &Client,
     limit: &TransferLimit,
 ) -> Result<(BranchObjectAddress, Operation), Failure> {
-    refuse_own(&put.file, "upload")?;
-    let what = format!("upload '{}'", put.file.display());
-    let size = tokio::fs::metadata(&put.file).await.map_err(Failure::local(what.clone()))?.len();
+    let what = describe_upload(&put.file);
     let _permit = limit.admit(size).await;
     let file = LocalFile { path: put.file, size, follow: true };
     let opened = open(file).await.map_err(|error| error.into_failure(&what))?;
     let options = UploadOptions {
-        content_type: put.content_type.clone(),
+        content_type: put.content_type,
         metadata: put.metadata,
         if_absent: put.if_absent,
         if_etag: put.if_etag,
         if_generation: put.if_generation,
         progress: None,
     };
-    let target =
-        UploadTarget { path: put.address.path.clone(), content_type: put.content_type, size: Some(size) };
     let (repository, branch) = (&put.address.repository, &put.address.reference);
-    let place = client.create_upload(repository, branch, target).await?;
     let link = client.put(repository, branch, place, &opened.body(), &options).await?;
     Ok((put.address, Operation::Put(link)))
 }

@@ -122,6 +122,28 @@ async fn lines_are_applied_in_one_call_and_each_is_answered() {
 }
 
 #[tokio::test]
+async fn the_puts_of_a_branch_get_their_addresses_in_one_call() {
+    let lake = Lake::start().await;
+    let folder = tempfile::tempdir().unwrap();
+    let (mut lines, mut expected) = (Vec::new(), Vec::new());
+    for number in 10..30 {
+        let (name, branch) = (number.to_string(), ["side", "main"][number % 2]);
+        let (file, address) = (folder.path().join(&name), format!("braid://lake/{branch}/{name}"));
+        fs::write(&file, "x".repeat(number)).unwrap();
+        lines.push(serde_json::json!({"op": "put", "address": address, "file": file}).to_string());
+        expected.push((name, "x".repeat(number)));
+    }
+    let list = folder.path().join("list");
+    fs::write(&list, lines.join("\n")).unwrap();
+    let applied = ran(&lake, &["apply", list.to_str().unwrap()]).await;
+    assert_eq!((applied.exit, lake.objects()), (Exit::Done, expected), "{}", applied.stderr);
+    let asked: Vec<proto::CreateUploadsRequest> = lake.asked("ObjectService/CreateUploads");
+    let sizes: Vec<_> = asked.iter().map(|request| request.targets.len()).collect();
+    let single: Vec<proto::CreateUploadRequest> = lake.asked("ObjectService/CreateUpload");
+    assert_eq!((sizes, single.len()), (vec![10, 10], 0));
+}
+
+#[tokio::test]
 async fn lines_come_from_standard_input_and_the_wrong_one_is_named() {
     let lake = Lake::start().await.with(&[("b", "old")]);
     let line = r#"{"op": "delete", "address": "braid://lake/main/b"}"#;
