@@ -12,10 +12,14 @@ use braid_ignores::Own;
 use braid_metadata::{ObjectData, Service};
 use braid_policy::Action;
 use braid_preview::one_line;
+use braid_resources::memory_budget::{Reservation, budget};
+use braid_resources::shares::Tenant;
 use braid_types::{Code, Error, ObjectPath, RefExpression, RepositoryName, Result, Time};
 use braid_wire::{StatObject, StatObjects};
 use bytes::Bytes;
-use futures::{Stream, TryStreamExt};
+use futures::future::try_join_all;
+use futures::stream::{self, BoxStream};
+use futures::{Stream, StreamExt, TryStreamExt};
 use http::header::{CONTENT_DISPOSITION, CONTENT_TYPE};
 use parking_lot::Mutex;
 use zip::write::SimpleFileOptions;
@@ -34,6 +38,10 @@ const OBJECTS: usize = 50_000;
 
 /// Number of bytes that are compressed before other tasks get a turn.
 const PIECE_BYTES: usize = 64 << 10;
+
+/// The most objects that are read concurrently, and the most bytes that they have together. A larger object is streamed alone.
+const GROUP_OBJECTS: usize = 16;
+const GROUP_BYTES: u64 = 4 << 20;
 
 /// The file that names the erased objects.
 struct Note {
@@ -62,6 +70,21 @@ struct Archive {
     references: Vec<RefExpression>,
     /// The folder that names are relative to.
     folder: String,
+    /// The user whose share of the memory the groups take.
+    tenant: Tenant,
+}
+
+/// The data of an object.
+struct EntryData {
+    mtime: Time,
+    chunks: BoxStream<'static, Result<Bytes>>,
+}
+
+/// Some objects in a row.
+struct OpenedGroup {
+    /// `None` for the marker of a folder.
+    entries: Vec<Option<EntryData>>,
+    _memory: Option<Reservation>,
 }
 
 /// What the writer has written since it was last taken.
@@ -124,7 +147,8 @@ async fn send(visit: &Visit, selection: Vec<String>) -> Answer {
         };
         return visit.page("Download as ZIP", &page);
     }
-    let archive = Archive { service: visit.service.clone(), repository, references, folder };
+    let tenant = Tenant::new(&visit.service.caller.principal.user, Some(repository.as_str()));
+    let archive = Archive { service: visit.service.clone(), repository, references, folder, tenant };
     Ok((
         [(CONTENT_TYPE, "application/zip".to_owned()), (CONTENT_DISPOSITION, disposition)],
         Body::from_stream(archive.write(objects, note)),
@@ -206,6 +230,51 @@ impl Archive {
         Err(Error::new(Code::PreconditionFailed, &listed.path, message))
     }
 
+    async fn open_entry(&self, listed: &Listed, into_memory: bool) -> Result<Option<EntryData>> {
+        if listed.path.ends_with('/') {
+            return Ok(None);
+        }
+        let (data, path) = (self.open(listed).await?, listed.path.clone());
+        let chunks = data.read(None).await.map_err(|error| error.about(&path))?;
+        let mut chunks = chunks.map_err(move |error| error.about(&path)).boxed();
+        if into_memory {
+            let all: Vec<Bytes> = chunks.try_collect().await?;
+            chunks = stream::iter(all).map(Ok).boxed();
+        }
+        Ok(Some(EntryData { mtime: data.object.entry.mtime, chunks }))
+    }
+
+    /// Opens the first of some objects, and more if they are small and memory is free. Those are read to their ends, so that no
+    /// request waits for a slow browser.
+    async fn open_group(&self, objects: &[Listed]) -> Result<OpenedGroup> {
+        let group = &objects[..count_grouped(objects)];
+        let bytes = group.iter().map(|object| object.size).sum::<u64>();
+        let memory = match group.len() > 1 {
+            true => self.tenant.scope(async { budget().downloads.try_reserve(bytes) }).await,
+            false => None,
+        };
+        let mut reads = Vec::new();
+        for object in if memory.is_some() { group } else { &objects[..1] } {
+            reads.push(self.open_entry(object, memory.is_some()));
+        }
+        let entries = try_join_all(reads).await?;
+        Ok(OpenedGroup { entries, _memory: memory })
+    }
+
+    /// Returns the name of an entry, which is one of the sorted `objects`.
+    fn name_entry(&self, path: &str, objects: &[Listed]) -> String {
+        let name = entry_name(path.strip_prefix(&self.folder).unwrap_or(path));
+        if path.ends_with('/') {
+            return name + "/";
+        }
+        let folder = format!("{path}/");
+        let behind = objects.partition_point(|other| other.path < folder);
+        match objects.get(behind).is_some_and(|next| next.path.starts_with(&folder)) {
+            true => name + " (object)",
+            false => name,
+        }
+    }
+
     /// A failure breaks the response off, so that no browser keeps a part as the whole.
     fn write(self, objects: Vec<Listed>, note: Option<Note>) -> impl Stream<Item = Result<Bytes>> {
         let broken = |error: &dyn std::error::Error| {
@@ -218,31 +287,28 @@ impl Archive {
                 zip.start_file(name, entry_options()).map_err(|error| broken(&error))?;
                 zip.write_all(text.as_bytes()).map_err(|error| broken(&error))?;
             }
-            for object in &objects {
-                let path = &object.path;
-                let mut name = entry_name(path.strip_prefix(&self.folder).unwrap_or(path));
-                if path.ends_with('/') {
-                    // `add_directory` would store it.
-                    let options = entry_options().unix_permissions(0o755);
-                    zip.start_file(format!("{name}/"), options).map_err(|error| broken(&error))?;
-                    continue;
-                }
-                let folder = format!("{path}/");
-                let behind = objects.partition_point(|other| other.path < folder);
-                if objects.get(behind).is_some_and(|next| next.path.starts_with(&folder)) {
-                    name.push_str(" (object)");
-                }
-                let data = self.open(object).await?;
-                let options = entry_options()
-                    .last_modified_time(date(data.object.entry.mtime).unwrap_or_default())
-                    .large_file(data.object.entry.size >= u32::MAX.into());
-                zip.start_file(name, options).map_err(|error| broken(&error))?;
-                let mut chunks = data.read(None).await.map_err(|error| error.about(path))?;
-                while let Some(chunk) = chunks.try_next().await.map_err(|error| error.about(path))? {
-                    for piece in chunk.chunks(PIECE_BYTES) {
-                        zip.write_all(piece).map_err(|error| broken(&error))?;
-                        yield written.take();
-                        tokio::task::yield_now().await;
+            let mut done = 0;
+            while done < objects.len() {
+                let OpenedGroup { entries, _memory } = self.open_group(&objects[done..]).await?;
+                for entry in entries {
+                    let (name, size) = (self.name_entry(&objects[done].path, &objects), objects[done].size);
+                    done += 1;
+                    let Some(EntryData { mtime, mut chunks }) = entry else {
+                        // `add_directory` would store it.
+                        let options = entry_options().unix_permissions(0o755);
+                        zip.start_file(name, options).map_err(|error| broken(&error))?;
+                        continue;
+                    };
+                    let options = entry_options()
+                        .last_modified_time(date(mtime).unwrap_or_default())
+                        .large_file(size >= u32::MAX.into());
+                    zip.start_file(name, options).map_err(|error| broken(&error))?;
+                    while let Some(chunk) = chunks.try_next().await? {
+                        for piece in chunk.chunks(PIECE_BYTES) {
+                            zip.write_all(piece).map_err(|error| broken(&error))?;
+                            yield written.take();
+                            tokio::task::yield_now().await;
+                        }
                     }
                 }
             }
@@ -250,6 +316,16 @@ impl Archive {
             yield written.take();
         }
     }
+}
+
+/// Returns how many of the first objects fit into a group.
+fn count_grouped(objects: &[Listed]) -> usize {
+    let mut bytes = 0_u64;
+    let fits = |object: &&Listed| {
+        bytes = bytes.saturating_add(object.size);
+        bytes <= GROUP_BYTES
+    };
+    objects.iter().take(GROUP_OBJECTS).take_while(fits).count()
 }
 
 /// An entry's size follows its data, so a reader of a stream, such as Java's, finds the end only of one that is deflated.
@@ -313,6 +389,19 @@ mod tests {
             |path: &str| Listed { path: path.to_owned(), size: 0, checksum: String::new(), tombstone: None };
         let objects = ["in/erased.txt", "in/_ERASED.txt/a", "in/a/__ERASED.txt"].map(listed);
         assert_eq!(Note::write(&[], &objects, "in/").name, "__ERASED.txt");
+    }
+
+    #[test]
+    fn a_group_ends_at_its_count_or_before_its_bytes() {
+        let count = |sizes: &[u64]| {
+            let listed =
+                |&size: &u64| Listed { path: String::new(), size, checksum: String::new(), tombstone: None };
+            count_grouped(&sizes.iter().map(listed).collect::<Vec<_>>())
+        };
+        assert_eq!(count(&[1; 40]), GROUP_OBJECTS);
+        assert_eq!(count(&[GROUP_BYTES - 1, 1, 1]), 2);
+        assert_eq!(count(&[1, u64::MAX, 1]), 1);
+        assert_eq!(count(&[GROUP_BYTES + 1, 1]), 0);
     }
 
     #[test]
