@@ -2,6 +2,7 @@
 
 from braid._branch import Branch
 from braid._client import Client
+from braid._conflicts import Conflict, RowConflict, Rows
 from braid._erasure_records import (
     Erasure,
     ErasureFinding,
@@ -63,6 +64,7 @@ __all__ = [
     "ColumnSummary",
     "Commit",
     "CommitJob",
+    "Conflict",
     "ConflictError",
     "CorruptError",
     "Dataset",
@@ -98,9 +100,11 @@ __all__ = [
     "ReflogEntry",
     "Repository",
     "RowChange",
+    "RowConflict",
     "RowDiff",
     "RowDiffProgress",
     "RowSource",
+    "Rows",
     "Sample",
     "Secret",
     "UnauthenticatedError",

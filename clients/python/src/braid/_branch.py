@@ -14,6 +14,7 @@ from braid._arguments import (
     PathLike,
     Paths,
     as_bool,
+    as_choice,
     as_count,
     as_data,
     as_function,
@@ -26,6 +27,7 @@ from braid._arguments import (
     optional,
     wrong_type,
 )
+from braid._conflicts import Conflict, Keys, add_keys, list_conflicts
 from braid._connection import Place
 from braid._folders import OnProgress, Progress
 from braid._imports import Import
@@ -247,6 +249,7 @@ class Branch(Ref):
         *,
         prefer: Side | None = None,
         take: Take | None = None,
+        keys: Keys | None = None,
         squash: bool = False,
         metadata: Mapping[str, str] | None = None,
         expect_head: Commit | str | None = None,
@@ -255,10 +258,11 @@ class Branch(Ref):
         """Merges a ref into this branch. `prefer` names the side that wins a conflict.
 
         `take` does so for the paths that match a pattern, as in `{"sales/": "source"}`. The last match counts.
+        With `keys`, as in `{"labels/*.csv": "id"}`, the rows of files that both sides changed are combined.
         Raises `UnexpectedStateError` unless the branch is at `expect_head`, and the source at `expect_source`.
         """
         self._refuse_in_transaction("a merge")
-        request = self._merge_request(source, prefer, take, metadata)
+        request = self._merge_request(source, prefer, take, add_keys(metadata, keys))
         request.message, request.squash = as_str(message, "message"), as_bool(squash, "squash")
         return _publish.publish(self._place, request, head=expect_head, source=expect_source)
 
@@ -268,10 +272,38 @@ class Branch(Ref):
         *,
         prefer: Side | None = None,
         take: Take | None = None,
+        keys: Keys | None = None,
         metadata: Mapping[str, str] | None = None,
     ) -> MergePreview:
         """Returns what `merge` would do, or raises its error. No branch changes, and no check runs."""
-        return _publish.preview(self._place, self._merge_request(source, prefer, take, metadata))
+        return _publish.preview(self._place, self._merge_request(source, prefer, take, add_keys(metadata, keys)))
+
+    def conflicts(
+        self,
+        source: RefLike,
+        *,
+        operation: Literal["merge", "revert", "cherry_pick"] = "merge",
+        parent: int | None = None,
+        prefer: Side | None = None,
+        take: Take | None = None,
+        keys: Keys | None = None,
+        metadata: Mapping[str, str] | None = None,
+    ) -> list[Conflict]:
+        """Returns the conflicts on which that operation would fail with these options."""
+        merge = self._merge_request(source, prefer, take, add_keys(metadata, keys))
+        parent_number = _parent_number(parent)
+        request = commit_pb2.ListConflictsRequest()
+        if as_choice(operation, "operation", ["merge", "revert", "cherry_pick"]) == "merge":
+            if parent is not None:
+                raise InvalidArgumentError("a merge has no parent: that is for a revert or a cherry-pick")
+            request.merge.CopyFrom(merge)
+        else:
+            pick = request.revert if operation == "revert" else request.cherry_pick
+            pick.repository, pick.branch, pick.reference = merge.repository, self.name, merge.source
+            pick.parent_number, pick.strategy = parent_number, merge.strategy
+            pick.choices.extend(merge.choices)
+            pick.metadata.update(merge.metadata)
+        return list_conflicts(self._place, request)
 
     def promote(
         self,
@@ -308,6 +340,7 @@ class Branch(Ref):
         parent: int | None = None,
         prefer: Side | None = None,
         take: Take | None = None,
+        keys: Keys | None = None,
         metadata: Mapping[str, str] | None = None,
         allow_empty: bool = False,
         expect_head: Commit | str | None = None,
@@ -324,7 +357,7 @@ class Branch(Ref):
             reference=self._name_of(commit, "commit"),
             parent_number=_parent_number(parent),
             message=as_str_or_empty(message, "message"),
-            metadata=as_metadata(metadata, "metadata"),
+            metadata=add_keys(metadata, keys),
             strategy=strategy_of(prefer),
             choices=choices_of(take),
             allow_empty=as_bool(allow_empty, "allow_empty"),
@@ -339,6 +372,7 @@ class Branch(Ref):
         parent: int | None = None,
         prefer: Side | None = None,
         take: Take | None = None,
+        keys: Keys | None = None,
         metadata: Mapping[str, str] | None = None,
         allow_empty: bool = False,
         expect_head: Commit | str | None = None,
@@ -352,7 +386,7 @@ class Branch(Ref):
             reference=self._name_of(commit, "commit"),
             parent_number=_parent_number(parent),
             message=as_str_or_empty(message, "message"),
-            metadata=as_metadata(metadata, "metadata"),
+            metadata=add_keys(metadata, keys),
             strategy=strategy_of(prefer),
             choices=choices_of(take),
             allow_empty=as_bool(allow_empty, "allow_empty"),

@@ -7,10 +7,10 @@ from typing import Any, Literal
 
 from braid._arguments import (
     as_choice,
-    as_path,
     as_str,
     wrong_type,
 )
+from braid._conflicts import build_choice
 from braid._connection import Place
 from braid._records import Change, Commit, commit_of
 from braid._ref import Ref
@@ -31,7 +31,7 @@ _SIDES = {"source": commit_pb2.MERGE_SIDE_SOURCE, "destination": commit_pb2.MERG
 
 # The side that wins a conflict.
 Side = Literal["source", "destination"]
-# The sides for patterns of paths, which are strings or `Path`s.
+# The sides for patterns of paths, which are strings or `Path`s, and for `Rows` and `RowConflict`s.
 Take = Mapping[Any, Side]
 
 Request = (
@@ -99,10 +99,7 @@ def choices_of(take: Take | None) -> list[commit_pb2.ConflictChoice]:
     if not isinstance(sides, Mapping):
         raise wrong_type(take, "take", "a dictionary that maps patterns of paths to 'source' or 'destination'")
     return [
-        commit_pb2.ConflictChoice(
-            pattern=as_path(pattern, "each key of take"), side=_SIDES[as_choice(side, f"take[{pattern!r}]", _SIDES)]
-        )
-        for pattern, side in sides.items()
+        build_choice(subject, _SIDES[as_choice(side, f"take[{subject!r}]", _SIDES)]) for subject, side in sides.items()
     ]
 
 

@@ -9,13 +9,13 @@ from braid import _publish
 from braid._arguments import (
     as_bool,
     as_choice,
-    as_metadata,
     as_str_or_empty,
 )
+from braid._conflicts import Conflict, Keys, add_keys, list_conflicts
 from braid._connection import Place
 from braid._publish import Side, Take, choices_of, strategy_of
 from braid._records import Commit, time_of
-from braid.v1 import check_pb2, pull_pb2
+from braid.v1 import check_pb2, commit_pb2, pull_pb2
 
 Status = Literal["open", "closed", "merged"]
 Obstacle = Literal["nothing_to_merge", "source_deleted", "destination_deleted"]
@@ -76,6 +76,7 @@ class PullRequest:
         *,
         prefer: Side | None = None,
         take: Take | None = None,
+        keys: Keys | None = None,
         squash: bool = False,
         metadata: Mapping[str, str] | None = None,
         expect_head: Commit | str | None = None,
@@ -89,9 +90,28 @@ class PullRequest:
             strategy=strategy_of(prefer),
             choices=choices_of(take),
             squash=as_bool(squash, "squash"),
-            metadata=as_metadata(metadata, "metadata"),
+            metadata=add_keys(metadata, keys),
         )
         return _publish.publish(self._place, request, head=expect_head, source=expect_source)
+
+    def conflicts(
+        self,
+        *,
+        prefer: Side | None = None,
+        take: Take | None = None,
+        keys: Keys | None = None,
+        metadata: Mapping[str, str] | None = None,
+    ) -> list[Conflict]:
+        """Returns the conflicts on which `merge` would fail with these options."""
+        merge = commit_pb2.MergeRequest(
+            repository=self._place.repository,
+            source=self.source,
+            destination=self.destination,
+            strategy=strategy_of(prefer),
+            choices=choices_of(take),
+            metadata=add_keys(metadata, keys),
+        )
+        return list_conflicts(self._place, commit_pb2.ListConflictsRequest(merge=merge))
 
     def approve(self, *, expect_source: Commit | str | None = None) -> list[Approval]:
         """Approves the head of its source, and returns all approvals. It fails if that head is not `expect_source`."""

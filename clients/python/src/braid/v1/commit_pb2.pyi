@@ -36,6 +36,14 @@ class MergeSide(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
     MERGE_SIDE_UNSPECIFIED: _ClassVar[MergeSide]
     MERGE_SIDE_DESTINATION: _ClassVar[MergeSide]
     MERGE_SIDE_SOURCE: _ClassVar[MergeSide]
+
+class RowConflictKind(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
+    __slots__ = ()
+    ROW_CONFLICT_KIND_UNSPECIFIED: _ClassVar[RowConflictKind]
+    ROW_CONFLICT_KIND_CELL: _ClassVar[RowConflictKind]
+    ROW_CONFLICT_KIND_DELETED_ROW: _ClassVar[RowConflictKind]
+    ROW_CONFLICT_KIND_DELETED_COLUMN: _ClassVar[RowConflictKind]
+    ROW_CONFLICT_KIND_REPEATED_KEY: _ClassVar[RowConflictKind]
 DIFF_MODE_UNSPECIFIED: DiffMode
 DIFF_MODE_TWO_DOT: DiffMode
 DIFF_MODE_THREE_DOT: DiffMode
@@ -49,6 +57,11 @@ MERGE_STRATEGY_DESTINATION_WINS: MergeStrategy
 MERGE_SIDE_UNSPECIFIED: MergeSide
 MERGE_SIDE_DESTINATION: MergeSide
 MERGE_SIDE_SOURCE: MergeSide
+ROW_CONFLICT_KIND_UNSPECIFIED: RowConflictKind
+ROW_CONFLICT_KIND_CELL: RowConflictKind
+ROW_CONFLICT_KIND_DELETED_ROW: RowConflictKind
+ROW_CONFLICT_KIND_DELETED_COLUMN: RowConflictKind
+ROW_CONFLICT_KIND_REPEATED_KEY: RowConflictKind
 
 class Commit(_message.Message):
     __slots__ = ("id", "parents", "metarange_id", "committer", "message", "metadata", "created_at", "generation", "version")
@@ -303,12 +316,22 @@ class ListDiffResponse(_message.Message):
     def __init__(self, items: _Optional[_Iterable[_Union[DiffItem, _Mapping]]] = ..., next_page_token: _Optional[str] = ...) -> None: ...
 
 class ConflictChoice(_message.Message):
-    __slots__ = ("pattern", "side")
+    __slots__ = ("pattern", "side", "row")
     PATTERN_FIELD_NUMBER: _ClassVar[int]
     SIDE_FIELD_NUMBER: _ClassVar[int]
+    ROW_FIELD_NUMBER: _ClassVar[int]
     pattern: str
     side: MergeSide
-    def __init__(self, pattern: _Optional[str] = ..., side: _Optional[_Union[MergeSide, str]] = ...) -> None: ...
+    row: RowChoice
+    def __init__(self, pattern: _Optional[str] = ..., side: _Optional[_Union[MergeSide, str]] = ..., row: _Optional[_Union[RowChoice, _Mapping]] = ...) -> None: ...
+
+class RowChoice(_message.Message):
+    __slots__ = ("key", "column")
+    KEY_FIELD_NUMBER: _ClassVar[int]
+    COLUMN_FIELD_NUMBER: _ClassVar[int]
+    key: _containers.RepeatedScalarFieldContainer[str]
+    column: str
+    def __init__(self, key: _Optional[_Iterable[str]] = ..., column: _Optional[str] = ...) -> None: ...
 
 class MergeRequest(_message.Message):
     __slots__ = ("repository", "source", "destination", "strategy", "message", "metadata", "squash", "allow_empty", "request_id", "choices")
@@ -352,16 +375,46 @@ class ListMergeConflictsRequest(_message.Message):
     def __init__(self, repository: _Optional[str] = ..., source: _Optional[str] = ..., destination: _Optional[str] = ...) -> None: ...
 
 class MergeConflict(_message.Message):
-    __slots__ = ("path", "base", "source", "destination")
+    __slots__ = ("path", "base", "source", "destination", "rows")
     PATH_FIELD_NUMBER: _ClassVar[int]
     BASE_FIELD_NUMBER: _ClassVar[int]
     SOURCE_FIELD_NUMBER: _ClassVar[int]
     DESTINATION_FIELD_NUMBER: _ClassVar[int]
+    ROWS_FIELD_NUMBER: _ClassVar[int]
     path: str
     base: _object_pb2.Object
     source: _object_pb2.Object
     destination: _object_pb2.Object
-    def __init__(self, path: _Optional[str] = ..., base: _Optional[_Union[_object_pb2.Object, _Mapping]] = ..., source: _Optional[_Union[_object_pb2.Object, _Mapping]] = ..., destination: _Optional[_Union[_object_pb2.Object, _Mapping]] = ...) -> None: ...
+    rows: RowConflicts
+    def __init__(self, path: _Optional[str] = ..., base: _Optional[_Union[_object_pb2.Object, _Mapping]] = ..., source: _Optional[_Union[_object_pb2.Object, _Mapping]] = ..., destination: _Optional[_Union[_object_pb2.Object, _Mapping]] = ..., rows: _Optional[_Union[RowConflicts, _Mapping]] = ...) -> None: ...
+
+class RowConflicts(_message.Message):
+    __slots__ = ("reason", "key_columns", "total", "conflicts")
+    REASON_FIELD_NUMBER: _ClassVar[int]
+    KEY_COLUMNS_FIELD_NUMBER: _ClassVar[int]
+    TOTAL_FIELD_NUMBER: _ClassVar[int]
+    CONFLICTS_FIELD_NUMBER: _ClassVar[int]
+    reason: str
+    key_columns: _containers.RepeatedScalarFieldContainer[str]
+    total: int
+    conflicts: _containers.RepeatedCompositeFieldContainer[RowConflict]
+    def __init__(self, reason: _Optional[str] = ..., key_columns: _Optional[_Iterable[str]] = ..., total: _Optional[int] = ..., conflicts: _Optional[_Iterable[_Union[RowConflict, _Mapping]]] = ...) -> None: ...
+
+class RowConflict(_message.Message):
+    __slots__ = ("kind", "key", "column", "base", "destination", "source")
+    KIND_FIELD_NUMBER: _ClassVar[int]
+    KEY_FIELD_NUMBER: _ClassVar[int]
+    COLUMN_FIELD_NUMBER: _ClassVar[int]
+    BASE_FIELD_NUMBER: _ClassVar[int]
+    DESTINATION_FIELD_NUMBER: _ClassVar[int]
+    SOURCE_FIELD_NUMBER: _ClassVar[int]
+    kind: RowConflictKind
+    key: _containers.RepeatedScalarFieldContainer[str]
+    column: str
+    base: str
+    destination: str
+    source: str
+    def __init__(self, kind: _Optional[_Union[RowConflictKind, str]] = ..., key: _Optional[_Iterable[str]] = ..., column: _Optional[str] = ..., base: _Optional[str] = ..., destination: _Optional[str] = ..., source: _Optional[str] = ...) -> None: ...
 
 class ListMergeConflictsResponse(_message.Message):
     __slots__ = ("conflicts",)
