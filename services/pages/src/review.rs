@@ -17,4 +17,6 @@ pub(crate) mod pull;
 pub(crate) mod pulls;
 mod ref_labels;
 mod row_change;
+mod row_choices;
+mod row_conflicts;
 pub(crate) mod warnings;

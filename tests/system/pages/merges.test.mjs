@@ -251,3 +251,51 @@ test('the addresses of Compare and of a pull request keep their commit', async (
     await user.sees(`unseen-${index}`);
   }
 });
+
+/** Each branch changes one row of its own, and both change the last two. */
+async function label(name) {
+  const file = (...labels) => ({ 'data/labels.csv': `id,label\n${labels.map((text, index) => `${index + 1},${text}\n`).join('')}` });
+  await branch(name, { ...file('a', 'b', 'c', 'd'), 'data/note.txt': 'base' }, { ...file('a', 'dog', '<b>fox', 'owl'), 'data/note.txt': 'work' });
+  await server.put(`${name}/main`, { ...file('cat', 'b', 'wolf', 'hen'), 'data/note.txt': 'main' }, 'Main');
+}
+
+const radio = (user, group, name) => user.page.getByRole('group', { name: group }).getByRole('radio', { name });
+
+test('the rows of a pull request are combined by a typed key, and each conflict is decided, without scripts', async (t) => {
+  await label('labelled');
+  propose('labelled');
+  const user = await Session.open(t, server, server.admin, { javaScriptEnabled: false });
+  await user.page.goto('/ui/r/labelled/pull?id=1');
+  await user.press('Merge into main');
+  await user.fill({ 'Key columns': 'number' });
+  await user.press('Show the conflicts of rows');
+  await user.sees("no key column 'number'");
+  await user.fill({ 'Key columns': 'id' });
+  await user.press('Show the conflicts of rows');
+  await radio(user, 'id “3”, column “label”', 'Take work: <b>fox').check();
+  await user.control('combobox', 'Version to keep for all other paths').selectOption('source');
+  await user.press('See the result');
+  assert.equal(await radio(user, 'id “3”', 'Take work').isChecked(), true);
+  await radio(user, 'id “4”', 'Keep main: hen').check();
+  await user.press('See the result');
+  await user.sees('The changes of both sides are combined in data/labels.csv.');
+  await user.press('Merge into main');
+  assert.equal(String(await server.read('labelled/main', 'data/labels.csv')), 'id,label\n1,cat\n2,dog\n3,<b>fox\n4,hen\n');
+  assert.equal(String(await server.read('labelled/main', 'data/note.txt')), 'work');
+});
+
+test("rows are combined by the repository's key, and a decision does not outlive its values", async (t) => {
+  await label('keyed');
+  server.run('repo options keyed --key', '**/*.csv=id');
+  const user = await open(t, compare('keyed'));
+  await user.press('Merge into main');
+  await user.page.getByLabel("Use the repository's key: id").check();
+  await user.press('Show the conflicts of rows');
+  await user.inspect('conflicts-of-rows');
+  for (const row of ['id “3”', 'id “4”']) await radio(user, row, 'Take work').check();
+  await server.put('keyed/main', { 'data/labels.csv': 'id,label\n1,cat\n2,b\n3,wolf\n4,duck\n' }, 'Again');
+  await user.press('See the result');
+  assert.equal(await radio(user, 'id “3”', 'Take work').isChecked(), true);
+  assert.equal(await radio(user, 'id “4”', 'Leave open').isChecked(), true);
+  await user.sees('Keep main: duck');
+});

@@ -6,7 +6,9 @@ use askama::Template;
 use braid_metadata::{ReviewRequests, Service, UnitPatterns};
 use braid_policy::Action;
 use braid_preview::one_line;
-use braid_types::{Code, DiffMode, Error, PathPattern, RefExpression, Result};
+use braid_types::{
+    Code, DiffMode, Error, PathPattern, ROW_KEYS_KEY, RefExpression, Result, RowKeys, TABLES_KEY,
+};
 use braid_wire::{
     ConflictChoice, GetRepositoryMetadata, HeadChange, ListConflicts, ListMergeConflicts, Merge,
     MergeConflict, MergeSide, MergeStrategy, Object, Preview,
@@ -14,8 +16,9 @@ use braid_wire::{
 use http::StatusCode;
 
 use super::changes::Sides;
-use super::merge::{Proposal, field};
+use super::merge::{Proposal, Resolution, field};
 use super::pinned::{Pinned, warn_of_uncommitted};
+use super::row_conflicts::{RowFacts, RowFiles};
 use super::warnings::without_options;
 use crate::browse::catalog;
 use crate::fields::Fields;
@@ -56,6 +59,7 @@ struct Page {
     has_tables: bool,
     has_moves: bool,
     rows: Vec<Row>,
+    row_files: RowFiles,
 }
 
 #[derive(Default)]
@@ -105,13 +109,15 @@ pub(super) async fn page(visit: &Visit, mut proposal: Proposal, failure: Option<
     let pinned = Pinned::new(visit, &proposal.source, newest, Some(proposal.head), &proposal.review(visit));
     warn_of_uncommitted(visit, &proposal.source, newest).await?;
     let found = within(60, "the search for conflicts", find(visit, &proposal)).await?;
-    let mut conflicts = grouped(&found, &units(visit).await);
+    let stored = read_repository_metadata(visit).await;
+    let mut conflicts = grouped(&found, &UnitPatterns::of(&stored).unwrap_or_default());
     let is_cut = found.len() > PATHS || conflicts.len() > CONFLICTS;
     conflicts.truncate(CONFLICTS);
     let count = counted(conflicts.len() as u64, "conflict");
     let rows = rows(visit, &pinned.sides(onto, DiffMode::TwoDot), &conflicts);
-    let needs_causes =
-        failure.is_none() && conflicts.iter().filter_map(|conflict| conflict.1).any(seems_one_sided);
+    let listed: Vec<_> = conflicts.iter().filter_map(|conflict| conflict.1).collect();
+    let row_files = Box::pin(describe_rows(visit, &proposal, &found, &listed, &stored)).await?;
+    let needs_causes = failure.is_none() && listed.iter().copied().any(seems_one_sided);
     let causes = if needs_causes { causes(visit, &proposal).await } else { None };
     let typed = if visit.form.0.is_empty() { &visit.query } else { &visit.form };
     let page = Page {
@@ -133,6 +139,7 @@ pub(super) async fn page(visit: &Visit, mut proposal: Proposal, failure: Option<
         pinned,
         is_cut,
         rows,
+        row_files,
     };
     let status = if failure.is_some() { StatusCode::CONFLICT } else { StatusCode::OK };
     Ok(Frame::of(visit).around(status, "Conflicts", &page))
@@ -190,18 +197,48 @@ async fn find(visit: &Visit, proposal: &Proposal) -> Result<Vec<MergeConflict>> 
     if visit.first(1, Service::list_merge_conflicts, plain).await?.is_empty() {
         return Ok(Vec::new());
     }
-    let merge = plain_merge(visit, proposal);
+    list_conflicts(visit, proposal, BTreeMap::new()).await
+}
+
+async fn list_conflicts(
+    visit: &Visit,
+    proposal: &Proposal,
+    metadata: BTreeMap<String, String>,
+) -> Result<Vec<MergeConflict>> {
+    let merge = Merge { metadata, ..plain_merge(visit, proposal) };
     // A merge with any choice needs one for every table that both sides changed. No commit has a path that is its own id.
-    let choices =
-        vec![ConflictChoice { pattern: PathPattern::new(proposal.head.to_hex())?, side: MergeSide::Source }];
+    let choices = vec![ConflictChoice::new(PathPattern::new(proposal.head.to_hex())?, MergeSide::Source)];
     visit.first(PATHS + 1, Service::list_conflicts, ListConflicts::Merge(Merge { choices, ..merge })).await
 }
 
-/// Returns the folders that the repository names as units. A user who may not read that sees their files one by one.
-async fn units(visit: &Visit) -> UnitPatterns {
+/// Merges the rows of the `listed` files with the keys of the form. Its decisions are left out, so that each can still be changed.
+async fn describe_rows(
+    visit: &Visit,
+    proposal: &Proposal,
+    found: &[MergeConflict],
+    listed: &[&MergeConflict],
+    stored: &BTreeMap<String, String>,
+) -> Result<RowFiles> {
+    let Resolution { metadata, rows: asked, .. } = Resolution::read(&visit.form)?;
+    let is_asked = metadata.contains_key(ROW_KEYS_KEY) || metadata.contains_key(TABLES_KEY);
+    let keyed = match is_asked && listed.iter().any(|conflict| conflict.rows.is_some()) {
+        true => Some(within(300, "the merge of rows", list_conflicts(visit, proposal, metadata)).await?),
+        false => None,
+    };
+    let stored = RowKeys::from_metadata(stored).unwrap_or_default();
+    let remaining = keyed.as_deref().unwrap_or(found);
+    Ok(RowFiles::new(
+        proposal,
+        listed,
+        &RowFacts { form: &visit.form, asked: &asked, stored: &stored, remaining },
+    ))
+}
+
+/// Returns what names the repository's units and keys. A user who may not read it sees the files of units one by one, and types keys.
+async fn read_repository_metadata(visit: &Visit) -> BTreeMap<String, String> {
     let request = GetRepositoryMetadata { repository: visit.repository().clone() };
     let found = visit.call(Service::get_repository_metadata, request).await;
-    found.and_then(|found| UnitPatterns::of(&found.metadata)).unwrap_or_default()
+    found.map(|found| found.metadata).unwrap_or_default()
 }
 
 /// Makes one conflict of all that are in the folder of a table, because a merge takes that whole.
@@ -304,6 +341,7 @@ mod tests {
             base: None,
             source: None,
             destination: None,
+            rows: None,
         });
         let shown: Vec<_> =
             grouped(&found, &units).into_iter().map(|(path, conflict)| (path, conflict.is_none())).collect();

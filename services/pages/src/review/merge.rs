@@ -1,6 +1,6 @@
 //! Merging a ref or a pull request as the user has seen it, with the choices that resolve its conflicts.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use askama::Template;
 use braid_metadata::{ReviewRequests, Service};
@@ -11,6 +11,7 @@ use braid_wire::{
     ConflictChoice, ExpectedState, HeadChange, Merge, MergePullRequest, MergeSide, MergeStrategy, Publish,
 };
 
+use super::row_choices::RowRequests;
 use crate::fields::{Fields, decoded};
 use crate::format::short;
 use crate::link::{Link, encoded};
@@ -91,10 +92,8 @@ impl Proposal {
     /// Returns the merge that the request's form asks for.
     pub(super) fn change(&self, visit: &Visit) -> Result<HeadChange> {
         let (form, repository, strategy) = (&visit.form, visit.repository().clone(), MergeStrategy::Refuse);
-        let mut metadata = form.metadata()?;
-        metadata.extend(form.has("combine").then(|| (TABLES_KEY.to_owned(), "combine".to_owned())));
-        metadata.extend(form.has("follow").then(|| (MOVES_KEY.to_owned(), "follow".to_owned())));
-        let (message, squash, choices) = (form.optional_text("message"), form.has("squash"), choices(form)?);
+        let Resolution { metadata, choices, .. } = Resolution::read(form)?;
+        let (message, squash) = (form.optional_text("message"), form.has("squash"));
         if let Some(id) = self.pull {
             let merge = MergePullRequest { repository, id, strategy, choices, message, metadata, squash };
             return Ok(HeadChange::MergePullRequest(merge));
@@ -124,25 +123,65 @@ pub(super) fn field(path: &str) -> String {
     format!("side:{}", encoded(path))
 }
 
-/// Returns the choices of a form. The last that matches wins, so those for folders come before those for what is in them.
-fn choices(form: &Fields) -> Result<Vec<ConflictChoice>> {
-    let mut chosen = BTreeMap::new();
-    for (key, value) in &form.0 {
-        let side = match value.as_str() {
-            "source" => MergeSide::Source,
-            "destination" => MergeSide::Destination,
-            _ => continue,
-        };
-        chosen.extend(key.strip_prefix("side:").map(decoded).transpose()?.map(|path| (path, side)));
+/// Returns the side that the value of a field names.
+pub(super) fn read_side(value: &str) -> Option<MergeSide> {
+    match value {
+        "source" => Some(MergeSide::Source),
+        "destination" => Some(MergeSide::Destination),
+        _ => None,
     }
-    let choice = |(path, side): (String, _)| {
-        let literal = path.replace('\\', r"\\").replace('*', r"\*").replace('?', r"\?");
-        Ok(ConflictChoice {
-            pattern: PathPattern::new(if path.is_empty() { "**".to_owned() } else { literal })?,
-            side,
-        })
+}
+
+/// How a form resolves the conflicts of a merge.
+pub(super) struct Resolution {
+    /// The typed metadata, with the options that travel in it.
+    pub(super) metadata: BTreeMap<String, String>,
+    pub(super) rows: RowRequests,
+    choices: Vec<ConflictChoice>,
+}
+
+impl Resolution {
+    pub(super) fn read(form: &Fields) -> Result<Self> {
+        let (mut sides, mut rows) = (BTreeMap::new(), RowRequests::read(form)?);
+        for (key, value) in &form.0 {
+            let Some(path) = key.strip_prefix("side:").map(decoded).transpose()? else { continue };
+            if read_side(value).is_some() {
+                rows.forget(&path);
+            }
+            sides.insert(path, read_side(value));
+        }
+        let mut metadata = form.metadata()?;
+        metadata.extend(form.has("combine").then(|| (TABLES_KEY.to_owned(), "combine".to_owned())));
+        metadata.extend(form.has("follow").then(|| (MOVES_KEY.to_owned(), "follow".to_owned())));
+        rows.list_keys()?.append_to(&mut metadata)?;
+        let choices = [choose_paths(&sides, &rows.list_paths())?, rows.list_choices()].concat();
+        Ok(Self { metadata, rows, choices })
+    }
+}
+
+/// Returns the choices for whole paths. The last that matches wins, so those for folders come before those for what is in them.
+///
+/// The pattern of a folder would also take the files whole whose rows are `combined`. So the side of such a folder goes to the other
+/// paths that the form has in it.
+fn choose_paths(
+    sides: &BTreeMap<String, Option<MergeSide>>,
+    combined: &BTreeSet<&str>,
+) -> Result<Vec<ConflictChoice>> {
+    let is_in = |path: &str, folder: &str| {
+        path == folder || ((folder.is_empty() || folder.ends_with('/')) && path.starts_with(folder))
     };
-    chosen.into_iter().map(choice).collect()
+    let (mut choices, mut folders) = (Vec::new(), Vec::<(&str, Option<MergeSide>)>::new());
+    for (path, own) in sides {
+        folders.retain(|(folder, _)| is_in(path, folder));
+        let side = own.or_else(|| folders.last().and_then(|(_, handed_down)| *handed_down));
+        let is_spared = combined.iter().any(|file| is_in(file, path));
+        folders.push((path.as_str(), side.filter(|_| is_spared)));
+        if let Some(side) = side.filter(|_| !is_spared) {
+            let pattern = if path.is_empty() { "**".to_owned() } else { PathPattern::escape(path) };
+            choices.push(ConflictChoice::new(PathPattern::new(pattern)?, side));
+        }
+    }
+    Ok(choices)
 }
 
 pub(crate) async fn merge(visit: &Visit) -> Answer {
@@ -170,15 +209,29 @@ pub(crate) async fn merge(visit: &Visit) -> Answer {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::review::row_choices::name_typed_key;
 
     #[test]
     fn the_closest_choice_wins_and_a_path_is_no_pattern() {
         let fields = [("a/*", "destination"), ("a/b", ""), ("a/", "source"), ("", "destination")];
-        let choices =
-            choices(&Fields(fields.map(|(path, side)| (field(path), side.to_owned())).into())).unwrap();
+        let form = Fields(fields.map(|(path, side)| (field(path), side.to_owned())).into());
+        let choices = Resolution::read(&form).unwrap().choices;
         let side =
             |path| choices.iter().rev().find(|choice| choice.pattern.matches(path)).map(|choice| choice.side);
         let (source, destination) = (Some(MergeSide::Source), Some(MergeSide::Destination));
         assert_eq!(["a/*", "a/b", "a/c/d", "e/f"].map(side), [destination, source, source, destination]);
+    }
+
+    #[test]
+    fn only_its_own_choice_takes_a_file_whole_whose_rows_are_to_be_combined() {
+        let resolve = |own: &str| {
+            let sides = [("", "source"), ("a/", ""), ("a/b", ""), ("a/x.csv", own), ("c/", ""), ("c/d", "")];
+            let mut form = Fields(sides.map(|(path, side)| (field(path), side.to_owned())).into());
+            form.0.push((name_typed_key("a/x.csv"), "id".to_owned()));
+            let Resolution { metadata, choices, .. } = Resolution::read(&form).unwrap();
+            (Vec::from_iter(choices.iter().map(|choice| choice.pattern.as_str())).join(" "), metadata.len())
+        };
+        assert_eq!(resolve(""), ("a/b c/".to_owned(), 1));
+        assert_eq!(resolve("destination"), ("** a/x.csv".to_owned(), 0));
     }
 }

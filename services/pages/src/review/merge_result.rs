@@ -2,14 +2,15 @@
 
 use askama::Template;
 use braid_metadata::{ReviewRequests, Service};
-use braid_types::{Code, Reason, Result};
+use braid_preview::one_line;
+use braid_types::{COMBINED_KEY, Code, Reason, Result};
 use braid_wire::{CommitInfo, GetPullRequest, Preview};
 
 use super::changes::ChangeList;
 use super::merge::Proposal;
 use super::{commit, conflicts};
 use crate::fields::invalid;
-use crate::format::short;
+use crate::format::{list_first, short};
 use crate::link::Link;
 use crate::visit::{Answer, Visit};
 
@@ -32,6 +33,8 @@ struct Form<'a> {
     head: String,
     destination: String,
     onto: String,
+    /// The tables and files that have the changes of both sides.
+    combined: Vec<String>,
 }
 
 /// Makes the commit of the merge without moving the destination.
@@ -62,8 +65,15 @@ pub(crate) async fn prepare(visit: &Visit) -> Answer {
         head: short(&proposal.head),
         destination: proposal.destination.to_string(),
         onto: short(&onto),
+        combined: list_combined(&prepared),
     };
     visit.page(TITLE, &Page { changes, form: Some(form) })
+}
+
+fn list_combined(prepared: &CommitInfo) -> Vec<String> {
+    let list = prepared.commit.metadata.get(COMBINED_KEY);
+    let paths: Vec<String> = list.and_then(|list| serde_json::from_str(list).ok()).unwrap_or_default();
+    list_first(&Vec::from_iter(paths.iter().map(|path| one_line(path))))
 }
 
 /// Refuses an address that names another destination than its pull request has: the result is shown with the permissions on it.
