@@ -35,6 +35,7 @@ mod releases;
 mod request_costs;
 mod roles;
 mod rotation;
+mod row_merges;
 mod rule_sets;
 mod secrets;
 mod server;

@@ -45,7 +45,7 @@ impl RowConflictsView {
         {
             match value.as_deref() {
                 Some(value) => write!(f, "\n    {name} {}", quote_start(value, MAX_VALUE_CHARS))?,
-                None => write!(f, "\n    {name} null")?,
+                None => write!(f, "\n    {name} (absent)")?,
             }
         }
         write_options(&self.list_choices(&conflict.key, conflict.column.as_deref()), f)
@@ -132,7 +132,7 @@ mod tests {
     fn a_conflict_has_its_values_and_its_options_and_cannot_steer_a_terminal() {
         let expected = r#"
   id "7\u{1b}", column label: both sides changed this cell
-    base:   null
+    base:   (absent)
     ours:   "null"
     theirs: "a\nb"
     add --take-row 'ours:a.csv#row=7%1B#column=label' or --take-row 'theirs:a.csv#row=7%1B#column=label'"#;
