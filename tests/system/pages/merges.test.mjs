@@ -299,3 +299,15 @@ test("rows are combined by the repository's key, and a decision does not outlive
   assert.equal(await radio(user, 'id “4”', 'Leave open').isChecked(), true);
   await user.sees('Keep main: duck');
 });
+
+test('a side for all conflicts spares a file whose rows the repository combines by default', async (t) => {
+  await branch('spared', { 'a.csv': 'id,n\n1,a\n2,b\n', 'b.txt': 'base' }, { 'a.csv': 'id,n\n1,work\n2,b\n', 'b.txt': 'work' });
+  await server.put('spared/main', { 'a.csv': 'id,n\n1,a\n2,main\n', 'b.txt': 'main' }, 'Main');
+  server.run('repo options spared --tables combine --key a.csv=id');
+  const user = await open(t, compare('spared'));
+  await user.press('Merge into main');
+  await user.control('combobox', 'Version to keep for all other paths').selectOption('source');
+  await user.press('See the result');
+  await user.press('Merge into main');
+  assert.equal(String(await server.read('spared/main', 'a.csv')), 'id,n\n1,work\n2,main\n');
+});

@@ -18,6 +18,7 @@ use http::StatusCode;
 use super::changes::Sides;
 use super::merge::{Proposal, Resolution, field};
 use super::pinned::{Pinned, warn_of_uncommitted};
+use super::row_choices::name_keyed_file;
 use super::row_conflicts::{RowFacts, RowFiles};
 use super::warnings::without_options;
 use crate::browse::catalog;
@@ -60,6 +61,8 @@ struct Page {
     has_moves: bool,
     rows: Vec<Row>,
     row_files: RowFiles,
+    /// Hidden fields for the files that the repository's keys combine, which a choice for their folder must spare.
+    keyed_files: Vec<(String, &'static str)>,
 }
 
 #[derive(Default)]
@@ -117,6 +120,7 @@ pub(super) async fn page(visit: &Visit, mut proposal: Proposal, failure: Option<
     let rows = rows(visit, &pinned.sides(onto, DiffMode::TwoDot), &conflicts);
     let listed: Vec<_> = conflicts.iter().filter_map(|conflict| conflict.1).collect();
     let row_files = Box::pin(describe_rows(visit, &proposal, &found, &listed, &stored)).await?;
+    let keyed_files = Box::pin(list_keyed_files(visit, &proposal, &found, &stored)).await?;
     let needs_causes = failure.is_none() && listed.iter().copied().any(seems_one_sided);
     let causes = if needs_causes { causes(visit, &proposal).await } else { None };
     let typed = if visit.form.0.is_empty() { &visit.query } else { &visit.form };
@@ -140,6 +144,7 @@ pub(super) async fn page(visit: &Visit, mut proposal: Proposal, failure: Option<
         is_cut,
         rows,
         row_files,
+        keyed_files,
     };
     let status = if failure.is_some() { StatusCode::CONFLICT } else { StatusCode::OK };
     Ok(Frame::of(visit).around(status, "Conflicts", &page))
@@ -232,6 +237,27 @@ async fn describe_rows(
         listed,
         &RowFacts { form: &visit.form, asked: &asked, stored: &stored, remaining },
     ))
+}
+
+/// If the repository combines by default, the files that it merges without a conflict are not among those `found`.
+async fn list_keyed_files(
+    visit: &Visit,
+    proposal: &Proposal,
+    found: &[MergeConflict],
+    stored: &BTreeMap<String, String>,
+) -> Result<Vec<(String, &'static str)>> {
+    let keys = RowKeys::from_metadata(stored).unwrap_or_default();
+    let is_default = stored.get(TABLES_KEY).is_some_and(|value| value == "combine");
+    let refusing = BTreeMap::from([(TABLES_KEY.to_owned(), "refuse".to_owned())]);
+    let uncombined = match is_default && !keys.is_empty() && !found.is_empty() {
+        true => {
+            Some(within(60, "the search for conflicts", list_conflicts(visit, proposal, refusing)).await?)
+        }
+        false => None,
+    };
+    let files = uncombined.as_deref().unwrap_or(found).iter().filter(|conflict| conflict.rows.is_some());
+    let keyed = files.map(|conflict| conflict.path.as_str()).filter(|path| keys.columns_of(path).is_some());
+    Ok(keyed.map(|path| name_keyed_file(path, is_default)).collect())
 }
 
 /// Returns what names the repository's units and keys. A user who may not read it sees the files of units one by one, and types keys.

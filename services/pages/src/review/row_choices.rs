@@ -14,6 +14,9 @@ use crate::shown_state::digest_of;
 const TYPED_KEY: &str = "key:";
 const STORED_KEY: &str = "stored-key:";
 const DECISION: &str = "row:";
+/// Names a file that the repository's key combines: always, or if the form asks for tables to be combined.
+const KEYED: &str = "keyed:";
+const ALWAYS: &str = "always";
 
 /// What a form asks for within files.
 #[derive(Default)]
@@ -22,6 +25,8 @@ pub(super) struct RowRequests {
     keys: BTreeMap<String, Vec<String>>,
     /// Each with the path of its file.
     decisions: Vec<(String, ConflictChoice)>,
+    /// The files whose rows are merged without a key in the request.
+    keyed: BTreeSet<String>,
 }
 
 /// Returns the name of the field into which the key columns of a file are typed.
@@ -32,6 +37,11 @@ pub(super) fn name_typed_key(path: &str) -> String {
 /// Returns the name and the value of the box that asks for the repository's key. The value is the key that the page has shown.
 pub(super) fn name_stored_key(path: &str, columns: &[String]) -> (String, String) {
     (format!("{STORED_KEY}{}", encoded(path)), encoded(&json!(columns).to_string()))
+}
+
+/// Returns the name and the value of the hidden field for a file that both sides changed, and for which the repository has a key.
+pub(super) fn name_keyed_file(path: &str, is_default: bool) -> (String, &'static str) {
+    (format!("{KEYED}{}", encoded(path)), if is_default { ALWAYS } else { "with-tables" })
 }
 
 impl RowRequests {
@@ -46,6 +56,9 @@ impl RowRequests {
             asked
                 .keys
                 .insert(decoded(path)?, columns.split(',').map(|name| name.trim().to_owned()).collect());
+        }
+        for (path, _) in list_fields(form, KEYED).filter(|(_, when)| *when == ALWAYS || form.has("combine")) {
+            asked.keyed.insert(decoded(path)?);
         }
         for (name, value) in list_fields(form, DECISION) {
             let Some(side) = read_side(value) else { continue };
@@ -73,12 +86,14 @@ impl RowRequests {
 
     /// Returns the files that it is about.
     pub(super) fn list_paths(&self) -> BTreeSet<&str> {
-        self.keys.keys().chain(self.decisions.iter().map(|(path, _)| path)).map(String::as_str).collect()
+        let decided = self.decisions.iter().map(|(path, _)| path);
+        self.keys.keys().chain(&self.keyed).chain(decided).map(String::as_str).collect()
     }
 
     /// Leaves out a file that is taken whole.
     pub(super) fn forget(&mut self, path: &str) {
         self.keys.remove(path);
+        self.keyed.remove(path);
         self.decisions.retain(|(decided, _)| decided != path);
     }
 
@@ -128,6 +143,15 @@ mod tests {
         assert_eq!(keys.columns_of("ab\n.csv"), None);
         let keys = read(&[type_key("shop, day"), stored]).list_keys().unwrap();
         assert_eq!(keys.columns_of(PATH).unwrap(), ["shop", "day"]);
+    }
+
+    #[test]
+    fn the_key_of_the_repository_applies_by_default_or_with_tables() {
+        for (is_default, combine, count) in [(true, "", 1), (false, "", 0), (false, "1", 1)] {
+            let (field, value) = name_keyed_file(PATH, is_default);
+            let asked = read(&[(field, value.to_owned()), ("combine".to_owned(), combine.to_owned())]);
+            assert_eq!(asked.list_paths().len(), count);
+        }
     }
 
     #[test]
