@@ -35,9 +35,7 @@ impl LakeS3 {
         let prefix = input.prefix.as_deref().unwrap_or_default();
         let upload = input.upload_id_marker.clone().filter(|id| !id.is_empty());
         let marker = input.key_marker.clone().map(|key| Marker { key, upload });
-        let mut uploads = under_way(&service, &repository, prefix, marker.as_ref(), limit + 1).await?;
-        let more = uploads.len() > limit;
-        uploads.truncate(limit);
+        let (uploads, more) = under_way(&service, &repository, prefix, marker.as_ref(), limit).await?;
         let last = uploads.last().filter(|_| more).map(|last| (key(last), last.upload_id.clone()));
         let listed = uploads.iter().map(|upload| {
             listed_upload(names.write(key(upload)), upload.upload_id.clone(), upload.started_at.seconds)
@@ -46,14 +44,14 @@ impl LakeS3 {
     }
 }
 
-/// Returns up to `limit` uploads to keys that begin with `prefix`, branch by branch.
+/// Returns up to `limit` uploads to keys that begin with `prefix`, branch by branch, and whether more follow.
 async fn under_way(
     service: &BoundService,
     repository: &RepositoryName,
     prefix: &str,
     marker: Option<&Marker>,
     limit: usize,
-) -> S3Result<Vec<Found>> {
+) -> S3Result<(Vec<Found>, bool)> {
     let (branches, path_prefix) = match prefix.split_once('/') {
         None => {
             let named = service.branches(repository, prefix).map_ok(|branch| branch.name);
@@ -70,19 +68,22 @@ async fn under_way(
             prefix: PathPrefix::new(path_prefix).map_err(|error| s3_error(&error))?,
             after,
             after_upload_id,
-            page_size: u32::try_from(limit - found.len()).ok(),
+            page_size: u32::try_from(limit + 1 - found.len()).ok(),
         };
-        match service.call(Service::list_multipart_uploads, list).await {
-            Ok(page) => found.extend(page.uploads),
+        let page = match service.call(Service::list_multipart_uploads, list).await {
+            Ok(page) => page,
             // In S3, a prefix that matches nothing is an empty listing.
-            Err(error) if error.code() == Code::BranchNotFound => {}
+            Err(error) if error.code() == Code::BranchNotFound => continue,
             Err(error) => return Err(s3_error(&error)),
-        }
-        if found.len() >= limit {
-            break;
+        };
+        found.extend(page.uploads);
+        // The service's largest page has no room for an upload beyond the largest page of S3.
+        if page.more || found.len() > limit {
+            found.truncate(limit);
+            return Ok((found, true));
         }
     }
-    Ok(found)
+    Ok((found, false))
 }
 
 /// Returns the position after a marker among a branch's uploads; `None` if none can follow it.
