@@ -156,13 +156,18 @@ pub fn table_signer<'a>(
     })
 }
 
-/// Opens a file for a caller who has the permission for it.
+/// Opens a file for a caller who has the permission for it. `checked` is the repository of a file that the same request has
+/// opened with this grant and this access, so that neither it nor the branch is read again.
 pub(crate) async fn open_table_object(
     service: &Service,
     caller: &Caller,
     OpenTableFile { grant, uri, access }: OpenTableFile,
+    checked: Option<&RepositoryRecord>,
 ) -> Result<TableObject> {
-    let repository = get_repository(&service.catalog, &grant.repository.parse()?).await?;
+    let repository = match checked {
+        Some(repository) => repository.clone(),
+        None => get_repository(&service.catalog, &grant.repository.parse()?).await?,
+    };
     let (namespace, is_write) = (&*repository.storage_namespace, access == FileAccess::Write);
     let is_covered = repository.id.to_hex() == grant.repository_id && grant.covers(&uri, is_write);
     let Some(folder) = grant.folder(namespace).filter(|_| is_covered) else {
@@ -170,7 +175,7 @@ pub(crate) async fn open_table_object(
         let message = format!("the keys for '{}' at '{}' cannot {verb} '{uri}'", grant.path, grant.reference);
         return Err(Error::new(Code::PermissionDenied, uri, message));
     };
-    if is_write {
+    if is_write && checked.is_none() {
         check_upload(&service.catalog, &repository.name, &grant.reference.parse()?).await?;
     }
     let loaded = grant.version.map(|key| resolve_upload_address(namespace, &key));

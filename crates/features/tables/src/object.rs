@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use braid_boxed::boxed;
 use braid_cache::{DataError, StoredData};
+use braid_catalog::RepositoryRecord;
 use braid_objects::{
     ByteRange, ByteStream, MAX_PAGE, ObjectError, ObjectMeta, ObjectStore, Page, PartBuffer, PartPlace,
     PutOptions, Source,
@@ -41,6 +42,10 @@ impl TableObject {
             file.check_readable().await?;
         }
         Ok(file)
+    }
+
+    pub(super) fn into_repository(self) -> RepositoryRecord {
+        self.reach.repository
     }
 
     async fn check_readable(&self) -> Result<()> {

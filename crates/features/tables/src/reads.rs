@@ -6,7 +6,7 @@ use braid_service::{Caller, Reply, Service, call};
 use braid_tables::{Kind, TableName, TableSummary};
 use braid_types::{Code, Entry, Error, Result};
 
-use crate::access::{issue_table_keys, open_table_object};
+use crate::access::{TableGrant, issue_table_keys, open_table_object};
 use crate::files::{get_table_files, kind_of};
 use crate::folder::TableFolder;
 use crate::messages::{FileAccess, GetTable, ListTables, LoadedTable, OpenTableFile};
@@ -80,9 +80,40 @@ pub(crate) fn open_table_file<'a>(
     caller: &'a Caller,
     request: OpenTableFile,
 ) -> Reply<'a, TableObject> {
+    open_after(service, caller, request, None)
+}
+
+/// Checks that the keys of a table may delete the files with these URIs, and stops at the first that they may not. Each file has its
+/// own check and its own record in the audit log, but only the first reads the repository and the branch.
+pub(crate) fn check_table_deletes<'a>(
+    service: &'a Service,
+    caller: &'a Caller,
+    (grant, uris): (TableGrant, Vec<String>),
+) -> Reply<'a, ()> {
+    Box::pin(async move {
+        let mut checked = None;
+        for uri in uris {
+            let request = OpenTableFile { grant: grant.clone(), uri, access: FileAccess::Write };
+            let file = open_after(service, caller, request, checked.as_ref()).await?;
+            checked = Some(file.into_repository());
+        }
+        Ok(())
+    })
+}
+
+/// See [`open_table_object`] for `checked`.
+fn open_after<'a>(
+    service: &'a Service,
+    caller: &'a Caller,
+    request: OpenTableFile,
+    checked: Option<&'a RepositoryRecord>,
+) -> Reply<'a, TableObject> {
     let call = call!("grpc.table.open_table_file", request.repository()).about(request.uri.clone());
     let call = if request.access == FileAccess::Write { call.once() } else { call };
-    service.read(caller, call, request, move |request| Box::pin(open_table_object(service, caller, request)))
+    let call = if checked.is_some() { call.already_confirmed() } else { call };
+    service.read(caller, call, request, move |request| {
+        Box::pin(open_table_object(service, caller, request, checked))
+    })
 }
 
 pub(super) async fn find_table(

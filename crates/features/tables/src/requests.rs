@@ -9,6 +9,7 @@ use braid_tables::{Namespace, TableSummary};
 use braid_wire as wire;
 use bytes::Bytes;
 
+use crate::access::TableGrant;
 use crate::messages::{
     CommitTables, CreateTable, DropNamespace, DropTable, GetNamespace, GetTable, ListTables, LoadedTable,
     OpenTableFile, RenameTable, WriteNamespace,
@@ -48,6 +49,7 @@ requests! {
     load_table(request: GetTable) -> LoadedTable = reads::load_table,
         read(call!("grpc.table.load_table", request.warehouse.repository));
     open_table_file(request: OpenTableFile) -> TableObject = reads::open_table_file;
+    check_table_deletes(request: (TableGrant, Vec<String>)) -> () = reads::check_table_deletes;
 
     diff_rows(request: wire::DiffRows) -> Batches<wire::RowDiffProgress> = rows::handlers::diff_rows,
         stream_messages(call!(DIFF_ROWS, request.repository));

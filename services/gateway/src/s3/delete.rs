@@ -1,11 +1,13 @@
 //! Deleting objects. As in S3, deleting a missing object succeeds: Hadoop deletes the markers of all parents
 //! of a file, up to `main/`, and retries for minutes if that fails.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use braid_metadata::Service;
 use braid_types::{BranchName, Code, ObjectPath, RepositoryName};
 use braid_wire::{DeleteObject, DeleteObjects, GetRepository};
+use futures::future::BoxFuture;
+use futures::{StreamExt, stream};
 use s3s::dto::{
     DeleteObjectInput, DeleteObjectOutput, DeleteObjectsInput, DeleteObjectsOutput, DeletedObject,
     ETagCondition, Error as Failed, ObjectIdentifier,
@@ -21,6 +23,9 @@ use crate::bound_service::BoundService;
 
 /// Maximum number of objects that one request deletes, as in S3.
 const MOST: usize = 1000;
+
+/// Maximum number of keys that one request works on at once, where each needs calls of its own.
+const MAX_CONCURRENT_KEYS: usize = 16;
 
 /// Paths to delete, by branch, with their original keys.
 type OfBranch = BTreeMap<(RepositoryName, BranchName), Vec<(String, ObjectPath)>>;
@@ -58,11 +63,16 @@ impl LakeS3 {
         }
         let (mut deleted, mut errors) = (Vec::new(), Vec::new());
         let mut plain = OfBranch::new();
-        for object in objects {
-            let key = object.key.clone();
-            match self.sort(&service, &input.bucket, object, &mut plain).await {
-                Ok(true) => deleted.push(key),
-                Ok(false) => {}
+        let keys: Vec<_> = objects.iter().map(|object| object.key.clone()).collect();
+        // The condition of a repeated key must see what its earlier delete has done.
+        let has_repeats = BTreeSet::from_iter(&keys).len() < keys.len();
+        let at_once = if has_repeats { 1 } else { MAX_CONCURRENT_KEYS };
+        let sorting = objects.into_iter().map(|object| self.sort(&service, &input.bucket, object));
+        let sorted = collect_in_order(sorting, at_once).await;
+        for (key, result) in keys.into_iter().zip(sorted) {
+            match result {
+                Ok(None) => deleted.push(key),
+                Ok(Some(at)) => plain.entry((at.repository, at.branch)).or_default().push((key, at.path)),
                 Err(error) => errors.push(listed_error(key, &error)),
             }
         }
@@ -91,8 +101,11 @@ impl LakeS3 {
             if error.code() == Code::RepositoryNotFound {
                 return Err(s3_error(&error));
             }
-            for key in keys {
-                match unless_absent(&service, &input.bucket, &key, write_error(&error)).await {
+            let lookups =
+                keys.iter().map(|key| unless_absent(&service, &input.bucket, key, write_error(&error)));
+            let results = collect_in_order(lookups, MAX_CONCURRENT_KEYS).await;
+            for (key, result) in keys.into_iter().zip(results) {
+                match result {
                     Ok(()) => deleted.push(key),
                     Err(error) => errors.push(listed_error(key, &error)),
                 }
@@ -107,15 +120,14 @@ impl LakeS3 {
         }))
     }
 
-    /// Deletes an object at once if it has a condition or is not on a branch; otherwise adds it to its
-    /// branch's batch. Returns whether it was deleted.
+    /// Deletes an object at once if it has a condition or is not on a branch; otherwise returns its
+    /// address, for its branch's batch.
     async fn sort(
         &self,
         service: &BoundService,
         bucket: &str,
         object: ObjectIdentifier,
-        plain: &mut OfBranch,
-    ) -> S3Result<bool> {
+    ) -> S3Result<Option<WriteAddress>> {
         if object.version_id.is_some_and(|id| id != "null") {
             return Err(refuse!(
                 NotImplemented,
@@ -129,13 +141,17 @@ impl LakeS3 {
             modified: object.last_modified_time,
         };
         match write_address(bucket, &object.key) {
-            Ok(at) if conditions.is_empty() => {
-                plain.entry((at.repository, at.branch)).or_default().push((object.key, at.path));
-                Ok(false)
-            }
-            _ => remove(service, bucket, &object.key, &conditions).await.map(|()| true),
+            Ok(at) if conditions.is_empty() => Ok(Some(at)),
+            _ => remove(service, bucket, &object.key, &conditions).await.map(|()| None),
         }
     }
+}
+
+fn collect_in_order<'a, T: Send + 'a>(
+    work: impl Iterator<Item = impl Future<Output = T> + Send + 'a> + Send + 'a,
+    at_once: usize,
+) -> BoxFuture<'a, Vec<T>> {
+    Box::pin(stream::iter(work).buffered(at_once).collect::<Vec<_>>())
 }
 
 /// Removes the object at a key, if the conditions hold.

@@ -318,15 +318,21 @@ impl TableS3 {
         &self,
         request: S3Request<DeleteObjectsInput>,
     ) -> S3Result<S3Response<DeleteObjectsOutput>> {
-        let (input, mut deleted) = (&request.input, Vec::new());
+        let input = &request.input;
         if input.delete.objects.len() > MAX_PAGE {
             return Err(refuse!(MalformedXML, "a request can delete at most {MAX_PAGE} files"));
         }
-        for object in &input.delete.objects {
-            self.open(&request, (&input.bucket, &object.key), FileAccess::Write).await?;
-            deleted.push(DeletedObject { key: Some(object.key.clone()), ..DeletedObject::default() });
-        }
-        let deleted = (input.delete.quiet != Some(true)).then_some(deleted);
+        let objects = &input.delete.objects;
+        let uris: Vec<_> =
+            objects.iter().map(|object| format!("s3://{}/{}", input.bucket, object.key)).collect();
+        super::service_of(&self.shared, &request)
+            .call(Service::check_table_deletes, (grant_of(&request).clone(), uris))
+            .await
+            .map_err(|error| s3_error(&error))?;
+        let deleted = objects
+            .iter()
+            .map(|object| DeletedObject { key: Some(object.key.clone()), ..DeletedObject::default() });
+        let deleted = (input.delete.quiet != Some(true)).then(|| deleted.collect());
         Ok(S3Response::new(DeleteObjectsOutput { deleted, ..DeleteObjectsOutput::default() }))
     }
 }

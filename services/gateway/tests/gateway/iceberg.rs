@@ -2,6 +2,7 @@
 
 mod access;
 mod collections;
+mod deletes;
 mod merges;
 mod moving_in;
 mod reach;
@@ -36,6 +37,10 @@ impl Lake {
         let mut settings = braid_metadata::Settings::default();
         settings.catalog.table_grace = Duration::from_secs(60);
         let installed = Box::pin(installation(settings)).await;
+        Box::pin(Self::create_in(installed)).await
+    }
+
+    async fn create_in(installed: Installation) -> Arc<Self> {
         let lake = Self { routes: installed.gateway.routes(), installed, random: SeededRandom::new(2) };
         create_repository(&lake.routes, &lake.installed.authorization).await;
         lake.ok("POST main/namespaces", json!({"namespace": ["db"]})).await;

@@ -45,11 +45,19 @@ pub(crate) async fn gateway() -> (Gateway, Arc<Keys>, String) {
 }
 
 pub(crate) async fn installation(settings: braid_metadata::Settings) -> Installation {
+    Box::pin(install_with_kv(settings, |kv| kv)).await
+}
+
+/// Returns an installation whose key-value store is behind a wrapper.
+pub(crate) async fn install_with_kv(
+    settings: braid_metadata::Settings,
+    wrap: impl FnOnce(Arc<dyn Kv>) -> Arc<dyn Kv>,
+) -> Installation {
     let manual = Arc::new(ManualClock::at(Time::from_seconds(1_790_000_000)));
     let clock: Arc<dyn Clock> = manual.clone();
     let objects = Arc::new(Counted::new(Arc::new(MemoryStore::new(clock.clone()))));
     let random: Arc<dyn Random> = Arc::new(SeededRandom::new(1));
-    let kv: Arc<dyn Kv> = Arc::new(Memory::new(MemorySettings::default(), clock.clone()));
+    let kv = wrap(Arc::new(Memory::new(MemorySettings::default(), clock.clone())));
     let master = MasterKey::generate(&*random);
     let keys = Arc::new(Keys::open(kv.clone(), &master, random.clone()).await.unwrap());
     keys.create("root").await.unwrap();

@@ -2,6 +2,7 @@
 
 #![expect(clippy::unwrap_used, reason = "a test fails by panicking")]
 
+mod counted_kv;
 mod directories;
 mod expected;
 mod iceberg;
@@ -9,6 +10,7 @@ mod installation;
 mod objects;
 mod permissions;
 mod routes;
+mod s3_batches;
 mod s3_permissions;
 mod webhdfs;
 

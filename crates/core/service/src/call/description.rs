@@ -122,6 +122,11 @@ impl Call {
         Self { effect: Effect::Write, must_confirm: self.applicant.is_none(), ..self.unrepeated() }
     }
 
+    /// Marks a request that changes nothing, and is judged only by rows whose durability an earlier request has confirmed.
+    pub fn already_confirmed(self) -> Self {
+        Self { must_confirm: false, ..self }
+    }
+
     /// Allows a request without an RPC the time for work that grows with the branch.
     pub fn long(self) -> Self {
         Self { time_limit: TimeLimit::Long, ..self }
