@@ -1,9 +1,12 @@
-//! Diffs of rows in the terms of the API. Servers and the command line share this, so that both give the same answer.
+//! Diffs and merges of rows in the terms of the API. Servers and the command line share this, so that both give the same answer.
 
 use braid_types::{Code, Error, Result};
-use braid_wire::{ColumnDiff, ColumnSummary, ReadOptions, Row, RowChange, RowDiff};
+use braid_wire::{
+    ColumnDiff, ColumnSummary, ConflictChoice, MergeSide, ReadOptions, Row, RowChange, RowChoice,
+    RowConflict, RowConflictKind, RowDiff,
+};
 
-use crate::{CsvOptions, Format, Kind};
+use crate::{CsvOptions, Format, Kind, RowDecision};
 
 /// The number of examples of each kind of change, unless a request says otherwise.
 pub const DEFAULT_EXAMPLES: u64 = 20;
@@ -142,4 +145,36 @@ fn example(found: crate::RowChange) -> RowChange {
         RowChange::new(found.before.map(Row::new), found.after.map(Row::new), indexes(found.changed));
     example.respelled = indexes(found.respelled);
     example
+}
+
+// The choices and the conflicts of a merge.
+
+/// Returns the engine's name for a side.
+pub fn convert_side(side: MergeSide) -> crate::MergeSide {
+    match side {
+        MergeSide::Destination => crate::MergeSide::Destination,
+        MergeSide::Source => crate::MergeSide::Source,
+    }
+}
+
+/// Returns the decision of a choice, or `None` if it names neither a row nor a column.
+pub fn convert_choice(choice: &ConflictChoice) -> Option<RowDecision> {
+    let RowChoice { key, column } = choice.row.clone()?;
+    (!key.is_empty() || column.is_some()).then(|| RowDecision {
+        key,
+        column,
+        side: convert_side(choice.side),
+    })
+}
+
+/// Returns a conflict as the API has it.
+pub fn convert_conflict(found: crate::RowConflict) -> RowConflict {
+    let crate::RowConflict { kind, key, column, base, destination, source } = found;
+    let kind = match kind {
+        crate::RowConflictKind::ChangedCell | crate::RowConflictKind::AddedCell => RowConflictKind::Cell,
+        crate::RowConflictKind::DeletedRow(_) => RowConflictKind::DeletedRow,
+        crate::RowConflictKind::DeletedColumn(_) => RowConflictKind::DeletedColumn,
+        crate::RowConflictKind::RepeatedKey => RowConflictKind::RepeatedKey,
+    };
+    RowConflict { kind, key, column, base, destination, source }
 }
