@@ -11,7 +11,10 @@ use braid_client::{
     CommitBranch, CommitInfo, CommitSet, CopyObject, CreateBranch, DiffBranch, DiffItem, Entries, Merge,
     MergeStrategy, ObjectMetadata, ResetScope, SetMember, UploadOptions,
 };
-use braid_types::{BranchName, Code, Error, ObjectPath, PathPrefix, RefExpression, limits, upload_branch};
+use braid_types::{
+    BranchName, COMBINED_KEY, Code, CommitId, Error, ObjectPath, PathPrefix, RefExpression, limits,
+    upload_branch,
+};
 use futures::{StreamExt, TryStreamExt, stream};
 
 use crate::console::Console;
@@ -97,11 +100,14 @@ impl WorkingCopy {
         commit: &CommitInfo,
         changes: &Changes,
     ) -> Result<bool, Failure> {
+        let uploaded = self.find_uploaded_commit(commit).await?;
         self.drop_upload().await;
-        let targets = remote::changes(&self.client, &self.link.source, &self.link.commit, &commit.id).await?;
+        let targets = remote::changes(&self.client, &self.link.source, &self.link.commit, &uploaded).await?;
         // A file that goes may make room for an object that was left out.
-        let is_all = self.index.is_complete && targets.keys().all(|path| changes.contains_key(path));
-        (self.index.toward, self.is_unsaved) = (Some(commit.id), true);
+        let is_all = uploaded == commit.id
+            && self.index.is_complete
+            && targets.keys().all(|path| changes.contains_key(path));
+        (self.index.toward, self.is_unsaved) = (Some(uploaded), true);
         for (path, target) in targets {
             let Some(change) = changes.get(&path) else { continue };
             self.written.extend(change.stamp().map(|stamp| (path.clone(), stamp)));
@@ -112,6 +118,18 @@ impl WorkingCopy {
             false => self.save_index(),
         }
         Ok(is_all)
+    }
+
+    /// Returns the commit that has the files as they were uploaded. That is not `commit` if the server has combined them with changes
+    /// that came meanwhile. A row with the combined version would let the next commit undo those.
+    async fn find_uploaded_commit(&self, commit: &CommitInfo) -> Result<CommitId, Error> {
+        match &self.index.upload {
+            Some(name) if commit.commit.metadata.contains_key(COMBINED_KEY) => {
+                let upload = BranchName::new(name.clone())?;
+                Ok(self.client.get_branch(&self.link.source.repository, &upload).await?.commit_id)
+            }
+            _ => Ok(commit.id),
+        }
     }
 
     /// Fails in the cases where the merge would fail after the upload. Changes nothing.
