@@ -10,6 +10,7 @@ mod exit;
 mod failure;
 mod hint;
 mod io;
+mod local_merge;
 mod local_rows;
 mod moment;
 mod on_interrupt;

@@ -18,6 +18,7 @@ use clap::error::ErrorKind;
 
 use self::call::Call;
 use self::here::Here;
+pub(crate) use self::path_options::rebase_pattern;
 pub(crate) use self::remarks::Remarks;
 use self::rules::{Meaning, meaning};
 use crate::command::{Cli, Command};

@@ -73,7 +73,7 @@ impl Checkout {
                 source.newest(&session.client).await.map_err(|error| with_reset(error, &source, &copy))?
             }
         };
-        let goal = Goal { source, commit, prefer, operation: "checkout" };
+        let goal = Goal { source, commit, prefer, decisions: None, operation: "checkout" };
         match self.new_branch {
             true => Box::pin(self.start_branch(&mut copy, &goal, session)).await,
             false => update(&mut copy, &goal, self.parallel, self.dry_run, session.console).await,

@@ -82,7 +82,7 @@ impl Clone {
         };
         note_uncommitted(&source, &session.client, session.console).await;
         let commit = copy.index.toward.unwrap_or(copy.link.commit);
-        let mut goal = Goal { source, commit, prefer: Prefer::Neither, operation: CLONE };
+        let mut goal = Goal { source, commit, prefer: Prefer::Neither, decisions: None, operation: CLONE };
         let exit = match update(&mut copy, &goal, self.parallel, false, session.console).await {
             // The commit expired while the clone was interrupted.
             Err(Failure::Service(error)) if is_gone(&error) => {

@@ -17,6 +17,7 @@ use clap::builder::NonEmptyStringValueParser;
 use futures::TryStreamExt;
 
 use self::expected::{CommitName, Digest, Expectation};
+use super::pull_options::PullOptions;
 use super::uncommitted::warn_of_split_moves;
 use crate::address::{AddressError, BranchAddress};
 use crate::arguments::{Pair, map, pair, time};
@@ -34,6 +35,7 @@ use crate::view::{ChangeView, CommitLine};
   braid commit braid://lake/main -m 'January' --meta job=42 --date 2026-01-31T12:00:00Z
   braid commit -m 'January'                     in a working copy: what `braid status` shows
   braid commit -m 'January' -- a.csv images/    only the changes at these paths
+  braid commit -m 'January' --key 'a.csv=id'    combine your rows with those of the branch
   braid commit braid://lake/main -m 'January' --dry-run -- 2026/01/
   braid commit braid://lake/main -m 'January' --expect-head 3f2a91c0
 
@@ -49,7 +51,8 @@ With --tree the commit contains the given metarange, which must be in the reposi
 uncommitted changes.
 
 In a working copy, changed files are uploaded, and all changes become visible in one step, with the commit. Changes of the branch at
-other paths are pulled; if the same paths were changed there, nothing is committed. After an interrupt, run the command again to
+other paths are pulled; if the same paths were changed there, nothing is committed, unless --key, --take or another option of
+`braid pull` decides about them: `ours` is your file, `theirs` is the branch's. After an interrupt, run the command again to
 continue. `.braidignore` leaves new files out, and `.gitignore` does not: its matches are named first, and on a terminal you are asked,
 unless the folder has a `.braidignore`.")]
 pub struct Commit {
@@ -94,6 +97,9 @@ pub struct Commit {
     dry_run: bool,
 
     #[command(flatten)]
+    pull: PullOptions,
+
+    #[command(flatten)]
     parallel: Parallel,
 }
 
@@ -123,6 +129,11 @@ impl Commit {
         {
             self.place = Some(only.parse().map_err(|error: AddressError| Failure::Usage(error.to_string()))?);
             self.paths.clear();
+        }
+        if let (Some(CommitTarget::Branch(_)), Some(option)) = (&self.place, self.pull.find_given()) {
+            return Err(Failure::Usage(format!(
+                "{option} is for a working copy, which pulls before it commits: a commit of a branch merges nothing"
+            )));
         }
         match self.place.take() {
             Some(CommitTarget::Branch(branch)) if self.dry_run => self.show_branch(branch, session).await,

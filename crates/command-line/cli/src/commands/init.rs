@@ -86,7 +86,7 @@ impl Init {
             false => WorkingCopy::open(&folder, Access::Write, &mut session).await?,
         };
         let (source, commit) = (copy.link.source.clone(), copy.newest().await?);
-        let goal = Goal { source, commit, prefer: Prefer::Folder, operation: CLONE };
+        let goal = Goal { source, commit, prefer: Prefer::Folder, decisions: None, operation: CLONE };
         let preview = Box::pin(plan(&mut copy, &goal, session.console)).await.inspect_err(|_| {
             if is_new {
                 // If it stays, the folder is an unfinished clone, which loses nothing either.

@@ -52,6 +52,7 @@ pub(crate) mod pack;
 pub(crate) mod policy;
 pub(crate) mod pr;
 pub(crate) mod pull;
+mod pull_options;
 pub(crate) mod put;
 pub(crate) mod reflog;
 pub(crate) mod repo;

@@ -4,6 +4,7 @@ use std::path::PathBuf;
 
 use clap::Args;
 
+use crate::commands::pull_options::PullOptions;
 use crate::commands::working::update;
 use crate::exit::Exit;
 use crate::failure::Failure;
@@ -17,9 +18,16 @@ use crate::working_copy::{Access, Goal, Prefer, WorkingCopy};
   braid pull
   braid pull data --dry-run
   braid pull data --force
+  braid pull --key 'labels.csv=id'
+  braid pull --key 'labels.csv=id' --take-row 'ours:labels.csv#row=7#column=label'
 
 Your own changes stay, and so do ignored files. Where the branch changed the same paths, they are listed and nothing is done. Say then
-whose change counts there: with --force the branch's files replace yours, with --keep yours stay and the next commit has them.")]
+whose change counts there: with --force the branch's files replace yours, with --keep yours stay and the next commit has them.
+
+With --key, the rows of a CSV, TSV or JSON Lines file that both changed are combined, and the result is a change for your next commit.
+Its conflicts are listed by key and column, each with the --take-row that resolves it: `ours` is your file, `theirs` is the branch's.
+--keep and --force resolve the others, and keep all other changes of both. Only --take takes such a file whole. The patterns of --key
+and --take start at FOLDER.")]
 pub struct Pull {
     /// Working copy, or a folder in it
     #[arg(default_value = ".")]
@@ -33,7 +41,10 @@ pub struct Pull {
     #[arg(long, conflicts_with = "force")]
     keep: bool,
 
-    /// Show what would be downloaded and deleted, and change nothing
+    #[command(flatten)]
+    options: PullOptions,
+
+    /// Show what would be downloaded, deleted and merged, and change nothing
     #[arg(long)]
     dry_run: bool,
 
@@ -50,8 +61,9 @@ impl Pull {
             (false, true) => Prefer::Folder,
             (false, false) => Prefer::Neither,
         };
+        let decisions = Some(self.options.to_decisions(&copy, &self.folder)?);
         let commit = copy.newest().await?;
-        let goal = Goal { source: copy.link.source.clone(), commit, prefer, operation: "pull" };
+        let goal = Goal { source: copy.link.source.clone(), commit, prefer, decisions, operation: "pull" };
         update(&mut copy, &goal, self.parallel, self.dry_run, session.console).await
     }
 }

@@ -5,6 +5,7 @@ use std::path::PathBuf;
 use clap::Args;
 
 use crate::address::{BranchAddress, SCHEME};
+use crate::commands::pull_options::PullOptions;
 use crate::commands::working::{note_git_ignored, note_unfit};
 use crate::exit::Exit;
 use crate::failure::Failure;
@@ -17,9 +18,12 @@ use crate::working_copy::{Access, Goal, Prefer, WorkingCopy};
 #[command(after_help = "Examples:
   braid status
   braid status data --remote
+  braid status --remote --key 'labels.csv=id'
 
 `+` was added, `-` removed, `~` modified. With --remote, changes of the branch are shown as well, and `!` marks paths that both
-changed. A file is read only if it has its old size and was touched since the last look. `braid diff` shows the changed rows too.")]
+changed. A file is read only if it has its old size and was touched since the last look. `braid diff` shows the changed rows too.
+
+--remote takes the options of `braid pull`, and shows the files whose rows such a pull would combine.")]
 pub struct Status {
     /// Working copy, or a folder in it
     #[arg(default_value = ".")]
@@ -28,6 +32,9 @@ pub struct Status {
     /// Also show what changed on the branch since the last pull
     #[arg(long, short)]
     remote: bool,
+
+    #[command(flatten)]
+    options: PullOptions,
 }
 
 impl Status {
@@ -41,11 +48,15 @@ impl Status {
                  branch's changes"
             )));
         }
+        if let Some(option) = self.options.find_given().filter(|_| !self.remote) {
+            return Err(Failure::Usage(format!("{option} is about the changes of the branch: add --remote")));
+        }
         let mut copy = WorkingCopy::open(&self.folder, Access::Read, &mut session).await?;
         let console = session.console;
         let (changes, scan) = if self.remote {
+            let decisions = Some(self.options.to_decisions(&copy, &self.folder)?);
             let (source, commit) = (copy.link.source.clone(), copy.newest().await?);
-            let goal = Goal { source, commit, prefer: Prefer::Neither, operation: "pull" };
+            let goal = Goal { source, commit, prefer: Prefer::Neither, decisions, operation: "pull" };
             let preview = Box::pin(copy.look_ahead(&goal, console)).await?;
             (FileChangeView::of_plan(&preview.scan.changes, &copy.index.rows, &preview.plan), preview.scan)
         } else {

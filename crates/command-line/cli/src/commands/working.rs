@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use crate::console::Console;
 use crate::exit::Exit;
 use crate::failure::Failure;
+use crate::row_merges::note_merged_rows;
 use crate::text::{Count, Few, Plain};
 use crate::transfer::{GitIgnored, Outcome, Parallel, Tally, describe_held, is_of_git};
 use crate::view::{BroughtView, FileChangeView};
@@ -39,6 +40,8 @@ pub(crate) async fn look_ahead(
         }
         return Ok(preview);
     };
+    let keyed =
+        Vec::from_iter(preview.plan.row_conflicts.values().filter(|file| !file.rows.key_columns.is_empty()));
     let way_out = match (goal.prefer, goal.operation) {
         _ if preview.plan.conflicts.iter().any(|path| is_of_git(path)) => {
             "No option deletes a Git repository: move it away"
@@ -51,6 +54,14 @@ pub(crate) async fn look_ahead(
         }
         (Prefer::Neither, "checkout") => {
             "Commit your changes first, or discard them with `braid checkout --force`"
+        }
+        _ if keyed.iter().any(|file| file.rows.total == 0) => {
+            "Your file is the destination of the merge, and the branch's is the source. Where rows cannot be merged, mend your file, \
+             or take a whole one: `--take ours:FILE` drops the branch's changes to it, and `--take theirs:FILE` drops yours"
+        }
+        _ if !keyed.is_empty() => {
+            "For --take-row, `ours` is your file and `theirs` is the branch's. In all other conflicts, `braid pull` with the same \
+             options keeps yours with --keep, and takes the branch's with --force"
         }
         _ if preview.plan.conflicts.iter().eq(preview.plan.doubts.keys()) => {
             "`braid pull --keep` fetches these files; then delete those that you do not want"
@@ -103,6 +114,7 @@ pub(crate) async fn bring(
     brought?;
     let exit = if tally.is_empty() { Exit::Done } else { tally.finish(console).await? };
     if exit == Exit::Done {
+        preview.plan.merge.keys().for_each(|path| note_merged_rows(path, console));
         console.report(&BroughtView::new(copy, &preview.plan)).await?;
     } else {
         let source = &copy.link.source;
@@ -115,6 +127,10 @@ pub(crate) async fn bring(
 /// Shows the steps of a plan as a dry run.
 pub(crate) async fn show_plan(plan: &Plan, console: &mut Console) -> Result<Exit, Failure> {
     let mut tally = Tally::new("downloaded").dry_run(true);
+    for (path, file) in &plan.merge {
+        let size = Some(file.size());
+        tally.take(Outcome::Planned { action: "merge", path: path.clone(), size }, console).await?;
+    }
     for path in &plan.delete {
         tally.take(Outcome::Deleted { path: path.clone() }, console).await?;
     }
@@ -124,10 +140,17 @@ pub(crate) async fn show_plan(plan: &Plan, console: &mut Console) -> Result<Exit
     tally.finish(console).await
 }
 
+/// Names the files whose rows a plan would merge.
+pub(crate) fn note_planned_merges(plan: &Plan, console: &mut Console) {
+    for path in plan.merge.keys() {
+        console.note(format_args!("would combine the rows of both sides in '{path}'"));
+    }
+}
+
 /// Prints the conflicts of a plan. If there are any, returns the first few, for a message.
 pub(crate) async fn show_conflicts(plan: &Plan, console: &mut Console) -> Result<Option<String>, Failure> {
     for path in &plan.conflicts {
-        console.show(&FileChangeView::conflict(path)).await?;
+        console.show(&FileChangeView::conflict(path, plan)).await?;
     }
     Ok(few(&plan.conflicts))
 }

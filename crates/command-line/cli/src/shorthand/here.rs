@@ -15,7 +15,7 @@ pub(super) struct Here {
     /// The canonical path of the working copy.
     pub(super) folder: PathBuf,
     pub(super) link: Link,
-    current: PathBuf,
+    pub(super) current: PathBuf,
 }
 
 impl Here {

@@ -1,10 +1,13 @@
 //! Options whose values are paths. In a line without addresses they start at the current folder, like all other paths.
 
+use std::path::Path;
+
 use braid_types::{PathPattern, RowKey};
 
 use super::call::Call;
 use super::here::Here;
 use crate::failure::Failure;
+use crate::working_copy::WorkingCopy;
 
 /// The characters that have a meaning in a pattern.
 const SPECIAL: [char; 3] = ['*', '?', '\\'];
@@ -66,6 +69,16 @@ fn path(word: &str, here: &Here) -> Result<String, Failure> {
         "" | "." | ".." => here.path(word),
         _ => Ok(directory(folder, here)? + name),
     }
+}
+
+/// Returns a pattern that starts at the folder `start` of a working copy, as the repository has its paths.
+pub(crate) fn rebase_pattern(
+    typed: &PathPattern,
+    copy: &WorkingCopy,
+    start: &Path,
+) -> Result<PathPattern, Failure> {
+    let here = Here { folder: copy.folder.clone(), link: copy.link.clone(), current: start.to_owned() };
+    Ok(PathPattern::new(pattern(typed.as_str(), &here)?)?)
 }
 
 fn rebase_key(text: &str, here: &Here) -> Result<String, Failure> {

@@ -47,7 +47,7 @@ pub(crate) use report::{Outcome, Tally, next_after_flush};
 pub(crate) use send::{Sending, send_all, send_files};
 pub(crate) use send_one::{Attributes, MODIFIED_KEY, send_one};
 pub(crate) use surplus::{has_no_files, object_paths, surplus_files, surplus_objects};
-pub(crate) use target::Target;
+pub(crate) use target::{Partial, Target};
 pub(crate) use transferred::Transferred;
 pub(crate) use uncover::is_missing;
 pub(crate) use upload_log::UploadLog;

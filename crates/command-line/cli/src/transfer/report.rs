@@ -27,7 +27,7 @@ pub(crate) enum Outcome {
     Failed { path: String, reason: String },
     /// It was deleted, because the source lacks it.
     Deleted { path: String },
-    /// A dry run would `upload`, `download` or `delete` it.
+    /// A dry run would `upload`, `download`, `merge` or `delete` it.
     Planned {
         action: &'static str,
         path: String,

@@ -5,16 +5,19 @@ use std::fmt;
 use serde::Serialize;
 
 use crate::text::{Count, Plain, ShortId};
+use crate::view::RowConflictsView;
 use crate::working_copy::{Change, Changes, Plan, Rows, WorkingCopy};
 
 /// A path that differs from the recorded commit, locally or on the branch.
-#[derive(Debug, PartialEq, Eq, Serialize)]
+#[derive(Serialize)]
 pub(crate) struct FileChangeView {
     path: String,
-    /// `added`, `modified`, `removed`, or `conflict` where both sides changed it.
+    /// `added`, `modified`, `removed`, `merged` where a pull combines the rows of both sides, or `conflict` where both changed it.
     change: &'static str,
-    /// The side that changed it: `local` or `remote`.
+    /// The side that changed it: `local`, `remote`, or `both` if it is merged.
     source: &'static str,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    rows: Option<RowConflictsView>,
 }
 
 impl FileChangeView {
@@ -25,21 +28,25 @@ impl FileChangeView {
 
     /// Returns the local changes and those that the plan would apply.
     pub(crate) fn of_plan(changes: &Changes, rows: &Rows, plan: &Plan) -> Vec<Self> {
-        let remote = |path: &String, change| Self { path: path.clone(), change, source: "remote" };
+        let remote =
+            |path: &String, change| Self { path: path.clone(), change, source: "remote", rows: None };
         let kept = plan.kept.iter().map(|path| Self::local(path, &changes[path]));
         let fetched = plan.fetch.keys().map(|path| {
             let is_known = rows.contains_key(path);
             remote(path, if is_known { "modified" } else { "added" })
         });
         let deleted = plan.delete.iter().map(|path| remote(path, "removed"));
-        let conflicts = plan.conflicts.iter().map(|path| Self::conflict(path));
-        let mut all: Vec<Self> = kept.chain(fetched).chain(deleted).chain(conflicts).collect();
+        let conflicts = plan.conflicts.iter().map(|path| Self::conflict(path, plan));
+        let merged = plan.merge.keys().map(|path| Self { source: "both", ..remote(path, "merged") });
+        let mut all: Vec<Self> = kept.chain(fetched).chain(deleted).chain(merged).chain(conflicts).collect();
         all.sort_by(|one, other| one.path.cmp(&other.path));
         all
     }
 
-    pub(crate) fn conflict(path: &str) -> Self {
-        Self { path: path.to_owned(), change: "conflict", source: "local" }
+    pub(crate) fn conflict(path: &str, plan: &Plan) -> Self {
+        let rows =
+            plan.row_conflicts.get(path).map(|file| RowConflictsView::new(&file.object, file.rows.clone()));
+        Self { path: path.to_owned(), change: "conflict", source: "local", rows }
     }
 
     pub(super) fn local(path: &str, change: &Change) -> Self {
@@ -48,7 +55,7 @@ impl FileChangeView {
             Change::Modified(_) => "modified",
             Change::Removed => "removed",
         };
-        Self { path: path.to_owned(), change, source: "local" }
+        Self { path: path.to_owned(), change, source: "local", rows: None }
     }
 }
 
@@ -57,11 +64,15 @@ impl fmt::Display for FileChangeView {
         let sign = match self.change {
             "added" => '+',
             "removed" => '-',
-            "modified" => '~',
+            "modified" | "merged" => '~',
             _ => '!',
         };
         write!(f, "{sign} {}", Plain(&self.path))?;
-        if self.source == "remote" { write!(f, "  (on the branch)") } else { Ok(()) }
+        match self.source {
+            "remote" => write!(f, "  (on the branch)"),
+            "both" => write!(f, "  (here and on the branch: the rows combine)"),
+            _ => self.rows.iter().try_for_each(|rows| write!(f, "{rows}")),
+        }
     }
 }
 
@@ -97,8 +108,8 @@ impl StatusView {
                 source: link.source.to_string(),
                 commit_id: link.commit.to_hex(),
                 unfinished: if is_behind { "pull".to_owned() } else { link.unfinished.clone() },
-                local: count(|change| change.source == "local") - conflicts,
-                remote: count(|change| change.source == "remote"),
+                local: count(|change| change.source != "remote") - conflicts,
+                remote: count(|change| change.source != "local"),
                 conflicts,
             },
             way_out: copy.way_out(),
@@ -155,7 +166,7 @@ impl BroughtView {
                 reference: copy.link.source.reference.to_string(),
                 commit_id: copy.link.commit.to_hex(),
                 deleted: plan.delete.len() as u64,
-                kept: plan.kept.len() as u64,
+                kept: (plan.kept.len() + plan.merge.len()) as u64,
             },
         }
     }

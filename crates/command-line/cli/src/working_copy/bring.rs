@@ -1,6 +1,8 @@
 //! Updating a working copy to a commit. Used by clone, pull and checkout, and after a commit.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::fs::File;
+use std::sync::Arc;
 
 use braid_types::{Code, CommitId};
 
@@ -12,6 +14,7 @@ use crate::working_copy::carry_out::{Done, PlanExecutor};
 use crate::working_copy::changes::Change;
 use crate::working_copy::compare::{Likeness, Pair};
 use crate::working_copy::decide::Prefer;
+use crate::working_copy::decisions::Decisions;
 use crate::working_copy::disk::Entry;
 use crate::working_copy::index::Tree;
 use crate::working_copy::link::{Link, Source};
@@ -28,6 +31,8 @@ pub(crate) struct Goal {
     pub(crate) commit: CommitId,
     /// The side that wins where both changed a path.
     pub(crate) prefer: Prefer,
+    /// What a pull was told about such paths. No other update merges rows.
+    pub(crate) decisions: Option<Decisions>,
     /// The operation recorded in the link until the update is done.
     pub(crate) operation: &'static str,
 }
@@ -44,6 +49,8 @@ pub(crate) struct Preview {
     pub(crate) targets: Targets,
     /// Changed files that already have the commit's data, with stamps that prove it.
     pub(super) alike: Vec<(String, Stamp)>,
+    /// A temporary file with the data of all merged files, one after another.
+    pub(super) merged_data: Option<Arc<File>>,
 }
 
 impl WorkingCopy {
@@ -65,7 +72,8 @@ impl WorkingCopy {
             scan.miss_what_is_hidden();
         }
         let mut preview = Preview { scan, targets, left_out, ..Preview::default() };
-        Box::pin(self.make_plan(&mut preview, &goal.commit, goal.prefer, console)).await?;
+        Box::pin(self.make_plan(&mut preview, goal, console)).await?;
+        Box::pin(self.merge_rows(&mut preview, goal, console)).await?;
         Ok(preview)
     }
 
@@ -116,14 +124,14 @@ impl WorkingCopy {
         Ok(remote::files(&self.client, source, commit).await?)
     }
 
-    /// Completes a preview that has its scan and its targets, which are of `commit`.
+    /// Completes a preview that has its scan and its targets, which are of the goal's commit.
     async fn make_plan(
         &self,
         preview: &mut Preview,
-        commit: &CommitId,
-        prefer: Prefer,
+        goal: &Goal,
         console: &mut Console,
     ) -> Result<(), Failure> {
+        let (commit, prefer) = (&goal.commit, goal.prefer);
         let Preview { scan, targets, .. } = preview;
         let (mut disk, now, mut pairs) = (self.disk(), self.clock.now(), Vec::new());
         let mut ignored = BTreeSet::new();
@@ -148,6 +156,9 @@ impl WorkingCopy {
         let are_alike: BTreeSet<String> = alike.keys().cloned().collect();
         let mut plan = plan(&self.index.rows, &scan.changes, targets, &are_alike, prefer);
         plan.keep_out(ignored);
+        if let Some(decisions) = &goal.decisions {
+            decisions.take_whole_files(&mut plan, targets, &goal.source.prefix, console);
+        }
         for path in std::mem::take(&mut plan.delete) {
             // A symlink that took the place of a file is the user's.
             if matches!(disk.find(&path)?, Entry::File(_)) {
@@ -219,6 +230,10 @@ impl WorkingCopy {
             self.index.is_complete = preview.left_out.is_empty() && refused.is_empty();
         }
         self.settle().await;
+        Box::pin(self.replace_merged(preview, tally, console)).await?;
+        if tally.failed() > failed {
+            return Ok(());
+        }
         for (path, target) in preview.targets.iter().filter(|(path, _)| !refused.contains(*path)) {
             self.index.set(path.clone(), target.clone());
         }

@@ -207,7 +207,7 @@ impl WorkingCopy {
         self.unsynced.sync(&self.folder).map_err(Failure::local(format!("write '{}'", self.folder.display())))
     }
 
-    fn write_index(&mut self) -> io::Result<()> {
+    pub(super) fn write_index(&mut self) -> io::Result<()> {
         self.is_unsaved = false;
         self.unsynced.sync(&self.folder)?;
         let now = self.clock.now();

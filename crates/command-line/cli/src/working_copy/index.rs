@@ -19,6 +19,7 @@ use crate::transfer::temporary_name;
 use crate::working_copy::changes::{Verdict, judge};
 use crate::working_copy::link::Link;
 use crate::working_copy::remote::{Files, Targets};
+use crate::working_copy::replace::Replacement;
 use crate::working_copy::stamp::Stamp;
 use crate::working_copy::version::Version;
 
@@ -73,6 +74,8 @@ pub(crate) struct Index {
     pub(crate) toward: Option<CommitId>,
     /// Steps of that update that may have been taken, although the rows do not show it.
     pub(crate) pending: Targets,
+    /// Files that it may have replaced with their merged rows.
+    pub(crate) replacing: BTreeMap<String, Replacement>,
     /// The hidden branch of an unfinished commit.
     pub(crate) upload: Option<String>,
     /// Whether it was read from a file of [`OLD_FORMAT`].
@@ -93,6 +96,8 @@ struct Header {
     /// Size, checksum and time of the object to download; none for a file to delete.
     #[serde(default)]
     pending: BTreeMap<String, Option<(u64, String, i64)>>,
+    #[serde(default)]
+    replacing: BTreeMap<String, Replacement>,
 }
 
 /// Path, size, checksum and time of the object; stamp of the file, and whether it has the object's data.
@@ -142,6 +147,7 @@ impl Index {
             is_complete: false,
             toward: None,
             pending: Targets::new(),
+            replacing: BTreeMap::new(),
             upload: None,
             is_old_format: false,
         }
@@ -182,7 +188,7 @@ impl Index {
     pub(crate) fn load(place: &Path) -> Option<Self> {
         let text = fs::read_to_string(place).ok()?;
         let (header, lines) = text.split_once('\n')?;
-        let Header { format, tree, toward, upload, rows: count, birth, is_complete, pending } =
+        let Header { format, tree, toward, upload, rows: count, birth, is_complete, pending, replacing } =
             serde_json::from_str(header).ok()?;
         let mut rows: Rows = lines.lines().map(read).collect::<Option<_>>()?;
         // A crash may have truncated it.
@@ -203,7 +209,7 @@ impl Index {
             is_symlink: false,
         };
         let pending = pending.into_iter().map(|(path, target)| (path, target.map(version))).collect();
-        Some(Self { tree, birth, rows, is_complete, toward, pending, upload, is_old_format })
+        Some(Self { tree, birth, rows, is_complete, toward, pending, replacing, upload, is_old_format })
     }
 
     /// Writes the index to `place`. One with pending steps survives a power cut.
@@ -220,7 +226,7 @@ impl Index {
             writer.write_all(b"\n")?;
         }
         let file = writer.into_inner().map_err(io::IntoInnerError::into_error)?;
-        if self.pending.is_empty() {
+        if self.pending.is_empty() && self.replacing.is_empty() {
             return Ok(file.persist(place).map(drop)?);
         }
         file.as_file().sync_data()?;
@@ -243,6 +249,7 @@ impl Index {
                 .iter()
                 .map(|(path, target)| (path.clone(), target.clone().map(stored)))
                 .collect(),
+            replacing: self.replacing.clone(),
         }
     }
 }
@@ -291,6 +298,7 @@ mod tests {
             is_complete: true,
             toward,
             pending,
+            replacing: BTreeMap::new(),
             upload,
             is_old_format: false,
         }

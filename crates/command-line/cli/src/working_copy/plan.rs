@@ -7,6 +7,7 @@ use crate::working_copy::changes::{Change, Changes};
 use crate::working_copy::decide::{Prefer, Step, step};
 use crate::working_copy::doubts::{Doubt, doubts};
 use crate::working_copy::index::Rows;
+use crate::working_copy::merge_rows::{MergedFile, UnmergedFile};
 use crate::working_copy::remote::Targets;
 use crate::working_copy::version::Version;
 
@@ -29,6 +30,12 @@ pub(crate) struct Plan {
     pub(crate) doubts: BTreeMap<String, Doubt>,
     /// Local changes that are preserved.
     pub(crate) kept: BTreeSet<String>,
+    /// The paths that both sides changed differently, however they are decided. Ignored files are not among them.
+    pub(super) overlaps: BTreeSet<String>,
+    /// Files to replace with the merged rows of both sides, after all other steps.
+    pub(crate) merge: BTreeMap<String, MergedFile>,
+    /// The conflicts that are files of rows.
+    pub(crate) row_conflicts: BTreeMap<String, UnmergedFile>,
 }
 
 /// Something on the disk that keeps files from being written.
@@ -80,10 +87,12 @@ pub(crate) fn plan(
             Some(_) if are_alike.contains(path) => target.map(Data::Of),
             Some(_) => Some(Data::Own),
         };
-        let decided =
-            step(base.map(Data::Of).as_ref(), folder.as_ref(), target.map(Data::Of).as_ref(), prefer);
+        let decide = |prefer| {
+            step(base.map(Data::Of).as_ref(), folder.as_ref(), target.map(Data::Of).as_ref(), prefer)
+        };
+        plan.overlaps.extend((decide(Prefer::Neither) == Step::Conflict).then(|| path.clone()));
         let path = path.clone();
-        match (decided, target) {
+        match (decide(prefer), target) {
             (Step::Settled, _) => {}
             (Step::Fetch, Some(version)) => drop(plan.fetch.insert(path, version.clone())),
             (Step::Fetch | Step::Delete, _) => drop(plan.delete.insert(path)),
@@ -109,6 +118,7 @@ impl Plan {
 
     /// Decides about `ignored` files at paths that the target has. To keep one would give it a row, so the next commit would upload it.
     pub(crate) fn keep_out(&mut self, mut ignored: BTreeSet<String>) {
+        self.overlaps.retain(|path| !ignored.contains(path));
         ignored.retain(|path| self.kept.remove(path) || self.conflicts.contains(path));
         self.conflicts.extend(ignored.iter().cloned());
         self.ignored_in_the_way = ignored;
@@ -128,7 +138,7 @@ impl Plan {
 
     /// Returns whether there is nothing to do.
     pub(crate) fn is_empty(&self) -> bool {
-        self.fetch.is_empty() && self.delete.is_empty()
+        self.fetch.is_empty() && self.delete.is_empty() && self.merge.is_empty()
     }
 
     /// Decides about what is in the way of the files to write, unless it is deleted anyway. If the folder wins,

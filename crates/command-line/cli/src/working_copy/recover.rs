@@ -30,7 +30,8 @@ impl WorkingCopy {
             Some(found) if !self.is_cloning() || (is_current && found.toward.is_some()) => self.index = found,
             _ => self.index.birth = None,
         }
-        let is_whole = is_current && self.index.birth == birth && self.index.pending.is_empty();
+        let has_open_steps = !self.index.pending.is_empty() || !self.index.replacing.is_empty();
+        let is_whole = is_current && self.index.birth == birth && !has_open_steps;
         if is_whole && !self.index.is_old_format {
             return Ok(());
         }
@@ -45,6 +46,7 @@ impl WorkingCopy {
         } else if self.index.is_old_format {
             self.expect_files_of_goal().await?;
         }
+        self.adopt_replacements()?;
         self.adopt_pending(console).await?;
         if !is_current && !self.is_cloning() {
             self.follow_link(is_new, console).await?;

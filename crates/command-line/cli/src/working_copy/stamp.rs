@@ -42,11 +42,15 @@ impl Stamp {
     /// Returns whether any later change yields a different stamp, given that this one was taken no earlier
     /// than `now`.
     pub(crate) fn is_settled(&self, now: Time) -> bool {
-        let step = if self.touched % 1_000_000_000 == 0 { COARSE_STEP } else { FINE_STEP };
-        let step = i64::try_from(step.as_nanos()).unwrap_or(i64::MAX);
+        let step = i64::try_from(self.step().as_nanos()).unwrap_or(i64::MAX);
         let now = nanoseconds(now.seconds, i64::from(now.nanos));
         // Some file systems have no ctime of their own.
         self.touched.saturating_add(step) < now && self.modified.abs_diff(now) > step.unsigned_abs()
+    }
+
+    /// Returns the resolution of the file system's times.
+    pub(crate) fn step(&self) -> Duration {
+        if self.touched % 1_000_000_000 == 0 { COARSE_STEP } else { FINE_STEP }
     }
 
     /// Returns the modification time in whole seconds.

@@ -6,7 +6,8 @@ use braid_types::{BranchName, Code, CommitId};
 
 use super::Commit;
 use crate::arguments::map;
-use crate::commands::working::{bring, few, git_ignored, look_ahead, note_unfit};
+use crate::commands::combining::with_tables;
+use crate::commands::working::{bring, few, git_ignored, look_ahead, note_planned_merges, note_unfit};
 use crate::console::Console;
 use crate::exit::Exit;
 use crate::failure::Failure;
@@ -14,7 +15,7 @@ use crate::session::Session;
 use crate::transfer::{Outcome, Tally, describe_held};
 use crate::view::CommitLine;
 use crate::working_copy::{
-    Access, Change, Changes, Goal, Link, Paths, Prefer, Scan, Text, WorkingCopy, folder_around,
+    Access, Change, Changes, Decisions, Goal, Link, Paths, Prefer, Scan, Text, WorkingCopy, folder_around,
 };
 
 impl Commit {
@@ -38,7 +39,8 @@ impl Commit {
         let mut copy = WorkingCopy::open(around, Access::unless_dry(self.dry_run), &mut session).await?;
         let paths = (!paths.is_empty()).then(|| Paths::new(&copy.folder, paths)).transpose()?;
         let (branch, console) = (copy.branch().await?, &mut *session.console);
-        let Some(scan) = Box::pin(self.catch_up(&mut copy, paths.as_ref(), console)).await? else {
+        let decisions = self.pull.to_decisions(&copy, folder.unwrap_or(Path::new(".")))?;
+        let Some(scan) = Box::pin(self.catch_up(&mut copy, paths.as_ref(), decisions, console)).await? else {
             return Ok(Exit::Partial);
         };
         let changes =
@@ -67,7 +69,9 @@ impl Commit {
             return show_changes(&changes, console).await;
         }
         let carried = Box::pin(copy.carry_attributes(&changes, &scan.changes)).await?;
-        let text = Text { message: self.message.clone(), metadata: map(self.metadata.clone()) };
+        // If the branch moves during the upload, the server decides about its changes.
+        let metadata = with_tables(map(self.metadata.clone()), self.pull.tables);
+        let text = Text { message: self.message.clone(), metadata };
         let (mut tally, parallel) = (Tally::new("uploaded"), self.parallel);
         let commit = match uploaded {
             Some(digest) => Box::pin(copy.commit_uploaded(&branch, digest, text)).await?,
@@ -115,9 +119,11 @@ impl Commit {
         &self,
         copy: &mut WorkingCopy,
         paths: Option<&Paths>,
+        decisions: Decisions,
         console: &mut Console,
     ) -> Result<Option<Scan>, Failure> {
-        let goal = pull_to(copy, copy.newest().await?);
+        let commit = copy.newest().await?;
+        let goal = Goal { decisions: Some(decisions), ..pull_to(copy, commit) };
         let mut preview = look_ahead(copy, &goal, console).await?;
         check(copy, &preview.scan, paths)?;
         let is_behind =
@@ -128,7 +134,12 @@ impl Commit {
             }
             copy.scan(console).await?
         } else {
+            note_planned_merges(&preview.plan, console);
             preview.scan.changes.retain(|path, _| preview.plan.kept.contains(path));
+            preview
+                .scan
+                .changes
+                .extend(preview.plan.merge.iter().map(|(path, file)| (path.clone(), file.to_change())));
             preview.scan
         };
         note_unfit(&scan, console);
@@ -152,7 +163,13 @@ impl Commit {
 }
 
 fn pull_to(copy: &WorkingCopy, commit: CommitId) -> Goal {
-    Goal { source: copy.link.source.clone(), commit, prefer: Prefer::Neither, operation: "pull" }
+    Goal {
+        source: copy.link.source.clone(),
+        commit,
+        prefer: Prefer::Neither,
+        decisions: None,
+        operation: "pull",
+    }
 }
 
 /// Fails if the branch cannot take the commit. If it has these very changes uncommitted, returns their digest.
