@@ -6,6 +6,7 @@ mod diffing;
 mod following;
 mod ignoring;
 mod looking;
+mod merging;
 mod model;
 mod own_files;
 mod recovering;

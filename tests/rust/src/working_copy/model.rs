@@ -5,6 +5,7 @@
 //! and a temporary file is left.
 
 mod expected;
+mod rows;
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -21,6 +22,7 @@ use parking_lot::Mutex;
 use super::{Ended, User, files, run};
 use crate::lake::{branch, commit, history, lake, listing, path, read, reference};
 use expected::{Files, Side, changes, clashes, updated};
+use rows::TABLE;
 
 const STEPS: usize = 60;
 const PATHS: [&str; 10] = ["a", "a/x", "b", "c", "d", "d/a", "d/e/f", "d/y.log", "x.log", "x.log/z"];
@@ -117,7 +119,8 @@ impl World {
     }
 
     fn edit(&mut self) {
-        let (now, new, text) = (self.files(), self.any_path(), self.new_text());
+        let (mut now, new, text) = (self.files(), self.any_path(), self.new_text());
+        now.remove(TABLE);
         let (aside, folder) = (self.user.files.path().join("aside"), self.folder.clone());
         let (kind, one, other) = (self.below(8), self.one_of(&now), self.one_of(&now));
         self.log.push(format!("edit {kind}: {one:?} {other:?} {new} {text}"));
@@ -227,18 +230,21 @@ impl World {
 
     async fn pull(&mut self, side: Side, may_stop: bool) {
         let (before, at) = (self.files(), self.at(""));
-        let expected = updated(&self.base, &before, &self.head, side);
+        let expected = self.expect_update(&before, side).await;
         let link = fs::read_to_string(self.folder.join(".lakefs_ref.yaml")).unwrap();
         let at_head = link.lines().find_map(|line| line.strip_prefix("at_head: ")).unwrap();
         if self.has_expired(at_head.trim_matches('"')).await {
             self.count("pulls from an expired commit");
         }
-        let words = match side {
+        let mut words = match side {
             Side::Neither => vec!["pull", &at],
             Side::Mine => vec!["pull", &at, "--keep"],
             Side::Theirs => vec!["pull", &at, "--force"],
             Side::AllTheirs => vec!["checkout", "main", &at, "--force"],
         };
+        if matches!(side, Side::Mine | Side::Theirs) && self.lacks_base(&before).await {
+            words.extend(["--tables", "refuse"]);
+        }
         let ended = self.run(&[&words[..], &["--parallel", "1"]].concat(), may_stop).await;
         match (ended.exit, expected) {
             (Exit::Interrupted, expected) => self.check_stopped(&before, expected.as_ref()).await,
@@ -260,7 +266,7 @@ impl World {
     /// Checks that an update which was stopped left each file as it was, or as it was going to be.
     async fn check_stopped(&mut self, before: &Files, expected: Option<&Files>) {
         let (after, expected) = (self.files(), expected.unwrap_or(before));
-        for path in PATHS.into_iter().filter(|path| after.get(*path) != before.get(*path)) {
+        for path in PATHS.into_iter().chain([TABLE]).filter(|path| after.get(*path) != before.get(*path)) {
             assert_eq!(after.get(path), expected.get(path), "{path}");
             self.base.remove(path);
             self.base.extend(self.head.get(path).map(|text| (path.to_owned(), text.clone())));
@@ -276,7 +282,7 @@ impl World {
     async fn commit(&mut self) {
         let (before, mine) = (self.files(), changes(&self.base, &self.files()));
         let only = self.one_of(&mine).filter(|_| self.below(2) == 0);
-        let pulled = updated(&self.base, &before, &self.head, Side::Neither);
+        let pulled = self.expect_update(&before, Side::Neither).await;
         let head = pulled.as_ref().map(|pulled| expected::committed(&self.head, pulled, only.as_deref()));
         let at = self.at("");
         let words = [&["commit", &at, "-m", "mine", "--parallel", "1", "--"][..], only.as_deref().as_slice()]
