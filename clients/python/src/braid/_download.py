@@ -90,6 +90,25 @@ class Download:
                     retries = Retries(self._place.connection.attempts)
                 self._recover(error, retries)
 
+    @property
+    def etag(self) -> str:
+        """The store's tag in the last response. A worker stands for the recorded one."""
+        return self.entry.checksum if OF_WORKER in self._url else self._tag.text or ""
+
+    def begin_check(self) -> Check:
+        """Returns a check for data that arrives in ranges. Only the store's response for all of it has the CRC."""
+        refuse_erased(self.entry)
+        if OF_WORKER in self._url or time.time() >= self._expires_at:
+            self._renew(cached=False)
+        retries = Retries(self._place.connection.attempts)
+        while True:
+            try:
+                return Check(self.entry, self._get(0, self.entry.size).headers, self._tag)
+            except BrokenError as cause:
+                self._recover(broken(self._url, self.entry.path, cause), retries)
+            except BraidError as error:
+                self._recover(error, retries)
+
     def _read_whole(self) -> bytes:
         try:
             return b"".join(self.chunks(0, self.entry.size))
@@ -131,7 +150,7 @@ class Download:
                 if check:
                     check.update(chunk)
                     if check.position == size:
-                        self._verify(check)
+                        self.verify(check)
                 start += len(chunk)
                 yield chunk
         except BrokenError as cause:
@@ -147,7 +166,8 @@ class Download:
         self._tag = Tag.of(response.headers, self.entry.physical_address, self.entry.checksum)
         return response
 
-    def _verify(self, check: Check) -> None:
+    def verify(self, check: Check) -> None:
+        """Raises an error unless the data that a check has seen is the object's."""
         try:
             if check.passes(self._verdict()):
                 return

@@ -12,6 +12,8 @@ from braid._download import WHOLE_BYTES, Download
 from braid._ignores import IGNORE_FILE
 from braid._new_names import find_flaw
 from braid._own_files import OwnFiles, unfinished_beside
+from braid._resumed_saving import MIN_RESUMED_BYTES, fill, is_passing
+from braid._unfinished import locate_unfinished, open_locked, remove_abandoned
 from braid._warnings import Names, warn
 from braid.errors import BraidError, ErasedError, InvalidArgumentError
 
@@ -88,17 +90,45 @@ def save(source: Download, file: Path, received: Callable[[int], object]) -> Non
     if not entry.size and _SYMLINK_TARGET in entry.metadata:
         message = f"'{entry.path}' is a symlink, and no file: download its target '{entry.metadata[_SYMLINK_TARGET]}'"
         raise _UnfitError(message, subject=entry.path)
+    if entry.size >= MIN_RESUMED_BYTES and _save_resumably(source, file, received):
+        return
     try:
         with _created(unfinished) as output:
             _write(source, output, received)
-        if file.name == IGNORE_FILE:
-            _held_back.replace_rules(file, unfinished)
-        else:
-            unfinished.replace(file)
+        _keep(unfinished, file)
     except BaseException:
         with suppress(OSError):
             unfinished.unlink()
         raise
+
+
+def _save_resumably(source: Download, file: Path, received: Callable[[int], object]) -> bool:
+    """Goes on with an earlier download of the file. Returns `False` if the file cannot have one that stays."""
+    unfinished = locate_unfinished(file)
+    file.parent.mkdir(parents=True, exist_ok=True)
+    if not (output := open_locked(unfinished)):
+        return False
+    # The lock must last until the file has lost its temporary name.
+    with output:
+        try:
+            remove_abandoned(file.parent)
+            fill(source, output, received)
+            # A network file system may report a failed write only when a descriptor is closed.
+            os.close(os.dup(output.fileno()))
+            _keep(unfinished, file)
+        except BaseException as error:
+            if not is_passing(error):
+                with suppress(OSError):
+                    unfinished.unlink()
+            raise
+    return True
+
+
+def _keep(unfinished: Path, file: Path) -> None:
+    if file.name == IGNORE_FILE:
+        _held_back.replace_rules(file, unfinished)
+    else:
+        unfinished.replace(file)
 
 
 def _created(file: Path) -> IO[bytes]:
