@@ -140,6 +140,7 @@ pub(crate) const EXACT: &[(&str, &[&str])] = &[
     ("ListPullRequestCommitsRequest", &["repository", "id"]),
     ("ListReflogRequest", &["repository"]),
     ("MakeDirectoryRequest", &["repository", "branch", "path"]),
+    ("PrepareCopyRequest", &["repository", "reference", "source", "branch", "path"]),
     ("PresignFileRequest", &["repository", "reference", "path"]),
     ("PreviewRequest", &["change"]),
     ("PromoteRequest", &["repository", "source", "destination", "path"]),

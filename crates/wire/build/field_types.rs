@@ -92,6 +92,7 @@ pub(crate) const CHECKED_TYPES: &[(&str, &[&str])] = &[
             "CopyObjectRequest.source",
             "MoveObjectRequest.destination",
             "MoveObjectRequest.source",
+            "PrepareCopyRequest.source",
         ],
     ),
     ("PathPattern", &["ConflictChoice.pattern"]),
@@ -369,6 +370,7 @@ pub(crate) const NEW_PATHS: &[&str] = &[
     "CreateMultipartUploadRequest.path",
     "Link.path",
     "LinkObjectRequest.path",
+    "PrepareCopyRequest.path",
     "UploadTarget.path",
 ];
 

@@ -220,6 +220,8 @@ macro_rules! with_requests { ($with:ident) => { $with! {
     MAKE_DIRECTORY: Write, Short, make_directory(MakeDirectory) -> ();
     /// Makes a new upload from a file and an upload that follows it. Its link requires the file's present generation.
     PREPARE_APPEND: Read, Long, prepare_append(PrepareAppend) -> Link;
+    /// Has the object store copy a file's data into a new upload, which has an address of its own, and returns its link.
+    PREPARE_COPY: Read, Long, prepare_copy(PrepareCopy) -> Link;
     /// Returns a URL of the object store for a file, or for an upload that is not staged yet.
     PRESIGN_FILE: Read, Short, presign_file(PresignFile) -> Download;
     /// Renames a file or a directory.

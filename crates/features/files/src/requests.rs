@@ -42,6 +42,7 @@ requests! {
     apply_files(request: wire::ApplyFiles) -> Vec<wire::ApplyResult> = uploads::apply_files,
         write_self_confirming(call!(APPLY_FILES, request.repository()));
     prepare_append(request: wire::PrepareAppend) -> wire::Link = uploads::prepare_append;
+    prepare_copy(request: wire::PrepareCopy) -> wire::Link = uploads::prepare_copy;
     presign_file(request: wire::PresignFile) -> wire::Download = uploads::presign_file,
         read(call!(PRESIGN_FILE, request.repository));
 }

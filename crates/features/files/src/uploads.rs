@@ -1,13 +1,14 @@
-//! A ref as a file system, for clients that upload by presigned URLs: extending, reading and staging their uploads.
+//! A ref as a file system, for clients that upload by presigned URLs: extending, copying, reading and staging their uploads.
 
 use std::sync::Arc;
 use std::time::Duration;
 
 use braid_catalog::{Condition, Object, RequestContext, StagedOperation, stat_object};
 use braid_service::extend::{
-    CopySources, apply_all_files, link_operation, prepare_downloads, run_detached, sign_link,
+    CopySources, apply_all_files, link_operation, open_object_data, prepare_downloads, run_detached,
+    sign_link,
 };
-use braid_service::{Caller, FileAddress, ObjectData, Reply, Service, Staging, call};
+use braid_service::{BeginUpload, Caller, FileAddress, ObjectData, Reply, Service, Staging, call};
 use braid_types::{BranchName, Code, Error, FilePath};
 use braid_wire as wire;
 use bytes::Bytes;
@@ -82,6 +83,27 @@ async fn open_file_and_tail(
             Bytes::new(),
         )
     }))
+}
+
+/// Makes a new upload with the data of a file.
+pub(crate) fn prepare_copy<'a>(
+    service: &'a Service,
+    caller: &'a Caller,
+    request: wire::PrepareCopy,
+) -> Reply<'a, wire::Link> {
+    Box::pin(async move {
+        let call = call!(PREPARE_COPY, request.repository);
+        let open = move |wire::PrepareCopy { repository, reference, source, .. }: wire::PrepareCopy| {
+            open_object_data(service, caller, wire::StatObject { repository, reference, path: source })
+        };
+        let original = service.read(caller, call, request.clone(), open).await?;
+        let wire::PrepareCopy { repository, source, branch, path, content_type, .. } = request;
+        let target = wire::UploadTarget { path, content_type, size: Some(original.object.entry.size) };
+        let mut upload = service.begin_upload(caller, BeginUpload { repository, branch, target }).await?;
+        upload.copy(service, &original).await.map_err(|error| error.about(source.as_str()))?;
+        let (written, _) = upload.into_link(Staging::default());
+        Ok(sign_link(service, written))
+    })
 }
 
 /// Returns a URL of the object store for a file, or for an upload that is not staged yet.

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use braid_client::{
     CountFiles, CreateFile, DeletePath, FileCounts, GetFileStatus, Link, ListDirectory, MakeDirectory,
-    PrepareAppend, PresignFile, RenamePath,
+    PrepareAppend, PrepareCopy, PresignFile, RenamePath,
 };
 use braid_metadata::{
     Caller, FileAddress, FilesRequests, Rewrite, Settings, WriteFile, rewrite_file, write_file,
@@ -101,6 +101,31 @@ async fn a_prepared_append_replaces_only_the_version_that_it_extends() {
     let stage = |link| client.create_file(CreateFile::new(lake(), main_branch(), link, true));
     assert_eq!(stage(first).await.unwrap().entry.size, 5);
     assert_eq!(code(stage(second).await), Code::PreconditionFailed);
+}
+
+#[tokio::test]
+async fn a_prepared_copy_has_an_address_of_its_own_and_is_for_one_path() {
+    let (node, client) = Node::with_lake().await;
+    node.write(&client, &main_branch(), "original", &"data".repeat(10_000)).await;
+    let prepare = |source: &str| {
+        client.prepare_copy(PrepareCopy::new(
+            lake(),
+            reference("main"),
+            path(source),
+            main_branch(),
+            path("copy"),
+        ))
+    };
+    assert_eq!(code(prepare("absent").await), Code::ObjectNotFound);
+    let link = prepare("original").await.unwrap();
+    let stat = async |at: &str| client.stat_object(&lake(), &reference("main"), &path(at)).await;
+    assert_eq!(code(stat("copy").await), Code::ObjectNotFound);
+    let elsewhere = Link { path: path("other"), ..link.clone() };
+    assert_eq!(code(client.link_upload(&lake(), &main_branch(), elsewhere).await), Code::InvalidIntent);
+    let copy = client.link_upload(&lake(), &main_branch(), link).await.unwrap().entry;
+    let original = stat("original").await.unwrap().entry;
+    assert_eq!((copy.size, copy.checksum), (original.size, original.checksum));
+    assert_ne!(copy.address, original.address);
 }
 
 #[tokio::test]

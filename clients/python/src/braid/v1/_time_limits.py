@@ -26,6 +26,7 @@ LONG_REQUESTS = {
     "SearchRequest",
     "CountFilesRequest",
     "PrepareAppendRequest",
+    "PrepareCopyRequest",
     "MergePullRequestRequest",
     "ListPullRequestCommitsRequest",
     "ListPullRequestChecksRequest",

@@ -202,6 +202,22 @@ class PrepareAppendRequest(_message.Message):
     link: _object_pb2.Link
     def __init__(self, repository: _Optional[str] = ..., branch: _Optional[str] = ..., link: _Optional[_Union[_object_pb2.Link, _Mapping]] = ...) -> None: ...
 
+class PrepareCopyRequest(_message.Message):
+    __slots__ = ("repository", "reference", "source", "branch", "path", "content_type")
+    REPOSITORY_FIELD_NUMBER: _ClassVar[int]
+    REFERENCE_FIELD_NUMBER: _ClassVar[int]
+    SOURCE_FIELD_NUMBER: _ClassVar[int]
+    BRANCH_FIELD_NUMBER: _ClassVar[int]
+    PATH_FIELD_NUMBER: _ClassVar[int]
+    CONTENT_TYPE_FIELD_NUMBER: _ClassVar[int]
+    repository: str
+    reference: str
+    source: str
+    branch: str
+    path: str
+    content_type: str
+    def __init__(self, repository: _Optional[str] = ..., reference: _Optional[str] = ..., source: _Optional[str] = ..., branch: _Optional[str] = ..., path: _Optional[str] = ..., content_type: _Optional[str] = ...) -> None: ...
+
 class PresignFileRequest(_message.Message):
     __slots__ = ("repository", "reference", "path", "lifetime_seconds", "upload")
     REPOSITORY_FIELD_NUMBER: _ClassVar[int]

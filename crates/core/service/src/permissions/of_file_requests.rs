@@ -31,6 +31,10 @@ fixed! {
         ReadObject: Object(repository, branch, link.path),
         WriteObject: Object(repository, branch, link.path)
     ];
+    wire::PrepareCopy => [
+        ReadObject: Object(repository, reference, source),
+        WriteObject: Object(repository, branch, path)
+    ];
     FileAddress => [WriteObject: Within(repository, branch, path)];
     EditFile => [WriteObject: Within(at.repository, at.branch, at.path)];
     WriteFile => [WriteObject: Object(at.repository, at.branch, at.path)];

@@ -2,11 +2,11 @@
 
 use aws_sdk_s3::error::ProvideErrorMetadata;
 use aws_sdk_s3::types::{CompletedMultipartUpload, CompletedPart};
-use braid_client::PrepareAppend;
+use braid_client::{PrepareAppend, PrepareCopy};
 use serde_json::json;
 
 use super::{BOTH, Lake, assert_erased, assert_names, body, json_body};
-use crate::lake::{branch, lake as repository, read, write};
+use crate::lake::{branch, lake as repository, path, read, reference, write};
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn copies_and_parts_in_other_repositories_go_with_their_source() {
@@ -85,6 +85,12 @@ async fn appended_joined_and_truncated_files_go_with_their_source() {
         let tail = lake.upload(name, "more").await;
         lake.grpc.prepare_append(PrepareAppend::new(repository(), branch("main"), tail)).await
     };
+    let duplicate = async |name: &str| {
+        let to = path(&format!("duplicated-{name}"));
+        lake.grpc
+            .prepare_copy(PrepareCopy::new(repository(), reference("main"), path(name), branch("main"), to))
+            .await
+    };
     for name in BOTH {
         for kind in ["appended", "prepared", "cut", "emptied", "part"] {
             let copy = lake.request(&format!("POST REST/branches/main/objects/copy?dest_path={kind}-{name}"));
@@ -98,14 +104,16 @@ async fn appended_joined_and_truncated_files_go_with_their_source() {
         post(format!("emptied-{name}?op=APPEND&data=true")).await;
         let link = append(&format!("prepared-{name}")).await.unwrap();
         lake.grpc.link_upload(&repository(), &branch("main"), link).await.unwrap();
+        lake.grpc.link_upload(&repository(), &branch("main"), duplicate(name).await.unwrap()).await.unwrap();
     }
     let receipt = lake.erase(&BOTH).await;
     for name in BOTH {
-        for kind in ["appended", "prepared", "cut", "joined"] {
+        for kind in ["appended", "prepared", "cut", "joined", "duplicated"] {
             let get = lake.request(&format!("GET REST/refs/main/objects?path={kind}-{name}"));
             assert_names(&body(get, 410).await, &receipt);
         }
         assert_eq!(read(&lake.grpc, "main", &format!("emptied-{name}")).await, "more");
         assert_erased(&append(name).await.unwrap_err(), &receipt);
+        assert_erased(&duplicate(name).await.unwrap_err(), &receipt);
     }
 }
