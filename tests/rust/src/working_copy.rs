@@ -2,6 +2,7 @@
 
 mod addressing;
 mod committing;
+mod copying;
 mod diffing;
 mod following;
 mod ignoring;

@@ -26,16 +26,25 @@ impl Body {
     /// # Errors
     /// Those of reading the data.
     pub async fn has_checksum(&self, checksum: &str) -> io::Result<bool> {
-        let mut hashes = hashes(self.size(), checksum);
+        Ok(self.compute_checksums_like(checksum).await?.contains(&checksum.to_ascii_lowercase()))
+    }
+
+    /// Returns the checksums that the data may have if it is uploaded in as many parts as the object with the checksum
+    /// `example`. So one read compares it with any number of such objects.
+    ///
+    /// # Errors
+    /// Those of reading the data.
+    pub async fn compute_checksums_like(&self, example: &str) -> io::Result<Vec<String>> {
+        let mut hashes = hashes(self.size(), example);
         if hashes.is_empty() {
-            return Ok(false);
+            return Ok(Vec::new());
         }
-        let (body, checksum) = (self.clone(), checksum.to_ascii_lowercase());
-        let compare = move || {
+        let body = self.clone();
+        let compute = move || {
             body.read_chunks(|chunk| hashes.iter_mut().for_each(|hash| hash.update(chunk)))?;
-            Ok(hashes.into_iter().any(|hash| hash.finish() == checksum))
+            Ok(hashes.into_iter().map(Hash::finish).collect())
         };
-        tokio::task::spawn_blocking(compare).await.map_err(io::Error::other)?
+        tokio::task::spawn_blocking(compute).await.map_err(io::Error::other)?
     }
 }
 

@@ -13,6 +13,21 @@ impl User {
         self.run(&["commit", "-m", "mine", folder.to_str().unwrap()]).await
     }
 
+    /// Runs further commands as a writer whose policy has this statement.
+    pub(super) async fn become_writer(&mut self, statement: &str) {
+        let policy = self.files.path().join("policy.json");
+        fs::write(&policy, format!(r#"{{"statement": [{statement}]}}"#)).unwrap();
+        self.run(&["user", "create", "adder", "--role", "writer", "--repo", "lake"]).await.done();
+        self.run(&["policy", "create", "keep", policy.to_str().unwrap()]).await.done();
+        self.run(&["policy", "attach", "keep", "--user", "adder"]).await.done();
+        let key = self.run(&["user", "key", "create", "adder", "-o", "json"]).await.json().remove(0);
+        for (name, value) in &mut self.environment {
+            if let Some(own) = key[name.trim_start_matches("BRAID_").to_lowercase()].as_str() {
+                *value = own.to_owned();
+            }
+        }
+    }
+
     async fn head(&self) -> CommitId {
         history(&self.client, "main").await[0]
     }
@@ -236,21 +251,7 @@ async fn the_feed_has_one_commit_and_one_event_for_a_file() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_user_who_may_not_delete_commits_new_files_and_no_deletion() {
     let mut user = User::with(&[("a", "1")]).await;
-    let policy = user.files.path().join("policy.json");
-    fs::write(
-        &policy,
-        r#"{"statement": [{"effect": "deny", "action": ["fs:DeleteObject"], "resource": "*"}]}"#,
-    )
-    .unwrap();
-    user.run(&["user", "create", "adder", "--role", "writer", "--repo", "lake"]).await.done();
-    user.run(&["policy", "create", "keep", policy.to_str().unwrap()]).await.done();
-    user.run(&["policy", "attach", "keep", "--user", "adder"]).await.done();
-    let key = user.run(&["user", "key", "create", "adder", "-o", "json"]).await.json().remove(0);
-    for (name, value) in &mut user.environment {
-        if let Some(own) = key[name.trim_start_matches("BRAID_").to_lowercase()].as_str() {
-            *value = own.to_owned();
-        }
-    }
+    user.become_writer(r#"{"effect": "deny", "action": ["fs:DeleteObject"], "resource": "*"}"#).await;
     let folder = user.cloned("folder").await;
     fs::write(folder.join("b"), "2").unwrap();
     user.commit(&folder).await.done();

@@ -18,6 +18,8 @@ use crate::transfer::TransferError;
 pub(crate) enum Outcome {
     /// It was transferred. A path that ends in a slash is a folder.
     Done { path: String, size: u64 },
+    /// The server copied it from an object with the same data.
+    Copied { path: String, size: u64 },
     /// It was skipped at the user's request.
     Skipped { path: String, reason: String },
     /// It was skipped because it already exists. Text output shows only the number of these.
@@ -27,7 +29,7 @@ pub(crate) enum Outcome {
     Failed { path: String, reason: String },
     /// It was deleted, because the source lacks it.
     Deleted { path: String },
-    /// A dry run would `upload`, `download`, `merge` or `delete` it.
+    /// A dry run would `upload`, `download`, `copy`, `merge` or `delete` it.
     Planned {
         action: &'static str,
         path: String,
@@ -46,6 +48,7 @@ impl Outcome {
     pub(crate) fn planned(self, action: &'static str) -> Self {
         match self {
             Self::Done { path, size } => Self::Planned { action, path, size: Some(size) },
+            Self::Copied { path, size } => Self::Planned { action: "copy", path, size: Some(size) },
             Self::Deleted { path } => Self::Planned { action: "delete", path, size: None },
             other => other,
         }
@@ -70,6 +73,7 @@ impl fmt::Display for Outcome {
         match self {
             Self::Done { path, .. } if path.ends_with('/') => write!(f, "{} (folder)", Plain(path)),
             Self::Done { path, size } => write!(f, "{} ({})", Plain(path), Size(*size)),
+            Self::Copied { path, size } => write!(f, "copied: {} ({})", Plain(path), Size(*size)),
             Self::Present { path, reason } => write!(f, "skipped: {}: {reason}", Plain(path)),
             Self::Skipped { path, reason } => write!(f, "skipped: {}: {}", Plain(path), Plain(reason)),
             Self::Failed { path, reason } => write!(f, "failed: {}: {}", Plain(path), Plain(reason)),
@@ -92,6 +96,10 @@ pub(crate) struct Tally {
     bytes: u64,
     #[serde(skip_serializing_if = "is_zero")]
     folders: u64,
+    #[serde(skip_serializing_if = "is_zero")]
+    copied: u64,
+    #[serde(skip_serializing_if = "is_zero")]
+    copied_bytes: u64,
     skipped: u64,
     failed: u64,
     #[serde(skip_serializing_if = "is_zero")]
@@ -112,7 +120,18 @@ struct Summary<'a> {
 impl Tally {
     /// Creates an empty tally. `verb` is `uploaded` or `downloaded`.
     pub(crate) fn new(verb: &'static str) -> Self {
-        Self { verb, files: 0, bytes: 0, folders: 0, skipped: 0, failed: 0, deleted: 0, dry_run: false }
+        Self {
+            verb,
+            files: 0,
+            bytes: 0,
+            folders: 0,
+            copied: 0,
+            copied_bytes: 0,
+            skipped: 0,
+            failed: 0,
+            deleted: 0,
+            dry_run: false,
+        }
     }
 
     /// Sets whether outcomes are shown as what would be done.
@@ -132,7 +151,7 @@ impl Tally {
 
     /// Returns whether there was no file at all.
     pub(crate) fn is_empty(&self) -> bool {
-        self.files + self.folders + self.skipped + self.failed + self.deleted == 0
+        self.files + self.folders + self.copied + self.skipped + self.failed + self.deleted == 0
     }
 
     /// Returns the number of files that failed.
@@ -156,8 +175,10 @@ impl Tally {
         let json = console.format == OutputFormat::Json;
         let outcome = if self.dry_run { outcome.planned(self.action()) } else { outcome };
         match &outcome {
-            Outcome::Done { .. } if console.draws => {}
-            Outcome::Done { .. } | Outcome::Deleted { .. } => console.report(&outcome).await?,
+            Outcome::Done { .. } | Outcome::Copied { .. } if console.draws => {}
+            Outcome::Done { .. } | Outcome::Copied { .. } | Outcome::Deleted { .. } => {
+                console.report(&outcome).await?
+            }
             Outcome::Planned { .. } => console.show(&outcome).await?,
             _ if json => console.show(&outcome).await?,
             Outcome::Present { .. } => {}
@@ -173,6 +194,10 @@ impl Tally {
             Outcome::Done { size, .. } => {
                 self.files += 1;
                 self.bytes += size;
+            }
+            Outcome::Copied { size, .. } => {
+                self.copied += 1;
+                self.copied_bytes += size;
             }
             Outcome::Skipped { .. } | Outcome::Present { .. } => self.skipped += 1,
             Outcome::Failed { .. } => self.failed += 1,
@@ -219,6 +244,10 @@ impl fmt::Display for Summary<'_> {
         write!(f, "{verb} {} ({})", Count(tally.files, "file"), Size(tally.bytes))?;
         if tally.folders > 0 {
             write!(f, ", {}", Count(tally.folders, "folder"))?;
+        }
+        if tally.copied > 0 {
+            let copied = if tally.dry_run { "would copy" } else { "copied" };
+            write!(f, ", {copied} {} ({}) on the server", tally.copied, Size(tally.copied_bytes))?;
         }
         if tally.deleted > 0 {
             write!(f, ", {deleted} {}", tally.deleted)?;

@@ -20,7 +20,7 @@ use crate::working_copy::stamp::Stamp;
 use crate::working_copy::version::Version;
 
 /// Number of files read concurrently.
-const READ_AT_A_TIME: usize = 8;
+pub(super) const READ_AT_A_TIME: usize = 8;
 
 /// Number of bytes of a file and an object that are compared at a time.
 const CHUNK_BYTES: usize = 256 << 10;

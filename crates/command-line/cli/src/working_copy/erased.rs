@@ -40,7 +40,7 @@ impl WorkingCopy {
     }
 }
 
-/// Refuses to commit a renamed file whose object is erased. It cannot be copied, and an upload would bring its data back.
+/// Refuses to commit a renamed or duplicated file whose original is erased. It cannot be copied, and an upload would bring its data back.
 pub(super) fn refuse_renamed(origin: &str, entry: &braid_types::Entry, path: &str) -> Result<(), Failure> {
     let Some(tombstone) = Tombstone::of_address(&entry.address) else { return Ok(()) };
     let erased = tombstone.error(origin);

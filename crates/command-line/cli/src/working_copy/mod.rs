@@ -10,11 +10,13 @@
 //! next update may go to any commit, and needs no other.
 
 mod attributes;
+mod batches;
 mod bring;
 mod carry_out;
 mod changes;
 mod committed;
 mod compare;
+mod copies;
 mod copy;
 mod decide;
 mod decisions;
@@ -41,6 +43,7 @@ mod version;
 
 pub(crate) use bring::{Goal, Preview};
 pub(crate) use changes::{Change, Changes};
+pub(crate) use copies::Copies;
 pub(crate) use copy::{Access, CLONE, WorkingCopy};
 pub(crate) use decide::Prefer;
 pub(crate) use decisions::Decisions;

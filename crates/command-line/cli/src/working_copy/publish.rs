@@ -5,27 +5,27 @@
 //! are. After an interrupt, files already on the hidden branch are not uploaded again.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::path::Path;
 
 use braid_client::{
-    CommitBranch, CommitInfo, CommitSet, CopyObject, CreateBranch, DiffBranch, DiffItem, Entries, Merge,
-    MergeStrategy, ObjectMetadata, ResetScope, SetMember, UploadOptions,
+    CommitBranch, CommitInfo, CommitSet, Copy, CreateBranch, DiffBranch, DiffEntry, DiffItem, Entries, Merge,
+    MergeStrategy, Operation, Removal, ResetScope, SetMember, UploadOptions,
 };
 use braid_types::{
     BranchName, COMBINED_KEY, Code, CommitId, Error, ObjectPath, PathPrefix, RefExpression, limits,
     upload_branch,
 };
-use futures::{StreamExt, TryStreamExt, stream};
+use futures::TryStreamExt;
 
 use crate::console::Console;
 use crate::failure::Failure;
 use crate::transfer::{
-    Attributes, LocalFile, MODIFIED_KEY, Meter, Parallel, Sending, Skip, Tally, UploadLog, send_files,
+    Attributes, LocalFile, Meter, Outcome, Parallel, Sending, Skip, Tally, UploadLog, send_files,
 };
 use crate::working_copy::WorkingCopy;
 use crate::working_copy::attributes::{Carried, attributes_of};
 use crate::working_copy::changes::{Change, Changes};
 use crate::working_copy::compare::{Likeness, Pair};
+use crate::working_copy::copies::Copies;
 use crate::working_copy::link::Source;
 use crate::working_copy::remote::{self, named};
 use crate::working_copy::stamp::Stamp;
@@ -73,17 +73,31 @@ impl WorkingCopy {
     pub(crate) async fn publish(
         &mut self,
         branch: &BranchName,
-        (changes, carried): (&Changes, &Carried),
+        (changes, carried, copies): (&Changes, &Carried, &Copies),
         text: Text,
         parallel: Parallel,
         (tally, console): (&mut Tally, &mut Console),
     ) -> Result<CommitInfo, Failure> {
         let upload = self.upload_branch(branch).await?;
-        self.copy_renamed(&upload, changes, carried, parallel).await?;
+        self.copy_renamed(&upload, copies, carried).await?;
         let attributes = &carried.kept;
         let staged = self.staged(&upload, changes, attributes, console).await?;
-        let is_missing = |(path, _): &(&String, &Change)| !staged.contains(*path);
-        let missing: Vec<(&String, &Change)> = changes.iter().filter(is_missing).collect();
+        for path in &staged {
+            let Some(original) = copies.renamed.get(path) else { continue };
+            let path = format!("{}{path}", self.link.source.prefix);
+            tally.take_buffered(Outcome::Copied { path, size: original.stamp.size }, console).await?;
+        }
+        console.flush().await?;
+        let mut missing = changes.clone();
+        missing.retain(|path, _| !staged.contains(path));
+        Box::pin(self.copy_duplicates(
+            &upload,
+            (copies, carried),
+            &mut missing,
+            parallel,
+            (&mut *tally, &mut *console),
+        ))
+        .await?;
         self.send(&upload, &missing, attributes, parallel, tally, console).await?;
         if tally.failed() > 0 {
             let message =
@@ -186,47 +200,7 @@ impl WorkingCopy {
         }
     }
 
-    /// Copies the objects of renamed files on the hidden branch. They keep their addresses, by which merges recognize a move.
-    /// [`Self::staged`] then compares each with its file, and one that differs or is missing is uploaded.
-    async fn copy_renamed(
-        &self,
-        upload: &BranchName,
-        changes: &Changes,
-        carried: &Carried,
-        parallel: Parallel,
-    ) -> Result<(), Failure> {
-        let Source { repository, prefix, .. } = &self.link.source;
-        let mut copies = Vec::new();
-        for (path, origin) in &carried.origins {
-            // A copy keeps its content type, which another extension must change.
-            let has_same_type = Path::new(path).extension() == Path::new(origin).extension();
-            let Some(stamp) = changes[path].stamp().filter(|_| has_same_type) else { continue };
-            let mut entries = carried.kept.get(path).map(|kept| kept.metadata.clone()).unwrap_or_default();
-            entries.insert(MODIFIED_KEY.to_owned(), stamp.modified_seconds().to_string());
-            copies.push(CopyObject {
-                repository: repository.clone(),
-                reference: named(&self.link.commit)?,
-                source: ObjectPath::existing(format!("{prefix}{origin}"))?,
-                branch: upload.clone(),
-                path: ObjectPath::new(format!("{prefix}{path}"))?,
-                metadata: Some(ObjectMetadata { entries }),
-                if_absent: false,
-                if_etag: None,
-                if_generation: None,
-            });
-        }
-        let mut copies =
-            stream::iter(copies).map(|copy| self.client.copy_object(copy)).buffer_unordered(parallel.calls());
-        while let Some(copied) = copies.next().await {
-            match copied {
-                Err(error) if error.is_retryable() => return Err(error.into()),
-                _ => {}
-            }
-        }
-        Ok(())
-    }
-
-    /// Returns the paths whose changes are already on the hidden branch, and resets its other changes.
+    /// Returns the paths whose changes are already on the hidden branch, and undoes its changes of paths that `changes` lacks.
     async fn staged(
         &self,
         upload: &BranchName,
@@ -234,8 +208,8 @@ impl WorkingCopy {
         attributes: &BTreeMap<String, Attributes>,
         console: &mut Console,
     ) -> Result<BTreeSet<String>, Failure> {
-        let Source { repository, prefix, .. } = &self.link.source;
-        let (mut staged, mut found, mut pairs) = (BTreeSet::new(), Vec::new(), Vec::new());
+        let prefix = &self.link.source.prefix;
+        let (mut staged, mut stale, mut pairs) = (BTreeSet::new(), Vec::new(), Vec::new());
         let mut items = self.uncommitted(upload);
         while let Some(DiffItem::Entry(entry)) = items.try_next().await? {
             let path = entry.path.as_str().strip_prefix(prefix.as_str()).unwrap_or_default().to_owned();
@@ -251,15 +225,44 @@ impl WorkingCopy {
                 }
                 _ => {}
             }
-            found.push((path, entry.path));
+            if !changes.contains_key(&path) {
+                stale.push(self.build_undoing(entry)?);
+            }
         }
         let take = |pair: Pair, likeness| staged.extend((likeness == Likeness::Same).then_some(pair.path));
         let meter = |bytes| Meter::start(console, Some(bytes));
         self.comparer(RefExpression::parse(upload.as_str())?).compare_all(pairs, meter, take).await?;
-        for (_, object) in found.into_iter().filter(|(path, _)| !staged.contains(path)) {
-            self.client.reset_branch(repository, upload, ResetScope::Path(object)).await?;
-        }
+        self.undo(upload, &stale).await?;
         Ok(staged)
+    }
+
+    /// Returns the operation that gives a changed path of the hidden branch its committed state again.
+    fn build_undoing(&self, DiffEntry { path, left, .. }: DiffEntry) -> Result<Operation, Error> {
+        if left.is_none() {
+            return Ok(Operation::Delete(Removal { path, if_etag: None, if_generation: None }));
+        }
+        Ok(Operation::Copy(Copy {
+            reference: Some(named(&self.link.commit)?),
+            source: path.clone(),
+            path,
+            metadata: None,
+            if_absent: false,
+            if_etag: None,
+            if_generation: None,
+        }))
+    }
+
+    /// A reset takes a call for each path, so it is only for those that a batch cannot restore, such as erased objects.
+    async fn undo(&self, upload: &BranchName, undoings: &[Operation]) -> Result<(), Error> {
+        for refused in self.stage_all(upload, undoings).await? {
+            let path = match refused {
+                Operation::Put(link) => link.path,
+                Operation::Delete(removal) => removal.path,
+                Operation::Copy(copy) => copy.path,
+            };
+            self.client.reset_branch(&self.link.source.repository, upload, ResetScope::Path(path)).await?;
+        }
+        Ok(())
     }
 
     pub(super) fn uncommitted(&self, branch: &BranchName) -> Entries<DiffItem> {
@@ -276,7 +279,7 @@ impl WorkingCopy {
     async fn send(
         &self,
         upload: &BranchName,
-        changes: &[(&String, &Change)],
+        changes: &Changes,
         attributes: &BTreeMap<String, Attributes>,
         parallel: Parallel,
         tally: &mut Tally,
@@ -288,7 +291,7 @@ impl WorkingCopy {
             let object = ObjectPath::new(format!("{prefix}{path}"))?;
             match change.stamp() {
                 Some(Stamp { size, .. }) => {
-                    by_object.extend(attributes.get(*path).map(|own| (object.clone(), own.clone())));
+                    by_object.extend(attributes.get(path).map(|own| (object.clone(), own.clone())));
                     files.push((object, LocalFile { path: self.folder.join(path), size, follow: false }));
                 }
                 None => gone.push(object),

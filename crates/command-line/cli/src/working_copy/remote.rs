@@ -15,8 +15,8 @@ pub(crate) type Targets = BTreeMap<String, Option<Version>>;
 /// The versions of a directory's objects, by path relative to it.
 pub(crate) type Files = BTreeMap<String, Version>;
 
-/// Number of objects that are asked for concurrently.
-const ASKED_AT_A_TIME: usize = 16;
+/// Number of objects that are asked for concurrently. The client sends as many in one call.
+const ASKED_AT_A_TIME: usize = 256;
 
 /// Returns whether to ask for `wanted` of `all` objects one by one, instead of listing all.
 pub(crate) fn is_few(wanted: usize, all: usize) -> bool {

@@ -15,7 +15,8 @@ use crate::session::Session;
 use crate::transfer::{Outcome, Tally, describe_held};
 use crate::view::CommitLine;
 use crate::working_copy::{
-    Access, Change, Changes, Decisions, Goal, Link, Paths, Prefer, Scan, Text, WorkingCopy, folder_around,
+    Access, Change, Changes, Copies, Decisions, Goal, Link, Paths, Prefer, Scan, Text, WorkingCopy,
+    folder_around, is_gone,
 };
 
 impl Commit {
@@ -65,8 +66,9 @@ impl Commit {
         }
         let console = session.console;
         if self.dry_run {
+            let copies = Box::pin(foresee_copies(&copy, &changes, &scan.changes, console)).await?;
             console.note(format_args!("this would be committed to {}", copy.link.source));
-            return show_changes(&changes, console).await;
+            return show_changes(&changes, &copies, console).await;
         }
         let carried = Box::pin(copy.carry_attributes(&changes, &scan.changes)).await?;
         // If the branch moves during the upload, the server decides about its changes.
@@ -76,8 +78,15 @@ impl Commit {
         let commit = match uploaded {
             Some(digest) => Box::pin(copy.commit_uploaded(&branch, digest, text)).await?,
             None => {
-                Box::pin(copy.publish(&branch, (&changes, &carried), text, parallel, (&mut tally, console)))
-                    .await?
+                let copies = Box::pin(copy.plan_copies(&changes, &carried, console)).await?;
+                Box::pin(copy.publish(
+                    &branch,
+                    (&changes, &carried, &copies),
+                    text,
+                    parallel,
+                    (&mut tally, console),
+                ))
+                .await?
             }
         };
         let followed = match copy.take_commit(&commit, &changes).await {
@@ -214,10 +223,25 @@ fn check(copy: &WorkingCopy, scan: &Scan, paths: Option<&Paths>) -> Result<(), F
     Err(Failure::Unfit(format!("nothing was committed: {reason}")))
 }
 
-async fn show_changes(changes: &Changes, console: &mut Console) -> Result<Exit, Failure> {
+/// Returns the copies of a commit. A dry run has not pulled, so the server may no longer have what the files came from.
+async fn foresee_copies(
+    copy: &WorkingCopy,
+    changes: &Changes,
+    all: &Changes,
+    console: &mut Console,
+) -> Result<Copies, Failure> {
+    let is_outdated = |code| matches!(code, Code::ObjectNotFound | Code::PermissionDenied);
+    match Box::pin(copy.carry_attributes(changes, all)).await {
+        Err(Failure::Service(error)) if is_gone(&error) || is_outdated(error.code()) => Ok(Copies::default()),
+        carried => Box::pin(copy.plan_copies(changes, &carried?, console)).await,
+    }
+}
+
+async fn show_changes(changes: &Changes, copies: &Copies, console: &mut Console) -> Result<Exit, Failure> {
     let mut tally = Tally::new("uploaded").dry_run(true);
     for (path, change) in changes {
         let outcome = match (path.clone(), change.stamp()) {
+            (path, Some(stamp)) if copies.contains(&path) => Outcome::Copied { path, size: stamp.size },
             (path, Some(stamp)) => Outcome::Done { path, size: stamp.size },
             (path, None) => Outcome::Deleted { path },
         };
